@@ -18,14 +18,16 @@ route:
   receiver: oncall
   # Without node_id: what four nodes observe is one message.
   group_by: [alertname, cluster]
-  group_wait: 30s
-  group_interval: 5m
+  group_wait: 10s
+  # So long waits an alert that joins a group, as that of a second node does. A group that has not
+  # changed is not sent again. It is also the time that a receiver has to take a message.
+  group_interval: 10s
   repeat_interval: 1h
   routes:
     - matchers: [alertname = Apm2Watchdog]
       receiver: watchdog
       group_wait: 0s
-      group_interval: 1m
+      group_interval: 1m # to no person
       repeat_interval: 1m
     - matchers: [security = byzantine]
       receiver: security
@@ -39,7 +41,6 @@ route:
       repeat_interval: 15m
     - matchers: [severity = critical]
       receiver: incident
-      group_wait: 10s
       repeat_interval: 15m
 
 inhibit_rules:

@@ -8,6 +8,7 @@ x-limits: &limits
   read_only: true
   cap_drop: [ALL]
   security_opt: ["no-new-privileges:true"]
+  logging: {driver: json-file, options: {max-size: 10m, max-file: "5"}}
 
 x-service: &service
   <<: *limits
@@ -15,10 +16,11 @@ x-service: &service
   restart: unless-stopped
   stop_grace_period: 20s
 
+# Each check starts a process in a container, which costs more than what the node does when idle.
 x-health: &health
-  interval: 10s
-  timeout: 5s
-  retries: 6
+  interval: 30s
+  timeout: 10s
+  retries: 3
   start_period: 60s
 
 services:
@@ -41,32 +43,52 @@ services:
       APM2_KEY_FILE: /etc/apm2/keys/n1.pem
       APM2_GENESIS: /etc/apm2/cluster/genesis.json
       APM2_DATABASE: host=/run/apm2 user=apm2 dbname=apm2
-    volumes: &n1-volumes
-      ["n1-run:/run/apm2", "n1-data:/var/lib/apm2", "n1-keys:/etc/apm2/keys", "cluster:/etc/apm2/cluster"]
+      APM2_BACKUP: /backup/n1.db # written each day; an alert watches its age
+      PAGE_PORT: "${APM2_PAGE_PORT:-9470}" # so that all follow when n1 has to be made anew
+    volumes:
+      ["n1-run:/run/apm2", "n1-data:/var/lib/apm2", "cluster:/etc/apm2/cluster:ro",
+       "n1-keys:/etc/apm2/keys",
+       "${APM2_BACKUPS:-backups}-n1:/backup"]
   n1-postgres:
     <<: *service
     image: ${APM2_POSTGRES_IMAGE:-apm2-postgres}
     build: {context: ../.., dockerfile: deploy/image/Dockerfile, target: postgres}
-    network_mode: service:n1
+    network_mode: none # its socket is in a volume
     volumes: ["n1-run:/run/apm2", "n1-data:/var/lib/apm2"]
     tmpfs: [/tmp]
     stop_signal: SIGINT
-    healthcheck: {<<: *health, test: [CMD, pg_isready, -q, -h, /run/apm2], interval: 2s}
-  n1-prepare: # keys, once, and the tables of this version
+    healthcheck: {<<: *health, test: [CMD, pg_isready, -q, -h, /run/apm2]}
+  n1-prepare: # keys, once, and the tables of this version; waits for the database
     <<: *service
-    command: [prepare-node]
+    command: [prepare-node, /etc/apm2/card]
     network_mode: service:n1
     restart: "no"
     environment: *n1
-    volumes: *n1-volumes
-    depends_on:
-      n1-postgres: {condition: service_healthy}
-  n1-consensus:
+    volumes:
+      ["n1-run:/run/apm2", "n1-data:/var/lib/apm2", "cluster:/etc/apm2/cluster:ro",
+       "n1-keys:/etc/apm2/keys",
+       "n1-card:/etc/apm2/card"]
+    depends_on: [n1-postgres]
+  n1-backup:
     <<: *service
-    command: [apm2-consensus]
+    command: [keep-backup]
     network_mode: service:n1
     environment: *n1
-    volumes: *n1-volumes
+    volumes:
+      ["n1-run:/run/apm2", "n1-data:/var/lib/apm2", "cluster:/etc/apm2/cluster:ro",
+       "n1-keys:/etc/apm2/keys:ro",
+       "${APM2_BACKUPS:-backups}-n1:/backup"]
+    depends_on:
+      n1-prepare: {condition: service_completed_successfully}
+      genesis: {condition: service_completed_successfully}
+  n1-consensus:
+    <<: *service
+    command: [start-consensus]
+    network_mode: service:n1
+    environment: *n1
+    volumes:
+      ["n1-run:/run/apm2", "n1-data:/var/lib/apm2", "cluster:/etc/apm2/cluster:ro",
+       "n1-keys:/etc/apm2/keys"]
     depends_on:
       n1-prepare: {condition: service_completed_successfully}
       genesis: {condition: service_completed_successfully}
@@ -76,7 +98,9 @@ services:
     command: [apm2-anti-entropy]
     network_mode: service:n1
     environment: *n1
-    volumes: *n1-volumes
+    volumes:
+      ["n1-run:/run/apm2", "n1-data:/var/lib/apm2", "cluster:/etc/apm2/cluster:ro",
+       "n1-keys:/etc/apm2/keys"]
     depends_on:
       n1-prepare: {condition: service_completed_successfully}
       genesis: {condition: service_completed_successfully}
@@ -86,7 +110,8 @@ services:
     command: [apm2-schema-registry]
     network_mode: service:n1
     environment: *n1
-    volumes: *n1-volumes
+    volumes:
+      ["n1-run:/run/apm2", "n1-data:/var/lib/apm2", "cluster:/etc/apm2/cluster:ro"]
     depends_on:
       n1-prepare: {condition: service_completed_successfully}
       genesis: {condition: service_completed_successfully}
@@ -96,7 +121,8 @@ services:
     command: [apm2-byzantine-monitor]
     network_mode: service:n1
     environment: *n1
-    volumes: *n1-volumes
+    volumes:
+      ["n1-run:/run/apm2", "n1-data:/var/lib/apm2", "cluster:/etc/apm2/cluster:ro"]
     depends_on:
       n1-prepare: {condition: service_completed_successfully}
       genesis: {condition: service_completed_successfully}
@@ -106,11 +132,26 @@ services:
     command: [apm2-metrics-exporter]
     network_mode: service:n1
     environment: *n1
-    volumes: *n1-volumes
+    volumes:
+      ["n1-run:/run/apm2", "n1-data:/var/lib/apm2", "cluster:/etc/apm2/cluster:ro",
+       "${APM2_BACKUPS:-backups}-n1:/backup:ro"]
     depends_on:
       n1-prepare: {condition: service_completed_successfully}
       genesis: {condition: service_completed_successfully}
     healthcheck: {<<: *health, test: [CMD, http-ok, "9470", /livez]}
+  toolbox-n1:
+    <<: *limits
+    image: ${APM2_TOOLBOX_IMAGE:-apm2-toolbox}
+    build: {context: ../.., dockerfile: deploy/image/Dockerfile, target: toolbox}
+    profiles: [toolbox]
+    command: [bash]
+    environment: {<<: *n1, APM2_KEY: /secure/operator.pem}
+    volumes:
+      ["n1-run:/run/apm2", "n1-data:/var/lib/apm2", "cluster:/etc/apm2/cluster:ro",
+       "n1-keys:/etc/apm2/keys",
+       "${APM2_BACKUPS:-backups}-n1:/backup",
+       "secure:/secure"]
+    tmpfs: [/tmp]
 
   # ---- n2 ----
 
@@ -129,32 +170,51 @@ services:
       APM2_KEY_FILE: /etc/apm2/keys/n2.pem
       APM2_GENESIS: /etc/apm2/cluster/genesis.json
       APM2_DATABASE: host=/run/apm2 user=apm2 dbname=apm2
-    volumes: &n2-volumes
-      ["n2-run:/run/apm2", "n2-data:/var/lib/apm2", "n2-keys:/etc/apm2/keys", "cluster:/etc/apm2/cluster"]
+      APM2_BACKUP: /backup/n2.db # written each day; an alert watches its age
+    volumes:
+      ["n2-run:/run/apm2", "n2-data:/var/lib/apm2", "cluster:/etc/apm2/cluster:ro",
+       "n2-keys:/etc/apm2/keys",
+       "${APM2_BACKUPS:-backups}-n2:/backup"]
   n2-postgres:
     <<: *service
     image: ${APM2_POSTGRES_IMAGE:-apm2-postgres}
     build: {context: ../.., dockerfile: deploy/image/Dockerfile, target: postgres}
-    network_mode: service:n2
+    network_mode: none # its socket is in a volume
     volumes: ["n2-run:/run/apm2", "n2-data:/var/lib/apm2"]
     tmpfs: [/tmp]
     stop_signal: SIGINT
-    healthcheck: {<<: *health, test: [CMD, pg_isready, -q, -h, /run/apm2], interval: 2s}
-  n2-prepare: # keys, once, and the tables of this version
+    healthcheck: {<<: *health, test: [CMD, pg_isready, -q, -h, /run/apm2]}
+  n2-prepare: # keys, once, and the tables of this version; waits for the database
     <<: *service
-    command: [prepare-node]
+    command: [prepare-node, /etc/apm2/card]
     network_mode: service:n2
     restart: "no"
     environment: *n2
-    volumes: *n2-volumes
-    depends_on:
-      n2-postgres: {condition: service_healthy}
-  n2-consensus:
+    volumes:
+      ["n2-run:/run/apm2", "n2-data:/var/lib/apm2", "cluster:/etc/apm2/cluster:ro",
+       "n2-keys:/etc/apm2/keys",
+       "n2-card:/etc/apm2/card"]
+    depends_on: [n2-postgres]
+  n2-backup:
     <<: *service
-    command: [apm2-consensus]
+    command: [keep-backup]
     network_mode: service:n2
     environment: *n2
-    volumes: *n2-volumes
+    volumes:
+      ["n2-run:/run/apm2", "n2-data:/var/lib/apm2", "cluster:/etc/apm2/cluster:ro",
+       "n2-keys:/etc/apm2/keys:ro",
+       "${APM2_BACKUPS:-backups}-n2:/backup"]
+    depends_on:
+      n2-prepare: {condition: service_completed_successfully}
+      genesis: {condition: service_completed_successfully}
+  n2-consensus:
+    <<: *service
+    command: [start-consensus]
+    network_mode: service:n2
+    environment: *n2
+    volumes:
+      ["n2-run:/run/apm2", "n2-data:/var/lib/apm2", "cluster:/etc/apm2/cluster:ro",
+       "n2-keys:/etc/apm2/keys"]
     depends_on:
       n2-prepare: {condition: service_completed_successfully}
       genesis: {condition: service_completed_successfully}
@@ -164,7 +224,9 @@ services:
     command: [apm2-anti-entropy]
     network_mode: service:n2
     environment: *n2
-    volumes: *n2-volumes
+    volumes:
+      ["n2-run:/run/apm2", "n2-data:/var/lib/apm2", "cluster:/etc/apm2/cluster:ro",
+       "n2-keys:/etc/apm2/keys"]
     depends_on:
       n2-prepare: {condition: service_completed_successfully}
       genesis: {condition: service_completed_successfully}
@@ -174,7 +236,8 @@ services:
     command: [apm2-schema-registry]
     network_mode: service:n2
     environment: *n2
-    volumes: *n2-volumes
+    volumes:
+      ["n2-run:/run/apm2", "n2-data:/var/lib/apm2", "cluster:/etc/apm2/cluster:ro"]
     depends_on:
       n2-prepare: {condition: service_completed_successfully}
       genesis: {condition: service_completed_successfully}
@@ -184,7 +247,8 @@ services:
     command: [apm2-byzantine-monitor]
     network_mode: service:n2
     environment: *n2
-    volumes: *n2-volumes
+    volumes:
+      ["n2-run:/run/apm2", "n2-data:/var/lib/apm2", "cluster:/etc/apm2/cluster:ro"]
     depends_on:
       n2-prepare: {condition: service_completed_successfully}
       genesis: {condition: service_completed_successfully}
@@ -194,11 +258,26 @@ services:
     command: [apm2-metrics-exporter]
     network_mode: service:n2
     environment: *n2
-    volumes: *n2-volumes
+    volumes:
+      ["n2-run:/run/apm2", "n2-data:/var/lib/apm2", "cluster:/etc/apm2/cluster:ro",
+       "${APM2_BACKUPS:-backups}-n2:/backup:ro"]
     depends_on:
       n2-prepare: {condition: service_completed_successfully}
       genesis: {condition: service_completed_successfully}
     healthcheck: {<<: *health, test: [CMD, http-ok, "9470", /livez]}
+  toolbox-n2:
+    <<: *limits
+    image: ${APM2_TOOLBOX_IMAGE:-apm2-toolbox}
+    build: {context: ../.., dockerfile: deploy/image/Dockerfile, target: toolbox}
+    profiles: [toolbox]
+    command: [bash]
+    environment: {<<: *n2, APM2_KEY: /secure/operator.pem}
+    volumes:
+      ["n2-run:/run/apm2", "n2-data:/var/lib/apm2", "cluster:/etc/apm2/cluster:ro",
+       "n2-keys:/etc/apm2/keys",
+       "${APM2_BACKUPS:-backups}-n2:/backup",
+       "secure:/secure"]
+    tmpfs: [/tmp]
 
   # ---- n3 ----
 
@@ -217,32 +296,51 @@ services:
       APM2_KEY_FILE: /etc/apm2/keys/n3.pem
       APM2_GENESIS: /etc/apm2/cluster/genesis.json
       APM2_DATABASE: host=/run/apm2 user=apm2 dbname=apm2
-    volumes: &n3-volumes
-      ["n3-run:/run/apm2", "n3-data:/var/lib/apm2", "n3-keys:/etc/apm2/keys", "cluster:/etc/apm2/cluster"]
+      APM2_BACKUP: /backup/n3.db # written each day; an alert watches its age
+    volumes:
+      ["n3-run:/run/apm2", "n3-data:/var/lib/apm2", "cluster:/etc/apm2/cluster:ro",
+       "n3-keys:/etc/apm2/keys",
+       "${APM2_BACKUPS:-backups}-n3:/backup"]
   n3-postgres:
     <<: *service
     image: ${APM2_POSTGRES_IMAGE:-apm2-postgres}
     build: {context: ../.., dockerfile: deploy/image/Dockerfile, target: postgres}
-    network_mode: service:n3
+    network_mode: none # its socket is in a volume
     volumes: ["n3-run:/run/apm2", "n3-data:/var/lib/apm2"]
     tmpfs: [/tmp]
     stop_signal: SIGINT
-    healthcheck: {<<: *health, test: [CMD, pg_isready, -q, -h, /run/apm2], interval: 2s}
-  n3-prepare: # keys, once, and the tables of this version
+    healthcheck: {<<: *health, test: [CMD, pg_isready, -q, -h, /run/apm2]}
+  n3-prepare: # keys, once, and the tables of this version; waits for the database
     <<: *service
-    command: [prepare-node]
+    command: [prepare-node, /etc/apm2/card]
     network_mode: service:n3
     restart: "no"
     environment: *n3
-    volumes: *n3-volumes
-    depends_on:
-      n3-postgres: {condition: service_healthy}
-  n3-consensus:
+    volumes:
+      ["n3-run:/run/apm2", "n3-data:/var/lib/apm2", "cluster:/etc/apm2/cluster:ro",
+       "n3-keys:/etc/apm2/keys",
+       "n3-card:/etc/apm2/card"]
+    depends_on: [n3-postgres]
+  n3-backup:
     <<: *service
-    command: [apm2-consensus]
+    command: [keep-backup]
     network_mode: service:n3
     environment: *n3
-    volumes: *n3-volumes
+    volumes:
+      ["n3-run:/run/apm2", "n3-data:/var/lib/apm2", "cluster:/etc/apm2/cluster:ro",
+       "n3-keys:/etc/apm2/keys:ro",
+       "${APM2_BACKUPS:-backups}-n3:/backup"]
+    depends_on:
+      n3-prepare: {condition: service_completed_successfully}
+      genesis: {condition: service_completed_successfully}
+  n3-consensus:
+    <<: *service
+    command: [start-consensus]
+    network_mode: service:n3
+    environment: *n3
+    volumes:
+      ["n3-run:/run/apm2", "n3-data:/var/lib/apm2", "cluster:/etc/apm2/cluster:ro",
+       "n3-keys:/etc/apm2/keys"]
     depends_on:
       n3-prepare: {condition: service_completed_successfully}
       genesis: {condition: service_completed_successfully}
@@ -252,7 +350,9 @@ services:
     command: [apm2-anti-entropy]
     network_mode: service:n3
     environment: *n3
-    volumes: *n3-volumes
+    volumes:
+      ["n3-run:/run/apm2", "n3-data:/var/lib/apm2", "cluster:/etc/apm2/cluster:ro",
+       "n3-keys:/etc/apm2/keys"]
     depends_on:
       n3-prepare: {condition: service_completed_successfully}
       genesis: {condition: service_completed_successfully}
@@ -262,7 +362,8 @@ services:
     command: [apm2-schema-registry]
     network_mode: service:n3
     environment: *n3
-    volumes: *n3-volumes
+    volumes:
+      ["n3-run:/run/apm2", "n3-data:/var/lib/apm2", "cluster:/etc/apm2/cluster:ro"]
     depends_on:
       n3-prepare: {condition: service_completed_successfully}
       genesis: {condition: service_completed_successfully}
@@ -272,7 +373,8 @@ services:
     command: [apm2-byzantine-monitor]
     network_mode: service:n3
     environment: *n3
-    volumes: *n3-volumes
+    volumes:
+      ["n3-run:/run/apm2", "n3-data:/var/lib/apm2", "cluster:/etc/apm2/cluster:ro"]
     depends_on:
       n3-prepare: {condition: service_completed_successfully}
       genesis: {condition: service_completed_successfully}
@@ -282,11 +384,26 @@ services:
     command: [apm2-metrics-exporter]
     network_mode: service:n3
     environment: *n3
-    volumes: *n3-volumes
+    volumes:
+      ["n3-run:/run/apm2", "n3-data:/var/lib/apm2", "cluster:/etc/apm2/cluster:ro",
+       "${APM2_BACKUPS:-backups}-n3:/backup:ro"]
     depends_on:
       n3-prepare: {condition: service_completed_successfully}
       genesis: {condition: service_completed_successfully}
     healthcheck: {<<: *health, test: [CMD, http-ok, "9470", /livez]}
+  toolbox-n3:
+    <<: *limits
+    image: ${APM2_TOOLBOX_IMAGE:-apm2-toolbox}
+    build: {context: ../.., dockerfile: deploy/image/Dockerfile, target: toolbox}
+    profiles: [toolbox]
+    command: [bash]
+    environment: {<<: *n3, APM2_KEY: /secure/operator.pem}
+    volumes:
+      ["n3-run:/run/apm2", "n3-data:/var/lib/apm2", "cluster:/etc/apm2/cluster:ro",
+       "n3-keys:/etc/apm2/keys",
+       "${APM2_BACKUPS:-backups}-n3:/backup",
+       "secure:/secure"]
+    tmpfs: [/tmp]
 
   # ---- n4 ----
 
@@ -305,32 +422,51 @@ services:
       APM2_KEY_FILE: /etc/apm2/keys/n4.pem
       APM2_GENESIS: /etc/apm2/cluster/genesis.json
       APM2_DATABASE: host=/run/apm2 user=apm2 dbname=apm2
-    volumes: &n4-volumes
-      ["n4-run:/run/apm2", "n4-data:/var/lib/apm2", "n4-keys:/etc/apm2/keys", "cluster:/etc/apm2/cluster"]
+      APM2_BACKUP: /backup/n4.db # written each day; an alert watches its age
+    volumes:
+      ["n4-run:/run/apm2", "n4-data:/var/lib/apm2", "cluster:/etc/apm2/cluster:ro",
+       "n4-keys:/etc/apm2/keys",
+       "${APM2_BACKUPS:-backups}-n4:/backup"]
   n4-postgres:
     <<: *service
     image: ${APM2_POSTGRES_IMAGE:-apm2-postgres}
     build: {context: ../.., dockerfile: deploy/image/Dockerfile, target: postgres}
-    network_mode: service:n4
+    network_mode: none # its socket is in a volume
     volumes: ["n4-run:/run/apm2", "n4-data:/var/lib/apm2"]
     tmpfs: [/tmp]
     stop_signal: SIGINT
-    healthcheck: {<<: *health, test: [CMD, pg_isready, -q, -h, /run/apm2], interval: 2s}
-  n4-prepare: # keys, once, and the tables of this version
+    healthcheck: {<<: *health, test: [CMD, pg_isready, -q, -h, /run/apm2]}
+  n4-prepare: # keys, once, and the tables of this version; waits for the database
     <<: *service
-    command: [prepare-node]
+    command: [prepare-node, /etc/apm2/card]
     network_mode: service:n4
     restart: "no"
     environment: *n4
-    volumes: *n4-volumes
-    depends_on:
-      n4-postgres: {condition: service_healthy}
-  n4-consensus:
+    volumes:
+      ["n4-run:/run/apm2", "n4-data:/var/lib/apm2", "cluster:/etc/apm2/cluster:ro",
+       "n4-keys:/etc/apm2/keys",
+       "n4-card:/etc/apm2/card"]
+    depends_on: [n4-postgres]
+  n4-backup:
     <<: *service
-    command: [apm2-consensus]
+    command: [keep-backup]
     network_mode: service:n4
     environment: *n4
-    volumes: *n4-volumes
+    volumes:
+      ["n4-run:/run/apm2", "n4-data:/var/lib/apm2", "cluster:/etc/apm2/cluster:ro",
+       "n4-keys:/etc/apm2/keys:ro",
+       "${APM2_BACKUPS:-backups}-n4:/backup"]
+    depends_on:
+      n4-prepare: {condition: service_completed_successfully}
+      genesis: {condition: service_completed_successfully}
+  n4-consensus:
+    <<: *service
+    command: [start-consensus]
+    network_mode: service:n4
+    environment: *n4
+    volumes:
+      ["n4-run:/run/apm2", "n4-data:/var/lib/apm2", "cluster:/etc/apm2/cluster:ro",
+       "n4-keys:/etc/apm2/keys"]
     depends_on:
       n4-prepare: {condition: service_completed_successfully}
       genesis: {condition: service_completed_successfully}
@@ -340,7 +476,9 @@ services:
     command: [apm2-anti-entropy]
     network_mode: service:n4
     environment: *n4
-    volumes: *n4-volumes
+    volumes:
+      ["n4-run:/run/apm2", "n4-data:/var/lib/apm2", "cluster:/etc/apm2/cluster:ro",
+       "n4-keys:/etc/apm2/keys"]
     depends_on:
       n4-prepare: {condition: service_completed_successfully}
       genesis: {condition: service_completed_successfully}
@@ -350,7 +488,8 @@ services:
     command: [apm2-schema-registry]
     network_mode: service:n4
     environment: *n4
-    volumes: *n4-volumes
+    volumes:
+      ["n4-run:/run/apm2", "n4-data:/var/lib/apm2", "cluster:/etc/apm2/cluster:ro"]
     depends_on:
       n4-prepare: {condition: service_completed_successfully}
       genesis: {condition: service_completed_successfully}
@@ -360,7 +499,8 @@ services:
     command: [apm2-byzantine-monitor]
     network_mode: service:n4
     environment: *n4
-    volumes: *n4-volumes
+    volumes:
+      ["n4-run:/run/apm2", "n4-data:/var/lib/apm2", "cluster:/etc/apm2/cluster:ro"]
     depends_on:
       n4-prepare: {condition: service_completed_successfully}
       genesis: {condition: service_completed_successfully}
@@ -370,11 +510,26 @@ services:
     command: [apm2-metrics-exporter]
     network_mode: service:n4
     environment: *n4
-    volumes: *n4-volumes
+    volumes:
+      ["n4-run:/run/apm2", "n4-data:/var/lib/apm2", "cluster:/etc/apm2/cluster:ro",
+       "${APM2_BACKUPS:-backups}-n4:/backup:ro"]
     depends_on:
       n4-prepare: {condition: service_completed_successfully}
       genesis: {condition: service_completed_successfully}
     healthcheck: {<<: *health, test: [CMD, http-ok, "9470", /livez]}
+  toolbox-n4:
+    <<: *limits
+    image: ${APM2_TOOLBOX_IMAGE:-apm2-toolbox}
+    build: {context: ../.., dockerfile: deploy/image/Dockerfile, target: toolbox}
+    profiles: [toolbox]
+    command: [bash]
+    environment: {<<: *n4, APM2_KEY: /secure/operator.pem}
+    volumes:
+      ["n4-run:/run/apm2", "n4-data:/var/lib/apm2", "cluster:/etc/apm2/cluster:ro",
+       "n4-keys:/etc/apm2/keys",
+       "${APM2_BACKUPS:-backups}-n4:/backup",
+       "secure:/secure"]
+    tmpfs: [/tmp]
 
   # ---- for all nodes ----
 
@@ -382,7 +537,14 @@ services:
     <<: *service
     command: [prepare-cluster, n1, n2, n3, n4]
     restart: "no"
-    volumes: ["operator:/var/lib/apm2", "cluster:/etc/apm2/cluster"]
+    volumes:
+      - operator:/var/lib/apm2
+      - secure:/secure
+      - cluster:/etc/apm2/cluster
+      - n1-card:/etc/apm2/cards/n1:ro
+      - n2-card:/etc/apm2/cards/n2:ro
+      - n3-card:/etc/apm2/cards/n3:ro
+      - n4-card:/etc/apm2/cards/n4:ro
     depends_on:
       n1-prepare: {condition: service_completed_successfully}
       n2-prepare: {condition: service_completed_successfully}
@@ -394,38 +556,56 @@ services:
     build: {context: ../.., dockerfile: deploy/image/Dockerfile, target: toolbox}
     profiles: [toolbox]
     command: [bash]
-    environment: {APM2_CLUSTER: /etc/apm2/cluster/genesis.json, APM2_KEY: /var/lib/apm2/operator.pem}
-    volumes: ["operator:/var/lib/apm2", "cluster:/etc/apm2/cluster"]
+    environment: {APM2_CLUSTER: /etc/apm2/cluster/genesis.json, APM2_KEY: /secure/operator.pem}
+    volumes: ["operator:/var/lib/apm2", "secure:/secure", "cluster:/etc/apm2/cluster:ro"]
     tmpfs: [/tmp]
   prometheus:
     <<: *limits
     image: ${APM2_MONITORING_IMAGE:-apm2-monitoring}
     build: {context: ../.., dockerfile: deploy/image/Dockerfile, target: monitoring}
     profiles: [monitoring]
-    command: [prometheus, --config.file=/etc/prometheus/prometheus.yml, --storage.tsdb.path=/tmp/data]
-    ports: ["127.0.0.1:${APM2_PROMETHEUS_PORT:-9490}:9090"]
-    tmpfs: [/tmp]
+    restart: unless-stopped
+    command: [start-prometheus, n1, n2, n3, n4]
+    ports:
+      - 127.0.0.1:${APM2_PROMETHEUS_PORT:-9490}:9090
+      - 127.0.0.1:${APM2_ALERTMANAGER_PORT:-9493}:9093 # Alertmanager shares this address
+    volumes: ["prometheus:/var/lib/apm2"]
+    tmpfs: ["/tmp:size=16m"]
   alertmanager:
     <<: *limits
     image: ${APM2_MONITORING_IMAGE:-apm2-monitoring}
     profiles: [monitoring]
-    command: [prometheus-alertmanager, --config.file=/etc/prometheus/alertmanager.yml,
-              --storage.path=/tmp/alerts, "--cluster.listen-address="]
+    restart: unless-stopped
+    command: [start-alert-delivery]
     network_mode: service:prometheus
-    tmpfs: [/tmp]
+    environment: {ALERT_WEBHOOK: "${APM2_ALERT_WEBHOOK:-}"}
+    volumes: ["alertmanager:/var/lib/apm2", "${APM2_ALERT_CONFIG:-alert-config}:/etc/apm2:ro"]
+    tmpfs: ["/tmp:size=16m"]
 
 volumes:
-  cluster: {} # what is no secret: cards and genesis
-  operator: {} # the keys of the one who tries it out
+  alert-config: {} # empty: APM2_ALERT_CONFIG puts a folder in its place
+  alertmanager: {} # silences, and what was sent
+  prometheus: {}
+  cluster: {} # the genesis file
+  operator: {} # the T0 keys, and the original of the genesis file
+  secure: {} # the operator's key, and what the runbook keeps in /secure
+  backups-n1: {}
+  n1-card: {}
   n1-data: {}
   n1-keys: {}
   n1-run: {driver_opts: {type: tmpfs, device: tmpfs, o: "size=64m,uid=901,gid=901,mode=0700"}}
+  backups-n2: {}
+  n2-card: {}
   n2-data: {}
   n2-keys: {}
   n2-run: {driver_opts: {type: tmpfs, device: tmpfs, o: "size=64m,uid=901,gid=901,mode=0700"}}
+  backups-n3: {}
+  n3-card: {}
   n3-data: {}
   n3-keys: {}
   n3-run: {driver_opts: {type: tmpfs, device: tmpfs, o: "size=64m,uid=901,gid=901,mode=0700"}}
+  backups-n4: {}
+  n4-card: {}
   n4-data: {}
   n4-keys: {}
   n4-run: {driver_opts: {type: tmpfs, device: tmpfs, o: "size=64m,uid=901,gid=901,mode=0700"}}

@@ -7,15 +7,18 @@ def limit: split(" ") | {alert: .[0], severity: .[1], comparison: .[2], number: 
 
 def colour: if .severity == "critical" then "red" else "orange" end;
 
-# Grafana colours from a value upwards. More than none is one. What is bad below a number, or at one,
-# is so up to the next whole one.
+# Where a lower limit no longer holds: at its number, or for "==" at the next whole one.
+def ends: if .comparison == "<" then .number else .number + 1 end;
+
+# Grafana colours from a value upwards, so a colour begins where the limit before it ends. More than
+# none is one.
 def steps($limits):
     ($limits | map(select(.comparison == ">") | {color: colour, value: (if .number == 0 then 1 else .number end)})) as $above
     | ($limits | map(select(.comparison != ">")) | sort_by(.number, .comparison != "<")) as $below
     | if ($below | length) > 0 then
         [{color: ($below[0] | colour), value: null}]
-        + [range(1; $below | length) as $i | {color: ($below[$i] | colour), value: $below[$i].number}]
-        + [{color: "green", value: (($below | last).number + 1)}]
+        + [range(1; $below | length) as $i | {color: ($below[$i] | colour), value: ($below[$i - 1] | ends)}]
+        + [{color: "green", value: ($below | last | ends)}]
       else
         [{color: "green", value: null}] + ($above | sort_by(.value))
       end;

@@ -49,14 +49,16 @@ tests:
   # All nodes lack a quorum, within a minute; in cluster d only n1 is cut off.
   - interval: 15s
     input_series:
-      - {series: 'apm2_consensus_validators_active{cluster="c", node_id="n1"}', values: '4x3 2x20 4x20'}
-      - {series: 'apm2_consensus_validators_active{cluster="c", node_id="n2"}', values: '4x3 2x20 4x20'}
-      - {series: 'apm2_consensus_quorum_size{cluster="c", node_id="n1"}', values: '3x60'}
-      - {series: 'apm2_consensus_quorum_size{cluster="c", node_id="n2"}', values: '3x60'}
-      - {series: 'apm2_consensus_validators_active{cluster="d", node_id="n1"}', values: '1x60'}
-      - {series: 'apm2_consensus_validators_active{cluster="d", node_id="n2"}', values: '4x60'}
-      - {series: 'apm2_consensus_quorum_size{cluster="d", node_id="n1"}', values: '3x60'}
-      - {series: 'apm2_consensus_quorum_size{cluster="d", node_id="n2"}', values: '3x60'}
+      - {series: 'apm2_consensus_validators_active{cluster="c", instance="n1"}', values: '4x3 2x20 4x20'}
+      - {series: 'apm2_consensus_validators_active{cluster="c", instance="n2"}', values: '4x3 2x20 4x20'}
+      - {series: 'apm2_consensus_quorum_size{cluster="c", instance="n1"}', values: '3x60'}
+      - {series: 'apm2_consensus_quorum_size{cluster="c", instance="n2"}', values: '3x60'}
+      - {series: 'apm2_consensus_validators_active{cluster="d", instance="n1"}', values: '1x60'}
+      - {series: 'apm2_consensus_validators_active{cluster="d", instance="n2"}', values: '4x60'}
+      - {series: 'apm2_consensus_quorum_size{cluster="d", instance="n1"}', values: '3x60'}
+      - {series: 'apm2_consensus_quorum_size{cluster="d", instance="n2"}', values: '3x60'}
+      - {series: 'apm2_consensus_validators_active{cluster="d", instance="n3"}', values: '4x60'}
+      - {series: 'apm2_consensus_quorum_size{cluster="d", instance="n3"}', values: '3x60'}
     alert_rule_test:
       - {alertname: ConsensusQuorumLost, eval_time: 45s, exp_alerts: []}
       - alertname: ConsensusQuorumLost
@@ -70,6 +72,37 @@ tests:
               runbook: consensusquorumlost
       - {alertname: ConsensusQuorumLost, eval_time: 7m, exp_alerts: []}
       - {alertname: ConsensusNoReserve, eval_time: 7m, exp_alerts: []}
+
+  # In c, consensus ends on all nodes, and nobody is left to say so; in d on the one that is watched.
+  - interval: 10s
+    input_series:
+      - {series: 'apm2_consensus_validators_active{cluster="c", instance="n1"}', values: '4x9 stale'}
+      - {series: 'apm2_consensus_quorum_size{cluster="c", instance="n1"}', values: '3x9 stale'}
+      - {series: 'apm2_service_up{cluster="c", instance="n1", service="consensus"}', values: '1x9 0x40'}
+      - {series: 'apm2_service_up{cluster="c", instance="n2", service="consensus"}', values: '1x9 0x40'}
+      - {series: 'apm2_consensus_validators_active{cluster="d", instance="n1"}', values: '4x9 stale'}
+      - {series: 'apm2_consensus_quorum_size{cluster="d", instance="n1"}', values: '3x9 stale'}
+      - {series: 'apm2_service_up{cluster="d", instance="n1", service="consensus"}', values: '1x9 0x40'}
+    promql_expr_test:
+      - expr: ALERTS{alertname=~"ConsensusQuorumLost|ConsensusNoReserve|Apm2MetricsAbsent", alertstate="firing"}
+        eval_time: 3m
+        exp_samples:
+          - {labels: 'ALERTS{alertname="ConsensusQuorumLost", alertstate="firing", cluster="c", severity="critical"}', value: 1}
+          - {labels: 'ALERTS{alertname="ConsensusNoReserve", alertstate="firing", cluster="d", severity="warning"}', value: 1}
+
+  # Three hosts are gone, and then consensus ends on the fourth: the alert goes on.
+  - interval: 10s
+    input_series:
+      - {series: 'apm2_consensus_validators_active{cluster="c", instance="n1"}', values: '1x9 stale'}
+      - {series: 'apm2_consensus_quorum_size{cluster="c", instance="n1"}', values: '3x9 stale'}
+      - {series: 'apm2_service_up{cluster="c", instance="n1", service="consensus"}', values: '1x9 0x40'}
+      - {series: 'up{job="apm2", cluster="c", instance="n2"}', values: '0x50'}
+      - {series: 'up{job="apm2", cluster="c", instance="n3"}', values: '0x50'}
+      - {series: 'up{job="apm2", cluster="c", instance="n4"}', values: '0x50'}
+    promql_expr_test:
+      - expr: count(ALERTS{alertname="ConsensusQuorumLost", alertstate="firing"})
+        eval_time: 3m
+        exp_samples: [{labels: '{}', value: 1}]
 
   # n1: 2 % of the blocks above 0.5 s. n2: above 2 s. n3: above 2 s, but just a few blocks.
   - interval: 15s
@@ -207,8 +240,23 @@ tests:
           - {labels: 'ALERTS{alertname="Apm2NodeDown", alertstate="firing", cluster="c", instance="n1:9470", job="apm2", severity="warning"}', value: 1}
           - {labels: 'ALERTS{alertname="Apm2PostgresDown", alertstate="firing", cluster="c", node_id="n2", severity="warning"}', value: 1}
           - {labels: 'ALERTS{alertname="Apm2ClockSkew", alertstate="firing", cluster="c", node_id="n3", severity="warning"}', value: 1}
-          - {labels: 'ALERTS{alertname="Apm2MetricsAbsent", alertstate="firing", severity="critical"}', value: 1}
+          - {labels: 'ALERTS{alertname="Apm2MetricsAbsent", alertstate="firing", cluster="c", severity="critical"}', value: 1}
           - {labels: 'ALERTS{alertname="Apm2Watchdog", alertstate="firing", severity="none"}', value: 1}
+
+  # 1.9 GiB and 31 MiB are too little, 2.1 GiB are enough, and so is room that came back.
+  - interval: 1m
+    input_series:
+      - {series: 'apm2_disk_free_bytes{cluster="c", node_id="n1"}', values: '2254857830x10'}
+      - {series: 'apm2_disk_free_bytes{cluster="c", node_id="n2"}', values: '2040109465x10'}
+      - {series: 'apm2_disk_free_bytes{cluster="c", node_id="n3"}', values: '32505856x10'}
+      - {series: 'apm2_disk_free_bytes{cluster="c", node_id="n4"}', values: '9e9x3 2040109465x2 9e9x4'}
+    promql_expr_test:
+      - expr: ALERTS{alertname="Apm2DiskFull", alertstate="firing"}
+        eval_time: 8m
+        exp_samples:
+          - {labels: 'ALERTS{alertname="Apm2DiskFull", alertstate="firing", cluster="c", node_id="n2", severity="warning"}', value: 1}
+          - {labels: 'ALERTS{alertname="Apm2DiskFull", alertstate="firing", cluster="c", node_id="n3", severity="warning"}', value: 1}
+          - {labels: 'ALERTS{alertname="Apm2DiskFull", alertstate="firing", cluster="c", node_id="n3", severity="critical"}', value: 1}
 
   # The time begins at 0. n1's last backup is a day old then, n2's three days. n3 never had one, so
   # its time is far back, too; n4 makes one in time.
@@ -227,3 +275,55 @@ tests:
       - expr: ALERTS{alertname="Apm2BackupOld", alertstate="firing"}
         eval_time: 80m
         exp_samples: []
+
+  # Times in the future: n1's by a year, n2's by what clocks differ.
+  - interval: 1m
+    input_series:
+      - {series: 'apm2_backup_time_seconds{cluster="c", node_id="n1"}', values: '31536000x110'}
+      - {series: 'apm2_backup_time_seconds{cluster="c", node_id="n2"}', values: '120+60x110'}
+    promql_expr_test:
+      - expr: ALERTS{alertname="Apm2BackupOld", alertstate="firing"}
+        eval_time: 100m
+        exp_samples:
+          - {labels: 'ALERTS{alertname="Apm2BackupOld", alertstate="firing", cluster="c", node_id="n1", severity="warning"}', value: 1}
+
+  # c reports. The nodes of d never answered, and those of e are no targets any more.
+  - interval: 10s
+    input_series:
+      - {series: 'up{job="apm2", cluster="c", instance="n1"}', values: '1x30'}
+      - {series: 'apm2_service_up{cluster="c", instance="n1"}', values: '1x30'}
+      - {series: 'up{job="apm2", cluster="d", instance="n1"}', values: '0x30'}
+      - {series: 'up{job="apm2", cluster="e", instance="n1"}', values: '1x5 stale'}
+      - {series: 'apm2_service_up{cluster="e", instance="n1"}', values: '1x5 stale'}
+    promql_expr_test:
+      - expr: count by (cluster) (ALERTS{alertname="Apm2MetricsAbsent", alertstate="firing"})
+        eval_time: 90s
+        exp_samples: [{labels: '{cluster="d"}', value: 1}, {labels: '{cluster="e"}', value: 1}]
+
+  # Nothing is watched at all.
+  - promql_expr_test:
+      - expr: count by (cluster) (ALERTS{alertname="Apm2MetricsAbsent", alertstate="firing"})
+        eval_time: 30s
+        exp_samples: [{labels: '{}', value: 1}]
+
+  # In Kubernetes, a pod that is deleted or waits for a host is no target. n1 stays away, and n2 comes
+  # back. The host n3 was taken from the list by hand. In d, the last pod says that all four work.
+  - interval: 10s
+    input_series:
+      - {series: 'up{job="apm2", cluster="c", instance="n1", pod="n1"}', values: '1x5 stale'}
+      - {series: 'up{job="apm2", cluster="c", instance="n2", pod="n2"}', values: '1x5 stale _x5 1x60'}
+      - {series: 'up{job="apm2", cluster="c", instance="n3"}', values: '1x5 stale'}
+      - {series: 'up{job="apm2", cluster="d", instance="n1", pod="n1"}', values: '1x5 stale'}
+      - {series: 'up{job="apm2", cluster="d", instance="n2", pod="n2"}', values: '1x5 stale'}
+      - {series: 'apm2_consensus_validators_active{cluster="d", instance="n3"}', values: '4x70'}
+      - {series: 'apm2_consensus_quorum_size{cluster="d", instance="n3"}', values: '3x70'}
+    promql_expr_test:
+      - expr: count by (instance) (ALERTS{alertname="Apm2NodeDown", alertstate="firing", cluster="c"})
+        eval_time: 90s
+        exp_samples: [{labels: '{instance="n1"}', value: 1}, {labels: '{instance="n2"}', value: 1}]
+      - expr: count by (instance) (ALERTS{alertname="Apm2NodeDown", alertstate="firing", cluster="c"})
+        eval_time: 10m
+        exp_samples: [{labels: '{instance="n1"}', value: 1}]
+      - expr: count by (cluster) (ALERTS{alertname="ConsensusQuorumLost", alertstate="firing"})
+        eval_time: 90s
+        exp_samples: [{labels: '{cluster="d"}', value: 1}]

@@ -1,8 +1,16 @@
 # Alerts for an APM2 cluster: for rule_files in Prometheus. Alertmanager only routes them.
 #
-# Every node reports on the cluster as it sees it. Rules about the cluster take the best view, so
-# that one node that is cut off does not report a lost quorum. Rules about a node keep its name.
+# Every node reports on the cluster as it sees it, and may be cut off, or lie. So rules about the
+# cluster are quiet only if more than half of the nodes that report say that all is well. A node counts
+# once, by `instance`: Prometheus sets that label, while a node can give itself any `node_id`.
+#
+# Rules about a node keep its name. They judge each instance by itself and keep only the labels that
+# they name, so that no node can cover up another's numbers.
 # A ratio or a percentile counts only when there is enough to count.
+#
+# A message arrives within a minute of its condition: up to 20 s until a node that is silent is seen,
+# 10 s until the rule looks, 20 s for which it waits, and 10 s in Alertmanager. Where a rule waits
+# longer, that time belongs to the condition.
 #
 # Scrape every 15 s at most: a window of one minute needs four samples. The label `cluster` comes
 # from the scrape configuration (prometheus.yml beside this file).
@@ -12,23 +20,52 @@ groups:
     rules:
       - record: apm2:leader_elections:increase1m
         expr: |
-          sum by (cluster, node_id) (
-            increase(apm2_consensus_leader_elections_total{reason!~"rotation|bootstrap"}[1m]))
-      # Working validators beyond a quorum.
+          max by (cluster, node_id) (sum by (cluster, instance, node_id) (
+            increase(apm2_consensus_leader_elections_total{reason!~"rotation|bootstrap"}[1m])))
+      # Working validators beyond a quorum, as each node sees it. The bounds keep out NaN and infinity.
+      - record: apm2:validators_spare:seen
+        expr: |
+          min by (cluster, instance) (
+            clamp(apm2_consensus_validators_active - apm2_consensus_quorum_size, -1000, 1000) >= -1000)
+      # The same, from what Prometheus sees: those that are known to be down, or whose hosts do not
+      # answer, are taken from what the last known quorum tolerates.
+      - record: apm2:validators_spare:inferred
+        expr: |
+          floor((min by (cluster) (last_over_time(apm2_consensus_quorum_size[1d]) >= 1) - 1) / 2)
+          - on (cluster) count by (cluster) (group by (cluster, instance) (
+            apm2_service_up{service="consensus"} == 0 or up{job="apm2"} == 0
+            or last_over_time(up{job="apm2", pod!=""}[1d]) unless on (cluster, instance) up{job="apm2"}))
+      # The median of the views; of two in the middle, the lower. An even number gets one more view
+      # below all others, because `quantile` would take the mean of the two. What is inferred counts
+      # only if fewer than two nodes are left that could tell.
       - record: apm2:validators_spare
-        expr: max by (cluster) (apm2_consensus_validators_active - apm2_consensus_quorum_size)
+        expr: |
+          min by (cluster) (
+            quantile by (cluster) (0.5,
+              apm2:validators_spare:seen
+              or (count by (cluster) (apm2:validators_spare:seen) % 2 == 0) - 1000)
+            or label_replace(apm2:validators_spare:inferred, "view", "inferred", "", "")
+               unless on (cluster) count by (cluster) (apm2:validators_spare:seen) >= 2)
       - record: apm2:finalization_latency:p99_5m
         expr: |
-          histogram_quantile(0.99, sum by (cluster, node_id, le) (
-            rate(apm2_consensus_finalization_latency_seconds_bucket[5m])))
-          and on (cluster, node_id)
-          increase(apm2_consensus_finalization_latency_seconds_count[5m]) >= 20
+          max by (cluster, node_id) (
+            histogram_quantile(0.99, sum by (cluster, instance, node_id, le) (
+              rate(apm2_consensus_finalization_latency_seconds_bucket[5m])))
+            and on (cluster, instance, node_id)
+            increase(apm2_consensus_finalization_latency_seconds_count[5m]) >= 20)
       # A proposal succeeds when its block is committed.
       - record: apm2:proposals_failed:ratio5m
         expr: |
-          sum by (cluster, node_id) (
-            increase(apm2_consensus_proposals_total{outcome!="committed"}[5m]))
-          / (sum by (cluster, node_id) (increase(apm2_consensus_proposals_total[5m])) >= 20)
+          max by (cluster, node_id) (
+            sum by (cluster, instance, node_id) (
+              increase(apm2_consensus_proposals_total{outcome!="committed"}[5m]))
+            / (sum by (cluster, instance, node_id) (increase(apm2_consensus_proposals_total[5m])) >= 20))
+      # The events that wait, at each node that has committed nothing for a minute.
+      - record: apm2:pending_transactions:stalled
+        expr: |
+          max by (cluster, instance) (apm2_consensus_pending_transactions) > 0
+          and max by (cluster, instance) (
+            increase(apm2_consensus_proposals_total{outcome="committed"}[1m])) == 0
 
       - alert: ConsensusNoLeader
         expr: apm2:leader_elections:increase1m > 5
@@ -48,7 +85,7 @@ groups:
         annotations: *no_leader
       - alert: ConsensusNoLeaderPersists
         expr: apm2:leader_elections:increase1m > 5
-        for: 15m
+        for: 15m # the condition
         labels: {severity: critical}
         annotations: *no_leader
 
@@ -63,7 +100,7 @@ groups:
           runbook: consensusquorumlost
       - alert: ConsensusNoReserve
         expr: apm2:validators_spare == 0
-        for: 1m
+        for: 20s
         labels: {severity: warning}
         annotations:
           summary: "Just a quorum of validators works"
@@ -73,7 +110,7 @@ groups:
 
       - alert: HighFinalizationLatency
         expr: apm2:finalization_latency:p99_5m > 0.5
-        for: 5m
+        for: 5m # the condition
         labels: {severity: warning}
         annotations: &latency
           summary: "{{ $labels.node_id }}: blocks take {{ $value | humanizeDuration }} to be final (p99)"
@@ -82,17 +119,17 @@ groups:
           runbook: highfinalizationlatency
       - alert: HighFinalizationLatency
         expr: apm2:finalization_latency:p99_5m > 2
-        for: 1m
+        for: 20s
         labels: {severity: critical}
         annotations: *latency
 
       - alert: ConsensusStalled
         expr: |
-          min by (cluster) (apm2_consensus_pending_transactions) > 0
-          and on (cluster) max by (cluster) (
-            increase(apm2_consensus_proposals_total{outcome="committed"}[1m])) == 0
+          min by (cluster) (apm2:pending_transactions:stalled)
+          and 2 * count by (cluster) (apm2:pending_transactions:stalled)
+            >= count by (cluster) (group by (cluster, instance) (apm2_consensus_pending_transactions))
           and on (cluster) apm2:validators_spare >= 0
-        for: 30s
+        for: 20s
         labels: {severity: warning}
         annotations:
           summary: "There is a quorum, but nothing is decided; {{ $value }} events wait"
@@ -102,7 +139,7 @@ groups:
 
       - alert: HighProposalRejectionRate
         expr: apm2:proposals_failed:ratio5m > 0.05
-        for: 1m
+        for: 20s
         labels: {severity: warning}
         annotations: &rejected
           summary: "{{ $labels.node_id }}: {{ $value | humanizePercentage }} of the proposals failed"
@@ -111,7 +148,7 @@ groups:
           runbook: highproposalrejectionrate
       - alert: HighProposalRejectionRate
         expr: apm2:proposals_failed:ratio5m > 0.1
-        for: 1m
+        for: 20s
         labels: {severity: critical}
         annotations: *rejected
 
@@ -119,11 +156,17 @@ groups:
     interval: 10s
     rules:
       - record: apm2:conflicts:increase1h
-        expr: sum by (cluster, node_id) (increase(apm2_antientropy_conflicts_total[1h]))
+        expr: |
+          max by (cluster, node_id) (
+            sum by (cluster, instance, node_id) (increase(apm2_antientropy_conflicts_total[1h])))
 
-      # Until an operator has acknowledged the evidence on every node.
+      # Until an operator has acknowledged the evidence on every node. One node is enough: it may be the
+      # only one that has the evidence, and `byzantine-evidence verify` shows whether that is true.
       - alert: ByzantineFaultDetected
-        expr: max by (cluster, fault_type) (apm2_byzantine_evidence_unacknowledged) > 0
+        # Each type is a message of its own, so a node must not be able to invent types.
+        expr: |
+          max by (cluster, fault_type) (apm2_byzantine_evidence_unacknowledged{
+            fault_type=~"equivocation|invalid_signature|quorum_forgery|replay"}) > 0
         labels: {severity: critical, security: byzantine}
         annotations:
           summary: "There is evidence of a faulty validator: {{ $labels.fault_type }}"
@@ -133,7 +176,7 @@ groups:
 
       - alert: AntiEntropyDivergence
         expr: apm2:conflicts:increase1h > 100
-        for: 1m
+        for: 20s
         labels: {severity: warning}
         annotations: &conflicts
           summary: "{{ $labels.node_id }} merged {{ $value | printf `%.0f` }} conflicts in an hour"
@@ -142,15 +185,15 @@ groups:
           runbook: antientropydivergence
       - alert: AntiEntropyDivergence
         expr: apm2:conflicts:increase1h > 500
-        for: 1m
+        for: 20s
         labels: {severity: critical}
         annotations: *conflicts
 
       - alert: SchemaRegistryEmpty
         expr: |
-          apm2_schema_registry_entries == 0
-          and on (cluster, node_id) apm2_service_up{service="schema-registry"} == 1
-        for: 1m
+          min by (cluster, job, instance, node_id) (apm2_schema_registry_entries) == 0
+          and on (cluster, instance, node_id) apm2_service_up{service="schema-registry"} == 1
+        for: 20s
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.node_id }} has no schemas"
@@ -161,18 +204,24 @@ groups:
   - name: apm2-node
     interval: 10s
     rules:
+      # In Kubernetes, a pod that is deleted or waits for a host is no target. It is missed for a day.
       - alert: Apm2NodeDown
-        expr: up{job="apm2"} == 0
-        for: 1m
+        expr: |
+          up{job="apm2"} == 0
+          or last_over_time(up{job="apm2", pod!=""}[1d]) unless on (cluster, instance) up{job="apm2"}
+        for: 20s
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} does not answer"
           description: "The host, its network, or the node's exporter is down."
           command: systemctl status apm2d
           runbook: apm2nodedown
+      # For each cluster that had a target within a day; without a cluster if there is none.
       - alert: Apm2MetricsAbsent
-        expr: absent(apm2_consensus_quorum_size)
-        for: 1m
+        expr: |
+          group by (cluster) (last_over_time(up{job="apm2"}[1d])) unless on (cluster) apm2_service_up
+          or absent(apm2_service_up) unless on () last_over_time(up{job="apm2"}[1d])
+        for: 20s
         labels: {severity: critical}
         annotations:
           summary: "No node reports metrics"
@@ -180,8 +229,8 @@ groups:
           command: apm2 consensus status
           runbook: apm2nodedown
       - alert: Apm2ServiceDown
-        expr: apm2_service_up == 0
-        for: 1m
+        expr: min by (cluster, job, instance, node_id, service) (apm2_service_up) == 0
+        for: 20s
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.node_id }}: {{ $labels.service }} does not answer"
@@ -189,8 +238,8 @@ groups:
           command: apm2 service list
           runbook: apm2servicedown
       - alert: Apm2PostgresDown
-        expr: min by (cluster, node_id) (apm2_pg_up) == 0
-        for: 1m
+        expr: min by (cluster, node_id) (apm2_pg_up == 0)
+        for: 20s
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.node_id }} can't reach its database"
@@ -201,24 +250,41 @@ groups:
       # one. Two others are needed to call it most.
       - alert: Apm2ClockSkew
         expr: |
-          abs(quantile by (cluster, node_id) (0.5, apm2_clock_offset_seconds)) > 0.5
-          and on (cluster, node_id) count by (cluster, node_id) (apm2_clock_offset_seconds) > 2
-        for: 1m
+          max by (cluster, node_id) (
+            abs(quantile by (cluster, instance, node_id) (0.5, apm2_clock_offset_seconds)) > 0.5
+            and count by (cluster, instance, node_id) (apm2_clock_offset_seconds) > 2)
+        for: 20s
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.node_id }}'s clock differs by {{ $value | humanizeDuration }} from most others"
           description: "Blocks of a leader with a wrong clock are refused."
           command: chronyc tracking
           runbook: apm2clockskew
+      # The limits of `apm2 doctor`. A node whose disk is full does not vote.
+      - alert: Apm2DiskFull
+        expr: min by (cluster, job, instance, node_id) (apm2_disk_free_bytes) < 2 * 1024 ^ 3
+        for: 20s
+        labels: {severity: warning}
+        annotations: &disk
+          summary: "{{ $labels.node_id }}: {{ $value | humanize1024 }}B are free for what the node writes"
+          description: "A node whose disk is full does not vote."
+          command: apm2 doctor
+          runbook: apm2diskfull
+      - alert: Apm2DiskFull
+        expr: min by (cluster, job, instance, node_id) (apm2_disk_free_bytes) < 32 * 1024 ^ 2
+        labels: {severity: critical}
+        annotations: *disk
       # The package writes one a day, and tries again each hour if that fails. A node that is younger
-      # than that has none yet.
+      # than that has none yet. A time in the future says nothing about the age of a backup.
       - alert: Apm2BackupOld
-        expr: time() - apm2_backup_time_seconds > 2 * 86400
-        for: 90m
+        expr: |
+          time() - min by (cluster, job, instance, node_id) (apm2_backup_time_seconds) > 2 * 86400
+          or min by (cluster, job, instance, node_id) (apm2_backup_time_seconds) - time() > 600
+        for: 90m # the condition
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.node_id }} has no backup of its ledger from the last two days"
-          description: "An export fails if a disk is full or the ledger is damaged."
+          description: "An export fails if a disk is full or the ledger is damaged. A date in the future does not count."
           command: journalctl -u apm2-backup
           runbook: apm2backupold
       # It always fires. If it stops arriving, the way from here to you is broken.

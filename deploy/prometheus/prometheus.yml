@@ -15,3 +15,6 @@ scrape_configs:
     static_configs:
       - targets: ["node1:9470", "node2:9470", "node3:9470", "node4:9470"]
         labels: {cluster: main}
+    # No node may report a series that only Prometheus and the rules make.
+    metric_relabel_configs:
+      - {source_labels: [__name__], regex: "up|ALERTS.*|.*:.*", action: drop}

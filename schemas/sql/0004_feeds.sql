@@ -41,7 +41,7 @@ CREATE TABLE feed_record (
     PRIMARY KEY (feed, seq)
 );
 CREATE INDEX feed_record_arrival ON feed_record (arrival);
-CREATE INDEX feed_record_kind ON feed_record (namespace, kind, arrival);
+CREATE INDEX feed_record_namespace ON feed_record (namespace, arrival);
 
 -- Signed heads, at every size at which a chunk may end.
 CREATE TABLE feed_head (

@@ -16,12 +16,12 @@ GRANT SELECT ON evidence_v1 TO apm2_byzantine_monitor, apm2_read;
 GRANT SELECT ON block_v1 TO apm2_byzantine_monitor;
 GRANT SELECT, UPDATE ON fence TO apm2_anti_entropy;
 GRANT SELECT ON chain TO apm2_anti_entropy;
-GRANT SELECT, INSERT, UPDATE ON feed TO apm2_anti_entropy;
-GRANT SELECT, INSERT ON feed_record, feed_head TO apm2_anti_entropy;
+GRANT SELECT, INSERT, UPDATE, DELETE ON feed TO apm2_anti_entropy;
+GRANT SELECT, INSERT, DELETE ON feed_record, feed_head TO apm2_anti_entropy;
 GRANT SELECT ON feed_v1, record_v1 TO apm2_anti_entropy, apm2_read;
 GRANT SELECT ON block_v1, segment_v1, bundle_v1, status_v1
     TO apm2_consensus, apm2_anti_entropy, apm2_read;
 GRANT SELECT ON schema_migration TO apm2_schema_registry;
 GRANT SELECT, UPDATE ON fence TO apm2_schema_registry;
-GRANT SELECT, INSERT ON schema_text TO apm2_schema_registry;
+GRANT SELECT, INSERT, DELETE ON schema_text TO apm2_schema_registry;
 GRANT SELECT ON schema_v1 TO apm2_schema_registry, apm2_read;

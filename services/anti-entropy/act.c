@@ -18,16 +18,22 @@ static bool is_known_schema(const struct genesis *genesis, const struct hash *sc
     return false;
 }
 
-static void mark_held(const struct anti_entropy *entropy, struct batch *batch)
+enum feed_held anti_entropy_held(void *entropy, const struct wire_feed_record *record)
+{
+    const struct genesis *genesis = ((const struct anti_entropy *)entropy)->genesis;
+
+    return is_known_schema(genesis, &record->schema) ? FEED_NOT_HELD : FEED_HELD_SCHEMA;
+}
+
+void anti_entropy_mark_held(struct anti_entropy *entropy, struct batch *batch)
 {
     size_t cursor = 0;
     struct span bytes;
 
     for (uint32_t i = 0; feed_records_next(buf_span(&batch->records), &cursor, &bytes); i++) {
         struct wire_feed_record record;
-        bool is_known = wire_decode_as(WIRE_feed_record, bytes, &record) == WIRE_OK &&
-                        is_known_schema(entropy->genesis, &record.schema);
-        batch->held[i] = is_known ? FEED_NOT_HELD : FEED_HELD_SCHEMA;
+        MUST(wire_decode_as(WIRE_feed_record, bytes, &record) == WIRE_OK); /* it was checked */
+        batch->held[i] = (uint8_t)anti_entropy_held(entropy, &record);
     }
 }
 
@@ -53,7 +59,7 @@ static void write_records(struct anti_entropy *entropy, const struct exchange_ac
     MUST(buf_append_span(&batch->records, action->write.records));
     memcpy(batch->head, action->write.head.data, action->write.head.size);
     batch->head_size = action->write.head.size;
-    mark_held(entropy, batch);
+    anti_entropy_mark_held(entropy, batch);
     (void)hlc_observe(&entropy->clock, last, clock_wall_ms()); /* one ahead is not followed */
     batch->done = on_written;
     batch->context = entropy;
@@ -81,7 +87,7 @@ static void on_read(void *context, enum apm_err err, const struct store_chunk *c
 
 static bool read_records(struct anti_entropy *entropy, const struct exchange_action *action)
 {
-    const struct store_chunk_reader reader = {&entropy->servings[action->peer], on_read};
+    const struct store_chunk_reader reader = {&entropy->servings[action->peer], on_read, NULL};
 
     return store_read_chunk(entropy->store, &action->read.id, action->read.from_seq, &reader) ==
            APM_OK;

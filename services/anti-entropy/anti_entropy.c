@@ -1,8 +1,6 @@
 /* Start, turns, drain and stop of the service, and what all its files use. */
 #include "services/anti-entropy/anti_entropy.h"
 
-#include <signal.h>
-
 #include "common/platform/os/clock.h"
 #include "common/platform/os/log.h"
 #include "common/pure/base/must.h"
@@ -75,17 +73,34 @@ void anti_entropy_count_conflicts(struct anti_entropy *entropy, const struct bat
             metric_add(entropy->env->metrics, METRIC_conflicts_total, i, batch->n_conflicts[i]);
 }
 
+/* Stamps rise within a feed. So when the wall clock was set back, whatever this feed still gets
+ * would be held back until the time has come again: perhaps for years. */
+static bool is_ahead(const struct anti_entropy *entropy, const struct feed *feed, uint64_t now_ms)
+{
+    return feed->moving == NULL && feed_hlc_ms(feed->edge.hlc_max) > now_ms + OWN_AHEAD_MAX_MS &&
+           feeds_of(&entropy->exchange.feeds, feed_name_of(feed).author) < FEEDS_RENEWED_MAX;
+}
+
 struct feed *anti_entropy_own_feed(struct anti_entropy *entropy, struct span space)
 {
-    struct feed *feed = feeds_own(&entropy->exchange.feeds, space);
-    const struct feed_name name = {space, log_text(anti_entropy_name_of(entropy, entropy->self)),
-                                   clock_wall_ms()};
+    struct feeds *feeds = &entropy->exchange.feeds;
+    struct feed *old = feeds_own(feeds, space);
+    uint64_t now_ms = clock_wall_ms();
+    struct feed_name name = {space, log_text(anti_entropy_name_of(entropy, entropy->self)), now_ms};
 
-    if (feed != NULL)
-        return feed;
-    feed = feeds_add(&entropy->exchange.feeds, &name);
-    if (feed != NULL)
-        feed->is_own = true;
+    if (old != NULL && !is_ahead(entropy, old, now_ms))
+        return old;
+    name.incarnation = feeds_next_incarnation(feeds, &name);
+    struct feed *feed = feeds_add(feeds, &name);
+    if (feed == NULL)
+        return old;
+    feed->is_own = true;
+    if (old != NULL) {
+        old->is_own = false;
+        LOG_WARN("clock_was_ahead", F_STR("namespace", old->space),
+                 F_U64("ahead_ms", feed_hlc_ms(old->edge.hlc_max) - now_ms),
+                 F_STR("meaning", "what was observed then is held back until its time"));
+    }
     return feed;
 }
 
@@ -117,18 +132,19 @@ void anti_entropy_turn(void *state, uint64_t now_ms)
 {
     struct anti_entropy *entropy = state;
 
-    if (membership_has_changed(&entropy->members, now_ms)) {
-        LOG_INFO("validators_changed", F_STR("meaning", "starting anew to follow them"));
-        (void)raise(SIGTERM);
-    }
+    if (membership_has_changed(&entropy->members, now_ms))
+        anti_entropy_follow(entropy);
     watch_database(entropy);
     (void)bus_turn(entropy->bus, now_ms);
     if (!entropy->is_loaded)
         return;
     observation_writer_turn(entropy);
     exchange_take(entropy, &(struct exchange_input){.kind = EXCHANGE_TICK});
-    catch_up_turn(entropy, now_ms);
+    block_fetcher_turn(entropy);
+    range_turn(entropy, now_ms);
     ledger_diff_turn(entropy, now_ms);
+    ledger_copy_turn(entropy, now_ms);
+    feed_audit_turn(entropy, now_ms);
 }
 
 uint64_t anti_entropy_deadline_ms(void *state)
@@ -138,7 +154,9 @@ uint64_t anti_entropy_deadline_ms(void *state)
 
     if (!entropy->is_loaded)
         return CLOCK_NEVER;
-    uint64_t others[] = {catch_up_deadline_ms(entropy), ledger_diff_deadline_ms(entropy)};
+    uint64_t others[] = {catch_up_deadline_ms(&entropy->fetcher.run),
+                         ledger_diff_deadline_ms(entropy), ledger_copy_deadline_ms(entropy),
+                         feed_audit_deadline_ms(entropy), range_deadline_ms(entropy)};
     for (size_t i = 0; i < N_ELEMENTS(others); i++)
         first = others[i] < first ? others[i] : first;
     return first;
@@ -164,7 +182,7 @@ void anti_entropy_stop(void *state)
 
     if (entropy->store != NULL)
         loop_remove_socket(entropy->env->loop, bus_socket(entropy->bus));
-    catch_up_stop(entropy);
+    block_fetcher_stop(entropy);
     store_destroy(&entropy->store);
     bus_destroy(&entropy->bus);
     zap_destroy(&entropy->zap);

@@ -15,16 +15,20 @@
 #include "common/platform/net/bus.h"
 #include "common/platform/service/service.h"
 #include "common/pure/base/hlc.h"
-#include "services/anti-entropy/catch_up.h"
+#include "services/anti-entropy/block_fetcher.h"
 #include "services/anti-entropy/core/exchange.h"
+#include "services/anti-entropy/feed_audit.h"
+#include "services/anti-entropy/ledger_copy.h"
 #include "services/anti-entropy/ledger_diff.h"
 #include "services/anti-entropy/observation_writer.h"
+#include "services/anti-entropy/range.h"
 #include "services/anti-entropy/store.h"
 
-/* Ranges of blocks read for one peer at a time. */
-#define SERVE_RANGES_MAX 4u
 /* Questions about the ledger that one peer may have under way. */
 #define SERVE_LEDGER_MAX 2u
+/* How far this node's own feeds may be ahead of its clock, after that was set back. Observations
+ * are seen late by as much. Beyond it new feeds are begun, of which there is a limited number. */
+#define OWN_AHEAD_MAX_MS 2000u
 
 struct anti_entropy {
     struct service_env *env;
@@ -45,17 +49,22 @@ struct anti_entropy {
     struct serving_peer {
         struct anti_entropy *entropy;
         uint32_t peer;
-        uint32_t n_ranges; /* that are being read for it */
         uint32_t n_ledger; /* its questions about the ledger under way */
     } servings[VALIDATORS_MAX];
-    struct catch_up catch_up;
+    struct range_line ranges[VALIDATORS_MAX];
+    struct block_fetcher fetcher;
     struct ledger_diff diff;
+    struct ledger_copy copy;
+    struct feed_audit audit;
     struct anti_entropy_counts {
         uint64_t records_in, records_out;
         uint64_t bytes_in, bytes_out; /* of records and blocks */
     } counts;
     uint8_t *frame; /* FRAME_BYTES_MAX: messages are encoded here */
 };
+
+/* setup.c: the validators are others now. */
+void anti_entropy_follow(struct anti_entropy *entropy);
 
 /* setup.c and anti_entropy.c: what the service frame calls. */
 enum apm_err anti_entropy_start(void *state, struct service_env *env);
@@ -106,12 +115,10 @@ ENTROPY_HANDLER(0, range)
 
 /* act.c: one input for the core, its time and surroundings filled in, and what follows from it. */
 void exchange_take(struct anti_entropy *entropy, struct exchange_input *input);
+/* Why the record is held for good, whoever wrote it; and the same for all of a batch. */
+enum feed_held anti_entropy_held(void *entropy, const struct wire_feed_record *record);
+void anti_entropy_mark_held(struct anti_entropy *entropy, struct batch *batch);
 /* The batch is durable. */
 void exchange_written(struct anti_entropy *entropy, const struct batch *batch);
-
-/* range.c: is this range the requested one, starting at `from`, ending at `to` at most, and
- * proven? */
-enum strike_reason range_check(const struct anti_entropy *entropy, uint64_t from, uint64_t to,
-                               const struct wire_range *range, const char **ret_what);
 
 #endif

@@ -8,6 +8,7 @@
 #include "common/platform/os/log.h"
 #include "common/platform/os/mem.h"
 #include "common/platform/service/admin_json.h"
+#include "common/pure/base/hash.h"
 #include "common/pure/base/must.h"
 #include "common/pure/event/outcome.h"
 
@@ -50,6 +51,8 @@ static const char *result_of(const struct ledger_compare *compare)
         return "incompatible";
     if (!compare->is_equal)
         return "different";
+    if (compare->own.fault != COMPARE_NONE)
+        return "damaged";
     if (compare->theirs.top == compare->own.top)
         return "equal";
     return compare->theirs.top < compare->own.top ? "behind" : "ahead";
@@ -153,12 +156,66 @@ static void keep(struct ledger_diff *diff, enum wire_id id, const void *message)
     diff->n_bytes += diff->theirs_size;
 }
 
+/* ---- this node's own blocks ---- */
+
+struct bodies_question {
+    struct anti_entropy *entropy;
+    uint64_t request;
+};
+
+static bool is_stored(const struct store_bodies *bodies)
+{
+    struct wire_proposal proposal;
+
+    if (bodies->missing != 0 ||
+        wire_decode_as(WIRE_proposal, bodies->proposal, &proposal) != WIRE_OK)
+        return false;
+    const struct hash id = hash_bytes(proposal.header);
+    return hash_eq(&id, &bodies->block);
+}
+
+static void on_bodies(void *context, enum apm_err err, const struct store_bodies *bodies)
+{
+    const struct bodies_question question = *(struct bodies_question *)context;
+    struct ledger_diff *diff = &question.entropy->diff;
+
+    free(context);
+    if (!is_awaited(diff, question.entropy->self, question.request))
+        return;
+    if (err != APM_OK) {
+        ledger_diff_fail(question.entropy, err, "this node's database does not answer");
+        return;
+    }
+    if (!is_stored(bodies))
+        diff->compare.own.fault = COMPARE_NO_BLOCKS;
+    finish_compared(question.entropy);
+}
+
+/* Equal heads say what was executed here once. The blocks may be gone since. */
+static void look_for_blocks(struct anti_entropy *entropy)
+{
+    struct bodies_question *question = mem_new(1, sizeof(*question));
+    const struct store_ledger_reader reader = {.context = question, .bodies = on_bodies};
+
+    expect(&entropy->diff, entropy->self);
+    *question = (struct bodies_question){entropy, entropy->diff.request};
+    enum apm_err err = store_read_bodies(entropy->store, entropy->diff.compare.height, &reader);
+    if (err != APM_OK) {
+        free(question);
+        ledger_diff_fail(entropy, err, "this node's database does not answer");
+    }
+}
+
 static void go_on(struct anti_entropy *entropy)
 {
-    if (entropy->diff.compare.stage == COMPARE_DONE)
-        finish_compared(entropy);
-    else
+    const struct ledger_compare *compare = &entropy->diff.compare;
+
+    if (compare->stage != COMPARE_DONE)
         ask_peer(entropy);
+    else if (compare->is_equal && compare->height > 0)
+        look_for_blocks(entropy);
+    else
+        finish_compared(entropy);
 }
 
 void on_ledger_heads(struct anti_entropy *entropy, uint32_t from,
@@ -189,10 +246,12 @@ void on_ledger_heads(struct anti_entropy *entropy, uint32_t from,
 static json_t *record_json(const struct compare_side *side, struct span bytes)
 {
     struct wire_ledger_entry entry;
+    struct span event;
 
-    if (!side->is_shown || wire_decode_as(WIRE_ledger_entry, bytes, &entry) != WIRE_OK)
+    if (!side->is_shown || wire_decode_as(WIRE_ledger_entry, bytes, &entry) != WIRE_OK ||
+        !ledger_entry_event(&entry, &event))
         return NULL;
-    json_t *json = event_json_of(entry.event);
+    json_t *json = event_json_of(event);
     if (json == NULL)
         json = json_object();
     json_object_set_new(json, "outcome", json_string(outcome_name((uint8_t)entry.code)));

@@ -179,39 +179,32 @@ void on_ledger_query(struct anti_entropy *entropy, uint32_t from,
 /* ---- the records of a block ---- */
 
 /* What the answer is made of. */
-struct leaves {
+struct shown {
     uint64_t n;
-    struct hash *hashes; /* room for LEDGER_LEAVES_MAX */
+    uint8_t *records; /* room for LEDGER_RECORDS_MAX */
     struct wire_ledger_entry entry;
     bool has_entry;
 };
 
 static bool take_record(const struct ledger_question *question, const struct record *record,
-                        struct ledger_head *head, struct leaves *leaves)
+                        uint64_t seq, struct shown *shown)
 {
     const struct bundle_view *bundle = record->bundle;
-    const struct ledger_record parts = {
-        .height = question->records.height,
-        .index = record->index,
-        .code = record->code,
-        .subject = bundle == NULL ? ledger_derived_subject(record->event)
-                                  : ledger_subject(&bundle->id, record->position, record->event),
-    };
+    const struct ledger_record parts = record_entry(record);
 
-    if (leaves->n == LEDGER_LEAVES_MAX)
+    if (shown->n == LEDGER_RECORDS_MAX)
         return false;
-    if (head->n_records == question->records.seq) {
-        leaves->has_entry = true;
-        leaves->entry = (struct wire_ledger_entry){
+    if (seq == question->records.seq) {
+        shown->has_entry = true;
+        shown->entry = (struct wire_ledger_entry){
             .index = record->index,
             .code = record->code,
-            .bundle = bundle == NULL ? (struct hash){{0}} : bundle->id,
             .position = record->position,
-            .event = record->event,
+            .bundle = bundle == NULL ? (struct span){0} : bundle->bytes,
+            .derived = bundle == NULL ? record->event : (struct span){0},
         };
     }
-    leaves->hashes[leaves->n++] = ledger_leaf(head, &parts);
-    head->n_records++;
+    ledger_record_encode(&parts, &shown->records[shown->n++ * LEDGER_RECORD_BYTES]);
     return true;
 }
 
@@ -230,22 +223,20 @@ static bool parse_bundles(const struct anti_entropy *entropy, const struct blobs
 
 /* False: the stored bytes do not give records. */
 static bool walk(const struct ledger_question *question, const struct store_block_records *row,
-                 struct bundle_view *views, struct leaves *leaves)
+                 struct bundle_view *views, struct shown *shown)
 {
     const struct anti_entropy *entropy = question->entropy;
     const struct blobs bundles = blobs_stored(row->bundles, row->n_bundles);
     const struct ledger_block block = {question->records.height, views, bundles.n};
-    struct ledger_head head = {.n_records = row->first_seq};
     struct records records;
     struct record record;
 
-    memcpy(head.space, question->space, sizeof(head.space));
     if (!parse_bundles(entropy, &bundles, views) ||
         records_begin(&records, entropy->ledgers, &block, row->outcomes) != RECORDS_OK)
         return false;
     while (records_next(&records, &record))
         if (span_eq(record.space, space_of(question)) &&
-            !take_record(question, &record, &head, leaves))
+            !take_record(question, &record, row->first_seq + shown->n, shown))
             return false;
     return true;
 }
@@ -269,24 +260,24 @@ static void on_row(void *context, enum apm_err err, const struct store_block_rec
         question_fail(question, err);
         return;
     }
-    struct leaves leaves = {.hashes = mem_new(LEDGER_LEAVES_MAX, sizeof(struct hash))};
+    struct shown shown = {.records = mem_new(LEDGER_RECORDS_MAX, LEDGER_RECORD_BYTES)};
     struct bundle_view *views = mem_new(BLOCK_BUNDLES_MAX, sizeof(*views));
     uint8_t *entry = mem_new(1, LEDGER_ENTRY_BYTES_MAX);
     struct wire_block_records records = {
         .request = question->request,
         .first_seq = row->first_seq,
-        .is_unreadable = row->n_bundles > BLOCK_BUNDLES_MAX || !walk(question, row, views, &leaves),
+        .is_unreadable = row->n_bundles > BLOCK_BUNDLES_MAX || !walk(question, row, views, &shown),
     };
     if (question->records.is_entry_wanted == 0)
-        records.leaves = span_of(leaves.hashes, leaves.n * sizeof(struct hash));
-    else if (leaves.has_entry)
+        records.records = span_of(shown.records, shown.n * LEDGER_RECORD_BYTES);
+    else if (shown.has_entry)
         records.entry = span_of(
-            entry, wire_encode(WIRE_ledger_entry, &leaves.entry, entry, LEDGER_ENTRY_BYTES_MAX));
+            entry, wire_encode(WIRE_ledger_entry, &shown.entry, entry, LEDGER_ENTRY_BYTES_MAX));
     answer_records(question, &records);
     question_end(question);
     free(entry);
     free(views);
-    free(leaves.hashes);
+    free(shown.records);
 }
 
 void on_records_query(struct anti_entropy *entropy, uint32_t from,

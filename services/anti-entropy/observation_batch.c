@@ -53,6 +53,10 @@ static uint64_t stamp(struct anti_entropy *entropy, const struct batch *batch)
 {
     struct hlc now = {clock_wall_ms(), 0};
 
+    /* The wall clock was set back. Whoever went on from the stamps that it gave before would only
+     * write what all nodes hold back. */
+    if (entropy->clock.wall_ms > now.wall_ms + HLC_AHEAD_MAX_MS)
+        entropy->clock = (struct hlc){0, 0};
     if (!goes_by_wall_clock(&entropy->members.members, batch->feed->space))
         now = hlc_now(&entropy->clock, now.wall_ms);
     uint64_t hlc = feed_hlc(now.wall_ms, now.counter);
@@ -61,7 +65,7 @@ static uint64_t stamp(struct anti_entropy *entropy, const struct batch *batch)
 }
 
 static void add_record(struct anti_entropy *entropy, struct batch *batch, struct put *put,
-                       const struct hash *replaced)
+                       const struct store_winner *replaced)
 {
     const struct feed_name name = feed_name_of(batch->feed);
     struct wire_feed_record record = draft(&name, put);
@@ -69,7 +73,8 @@ static void add_record(struct anti_entropy *entropy, struct batch *batch, struct
 
     record.seq = batch->edge.tree.n + 1;
     record.hlc = stamp(entropy, batch);
-    record.prev = *replaced;
+    record.prev = replaced->id;
+    record.place = fold_place_after(replaced->place, record.hlc);
     uint8_t *out = buf_reserve(&batch->records, max);
     MUST(out != NULL);
     size_t size = wire_encode(WIRE_feed_record, &record, out, max);
@@ -79,6 +84,7 @@ static void add_record(struct anti_entropy *entropy, struct batch *batch, struct
     merkle_frontier_append(&batch->edge.tree, &put->id);
     batch->edge.hlc_max = record.hlc;
     put->seq = record.seq;
+    put->place = record.place != 0 ? record.place : record.hlc;
     batch->n++;
 }
 
@@ -140,7 +146,7 @@ static void on_done(void *context, struct batch *batch)
     batch_destroy(&batch);
 }
 
-/* Meanwhile the feed was sealed (check_own in core/believe.c): they go into the next one. */
+/* Meanwhile the feed was sealed or found forked (core/believe.c): they go into the next one. */
 static void give_back(struct anti_entropy *entropy, struct batch *batch)
 {
     while (batch->puts != NULL) {
@@ -153,9 +159,9 @@ static void give_back(struct anti_entropy *entropy, struct batch *batch)
 }
 
 /* `winners`: what stands here for each that replaces something, in their order. */
-static void finish(struct anti_entropy *entropy, struct batch *batch, const struct hash *winners)
+static void finish(struct anti_entropy *entropy, struct batch *batch,
+                   const struct store_winner *winners)
 {
-    static const struct hash nothing = {{0}};
     struct feed *feed = batch->feed;
 
     if (!feed->is_own) {
@@ -164,20 +170,24 @@ static void finish(struct anti_entropy *entropy, struct batch *batch, const stru
     }
     for (struct put *put = batch->puts; put != NULL; put = put->next) {
         const struct put *before = is_replacing(put) ? predecessor(batch, put) : NULL;
-        const struct hash *winner = &nothing;
+        struct store_winner replaced = {{{0}}, 0};
         if (is_replacing(put)) {
             MUST(winners != NULL); /* one for each */
-            winner = winners++;
+            replaced = *winners++;
         }
-        add_record(entropy, batch, put, before != NULL ? &before->id : winner);
+        if (before != NULL)
+            replaced = (struct store_winner){before->id, before->place};
+        add_record(entropy, batch, put, &replaced);
     }
+    anti_entropy_mark_held(entropy, batch);
     sign_head(entropy, batch);
     feed->edge = batch->edge;
     feed->bytes += feed_room(batch->records.size, batch->n);
     store_put(entropy->store, batch);
 }
 
-static void on_winners(void *context, enum apm_err err, const struct hash *winners, uint32_t n)
+static void on_winners(void *context, enum apm_err err, const struct store_winner *winners,
+                       uint32_t n)
 {
     struct batch *batch = context;
     struct anti_entropy *entropy = batch->context;

@@ -5,6 +5,7 @@
 #include "common/platform/os/log.h"
 #include "common/platform/os/mem.h"
 #include "common/pure/base/must.h"
+#include "common/pure/fold/fold.h"
 
 void observation_writer_init(struct observation_writer *writer)
 {
@@ -192,7 +193,24 @@ static const char *fault_of(const struct wire_observe_put *put)
         return "kind: letters, digits and . _ - : / only, at most 64";
     if (!feed_text_is_valid(put->key, OBSERVATION_KEY_BYTES_MAX, true))
         return "key: letters, digits and . _ - : / only, at most 128";
+    if (!fold_takes(put->kind, put->payload))
+        return "payload: a counter takes whole numbers from 0 on, up to 9223372036854775807";
     return put->payload.size == 0 ? "payload: is empty" : NULL;
+}
+
+static bool is_namespace(const struct anti_entropy *entropy, struct span space)
+{
+    return span_eq(space, log_text(FEEDS_EVIDENCE)) || ledger_find(entropy->ledgers, space) != NULL;
+}
+
+static bool has_left(const struct anti_entropy *entropy)
+{
+    const struct membership *members = &entropy->members.members;
+
+    for (uint32_t i = 0; entropy->self >= members->n && i < members->ever.n; i++)
+        if (key_eq(&members->ever.list[i].key, &entropy->feed_key.public_key))
+            return true;
+    return false;
 }
 
 void observation_writer_take(struct anti_entropy *entropy, const struct asker *asker,
@@ -203,6 +221,16 @@ void observation_writer_take(struct anti_entropy *entropy, const struct asker *a
 
     if (fault != NULL) {
         refuse(entropy, asker, APM_ERR_BAD_INPUT, fault);
+        return;
+    }
+    if (!is_namespace(entropy, what->space)) {
+        refuse(entropy, asker, APM_ERR_NOT_FOUND,
+               "this node knows no such namespace: see apm2 namespace list");
+        return;
+    }
+    if (has_left(entropy)) {
+        refuse(entropy, asker, APM_ERR_REJECTED,
+               "this node is no validator any more, so nobody would get it: ask another node");
         return;
     }
     if (!store_is_up(entropy->store)) {
@@ -239,7 +267,8 @@ void observation_writer_turn(struct anti_entropy *entropy)
     struct put *put = entropy->writer.queue;
 
     observation_batch_turn(entropy);
-    while (put != NULL && store_has_room(entropy->store)) {
+    while (put != NULL && store_has_room(entropy->store) &&
+           exchange_may_write(&entropy->exchange)) {
         struct feed *feed =
             put->is_looking ? NULL : anti_entropy_own_feed(entropy, put->what.space);
         if (!put->is_looking && feed == NULL) {

@@ -32,6 +32,7 @@ struct put {
     bool is_looking; /* whether the store has it already */
     uint64_t seq;    /* in its batch */
     struct hash id;  /* likewise */
+    uint64_t place;  /* likewise: among the versions of its value */
     struct wire_observe_put what;
     struct put *next;
     size_t size;

@@ -1,12 +1,11 @@
-/* Ranges of committed blocks: served from consensus's database view, and checked when they
- * arrive. */
+/* Ranges of committed blocks, served from consensus's database view. */
 #include "services/anti-entropy/anti_entropy.h"
 
-#include "common/platform/db/range_answer.h"
-#include "common/platform/os/mem.h"
-#include "common/pure/base/hash.h"
+#include <string.h>
 
-/* ---- serving ---- */
+#include "common/platform/db/range_answer.h"
+#include "common/platform/os/clock.h"
+#include "common/platform/os/mem.h"
 
 struct serving_range {
     struct anti_entropy *entropy;
@@ -14,12 +13,24 @@ struct serving_range {
     struct range_answer answer;
 };
 
+/* All that was read counts, whether it is sent or not. A debt that a full bucket cannot pay would
+ * stop the line for ever. */
+static void charge(struct range_line *line, const struct store_block *row)
+{
+    line->owed_bytes +=
+        RANGE_BLOCK_BYTES + row->proposal.size + row->bundles.size + row->proof.size;
+    if (line->owed_bytes > RANGE_BYTES_PER_S)
+        line->owed_bytes = RANGE_BYTES_PER_S;
+}
+
 static void add_block(void *context, const struct store_block *row)
 {
-    struct range_answer *answer = &((struct serving_range *)context)->answer;
+    struct serving_range *serving = context;
+    struct range_answer *answer = &serving->answer;
     const struct wire_sync_block block = {row->proposal,
                                           blobs_stored(row->bundles, row->n_bundles)};
 
+    charge(&serving->entropy->ranges[serving->to], row);
     if (row->height == answer->from_height + answer->n)
         range_answer_add(answer, &block, row->proof);
 }
@@ -36,89 +47,86 @@ static void send_range(void *context, enum apm_err err)
         anti_entropy_count_out(serving->entropy, answer->bytes);
     }
     range_answer_release(answer);
-    serving->entropy->servings[serving->to].n_ranges--;
+    serving->entropy->ranges[serving->to].is_reading = false;
     free(serving);
 }
 
-/* Requests beyond a peer's share are dropped. The peer asks another node. */
+/* If the store cannot read, the peer asks another node. */
+static void begin_read(struct anti_entropy *entropy, uint32_t to,
+                       const struct wire_range_request *request)
+{
+    const struct store_range range = {
+        .from_height = request->from_height,
+        .max_blocks =
+            request->max_blocks < RANGE_BLOCKS_MAX ? request->max_blocks : RANGE_BLOCKS_MAX,
+        .max_bytes = RANGE_ANSWER_READ_MAX,
+    };
+    struct serving_range *serving = mem_new(1, sizeof(*serving));
+    const struct store_block_reader reader = {serving, add_block, send_range};
+
+    serving->entropy = entropy;
+    serving->to = to;
+    serving->answer.request = request->request;
+    serving->answer.from_height = request->from_height;
+    entropy->ranges[to].is_reading = true;
+    if (store_read_range(entropy->store, &range, &reader) == APM_OK)
+        return;
+    entropy->ranges[to].is_reading = false;
+    free(serving);
+}
+
+static void serve_next(struct anti_entropy *entropy, uint32_t to, uint64_t now_ms)
+{
+    struct range_line *line = &entropy->ranges[to];
+
+    if (line->is_reading || line->n_waiting == 0)
+        return;
+    if (line->budget.per_s == 0)
+        line->budget = bucket_full(RANGE_BYTES_PER_S, now_ms * 1000);
+    if (!bucket_take(&line->budget, line->owed_bytes, now_ms * 1000))
+        return;
+    const struct wire_range_request request = line->waiting[0];
+    line->n_waiting--;
+    memmove(line->waiting, line->waiting + 1, line->n_waiting * sizeof(request));
+    line->owed_bytes = RANGE_READ_BYTES;
+    begin_read(entropy, to, &request);
+}
+
 void on_range_request(struct anti_entropy *entropy, uint32_t from,
                       const struct wire_range_request *message)
 {
-    const struct store_range range = {
-        .from_height = message->from_height,
-        .max_blocks =
-            message->max_blocks < RANGE_BLOCKS_MAX ? message->max_blocks : RANGE_BLOCKS_MAX,
-        .max_bytes = RANGE_ANSWER_READ_MAX,
-    };
+    struct range_line *line = &entropy->ranges[from];
 
-    if (!entropy->is_loaded || range.max_blocks == 0 || range.from_height == 0 ||
-        range.from_height > INT64_MAX || entropy->servings[from].n_ranges >= SERVE_RANGES_MAX)
+    if (!entropy->is_loaded || message->max_blocks == 0 || message->from_height == 0 ||
+        message->from_height > INT64_MAX || line->n_waiting == RANGE_WAITING_MAX)
         return;
-    struct serving_range *serving = mem_new(1, sizeof(*serving));
-    serving->entropy = entropy;
-    serving->to = from;
-    serving->answer.request = message->request;
-    serving->answer.from_height = message->from_height;
-    const struct store_block_reader reader = {serving, add_block, send_range};
-    entropy->servings[from].n_ranges++;
-    if (store_read_range(entropy->store, &range, &reader) == APM_OK)
-        return;
-    entropy->servings[from].n_ranges--;
-    free(serving);
+    line->waiting[line->n_waiting++] = *message;
+    serve_next(entropy, from, clock_mono_ms());
 }
 
-/* ---- checking ---- */
-
-/* The next block's header, if it follows the one before. */
-static bool follows(struct span bytes, uint64_t height, struct hash *last)
+void range_turn(struct anti_entropy *entropy, uint64_t now_ms)
 {
-    struct wire_sync_block block;
-    struct wire_proposal proposal;
-    struct wire_header header;
-
-    if (wire_decode_as(WIRE_sync_block, bytes, &block) != WIRE_OK ||
-        wire_decode_as(WIRE_proposal, block.proposal, &proposal) != WIRE_OK ||
-        wire_decode_as(WIRE_header, proposal.header, &header) != WIRE_OK)
-        return false;
-    if (header.height != height || (!hash_is_zero(last) && !hash_eq(&header.parent, last)))
-        return false;
-    *last = hash_bytes(proposal.header);
-    return true;
+    for (uint32_t to = 0; to < VALIDATORS_MAX; to++)
+        serve_next(entropy, to, now_ms);
 }
 
-/* The certificate of the last block proves all blocks before it, through their hashes. If the
- * set of its epoch is not known here, the check is left to consensus, which checks everything
- * anyway. */
-static enum strike_reason check_proof(const struct anti_entropy *entropy, struct span bytes,
-                                      const struct hash *last)
+static uint64_t due_ms(const struct range_line *line)
 {
-    struct commit_proof proof;
-
-    if (bytes.size == 0)
-        return STRIKE_NONE; /* the last block of an epoch: the next one's proof names it */
-    if (commit_proof_decode(bytes, &proof) != CERT_OK)
-        return STRIKE_MALFORMED;
-    struct hash proven = commit_proof_block(&proof);
-    if (!hash_eq(&proven, last))
-        return STRIKE_BAD_CERTIFICATE;
-    enum cert_verdict verdict = commit_proof_verify(&entropy->members.members.set, &proof);
-    return verdict == CERT_OK || verdict == CERT_WRONG_EPOCH ? STRIKE_NONE : STRIKE_BAD_CERTIFICATE;
+    if (line->is_reading || line->n_waiting == 0)
+        return CLOCK_NEVER;
+    uint64_t tokens = line->budget.tokens;
+    uint64_t missing = line->owed_bytes > tokens ? line->owed_bytes - tokens : 0;
+    return line->budget.filled_us / 1000 +
+           (missing * 1000 + RANGE_BYTES_PER_S - 1) / RANGE_BYTES_PER_S;
 }
 
-enum strike_reason range_check(const struct anti_entropy *entropy, uint64_t from, uint64_t to,
-                               const struct wire_range *range, const char **ret_what)
+uint64_t range_deadline_ms(const struct anti_entropy *entropy)
 {
-    struct hash last = {{0}};
-    uint64_t height = from;
-    size_t cursor = 0;
-    struct span bytes;
+    uint64_t first = CLOCK_NEVER;
 
-    *ret_what = "blocks of a range";
-    while (blobs_next(&range->blocks, &cursor, &bytes)) {
-        if (height > to || !follows(bytes, height, &last))
-            return STRIKE_BAD_BLOCKS;
-        height++;
+    for (uint32_t to = 0; to < VALIDATORS_MAX; to++) {
+        uint64_t due = due_ms(&entropy->ranges[to]);
+        first = due < first ? due : first;
     }
-    *ret_what = "certificate of a range";
-    return check_proof(entropy, range->proof, &last);
+    return first;
 }

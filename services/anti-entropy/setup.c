@@ -2,6 +2,7 @@
 #include "services/anti-entropy/anti_entropy.h"
 
 #include <poll.h>
+#include <signal.h>
 #include <sodium.h>
 
 #include "common/platform/keys/keygen.h"
@@ -19,26 +20,15 @@ static enum apm_err say(enum apm_err err, const struct error_detail *detail)
 
 /* ---- what the store tells ---- */
 
-static void on_feed(void *context, const struct store_feed *row)
+static void on_feed(void *context, const struct stored_feed *row)
 {
     struct anti_entropy *entropy = context;
-    struct feed *feed = feeds_add(&entropy->exchange.feeds, &row->name);
+    struct span self = log_text(anti_entropy_name_of(entropy, entropy->self));
+    /* NULL: it stays in the database, unused. */
+    const struct feed *feed = feeds_load(&entropy->exchange.feeds, row, self);
 
-    if (feed == NULL)
-        return; /* more than the limits allow: stays in the database, unused */
-    feed->edge = row->edge;
-    feed_settle(&entropy->exchange.feeds, feed, &row->edge, row->head);
-    feed->durable.fork_at = row->fork_at;
-    feed->bytes = row->bytes;
-    const char *self = anti_entropy_name_of(entropy, entropy->self);
-    if (strcmp(feed->author, self) != 0)
+    if (feed == NULL || !feed->is_own)
         return;
-    struct feed *own = feeds_own(&entropy->exchange.feeds, row->name.space);
-    if (own != NULL && own->incarnation > feed->incarnation)
-        return;
-    if (own != NULL)
-        own->is_own = false;
-    feed->is_own = true;
     const struct hlc last = {feed_hlc_ms(row->edge.hlc_max), row->edge.hlc_max & HLC_COUNTER_MAX};
     if (hlc_cmp(last, entropy->clock) > 0)
         entropy->clock = last;
@@ -134,7 +124,7 @@ static enum apm_err open_network(struct anti_entropy *entropy, struct curve_pair
 
 /* ---- start ---- */
 
-static void init_exchange(struct anti_entropy *entropy)
+static struct exchange_config configure_exchange(const struct anti_entropy *entropy)
 {
     const struct membership *members = &entropy->members.members;
     struct exchange_config config = {
@@ -142,12 +132,20 @@ static void init_exchange(struct anti_entropy *entropy)
         .epoch = members->set.epoch,
         .self = entropy->self,
         .n = members->n,
+        .ever = &members->ever,
     };
 
     randombytes_buf(&config.seed, sizeof(config.seed));
     for (uint32_t i = 0; i < members->n; i++)
         config.authors[i] =
             (struct exchange_author){log_text(members->cards[i].id), members->cards[i].feed};
+    return config;
+}
+
+static void init_exchange(struct anti_entropy *entropy)
+{
+    const struct exchange_config config = configure_exchange(entropy);
+
     exchange_init(&entropy->exchange, &config);
     for (uint32_t i = 0; i < VALIDATORS_MAX; i++)
         entropy->servings[i] = (struct serving_peer){.entropy = entropy, .peer = i};
@@ -214,7 +212,7 @@ enum apm_err anti_entropy_start(void *state, struct service_env *env)
         err = open_network(entropy, &curve, &detail);
     curve_pair_wipe(&curve);
     if (err == APM_OK)
-        err = catch_up_start(entropy);
+        err = block_fetcher_start(entropy);
     if (err != APM_OK)
         return say(err, &detail);
     entropy->frame = mem_new(1, FRAME_BYTES_MAX);
@@ -222,7 +220,53 @@ enum apm_err anti_entropy_start(void *state, struct service_env *env)
     name_validators(entropy);
     name_ledgers(entropy);
     open_store(entropy);
-    loop_add_socket(env->loop, bus_socket(entropy->bus), POLLIN,
-                    (struct loop_fn){peer_on_bus, entropy});
+    bus_attach(entropy->bus, env->loop, (struct loop_fn){peer_on_bus, entropy});
     return APM_OK;
+}
+
+/* ---- other validators ---- */
+
+static bool is_alike(const struct card *a, const struct card *b)
+{
+    return memcmp(&a->signature, &b->signature, sizeof(a->signature)) == 0;
+}
+
+/* What is kept by the validators' numbers stays right if only the last ones come or go. This node's
+ * own card, keys and ledgers are those of the start. */
+static bool may_go_on(const struct anti_entropy *entropy, const struct membership *next)
+{
+    const struct membership *now = &entropy->members.members;
+    uint32_t n = now->n < next->n ? now->n : next->n;
+
+    if (entropy->self >= n || next->n_spaces != now->n_spaces ||
+        !is_alike(&now->cards[entropy->self], &next->cards[entropy->self]))
+        return false;
+    for (uint32_t i = 0; i < n; i++)
+        if (strcmp(now->cards[i].id, next->cards[i].id) != 0)
+            return false;
+    return true;
+}
+
+void anti_entropy_follow(struct anti_entropy *entropy)
+{
+    struct membership_view *next = mem_new(1, sizeof(*next));
+    struct bus_peer *peers = mem_new(VALIDATORS_MAX, sizeof(*peers));
+    struct error_detail detail = {""};
+
+    membership_follow(entropy->env->run_dir, entropy->genesis, next);
+    bool may = may_go_on(entropy, &next->members);
+    if (may) {
+        entropy->members = *next;
+        const struct exchange_config config = configure_exchange(entropy);
+        exchange_follow(&entropy->exchange, &config);
+        catch_up_follow(&entropy->fetcher.run, config.n);
+        name_validators(entropy);
+        may = bus_set_peers(entropy->bus, peers, list_peers(entropy, peers), &detail) == APM_OK;
+    }
+    LOG_INFO("validators_changed", F_U64("epoch", next->members.set.epoch),
+             F_STR("meaning", may ? "following them" : "starting anew to follow them"));
+    if (!may)
+        (void)raise(SIGTERM);
+    free(peers);
+    free(next);
 }

@@ -5,6 +5,9 @@
 #include "common/platform/os/log.h"
 #include "common/pure/base/hash.h"
 
+/* An author who lies can fork all its feeds. The others are only counted. */
+#define FORKS_NAMED_MAX 16u
+
 static void put_peer(const struct anti_entropy *entropy, uint32_t i, uint64_t now_ms,
                      struct buf *body)
 {
@@ -29,6 +32,49 @@ static void put_catch_up(const struct catch_up *run, struct buf *body)
                run->is_active ? "true" : "false", (unsigned long long)run->committed,
                (unsigned long long)run->tip, (unsigned long long)run->last.blocks,
                (unsigned long long)run->last.bytes, (unsigned long long)run->last.took_ms);
+}
+
+/* How far this node's own records reach into the future: its clock was ahead. */
+static uint64_t stamped_ahead_ms(const struct anti_entropy *entropy)
+{
+    const char *self = anti_entropy_name_of(entropy, entropy->self);
+    uint64_t now_ms = clock_wall_ms() + HLC_AHEAD_MAX_MS, newest_ms = now_ms;
+
+    for (uint32_t i = 0; i < entropy->exchange.feeds.n; i++) {
+        const struct feed *feed = entropy->exchange.feeds.by_id[i];
+        if (strcmp(feed->author, self) == 0 && feed_hlc_ms(feed->durable_hlc) > newest_ms)
+            newest_ms = feed_hlc_ms(feed->durable_hlc);
+    }
+    return newest_ms - now_ms;
+}
+
+/* One of those of whom no more is fetched; "": there is none. */
+static const char *author_beyond_share(const struct feeds *feeds)
+{
+    for (uint32_t i = 0; i < feeds->n; i++)
+        if (feeds->by_id[i]->is_beyond_share)
+            return feeds->by_id[i]->author;
+    return "";
+}
+
+static void put_forked(const struct feeds *feeds, struct buf *body)
+{
+    uint32_t n = 0;
+
+    buf_text(body, ",\"forked\":[");
+    for (uint32_t i = 0; i < feeds->n; i++) {
+        const struct feed *feed = feeds->by_id[i];
+        if (feed->durable.fork_at == 0 || ++n > FORKS_NAMED_MAX)
+            continue;
+        buf_text(body, n > 1 ? ",{\"author\":" : "{\"author\":");
+        buf_json_string(body, log_text(feed->author));
+        buf_text(body, ",\"namespace\":");
+        buf_json_string(body, log_text(feed->space));
+        buf_printf(body, ",\"incarnation\":%llu,\"size\":%llu}",
+                   (unsigned long long)feed->incarnation,
+                   (unsigned long long)feed->durable.fork_at);
+    }
+    buf_printf(body, "],\"forks\":%u", n);
 }
 
 static enum apm_err query_status(void *state, struct span args, struct buf *ret_body)
@@ -59,8 +105,15 @@ static enum apm_err query_status(void *state, struct span args, struct buf *ret_
         buf_text(ret_body, n++ > 0 ? "," : "");
         put_peer(entropy, i, now_ms, ret_body);
     }
-    buf_text(ret_body, "],\"catch_up\":");
-    put_catch_up(&entropy->catch_up, ret_body);
+    buf_printf(ret_body, "],\"stamped_ahead_ms\":%llu,\"damaged\":%llu,\"healing\":%s",
+               (unsigned long long)stamped_ahead_ms(entropy),
+               (unsigned long long)entropy->audit.n_damaged,
+               entropy->audit.damaged != NULL ? "true" : "false");
+    put_forked(&entropy->exchange.feeds, ret_body);
+    buf_text(ret_body, ",\"share_full\":");
+    buf_json_string(ret_body, log_text(author_beyond_share(&entropy->exchange.feeds)));
+    buf_text(ret_body, ",\"catch_up\":");
+    put_catch_up(&entropy->fetcher.run, ret_body);
     buf_char(ret_body, '}');
     return APM_OK;
 }
@@ -68,5 +121,6 @@ static enum apm_err query_status(void *state, struct span args, struct buf *ret_
 const struct admin_query anti_entropy_queries[] = {
     {"status", "feeds, records and peers", query_status, NULL},
     {"diff", "compares the ledger with a peer's", NULL, ledger_diff_begin},
+    {"copy", "whether a peer has a range of blocks intact", NULL, ledger_copy_begin},
     {NULL, NULL, NULL, NULL},
 };

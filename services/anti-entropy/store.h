@@ -32,18 +32,9 @@ struct store_config {
     struct loop *loop;
 };
 
-/* A feed as stored. */
-struct store_feed {
-    struct feed_name name;
-    struct feed_edge edge;
-    struct span head;
-    uint64_t fork_at;
-    uint64_t bytes;
-};
-
 struct store_events {
     void *context;
-    void (*feed)(void *context, const struct store_feed *feed); /* at the start, each */
+    void (*feed)(void *context, const struct stored_feed *feed); /* at the start, each */
     void (*loaded)(void *context);
     /* FENCED, SCHEMA_VERSION, CONFIG, DENIED, GENESIS, CORRUPT. Final. */
     void (*failed)(void *context, enum apm_err err, const char *detail);
@@ -62,6 +53,9 @@ bool store_is_idle(const struct store *store);
 /* Takes it. A feed has one batch at most on its way, or several in their order. */
 void store_put(struct store *store, struct batch *batch);
 void store_mark_fork(struct store *store, const struct feed *feed);
+/* Deletes all that is stored of the feed, before batches that are put later. False: another one is
+ * still being deleted. */
+WARN_UNUSED bool store_forget(struct store *store, const struct feed *feed);
 
 /* ---- reads: BUSY or DB_UNREACHABLE at once, and no callback then ---- */
 
@@ -97,11 +91,16 @@ WARN_UNUSED enum apm_err store_get(struct store *store, const struct hash *feed,
 WARN_UNUSED enum apm_err store_find_newest(struct store *store, const struct hash *feed,
                                            const struct store_filter *filter,
                                            const struct store_reader *reader);
-/* The newest record of each object, by its mark (fold_mark): zero if there is none. */
+/* The last record of each object, by its mark (fold_mark): zeros if there is none. */
+struct store_winner {
+    struct hash id;
+    uint64_t place;
+};
 struct store_winner_reader {
     void *context;
     /* `winners` is NULL unless `err` is OK. */
-    void (*winners)(void *context, enum apm_err err, const struct hash *winners, uint32_t n);
+    void (*winners)(void *context, enum apm_err err, const struct store_winner *winners,
+                    uint32_t n);
 };
 WARN_UNUSED enum apm_err store_find_winners(struct store *store, const uint64_t *marks, uint32_t n,
                                             const struct store_winner_reader *reader);
@@ -119,6 +118,9 @@ struct store_chunk {
 struct store_chunk_reader {
     void *context;
     void (*chunk)(void *context, enum apm_err err, const struct store_chunk *chunk);
+    /* For an audit, otherwise NULL: why such a record is held. Then `chunk` gets CORRUPT if a
+     * column beside a record is not what follows from the record. */
+    enum feed_held (*held)(void *context, const struct wire_feed_record *record);
 };
 WARN_UNUSED enum apm_err store_read_chunk(struct store *store, const struct hash *feed,
                                           uint64_t from_seq,
@@ -171,6 +173,12 @@ struct store_block_records {
     struct span bundles; /* encoded bins, as in blobs.raw */
     struct span outcomes;
 };
+/* Of blocks that were committed here. */
+struct store_bodies {
+    uint64_t missing;  /* the lowest of the heights looked at whose block is not stored; 0: none */
+    struct hash block; /* what was committed at the last of them */
+    struct span proposal; /* what is stored of it */
+};
 
 /* One of them is called, once; its second argument is NULL unless `err` is OK. */
 struct store_ledger_reader {
@@ -179,6 +187,7 @@ struct store_ledger_reader {
     void (*proven)(void *context, enum apm_err err, const struct store_proven *proven);
     void (*heads)(void *context, enum apm_err err, const struct store_heads *heads);
     void (*records)(void *context, enum apm_err err, const struct store_block_records *records);
+    void (*bodies)(void *context, enum apm_err err, const struct store_bodies *bodies);
 };
 /* As a ledger_query asks: 1..LEDGER_POINTS_MAX points. */
 WARN_UNUSED enum apm_err store_read_points(struct store *store,
@@ -193,5 +202,9 @@ WARN_UNUSED enum apm_err store_read_heads(struct store *store, const struct ledg
 WARN_UNUSED enum apm_err store_read_block_records(struct store *store, struct span space,
                                                   uint64_t height,
                                                   const struct store_ledger_reader *reader);
+/* Are the blocks up to this height stored? STORE_BODIES_LOOKED_AT of them, evenly spaced. */
+#define STORE_BODIES_LOOKED_AT 64u
+WARN_UNUSED enum apm_err store_read_bodies(struct store *store, uint64_t height,
+                                           const struct store_ledger_reader *reader);
 
 #endif

@@ -123,3 +123,27 @@ enum apm_err store_read_block_records(struct store *store, struct span space, ui
 
     return store_start_read(store, &(struct read_slot){.ledger = *reader}, &call);
 }
+
+static void on_bodies(void *context, enum apm_err err, const struct db_rows *rows)
+{
+    struct read_slot slot = store_end_read(context);
+    struct store_bodies bodies;
+
+    if (err != APM_OK) {
+        slot.ledger.bodies(slot.ledger.context, err, NULL);
+        return;
+    }
+    bodies.missing = db_get_u64(rows, 0, 0);
+    bodies.block = db_get_hash(rows, 0, 1);
+    bodies.proposal = db_get_bytes(rows, 0, 2);
+    slot.ledger.bodies(slot.ledger.context, APM_OK, &bodies);
+}
+
+enum apm_err store_read_bodies(struct store *store, uint64_t height,
+                               const struct store_ledger_reader *reader)
+{
+    const struct db_param params[] = {db_u64(height), db_u64(STORE_BODIES_LOOKED_AT)};
+    const struct db_call call = {STORE_GET_BODIES, N_ELEMENTS(params), params, on_bodies, NULL};
+
+    return store_start_read(store, &(struct read_slot){.ledger = *reader}, &call);
+}

@@ -11,6 +11,26 @@
 #define RECORD_COLUMNS "arrival, feed, seq, held, hlc, record"
 /* How a namespace stands after a block that added to it. */
 #define LAST_SEGMENT "SELECT first_seq + n_records AS n_records, chain, tree_root FROM segment_v1"
+#define TWIN "SELECT kind, arrival, replaces, content, name, place, hlc, hash FROM feed_record"
+/* Among the records that have arrived so: `t` is replaced, and has a later twin. */
+#define IS_BRANCH(arrived)                                                                         \
+    "(t.arrival " arrived " AND EXISTS (SELECT 1 FROM feed_record AS o WHERE o.replaces = t.name"  \
+    " AND o.arrival + 0 " arrived " OFFSET 0) AND EXISTS (SELECT 1 FROM feed_record AS o"          \
+    " WHERE o.replaces = t.replaces AND o.content = t.content AND o.arrival + 0 " arrived          \
+    " AND (o.place, o.hlc, o.hash) > (t.place, t.hlc, t.hash) OFFSET 0))"
+#define IS_BRANCH_NOW IS_BRANCH("<= $2::bigint")
+#define WAS_BRANCH IS_BRANCH("< $1::bigint")
+/* Chunks end where a signed head stands; the next head always may be reached. */
+#define CHUNK(more)                                                                                \
+    "WITH stretch AS (SELECT *, sum(octet_length(record)) OVER (ORDER BY seq) AS total"            \
+    " FROM (SELECT seq, record" more " FROM feed_record WHERE feed = $1::bytea"                    \
+    " AND seq >= $2::bigint ORDER BY seq LIMIT $3::bigint) AS r),"                                 \
+    " last AS (SELECT size, head FROM feed_head WHERE feed = $1::bytea AND size >= $2::bigint"     \
+    " AND size <= least((SELECT max(seq) FROM stretch), greatest((SELECT max(seq) FROM stretch"    \
+    " WHERE total <= $4::bigint), (SELECT min(size) FROM feed_head WHERE feed = $1::bytea"         \
+    " AND size >= $2::bigint))) ORDER BY size DESC LIMIT 1)"                                       \
+    " SELECT seq, record, CASE WHEN seq = last.size THEN last.head END" more                       \
+    " FROM stretch, last WHERE seq <= last.size ORDER BY seq"
 
 static const struct db_statement statements[STORE_STATEMENTS] = {
     [STORE_GET_CHAIN] = {"get_chain", "SELECT chain FROM chain WHERE id = 1"},
@@ -30,39 +50,61 @@ static const struct db_statement statements[STORE_STATEMENTS] = {
                         " head = excluded.head, hlc_max = excluded.hlc_max,"
                         " bytes = feed.bytes + excluded.bytes"
                         " WHERE feed.size < excluded.size"},
+    /* What an earlier attempt has written stays. One look at the feed's end costs less than ON
+     * CONFLICT for each record. */
     [STORE_PUT_RECORDS] = {"put_records",
                            "INSERT INTO feed_record (feed, namespace, seq, kind, key, hlc, hash,"
-                           " record, held, arrival, object, replaces, content)"
+                           " record, held, arrival, object, place, replaces, content, name)"
                            " SELECT $2::bytea, $3::text, seq, kind, key, hlc, hash, record, held,"
-                           " arrival, nullif(object, 0), nullif(replaces, 0), nullif(content, 0)"
+                           " arrival, nullif(object, 0), place, nullif(replaces, 0),"
+                           " nullif(content, 0), nullif(name, 0)"
                            " FROM unnest($4::bigint[], $5::text[], $6::text[], $7::bigint[],"
                            " $8::bytea[], $9::bytea[], $10::bigint[], $11::bigint[],"
-                           " $12::bigint[], $13::bigint[], $14::bigint[]) AS r (seq, kind, key,"
-                           " hlc, hash, record, held, arrival, object, replaces, content)"
-                           " WHERE " IF_FENCED " ON CONFLICT (feed, seq) DO NOTHING"},
+                           " $12::bigint[], $13::bigint[], $14::bigint[], $15::bigint[],"
+                           " $16::bigint[]) AS r"
+                           " (seq, kind, key, hlc, hash, record, held, arrival, object, place,"
+                           " replaces, content, name)"
+                           " WHERE " IF_FENCED " AND seq > coalesce((SELECT max(seq)"
+                           " FROM feed_record WHERE feed = $2::bytea), 0)"},
     [STORE_PUT_HEAD] = {"put_head",
                         "INSERT INTO feed_head (feed, size, root, head)"
                         " SELECT $2::bytea, $3::bigint, $4::bytea, $5::bytea WHERE " IF_FENCED
                         " ON CONFLICT (feed, size) DO NOTHING"},
-    /* Of several that replace one record by the same content, the first counts: so the sum does not
-     * depend on the order of arrival. */
+    /* What the arrivals $1 to $2 add to n_conflicts of fold_conflict_of, so the sum does not depend
+     * on their order. First those that replace a record by another content than all before them.
+     * Then the twins that they make a branch: their own twins, and those that they replace.
+     * Earlier ones are found by what they replace: "+ 0" keeps the server from reading everything
+     * that arrived before, as it likes to for a new table. "OFFSET 0" keeps it to the indexes. */
     [STORE_COUNT_CONFLICTS] =
         {"count_conflicts",
-         "SELECT kind, count(*) FROM feed_record AS r WHERE arrival BETWEEN $1::bigint AND"
-         " $2::bigint AND replaces IS NOT NULL AND EXISTS (SELECT 1 FROM feed_record AS o"
-         " WHERE o.replaces = r.replaces AND o.arrival < r.arrival) AND NOT EXISTS"
-         " (SELECT 1 FROM feed_record AS o WHERE o.replaces = r.replaces"
-         " AND o.content = r.content AND o.arrival < r.arrival) GROUP BY kind"},
+         "WITH siblings AS (SELECT kind, arrival, replaces, content FROM feed_record AS r"
+         " WHERE arrival BETWEEN $1::bigint AND $2::bigint AND EXISTS (SELECT 1 FROM feed_record"
+         " AS o WHERE o.replaces = r.replaces AND o.arrival + 0 < r.arrival OFFSET 0)),"
+         " twins AS (SELECT t.* FROM (SELECT DISTINCT replaces, content FROM siblings) AS r,"
+         " LATERAL (" TWIN " WHERE replaces = r.replaces AND content = r.content OFFSET 0) AS t"
+         " UNION SELECT t.* FROM feed_record AS r, LATERAL (" TWIN " AS p WHERE name = r.replaces"
+         " AND EXISTS (SELECT 1 FROM feed_record AS o WHERE o.replaces = p.replaces"
+         " AND o.content = p.content AND o.name <> p.name OFFSET 0) OFFSET 0) AS t"
+         " WHERE r.arrival BETWEEN $1::bigint AND $2::bigint)"
+         " SELECT kind, count(*) FROM (SELECT kind FROM siblings AS r WHERE NOT EXISTS (SELECT 1"
+         " FROM feed_record AS o WHERE o.replaces = r.replaces AND o.content = r.content"
+         " AND o.arrival + 0 < r.arrival OFFSET 0)"
+         " UNION ALL SELECT kind FROM twins AS t WHERE " IS_BRANCH_NOW " AND NOT " WAS_BRANCH
+         ") AS counted GROUP BY kind"},
     [STORE_MARK_FORK] = {"mark_fork", "UPDATE feed SET fork_at = $3::bigint WHERE feed = $2::bytea"
                                       " AND fork_at IS NULL AND " IF_FENCED},
+    [STORE_FORGET] = {"forget",
+                      "WITH records AS (DELETE FROM feed_record WHERE feed = $2::bytea"
+                      " AND " IF_FENCED "), heads AS (DELETE FROM feed_head WHERE feed = $2::bytea"
+                      " AND " IF_FENCED ") DELETE FROM feed WHERE feed = $2::bytea AND " IF_FENCED},
 
     [STORE_LIST] = {"list",
                     "SELECT " RECORD_COLUMNS " FROM (SELECT *, sum(octet_length(record)) OVER w"
-                    " AS total, row_number() OVER w AS place FROM (SELECT * FROM feed_record"
+                    " AS total, row_number() OVER w AS nth FROM (SELECT * FROM feed_record"
                     " WHERE arrival > $1::bigint AND ($3::text = '' OR namespace = $3::text)"
                     " AND ($4::text = '' OR kind = $4::text) AND ($5::text = '' OR key = $5::text)"
                     " ORDER BY arrival LIMIT $2::bigint) AS page WINDOW w AS (ORDER BY arrival))"
-                    " AS counted WHERE total <= $6::bigint OR place = 1 ORDER BY arrival"},
+                    " AS counted WHERE total <= $6::bigint OR nth = 1 ORDER BY arrival"},
     [STORE_GET] = {"get", "SELECT " RECORD_COLUMNS
                           " FROM feed_record WHERE feed = $1::bytea AND seq = $2::bigint"},
     [STORE_FIND_NEWEST] = {"find_newest",
@@ -70,32 +112,26 @@ static const struct db_statement statements[STORE_STATEMENTS] = {
                            " AND kind = $3::text AND key = $4::text AND key <> ''"
                            " AND feed = $1::bytea ORDER BY arrival DESC LIMIT 1"},
 
-    /* The newest record of each object, empty if there is none. Of two with one stamp either will
-     * do, and the index ends the search at the first. */
+    /* The last record of each object as fold_age_cmp has it, empty if there is none. The index ends
+     * the search for the last stamp at the first row. */
     [STORE_GET_WINNERS] =
         {"get_winners",
-         "SELECT w.hash FROM unnest($1::bigint[]) WITH ORDINALITY AS wanted (mark, i)"
-         " LEFT JOIN LATERAL (SELECT hash FROM feed_record WHERE object = mark"
-         " ORDER BY hlc DESC LIMIT 1) AS w ON true ORDER BY i"},
+         "SELECT w.hash, w.place FROM unnest($1::bigint[]) WITH ORDINALITY AS wanted (mark, i)"
+         " LEFT JOIN LATERAL (SELECT hash, place FROM feed_record WHERE object = mark"
+         " AND (place, hlc) = (SELECT place, hlc FROM feed_record WHERE object = mark"
+         " ORDER BY place DESC, hlc DESC LIMIT 1) ORDER BY hash DESC LIMIT 1) AS w ON true"
+         " ORDER BY i"},
 
-    /* Chunks end where a signed head stands; the next head always may be reached. */
-    [STORE_GET_CHUNK] =
-        {"get_chunk",
-         "WITH stretch AS (SELECT seq, record, sum(octet_length(record)) OVER (ORDER BY seq) AS "
-         "total"
-         " FROM (SELECT seq, record FROM feed_record WHERE feed = $1::bytea"
-         " AND seq >= $2::bigint ORDER BY seq LIMIT $3::bigint) AS r),"
-         " last AS (SELECT h.size, h.head FROM feed_head h JOIN stretch ON stretch.seq = h.size"
-         " WHERE h.feed = $1::bytea AND (stretch.total <= $4::bigint OR h.size ="
-         " (SELECT min(size) FROM feed_head WHERE feed = $1::bytea AND size >= $2::bigint))"
-         " ORDER BY h.size DESC LIMIT 1)"
-         " SELECT stretch.seq, stretch.record, CASE WHEN stretch.seq = last.size THEN last.head END"
-         " FROM stretch, last WHERE stretch.seq <= last.size ORDER BY stretch.seq"},
+    [STORE_GET_CHUNK] = {"get_chunk", CHUNK("")},
+    [STORE_AUDIT_CHUNK] = {"audit_chunk", CHUNK(", namespace, kind, key, hlc, hash, held, object,"
+                                                " place, replaces, content, name")},
+    /* None during a repair: another repair must not count on blocks that are about to go. */
     [STORE_GET_RANGE] =
         {"get_range",
          "SELECT height, proposal, n_bundles, bundles, proof FROM (SELECT *, sum(n_bytes) OVER w"
          " AS total, row_number() OVER w AS place FROM (SELECT * FROM block_v1"
-         " WHERE height >= $1::bigint AND proposal IS NOT NULL ORDER BY height LIMIT $2::bigint)"
+         " WHERE (SELECT pg_try_advisory_xact_lock_shared(" DB_REPAIR_LOCK "))"
+         " AND height >= $1::bigint AND proposal IS NOT NULL ORDER BY height LIMIT $2::bigint)"
          " AS page WINDOW w AS (ORDER BY height)) AS counted"
          " WHERE total <= $3::bigint OR place = 1 ORDER BY height"},
 
@@ -128,6 +164,13 @@ static const struct db_statement statements[STORE_STATEMENTS] = {
          " WHERE namespace = $1::text AND height < $2::bigint ORDER BY height DESC LIMIT 1) AS s),"
          " 0), n_bundles, bundles, outcomes FROM (VALUES (1)) AS one"
          " LEFT JOIN block_v1 ON height = $2::bigint"},
+    /* Evenly spaced ones: to look for all would take as long as the ledger is. */
+    [STORE_GET_BODIES] =
+        {"get_bodies",
+         "SELECT coalesce((SELECT min(at) FROM (SELECT $1::bigint * i / $2::bigint AS at"
+         " FROM generate_series(1, $2::bigint) AS i) AS points WHERE at > 0 AND"
+         " (SELECT proposal IS NOT NULL FROM block_v1 WHERE height = at) IS NOT TRUE), 0),"
+         " block, proposal FROM (VALUES (1)) AS one LEFT JOIN block_v1 ON height = $1::bigint"},
 };
 
 void store_fail(struct store *store, enum apm_err err, const char *detail)
@@ -151,7 +194,7 @@ static void on_chain(void *context, enum apm_err err, const struct db_rows *rows
         store_fail(store, APM_ERR_GENESIS, "the database belongs to another chain");
 }
 
-static bool read_feed(const struct db_rows *rows, uint32_t row, struct store_feed *ret_feed)
+static bool read_feed(const struct db_rows *rows, uint32_t row, struct stored_feed *ret_feed)
 {
     ret_feed->name = (struct feed_name){db_get_bytes(rows, row, 0), db_get_bytes(rows, row, 1),
                                         db_get_u64(rows, row, 2)};
@@ -170,7 +213,7 @@ static void on_feeds(void *context, enum apm_err err, const struct db_rows *rows
     uint32_t n = err == APM_OK ? db_rows_n(rows) : 0;
 
     for (uint32_t i = 0; i < n && store->failure == APM_OK; i++) {
-        struct store_feed feed;
+        struct stored_feed feed;
         if (read_feed(rows, i, &feed))
             store->events.feed(store->events.context, &feed);
         else
@@ -212,6 +255,7 @@ static void on_writer_down(void *context, enum apm_err err)
 
     (void)err;
     store->n_sent = 0; /* all of it again */
+    store->is_forget_sent = false;
 }
 
 static void on_failed(void *context, enum apm_err err, const char *detail)

@@ -95,12 +95,12 @@ enum apm_err store_find_newest(struct store *store, const struct hash *feed,
 static void on_winners(void *context, enum apm_err err, const struct db_rows *rows)
 {
     struct read_slot slot = store_end_read(context);
-    struct hash winners[CHUNK_RECORDS_MAX];
+    struct store_winner winners[CHUNK_RECORDS_MAX];
     uint32_t n = err == APM_OK ? db_rows_n(rows) : 0;
 
     MUST(n <= CHUNK_RECORDS_MAX);
     for (uint32_t i = 0; i < n; i++)
-        winners[i] = db_get_hash(rows, i, 0);
+        winners[i] = (struct store_winner){db_get_hash(rows, i, 0), db_get_u64(rows, i, 1)};
     slot.winners.winners(slot.winners.context, err, err == APM_OK ? winners : NULL, n);
 }
 
@@ -122,6 +122,42 @@ enum apm_err store_find_winners(struct store *store, const uint64_t *marks, uint
 
 /* ---- chunks ---- */
 
+/* Of STORE_AUDIT_CHUNK. */
+enum chunk_column {
+    AT_SEQ,
+    AT_RECORD,
+    AT_HEAD,
+    AT_SPACE,
+    AT_KIND,
+    AT_KEY,
+    AT_HLC,
+    AT_HASH,
+    AT_HELD,
+    AT_MARKS
+};
+
+static bool follows_from_record(const struct store_chunk_reader *reader, const struct db_rows *rows,
+                                uint32_t row)
+{
+    struct span bytes = db_get_bytes(rows, row, AT_RECORD);
+    struct wire_feed_record record;
+
+    if (wire_decode_as(WIRE_feed_record, bytes, &record) != WIRE_OK)
+        return false;
+    const struct hash leaf = merkle_leaf(bytes), stored = db_get_hash(rows, row, AT_HASH);
+    const struct store_marks marks = store_marks_of(&record, bytes);
+    const uint64_t due[] = {marks.object, marks.place, marks.replaces, marks.content, marks.name};
+    for (uint32_t i = 0; i < N_ELEMENTS(due); i++)
+        if (db_get_u64(rows, row, AT_MARKS + i) != due[i])
+            return false;
+    return db_get_u64(rows, row, AT_SEQ) == record.seq &&
+           span_eq(db_get_bytes(rows, row, AT_SPACE), record.space) &&
+           span_eq(db_get_bytes(rows, row, AT_KIND), record.kind) &&
+           span_eq(db_get_bytes(rows, row, AT_KEY), record.key) &&
+           db_get_u64(rows, row, AT_HLC) == record.hlc && hash_eq(&stored, &leaf) &&
+           db_get_u64(rows, row, AT_HELD) == reader->held(reader->context, &record);
+}
+
 static void on_chunk(void *context, enum apm_err err, const struct db_rows *rows)
 {
     struct read_slot slot = store_end_read(context);
@@ -132,14 +168,19 @@ static void on_chunk(void *context, enum apm_err err, const struct db_rows *rows
         slot.chunk.chunk(slot.chunk.context, err == APM_OK ? APM_ERR_NOT_FOUND : err, NULL);
         return;
     }
+    for (uint32_t i = 0; slot.chunk.held != NULL && i < n; i++)
+        if (!follows_from_record(&slot.chunk, rows, i)) {
+            slot.chunk.chunk(slot.chunk.context, APM_ERR_CORRUPT, NULL);
+            return;
+        }
     buf_init(&records, 2u * CHUNK_BYTES_MAX);
     for (uint32_t i = 0; i < n; i++)
-        (void)buf_append_span(&records, db_get_bytes(rows, i, 1));
+        (void)buf_append_span(&records, db_get_bytes(rows, i, AT_RECORD));
     const struct store_chunk chunk = {
         .from_seq = slot.from_seq,
-        .to_seq = db_get_u64(rows, n - 1, 0),
+        .to_seq = db_get_u64(rows, n - 1, AT_SEQ),
         .records = buf_span(&records),
-        .head = db_get_bytes(rows, n - 1, 2),
+        .head = db_get_bytes(rows, n - 1, AT_HEAD),
     };
     slot.chunk.chunk(slot.chunk.context, records.overflow ? APM_ERR_CORRUPT : APM_OK, &chunk);
     buf_release(&records);
@@ -150,7 +191,8 @@ enum apm_err store_read_chunk(struct store *store, const struct hash *feed, uint
 {
     const struct db_param params[] = {db_hash(feed), db_u64(from_seq), db_u64(CHUNK_RECORDS_MAX),
                                       db_u64(CHUNK_BYTES_MAX)};
-    const struct db_call call = {STORE_GET_CHUNK, N_ELEMENTS(params), params, on_chunk, NULL};
+    enum store_statement statement = reader->held != NULL ? STORE_AUDIT_CHUNK : STORE_GET_CHUNK;
+    const struct db_call call = {statement, N_ELEMENTS(params), params, on_chunk, NULL};
     return store_start_read(store, &(struct read_slot){.chunk = *reader, .from_seq = from_seq},
                             &call);
 }

@@ -20,16 +20,19 @@ enum store_statement {
     STORE_PUT_HEAD,
     STORE_COUNT_CONFLICTS,
     STORE_MARK_FORK,
+    STORE_FORGET,
     STORE_LIST,
     STORE_GET,
     STORE_FIND_NEWEST,
     STORE_GET_WINNERS,
     STORE_GET_CHUNK,
+    STORE_AUDIT_CHUNK,
     STORE_GET_RANGE,
     STORE_GET_LEDGER_POINTS,
     STORE_GET_PROVEN,
     STORE_GET_LEDGER_HEADS,
     STORE_GET_BLOCK_RECORDS,
+    STORE_GET_BODIES,
     STORE_STATEMENTS,
 };
 
@@ -66,11 +69,19 @@ struct store {
     bool is_fence_held;    /* what the server said in this transaction */
     struct hash fork_feed; /* the newest fork not yet marked */
     uint64_t fork_at;
+    struct hash forgotten; /* a feed whose rows are to be deleted; zero: none */
+    bool is_forget_sent;
     struct db_array seqs, kinds, keys, hlcs, hashes, records, helds, arrivals; /* scratch */
-    struct db_array objects, replaces, contents;
+    struct db_array objects, places, replaces, contents, names;
 
     struct read_slot reads[STORE_READS_MAX];
 };
+
+/* The columns of schemas/sql/0007_conflicts.sql. 0 stands for NULL. */
+struct store_marks {
+    uint64_t object, place, replaces, content, name;
+};
+struct store_marks store_marks_of(const struct wire_feed_record *record, struct span bytes);
 
 /* Reports the failure once and stops everything. */
 void store_fail(struct store *store, enum apm_err err, const char *detail);

@@ -23,16 +23,18 @@ void write_init(struct store *store)
     db_array_init(&store->helds, DB_OF_U64);
     db_array_init(&store->arrivals, DB_OF_U64);
     db_array_init(&store->objects, DB_OF_U64);
+    db_array_init(&store->places, DB_OF_U64);
     db_array_init(&store->replaces, DB_OF_U64);
     db_array_init(&store->contents, DB_OF_U64);
+    db_array_init(&store->names, DB_OF_U64);
 }
 
 static void each_array(struct store *store, void (*visit)(struct db_array *array))
 {
     struct db_array *const arrays[] = {
-        &store->seqs,    &store->kinds,    &store->keys,     &store->hlcs,
-        &store->hashes,  &store->records,  &store->helds,    &store->arrivals,
-        &store->objects, &store->replaces, &store->contents,
+        &store->seqs,     &store->kinds,    &store->keys,     &store->hlcs,    &store->hashes,
+        &store->records,  &store->helds,    &store->arrivals, &store->objects, &store->places,
+        &store->replaces, &store->contents, &store->names,
     };
     for (size_t i = 0; i < N_ELEMENTS(arrays); i++)
         visit(arrays[i]);
@@ -61,16 +63,31 @@ void write_release(struct store *store)
 
 /* ---- one batch's statements ---- */
 
-/* 0 stands for NULL. */
-static void add_marks(struct store *store, const struct wire_feed_record *record, struct span bytes)
+struct store_marks store_marks_of(const struct wire_feed_record *record, struct span bytes)
 {
     struct fold_version claim;
-    bool is_claim = fold_claim_of(record, bytes, &claim);
-    const struct hash object = fold_object_of(record);
 
-    db_array_add_u64(&store->objects, is_claim ? fold_mark(&object) : 0);
-    db_array_add_u64(&store->replaces, is_claim ? fold_mark(&claim.object) : 0);
-    db_array_add_u64(&store->contents, is_claim ? fold_mark(&claim.slot) : 0);
+    if (!fold_claim_of(record, bytes, &claim))
+        return (struct store_marks){.object = 0};
+    const struct hash name = fold_name_of(&claim);
+    return (struct store_marks){
+        .object = fold_mark(&claim.object),
+        .place = claim.place,
+        .replaces = fold_mark(&claim.replaces),
+        .content = fold_mark(&claim.slot),
+        .name = fold_mark(&name),
+    };
+}
+
+static void add_marks(struct store *store, const struct wire_feed_record *record, struct span bytes)
+{
+    const struct store_marks marks = store_marks_of(record, bytes);
+
+    db_array_add_u64(&store->objects, marks.object);
+    db_array_add_u64(&store->places, marks.place);
+    db_array_add_u64(&store->replaces, marks.replaces);
+    db_array_add_u64(&store->contents, marks.content);
+    db_array_add_u64(&store->names, marks.name);
 }
 
 static void add_record(struct store *store, const struct batch *batch, uint32_t i,
@@ -118,8 +135,10 @@ static void put_records(struct store *store, const struct batch *batch, struct d
         db_array_param(&store->helds),
         db_array_param(&store->arrivals),
         db_array_param(&store->objects),
+        db_array_param(&store->places),
         db_array_param(&store->replaces),
         db_array_param(&store->contents),
+        db_array_param(&store->names),
     };
     run(store, STORE_PUT_RECORDS, params, N_ELEMENTS(params));
 }
@@ -194,6 +213,9 @@ static void on_commit(void *context, enum apm_err err, const struct db_rows *row
         store_fail(store, APM_ERR_FENCED, "another process has taken this node's database");
         return;
     }
+    if (store->is_forget_sent)
+        store->forgotten = (struct hash){{0}};
+    store->is_forget_sent = false;
     for (uint32_t i = 0; i < n; i++) {
         struct batch *batch = take_first(store);
         store->arrived = batch->first_arrival + batch->n - 1;
@@ -211,18 +233,29 @@ static void mark_fork(struct store *store, struct db_param epoch)
     store->fork_at = 0;
 }
 
+static void forget(struct store *store, struct db_param epoch)
+{
+    const struct db_param params[] = {epoch, db_hash(&store->forgotten)};
+
+    if (hash_is_zero(&store->forgotten))
+        return;
+    run(store, STORE_FORGET, params, N_ELEMENTS(params));
+    store->is_forget_sent = true;
+}
+
 void write_resume(struct store *store)
 {
-    bool has_work = store->queue != NULL || store->fork_at != 0;
+    bool has_work = store->queue != NULL || store->fork_at != 0 || !hash_is_zero(&store->forgotten);
 
-    if (!has_work || store->n_sent > 0 || store->failure != APM_OK || !store->is_loaded ||
-        !db_is_up(store->writer))
+    if (!has_work || store->n_sent > 0 || store->is_forget_sent || store->failure != APM_OK ||
+        !store->is_loaded || !db_is_up(store->writer))
         return;
     struct db_param epoch = db_u64(db_fence_epoch(store->writer));
     uint32_t n = 0;
     store->is_fence_held = false;
     db_begin(store->writer);
     db_run(store->writer, &(struct db_call){STORE_HOLD_FENCE, 1, &epoch, on_fence, store});
+    forget(store, epoch);
     for (struct batch *batch = store->queue; batch != NULL && n < BATCHES_PER_WRITE; n++) {
         put_records(store, batch, epoch);
         count_conflicts(store, batch);
@@ -260,4 +293,13 @@ void store_mark_fork(struct store *store, const struct feed *feed)
     store->fork_feed = feed->id;
     store->fork_at = feed->durable.fork_at;
     write_resume(store);
+}
+
+bool store_forget(struct store *store, const struct feed *feed)
+{
+    if (!hash_is_zero(&store->forgotten))
+        return false;
+    store->forgotten = feed->id;
+    write_resume(store);
+    return true;
 }

@@ -130,7 +130,7 @@ enum apm_err process_table_want_service(struct table_node *node, enum node_servi
     child->is_held = want == WANT_DOWN;
     if (want == WANT_DOWN)
         child_stop(child, now_ms);
-    else if (!may_run_services(node, now_ms))
+    else if (child->policy.state == PROCESS_STOPPED && !may_run_services(node, now_ms))
         return APM_OK; /* with the others, as soon as they may */
     else if (want == WANT_UP)
         child_start(child, now_ms);

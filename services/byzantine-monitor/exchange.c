@@ -164,6 +164,18 @@ static void hear(const struct monitor *monitor, struct exchange_page *page, stru
     page->lost[page->n_lost++] = span_of(copy, message.size);
 }
 
+static void defer(struct monitor *monitor)
+{
+    if (!monitor->exchange.has_deferred)
+        monitor->exchange.deferred_cursor = monitor->cursor;
+    monitor->exchange.has_deferred = true;
+}
+
+void exchange_reconsider(struct monitor *monitor)
+{
+    monitor->exchange.knows_more = true;
+}
+
 static void on_record(void *context, uint64_t request, const struct observation_record *observed)
 {
     struct monitor *monitor = context;
@@ -182,7 +194,12 @@ static void on_record(void *context, uint64_t request, const struct observation_
     copy->size = record.size;
     struct store_row *row = &page->rows[page->n];
     const struct claim claim = {span_of(copy->data, copy->size), 1, clock_wall_ms()};
-    if (!monitor_judge(monitor, &claim, row) || !row->is_attributable) {
+    enum judgement judgement = monitor_judge(monitor, &claim, row);
+    if (judgement == JUDGEMENT_TOO_EARLY) {
+        defer(monitor);
+        return;
+    }
+    if (judgement == JUDGEMENT_REFUSED || !row->is_attributable) {
         LOG_WARN("evidence_refused", F_SPAN("from", observed->record.author));
         return;
     }
@@ -227,7 +244,8 @@ static void on_page(void *context, uint64_t request, enum apm_err err, uint64_t 
         return;
     }
     const struct store_batch batch = {.origin = STORE_FROM_CURSOR,
-                                      .number = next,
+                                      .number =
+                                          exchange->has_deferred ? exchange->deferred_cursor : next,
                                       .rows = exchange->page->rows,
                                       .n = exchange->page->n};
     exchange->is_keeping = store_keep(monitor->store, &batch, on_kept, monitor) == APM_OK;
@@ -240,6 +258,11 @@ static void look(struct monitor *monitor, uint64_t now_ms)
     struct exchange *exchange = &monitor->exchange;
     const struct observation_filter filter = {.space = log_text(EXCHANGE_SPACE)};
 
+    if (exchange->knows_more && exchange->has_deferred) {
+        monitor->cursor = exchange->deferred_cursor;
+        exchange->has_deferred = false;
+    }
+    exchange->knows_more = false;
     exchange->page->n = exchange->page->n_lost = 0;
     exchange->list =
         observation_client_list(exchange->observe, &filter, monitor->cursor, REPORT_ITEMS_MAX);

@@ -49,6 +49,11 @@ struct exchange {
     bool is_lost_put; /* what is being put is lost[0] */
     struct hash heard[EXCHANGE_HEARD];
     uint32_t n_heard;
+    /* Evidence of an epoch that is not known here yet is read again later, from this cursor on. The
+     * stored cursor stays there meanwhile. */
+    bool has_deferred;
+    uint64_t deferred_cursor;
+    bool knows_more;            /* of the epochs, since the last page was asked for */
     struct exchange_page *page; /* being read */
 };
 
@@ -56,6 +61,8 @@ void exchange_start(struct monitor *monitor);
 void exchange_stop(struct monitor *monitor);
 /* This node's consensus received it, and it is not in the chain. */
 void exchange_lost(struct monitor *monitor, struct span message);
+/* More is known about the epochs: what came too early is read again. */
+void exchange_reconsider(struct monitor *monitor);
 void exchange_turn(struct monitor *monitor, uint64_t now_ms);
 uint64_t exchange_deadline_ms(const struct monitor *monitor);
 

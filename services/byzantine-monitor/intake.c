@@ -4,12 +4,11 @@
 #include "common/platform/os/log.h"
 #include "common/pure/evidence/report.h"
 
-static void tell(const struct monitor *monitor, const struct store_row *row)
+static void tell(const struct store_row *row)
 {
     const char *kind = evidence_kind_text(row->kind);
     const char *what = evidence_what_text(row->what);
 
-    (void)monitor;
     if (row->is_attributable)
         LOG_ERROR("evidence", F_STR("fault_type", kind), F_SPAN("validator", row->validator_id),
                   F_STR("message", what), F_U64("term", row->rank.term),
@@ -19,36 +18,44 @@ static void tell(const struct monitor *monitor, const struct store_row *row)
                  F_STR("message", what), F_U64("n", row->n));
 }
 
-static bool take_evidence(const struct monitor *monitor, const struct wire_report_item *item,
-                          struct store_row *ret_row)
+static enum judgement take_item(struct monitor *monitor, struct span blob, struct store_row *rows,
+                                uint32_t *n)
 {
-    const struct claim claim = {item->body, item->n, item->at_ms};
+    struct wire_report_item item;
 
-    return monitor_judge(monitor, &claim, ret_row);
+    if (wire_decode_as(WIRE_report_item, blob, &item) != WIRE_OK)
+        return JUDGEMENT_REFUSED;
+    if (item.kind == REPORT_LOST) {
+        exchange_lost(monitor, item.body);
+        return JUDGEMENT_HOLDS;
+    }
+    if (item.kind != REPORT_EVIDENCE)
+        return JUDGEMENT_REFUSED;
+    const struct claim claim = {item.body, item.n, item.at_ms};
+    enum judgement judgement = monitor_judge(monitor, &claim, &rows[*n]);
+    *n += judgement == JUDGEMENT_HOLDS;
+    return judgement;
 }
 
-static uint32_t take_items(struct monitor *monitor, const struct wire_report *report,
-                           struct store_row rows[REPORT_ITEMS_MAX])
+/* False: the report comes too early. Consensus sends it again until it is acknowledged. */
+static bool take_items(struct monitor *monitor, const struct wire_report *report,
+                       struct store_row rows[REPORT_ITEMS_MAX], uint32_t *ret_n)
 {
     size_t cursor = 0;
     struct span blob;
     uint32_t n = 0;
 
     while (n < REPORT_ITEMS_MAX && blobs_next(&report->items, &cursor, &blob)) {
-        struct wire_report_item item;
-        bool is_item = wire_decode_as(WIRE_report_item, blob, &item) == WIRE_OK;
-        if (is_item && item.kind == REPORT_LOST) {
-            exchange_lost(monitor, item.body);
-            continue;
-        }
-        if (!is_item || item.kind != REPORT_EVIDENCE || !take_evidence(monitor, &item, &rows[n])) {
+        enum judgement judgement = take_item(monitor, blob, rows, &n);
+        if (judgement == JUDGEMENT_TOO_EARLY)
+            return false;
+        if (judgement == JUDGEMENT_REFUSED)
             LOG_WARN("report_refused", F_U64("number", report->number));
-            continue;
-        }
-        tell(monitor, &rows[n]);
-        n++;
     }
-    return n;
+    for (uint32_t i = 0; i < n; i++)
+        tell(&rows[i]);
+    *ret_n = n;
+    return true;
 }
 
 void intake_tell(struct monitor *monitor, const struct span *messages, uint32_t n)
@@ -108,8 +115,9 @@ static void on_report(struct monitor *monitor, struct span from, const struct wi
         .source = report->source,
         .number = report->number,
         .rows = rows,
-        .n = take_items(monitor, report, rows),
     };
+    if (!take_items(monitor, report, rows, &batch.n))
+        return;
     memcpy(intake->from, from.data, from.size);
     intake->from_size = from.size;
     intake->is_busy = store_keep(monitor->store, &batch, on_kept, monitor) == APM_OK;

@@ -19,20 +19,36 @@ static struct hash sighting_id(const struct wire_evidence *evidence, uint64_t at
     return hash_tagged("apm2/sighting/1", &part, 1);
 }
 
-/* Refuses records that prove nothing, and those that cannot be judged here. */
-bool monitor_judge(const struct monitor *monitor, const struct claim *claim,
-                   struct store_row *ret_row)
+/* Proofs of epochs hold only the digests of ids. NULL: not known here. */
+static const char *find_name(const struct monitor *monitor, const struct lineage_epoch *epoch,
+                             uint64_t validator)
+{
+    const struct feed_keys *ever = &monitor->members.members.ever;
+
+    for (uint32_t i = 0; i < ever->n; i++)
+        if (lineage_is_named(epoch, validator, ever->list[i].author))
+            return ever->list[i].author;
+    return NULL;
+}
+
+enum judgement monitor_judge(const struct monitor *monitor, const struct claim *claim,
+                             struct store_row *ret_row)
 {
     struct wire_evidence evidence;
 
     if (wire_decode_as(WIRE_evidence, claim->record, &evidence) != WIRE_OK)
-        return false;
-    const struct validator_set *set = monitor_set(monitor, evidence.epoch);
-    if (set == NULL)
-        return false;
-    enum evidence_verdict verdict = evidence_verify(set, claim->record, &evidence);
+        return JUDGEMENT_REFUSED;
+    if (evidence.epoch > lineage_newest(&monitor->lineage))
+        return JUDGEMENT_TOO_EARLY;
+    const struct lineage_epoch *epoch = lineage_find(&monitor->lineage, evidence.epoch);
+    if (epoch == NULL || evidence.validator >= epoch->set.n)
+        return JUDGEMENT_REFUSED;
+    enum evidence_verdict verdict = evidence_verify(&epoch->set, claim->record, &evidence);
     if (verdict != EVIDENCE_PROVEN && verdict != EVIDENCE_NOT_ATTRIBUTABLE)
-        return false;
+        return JUDGEMENT_REFUSED;
+    const char *name = find_name(monitor, epoch, evidence.validator);
+    if (name == NULL)
+        return JUDGEMENT_TOO_EARLY;
     *ret_row = (struct store_row){
         .id = verdict == EVIDENCE_PROVEN ? evidence_id(&evidence)
                                          : sighting_id(&evidence, claim->at_ms),
@@ -40,12 +56,12 @@ bool monitor_judge(const struct monitor *monitor, const struct claim *claim,
         .what = evidence.what,
         .is_attributable = verdict == EVIDENCE_PROVEN,
         .validator = evidence.validator,
-        .validator_id = log_text(monitor_name_of(monitor, evidence.epoch, evidence.validator)),
+        .validator_id = log_text(name),
         .rank = {evidence.epoch, evidence.term, evidence.seq},
         .n = verdict == EVIDENCE_PROVEN ? 1 : claim->n,
         .first_ms = claim->at_ms,
         .last_ms = claim->at_ms,
         .record = claim->record,
     };
-    return true;
+    return JUDGEMENT_HOLDS;
 }

@@ -1,27 +1,35 @@
 /* Start and turns of the monitor, and the counts from its tables. */
 #include "services/byzantine-monitor/monitor.h"
 
-#include <signal.h>
 #include <sodium.h>
 
 #include "common/platform/os/log.h"
 
-const struct validator_set *monitor_set(const struct monitor *monitor, uint64_t epoch)
-{
-    const struct validator_set *now = &monitor->members.members.set;
-    const struct validator_set *first = &monitor->genesis->set;
+/* Consensus stores an epoch's proof a moment after it has named the validators. */
+#define LINEAGE_RETRY_MS 500u
 
-    return epoch == now->epoch ? now : epoch == first->epoch ? first : NULL;
+static void on_epoch(void *context, struct span proof)
+{
+    struct monitor *monitor = context;
+
+    if (lineage_add(&monitor->lineage, proof))
+        exchange_reconsider(monitor);
 }
 
-const char *monitor_name_of(const struct monitor *monitor, uint64_t epoch, uint64_t validator)
+static void follow_epochs(struct monitor *monitor, uint64_t now_ms)
 {
-    const struct validator_set *set = monitor_set(monitor, epoch);
+    uint64_t known = lineage_newest(&monitor->lineage);
 
-    if (set == NULL || validator >= set->n)
-        return "";
-    return set == &monitor->genesis->set ? monitor->genesis->cards[validator].id
-                                         : monitor->members.members.cards[validator].id;
+    if (membership_has_changed(&monitor->members, now_ms)) {
+        membership_follow(monitor->env->run_dir, monitor->genesis, &monitor->members);
+        LOG_INFO("validators_changed", F_U64("epoch", monitor->members.members.set.epoch));
+        exchange_reconsider(monitor);
+    }
+    bool is_behind = monitor->lineage_ms == 0 || known < monitor->members.members.set.epoch;
+    if (is_behind && monitor->is_loaded && now_ms >= monitor->lineage_ms) {
+        monitor->lineage_ms = now_ms + LINEAGE_RETRY_MS;
+        store_read_epochs(monitor->store, known);
+    }
 }
 
 static void on_up(void *context, uint64_t source, uint64_t number, uint64_t cursor)
@@ -75,10 +83,11 @@ enum apm_err monitor_start(void *state, struct service_env *env)
         return err;
     }
     membership_follow(env->run_dir, monitor->genesis, &monitor->members);
+    lineage_init(&monitor->lineage, monitor->genesis);
     struct store_config config = {.conninfo = conf_str(env->conf, SETTING_database),
                                   .node = env->node};
     randombytes_buf(&config.seed, sizeof(config.seed));
-    const struct store_events events = {monitor, on_up, on_counted, on_failed};
+    const struct store_events events = {monitor, on_up, on_counted, on_failed, on_epoch};
     monitor->store = store_new(&config, &events, env->loop);
     exchange_start(monitor);
     return APM_OK;
@@ -90,6 +99,7 @@ void monitor_stop(void *state)
 
     exchange_stop(monitor);
     store_destroy(&monitor->store);
+    lineage_release(&monitor->lineage);
     genesis_destroy(&monitor->genesis);
 }
 
@@ -97,10 +107,7 @@ void monitor_turn(void *state, uint64_t now_ms)
 {
     struct monitor *monitor = state;
 
-    if (membership_has_changed(&monitor->members, now_ms)) {
-        LOG_INFO("validators_changed", F_STR("meaning", "starting anew to follow them"));
-        (void)raise(SIGTERM);
-    }
+    follow_epochs(monitor, now_ms);
     metric_set(monitor->env->metrics, METRIC_pg_up, store_is_up(monitor->store));
     exchange_turn(monitor, now_ms);
 }

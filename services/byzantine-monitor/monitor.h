@@ -10,7 +10,7 @@
 #ifndef APM2_MONITOR_H
 #define APM2_MONITOR_H
 
-#include "common/platform/keys/membership.h"
+#include "common/platform/keys/lineage.h"
 #include "common/platform/service/service.h"
 #include "common/pure/evidence/evidence.h"
 #include "services/byzantine-monitor/exchange.h"
@@ -29,6 +29,8 @@ struct monitor {
     struct service_env *env;
     struct genesis *genesis;
     struct membership_view members; /* in force */
+    struct lineage lineage;
+    uint64_t lineage_ms; /* the database is not asked for more of it before; 0: it never was */
     struct store *store;
     bool is_loaded;  /* the tables said what they hold */
     uint64_t source; /* of the newest report in the tables */
@@ -42,20 +44,20 @@ struct monitor {
     struct store_counts counts;
 };
 
-/* The set that judges evidence of an epoch; NULL: not known here. */
-const struct validator_set *monitor_set(const struct monitor *monitor, uint64_t epoch);
-/* A validator's id in that epoch, "" if it has none. */
-const char *monitor_name_of(const struct monitor *monitor, uint64_t epoch, uint64_t validator);
-
 /* An evidence record that somebody says is one. */
 struct claim {
     struct span record;
     uint64_t n; /* how often; only of what accuses nobody */
     uint64_t at_ms;
 };
-/* judge.c: its row, if it holds. The row borrows the record. */
-bool monitor_judge(const struct monitor *monitor, const struct claim *claim,
-                   struct store_row *ret_row);
+enum judgement {
+    JUDGEMENT_HOLDS,
+    JUDGEMENT_REFUSED,
+    JUDGEMENT_TOO_EARLY, /* this node has yet to learn who the validators of its epoch are */
+};
+/* judge.c: its row, if it holds. The row borrows the record, and a name from `members`. */
+enum judgement monitor_judge(const struct monitor *monitor, const struct claim *claim,
+                             struct store_row *ret_row);
 
 /* intake.c: to consensus, if it is there: signed messages that other nodes heard. */
 void intake_tell(struct monitor *monitor, const struct span *messages, uint32_t n);

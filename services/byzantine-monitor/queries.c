@@ -297,9 +297,33 @@ static void evidence_ack(void *state, uint64_t ticket, struct span args)
     json_decref(json);
 }
 
+/* ---- evidence_epochs {epoch, skip} ---- */
+
+static enum apm_err evidence_epochs(void *state, struct span args, struct buf *ret_body)
+{
+    const struct monitor *monitor = state;
+    json_t *json = admin_args(args);
+    uint64_t epoch = 0, skip = 0;
+
+    (void)json_field_u64(json, "epoch", INT64_MAX, &epoch);
+    (void)json_field_u64(json, "skip", UINT32_MAX, &skip);
+    json_decref(json);
+    if (epoch > lineage_newest(&monitor->lineage)) {
+        admin_error_body(ret_body, "this node lacks the proof of the evidence's epoch",
+                         "try again once it has caught up");
+        return APM_ERR_BUSY;
+    }
+    json_t *proofs = lineage_proofs(&monitor->lineage, epoch, (uint32_t)skip);
+    for (size_t n = json_array_size(proofs); n > SUCCESSION_PROOFS_MAX; n--)
+        json_array_remove(proofs, n - 1);
+    return admin_body(json_pack("{s:o}", "proofs", proofs), ret_body);
+}
+
 const struct admin_query monitor_queries[] = {
     {"evidence_list", "evidence, newest first: {limit, before, fault_type}", NULL, evidence_list},
     {"evidence_get", "one, with its record: {id}", NULL, evidence_get},
     {"evidence_ack", "acknowledge one: {id, reason}", NULL, evidence_ack},
+    {"evidence_epochs", "a page of the proofs that lead to an epoch: {epoch, skip}",
+     evidence_epochs, NULL},
     {NULL, NULL, NULL, NULL},
 };

@@ -53,6 +53,7 @@ struct store_events {
     void (*up)(void *context, uint64_t source, uint64_t number, uint64_t cursor);
     void (*counted)(void *context, const struct store_counts *counts);
     void (*failed)(void *context, enum apm_err err, const char *detail); /* for good */
+    void (*epoch)(void *context, struct span proof);                     /* see store_read_epochs */
 };
 
 struct store_config {
@@ -69,6 +70,10 @@ void store_destroy(struct store **store);
 
 bool store_is_up(const struct store *store);
 const char *store_detail(const struct store *store);
+
+/* The proofs of the epochs after this one go to `epoch`, oldest first. Does nothing while the
+ * database is down, or while the last call is not answered. */
+void store_read_epochs(struct store *store, uint64_t after);
 
 /* Where the rows came from; all of it is kept in one transaction, or nothing. */
 enum store_origin { STORE_FROM_REPORT, STORE_FROM_CURSOR };

@@ -195,3 +195,24 @@ enum apm_err store_acknowledge(struct store *store, const struct store_ack *ack,
     db_flush(store->db);
     return APM_OK;
 }
+
+static void on_epochs(void *context, enum apm_err err, const struct db_rows *rows)
+{
+    struct store *store = context;
+
+    store->is_reading_epochs = false;
+    for (uint32_t i = 0; err == APM_OK && i < db_rows_n(rows); i++)
+        store->events.epoch(store->events.context, db_get_bytes(rows, i, 0));
+}
+
+void store_read_epochs(struct store *store, uint64_t after)
+{
+    const struct db_param params[] = {db_u64(after)};
+
+    if (store->is_reading_epochs || !store_is_up(store))
+        return;
+    store->is_reading_epochs = true;
+    db_run(store->db,
+           &(struct db_call){STORE_EPOCHS, N_ELEMENTS(params), params, on_epochs, store});
+    db_flush(store->db);
+}

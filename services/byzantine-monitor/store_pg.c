@@ -7,7 +7,7 @@
 #include "common/platform/os/mem.h"
 
 #define FENCE "apm2-byzantine-monitor"
-#define SCHEMA_MIN 3u
+#define SCHEMA_MIN 6u
 
 #define IF_FENCED DB_IF_FENCED(FENCE)
 
@@ -55,6 +55,8 @@ static const struct db_statement statements[STORE_STATEMENTS] = {
                            "UPDATE evidence SET ack_reason = CASE WHEN ack_ms = 0 THEN $4::text"
                            " ELSE ack_reason END, ack_ms = CASE WHEN ack_ms = 0 THEN $3::bigint"
                            " ELSE ack_ms END WHERE id = $2::bytea AND " IF_FENCED},
+    [STORE_EPOCHS] = {"epochs",
+                      "SELECT proof FROM epoch_v1 WHERE epoch > $1::bigint ORDER BY epoch"},
 };
 
 /* ---- what the tables say after a (re)connect ---- */

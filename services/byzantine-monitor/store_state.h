@@ -20,6 +20,7 @@ enum store_statement {
     STORE_FIND,
     STORE_NEXT_PROOF,
     STORE_ACKNOWLEDGE,
+    STORE_EPOCHS,
     STORE_STATEMENTS,
 };
 
@@ -35,6 +36,7 @@ struct store {
     struct db_watch watch;
     enum apm_err failure;
     struct store_events events;
+    bool is_reading_epochs;
     struct op ops[STORE_OPS_MAX];
 };
 

@@ -79,7 +79,8 @@ static void send_timeout(struct node *node, const struct action *action)
 static void send_rank_answer(struct node *node, const struct action *action)
 {
     uint8_t vote[512], commit_vote[512], timeout[512];
-    struct wire_rank_answer message = {.nonce = action->send.rank_answer.nonce};
+    struct wire_rank_answer message = {.nonce = action->send.rank_answer.nonce,
+                                       .epoch = action->send.rank_answer.epoch};
 
     if (action->send.rank_answer.vote != NULL)
         message.vote = span_of(
@@ -99,10 +100,12 @@ static void send_rank_answer(struct node *node, const struct action *action)
 
 static void send_proposal(struct node *node, const struct action *action)
 {
-    const struct pooled_block *block = block_pool_find(&node->pool, &action->send.proposal);
+    struct pooled_block *block = block_pool_find(&node->pool, &action->send.proposal);
 
-    if (block != NULL)
+    if (block != NULL && !block->is_sent)
         send_frame(node, action->send.to, span_of(block->proposal, block->proposal_size));
+    if (block != NULL)
+        block->is_sent = false;
 }
 
 static void act_send(struct node *node, const struct action *action)
@@ -261,8 +264,11 @@ static void act_note(struct node *node, const struct action *action)
                  F_STR("meaning", "a quorum of this epoch is in it"));
         break;
     case NOTE_RECOVERY_REFUSED:
-        LOG_ERROR("recovery_refused",
-                  F_STR("meaning", "it names a block that is not the newest committed here"));
+        if (node->epochs.refused_height != node->view.committed.height)
+            LOG_ERROR("recovery_refused",
+                      F_STR("meaning", "it names a block that is not the newest committed here"));
+        node->epochs.refused_height = node->view.committed.height;
+        node->epochs.refused_ms = clock_mono_ms();
         break;
     }
 }
@@ -355,9 +361,13 @@ static void step(struct node *node, struct input *input)
 {
     input->now_ms = clock_mono_ms();
     input->wall_ms = clock_wall_ms();
+    blocks_saw_input(node, input);
     core_step(node->core, input, node->actions);
-    for (uint32_t i = 0; i < node->actions->n; i++)
+    blocks_saw_certificate(node);
+    for (uint32_t i = 0; i < node->actions->n; i++) {
+        blocks_saw_action(node, &node->actions->list[i]);
         act(node, &node->actions->list[i]);
+    }
 }
 
 void act_input(struct node *node, struct input *input)

@@ -1,4 +1,4 @@
-/* The way of a committed block: fetch bodies, store, execute, report outcomes, write rows. */
+/* The way of a committed block: fetch bodies, store, execute (commit_execute.c), write rows. */
 #include "services/consensus/node.h"
 
 #include <stdlib.h>
@@ -9,18 +9,24 @@
 #include "common/pure/base/must.h"
 
 /* Executed rows handed to the store at a time. While it is busy they are collected here. */
-#define ROWS_MAX COMMIT_LOG_MAX
-#define ROWS_BATCH 128u
-/* The shortest time between two transactions of rows: many rows cost as little as one, and nobody
- * waits for them. */
-#define ROWS_PACE_MS 25u
-/* Blocks executed in one turn, so that a node far behind still answers. */
-#define EXECUTE_MS 20u
+#define ROWS_BATCH 512u
+#define ROWS_BATCH_BYTES (1u * MIB) /* of outcomes; one row may have more */
+/* The shortest time between two transactions of rows, unless somebody waits for them: many rows
+ * cost as little as one. */
+#define ROWS_PACE_MS 100u
+/* So many go at once, however, so that they are written before votes have to wait for them. */
+#define ROWS_PACE_BLOCKS (UNRECORDED_BLOCKS_MAX / 2)
+/* Of executing in one turn, so that votes do not wait for a large block, nor answers for a node far
+ * behind. */
+#define EXECUTE_MS 2u
+/* How long a committed block's bodies may be under way: over a long line that takes longer. */
+#define FETCH_AFTER_MS 100u
+#define FETCH_AFTER_ROUND_TRIPS 10u
 
 void commit_log_init(struct commit_log *log)
 {
     log->entries = mem_new(COMMIT_LOG_MAX, sizeof(*log->entries));
-    log->rows = mem_new(ROWS_MAX, sizeof(*log->rows));
+    log->rows = mem_new(COMMIT_LOG_MAX, sizeof(*log->rows));
 }
 
 struct commit_entry *commit_log_find(const struct commit_log *log, uint64_t height)
@@ -48,7 +54,7 @@ uint64_t commit_entry_bytes(const struct commit_entry *entry)
     return bytes;
 }
 
-static void release_entry(struct commit_entry *entry)
+void commit_entry_release(struct commit_entry *entry)
 {
     for (uint32_t i = 0; i < entry->n_bundles; i++)
         body_unref(&entry->bodies[i]);
@@ -61,9 +67,12 @@ static void release_entry(struct commit_entry *entry)
 void commit_log_release(struct commit_log *log)
 {
     for (uint32_t i = 0; i < log->n; i++)
-        release_entry(commit_log_at(log, i));
+        commit_entry_release(commit_log_at(log, i));
     for (uint32_t i = 0; i < log->n_rows; i++)
         executed_row_release(&log->rows[i]);
+    if (log->running.views != NULL)
+        commit_entry_release(&log->running.entry);
+    free(log->running.views);
     free(log->entries);
     free(log->rows);
     *log = (struct commit_log){.n = 0};
@@ -75,6 +84,17 @@ static struct hash id_at(struct span ids, uint32_t i)
 
     memcpy(&id, ids.data + i * sizeof(id), sizeof(id));
     return id;
+}
+
+bool commit_log_will_execute(const struct commit_log *log, const struct hash *bundle,
+                             uint32_t n_blocks)
+{
+    size_t index;
+
+    for (uint32_t i = 0; i < log->n && i < n_blocks; i++)
+        if (block_ids_find(commit_log_at(log, i)->ids, bundle, &index))
+            return true;
+    return log->running.views != NULL && block_ids_find(log->running.entry.ids, bundle, &index);
 }
 
 /* Takes a reference to every body before the mempool lets go of it. */
@@ -176,6 +196,13 @@ void commit_append(struct node *node, const struct action *action)
                        (double)(clock_mono_us() - proposed_us) / 1e6);
 }
 
+static void put_body(struct node *node, struct commit_entry *entry, uint32_t i, struct span bytes)
+{
+    entry->bodies[i] = body_new(bytes);
+    entry->n_missing--;
+    node->log.bytes += bytes.size;
+}
+
 void commit_fill(struct node *node, struct commit_entry *entry, const struct blobs *bundles)
 {
     size_t cursor = 0;
@@ -190,77 +217,28 @@ void commit_fill(struct node *node, struct commit_entry *entry, const struct blo
             bundle_parse(bytes, &node->genesis->chain, &view) != BUNDLE_OK ||
             !hash_eq(&view.id, &id))
             continue;
-        entry->bodies[i] = body_new(bytes);
-        entry->n_missing--;
-        node->log.bytes += bytes.size;
+        put_body(node, entry, i, bytes);
     }
 }
 
-/* ---- execution ---- */
-
-static void tell_clients(struct node *node, const struct commit_entry *entry,
-                         const struct bundle_view *bundles, const struct executed *executed)
+void commit_take(struct node *node, const struct hash *bundle, struct span bytes)
 {
-    size_t code = 0;
-
-    for (uint32_t i = 0; i < entry->n_bundles; i++) {
-        struct wire_outcome outcome = {
-            .bundle = bundles[i].id,
-            .height = entry->height,
-            .index = i,
-            .block = entry->id,
-            .codes = span_of(executed->codes.data + code, bundles[i].events.n),
-        };
-        clients_outcome(node, &outcome, &bundles[i]);
-        code += bundles[i].events.n;
+    for (uint32_t i = 0; i < node->log.n; i++) {
+        struct commit_entry *entry = commit_log_at(&node->log, i);
+        for (uint32_t j = 0; j < entry->n_bundles && entry->n_missing > 0; j++) {
+            struct hash id = id_at(entry->ids, j);
+            if (entry->bodies[j] == NULL && hash_eq(&id, bundle))
+                put_body(node, entry, j, bytes);
+        }
     }
 }
-
-/* All of them were parsed when they arrived. */
-static uint64_t reopen_bodies(const struct commit_entry *entry, struct bundle_view *views)
-{
-    uint64_t bytes = 0;
-
-    for (uint32_t i = 0; i < entry->n_bundles; i++) {
-        views[i] = bundle_reopen(body_span(entry->bodies[i]));
-        bytes += entry->bodies[i]->size;
-    }
-    return bytes;
-}
-
-static void execute(struct node *node, const struct commit_entry *entry)
-{
-    struct bundle_view *views = mem_new(entry->n_bundles + 1, sizeof(*views));
-    uint64_t start_us = clock_mono_us();
-    uint64_t bytes = reopen_bodies(entry, views);
-    struct executed executed;
-
-    execution_apply(node->execution, &entry->header, views, entry->n_bundles, &executed);
-    recovery_take_up(node);
-    roster_refresh(node);
-    struct metrics *metrics = node->env->metrics;
-    metric_observe(metrics, METRIC_execute, (double)(clock_mono_us() - start_us) / 1e6);
-    metric_observe(metrics, METRIC_block_bytes, (double)bytes);
-    metric_observe(metrics, METRIC_block_bundles, entry->n_bundles);
-    metric_add(metrics, METRIC_events_total, LABEL_applied, executed.n_applied);
-    metric_add(metrics, METRIC_events_total, LABEL_rejected, executed.n_rejected);
-    tell_clients(node, entry, views, &executed);
-    MUST(node->log.n_rows < ROWS_MAX);
-    executed_row_init(&node->log.rows[node->log.n_rows++], entry, &executed);
-
-    struct input input = {.kind = INPUT_EXECUTED, .from = VALIDATOR_NONE};
-    input.executed.height = entry->height;
-    input.executed.root = executed.state_root;
-    free(views);
-    act_input(node, &input);
-}
-
-/* ---- the line ---- */
 
 /* Bodies that peers have dropped since can only come as part of the committed block. */
 static void fetch_bodies(struct node *node, const struct commit_entry *entry, uint64_t now_ms)
 {
-    if (now_ms >= entry->committed_ms + 100)
+    uint64_t nearest_ms = peer_watch_nearest_ms(&node->watch, node->members->n);
+
+    if (now_ms >= entry->committed_ms + FETCH_AFTER_MS + FETCH_AFTER_ROUND_TRIPS * nearest_ms)
         sync_begin(node, VALIDATOR_NONE, 0);
 }
 
@@ -277,24 +255,55 @@ static void store_blocks(struct node *node)
     }
 }
 
+static uint64_t rows_bytes(const struct commit_log *log)
+{
+    uint64_t bytes = 0;
+
+    for (uint32_t i = 0; i < log->n_rows; i++)
+        bytes += log->rows[i].row.outcomes.size;
+    return bytes;
+}
+
+uint64_t commit_log_unwritten_bytes(const struct commit_log *log)
+{
+    return log->bytes + rows_bytes(log);
+}
+
 static bool is_paced(const struct node *node, uint64_t now_ms)
 {
-    return node->log.n_rows >= ROWS_BATCH || now_ms >= node->log.rows_sent_ms + ROWS_PACE_MS;
+    return node->log.n_rows >= ROWS_PACE_BLOCKS || rows_bytes(&node->log) >= ROWS_BATCH_BYTES ||
+           node->reads.from_store.n > 0 || now_ms >= node->log.rows_sent_ms + ROWS_PACE_MS;
+}
+
+static uint32_t list_rows(const struct commit_log *log, struct store_commit_row rows[ROWS_BATCH])
+{
+    uint64_t bytes = 0;
+    uint32_t n = 0;
+
+    while (n < log->n_rows && n < ROWS_BATCH && bytes < ROWS_BATCH_BYTES) {
+        rows[n] = log->rows[n].row;
+        bytes += rows[n++].outcomes.size;
+    }
+    return n;
+}
+
+static void give_rows(struct node *node, uint64_t now_ms)
+{
+    struct store_commit_row rows[ROWS_BATCH];
+    uint32_t n = list_rows(&node->log, rows);
+
+    if (!epochs_may_store(node, rows[n - 1].height))
+        return;
+    node->log.rows_sent_ms = now_ms;
+    node->log.n_rows_sent = n;
+    store_commit(node->store, rows, n);
 }
 
 static void send_rows(struct node *node, uint64_t now_ms)
 {
-    struct store_commit_row rows[ROWS_BATCH];
-    uint32_t n = node->log.n_rows < ROWS_BATCH ? node->log.n_rows : ROWS_BATCH;
-
-    if (n == 0 || node->log.n_rows_sent > 0 || !store_can_commit(node->store) ||
-        !is_paced(node, now_ms) || !epochs_may_store(node, node->log.rows[n - 1].row.height))
-        return;
-    node->log.rows_sent_ms = now_ms;
-    for (uint32_t i = 0; i < n; i++)
-        rows[i] = node->log.rows[i].row;
-    node->log.n_rows_sent = n;
-    store_commit(node->store, rows, n);
+    if (node->log.n_rows > 0 && node->log.n_rows_sent == 0 && store_can_commit(node->store) &&
+        is_paced(node, now_ms))
+        give_rows(node, now_ms);
 }
 
 void commit_on_rows(struct node *node, uint64_t height)
@@ -308,29 +317,10 @@ void commit_on_rows(struct node *node, uint64_t height)
                        (uint32_t)(ids.size / sizeof(struct hash)));
         executed_row_release(&node->log.rows[i]);
     }
+    node->log.recorded_height = height;
     node->log.n_rows -= n;
     node->log.n_rows_sent = 0;
     memmove(node->log.rows, node->log.rows + n, node->log.n_rows * sizeof(node->log.rows[0]));
-}
-
-/* DURABILITY 7: clients are told when a block is executed, so it is durable by then. */
-static bool can_execute(const struct commit_log *log)
-{
-    const struct commit_entry *entry = commit_log_at(log, 0);
-
-    return log->n > 0 && log->n_rows < ROWS_MAX && entry->n_missing == 0 && entry->is_stored;
-}
-
-static void execute_first(struct node *node)
-{
-    struct commit_log *log = &node->log;
-    struct commit_entry taken = *commit_log_at(log, 0);
-
-    log->first = (log->first + 1) % COMMIT_LOG_MAX;
-    log->n--;
-    log->bytes -= commit_entry_bytes(&taken);
-    execute(node, &taken);
-    release_entry(&taken);
 }
 
 void commit_turn(struct node *node, uint64_t now_ms)
@@ -341,8 +331,8 @@ void commit_turn(struct node *node, uint64_t now_ms)
     store_blocks(node);
     if (log->n > 0 && commit_log_at(log, 0)->n_missing > 0)
         fetch_bodies(node, commit_log_at(log, 0), now_ms);
-    while (can_execute(log) && clock_mono_ms() <= until_ms)
-        execute_first(node);
+    while (commit_can_execute(log) && clock_mono_ms() <= until_ms)
+        commit_execute_some(node);
     send_rows(node, now_ms);
 }
 
@@ -350,7 +340,7 @@ uint64_t commit_deadline(const struct node *node)
 {
     bool waits = node->log.n_rows > 0 && node->log.n_rows_sent == 0;
 
-    if (can_execute(&node->log))
+    if (commit_can_execute(&node->log))
         return 0; /* at once: the last turn used up its time */
     return waits ? node->log.rows_sent_ms + ROWS_PACE_MS : CLOCK_NEVER;
 }

@@ -18,9 +18,13 @@ struct node;
 
 #define COMMIT_LOG_MAX 1024u
 /* Beyond this many blocks or bytes, the node accepts only answers to its own requests from
- * peers. */
-#define COMMIT_LOG_BUSY 256u
+ * peers. Some ranges below it, so that a node that catches up fetches the next ones while these are
+ * written; and some below the limit, for those that are under way. */
+#define COMMIT_LOG_BUSY 512u
 #define COMMIT_LOG_BUSY_BYTES (32u * MIB)
+/* DURABILITY 9: how far a block that gets our vote may stand above the last commit in the database.
+ * The rest of the core's window is for the blocks that commit it after a start. */
+#define UNRECORDED_BLOCKS_MAX (CHAIN_WINDOW - 4u)
 
 struct commit_entry {
     struct hash id;
@@ -39,28 +43,61 @@ struct commit_entry {
     uint64_t committed_ms;
 };
 
+/* Finds a bundle's place among the ids of a block. False: the block does not have it. */
+static inline bool block_ids_find(struct span ids, const struct hash *bundle, size_t *ret_index)
+{
+    const struct hash *list = (const struct hash *)ids.data;
+
+    for (size_t i = 0; i < ids.size / sizeof(*list); i++) {
+        if (hash_eq(&list[i], bundle)) {
+            *ret_index = i;
+            return true;
+        }
+    }
+    return false;
+}
+
 /* The rows of an executed block for the store (executed_row.c). */
 struct executed_row {
     struct store_commit_row row;
-    uint8_t *bytes; /* what the row's spans point into, owned */
+    struct span codes;     /* one for each event */
+    uint32_t *first_codes; /* where each bundle's codes begin, and the last ones end; owned */
+    uint8_t *bytes;        /* what the spans point into, owned */
 };
 
 void executed_row_init(struct executed_row *row, const struct commit_entry *entry,
-                       const struct executed *executed);
+                       const struct bundle_view *bundles, const struct executed *executed);
+/* The outcome has no leases, and borrows its codes from the row. False: the block does not have
+ * the bundle. */
+bool executed_row_outcome(const struct executed_row *row, const struct hash *bundle,
+                          struct wire_outcome *ret_outcome);
 void executed_row_release(struct executed_row *row);
 
 struct commit_log {
+    struct {
+        struct commit_entry entry;
+        struct bundle_view *views; /* NULL: none is being executed */
+        uint64_t bytes;
+        uint64_t spent_us;
+    } running;
     struct commit_entry *entries; /* ring of COMMIT_LOG_MAX */
     uint32_t first, n;
     uint64_t bytes;            /* of what waits: proposals and bodies */
     struct executed_row *rows; /* COMMIT_LOG_MAX, oldest first */
     uint32_t n_rows, n_rows_sent;
     uint64_t rows_sent_ms;
+    uint64_t recorded_height; /* of the newest row that the database has confirmed */
 };
 
 void commit_log_init(struct commit_log *log);
 /* All zero is fine too. */
 void commit_log_release(struct commit_log *log);
+
+/* Nothing waits, is being executed or has rows that the store lacks. */
+static inline bool commit_log_is_empty(const struct commit_log *log)
+{
+    return log->n == 0 && log->running.views == NULL && log->n_rows == 0;
+}
 
 /* The i-th that waits, oldest first. */
 static inline struct commit_entry *commit_log_at(const struct commit_log *log, uint32_t i)
@@ -73,16 +110,36 @@ static inline bool commit_log_is_busy(const struct commit_log *log)
     return log->n >= COMMIT_LOG_BUSY || log->bytes >= COMMIT_LOG_BUSY_BYTES;
 }
 
+static inline bool commit_log_allows_vote(const struct commit_log *log, uint64_t height)
+{
+    return height <= log->recorded_height + UNRECORDED_BLOCKS_MAX;
+}
+
+void commit_entry_release(struct commit_entry *entry);
 /* Of its proposal and of the bodies that are here. */
 uint64_t commit_entry_bytes(const struct commit_entry *entry);
 /* NULL: no such block waits. */
 struct commit_entry *commit_log_find(const struct commit_log *log, uint64_t height);
 struct commit_entry *commit_log_find_id(const struct commit_log *log, const struct hash *id);
+/* Is the bundle in the block that is being executed, or in one of the next `n_blocks`? */
+bool commit_log_will_execute(const struct commit_log *log, const struct hash *bundle,
+                             uint32_t n_blocks);
+/* Of blocks that wait to be executed, and of outcomes that wait for the database. */
+uint64_t commit_log_unwritten_bytes(const struct commit_log *log);
 
 void commit_append(struct node *node, const struct action *action);
 /* Bodies of a committed block, from a peer's range. */
 void commit_fill(struct node *node, struct commit_entry *entry, const struct blobs *bundles);
+/* A body that comes after its block was committed. The id is that of the bytes. */
+void commit_take(struct node *node, const struct hash *bundle, struct span bytes);
 void commit_turn(struct node *node, uint64_t now_ms);
+/* A part of the oldest block: while commit_can_execute. */
+void commit_execute_some(struct node *node);
+bool commit_can_execute(const struct commit_log *log);
+/* What a block adds to the ledger is owed by its signers, whenever it is executed. */
+void commit_charge(struct node *node, const struct wire_header *header,
+                   const struct bundle_view *bundles, uint32_t n_bundles,
+                   const struct executed *executed);
 void commit_on_rows(struct node *node, uint64_t height);
 uint64_t commit_deadline(const struct node *node);
 

@@ -1,4 +1,4 @@
-/* The row of an executed block: copies of all its spans, in one allocation. */
+/* The row of an executed block: copies of all its spans. */
 #include "services/consensus/commit_log.h"
 
 #include <stdlib.h>
@@ -34,15 +34,24 @@ static struct span copy(uint8_t **at, struct span from)
     return copied;
 }
 
+static uint32_t *list_first_codes(const struct bundle_view *bundles, uint32_t n_bundles)
+{
+    uint32_t *first = mem_new(n_bundles + 1, sizeof(*first));
+
+    for (uint32_t i = 0; i < n_bundles; i++)
+        first[i + 1] = first[i] + bundles[i].events.n;
+    return first;
+}
+
 void executed_row_init(struct executed_row *row, const struct commit_entry *entry,
-                       const struct executed *executed)
+                       const struct bundle_view *bundles, const struct executed *executed)
 {
     struct span ids = span_of(entry->ids.data, entry->n_bundles * sizeof(struct hash));
     struct span proof = span_of(entry->proof, entry->proof_size);
     size_t segment_size = sizeof(struct store_segment) + ID_BYTES_MAX + 1;
 
     row->bytes = mem_new(1, executed->segments.n * segment_size + ids.size + proof.size +
-                                executed->outcomes.size + 1);
+                                executed->outcomes.size + executed->codes.size + 1);
     row->row = (struct store_commit_row){
         .height = entry->height,
         .block = entry->id,
@@ -55,10 +64,31 @@ void executed_row_init(struct executed_row *row, const struct commit_entry *entr
     row->row.bundles = copy(&at, ids);
     row->row.proof = copy(&at, proof);
     row->row.outcomes = copy(&at, executed->outcomes);
+    row->codes = copy(&at, executed->codes);
+    row->first_codes = list_first_codes(bundles, entry->n_bundles);
+}
+
+bool executed_row_outcome(const struct executed_row *row, const struct hash *bundle,
+                          struct wire_outcome *ret_outcome)
+{
+    size_t i;
+
+    if (!block_ids_find(row->row.bundles, bundle, &i))
+        return false;
+    *ret_outcome = (struct wire_outcome){
+        .bundle = *bundle,
+        .height = row->row.height,
+        .index = i,
+        .block = row->row.block,
+        .codes = span_of(row->codes.data + row->first_codes[i],
+                         row->first_codes[i + 1] - row->first_codes[i]),
+    };
+    return true;
 }
 
 void executed_row_release(struct executed_row *row)
 {
     free(row->bytes);
-    row->bytes = NULL;
+    free(row->first_codes);
+    *row = (struct executed_row){0};
 }

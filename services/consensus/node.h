@@ -23,6 +23,7 @@
 #include "common/pure/health/verdict.h"
 #include "services/consensus/authority/execute.h"
 #include "services/consensus/clients/clients.h"
+#include "services/consensus/clients/past_line.h"
 #include "services/consensus/clients/waiters.h"
 #include "services/consensus/commit_log.h"
 #include "services/consensus/core/core.h"
@@ -30,17 +31,22 @@
 #include "services/consensus/evidence/misbehaviour.h"
 #include "services/consensus/mempool/mempool.h"
 #include "services/consensus/mempool/verify_pool.h"
+#include "services/consensus/peers/author_checks.h"
 #include "services/consensus/peers/body_requests.h"
+#include "services/consensus/peers/check_budget.h"
 #include "services/consensus/peers/dissemination.h"
+#include "services/consensus/peers/ignored.h"
 #include "services/consensus/peers/offer.h"
 #include "services/consensus/peers/passed_on.h"
 #include "services/consensus/peers/peer_watch.h"
+#include "services/consensus/peers/serve_budget.h"
 #include "services/consensus/peers/sync.h"
 #include "services/consensus/persist.h"
 #include "services/consensus/reads/reader_proofs.h"
 #include "services/consensus/reads/reads.h"
 #include "services/consensus/signer/signer.h"
 #include "services/consensus/statements.h"
+#include "services/consensus/status/trace.h"
 #include "services/consensus/status/vote_strip.h"
 #include "services/consensus/store/block_pool.h"
 #include "services/consensus/store/store.h"
@@ -87,11 +93,13 @@ struct node {
     struct zap *zap;
     struct bus *bus;
     struct client_listener *listener;
+    struct greeter *greeter; /* NULL: none */
     struct signer *signer;
     struct signer_hello *hello;
     struct statements statements;
     struct store *store;
     struct verify_pool *verify_pool;
+    struct author_checks *author_checks;
     struct mempool *mempool;
     void *arena;
     size_t arena_size;
@@ -105,7 +113,11 @@ struct node {
     bool is_stepping;
     struct core_view view; /* after the last step */
     struct peer_watch watch;
+    struct check_budget checks;
+    struct ignored ignored;
     struct vote_strip strip;
+    struct trace trace;
+    struct hash traced_qc; /* the newest that it has */
 
     struct block_pool pool;
     struct hash built_ids[BLOCK_BUNDLES_MAX]; /* of the last BUILD */
@@ -113,6 +125,7 @@ struct node {
     struct persister persister;
     struct commit_log log;
     struct waiters *waiters;
+    struct past_line past_line;
     struct outbox outbox;
     struct span *spans; /* scratch: bodies of one write, of one frame */
     struct misbehaviour misbehaviour;
@@ -126,6 +139,7 @@ struct node {
     struct reader_proofs proofs;
     uint64_t bodies_ms;                 /* when some came last from another validator */
     uint32_t n_serving[VALIDATORS_MAX]; /* reads of the store on a validator's behalf */
+    struct serve_budget served;
 
     struct safety_record *loaded_record; /* of the store, NULL = none */
     struct tip loaded_tip;
@@ -138,6 +152,9 @@ struct node {
     enum safety_start_reason start_reason;
     enum host_kind host; /* how it is run */
 
+    /* Since when the newest certified block is missing, while no peer has committed more; 0: it is
+     * not. */
+    uint64_t lacking_ms;
     uint64_t committed_ms; /* when a block was last committed; 0: not since the start */
     bool was_pending, was_config_pending;
     uint64_t pending_oldest_ms;
@@ -207,6 +224,8 @@ bool payload_may_ask(struct node *node, const struct hash *id, uint64_t now_ms);
 /* peer.c: frames from the bus, dispatched to the handlers below. */
 bool peer_on_bus(void *arg, short revents);
 void peer_refuse(struct node *node, uint32_t peer, enum metric_label why, const char *what);
+/* A signature of the peer's is checked. */
+void peer_checked(struct node *node, uint32_t from);
 /* What another epoch's validators signed cannot be checked: the core hears just that. */
 bool peer_is_of_epoch(struct node *node, uint32_t from, uint64_t epoch);
 
@@ -226,14 +245,20 @@ bool verify_proposal(struct node *node, uint32_t from, const struct wire_proposa
 /* The same without signatures: blocks of our own store, or under a certificate. */
 bool verify_proposal_form(const struct node *node, const struct wire_proposal *message,
                           struct proposal *ret_proposal);
-/* The author's signature on a block of our epoch. The block's id does not cover it. */
-bool verify_author(const struct node *node, const struct wire_proposal *message,
-                   const struct proposal *proposal);
+/* The author's signature on a block of our epoch, which the block's id does not cover:
+ * author_checks_finish() says whether it holds. False: it is no validator's. */
+bool verify_author_later(const struct node *node, const struct wire_proposal *message,
+                         const struct proposal *proposal);
 
 /* votes.c: what validators signed, for operators. */
 void votes_saw(struct node *node, struct rank rank, uint64_t voter);
 void votes_committed(struct node *node, const struct wire_header *header,
                      const struct commit_proof *proof);
+
+/* blocks.c: when blocks reached each stage here. */
+void blocks_saw_input(struct node *node, const struct input *input);
+void blocks_saw_action(struct node *node, const struct action *action);
+void blocks_saw_certificate(struct node *node);
 
 /* probe.c: proofs that this validator can still sign and store, and those of the others. */
 void probe_turn(struct node *node, uint64_t now_ms);

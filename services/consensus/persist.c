@@ -1,6 +1,6 @@
-/* The core's requests to persist, merged into one write to safety file and database in parallel.
+/* The core's requests to persist, merged into one write to safety file and store in parallel.
  * It is complete when both are durable and the signer has signed. Our own new block is stored
- * after it was signed, because it is stored with its signature. */
+ * after it was signed, because it is stored with its signature: then the record goes first. */
 #include "services/consensus/node.h"
 
 #include <poll.h>
@@ -105,6 +105,15 @@ static bool has_record(const struct persister *persister)
     return false;
 }
 
+/* A probe says that the database works, too. */
+static bool has_probe(const struct persister *persister)
+{
+    for (uint32_t i = 0; i < persister->n_flight; i++)
+        if (persister->flight[i].is_probe)
+            return true;
+    return false;
+}
+
 static void take_batch(struct node *node)
 {
     struct persister *persister = &node->persister;
@@ -117,7 +126,6 @@ static void take_batch(struct node *node)
     persister->n_queued -= n;
 }
 
-/* Our own new block is stored as it is sent, so its signature comes first. */
 static bool signs_proposal(const struct persister *persister)
 {
     for (uint32_t i = 0; i < persister->n_flight; i++)
@@ -127,19 +135,32 @@ static bool signs_proposal(const struct persister *persister)
     return false;
 }
 
-static void write_to_store(struct node *node)
+static void put_record(const struct persister *persister, struct store_write *write)
+{
+    write->counter = persister->counter;
+    write->instance = persister->record.instance;
+    write->record = span_of(persister->bytes, persister->size);
+}
+
+static void store_record(struct node *node)
+{
+    struct store_write write = {.n_blocks = 0};
+
+    put_record(&node->persister, &write);
+    store_persist(node->store, &write, node->persister.token);
+}
+
+static void store_blocks(struct node *node)
 {
     struct persister *persister = &node->persister;
     struct write_list list = {.bodies = node->spans};
 
     persist_list(node, &list);
     MUST(list.n_bodies <= SPANS_MAX);
-    struct store_write write = {.blocks = list.blocks, .n_blocks = list.n};
-    if (has_record(persister)) {
-        write.counter = persister->counter;
-        write.instance = persister->record.instance;
-        write.record = span_of(persister->bytes, persister->size);
-    }
+    struct store_write write = {
+        .blocks = list.blocks, .n_blocks = list.n, .needs_database = has_probe(persister)};
+    if (has_record(persister) && !persister->is_recorded)
+        put_record(persister, &write);
     store_persist(node->store, &write, persister->token);
 }
 
@@ -151,7 +172,7 @@ static void take_off(struct node *node)
     persister->token++;
     persister->started_us = clock_mono_us();
     persister->n_sigs = 0;
-    persister->is_stored = false;
+    persister->is_stored = persister->is_recorded = false;
     persister->is_signed = !has_record(persister);
     if (!persister->is_signed) {
         persister->record.counter = ++persister->counter;
@@ -160,8 +181,10 @@ static void take_off(struct node *node)
         MUST(persister->size > 0);
         send_to_signer(node, span_of(persister->bytes, persister->size));
     }
-    if (!signs_proposal(persister))
-        write_to_store(node);
+    if (signs_proposal(persister))
+        store_record(node);
+    else
+        store_blocks(node);
 }
 
 void persist_turn(struct node *node)
@@ -170,6 +193,13 @@ void persist_turn(struct node *node)
 
     if (persister->n_flight == 0 && persister->n_queued > 0 && store_can_persist(node->store))
         take_off(node);
+}
+
+/* The core sends it once more, when everything is stored: act.c leaves that out. */
+static void send_own(struct node *node, struct pooled_block *block)
+{
+    (void)bus_send_all(node->bus, span_of(block->proposal, block->proposal_size));
+    block->is_sent = true;
 }
 
 static void patch_own(struct node *node, const struct intent *intent, const struct sig *sig)
@@ -186,9 +216,12 @@ static void patch_own(struct node *node, const struct intent *intent, const stru
     struct span bytes = act_encode(node, WIRE_proposal, &message);
     MUST(bytes.size == block->proposal_size);
     memcpy(block->proposal, bytes.data, bytes.size);
+    send_own(node, block);
 }
 
-static void patch_proposals(struct node *node)
+/* Signed and recorded in both places. The votes of the others come while we store the block, and
+ * our own follows when it is stored. */
+static void propose(struct node *node)
 {
     const struct persister *persister = &node->persister;
     uint32_t sig = 0;
@@ -197,6 +230,7 @@ static void patch_proposals(struct node *node)
         for (uint32_t j = 0; j < persister->flight[i].n_intents; j++, sig++)
             if (persister->flight[i].intents[j].kind == INTENT_PROPOSAL)
                 patch_own(node, &persister->flight[i].intents[j], &persister->sigs[sig]);
+    store_blocks(node);
 }
 
 static void mark_stored(struct node *node, const struct hash *id)
@@ -274,6 +308,12 @@ void persist_on_stored(struct node *node, uint64_t token)
     struct persister *persister = &node->persister;
 
     MUST(persister->n_flight > 0 && token == persister->token);
+    if (signs_proposal(persister) && !persister->is_recorded) {
+        persister->is_recorded = true;
+        if (persister->is_signed)
+            propose(node);
+        return;
+    }
     metric_observe(node->env->metrics, METRIC_persist, seconds_since(persister->started_us));
     persister->is_stored = true;
     land(node);
@@ -297,10 +337,8 @@ static void on_signed(struct node *node, const struct sign_result *result)
     persister->n_sigs = result->n_sigs;
     memcpy(persister->sigs, result->sigs, result->n_sigs * sizeof(result->sigs[0]));
     persister->is_signed = true;
-    if (signs_proposal(persister)) {
-        patch_proposals(node);
-        write_to_store(node);
-    }
+    if (persister->is_recorded)
+        propose(node);
     land(node);
 }
 

@@ -3,7 +3,9 @@
  * then completed.
  *
  * One write is in flight. What the core requests meanwhile is merged into the next. A request
- * is complete when signer and store have both confirmed it, in either order.
+ * is complete when signer and store have both confirmed it, in either order. Only a proposal of our
+ * own leaves before that: as soon as the record of it is durable in both, while its block is
+ * stored.
  */
 #ifndef APM2_PERSIST_H
 #define APM2_PERSIST_H
@@ -32,6 +34,7 @@ struct persister {
     struct persist_job flight[PERSIST_JOBS_MAX];
     uint32_t n_flight;
     bool is_signed, is_stored; /* of the flight; both true: nothing in flight */
+    bool is_recorded;          /* the store has its record, and lacks our own block */
     uint32_t n_wanted;         /* signatures of the write that is under way */
     uint32_t n_sigs;
     struct sig sigs[SIGNATURES_MAX];

@@ -8,10 +8,12 @@
 
 #include "common/platform/keys/kernel_schema.h"
 #include "common/platform/keys/keygen.h"
+#include "common/platform/net/greeting.h"
 #include "common/platform/os/clock.h"
 #include "common/platform/os/log.h"
 #include "common/platform/os/mem.h"
 #include "common/platform/os/supervisor.h"
+#include "services/consensus/store/journal.h"
 
 #define QUEUE_INPUTS_MAX 512u
 
@@ -218,6 +220,12 @@ static uint64_t random_u64(void)
     return value;
 }
 
+/* Of the mempool's bytes; always room for one bundle. */
+static uint64_t part_of(uint64_t bytes, uint32_t n)
+{
+    return bytes / n > BUNDLE_BYTES_MAX ? bytes / n : BUNDLE_BYTES_MAX;
+}
+
 static struct mempool_limits mempool_settings(const struct node *node)
 {
     const struct conf *conf = node->env->conf;
@@ -226,8 +234,12 @@ static struct mempool_limits mempool_settings(const struct node *node)
     limits.bundles_max = (uint32_t)conf_u64(conf, SETTING_mempool_bundles);
     limits.bytes_max = conf_bytes(conf, SETTING_mempool_bytes);
     limits.client_bundles_max = (uint32_t)conf_u64(conf, SETTING_quota_per_origin);
-    limits.client_bytes_max = limits.bytes_max / 2;
+    limits.client_bytes_max = part_of(limits.bytes_max, 2);
+    limits.peer_bundles_max = limits.bundles_max / 2;
+    limits.peer_bytes_max = part_of(limits.bytes_max, 2);
     limits.actor_bundles_max = (uint32_t)conf_u64(conf, SETTING_quota_per_actor);
+    limits.actor_bytes_max = part_of(limits.bytes_max, 8);
+    limits.actor_ledger_bytes = conf_bytes(conf, SETTING_ledger_per_actor);
     limits.expiry_heights_max = node->genesis->parameters.bundle_expiry_heights_max;
     return limits;
 }
@@ -261,13 +273,29 @@ static void make_memory(struct node *node)
     node->proofs.chain = node->genesis->chain;
 }
 
-static void listen(struct node *node)
+/* Only clients that lost track of all validators need it, so the node runs without it, too. */
+static void greet(struct node *node)
+{
+    const struct card *card = &node->epochs.self;
+    const struct greeting greeting = {node->genesis->chain, card->services[CARD_CONSENSUS].curve,
+                                      card->client_port};
+    uint64_t port = conf_u64(node->env->conf, SETTING_greeting_port);
+    struct endpoint at;
+
+    if (port == 0 || !endpoint_find(conf_listen(node->env->conf), port, &at))
+        return;
+    int why = greeter_new(node->env->loop, &at, &greeting, &node->greeter);
+    if (why != 0)
+        LOG_WARN("no_greeting", F_U64("port", port), F_STR("detail", strerror(why)),
+                 F_STR("next", "set greeting_port to a free port, or to 0"));
+}
+
+static void attach(struct node *node)
 {
     struct loop *loop = node->env->loop;
 
-    loop_add_socket(loop, bus_socket(node->bus), POLLIN, (struct loop_fn){peer_on_bus, node});
-    loop_add_socket(loop, client_listener_socket(node->listener), POLLIN,
-                    (struct loop_fn){clients_on_message, node});
+    bus_attach(node->bus, loop, (struct loop_fn){peer_on_bus, node});
+    client_listener_attach(node->listener, loop, (struct loop_fn){clients_on_message, node});
     loop_add_fd(loop, signer_fd(node->signer), POLLIN, (struct loop_fn){persist_on_signer, node});
     loop_add_fd(loop, verify_pool_fd(node->verify_pool), POLLIN,
                 (struct loop_fn){clients_on_verified, node});
@@ -281,6 +309,27 @@ void node_name_validators(struct node *node)
         names[i] = node->members->cards[i].id;
     metrics_name_series(node->env->metrics, names, node->members->n);
     metric_set(node->env->metrics, METRIC_quorum_size, quorum_size(node->members->n));
+}
+
+/* Without one the node works as well, though its votes wait for the database. */
+static enum apm_err open_journal(const struct node *node, struct journal **ret_journal,
+                                 struct error_detail *detail)
+{
+    char path[1100];
+
+    (void)snprintf(path, sizeof(path), "%s/consensus.journal",
+                   conf_str(node->env->conf, SETTING_data_dir));
+    const struct hash owner = journal_owner(&node->genesis->chain, node->env->node);
+    enum apm_err err = journal_open(path, &owner, ret_journal, detail);
+    if (err == APM_OK && journal_is_damaged(*ret_journal))
+        LOG_WARN("journal_damaged", F_STR("path", path),
+                 F_STR("meaning", "what it lacks comes from the database and the other nodes; "
+                                  "look after the disk"));
+    if (err == APM_OK || err == APM_ERR_FENCED)
+        return err;
+    LOG_WARN("no_journal", F_STR("detail", detail->text),
+             F_STR("meaning", "votes wait for the database, which takes longer"));
+    return APM_OK;
 }
 
 enum apm_err node_start(void *state, struct service_env *env)
@@ -299,14 +348,17 @@ enum apm_err node_start(void *state, struct service_env *env)
         .n_threads = (uint32_t)conf_u64(conf, SETTING_verify_threads),
         .jobs_max = MEMPOOL_BUNDLES_MAX,
         .bytes_max = MEMPOOL_BYTES_MAX / 2,
-        .origin_jobs_max = MEMPOOL_BUNDLES_MAX / 4,
-        .origin_bytes_max = MEMPOOL_BYTES_MAX / 4,
         .seed = random_seed(),
     };
     if (err == APM_OK)
         err = verify_pool_start(&pool, &node->verify_pool);
     if (err == APM_OK)
+        err = author_checks_start(&node->author_checks);
+    struct journal *journal = NULL;
+    if (err == APM_OK)
         err = misbehaviour_start(node);
+    if (err == APM_OK)
+        err = open_journal(node, &journal, &detail);
     if (err != APM_OK)
         return say(err, &detail);
     make_memory(node);
@@ -318,13 +370,15 @@ enum apm_err node_start(void *state, struct service_env *env)
         .chain = node->genesis->chain,
         .timeout_ms = 10000,
         .seed = random_u64(),
+        .journal = journal,
     };
     struct store_events events = {node, on_persisted, on_rows, on_store_failed};
     node->store = store_new(&store, &events);
     node->was_db_up = true;
     node->db_grace_ms = clock_mono_ms() + 2000;
     store_attach(node->store, env->loop);
-    listen(node);
+    attach(node);
+    greet(node);
     inviting_start(node);
     start_load(node);
     return APM_OK;

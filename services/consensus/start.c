@@ -21,6 +21,7 @@ static void fail_load(struct node *node, uint64_t height, const char *why)
     node->is_load_failed = true;
     LOG_ERROR("stored_data_corrupt", F_U64("height", height), F_STR("why", why),
               F_STR("next", "apm2 ledger repair"));
+    service_status("its stored ledger is damaged: apm2 ledger repair");
     node_fail(node, APM_ERR_CORRUPT);
 }
 
@@ -76,6 +77,7 @@ static bool replay(struct node *node, const struct store_committed *row,
         recovery_take_up(node);
     }
     if (is_good) {
+        commit_charge(node, header, views, row->block.bundles.n, &executed);
         metric_add(node->env->metrics, METRIC_events_total, LABEL_applied, executed.n_applied);
         metric_add(node->env->metrics, METRIC_events_total, LABEL_rejected, executed.n_rejected);
     }
@@ -290,6 +292,12 @@ static uint32_t self_at_genesis(const struct node *node, const struct hash *inst
     return is_there ? at : VALIDATOR_NONE;
 }
 
+/* A backup may hold blocks that the cluster has left behind: then no later epoch stands on them. */
+static bool is_on_chain(const struct kept_proof *proof, const struct tip *tip)
+{
+    return proof->epoch <= tip->rank.epoch || hash_eq(&proof->root, &tip->block);
+}
+
 /* The newest epoch whose root the database has, by rules that this program knows. Later ones follow
  * when the core has come so far.
  * The record has the newest proof, even if the database does not. NULL: epoch 1. */
@@ -299,7 +307,7 @@ static struct epoch_proof *find_epoch(struct node *node, const struct safety_rec
         epochs_keep(&node->epochs, &record->proof, false);
     recovery_take_up(node);
     const struct kept_proof *kept = epochs_at(&node->epochs, node->loaded_tip.height);
-    while (kept != NULL && kept->rules > rules_known)
+    while (kept != NULL && (kept->rules > rules_known || !is_on_chain(kept, &node->loaded_tip)))
         kept = kept == node->epochs.proofs ? NULL : kept - 1;
     if (kept == NULL)
         return NULL;
@@ -319,6 +327,7 @@ static void on_loaded(void *context)
         free(record);
         return;
     }
+    node->log.recorded_height = node->loaded_tip.height;
     node->persister.counter = record->counter;
     node->persister.record = *record;
     struct executed_root executed = {execution_height(node->execution),
@@ -344,6 +353,8 @@ static void on_loaded(void *context)
              F_HASH("state_root", &executed.root), F_U64("counter", node->persister.counter));
     act_tick(node);
     epochs_give_next(node);
+    recovery_recall(node);
+    ignored_load(node);
     feed_proof(node);
     feed_blocks(node);
 }

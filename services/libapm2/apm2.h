@@ -60,6 +60,9 @@ APM2_API bool apm2_cluster_doubts(const struct apm2_cluster *cluster, uint32_t i
 /* The height at which holders of the T0 keys last recovered the cluster, because its quorum was
  * lost for good. What only lost validators had decided above it does not count. 0: never. */
 APM2_API uint64_t apm2_cluster_recovered_at(const struct apm2_cluster *cluster);
+/* Rises when a client or a panel hears that the validators or their keys are others. The ones that
+ * are open still use the old keys: close them, and open new ones. */
+APM2_API uint64_t apm2_cluster_epoch(const struct apm2_cluster *cluster);
 
 /* ---- keys ---- */
 
@@ -190,7 +193,8 @@ APM2_API void apm2_lease_id(const struct apm2_bundle *bundle, uint32_t event,
 /* The next reply that has arrived; false when there is none. Never blocks. */
 APM2_API bool apm2_client_next(struct apm2_client *client, struct apm2_reply *ret_reply);
 
-/* Waits until one of the clients has something, or the time is over. */
+/* Waits until one of the clients has something, or takes messages again after it was BUSY, or the
+ * time is over. */
 APM2_API void apm2_client_wait(struct apm2_client *const *clients, uint32_t n, int timeout_ms);
 
 /* For other event loops. Edge-triggered (ZMQ_FD): when it becomes readable, and after

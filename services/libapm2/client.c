@@ -22,6 +22,7 @@ struct apm2_client {
     struct client_connection *door;
     uint64_t follow_ms; /* when it is asked next who the validators are */
     struct hash chain;
+    bool awaits_room; /* it could not send: it is not connected yet, or too much is queued */
     bool is_signed_in;
     struct key actor;
     struct sig proof;
@@ -80,6 +81,7 @@ static bool transmit(struct apm2_client *client, enum wire_id id, const void *me
     if (size == 0)
         return apm2_fail(ret_detail, APM_ERR_TOO_LARGE, NULL);
     enum apm_err err = client_connection_send(client->door, span_of(client->out, size));
+    client->awaits_room = err == APM_ERR_BUSY;
     return err == APM_OK || apm2_fail(ret_detail, err, NULL);
 }
 
@@ -283,9 +285,15 @@ void apm2_client_wait(struct apm2_client *const *clients, uint32_t n, int timeou
     zmq_pollitem_t items[VALIDATORS_MAX];
     MUST(n <= VALIDATORS_MAX);
     for (uint32_t i = 0; i < n; i++)
-        items[i] = (zmq_pollitem_t){.socket = client_connection_socket(clients[i]->door),
-                                    .events = ZMQ_POLLIN};
+        items[i] = (zmq_pollitem_t){
+            .socket = client_connection_socket(clients[i]->door),
+            .events = clients[i]->awaits_room ? ZMQ_POLLIN | ZMQ_POLLOUT : ZMQ_POLLIN,
+        };
     (void)zmq_poll(items, (int)n, timeout_ms);
+    /* Told once: the caller may have nothing to send any more. */
+    for (uint32_t i = 0; i < n; i++)
+        if ((items[i].revents & ZMQ_POLLOUT) != 0)
+            clients[i]->awaits_room = false;
 }
 
 int apm2_client_fd(struct apm2_client *client)

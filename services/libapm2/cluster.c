@@ -115,6 +115,11 @@ uint64_t apm2_cluster_recovered_at(const struct apm2_cluster *cluster)
     return cluster->members.recovered_height;
 }
 
+uint64_t apm2_cluster_epoch(const struct apm2_cluster *cluster)
+{
+    return cluster->epoch;
+}
+
 bool apm2_key_read(const char *pem_path, struct apm2_key **ret_key,
                    struct apm2_error_detail *ret_detail)
 {

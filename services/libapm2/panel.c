@@ -9,7 +9,7 @@
 #include "common/pure/base/must.h"
 #include "services/libapm2/matter.h"
 
-#define DUE_POLL_MS 5 /* a socket does not tell when it takes messages */
+#define DUE_POLL_MS 5 /* while a node is still to be asked */
 #define AGAIN_MS 50u  /* after a refusal */
 #define ROUND_MS 400u /* from the first word, until all are asked, and again; doubled each time */
 #define ROUNDS_SLOWER 4u /* doublings */

@@ -75,8 +75,7 @@ static void end_late(struct apm2_session *session, struct call *call)
     else
         end(session, call, "UNREACHABLE",
             "no node lets this client in: they are down, or all have newer keys than are known "
-            "here. Then copy validators.json from the run directory of any node to the folder of "
-            "the genesis file");
+            "here. Then type: apm2 --cluster GENESIS consensus find HOST");
 }
 
 static void send_again(struct apm2_session *session)

@@ -2,7 +2,8 @@
  * exporter - asks the node's services in turn and serves their answers over HTTP.
  *
  * Private to services/metrics-exporter. Only reads: one question at a time to each service,
- * none to PostgreSQL. The last answer is served until it is STALE_MS old. Of a service that
+ * none to PostgreSQL. What only the status page shows is asked for less often while nobody looks at
+ * it. The last answer is served until it is STALE_MS old. Of a service that
  * is gone, only its absence is served (exceptions: sibling.h).
  */
 #ifndef APM2_EXPORTER_H
@@ -31,7 +32,9 @@ struct exporter {
     struct service_env *env;
     struct poll polls[SIBLINGS_ASKED];
     uint64_t started_ms;
-    uint64_t round_ms; /* when the last round began */
+    uint64_t round_ms;  /* when the last round began */
+    uint64_t looked_ms; /* when somebody last looked at the snapshot; 0: never */
+    uint64_t asked_ms;  /* when consensus was last asked for what only the snapshot shows */
     struct snapshot snapshot;
     struct history history;
 };

@@ -22,6 +22,7 @@ static void take_service(struct poll *poll, const json_t *body)
 
 static void take_validators(struct poll *poll, const json_t *body)
 {
+    poll->exporter->asked_ms = poll->exporter->round_ms;
     snapshot_read_validators(&poll->exporter->snapshot.consensus, body);
 }
 
@@ -91,6 +92,20 @@ static void take_nothing(struct poll *poll, const json_t *body)
     (void)body;
 }
 
+/* What only the snapshot shows: in each round while somebody looks at it. */
+#define LOOKING_MS 10000u
+#define UNSEEN_MS 3000u
+
+static bool is_shown(const struct poll *poll)
+{
+    const struct exporter *exporter = poll->exporter;
+    bool is_looked_at =
+        exporter->looked_ms != 0 && exporter->round_ms < exporter->looked_ms + LOOKING_MS;
+
+    return is_looked_at || exporter->asked_ms == exporter->round_ms ||
+           exporter->round_ms >= exporter->asked_ms + UNSEEN_MS;
+}
+
 /* Each service is first asked for its state. Services without further questions have one row. */
 static const struct question {
     enum sibling which; /* SIBLINGS_N: everybody */
@@ -105,13 +120,14 @@ static const struct question {
      .verb = "siblings",
      .make_args = siblings_json,
      .take = take_nothing},
-    {.which = SIBLING_CONSENSUS, .verb = "validators", .take = take_validators},
+    {.which = SIBLING_CONSENSUS, .verb = "validators", .take = take_validators, .is_due = is_shown},
     {.which = SIBLING_CONSENSUS,
      .verb = "status",
      .args_json = "{\"verbose\":true}",
-     .take = take_status},
-    {.which = SIBLING_CONSENSUS, .verb = "votes", .take = take_votes},
-    {.which = SIBLING_CONSENSUS, .verb = "why", .take = take_why},
+     .take = take_status,
+     .is_due = is_shown},
+    {.which = SIBLING_CONSENSUS, .verb = "votes", .take = take_votes, .is_due = is_shown},
+    {.which = SIBLING_CONSENSUS, .verb = "why", .take = take_why, .is_due = is_shown},
     {.which = SIBLING_BYZANTINE_MONITOR,
      .verb = "evidence_list",
      .args_json = "{\"limit\":32}",

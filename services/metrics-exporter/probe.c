@@ -67,7 +67,7 @@ static bool call_up(struct probe *probe)
         probe->socket = NULL;
         return false;
     }
-    loop_add_socket(probe->config.loop, probe->socket, POLLIN,
+    loop_add_socket(probe->config.loop, probe->socket, &probe->is_socket_used,
                     (struct loop_fn){on_readable, probe});
     return true;
 }
@@ -92,6 +92,7 @@ static enum apm_err send_question(struct probe *probe, const struct wire_query *
 
     MUST(size > 0);
     bool is_sent = zmq_send(probe->socket, frame, size, ZMQ_DONTWAIT) >= 0;
+    probe->is_socket_used = true;
     free(frame);
     return is_sent ? APM_OK : APM_ERR_UNREACHABLE;
 }

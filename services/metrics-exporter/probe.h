@@ -32,6 +32,7 @@ struct probe {
     struct probe_config config;
     char endpoint[ADMIN_PATH_MAX + 8];
     void *socket; /* NULL: not connected */
+    bool is_socket_used;
     uint64_t request;
     uint64_t deadline_ms; /* of the question under way; 0: none */
 };

@@ -1,11 +1,15 @@
 /* The answers: metrics, JSON and the page, made from what was heard last. */
 #include "services/metrics-exporter/exporter.h"
 
+#include <stdio.h>
 #include <sys/stat.h>
 
 #include "common/platform/os/clock.h"
+#include "common/platform/os/disk_room.h"
 #include "services/metrics-exporter/page.h"
 #include "services/metrics-exporter/status_json.h"
+
+#define PATH_BYTES 1100
 
 static void look_at_evidence(const struct exporter *exporter, struct evidence_view *view)
 {
@@ -25,6 +29,7 @@ void exporter_look(struct exporter *exporter, struct verdict *ret_verdict)
     struct snapshot *snapshot = &exporter->snapshot;
     const struct metrics *registry = exporter->polls[SIBLING_SCHEMA_REGISTRY].mirror;
 
+    exporter->looked_ms = clock_mono_ms();
     snapshot->taken_ms = clock_wall_ms();
     snapshot->services[SIBLING_METRICS_EXPORTER].uptime_ms = clock_mono_ms() - exporter->started_ms;
     snapshot->has_schemas = snapshot->services[SIBLING_SCHEMA_REGISTRY].is_up;
@@ -40,6 +45,28 @@ static double backup_time(const char *path)
     return stat(path, &info) == 0 && S_ISREG(info.st_mode) ? (double)info.st_mtime : 0;
 }
 
+/* Its own files, its signer's record and its database may be on different disks. */
+static double disk_free(const struct conf *conf)
+{
+    const char *data_dir = conf_str(conf, SETTING_data_dir);
+    char keys[PATH_BYTES], database[PATH_BYTES];
+    const char *const dirs[] = {data_dir, keys, database};
+    uint64_t least = UINT64_MAX;
+
+    (void)snprintf(keys, sizeof(keys), "%s", conf_str(conf, SETTING_key_file));
+    if (strrchr(keys, '/') != NULL)
+        *strrchr(keys, '/') = 0;
+    disk_of_database(data_dir, database, sizeof(database));
+    for (size_t i = 0; i < N_ELEMENTS(dirs); i++) {
+        struct disk_room room;
+        if (!disk_room_of(dirs[i], &room))
+            continue;
+        uint64_t free_bytes = disk_is_full(&room) ? 0 : room.free_bytes;
+        least = free_bytes < least ? free_bytes : least;
+    }
+    return (double)least;
+}
+
 static void answer_metrics(void *arg, const struct http_request *request,
                            struct http_answer *answer)
 {
@@ -52,6 +79,7 @@ static void answer_metrics(void *arg, const struct http_request *request,
     parts[SIBLING_METRICS_EXPORTER] = exporter->env->metrics;
     metric_set(exporter->env->metrics, METRIC_backup_time,
                backup_time(conf_str(exporter->env->conf, SETTING_backup)));
+    metric_set(exporter->env->metrics, METRIC_disk_free, disk_free(exporter->env->conf));
     answer->content_type = metric_content_type(format);
     metrics_print_all(parts, SIBLINGS_N, format, &answer->body);
 }

@@ -80,7 +80,7 @@ static void query_renew(void *state, uint64_t ticket, struct span args)
     buf_release(&body);
 }
 
-void registry_answer_renewed(struct registry *registry, uint64_t n_rows, uint64_t n_new)
+void registry_answer_renewed(struct registry *registry, const struct store_found *found)
 {
     struct buf body;
 
@@ -89,7 +89,7 @@ void registry_answer_renewed(struct registry *registry, uint64_t n_rows, uint64_
     buf_init(&body, 512);
     enum apm_err err =
         admin_body(json_pack("{s:I,s:I,s:I}", "in_force", (json_int_t)registry->n_entries, "stored",
-                             (json_int_t)n_rows, "new", (json_int_t)n_new),
+                             (json_int_t)found->n_rows, "new", (json_int_t)found->n_new),
                    &body);
     admin_answer(registry->env->admin, registry->asker, err, buf_span(&body));
     registry->asker = 0;

@@ -23,14 +23,19 @@ static void on_up(void *context)
     store_check(registry->store);
 }
 
-static void on_checked(void *context, uint64_t n_rows, uint64_t n_new)
+static void on_checked(void *context, const struct store_found *found)
 {
     struct registry *registry = context;
 
     registry->is_stored = true;
-    metric_set(registry->env->metrics, METRIC_schema_entries, (double)n_rows);
-    registry_answer_renewed(registry, n_rows, n_new);
-    LOG_INFO("schema_texts", F_U64("stored", n_rows), F_U64("new", n_new),
+    /* Not the stored ones: a node with another genesis file has none, whatever its table holds. */
+    metric_set(registry->env->metrics, METRIC_schema_entries, registry->n_entries);
+    registry_answer_renewed(registry, found);
+    if (found->n_wrong > 0)
+        LOG_WARN("schema_texts_replaced", F_U64("rows", found->n_wrong),
+                 F_STR("meaning", "the table said something else than genesis binds: the disk, or "
+                                  "somebody, changed it"));
+    LOG_INFO("schema_texts", F_U64("stored", found->n_rows), F_U64("new", found->n_new),
              F_U64("in_force", registry->n_entries));
 }
 

@@ -1,9 +1,9 @@
 /*
  * registry - the service's state: the schemas that genesis binds, and their table.
  *
- * Built-in texts are checked against genesis before anything is served, and the table's
- * rows against their own digests whenever the database comes up: what differs ends the
- * service (GENESIS, CORRUPT). Without a database the built-ins are served all the same.
+ * Built-in texts are checked against genesis before anything is served: what differs ends the
+ * service (GENESIS). Whenever the database comes up, they replace what its table says otherwise.
+ * Without a database they are served all the same.
  */
 #ifndef APM2_SCHEMA_REGISTRY_H
 #define APM2_SCHEMA_REGISTRY_H
@@ -31,7 +31,7 @@ struct registry {
 
 extern const struct admin_query registry_queries[];
 /* To who asked for `renew`, if anybody did. */
-void registry_answer_renewed(struct registry *registry, uint64_t n_rows, uint64_t n_new);
+void registry_answer_renewed(struct registry *registry, const struct store_found *found);
 
 enum apm_err registry_start(void *state, struct service_env *env);
 void registry_turn(void *state, uint64_t now_ms);

@@ -1,10 +1,10 @@
 /*
  * store - the table of schema texts.
  *
- * Rows are written once and never changed. Every time the database comes up `up` is
- * called, which puts what must be there; store_check then reads all rows back and
- * compares each text with its digest. A final fault (fenced, corrupt, a schema version
- * out of range) is told once, through `failed`.
+ * Every time the database comes up `up` is called, which puts what must be there, in place of
+ * rows that say otherwise; store_check then reads all rows back and removes those whose text does
+ * not match its digest. A final fault (fenced, corrupt, a schema version out of range) is told
+ * once, through `failed`.
  */
 #ifndef APM2_SCHEMA_REGISTRY_STORE_H
 #define APM2_SCHEMA_REGISTRY_STORE_H
@@ -26,11 +26,16 @@ struct store_config {
     uint64_t seed;
 };
 
+struct store_found {
+    uint64_t n_rows;
+    uint64_t n_new;   /* of them, written since `up` */
+    uint64_t n_wrong; /* rows that had been changed, and are gone */
+};
+
 struct store_events {
     void *context;
     void (*up)(void *context);
-    /* n_new: of them, written since `up`. */
-    void (*checked)(void *context, uint64_t n_rows, uint64_t n_new);
+    void (*checked)(void *context, const struct store_found *found);
     void (*failed)(void *context, enum apm_err err, const char *detail);
 };
 
@@ -47,7 +52,7 @@ const char *store_detail(const struct store *store);
 /* Calls `up` again. False: the database is away. */
 bool store_renew(struct store *store);
 
-/* From `up` only. A row that is there already stays as it is. */
+/* From `up` only. The same row stays if it is there already. */
 void store_put(struct store *store, const struct store_schema *schema);
 void store_check(struct store *store);
 

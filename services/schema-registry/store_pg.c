@@ -1,7 +1,6 @@
 /* The registry's SQL. */
 #include "services/schema-registry/store.h"
 
-#include <stdio.h>
 #include <stdlib.h>
 
 #include "common/platform/db/db_watch.h"
@@ -14,14 +13,22 @@
 #define TEXT_BYTES_MAX (256u * KIB)
 #define ROWS_MAX 10000u
 
-enum statement { STORE_PUT, STORE_LIST, STORE_STATEMENTS };
+enum statement { STORE_CLEAR, STORE_PUT, STORE_LIST, STORE_REMOVE, STORE_STATEMENTS };
 
 static const struct db_statement statements[STORE_STATEMENTS] = {
+    /* Rows that contradict the one that is to be there: a disk or a person changed them. */
+    [STORE_CLEAR] = {"clear", "DELETE FROM schema_text WHERE (digest = $2::bytea OR"
+                              " (namespace, type, version) = ($3::text, $4::text, $5::bigint))"
+                              " AND (digest, namespace, type, version, text) <>"
+                              " ($2::bytea, $3::text, $4::text, $5::bigint, $6::text)"
+                              " AND " DB_IF_FENCED(FENCE)},
     [STORE_PUT] = {"put", "INSERT INTO schema_text (digest, namespace, type, version, text)"
                           " SELECT $2::bytea, $3::text, $4::text, $5::bigint, $6::text"
                           " WHERE " DB_IF_FENCED(FENCE) " ON CONFLICT (digest) DO NOTHING"},
     [STORE_LIST] = {"list", "SELECT digest, type, text FROM schema_text ORDER BY type, version"
                             " LIMIT $1::bigint"},
+    [STORE_REMOVE] = {"remove", "DELETE FROM schema_text WHERE digest = $2::bytea"
+                                " AND " DB_IF_FENCED(FENCE)},
 };
 
 struct store {
@@ -30,7 +37,7 @@ struct store {
     struct db *db;
     struct db_watch watch;
     enum apm_err failure;
-    uint64_t n_new; /* rows written since `up` */
+    uint64_t n_new, n_wrong; /* rows written since `up`, and those in their place before */
 };
 
 static void on_failed(void *context, enum apm_err err, const char *detail)
@@ -47,7 +54,7 @@ static void on_up(void *context)
 {
     struct store *store = context;
 
-    store->n_new = 0;
+    store->n_new = store->n_wrong = 0;
     store->events.up(store->events.context);
     db_flush(store->db);
 }
@@ -106,6 +113,13 @@ const char *store_detail(const struct store *store)
     return db_detail(store->db);
 }
 
+static void on_clear(void *context, enum apm_err err, const struct db_rows *rows)
+{
+    struct store *store = context;
+
+    store->n_wrong += err == APM_OK ? db_rows_changed(rows) : 0;
+}
+
 static void on_put(void *context, enum apm_err err, const struct db_rows *rows)
 {
     struct store *store = context;
@@ -121,9 +135,11 @@ void store_put(struct store *store, const struct store_schema *schema)
                                       db_text(schema->type),
                                       db_u64(schema->version),
                                       db_text(schema->text)};
-    const struct db_call call = {STORE_PUT, N_ELEMENTS(params), params, on_put, store};
+    const struct db_call clear = {STORE_CLEAR, N_ELEMENTS(params), params, on_clear, store};
+    const struct db_call put = {STORE_PUT, N_ELEMENTS(params), params, on_put, store};
 
-    db_run(store->db, &call);
+    db_run(store->db, &clear);
+    db_run(store->db, &put);
 }
 
 /* Does the row's text say what its digest says? */
@@ -139,27 +155,48 @@ static bool is_sound(const struct db_rows *rows, uint32_t row, char *text)
     return kernel_schema_digest(text, &digest) == APM_OK && hash_eq(&digest, &stored);
 }
 
+static void on_removed(void *context, enum apm_err err, const struct db_rows *rows)
+{
+    struct store *store = context;
+
+    if (err == APM_ERR_DB_UNREACHABLE)
+        return; /* all begins again when it is back */
+    if (err != APM_OK || db_rows_changed(rows) == 0) {
+        on_failed(store, APM_ERR_CORRUPT,
+                  "schema_text has a row that does not match its digest and cannot be removed: "
+                  "drop the table, and run `apm2 db migrate`");
+        return;
+    }
+    store->n_wrong += db_rows_changed(rows);
+    store_check(store);
+    db_flush(store->db);
+}
+
+/* Nobody can use such a text. If another version of the program has the right one, it writes it. */
+static void remove_row(struct store *store, struct span digest)
+{
+    const struct db_param params[] = {db_u64(db_fence_epoch(store->db)), db_bytes(digest)};
+    const struct db_call call = {STORE_REMOVE, N_ELEMENTS(params), params, on_removed, store};
+
+    db_run(store->db, &call);
+    db_flush(store->db);
+}
+
 static void on_rows(void *context, enum apm_err err, const struct db_rows *rows)
 {
     struct store *store = context;
     char *text = mem_new(TEXT_BYTES_MAX + 1, 1);
-    char detail[160];
+    uint32_t row = 0;
 
-    for (uint32_t row = 0; err == APM_OK && row < db_rows_n(rows); row++) {
-        struct span type = db_get_bytes(rows, row, 1);
-        if (is_sound(rows, row, text))
-            continue;
-        (void)snprintf(detail, sizeof(detail),
-                       "schema_text: the text of %.*s does not match its digest: restore the "
-                       "row, or delete it if it is built in",
-                       (int)(type.size < ID_BYTES_MAX ? type.size : ID_BYTES_MAX), type.data);
-        on_failed(store, APM_ERR_CORRUPT, detail);
-        break;
-    }
-    if (err == APM_OK && store->failure == APM_OK)
-        store->events.checked(store->events.context, db_rows_n(rows), store->n_new);
+    while (err == APM_OK && row < db_rows_n(rows) && is_sound(rows, row, text))
+        row++;
+    if (err == APM_OK && row < db_rows_n(rows))
+        remove_row(store, db_get_bytes(rows, row, 0));
+    else if (err == APM_OK && store->failure == APM_OK)
+        store->events.checked(store->events.context,
+                              &(struct store_found){db_rows_n(rows), store->n_new, store->n_wrong});
     /* The supervisor then runs the migrations, which make the table anew. */
-    if (err == APM_ERR_DB_FAILED)
+    if (err == APM_ERR_DB_FAILED || err == APM_ERR_DB_DAMAGED)
         on_failed(store, APM_ERR_SCHEMA_VERSION,
                   "schema_text cannot be read, as if it were dropped: run `apm2 db migrate`");
     free(text);

@@ -2,18 +2,19 @@
  * floor - what the same parts cost without the protocol: a lower bound for our figures.
  *
  * Four processes. The leader sends a block of signed bundles over CURVE. Each process checks
- * every signature, makes the block durable in PostgreSQL (one row, one commit) and a record
- * in a slot file at the same time, and answers with a vote for this block and a commit vote
- * for the previous one. A block is final two views after it was made. There are no client
- * connections, terms, timers, execution or outcomes.
+ * every signature, makes the block and a safety record durable with one fdatasync, and answers
+ * with a vote for this block and a commit vote for the previous one. A block is final two views
+ * after it was made. There are no client connections, terms, timers, execution or outcomes.
  */
 #include <errno.h>
 #include <getopt.h>
 #include <signal.h>
+#include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/prctl.h>
+#include <sys/resource.h>
 #include <sys/wait.h>
 #include <unistd.h>
 #include <zmq.h>
@@ -76,7 +77,7 @@ static bool answer(struct node *node, void *socket)
     for (uint32_t i = 0; head.seq > 1 && i < REPLICAS; i++)
         floor_check_seq(node, i + 1, head.seq - 1, 'v', head.certificate[i]);
     floor_check_bundles(node, data + sizeof(head), head.n_bundles, head.bundle_bytes);
-    floor_persist(node, head.seq, data, zmq_msg_size(&message));
+    floor_persist(node, data, zmq_msg_size(&message));
     ballot.seq = head.seq;
     floor_sign_seq(node, head.seq, 'v', ballot.vote);
     floor_sign_seq(node, head.seq - 1, 'c', ballot.commit_vote);
@@ -98,7 +99,7 @@ static _Noreturn void replica(struct node *node, int pipe_end)
     size_t size = sizeof(meeting.endpoint);
 
     (void)prctl(PR_SET_PDEATHSIG, SIGKILL);
-    floor_open_stores(node);
+    floor_open_journal(node);
     void *context = zmq_ctx_new();
     void *socket = zmq_socket(context, ZMQ_DEALER);
     MUST(socket != NULL && zmq_curve_keypair(meeting.curve, secret) == 0);
@@ -111,7 +112,6 @@ static _Noreturn void replica(struct node *node, int pipe_end)
     while (answer(node, socket))
         continue;
     MUST(zmq_close(socket) == 0 && zmq_ctx_term(context) == 0);
-    floor_close_stores(node);
     exit(0);
 }
 
@@ -125,7 +125,7 @@ struct leader {
     uint8_t *block;
     uint32_t bundle_bytes;
     uint32_t next;
-    struct sample views;
+    struct sample finals; /* from a block's proposal to the end of the view after it */
 };
 
 static void *call(void *context, const struct meeting *meeting)
@@ -185,7 +185,7 @@ static void view(struct node *node, struct leader *leader, struct block_head *he
     for (uint32_t i = 0; i < REPLICAS; i++)
         send_all(leader->sockets[i], leader->block, size);
     floor_check_bundles(node, leader->block + sizeof(*head), head->n_bundles, leader->bundle_bytes);
-    floor_persist(node, head->seq, leader->block, size);
+    floor_persist(node, leader->block, size);
     for (uint32_t i = 0; i < REPLICAS; i++) {
         struct ballot ballot;
         if (zmq_recv(leader->sockets[i], &ballot, sizeof(ballot), 0) != sizeof(ballot) ||
@@ -203,16 +203,18 @@ static double lead(struct node *node, struct leader *leader)
                               .bundle_bytes = leader->bundle_bytes};
     uint64_t begin_us = bench_now_us();
     uint64_t end_us = begin_us + (uint64_t)node->options.seconds * 1000000u;
-    uint64_t before_us = begin_us;
+    uint64_t parent_us = begin_us, child_us = begin_us;
 
-    while (before_us < end_us) {
+    while (child_us < end_us) {
         head.seq++;
         view(node, leader, &head);
         uint64_t now_us = bench_now_us();
-        sample_add(&leader->views, now_us - before_us);
-        before_us = now_us;
+        if (head.seq > 1)
+            sample_add(&leader->finals, now_us - parent_us);
+        parent_us = child_us;
+        child_us = now_us;
     }
-    return (double)(before_us - begin_us) / 1e6;
+    return (double)(child_us - begin_us) / 1e6;
 }
 
 static void stop(struct leader *leader)
@@ -227,32 +229,37 @@ static void stop(struct leader *leader)
     MUST(zmq_ctx_term(leader->context) == 0);
     free(leader->pool);
     free(leader->block);
-    sample_release(&leader->views);
 }
 
-static void report(const struct node *node, struct leader *leader, double seconds)
+/* All of the processes, this one included, once the others have ended. */
+static double cpu_us(void)
 {
-    const struct options *options = &node->options;
-    double per_s = (double)leader->views.n * options->bundles / seconds;
-    double p50 = (double)sample_percentile_us(&leader->views, 50) / 1e3;
-    double p99 = (double)sample_percentile_us(&leader->views, 99) / 1e3;
+    double us = 0;
 
-    if (options->is_json)
-        (void)printf("{\"bundles_per_s\": %.1f, \"events_per_s\": %.1f, \"view_p50_ms\": %.2f, "
-                     "\"view_p99_ms\": %.2f, \"final_p50_ms\": %.2f}\n",
-                     per_s, per_s * options->events, p50, p99, 2 * p50);
-    else
-        (void)printf("%.1f bundles/s, %.1f events/s, view p50 %.2f ms, p99 %.2f ms, final after "
-                     "two: %.2f ms\n",
-                     per_s, per_s * options->events, p50, p99, 2 * p50);
+    for (int who = RUSAGE_CHILDREN; who <= RUSAGE_SELF; who++) {
+        struct rusage used;
+        MUST(getrusage(who, &used) == 0);
+        us += (double)(used.ru_utime.tv_sec + used.ru_stime.tv_sec) * 1e6 +
+              (double)(used.ru_utime.tv_usec + used.ru_stime.tv_usec);
+    }
+    return us;
+}
+
+static void report(const struct options *options, struct leader *leader, double seconds,
+                   double used_us)
+{
+    double bundles = (double)leader->finals.n * options->bundles;
+
+    (void)printf("{\"per_s\": %.1f, \"p50_ms\": %.2f, \"p99_ms\": %.2f, \"cpu_us\": %.1f}\n",
+                 bundles / seconds, (double)sample_percentile_us(&leader->finals, 50) / 1e3,
+                 (double)sample_percentile_us(&leader->finals, 99) / 1e3, used_us / bundles);
 }
 
 /* ---- options ---- */
 
 static _Noreturn void usage(void)
 {
-    (void)fprintf(stderr, "usage: floor --dir DIR --database CONNINFO (four times) [--seconds S]\n"
-                          "             [--bundles N] [--events N] [--json]\n");
+    (void)fprintf(stderr, "usage: floor --dir DIR [--seconds S] [--bundles N] [--events N]\n");
     exit(2);
 }
 
@@ -260,11 +267,9 @@ static void read_options(struct options *options, int argc, char **argv)
 {
     static const struct option names[] = {
         {"dir", required_argument, NULL, 'd'},
-        {"database", required_argument, NULL, 'p'},
         {"seconds", required_argument, NULL, 's'},
         {"bundles", required_argument, NULL, 'b'},
         {"events", required_argument, NULL, 'e'},
-        {"json", no_argument, NULL, 'j'},
         {NULL, 0, NULL, 0},
     };
     int option;
@@ -273,21 +278,17 @@ static void read_options(struct options *options, int argc, char **argv)
         uint32_t value = optarg != NULL ? (uint32_t)strtoul(optarg, NULL, 10) : 0;
         if (option == 'd')
             options->dir = optarg;
-        else if (option == 'p' && options->n_databases < NODES)
-            options->databases[options->n_databases++] = optarg;
         else if (option == 's')
             options->seconds = value;
         else if (option == 'b')
             options->bundles = value;
         else if (option == 'e')
             options->events = value;
-        else if (option == 'j')
-            options->is_json = true;
         else
             usage();
     }
-    if (options->dir == NULL || options->n_databases != NODES || options->seconds == 0 ||
-        options->bundles == 0 || options->events == 0)
+    if (options->dir == NULL || options->seconds == 0 || options->bundles == 0 ||
+        options->events == 0)
         usage();
 }
 
@@ -304,10 +305,11 @@ int main(int argc, char **argv)
     leader.block =
         mem_new(1, sizeof(struct block_head) + (size_t)node.options.bundles * leader.bundle_bytes);
     start_replicas(&node, &leader);
-    floor_open_stores(&node);
+    floor_open_journal(&node);
+    double before_us = cpu_us(); /* keys and bundles are made */
     double seconds = lead(&node, &leader);
-    report(&node, &leader, seconds);
     stop(&leader);
-    floor_close_stores(&node);
+    report(&node.options, &leader, seconds, cpu_us() - before_us);
+    sample_release(&leader.finals);
     return 0;
 }

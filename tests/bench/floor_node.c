@@ -1,8 +1,11 @@
 #include "tests/bench/floor_node.h"
 
+#include <errno.h>
+#include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/uio.h>
 #include <unistd.h>
 
 #include "common/platform/os/mem.h"
@@ -10,6 +13,7 @@
 #include "common/pure/base/must.h"
 
 #define RECORD_BYTES 1500u /* our safety record with one certificate */
+#define JOURNAL_BYTES (16u << 20)
 
 _Noreturn void floor_die(const char *what, const char *why)
 {
@@ -27,66 +31,29 @@ void floor_make_keys(struct node *node)
 
 /* ---- durable ---- */
 
-static void run_sql(PGconn *database, const char *sql)
+/* Written once before: an fdatasync has no sizes or extents to change then. */
+void floor_open_journal(struct node *node)
 {
-    PGresult *result = PQexec(database, sql);
-    ExecStatusType status = PQresultStatus(result);
+    uint8_t *zeros = mem_new(1, JOURNAL_BYTES);
 
-    if (status != PGRES_COMMAND_OK && status != PGRES_TUPLES_OK)
-        floor_die(sql, PQerrorMessage(database));
-    PQclear(result);
+    node->journal = open(node->options.dir, O_TMPFILE | O_RDWR | O_CLOEXEC, 0600);
+    if (node->journal < 0 || write(node->journal, zeros, JOURNAL_BYTES) != JOURNAL_BYTES ||
+        fdatasync(node->journal) != 0)
+        floor_die(node->options.dir, strerror(errno));
+    free(zeros);
 }
 
-void floor_open_stores(struct node *node)
+void floor_persist(struct node *node, const void *block, size_t size)
 {
     uint8_t record[RECORD_BYTES] = {0};
-    char path[512];
+    struct iovec parts[] = {{record, sizeof(record)}, {(void *)(uintptr_t)block, size}};
+    ssize_t whole = (ssize_t)(sizeof(record) + size);
 
-    node->database = PQconnectdb(node->options.databases[node->self]);
-    if (PQstatus(node->database) != CONNECTION_OK)
-        floor_die("database", PQerrorMessage(node->database));
-    run_sql(node->database, "SET client_min_messages = warning");
-    run_sql(node->database, "DROP TABLE IF EXISTS bench_floor");
-    run_sql(node->database, "CREATE TABLE bench_floor (seq bigint PRIMARY KEY, block bytea)");
-    run_sql(node->database, "ALTER TABLE bench_floor ALTER COLUMN block SET STORAGE EXTERNAL");
-    PGresult *result = PQprepare(node->database, "put", "INSERT INTO bench_floor VALUES ($1, $2)",
-                                 2, (const Oid[]){20, 17});
-    MUST(PQresultStatus(result) == PGRES_COMMAND_OK);
-    PQclear(result);
-
-    (void)snprintf(path, sizeof(path), "%s/floor-%u", node->options.dir, node->self);
-    (void)unlink(path);
-    if (slot_file_create(path, 1, span_of(record, sizeof(record))) != APM_OK ||
-        slot_file_open(path, &node->file) != APM_OK)
-        floor_die(path, "no slot file");
-    node->counter = 1;
-    (void)unlink(path); /* it lives while it is open */
-}
-
-void floor_close_stores(struct node *node)
-{
-    run_sql(node->database, "DROP TABLE bench_floor");
-    PQfinish(node->database);
-    slot_file_close(&node->file);
-}
-
-void floor_persist(struct node *node, uint64_t seq, const void *block, size_t size)
-{
-    uint8_t record[RECORD_BYTES] = {0};
-    uint64_t key = __builtin_bswap64(seq);
-    const char *values[] = {(const char *)&key, block};
-    int lengths[] = {sizeof(key), (int)size};
-    int formats[] = {1, 1};
-
-    if (PQsendQueryPrepared(node->database, "put", 2, values, lengths, formats, 1) != 1 ||
-        PQflush(node->database) < 0)
-        floor_die("insert", PQerrorMessage(node->database));
-    memcpy(record, &seq, sizeof(seq));
-    if (slot_file_write(node->file, ++node->counter, span_of(record, sizeof(record))) != APM_OK)
-        floor_die("slot file", "write failed");
-    for (PGresult *result; (result = PQgetResult(node->database)) != NULL; PQclear(result))
-        if (PQresultStatus(result) != PGRES_COMMAND_OK)
-            floor_die("insert", PQerrorMessage(node->database));
+    if (node->at + whole > (off_t)JOURNAL_BYTES)
+        node->at = 0;
+    if (pwritev(node->journal, parts, 2, node->at) != whole || fdatasync(node->journal) != 0)
+        floor_die("journal", strerror(errno));
+    node->at += whole;
 }
 
 /* ---- signatures ---- */

@@ -11,7 +11,7 @@
 #include <stdint.h>
 
 #include "services/libapm2/apm2.h"
-#include "tests/bench/sample.h"
+#include "tests/bench/pace.h"
 
 #define CLIENTS_MAX 64u
 #define KEYS_MAX 16u
@@ -20,18 +20,15 @@ struct options {
     const char *genesis;
     const char *keys[KEYS_MAX];
     uint32_t n_keys;
-    uint64_t rate; /* bundles/s; 0: closed loop */
-    uint32_t window;
-    uint32_t seconds;
     uint32_t events; /* per bundle */
     uint64_t ttl_ms;
-    uint64_t warmup_ms;
     int node; /* -1: spread over all of them */
     bool is_json;
 };
 
 struct load {
     struct options options;
+    struct pace pace;
     struct apm2_cluster *cluster;
     struct apm2_key *keys[KEYS_MAX];
     uint64_t nonces[KEYS_MAX];
@@ -40,11 +37,9 @@ struct load {
     uint32_t n_clients;
     struct apm2_bundle **stock;
     uint64_t *started_us;
-    uint32_t n_stock, n_sent, n_done, n_measured;
-    uint64_t begin_us, end_us, last_us, gap_us;
-    struct sample finality, accepted;
+    uint32_t n_stock;
+    struct sample accepted;
     uint32_t n_busy, n_refused, n_expired, n_rejected_events;
-    uint64_t first_us; /* of the measured part */
 };
 
 /* Connects, asks for nonces and signs everything; ends the program if that fails. */

@@ -11,7 +11,7 @@
 #include "common/pure/base/must.h"
 
 #define CLOSED_BUNDLES_PER_S 12000u /* stock for a closed loop of single events */
-#define CLOSED_EVENTS_PER_S 60000u  /* and of larger bundles */
+#define CLOSED_EVENTS_PER_S 120000u /* and of larger bundles */
 #define EXPIRY_HEIGHTS 9000u
 #define CONNECT_MS 5000
 
@@ -70,7 +70,7 @@ static void connect_all(struct load *load)
         if (!apm2_client_new(load->cluster, i, &load->clients[load->n_clients++], &why))
             die("client", &why);
     }
-    MUST(load->n_clients > 0);
+    MUST(load->n_clients > 0 && load->options.n_keys > 0);
 }
 
 static struct apm2_event *make_event(const struct load *load, uint64_t run, uint64_t serial)
@@ -110,13 +110,13 @@ static struct apm2_bundle *make_bundle(struct load *load, uint64_t run, uint32_t
     return bundle;
 }
 
-static uint32_t stock_size(const struct options *options)
+static uint32_t stock_size(const struct pace *pace, uint32_t events)
 {
-    if (options->rate > 0)
-        return (uint32_t)(options->rate * options->seconds);
-    if (options->events == 1)
-        return CLOSED_BUNDLES_PER_S * options->seconds;
-    return CLOSED_EVENTS_PER_S / options->events * options->seconds;
+    if (pace->rate > 0)
+        return (uint32_t)(pace->rate * pace->seconds);
+    if (events == 1)
+        return CLOSED_BUNDLES_PER_S * pace->seconds;
+    return CLOSED_EVENTS_PER_S / events * pace->seconds;
 }
 
 void load_prepare(struct load *load)
@@ -132,7 +132,7 @@ void load_prepare(struct load *load)
             die(load->options.keys[i], &why);
         look_up(load, i);
     }
-    load->n_stock = stock_size(&load->options);
+    load->n_stock = stock_size(&load->pace, load->options.events);
     load->stock = calloc(load->n_stock, sizeof(struct apm2_bundle *));
     load->started_us = calloc(load->n_stock, sizeof(uint64_t));
     MUST(load->stock != NULL && load->started_us != NULL);
@@ -146,7 +146,7 @@ void load_release(struct load *load)
         free(load->stock[i]);
     free(load->stock);
     free(load->started_us);
-    sample_release(&load->finality);
+    sample_release(&load->pace.took);
     sample_release(&load->accepted);
     for (uint32_t i = 0; i < load->n_clients; i++)
         apm2_client_close(&load->clients[i]);

@@ -35,8 +35,8 @@ enum crash_state { CRASH_IDLE, CRASH_ARMED, CRASH_FIRED };
 /* What is broken on purpose, to see the checks go red. */
 enum crash_plant {
     CRASH_PLANT_NONE,
-    CRASH_PLANT_ASYNC_COMMIT, /* the sessions run with synchronous_commit = off */
-    CRASH_PLANT_NO_SYNC,      /* the signer's fdatasync does nothing */
+    CRASH_PLANT_JOURNAL, /* the journal's fdatasync does nothing */
+    CRASH_PLANT_NO_SYNC, /* the signer's fdatasync does nothing */
 };
 
 struct crash_site {
@@ -52,16 +52,25 @@ struct crash_promises {
     struct term timeout;
 };
 
+/* What a power cut takes back of a file: these bytes stood there before, from `torn` on. */
+struct crash_undo {
+    uint64_t at;
+    atomic_uint size; /* 0: all is synced */
+    atomic_uint torn;
+    uint8_t bytes[256 * KIB];
+};
+
 struct crash_node {
     atomic_int consensus; /* pids; 0: none */
     atomic_int signer;
     atomic_int postmaster;
     atomic_uint n_signed; /* answers of the signer that carried signatures */
-    atomic_uint n_stored; /* transactions of the store that it knows to be done */
+    atomic_uint n_stored; /* writes of journal and store that it knows to be done */
     struct crash_promises promises;
     uint64_t validator;                 /* its index + 1, once it has voted */
     uint64_t file_size;                 /* 0: the safety file was not opened yet */
     uint8_t file[CRASH_FILE_BYTES_MAX]; /* what the disk holds for certain */
+    struct crash_undo journal;
 };
 
 struct crash_control {

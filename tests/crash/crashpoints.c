@@ -157,7 +157,7 @@ static _Noreturn void usage(void)
         stderr,
         "usage: crashpoints --dir DIR --apm2 FILE --consensus FILE --postgres FILE\n"
         "           --library FILE --sites FILE --table FILE [--seconds N] [--seed N]\n"
-        "           [--plant async-commit|no-sync] [--expect-failure] [--json] [--record]\n");
+        "           [--plant journal-no-sync|no-sync] [--expect-failure] [--json] [--record]\n");
     exit(2);
 }
 

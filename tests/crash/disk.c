@@ -15,6 +15,7 @@
 #include "common/pure/base/hash.h"
 #include "common/pure/base/must.h"
 #include "services/consensus/core/safety.h"
+#include "services/consensus/store/lot.h"
 
 #define RECOVERY_MS 30000u
 
@@ -23,21 +24,36 @@ static void file_path(const struct world *world, uint32_t node, char *out, size_
     (void)snprintf(out, capacity, "%s/keys/n%u.safety", world->nodes[node].dir, node + 1);
 }
 
-void disk_restore_file(struct world *world, uint32_t node)
+static void journal_path(const struct world *world, uint32_t node, char *out, size_t capacity)
 {
-    const struct crash_node *shared = &world->control->nodes[node];
-    char path[300];
-    if (shared->file_size == 0)
-        return; /* not opened yet: nothing was written either */
-    file_path(world, node, path, sizeof(path));
+    (void)snprintf(out, capacity, "%s/data/consensus.journal", world->nodes[node].dir);
+}
+
+static void put_back(struct world *world, const char *path, struct span bytes, uint64_t at)
+{
     int fd = open(path, O_WRONLY | O_CLOEXEC);
-    bool ok = fd >= 0 &&
-              pwrite(fd, shared->file, shared->file_size, 0) == (ssize_t)shared->file_size &&
+    bool ok = fd >= 0 && pwrite(fd, bytes.data, bytes.size, (off_t)at) == (ssize_t)bytes.size &&
               fdatasync(fd) == 0;
     if (fd >= 0)
         close(fd);
     if (!ok)
-        world_find(world, &world->n_forgotten, "n%u: its safety file cannot be put back", node + 1);
+        world_find(world, &world->n_forgotten, "%s cannot be put back", path);
+}
+
+void disk_restore_files(struct world *world, uint32_t node)
+{
+    struct crash_node *shared = &world->control->nodes[node];
+    const struct crash_undo *undo = &shared->journal;
+    uint32_t size = atomic_load(&undo->size), torn = atomic_load(&undo->torn);
+    char path[300];
+
+    file_path(world, node, path, sizeof(path));
+    if (shared->file_size != 0) /* else not opened yet: nothing was written either */
+        put_back(world, path, span_of(shared->file, shared->file_size), 0);
+    journal_path(world, node, path, sizeof(path));
+    if (torn < size)
+        put_back(world, path, span_of(undo->bytes + torn, size - torn), undo->at + torn);
+    atomic_store(&shared->journal.size, 0);
 }
 
 PGconn *disk_connect(struct world *world, uint32_t node)
@@ -101,7 +117,45 @@ static void check_file(struct world *world, uint32_t node)
     free(record);
 }
 
-static void check_row(struct world *world, uint32_t node, PGconn *conn)
+/* ---- the journal, which is ahead of the database ---- */
+
+static struct hash chain_of(PGconn *conn)
+{
+    PGresult *result = PQexecParams(conn, "SELECT chain FROM chain", 0, NULL, NULL, NULL, NULL, 1);
+    struct hash chain = {{0}};
+    if (PQntuples(result) == 1 && PQgetlength(result, 0, 0) == (int)sizeof(chain))
+        memcpy(&chain, PQgetvalue(result, 0, 0), sizeof(chain));
+    PQclear(result);
+    return chain;
+}
+
+/* What the node will give to its database when it starts. To be released by the caller. */
+static struct lot *read_journal(struct world *world, uint32_t node, PGconn *conn)
+{
+    struct lot *lot = mem_new(1, sizeof(*lot));
+    struct hash chain = chain_of(conn);
+    struct journal *journal = NULL;
+    struct error_detail detail;
+    struct span entry;
+    uint64_t number;
+    char path[300];
+
+    lot_init(lot);
+    journal_path(world, node, path, sizeof(path));
+    char name[16];
+    (void)snprintf(name, sizeof(name), "n%u", node + 1);
+    const struct hash owner = journal_owner(&chain, name);
+    if (journal_open(path, &owner, &journal, &detail) != APM_OK)
+        world_find(world, &world->n_lost, "n%u: %s", node + 1, detail.text);
+    while (journal != NULL && !lot_is_full(lot) && journal_next(journal, &number, &entry))
+        if (!lot_add_entry(lot, number, entry))
+            world_find(world, &world->n_lost, "n%u: entry %" PRIu64 " of its journal is malformed",
+                       node + 1, number);
+    journal_close(&journal);
+    return lot;
+}
+
+static void check_row(struct world *world, uint32_t node, PGconn *conn, const struct lot *lot)
 {
     PGresult *result =
         PQexecParams(conn, "SELECT record FROM safety", 0, NULL, NULL, NULL, NULL, 1);
@@ -112,6 +166,8 @@ static void check_row(struct world *world, uint32_t node, PGconn *conn)
         *record = (struct safety_record){.counter = 0};
     else if (!safety_decode(span_of(PQgetvalue(result, 0, 0), size), record))
         is_row = false;
+    if (lot->record.size > 0 && lot->counter > record->counter)
+        is_row = safety_decode(buf_span(&lot->record), record);
     if (is_row)
         compare(world, node, "database", record);
     else
@@ -124,8 +180,11 @@ static void check_row(struct world *world, uint32_t node, PGconn *conn)
 /* ---- acknowledgements ---- */
 
 /* The block that holds it is on this very disk: who tells a client has stored it. */
-static bool holds(PGconn *conn, const struct load_ack *ack)
+static bool holds(PGconn *conn, const struct lot *lot, const struct load_ack *ack)
 {
+    if (lot->bytes.size > 0 &&
+        memmem(lot->bytes.data, lot->bytes.size, &ack->bundle, sizeof(ack->bundle)) != NULL)
+        return true;
     uint64_t height = htobe64(ack->height);
     const char *const values[] = {(const char *)&height, (const char *)ack->bundle.b};
     const int lengths[] = {sizeof(height), sizeof(ack->bundle.b)};
@@ -139,7 +198,7 @@ static bool holds(PGconn *conn, const struct load_ack *ack)
     return is_there;
 }
 
-static void check_acks(struct world *world, uint32_t node, PGconn *conn)
+static void check_acks(struct world *world, uint32_t node, PGconn *conn, const struct lot *lot)
 {
     for (uint32_t i = 0; i < world->load.n_acks; i++) {
         struct load_ack *ack = &world->load.acks[i];
@@ -147,7 +206,7 @@ static void check_acks(struct world *world, uint32_t node, PGconn *conn)
         if (ack->node != node || ack->is_checked)
             continue;
         ack->is_checked = true;
-        if (ack->height == 0 || holds(conn, ack))
+        if (ack->height == 0 || holds(conn, lot, ack))
             continue;
         hex_encode(ack->bundle.b, sizeof(ack->bundle.b), hex);
         world_find(world, &world->n_lost,
@@ -162,7 +221,10 @@ void disk_check(struct world *world, uint32_t node)
     PGconn *conn = disk_connect(world, node);
     if (conn == NULL)
         return;
-    check_row(world, node, conn);
-    check_acks(world, node, conn);
+    struct lot *lot = read_journal(world, node, conn);
+    check_row(world, node, conn, lot);
+    check_acks(world, node, conn, lot);
+    lot_release(lot);
+    free(lot);
     PQfinish(conn);
 }

@@ -34,12 +34,20 @@ static bool is_one_tip(PGconn *const conns[CRASH_NODES], char tips[CRASH_NODES][
     return is_one;
 }
 
+/* Clients are told before the rows are written: four equal databases may all lack the last one. */
+static bool is_settled(const struct load *load, PGconn *const conns[CRASH_NODES],
+                       char tips[CRASH_NODES][200])
+{
+    return is_one_tip(conns, tips) && strtoull(tips[0], NULL, 10) >= load->height &&
+           load_n_open(load) == 0;
+}
+
 static void await_one_tip(struct world *world, PGconn *const conns[CRASH_NODES])
 {
     char tips[CRASH_NODES][200];
     uint64_t end_ms = now_ms() + SETTLE_MS;
     world->load.is_quiet = true;
-    while (load_n_open(&world->load) > 0 || !is_one_tip(conns, tips)) {
+    while (!is_settled(&world->load, conns, tips)) {
         if (now_ms() >= end_ms) {
             world_find(world, &world->n_lost, "no common end: %.20s, %.20s, %.20s, %.20s", tips[0],
                        tips[1], tips[2], tips[3]);

@@ -48,7 +48,7 @@ static void put_out(struct world *world, uint32_t node)
     while (it->consensus.pid != 0)
         world_turn(world, 1); /* it kills itself */
     cluster_kill_postgres(world, node);
-    disk_restore_file(world, node);
+    disk_restore_files(world, node);
 }
 
 static bool is_struck(const struct world *world, uint32_t node)

@@ -6,8 +6,9 @@
 
 #define STEP_MS 1500u
 #define AWAY_MS 2500u
+#define SILENT_MS 5000u /* long enough to be visited */
 
-enum deed { WAIT, RESTART, KILL_LEADER, TRANSFER, FREEZE_LEADER, STAY_AWAY, DEEDS };
+enum deed { WAIT, RESTART, KILL_LEADER, TRANSFER, FREEZE_LEADER, STAY_AWAY, FALL_SILENT, DEEDS };
 
 static bool begins(const char *name, const char *prefix)
 {
@@ -21,11 +22,14 @@ static enum deed first_deed(const char *site)
         const char *prefix;
         enum deed deed;
     } deeds[] = {
-        {"session.", RESTART},        {"read.", RESTART},
-        {"signer.hello", RESTART},    {"file.sync.open", RESTART},
-        {"bus.rank_", RESTART},       {"bus.range", STAY_AWAY},
-        {"bus.block_", STAY_AWAY},    {"bus.transfer", TRANSFER},
-        {"bus.timeout", KILL_LEADER}, {"bus.certificate", KILL_LEADER},
+        {"session.", RESTART},          {"read.", RESTART},
+        {"signer.hello", RESTART},      {"file.sync.open", RESTART},
+        {"journal.sync.open", RESTART}, {"store.wait_out", RESTART},
+        {"store.claim", RESTART},       {"journal.write.none", RESTART},
+        {"journal.sync.none", RESTART}, {"bus.rank_", RESTART},
+        {"bus.range", STAY_AWAY},       {"bus.block_", STAY_AWAY},
+        {"door.query", FALL_SILENT},    {"bus.transfer", TRANSFER},
+        {"bus.timeout", KILL_LEADER},   {"bus.certificate", KILL_LEADER},
     };
     const char *kind = strrchr(site, '.');
     for (size_t i = 0; i < N_ELEMENTS(deeds); i++)
@@ -101,6 +105,9 @@ static void act(struct world *world, struct provoker *provoker, enum deed deed)
         break;
     case STAY_AWAY:
         keep_down(world, provoker, follower, AWAY_MS);
+        break;
+    case FALL_SILENT:
+        keep_down(world, provoker, follower, SILENT_MS);
         break;
     case WAIT:
     case DEEDS:

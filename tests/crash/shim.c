@@ -24,8 +24,8 @@ static enum crash_plant plant_of(const char *name)
 {
     if (name == NULL || *name == 0)
         return CRASH_PLANT_NONE;
-    if (strcmp(name, "async-commit") == 0)
-        return CRASH_PLANT_ASYNC_COMMIT;
+    if (strcmp(name, "journal-no-sync") == 0)
+        return CRASH_PLANT_JOURNAL;
     if (strcmp(name, "no-sync") == 0)
         return CRASH_PLANT_NO_SYNC;
     abort(); /* the driver knows the names */

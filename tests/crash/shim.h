@@ -7,11 +7,13 @@
  * pass through unchanged.
  *
  *   shim_file.c     the signer's safety file: write and sync
+ *   shim_journal.c  the journal: the same
  *   shim_signer.c   requests to the signer and its answers
  *   shim_pg.c       statements to PostgreSQL, by name
  *   shim_bus.c      messages to validators and clients, by name
  *
- * The node's calls come from one thread; ZeroMQ's own threads only pass through `send`.
+ * The node's calls come from one thread, and the journal's from another; ZeroMQ's own threads only
+ * pass through `send`.
  */
 #ifndef APM2_CRASH_SHIM_H
 #define APM2_CRASH_SHIM_H
@@ -61,5 +63,9 @@ void shim_end_turn(void);
 /* Nothing more becomes durable: what leaves must be so already. */
 void shim_stop_database(void);
 void shim_stop_disks(void);
+
+/* Of consensus, which writes in place to its journal alone. */
+ssize_t shim_journal_write(int fd, const void *bytes, size_t size, off_t at);
+int shim_journal_sync(int fd);
 
 #endif

@@ -1,6 +1,7 @@
 /* Messages sent through ZeroMQ: to the other validators, and answers to clients. */
 #include "tests/crash/shim.h"
 
+#include <poll.h>
 #include <zmq.h>
 
 #include "common/pure/wire/wire.h"
@@ -103,11 +104,21 @@ SHIM_API int zmq_send(void *socket, const void *bytes, size_t size, int flags)
     return n;
 }
 
-SHIM_API int zmq_poll(zmq_pollitem_t *items, int n_items, long timeout_ms)
+/* The loop waits for several descriptors, and libraries for one of their own. */
+SHIM_API int poll(struct pollfd *items, nfds_t n_items, int timeout_ms)
 {
-    if (shim_is_node() && shim.die_at_ms != 0) {
+    if (n_items > 1 && shim_is_node() && shim.die_at_ms != 0) {
         shim_end_turn();
         timeout_ms = timeout_ms < 0 || timeout_ms > 1 ? 1 : timeout_ms;
     }
-    return SHIM_NEXT(zmq_poll)(items, n_items, timeout_ms);
+    return SHIM_NEXT(poll)(items, n_items, timeout_ms);
+}
+
+/* What the compiler calls where it knows how many there are. */
+SHIM_API int poll_checked(struct pollfd *items, nfds_t n_items, int timeout_ms,
+                          size_t size) __asm__("__poll_chk");
+int poll_checked(struct pollfd *items, nfds_t n_items, int timeout_ms, size_t size)
+{
+    (void)size;
+    return poll(items, n_items, timeout_ms);
 }

@@ -7,7 +7,6 @@
 /* Of the node's one thread. */
 static struct {
     const PGconn *writer;
-    const char *persist; /* what the open transaction is about: "vote" */
 } db;
 
 static bool is_name(const char *a, const char *b)
@@ -15,23 +14,17 @@ static bool is_name(const char *a, const char *b)
     return strcmp(a, b) == 0;
 }
 
-/* "store.<statement>[.<kind>]" on the connection that persists, "rows." where what was
- * executed goes, "read." else. The record's kind is only known once it is written. */
+/* "store.<statement>" on the connection that persists, "rows." where what was executed goes,
+ * "read." else. */
 static enum crash_mode at_statement(const PGconn *conn, const char *statement)
 {
     bool is_writer = conn == db.writer;
     char site[CRASH_NAME_MAX];
 
-    if (is_writer && is_name(statement, "begin"))
-        db.persist = "block";
-    if (is_name(statement, "set_safety"))
-        db.persist = shim.kind;
-    bool has_kind = is_writer && db.persist != NULL &&
-                    (is_name(statement, "set_safety") || is_name(statement, "commit"));
     bool is_read = strncmp(statement, "get_", 4) == 0 || strncmp(statement, "find_", 5) == 0;
     const char *room = is_read ? "read" : is_writer ? "store" : "rows";
     (void)snprintf(site, sizeof(site), "%s.%s", room, statement);
-    return shim_at(site, has_kind ? db.persist : NULL);
+    return shim_at(site, NULL);
 }
 
 static const char *session_step(const char *sql)
@@ -87,35 +80,18 @@ SHIM_API int PQsendQueryPrepared(PGconn *conn, const char *statement, int n_para
     return result;
 }
 
-/* The deliberate fault: a server that reports synchronous_commit = on while it is off. */
-static const char *without_durability(const char *sql, char *out, size_t capacity)
-{
-    static const char end[] = "false)";
-    const char *rest = strstr(sql, end);
-    if (shim.plant != CRASH_PLANT_ASYNC_COMMIT || strstr(sql, "'synchronous_commit'") == NULL ||
-        rest == NULL)
-        return sql;
-    (void)snprintf(out, capacity,
-                   "SELECT CASE set_config('synchronous_commit', 'off', false) WHEN 'off'"
-                   " THEN 'on' END%s",
-                   rest + strlen(end));
-    return out;
-}
-
 /* NOLINTNEXTLINE(readability-function-size): libpq's parameters */
 SHIM_API int PQsendQueryParams(PGconn *conn, const char *sql, int n_params, const Oid *types,
                                const char *const *values, const int *lengths, const int *formats,
                                int result_format)
 {
-    char changed[1024];
     const char *step = session_step(sql);
     enum crash_mode mode = shim_is_node() ? shim_at("session", step) : CRASH_PASS;
     if (shim_is_node() && is_name(step, "lock"))
         db.writer = conn; /* the others take none */
     before(conn, mode);
-    int result =
-        SHIM_NEXT(PQsendQueryParams)(conn, without_durability(sql, changed, sizeof(changed)),
-                                     n_params, types, values, lengths, formats, result_format);
+    int result = SHIM_NEXT(PQsendQueryParams)(conn, sql, n_params, types, values, lengths, formats,
+                                              result_format);
     after(conn, mode);
     return result;
 }

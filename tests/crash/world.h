@@ -85,8 +85,8 @@ bool cluster_apm2(const struct world *world, const char *const *args);
 
 /* To a node's database, once it has recovered. NULL: not within 30 s. */
 PGconn *disk_connect(struct world *world, uint32_t node);
-/* Puts back what the safety file holds for certain. */
-void disk_restore_file(struct world *world, uint32_t node);
+/* Puts back what safety file and journal hold for certain. */
+void disk_restore_files(struct world *world, uint32_t node);
 /* With consensus down and PostgreSQL up. Findings are noted. */
 void disk_check(struct world *world, uint32_t node);
 

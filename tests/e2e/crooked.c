@@ -14,6 +14,11 @@
  *   echo      everything three times
  *   garble    one bit wrong at the end of every second message: most end with a signature
  *   old       every second vote is its first one once more
+ *   toil      its last vote again, a thousand times with each heartbeat
+ *   forge     something is wrong with each proposal, under a good signature
+ *   flaw      one signature is wrong in the certificate that each proposal cites
+ *   censor    its blocks are empty, and hand the lead to itself
+ *   twins     the same, but one validator gets the true one's twin, and the others the true one
  *   grant     clients whose lease is refused or over hear that it is theirs, with a high token
  */
 #include <dlfcn.h>
@@ -26,10 +31,12 @@
 #include "common/pure/event/lease_id.h"
 #include "common/pure/event/outcome.h"
 #include "common/pure/wire/wire.h"
+#include "tests/e2e/crooked_proposal.h"
 
 #define LATE_NS 100000000
 #define STORM_TIMES 20u
 #define ECHO_TIMES 3u
+#define TOIL_TIMES 1000u
 #define TRICK_CALLS 64u /* between two looks at the file */
 
 #define FALSE_TOKENS 1000000u /* above the true one */
@@ -157,6 +164,38 @@ static int send_old_vote(zmq_msg_t *frame, void *socket, int flags)
     return swallow(frame);
 }
 
+/* Each copy is in order and says nothing new. */
+static void send_toil(const struct wire_message *message, zmq_msg_t *frame, void *socket)
+{
+    size_t size = zmq_msg_size(frame);
+
+    if (message->id == WIRE_vote && size <= sizeof(crooked.vote)) {
+        memcpy(crooked.vote, zmq_msg_data(frame), size);
+        crooked.vote_size = size;
+    }
+    for (uint32_t i = 0; message->id == WIRE_heartbeat && crooked.vote_size > 0 && i < TOIL_TIMES;
+         i++)
+        send_copy(crooked.vote, crooked.vote_size, socket, ZMQ_DONTWAIT);
+}
+
+static bool send_forged(const struct wire_proposal *own, void *socket, int flags)
+{
+    uint8_t lie[CROOKED_BYTES_MAX];
+
+    const char *node = getenv("CROOKED_NODE");
+    size_t size = 0;
+
+    if (plays("censor"))
+        size = crooked_empty(node, own, lie);
+    else if (plays("flaw"))
+        size = crooked_certificate(node, own, lie);
+    else if (plays("forge") || (plays("twins") && socket == crooked.victim))
+        size = crooked_proposal(node, crooked.n_calls, own, lie);
+    if (size > 0)
+        send_copy(lie, size, socket, flags);
+    return size > 0;
+}
+
 static bool is_refused_lease(const struct wire_outcome *outcome, struct wire_lease *ret_lease)
 {
     struct span record;
@@ -210,12 +249,15 @@ __attribute__((visibility("default"))) int zmq_msg_send(zmq_msg_t *frame, void *
 
     look_up_trick();
     if (is_swallowed(message.id, socket) ||
+        (message.id == WIRE_proposal && send_forged(&message.proposal, socket, flags)) ||
         (message.id == WIRE_outcome && send_false_grant(&message.outcome, socket, flags)))
         return swallow(frame);
     if (plays("late") && message.id == WIRE_proposal)
         (void)nanosleep(&(struct timespec){.tv_nsec = LATE_NS}, NULL);
     for (uint32_t i = extra_copies(message.id); i > 0; i--)
         send_copy(zmq_msg_data(frame), zmq_msg_size(frame), socket, flags);
+    if (plays("toil"))
+        send_toil(&message, frame, socket);
     if (plays("garble") && crooked.n_calls % 2 == 0)
         return send_changed(frame, socket, flags);
     if (plays("old") && message.id == WIRE_vote && crooked.n_calls % 2 == 0)

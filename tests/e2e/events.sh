@@ -4,8 +4,8 @@
 # Of ten events six issue leases, two renew, one collides with a live lease or gives one
 # back, one grants, delegates or revokes a capability. PREFIX keeps the names of one call
 # apart from those of another. Renewals and releases name no grant, so they apply only if their
-# lease was issued in the same bundle. Leases are short, so that a long test does not fill the
-# authority state to its genesis limit. Equal arguments give equal lines.
+# lease was issued in the same bundle. Leases and capabilities are short, so that neither a long run
+# nor a fast machine fills the authority state. Equal arguments give equal lines.
 set -eu
 
 n=${1:?usage: events.sh N PREFIX}
@@ -21,12 +21,12 @@ function lease(id) {
 function issue(id) {
     emit("LeaseIssued", sprintf("%s,\"holder\":\"svc-%d\",\"ttl_ms\":20000", lease(id), id % 7))
 }
-function subject(id) {
-    return sprintf("\"subject\":\"%064x\"", id + 1)
+function grantee(id) {
+    return sprintf("\"subject\":\"%064x\",\"ttl_ms\":10000", id + 1)
 }
 function grant(id) {
     emit("CapabilityGranted", sprintf("\"capability_id\":\"%s-c%d\",%s,\"rights\":[\"lease/*\"]",
-                                      prefix, id, subject(id)))
+                                      prefix, id, grantee(id)))
 }
 function capability(id) {
     step = id % 10 == 9 ? int(id / 10) % 3 : 0
@@ -35,7 +35,7 @@ function capability(id) {
     else if (step == 1)
         emit("CapabilityDelegated",
              sprintf("\"from\":\"root/kernel\",\"capability_id\":\"%s-d%d\",%s,%s",
-                     prefix, id, subject(id), "\"rights\":[\"lease/issue\"]"))
+                     prefix, id, grantee(id), "\"rights\":[\"lease/issue\"]"))
     else
         emit("CapabilityRevoked", sprintf("\"capability_id\":\"%s-c%d\"", prefix, id - 20))
 }

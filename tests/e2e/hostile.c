@@ -13,43 +13,31 @@
  *        quorum_forgery   a signed proposal around a certificate that nobody signed
  *        invalid_signature
  *        replay           its old votes, after newer ones
+ *        flood            votes at ranks that nobody heard of, as fast as they are taken
  *        deaf             asks for blocks all the time, and reads nothing
  *        honest           what an honest validator sends twice: none of it is an offence
  *
  * The node whose keys it has must be down. Everything stands at ranks far beyond the
  * cluster's, in the term HOSTILE_TERM (1): nobody remembers what a validator said in older ones.
+ * The epoch is that of validators.json beside GENESIS, or the first.
  * Prints what it sent; exits 0.
  */
+#include <inttypes.h>
+#include <libgen.h>
 #include <sodium.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <time.h>
 #include <unistd.h>
 
-#include "common/platform/keys/genesis.h"
-#include "common/platform/keys/keygen.h"
 #include "common/platform/net/bus_socket.h"
 #include "common/pure/base/hash.h"
 #include "common/pure/evidence/signed_message.h"
 #include "common/pure/merkle/merkle.h"
+#include "tests/e2e/hostile_links.h"
 
 #define SEQ_BASE 1000000u
 #define SETTLE_S 1u
-
-struct hostile {
-    struct genesis *genesis;
-    struct sign_pair pair;
-    struct curve_pair curve;
-    uint32_t self;
-    void *zmq;
-    void *dealers[VALIDATORS_MAX]; /* NULL: ourselves */
-    uint64_t seq;                  /* the next rank nobody used */
-};
-
-static void die(const char *what)
-{
-    (void)fprintf(stderr, "hostile: %s\n", what);
-    exit(1);
-}
 
 static struct hash block_of(uint8_t byte)
 {
@@ -60,26 +48,14 @@ static struct hash block_of(uint8_t byte)
 
 #define SPLIT_RANKS 8u
 
+static struct membership_view known;
+
 static struct rank rank_at(uint64_t seq)
 {
     const char *term = getenv("HOSTILE_TERM");
 
-    return (struct rank){1, term != NULL ? strtoull(term, NULL, 10) : 1, SEQ_BASE + seq};
-}
-
-/* ---- sending ---- */
-
-static void send_to(struct hostile *hostile, uint32_t to, struct span frame)
-{
-    if (hostile->dealers[to] != NULL &&
-        zmq_send(hostile->dealers[to], frame.data, frame.size, 0) < 0)
-        die("cannot send");
-}
-
-static void send_all(struct hostile *hostile, struct span frame)
-{
-    for (uint32_t i = 0; i < hostile->genesis->n_validators; i++)
-        send_to(hostile, i, frame);
+    return (struct rank){known.members.set.epoch, term != NULL ? strtoull(term, NULL, 10) : 1,
+                         SEQ_BASE + seq};
 }
 
 static struct sig sign(const struct hostile *hostile, const uint8_t *statement, size_t size)
@@ -114,7 +90,7 @@ static void vote_at(const struct hostile *hostile, struct rank rank, uint8_t blo
     struct wire_vote message = {.rank = rank,
                                 .block = block_of(block),
                                 .parent = block_of(0xee),
-                                .parent_rank = {1, 0, 0},
+                                .parent_rank = {hostile->members->set.epoch, 0, 0},
                                 .voter = hostile->self};
     size_t size = statement_vote(&hostile->genesis->chain, &message, statement);
     message.signature = sign(hostile, statement, size);
@@ -166,7 +142,7 @@ static struct letter a, b;
 
 static void equivocate(struct hostile *hostile)
 {
-    struct qc root = qc_of_root(&hostile->genesis->set);
+    struct qc root = qc_of_root(&hostile->members->set);
 
     vote(hostile, ++hostile->seq, 0xa1, &a);
     vote(hostile, hostile->seq, 0xb2, &b);
@@ -192,7 +168,7 @@ static void tell_one(struct hostile *hostile)
     vote(hostile, hostile->seq, 0xb2, &b);
     send_to(hostile, to, letter_span(&a));
     send_to(hostile, to, letter_span(&b));
-    (void)printf("two votes to %s\n", hostile->genesis->cards[to].id);
+    (void)printf("two votes to %s\n", hostile->members->cards[to].id);
 }
 
 /* Nobody hears both: each names a block that loses. */
@@ -212,11 +188,11 @@ static void split(struct hostile *hostile, struct rank tip)
 
 static void forge(struct hostile *hostile)
 {
-    uint32_t n = hostile->genesis->n_validators;
+    uint32_t n = hostile->members->n;
     struct qc justify = {.rank = rank_at(++hostile->seq),
                          .block = block_of(0xf0),
                          .parent = block_of(0xee),
-                         .parent_rank = {1, 0, 0}};
+                         .parent_rank = {hostile->members->set.epoch, 0, 0}};
 
     for (uint32_t i = 0; i < quorum_size(n); i++) {
         justify.signers |= UINT64_C(1) << i;
@@ -270,6 +246,19 @@ static void behave(struct hostile *hostile, unsigned int seconds)
     (void)printf("one vote, again and again\n");
 }
 
+/* Each is new, well signed and senseless. */
+static void flood(struct hostile *hostile, unsigned int seconds)
+{
+    time_t end = time(NULL) + (time_t)seconds;
+    uint64_t first = hostile->seq;
+
+    while (time(NULL) < end) {
+        vote(hostile, ++hostile->seq, 0xa1, &a);
+        send_all(hostile, letter_span(&a));
+    }
+    (void)printf("%" PRIu64 " votes for nothing\n", hostile->seq - first);
+}
+
 /* The only bundle of a block, as the ledger keeps it, passed on as if it were new. */
 static void pass_on(struct hostile *hostile, const char *path)
 {
@@ -285,35 +274,11 @@ static void pass_on(struct hostile *hostile, const char *path)
     (void)printf("an old bundle\n");
 }
 
-/* ---- links ---- */
-
-static void connect_all(struct hostile *hostile, const char *key_file)
-{
-    static const struct bus_socket_bounds bounds = {FRAME_BYTES_MAX, 1000, 1000};
-    char path[1100];
-    struct error_detail detail = {""};
-
-    if (!keygen_sibling(key_file, "consensus.pem", path, sizeof(path)) ||
-        keyfile_read_curve(path, &hostile->curve, &detail) != APM_OK)
-        die("no transport key");
-    for (uint32_t i = 0; i < hostile->genesis->n_validators; i++) {
-        const struct card *card = &hostile->genesis->cards[i];
-        const struct card_endpoint *service = &card->services[CARD_CONSENSUS];
-        if (i == hostile->self)
-            continue;
-        hostile->dealers[i] = bus_socket_new(hostile->zmq, ZMQ_DEALER, &bounds);
-        if (hostile->dealers[i] == NULL ||
-            !bus_socket_secure(hostile->dealers[i], &service->curve, &hostile->curve) ||
-            !bus_socket_dial(hostile->dealers[i], card->address, service->port))
-            die("cannot connect");
-    }
-}
-
 /* The others connect to it, as to any validator, and cannot get rid of a byte. */
 static void be_deaf(struct hostile *hostile, unsigned int seconds)
 {
     static const struct bus_socket_bounds bounds = {FRAME_BYTES_MAX, 1, 1};
-    const struct card *card = &hostile->genesis->cards[hostile->self];
+    const struct card *card = &hostile->members->cards[hostile->self];
     struct wire_range_request ask = {.from_height = 1, .max_blocks = RANGE_BLOCKS_MAX};
     struct error_detail detail = {""};
     void *router = bus_socket_new(hostile->zmq, ZMQ_ROUTER, &bounds);
@@ -332,19 +297,6 @@ static void be_deaf(struct hostile *hostile, unsigned int seconds)
     (void)printf("%u requests for blocks\n", 100u * seconds);
 }
 
-static void disconnect(struct hostile *hostile)
-{
-    static const int linger_ms = 2000;
-
-    for (uint32_t i = 0; i < hostile->genesis->n_validators; i++) {
-        if (hostile->dealers[i] == NULL)
-            continue;
-        (void)zmq_setsockopt(hostile->dealers[i], ZMQ_LINGER, &linger_ms, sizeof(linger_ms));
-        zmq_close(hostile->dealers[i]);
-    }
-    zmq_ctx_term(hostile->zmq);
-}
-
 static void act(struct hostile *hostile, const char *fault, unsigned int seconds)
 {
     if (strcmp(fault, "equivocation") == 0)
@@ -357,6 +309,8 @@ static void act(struct hostile *hostile, const char *fault, unsigned int seconds
         spoil(hostile);
     else if (strcmp(fault, "replay") == 0)
         replay(hostile, seconds);
+    else if (strcmp(fault, "flood") == 0)
+        flood(hostile, seconds);
     else if (strcmp(fault, "deaf") == 0)
         be_deaf(hostile, seconds);
     else if (strcmp(fault, "honest") == 0)
@@ -375,8 +329,10 @@ int main(int argc, char **argv)
     if (genesis_read(argv[1], &hostile.genesis, &detail) != APM_OK ||
         keyfile_read_sign(argv[2], &hostile.pair, &detail) != APM_OK)
         die(detail.text);
-    hostile.self = genesis_index_of(hostile.genesis, &hostile.pair.public_key);
-    if (hostile.self == hostile.genesis->n_validators)
+    membership_follow(dirname(argv[1]), hostile.genesis, &known);
+    hostile.members = &known.members;
+    hostile.self = membership_index_of(hostile.members, &hostile.pair.public_key);
+    if (hostile.self >= hostile.members->n)
         die("not a validator's key");
     /* Another fault, other ranks: what one run said must not contradict another's. */
     for (const char *c = argv[3]; *c != 0; c++)

@@ -89,6 +89,11 @@ apm2() {
     timeout -k 5 "${APM2_LIMIT_S:-120}" "$APM2_BIN" --cluster "$DIR" --no-color "$@"
 }
 
+# must COMMAND...: what it says is kept in $WORK/said.
+must() {
+    "$@" >"$WORK/said" 2>&1 || fail "$*: $(head -n 2 "$WORK/said")"
+}
+
 # field NODE NAME: one value of a node's status; nothing when it does not answer.
 field() {
     apm2 --node "$1" --timeout 3s consensus status --verbose --json 2>/dev/null |
@@ -190,10 +195,47 @@ is_agreed() {
     [[ $(wc -l <<<"$lines") == "${#NODES[@]}" && $(sort -u <<<"$lines" | wc -l) == 1 ]]
 }
 
-# Without load all four come to one position; E2E_SETTLE_S bounds how long that may take.
+has_rows_up_to() { # HEIGHT NODE
+    [[ $(query "$2" "SELECT coalesce(max(height), 0) >= $1 FROM committed" 2>&1) == t ]]
+}
+
+# Rows are written behind finality, so a test waits for them before it reads a database.
+await_rows() { # HEIGHT
+    local node
+    for node in "${NODES[@]}"; do
+        wait_until 30 "block $1 in the database of $node" has_rows_up_to "$1" "$node"
+    done
+}
+
+are_rows_held() {
+    [[ $(query "$1" "SELECT count(*) FROM pg_stat_activity WHERE wait_event = 'PgSleep'") == 1 ]]
+}
+
+# No database takes a committed block until release_rows, for 30 s at most.
+hold_rows() {
+    local node hold='BEGIN; LOCK committed IN EXCLUSIVE MODE; SELECT pg_sleep(30)'
+    for node in "${NODES[@]}"; do
+        query "$node" "$hold" >/dev/null 2>&1 &
+    done
+    for node in "${NODES[@]}"; do
+        wait_until 10 "the rows of $node are held up" are_rows_held "$node"
+    done
+}
+
+release_rows() {
+    local node
+    for node in "${NODES[@]}"; do
+        must query "$node" "SELECT pg_cancel_backend(pid) FROM pg_stat_activity
+            WHERE wait_event = 'PgSleep'"
+    done
+}
+
+# Without load all four come to one position, and so do their databases. E2E_SETTLE_S bounds how
+# long the first may take.
 assert_agreement() {
     wait_until "${E2E_SETTLE_S:-30}" "one last_committed_hash and one state_root on all four" \
         is_agreed
+    await_rows "$(field "${NODES[0]}" height)"
 }
 
 # assert_accused_only [ID]: no node holds evidence against anybody else.
@@ -280,6 +322,7 @@ assert_nothing_lost() {
     acknowledged >"$WORK/acknowledged"
     n=$(wc -l <"$WORK/acknowledged")
     ((n > 0)) || fail "no bundle was acknowledged at all"
+    await_rows "$(cut -d ' ' -f 2 "$WORK/acknowledged" | sort -n | tail -n 1)"
     awk '{ print "\\\\x" $1 "\t" $2 }' "$WORK/acknowledged" >"$WORK/acknowledged.copy"
     for node in "${NODES[@]}"; do
         missing=$(psql -X -q -A -t -h "$DIR/$node/pgsock" -U apm2 -d apm2 -v ON_ERROR_STOP=1 <<SQL

@@ -24,6 +24,12 @@ done
 apm2 consensus status >/dev/null || fail "apm2 consensus status exits $?"
 assert_nothing_lost
 
+# The newest block's way: each node has executed it, and voted after the proposal if at all.
+traced=$(apm2 consensus trace --json | jq 'length as $n | map(.stages_us |
+    select(.committed <= .executed and (.voted == null or .proposed <= .voted))) |
+    "\(length) of \($n)"')
+[[ $traced == '"4 of 4"' ]] || fail "consensus trace: $traced: $(apm2 consensus trace)"
+
 # More leases than one answer holds: the list is fetched page by page, and whole.
 for ((i = 0; i < 2500; i++)); do
     printf '{"type":"LeaseIssued","payload":{"resource":"page/%d",%s}}\n' "$i" \

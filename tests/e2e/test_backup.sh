@@ -20,6 +20,32 @@ height=$(jq .height "$WORK/export")
 note "export: $(<"$WORK/export")"
 apm2 --node n1 ledger export /dev/full/ledger.db >"$WORK/none" 2>&1 && fail "a backup to nowhere"
 
+# It has what was acknowledged just before.
+submit last 20 --window 1 --node n1
+must apm2 --node n1 ledger export "$backup" --json
+(($(jq .height "$WORK/said") >= $(jq '[.bundles[].height] | max' "$WORK/acks/last.json"))) ||
+    fail "the backup lacks the last acknowledged block: $(<"$WORK/said")"
+
+# A link is followed, and what is no file stays what it is.
+ln -s "$backup" "$WORK/link.db"
+mkfifo "$WORK/pipe"
+apm2 --node n1 ledger export "$WORK/link.db" --json >"$WORK/export" 2>&1 ||
+    fail "ledger export: $(<"$WORK/export")"
+height=$(jq .height "$WORK/export")
+apm2 --node n1 ledger export "$WORK/pipe" >"$WORK/none" 2>&1 && fail "a backup to a pipe"
+[[ -L $WORK/link.db && -p $WORK/pipe ]] || fail "a link or a pipe was replaced"
+apm2 --node n2 ledger verify-chain "$backup" >"$WORK/check" 2>&1 || fail "$(<"$WORK/check")"
+grep -q "a backup of n1, blocks 1 to .*, made at 2" "$WORK/check" || fail "$(<"$WORK/check")"
+(cd "$WORK" && apm2 --node n1 ledger export - >none 2>&1) && fail "a backup to a file named -"
+apm2 ledger verify-chain --namespace nope >"$WORK/none" 2>&1 && fail "an unknown namespace is good"
+
+# Another file stays, too. A backup that is cut short and damaged at its beginning does not.
+echo "a key" >"$WORK/other"
+apm2 --node n1 ledger export "$WORK/other" >"$WORK/none" 2>&1 && fail "another file was replaced"
+[[ $(<"$WORK/other") == "a key" && $(<"$WORK/none") == *--yes* ]] || fail "$(<"$WORK/none")"
+head -c 100 "$backup" | sed '1s/^a/b/' >"$WORK/other"
+must apm2 --node n1 ledger export "$WORK/other"
+
 # The age of a backup is watched.
 printf 'backup: %s\n' "$backup" >>"$DIR/n1/apm2.yaml"
 kill -HUP "$(service_pid n1 metrics-exporter)"
@@ -33,11 +59,15 @@ wait_until 10 "the time of the backup is told" is_watched
 
 log=$DIR/$node/log/migrate.log
 
+has_said() {
+    tail -n 3 "$log" | grep -qE "$1"
+}
+
 # arrived WHAT SUFFIX PATTERN: the node, which runs, has put away what lies there, and says why.
 arrived() {
     wait_until 60 "$1 is put away" test -e "$data/ledger.db.$2"
     [[ ! -e $data/ledger.db ]] || fail "$1: it is still there"
-    tail -n 3 "$log" | grep -qE "$3" || fail "$1: $(tail -n 3 "$log")"
+    wait_until 10 "$1: $log says '$3'" has_said "$3"
     rm -f "$data/ledger.db.$2"
 }
 
@@ -90,6 +120,100 @@ apm2 --node $node ledger repair </dev/null >"$WORK/repair" 2>&1 && fail "it does
 apm2 --node $node --yes ledger repair >"$WORK/repair" 2>&1 || fail "repair: $(<"$WORK/repair")"
 assert_agreement
 apm2 --node $node ledger verify-chain >"$WORK/verify" || fail "repaired: $(<"$WORK/verify")"
+
+# ---- the same damage everywhere: nobody removes the last copies ----
+
+query n3 "CREATE TABLE kept AS SELECT * FROM segment WHERE height <= $damaged;
+    DELETE FROM segment WHERE height <= $damaged"
+cp "$backup" "$WORK/before.db"
+apm2 --node n3 --yes ledger export "$backup" >"$WORK/none" 2>&1 && fail "a damaged backup"
+cmp "$backup" "$WORK/before.db" || fail "a good backup was replaced by a damaged one"
+query n3 "INSERT INTO segment SELECT * FROM kept; DROP TABLE kept"
+
+bad=$(query n1 "SELECT max(height) FROM block_v1 WHERE n_bundles > 0 AND height <= $damaged")
+flip="UPDATE block SET bundles = set_byte(bundles, 40, get_byte(bundles, 40) # 1)
+    WHERE id = (SELECT block FROM committed WHERE height = $bad)"
+for each in "${NODES[@]}"; do
+    query "$each" "$flip"
+done
+before=$(query $node "SELECT count(*) FROM committed")
+apm2 --node $node --yes ledger repair >"$WORK/repair" 2>&1 && fail "no node has block $bad"
+grep -q "no other node gives block $bad intact" "$WORK/repair" || fail "$(<"$WORK/repair")"
+(($(query $node "SELECT count(*) FROM committed") >= before)) || fail "blocks were removed"
+for each in "${NODES[@]}"; do
+    query "$each" "$flip"
+done
+
+# ---- other damage on each node, and all are repaired at once: no block is lost ----
+
+assert_agreement
+before=$(query n1 "SELECT max(height) FROM committed")
+repairs=()
+for i in "${!NODES[@]}"; do
+    query "${NODES[i]}" "UPDATE committed SET time_ms = 1 WHERE height = $((damaged + i))"
+done
+for each in "${NODES[@]}"; do
+    apm2 --node "$each" --yes ledger repair >"$WORK/repair.$each" 2>&1 &
+    repairs+=($!)
+done
+wait "${repairs[@]}"
+for each in "${NODES[@]}"; do
+    (($(query "$each" "SELECT count(*) FROM committed") >= before)) ||
+        fail "$each lacks blocks after its repair: $(<"$WORK/repair.$each")"
+    must apm2 --node "$each" --yes ledger repair # if it was refused
+done
+wait_until 30 "all work after the repairs" all_healthy
+
+# ---- emptied while the node runs: what is left verifies, but consensus knows of more ----
+
+# repair_emptied COMMAND...: which runs a second after the repair has begun.
+repair_emptied() {
+    assert_agreement
+    query $node "TRUNCATE block, committed, segment, bundle_index"
+    { sleep 1 && "$@"; } >/dev/null 2>&1 &
+    must apm2 --node $node --yes ledger repair
+    wait $!
+    (($(query $node "SELECT count(*) FROM committed") >= before)) ||
+        fail "emptied: $(<"$WORK/said")"
+    wait_until 30 "$node is healthy" is_healthy $node
+}
+repair_emptied true
+repair_emptied apm2 --node n1 lease issue above/the/gap --holder h --ttl 5s
+
+# ---- a table is gone, which no migration brings back ----
+
+query $node "ALTER VIEW segment_v1 RENAME TO kept"
+apm2 --node $node ledger verify-chain >"$WORK/verify" 2>&1 && fail "nothing is missed"
+query $node "ALTER VIEW kept RENAME TO segment_v1"
+grep -q "^next: give the node a new database" "$WORK/verify" || fail "$(<"$WORK/verify")"
+
+# ---- damage that consensus finds at its start: whoever is asked names the way out ----
+
+query $node "$flip"
+apm2 dev restart $node >"$WORK/restart" 2>&1 && fail "$node starts on a damaged ledger"
+grep -q "^next: .*--node $node ledger repair" "$WORK/restart" || fail "$(<"$WORK/restart")"
+apm2 --node $node doctor >"$WORK/doctor" 2>&1 && fail "doctor finds nothing"
+grep -q "next: .*ledger repair" "$WORK/doctor" || fail "doctor: $(<"$WORK/doctor")"
+apm2 --node $node --yes ledger repair >"$WORK/repair" 2>&1 || fail "repair: $(<"$WORK/repair")"
+wait_until 60 "$node is healthy" is_healthy $node
+
+# ---- all databases are lost: one backup has everything, its last block included ----
+
+# The leader stops last: its handoff would make blocks that the backup lacks.
+assert_agreement
+last=$(leader)
+apm2 --node n1 ledger export "$backup" >"$WORK/export" 2>&1 || fail "export: $(<"$WORK/export")"
+for each in $(printf '%s\n' "${NODES[@]}" | grep -vx "$last") "$last"; do
+    apm2 --node "$each" service stop consensus >/dev/null || fail "$each: consensus does not stop"
+done
+for each in "${NODES[@]}"; do
+    query "$each" "TRUNCATE block, committed, segment, bundle_index, chain;
+        UPDATE safety SET counter = 0, instance = '', record = ''"
+    cp "$backup" "$DIR/$each/data/ledger.db"
+done
+apm2 dev restart >"$WORK/restart" 2>&1 || fail "dev restart: $(<"$WORK/restart")"
+submit again 50
+assert_agreement
 assert_nothing_lost
 assert_no_double_signature
 assert_accused_only ""

@@ -125,7 +125,11 @@ row 1 'absent.pem: cannot open' apm2 event submit ok --key absent.pem
 
 "$E2E_HERE/events.sh" 4000 "bad-$$" >many
 row 1 'expired' apm2 event submit many --expiry 1 --window 4000
-(($(apm2 consensus metrics --json | jq '.height') > 0)) || fail "no metrics"
+# shellcheck disable=SC2317 # called by wait_until
+has_metrics() { # gauges are set once a second
+    [[ $(apm2 consensus metrics --json | jq '.height > 0') == true ]]
+}
+wait_until 5 "the height in the metrics" has_metrics
 
 # A quota of a handful: the node says busy, the command waits and gets everything through.
 n1_pid=$(service_pid n1 consensus)
@@ -183,6 +187,12 @@ row 64 'n2 is a validator already' apm2 consensus add-validator --id n2 --key-fi
     --address "$E2E_NET.9"
 row 64 'n2 has the address' apm2 consensus add-validator --id n9 --key-file joiner.pem \
     --address "$E2E_NET.2"
+for address in 0.0.0.0 ::; do
+    row 64 'is no host.s address' apm2 consensus add-validator --id n9 --key-file joiner.pem \
+        --address "$address"
+done
+row 64 'must be at least 1s' apm2 governance set-parameter reads_open=0 --ttl 0s
+row 64 'id of the proposal is empty' apm2 governance approve ''
 row 1 'an actor.s key has none' "${join[@]}" stranger.pem
 row 77 'neither a T0 key nor a validator' "${join[@]}" joiner.pem --approve-with stranger.pem
 row 1 'n9 is no validator; there are n1' apm2 consensus remove-validator --id n9
@@ -194,10 +204,11 @@ row 64 'repeat the command with --yes' apm2 consensus remove-validator --id n4
     fail "something was proposed"
 
 # Another chain's genesis on this node's database.
-mkdir -p run2 keys2
+mkdir -p run2 keys2 data2
 cp "$DIR"/n4/keys/* keys2/
 own() {
     sed -e "s|^run_dir:.*|run_dir: \"$WORK/run2\"|" -e "s|^address:.*|address: $other_net.9|" \
+        -e "s|^data_dir:.*|data_dir: \"$WORK/data2\"|" \
         -e "s|^listen:.*|listen: $other_net.9|" \
         -e "s|^health_address:.*|health_address: $other_net.9|" "$@" "$DIR/n4/apm2.yaml"
 }
@@ -220,6 +231,8 @@ own >same_key.yaml
 row 75 'n4.safety: another process has this safety file open' serve same_key.yaml
 own -e "s|^key_file:.*|key_file: \"$WORK/keys2/n4.pem\"|" >same_database.yaml
 row 75 "another process holds this node's database" serve same_database.yaml
+sed "s|^data_dir:.*|data_dir: \"$DIR/n4/data\"|" same_database.yaml >same_data.yaml
+row 75 'consensus.journal: another process has it open' serve same_data.yaml
 row 78 'absent.yaml: not found' serve absent.yaml
 own -e "s|^node:.*|node: n4\nround_timeout: 5 parsecs|" >bad_setting.yaml
 row 78 'round_timeout: .*5 parsecs.* is not a duration' serve bad_setting.yaml

@@ -29,6 +29,7 @@ declare -A arguments=(
     ["consensus genesis verify"]="genesis.json"
     ["consensus transfer-leadership"]="--to n9"
     ["consensus add-validator"]="--id n9 --address 127.0.0.9 --key-file key.pem"
+    ["consensus find"]="127.0.0.9"
     ["consensus invite"]="--id n1"
     ["consensus join"]="--token none"
     ["consensus remove-validator"]="--id n9"
@@ -65,6 +66,7 @@ declare -A arguments=(
     ["ledger export"]="new.ledger"
     ["node init"]="--config none/apm2.yaml"
     ["node join"]="--config none/apm2.yaml --token none"
+    ["node upgrade"]="--config none/apm2.yaml"
     ["completion"]="bash"
 )
 

@@ -9,8 +9,22 @@ pg=$DIR/$victim/pg
 
 ((EUID == 0)) || skip "needs root for a small file system"
 mkdir -p "$WORK/try"
-mount -t tmpfs -o size=1m apm2-e2e "$WORK/try" 2>"$WORK/mount" || skip "no tmpfs: $(<"$WORK/mount")"
+mount -t tmpfs -o size=64k apm2-e2e "$WORK/try" 2>"$WORK/mount" ||
+    skip "no tmpfs: $(<"$WORK/mount")"
+at_exit umount "$WORK/try"
+
+# ---- a backup that does not fit: the old one stays ----
+
+submit before 100
+echo old >"$WORK/try/ledger.db"
+apm2 --node n1 --yes ledger export "$WORK/try/ledger.db" >"$WORK/export" 2>&1 &&
+    fail "it fits into 64 kB"
+grep -q "no space" "$WORK/export" || fail "a full disk is not named: $(<"$WORK/export")"
+[[ $(ls "$WORK/try") == ledger.db && $(<"$WORK/try/ledger.db") == old ]] ||
+    fail "a backup that did not fit left this: $(ls -l "$WORK/try")"
 umount "$WORK/try"
+
+# ---- the disk of a database ----
 
 back_to_disk() {
     apm2 dev down "$victim"

@@ -60,11 +60,11 @@ go_on() {
 }
 
 # What others send to this node gets lost, connections that it accepted included.
-cut() {
+cut_off() {
     nft add rule inet "$table" input ip daddr "$E2E_NET.${1#n}" tcp dport '{9090, 9091}' drop
 }
 
-join() {
+reconnect() {
     nft flush chain inet "$table" input
 }
 
@@ -80,7 +80,7 @@ faults=(slow_disk slow_disks quick_disk wrong_clock pause pause go_on kill_conse
 if nft add table inet "$table" 2>"$WORK/nft" &&
     nft add chain inet "$table" input '{ type filter hook input priority 0; }'; then
     at_exit nft delete table inet "$table"
-    faults+=(cut cut join)
+    faults+=(cut_off cut_off reconnect)
 else
     note "connections are not cut: $(head -n 1 "$WORK/nft")"
 fi
@@ -92,7 +92,7 @@ heal() {
         trouble "$node" 1 0
     done
     go_on
-    [[ " ${faults[*]} " != *" join "* ]] || join
+    [[ " ${faults[*]} " != *" reconnect "* ]] || reconnect
 }
 
 # ---- the mix ----

@@ -53,6 +53,13 @@ wait_until 20 "what to type on the new host" says "$WORK/join" "dev restart $new
 apm2 dev restart "$new" >/dev/null || fail "$new does not start with the genesis that came"
 id=$(proposal_in "$WORK/join")
 
+apm2 consensus invite --id twice --role validator >"$WORK/again" 2>&1 || fail "$(<"$WORK/again")"
+grep -q "no longer good" "$WORK/again" && fail "twice had no invitation: $(<"$WORK/again")"
+apm2 consensus invite --id twice --role validator >"$WORK/again" 2>&1 || fail "$(<"$WORK/again")"
+grep -q "the invitation that twice had is no longer good" "$WORK/again" || fail "$(<"$WORK/again")"
+apm2 consensus invite --id "$new" --role validator >"$WORK/again" 2>&1 || fail "$(<"$WORK/again")"
+grep -q "$new has asked already, from $E2E_NET" "$WORK/again" || fail "$(<"$WORK/again")"
+
 # ---- somebody else comes with the same token ----
 
 host thief "$new"
@@ -135,9 +142,11 @@ if ((EUID == 0)); then # who else may make a database?
     init=(--config "$WORK/fresh/apm2.yaml" --address "$E2E_NET.99"
         --db "host=$DIR/n1/pgsock user=apm2 dbname=fresh")
     for _ in 1 2; do
-        apm2 node init "${init[@]}" --id fresh >"$WORK/init" 2>&1 || fail "init: $(<"$WORK/init")"
+        apm2 node init "${init[@]}" --id fresh --encrypt >"$WORK/init" 2>&1 ||
+            fail "init: $(<"$WORK/init")"
     done
     says "$WORK/init" 'database  answers' || fail "no database: $(<"$WORK/init")"
+    says "$WORK/fresh/fresh.pem" 'BEGIN ENCRYPTED' || fail "its keys are plain"
     says "$WORK/fresh/apm2.yaml" '^node: "fresh"' || fail "the settings are not the node's"
     [[ $(jq -r .address "$WORK/fresh/fresh.card.json") == "$E2E_NET.99" ]] || fail "another card"
     refused 78 'is the node fresh already' node init "${init[@]}" --id second
@@ -150,6 +159,25 @@ apm2 consensus remove-validator --id "$new" --approve-with "${t0[@]}" >"$WORK/re
     fail "remove: $(<"$WORK/remove")"
 NODES=(n1 n2 n3 n4)
 wait_until 20 "four validators again" all_have "${NODES[@]}"
+knows_removal() {
+    apm2 --node "$new" consensus status >"$WORK/removed" 2>&1
+    says "$WORK/removed" "$new was removed at height"
+}
+wait_until 20 "$new knows that it was removed" knows_removal
+says "$WORK/removed" 'no quorum' && fail "$new judges the others: $(<"$WORK/removed")"
+token=$(apm2 consensus invite --id "$new" 2>/dev/null)
+refused 1 'move the files of its key away' --node "$new" consensus join --token "$token"
+# ---- two cards of one id are approved: the list says what became of the first ----
+
+for card in first second; do
+    apm2 consensus keygen --id late --address "$E2E_NET.99" --output "$WORK/$card.pem" >/dev/null
+    apm2 consensus add-validator --id late --address "$E2E_NET.99" --key-file "$WORK/$card.pem" \
+        --approve-with "${t0[@]}" >"$WORK/late" 2>&1 || fail "add-validator: $(<"$WORK/late")"
+done
+apm2 governance list >"$WORK/list" 2>&1 || fail "governance list: $(<"$WORK/list")"
+[[ $(grep -c " void .* late " "$WORK/list") == 1 ]] || fail "the first card: $(<"$WORK/list")"
+grep -q "takes no effect any more: " "$WORK/list" || fail "no reason: $(<"$WORK/list")"
+
 assert_agreement
 wait_until 20 "all four healthy afterwards" all_healthy
 assert_no_double_signature

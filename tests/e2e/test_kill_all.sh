@@ -1,5 +1,7 @@
 #!/usr/bin/env bash
-# kill -9 of all four at once under load: all come back by themselves and go on.
+# kill -9 of all four at once under load: all come back by themselves and go on. They do so, too,
+# when no database has recorded their last commits (DURABILITY 9).
+# shellcheck disable=SC2317 # functions are called by wait_until
 . "$(dirname "$0")/lib.sh"
 
 load_start singles 1000
@@ -25,6 +27,24 @@ restarted=$(apm2 dev status --json |
 for pid in $pids; do
     ! grep -qx "$pid" <<<"$restarted" || fail "pid $pid was not killed"
 done
+
+hold_rows
+height=$(highest)
+load_start unrecorded 200 --window 1 --trust-node
+waits_or_runs_ahead() {
+    [[ $(apm2 consensus why --json | jq -r .waiting_for) =~ database|quorum ]] ||
+        height_is_above $((height + 100))
+}
+wait_until 25 "votes wait for the databases" waits_or_runs_ahead
+height=$(highest)
+for node in "${NODES[@]}"; do
+    kill_service "$node" consensus >/dev/null || fail "$node does not run"
+done
+release_rows
+wait_until 60 "commits after a kill with unrecorded ones" height_is_above $((height + 5))
+load_stop unrecorded
+wait_until 60 "all four healthy again" all_healthy
+
 assert_agreement
 assert_nothing_lost
 assert_no_double_signature

@@ -62,7 +62,7 @@ grep -q "released by another command" "$WORK/hold-recalled" ||
 
 # ---- a key that is replaced while it holds ----
 
-apm2 key new --output "$WORK/actor.pem" >/dev/null
+apm2 key new --encrypt --output "$WORK/actor.pem" >/dev/null
 at_exit rm -f "$WORK/actor.pem"
 apm2 capability grant "lease-$$" --grantee "$WORK/actor.pem" --right 'lease/*' >/dev/null
 touch "$WORK/rotated"
@@ -72,6 +72,7 @@ rotated=$!
 wait_until 20 "the lease of the key" test -s "$WORK/rotated"
 apm2 key rotate --key "$WORK/actor.pem" --output "$WORK/new.pem" >/dev/null 2>&1 ||
     fail "the key is not replaced"
+grep -q 'BEGIN ENCRYPTED' "$WORK/new.pem" || fail "the new key is plain, and the old one was not"
 mv "$WORK/new.pem" "$WORK/actor.pem"
 
 # ---- two hosts, one paused ----

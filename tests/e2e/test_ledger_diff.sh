@@ -6,7 +6,7 @@
 . "$(dirname "$0")/lib.sh"
 
 submit singles 300
-submit bundles 600 --bundle 20
+submit bundles "$(small_or_full 600 1000000)" --bundle "$(small_or_full 20 100)"
 assert_agreement
 
 # diff CODE PEER [OPTION...]: compares n1 with it and expects this exit code.
@@ -41,7 +41,7 @@ for peer in n2 "$E2E_NET.2" "$E2E_NET.2:9090" "$E2E_NET.0x2:9090"; do
     is ".result == \"equal\" and .own.records == $records and .peer.node == \"n2\""
     is '.exchanges == 1 and .bytes <= 1024'
 done
-note "equal: bytes=$(jq .bytes "$WORK/diff") took_ms=$(jq .took_ms "$WORK/diff")"
+note "equal: records=$records bytes=$(jq .bytes "$WORK/diff") took_ms=$(jq .took_ms "$WORK/diff")"
 
 handshake 0 n2 identical
 
@@ -59,6 +59,7 @@ at_exit apm2 --node n4 service start consensus
 submit meanwhile 50
 diff_with 0 n4
 is '.result == "behind" and .peer.height < .own.height and .height == .peer.height'
+note "behind: exchanges=$(jq .exchanges "$WORK/diff") bytes=$(jq .bytes "$WORK/diff")"
 handshake 0 n4 behind
 apm2 --node n4 ledger diff --peer n1 >"$WORK/ahead" 2>&1 || fail "n4: exit $?: $(<"$WORK/ahead")"
 grep -q 'n1 is ahead by' "$WORK/ahead" || fail "n4 does not say that n1 is ahead: $(<"$WORK/ahead")"
@@ -92,6 +93,15 @@ height=$(query n3 "SELECT max(height) FROM segment_v1 WHERE namespace = 'kernel'
 forge
 handshake 6 n3 uncertified
 forge
+
+# ---- blocks that are gone, although their hashes are there ----
+
+query n3 "CREATE TABLE kept AS SELECT * FROM block; DELETE FROM block WHERE height < $height" ||
+    fail "cannot damage n3"
+apm2 --node n3 ledger diff --peer n1 >"$WORK/text" && fail "n3 lacks blocks and is equal"
+grep -q '^n3 is wrong: its database lacks blocks' "$WORK/text" || fail "unclear: $(<"$WORK/text")"
+query n3 "INSERT INTO block SELECT * FROM kept ON CONFLICT DO NOTHING; DROP TABLE kept" ||
+    fail "cannot mend n3"
 
 # ---- silent ----
 

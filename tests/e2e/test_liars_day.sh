@@ -21,8 +21,13 @@ HONEST=(n1 n2 n3)
 # In a short day a single trick weighs much.
 rate_min_percent=$((day_s >= 600 ? 70 : 30))
 trick_s=4
+# Half of stall_timeout, then backoff_max; the schedule may name the liar once more.
+replaced_max_s=8
+# A slow leader may finish a batch of the load just in time: then its clock starts anew, once.
+batch_s=5
 deaf_s=5 # enough for twice as much, if nothing bounded it
 kept_max_kib=32768
+leases_max=100
 built=$(dirname "$APM2_BIN")/../../tests/e2e
 
 start_with_liar "$liar"
@@ -87,12 +92,57 @@ abuse() {
     liars timeout -k 5 40 "$built/abuser" "$RANDOM" 8 "$address" 9090 9091 9096
 }
 
+# As a client: with a small right it takes all that it can get, and without any it asks as much.
+ask_as() {
+    (
+        confine "$BASHPID"
+        apm2 --timeout 20s event submit "$WORK/greed" --key "$WORK/$1.pem" --bundle 100
+    ) || true # what it holds in the end counts
+}
+
+fill_disks() {
+    local i
+    for i in 1 2 3 4 5 6 7 8; do
+        head -c 40000 /dev/urandom | base64 -w 0 | jq -R . |
+            apm2 --node "$liar" observe put - --kind Junk || return
+    done
+}
+
 # With its services: the honest ones lead it into temptation.
 say() {
     echo "$1" >"$DIR/$liar/trick"
-    apm2 --node n1 consensus transfer-leadership --to "$liar" || true
+    apm2 consensus transfer-leadership --to "$liar" || true # refused if it is behind
     sleep "$trick_s"
     echo honest >"$DIR/$liar/trick"
+}
+
+is_replaced() {
+    local now
+    now=$(field n1 leader_id)
+    [[ -n $now && $now != "$liar" ]]
+}
+
+# A leader that is there and serves hardly anybody: the others take the lead from it in time
+# (TIMER 3 and TIMER 6).
+lead() {
+    local began limit_s=$((replaced_max_s + ${2:-0}))
+    apm2 consensus transfer-leadership --to "$liar" || return 0 # it is behind, after other tricks
+    began=$(now_ms)
+    echo "$1" >"$DIR/$liar/trick"
+    wait_until "$limit_s" "another leader than $liar, which plays $1" is_replaced
+    echo "$1 $(($(now_ms) - began))" >>"$WORK/replaced"
+    echo honest >"$DIR/$liar/trick"
+}
+
+# One request a block, and each block late.
+lead_with_crumbs() {
+    local conf=$DIR/$liar/apm2.yaml
+    cp "$conf" "$WORK/liar.yaml"
+    echo 'block_bundles: 1' >>"$conf"
+    kill -HUP "$(service_pid "$liar" consensus)"
+    lead late "$batch_s"
+    cp "$WORK/liar.yaml" "$conf"
+    kill -HUP "$(service_pid "$liar" consensus)"
 }
 
 # It takes whatever it is sent, and reads nothing.
@@ -117,17 +167,22 @@ never_read() {
 }
 
 tricks_with_services=("say mute" "say late" "say favour" "say deaf" "say storm" "say echo"
-    "say garble" "say old" freeze abuse)
+    "say garble" "say old" "say toil" "say forge" "say flaw" "say twins" "lead censor"
+    lead_with_crumbs freeze abuse "ask_as guest" "ask_as stranger" fill_disks)
 tricks_without=("tell equivocation" "tell lonely" "tell quorum_forgery" "tell invalid_signature"
-    "tell replay 8" "tell old_bundle $WORK/bundle" split_votes "false_data forge"
-    "false_data withhold" "false_data drip" "false_data spoil" abuse)
+    "tell replay 8" "tell flood $trick_s" "tell old_bundle $WORK/bundle" split_votes
+    "false_data forge" "false_data withhold" "false_data drip" "false_data spoil" abuse
+    "ask_as guest" "ask_as stranger")
 
-# play UNTIL_S TRICK...: in random order.
+# play UNTIL_S TRICK...: all in turn, each time in another order.
 play() {
-    local end=$((start + $1)) trick
+    local end=$((start + $1)) trick i left=()
     shift
     while ((SECONDS < end)); do
-        trick=${*:RANDOM % $# + 1:1}
+        ((${#left[@]} > 0)) || left=("$@")
+        i=$((RANDOM % ${#left[@]}))
+        trick=${left[i]}
+        left=("${left[@]:0:i}" "${left[@]:i+1}")
         echo "$((SECONDS - start)) $trick" >>"$WORK/tricks"
         $trick >>"$WORK/tricks.log" 2>&1 || fail "the trick '$trick' failed: see $WORK/tricks.log"
         n=$((n + 1))
@@ -151,6 +206,16 @@ is_recorded() {
 wait_until 10 "block $height is in n1's ledger" is_recorded
 printf '%b' "$(recorded "$height" | sed 's/../\\x&/g')" >"$WORK/bundle"
 
+for name in guest stranger; do
+    apm2 key new --output "$WORK/$name.pem" >/dev/null || fail "key new: exit $?"
+done
+apm2 capability grant guests --grantee "$WORK/guest.pem" --right 'lease/*' --prefix greed/ \
+    --leases-max "$leases_max" >/dev/null || fail "grant: exit $?"
+for ((i = 0; i < 1000; i++)); do
+    printf '{"type":"LeaseIssued","namespace":"kernel","payload":%s}\n' \
+        "{\"resource\":\"greed/$i\",\"holder\":\"x\",\"ttl_ms\":31536000000}"
+done >"$WORK/greed"
+
 start=$SECONDS
 load_start calm 200 --window 16
 sleep "$calm_s"
@@ -168,6 +233,7 @@ play "$day_s" "${tricks_without[@]}"
 gap=$(gap_stop)
 load_stop day
 day_rate=$(rate day $((SECONDS - start)))
+[[ ! -e $WORK/replaced ]] || note "replaced after ms: $(paste -sd ' ' "$WORK/replaced")"
 note "seed=$seed tricks=$n seconds=$((SECONDS - start)) gap_ms=$gap" \
     "events_per_s_before=$calm_rate meanwhile=$day_rate"
 
@@ -178,6 +244,10 @@ NODES=("${HONEST[@]}")
 assert_agreement
 assert_nothing_lost
 assert_accused_only "$liar"
+n_leases=$(apm2 lease list --json |
+    jq '[.leases[] | select(.resource | startswith("greed/"))] | length')
+grep -q "ask_as guest" "$WORK/tricks" || leases_max=0
+((n_leases == leases_max)) || fail "$liar's client holds $n_leases leases, not $leases_max"
 if grep -q equivocation "$WORK/tricks"; then
     (($(apm2 consensus byzantine-evidence list --fault-type equivocation |
         jq '.evidence | length') > 0)) || fail "no equivocation is proved"

@@ -34,6 +34,15 @@ apm2 dev restart n2 >"$WORK/restart" 2>&1 || fail "dev restart n2: $(tail -n 1 "
 wait_until 20 "n2 healthy after dev restart n2" is_healthy n2
 assert_agreement
 
+# Once a wrong setting is corrected, a restart works at the first attempt.
+cp "$DIR/n2/apm2.yaml" "$WORK/good.yaml"
+echo 'nonsense: 1' >>"$DIR/n2/apm2.yaml"
+apm2 --node n2 service restart schema-registry >"$WORK/wrong" 2>&1
+sleep 0.3 # until the migration has failed, too
+cp "$WORK/good.yaml" "$DIR/n2/apm2.yaml"
+grep -q 'exit 78' "$WORK/wrong" || fail "a wrong setting: $(<"$WORK/wrong")"
+must apm2 --node n2 service restart schema-registry
+
 # Logs: all, one, the last few lines.
 apm2 dev logs n3 --lines 5 >"$WORK/logs" || fail "dev logs: exit $?"
 grep -q "node=n3" "$WORK/logs" || fail "dev logs n3 shows no line of n3"

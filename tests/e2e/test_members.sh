@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
-# The validators change under load: a fifth one joins, another gets a new key, the leader is killed,
-# and the fifth is removed again. Nothing acknowledged is lost, nobody signs twice, and the whole
-# ledger verifies on an old member and on the one that joined.
+# The validators change under load: a fifth one joins, two others get new keys, the leader is
+# killed, and the fifth is removed again. No change costs a pause, nothing acknowledged is lost,
+# nobody signs twice, and the whole ledger verifies on an old member and on the one that joined.
 # shellcheck disable=SC2317 # functions are called by wait_until
 . "$(dirname "$0")/lib.sh"
 . "$(dirname "$0")/validators.sh"
@@ -9,19 +9,21 @@
 t0=("$DIR"/t0/t0-{1,2,3}.pem)
 gap_max_ms=5000 # of the killed leader
 
-load_start singles 500 --node n1
-load_start bundles 1000 --bundle 20 --node n3
+# Evenly, so that a pause in the load is not taken for one of the cluster.
+load_start singles 500 --window 16 --node n1
+load_start others 700 --window 4 --node n4 # so that somebody always waits, also between two of them
+load_start bundles 1000 --bundle 20 --window 8 --node n3
+since=$(date -u +%FT%T)
 
 # ---- joining: T0 keys that are at hand approve at once ----
 
 apm2 dev add-node >"$WORK/add" || fail "add-node: $(<"$WORK/add")"
 began_ms=$(now_ms)
-gap_start
 apm2 consensus add-validator --id n5 --address "$E2E_NET.5" --key-file "$DIR/n5/keys/n5.pem" \
     --wait --approve-with "${t0[@]}" >"$WORK/join" 2>&1 || fail "add-validator: $(<"$WORK/join")"
 NODES+=(n5)
 wait_until 20 "five validators on every node" all_have n1 n2 n3 n4 n5
-note "joined_ms=$(($(now_ms) - began_ms)) gap_ms=$(gap_stop)"
+note "joined_ms=$(($(now_ms) - began_ms))"
 
 # ---- another key, under a passphrase: the other validators approve ----
 
@@ -30,13 +32,29 @@ old=$(key_of n2)
 rotate=(apm2 consensus rotate-key --id n2 --key-file "$WORK/new.pem")
 "${rotate[@]}" >"$WORK/rotate" 2>&1 || fail "rotate-key: $(<"$WORK/rotate")"
 id=$(proposal_in "$WORK/rotate")
+apm2 consensus keygen --output "$WORK/next.pem" >/dev/null
+apm2 consensus rotate-key --id n2 --key-file "$WORK/next.pem" >"$WORK/second" 2>&1 &&
+    fail "a second key displaces the one that waits for approval"
+grep -q "governance withdraw ${id:0:12}" "$WORK/second" || fail "second key: $(<"$WORK/second")"
 for node in n1 n3 n4 n5; do
     wait_until 20 "$node knows the proposal" knows_proposal "$node" "$id"
-    apm2 --node "$node" governance approve "$id" >"$WORK/approve.$node" 2>&1 ||
-        fail "$node does not approve: $(<"$WORK/approve.$node")"
 done
+apm2 consensus rotate-key --id n3 --key-file "$WORK/new.pem" >"$WORK/taken" 2>&1 &&
+    fail "n3 is given the key that n2 waits for"
+grep -q "n2 waits for this key" "$WORK/taken" || fail "another one's key: $(<"$WORK/taken")"
+# At the same moment: none of them sees all approvals when it gives its own.
+approvals=()
+for node in n1 n3 n4 n5; do
+    apm2 --node "$node" governance approve "$id" >"$WORK/approve.$node" 2>&1 &
+    approvals+=($!)
+done
+wait "${approvals[@]}"
 wait_until 20 "the new key is in force" key_is_new n2 "$old"
-wait_until 30 "all work with the new key" all_healthy
+# At once another one's. n2 starts anew, so the command waits for it: the others are no quorum.
+apm2 consensus rotate-key --id n3 --key-file "$WORK/next.pem" --approve-with "${t0[@]}" \
+    >"$WORK/rotate" 2>&1 || fail "rotate-key of n3: $(<"$WORK/rotate")"
+wait_until 30 "all work with the new keys" all_healthy
+assert_no_epoch_gap "$since"
 for part in '' .feed .consensus .anti-entropy; do
     grep -q 'BEGIN ENCRYPTED' "$DIR/n2/keys/n2$part.pem" || fail "n2$part.pem is not encrypted"
 done
@@ -55,6 +73,7 @@ wait_until 10 "commits after the kill of $victim" height_is_above $((height + 2)
 gap=$(gap_stop)
 ((gap <= gap_max_ms)) || fail "no commit for $gap ms after the kill of $victim"
 wait_until 30 "$victim works again" all_healthy
+since=$(date -u +%FT%T)
 
 # ---- one that was approved and never comes is taken back ----
 
@@ -66,6 +85,9 @@ apm2 consensus keygen --output "$WORK/ghost.pem" >/dev/null
 apm2 consensus add-validator --address "$E2E_NET.99" --key-file "$WORK/ghost.pem" "${ghost[@]}" \
     >"$WORK/ghost" 2>&1 || fail "add ghost: $(<"$WORK/ghost")"
 wait_until 10 "the candidate is listed" has_candidates n4 ghost
+apm2 --node n4 governance replace-t0 --t0-key "${t0[0]}" >"$WORK/t0" 2>&1 || fail "$(<"$WORK/t0")"
+grep -q 'remove-validator --id ghost' "$WORK/t0" || fail "no word of the candidate: $(<"$WORK/t0")"
+grep -q 'threshold of 1' "$WORK/t0" || fail "no word of the threshold: $(<"$WORK/t0")"
 apm2 consensus remove-validator "${ghost[@]}" >"$WORK/ghost" 2>&1 ||
     fail "remove ghost: $(<"$WORK/ghost")"
 wait_until 10 "no candidate waits" has_candidates n4 ""
@@ -134,17 +156,16 @@ for key in "${t0[@]}"; do
     apm2 governance sign "$WORK/proposal.json" --key "$key" >"$WORK/sign" 2>&1 ||
         fail "sign: $(<"$WORK/sign")"
 done
-gap_start
 apm2 governance submit "$WORK/proposal.json" >"$WORK/submit" 2>&1 ||
     fail "submit: $(<"$WORK/submit")"
 NODES=(n1 n2 n3 n4)
 wait_until 20 "four validators again" all_have n1 n2 n3 n4
-note "left gap_ms=$(gap_stop)"
 is_let_go() {
     [[ $(grep -l ' event=let_go id=n5' "$DIR"/n[1-4]/log/consensus.log | wc -l) == 4 ]]
 }
 wait_until 20 "nobody calls n5 any more" is_let_go
-load_stop singles bundles
+assert_no_epoch_gap "$since"
+load_stop singles others bundles
 
 # ---- clients of the one that left: it takes events, and never tells what becomes of them ----
 

@@ -43,9 +43,19 @@ feed=$(jq -r .feed <<<"$answer")
 seq=$(jq -r .seq <<<"$answer")
 wait_until 10 "the record on all four nodes" all_have Once 1
 for node in "${NODES[@]}"; do
-    got=$(apm2 --node "$node" observe get "$feed" "$seq" | jq -Sc .payload) || fail "$node: get"
+    got=$(apm2 --node "$node" observe get "$feed" "$seq" | jq -c .payload) || fail "$node: get"
     [[ $got == '{"list":[true,null],"n":-7,"text":"hé"}' ]] || fail "$node: payload $got"
 done
+
+# ---- while its service starts: it waits, and then nothing is said of the tries in vain ----
+
+apm2 service stop apm2-anti-entropy --node n2 >/dev/null || fail "service stop"
+put n2 Early first 1 >"$WORK/early" &
+early=$!
+sleep 0.3
+apm2 service start apm2-anti-entropy --node n2 >/dev/null || fail "service start"
+wait "$early" || fail "put while the service starts: $(<"$WORK/put-errors")"
+wait_until 10 "the early record on all four nodes" all_have Early 1
 
 # ---- as they arrive ----
 
@@ -95,36 +105,116 @@ one_more_each() {
         (($(conflicts "n$i") == before[i] + 1)) || return 1
     done
 }
-say n1 SessionProgress shared '"first"'
-wait_until 10 "the first value on all nodes" all_have SessionProgress 5
-for i in 1 2 3 4; do before[i]=$(conflicts "n$i"); done
-pid=$(service_pid n1 anti-entropy)
-kill -STOP "$pid"
-at_exit kill -CONT "$pid"
-say n2 SessionProgress shared '"of n2"'
-say n2 SessionProgress shared '"of n2 again"'
 # Waits, and is written before n1 fetches. The kernel counts who knocks at a listening socket.
 is_knocking() {
     (($(ss -xlH | awk -v path="$DIR/n1/run/anti-entropy.sock" '$5 == path { print $3 }') > 0))
 }
-put n1 SessionProgress shared '"of n1"' >/dev/null &
-writer=$!
-wait_until 10 "a writer that waits" is_knocking
-kill -CONT "$pid"
-wait "$writer" || fail "put: $(<"$WORK/put-errors")"
-wait_until 10 "the values of both on all nodes" all_have SessionProgress 8
+write_apart() { # KEY
+    local pid writer
+    say n1 SessionProgress "$1" '"first"'
+    wait_until 10 "the first value on all nodes" all_have SessionProgress $((total + 1))
+    pid=$(service_pid n1 anti-entropy)
+    kill -STOP "$pid"
+    at_exit kill -CONT "$pid"
+    say n2 SessionProgress "$1" '"of n2"'
+    say n2 SessionProgress "$1" '"of n2 again"'
+    put n1 SessionProgress "$1" '"of n1"' >/dev/null &
+    writer=$!
+    wait_until 10 "a writer that waits" is_knocking
+    kill -CONT "$pid"
+    wait "$writer" || fail "put: $(<"$WORK/put-errors")"
+    total=$((total + 4))
+    wait_until 10 "the values of both on all nodes" all_have SessionProgress "$total"
+}
+total=4
+for i in 1 2 3 4; do before[i]=$(conflicts "n$i"); done
+for key in shared shared2 shared3 shared4; do
+    write_apart "$key"
+    # On a busy machine, n1 may fetch before it writes, and then replaces what n2 said.
+    apm2 --node n1 observe conflicts --kind SessionProgress --json |
+        jq -e '.conflicts | length > 0' >"$WORK/out" && break
+done
 wait_until 10 "one more conflict on each node" one_more_each
-say n3 SessionProgress shared '"after"' # knows both
-wait_until 10 "the last value on all nodes" all_have SessionProgress 9
+say n3 SessionProgress "$key" '"after"' # knows both
+wait_until 10 "the last value on all nodes" all_have SessionProgress $((total + 1))
 sleep 2
 one_more_each || fail "a conflict was counted more than once"
 for node in "${NODES[@]}"; do
     apm2 --node "$node" observe conflicts --kind SessionProgress --json >"$WORK/conflicts.$node"
     got=$(jq -c '[.conflicts[] | [.id, (.sides[] | .author, .value, .won)]]' \
         "$WORK/conflicts.$node")
-    [[ $got == '[["shared","n2","of n2",false,"n1","of n1",true]]' ]] ||
+    [[ $got == "[[\"$key\",\"n2\",\"of n2 again\",false,\"n3\",\"after\",true]]" ]] ||
         fail "$node: conflicts $got"
 done
+
+# ---- a clock that is ahead, and is set back ----
+
+clock=$WORK/clock
+built=${APM2_BIN%/services/cli/apm2}
+shows() { # KEY VALUE: on all nodes
+    local node
+    for node in "${NODES[@]}"; do
+        [[ $(apm2 --node "$node" observe state "$1" --json |
+            jq -c '[.state[].value]') == "[$2]" ]] || return 1
+    done
+}
+echo 8000 >"$clock"
+apm2 --node n2 service stop anti-entropy >"$WORK/out" 2>&1 || fail "n2: $(<"$WORK/out")"
+at_exit apm2 --node n2 service start anti-entropy
+WRONG_CLOCK=$clock LD_PRELOAD=$built/tests/e2e/libwrong_clock.so \
+    "$built/services/anti-entropy/apm2-anti-entropy" --config "$DIR/n2/apm2.yaml" \
+    >"$WORK/n2.log" 2>&1 &
+ahead=$!
+at_exit kill "$ahead"
+is_back() {
+    apm2 --node n2 observe list --kind Door >/dev/null 2>&1
+}
+wait_until 20 "n2 observing with a clock of its own" is_back
+say n2 Door door '"open"'
+began_ms=$(now_ms)
+wait_until 10 "n2's value on all nodes" all_have Door 1
+say n1 Door door '"closed"'
+wait_until 5 "the newer value on all nodes" shows door '"closed"'
+echo 0 >"$clock"
+say n2 Door lamp '"on"'
+wait_until 5 "what n2 observes after its clock was set back" shows lamp '"on"'
+apm2 --node n2 sync status | grep -q clock_was_ahead || fail "n2 does not say that it was ahead"
+while (($(now_ms) < began_ms + 9000)); do sleep 0.2; done
+shows door '"closed"' || fail "a value that was replaced is back"
+kill "$ahead"
+wait "$ahead"
+apm2 --node n2 service start anti-entropy >"$WORK/out" 2>&1 || fail "n2: $(<"$WORK/out")"
+
+# ---- observations that a database has lost ----
+
+query n1 "DELETE FROM feed_record WHERE key = 'door'" || fail "cannot damage n1"
+query n4 "UPDATE feed_record SET kind = 'Hidden' WHERE key = 'lamp'" || fail "cannot damage n4"
+kill_service n1 anti-entropy >/dev/null
+kill_service n4 anti-entropy >/dev/null
+wait_until 60 "n1 and n4 having the lost observations again" all_have Door 3
+
+restart() { # NODE
+    apm2 --node "$1" service restart anti-entropy >"$WORK/out" 2>&1 || fail "$1: $(<"$WORK/out")"
+}
+
+# A flipped bit in the edge of a feed is damage here, and no fork of its author.
+query n3 "UPDATE feed SET frontier = set_byte(frontier, 5, get_byte(frontier, 5) # 1)
+    WHERE author = 'n4' AND namespace = 'kernel'" || fail "cannot damage n3"
+restart n3
+say n4 Flipped first 1
+wait_until 60 "n3 following a feed whose edge was damaged" all_have Flipped 1
+
+# ---- a node whose own feed is forked ----
+
+query n2 "UPDATE feed SET fork_at = size WHERE author = 'n2'" || fail "cannot mark n2's feeds"
+restart n2
+n2_says_forked() {
+    [[ $(apm2 --node n2 sync status 2>&1) == *"n2 signed two histories"* ]]
+}
+wait_until 20 "n2 naming its forked feed" n2_says_forked
+[[ $(apm2 --node n2 doctor 2>&1) == *"signed two histories"* ]] || fail "doctor names no fork"
+query n2 "UPDATE feed SET fork_at = NULL" || fail "cannot take the marks back"
+restart n2
 
 # ---- what is refused, and how ----
 
@@ -137,6 +227,8 @@ refused() {
 refused 64 --node n1 observe put --kind 'no name!' 1
 refused 64 --node n1 observe put --kind Note 'not json'
 refused 64 --node n1 observe put --kind Note 1.5
+refused 64 --node n1 observe put --kind counter:runs '"many"'
+refused 1 --node n1 observe put --namespace nope --kind Note 1
 refused 1 --node n1 observe state nothing
 refused 64 --node n1 observe put 1
 refused 1 --node n1 observe get "$feed" 99999

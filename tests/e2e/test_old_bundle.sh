@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # A bundle that was committed before, passed on again to validators that have restarted since:
-# nobody waits for it, so no leader loses its term over it.
+# nobody waits for it, so no leader loses its term over it. A client that sends one again learns
+# its outcome, even after its expiry height.
 # shellcheck disable=SC2317 # functions are called by wait_until
 . "$(dirname "$0")/lib.sh"
 
@@ -16,8 +17,11 @@ recorded() {
 is_recorded() {
     [[ -n $(recorded) ]]
 }
-wait_until 10 "block $height is in n1's ledger" is_recorded
-printf '%b' "$(recorded | sed 's/../\\x&/g')" >"$WORK/bundle"
+save_bundle() {
+    wait_until 10 "block $height is in n1's ledger" is_recorded
+    printf '%b' "$(recorded | sed 's/../\\x&/g')" >"$WORK/bundle"
+}
+save_bundle
 
 for node in n1 n2; do
     apm2 service restart consensus --node $node >/dev/null || fail "$node does not restart"
@@ -33,7 +37,14 @@ sleep $watch_s
 for node in "${NODES[@]}"; do
     [[ $(field "$node" pending) == 0 ]] || fail "$node: $(field "$node" pending) bundles pending"
 done
+
+submit brief 1 --expiry 10
+height=$(jq '.bundles[0].height' "$WORK/acks/brief.json")
+save_bundle
 submit after 20 --window 1
 assert_agreement
+# The database has three bytes of length before it.
+told=$(tail -c +4 "$WORK/bundle" | "${hostile%/*}/resend" "$DIR/genesis.json")
+[[ $told == "$height" ]] || fail "the bundle of block $height, after its expiry: $told"
 assert_nothing_lost
 pass

@@ -20,6 +20,13 @@ round() {
     ((gap <= gap_max_ms)) || fail "no commit for $gap ms after $victim's PostgreSQL was killed"
 }
 
+# A client has its outcome confirmed by a second node, although no database has the block yet.
+wait_until 20 "all four healthy" all_healthy
+assert_agreement
+hold_rows
+must apm2 lease issue "unrecorded/$$" --holder h --ttl 60s --timeout 10s
+release_rows
+
 wait_until 20 "all four healthy" all_healthy
 first=$(leader)
 followers=()
@@ -33,6 +40,21 @@ round "${followers[0]}" follower
 wait_until 20 "all four healthy" all_healthy
 round "$(leader)" leader
 load_stop singles bundles
+
+# A node without its database knows an old state. Whoever wants to change something waits for it.
+victim=${followers[0]}
+database=$(service_pid "$victim" postgresql)
+kill -STOP "$database"
+at_exit kill -CONT "$database"
+apm2 --node "$victim" service restart consensus >"$WORK/out" 2>&1 &
+sleep 2
+apm2 --node "$victim" governance list >"$WORK/list" 2>&1 &
+reader=$!
+sleep 2
+kill -0 "$reader" || fail "$victim: answers before it has loaded its blocks: $(<"$WORK/list")"
+kill -CONT "$database"
+wait "$reader" || fail "$victim: governance list: $(<"$WORK/list")"
+wait_until 20 "$victim healthy again" is_healthy "$victim"
 
 assert_agreement
 assert_nothing_lost

@@ -44,6 +44,17 @@ away lease issue reads/away --holder far --ttl 600s >/dev/null || fail "no lease
 code=0
 away lease get reads/away --key "$WORK/away/stranger.pem" 2>/dev/null || code=$?
 ((code == 77)) || fail "a stranger's read ends with $code"
+
+# Nobody waits there for one that stands still, as long as the others answer.
+still=$([[ $(leader) == n1 ]] && echo n2 || echo n1)
+pid=$(service_pid "$still" consensus)
+at_exit kill -CONT "$pid"
+kill -STOP "$pid"
+began=$(now_ms)
+away lease issue reads/three --holder far --ttl 600s >/dev/null || fail "no lease without $still"
+took_ms=$(($(now_ms) - began))
+kill -CONT "$pid"
+((took_ms < 1500)) || fail "a lease takes $took_ms ms while $still stands still"
 unset APM2_KEY
 
 # n1 alone: the others stand still.

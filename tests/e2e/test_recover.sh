@@ -67,6 +67,9 @@ apm2 consensus recover --approve-with "${old_t0[@]}" --yes >"$WORK/old" 2>&1 &&
 grep -q 'not a T0 key' "$WORK/old" || fail "old T0 keys: $(<"$WORK/old")"
 jq '.t0_threshold = 2' "$WORK/recovery.json" >"$WORK/forged.json"
 apm2 governance submit "$WORK/forged.json" >"$WORK/forged" 2>&1 && fail "a forged file was followed"
+jq '.recovery.reason = "a\u001b[2Jb" | .signatures = []' "$WORK/recovery.json" >"$WORK/escape.json"
+apm2 governance show "$WORK/escape.json" | grep -F 'a?[2Jb' >/dev/null ||
+    fail "a reason commands the terminal of who signs"
 jq '.recovery.height -= 1' "$WORK/recovery.json" >"$WORK/changed.json"
 apm2 governance sign "$WORK/changed.json" --key "${t0[2]}" >"$WORK/changed" 2>&1 &&
     fail "a changed file was signed"
@@ -106,6 +109,16 @@ for node in "${NODES[@]}"; do
         fail "$node: libapm2 is not told that T0 recovered the cluster"
 done
 
+# ---- a recovery that was signed, and is not needed any more ----
+
+apm2 dev down n5 >"$WORK/down" 2>&1 || fail "dev down: $(<"$WORK/down")"
+wait_until 30 "n1 knows that it is alone" is_alone
+apm2 consensus recover --output "$WORK/stale.json" --approve-with "${t0[@]}" >"$WORK/stale" 2>&1 ||
+    fail "recover: $(<"$WORK/stale")"
+apm2 dev restart n5 >"$WORK/restart" 2>&1 || fail "n5 does not come back: $(<"$WORK/restart")"
+apm2 governance submit "$WORK/stale.json" >"$WORK/stale" 2>&1 && fail "n5 was thrown out"
+grep -q 'a quorum of the validators works' "$WORK/stale" || fail "stale: $(<"$WORK/stale")"
+
 # ---- n2 was not lost after all, and T0 recovers it, too ----
 
 apm2 dev down n1 n5 >"$WORK/down" 2>&1 || fail "dev down: $(<"$WORK/down")"
@@ -130,6 +143,11 @@ done
 apm2 --node n1 governance submit "$WORK/other.json" >"$WORK/other" 2>&1 &&
     fail "n1 took a second recovery"
 grep -q 'a second one would split the cluster' "$WORK/other" || fail "submit: $(<"$WORK/other")"
+
+# n1 remembers it, although nobody is there to tell it again.
+apm2 dev down n2 >"$WORK/down" 2>&1 || fail "dev down: $(<"$WORK/down")"
+kill_service n1 consensus >/dev/null || fail "n1 does not run"
+wait_until 30 "n1 says so after a restart" says_two n1
 
 # What is left is no cluster for other tests.
 wait

@@ -87,6 +87,15 @@ is_moved() {
 for node in n1 n2 n3; do
     wait_until 20 "$node knows where n4 is" is_moved "$node" >/dev/null
 done
+# The others may have a later card than its own, signed with a stolen key: this one is the latest.
+card=$DIR/n4/keys/n4.card.json
+signed_ms=$(jq .moved_ms "$card")
+apm2 --node n4 consensus change-address >"$WORK/move" 2>&1 || fail "again: $(<"$WORK/move")"
+(($(jq .moved_ms "$card") > signed_ms)) || fail "n4 has not signed a later card"
+sed -i "s/: $E2E_NET\.44\$/: $E2E_NET.1/" "$DIR/n4/apm2.yaml"
+apm2 --node n4 consensus change-address >"$WORK/move" 2>&1 && fail "n4 takes the address of n1"
+grep -q 'is the address of n1' "$WORK/move" || fail "of n1: $(<"$WORK/move")"
+sed -i "s/: $E2E_NET\.1\$/: $E2E_NET.44/" "$DIR/n4/apm2.yaml"
 wait_until 30 "n4 works again" all_healthy
 submit together 200
 assert_agreement

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# The schema registry: what is in force is what genesis binds, everywhere alike; a stored
-# text that was tampered with ends the service and nobody else; its siblings need it not.
+# The schema registry: what is in force is what genesis binds, everywhere alike; stored rows that
+# were tampered with, or are gone, are written again.
 # And an actor's key is rotated: the old one is never good again.
 # shellcheck disable=SC2317 # functions are called by wait_until
 . "$(dirname "$0")/lib.sh"
@@ -34,23 +34,23 @@ code=$?
 ((code == 1)) || fail "an unknown schema: exit $code"
 grep -q "^next: apm2 .*schema list" "$WORK/none" || fail "no next command: $(<"$WORK/none")"
 
-says() {
-    apm2 --node "$1" consensus status --json | jq -e --arg part "$2" \
-        '[.reasons[].text] | join(" ") | contains($part)' >/dev/null
-}
-
 # ---- a tampered row ----
 
-query n4 "UPDATE schema_text SET text = replace(text, '256', '257') WHERE type = 'LeaseIssued'"
-apm2 service restart schema-registry --node n4 >/dev/null 2>&1
-wait_until 30 "the refusal" grep -q "schema_text: the text of LeaseIssued" \
-    "$DIR/n4/log/schema-registry.log"
-wait_until 10 "n4 naming the cause" says n4 "schema-registry"
-status_has n1 active_validators 4 || fail "n4's consensus minds"
-query n4 "DELETE FROM schema_text WHERE type = 'LeaseIssued'"
-apm2 service restart schema-registry --node n4 >/dev/null 2>&1
-wait_until 30 "the registry of n4" serves_schemas n4
-wait_until 10 "its row again" has_row
+# replaces COLUMN EXPRESSION: the registry puts right what this makes of a row, and says so.
+replaces() {
+    local log=$DIR/n4/log/schema-registry.log before
+    before=$(grep -c event=schema_texts_replaced "$log")
+    query n4 "UPDATE schema_text SET $1 = $2 WHERE type = 'LeaseIssued'"
+    apm2 service restart schema-registry --node n4 >/dev/null 2>&1
+    wait_until 30 "the registry of n4" serves_schemas n4
+    wait_until 10 "its row again" has_row
+    (($(grep -c event=schema_texts_replaced "$log") == before + 1)) || fail "a changed $1 unsaid"
+    [[ $(query n4 "SELECT count(*) FROM schema_text WHERE text LIKE '%257%'") == 0 ]] ||
+        fail "the changed text of n4 stays"
+}
+replaces text "replace(text, '256', '257')"
+replaces digest "sha256(digest)"
+replaces type "'LeaseIssuee'"
 
 # ---- tables that were emptied or dropped ----
 
@@ -75,6 +75,11 @@ query n4 "DELETE FROM schema_text WHERE type < 'L'"
 handshake n1 || fail "handshake after a loss: exit $?: $(<"$WORK/handshake")"
 jq -e ".stored == $n_schemas and .new > 0" "$WORK/handshake" >/dev/null ||
     fail "handshake after a loss: $(<"$WORK/handshake")"
+query n4 "INSERT INTO schema_text VALUES (sha256('b'), 'kernel', 'Ghost', 1, '{}'),
+    ('', 'kernel', 'Ghost', 2, '')"
+handshake n1 || fail "handshake with stray rows: exit $?: $(<"$WORK/handshake")"
+jq -e ".stored == $n_schemas" "$WORK/handshake" >/dev/null ||
+    fail "handshake with stray rows: $(<"$WORK/handshake")"
 query n4 "DROP TABLE schema_text CASCADE"
 handshake n1 || fail "handshake without a table: exit $?: $(<"$WORK/handshake")"
 jq -e ".stored == $n_schemas" "$WORK/handshake" >/dev/null ||

@@ -187,6 +187,28 @@ gap=$(gap_stop)
 
 printf '%-22s %-9s %9s %9s\n' SERVICE ACTION "BACK IN" "GAP"
 cat "$WORK/table"
+# One that ends by itself begins anew. Whoever asks it just then gets an answer.
+kill -TERM "$(service_pid n2 byzantine-monitor)"
+sleep 0.3
+apm2 --node n2 consensus byzantine-evidence list >"$WORK/anew" 2>&1 ||
+    fail "a service that begins anew: $(<"$WORK/anew")"
+# What it was asked before it ended is asked again.
+monitor=$(service_pid n2 byzantine-monitor)
+kill -STOP "$monitor"
+apm2 --node n2 consensus byzantine-evidence list >"$WORK/lost" 2>&1 &
+question=$!
+sleep 0.5
+kill -KILL "$monitor"
+wait "$question" || fail "a question that was lost: $(<"$WORK/lost")"
+# After a crash, too, it is given time to reach its database.
+postmaster=$(service_pid n2 postgresql)
+monitor=$(service_pid n2 byzantine-monitor)
+at_exit kill -CONT "$postmaster"
+kill -STOP "$postmaster" # it takes no new connections
+kill -KILL "$monitor"
+wait_until 15 "the monitor of n2 returns" is_up_anew n2/byzantine-monitor "$monitor"
+{ sleep 0.5 && kill -CONT "$postmaster"; } &
+must apm2 --node n2 consensus byzantine-evidence list
 assert_agreement
 assert_nothing_lost
 assert_no_double_signature

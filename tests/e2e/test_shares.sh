@@ -16,9 +16,18 @@ n_leases_below() {
 }
 
 are_released() {
-    # Blocks are made when there are events: each one releases another part.
-    apm2 lease issue shares/operator/again --holder x --ttl 1s >/dev/null 2>&1
     (($(n_leases_below shares/tmp/) == 0))
+}
+
+are_leases_counted() {
+    curl -sS --max-time 5 "http://$E2E_NET.1:9470/metrics" |
+        awk '/^apm2_authority_entries\{.*table="leases"/ { n = $2 } END { exit !(n >= 100) }'
+}
+
+is_id_free() {
+    # Blocks are made when there are events: each refusal frees another part of the leases.
+    apm2 capability grant shares-team --grantee "$WORK/delegate.pem" --right 'lease/*' \
+        >/dev/null 2>&1
 }
 
 # ---- a full share ----
@@ -51,6 +60,20 @@ done
 grep -q "capability shares-team allows 2 capabilities below it, there are 2" "$WORK/refused" ||
     fail "the refusal does not name the share of actors: $(<"$WORK/refused")"
 
+# ---- the operator sees who takes the room ----
+
+apm2 capability grant shares-vast --grantee "$WORK/job.pem" --right 'lease/*' --prefix shares/v/ \
+    --leases-max 65537 >"$WORK/vast" 2>&1 || fail "a grant above the limit: exit $?"
+grep -q "leases_max is 65537, but genesis allows 65536" "$WORK/vast" ||
+    fail "no note on a share above the limit of genesis: $(<"$WORK/vast")"
+apm2 capability grant shares-one --grantee "$WORK/job.pem" --right 'lease/*' --prefix shares/1/ \
+    >/dev/null || fail "grant: exit $?"
+apm2 lease issue shares/1/a --holder x --ttl 60s --key "$WORK/job.pem" >/dev/null ||
+    fail "lease: exit $?"
+order=$(apm2 capability list | awk '$1 ~ /^shares-(team|one|vast)$/ { print $1 }' | xargs)
+[[ $order == "shares-team shares-one shares-vast" ]] || fail "capability list begins with: $order"
+wait_until 30 "the leases in the metrics" are_leases_counted
+
 # ---- the others go on ----
 
 apm2 lease issue shares/operator --holder x --ttl 60s >/dev/null || fail "own lease: exit $?"
@@ -67,6 +90,11 @@ apm2 lease release shares/tmp/7 --lease-id "$grant" --now >/dev/null ||
 
 apm2 capability revoke shares-team --release-leases >/dev/null || fail "revoke: exit $?"
 wait_until 30 "the release of all leases" are_released
+apm2 capability grant shares-other --grantee "$WORK/other2.pem" --right 'lease/*' \
+    >"$WORK/refused" 2>&1
+grep -q "keeps its id until its leases are gone" "$WORK/refused" ||
+    fail "the refusal does not say how long an id is taken: $(<"$WORK/refused")"
+wait_until 30 "the id of the revoked capability" is_id_free
 [[ $(n_leases_below shares/operator) != 0 ]] || fail "the operator's lease went too"
 assert_agreement
 pass

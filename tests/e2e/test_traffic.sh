@@ -27,10 +27,11 @@ measure() {
     [[ ! -s $WORK/submit-errors ]] || fail "submitting failed: $(head -n 1 "$WORK/submit-errors")"
     sent=$(sent_bytes)
     seconds=$((SECONDS - start))
-    sleep 1 # rows are written behind finality
+    await_rows "$(highest)"
     read -r bytes blocks sent < <(echo "$(ordered) $sent $before" |
         awk '{ print $1 - $4, $2 - $5, $3 - $6 }')
     ((bytes > 0)) || fail "$1: no bundle was ordered"
+    ((sent > 0)) || fail "$1: connections ended meanwhile, and what they sent is not counted"
     allowed=$((bytes * (${#NODES[@]} - 1) * 12 / 10))
     (($5 == 0)) || allowed=$((allowed + blocks * $5 + seconds * idle_bytes))
     note "$1: $((bytes / 1000)) kB ordered in $blocks blocks, $((sent / 1000)) kB sent" \

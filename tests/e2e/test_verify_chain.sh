@@ -14,6 +14,16 @@ for node in "${NODES[@]}"; do
         fail "$node: verify-chain recomputes another state root than the node has"
 done
 
+# Only what came since: fewer blocks, and the same state in the end.
+export XDG_CACHE_HOME=$WORK/cache
+apm2 --node n1 ledger verify-chain >/dev/null || fail "verify-chain: exit $?"
+submit more 50 --node n1
+apm2 --node n1 ledger verify-chain --new --json >"$WORK/new" || fail "--new: $(<"$WORK/new")"
+apm2 --node n1 ledger verify-chain --json >"$WORK/whole" || fail "then: $(<"$WORK/whole")"
+[[ $(jq '.first_height > 1' "$WORK/new") == true && $(jq .first_height "$WORK/whole") == 1 &&
+    $(jq -r .state_root "$WORK/new") == $(jq -r .state_root "$WORK/whole") ]] ||
+    fail "--new: $(<"$WORK/new"), and then: $(<"$WORK/whole")"
+
 node=n2
 # In the middle of the chain, with more than one record, and certified itself.
 height=$(query $node "SELECT s.height FROM segment_v1 s JOIN block_v1 b USING (height)

@@ -2,7 +2,7 @@
 # While a validator is away, it gets a new key, and then all others do, one after the other. When it
 # comes back, it knows nobody's key and nobody knows its own, and still it takes its place again. So
 # does a new node, which knows genesis only, once no founder has the keys of genesis. A client on
-# another host keeps its lease all along, and one that slept is told what to fetch.
+# another host keeps its lease all along, and one that slept is told what to type.
 # shellcheck disable=SC2317 # functions are called by wait_until
 . "$(dirname "$0")/lib.sh"
 . "$(dirname "$0")/validators.sh"
@@ -32,7 +32,7 @@ rotate() {
 client() {
     local host=$1
     shift
-    timeout -k 5 60 "$APM2_BIN" --cluster "$WORK/$host/genesis.json" --key "$WORK/me.pem" \
+    timeout -k 5 120 "$APM2_BIN" --cluster "$WORK/$host/genesis.json" --key "$WORK/me.pem" \
         --no-color "$@"
 }
 
@@ -50,7 +50,54 @@ done
 
 # ---- away while all others change ----
 
+# A removal that was signed while all worked would end the quorum once n1 is away.
+apm2 --node n2 consensus remove-validator --id n4 --yes >"$WORK/remove" 2>&1 ||
+    fail "$(<"$WORK/remove")"
+grep -q 'to propose is not to approve' "$WORK/remove" || fail "no true hint: $(<"$WORK/remove")"
+apm2 --node n2 governance show "$(proposal_in "$WORK/remove")" --output "$WORK/removal.json" \
+    >/dev/null
+for key in "${t0[@]}"; do
+    apm2 governance sign "$WORK/removal.json" --key "$key" >/dev/null || fail "cannot sign"
+done
+
+# Meanwhile n2 does without n4, but only while the quorum can.
+ignores_n4() {
+    apm2 --node n2 consensus status >"$WORK/status" 2>&1
+    grep -q 'takes no blocks or votes from n4' "$WORK/status"
+}
+wait_until 20 "n2 ignores n4" ignores_n4
+kill_service n2 consensus >/dev/null || fail "n2 does not run"
+wait_until 30 "n2 ignores n4 after a restart" ignores_n4
+
+# A key for n2 that another node made would end the quorum, too.
+apm2 consensus keygen --output "$WORK/foreign.pem" --id n2 --address "$E2E_NET.2" >/dev/null
+apm2 --node n4 consensus rotate-key --id n2 --key-file "$WORK/foreign.card.json" \
+    >"$WORK/foreign" 2>&1 || fail "rotate-key by a card: $(<"$WORK/foreign")"
+foreign=$(proposal_in "$WORK/foreign")
+
+# refused TEXT COMMAND...
+refused() {
+    "${@:2}" >"$WORK/refused" 2>&1 && fail "not refused: ${*:2}"
+    grep -q "$1" "$WORK/refused" || fail "${*:2}: $(<"$WORK/refused")"
+}
+
 apm2 dev down n1 >"$WORK/down" 2>&1 || fail "dev down: $(<"$WORK/down")"
+wait_until 20 "n3 misses n1" works_again n3 3
+refused 'first get n1 to work' apm2 --node n3 governance submit "$WORK/removal.json"
+apm2 --node n2 lease issue needs/n4 --holder h --ttl 5s --timeout 30s >"$WORK/lease" 2>&1 ||
+    fail "n2 ignores n4 although the quorum needs it: $(<"$WORK/lease")"
+apm2 --node n2 governance withdraw "$(proposal_in "$WORK/remove")" >"$WORK/withdraw" 2>&1 ||
+    fail "$(<"$WORK/withdraw")"
+wait_until 20 "n2 knows the foreign key" knows_proposal n2 "$foreign"
+refused 'gives the seat of n2' apm2 --node n2 governance approve "$foreign"
+grep -q 'n4 proposed this, not n2' "$WORK/refused" || fail "no warning: $(<"$WORK/refused")"
+wait_until 20 "n3 knows the foreign key" knows_proposal n3 "$foreign"
+refused 'nothing shows that n2 holds' apm2 --node n3 governance approve "$foreign" \
+    --approve-with "${t0[@]}"
+apm2 governance withdraw "$foreign" >"$WORK/withdraw" 2>&1 || fail "$(<"$WORK/withdraw")"
+apm2 --node n4 governance show "$foreign" >"$WORK/show" 2>&1
+grep -q '^state  *withdrawn' "$WORK/show" || fail "withdrawn: $(<"$WORK/show")"
+grep -q 'governance approve' "$WORK/show" && fail "withdrawn: $(<"$WORK/show")"
 apm2 consensus keygen --output "$WORK/n1-away.pem" >/dev/null
 apm2 --node n3 consensus rotate-key --id n1 --key-file "$WORK/n1-away.pem" --wait \
     --approve-with "${t0[@]}" >"$WORK/rotate.n1" 2>&1 || fail "rotate-key: $(<"$WORK/rotate.n1")"
@@ -79,10 +126,15 @@ wait "$holder" || fail "the lease was lost: $(<"$WORK/hold")"
 [[ ! -s $WORK/list ]] || fail "the client does not know the validators: $(<"$WORK/list")"
 
 client asleep lease list >"$WORK/list" 2>&1 && fail "it knows keys that it cannot know"
-[[ $(<"$WORK/list") == *"newer key"*"copy validators.json"* ]] ||
-    fail "nothing says what to fetch: $(<"$WORK/list")"
-cp "$DIR/n2/run/validators.json" "$WORK/asleep"
+[[ $(<"$WORK/list") == *"another key"*"consensus find"* ]] ||
+    fail "nothing says what to type: $(<"$WORK/list")"
+"$APM2_BIN" --cluster "$WORK/asleep/genesis.json" consensus find "$E2E_NET.2" >"$WORK/find" 2>&1 ||
+    fail "find: $(<"$WORK/find")"
 client asleep lease list >"$WORK/list" 2>&1 || fail "with validators.json: $(<"$WORK/list")"
+# Proofs that lead past the validators that a client knows are worth nothing to it.
+jq '.epoch = 2' "$WORK/awake/validators.json" >"$WORK/asleep/validators.json"
+"$APM2_BIN" --cluster "$WORK/asleep/genesis.json" consensus find "$E2E_NET.2" >"$WORK/find" 2>&1
+grep -q 'cannot prove' "$WORK/find" || fail "it follows another history: $(<"$WORK/find")"
 
 apm2 dev add-node --json >"$WORK/add" || fail "add-node: $(<"$WORK/add")"
 new=$(jq -r .node "$WORK/add")

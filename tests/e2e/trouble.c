@@ -4,7 +4,8 @@
  * Loaded into every process of a development cluster (LD_PRELOAD). It finds its node in the command
  * line, .../nI/..., and maps the file that TROUBLE names: a pair of 32-bit numbers for each node,
  * first what each sync to disk takes longer, then how far the clock is off, both in milliseconds.
- * tests/e2e/test_fault_mix.sh writes them while the cluster runs.
+ * The pair before them is for a node that has a host of its own. tests/e2e/test_fault_mix.sh and
+ * tests/accept write them while the cluster runs.
  */
 #include <dlfcn.h>
 #include <fcntl.h>
@@ -27,7 +28,7 @@ struct trouble {
 static const struct trouble no_trouble;
 static const volatile struct trouble *trouble = &no_trouble;
 
-/* 0: of no node. */
+/* 0: the command line names none. */
 static int node_number(void)
 {
     char line[4096];
@@ -47,7 +48,7 @@ __attribute__((constructor)) static void begin(void)
 {
     const char *name = getenv("TROUBLE");
     int number = node_number();
-    int fd = name == NULL || number == 0 ? -1 : open(name, O_RDONLY | O_CLOEXEC);
+    int fd = name == NULL ? -1 : open(name, O_RDONLY | O_CLOEXEC);
 
     if (fd < 0)
         return;

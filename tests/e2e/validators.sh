@@ -25,6 +25,52 @@ key_is_new() {
     [[ -n $key && $key != "$2" ]]
 }
 
+# epoch_gaps FROM: the longest time without a commit around the epochs that have begun since then
+# (ISO time in UTC), and the longest other one. A block is committed when three have signed commit
+# votes.
+epoch_gaps() {
+    grep -h ' event=signed kind=commit_vote ' "$DIR"/n*/log/consensus.log* | sed 's/^ts=//' |
+        awk -v from="$1" '$1 >= from' | sort | awk '
+        function ms(at,  part) {
+            split(substr(at, 12, 12), part, ":")
+            return 1000 * (part[1] * 3600 + part[2] * 60 + part[3])
+        }
+        {
+            match($0, /rank=[0-9.]+/)
+            rank = substr($0, RSTART + 5, RLENGTH - 5)
+            if (++votes[rank] != 3)
+                next
+            split(rank, part, ".")
+            commit[++n] = ms($1)
+            epoch[n] = part[1]
+        }
+        END {
+            near = 1000
+            for (i = 2; i <= n; i++)
+                if (epoch[i] != epoch[i - 1])
+                    begins[++n_epochs] = commit[i]
+            for (i = 2; i <= n; i++) {
+                gap = commit[i] - commit[i - 1]
+                is_near = 0
+                for (j = 1; j <= n_epochs; j++)
+                    is_near += commit[i] > begins[j] - near && commit[i - 1] < begins[j] + near
+                longest[is_near > 0] = gap > longest[is_near > 0] ? gap : longest[is_near > 0]
+            }
+            print n_epochs + 0, longest[1] + 0, longest[0] + 0
+        }'
+}
+
+# A change of the validators costs the clients no more than half a second. Where the machine pauses
+# for longer than that by itself, it is the measure.
+assert_no_epoch_gap() {
+    local n gap ordinary
+    read -r n gap ordinary < <(epoch_gaps "$1")
+    note "epochs=$n epoch_gap_ms=$gap ordinary_gap_ms=$ordinary"
+    ((n > 0)) || fail "no epoch has begun since $1"
+    ((gap <= 500 || gap <= 2 * ordinary)) ||
+        fail "no commit for $gap ms when the validators changed, $ordinary ms at other times"
+}
+
 # proposal_in FILE: what the command that wrote this asks others to approve.
 proposal_in() {
     sed -n 's/.*governance approve \([0-9a-f][0-9a-f]*\).*/\1/p' "$1" | head -n 1

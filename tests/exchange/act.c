@@ -17,14 +17,14 @@ static void load(struct node *node)
         const struct shelf_feed *kept = &node->shelf.feeds[i];
         const struct feed_name name = {world_text(kept->space), world_text(kept->author),
                                        kept->incarnation};
-        struct feed *feed = feeds_add(&node->exchange->feeds, &name);
         if (kept->n_heads == 0)
             continue;
         const struct shelf_head *head = &kept->heads[kept->n_heads - 1];
-        feed->edge = kept->edge;
-        feed_settle(&node->exchange->feeds, feed, &kept->edge, span_of(head->bytes, head->n_bytes));
-        feed->durable.fork_at = kept->fork_at;
-        feed->is_own = strcmp(kept->author, node->name) == 0;
+        const struct stored_feed stored = {.name = name,
+                                           .edge = kept->edge,
+                                           .head = span_of(head->bytes, head->n_bytes),
+                                           .fork_at = kept->fork_at};
+        MUST(feeds_load(&node->exchange->feeds, &stored, world_text(node->name)) != NULL);
     }
 }
 
@@ -170,7 +170,7 @@ static void act(struct world *world, struct node *node, struct exchange_action *
             world_fail(world, "%s says that %s forked", node->name, action->feed->author);
         break;
     case EXCHANGE_DO_SEAL:
-        if (node->lies == 0)
+        if (node->lies == 0 && !node->was_restored)
             world_fail(world, "%s seals its own feed", node->name);
         break;
     case EXCHANGE_DO_REFUSE:

@@ -22,7 +22,7 @@
 #define QUIET_MS 120000u
 #define QUIET_MESSAGES_MAX 12u /* of an honest node, for each other one */
 #define QUIET_MESSAGES_PER_LIE_MAX 10u
-#define QUIET_BYTES_MAX 1500u /* of such a message */
+#define QUIET_BYTES_MAX 4096u /* of such a message */
 
 struct sent {
     uint64_t n, bytes;

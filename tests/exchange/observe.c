@@ -52,11 +52,13 @@ void node_observe(struct world *world, struct node *node)
 {
     const char *space = rng_chance(&world->rng, 700) ? "kernel" : "billing";
     struct feed *feed = feeds_own(&node->exchange->feeds, world_text(space));
-    const struct feed_name name = {world_text(space), world_text(node->name), 1};
+    const struct feed_name name = {world_text(space), world_text(node->name), world->now_ms};
     uint32_t n = 1 + rng_below(&world->rng, 12);
     uint8_t records[12 * 256], head[FEED_HEAD_BYTES_MAX];
     size_t size = 0;
 
+    if (!exchange_may_write(node->exchange))
+        return;
     if (feed == NULL)
         feed = feeds_add(&node->exchange->feeds, &name);
     if (feed->moving != NULL)

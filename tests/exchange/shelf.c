@@ -60,6 +60,25 @@ void shelf_put(struct shelf_feed *feed, const struct feed_edge *edge, struct spa
     feed->edge = *edge;
 }
 
+void shelf_go_back(struct shelf_feed *feed, uint32_t n_heads)
+{
+    size_t cursor = 0;
+    struct span bytes;
+
+    if (feed->n_heads <= n_heads)
+        return;
+    feed->n_heads -= n_heads;
+    feed->n_bytes = feed->heads[feed->n_heads - 1].end;
+    feed_edge_init(&feed->edge);
+    while (feed_records_next(span_of(feed->records, feed->n_bytes), &cursor, &bytes)) {
+        struct wire_feed_record record;
+        struct hash leaf = merkle_leaf(bytes);
+        MUST(wire_decode_as(WIRE_feed_record, bytes, &record) == WIRE_OK);
+        merkle_frontier_append(&feed->edge.tree, &leaf);
+        feed->edge.hlc_max = record.hlc;
+    }
+}
+
 bool shelf_read(const struct shelf_feed *feed, uint64_t from_seq, uint32_t n_heads,
                 struct shelf_chunk *ret_chunk)
 {

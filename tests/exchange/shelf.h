@@ -40,6 +40,9 @@ struct shelf_feed *shelf_add(struct shelf *shelf, const struct hash *feed,
 void shelf_put(struct shelf_feed *feed, const struct feed_edge *edge, struct span records,
                struct span head);
 
+/* As it was before its last `n_heads` heads; the first stays. */
+void shelf_go_back(struct shelf_feed *feed, uint32_t n_heads);
+
 /* Records from `from_seq` on to a head at least `n_heads` further, if there are so many. */
 struct shelf_chunk {
     uint64_t to_seq;

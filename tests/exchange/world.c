@@ -9,6 +9,10 @@
 
 #include "common/pure/base/must.h"
 
+/* Until then, what a node had sent has arrived or is lost. */
+#define RESTART_MS 200u
+/* For so long, others may ask a restored node for records that it once had. */
+#define FORGOTTEN_MS 30000u
 /* As many steps within one millisecond are an endless loop. */
 #define STEPS_PER_MS_MAX 20000u
 
@@ -121,6 +125,17 @@ static void trouble_around(struct world *world, uint32_t node, uint64_t until_ms
         world_note_trouble(world, node, i, until_ms);
 }
 
+/* A liar could hide what others have of the node's feeds: then nothing helps. */
+static void restore_a_backup(struct world *world, struct node *node)
+{
+    if (world->n_liars > 0 || !rng_chance(&world->rng, 300))
+        return;
+    for (uint32_t i = 0; i < node->shelf.n; i++)
+        shelf_go_back(&node->shelf.feeds[i], rng_below(&world->rng, 4));
+    node->was_restored = true;
+    trouble_around(world, node->index, world->now_ms + FORGOTTEN_MS);
+}
+
 static void fault(struct world *world)
 {
     struct node *node = &world->nodes[rng_below(&world->rng, world->n)];
@@ -132,6 +147,8 @@ static void fault(struct world *world)
         if (node->exchange == NULL)
             return;
         node_stop(node);
+        restore_a_backup(world, node);
+        until_ms += RESTART_MS;
         (void)world_add(world, EVENT_START, until_ms, node->index);
         trouble_around(world, node->index, until_ms);
         return;
@@ -160,6 +177,8 @@ static void happen(struct world *world, const struct event *event)
         return;
     case EVENT_START:
         node_start(world, node);
+        if (node->was_restored)
+            node_observe(world, node); /* before it can know of the others */
         return;
     case EVENT_OBSERVE:
         if (world->now_ms < TROUBLE_MS + 10000)
@@ -242,6 +261,7 @@ void world_init(struct world *world, uint64_t seed, bool is_tracing)
     *world = (struct world){.rng = {seed}, .is_tracing = is_tracing, .now_ms = 1, .chain = {{9}}};
     world->n = 4 + 3 * rng_below(&world->rng, 2);
     uint32_t n_liars = rng_below(&world->rng, (world->n - 1) / 3 + 1);
+    world->n_liars = n_liars;
     for (uint32_t i = 0; i < world->n; i++)
         draw_node(world, i, i < n_liars);
     for (uint32_t i = 0; i < n_liars; i++)

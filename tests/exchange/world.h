@@ -44,6 +44,7 @@ struct node {
     uint32_t n_writing;
     struct exchange *exchange; /* NULL: down */
     struct shelf shelf;        /* its database */
+    bool was_restored;         /* from a backup, at least once */
     uint64_t n_sent, bytes_sent;
 };
 
@@ -73,7 +74,7 @@ struct event {
 struct world {
     struct rng rng;
     uint64_t now_ms;
-    uint32_t n;
+    uint32_t n, n_liars;
     struct hash chain;
     struct node nodes[NODES_MAX];
     uint64_t trouble_ms[NODES_MAX][NODES_MAX]; /* something went wrong between them until then */

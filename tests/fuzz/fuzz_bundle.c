@@ -13,7 +13,7 @@ static void run(struct span input)
     if (verdict != BUNDLE_OK)
         return;
     MUST(bundle.events.n == bundle.body.n_events && bundle.events.n > 0);
-    struct bundle_view again = bundle_reopen(input);
+    struct bundle_view again = bundle_reopen(input, &bundle.id);
     MUST(hash_eq(&again.id, &bundle.id) && again.events.n == bundle.events.n);
     (void)bundle_verify(&bundle, &chain);
 }

@@ -82,6 +82,27 @@ START_TEST(a_peer_holds_a_few_connections_only)
 }
 END_TEST
 
+START_TEST(a_peers_message_without_end_is_cut_off)
+{
+    static uint8_t part[MIB];
+    struct raw_curve curve;
+    open_both();
+    int fd = tcp_to(PORT);
+    ck_assert(raw_curve_connect_as(fd, sites[0].pair.public_key.b, sites[1].pair.secret, &curve));
+    uint64_t sent_bytes = 0;
+    uint32_t n_cut = 0;
+    while (n_cut == 0 && sent_bytes < 4ull * BUS_UNTAKEN_BYTES_MAX) {
+        sent_bytes += raw_curve_send(&curve, part, sizeof(part), false) ? sizeof(part) : 0;
+        n_cut += turn(buses[0], 1);
+    }
+    ck_assert_uint_eq(n_cut, 1);
+    ck_assert_uint_gt(sent_bytes, BUS_UNTAKEN_BYTES_MAX / 2);
+    send_soon(1, 0, text("its own"));
+    expect(buses[0], 1, text("its own"));
+    close(fd);
+}
+END_TEST
+
 /* libzmq aborts without our crypto_box_beforenm. */
 START_TEST(a_server_with_a_false_key_ends_nobody)
 {
@@ -105,5 +126,6 @@ END_TEST
 UNIT_MAIN("bus connections", two_sites, close_bus, {
     tcase_add_test(tc, silent_connections_make_room_for_peers);
     tcase_add_test(tc, a_peer_holds_a_few_connections_only);
+    tcase_add_test(tc, a_peers_message_without_end_is_cut_off);
     tcase_add_test(tc, a_server_with_a_false_key_ends_nobody);
 })

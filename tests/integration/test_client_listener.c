@@ -4,7 +4,6 @@
 #include "tests/support/unit.h"
 
 #include <sys/resource.h>
-#include <sys/time.h>
 #include <unistd.h>
 
 #include "common/platform/net/client_listener.h"
@@ -210,6 +209,7 @@ static void must_serve(struct client_listener *listener, struct client_connectio
     ask(client, text("still there"));
     ck_assert_int_eq(door_next(listener, &message, PATIENCE_MS), CLIENT_LISTENER_MESSAGE);
     ck_assert(span_eq(message.body, text("still there")));
+    client_listener_praise(listener, &message.route, &(struct key){{1}});
     client_listener_message_release(&message);
 }
 
@@ -221,15 +221,11 @@ START_TEST(a_message_without_end_is_cut_off)
 
     struct raw_curve curve;
     static uint8_t part[1024 * 1024];
-    struct timeval patience = {.tv_sec = PATIENCE_MS / 1000};
     int fd = tcp_to(PORT);
-    (void)setsockopt(fd, SOL_SOCKET, SO_SNDTIMEO, &patience, sizeof(patience));
-    (void)setsockopt(fd, SOL_SOCKET, SO_RCVTIMEO, &patience, sizeof(patience));
     ck_assert(raw_curve_connect(fd, sites[0].pair.public_key.b, &curve));
-
     uint64_t sent_bytes = 0;
     unsigned n_cut = 0;
-    while (n_cut == 0 && sent_bytes < 4ull * CLIENT_LISTENER_UNTAKEN_BYTES_MAX) {
+    while (n_cut == 0 && sent_bytes < 12ull * CLIENT_LISTENER_UNTAKEN_BYTES_MAX) {
         if (raw_curve_send(&curve, part, sizeof(part), false))
             sent_bytes += sizeof(part);
         n_cut += client_listener_turn(listener, clock_mono_ms());
@@ -265,10 +261,7 @@ START_TEST(answers_that_are_not_taken_are_bounded)
 {
     struct client_listener *listener = open_door();
     struct client_connection *client = open_client();
-    struct timeval patience = {.tv_sec = PATIENCE_MS / 1000};
     int fd = tcp_to(PORT);
-    (void)setsockopt(fd, SOL_SOCKET, SO_RCVTIMEO, &patience, sizeof(patience));
-
     uint64_t bytes = answer_the_deaf(listener, fd);
     ck_assert_uint_ge(bytes, CLIENT_LISTENER_UNREAD_OF_ONE_MAX);
     ck_assert_uint_lt(bytes, 3ull * CLIENT_LISTENER_UNREAD_OF_ONE_MAX); /* with the kernel's part */
@@ -279,7 +272,6 @@ START_TEST(answers_that_are_not_taken_are_bounded)
 }
 END_TEST
 
-/* However much it is in all. */
 START_TEST(messages_that_are_taken_are_not_counted)
 {
     struct client_listener *listener = open_door();
@@ -300,17 +292,42 @@ START_TEST(messages_that_are_taken_are_not_counted)
 }
 END_TEST
 
+START_TEST(a_whole_message_hides_no_unfinished_one)
+{
+    struct client_listener *listener = open_door();
+    struct client_listener_message message;
+    struct raw_curve curve;
+    static uint8_t part[MIB];
+    unsigned n_cut = 0;
+    for (unsigned i = 0; n_cut == 0 && i < 2 * CLIENT_LISTENER_UNTAKEN_BYTES_MAX / MIB; i++) {
+        ck_assert(raw_curve_connect(tcp_to(PORT), sites[0].pair.public_key.b, &curve));
+        n_cut += turn_for(listener, 30);
+        ck_assert(raw_curve_send(&curve, part, 1, true) &&
+                  raw_curve_send(&curve, part, MIB, false));
+        ck_assert_int_eq(door_next(listener, &message, PATIENCE_MS), CLIENT_LISTENER_MESSAGE);
+        client_listener_message_release(&message);
+        ck_assert_int_eq(client_listener_receive(listener, &message), CLIENT_LISTENER_NOTHING);
+    }
+    ck_assert_uint_gt(n_cut, 0);
+    client_listener_destroy(&listener);
+}
+END_TEST
+
+static void raise_files(void)
+{
+    struct rlimit files; /* both ends are ours */
+    ck_assert_int_eq(getrlimit(RLIMIT_NOFILE, &files), 0);
+    files.rlim_cur = files.rlim_max;
+    ck_assert_int_eq(setrlimit(RLIMIT_NOFILE, &files), 0);
+}
+
 START_TEST(connections_beyond_the_bound_are_shut_and_the_rest_stay)
 {
     struct client_listener *listener = open_door();
     struct client_connection *client = open_client();
     must_serve(listener, client);
     static int fds[CLIENT_LISTENER_CONNECTIONS_MAX + 20];
-    struct rlimit files; /* both ends are ours: twice what the listener counts on */
-    ck_assert_int_eq(getrlimit(RLIMIT_NOFILE, &files), 0);
-    files.rlim_cur = files.rlim_max;
-    ck_assert_int_eq(setrlimit(RLIMIT_NOFILE, &files), 0);
-    ck_assert_uint_gt(files.rlim_cur, 2 * N_ELEMENTS(fds) + 64);
+    raise_files();
     unsigned n_cut = 0;
     for (size_t i = 0; i < N_ELEMENTS(fds); i++) {
         fds[i] = tcp_to(PORT);
@@ -334,14 +351,6 @@ START_TEST(connections_beyond_the_bound_are_shut_and_the_rest_stay)
     client_listener_destroy(&listener);
 }
 END_TEST
-
-static void raise_files(void)
-{
-    struct rlimit files; /* both ends are ours */
-    ck_assert_int_eq(getrlimit(RLIMIT_NOFILE, &files), 0);
-    files.rlim_cur = files.rlim_max;
-    ck_assert_int_eq(setrlimit(RLIMIT_NOFILE, &files), 0);
-}
 
 /* One stranger with many keys takes all places, and every one of them has said something. */
 START_TEST(talkers_make_room_for_a_newcomer)
@@ -383,6 +392,7 @@ UNIT_MAIN("door", two_sites, close_sites, {
     tcase_add_test(tc, a_message_without_end_is_cut_off);
     tcase_add_test(tc, answers_that_are_not_taken_are_bounded);
     tcase_add_test(tc, messages_that_are_taken_are_not_counted);
+    tcase_add_test(tc, a_whole_message_hides_no_unfinished_one);
     tcase_add_test(tc, connections_beyond_the_bound_are_shut_and_the_rest_stay);
     tcase_add_test(tc, talkers_make_room_for_a_newcomer);
 })

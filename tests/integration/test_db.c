@@ -168,6 +168,15 @@ START_TEST(a_changed_migration_is_refused)
 }
 END_TEST
 
+START_TEST(an_earlier_program_bears_newer_tables)
+{
+    struct migrate_report report;
+    migrated();
+    pg_exec(&pg, DATABASE, "INSERT INTO schema_migration VALUES (99, 'later', 'x', now())", NULL);
+    ck_assert_int_eq(db_migrate(conninfo, NULL, NULL, &report), APM_OK);
+}
+END_TEST
+
 START_TEST(a_failed_migration_leaves_nothing)
 {
     struct migrate_report report;
@@ -368,6 +377,7 @@ static Suite *suite(void)
     tcase_add_test(tc, migrating_twice_is_migrating_once);
     tcase_add_test(tc, a_dropped_table_of_schemas_is_made_anew);
     tcase_add_test(tc, a_changed_migration_is_refused);
+    tcase_add_test(tc, an_earlier_program_bears_newer_tables);
     tcase_add_test(tc, a_failed_migration_leaves_nothing);
     tcase_add_test(tc, readers_see_views_alone);
     tcase_add_test(tc, an_absent_server_is_named);

@@ -86,7 +86,7 @@ static void turn_until(struct rig *rig, const bool *is_done)
 static void open_store(struct rig *rig)
 {
     const struct store_config config = {conninfo, "n1", 7};
-    const struct store_events events = {rig, on_up, on_counted, on_failed};
+    const struct store_events events = {rig, on_up, on_counted, on_failed, NULL};
 
     *rig = (struct rig){.loop = loop_new()};
     rig->store = store_new(&config, &events, rig->loop);

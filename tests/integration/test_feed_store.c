@@ -1,25 +1,11 @@
 /* apm2-anti-entropy's store: batches and what is read back, on a real database. */
-#include "tests/support/feed_sample.h"
-#include "tests/support/pg.h"
-#include "tests/support/unit.h"
+#include "tests/support/feed_store_rig.h"
 
-#include "common/platform/db/migrate.h"
-#include "common/platform/os/clock.h"
-#include "services/anti-entropy/store.h"
+#include <poll.h>
 
-#define PATIENCE_MS 20000u
+/* Sessions of the server add up what they did once a second. */
+#define SERVER_COUNTS_MS 1100
 
-static struct pg pg;
-static char conninfo[160];
-static struct loop *loop;
-static struct store *store;
-static struct feeds feeds;
-static struct feed_sample sample;
-static bool is_loaded;
-static enum apm_err failure;
-static uint32_t n_feeds_loaded;
-static uint64_t loaded_size;
-static uint32_t n_done;
 static uint32_t n_records;
 static uint64_t last_arrival;
 static enum apm_err read_err;
@@ -28,34 +14,6 @@ static uint64_t chunk_to;
 static uint32_t chunk_records;
 
 /* ---- what the store tells ---- */
-
-static void on_feed(void *context, const struct store_feed *feed)
-{
-    (void)context;
-    n_feeds_loaded++;
-    loaded_size = feed->edge.tree.n;
-}
-
-static void on_loaded(void *context)
-{
-    (void)context;
-    is_loaded = true;
-}
-
-static void on_failed(void *context, enum apm_err err, const char *detail)
-{
-    (void)context;
-    (void)detail;
-    failure = err;
-}
-
-static void on_done(void *context, struct batch *batch)
-{
-    (void)context;
-    feed_settle(&feeds, batch->feed, &batch->edge, batch_head(batch));
-    batch_destroy(&batch);
-    n_done++;
-}
 
 static void on_record(void *context, const struct store_record *record)
 {
@@ -88,87 +46,10 @@ static void on_chunk(void *context, enum apm_err err, const struct store_chunk *
     ck_assert_int_eq(feed_edge_take_chunk(&edge, &head, chunk->records, &chunk_records), FEED_OK);
 }
 
-/* ---- turning ---- */
-
-static void turn_until(const bool *flag)
-{
-    uint64_t until_ms = clock_mono_ms() + PATIENCE_MS;
-
-    while (!*flag && failure == APM_OK && clock_mono_ms() < until_ms)
-        loop_turn(loop, 50);
-}
-
-static void open_store(void)
-{
-    const struct store_config config = {
-        .conninfo = conninfo, .node = "n1", .chain = {{9}}, .seed = 1, .loop = loop};
-    const struct store_events events = {NULL, on_feed, on_loaded, on_failed};
-    uint64_t until_ms = clock_mono_ms() + PATIENCE_MS;
-
-    is_loaded = false;
-    n_feeds_loaded = 0;
-    loaded_size = 0;
-    store = store_new(&config, &events);
-    turn_until(&is_loaded);
-    while (!store_is_up(store) && failure == APM_OK && clock_mono_ms() < until_ms)
-        loop_turn(loop, 50);
-}
-
-static void fixture(void)
-{
-    struct migrate_report report;
-
-    sample_fill(&sample);
-    pg_fresh_database(&pg, "feeds");
-    pg_conninfo(&pg, "feeds", conninfo, sizeof(conninfo));
-    enum apm_err err = db_migrate(conninfo, NULL, NULL, &report);
-    ck_assert_msg(err == APM_OK, "%s", report.detail);
-    loop_block_signals();
-    loop = loop_new();
-    open_store();
-    ck_assert(store_is_up(store));
-}
-
-static void clear(void)
-{
-    store_destroy(&store);
-    loop_destroy(&loop);
-}
-
-/* Records up to `end` of the sample, in one batch under one head. */
-static void put_start(uint32_t end)
-{
-    const struct feed_name name = {sample_text("kernel"), sample_text("n1"), SAMPLE_INCARNATION};
-    struct feed *feed = feeds_add(&feeds, &name);
-    uint32_t from = (uint32_t)feed->edge.tree.n;
-    struct batch *batch = batch_new(feed);
-
-    ck_assert(buf_append_span(&batch->records, sample_records(&sample, from, end)));
-    batch->n = end - from;
-    batch->edge = feed->edge = sample.edges[end];
-    batch->head_size = sample_head(&sample, end, batch->head);
-    batch->done = on_done;
-    store_put(store, batch);
-}
-
-static void wait_done(uint32_t n)
-{
-    uint64_t until_ms = clock_mono_ms() + PATIENCE_MS;
-
-    while (n_done < n && failure == APM_OK && clock_mono_ms() < until_ms)
-        loop_turn(loop, 50);
-    ck_assert_uint_eq(n_done, n);
-}
-
-static struct hash sample_id(void)
-{
-    const struct feed_name name = {sample_text("kernel"), sample_text("n1"), SAMPLE_INCARNATION};
-    return feed_id(&name);
-}
-
 static void list(uint64_t after, uint64_t limit)
 {
-    const struct store_filter filter = {.after = after, .limit = limit, .max_bytes = MIB};
+    const struct store_filter filter = {
+        .after = after, .limit = limit, .max_bytes = MIB, .space = sample_text("kernel")};
     const struct store_reader reader = {NULL, on_record, on_list};
 
     is_read = false;
@@ -181,7 +62,7 @@ static void list(uint64_t after, uint64_t limit)
 static void chunk(uint64_t from)
 {
     struct hash id = sample_id();
-    const struct store_chunk_reader reader = {NULL, on_chunk};
+    const struct store_chunk_reader reader = {NULL, on_chunk, NULL};
 
     is_read = false;
     ck_assert_int_eq(store_read_chunk(store, &id, from, &reader), APM_OK);
@@ -250,6 +131,76 @@ START_TEST(a_lost_connection_loses_and_doubles_nothing)
 }
 END_TEST
 
+START_TEST(a_forgotten_feed_is_written_anew)
+{
+    put_start(10);
+    wait_done(1);
+    ck_assert(store_forget(store, feeds.by_id[0]));
+    feed_forget(&feeds, feeds.by_id[0]);
+    put_start(40);
+    wait_done(2);
+    ck_assert_int_eq(pg_number(&pg, "feeds", "SELECT count(*) FROM feed_record"), 40);
+    ck_assert_int_eq(pg_number(&pg, "feeds", "SELECT count(*) FROM feed_head"), 1);
+    ck_assert_int_eq(pg_number(&pg, "feeds", "SELECT size FROM feed"), 40);
+}
+END_TEST
+
+static void rest(int ms)
+{
+    (void)poll(NULL, 0, ms);
+}
+
+/* Rows that the server has read of indexes with such a name, for anybody. */
+static long n_read(const char *indexes)
+{
+    char sql[160];
+
+    (void)snprintf(
+        sql, sizeof(sql),
+        "SELECT sum(idx_tup_read) FROM pg_stat_user_indexes WHERE indexrelname LIKE '%s'", indexes);
+    return pg_number(&pg, "feeds", sql);
+}
+
+static void make_long_feed(void)
+{
+    put_start(40);
+    wait_done(1);
+    pg_exec(&pg, "feeds",
+            "INSERT INTO feed_record SELECT feed, 40 + g, namespace, kind, key, hlc, hash, record,"
+            " 0, 40 + g FROM feed_record, generate_series(1, 5000) AS g WHERE seq = 40",
+            NULL);
+}
+
+/* Whatever the server thinks of a table that it has not analysed yet. */
+START_TEST(a_page_reads_only_its_own_records)
+{
+    make_long_feed();
+    list(0, 25);
+    ck_assert_uint_eq(n_records, 25);
+    rest(SERVER_COUNTS_MS);
+    list(last_arrival, 25);
+    ck_assert_int_gt(n_read("feed_record_%"), 0);
+    ck_assert_int_lt(n_read("feed_record_%"), 1000);
+}
+END_TEST
+
+START_TEST(a_chunk_of_a_long_feed_reads_only_its_own_heads)
+{
+    make_long_feed();
+    pg_exec(&pg, "feeds",
+            "INSERT INTO feed_head SELECT feed, 2000 + g, root, head"
+            " FROM feed_head, generate_series(1, 3000) AS g",
+            NULL);
+    pg_exec(&pg, "feeds", "ANALYZE", NULL);
+    chunk(1);
+    ck_assert_uint_eq(chunk_to, 40);
+    rest(SERVER_COUNTS_MS);
+    chunk(1);
+    ck_assert_int_gt(n_read("feed_head_pkey"), 0);
+    ck_assert_int_lt(n_read("feed_head_pkey"), 1000);
+}
+END_TEST
+
 int main(void)
 {
     if (sodium_init() < 0)
@@ -261,6 +212,9 @@ int main(void)
     tcase_add_test(tc, what_was_put_is_listed_and_served);
     tcase_add_test(tc, another_process_finds_it_and_this_one_is_fenced);
     tcase_add_test(tc, a_lost_connection_loses_and_doubles_nothing);
+    tcase_add_test(tc, a_forgotten_feed_is_written_anew);
+    tcase_add_test(tc, a_page_reads_only_its_own_records);
+    tcase_add_test(tc, a_chunk_of_a_long_feed_reads_only_its_own_heads);
     suite_add_tcase(suite, tc);
     return pg_run_suite(&pg, suite);
 }

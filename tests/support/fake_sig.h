@@ -16,6 +16,13 @@ static inline uint64_t fake_mix(uint64_t state, uint64_t word)
     return state ^ state >> 29;
 }
 
+/* Random numbers that a seed repeats. */
+static inline uint64_t fake_below(uint64_t *seed, uint64_t n)
+{
+    *seed = fake_mix(*seed, 0x51ed2701);
+    return (*seed >> 16) % n;
+}
+
 static inline uint64_t fake_digest(uint64_t state, struct span bytes)
 {
     uint64_t word = 0;

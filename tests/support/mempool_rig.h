@@ -17,9 +17,11 @@ static const struct mempool_limits small = {
     .bytes_max = 2000,
     .client_bundles_max = 4,
     .client_bytes_max = 1000,
-    .peer_bundles_max = 6,
-    .peer_bytes_max = 1500,
+    .peer_bundles_max = 4,
+    .peer_bytes_max = 1000,
     .actor_bundles_max = 3,
+    .actor_bytes_max = 900,
+    .actor_ledger_bytes = 3600, /* one a second */
     .expiry_heights_max = BUNDLE_EXPIRY_HEIGHTS_MAX,
 };
 

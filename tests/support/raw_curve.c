@@ -94,24 +94,22 @@ static bool welcome(struct raw_curve *curve, const struct keys *brief, const uin
                                 brief->secret) == 0;
 }
 
-static bool initiate(struct raw_curve *curve, const struct keys *brief, const uint8_t server[32],
-                     const uint8_t plain[32 + COOKIE_BYTES])
+static bool initiate(struct raw_curve *curve, const struct keys *brief, const struct keys *lasting,
+                     const uint8_t server[32], const uint8_t plain[32 + COOKIE_BYTES])
 {
     static const char metadata[] = "\x0bSocket-Type\0\0\0\x06"
                                    "DEALER";
-    struct keys lasting;
     uint8_t vouch[64];
     uint8_t nonce[24] = "VOUCH---";
     uint8_t inner[32 + 16 + 64 + BOX + sizeof(metadata) - 1];
     uint8_t body[9 + COOKIE_BYTES + 8 + sizeof(inner) + BOX] = "\x08INITIATE";
 
-    crypto_box_keypair(lasting.public_key, lasting.secret);
     randombytes_buf(nonce + 8, 16);
     memcpy(vouch, brief->public_key, 32);
     memcpy(vouch + 32, server, 32);
-    memcpy(inner, lasting.public_key, 32);
+    memcpy(inner, lasting->public_key, 32);
     memcpy(inner + 32, nonce + 8, 16);
-    MUST(crypto_box_easy(inner + 48, vouch, sizeof(vouch), nonce, plain, lasting.secret) == 0);
+    MUST(crypto_box_easy(inner + 48, vouch, sizeof(vouch), nonce, plain, lasting->secret) == 0);
     memcpy(inner + 48 + 64 + BOX, metadata, sizeof(metadata) - 1);
     count_nonce(curve, "CurveZMQINITIATE", nonce);
     memcpy(body + 9, plain + 32, COOKIE_BYTES);
@@ -131,14 +129,25 @@ static bool ready(const struct raw_curve *curve)
 
 bool raw_curve_connect(int fd, const uint8_t server[32], struct raw_curve *ret_curve)
 {
+    struct keys drawn;
+
+    crypto_box_keypair(drawn.public_key, drawn.secret);
+    return raw_curve_connect_as(fd, server, drawn.secret, ret_curve);
+}
+
+bool raw_curve_connect_as(int fd, const uint8_t server[32], const uint8_t secret[32],
+                          struct raw_curve *ret_curve)
+{
     struct raw_curve curve = {.fd = fd};
-    struct keys brief;
+    struct keys brief, lasting;
     uint8_t plain[32 + COOKIE_BYTES];
+    memcpy(lasting.secret, secret, sizeof(lasting.secret));
+    MUST(crypto_scalarmult_base(lasting.public_key, secret) == 0);
     crypto_box_keypair(brief.public_key, brief.secret);
     if (!greet(fd, false) || !hello(&curve, &brief, server) ||
         !welcome(&curve, &brief, server, plain) ||
         crypto_box_beforenm(curve.shared, plain, brief.secret) != 0 ||
-        !initiate(&curve, &brief, server, plain) || !ready(&curve))
+        !initiate(&curve, &brief, &lasting, server, plain) || !ready(&curve))
         return false;
     *ret_curve = curve;
     return true;

@@ -19,6 +19,9 @@ struct raw_curve {
 
 /* False: the other end does not admit us. A DEALER with a key drawn here. */
 bool raw_curve_connect(int fd, const uint8_t server[32], struct raw_curve *ret_curve);
+/* With a key of the caller's. */
+bool raw_curve_connect_as(int fd, const uint8_t server[32], const uint8_t secret[32],
+                          struct raw_curve *ret_curve);
 
 /* The server's side: welcomes a client with a short-lived key of small order, 32 zero bytes. True:
  * the client has read it, and has answered or hung up. */

@@ -270,11 +270,10 @@ def members_of(proof):
     if inner[0] == ROOT_EPOCH_PROOF:
         t0 = blake(b"apm2/root-set/1\0", bytes([inner[2]]), inner[3])
         inner = unpack(inner[1], EPOCH_PROOF)
-    _, kind, root, _, certificate, members, rules = inner
+    _, kind, root, _, certificate, members, rules, newcomer = inner
     digest = (blake(b"apm2/set/1\0", members) if t0 is None else
               blake(b"apm2/set-and-root/1\0", t0, members))
-    if rules > 0:  # new rules of blocks begin with the epoch, too
-        digest = blake(b"apm2/set-and-rules/1\0", pack(rules), digest)
+    digest = blake(b"apm2/set-and-rules/1\0", pack(rules) + pack(newcomer), digest)
     if kind == 1:
         header = unpack(root, 0x201)
         return header[3][0] + 1, header[12], members, digest

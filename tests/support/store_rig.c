@@ -9,6 +9,7 @@
 #include "common/platform/os/mem.h"
 #include "common/pure/base/hash.h"
 #include "common/pure/base/must.h"
+#include "services/consensus/store/journal.h"
 
 #define PATIENCE_MS 20000u
 
@@ -36,8 +37,10 @@ static void on_failed(void *context, enum apm_err err, const char *detail)
     (void)snprintf(rig->detail, sizeof(rig->detail), "%s", detail);
 }
 
-void rig_open(struct rig *rig, const struct pg *pg, const char *database, char chain)
+static void open_store(struct rig *rig, const struct pg *pg, const char *database, char chain,
+                       const char *journal)
 {
+    struct error_detail detail;
     *rig = (struct rig){.is_loaded = false};
     pg_conninfo(pg, database, rig->conninfo, sizeof(rig->conninfo));
     struct store_config config = {
@@ -46,8 +49,15 @@ void rig_open(struct rig *rig, const struct pg *pg, const char *database, char c
         .chain = hash_bytes(span_of(&chain, 1)),
         .seed = 7,
     };
+    if (journal != NULL)
+        MUST(journal_open(journal, &config.chain, &config.journal, &detail) == APM_OK);
     rig->store =
         store_new(&config, &(struct store_events){rig, on_persisted, on_committed, on_failed});
+}
+
+void rig_open(struct rig *rig, const struct pg *pg, const char *database, char chain)
+{
+    open_store(rig, pg, database, chain, NULL);
 }
 
 void rig_close(struct rig *rig)
@@ -171,11 +181,17 @@ static bool is_ready(const struct rig *rig)
     return rig->is_loaded && store_is_up(rig->store);
 }
 
-void rig_open_loaded(struct rig *rig, const struct pg *pg, const char *database)
+void rig_open_journaled(struct rig *rig, const struct pg *pg, const char *database,
+                        const char *journal)
 {
-    rig_open(rig, pg, database, 'A');
+    open_store(rig, pg, database, 'A', journal);
     rig_load(rig);
     MUST(rig_turn_until(rig, is_ready));
+}
+
+void rig_open_loaded(struct rig *rig, const struct pg *pg, const char *database)
+{
+    rig_open_journaled(rig, pg, database, NULL);
 }
 
 /* ---- writing ---- */
@@ -183,6 +199,11 @@ void rig_open_loaded(struct rig *rig, const struct pg *pg, const char *database)
 struct hash rig_id(uint64_t number)
 {
     return hash_bytes(span_of(&number, sizeof(number)));
+}
+
+static bool can_persist(const struct rig *rig)
+{
+    return store_can_persist(rig->store);
 }
 
 void rig_persist_start(struct rig *rig, uint64_t counter, size_t block_bytes)
@@ -208,6 +229,8 @@ void rig_persist_start(struct rig *rig, uint64_t counter, size_t block_bytes)
         .blocks = &block,
         .n_blocks = block_bytes > 0 ? 1 : 0,
     };
+    if (!can_persist(rig))
+        ck_assert(rig_turn_until(rig, can_persist));
     store_persist(rig->store, &write, counter);
     free(bytes);
 }

@@ -45,6 +45,10 @@ void rig_migrate(const struct pg *pg, const char *database);
 /* A store of chain 'A' that is up and loaded. */
 void rig_open_loaded(struct rig *rig, const struct pg *pg, const char *database);
 
+/* The same with a journal. */
+void rig_open_journaled(struct rig *rig, const struct pg *pg, const char *database,
+                        const char *journal);
+
 /* A store of chain `chain` on the database; not up yet. */
 void rig_open(struct rig *rig, const struct pg *pg, const char *database, char chain);
 void rig_close(struct rig *rig);

@@ -85,8 +85,15 @@ uint64_t db_get_u64(const struct db_rows *rows, uint32_t row, uint32_t column);
 struct span db_get_bytes(const struct db_rows *rows, uint32_t row, uint32_t column);
 struct hash db_get_hash(const struct db_rows *rows, uint32_t row, uint32_t column);
 
+/* SQLSTATE class XX: corrupted data or index, or an internal error, as bad bytes cause them. */
+static inline bool db_state_is_damage(const char *state)
+{
+    return strncmp(state, "XX", 2) == 0;
+}
+
 /* rows is NULL unless err is APM_OK. DB_FAILED: the server refused the statement
- * or one before it. DB_UNREACHABLE: the connection was lost, outcome unknown. */
+ * or one before it. DB_UNREACHABLE: the connection was lost, outcome unknown. DB_DAMAGED: the
+ * server cannot read its own files. */
 typedef void db_done(void *context, enum apm_err err, const struct db_rows *rows);
 
 struct db_statement {
@@ -105,6 +112,12 @@ struct db_statement {
 
 /* The advisory lock that a service holds while it is connected. */
 int64_t db_fence_lock(const char *service);
+
+/* The advisory lock "apm2 rep". While a repair holds it, the node shows no blocks to others. */
+#define DB_REPAIR_LOCK "7021791843231360368"
+
+/* What to do about a table that is gone: no migration runs twice. */
+#define DB_NEW_DATABASE "give the node a new database: see \"A damaged ledger\" in the runbook"
 
 /* For services that bear the migrations to come: those only add what others write. */
 #define DB_SCHEMA_MAX 99u

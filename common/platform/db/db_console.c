@@ -7,6 +7,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "common/platform/db/db.h"
 #include "common/platform/os/clock.h"
 #include "common/platform/os/mem.h"
 #include "common/pure/base/ids.h"
@@ -245,6 +246,7 @@ enum apm_err db_console_error(const struct db_console *console, const PGresult *
     const char *text = PQerrorMessage(console->conn);
     enum apm_err err = state == NULL                 ? APM_ERR_DB_UNREACHABLE
                        : strcmp(state, "42501") == 0 ? APM_ERR_DENIED
+                       : db_state_is_damage(state)   ? APM_ERR_DB_DAMAGED
                                                      : APM_ERR_DB_FAILED;
     return explain(ret_detail, err, "%.*s", (int)strcspn(text, "\n"), text);
 }

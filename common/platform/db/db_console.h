@@ -61,7 +61,7 @@ struct db_console_call {
 /* One statement with parameters, its result in binary. */
 PGresult *db_console_call(struct db_console *console, const struct db_console_call *call);
 
-/* Why the last one failed: TIMED_OUT, DENIED, DB_FAILED or DB_UNREACHABLE. */
+/* Why the last one failed: TIMED_OUT, DENIED, DB_DAMAGED, DB_FAILED or DB_UNREACHABLE. */
 enum apm_err db_console_error(const struct db_console *console, const PGresult *result,
                               struct error_detail *ret_detail);
 

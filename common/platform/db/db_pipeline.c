@@ -116,7 +116,7 @@ static enum apm_err failure_of(const PGresult *result)
         return APM_ERR_NO_SPACE;
     if (strncmp(state, "57P", 3) == 0)
         return APM_ERR_DB_UNREACHABLE; /* the server is going down */
-    return APM_ERR_DB_FAILED;
+    return db_state_is_damage(state) ? APM_ERR_DB_DAMAGED : APM_ERR_DB_FAILED;
 }
 
 static enum apm_err judge(struct db *db, const struct db_pending *pending, const PGresult *result)

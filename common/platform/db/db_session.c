@@ -29,9 +29,9 @@ static void ask(struct db *db, enum db_pending_kind kind, const char *sql, const
  * transaction left open by a frozen process would hold the fence row's lock, and
  * the session of a host that died would hold the advisory lock for hours. Every statement of
  * ours is meant to go by an index; a plan is made once, perhaps while a table is empty and
- * reading all of it is cheapest, and has to do when it holds millions of rows. The planner takes
- * the high cost of what is switched off for that of a long query, and would compile it first:
- * a third of a second, for one row. */
+ * reading all of it is cheapest, and has to do when it holds millions of rows. A bitmap would be
+ * read to its end for a page of 500 rows. The planner takes the high cost of what is switched off
+ * for that of a long query, and would compile it first: a third of a second, for one row. */
 void db_session_start(struct db *db)
 {
     ask(db, DB_ASKED_SETTINGS,
@@ -46,6 +46,7 @@ void db_session_start(struct db *db)
         " set_config('plan_cache_mode', $1, false),"
         " set_config('jit', 'off', false),"
         " set_config('enable_seqscan', 'off', false),"
+        " set_config('enable_bitmapscan', 'off', false),"
         " set_config('enable_hashjoin', 'off', false),"
         " set_config('enable_mergejoin', 'off', false), pg_backend_pid()",
         db->setup.plans_once ? "force_generic_plan" : "auto");
@@ -100,11 +101,13 @@ static void bad_version(struct db *db, uint64_t version)
     db_give_up(db, APM_ERR_SCHEMA_VERSION, detail);
 }
 
-/* Somebody dropped it. */
+/* Somebody dropped it. Only that of the schemas is made anew by `apm2 db migrate`. */
 static void missing_table(struct db *db, const char *reason)
 {
     char detail[DB_DETAIL_MAX];
-    (void)snprintf(detail, sizeof(detail), "%s: run `apm2 db migrate`", reason);
+    (void)snprintf(detail, sizeof(detail), "%s: %s", reason,
+                   strstr(reason, "schema_text") != NULL ? "run `apm2 db migrate`"
+                                                         : DB_NEW_DATABASE);
     db_give_up(db, APM_ERR_SCHEMA_VERSION, detail);
 }
 

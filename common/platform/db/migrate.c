@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "common/platform/db/db.h"
 #include "common/pure/base/hash.h"
 
 /* "apm2 migr": two migrations of one database never run at once. */
@@ -172,7 +173,8 @@ static enum apm_err check_version(struct migrator *m)
     else
         m->report->version = strtoull(PQgetvalue(result, 0, 0), NULL, 10);
     PQclear(result);
-    if (err == APM_OK && m->report->version > migrations[n_migrations - 1].version)
+    /* One that only added is borne, or nobody could go back to an earlier version. */
+    if (err == APM_OK && m->report->version > DB_SCHEMA_MAX)
         err = fail(m, APM_ERR_SCHEMA_VERSION, "the database is newer than this program",
                    "upgrade the program");
     return err;
@@ -223,7 +225,7 @@ static bool is_up_to_date(struct migrator *m)
 {
     struct migrate_report before = *m->report;
     PQclear(db_console_run(m->console, "ROLLBACK"));
-    if (check_version(m) == APM_OK && m->report->version == migrations[n_migrations - 1].version) {
+    if (check_version(m) == APM_OK && m->report->version >= migrations[n_migrations - 1].version) {
         m->report->detail[0] = 0;
         return true;
     }

@@ -18,12 +18,12 @@ static struct wire_header header_of(const struct wire_sync_block *block)
 }
 
 /* A range is of one epoch. Its last block needs no proof of its own: the next epoch's names it. */
-static void end_range(struct range_answer *answer, struct span proof)
+static void end_epoch(struct range_answer *answer)
 {
-    answer->is_ended = true;
+    if (answer->n_proven < answer->n)
+        answer->proof_size = 0; /* that of an earlier block */
     answer->n_proven = answer->n;
-    if (proof.size == 0)
-        answer->proof_size = 0;
+    answer->is_ended = true;
 }
 
 void range_answer_add(struct range_answer *answer, const struct wire_sync_block *block,
@@ -33,11 +33,13 @@ void range_answer_add(struct range_answer *answer, const struct wire_sync_block 
     size_t max = wire_encoded_max(WIRE_sync_block, block);
 
     /* T0 may end an epoch with any block: only the next one shows it. */
-    answer->is_ended = answer->is_ended || (answer->n > 0 && header.rank.epoch != answer->epoch);
-    answer->epoch = header.rank.epoch;
-    if (answer->is_ended || answer->n == RANGE_BLOCKS_MAX ||
-        answer->bytes + max > FRAME_BYTES_MAX - 64u * KIB)
+    if (!answer->is_ended && answer->n > 0 && header.rank.epoch != answer->epoch)
+        end_epoch(answer);
+    if (answer->n == RANGE_BLOCKS_MAX || answer->bytes + max > FRAME_BYTES_MAX - 64u * KIB)
+        answer->is_ended = true;
+    if (answer->is_ended)
         return;
+    answer->epoch = header.rank.epoch;
     uint8_t *bytes = mem_new(1, max);
     size_t size = wire_encode(WIRE_sync_block, block, bytes, max);
     answer->blocks[answer->n++] = span_of(bytes, size);
@@ -48,7 +50,7 @@ void range_answer_add(struct range_answer *answer, const struct wire_sync_block 
         answer->n_proven = answer->n;
     }
     if (!hash_is_zero(&header.next_set)) /* it changes the validators */
-        end_range(answer, proof);
+        end_epoch(answer);
 }
 
 struct wire_range range_answer_message(const struct range_answer *answer, uint64_t tip_height)

@@ -2,8 +2,9 @@
  * range_answer - committed blocks on their way into one `range` message.
  *
  * Filled row by row from a store, oldest first; only blocks up to the last one that has a
- * proof are sent. Blocks are copied; whoever began it releases it. At most RANGE_BLOCKS_MAX
- * blocks and what fits into a frame: what comes beyond is left out, and asked for again.
+ * proof, or that ends an epoch, are sent. Blocks are copied; whoever began it releases it. At most
+ * RANGE_BLOCKS_MAX blocks and what fits into a frame: what comes beyond is left out, and asked for
+ * again.
  */
 #ifndef APM2_RANGE_ANSWER_H
 #define APM2_RANGE_ANSWER_H
@@ -11,16 +12,13 @@
 #include "common/pure/base/limits.h"
 #include "common/pure/wire/wire.h"
 
-/* Bytes of blocks to read for one answer: a frame, less what wraps them. */
-#define RANGE_ANSWER_READ_MAX (FRAME_BYTES_MAX - 512u * KIB)
-
 struct range_answer {
     uint64_t request;
     uint64_t from_height;
     uint32_t n;
     uint32_t n_proven; /* blocks up to the last one that has a proof */
     uint64_t epoch;    /* of all blocks */
-    bool is_ended;     /* with its epoch */
+    bool is_ended;     /* with its epoch, or because it is full */
     size_t bytes;
     struct span blocks[RANGE_BLOCKS_MAX]; /* sync_block records, owned */
     uint8_t proof[QC_BYTES_MAX];

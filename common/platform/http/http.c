@@ -230,9 +230,22 @@ static void on_answered(void *arg, struct MHD_Connection *connection, void **unu
 
 /* ---- turns ---- */
 
+static bool is_full(const struct http *http)
+{
+    const union MHD_DaemonInfo *info =
+        MHD_get_daemon_info(http->daemon, MHD_DAEMON_INFO_CURRENT_CONNECTIONS);
+    return info->num_connections >= HTTP_CONNECTIONS_MAX;
+}
+
+/* A run that begins with all places taken stops listening, and only the next run listens again.
+ * If the last connection has closed, nothing else would cause that run. */
 static void run(struct http *http)
 {
-    (void)MHD_run(http->daemon);
+    bool was_full;
+    do {
+        was_full = is_full(http);
+        (void)MHD_run(http->daemon);
+    } while (was_full && !is_full(http));
     if (http_guard_is_busy(&http->guard, clock_mono_us())) {
         http->paused_until_ms = clock_mono_ms() + PAUSE_MS;
         loop_set_events(http->config.loop, http->epoll_fd, 0);

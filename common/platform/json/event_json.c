@@ -16,8 +16,9 @@ static enum apm_err refuse(const struct event_field *field, struct error_detail 
                        "payload.%s: must be %llu..%llu printable ASCII characters without blanks",
                        field->name, min, max);
     case EVENT_KIND_u64:
-        return explain(ret_detail, APM_ERR_BAD_INPUT, "payload.%s: must be an integer, %llu..%llu",
-                       field->name, min, max);
+        return explain(ret_detail, APM_ERR_BAD_INPUT,
+                       "payload.%s: must be an integer, %llu..%llu%s", field->name, min, max,
+                       field->max == EVENT_TTL_MAX_MS ? " (milliseconds, up to 365 days)" : "");
     case EVENT_KIND_key:
     case EVENT_KIND_hash:
     case EVENT_KIND_sig:

@@ -1,6 +1,7 @@
 /* The file half of canonical_json.h. */
 #include "common/platform/json/canonical_json.h"
 
+#include <limits.h>
 #include <errno.h>
 
 #include "common/platform/json/json_read.h"
@@ -62,6 +63,8 @@ static enum apm_err write_with(file_writer *write_file, const char *path, const 
     free(text);
     if (err == APM_ERR_BUSY)
         return explain(ret_detail, err, "%s: exists already; it was left as it is", path);
+    if (err == APM_ERR_BAD_INPUT)
+        return explain(ret_detail, err, "%s: is no regular file", path);
     if (err != APM_OK)
         return explain(ret_detail, err, "%s: %s", path, apm_err_text(err));
     return APM_OK;
@@ -73,8 +76,15 @@ enum apm_err json_write_file(const char *path, const json_t *value, int mode,
     return write_with(new_file_write, path, value, mode, ret_detail);
 }
 
+static enum apm_err replace(const char *path, struct span bytes, int mode)
+{
+    char target[PATH_MAX];
+    enum apm_err err = new_file_target(path, target);
+    return err == APM_OK ? new_file_replace(target, bytes, mode) : err;
+}
+
 enum apm_err json_replace_file(const char *path, const json_t *value, int mode,
                                struct error_detail *ret_detail)
 {
-    return write_with(new_file_replace, path, value, mode, ret_detail);
+    return write_with(replace, path, value, mode, ret_detail);
 }

@@ -6,6 +6,7 @@
 
 #include "common/platform/json/canonical_json.h"
 #include "common/platform/json/json_field.h"
+#include "common/platform/os/clock.h"
 #include "common/pure/base/must.h"
 
 #define CARD_TAG "apm2/card/1"
@@ -46,11 +47,22 @@ bool card_id_is_valid(const char *id)
     return strlen(id) <= ID_BYTES_MAX && is_made_of(id, "._-");
 }
 
+/* The resolver takes 10.0.0.010 for 10.0.0.8, and 10.7 for 10.0.0.7: whoever approves such a card
+ * does not see where it leads, nor that another validator is there. */
+static bool is_disguised_ipv4(const char *address)
+{
+    struct in_addr number;
+    return inet_aton(address, &number) != 0 && inet_pton(AF_INET, address, &number) != 1;
+}
+
 bool card_address_is_valid(const char *address)
 {
     struct in6_addr number;
-    return (strlen(address) <= CARD_ADDRESS_MAX && is_made_of(address, ".-")) ||
-           inet_pton(AF_INET6, address, &number) == 1;
+
+    if (inet_pton(AF_INET6, address, &number) == 1)
+        return !IN6_IS_ADDR_V4MAPPED(&number);
+    return strlen(address) <= CARD_ADDRESS_MAX && is_made_of(address, ".-") &&
+           !is_disguised_ipv4(address);
 }
 
 static void set_new(json_t *object, const char *key, json_t *value)
@@ -102,6 +114,22 @@ static uint8_t *statement_of(const struct card *card, size_t *ret_size)
     free(text);
     *ret_size = sizeof(CARD_TAG) + size;
     return statement;
+}
+
+static uint64_t moved_ms(const struct card *card)
+{
+    return card->moved_ms <= clock_wall_ms() + CARD_AHEAD_MAX_MS ? card->moved_ms : 0;
+}
+
+bool card_is_later(const struct card *card, const struct card *other)
+{
+    return moved_ms(card) > moved_ms(other);
+}
+
+bool card_is_at(const struct card *card, const struct card *other)
+{
+    return strcmp(card->address, other->address) == 0 &&
+           card->services[CARD_CONSENSUS].port == other->services[CARD_CONSENSUS].port;
 }
 
 void card_sign(struct card *card, const struct sign_pair *pair)

@@ -50,8 +50,16 @@ uint16_t card_service_port(enum card_service service);
 
 /* Letters, digits, '.', '_', '-'; starts with a letter or digit; ID_BYTES_MAX. */
 bool card_id_is_valid(const char *id);
-/* A host name, an IPv4 or an IPv6 address, without port or brackets. */
+/* A host name, an IPv4 or an IPv6 address, without port or brackets. IPv4 has one spelling. */
 bool card_address_is_valid(const char *address);
+#define CARD_ADDRESS_HINT "give a host without a port; write an IPv4 address like 10.0.0.7"
+
+/* Of two cards of one validator: was it signed for another address later than the other one? What
+ * was signed in the future counts as never moved, or nobody could ever sign a later one. */
+#define CARD_AHEAD_MAX_MS 600000u
+bool card_is_later(const struct card *card, const struct card *other);
+/* Whether others reach both at the same place. */
+bool card_is_at(const struct card *card, const struct card *other);
 
 /* Sets the signature. MUST: the card's key is the pair's. */
 void card_sign(struct card *card, const struct sign_pair *pair);

@@ -142,7 +142,7 @@ static enum apm_err check_options(const char *output, const struct keygen_option
             options->id, ID_BYTES_MAX);
     if (!card_address_is_valid(options->address))
         return explain(ret_detail, APM_ERR_BAD_INPUT,
-                       "'%s' is not a valid address: give a host without a port", options->address);
+                       "'%s' is not a valid address: " CARD_ADDRESS_HINT, options->address);
     if (!name_files(output, birth))
         return explain(ret_detail, APM_ERR_BAD_INPUT, "--output %s: must end in .pem", output);
     return refuse_existing(birth, ret_detail);

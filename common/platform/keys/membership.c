@@ -22,6 +22,9 @@ void membership_of_genesis(const struct genesis *genesis, struct membership *ret
     ret_membership->n_spaces = 0;
     ret_membership->n_wall_clocks = 0;
     memset(ret_membership->wall_clocks, 0, sizeof(ret_membership->wall_clocks));
+    memset(&ret_membership->ever, 0, sizeof(ret_membership->ever));
+    for (uint32_t i = 0; i < genesis->n_validators; i++)
+        feed_keys_add(&ret_membership->ever, genesis->cards[i].id, &genesis->cards[i].feed);
 }
 
 uint32_t membership_index_of(const struct membership *membership, const struct key *key)
@@ -92,6 +95,57 @@ static bool clocks_from_json(const json_t *names, struct membership *ret_members
     return n <= NAMESPACES_MAX;
 }
 
+static json_t *feed_keys_to_json(const struct feed_keys *keys)
+{
+    json_t *list = json_array();
+
+    for (uint32_t i = 0; i < keys->n; i++)
+        json_array_append_new(list, json_pack("{s:s,s:o}", "id", keys->list[i].author, "key",
+                                              json_of_hex(keys->list[i].key.b, 32)));
+    return list;
+}
+
+static bool feed_keys_from_json(const json_t *list, struct feed_keys *ret_keys)
+{
+    memset(ret_keys, 0, sizeof(*ret_keys));
+    for (size_t i = 0; i < json_array_size(list); i++) {
+        const json_t *json = json_array_get(list, i);
+        struct feed_key read;
+        if (!json_field_text(json, "id", read.author, sizeof(read.author)) ||
+            !json_field_hex(json, "key", 32, read.key.b))
+            return false;
+        feed_keys_add(ret_keys, read.author, &read.key);
+    }
+    return true;
+}
+
+static json_t *t0_to_json(const struct t0_set *t0)
+{
+    json_t *keys = json_array();
+
+    for (uint32_t i = 0; i < t0->n; i++)
+        json_array_append_new(keys, json_of_hex(t0->keys[i].b, 32));
+    return json_pack("{s:i,s:o}", "threshold", (int)t0->threshold, "keys", keys);
+}
+
+/* Where none are named, those of genesis stay. */
+static bool t0_from_json(const json_t *json, struct t0_set *t0)
+{
+    const json_t *keys = json_object_get(json, "keys");
+    size_t n = json_array_size(keys);
+    uint64_t threshold = 0;
+
+    if (n == 0)
+        return true;
+    if (n > N_ELEMENTS(t0->keys) || !json_field_u64(json, "threshold", n, &threshold))
+        return false;
+    *t0 = (struct t0_set){.n = (uint32_t)n, .threshold = (uint32_t)threshold};
+    for (size_t i = 0; i < n; i++)
+        if (!json_hex(json_array_get(keys, i), 32, t0->keys[i].b))
+            return false;
+    return threshold > 0;
+}
+
 bool membership_is_alike(const struct membership *a, const struct membership *b)
 {
     for (uint32_t i = 0; i < VALIDATORS_MAX; i++)
@@ -118,6 +172,9 @@ static char *to_text(const struct membership *membership)
         json_object_set_new(json, "namespaces", spaces_to_json(membership));
     if (membership->n_wall_clocks > 0)
         json_object_set_new(json, "wall_clocks", clocks_to_json(membership));
+    json_object_set_new(json, "feed_keys", feed_keys_to_json(&membership->ever));
+    json_object_set_new(json, "t0", t0_to_json(&set->t0));
+    json_object_set_new(json, "rules", json_integer((json_int_t)set->rules));
     char *text = json_dumps(json, JSON_INDENT(1) | JSON_SORT_KEYS);
     MUST(text != NULL);
     json_decref(json);
@@ -141,6 +198,8 @@ enum apm_err membership_write(const char *run_dir, const struct membership *memb
     }
     if (err == APM_OK)
         err = file_replace(path, bytes);
+    if (err == APM_OK)
+        (void)chmod(path, 0644); /* all of it is public, and other users' clients need it */
     free(text);
     return err;
 }
@@ -155,12 +214,15 @@ static bool from_json(const json_t *json, const struct genesis *genesis,
 
     members->recovered_height = 0;
     (void)json_field_u64(json, "recovered_height", INT64_MAX, &members->recovered_height);
+    (void)json_field_u64(json, "rules", INT64_MAX, &members->set.rules);
     members->n = (uint32_t)json_array_size(cards);
     if (members->n == 0 || members->n > VALIDATORS_MAX ||
         !json_field_hex(json, "chain", 32, chain.b) || !hash_eq(&chain, &genesis->chain) ||
         !json_field_hex(json, "root", 32, members->set.root.b) ||
         !json_field_u64(json, "epoch", INT64_MAX, &members->set.epoch) ||
+        !t0_from_json(json_object_get(json, "t0"), &members->set.t0) ||
         !spaces_from_json(json_object_get(json, "namespaces"), members) ||
+        !feed_keys_from_json(json_object_get(json, "feed_keys"), &members->ever) ||
         !clocks_from_json(json_object_get(json, "wall_clocks"), members))
         return false;
     for (uint32_t i = 0; i < members->n; i++) {
@@ -228,6 +290,7 @@ bool membership_has_changed(struct membership_view *view, uint64_t now_ms)
         read_file(view->path, view->genesis, now) &&
         (now->set.epoch != view->members.set.epoch || now->n_spaces != view->members.n_spaces ||
          memcmp(now->wall_clocks, view->members.wall_clocks, sizeof(now->wall_clocks)) != 0 ||
+         memcmp(&now->ever, &view->members.ever, sizeof(now->ever)) != 0 ||
          !membership_is_alike(now, &view->members));
     free(now);
     return is_other;

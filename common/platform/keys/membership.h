@@ -8,13 +8,14 @@
  * which are in the order of their ids, and holds for this epoch only (EPOCH 3).
  *
  * Consensus writes those in force into its node's run directory, and the node's other services read
- * them there. When they change, these services end and are started again by their supervisor: that
- * is simpler than to renumber everything they keep, and nobody waits for them.
+ * them there, again when they change. A service that keeps things by the validators' numbers may
+ * start anew instead where these have moved.
  */
 #ifndef APM2_MEMBERSHIP_H
 #define APM2_MEMBERSHIP_H
 
 #include "common/platform/keys/genesis.h"
+#include "common/pure/feed/feed.h"
 #include "common/pure/ledger/ledger.h"
 
 struct made_space {
@@ -31,6 +32,7 @@ struct membership {
     struct made_space spaces[NAMESPACES_MAX]; /* without those of genesis */
     uint32_t n_wall_clocks;
     char wall_clocks[NAMESPACES_MAX][ID_BYTES_MAX + 1]; /* namespaces that go by them */
+    struct feed_keys ever;                              /* of all validators since genesis */
 };
 
 /* Of epoch 1. */
@@ -62,8 +64,8 @@ struct membership_view {
 /* From the file, or from genesis while there is none. */
 void membership_follow(const char *run_dir, const struct genesis *genesis,
                        struct membership_view *ret_view);
-/* Looks about once a second. True: another epoch is in force, another namespace there, or a
- * validator at another address: begin anew. */
+/* Looks about once a second. True: another epoch is in force, another namespace or key is known, or
+ * a validator is at another address: follow them anew. */
 bool membership_has_changed(struct membership_view *view, uint64_t now_ms);
 
 #endif

@@ -64,8 +64,9 @@ enum apm_err private_file_read(const char *path, enum private_file_guard guard,
     /* NONBLOCK: a FIFO in the file's place must not hang the start. */
     int fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
     if (fd < 0)
-        return explain(ret_detail, err_of_errno(errno), "%s: cannot open it: %s", path,
-                       strerror(errno));
+        return explain(ret_detail, err_of_errno(errno), "%s: cannot open it: %s%s", path,
+                       strerror(errno),
+                       errno == EACCES ? "; it has to belong to who runs this (chown)" : "");
     enum apm_err err = check_access(fd, path, guard, ret_detail);
     if (err == APM_OK)
         err = read_all(fd, path, ret_file, ret_detail);

@@ -30,11 +30,12 @@ enum card_verdict succession_take_card(struct succession *succession, const stru
 
     while (i < succession->list.n && !card_is_of_member(card, &succession->list.list[i]))
         i++;
-    if (i == succession->list.n || (cards[i].id[0] != 0 && card->moved_ms <= cards[i].moved_ms))
+    if (i == succession->list.n || (cards[i].id[0] != 0 && !card_is_later(card, &cards[i])))
         return CARD_KNOWN;
     if (!card_verify(card))
         return CARD_FORGED;
     cards[i] = *card;
+    succession->n_taken++;
     return CARD_TAKEN;
 }
 

@@ -9,7 +9,7 @@
  * On the way they are JSON: {"epoch": N, "proofs": ["<hex>", ...], "cards": ["<hex>", ...]}, the
  * proofs in order.
  *
- * Plain data, about 100 KB: not for the stack.
+ * Plain data, about 150 KB: not for the stack.
  */
 #ifndef APM2_SUCCESSION_H
 #define APM2_SUCCESSION_H
@@ -23,6 +23,7 @@
 struct succession {
     struct members list;       /* as the newest proof names them */
     struct membership members; /* of the same epoch; a card without an id is not known yet */
+    uint64_t n_taken;          /* cards, ever */
 };
 
 /* The validator that a card is about. */

@@ -10,7 +10,7 @@
 #include "common/pure/base/must.h"
 
 /* Of one connection, in libzmq's memory until they are taken; TCP holds back the rest. */
-#define RECEIVE_FRAMES_MAX 64
+#define RECEIVE_FRAMES_MAX 16
 
 /* libzmq dials for ever where nobody answers, and never again where it got a wrong answer: from a
  * peer that has not heard of us yet, or from whatever had the port for a moment. The pause doubles,
@@ -36,6 +36,7 @@ struct bus {
     void *context;
     struct zap *zap;
     void *router;
+    bool is_router_used; /* for the loop */
     struct connection_guard *guard;
     struct curve_pair curve;
     struct bus_rate rate;
@@ -173,7 +174,8 @@ static enum apm_err open_router(struct bus *bus, const struct bus_config *config
         return err;
     const struct guard_bounds bounds = {.port = config->port,
                                         .connections = BUS_CONNECTIONS_MAX,
-                                        .of_one_owner = BUS_CONNECTIONS_OF_PEER};
+                                        .of_one_owner = BUS_CONNECTIONS_OF_PEER,
+                                        .untaken_bytes = BUS_UNTAKEN_BYTES_MAX};
     bus->guard = guard_new(bus->context, bus->router, &bounds);
     if (bus->guard == NULL)
         return explain(ret_detail, APM_ERR_IO, "no monitor: %s", zmq_strerror(zmq_errno()));
@@ -264,6 +266,11 @@ void *bus_socket(struct bus *bus)
     return bus->router;
 }
 
+void bus_attach(struct bus *bus, struct loop *loop, struct loop_fn fn)
+{
+    loop_add_socket(loop, bus->router, &bus->is_router_used, fn);
+}
+
 /* ---- in ---- */
 
 /* The sender of a well-formed frame; NULL: refused and counted. */
@@ -310,8 +317,10 @@ enum bus_got bus_receive(struct bus *bus, struct bus_message *ret_message)
     }
     zmq_msg_close(&route);
     zmq_msg_close(&body);
-    if (form == 0)
+    if (form == 0) {
+        guard_drained(bus->guard);
         return BUS_NOTHING;
+    }
     return slot != NULL ? BUS_MESSAGE : BUS_REFUSED;
 }
 

@@ -23,6 +23,7 @@
 #include "common/platform/keys/card.h"
 #include "common/platform/net/zap.h"
 #include "common/platform/os/explain.h"
+#include "common/platform/os/loop.h"
 
 struct bus;
 
@@ -49,6 +50,8 @@ struct bus_rate {
 /* Room for every peer's, and as many that are shaking hands. */
 #define BUS_CONNECTIONS_MAX 1024u
 #define BUS_CONNECTIONS_OF_PEER 8u
+/* What peers have sent in all, and is not taken or has no end. The largest sender is cut off. */
+#define BUS_UNTAKEN_BYTES_MAX (48u * MIB)
 
 struct bus_config {
     void *context;
@@ -84,6 +87,8 @@ void bus_dial_again(struct bus *bus, uint32_t peer);
 /* To poll for ZMQ_POLLIN with zmq_poll. Whoever polls its ZMQ_FD instead must
  * receive until BUS_NOTHING: that descriptor is edge-triggered. */
 void *bus_socket(struct bus *bus);
+/* `fn` is called while frames wait, until loop_remove_socket. */
+void bus_attach(struct bus *bus, struct loop *loop, struct loop_fn fn);
 
 enum bus_got {
     BUS_NOTHING,

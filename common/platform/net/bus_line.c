@@ -3,6 +3,7 @@
 #include "common/platform/net/bus_socket.h"
 
 #define QUEUE_FRAMES_MAX 1000
+#define LOOK_MS 20u
 
 /* Never read: one frame from a peer fills its queue, and TCP holds back the rest. */
 static const struct bus_socket_bounds dealer_bounds = {1024, 1, QUEUE_FRAMES_MAX};
@@ -35,8 +36,10 @@ void bus_line_turn(struct bus_line *line, uint64_t now_ms)
     dialer_turn(&line->dialer, now_ms);
     /* libzmq lets go of them only when the socket is used. As long as they fill the queue, nothing
      * would be sent, and so the peer would get nothing any more when it is back. */
-    if (bus_held_bytes(line->held) > 0)
-        (void)zmq_getsockopt(line->dealer, ZMQ_EVENTS, &events, &size);
+    if (bus_held_bytes(line->held) == 0 || now_ms < line->looked_ms + LOOK_MS)
+        return;
+    line->looked_ms = now_ms;
+    (void)zmq_getsockopt(line->dealer, ZMQ_EVENTS, &events, &size);
 }
 
 uint64_t bus_line_room(const struct bus_line *line)

@@ -14,6 +14,7 @@ struct bus_line {
     struct dialer dialer; /* the caller's to start and to turn */
     struct bus_held *held;
     uint64_t bytes_max;
+    uint64_t looked_ms; /* when libzmq was last told to let go of frames */
 };
 
 /* Connected by nobody yet. False: out of descriptors. */

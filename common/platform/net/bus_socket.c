@@ -21,6 +21,18 @@ static void set_int(void *socket, int option, int value)
     MUST(zmq_setsockopt(socket, option, &value, sizeof(value)) == 0);
 }
 
+static void set_thread(void *socket, int thread)
+{
+    uint64_t bit = UINT64_C(1) << thread;
+
+    MUST(zmq_setsockopt(socket, ZMQ_AFFINITY, &bit, sizeof(bit)) == 0);
+}
+
+void bus_socket_set_apart(void *context, void *socket)
+{
+    set_thread(socket, zmq_ctx_get(context, ZMQ_IO_THREADS) - 1);
+}
+
 void *bus_socket_new(void *context, int type, const struct bus_socket_bounds *bounds)
 {
     void *socket = zmq_socket(context, type);
@@ -40,6 +52,7 @@ void *bus_socket_new(void *context, int type, const struct bus_socket_bounds *bo
     set_int(socket, ZMQ_RECONNECT_IVL, RECONNECT_MS);
     set_int(socket, ZMQ_RECONNECT_IVL_MAX, RECONNECT_MAX_MS);
     set_int(socket, ZMQ_IMMEDIATE, 1);
+    set_thread(socket, 0);
     return socket;
 }
 

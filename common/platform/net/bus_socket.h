@@ -21,6 +21,11 @@ struct bus_socket_bounds {
 /* NULL: out of descriptors, or the context ends. */
 void *bus_socket_new(void *context, int type, const struct bus_socket_bounds *bounds);
 
+/* libzmq's network threads in a service: one for the peers, one for sockets that are set apart. */
+#define BUS_SOCKET_THREADS 2
+/* Before it is bound. Its handshakes and decryption then delay no vote. */
+void bus_socket_set_apart(void *context, void *socket);
+
 /* A name is looked up first, for BIND_LOOKUP_MS at most. PORT_IN_USE, CONFIG (not an
  * address of this host), DENIED, IO. */
 #define BIND_LOOKUP_MS 5000

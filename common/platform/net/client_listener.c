@@ -9,7 +9,7 @@
 
 /* In: a client's frames may be large and clients many. Out: a block's outcomes go
  * out in one burst, and they are small. */
-static const struct bus_socket_bounds client_listener_bounds = {CLIENT_LISTENER_FRAME_BYTES_MAX, 64,
+static const struct bus_socket_bounds client_listener_bounds = {CLIENT_LISTENER_FRAME_BYTES_MAX, 8,
                                                                 4096};
 
 /* Shorter ones are bounded by their number. */
@@ -17,6 +17,7 @@ static const struct bus_socket_bounds client_listener_bounds = {CLIENT_LISTENER_
 
 struct client_listener {
     void *router;
+    bool is_router_used; /* for the loop */
     struct connection_guard *guard;
     uint64_t refused;
     struct reader {
@@ -37,6 +38,7 @@ static enum apm_err open_router(struct client_listener *listener,
     listener->router = bus_socket_new(config->context, ZMQ_ROUTER, &client_listener_bounds);
     if (listener->router == NULL)
         return explain(ret_detail, APM_ERR_IO, "no socket: %s", zmq_strerror(zmq_errno()));
+    bus_socket_set_apart(config->context, listener->router);
     int on = 1;
     MUST(zmq_setsockopt(listener->router, ZMQ_ROUTER_MANDATORY, &on, sizeof(on)) == 0);
     if (!zap_guard(listener->router, domain, &config->curve))
@@ -83,9 +85,24 @@ uint32_t client_listener_turn(struct client_listener *listener, uint64_t now_ms)
     return guard_turn(listener->guard, now_ms);
 }
 
+uint64_t client_listener_deadline_ms(const struct client_listener *listener)
+{
+    return guard_deadline_ms(listener->guard);
+}
+
+bool client_listener_has_backlog(const struct client_listener *listener)
+{
+    return guard_has_backlog(listener->guard);
+}
+
 void *client_listener_socket(struct client_listener *listener)
 {
     return listener->router;
+}
+
+void client_listener_attach(struct client_listener *listener, struct loop *loop, struct loop_fn fn)
+{
+    loop_add_socket(loop, listener->router, &listener->is_router_used, fn);
 }
 
 static void take(zmq_msg_t *route, zmq_msg_t *body, const struct curve_key *origin,
@@ -133,8 +150,10 @@ enum client_listener_got client_listener_receive(struct client_listener *listene
         guard_blame(listener->guard, connection);
     zmq_msg_close(&route);
     zmq_msg_close(&body);
-    if (form == 0)
+    if (form == 0) {
+        guard_drained(listener->guard);
         return CLIENT_LISTENER_NOTHING;
+    }
     if (good)
         return CLIENT_LISTENER_MESSAGE;
     listener->refused++;
@@ -180,6 +199,7 @@ static struct bus_held *find_reader(struct client_listener *listener, uint64_t c
 static enum apm_err send_parts(struct client_listener *listener,
                                const struct client_listener_route *route, zmq_msg_t *body)
 {
+    listener->is_router_used = true;
     if (zmq_send(listener->router, route->bytes, route->size, ZMQ_SNDMORE | ZMQ_DONTWAIT) < 0)
         return errno == EAGAIN ? APM_ERR_BUSY : APM_ERR_NOT_FOUND;
     if (zmq_msg_send(body, listener->router, ZMQ_DONTWAIT) < 0)

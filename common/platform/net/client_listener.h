@@ -8,8 +8,7 @@
  * At most CLIENT_LISTENER_CONNECTIONS_MAX connections are held. connection_guard decides
  * which one has to go, by what client_listener_praise and _blame have reported. Messages that
  * are not taken or have no end may have about CLIENT_LISTENER_UNTAKEN_BYTES_MAX in all;
- * beyond that the largest sender is cut off. client_listener_turn does both, a tenth of a
- * second at a time.
+ * beyond that the largest sender is cut off. client_listener_turn does both.
  *
  * client_connection is the other end, for libapm2 and the command: a temporary key, and the
  * server's key from its card. One thread uses either; nothing blocks. A server known by name
@@ -22,12 +21,13 @@
 
 #include "common/platform/net/zap.h"
 #include "common/platform/os/explain.h"
+#include "common/platform/os/loop.h"
 #include "common/pure/base/ids.h"
 
 #define CLIENT_LISTENER_FRAME_BYTES_MAX (BUNDLE_BYTES_MAX + 4u * KIB)
 #define CLIENT_LISTENER_ROUTE_BYTES_MAX 255u
 #define CLIENT_LISTENER_CONNECTIONS_MAX 512u
-#define CLIENT_LISTENER_UNTAKEN_BYTES_MAX (128u * MIB)
+#define CLIENT_LISTENER_UNTAKEN_BYTES_MAX (16u * MIB)
 /* Long answers that clients have yet to take. Who has none to take always gets one. */
 #define CLIENT_LISTENER_UNREAD_BYTES_MAX (32u * MIB)
 #define CLIENT_LISTENER_UNREAD_OF_ONE_MAX (8u * MIB)
@@ -52,8 +52,14 @@ void client_listener_destroy(struct client_listener **listener);
 /* Several times a second, however quiet the socket. Returns how many were cut off. */
 uint32_t client_listener_turn(struct client_listener *listener, uint64_t now_ms);
 
+/* As guard_deadline_ms and guard_has_backlog. */
+uint64_t client_listener_deadline_ms(const struct client_listener *listener);
+bool client_listener_has_backlog(const struct client_listener *listener);
+
 /* To poll, as bus_socket. */
 void *client_listener_socket(struct client_listener *listener);
+/* `fn` is called while messages wait, until loop_remove_socket. */
+void client_listener_attach(struct client_listener *listener, struct loop *loop, struct loop_fn fn);
 
 /* Where an answer goes. Opaque; compared by bytes. */
 struct client_listener_route {

@@ -8,8 +8,7 @@
  * shut down; only its sender notices.
  *
  * When all places are taken, a newcomer gets the place of the connection with the least reason
- * to stay (connection_rank.h). If all are in good standing, the newcomer is shut down instead.
- * Used by the socket's thread only.
+ * to stay (connection_rank.h). Used by the socket's thread only.
  */
 #ifndef APM2_CONNECTION_GUARD_H
 #define APM2_CONNECTION_GUARD_H
@@ -41,8 +40,14 @@ struct connection_guard *guard_new(void *context, void *router, const struct gua
 void guard_destroy(struct connection_guard **guard);
 
 /* A whole message was taken; it is one of its parts, its sender the owner or GUARD_NOBODY.
- * Returns a ticket by which the connection can be judged later, 0 if it is not known yet. */
+ * Returns a ticket by which the connection can be judged later, 0 if it is gone. */
 uint64_t guard_taken(struct connection_guard *guard, zmq_msg_t *part, uint32_t owner);
+
+/* Nothing whole waits to be taken any more. */
+void guard_drained(struct connection_guard *guard);
+/* Messages of connections that have ended may still wait in the socket. They count for nobody, so
+ * they have to be taken quickly. */
+bool guard_has_backlog(const struct connection_guard *guard);
 
 /* What it sent was good, and signed or sealed by `owner`; or it was faulty, which stays. Of
  * connections that are gone nothing is noted. */
@@ -53,5 +58,7 @@ bool guard_is_faulty(struct connection_guard *guard, uint64_t ticket);
 
 /* Several times a second. Returns how many connections were cut off. */
 uint32_t guard_turn(struct connection_guard *guard, uint64_t now_ms);
+/* During a flood the next turn is due sooner. UINT64_MAX: there is none. */
+uint64_t guard_deadline_ms(const struct connection_guard *guard);
 
 #endif

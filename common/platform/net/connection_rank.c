@@ -5,6 +5,8 @@
 
 /* A handshake takes less: without a complete message by then, a connection counts as silent. */
 #define SILENT_MS 1000u
+/* Of all places, this part is kept for newcomers. */
+#define OPEN_PART 8u
 
 /* How many connections an owner and an address hold. Two that share a cell are counted
  * together, which at worst lets the wrong stranger go. */
@@ -13,6 +15,7 @@
 struct tally {
     uint16_t owners[TALLY_CELLS];
     uint16_t addresses[TALLY_CELLS];
+    uint32_t n, n_good;
 };
 
 static uint32_t cell_of(uint32_t value)
@@ -39,15 +42,25 @@ static uint32_t address_cell(const struct connection *connection)
 
 static void count(const struct connection *connections, struct tally *ret_tally)
 {
-    *ret_tally = (struct tally){{0}, {0}};
+    *ret_tally = (struct tally){.n = 0};
     for (size_t i = 0; i < GUARD_CONNECTIONS_MAX; i++) {
         const struct connection *connection = &connections[i];
         if (connection->fd == 0)
             continue;
+        ret_tally->n++;
+        ret_tally->n_good += connection->standing == STANDING_GOOD;
         ret_tally->addresses[address_cell(connection)]++;
         if (connection->owner != GUARD_NOBODY)
             ret_tally->owners[cell_of(connection->owner)]++;
     }
+}
+
+/* Whoever has one right can have any number of keys, so good standing must not hold all places. */
+static bool is_good(const struct connection *connection, const struct tally *tally)
+{
+    return connection->standing == STANDING_GOOD &&
+           tally->owners[cell_of(connection->owner)] <= GUARD_GOOD_OF_ONE_MAX &&
+           tally->n_good <= tally->n - tally->n / OPEN_PART;
 }
 
 enum claim { CLAIM_NONE, CLAIM_LATE, CLAIM_OPEN, CLAIM_GOOD };
@@ -73,7 +86,7 @@ static struct entitlement entitlement_of(const struct connection *connection,
         it.claim = CLAIM_NONE;
     else if (!connection->was_heard && now_ms >= connection->accepted_ms + SILENT_MS)
         it.claim = CLAIM_LATE;
-    else if (connection->standing == STANDING_GOOD && it.of_owner <= GUARD_GOOD_OF_ONE_MAX)
+    else if (is_good(connection, tally))
         it.claim = CLAIM_GOOD;
     return it;
 }
@@ -106,5 +119,5 @@ struct connection *connection_least_entitled(struct connection *connections, uin
             of_least = it;
         }
     }
-    return of_least.claim == CLAIM_GOOD ? NULL : least;
+    return least;
 }

@@ -1,9 +1,8 @@
 #include "common/platform/net/zap.h"
 
 #include <errno.h>
-#include <pthread.h>
-#include <signal.h>
 
+#include "common/platform/os/thread.h"
 #include "common/pure/base/hash.h"
 #include "common/pure/base/must.h"
 
@@ -212,17 +211,6 @@ static void *serve(void *argument)
     }
 }
 
-/* Signals are the main thread's. */
-static void start_thread(struct zap *zap)
-{
-    sigset_t all;
-    sigset_t before;
-    sigfillset(&all);
-    MUST(pthread_sigmask(SIG_SETMASK, &all, &before) == 0);
-    MUST(pthread_create(&zap->thread, NULL, serve, zap) == 0);
-    MUST(pthread_sigmask(SIG_SETMASK, &before, NULL) == 0);
-}
-
 static void close_sockets(struct zap *zap)
 {
     void **sockets[] = {&zap->handler, &zap->control_in, &zap->control_out};
@@ -259,7 +247,7 @@ enum apm_err zap_new(void *context, struct zap **ret_zap)
         return err;
     }
     MUST(pthread_mutex_init(&zap->mutex, NULL) == 0);
-    start_thread(zap);
+    MUST(thread_start(&zap->thread, serve, zap));
     *ret_zap = zap;
     return APM_OK;
 }

@@ -1,7 +1,5 @@
 #include "common/platform/os/blocking_call.h"
 
-#include <pthread.h>
-#include <signal.h>
 #include <stdatomic.h>
 #include <stdint.h>
 #include <stdlib.h>
@@ -9,6 +7,7 @@
 #include <unistd.h>
 
 #include "common/platform/os/mem.h"
+#include "common/platform/os/thread.h"
 #include "common/pure/base/must.h"
 
 struct blocking_call {
@@ -41,20 +40,14 @@ static void *thread_main(void *argument)
     return NULL;
 }
 
-/* Signals are the main thread's. */
 static bool start_thread(struct blocking_call *call)
 {
-    sigset_t all;
-    sigset_t before;
     pthread_t thread;
 
-    sigfillset(&all);
-    MUST(pthread_sigmask(SIG_SETMASK, &all, &before) == 0);
-    bool is_started = pthread_create(&thread, NULL, thread_main, call) == 0;
-    MUST(pthread_sigmask(SIG_SETMASK, &before, NULL) == 0);
-    if (is_started)
-        MUST(pthread_detach(thread) == 0);
-    return is_started;
+    if (!thread_start(&thread, thread_main, call))
+        return false;
+    MUST(pthread_detach(thread) == 0);
+    return true;
 }
 
 struct blocking_call *blocking_call_start(void (*run)(void *work), void (*release)(void *work),

@@ -15,7 +15,8 @@ uint64_t clock_mono_us(void);
 /* Monotonic, and goes on while the machine is suspended. */
 uint64_t clock_boot_ms(void);
 
-/* Milliseconds since 1970-01-01 UTC. */
+/* Since 1970-01-01 UTC. */
 uint64_t clock_wall_ms(void);
+uint64_t clock_wall_us(void);
 
 #endif

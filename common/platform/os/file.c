@@ -1,4 +1,5 @@
 #include "common/platform/os/file.h"
+#include "common/platform/os/draft_file.h"
 #include "common/platform/os/explain.h"
 #include "common/platform/os/mem.h"
 
@@ -70,19 +71,6 @@ static enum apm_err write_all(int fd, struct span content)
     return fsync(fd) == 0 ? APM_OK : file_err(errno);
 }
 
-static enum apm_err write_new(const char *path, struct span content)
-{
-    int fd = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC | O_NOFOLLOW, 0600);
-    if (fd < 0) {
-        return file_err(errno);
-    }
-    enum apm_err err = write_all(fd, content);
-    if (close(fd) != 0 && err == APM_OK) {
-        err = file_err(errno);
-    }
-    return err;
-}
-
 /* A rename or link is durable when its directory is. */
 static enum apm_err sync_dir_of(const char *path)
 {
@@ -112,14 +100,20 @@ static enum apm_err put_in_place(const char *from, const char *path, bool may_re
 static enum apm_err write_atomically(const char *path, struct span content, bool may_replace)
 {
     char *temporary = mem_printf("%s.tmp", path);
-    (void)unlink(temporary); /* a crash may have left one */
-    enum apm_err err = write_new(temporary, content);
+    int fd = -1;
+    enum apm_err err = draft_file_open(temporary, 0600, DRAFT_FILE_PATIENCE_MS, &fd);
+    if (err != APM_OK) {
+        free(temporary);
+        return err;
+    }
+    err = write_all(fd, content);
     if (err == APM_OK) {
         err = put_in_place(temporary, path, may_replace);
     }
     if (err != APM_OK) {
         (void)unlink(temporary);
     }
+    close(fd); /* synced, or of no use */
     free(temporary);
     return err != APM_OK ? err : sync_dir_of(path);
 }

@@ -21,9 +21,9 @@
 
 struct loop;
 
-/* `revents`: POLLIN, POLLOUT, POLLERR as poll(2); for ZeroMQ sockets POLLIN and
- * POLLOUT; 0 when called again because it said there was more. POLLERR comes whether
- * asked for or not, and again each turn until the descriptor is removed. */
+/* `revents`: POLLIN, POLLOUT, POLLERR as poll(2); for ZeroMQ sockets POLLIN; 0 when called
+ * again because it said there was more. POLLERR comes whether asked for or not, and again
+ * each turn until the descriptor is removed. */
 struct loop_fn {
     bool (*call)(void *arg, short revents);
     void *arg;
@@ -50,7 +50,10 @@ void loop_add_fd(struct loop *loop, int fd, short events, struct loop_fn fn);
 void loop_set_events(struct loop *loop, int fd, short events);
 void loop_remove_fd(struct loop *loop, int fd);
 
-void loop_add_socket(struct loop *loop, void *socket, short events, struct loop_fn fn);
+/* `fn` is called while messages wait. The socket's descriptor tells of changes only, and who
+ * sends on the socket may take that news off it unseen. So whoever uses it outside `fn` sets
+ * *is_used, which lives as long as the source; the loop clears it. */
+void loop_add_socket(struct loop *loop, void *socket, bool *is_used, struct loop_fn fn);
 void loop_remove_socket(struct loop *loop, void *socket);
 
 void loop_add_hook(struct loop *loop, struct loop_hook hook);

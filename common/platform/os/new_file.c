@@ -4,9 +4,11 @@
 #include <fcntl.h>
 #include <limits.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "common/platform/os/draft_file.h"
 #include "common/platform/os/explain.h"
 
 static int write_all(int fd, struct span bytes)
@@ -87,15 +89,35 @@ enum apm_err new_file_replace(const char *path, struct span bytes, int mode)
     if (size < 0 || (size_t)size >= sizeof(next))
         return APM_ERR_TOO_LARGE;
 
-    new_file_undo(next); /* of an attempt that was interrupted */
-    enum apm_err err = new_file_write(next, bytes, mode);
-    if (err != APM_OK)
+    int fd = -1, folder = open_folder_of(path);
+    if (folder < 0)
+        return err_of_errno(errno);
+    enum apm_err err = draft_file_open(next, mode, DRAFT_FILE_PATIENCE_MS, &fd);
+    if (err != APM_OK) {
+        close(folder);
         return err;
-    if (rename(next, path) == 0)
-        return APM_OK;
-    err = err_of_errno(errno);
-    new_file_undo(next);
-    return err;
+    }
+
+    int error = fill(fd, folder, bytes, mode);
+    if (error == 0 && rename(next, path) != 0)
+        error = errno;
+    if (error != 0)
+        new_file_undo(next);
+    close(fd); /* synced, or of no use */
+    close(folder);
+    return error == 0 ? APM_OK : err_of_errno(error);
+}
+
+enum apm_err new_file_target(const char *path, char *ret_target)
+{
+    struct stat info;
+    if (lstat(path, &info) != 0 && errno == ENOENT) {
+        int size = snprintf(ret_target, PATH_MAX, "%s", path);
+        return size < PATH_MAX ? APM_OK : APM_ERR_TOO_LARGE;
+    }
+    if (realpath(path, ret_target) == NULL || stat(ret_target, &info) != 0)
+        return err_of_errno(errno);
+    return S_ISREG(info.st_mode) ? APM_OK : APM_ERR_BAD_INPUT;
 }
 
 enum apm_err new_file_move(const char *from, const char *to)

@@ -29,6 +29,7 @@ struct ticket {
 struct admin {
     struct admin_config config;
     void *socket;
+    bool is_socket_used; /* for the loop */
     char path[ADMIN_PATH_MAX + 1];
     struct ticket tickets[ADMIN_TICKETS_MAX];
     uint64_t last_ticket;
@@ -68,11 +69,9 @@ bool admin_send(struct admin *admin, struct span to, struct span frame)
 {
     /* The socket is ROUTER_MANDATORY: a client that is gone or full fails here, with
      * its first part, and the second is never left over. */
-    int sent = zmq_send(admin->socket, to.data, to.size, ZMQ_DONTWAIT | ZMQ_SNDMORE);
-    if (sent < 0) {
-        return false;
-    }
-    return zmq_send(admin->socket, frame.data, frame.size, ZMQ_DONTWAIT) >= 0;
+    admin->is_socket_used = true;
+    return zmq_send(admin->socket, to.data, to.size, ZMQ_DONTWAIT | ZMQ_SNDMORE) >= 0 &&
+           zmq_send(admin->socket, frame.data, frame.size, ZMQ_DONTWAIT) >= 0;
 }
 
 /* False when the answer is no message: not UTF-8, or over its limit. */
@@ -367,7 +366,8 @@ enum apm_err admin_start(const struct admin_config *config, struct admin **ret_a
         free(admin);
         return err;
     }
-    loop_add_socket(config->loop, admin->socket, POLLIN, (struct loop_fn){on_readable, admin});
+    loop_add_socket(config->loop, admin->socket, &admin->is_socket_used,
+                    (struct loop_fn){on_readable, admin});
     loop_add_hook(config->loop, (struct loop_hook){turn, deadline_ms, admin});
     *ret_admin = admin;
     return APM_OK;
@@ -382,6 +382,7 @@ void admin_keep_path(struct admin *admin)
     (void)snprintf(endpoint, sizeof(endpoint), "ipc://%s", admin->path);
     (void)zmq_unbind(admin->socket, endpoint);
     enum apm_err err = bind_socket(admin);
+    admin->is_socket_used = true; /* questions may have come meanwhile */
     LOG_WARN("socket_was_removed", F_STR("path", admin->path), F_STR("done", "bound again"),
              F_ERR(err));
 }

@@ -21,6 +21,7 @@ struct asked {
 
 struct observation_client {
     void *socket;
+    bool is_socket_used; /* for the loop */
     struct loop *loop;
     struct observation_client_events events;
     uint64_t last_number;
@@ -168,6 +169,7 @@ static uint64_t send(struct observation_client *observe, enum wire_id id, const 
 
     /* Without a connection this fails at once (ZMQ_IMMEDIATE): nothing waits in a queue
      * that its writer has given up. */
+    observe->is_socket_used = true;
     if (size == 0 || zmq_send(observe->socket, observe->out, size, ZMQ_DONTWAIT) < 0)
         return 0;
     *asked = (struct asked){++observe->last_number, clock_mono_ms() + OBSERVATION_CLIENT_TIMEOUT_MS,
@@ -232,7 +234,8 @@ struct observation_client *observation_client_new(void *zmq, struct loop *loop, 
     MUST(admin_path(run_dir, "apm2-anti-entropy", path) == APM_OK);
     (void)snprintf(endpoint, sizeof(endpoint), "ipc://%s", path);
     MUST(zmq_connect(observe->socket, endpoint) == 0);
-    loop_add_socket(loop, observe->socket, ZMQ_POLLIN, (struct loop_fn){on_readable, observe});
+    loop_add_socket(loop, observe->socket, &observe->is_socket_used,
+                    (struct loop_fn){on_readable, observe});
     loop_add_hook(loop, (struct loop_hook){turn, deadline_ms, observe});
     return observe;
 }

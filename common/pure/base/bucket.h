@@ -47,4 +47,11 @@ static inline bool bucket_take(struct bucket *bucket, uint64_t n, uint64_t now_u
     return true;
 }
 
+/* For costs that are known only afterwards, so that they cannot be refused: the time at which all
+ * is paid off, with this cost. Time that passed without debt earns nothing. */
+static inline uint64_t bucket_paid_at_us(uint64_t paid_us, uint64_t cost_us, uint64_t now_us)
+{
+    return (paid_us > now_us ? paid_us : now_us) + cost_us;
+}
+
 #endif

@@ -15,27 +15,46 @@ struct hash hash_bytes(struct span bytes)
     return hash;
 }
 
-static void absorb(crypto_generichash_blake2b_state *state, const void *data, size_t size)
+_Static_assert(sizeof(struct hashing) >= sizeof(crypto_generichash_blake2b_state) &&
+                   _Alignof(struct hashing) >= _Alignof(crypto_generichash_blake2b_state),
+               "libsodium's state fits");
+
+static crypto_generichash_blake2b_state *state_of(struct hashing *hashing)
 {
-    int failed = crypto_generichash_blake2b_update(state, data, size);
+    return (crypto_generichash_blake2b_state *)(void *)hashing;
+}
+
+void hashing_add(struct hashing *hashing, struct span part)
+{
+    int failed = crypto_generichash_blake2b_update(state_of(hashing), part.data, part.size);
     MUST(failed == 0);
+}
+
+void hashing_start(struct hashing *hashing, const char *tag)
+{
+    int failed = crypto_generichash_blake2b_init(state_of(hashing), NULL, 0, sizeof(struct hash));
+    MUST(failed == 0);
+
+    /* The string's own final zero separates the tag from what follows. */
+    hashing_add(hashing, span_of(tag, strlen(tag) + 1));
+}
+
+struct hash hashing_end(struct hashing *hashing)
+{
+    struct hash hash;
+    int failed = crypto_generichash_blake2b_final(state_of(hashing), hash.b, sizeof(hash.b));
+    MUST(failed == 0);
+    return hash;
 }
 
 struct hash hash_tagged(const char *tag, const struct span *parts, size_t n_parts)
 {
-    crypto_generichash_blake2b_state state;
-    int failed = crypto_generichash_blake2b_init(&state, NULL, 0, sizeof(struct hash));
-    MUST(failed == 0);
+    UNCLEARED struct hashing hashing;
 
-    /* The string's own final zero separates the tag from what follows. */
-    absorb(&state, tag, strlen(tag) + 1);
+    hashing_start(&hashing, tag);
     for (size_t i = 0; i < n_parts; i++)
-        absorb(&state, parts[i].data, parts[i].size);
-
-    struct hash hash;
-    failed = crypto_generichash_blake2b_final(&state, hash.b, sizeof(hash.b));
-    MUST(failed == 0);
-    return hash;
+        hashing_add(&hashing, parts[i]);
+    return hashing_end(&hashing);
 }
 
 void hex_encode(const void *bytes, size_t size, char *out)

@@ -17,6 +17,14 @@ struct hash hash_bytes(struct span bytes);
  * must be of fixed length or self-delimiting. */
 struct hash hash_tagged(const char *tag, const struct span *parts, size_t n_parts);
 
+/* The same of parts that come one by one. */
+struct hashing {
+    _Alignas(64) uint8_t opaque[384];
+};
+void hashing_start(struct hashing *hashing, const char *tag);
+void hashing_add(struct hashing *hashing, struct span part);
+struct hash hashing_end(struct hashing *hashing);
+
 /* Lower-case hex; out has room for 2 * size + 1. */
 void hex_encode(const void *bytes, size_t size, char *out);
 /* False unless text is exactly 2 * size hex digits. */

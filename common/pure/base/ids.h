@@ -13,6 +13,10 @@
 
 #define N_ELEMENTS(array) (sizeof(array) / sizeof((array)[0]))
 
+/* For a large buffer of which little is used, and nothing read before it is written. The compiler
+ * clears all others when a function begins. */
+#define UNCLEARED __attribute__((uninitialized))
+
 struct hash { /* BLAKE2b-256 */
     uint8_t b[32];
 };

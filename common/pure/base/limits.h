@@ -81,6 +81,8 @@
 
 /* Blocks one range answer carries; their bytes are bounded by FRAME_BYTES_MAX. */
 #define RANGE_BLOCKS_MAX 256u
+/* Bytes of blocks to read for one answer: a frame, less what wraps them. */
+#define RANGE_ANSWER_READ_MAX (FRAME_BYTES_MAX - 512u * KIB)
 
 /* The data plane. A chunk holds the records up to one signed head at least, so a head is
  * signed before its records exceed CHUNK_BYTES_MAX. */
@@ -96,8 +98,9 @@
 /* Comparing ledgers: heights in one question, the records of one block, one of them, and the proof
  * of a head. */
 #define LEDGER_POINTS_MAX 16u
-#define LEDGER_LEAVES_MAX (128u * KIB)
-#define LEDGER_ENTRY_BYTES_MAX (2u * EVENT_BYTES_MAX + KIB)
+#define LEDGER_RECORDS_MAX (128u * KIB)
+#define LEDGER_RECORD_BYTES 39u
+#define LEDGER_ENTRY_BYTES_MAX (BUNDLE_BYTES_MAX + KIB)
 #define LEDGER_PROOF_BYTES_MAX (12u * KIB)
 
 #endif

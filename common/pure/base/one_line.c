@@ -1,7 +1,7 @@
 #include "common/pure/base/one_line.h"
 
-#include <stdbool.h>
 #include <stdint.h>
+#include <string.h>
 
 /* U+0080 to U+009F are control characters, too: one of them begins a terminal's commands. */
 static size_t control_size(const uint8_t *at)
@@ -33,4 +33,13 @@ void one_line(const char *text, char *ret_line, size_t capacity)
             ret_line[used++] = (char)*at++;
     }
     ret_line[used] = 0;
+}
+
+void one_line_mask(char *text, bool keeps_lines)
+{
+    for (char *at = text; *at != 0; at++) {
+        bool is_kept = *at == ' ' || (keeps_lines && (*at == '\n' || *at == '\t'));
+        if (!is_kept)
+            memset(at, '?', control_size((const uint8_t *)at));
+    }
 }

@@ -7,9 +7,14 @@
 #ifndef APM2_ONE_LINE_H
 #define APM2_ONE_LINE_H
 
+#include <stdbool.h>
 #include <stddef.h>
 
 /* Cut to fit; capacity counts the final 0. */
 void one_line(const char *text, char *ret_line, size_t capacity);
+
+/* For text whose spacing matters: each byte of a control character becomes '?', so that a terminal
+ * shows it and obeys nothing in it. `keeps_lines`: but for line ends and tabs. */
+void one_line_mask(char *text, bool keeps_lines);
 
 #endif

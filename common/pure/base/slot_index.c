@@ -11,7 +11,7 @@ _Static_assert(sizeof(struct slot_seed) == crypto_shorthash_KEYBYTES, "the hash'
 
 void slot_index_init(struct slot_index *index, const struct slot_index_config *config)
 {
-    MUST(config->slots_max > 0 && config->slots_max < SLOT_NONE / 2);
+    MUST(config->slots_max > 0 && config->slots_max < SLOT_NONE / 2 / SLOT_INDEX_BUCKETS_PER_SLOT);
     *index = (struct slot_index){.config = *config, .n_buckets = 1};
 }
 
@@ -22,34 +22,58 @@ static const void *key_of(const struct slot_index *index, uint32_t slot)
 
 static uint32_t *next_of(const struct slot_index *index, uint32_t slot)
 {
-    return &index->config.links[(size_t)index->config.slots_max + slot];
+    size_t n_buckets_max = (size_t)index->config.slots_max * SLOT_INDEX_BUCKETS_PER_SLOT;
+
+    return &index->config.links[n_buckets_max + (size_t)slot * 2];
 }
 
-static uint32_t bucket_of(const struct slot_index *index, const void *key)
+/* Beside its link. A key is far away in memory, so it is read only when its hash is right. */
+static uint32_t *hash_at(const struct slot_index *index, uint32_t slot)
+{
+    return next_of(index, slot) + 1;
+}
+
+static uint32_t hash_of(const struct slot_index *index, const void *key)
 {
     uint8_t hash[crypto_shorthash_BYTES];
     uint32_t word;
 
     (void)crypto_shorthash(hash, key, index->config.key_size, index->config.seed.bytes);
     memcpy(&word, hash, sizeof(word));
-    uint32_t bucket = word & index->mask;
+    return word;
+}
+
+static uint32_t bucket_of(const struct slot_index *index, uint32_t hash)
+{
+    uint32_t bucket = hash & index->mask;
     return bucket < index->n_buckets ? bucket : bucket & index->mask >> 1;
 }
 
 /* The link that leads to the key's slot, or the END of its chain. */
-static uint32_t *link_to(const struct slot_index *index, const void *key)
+static uint32_t *link_to(const struct slot_index *index, const void *key, uint32_t hash)
 {
-    uint32_t *link = &index->config.links[bucket_of(index, key)];
+    uint32_t *link = &index->config.links[bucket_of(index, hash)];
 
-    while (*link != END && memcmp(key_of(index, *link - 1), key, index->config.key_size) != 0)
+    while (*link != END && (*hash_at(index, *link - 1) != hash ||
+                            memcmp(key_of(index, *link - 1), key, index->config.key_size) != 0))
         link = next_of(index, *link - 1);
     return link;
 }
 
 uint32_t slot_index_find(const struct slot_index *index, const void *key)
 {
-    uint32_t link = *link_to(index, key);
+    uint32_t link = *link_to(index, key, hash_of(index, key));
     return link == END ? SLOT_NONE : link - 1;
+}
+
+void slot_index_prefetch_key(const struct slot_index *index, const void *key)
+{
+    __builtin_prefetch(&index->config.links[bucket_of(index, hash_of(index, key))]);
+}
+
+void slot_index_prefetch_slot(const struct slot_index *index, uint32_t slot)
+{
+    __builtin_prefetch(&index->config.links[bucket_of(index, *hash_at(index, slot))]);
 }
 
 /* One bucket more: it takes its part of the chain that stood for both until now. */
@@ -63,7 +87,7 @@ static void add_bucket(struct slot_index *index)
     uint32_t *end = &index->config.links[added];
     while (*link != END) {
         uint32_t slot = *link - 1;
-        if (bucket_of(index, key_of(index, slot)) != added) {
+        if (bucket_of(index, *hash_at(index, slot)) != added) {
             link = next_of(index, slot);
             continue;
         }
@@ -77,11 +101,13 @@ static void add_bucket(struct slot_index *index)
 void slot_index_insert(struct slot_index *index, uint32_t slot)
 {
     MUST(slot < index->config.slots_max && index->n < index->config.slots_max);
-    if (index->n == index->n_buckets)
+    while (index->n_buckets < (index->n + 1) * SLOT_INDEX_BUCKETS_PER_SLOT)
         add_bucket(index);
 
-    uint32_t *link = link_to(index, key_of(index, slot));
+    uint32_t hash = hash_of(index, key_of(index, slot));
+    uint32_t *link = link_to(index, key_of(index, slot), hash);
     MUST(*link == END);
+    *hash_at(index, slot) = hash;
     *link = slot + 1;
     *next_of(index, slot) = END;
     index->n++;
@@ -89,9 +115,12 @@ void slot_index_insert(struct slot_index *index, uint32_t slot)
 
 void slot_index_remove(struct slot_index *index, uint32_t slot)
 {
-    uint32_t *link = link_to(index, key_of(index, slot));
+    uint32_t *link = &index->config.links[bucket_of(index, *hash_at(index, slot))];
 
-    MUST(*link == slot + 1);
+    while (*link != slot + 1) {
+        MUST(*link != END);
+        link = next_of(index, *link - 1);
+    }
     *link = *next_of(index, slot);
     index->n--;
 }

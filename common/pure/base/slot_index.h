@@ -14,6 +14,8 @@
 #include "common/pure/base/ids.h"
 
 #define SLOT_NONE UINT32_MAX
+/* Most buckets are then empty, and a search for a new key reads nothing else from memory. */
+#define SLOT_INDEX_BUCKETS_PER_SLOT 4u
 
 /* Random, one per process: never the same on two nodes, never part of any state. */
 struct slot_seed {
@@ -32,14 +34,14 @@ struct slot_index_config {
 struct slot_index {
     struct slot_index_config config;
     uint32_t n;         /* slots that can be found */
-    uint32_t n_buckets; /* the highest n so far, at least 1 */
+    uint32_t n_buckets; /* for the highest n so far, at least 1 */
     uint32_t mask;      /* the lowest 2^k - 1 that covers them */
 };
 
-/* How many links an index of so many slots wants: bucket heads, and a next per slot. */
+/* How many links an index of so many slots wants: buckets, a next and a hash per slot. */
 static inline size_t slot_index_links(uint32_t slots_max)
 {
-    return (size_t)slots_max * 2;
+    return (size_t)slots_max * (SLOT_INDEX_BUCKETS_PER_SLOT + 2);
 }
 
 void slot_index_init(struct slot_index *index, const struct slot_index_config *config);
@@ -47,10 +49,15 @@ void slot_index_init(struct slot_index *index, const struct slot_index_config *c
 /* SLOT_NONE: no slot has this key. */
 uint32_t slot_index_find(const struct slot_index *index, const void *key);
 
+/* Hints that change nothing: the bucket that will be needed soon is fetched from memory while the
+ * caller does other work. One is for a key to find or insert, one for a slot to remove. */
+void slot_index_prefetch_key(const struct slot_index *index, const void *key);
+void slot_index_prefetch_slot(const struct slot_index *index, uint32_t slot);
+
 /* The slot's key must be in place, and no other slot with the same key in the index (MUST). */
 void slot_index_insert(struct slot_index *index, uint32_t slot);
 
-/* The slot must be in the index (MUST), its key still in place. */
+/* The slot must be in the index (MUST). Its key is not read. */
 void slot_index_remove(struct slot_index *index, uint32_t slot);
 
 #endif

@@ -28,8 +28,28 @@ size_t utf8_sequence_size(struct span text)
     return size;
 }
 
+/* Nearly all text is. The last word may overlap the one before it. */
+static bool is_ascii(struct span text)
+{
+    uint64_t bits = 0, word;
+
+    if (text.size < sizeof(word)) {
+        for (size_t i = 0; i < text.size; i++)
+            bits |= text.data[i];
+        return bits < 0x80;
+    }
+    memcpy(&bits, text.data + text.size - sizeof(bits), sizeof(bits));
+    for (size_t i = 0; i + sizeof(word) < text.size; i += sizeof(word)) {
+        memcpy(&word, text.data + i, sizeof(word));
+        bits |= word;
+    }
+    return (bits & UINT64_C(0x8080808080808080)) == 0;
+}
+
 bool utf8_is_valid(struct span text)
 {
+    if (is_ascii(text))
+        return true;
     while (text.size > 0) {
         size_t size = utf8_sequence_size(text);
         if (size == 0)

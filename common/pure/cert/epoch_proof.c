@@ -57,6 +57,7 @@ void epoch_proof_copy(struct epoch_proof *to, const struct epoch_proof *from)
     memcpy(to->next.list, from->next.list, from->next.n * sizeof(from->next.list[0]));
     to->next.t0 = from->next.t0;
     to->next.rules = from->next.rules;
+    to->next.newcomer = from->next.newcomer;
     if (from->kind == EPOCH_PROOF_RECOVERY) {
         to->recovery = from->recovery;
         return;

@@ -26,9 +26,12 @@ struct members {
     struct member list[VALIDATORS_MAX]; /* by card id, bytewise */
     struct t0_set t0;                   /* from now on; n = 0: as before */
     uint64_t rules;                     /* of blocks, likewise (EPOCH 8); 0: as before */
+    uint32_t newcomer; /* its place + 1: who is new, by key or record, leads last (MODEL 3); 0:
+                        * nobody is */
 };
 
-/* At least one, and no card, key or instance twice. The same goes for T0, if it changes. */
+/* At least one, no card, key or instance twice, and no newcomer who is not there. The same goes for
+ * T0, if it changes. */
 bool members_are_valid(const struct members *members);
 /* The place of this key and instance, n if they are not pinned. */
 uint32_t members_pin(const struct members *members, const struct key *key,

@@ -65,6 +65,7 @@ static size_t encode_plain(const struct epoch_proof *proof, uint8_t *out, size_t
         .path = {.items = items},
         .members = span_of(proof->next.list, proof->next.n * sizeof(proof->next.list[0])),
         .rules = proof->next.rules,
+        .newcomer = proof->next.newcomer,
     };
 
     if (proof->kind == EPOCH_PROOF_NONE || proof->n_path > EPOCH_PATH_MAX)
@@ -143,7 +144,7 @@ enum cert_verdict epoch_proof_decode(struct span whole, struct epoch_proof *ret_
 
     ret_proof->n_path = 0; /* a recovery has none */
     if (wire_decode_as(WIRE_epoch_proof, bytes, &record) != WIRE_OK || record.members.size == 0 ||
-        record.members.size % MEMBER_BYTES != 0)
+        record.members.size % MEMBER_BYTES != 0 || record.newcomer > VALIDATORS_MAX)
         return CERT_MALFORMED;
     if (record.kind == EPOCH_PROOF_COMMIT) {
         if (!commit_decode(&record, ret_proof))
@@ -156,5 +157,6 @@ enum cert_verdict epoch_proof_decode(struct span whole, struct epoch_proof *ret_
     ret_proof->next.n = (uint32_t)(record.members.size / MEMBER_BYTES);
     memcpy(ret_proof->next.list, record.members.data, record.members.size);
     ret_proof->next.rules = record.rules;
+    ret_proof->next.newcomer = (uint32_t)record.newcomer;
     return CERT_OK;
 }

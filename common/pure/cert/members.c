@@ -25,7 +25,7 @@ bool t0_is_valid(const struct t0_set *t0)
 
 bool members_are_valid(const struct members *members)
 {
-    if (members->n == 0 || members->n > VALIDATORS_MAX ||
+    if (members->n == 0 || members->n > VALIDATORS_MAX || members->newcomer > members->n ||
         (members->t0.n > 0 && !t0_is_valid(&members->t0)))
         return false;
     for (uint32_t i = 0; i < members->n; i++)
@@ -57,12 +57,13 @@ static struct hash digest_of_list(const struct members *members)
 struct hash members_digest(const struct members *members)
 {
     const struct hash list = digest_of_list(members);
-    uint8_t rules[9];
-    struct writer writer = writer_of(rules, sizeof(rules));
+    uint8_t rest[2 * 9];
+    struct writer writer = writer_of(rest, sizeof(rest));
 
     writer_u64(&writer, members->rules);
-    const struct span both[] = {span_of(rules, writer.size), span_of(list.b, sizeof(list.b))};
-    return members->rules == 0 ? list : hash_tagged("apm2/set-and-rules/1", both, N_ELEMENTS(both));
+    writer_u64(&writer, members->newcomer);
+    const struct span both[] = {span_of(rest, writer.size), span_of(list.b, sizeof(list.b))};
+    return hash_tagged("apm2/set-and-rules/1", both, N_ELEMENTS(both));
 }
 
 struct hash t0_digest(const struct t0_set *t0)
@@ -87,7 +88,8 @@ void epoch_proof_set(const struct validator_set *before, const struct epoch_proo
     ret_set->epoch = epoch_proof_epoch(proof);
     ret_set->root = epoch_proof_root(proof);
     ret_set->n = proof->next.n;
-    ret_set->offset = schedule_offset(&ret_set->root, ret_set->n);
+    ret_set->offset = proof->next.newcomer > 0 ? proof->next.newcomer - 1
+                                               : schedule_offset(&ret_set->root, ret_set->n);
     for (uint32_t i = 0; i < ret_set->n; i++)
         ret_set->keys[i] = proof->next.list[i].key;
     if (proof->next.t0.n > 0)

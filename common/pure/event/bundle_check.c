@@ -7,6 +7,9 @@
 #include "common/pure/event/event.h"
 #include "common/pure/event/rotation.h"
 
+/* Hardly more work than the rest of a bundle's check. */
+#define PROOFS_AT_ONCE 8u
+
 enum bundle_verdict bundle_check_limits(const struct bundle_view *bundle,
                                         const struct bundle_limits *limits)
 {
@@ -58,19 +61,20 @@ static bool has_caught_up(const struct payload_EpochChanged *asked, const struct
     return sig_check_ed25519(&asked->key, span_of(statement, size), &asked->signature);
 }
 
-static enum bundle_verdict check_event(const struct bundle_view *bundle, struct span bytes,
-                                       const struct hash *chain)
+/* EVENT_NONE also for what is no event. */
+static enum event_type type_of(struct span bytes, struct wire_event *ret_event)
 {
-    struct wire_event event;
-    union event_payload payload;
-    if (wire_decode_as(WIRE_event, bytes, &event) != WIRE_OK)
-        return BUNDLE_OK;
+    return wire_decode_as(WIRE_event, bytes, ret_event) == WIRE_OK ? event_type_of(ret_event->type)
+                                                                   : EVENT_NONE;
+}
 
-    enum event_type type = event_type_of(event.type);
+static enum bundle_verdict check_event(const struct bundle_view *bundle, enum event_type type,
+                                       struct span bytes, const struct hash *chain)
+{
+    union event_payload payload;
+
     /* A malformed payload proves nothing and changes nothing: execution rejects it. */
-    bool is_proof_inside = type == EVENT_KeyRotated || type == EVENT_EpochChanged;
-    if (type == EVENT_NONE || (!is_proof_inside && !approval_is_needed(type)) ||
-        event_payload_decode(type, event.payload, &payload).verdict != PAYLOAD_OK)
+    if (event_payload_decode(type, bytes, &payload).verdict != PAYLOAD_OK)
         return BUNDLE_OK;
     if (type == EVENT_KeyRotated)
         return is_proved(&payload.KeyRotated, &bundle->body.actor, chain) ? BUNDLE_OK
@@ -82,36 +86,63 @@ static enum bundle_verdict check_event(const struct bundle_view *bundle, struct 
 
 /* What changes the validators. Many of them in one bundle would cost a verifier seconds: each has
  * signatures inside. (KeyRotated may stand beside others, and its cost keeps it rare.) */
-static bool must_be_alone(struct span bytes)
+static bool must_be_alone(enum event_type type)
 {
-    struct wire_event event;
-    if (wire_decode_as(WIRE_event, bytes, &event) != WIRE_OK)
-        return false;
-
-    enum event_type type = event_type_of(event.type);
     return type != EVENT_NONE && (type == EVENT_EpochChanged || approval_is_needed(type));
+}
+
+bool event_has_proofs(enum event_type type)
+{
+    return type == EVENT_KeyRotated || must_be_alone(type);
 }
 
 static bool is_badly_mixed(const struct bundle_view *bundle)
 {
     size_t cursor = 0;
     struct span bytes;
+    struct wire_event event;
 
     while (bundle->events.n > 1 && blobs_next(&bundle->events, &cursor, &bytes)) {
-        if (must_be_alone(bytes))
+        if (must_be_alone(type_of(bytes, &event)))
             return true;
     }
     return false;
 }
 
-enum bundle_verdict bundle_check_proofs(const struct bundle_view *bundle, const struct hash *chain)
+bool bundle_check_part(const struct bundle_view *bundle, const struct hash *chain, size_t *at,
+                       enum bundle_verdict *ret_verdict)
 {
-    /* Before any signature is looked at. */
-    enum bundle_verdict verdict = is_badly_mixed(bundle) ? BUNDLE_NOT_ALONE : BUNDLE_OK;
-    size_t cursor = 0;
+    enum bundle_verdict verdict = BUNDLE_OK;
     struct span bytes;
 
-    while (verdict == BUNDLE_OK && blobs_next(&bundle->events, &cursor, &bytes))
-        verdict = check_event(bundle, bytes, chain);
+    if (!bundle->has_proofs) {
+        *ret_verdict = BUNDLE_OK;
+        return true;
+    }
+    if (*at == 0 && is_badly_mixed(bundle))
+        verdict = BUNDLE_NOT_ALONE; /* before any signature is looked at */
+    for (uint32_t n = 0; verdict == BUNDLE_OK && n < PROOFS_AT_ONCE;) {
+        struct wire_event event;
+        if (!blobs_next(&bundle->events, at, &bytes)) {
+            *ret_verdict = BUNDLE_OK;
+            return true;
+        }
+        enum event_type type = type_of(bytes, &event);
+        if (!event_has_proofs(type))
+            continue;
+        verdict = check_event(bundle, type, event.payload, chain);
+        n++;
+    }
+    *ret_verdict = verdict;
+    return verdict != BUNDLE_OK;
+}
+
+enum bundle_verdict bundle_check_proofs(const struct bundle_view *bundle, const struct hash *chain)
+{
+    enum bundle_verdict verdict;
+    size_t at = 0;
+
+    while (!bundle_check_part(bundle, chain, &at, &verdict))
+        continue;
     return verdict;
 }

@@ -5,21 +5,28 @@
 #define NEED_REQUIRED true
 #define NEED_OPTIONAL false
 #define FIELD_ROW(T, kind, field, min, max, need)                                                  \
-    {#field, EVENT_KIND_##kind, NEED_##need, min, max, offsetof(struct payload_##T, field)},
+    {#field,                                                                                       \
+     sizeof(#field) - 1,                                                                           \
+     EVENT_KIND_##kind,                                                                            \
+     NEED_##need,                                                                                  \
+     min,                                                                                          \
+     max,                                                                                          \
+     offsetof(struct payload_##T, field)},
 #define FIELD_TABLE(number, name, family, verb)                                                    \
     static const struct event_field fields_##name[] = {EVENT_FIELDS_##name(FIELD_ROW, name)};
 EVENTS_IMPLEMENTED(FIELD_TABLE)
 EVENTS_DERIVED(FIELD_TABLE)
 
-#define INFO_WITH(number, name, family, verb, status, fields, n_fields)                            \
-    [number] = {#name, #family, #verb, status, fields, n_fields},
+#define INFO_WITH(number, name, family, verb, status, fields, n_fields, size)                      \
+    [number] = {#name, #family, #verb, status, fields, n_fields, size},
 #define INFO_IMPLEMENTED(number, name, family, verb)                                               \
     INFO_WITH(number, name, family, verb, EVENT_IMPLEMENTED, fields_##name,                        \
-              N_ELEMENTS(fields_##name))
+              N_ELEMENTS(fields_##name), sizeof(struct payload_##name))
 #define INFO_DERIVED(number, name, family, verb)                                                   \
-    INFO_WITH(number, name, family, verb, EVENT_DERIVED, fields_##name, N_ELEMENTS(fields_##name))
+    INFO_WITH(number, name, family, verb, EVENT_DERIVED, fields_##name, N_ELEMENTS(fields_##name), \
+              sizeof(struct payload_##name))
 #define INFO_LATER(number, name, family, verb)                                                     \
-    INFO_WITH(number, name, family, verb, EVENT_LATER, NULL, 0)
+    INFO_WITH(number, name, family, verb, EVENT_LATER, NULL, 0, 0)
 
 static const struct event_info infos[EVENT_NONE] = {
     EVENTS_IMPLEMENTED(INFO_IMPLEMENTED) EVENTS_DERIVED(INFO_DERIVED) EVENTS_LATER(INFO_LATER)};

@@ -79,6 +79,7 @@ union event_payload {
 
 struct event_field {
     const char *name;
+    size_t name_size;
     enum event_kind kind;
     bool is_required;
     uint64_t min, max;
@@ -92,6 +93,7 @@ struct event_info {
     enum event_status status;
     const struct event_field *fields; /* NULL: payload not yet settled */
     uint32_t n_fields;
+    size_t payload_size; /* of struct payload_<Type> */
 };
 
 /* What a value of a kind of fixed size takes (key, hash, sig); 0 for the others. */
@@ -121,8 +123,8 @@ struct payload_fault {
 
 const char *payload_verdict_text(enum payload_verdict verdict);
 
-/* Reads the payload of a type that has fields. ret_payload is untouched unless
- * the verdict is PAYLOAD_OK. */
+/* Reads the payload of a type that has fields. It sets that type's member of ret_payload, and only
+ * if the verdict is PAYLOAD_OK. */
 struct payload_fault event_payload_decode(enum event_type type, struct span bytes,
                                           union event_payload *ret_payload);
 

@@ -1,5 +1,3 @@
-#include <sodium.h>
-
 #include "common/pure/base/must.h"
 #include "common/pure/event/event.h"
 
@@ -70,6 +68,13 @@ static bool is_list(const struct event_list *list, uint64_t min, uint64_t max)
     return true;
 }
 
+static bool is_zero(const void *value, size_t size)
+{
+    static const struct sig zero; /* no other kind of fixed size is longer */
+
+    return memcmp(value, &zero, size) == 0;
+}
+
 enum payload_verdict event_field_check(const struct event_field *field, const void *value)
 {
     bool is_good = false;
@@ -86,7 +91,7 @@ enum payload_verdict event_field_check(const struct event_field *field, const vo
     case EVENT_KIND_hash:
     case EVENT_KIND_sig:
         /* Zero means absent: no key and no hash is zero. */
-        is_good = !sodium_is_zero(value, event_kind_bytes(field->kind));
+        is_good = !is_zero(value, event_kind_bytes(field->kind));
         break;
     case EVENT_KIND_bytes:
         size = ((const struct span *)value)->size;
@@ -110,7 +115,7 @@ bool event_field_is_given(const struct event_field *field, const void *value)
     case EVENT_KIND_key:
     case EVENT_KIND_hash:
     case EVENT_KIND_sig:
-        return !sodium_is_zero(value, event_kind_bytes(field->kind));
+        return !is_zero(value, event_kind_bytes(field->kind));
     case EVENT_KIND_list:
         return ((const struct event_list *)value)->n > 0;
     }
@@ -198,7 +203,7 @@ static uint32_t field_index(const struct event_info *info, struct span name)
     uint32_t i = 0;
 
     while (i < info->n_fields &&
-           !span_eq(name, span_of(info->fields[i].name, strlen(info->fields[i].name))))
+           !span_eq(name, span_of(info->fields[i].name, info->fields[i].name_size)))
         i++;
     return i;
 }
@@ -245,9 +250,10 @@ struct payload_fault event_payload_decode(enum event_type type, struct span byte
                                           union event_payload *ret_payload)
 {
     struct decoding decoding = {reader_of(bytes), event_info(type), 0};
-    union event_payload payload = {0};
+    UNCLEARED union event_payload payload;
 
     MUST(decoding.info->fields != NULL);
+    memset(&payload, 0, decoding.info->payload_size);
     if (reader_peek(&decoding.reader) != READER_MAP)
         return fault(PAYLOAD_MALFORMED, "");
 
@@ -262,7 +268,7 @@ struct payload_fault event_payload_decode(enum event_type type, struct span byte
 
     struct payload_fault found = find_missing(&decoding);
     if (found.verdict == PAYLOAD_OK)
-        *ret_payload = payload;
+        memcpy(ret_payload, &payload, decoding.info->payload_size);
     return found;
 }
 
@@ -308,7 +314,7 @@ static struct writer write_payload(const struct event_info *info, const uint8_t 
         const void *value = payload + field->offset;
         if (!event_field_is_given(field, value))
             continue;
-        writer_str(&writer, span_of(field->name, strlen(field->name)));
+        writer_str(&writer, span_of(field->name, field->name_size));
         write_value(&writer, field->kind, value);
     }
     return writer;
@@ -326,7 +332,7 @@ size_t event_encode(const struct event_head *head, const union event_payload *pa
                     size_t capacity)
 {
     const struct event_info *info = event_info(head->type);
-    uint8_t bytes[EVENT_ENCODED_MAX];
+    UNCLEARED uint8_t bytes[EVENT_ENCODED_MAX];
     size_t size = event_payload_encode(head->type, payload, bytes, sizeof(bytes));
     if (size == 0)
         return 0;

@@ -9,7 +9,7 @@
 
 #include "common/pure/base/ids.h"
 
-/* `position` is that of the event in its bundle, from 0. */
+/* The bundle's id, the last two bytes of which are the event's position in it, from 0. */
 struct hash lease_id(const struct hash *bundle, uint64_t position);
 
 #endif

@@ -73,6 +73,20 @@ uint64_t feed_hlc_ms(uint64_t hlc)
 
 /* ---- heads ---- */
 
+void feed_keys_add(struct feed_keys *keys, const char *author, const struct key *key)
+{
+    struct feed_key added = {.key = *key};
+
+    MUST(strlen(author) < sizeof(added.author));
+    memcpy(added.author, author, strlen(author) + 1);
+    for (uint32_t i = 0; i < keys->n; i++)
+        if (memcmp(&keys->list[i], &added, sizeof(added)) == 0)
+            return;
+    if (keys->n == FEED_KEYS_MAX)
+        memmove(keys->list, keys->list + 1, --keys->n * sizeof(added));
+    keys->list[keys->n++] = added;
+}
+
 size_t feed_head_encode(const struct wire_feed_head *head, uint8_t out[FEED_HEAD_BYTES_MAX])
 {
     return wire_encode(WIRE_feed_head, head, out, FEED_HEAD_BYTES_MAX);
@@ -157,7 +171,7 @@ static bool is_record(const struct wire_feed_record *record)
 {
     return feed_text_is_valid(record->kind, ID_BYTES_MAX, false) &&
            feed_text_is_valid(record->key, OBSERVATION_KEY_BYTES_MAX, true) &&
-           record->hlc <= INT64_MAX;
+           record->hlc <= INT64_MAX && record->place <= INT64_MAX;
 }
 
 static bool is_of_feed(const struct wire_feed_record *record, const struct wire_feed_head *head)

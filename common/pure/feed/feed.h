@@ -58,6 +58,20 @@ uint64_t feed_hlc_ms(uint64_t hlc);
 
 /* ---- heads ---- */
 
+#define FEED_KEYS_MAX 512u
+
+/* The keys with which validators have signed heads, now or in an earlier epoch. Oldest first. */
+struct feed_keys {
+    uint32_t n;
+    struct feed_key {
+        char author[ID_BYTES_MAX + 1];
+        struct key key;
+    } list[FEED_KEYS_MAX];
+};
+
+/* Adds it unless it is there. The oldest makes room. */
+void feed_keys_add(struct feed_keys *keys, const char *author, const struct key *key);
+
 /* Tag, zero byte, chain id, hash of the head's bytes before its signature. */
 #define FEED_STATEMENT_BYTES 77u
 

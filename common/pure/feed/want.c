@@ -36,12 +36,13 @@ struct hash feed_digest(const struct feed_position *positions, uint32_t n)
 }
 
 /* How much of their feed is here. A forked feed counts as complete, so that no more of it is
- * requested. */
+ * requested, unless it was deleted here for damage. */
 static uint64_t size_here(struct feed_list mine, uint32_t at, const struct feed_position *their)
 {
     if (at == mine.n || feed_id_cmp(&mine.at[at].feed, &their->feed) != 0)
         return 0;
-    return mine.at[at].fork_at != 0 ? UINT64_MAX : mine.at[at].size;
+    const struct feed_position *here = &mine.at[at];
+    return here->fork_at != 0 && here->size >= here->fork_at ? UINT64_MAX : here->size;
 }
 
 uint32_t feed_want(struct feed_list mine, struct feed_list theirs, struct wire_feed_run *ret_runs,

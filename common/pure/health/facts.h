@@ -35,7 +35,9 @@ struct validator_facts {
     uint64_t vote_age_ms;  /* its last vote */
     uint64_t n_unvoted;    /* blocks committed since then, while it seemed to work */
     enum duty duty;
-    uint64_t hears; /* whom it said it hears, a bit each */
+    uint64_t hears;  /* whom it said it hears, a bit each */
+    bool is_ignored; /* this node was asked to remove it, and takes no votes from it */
+    bool is_double;  /* two machines speak with its key */
     bool is_clock_known;
     int64_t clock_ahead_ms; /* of this node's clock */
 };
@@ -55,7 +57,8 @@ enum seat {
     SEAT_VALIDATOR,
     SEAT_CANDIDATE, /* T0 approved it; it has to catch up */
     SEAT_OTHER_KEY, /* the validator of its name has another key */
-    SEAT_NONE,      /* it follows, and votes on nothing */
+    SEAT_REMOVED,   /* it was a validator, and the others went on without it */
+    SEAT_NONE,      /* T0 has not approved it, as far as it knows */
 };
 
 struct facts {
@@ -65,19 +68,25 @@ struct facts {
     uint32_t n;
     uint32_t self; /* not below n without a seat */
     enum seat seat;
+    uint64_t removed_height; /* of SEAT_REMOVED */
+    const char *elsewhere;   /* where the others look for this node; NULL: where it is */
     struct validator_facts validators[VALIDATORS_MAX];
     uint64_t silence_ms; /* a validator unheard for this long is away */
     uint64_t idle_ms;    /* and one without a new probe for this long does not work */
 
     const char *observing; /* this node: why it observes; NULL: it does not */
     const char *database;  /* this node: what is wrong with its database; NULL: nothing */
+    bool lacks_journal;    /* this node: its votes wait for the database */
     const char *full_disk; /* this node: a directory that it writes to, where no room is left */
     uint64_t height, tip_height;
     uint64_t other_recovery; /* T0 signed two for this epoch, and the node follows one; 0: no */
+    bool has_rival;          /* somebody follows a recovery that this cluster has left behind */
+    bool is_on_dead_branch;  /* the cluster went on without this node's last blocks */
 
     uint64_t n_waiting;      /* bundles */
     uint64_t waiting_ms;     /* the oldest of them */
     uint64_t committed_ms;   /* age of the last commit */
+    uint64_t lacking_ms;     /* a certified block is missing, and nobody has more; 0: none is */
     uint64_t stall_ms;       /* stall_timeout */
     uint64_t chain_ahead_ms; /* the last block's time, of this node's clock */
 

@@ -21,5 +21,8 @@ void reason_remedy_on(struct reason *reason, const struct facts *facts, enum rem
 
 /* verdict_validators.c: who works, and why the others do not. */
 void judge_validators(const struct facts *facts, struct verdict *verdict);
+/* True: nobody speaks with this node, and that is no failure of theirs: it can't judge the cluster.
+ */
+bool judge_outsider(const struct facts *facts, struct verdict *verdict);
 
 #endif

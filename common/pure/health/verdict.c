@@ -24,6 +24,9 @@
 /* A node may lack as many blocks as its peers may have in flight. */
 #define BEHIND_BLOCKS CHAIN_WINDOW
 
+/* Others may still bring a block. */
+#define LACKING_MS 10000u
+
 static const char *const words[] = {
     WORD(HEALTHY) = "healthy",
     WORD(DEGRADED) = "degraded",
@@ -117,13 +120,33 @@ static void judge_waiting(const struct facts *facts, struct verdict *verdict)
                facts, "consensus why");
 }
 
+/* As after a restore of all databases. */
+static void judge_lost_block(const struct facts *facts, struct verdict *verdict)
+{
+    if (facts->lacking_ms > LACKING_MS)
+        reason_type(reason_add(verdict, LEVEL_CRITICAL,
+                               "%s lacks the newest certified block, and nobody has brought it for "
+                               "%" PRIu64 " s: nothing can be decided without it",
+                               facts->validators[facts->self].id, facts->lacking_ms / 1000),
+                    "apm2 consensus validators  # start who is away; if nobody has it: "
+                    "apm2 consensus recover");
+}
+
 static void judge_seat(const struct facts *facts, struct verdict *verdict)
 {
     const char *self = facts->validators[facts->self].id;
 
+    if (facts->elsewhere != NULL)
+        reason_ask(reason_add(verdict, LEVEL_DEGRADED,
+                              "the others look for %s at %s: another machine uses its key, or its "
+                              "card is an old copy",
+                              self, facts->elsewhere),
+                   facts, "consensus change-address");
+
     if (facts->seat == SEAT_OTHER_KEY)
         reason_ask(reason_add(verdict, LEVEL_DEGRADED,
-                              "%s cannot vote: the cluster has registered another key for it",
+                              "%s cannot vote: the cluster has registered another key for it. If "
+                              "that is lost, another validator has to propose the new card",
                               self),
                    facts, "consensus rotate-key --key-file FILE");
 }
@@ -138,6 +161,22 @@ static void judge_recoveries(const struct facts *facts, struct verdict *verdict)
                               "list of the one that stays",
                               facts->other_recovery),
                    facts, "consensus validators");
+    if (facts->has_rival)
+        reason_ask(reason_add(verdict, LEVEL_CRITICAL,
+                              "somebody follows a recovery that T0 signed before this cluster went "
+                              "on, so two clusters may decide: stop the validator that does not "
+                              "work here"),
+                   facts, "consensus validators");
+}
+
+static void judge_branch(const struct facts *facts, struct verdict *verdict)
+{
+    if (facts->is_on_dead_branch)
+        reason_ask(reason_add(verdict, LEVEL_CRITICAL,
+                              "the cluster went on without the last blocks of %s: its ledger is "
+                              "from before a recovery, or from a false backup",
+                              facts->validators[facts->self].id),
+                   facts, "ledger repair");
 }
 
 static void judge_position(const struct facts *facts, struct verdict *verdict)
@@ -163,6 +202,16 @@ static void judge_disk(const struct facts *facts, struct verdict *verdict)
         reason_add(verdict, LEVEL_DEGRADED, "the disk of %s is full: nothing more fits into %s",
                    facts->validators[facts->self].id, facts->full_disk);
     reason_type(reason, remedy_ask(facts->host, "doctor", facts->validators[facts->self].id).text);
+}
+
+static void judge_journal(const struct facts *facts, struct verdict *verdict)
+{
+    if (facts->lacks_journal)
+        reason_remedy(reason_add(verdict, LEVEL_DEGRADED,
+                                 "%s cannot write its journal, so its votes wait for the database: "
+                                 "make room or mend the disk, then restart it",
+                                 facts->validators[facts->self].id),
+                      facts, REMEDY_LOG);
 }
 
 /* ---- the last minutes: the runbook's table, one rule for each warning and critical cell ---- */
@@ -279,6 +328,18 @@ static void judge_services(const struct facts *facts, struct verdict *verdict)
     }
 }
 
+static void judge_cluster(const struct facts *facts, struct verdict *verdict)
+{
+    if (!facts->is_loading)
+        judge_validators(facts, verdict);
+    judge_slowness(facts, verdict);
+    judge_position(facts, verdict);
+    judge_lost_block(facts, verdict);
+    judge_waiting(facts, verdict);
+    judge_clocks(facts, verdict);
+    judge_chain_time(facts, verdict);
+}
+
 void verdict_reach(const struct facts *facts, struct verdict *ret_verdict)
 {
     struct verdict verdict = {.level = LEVEL_HEALTHY};
@@ -291,15 +352,12 @@ void verdict_reach(const struct facts *facts, struct verdict *ret_verdict)
         verdict.quorum = quorum_size(facts->n);
         /* Causes first: who lacks its database falls behind, too. */
         judge_disk(facts, &verdict);
-        if (!facts->is_loading)
-            judge_validators(facts, &verdict);
+        judge_journal(facts, &verdict);
         judge_recoveries(facts, &verdict);
+        judge_branch(facts, &verdict);
         judge_seat(facts, &verdict);
-        judge_slowness(facts, &verdict);
-        judge_position(facts, &verdict);
-        judge_waiting(facts, &verdict);
-        judge_clocks(facts, &verdict);
-        judge_chain_time(facts, &verdict);
+        if (facts->is_loading || !judge_outsider(facts, &verdict))
+            judge_cluster(facts, &verdict);
     }
     judge_evidence(facts, &verdict);
     judge_services(facts, &verdict);

@@ -44,20 +44,20 @@ static bool is_deaf(const struct facts *facts, uint32_t i, uint64_t heard)
                                       count(facts->validators[i].hears & heard) < quorum);
 }
 
-/* It signs probes, and blocks were decided without a vote of its own all the while. */
+/* False: it signs probes, and blocks were decided without a vote of its own all the while. */
 static bool is_voting(const struct facts *facts, const struct validator_facts *it)
 {
-    return it->n_unvoted < UNVOTED_BLOCKS || it->vote_age_ms < facts->idle_ms ||
+    return it->is_ignored || it->n_unvoted < UNVOTED_BLOCKS || it->vote_age_ms < facts->idle_ms ||
            facts->committed_ms > UNVOTED_MEMORY_MS;
 }
 
 static bool works(const struct facts *facts, uint32_t i, uint64_t heard)
 {
     const struct validator_facts *it = &facts->validators[i];
-    bool is_able = it->duty == DUTY_WORKS || it->duty == DUTY_HEARS_FEW;
+    bool is_able = it->duty == DUTY_WORKS || it->duty == DUTY_HEARS_FEW || it->is_double;
 
     return (heard & bit(i)) && is_able && it->work_age_ms < facts->idle_ms &&
-           !is_deaf(facts, i, heard) && is_voting(facts, it);
+           (!is_deaf(facts, i, heard) || it->is_double) && is_voting(facts, it);
 }
 
 static void say_idle_signer(const struct facts *facts, const struct validator_facts *it,
@@ -188,6 +188,49 @@ static bool say_cut_off(const struct facts *facts, uint64_t heard, struct verdic
     return true;
 }
 
+static void say_double(const struct facts *facts, const struct validator_facts *it,
+                       struct verdict *verdict)
+{
+    struct reason *reason = reason_add(verdict, LEVEL_DEGRADED,
+                                       "two machines use the key of %s: stop one, and if it is "
+                                       "not yours, give %s another key",
+                                       it->id, it->id);
+
+    reason_type(reason,
+                remedy_ask(facts->host, "consensus rotate-key --key-file FILE", it->id).text);
+}
+
+static void say_ignored(const struct facts *facts, const struct validator_facts *it,
+                        struct verdict *verdict)
+{
+    reason_ask(reason_add(verdict, LEVEL_DEGRADED,
+                          "%s takes no blocks or votes from %s, whose removal waits for approval",
+                          facts->validators[facts->self].id, it->id),
+               facts, "governance list");
+}
+
+bool judge_outsider(const struct facts *facts, struct verdict *verdict)
+{
+    const char *self = facts->validators[facts->self].id;
+
+    if (facts->seat == SEAT_REMOVED) {
+        reason_type(reason_add(verdict, LEVEL_DEGRADED,
+                               "%s was removed at height %" PRIu64
+                               ": its key is spent, and it can join again with another",
+                               self, facts->removed_height),
+                    "apm2 help node join");
+        return true;
+    }
+    if ((heard_set(facts) & ~bit(facts->self)) != 0)
+        return false;
+    if (facts->seat == SEAT_NONE)
+        reason_type(reason_add(verdict, LEVEL_DEGRADED,
+                               "T0 has not approved %s yet, so the others do not let it in", self),
+                    "apm2 governance list  # on a validator; if nothing waits there: apm2 "
+                    "consensus invite --id ID");
+    return facts->seat == SEAT_NONE || facts->elsewhere != NULL;
+}
+
 void judge_validators(const struct facts *facts, struct verdict *verdict)
 {
     const struct validator_facts *self = &facts->validators[facts->self];
@@ -200,12 +243,19 @@ void judge_validators(const struct facts *facts, struct verdict *verdict)
     }
     for (uint32_t i = 0; i < facts->n; i++)
         verdict->working |= works(facts, i, heard) ? bit(i) : 0;
+    for (uint32_t i = 0; i < facts->n; i++) {
+        if (facts->validators[i].is_double)
+            say_double(facts, &facts->validators[i], verdict);
+        if (facts->validators[i].is_ignored)
+            say_ignored(facts, &facts->validators[i], verdict);
+    }
     verdict->n_working = count(verdict->working);
     say_quorum(facts, verdict);
     if (say_cut_off(facts, heard, verdict))
         return;
     for (uint32_t i = 0; i < facts->n; i++)
-        if (!(verdict->working & bit(i)) && ++n_named <= VALIDATORS_NAMED)
+        if (!(verdict->working & bit(i)) && !facts->validators[i].is_double &&
+            ++n_named <= VALIDATORS_NAMED)
             say_idle(facts, i, heard, verdict);
     if (n_named > VALIDATORS_NAMED)
         reason_ask(reason_add(verdict, LEVEL_DEGRADED, "%u more validators do not work",

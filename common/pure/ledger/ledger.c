@@ -1,7 +1,12 @@
 #include "common/pure/ledger/ledger.h"
 
+#include <endian.h>
+
 #include "common/pure/base/hash.h"
 #include "common/pure/base/must.h"
+
+/* In an encoded record, behind its subject. */
+#define INDEX_AT sizeof(struct hash)
 
 struct be64 {
     uint8_t b[8];
@@ -119,44 +124,66 @@ struct ledger_head *ledger_head_of(struct ledger *ledger, struct span space)
     return head;
 }
 
-struct hash ledger_leaf(const struct ledger_head *head, const struct ledger_record *record)
+static void put_number(uint64_t value, unsigned int size, uint8_t *out)
 {
+    for (unsigned int i = 0; i < size; i++)
+        out[i] = (uint8_t)(value >> (8 * (size - 1 - i)));
+}
+
+void ledger_record_encode(const struct ledger_record *record,
+                          uint8_t ret_bytes[LEDGER_RECORD_BYTES])
+{
+    memcpy(ret_bytes, record->subject.b, sizeof(record->subject.b));
+    put_number(record->index, 4, ret_bytes + INDEX_AT);
+    put_number(record->position, 2, ret_bytes + INDEX_AT + 4);
+    ret_bytes[LEDGER_RECORD_BYTES - 1] = record->code;
+}
+
+static uint32_t index_of(const uint8_t *record)
+{
+    uint32_t index;
+
+    memcpy(&index, record + INDEX_AT, sizeof(index));
+    return be32toh(index);
+}
+
+/* How many of the first records make a leaf: neighbours in their block. */
+static size_t leaf_size(struct span records)
+{
+    size_t n = 1;
+
+    while (n < LEDGER_LEAF_RECORDS && (n + 1) * LEDGER_RECORD_BYTES <= records.size &&
+           index_of(records.data + n * LEDGER_RECORD_BYTES) == index_of(records.data) + n)
+        n++;
+    return n * LEDGER_RECORD_BYTES;
+}
+
+static struct hash leaf_of(const struct ledger_head *head, uint64_t height, struct span records)
+{
+    static const char tag[] = "apm2/records/1";
     const struct counted_name name = counted(name_of(head));
     const struct be64 seq = be64_of(head->n_records);
-    const struct be64 height = be64_of(record->height);
-    const struct be64 index = be64_of(record->index);
-    const struct span parts[] = {
-        span_of(name.b, name.size), be64_span(&seq),           be64_span(&height),
-        be64_span(&index),          span_of(&record->code, 1), hash_span(&record->subject),
-    };
+    const struct be64 at = be64_of(height);
+    const struct span parts[] = {span_of(tag, sizeof(tag)), span_of(name.b, name.size),
+                                 be64_span(&seq), be64_span(&at), records};
 
-    return hash_tagged("apm2/record/1", parts, N_ELEMENTS(parts));
+    /* The empty tag leaves its zero byte: this is the leaf of the RFC's tree as it is. */
+    return hash_tagged("", parts, N_ELEMENTS(parts));
 }
 
-struct hash ledger_chain(const struct hash *chain, const struct hash *leaf)
+void ledger_append(struct ledger_head *head, uint64_t height, struct span records)
 {
-    const struct span parts[] = {hash_span(chain), hash_span(leaf)};
+    MUST(records.size % LEDGER_RECORD_BYTES == 0);
 
-    return hash_tagged("apm2/chain/1", parts, N_ELEMENTS(parts));
-}
-
-void ledger_append(struct ledger_head *head, const struct ledger_record *record)
-{
-    const struct hash leaf = ledger_leaf(head, record);
-    const struct hash tree_leaf = merkle_leaf(hash_span(&leaf));
-
-    head->chain = ledger_chain(&head->chain, &leaf);
-    merkle_frontier_append(&head->tree, &tree_leaf);
-    head->n_records++;
-    MUST(head->n_records == head->tree.n);
-}
-
-struct hash ledger_subject(const struct hash *bundle, uint64_t position, struct span event)
-{
-    const struct be64 place = be64_of(position);
-    const struct span parts[] = {hash_span(bundle), be64_span(&place), event};
-
-    return hash_tagged("apm2/event/1", parts, N_ELEMENTS(parts));
+    while (records.size > 0) {
+        size_t size = leaf_size(records);
+        const struct hash leaf = leaf_of(head, height, span_of(records.data, size));
+        const struct span parts[] = {hash_span(&head->chain), hash_span(&leaf)};
+        head->chain = hash_tagged("apm2/chain/1", parts, N_ELEMENTS(parts));
+        merkle_frontier_append(&head->tree, &leaf);
+        head->n_records += size / LEDGER_RECORD_BYTES;
+        records = span_of(records.data + size, records.size - size);
+    }
 }
 
 struct hash ledger_derived_subject(struct span event)

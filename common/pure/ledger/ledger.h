@@ -3,21 +3,23 @@
  *
  * Pure. Every event of a committed block becomes one record, in order; derived
  * facts (a lease that expired, a conflict) become records without a signer. A
- * record's hash covers its whole envelope (type, actor, time, HLC, schema are in
- * the event's bytes), its place and its outcome:
+ * record names its bundle, whose id covers all bytes of the event, and binds the
+ * event's place and outcome:
  *
- *   leaf  = H("apm2/record/1", namespace, seq, height, index, code, subject)
- *   chain = H("apm2/chain/1", previous chain, leaf)          starts at 32 zero bytes
- *   tree  = RFC 9162 over the leaves, BLAKE2b-256
- *   root  = RFC 9162 over H("apm2/head/1", namespace, n_records, chain, tree root)
+ *   record = subject, index (u32), position (u16), code (one byte)
+ *   leaf   = H(0x00, "apm2/records/1", namespace, first number, height, records)
+ *   chain  = H("apm2/chain/1", previous chain, leaf)         starts at 32 zero bytes
+ *   tree   = RFC 9162 with these leaves, BLAKE2b-256
+ *   root   = RFC 9162 over H("apm2/head/1", namespace, n_records, chain, tree root)
  *
- * Numbers are big-endian u64 (code: one byte), a namespace is its length in one
- * byte and its bytes.
+ * where subject = the bundle's id, or for a derived fact H("apm2/derived/1", its event
+ * bytes). `index` counts a block's records of all namespaces, `position` the events
+ * of the bundle. A leaf holds records that are neighbours in their block, up to
+ * LEDGER_LEAF_RECORDS of them, so that a record costs no hash of its own.
  *
- * where subject = H("apm2/event/1", bundle id, position, event bytes), or for a
- * derived fact H("apm2/derived/1", its event bytes). `index` counts a block's
- * records of all namespaces. ledger_root binds all namespaces' heads and goes into
- * the state root, so that a quorum vouches for it.
+ * Numbers are big-endian, and u64 where nothing else is said; a namespace is its
+ * length in one byte and its bytes. ledger_root binds all namespaces' heads and goes
+ * into the state root, so that a quorum vouches for it.
  */
 #ifndef APM2_LEDGER_H
 #define APM2_LEDGER_H
@@ -43,11 +45,16 @@ struct ledger {
 };
 
 struct ledger_record {
-    uint64_t height;
-    uint64_t index;
-    uint8_t code; /* schemas/outcomes.def */
     struct hash subject;
+    uint64_t index;
+    uint64_t position; /* 0 for a derived fact */
+    uint8_t code;      /* schemas/outcomes.def */
 };
+
+#define LEDGER_LEAF_RECORDS 64u
+
+void ledger_record_encode(const struct ledger_record *record,
+                          uint8_t ret_bytes[LEDGER_RECORD_BYTES]);
 
 void ledger_init(struct ledger *ledger);
 
@@ -58,14 +65,11 @@ struct ledger_head *ledger_head_of(struct ledger *ledger, struct span space);
 bool ledger_has_room_for(const struct ledger *ledger, struct span space);
 const struct ledger_head *ledger_find(const struct ledger *ledger, struct span space);
 
-void ledger_append(struct ledger_head *head, const struct ledger_record *record);
+/* Encoded records of the block at this height. In parts, each part but the last has to end where a
+ * leaf does. */
+void ledger_append(struct ledger_head *head, uint64_t height, struct span records);
 
-struct hash ledger_subject(const struct hash *bundle, uint64_t position, struct span event);
 struct hash ledger_derived_subject(struct span event);
-struct hash ledger_leaf(const struct ledger_head *head, const struct ledger_record *record);
-
-/* The hash chain with one more record. */
-struct hash ledger_chain(const struct hash *chain, const struct hash *leaf);
 
 /* A head as it is hashed into ledger_root: without the edge of its tree. */
 struct ledger_position {

@@ -175,3 +175,14 @@ bool records_find(struct records *records, struct span space, uint64_t k, struct
     }
     return false;
 }
+
+struct ledger_record record_entry(const struct record *record)
+{
+    return (struct ledger_record){
+        .subject =
+            record->bundle == NULL ? ledger_derived_subject(record->event) : record->bundle->id,
+        .index = record->index,
+        .position = record->position,
+        .code = record->code,
+    };
+}

@@ -67,6 +67,9 @@ struct record {
     struct span event;                /* event record */
 };
 
+/* As it stands in the ledger. */
+struct ledger_record record_entry(const struct record *record);
+
 /* A walk. Its fields are its own. */
 struct records {
     const struct ledger *ledger;

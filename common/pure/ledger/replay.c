@@ -34,19 +34,30 @@ static struct ledger_head *head_of(struct ledger *ledger, uint64_t height, struc
     return head;
 }
 
-static void append(struct ledger *ledger, uint64_t height, const struct record *record,
-                   uint64_t *n_before)
+static void end_leaf(struct replay *replay)
 {
-    const struct bundle_view *bundle = record->bundle;
-    const struct ledger_record entry = {
-        .height = height,
-        .index = record->index,
-        .code = record->code,
-        .subject = bundle == NULL ? ledger_derived_subject(record->event)
-                                  : ledger_subject(&bundle->id, record->position, record->event),
-    };
+    if (replay->n_in_leaf > 0)
+        ledger_append(replay->head, replay->records.block->height,
+                      span_of(replay->leaf, replay->n_in_leaf * LEDGER_RECORD_BYTES));
+    replay->n_in_leaf = 0;
+}
 
-    ledger_append(head_of(ledger, height, record->space, n_before), &entry);
+static bool goes_on(const struct replay *replay, struct span space)
+{
+    return replay->n_in_leaf > 0 && replay->n_in_leaf < LEDGER_LEAF_RECORDS &&
+           span_eq(space, span_of(replay->head->space, strlen(replay->head->space)));
+}
+
+static void append(struct replay *replay, const struct record *record)
+{
+    const struct ledger_record entry = record_entry(record);
+
+    if (!goes_on(replay, record->space)) {
+        end_leaf(replay);
+        replay->head =
+            head_of(replay->ledger, replay->records.block->height, record->space, replay->n_before);
+    }
+    ledger_record_encode(&entry, &replay->leaf[replay->n_in_leaf++ * LEDGER_RECORD_BYTES]);
 }
 
 /* The namespaces that grew since `n_before`. */
@@ -67,23 +78,51 @@ static void collect(const struct ledger *ledger, const uint64_t *n_before,
     }
 }
 
-enum records_verdict ledger_replay(struct ledger *ledger, const struct ledger_block *block,
-                                   struct span outcomes, struct ledger_segments *ret_segments)
+enum records_verdict replay_begin(struct replay *replay, struct ledger *ledger,
+                                  const struct ledger_block *block, struct span outcomes)
 {
-    struct records records;
-    struct record record;
-
-    enum records_verdict verdict = records_begin(&records, ledger, block, outcomes);
+    enum records_verdict verdict = records_begin(&replay->records, ledger, block, outcomes);
     if (verdict != RECORDS_OK)
         return verdict;
 
     MUST(ledger_find(ledger, kernel_span()) != NULL);
-    uint64_t n_before[NAMESPACES_MAX] = {0};
+    replay->ledger = ledger;
+    replay->n_in_leaf = 0;
+    memset(replay->n_before, 0, sizeof(replay->n_before));
     for (uint32_t i = 0; i < ledger->n; i++)
-        n_before[i] = ledger->heads[i].n_records;
+        replay->n_before[i] = ledger->heads[i].n_records;
+    return RECORDS_OK;
+}
 
-    while (records_next(&records, &record))
-        append(ledger, block->height, &record, n_before);
-    collect(ledger, n_before, ret_segments);
+bool replay_go_on(struct replay *replay, uint32_t n_records)
+{
+    struct record record;
+
+    for (; n_records > 0; n_records--) {
+        if (!records_next(&replay->records, &record)) {
+            end_leaf(replay);
+            return false;
+        }
+        append(replay, &record);
+    }
+    return true;
+}
+
+void replay_end(const struct replay *replay, struct ledger_segments *ret_segments)
+{
+    collect(replay->ledger, replay->n_before, ret_segments);
+}
+
+enum records_verdict ledger_replay(struct ledger *ledger, const struct ledger_block *block,
+                                   struct span outcomes, struct ledger_segments *ret_segments)
+{
+    struct replay replay;
+
+    enum records_verdict verdict = replay_begin(&replay, ledger, block, outcomes);
+    if (verdict != RECORDS_OK)
+        return verdict;
+    while (replay_go_on(&replay, UINT32_MAX))
+        continue;
+    replay_end(&replay, ret_segments);
     return RECORDS_OK;
 }

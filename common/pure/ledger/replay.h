@@ -27,6 +27,23 @@ struct ledger_segments {
  * False: too many, or a name that is empty or too long. */
 bool ledger_start(struct ledger *ledger, const struct span *spaces, uint32_t n_spaces);
 
+/* The same in parts, for who has other things to do in between. Its fields are its own. */
+struct replay {
+    struct ledger *ledger;
+    struct records records;
+    uint64_t n_before[NAMESPACES_MAX];
+    struct ledger_head *head; /* of the records that are not yet appended */
+    uint32_t n_in_leaf;
+    uint8_t leaf[LEDGER_LEAF_RECORDS * LEDGER_RECORD_BYTES];
+};
+
+/* Borrows the ledger, the block and its outcomes to the end. Nothing changes unless RECORDS_OK. */
+enum records_verdict replay_begin(struct replay *replay, struct ledger *ledger,
+                                  const struct ledger_block *block, struct span outcomes);
+/* Appends up to so many records. False: there are no more. */
+bool replay_go_on(struct replay *replay, uint32_t n_records);
+void replay_end(const struct replay *replay, struct ledger_segments *ret_segments);
+
 /* Appends the block's records. Neither ledger nor ret_segments change unless
  * RECORDS_OK. */
 enum records_verdict ledger_replay(struct ledger *ledger, const struct ledger_block *block,

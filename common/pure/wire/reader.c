@@ -76,7 +76,7 @@ static uint8_t take_tag(struct reader *reader)
     return *reader->at++;
 }
 
-static struct span take_bytes(struct reader *reader, size_t size, size_t max)
+static inline struct span take_bytes(struct reader *reader, size_t size, size_t max)
 {
     if (size > max) {
         reader_fail(reader, WIRE_OVER_LIMIT);
@@ -91,7 +91,7 @@ static struct span take_bytes(struct reader *reader, size_t size, size_t max)
     return bytes;
 }
 
-static uint64_t take_big_endian(struct reader *reader, size_t size)
+static inline uint64_t take_big_endian(struct reader *reader, size_t size)
 {
     struct span bytes = take_bytes(reader, size, size);
     uint64_t value = 0;
@@ -102,7 +102,7 @@ static uint64_t take_big_endian(struct reader *reader, size_t size)
 }
 
 /* `least` is the smallest value that needs `size` bytes. */
-static uint64_t take_unsigned(struct reader *reader, size_t size, uint64_t least)
+static inline uint64_t take_unsigned(struct reader *reader, size_t size, uint64_t least)
 {
     uint64_t value = take_big_endian(reader, size);
 

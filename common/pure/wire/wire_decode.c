@@ -133,7 +133,7 @@ enum wire_verdict wire_decode_as(enum wire_id id, struct span bytes, void *ret_m
     if (seen_id != (uint64_t)id)
         return WIRE_UNKNOWN_ID;
 
-    struct wire_message message;
+    UNCLEARED struct wire_message message;
     enum wire_verdict verdict = decode_fields(&reader, n_fields, desc, &message.proposal);
     if (verdict == WIRE_OK)
         memcpy(ret_msg, &message.proposal, desc->size);

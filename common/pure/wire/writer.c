@@ -7,7 +7,7 @@
 #include "common/pure/wire/wire_desc.h"
 
 /* msgpack-c chooses the shortest forms and hands its bytes to this function. */
-static int append(void *data, const char *bytes, size_t size)
+static inline int append(void *data, const char *bytes, size_t size)
 {
     struct writer *writer = data;
 

@@ -1,2 +1,2 @@
-# One validator. An overlay says who it is: see ../development/n1.
+# One validator. An overlay says who it is: see ../organisation.
 resources: [node.yaml, network.yaml]

@@ -7,11 +7,11 @@ spec:
   podSelector: {matchLabels: {app: apm2-node}}
   policyTypes: [Ingress, Egress]
   ingress:
-    - ports: [{port: 9090}, {port: 9091}, {port: 9096}]
+    - ports: [{port: 9090}, {port: 9091}, {port: 9096}, {port: 9097}]
     - ports: [{port: 9470}]
       from:
         - podSelector: {}
         - namespaceSelector: {matchLabels: {apm2-monitoring: "true"}}
   egress:
-    - ports: [{port: 9090}, {port: 9091}, {port: 9096}]
+    - ports: [{port: 9090}, {port: 9091}, {port: 9096}, {port: 9097}]
     - ports: [{port: 53, protocol: UDP}, {port: 53}]

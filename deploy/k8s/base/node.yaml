@@ -10,6 +10,7 @@ spec:
     - {name: consensus, port: 9090}
     - {name: anti-entropy, port: 9091}
     - {name: clients, port: 9096}
+    - {name: greeting, port: 9097}
     - {name: metrics, port: 9470}
 ---
 # No Deployment: that would start a second pod while a lost host may still run the first, and two
@@ -20,6 +21,9 @@ metadata: {name: node}
 spec:
   replicas: 1
   serviceName: node
+  # By default, a pod that never gets ready (a mistyped image) stays when the mistake is mended. With
+  # Parallel it is replaced; it has to be gone before the next one starts all the same.
+  podManagementPolicy: Parallel
   selector: {matchLabels: {app: apm2-node}}
   template:
     metadata: {labels: {app: apm2-node}}
@@ -27,6 +31,15 @@ spec:
       automountServiceAccountToken: false
       enableServiceLinks: false # its variables APM2_... would be taken for settings
       terminationGracePeriodSeconds: 45
+      affinity: # a lost host should take one validator at most
+        podAntiAffinity:
+          preferredDuringSchedulingIgnoredDuringExecution:
+            - weight: 100
+              podAffinityTerm:
+                topologyKey: kubernetes.io/hostname
+                namespaceSelector: {}
+                # No matchLabels: kustomize would add this validator's own name to them.
+                labelSelector: {matchExpressions: [{key: app, operator: In, values: [apm2-node]}]}
       securityContext:
         runAsNonRoot: true
         runAsUser: 901
@@ -39,7 +52,8 @@ spec:
         - name: postgres # goes on running, and ends after the services
           image: apm2-postgres
           restartPolicy: Always
-          startupProbe: {exec: {command: [pg_isready, -q, -h, /run/apm2]}, periodSeconds: 2, failureThreshold: 150}
+          # An hour: who is ended in the midst of a recovery begins it anew.
+          startupProbe: {exec: {command: [pg_isready, -q, -h, /run/apm2]}, periodSeconds: 2, failureThreshold: 1800}
           resources: {requests: {cpu: 100m, memory: 256Mi}}
           securityContext: &limits
             allowPrivilegeEscalation: false
@@ -50,6 +64,7 @@ spec:
             - {name: run, mountPath: /run/apm2}
             - {name: cluster, mountPath: /etc/apm2/cluster}
             - {name: tmp, mountPath: /tmp}
+            - {name: backup, mountPath: /backup}
         # The keys are made here and never leave the volume. A copy in a Secret would come back with an
         # old safety file after the volume is lost, and the validator could contradict itself.
         - name: prepare
@@ -62,7 +77,7 @@ spec:
             - {name: APM2_KEY_FILE, value: /var/lib/apm2/$(APM2_NODE).pem}
             - {name: APM2_GENESIS, value: /etc/apm2/cluster/genesis.json}
             - {name: APM2_DATABASE, value: host=/run/apm2 user=apm2 dbname=apm2}
-            - {name: APM2_BACKUP, value: /var/lib/apm2/backup.db} # an alert watches its age
+            - {name: APM2_BACKUP, value: /backup/ledger.db} # an alert watches its age
           resources: &small {requests: {cpu: 50m, memory: 64Mi}}
           securityContext: *limits
           volumeMounts: *mounts
@@ -77,12 +92,14 @@ spec:
       containers:
         - name: consensus
           image: apm2
-          command: [apm2-consensus]
+          command: [start-consensus]
           envFrom: *who
           env: *settings
           ports: [{name: metrics, containerPort: 9470}]
+          # Taking in a backup may take long.
+          startupProbe: {httpGet: {path: /livez, port: 9471}, periodSeconds: 2, failureThreshold: 1800}
           # Whether it is alive has nothing to do with the quorum: a restart would not bring that back.
-          livenessProbe: {httpGet: {path: /livez, port: 9471}, initialDelaySeconds: 60, failureThreshold: 6}
+          livenessProbe: {httpGet: {path: /livez, port: 9471}, initialDelaySeconds: 60, timeoutSeconds: 5, failureThreshold: 6}
           readinessProbe: {httpGet: {path: /readyz, port: 9471}}
           resources: {requests: {cpu: 250m, memory: 256Mi}}
           securityContext: *limits
@@ -92,7 +109,7 @@ spec:
           command: [apm2-anti-entropy]
           envFrom: *who
           env: *settings
-          livenessProbe: {httpGet: {path: /livez, port: 9472}, initialDelaySeconds: 60, failureThreshold: 6}
+          livenessProbe: {httpGet: {path: /livez, port: 9472}, initialDelaySeconds: 60, timeoutSeconds: 5, failureThreshold: 6}
           resources: *small
           securityContext: *limits
           volumeMounts: *mounts
@@ -101,25 +118,40 @@ spec:
           command: [apm2-schema-registry]
           envFrom: *who
           env: *settings
-          livenessProbe: {httpGet: {path: /livez, port: 9473}, initialDelaySeconds: 60, failureThreshold: 6}
+          livenessProbe: {httpGet: {path: /livez, port: 9473}, initialDelaySeconds: 60, timeoutSeconds: 5, failureThreshold: 6}
           resources: *small
           securityContext: *limits
-          volumeMounts: *mounts
+          volumeMounts: &no_keys
+            # An empty directory of the volume: it shows how much room there is, and no key.
+            - {name: data, subPath: empty, mountPath: /var/lib/apm2}
+            - {name: run, mountPath: /run/apm2}
+            - {name: cluster, mountPath: /etc/apm2/cluster}
+            - {name: tmp, mountPath: /tmp}
+            - {name: backup, mountPath: /backup}
         - name: byzantine-monitor
           image: apm2
           command: [apm2-byzantine-monitor]
           envFrom: *who
           env: *settings
-          livenessProbe: {httpGet: {path: /livez, port: 9474}, initialDelaySeconds: 60, failureThreshold: 6}
+          livenessProbe: {httpGet: {path: /livez, port: 9474}, initialDelaySeconds: 60, timeoutSeconds: 5, failureThreshold: 6}
           resources: *small
           securityContext: *limits
-          volumeMounts: *mounts
+          volumeMounts: *no_keys
         - name: metrics-exporter
           image: apm2
           command: [apm2-metrics-exporter]
           envFrom: *who
           env: *settings
-          livenessProbe: {httpGet: {path: /livez, port: 9470}, initialDelaySeconds: 60, failureThreshold: 6}
+          livenessProbe: {httpGet: {path: /livez, port: 9470}, initialDelaySeconds: 60, timeoutSeconds: 5, failureThreshold: 6}
+          resources: *small
+          securityContext: *limits
+          volumeMounts: *no_keys
+        # No CronJob: the database is reached by a socket in this pod only.
+        - name: backup
+          image: apm2
+          command: [keep-backup]
+          envFrom: *who
+          env: *settings
           resources: *small
           securityContext: *limits
           volumeMounts: *mounts
@@ -130,4 +162,6 @@ spec:
         - {name: genesis, configMap: {name: genesis, optional: true}}
   volumeClaimTemplates:
     - metadata: {name: data}
+      spec: {accessModes: [ReadWriteOnce], resources: {requests: {storage: 20Gi}}}
+    - metadata: {name: backup} # which outlives the other one
       spec: {accessModes: [ReadWriteOnce], resources: {requests: {storage: 20Gi}}}

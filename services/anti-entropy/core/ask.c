@@ -40,6 +40,14 @@ static void give_up(struct exchange *exchange, uint32_t peer, enum strike_reason
     exchange_hurry(exchange);
 }
 
+/* The peer has done no wrong, but another one may be of more use. */
+static void turn_away(struct exchange *exchange, uint32_t peer)
+{
+    strikes_rest(&exchange->strikes, peer, exchange->input->now_ms);
+    stop(exchange, peer);
+    exchange_hurry(exchange);
+}
+
 static bool is_out(const struct exchange *exchange, uint32_t peer)
 {
     return strikes_is_out(&exchange->strikes, peer, exchange->input->now_ms);
@@ -197,7 +205,7 @@ static enum strike_reason note_head(struct exchange *exchange, struct pull *pull
     struct feed *feed;
     enum strike_reason reason = believe_head(exchange, bytes, &head, &feed);
 
-    if (reason != STRIKE_NONE || feed == NULL)
+    if (reason != STRIKE_NONE || feed == NULL || feed->is_damaged)
         return reason;
     const struct feed_position position = {.feed = feed->id, .size = head.size, .root = head.root};
     if (pull->n_theirs > 0 &&
@@ -226,6 +234,7 @@ static bool note_heads(struct exchange *exchange, uint32_t from, const struct bl
 static void on_equal(struct exchange *exchange, uint32_t from)
 {
     strikes_forgive(&exchange->strikes, from);
+    exchange_note_met(exchange, from);
     stop(exchange, from);
     exchange->converged_ms = exchange->input->now_ms;
     exchange_calm(exchange);
@@ -265,6 +274,8 @@ void ask_on_frontier(struct exchange *exchange, const struct wire_frontier *fron
     if (!note_heads(exchange, from, &frontier->heads))
         return;
     pull->next = frontier->next;
+    if (hash_is_zero(&pull->next))
+        exchange_note_met(exchange, from);
     if (!hash_is_zero(&pull->next) && feed_id_cmp(&pull->next, &pull->after) <= 0)
         give_up(exchange, from, STRIKE_MALFORMED, "frontier pages that repeat");
     else
@@ -315,16 +326,19 @@ static bool take(struct exchange *exchange, uint32_t from, const struct wire_chu
 {
     struct pull *pull = &exchange->pulls[from];
     struct feed *feed = feeds_find(&exchange->feeds, &chunk->feed);
-    struct chunk_finding finding = {STRIKE_MALFORMED, "chunk that was not requested", false};
+    struct chunk_finding finding = {.reason = STRIKE_MALFORMED,
+                                    .what = "chunk that was not requested"};
 
     pull->received += chunk->records.size;
     if (is_wanted(exchange, feed, chunk))
         finding = believe_chunk(exchange, feed, chunk);
-    if (finding.reason == STRIKE_NONE) {
+    if (finding.reason == STRIKE_NONE && !finding.is_unjudged) {
         pull->is_useful = true;
         return true;
     }
-    if (finding.is_disputed) {
+    if (finding.is_unjudged) {
+        turn_away(exchange, from);
+    } else if (finding.is_disputed) {
         dispute_begin(&pull->dispute, feed);
         want_from_the_first(exchange, from);
     } else {
@@ -338,9 +352,7 @@ static void on_last(struct exchange *exchange, uint32_t from, bool is_unreadable
     struct pull *pull = &exchange->pulls[from];
 
     if (is_unreadable) {
-        strikes_rest(&exchange->strikes, from, exchange->input->now_ms);
-        stop(exchange, from);
-        exchange_hurry(exchange);
+        turn_away(exchange, from);
     } else if (pull->received == 0) {
         give_up(exchange, from, STRIKE_WITHHELD, ADVERTISED);
     } else if (pull->dispute.feed != NULL) {

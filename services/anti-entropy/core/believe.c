@@ -5,12 +5,27 @@
 
 /* ---- heads ---- */
 
+/* A head of our own feed that the database did not have at the start, and that is older than all
+ * that we have signed since: we signed it before the database was restored. Its holder takes no
+ * more of the feed, and we would never see two roots of one size, as we are ahead. */
+static bool is_lost_head(const struct feed *feed, const struct wire_feed_head *head)
+{
+    return feed->is_own && head->size > feed->loaded_size && head->size < feed->durable.size &&
+           head->hlc_max < feed->resumed_hlc;
+}
+
+static bool is_other_history(const struct feed *feed, const struct wire_feed_head *head)
+{
+    return (head->size == feed->durable.size && !hash_eq(&head->root, &feed->durable.root)) ||
+           is_lost_head(feed, head);
+}
+
 /* Two signed roots of one size: the author forked the feed. Nothing beyond it is requested. */
 static void check_fork(struct exchange *exchange, struct feed *feed,
                        const struct wire_feed_head *head)
 {
-    if (feed->durable.fork_at != 0 || head->size != feed->durable.size ||
-        hash_eq(&head->root, &feed->durable.root) || !exchange_has_room(exchange))
+    if (feed->is_damaged || feed->durable.fork_at != 0 || !is_other_history(feed, head) ||
+        !exchange_has_room(exchange))
         return;
     feed_mark_fork(&exchange->feeds, feed, head->size);
     exchange_do(exchange, EXCHANGE_DO_FORK, 0)->feed = feed;
@@ -38,10 +53,39 @@ static const struct exchange_author *find_author(const struct exchange *exchange
     return NULL;
 }
 
+static bool is_by(const struct exchange *exchange, const struct exchange_author *author,
+                  struct span head)
+{
+    return author != NULL && head.size > 0 &&
+           feed_head_verify(&exchange->config.chain, &author->key, head) == FEED_OK;
+}
+
+static struct span newest_head(const struct feed *feed)
+{
+    return feed->edge_head_size > 0 ? span_of(feed->edge_head, feed->edge_head_size)
+                                    : span_of(feed->head, feed->head_size);
+}
+
+/* Records outlive the key that signed them. But that key may be stolen, so it cannot add to a feed
+ * that has gone on with the present one. */
+static bool is_by_former_key(const struct exchange *exchange, const struct feed *feed,
+                             struct span name, struct span head)
+{
+    const struct feed_keys *ever = exchange->config.ever;
+    const struct exchange_author *present = find_author(exchange, name);
+
+    for (uint32_t i = 0; ever != NULL && i < ever->n; i++) {
+        const char *id = ever->list[i].author;
+        const struct exchange_author former = {span_of(id, strlen(id)), ever->list[i].key};
+        if (span_eq(former.name, name) && is_by(exchange, &former, head))
+            return feed == NULL || !is_by(exchange, present, newest_head(feed));
+    }
+    return false;
+}
+
 static bool is_news(const struct feed *feed, const struct wire_feed_head *head)
 {
-    return feed == NULL || head->size > feed->durable.size ||
-           (head->size == feed->durable.size && !hash_eq(&head->root, &feed->durable.root));
+    return feed == NULL || head->size > feed->durable.size || is_other_history(feed, head);
 }
 
 enum strike_reason believe_head(struct exchange *exchange, struct span bytes,
@@ -53,21 +97,26 @@ enum strike_reason believe_head(struct exchange *exchange, struct span bytes,
     if (feed_head_decode(bytes, ret_head) != FEED_OK)
         return STRIKE_MALFORMED;
     const struct exchange_author *author = find_author(exchange, ret_head->author);
-    if (author == NULL || ret_head->key_epoch > config->epoch)
-        return STRIKE_NONE; /* of somebody who left, or of an epoch that is new here */
+    if (ret_head->key_epoch > config->epoch)
+        return STRIKE_NONE; /* of an epoch that is new here */
     const struct feed_name name = feed_head_name(ret_head);
     struct hash id = feed_id(&name);
     struct feed *feed = feeds_find(&exchange->feeds, &id);
     if (is_news(feed, ret_head)) {
-        if (feed_head_verify(&config->chain, &author->key, bytes) != FEED_OK)
-            return ret_head->key_epoch < config->epoch
-                       ? STRIKE_NONE /* perhaps by the author's former key */
+        if (!is_by(exchange, author, bytes) &&
+            !is_by_former_key(exchange, feed, ret_head->author, bytes))
+            return author == NULL || ret_head->key_epoch < config->epoch
+                       ? STRIKE_NONE /* this node may have yet to learn of the key */
                        : STRIKE_BAD_SIGNATURE;
         feed = feeds_add(&exchange->feeds, &name);
         if (feed != NULL) { /* otherwise its author has more feeds than the limits allow */
             check_fork(exchange, feed, ret_head);
             check_own(exchange, feed, ret_head);
         }
+    }
+    if (feed != NULL && ret_head->size >= feed->durable.size) {
+        feed->shown_size = ret_head->size;
+        feed->shown_ms = exchange->input->now_ms;
     }
     *ret_feed = feed;
     return STRIKE_NONE;
@@ -113,6 +162,8 @@ struct chunk_finding believe_chunk(struct exchange *exchange, struct feed *feed,
     uint32_t n;
 
     finding.reason = believe_head(exchange, chunk->head, &head, &of_head);
+    if (finding.reason == STRIKE_NONE && of_head == NULL)
+        return (struct chunk_finding){.is_unjudged = true};
     if (finding.reason == STRIKE_NONE && of_head != feed)
         finding.reason = STRIKE_MALFORMED;
     if (finding.reason != STRIKE_NONE)
@@ -120,6 +171,8 @@ struct chunk_finding believe_chunk(struct exchange *exchange, struct feed *feed,
     enum feed_verdict verdict = feed_edge_take_chunk(&feed->edge, &head, chunk->records, &n);
     if (verdict != FEED_OK)
         return find_fault(feed, verdict);
+    memcpy(feed->edge_head, chunk->head.data, chunk->head.size);
+    feed->edge_head_size = chunk->head.size;
     feed->bytes += feed_room(chunk->records.size, n);
     struct exchange_action *action = exchange_do(exchange, EXCHANGE_DO_WRITE, 0);
     action->feed = feed;

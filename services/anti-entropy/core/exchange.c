@@ -16,6 +16,17 @@ void exchange_init(struct exchange *exchange, const struct exchange_config *conf
     exchange->random = config->seed | 1;
 }
 
+void exchange_follow(struct exchange *exchange, const struct exchange_config *config)
+{
+    for (uint32_t i = config->n; i < exchange->config.n; i++) {
+        exchange->pulls[i] = (struct pull){.state = PULL_IDLE};
+        exchange->servings[i].is_active = false; /* a read for it may be under way */
+        exchange->strikes.peers[i] = (struct strike_card){.n = 0};
+    }
+    exchange->config = *config;
+    exchange->next_peer %= config->n;
+}
+
 /* ---- actions ---- */
 
 struct exchange_action *exchange_do(struct exchange *exchange, enum exchange_action_kind kind,
@@ -74,9 +85,77 @@ void exchange_calm(struct exchange *exchange)
     exchange->period_ms = longer_ms < EXCHANGE_PERIOD_MAX_MS ? longer_ms : EXCHANGE_PERIOD_MAX_MS;
 }
 
+/* ---- this node's own feeds ---- */
+
+void exchange_note_met(struct exchange *exchange, uint32_t peer)
+{
+    exchange->met |= UINT64_C(1) << peer;
+}
+
+bool exchange_may_write(const struct exchange *exchange)
+{
+    return exchange->has_met_all;
+}
+
+/* Somebody may have more of them. A node that is started again and again while another one is away
+ * must not use up all places. */
+static void leave_own_feeds(struct exchange *exchange)
+{
+    struct feeds *feeds = &exchange->feeds;
+    const struct span self = exchange->config.authors[exchange->config.self].name;
+
+    if (feeds_of(feeds, self) >= FEEDS_RENEWED_MAX)
+        return;
+    for (uint32_t i = 0; i < feeds->n; i++)
+        feeds->by_id[i]->is_own = false;
+}
+
+static void meet(struct exchange *exchange)
+{
+    const struct exchange_config *config = &exchange->config;
+    uint32_t n_others = config->n - (config->self < config->n);
+
+    if (exchange->began_ms == 0)
+        exchange->began_ms = exchange->input->now_ms;
+    if (exchange->has_met_all)
+        return;
+    exchange->has_met_all = (uint32_t)__builtin_popcountll(exchange->met) >= n_others;
+    if (exchange->has_met_all || exchange->input->now_ms < exchange->began_ms + EXCHANGE_MEET_MS)
+        return;
+    leave_own_feeds(exchange);
+    exchange->has_met_all = true;
+}
+
+/* ---- damaged feeds ---- */
+
+bool exchange_may_forget(const struct exchange *exchange, const struct feed *feed,
+                         uint64_t since_ms)
+{
+    /* Digests may never be equal: a damaged feed does not grow here, or another one is forked. Of a
+     * forked feed, a peer's head may be that of the other history. */
+    bool is_shown = feed->shown_ms > since_ms && feed->shown_size >= feed->durable.size &&
+                    (feed->durable.fork_at == 0 || feed->is_damaged);
+    bool is_elsewhere = exchange->converged_ms > since_ms || is_shown;
+
+    return is_elsewhere && feed->moving == NULL && !feed->is_asked &&
+           feed->edge.tree.n == feed->durable.size;
+}
+
+void exchange_forget(struct exchange *exchange, struct feed *feed)
+{
+    feed_forget(&exchange->feeds, feed);
+    exchange->period_ms = EXCHANGE_PERIOD_MIN_MS;
+    exchange->n_quiet = 0;
+    exchange->due_ms = 0;
+}
+
+/* ---- the step ---- */
+
 static void on_tick(struct exchange *exchange)
 {
     uint64_t now_ms = exchange->input->now_ms;
+
+    meet(exchange);
 
     if (now_ms >= exchange->announce_ms) {
         exchange->announce_ms = NEVER;
@@ -85,7 +164,8 @@ static void on_tick(struct exchange *exchange)
     ask_check_deadlines(exchange);
     if (now_ms < exchange->due_ms || !exchange->input->is_store_up)
         return;
-    exchange->due_ms = now_ms + jitter(exchange, exchange->period_ms);
+    exchange->due_ms =
+        now_ms + (exchange->has_met_all ? jitter(exchange, exchange->period_ms) : HURRY_MS);
     exchange->n_untried = exchange->config.n;
     ask_somebody(exchange);
 }
@@ -101,8 +181,6 @@ uint64_t exchange_deadline_ms(const struct exchange *exchange, bool is_store_up)
             first = exchange->pulls[i].deadline_ms;
     return first;
 }
-
-/* ---- the step ---- */
 
 static void on_written(struct exchange *exchange)
 {

@@ -24,6 +24,7 @@
 #define EXCHANGE_CREDIT_MAX (4u * MIB) /* what is served, whatever a peer grants */
 #define EXCHANGE_PERIOD_MIN_MS 1000u
 #define EXCHANGE_PERIOD_MAX_MS 30000u
+#define EXCHANGE_MEET_MS 3000u
 
 /* In a chunk's `is_last`. */
 enum chunk_end { CHUNK_GOES_ON, CHUNK_LAST, CHUNK_UNREADABLE };
@@ -169,6 +170,7 @@ struct exchange_config {
     uint32_t self; /* may stand behind the others: not a validator */
     uint32_t n;
     struct exchange_author authors[VALIDATORS_MAX];
+    const struct feed_keys *ever; /* borrowed; NULL: nobody had another key */
     uint64_t seed;
 };
 
@@ -188,6 +190,9 @@ struct exchange {
     uint32_t n_quiet;      /* exchanges in a row that brought nothing */
     uint64_t converged_ms; /* when an exchange last ended equal; 0: never */
     uint64_t random;
+    uint64_t began_ms; /* the first step; 0: none yet */
+    uint64_t met;      /* whose whole frontier came since then, a bit each */
+    bool has_met_all;  /* or waited long enough */
     /* Scratch of one step. */
     const struct exchange_input *input;
     struct exchange_actions *actions;
@@ -198,8 +203,23 @@ struct exchange {
 /* On zeros. Feeds as stored are added before the first step. */
 void exchange_init(struct exchange *exchange, const struct exchange_config *config);
 
+/* Other validators: the last ones may come or go, and all may have other keys. */
+void exchange_follow(struct exchange *exchange, const struct exchange_config *config);
+
 void exchange_step(struct exchange *exchange, const struct exchange_input *input,
                    struct exchange_actions *ret_actions);
+
+/* May this node add to its own feeds? If its database was restored from a backup, others have more
+ * of them, and two histories would begin. So it first asks everybody. As somebody who does not
+ * answer may have more, new feeds are begun after EXCHANGE_MEET_MS. */
+bool exchange_may_write(const struct exchange *exchange);
+
+/* May this feed be fetched anew without losing anything? Since `since_ms` a peer has had all that
+ * is here, and nothing of the feed is on its way. */
+bool exchange_may_forget(const struct exchange *exchange, const struct feed *feed,
+                         uint64_t since_ms);
+/* The stored records of the feed are damaged: they are fetched again, soon. */
+void exchange_forget(struct exchange *exchange, struct feed *feed);
 
 /* When the next TICK is due. UINT64_MAX: never. */
 uint64_t exchange_deadline_ms(const struct exchange *exchange, bool is_store_up);

@@ -17,6 +17,8 @@ struct exchange_action *exchange_do(struct exchange *exchange, enum exchange_act
 bool exchange_has_room(const struct exchange *exchange);
 void exchange_accuse(struct exchange *exchange, uint32_t peer, enum strike_reason reason,
                      const char *what);
+/* All that this peer has is known: among it, what it has of this node's own feeds. */
+void exchange_note_met(struct exchange *exchange, uint32_t peer);
 /* There may be something to fetch: ask soon. */
 void exchange_hurry(struct exchange *exchange);
 /* An exchange brought nothing: ask less often if all are like that. */
@@ -45,6 +47,7 @@ struct chunk_finding {
     enum strike_reason reason;
     const char *what;
     bool is_disputed; /* not the peer's fault, perhaps */
+    bool is_unjudged; /* its key is not known here */
 };
 /* Records that continue the feed become an EXCHANGE_DO_WRITE. */
 struct chunk_finding believe_chunk(struct exchange *exchange, struct feed *feed,

@@ -34,13 +34,33 @@ static bool is_text(const char *text, struct span span)
     return strlen(text) == span.size && memcmp(text, span.data, span.size) == 0;
 }
 
-static bool has_room(const struct feeds *feeds, struct span author)
+uint32_t feeds_of(const struct feeds *feeds, struct span author)
 {
     uint32_t n = 0;
 
     for (uint32_t i = 0; i < feeds->n; i++)
         n += is_text(feeds->by_id[i]->author, author);
-    return n < FEEDS_PER_AUTHOR_MAX && feeds->n < FEEDS_MAX;
+    return n;
+}
+
+static bool has_room(const struct feeds *feeds, struct span author)
+{
+    return feeds_of(feeds, author) < FEEDS_PER_AUTHOR_MAX && feeds->n < FEEDS_MAX;
+}
+
+static bool is_sibling(const struct feed *feed, const struct feed_name *name)
+{
+    return is_text(feed->author, name->author) && is_text(feed->space, name->space);
+}
+
+uint64_t feeds_next_incarnation(const struct feeds *feeds, const struct feed_name *name)
+{
+    uint64_t next = name->incarnation;
+
+    for (uint32_t i = 0; i < feeds->n; i++)
+        if (is_sibling(feeds->by_id[i], name) && feeds->by_id[i]->incarnation >= next)
+            next = feeds->by_id[i]->incarnation + 1;
+    return next;
 }
 
 static void copy_text(char out[ID_BYTES_MAX + 1], struct span text)
@@ -78,6 +98,40 @@ struct feed *feeds_own(const struct feeds *feeds, struct span space)
         if (feeds->by_id[i]->is_own && is_text(feeds->by_id[i]->space, space))
             return feeds->by_id[i];
     return NULL;
+}
+
+/* Only the newest of its namespace is continued, and only if it is sound. */
+static void choose_own(struct feeds *feeds, struct feed *feed)
+{
+    const struct feed_name name = feed_name_of(feed);
+    struct feed *older = feeds_own(feeds, name.space);
+
+    if (feeds_next_incarnation(feeds, &name) != feed->incarnation + 1)
+        return;
+    if (older != NULL)
+        older->is_own = false;
+    feed->is_own = !feed->is_damaged && feed->durable.fork_at == 0;
+}
+
+struct feed *feeds_load(struct feeds *feeds, const struct stored_feed *stored, struct span self)
+{
+    struct feed *feed = feeds_add(feeds, &stored->name);
+    struct wire_feed_head head;
+
+    if (feed == NULL)
+        return NULL;
+    bool has_head = feed_head_decode(stored->head, &head) == FEED_OK;
+    feed->edge = stored->edge;
+    feed_settle(feeds, feed, &stored->edge, stored->head);
+    feed->durable.fork_at = stored->fork_at;
+    feed->bytes = stored->bytes;
+    feed->loaded_size = stored->edge.tree.n;
+    feed->is_damaged = !has_head || feed_edge_reaches(&stored->edge, &head) != FEED_OK;
+    if (has_head)
+        feed->durable.root = head.root; /* what peers are told, and compare with */
+    if (span_eq(stored->name.author, self))
+        choose_own(feeds, feed);
+    return feed;
 }
 
 static bool is_evidence(struct span space)
@@ -148,6 +202,8 @@ void feed_settle(struct feeds *feeds, struct feed *feed, const struct feed_edge 
     feed->durable.size = edge->tree.n;
     feed->durable.root = merkle_frontier_root(&edge->tree);
     feed->durable_hlc = edge->hlc_max;
+    if (feed->is_own && feed->resumed_hlc == 0)
+        feed->resumed_hlc = edge->hlc_max;
     memcpy(feed->head, head.data, head.size);
     feed->head_size = head.size;
     feeds->are_positions_stale = true;
@@ -156,5 +212,17 @@ void feed_settle(struct feeds *feeds, struct feed *feed, const struct feed_edge 
 void feed_mark_fork(struct feeds *feeds, struct feed *feed, uint64_t size)
 {
     feed->durable.fork_at = size;
+    feed->is_own = false;
+    feeds->are_positions_stale = true;
+}
+
+void feed_forget(struct feeds *feeds, struct feed *feed)
+{
+    feed_edge_init(&feed->edge);
+    feed->is_own = feed->is_damaged = false;
+    feed->bytes = 0;
+    feed->durable = (struct feed_position){.feed = feed->id, .fork_at = feed->durable.fork_at};
+    feed->durable_hlc = 0;
+    feed->head_size = feed->edge_head_size = 0;
     feeds->are_positions_stale = true;
 }

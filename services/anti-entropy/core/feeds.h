@@ -13,6 +13,9 @@
 
 #define FEEDS_MAX 4096u
 #define FEEDS_PER_AUTHOR_MAX 256u
+/* With more than these an author begins no new feed in the place of another: the other half is for
+ * namespaces. */
+#define FEEDS_RENEWED_MAX (FEEDS_PER_AUTHOR_MAX / 2)
 
 /* The namespace in which nodes publish proofs of misbehaviour. */
 #define FEEDS_EVIDENCE "evidence"
@@ -26,6 +29,7 @@ struct feed {
     uint64_t incarnation;
     bool is_own;          /* this node writes it: no other, and only the newest of its space */
     bool is_beyond_share; /* no more of it is fetched */
+    bool is_damaged;      /* its stored edge is not its head's: no record can be judged by it */
     bool is_asked;        /* a peer has been asked for records of it */
     uint32_t asked_of;    /* which */
     struct batch *moving; /* of an own one: on its way to the store; the caller's */
@@ -33,8 +37,14 @@ struct feed {
     uint64_t bytes;               /* that its records up to the edge take up (feed_room) */
     struct feed_position durable; /* root and size as stored */
     uint64_t durable_hlc;
+    uint64_t shown_size;  /* of the last head of a peer that covered all that was here */
+    uint64_t shown_ms;    /* when that came */
+    uint64_t loaded_size; /* at the start */
+    uint64_t resumed_hlc; /* of an own one: in the first head signed since then; 0: none yet */
     uint8_t head[FEED_HEAD_BYTES_MAX];
     size_t head_size;
+    uint8_t edge_head[FEED_HEAD_BYTES_MAX]; /* of the last chunk, which need not be durable yet */
+    size_t edge_head_size;
 };
 
 struct feeds {
@@ -46,12 +56,29 @@ struct feeds {
     bool are_positions_stale;
 };
 
+/* A feed as stored. */
+struct stored_feed {
+    struct feed_name name;
+    struct feed_edge edge;
+    struct span head;
+    uint64_t fork_at;
+    uint64_t bytes;
+};
+
+/* At the start, in any order. `self` is this node's name. NULL: more than the limits allow. */
+struct feed *feeds_load(struct feeds *feeds, const struct stored_feed *stored, struct span self);
+
 struct feed *feeds_find(const struct feeds *feeds, const struct hash *id);
 /* The feed of that name: known, or new and empty. NULL: too many, or no room. */
 struct feed *feeds_add(struct feeds *feeds, const struct feed_name *name);
 /* This node's own feed of a namespace; NULL: none yet. */
 struct feed *feeds_own(const struct feeds *feeds, struct span space);
 struct feed_name feed_name_of(const struct feed *feed);
+
+/* How many this author has. */
+uint32_t feeds_of(const struct feeds *feeds, struct span author);
+/* That of a new feed: the given one, or above those that its author has in the namespace. */
+uint64_t feeds_next_incarnation(const struct feeds *feeds, const struct feed_name *name);
 
 /* What the author of such a feed takes up of its share. Evidence has a share of its own, so that
  * an author who has filled the other one can still publish evidence. */
@@ -76,7 +103,11 @@ const struct feed_position *feeds_positions(struct feeds *feeds, uint32_t *ret_n
 /* The store has it: `edge` is durable, under this head. */
 void feed_settle(struct feeds *feeds, struct feed *feed, const struct feed_edge *edge,
                  struct span head);
-/* Its author signed two roots of this size. Nothing beyond it is requested any more. */
+/* What was stored of it is lost here, and is fetched again. If it is this node's own, the next
+ * observation begins another one. */
+void feed_forget(struct feeds *feeds, struct feed *feed);
+/* Its author signed two roots of this size. Nothing beyond it is requested any more, so if it is
+ * this node's own, the next observation begins another one. */
 void feed_mark_fork(struct feeds *feeds, struct feed *feed, uint64_t size);
 
 #endif

@@ -1,5 +1,6 @@
 #include "services/anti-entropy/core/ledger_compare.h"
 
+#include "common/pure/base/hash.h"
 #include "common/pure/base/must.h"
 
 const char *compare_fault_text(enum compare_fault fault)
@@ -191,68 +192,85 @@ void ledger_compare_take_heads(struct ledger_compare *compare, const struct wire
 /* ---- records ---- */
 
 /* Do the records lead from the chain that both have to the one that this node shows? */
-static void check_leaves(const struct ledger_compare *compare, struct compare_side *side,
-                         const struct wire_block_records *records)
+static void check_records(const struct ledger_compare *compare, struct compare_side *side,
+                          const struct wire_block_records *shown)
 {
-    struct hash chain = compare->low_chain;
+    struct ledger_head head = {.n_records = shown->first_seq, .chain = compare->low_chain};
+    bool is_whole = shown->records.size % LEDGER_RECORD_BYTES == 0;
 
-    for (uint64_t i = 0; i < records->leaves.size / sizeof(struct hash); i++) {
-        const struct hash leaf = hash_at(records->leaves, i);
-        chain = ledger_chain(&chain, &leaf);
-    }
-    if (records->is_unreadable != 0)
+    memcpy(head.space, compare->space.data, compare->space.size);
+    if (is_whole)
+        ledger_append(&head, compare->high, shown->records);
+    if (shown->is_unreadable != 0)
         side->fault = COMPARE_UNREADABLE;
-    else if (!hash_eq(&chain, &side->chain))
+    else if (!is_whole || !hash_eq(&head.chain, &side->chain))
         side->fault = COMPARE_BROKEN_CHAIN;
 }
 
-static void note_leaf(struct compare_side *side, struct span leaves, uint64_t i)
+static void note_record(struct compare_side *side, struct span records, uint64_t i)
 {
-    side->has_record = i < leaves.size / sizeof(struct hash);
+    side->has_record = i < records.size / LEDGER_RECORD_BYTES;
     if (side->has_record)
-        side->leaf = hash_at(leaves, i);
+        memcpy(side->record, records.data + i * LEDGER_RECORD_BYTES, sizeof(side->record));
 }
 
-static void take_leaves(struct ledger_compare *compare, const struct wire_block_records *own,
-                        const struct wire_block_records *theirs)
+static void take_all(struct ledger_compare *compare, const struct wire_block_records *own,
+                     const struct wire_block_records *theirs)
 {
-    uint64_t n_own = own->leaves.size / sizeof(struct hash);
-    uint64_t n_theirs = theirs->leaves.size / sizeof(struct hash);
+    uint64_t n_own = own->records.size / LEDGER_RECORD_BYTES;
+    uint64_t n_theirs = theirs->records.size / LEDGER_RECORD_BYTES;
     uint64_t i = 0;
 
-    check_leaves(compare, &compare->own, own);
-    check_leaves(compare, &compare->theirs, theirs);
+    check_records(compare, &compare->own, own);
+    check_records(compare, &compare->theirs, theirs);
     while (i < n_own && i < n_theirs &&
-           memcmp(own->leaves.data + i * sizeof(struct hash),
-                  theirs->leaves.data + i * sizeof(struct hash), sizeof(struct hash)) == 0)
+           memcmp(own->records.data + i * LEDGER_RECORD_BYTES,
+                  theirs->records.data + i * LEDGER_RECORD_BYTES, LEDGER_RECORD_BYTES) == 0)
         i++;
     compare->seq = own->first_seq + i;
-    note_leaf(&compare->own, own->leaves, i);
-    note_leaf(&compare->theirs, theirs->leaves, i);
+    note_record(&compare->own, own->records, i);
+    note_record(&compare->theirs, theirs->records, i);
     compare->stage =
         compare->own.has_record || compare->theirs.has_record ? COMPARE_ENTRY : COMPARE_PROOF;
 }
 
-static void check_entry(const struct ledger_compare *compare, struct compare_side *side,
-                        struct span bytes)
+bool ledger_entry_event(const struct wire_ledger_entry *entry, struct span *ret_event)
 {
-    struct ledger_head head = {.n_records = compare->seq};
+    struct wire_bundle bundle;
+    size_t cursor = 0;
+    uint64_t n = 0;
+
+    if (entry->bundle.size == 0) {
+        *ret_event = entry->derived;
+        return true;
+    }
+    if (wire_decode_as(WIRE_bundle, entry->bundle, &bundle) != WIRE_OK)
+        return false;
+    while (blobs_next(&bundle.events, &cursor, ret_event))
+        if (n++ == entry->position)
+            return true;
+    return false;
+}
+
+static void check_entry(struct compare_side *side, struct span bytes)
+{
     struct wire_ledger_entry entry;
+    struct span event;
 
     if (!side->has_record)
         return;
-    if (wire_decode_as(WIRE_ledger_entry, bytes, &entry) == WIRE_OK) {
+    if (wire_decode_as(WIRE_ledger_entry, bytes, &entry) == WIRE_OK &&
+        ledger_entry_event(&entry, &event)) {
         const struct ledger_record record = {
-            .height = compare->high,
+            .subject =
+                entry.bundle.size == 0 ? ledger_derived_subject(event) : hash_bytes(entry.bundle),
             .index = entry.index,
+            .position = entry.position,
             .code = (uint8_t)entry.code,
-            .subject = hash_is_zero(&entry.bundle)
-                           ? ledger_derived_subject(entry.event)
-                           : ledger_subject(&entry.bundle, entry.position, entry.event),
         };
-        memcpy(head.space, compare->space.data, compare->space.size);
-        const struct hash leaf = ledger_leaf(&head, &record);
-        side->is_shown = hash_eq(&leaf, &side->leaf);
+        uint8_t encoded[LEDGER_RECORD_BYTES];
+        ledger_record_encode(&record, encoded);
+        side->is_shown = memcmp(encoded, side->record, sizeof(encoded)) == 0;
     }
     if (!side->is_shown && side->fault == COMPARE_NONE)
         side->fault = COMPARE_NO_RECORD;
@@ -263,10 +281,10 @@ void ledger_compare_take_records(struct ledger_compare *compare,
                                  const struct wire_block_records *theirs)
 {
     if (compare->stage == COMPARE_RECORDS) {
-        take_leaves(compare, own, theirs);
+        take_all(compare, own, theirs);
         return;
     }
-    check_entry(compare, &compare->own, own->entry);
-    check_entry(compare, &compare->theirs, theirs->entry);
+    check_entry(&compare->own, own->entry);
+    check_entry(&compare->theirs, theirs->entry);
     compare->stage = COMPARE_PROOF;
 }

@@ -7,7 +7,7 @@
  *   HEADS    how both stand at the highest height that both have. Equal: done, after one question.
  *            Otherwise LEDGER_POINTS_MAX heights at a time, down to the first block that differs:
  *            hash chains that differ once differ for ever.
- *   RECORDS  the hashes of the records in that block: the first that differs
+ *   RECORDS  the records in that block: the first that differs
  *   ENTRY    that record's content
  *   PROOF    what a quorum signed
  *   CLAIM    the ledger at the height that the peer's proof covers: does it show what it proves?
@@ -35,9 +35,10 @@ enum compare_stage {
     X(MALFORMED, "its answers do not fit the questions")                                           \
     X(UNREADABLE, "its database does not hold the records of this block")                          \
     X(BROKEN_CHAIN, "the records in its database do not give the hash chain stored beside them")   \
-    X(NO_RECORD, "the record it shows is not the one it has the hash of")                          \
+    X(NO_RECORD, "the content it shows is not that of its record")                                 \
     X(UNPROVEN, "a quorum signed another ledger than the one it has")                              \
-    X(CONTRADICTS, "it proves another ledger than the one it shows")
+    X(CONTRADICTS, "it proves another ledger than the one it shows")                               \
+    X(NO_BLOCKS, "its database lacks blocks that it has committed, or has others in their place")
 
 #define COMPARE_FAULT_ENUM(name, text) COMPARE_##name,
 enum compare_fault { COMPARE_FAULTS(COMPARE_FAULT_ENUM) };
@@ -51,9 +52,9 @@ struct compare_side {
     uint64_t n_records;
     struct hash chain; /* after the first block that differs */
     enum compare_fault fault;
-    bool has_record; /* one stands where the ledgers part, with this hash */
-    struct hash leaf;
-    bool is_shown;  /* its content was sent, and has this hash */
+    bool has_record; /* one stands where the ledgers part: this one */
+    uint8_t record[LEDGER_RECORD_BYTES];
+    bool is_shown;  /* its content was sent, and fits */
     bool is_proven; /* a quorum signed what it had at or after that block */
 };
 
@@ -88,5 +89,8 @@ void ledger_compare_take_heads(struct ledger_compare *compare, const struct wire
 void ledger_compare_take_records(struct ledger_compare *compare,
                                  const struct wire_block_records *own,
                                  const struct wire_block_records *theirs);
+
+/* The event record that the entry is about. False: its bundle has none there. */
+bool ledger_entry_event(const struct wire_ledger_entry *entry, struct span *ret_event);
 
 #endif

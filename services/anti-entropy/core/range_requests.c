@@ -57,8 +57,8 @@ static void learn(struct range_requests *requests, uint64_t took_ms)
     requests->usual_ms = (requests->usual_ms * (SMOOTHING - 1) + took_ms) / SMOOTHING;
 }
 
-bool range_requests_answered(struct range_requests *requests, uint32_t peer, uint64_t request,
-                             uint64_t now_ms, struct range_request *ret_request)
+bool range_requests_take_back(struct range_requests *requests, uint32_t peer, uint64_t request,
+                              struct range_request *ret_request)
 {
     for (uint32_t i = 0; i < RANGE_REQUESTS_PER_PEER; i++) {
         struct range_request *asked = &requests->peers[peer][i];
@@ -66,10 +66,18 @@ bool range_requests_answered(struct range_requests *requests, uint32_t peer, uin
             continue;
         *ret_request = *asked;
         *asked = (struct range_request){.request = 0};
-        learn(requests, now_ms - ret_request->asked_ms);
         return true;
     }
     return false;
+}
+
+bool range_requests_answered(struct range_requests *requests, uint32_t peer, uint64_t request,
+                             uint64_t now_ms, struct range_request *ret_request)
+{
+    if (!range_requests_take_back(requests, peer, request, ret_request))
+        return false;
+    learn(requests, now_ms - ret_request->asked_ms);
+    return true;
 }
 
 enum range_request_due range_requests_due(struct range_requests *requests, uint64_t now_ms,

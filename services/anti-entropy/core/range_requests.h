@@ -41,6 +41,10 @@ void range_requests_add(struct range_requests *requests, uint32_t peer,
 bool range_requests_answered(struct range_requests *requests, uint32_t peer, uint64_t request,
                              uint64_t now_ms, struct range_request *ret_request);
 
+/* It did not leave. False: nobody asked. */
+bool range_requests_take_back(struct range_requests *requests, uint32_t peer, uint64_t request,
+                              struct range_request *ret_request);
+
 enum range_request_due { RANGE_REQUEST_NOT_DUE, RANGE_REQUEST_LATE, RANGE_REQUEST_LOST };
 
 /* A request that became late, or expired and was removed. Each is reported once. */

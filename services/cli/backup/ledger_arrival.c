@@ -10,6 +10,8 @@
 
 /* Who copies it writes at least this often. */
 #define COPY_PAUSE_S 2u
+/* A copy that stands still for longer has ended, whatever it lacks. */
+#define COPY_PAUSE_MAX_S 20u
 
 static void tell(struct ledger_arrival *arrival, const char *path,
                  const struct ledger_import_report *report)
@@ -31,12 +33,12 @@ static void tell(struct ledger_arrival *arrival, const char *path,
             "to block %llu",
             path, id, theirs, height);
         return;
+    case LEDGER_DAMAGED:
     case LEDGER_CUT:
-        (void)snprintf(
-            arrival->text, size,
-            "%s of %s ends at block %llu: not needed, the node's own ledger is intact up "
-            "to block %llu; the node gets the damaged rest from the others",
-            path, id, theirs, height);
+        (void)snprintf(arrival->text, size,
+                       "%s of %s ends at block %llu: of no use, the node's own ledger is intact "
+                       "up to block %llu, and damaged after it. Next: apm2 ledger repair",
+                       path, id, theirs, height);
         return;
     }
 }
@@ -52,7 +54,7 @@ static const char *next_step(enum apm_err err)
     if (err == APM_ERR_DENIED)
         return "make it readable for the node's user";
     if (err == APM_ERR_BUSY)
-        return "apm2d stops consensus for a moment";
+        return "apm2d stops consensus for a moment; in containers, restart that of consensus";
     return is_final(err) ? "copy another backup there"
                          : "it is tried again when the node is restarted";
 }
@@ -68,6 +70,13 @@ static void wait_until_whole(const char *path)
         (void)sleep(COPY_PAUSE_S);
     } while (stat(path, &info) == 0 &&
              (info.st_size != before.st_size || info.st_mtime != before.st_mtime));
+}
+
+static bool may_still_grow(const char *path)
+{
+    struct stat info;
+    return stat(path, &info) == 0 &&
+           clock_wall_ms() / 1000 <= (uint64_t)info.st_mtime + COPY_PAUSE_MAX_S;
 }
 
 static void put_away(const char *path, const char *suffix)
@@ -107,6 +116,10 @@ struct ledger_arrival ledger_arrival_take(const struct conf *conf,
     arrival.is_there = true;
     wait_until_whole(path);
     enum apm_err err = take(conf, database, path, &report, &error);
+    while (err == APM_ERR_CORRUPT && report.is_cut_short && may_still_grow(path)) {
+        (void)sleep(COPY_PAUSE_S);
+        err = take(conf, database, path, &report, &error);
+    }
     if (err == APM_OK) {
         tell(&arrival, path, &report);
         put_away(path, "taken");

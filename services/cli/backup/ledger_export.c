@@ -6,43 +6,57 @@
 #include "common/platform/os/clock.h"
 #include "common/platform/os/mem.h"
 #include "common/pure/base/hash.h"
+#include "common/pure/base/must.h"
 #include "common/pure/cert/epoch_proof.h"
 #include "services/cli/backup/ledger_file.h"
+#include "services/cli/verify/verify_chain.h"
+
+#define SEGMENT_BYTES_MAX 256u
 
 struct exporter {
     const struct ledger_export *plan;
     struct ledger_writer *writer;
-    uint64_t height; /* of the last block written */
     uint64_t tip;
-    struct hash parent;
     struct command_error *error;
 };
 
-/* Cheap, so that a backup never waits for what `ledger verify-chain` does: the bytes are those that
- * were committed. What they lead to is checked when the file is read. */
-static const char *find_fault(const struct exporter *exporter, const struct store_block_row *row)
+/* Up to which block the file at this path is a backup; 0: there is none, or it is damaged.
+ * REJECTED: it is something else, which is not ours to replace. */
+static enum apm_err measure(const struct ledger_export *plan, uint64_t *ret_height,
+                            struct command_error *error)
 {
-    struct wire_proposal proposal;
-    struct wire_header header;
-    const struct blobs bundles = blobs_stored(row->bundles, row->n_bundles);
-    struct span bundle;
-    size_t at = 0, cursor = 0;
-    if (row->height != exporter->height + 1)
-        return "a block below it is missing";
-    if (wire_decode_as(WIRE_proposal, row->proposal, &proposal) != WIRE_OK ||
-        wire_decode_as(WIRE_header, proposal.header, &header) != WIRE_OK)
-        return "its proposal is missing or malformed";
-    struct hash id = hash_bytes(proposal.header);
-    if (!hash_eq(&id, &row->block) || !hash_eq(&header.parent, &exporter->parent))
-        return "its header was changed";
-    while (at < proposal.bundles.size && blobs_next(&bundles, &cursor, &bundle)) {
-        id = hash_bytes(bundle);
-        if (!span_eq(hash_span(&id), span_of(proposal.bundles.data + at, sizeof(id))))
-            return "a bundle was changed";
-        at += sizeof(id);
-    }
-    return at == proposal.bundles.size && cursor == row->bundles.size ? NULL
-                                                                      : "its bundles were changed";
+    struct ledger_reader *reader = NULL;
+    struct wire_message *record = mem_new(1, sizeof(*record));
+    struct command_error ignored = {0};
+    enum apm_err err = ledger_reader_open(plan->path, &plan->genesis->chain, &reader, &ignored);
+    const char *objection = NULL;
+    if (err == APM_ERR_GENESIS)
+        objection = "it is a backup of another cluster";
+    else if (err != APM_ERR_NOT_FOUND && !ledger_reader_has_mark(reader))
+        objection = err == APM_ERR_CORRUPT ? "it is no backup" : "it cannot be read";
+    while (err == APM_OK)
+        err = ledger_reader_next(reader, record, &ignored);
+    *ret_height = err == APM_ERR_NOT_FOUND ? ledger_reader_source(reader)->height : 0;
+    ledger_reader_close(&reader);
+    free(record);
+    return objection != NULL
+               ? command_fail(error, APM_ERR_REJECTED, "%s stays: %s", plan->path, objection)
+               : APM_OK;
+}
+
+/* As of a node that has just begun on a new disk. */
+static enum apm_err spare_better(struct exporter *exporter)
+{
+    uint64_t height = 0;
+    enum apm_err err = measure(exporter->plan, &height, exporter->error);
+    if (err == APM_OK && height > exporter->tip)
+        err = command_fail(exporter->error, APM_ERR_REJECTED,
+                           "%s stays: it goes up to block %llu, and the node only to block %llu",
+                           exporter->plan->path, (unsigned long long)height,
+                           (unsigned long long)exporter->tip);
+    if (err == APM_ERR_REJECTED)
+        command_hint(exporter->error, "name another file, or replace this one with --yes");
+    return err;
 }
 
 static enum apm_err put_epochs(struct exporter *exporter)
@@ -73,48 +87,34 @@ static enum apm_err put_epochs(struct exporter *exporter)
 }
 
 /* Each segment as a record of its own; `bytes` holds them one after the other, as bins. */
-static enum apm_err gather_segments(struct exporter *exporter, uint64_t height, struct buf *bytes,
-                                    uint32_t *ret_n)
+static void gather_segments(const struct ledger_segments *segments, struct buf *bytes)
 {
-    struct store_segment_row row;
-    enum apm_err err;
-    *ret_n = 0;
-    while ((err = store_peek_segment(exporter->plan->reader, &row, exporter->error)) == APM_OK &&
-           row.height <= height) {
-        uint8_t out[256];
+    for (uint32_t i = 0; i < segments->n; i++) {
+        const struct ledger_segment *segment = &segments->list[i];
         const struct wire_backup_segment record = {
-            .space = row.space,
-            .first_seq = row.first_seq,
-            .n_records = row.n_records,
-            .chain = row.chain,
-            .tree_root = row.tree_root,
+            .space = span_of(segment->head->space, strlen(segment->head->space)),
+            .first_seq = segment->first_seq,
+            .n_records = segment->n_records,
+            .chain = segment->head->chain,
+            .tree_root = segment->tree_root,
         };
+        uint8_t out[SEGMENT_BYTES_MAX];
         size_t size = wire_encode(WIRE_backup_segment, &record, out, sizeof(out));
         uint8_t *room = buf_reserve(bytes, size + 5);
-        if (size == 0 || room == NULL || row.height < height)
-            return command_fail(exporter->error, APM_ERR_CORRUPT,
-                                "a segment at height %llu is wrong",
-                                (unsigned long long)row.height);
+        MUST(size > 0 && room != NULL);
         struct writer writer = writer_of(room, size + 5);
         writer_bin(&writer, span_of(out, size));
         buf_grow(bytes, writer.size);
-        store_take_segment(exporter->plan->reader);
-        (*ret_n)++;
     }
-    return err == APM_ERR_NOT_FOUND ? APM_OK : err;
 }
 
-static enum apm_err put_block(struct exporter *exporter, const struct store_block_row *row)
+static enum apm_err put_block(void *context, const struct store_block_row *row,
+                              const struct ledger_segments *segments)
 {
-    struct buf segments;
-    uint32_t n = 0;
-    const char *fault = find_fault(exporter, row);
-    if (fault != NULL)
-        return command_fail(exporter->error, APM_ERR_CORRUPT,
-                            "the block at height %llu is damaged: %s",
-                            (unsigned long long)row->height, fault);
-    buf_init(&segments, STORE_SEGMENTS_MAX * 256u);
-    enum apm_err err = gather_segments(exporter, row->height, &segments, &n);
+    struct exporter *exporter = context;
+    struct buf bytes;
+    buf_init(&bytes, NAMESPACES_MAX * SEGMENT_BYTES_MAX);
+    gather_segments(segments, &bytes);
     const struct wire_backup_block record = {
         .height = row->height,
         .proposal = row->proposal,
@@ -123,35 +123,39 @@ static enum apm_err put_block(struct exporter *exporter, const struct store_bloc
         .outcomes = row->outcomes,
         .authority_root = row->authority_root,
         .ledger_root = row->ledger_root,
-        .segments = {.n = n, .raw = buf_span(&segments)},
+        .segments = {.n = segments->n, .raw = buf_span(&bytes)},
     };
-    if (err == APM_OK)
-        err = ledger_writer_put(exporter->writer, WIRE_backup_block, &record, exporter->error);
-    buf_release(&segments);
-    exporter->height = row->height;
-    exporter->parent = row->block;
+    enum apm_err err =
+        ledger_writer_put(exporter->writer, WIRE_backup_block, &record, exporter->error);
+    buf_release(&bytes);
     return err;
 }
 
+/* Whoever takes the file in checks all of it: what does not hold here is worth nothing there. So
+ * each block is checked as it is written, and the file only gets its name if all of them hold. */
 static enum apm_err put_blocks(struct exporter *exporter)
 {
-    struct store_block_row row;
-    enum apm_err err = APM_OK;
-    while (err == APM_OK && exporter->height < exporter->tip) {
-        err = store_next_block(exporter->plan->reader, &row, exporter->error);
-        if (err == APM_OK)
-            err = put_block(exporter, &row);
-        if (err == APM_OK && exporter->plan->progress != NULL)
-            exporter->plan->progress(exporter->height, exporter->tip);
-    }
-    return err;
+    const struct ledger_export *plan = exporter->plan;
+    const struct verify_plan walk = {
+        .genesis = plan->genesis,
+        .reader = plan->reader,
+        .progress = plan->progress,
+        .take = put_block,
+        .context = exporter,
+    };
+    struct verify_totals totals;
+    struct verify_finding finding;
+    enum apm_err err = verify_chain(&walk, &totals, &finding, exporter->error);
+    return err == APM_ERR_CORRUPT && finding.table != NULL
+               ? command_fail(exporter->error, err, "the block at height %llu is damaged: %s",
+                              (unsigned long long)finding.height, finding.text)
+               : err;
 }
 
 enum apm_err ledger_export(const struct ledger_export *plan,
                            struct ledger_export_totals *ret_totals, struct command_error *ret_error)
 {
-    struct exporter exporter = {
-        .plan = plan, .parent = plan->genesis->set.root, .error = ret_error};
+    struct exporter exporter = {.plan = plan, .error = ret_error};
     uint8_t card[CARD_BYTES_MAX];
     enum apm_err err = store_tip_height(plan->reader, &exporter.tip, ret_error);
     if (err == APM_OK && exporter.tip == 0)
@@ -166,6 +170,9 @@ enum apm_err ledger_export(const struct ledger_export *plan,
     };
     *ret_totals = (struct ledger_export_totals){.height = exporter.tip, .time_ms = head.time_ms};
     err = ledger_writer_open(plan->path, &head, &exporter.writer, ret_error);
+    /* Only now can no other export replace what is there. */
+    if (err == APM_OK && !plan->may_replace)
+        err = spare_better(&exporter);
     if (err == APM_OK)
         err = put_epochs(&exporter);
     if (err == APM_OK)

@@ -13,6 +13,7 @@ struct ledger_export {
     struct store_reader *reader; /* its snapshot is the export's point in time */
     const struct card *card;     /* of the node */
     const struct sign_pair *feed_key;
+    bool may_replace;                                /* also a backup that has more than this one */
     void (*progress)(uint64_t height, uint64_t tip); /* NULL = none */
 };
 
@@ -20,7 +21,8 @@ struct ledger_export_totals {
     uint64_t height, time_ms, bytes;
 };
 
-/* CORRUPT: the node's own ledger is damaged, and no file is written. */
+/* CORRUPT: the node's own ledger is damaged; REJECTED: a better backup is there. Then what stands
+ * at `path` stays. */
 WARN_UNUSED enum apm_err ledger_export(const struct ledger_export *plan,
                                        struct ledger_export_totals *ret_totals,
                                        struct command_error *ret_error);

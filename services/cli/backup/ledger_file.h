@@ -22,7 +22,8 @@
 
 struct ledger_writer;
 
-/* The file appears, in place of one that may be there, when it is complete. */
+/* The file appears, in place of one that may be there, when it is complete. BUSY: another writer is
+ * at it. */
 WARN_UNUSED enum apm_err ledger_writer_open(const char *path, const struct wire_backup_head *head,
                                             struct ledger_writer **ret_writer,
                                             struct command_error *ret_error);
@@ -57,6 +58,10 @@ const struct ledger_source *ledger_reader_source(const struct ledger_reader *rea
 WARN_UNUSED enum apm_err ledger_reader_next(struct ledger_reader *reader,
                                             struct wire_message *ret_record,
                                             struct command_error *ret_error);
+/* Whether the file ended where more was expected. */
+bool ledger_reader_is_cut_short(const struct ledger_reader *reader);
+/* Whether the file begins as a backup does, though it may be cut short, empty or damaged. */
+bool ledger_reader_has_mark(const struct ledger_reader *reader);
 void ledger_reader_close(struct ledger_reader **reader);
 
 #endif

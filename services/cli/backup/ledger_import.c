@@ -6,6 +6,7 @@
 #include "common/pure/base/hash.h"
 #include "common/pure/cert/epoch_proof.h"
 #include "common/pure/ledger/ledger.h"
+#include "services/cli/cluster/store_files.h"
 #include "services/cli/cluster/store_restore.h"
 #include "services/cli/verify/verify_chain.h"
 
@@ -18,37 +19,34 @@ struct import {
     bool proven[EXECUTED_ROOTS]; /* has a commit proof, by height: the newest ones */
     struct validator_set set;    /* of the newest epoch read */
     uint64_t cited;              /* a quorum signed the state after this height */
+    uint64_t good_epoch;         /* the node's own proof of the next one is damaged; 0: none is */
 };
 
 /* ---- what the database has ---- */
 
-/* CORRUPT with a finding, as verify_chain. Closes the reader. */
-static enum apm_err verify_by(struct import *import, struct store_reader *reader,
-                              struct verify_finding *ret_finding, uint64_t *ret_height)
+/* CORRUPT with a finding, as verify_chain. */
+static enum apm_err verify(struct import *import, struct store_reader *reader,
+                           struct verify_finding *ret_finding, uint64_t *ret_height)
 {
     const struct verify_plan plan = {.genesis = import->plan->genesis, .reader = reader};
     struct verify_totals totals = {0};
     enum apm_err err = verify_chain(&plan, &totals, ret_finding, import->error);
-    store_reader_close(&reader);
     *ret_height = totals.blocks;
     return err;
 }
 
-static enum apm_err verify(struct import *import, struct verify_finding *ret_finding,
-                           uint64_t *ret_height)
-{
-    return verify_by(import, store_restore_read(import->restore), ret_finding, ret_height);
-}
-
-/* How far the node's own ledger is intact. */
-static enum apm_err measure(struct import *import, uint64_t *ret_height, bool *ret_is_damaged)
+/* How far the node's own ledger is intact. Closes the reader. */
+static enum apm_err measure(struct import *import, struct store_reader *reader,
+                            uint64_t *ret_height, bool *ret_is_damaged)
 {
     struct verify_finding finding = {0};
-    enum apm_err err = verify(import, &finding, ret_height);
+    enum apm_err err = verify(import, reader, &finding, ret_height);
+    import->good_epoch = finding.good_epoch;
     *ret_is_damaged = err == APM_ERR_CORRUPT;
-    return err == APM_ERR_CORRUPT ? store_restore_proven_below(import->restore, finding.height,
-                                                               ret_height, import->error)
-                                  : err;
+    if (err == APM_ERR_CORRUPT)
+        err = store_proven_below(reader, finding.height, ret_height, import->error);
+    store_reader_close(&reader);
+    return err;
 }
 
 /* ---- from the file into the database ---- */
@@ -168,6 +166,7 @@ static enum apm_err read_file(struct import *import)
         import->is_member = genesis_index_of(genesis, &source->card.key) < genesis->n_validators;
         err = take_records(import, reader);
     }
+    import->report.is_cut_short = ledger_reader_is_cut_short(reader);
     ledger_reader_close(&reader);
     if (err == APM_OK && !import->is_member)
         err = command_fail(import->error, APM_ERR_CORRUPT,
@@ -176,17 +175,18 @@ static enum apm_err read_file(struct import *import)
 }
 
 /* The state after the last blocks rests on the writer's word alone. If it lied, the node could not
- * start on it. The other nodes have these blocks, too. */
+ * start on it: consensus executes these blocks itself. It can hold only so many at a time; then the
+ * first of them may lack a commit proof of its own. */
 static uint64_t usable_height(const struct import *import)
 {
     uint64_t height = import->cited, tip = import->report.source.height;
-    while (height > 0 && height + EXECUTED_ROOTS > tip && !import->proven[height % EXECUTED_ROOTS])
+    while (height > 0 && height + CHAIN_WINDOW >= tip && !import->proven[height % EXECUTED_ROOTS])
         height--;
-    return height + EXECUTED_ROOTS > tip ? height : 0;
+    return height + CHAIN_WINDOW >= tip ? height : import->cited;
 }
 
 /* In place of all that the database has. */
-static enum apm_err load(struct import *import)
+static enum apm_err replace(struct import *import)
 {
     struct verify_finding finding = {0};
     uint64_t height = 0;
@@ -195,38 +195,71 @@ static enum apm_err load(struct import *import)
         err = read_file(import);
     if (err == APM_OK)
         err = store_restore_settle(import->restore, import->error);
-    if (err == APM_OK)
-        err = verify(import, &finding, &height);
+    if (err != APM_OK)
+        return err;
+    struct store_reader *reader = store_restore_read(import->restore);
+    err = verify(import, reader, &finding, &height);
+    store_reader_close(&reader);
     if (err == APM_ERR_CORRUPT && finding.table != NULL)
         return command_fail(import->error, err, "its block %llu does not hold: %s",
                             (unsigned long long)finding.height, finding.text);
     if (err == APM_OK && height != import->report.source.height)
         return command_fail(import->error, APM_ERR_CORRUPT, "it changed while it was read");
-    return err == APM_OK ? store_restore_cut(import->restore, import->report.height, import->error)
-                         : err;
+    return err;
+}
+
+/* What the node has above the file's last block, as far as it is intact: perhaps nobody else has
+ * it. */
+static enum apm_err put_back(struct import *import)
+{
+    const uint64_t top = import->report.source.height;
+    uint64_t height = 0;
+    bool is_damaged = false;
+    enum apm_err err = store_restore_put_back(import->restore, import->error);
+    if (err == APM_OK)
+        err = measure(import, store_restore_read(import->restore), &height, &is_damaged);
+    if (err == APM_OK && height > top)
+        import->report.height = height;
+    return err == APM_OK && is_damaged
+               ? store_restore_cut(import->restore, height > top ? height : top, import->error)
+               : err;
+}
+
+static enum apm_err load(struct import *import)
+{
+    bool has_more = false;
+    enum apm_err err = store_restore_set_aside(import->restore, import->report.source.height,
+                                               &has_more, import->error);
+    if (err == APM_OK)
+        err = replace(import);
+    if (err == APM_OK && has_more)
+        err = put_back(import);
+    if (err != APM_OK || import->report.height > import->report.source.height)
+        return err;
+    import->report.height = import->report.source.height;
+    return store_restore_reopen(import->restore, usable_height(import), import->error);
 }
 
 /* ---- which of the two ---- */
 
-static enum apm_err keep(struct import *import, uint64_t own, bool is_damaged)
+/* Whether the file has something that the node's own ledger lacks. */
+static bool is_of_use(const struct import *import, uint64_t own)
 {
-    import->report.result = is_damaged ? LEDGER_CUT : LEDGER_KEPT;
-    import->report.height = own;
-    return is_damaged ? store_restore_cut(import->restore, own, import->error) : APM_OK;
+    return own < import->report.source.height && own <= usable_height(import);
 }
 
 static enum apm_err choose(struct import *import)
 {
-    uint64_t own = 0, usable = usable_height(import);
+    uint64_t own = 0;
     bool is_damaged = false;
-    enum apm_err err = measure(import, &own, &is_damaged);
+    enum apm_err err = measure(import, store_restore_read(import->restore), &own, &is_damaged);
     if (err != APM_OK)
         return err;
-    if (own >= usable)
-        return keep(import, own, is_damaged);
-    import->report.result = LEDGER_IMPORTED;
-    import->report.height = usable;
-    return load(import);
+    import->report.result = is_of_use(import, own) ? LEDGER_IMPORTED
+                            : is_damaged           ? LEDGER_DAMAGED
+                                                   : LEDGER_KEPT;
+    import->report.height = own;
+    return import->report.result == LEDGER_IMPORTED ? load(import) : APM_OK;
 }
 
 /* What `work` does to the database, it does completely or not at all. */
@@ -243,48 +276,111 @@ static enum apm_err change(struct import *import, enum apm_err (*work)(struct im
     return err;
 }
 
-/* Whether the node's own ledger makes the file superfluous: consensus need not stop for that. */
-static enum apm_err compare(struct import *import, bool *ret_is_kept)
+/* Whether the file is of use: consensus need not stop for one that is not. */
+static enum apm_err compare(struct import *import, bool *ret_is_of_use)
 {
     struct store_reader *reader = NULL;
-    struct verify_finding finding = {0};
     uint64_t own = 0;
-    enum apm_err err = store_reader_open(import->plan->database, &reader, import->error);
+    bool is_damaged = false;
+    enum apm_err err = store_files_check(import->plan->database, import->error);
     if (err == APM_OK)
-        err = verify_by(import, reader, &finding, &own);
-    *ret_is_kept = err == APM_OK && own >= usable_height(import);
-    if (*ret_is_kept)
-        import->report.height = own;
-    return err == APM_ERR_CORRUPT ? APM_OK : err;
+        err = store_reader_open(import->plan->database, &reader, import->error);
+    if (err == APM_OK)
+        err = measure(import, reader, &own, &is_damaged);
+    *ret_is_of_use = err == APM_OK && is_of_use(import, own);
+    import->report.result = is_damaged ? LEDGER_DAMAGED : LEDGER_KEPT;
+    import->report.height = own;
+    return err;
+}
+
+/* In tables of its own. */
+static enum apm_err try(struct import *import)
+{
+    enum apm_err err = store_restore_try(import->plan->database, &import->restore, import->error);
+    if (err == APM_OK)
+        err = replace(import);
+    store_restore_close(&import->restore);
+    return err;
+}
+
+enum apm_err ledger_check(const struct ledger_import *plan, struct ledger_import_report *ret_report,
+                          struct command_error *ret_error)
+{
+    struct import import = {.plan = plan, .error = ret_error};
+    enum apm_err err = read_file(&import);
+    if (err == APM_OK)
+        err = try(&import);
+    import.report.height = import.report.source.height;
+    *ret_report = import.report;
+    return err;
 }
 
 enum apm_err ledger_import(const struct ledger_import *plan,
                            struct ledger_import_report *ret_report, struct command_error *ret_error)
 {
-    struct import import = {.plan = plan, .report.result = LEDGER_KEPT, .error = ret_error};
-    bool is_kept = false;
+    struct import import = {.plan = plan, .error = ret_error};
+    bool is_wanted = false;
     enum apm_err err = read_file(&import);
     if (err == APM_OK)
-        err = compare(&import, &is_kept);
-    if (err == APM_OK && !is_kept)
+        err = compare(&import, &is_wanted);
+    if (err == APM_ERR_DB_DAMAGED &&
+        (err = store_files_salvage(plan->database, ret_error)) == APM_OK)
+        err = compare(&import, &is_wanted);
+    if (err == APM_OK && is_wanted)
         err = change(&import, choose);
+    /* Consensus is to be stopped for it: not for a file that does not hold. */
+    struct command_error busy = *ret_error;
+    if (err == APM_ERR_BUSY && (err = try(&import)) == APM_OK) {
+        *ret_error = busy;
+        err = APM_ERR_BUSY;
+    }
     *ret_report = import.report;
     return err;
+}
+
+/* ---- without a file ---- */
+
+static enum apm_err cut_above(struct import *import, uint64_t height)
+{
+    const struct ledger_import *plan = import->plan;
+    struct store_reader *reader = store_restore_read(import->restore);
+    uint64_t tip = 0;
+    enum apm_err err = store_tip_height(reader, &tip, import->error);
+    store_reader_close(&reader);
+    if (err == APM_OK)
+        err = store_restore_cut(import->restore, height, import->error);
+    return err == APM_OK ? plan->may_cut(plan->context, tip, import->error) : err;
 }
 
 static enum apm_err cut(struct import *import)
 {
     uint64_t own = 0;
     bool is_damaged = false;
-    enum apm_err err = measure(import, &own, &is_damaged);
-    return err == APM_OK ? keep(import, own, is_damaged) : err;
+    enum apm_err err = measure(import, store_restore_read(import->restore), &own, &is_damaged);
+    import->report.result = is_damaged ? LEDGER_CUT : LEDGER_KEPT;
+    import->report.height = own;
+    if (err != APM_OK || !is_damaged)
+        return err;
+    if (own < import->plan->keep_height)
+        return command_fail(import->error, APM_ERR_CORRUPT,
+                            "more was damaged meanwhile, at height %llu or above: repeat it",
+                            (unsigned long long)own + 1);
+    if (import->good_epoch != 0)
+        err = store_restore_cut_epochs(import->restore, import->good_epoch, import->error);
+    return err == APM_OK ? cut_above(import, own) : err;
+}
+
+static enum apm_err discard(struct import *import)
+{
+    import->report.result = LEDGER_CUT;
+    return store_restore_clear(import->restore, import->error);
 }
 
 enum apm_err ledger_repair(const struct ledger_import *plan,
                            struct ledger_import_report *ret_report, struct command_error *ret_error)
 {
     struct import import = {.plan = plan, .error = ret_error};
-    enum apm_err err = change(&import, cut);
+    enum apm_err err = change(&import, plan->is_dead_branch ? discard : cut);
     *ret_report = import.report;
     return err;
 }

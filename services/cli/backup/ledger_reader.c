@@ -21,10 +21,13 @@ struct ledger_reader {
     struct ledger_source source;
     uint64_t height; /* of the last block */
     struct buf record;
+    bool is_cut_short;
+    bool has_mark;
 };
 
-static enum apm_err is_short(const struct ledger_reader *reader, struct command_error *error)
+static enum apm_err is_short(struct ledger_reader *reader, struct command_error *error)
 {
+    reader->is_cut_short = true;
     unsigned long long height = reader->height, all = reader->source.height;
     if (all == 0)
         return command_fail(error, APM_ERR_CORRUPT, "it is cut short at its beginning");
@@ -76,16 +79,27 @@ static enum apm_err read_record(struct ledger_reader *reader, struct wire_messag
     return APM_OK;
 }
 
+/* Damage may hit the mark, too: a quarter of what is there may differ. */
+static bool resembles_mark(const char *bytes, size_t size)
+{
+    size_t n_other = 0;
+    for (size_t i = 0; i < size; i++)
+        n_other += bytes[i] != LEDGER_FILE_MARK[i];
+    return n_other <= size / 4;
+}
+
 static enum apm_err read_head(struct ledger_reader *reader, const struct hash *chain,
                               struct command_error *error)
 {
     char mark[LEDGER_FILE_MARK_BYTES];
     struct wire_message *record = mem_new(1, sizeof(*record));
     size_t size = fread(mark, 1, sizeof(mark), reader->file);
+    reader->has_mark = !ferror(reader->file) && resembles_mark(mark, size);
     enum apm_err err =
-        size == sizeof(mark) && memcmp(mark, LEDGER_FILE_MARK, size) == 0
-            ? read_record(reader, record, error)
-            : command_fail(error, APM_ERR_CORRUPT, "it is none that `apm2 ledger export` wrote");
+        memcmp(mark, LEDGER_FILE_MARK, size) != 0
+            ? command_fail(error, APM_ERR_CORRUPT, "it is none that `apm2 ledger export` wrote")
+        : size < sizeof(mark) ? is_short(reader, error)
+                              : read_record(reader, record, error);
     const struct wire_backup_head *head = &record->backup_head;
     if (err == APM_OK &&
         (record->id != WIRE_backup_head || head->height == 0 ||
@@ -156,6 +170,16 @@ enum apm_err ledger_reader_next(struct ledger_reader *reader, struct wire_messag
         return is_changed(reader, ret_error);
     reader->height++;
     return APM_OK;
+}
+
+bool ledger_reader_is_cut_short(const struct ledger_reader *reader)
+{
+    return reader->is_cut_short;
+}
+
+bool ledger_reader_has_mark(const struct ledger_reader *reader)
+{
+    return reader->has_mark;
 }
 
 void ledger_reader_close(struct ledger_reader **reader)

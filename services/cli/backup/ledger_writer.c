@@ -11,6 +11,7 @@
 #include <unistd.h>
 
 #include "common/platform/os/buf.h"
+#include "common/platform/os/draft_file.h"
 #include "common/platform/os/file.h"
 #include "common/platform/os/mem.h"
 #include "common/platform/os/new_file.h"
@@ -26,6 +27,7 @@ struct ledger_writer {
     FILE *file;
     struct hash chain; /* after the last record */
     uint64_t bytes;
+    uint64_t written_bytes; /* of them, on the disk */
     struct buf record;
 };
 
@@ -36,6 +38,21 @@ static enum apm_err refuse(const struct ledger_writer *writer, int error_number,
     return command_fail(error, err, "%s: %s", writer->path, file_write_err_text(err));
 }
 
+/* The node may sync to the same disk. It then waits for one small part, and not for the whole file
+ * at its end. */
+static enum apm_err write_out(struct ledger_writer *writer, struct command_error *error)
+{
+    const unsigned and_wait =
+        SYNC_FILE_RANGE_WAIT_BEFORE | SYNC_FILE_RANGE_WRITE | SYNC_FILE_RANGE_WAIT_AFTER;
+
+    if (fflush(writer->file) != 0 ||
+        (sync_file_range(fileno(writer->file), (off_t)writer->written_bytes, 0, and_wait) != 0 &&
+         errno != ENOSYS))
+        return refuse(writer, errno, error);
+    writer->written_bytes = writer->bytes;
+    return APM_OK;
+}
+
 static enum apm_err put_bytes(struct ledger_writer *writer, struct span bytes,
                               struct command_error *error)
 {
@@ -43,7 +60,7 @@ static enum apm_err put_bytes(struct ledger_writer *writer, struct span bytes,
     if (fwrite(bytes.data, 1, bytes.size, writer->file) != bytes.size)
         return refuse(writer, errno, error);
     writer->bytes += bytes.size;
-    return APM_OK;
+    return writer->bytes - writer->written_bytes >= WRITE_BYTES ? write_out(writer, error) : APM_OK;
 }
 
 enum apm_err ledger_writer_put(struct ledger_writer *writer, enum wire_id id, const void *record,
@@ -68,13 +85,20 @@ enum apm_err ledger_writer_put(struct ledger_writer *writer, enum wire_id id, co
 static enum apm_err create(struct ledger_writer *writer, struct command_error *error)
 {
     int size = snprintf(writer->next, sizeof(writer->next), "%s.next", writer->path);
-    MUST(size > 0 && (size_t)size < sizeof(writer->next));
-    new_file_undo(writer->next); /* of an attempt that was interrupted */
-    int fd = open(writer->next, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC | O_NOFOLLOW, 0644);
-    if (fd < 0) {
-        int why = errno;
+    if (size < 0 || (size_t)size >= sizeof(writer->next)) {
         writer->next[0] = 0;
-        return refuse(writer, why, error);
+        return command_fail(error, APM_ERR_USAGE, "the file's name is too long");
+    }
+    int fd = -1;
+    enum apm_err err = draft_file_open(writer->next, 0644, 0, &fd);
+    if (err != APM_OK) {
+        writer->next[0] = 0;
+        if (err == APM_ERR_BUSY) {
+            (void)command_fail(error, err, "%s: another export is writing it", writer->path);
+            command_hint(error, "wait until that has ended, or name another file");
+            return err;
+        }
+        return command_fail(error, err, "%s: %s", writer->path, file_write_err_text(err));
     }
     writer->file = fdopen(fd, "w");
     MUST(writer->file != NULL);
@@ -88,10 +112,12 @@ enum apm_err ledger_writer_open(const char *path, const struct wire_backup_head 
     struct ledger_writer *writer = mem_new(1, sizeof(*writer));
     buf_init(&writer->record, LEDGER_FILE_RECORD_MAX);
     *ret_writer = writer;
-    if (strlen(path) + sizeof(".next") > sizeof(writer->path))
-        return command_fail(ret_error, APM_ERR_USAGE, "the file's name is too long");
-    (void)snprintf(writer->path, sizeof(writer->path), "%s", path);
-    enum apm_err err = create(writer, ret_error);
+    enum apm_err err = new_file_target(path, writer->path);
+    if (err != APM_OK)
+        return command_fail(ret_error, err, "%s: %s", path,
+                            err == APM_ERR_BAD_INPUT ? "it is no regular file"
+                                                     : file_write_err_text(err));
+    err = create(writer, ret_error);
     if (err == APM_OK)
         err = put_bytes(writer, span_of(LEDGER_FILE_MARK, LEDGER_FILE_MARK_BYTES), ret_error);
     return err == APM_OK ? ledger_writer_put(writer, WIRE_backup_head, head, ret_error) : err;
@@ -122,10 +148,10 @@ void ledger_writer_close(struct ledger_writer **writer)
 {
     if (*writer == NULL)
         return;
+    if ((*writer)->next[0] != 0)
+        new_file_undo((*writer)->next); /* while the name is still ours */
     if ((*writer)->file != NULL)
         (void)fclose((*writer)->file); /* complete and synced, or of no use */
-    if ((*writer)->next[0] != 0)
-        new_file_undo((*writer)->next);
     buf_release(&(*writer)->record);
     free(*writer);
     *writer = NULL;

@@ -3,7 +3,9 @@
 
 #include <stdio.h>
 #include <stdlib.h>
+#include <time.h>
 
+#include "common/platform/os/clock.h"
 #include "common/platform/service/admin.h"
 #include "services/cli/cluster/watcher_client.h"
 #include "services/cli/line/parse_value.h"
@@ -13,32 +15,74 @@
 #define ASK_TIMEOUT_MS 5000u
 /* Where several may answer, the next is asked after this long. */
 #define NEXT_AFTER_MS 2000u
+/* A service that begins anew is there again after this long. */
+#define ANEW_MS 5000u
+#define PAUSE_NS 100000000L
+/* One that loads many blocks is waited for so long. */
+#define LOADING_MS 10000u
 
 static const char *service_of(const struct question *question)
 {
     return question->service != NULL ? question->service : "consensus";
 }
 
-/* As its apm2d knows it: " (failed, exit 1: no space left on device)"; "" if that is silent, too.
- */
-static void why_down(const struct cluster_node *node, const char *service, char ret_why[256])
+/* What its apm2d knows of it: a new reference. NULL if that is silent, too. */
+static json_t *watched(const struct cluster_node *node, const char *service)
 {
     char dir[CLUSTER_PATH_MAX];
     struct command_error ignored = {0};
-    json_t *state = NULL, *args = json_object();
+    json_t *state = NULL, *args = json_object(), *entry = NULL;
 
-    ret_why[0] = 0;
     (void)snprintf(dir, sizeof(dir), "%s", node->dir[0] != 0 ? node->dir : node->run_dir);
     if (node->dir[0] != 0 && strrchr(dir, '/') != NULL)
         *strrchr(dir, '/') = 0; /* the node's directory is in the cluster's */
-    if (watcher_request(dir, "status", args, &state, &ignored) == APM_OK) {
-        const json_t *entry = watcher_service(state, node->name, service);
-        const char *last = json_text(entry, "last_exit");
-        (void)snprintf(ret_why, 256, " (%s%s%s)", json_text(entry, "state"),
-                       last[0] != 0 ? ", " : "", last);
-    }
+    if (watcher_request(dir, "status", args, &state, &ignored) == APM_OK)
+        entry = json_deep_copy(watcher_service(state, node->name, service));
     json_decref(state);
     json_decref(args);
+    return entry;
+}
+
+/* " (failed, exit 1: no space left on device)" */
+static void why_down(const struct cluster_node *node, const char *service, char ret_why[256])
+{
+    json_t *entry = watched(node, service);
+    const char *last = json_text(entry, "last_exit");
+
+    ret_why[0] = 0;
+    if (entry != NULL)
+        (void)snprintf(ret_why, 256, " (%s%s%s)", json_text(entry, "state"),
+                       last[0] != 0 ? ", " : "", last);
+    json_decref(entry);
+}
+
+/* Any new process needs a moment to reach its database. One that does not even listen yet is only
+ * waited for if the last one ended without a fault, as when the validators have changed. */
+static bool is_beginning_anew(const struct cluster_node *node, const char *service,
+                              enum apm_err err)
+{
+    if (err != APM_ERR_UNREACHABLE && err != APM_ERR_DB_UNREACHABLE)
+        return false;
+    json_t *entry = watched(node, service);
+    const char *state = json_text(entry, "state");
+    bool is_new = strcmp(state, "up") == 0 && json_u64(entry, "up_ms") < ANEW_MS;
+    bool has_ended_well = strcmp(json_text(entry, "last_exit"), "exit 0") == 0;
+    bool is_so = (has_ended_well || err == APM_ERR_DB_UNREACHABLE) &&
+                 (is_new || strcmp(state, "waiting") == 0 || strcmp(state, "starting") == 0);
+
+    json_decref(entry);
+    return is_so;
+}
+
+/* The question went to a process that ended before it had answered. */
+static bool was_lost(const struct cluster_node *node, const char *service, uint64_t asked_ms)
+{
+    json_t *entry = watched(node, service);
+    bool is_new = strcmp(json_text(entry, "state"), "up") == 0 &&
+                  json_u64(entry, "up_ms") < clock_mono_ms() - asked_ms;
+
+    json_decref(entry);
+    return is_new;
 }
 
 /* A service that hangs is as unreachable as one that does not run. */
@@ -106,7 +150,16 @@ enum apm_err ask_one(const struct cluster_node *node, const struct question *que
     };
     (void)snprintf(service, sizeof(service), "apm2-%s", service_of(question));
     buf_init(&text, JSON_BYTES_MAX + KIB);
+    const uint64_t asked_ms = clock_mono_ms();
     enum apm_err err = admin_ask(&on_wire, &text);
+    if (err == APM_ERR_TIMED_OUT && was_lost(node, service_of(question), asked_ms))
+        err = admin_ask(&on_wire, &text);
+    const uint64_t deadline_ms = clock_mono_ms() + ANEW_MS;
+    while (clock_mono_ms() < deadline_ms && is_beginning_anew(node, service_of(question), err)) {
+        (void)nanosleep(&(struct timespec){0, PAUSE_NS}, NULL);
+        buf_clear(&text);
+        err = admin_ask(&on_wire, &text);
+    }
     json_t *body = json_loadb(buf_str(&text), text.size, JSON_DECODE_ANY, NULL);
     free(args_text);
     buf_release(&text);
@@ -123,6 +176,22 @@ enum apm_err ask(const struct invocation *invocation, const char *verb, const js
                  json_t **ret_body, struct command_error *ret_error)
 {
     return ask_service(invocation, &(struct request){NULL, verb, args}, ret_body, ret_error);
+}
+
+enum apm_err ask_when_loaded(const struct invocation *invocation, const char *verb,
+                             json_t **ret_body, struct command_error *ret_error)
+{
+    json_t *args = json_pack("{s:b}", "loaded", 1);
+    const uint64_t end_ms = clock_mono_ms() + LOADING_MS;
+    enum apm_err err = ask(invocation, verb, args, ret_body, ret_error);
+
+    while (err == APM_ERR_NOT_CURRENT && clock_mono_ms() < end_ms) {
+        (void)nanosleep(&(struct timespec){0, PAUSE_NS}, NULL);
+        *ret_error = (struct command_error){0};
+        err = ask(invocation, verb, args, ret_body, ret_error);
+    }
+    json_decref(args);
+    return err;
 }
 
 static bool is_no_answer(enum apm_err err)
@@ -155,6 +224,8 @@ static enum apm_err ask_each(const struct invocation *invocation, const struct q
                           err == APM_ERR_NOT_CURRENT ? "is behind or cut off" : "does not answer",
                           cluster->nodes[i + 1].name);
     }
+    if (err == APM_OK)
+        *error = (struct command_error){0}; /* of those that were asked in vain */
     return err;
 }
 

@@ -27,6 +27,11 @@ WARN_UNUSED enum apm_err ask(const struct invocation *invocation, const char *ve
                              const json_t *args, json_t **ret_body,
                              struct command_error *ret_error);
 
+/* The same for whoever derives a change from the answer: a node that is still loading its blocks
+ * knows an old state, and is waited for. No arguments. */
+WARN_UNUSED enum apm_err ask_when_loaded(const struct invocation *invocation, const char *verb,
+                                         json_t **ret_body, struct command_error *ret_error);
+
 /* What a node answered: its body, consumed, or what it says is wrong. */
 WARN_UNUSED enum apm_err ask_take(const char *node, enum apm_err err, json_t *body,
                                   json_t **ret_body, struct command_error *ret_error);

@@ -8,11 +8,12 @@
 #include "common/platform/os/log.h"
 #include "common/platform/service/admin.h"
 #include "common/pure/base/must.h"
-#include "services/cli/cluster/endpoint.h"
+#include "common/platform/net/endpoint.h"
 #include "services/cli/cluster/session_key.h"
 
 #define POLL_MS 5 /* until it is connected, and then until the answer comes */
 #define LISTENS_MS 500
+#define LEARN_MS 1000 /* for each of the others */
 
 struct line {
     struct apm2_cluster *chain;
@@ -37,18 +38,25 @@ static uint32_t place_of(const struct apm2_cluster *chain, const char *name)
     return i;
 }
 
+static bool turn_to(struct line *line, uint32_t place, struct apm2_error_detail *why)
+{
+    apm2_client_close(&line->client);
+    if (!apm2_client_new(line->chain, place, &line->client, why))
+        return false;
+    if (line->key != NULL)
+        apm2_client_sign_in(line->client, line->key);
+    return true;
+}
+
 static bool open_line(const struct cluster *cluster, const char *node, struct line *line,
                       struct apm2_error_detail *why)
 {
-    if (!apm2_cluster_open(cluster->genesis, &line->chain, why) ||
-        !apm2_client_new(line->chain, place_of(line->chain, node), &line->client, why))
+    if (!apm2_cluster_open(cluster->genesis, &line->chain, why))
         return false;
-    if (cluster->actor_key[0] == 0)
-        return true;
-    if (!session_key_read(cluster->actor_key, &line->key, why))
-        return false;
-    apm2_client_sign_in(line->client, line->key);
-    return true;
+    if (cluster->members_dir[0] != 0)
+        apm2_cluster_follow(line->chain, cluster->members_dir);
+    return (cluster->actor_key[0] == 0 || session_key_read(cluster->actor_key, &line->key, why)) &&
+           turn_to(line, place_of(line->chain, node), why);
 }
 
 enum exchange { ANSWERED, NOT_SENT, NOT_ANSWERED };
@@ -68,21 +76,42 @@ static enum exchange exchange(struct line *line, const struct question *question
     return is_sent ? NOT_ANSWERED : NOT_SENT;
 }
 
+/* With the first answer of any other node the library learns which keys are new. */
+static bool learn(struct line *line, const char *node)
+{
+    const struct question question = {.verb = "epochs", .timeout_ms = LEARN_MS};
+    struct apm2_reply reply;
+
+    for (uint32_t i = 0; i < apm2_cluster_n_nodes(line->chain); i++)
+        if (i != place_of(line->chain, node) && turn_to(line, i, NULL) &&
+            exchange(line, &question, NULL, &reply) == ANSWERED)
+            return turn_to(line, place_of(line->chain, node), NULL);
+    return false;
+}
+
 /* Whoever listens, and ends every handshake, has another key. */
-static enum apm_err explain_silence(const struct cluster_node *node, const char *genesis,
-                                    bool is_sent, struct command_error *error)
+static bool has_other_key(const struct cluster_node *node, enum exchange end)
 {
     struct endpoint door;
 
-    if (is_sent || !endpoint_find(node->address, node->client_port, &door) ||
-        endpoint_connect(&door, LISTENS_MS) != 0)
-        return command_fail(error, APM_ERR_UNREACHABLE, "%s does not answer at %s", node->name,
-                            node->address);
-    (void)command_fail(error, APM_ERR_UNREACHABLE,
-                       "%s has a newer key than the one that is known here", node->name);
-    command_hint(error,
-                 "copy validators.json from the run directory of any node to the folder of %s",
-                 genesis);
+    return end == NOT_SENT && endpoint_find(node->address, node->client_port, &door) &&
+           endpoint_connect(&door, LISTENS_MS) == 0;
+}
+
+static enum apm_err explain_silence(const struct cluster_node *node, const char *genesis,
+                                    enum exchange end, struct command_error *error)
+{
+    if (has_other_key(node, end)) {
+        (void)command_fail(error, APM_ERR_UNREACHABLE,
+                           "%s has another key than the one that is known here", node->name);
+        command_hint(error, "apm2 --cluster %s consensus find %s", genesis, node->address);
+    } else {
+        (void)command_fail(error, APM_ERR_UNREACHABLE, "%s does not answer at %s", node->name,
+                           node->address);
+        command_hint(error,
+                     "if others are the validators now: apm2 --cluster %s consensus find HOST",
+                     genesis);
+    }
     return error->err;
 }
 
@@ -110,11 +139,13 @@ enum apm_err ask_elsewhere(const struct cluster_node *node, const struct questio
     }
     char *args = question->args != NULL ? json_dumps(question->args, JSON_COMPACT) : NULL;
     enum exchange end = exchange(&line, question, args, &reply);
+    if (has_other_key(node, end) && learn(&line, node->name))
+        end = exchange(&line, question, args, &reply);
     enum apm_err err =
         end == ANSWERED
             ? ask_take(node->name, admin_err_named(log_text(reply.error)),
                        json_loads(reply.detail, JSON_DECODE_ANY, NULL), ret_body, ret_error)
-            : explain_silence(node, question->cluster->genesis, end == NOT_ANSWERED, ret_error);
+            : explain_silence(node, question->cluster->genesis, end, ret_error);
     free(args);
     close_line(&line);
     return err;

@@ -7,12 +7,11 @@
 #include <unistd.h>
 
 #include "common/platform/conf/conf.h"
-#include "common/platform/keys/membership.h"
 #include "common/platform/os/file.h"
-#include "common/platform/os/mem.h"
 #include "common/platform/os/supervisor.h"
 #include "common/pure/base/must.h"
 #include "services/cli/cluster/contexts.h"
+#include "services/cli/cluster/known_members.h"
 
 static bool copy_text(char *out, size_t capacity, const char *text)
 {
@@ -182,50 +181,45 @@ void cluster_forget_host(void)
     }
 }
 
-/* Those of genesis, or who came later as far as this host has heard (libapm2). */
-static void list_nodes(const char *path, const struct genesis *genesis, struct cluster *cluster)
+/* The validators that this host knows of, as nodes that are elsewhere. */
+static enum apm_err open_known(const struct cluster *here, struct cluster *ret_cluster,
+                               struct command_error *error)
 {
-    struct membership_view *view = mem_new(1, sizeof(*view));
-    const char *slash = strrchr(path, '/');
-    char dir[CLUSTER_PATH_MAX];
+    struct known_members *known = NULL;
 
-    (void)snprintf(dir, sizeof(dir), "%.*s", slash != NULL ? (int)(slash - path) : 1,
-                   slash != NULL ? path : ".");
-    membership_follow(dir, genesis, view);
-    for (; cluster->n < view->members.n; cluster->n++) {
-        struct cluster_node *node = &cluster->nodes[cluster->n];
-        const struct card *card = &view->members.cards[cluster->n];
+    enum apm_err err = known_members_read(here, &known, error);
+    if (err != APM_OK)
+        return err;
+    *ret_cluster = (struct cluster){.n = known->view.members.n};
+    for (uint32_t i = 0; i < ret_cluster->n; i++) {
+        struct cluster_node *node = &ret_cluster->nodes[i];
+        const struct card *card = &known->view.members.cards[i];
         (void)copy_text(node->name, sizeof(node->name), card->id);
         (void)copy_text(node->address, sizeof(node->address), card->address);
         node->client_port = card->client_port;
     }
-    free(view);
+    (void)copy_text(ret_cluster->name, sizeof(ret_cluster->name), known->genesis->name);
+    memcpy(ret_cluster->genesis, here->genesis, sizeof(here->genesis));
+    if (here->n > 0)
+        memcpy(ret_cluster->members_dir, known->dir, sizeof(known->dir));
+    known_members_destroy(&known);
+    return APM_OK;
 }
 
-/* Nothing but the genesis file is here: its cards say where the nodes are. */
 static enum apm_err open_genesis(const char *path, struct cluster *ret_cluster,
                                  struct command_error *error)
 {
-    struct genesis *genesis = NULL;
-    struct error_detail detail = {""};
-    struct cluster cluster = {.n = 0};
+    struct cluster here = {.n = 0};
 
-    enum apm_err err = genesis_read(path, &genesis, &detail);
-    if (err != APM_OK)
-        return command_fail(error, err, "%s", detail.text);
-    list_nodes(path, genesis, &cluster);
-    (void)copy_text(cluster.name, sizeof(cluster.name), genesis->name);
-    (void)copy_text(cluster.genesis, sizeof(cluster.genesis), path);
-    genesis_destroy(&genesis);
-    *ret_cluster = cluster;
-    return APM_OK;
+    (void)copy_text(here.genesis, sizeof(here.genesis), path);
+    return open_known(&here, ret_cluster, error);
 }
 
 enum apm_err cluster_others(const struct cluster *cluster, struct cluster *ret_others,
                             struct command_error *ret_error)
 {
     MUST(cluster != NULL);
-    enum apm_err err = open_genesis(cluster->genesis, ret_others, ret_error);
+    enum apm_err err = open_known(cluster, ret_others, ret_error);
     if (err != APM_OK)
         return err;
 

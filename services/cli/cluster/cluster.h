@@ -42,6 +42,7 @@ struct cluster {
     char dir[CLUSTER_PATH_MAX];
     char net[32];
     char genesis[CLUSTER_PATH_MAX];
+    char members_dir[CLUSTER_PATH_MAX]; /* has the cards of nodes elsewhere; "" = beside genesis */
     char actor_key[CLUSTER_PATH_MAX];
     char postgres_user[64]; /* "" = the user who runs it */
     uint32_t n;

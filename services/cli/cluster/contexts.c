@@ -1,5 +1,6 @@
 #include "services/cli/cluster/contexts.h"
 
+#include <limits.h>
 #include <jansson.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -8,6 +9,7 @@
 
 #include "common/platform/os/file.h"
 #include "common/platform/os/lock.h"
+#include "common/platform/os/new_file.h"
 
 #define LOCK_PAUSE_NS 20000000L
 #define LOCK_TRIES 250u
@@ -128,15 +130,15 @@ static bool lock_file(struct lock *ret_lock)
 /* Failing to is no error: a directory still names the cluster. */
 static bool write_entry(const char *name, const char *dir, bool make_current)
 {
-    char path[CLUSTER_PATH_MAX + 16];
+    char path[CLUSTER_PATH_MAX + 16], target[PATH_MAX];
     json_t *file = load_or_begin();
     (void)json_object_set_new(json_object_get(file, "clusters"), name, json_string(dir));
     if (make_current)
         (void)json_object_set_new(file, "current", json_string(name));
     char *text = json_dumps(file, JSON_INDENT(2));
     json_decref(file);
-    bool is_written = text != NULL && file_path(path) &&
-                      file_replace(path, span_of(text, strlen(text))) == APM_OK;
+    bool is_written = text != NULL && file_path(path) && new_file_target(path, target) == APM_OK &&
+                      file_replace(target, span_of(text, strlen(text))) == APM_OK;
     free(text);
     return is_written;
 }

@@ -3,15 +3,38 @@
 #include <inttypes.h>
 #include <stdlib.h>
 
+#include "common/platform/json/json_field.h"
+#include "common/platform/keys/lineage.h"
 #include "common/platform/os/log.h"
 #include "common/platform/os/mem.h"
 #include "common/pure/base/hash.h"
+#include "services/cli/cluster/ask.h"
 
 #define EVIDENCE_FILE_VERSION 1u
 
-static void print(const struct wire_evidence *evidence, struct span record,
-                  const char *validator_id, struct buf *text)
+enum apm_err evidence_add_epochs(const struct invocation *invocation, uint64_t epoch, json_t *body,
+                                 struct command_error *ret_error)
 {
+    json_t *all = json_array();
+    enum apm_err err = APM_OK;
+
+    for (size_t n = SUCCESSION_PROOFS_MAX; n == SUCCESSION_PROOFS_MAX;) {
+        json_t *page = NULL, *args = json_pack("{s:I, s:I}", "epoch", (json_int_t)epoch, "skip",
+                                               (json_int_t)json_array_size(all));
+        const struct request request = {"byzantine-monitor", "evidence_epochs", args};
+        err = ask_service(invocation, &request, &page, ret_error);
+        n = json_array_size(json_object_get(page, "proofs"));
+        (void)json_array_extend(all, json_object_get(page, "proofs"));
+        json_decref(page);
+        json_decref(args);
+    }
+    (void)json_object_set_new(body, "epochs", all);
+    return err;
+}
+
+static void print(const struct evidence_file *file, const json_t *epochs, struct buf *text)
+{
+    const struct wire_evidence *evidence = &file->evidence;
     struct hash id = evidence_id(evidence);
     const char *kind = evidence_kind_text(evidence->kind);
 
@@ -24,53 +47,79 @@ static void print(const struct wire_evidence *evidence, struct span record,
     buf_printf(text,
                "\",\"round\":%" PRIu64 ",\"seq\":%" PRIu64 ",\"validator_id\":", evidence->term,
                evidence->seq);
-    buf_json_string(text, log_text(validator_id));
+    buf_json_string(text, log_text(file->validator_id));
     buf_text(text, ",\"record\":\"");
-    buf_hex(text, record);
-    buf_text(text, "\"}\n");
+    buf_hex(text, span_of(file->record.data, file->record.size));
+    buf_text(text, "\",\"epochs\":[");
+    for (size_t i = 0; i < json_array_size(epochs); i++)
+        buf_printf(text, "%s\"%s\"", i > 0 ? "," : "",
+                   json_string_value(json_array_get(epochs, i)));
+    buf_text(text, "]}\n");
 }
 
-bool evidence_file_write(struct span record, const char *validator_id, struct buf *text)
+static bool read_row(const json_t *row, struct evidence_file *file)
 {
-    struct wire_evidence evidence;
+    const json_t *hex = json_object_get(row, "record");
+    size_t size = json_string_length(hex) / 2;
 
-    if (wire_decode_as(WIRE_evidence, record, &evidence) != WIRE_OK)
-        return false;
-    print(&evidence, record, validator_id, text);
-    return !text->overflow;
+    file->record.size = size;
+    return size <= sizeof(file->record.data) && json_hex(hex, size, file->record.data) &&
+           json_field_text(row, "validator_id", file->validator_id, sizeof(file->validator_id)) &&
+           wire_decode_as(WIRE_evidence, span_of(file->record.data, size), &file->evidence) ==
+               WIRE_OK;
 }
 
-static bool read_record(struct span text, struct evidence_bytes *ret_record)
+bool evidence_file_write(const json_t *row, struct buf *text)
 {
-    json_t *json = json_loadb((const char *)text.data, text.size, JSON_REJECT_DUPLICATES, NULL);
-    const char *hex = json_string_value(json_object_get(json, "record"));
-    size_t size = hex != NULL ? strlen(hex) / 2 : 0;
-    bool is_read = size > 0 && size <= sizeof(ret_record->data) && strlen(hex) == 2 * size &&
-                   hex_decode(hex, size, ret_record->data);
+    struct evidence_file *file = mem_new(1, sizeof(*file));
+    bool is_read = read_row(row, file);
 
     if (is_read)
-        ret_record->size = size;
-    json_decref(json);
-    return is_read;
+        print(file, json_object_get(row, "epochs"), text);
+    free(file);
+    return is_read && !text->overflow;
+}
+
+static enum evidence_verdict check_record(const json_t *row, const struct lineage *lineage,
+                                          struct evidence_file *file)
+{
+    if (!read_row(row, file))
+        return EVIDENCE_MALFORMED;
+    const struct lineage_epoch *epoch = lineage_find(lineage, file->evidence.epoch);
+    if (epoch == NULL)
+        epoch = &lineage->epochs[0]; /* genesis tells whether the chain or the epoch is wrong */
+    if (!lineage_is_named(epoch, file->evidence.validator, file->validator_id))
+        file->validator_id[0] = 0;
+    return evidence_verify(&epoch->set, span_of(file->record.data, file->record.size),
+                           &file->evidence);
+}
+
+static bool is_intact(struct span text, const struct lineage *lineage,
+                      const struct evidence_file *file)
+{
+    json_t *epochs = lineage_proofs(lineage, file->evidence.epoch, 0);
+    struct buf anew;
+
+    buf_init(&anew, EVIDENCE_FILE_BYTES_MAX);
+    print(file, epochs, &anew);
+    bool is_same = span_eq(buf_span(&anew), text);
+    buf_release(&anew);
+    json_decref(epochs);
+    return is_same;
 }
 
 enum evidence_verdict evidence_file_check(struct span text, const struct genesis *genesis,
                                           struct evidence_file *ret_file)
 {
-    struct buf anew;
+    json_t *json = json_loadb((const char *)text.data, text.size, JSON_REJECT_DUPLICATES, NULL);
+    struct lineage lineage;
 
-    if (!read_record(text, &ret_file->record))
-        return EVIDENCE_MALFORMED;
-    struct span record = span_of(ret_file->record.data, ret_file->record.size);
-    enum evidence_verdict verdict = evidence_verify(&genesis->set, record, &ret_file->evidence);
-    if (verdict == EVIDENCE_MALFORMED)
-        return verdict;
-    uint64_t validator = ret_file->evidence.validator;
-    ret_file->validator_id = validator < genesis->n_validators ? genesis->cards[validator].id : "";
-    buf_init(&anew, EVIDENCE_FILE_BYTES_MAX);
-    print(&ret_file->evidence, record, ret_file->validator_id, &anew);
-    ret_file->is_intact = span_eq(buf_span(&anew), text);
-    buf_release(&anew);
+    lineage_init(&lineage, genesis);
+    lineage_read(&lineage, json_object_get(json, "epochs"));
+    enum evidence_verdict verdict = check_record(json, &lineage, ret_file);
+    ret_file->is_intact = verdict != EVIDENCE_MALFORMED && is_intact(text, &lineage, ret_file);
+    lineage_release(&lineage);
+    json_decref(json);
     return verdict;
 }
 
@@ -82,26 +131,18 @@ static bool says(const json_t *row, const char *name, const char *value)
 }
 
 /* A row is as good as the file that `export` would make of its record. */
-static enum evidence_verdict check_row(const json_t *row, const struct genesis *genesis,
+static enum evidence_verdict check_row(const json_t *row, const struct lineage *lineage,
                                        struct evidence_file *file, bool *ret_is_honest)
 {
-    const char *hex = json_string_value(json_object_get(row, "record"));
-    size_t size = hex != NULL ? strlen(hex) / 2 : 0;
+    enum evidence_verdict verdict = check_record(row, lineage, file);
 
-    *ret_is_honest = false;
-    if (size == 0 || size > sizeof(file->record.data) || strlen(hex) != 2 * size ||
-        !hex_decode(hex, size, file->record.data))
-        return EVIDENCE_MALFORMED;
-    file->record.size = size;
-    enum evidence_verdict verdict = evidence_verify(
-        &genesis->set, span_of(file->record.data, file->record.size), &file->evidence);
-    if (verdict == EVIDENCE_MALFORMED || file->evidence.validator >= genesis->n_validators)
-        return EVIDENCE_MALFORMED;
+    if (verdict == EVIDENCE_MALFORMED)
+        return verdict;
     struct hash id = evidence_id(&file->evidence);
     struct hash_text id_text = hash_to_text(&id);
     *ret_is_honest = says(row, "id", id_text.text) &&
                      says(row, "fault_type", evidence_kind_text(file->evidence.kind)) &&
-                     says(row, "validator_id", genesis->cards[file->evidence.validator].id);
+                     file->validator_id[0] != 0;
     return verdict;
 }
 
@@ -111,15 +152,18 @@ bool evidence_list_check(const json_t *list, const struct genesis *genesis,
     const json_t *rows = json_object_get(list, "evidence"), *row = NULL;
     struct evidence_list result = {.n = (uint32_t)json_array_size(rows)};
     struct evidence_file *file = NULL;
+    struct lineage lineage;
     size_t i = 0;
 
     if (!json_is_array(rows))
         return false;
     file = mem_new(1, sizeof(*file));
+    lineage_init(&lineage, genesis);
+    lineage_read(&lineage, json_object_get(list, "epochs"));
     json_array_foreach(rows, i, row)
     {
         bool is_honest = false;
-        enum evidence_verdict verdict = check_row(row, genesis, file, &is_honest);
+        enum evidence_verdict verdict = check_row(row, &lineage, file, &is_honest);
         if (verdict == EVIDENCE_PROVEN && is_honest) {
             result.n_proven++;
         } else if (verdict == EVIDENCE_NOT_ATTRIBUTABLE && is_honest) {
@@ -131,6 +175,7 @@ bool evidence_list_check(const json_t *list, const struct genesis *genesis,
         }
     }
     free(file);
+    lineage_release(&lineage);
     *ret_list = result;
     return true;
 }

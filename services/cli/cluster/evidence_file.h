@@ -1,7 +1,8 @@
 /*
  * evidence_file - evidence as a file to hand on: one line of JSON made from the record.
  *
- * Every byte of it follows from the record and the cluster's genesis, so that a reader
+ * Beside the record it holds the proofs that lead from genesis to the record's epoch. Every byte
+ * follows from these, so that a reader
  * makes it anew and compares: no changed byte goes unseen. For people and jq it names
  * what the record says.
  */
@@ -13,17 +14,23 @@
 #include "common/platform/keys/genesis.h"
 #include "common/platform/os/buf.h"
 #include "common/pure/evidence/evidence.h"
+#include "services/cli/line/say.h"
 
-#define EVIDENCE_FILE_BYTES_MAX (256u * KIB)
+#define EVIDENCE_FILE_BYTES_MAX (256u * MIB)
 
-/* False: the record is none. `text` is initialised by the caller. */
-bool evidence_file_write(struct span record, const char *validator_id, struct buf *text);
+/* Asks the node for the proofs that lead to an epoch, and adds them to `body` as "epochs". */
+WARN_UNUSED enum apm_err evidence_add_epochs(const struct invocation *invocation, uint64_t epoch,
+                                             json_t *body, struct command_error *ret_error);
+
+/* From a row with its "record" and "epochs". False: the record is none. `text` is initialised by
+ * the caller. */
+bool evidence_file_write(const json_t *row, struct buf *text);
 
 struct evidence_file {
     struct wire_evidence evidence; /* borrows from `record` */
     struct evidence_bytes record;
-    const char *validator_id; /* of genesis */
-    bool is_intact;           /* the file is exactly what its record makes */
+    char validator_id[ID_BYTES_MAX + 1]; /* "": the accused has another id than the file says */
+    bool is_intact;                      /* the file is exactly what its record makes */
 };
 
 /* MALFORMED also when no record is in it. */

@@ -2,8 +2,10 @@
 
 #include <ctype.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <time.h>
 
+#include "common/platform/os/mem.h"
 #include "services/cli/cluster/ask.h"
 #include "services/cli/output/output_json.h"
 #include "services/cli/output/output_text.h"
@@ -61,7 +63,12 @@ static void print_table(const struct object_list *list, const json_t *objects)
     const char *headers[TABLE_COLUMNS_MAX], *cells[TABLE_COLUMNS_MAX];
     struct table table;
     size_t n = json_array_size(objects);
+    const json_t **rows = mem_new(n + 1, sizeof(const json_t *));
 
+    for (size_t i = 0; i < n; i++)
+        rows[i] = json_array_get(objects, i);
+    if (list->compare != NULL)
+        qsort(rows, n, sizeof(const json_t *), list->compare);
     for (uint32_t j = 0; j < list->n_columns; j++) {
         header_text(list->columns[j], header_texts[j]);
         headers[j] = header_texts[j];
@@ -70,12 +77,13 @@ static void print_table(const struct object_list *list, const json_t *objects)
     table_init(&table, headers, list->n_columns);
     for (size_t i = 0; i < n; i++) {
         for (uint32_t j = 0; j < list->n_columns; j++) {
-            const json_t *value = json_object_get(json_array_get(objects, i), list->columns[j]);
+            const json_t *value = json_object_get(rows[i], list->columns[j]);
             (is_time(list->columns[j]) ? time_text : cell_text)(value, texts[j]);
         }
         table_add(&table, cells);
     }
     table_print(&table);
+    free(rows);
 }
 
 /* One page after the other, until an answer names no `next`. ret_body is the last answer

@@ -13,6 +13,8 @@ struct object_list {
     const char *filter;
     const char *const *columns; /* members, also the headers */
     uint32_t n_columns;
+    /* The order of the table's rows: for qsort, of two `json_t *`. NULL = as they come. */
+    int (*compare)(const void *a, const void *b);
 };
 
 /* Asks, prints, returns the exit code. Naming one that is not there is NOT_FOUND. */

@@ -49,8 +49,6 @@ static enum apm_err exchange_any(const struct invocation *invocation, const stru
     }
     for (uint32_t i = 0; i < cluster->n && err == APM_ERR_UNREACHABLE; i++)
         err = exchange(&cluster->nodes[i], what, ret_frame, error);
-    if (err == APM_OK)
-        *error = (struct command_error){0}; /* of those that were asked in vain */
     return err;
 }
 
@@ -76,6 +74,8 @@ static enum apm_err exchange_patiently(const struct invocation *invocation,
 
     for (;;) {
         enum apm_err err = exchange_any(invocation, cluster, what, ret_frame, error);
+        if (err == APM_OK)
+            *error = (struct command_error){0}; /* of those that were asked in vain */
         bool may_pass =
             err == APM_ERR_UNREACHABLE || (err == APM_OK && has_no_database(buf_span(ret_frame)));
         if (!may_pass || clock_mono_ms() >= end_ms)

@@ -19,8 +19,11 @@ struct kept {
 
 static void settle(struct observed_state *state)
 {
+    if (state->reading == OBSERVED_CLAIMS) {
+        fold_sort(state->versions, state->n);
+        return;
+    }
     uint32_t n = fold_settle(state->versions, state->n);
-
     for (uint32_t i = n; i < state->n; i++)
         free(state->versions[i].record);
     state->n = n;
@@ -30,11 +33,26 @@ static void make_room(struct observed_state *state)
 {
     if (state->n < state->capacity)
         return;
-    settle(state);
+    if (state->reading == OBSERVED_STATE)
+        settle(state);
     if (state->capacity > 0 && state->n <= state->capacity / 2)
         return;
     state->capacity = state->capacity == 0 ? CAPACITY_MIN : 2 * state->capacity;
     state->versions = mem_resize(state->versions, state->capacity * sizeof(*state->versions));
+}
+
+/* A claim that is held is kept, because it links the ones before it and after it. */
+static bool read_version(enum observed_reading reading, const struct observation_record *observed,
+                         struct span bytes, struct fold_version *ret_version)
+{
+    bool is_held = observed->held != FEED_NOT_HELD;
+
+    if (reading == OBSERVED_STATE)
+        return !is_held && fold_version_of(&observed->record, bytes, ret_version);
+    if (!fold_claim_of(&observed->record, bytes, ret_version))
+        return false;
+    ret_version->is_held = is_held;
+    return true;
 }
 
 static void take(void *context, const struct observation_record *observed, struct span bytes)
@@ -43,7 +61,7 @@ static void take(void *context, const struct observation_record *observed, struc
     struct fold_version version;
 
     state->n_records++;
-    if (observed->held != FEED_NOT_HELD || !state->reading(&observed->record, bytes, &version)) {
+    if (!read_version(state->reading, observed, bytes, &version)) {
         state->n_held++;
         return;
     }
@@ -56,7 +74,7 @@ static void take(void *context, const struct observation_record *observed, struc
 }
 
 enum apm_err observed_state_read(const struct invocation *invocation,
-                                 struct wire_observe_list *list, fold_reading *reading,
+                                 struct wire_observe_list *list, enum observed_reading reading,
                                  struct observed_state *ret_state, struct command_error *ret_error)
 {
     const struct observation_visitor visitor = {ret_state, take, NULL};
@@ -158,30 +176,44 @@ json_t *observed_state_json(const struct observed_state *state)
 
 static int by_age(const void *a, const void *b)
 {
-    const struct fold_version *one = a, *other = b;
-    int by_clock = u64_cmp(one->hlc, other->hlc);
-
-    return by_clock != 0 ? by_clock : memcmp(one->id.b, other->id.b, sizeof(one->id.b));
+    return fold_age_cmp(a, b);
 }
 
-/* Sorted by age: of values that replace one another the last won, of values for good the first. */
-static json_t *conflict_json(const struct fold_version *sides, uint32_t n)
+/* Of claims in the order of their age. A value for good loses when it is said, another one when the
+ * next is said. */
+static uint64_t lost_at_ms(const struct fold_version *claims, uint32_t n, uint32_t i)
 {
-    const struct wire_feed_record first = record_of(&sides[0]);
-    const enum fold_rule rule = fold_rule_of(first.kind);
-    const uint32_t winner = rule == FOLD_ONCE ? 0 : n - 1;
-    json_t *list = json_array();
+    bool is_passed = claims[i].rule == FOLD_LWW && i + 1 < n && claims[i + 1].hlc > claims[i].hlc;
 
-    for (uint32_t i = 0; i < n; i++) {
-        const struct wire_feed_record record = record_of(&sides[i]);
-        json_array_append_new(list,
-                              json_pack("{s:o, s:I, s:o, s:b}", "author", text_json(record.author),
-                                        "time_ms", (json_int_t)feed_hlc_ms(record.hlc), "value",
-                                        payload_json(&sides[i]), "won", i == winner));
-    }
-    return json_pack("{s:o, s:o, s:o, s:s, s:o}", "namespace", text_json(first.space), "kind",
-                     text_json(first.kind), "id", text_json(first.key), "rule",
-                     fold_rule_name(rule), "sides", list);
+    return feed_hlc_ms(claims[is_passed ? i + 1 : i].hlc);
+}
+
+static json_t *side_json(const struct fold_version *side)
+{
+    return json_pack("{s:o, s:I, s:o, s:b}", "author", text_json(record_of(side).author), "time_ms",
+                     (json_int_t)feed_hlc_ms(side->hlc), "value", payload_json(side), "won",
+                     !side->is_lost);
+}
+
+/* Appends nothing if the winner is the only side. */
+static void add_conflict(json_t *all, struct fold_version *claims,
+                         const struct fold_conflict *conflict, uint64_t since_ms)
+{
+    const struct fold_version winner = claims[conflict->winner];
+    const struct wire_feed_record record = record_of(&winner);
+    json_t *sides = json_array();
+
+    qsort(claims, conflict->n, sizeof(*claims), by_age);
+    for (uint32_t i = 0; i < conflict->n; i++)
+        if (claims[i].record == winner.record ||
+            (claims[i].is_lost && lost_at_ms(claims, conflict->n, i) >= since_ms))
+            json_array_append_new(sides, side_json(&claims[i]));
+    if (json_array_size(sides) > 1)
+        json_array_append_new(all, json_pack("{s:o, s:o, s:o, s:s, s:O}", "namespace",
+                                             text_json(record.space), "kind",
+                                             text_json(record.kind), "id", text_json(record.key),
+                                             "rule", fold_rule_name(winner.rule), "sides", sides));
+    json_decref(sides);
 }
 
 json_t *observed_conflicts_json(const struct observed_state *state, uint64_t since_ms)
@@ -189,14 +221,10 @@ json_t *observed_conflicts_json(const struct observed_state *state, uint64_t sin
     json_t *all = json_array();
 
     for (uint32_t at = 0; at < state->n;) {
-        struct fold_version *sides = state->versions + at;
-        const struct fold_value value = fold_value_of(sides, state->n - at);
-        at += value.n;
-        if (value.n_defects == 0)
-            continue;
-        qsort(sides, value.n, sizeof(*sides), by_age);
-        if (feed_hlc_ms(sides[value.n - 1].hlc) >= since_ms)
-            json_array_append_new(all, conflict_json(sides, value.n));
+        const struct fold_conflict conflict = fold_conflict_of(state->versions + at, state->n - at);
+        if (conflict.n_conflicts > 0 && conflict.winner < conflict.n)
+            add_conflict(all, state->versions + at, &conflict, since_ms);
+        at += conflict.n;
     }
     return all;
 }

@@ -3,18 +3,12 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "common/platform/keys/membership.h"
 #include "common/platform/net/name_lookup.h"
-#include "common/platform/os/mem.h"
+#include "services/cli/cluster/known_members.h"
 
 #define LOOKUP_MS 2000
 
-struct endpoint {
-    char host[CARD_ADDRESS_MAX + 1];
-    uint64_t port; /* 0: none was given */
-};
-
-static bool parse(const char *text, struct endpoint *ret_endpoint)
+bool peer_address_parse(const char *text, struct peer_address *ret_address)
 {
     const bool is_bracketed = text[0] == '[';
     const char *host = text + is_bracketed;
@@ -26,14 +20,14 @@ static bool parse(const char *text, struct endpoint *ret_endpoint)
     const char *port = end + (is_bracketed && *end == ']');
     char *rest = NULL;
 
-    if (size == 0 || size >= sizeof(ret_endpoint->host) || (*port != 0 && *port != ':'))
+    if (size == 0 || size >= sizeof(ret_address->host) || (*port != 0 && *port != ':'))
         return false;
-    *ret_endpoint = (struct endpoint){.port = 0};
-    memcpy(ret_endpoint->host, host, size);
+    *ret_address = (struct peer_address){.port = 0};
+    memcpy(ret_address->host, host, size);
     if (*port == 0)
         return true;
-    ret_endpoint->port = strtoull(port + 1, &rest, 10);
-    return port[1] != 0 && *rest == 0 && ret_endpoint->port > 0;
+    ret_address->port = strtoull(port + 1, &rest, 10);
+    return port[1] != 0 && *rest == 0 && ret_address->port > 0 && ret_address->port <= UINT16_MAX;
 }
 
 static bool has_port(const struct card *card, uint64_t port)
@@ -70,20 +64,20 @@ static bool is_same_host(const struct host_numbers *wanted, const char *address)
 /* members->n: none. */
 static uint32_t find(const struct membership *members, const char *text)
 {
-    struct endpoint endpoint;
+    struct peer_address address;
     uint32_t i = 0;
 
     while (i < members->n && strcmp(members->cards[i].id, text) != 0)
         i++;
-    if (i < members->n || !parse(text, &endpoint))
+    if (i < members->n || !peer_address_parse(text, &address))
         return i;
     for (i = 0; i < members->n; i++)
-        if (strcmp(members->cards[i].address, endpoint.host) == 0 &&
-            has_port(&members->cards[i], endpoint.port))
+        if (strcmp(members->cards[i].address, address.host) == 0 &&
+            has_port(&members->cards[i], address.port))
             return i;
-    const struct host_numbers wanted = numbers_of(endpoint.host);
+    const struct host_numbers wanted = numbers_of(address.host);
     for (i = 0; i < members->n && wanted.n > 0; i++)
-        if (has_port(&members->cards[i], endpoint.port) &&
+        if (has_port(&members->cards[i], address.port) &&
             is_same_host(&wanted, members->cards[i].address))
             return i;
     return members->n;
@@ -107,21 +101,18 @@ static enum apm_err say_who(const struct membership *members, const char *text,
 enum apm_err peer_name_find(const struct cluster *cluster, const char *text,
                             char ret_id[ID_BYTES_MAX + 1], struct command_error *ret_error)
 {
-    struct error_detail detail = {""};
-    struct genesis *genesis = NULL;
+    struct known_members *known = NULL;
 
-    enum apm_err err = genesis_read(cluster->genesis, &genesis, &detail);
+    enum apm_err err = known_members_read(cluster, &known, ret_error);
     if (err != APM_OK)
-        return command_fail(ret_error, err, "%s: %s", cluster->genesis, detail.text);
-    struct membership_view *view = mem_new(1, sizeof(*view));
-    membership_follow(cluster->nodes[0].run_dir, genesis, view);
-    uint32_t i = find(&view->members, text);
-    if (i < view->members.n)
-        (void)snprintf(ret_id, ID_BYTES_MAX + 1, "%s", view->members.cards[i].id);
+        return err;
+    const struct membership *members = &known->view.members;
+    uint32_t i = find(members, text);
+    if (i < members->n)
+        (void)snprintf(ret_id, ID_BYTES_MAX + 1, "%s", members->cards[i].id);
     else
-        err = say_who(&view->members, text, ret_error);
-    free(view);
-    genesis_destroy(&genesis);
+        err = say_who(members, text, ret_error);
+    known_members_destroy(&known);
     return err;
 }
 

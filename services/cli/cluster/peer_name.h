@@ -4,7 +4,16 @@
 #ifndef APM2_CLI_PEER_NAME_H
 #define APM2_CLI_PEER_NAME_H
 
+#include "common/platform/keys/card.h"
 #include "services/cli/cluster/cluster.h"
+
+struct peer_address {
+    char host[CARD_ADDRESS_MAX + 1];
+    uint64_t port; /* 0: none was given */
+};
+
+/* HOST, HOST:PORT or [IPV6]:PORT. */
+bool peer_address_parse(const char *text, struct peer_address *ret_address);
 
 /* "n2", "10.0.0.2", "node2.example.net:9090", "[fd00::2]:9090": one of the validators in force. A
  * host name may be another than the one on the validator's card, if both lead to one address. The

@@ -31,6 +31,19 @@ static bool is_node_stopped(const json_t *node)
     return true;
 }
 
+bool service_found_damage(const char *service, const char *last_exit)
+{
+    return strcmp(service, "consensus") == 0 &&
+           strstr(last_exit, apm_err_text(APM_ERR_CORRUPT)) != NULL;
+}
+
+struct command_text service_remedy(enum host_kind host, const char *service, const char *node,
+                                   const char *last_exit)
+{
+    return service_found_damage(service, last_exit) ? remedy_ask_here(host, "ledger repair", node)
+                                                    : remedy_log_of(host, service, node);
+}
+
 static void advise(const struct invocation *invocation, const char *command, uint32_t *n)
 {
     if ((*n)++ < ADVICE_MAX)
@@ -41,12 +54,12 @@ static void advise_on_service(const struct invocation *invocation, const struct 
                               const json_t *service, uint32_t *n)
 {
     char start[256];
-    const char *name = json_text(service, "service");
+    const char *name = json_text(service, "service"), *last = json_text(service, "last_exit");
     (void)snprintf(start, sizeof(start), "apm2 service start %s --node %s", name, node->name);
     if (is_state(service, "stopped"))
         advise(invocation, start, n);
     else
-        advise(invocation, remedy_log_of(cluster_host_of(node), name, node->name).text, n);
+        advise(invocation, service_remedy(cluster_host_of(node), name, node->name, last).text, n);
 }
 
 void service_advise(const struct invocation *invocation, const struct cluster *cluster,

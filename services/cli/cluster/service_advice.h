@@ -8,6 +8,14 @@
 
 #include "services/cli/cluster/cluster.h"
 
+/* Consensus found its stored blocks damaged: it ends at each start until they are repaired.
+ * `last_exit`: as apm2d tells it, or a text that repeats it. */
+bool service_found_damage(const char *service, const char *last_exit);
+
+/* What to type about one that does not run, and was not stopped. */
+struct command_text service_remedy(enum host_kind host, const char *service, const char *node,
+                                   const char *last_exit);
+
 /* On stderr, below the table. `state` as apm2d gives it; only: one node's name, or NULL. */
 void service_advise(const struct invocation *invocation, const struct cluster *cluster,
                     const json_t *state, const char *only);

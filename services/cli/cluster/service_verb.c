@@ -5,6 +5,7 @@
 
 #include "common/platform/os/clock.h"
 #include "common/platform/service/program.h"
+#include "services/cli/cluster/service_advice.h"
 #include "services/cli/cluster/watcher_client.h"
 #include "services/cli/line/parse_value.h"
 #include "services/cli/output/output_json.h"
@@ -73,7 +74,10 @@ static enum apm_err request(const struct cluster *cluster, const char *verb, con
         return error->err;
     }
     enum apm_err err = watcher_request(apm2d_dir(cluster), verb, args, ret_state, error);
-    if (err == APM_ERR_UNREACHABLE)
+    if (err == APM_ERR_UNREACHABLE && cluster_host_of(&cluster->nodes[0]) == HOST_CONTAINER)
+        command_hint(error,
+                     "# each service has a container of its own: ask docker-compose or kubectl");
+    else if (err == APM_ERR_UNREACHABLE)
         command_hint(error, "%s", cluster_remedy(&cluster->nodes[0], REMEDY_START).text);
     return err;
 }
@@ -174,11 +178,11 @@ static enum apm_err ask_for_it(struct task *task, struct command_error *error)
 static enum apm_err given_up(const struct task *task, const json_t *entry,
                              struct command_error *error)
 {
-    const char *name = json_text(entry, "service");
+    const char *name = json_text(entry, "service"), *last = json_text(entry, "last_exit");
     (void)command_fail(error, APM_ERR_UNHEALTHY, "%s: %s is %s (%s)", task->node, name,
-                       json_text(entry, "state"), json_text(entry, "last_exit"));
-    command_hint(error, "%s",
-                 remedy_log_of(cluster_host_of(&task->cluster.nodes[0]), name, task->node).text);
+                       json_text(entry, "state"), last);
+    enum host_kind host = cluster_host_of(&task->cluster.nodes[0]);
+    command_hint(error, "%s", service_remedy(host, name, task->node, last).text);
     return APM_ERR_UNHEALTHY;
 }
 

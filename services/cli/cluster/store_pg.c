@@ -3,47 +3,38 @@
 #include <endian.h>
 #include <stdlib.h>
 
+#include "common/platform/db/db.h"
 #include "common/platform/os/mem.h"
-
-/* apm2 owns the database and migrates it; the others are what grants name. */
-const char store_bootstrap_sql[] = "CREATE ROLE apm2 LOGIN;\n"
-                                   "CREATE ROLE apm2_consensus NOLOGIN;\n"
-                                   "CREATE ROLE apm2_anti_entropy NOLOGIN;\n"
-                                   "CREATE ROLE apm2_read NOLOGIN;\n"
-                                   "CREATE DATABASE apm2 OWNER apm2;\n";
-
-const char store_create_sql[] =
-    "SELECT format('CREATE ROLE %I LOGIN', :'user') "
-    "WHERE NOT EXISTS (SELECT FROM pg_roles WHERE rolname = :'user') \\gexec\n"
-    "SELECT format('CREATE DATABASE %I OWNER %I ENCODING ''UTF8'' LOCALE ''C'' TEMPLATE "
-    "template0', :'name', :'user') "
-    "WHERE NOT EXISTS (SELECT FROM pg_database WHERE datname = :'name') \\gexec\n";
 
 #define SEGMENT_COLUMNS                                                                            \
     "SELECT namespace, first_seq, n_records, chain, tree_root, height FROM segment_v1 "
 static const char segments_sql[] =
     SEGMENT_COLUMNS "WHERE height = $1::bigint ORDER BY namespace COLLATE \"C\"";
-/* One sort for the whole walk: neither view has an index by height. */
 struct stretch_sql {
-    const char *open;
+    const char *open; /* NULL: nothing to open */
     const char *more;
 };
-/* A few rows a time keep memory at a few blocks, however long the chain. Planned for the first row:
- * by the index, without a sort of the whole chain. */
+/* Many small blocks a time, or one large one, so that memory stays at a few blocks and the two
+ * processes seldom wait for one another. What is left out of a page is not read from disk. A
+ * damaged size counts as a large one. */
+#define PAGE_BYTES_MAX "4194304"
 static const struct stretch_sql blocks_sql = {
-    "SET LOCAL cursor_tuple_fraction = 0;"
-    "DECLARE blocks CURSOR FOR SELECT height, block, proposal, n_bundles, bundles, proof, "
-    "outcomes, "
-    "state_root, authority_root, ledger_root, block_height, parent, epoch, term, seq, n_bytes, "
-    "time_ms FROM block_v1 WHERE height > 0 ORDER BY height;"
-    "SET LOCAL cursor_tuple_fraction TO DEFAULT",
-    "FETCH 8 FROM blocks"};
+    NULL,
+    "SELECT height, block, proposal, n_bundles, bundles, proof, outcomes, state_root, "
+    "authority_root, ledger_root, block_height, parent, epoch, term, seq, n_bytes, time_ms "
+    "FROM (SELECT *, sum(CASE WHEN n_bytes BETWEEN 0 AND " PAGE_BYTES_MAX " THEN n_bytes::integer "
+    "ELSE " PAGE_BYTES_MAX " END) OVER (ORDER BY height ROWS BETWEEN UNBOUNDED PRECEDING AND 1 "
+    "PRECEDING) AS before "
+    "FROM (SELECT * FROM block_v1 WHERE height > $1::bigint ORDER BY height LIMIT 512) AS page) "
+    "AS counted WHERE before IS NULL OR before < " PAGE_BYTES_MAX " ORDER BY height"};
+/* One sort for the whole walk: neither view has an index by height. */
 static const struct stretch_sql places_sql = {
     "DECLARE places CURSOR FOR SELECT height, position, bundle FROM bundle_v1 "
-    "ORDER BY height, position",
+    "WHERE height > $1::bigint ORDER BY height, position",
     "FETCH 1000 FROM places"};
 static const struct stretch_sql all_segments_sql = {
-    "DECLARE all_segments CURSOR FOR " SEGMENT_COLUMNS "ORDER BY height, namespace COLLATE \"C\"",
+    "DECLARE all_segments CURSOR FOR " SEGMENT_COLUMNS
+    "WHERE height > $1::bigint ORDER BY height, namespace COLLATE \"C\"",
     "FETCH 1000 FROM all_segments"};
 static const char find_place_sql[] =
     "SELECT height, position, bundle FROM bundle_v1 WHERE bundle = $1::bytea";
@@ -52,15 +43,21 @@ static const char stray_sql[] =
     "UNION ALL SELECT height, 1 FROM block_v1) AS every "
     "WHERE height < 1 OR height > $1::bigint ORDER BY height LIMIT 1";
 static const char parent_sql[] = "SELECT parent FROM block_v1 WHERE height = $1::bigint";
+static const char proven_sql[] = "SELECT coalesce(max(height), 0)::bigint FROM block_v1 "
+                                 "WHERE proof IS NOT NULL AND height > 0 AND height < $1::bigint";
 static const char epoch_sql[] =
     "SELECT proof FROM epoch_v1 WHERE epoch > $1::bigint ORDER BY epoch LIMIT 1";
-static const char tip_sql[] = "SELECT coalesce(max(height), 0)::bigint FROM block_v1";
+/* A damaged height may be any number: the block, or the number of rows, has to confirm it. */
+static const char tip_sql[] =
+    "SELECT coalesce((SELECT height FROM block_v1 WHERE height = block_height "
+    "OR height <= (SELECT count(*) FROM block_v1) ORDER BY height DESC LIMIT 1), 0)::bigint";
 
 /* Rows of a whole view, fetched a stretch at a time. */
 struct stretch {
     PGresult *rows;
     int next;
-    bool is_open; /* the cursor is declared */
+    bool is_open;   /* the cursor is declared */
+    uint64_t after; /* the height where it begins; blocks: of the last one taken */
 };
 
 struct store_reader {
@@ -79,9 +76,10 @@ static enum apm_err refuse(struct store_reader *reader, const PGresult *result,
     struct error_detail why;
     enum apm_err err = db_console_error(reader->console, result, &why);
     (void)command_fail(error, err, "database: %s", why.text);
-    command_hint(error, err == APM_ERR_DB_FAILED || err == APM_ERR_DENIED
-                            ? "apm2 db migrate brings the schema up to date"
-                            : "apm2 doctor looks at the database");
+    if (err != APM_ERR_DB_DAMAGED)
+        command_hint(error, err == APM_ERR_DB_FAILED || err == APM_ERR_DENIED
+                                ? "apm2 db migrate; if that changes nothing, " DB_NEW_DATABASE
+                                : "apm2 doctor looks at the database");
     return err;
 }
 
@@ -122,13 +120,13 @@ void store_reader_close(struct store_reader **reader)
 {
     if (*reader == NULL)
         return;
-    PQclear((*reader)->blocks.rows);
-    PQclear((*reader)->segments);
-    PQclear((*reader)->places.rows);
-    PQclear((*reader)->all_segments.rows);
-    if ((*reader)->is_borrowed)
+    PGresult *const rows[] = {(*reader)->blocks.rows, (*reader)->places.rows,
+                              (*reader)->all_segments.rows, (*reader)->segments};
+    for (size_t i = 0; i < N_ELEMENTS(rows); i++)
+        PQclear(rows[i]);
+    if ((*reader)->console != NULL)
         PQclear(db_console_run((*reader)->console, "CLOSE ALL")); /* its cursors */
-    else
+    if (!(*reader)->is_borrowed)
         db_console_close(&(*reader)->console);
     free(*reader);
     *reader = NULL;
@@ -222,8 +220,8 @@ static enum apm_err has_row(struct store_reader *reader, PGresult *result,
 static enum apm_err peek(struct store_reader *reader, struct stretch *stretch,
                          const struct stretch_sql *sql, struct command_error *error)
 {
-    if (!stretch->is_open) {
-        PGresult *result = db_console_run(reader->console, sql->open);
+    if (!stretch->is_open && sql->open != NULL) {
+        PGresult *result = run(reader, sql->open, stretch->after);
         stretch->is_open = PQresultStatus(result) == PGRES_COMMAND_OK;
         enum apm_err err = stretch->is_open ? APM_OK : refuse(reader, result, error);
         PQclear(result);
@@ -232,21 +230,22 @@ static enum apm_err peek(struct store_reader *reader, struct stretch *stretch,
     }
     if (stretch->rows == NULL || stretch->next == PQntuples(stretch->rows)) {
         PQclear(stretch->rows);
-        stretch->rows = run(reader, sql->more, 0);
+        stretch->rows = run(reader, sql->more, stretch->after);
         stretch->next = 0;
     }
     return has_row(reader, stretch->rows, error);
 }
 
-enum apm_err store_next_block(struct store_reader *reader, struct store_block_row *ret_row,
-                              struct command_error *ret_error)
+void store_start_after(struct store_reader *reader, uint64_t height)
 {
-    enum apm_err err = peek(reader, &reader->blocks, &blocks_sql, ret_error);
-    const PGresult *rows = reader->blocks.rows;
-    const int row = reader->blocks.next;
-    if (err != APM_OK)
-        return err;
-    *ret_row = (struct store_block_row){
+    PQclear(reader->blocks.rows);
+    reader->blocks = (struct stretch){.after = height};
+    reader->places.after = reader->all_segments.after = height;
+}
+
+static struct store_block_row block_of(const PGresult *rows, int row)
+{
+    return (struct store_block_row){
         .height = column_u64(rows, row, 0),
         .block = column_hash(rows, row, 1),
         .proposal = column(rows, row, 2),
@@ -263,8 +262,27 @@ enum apm_err store_next_block(struct store_reader *reader, struct store_block_ro
         .n_bytes = column_u64(rows, row, 15),
         .time_ms = column_u64(rows, row, 16),
     };
-    reader->blocks.next++;
+}
+
+enum apm_err store_next_block(struct store_reader *reader, struct store_block_row *ret_row,
+                              struct command_error *ret_error)
+{
+    enum apm_err err = peek(reader, &reader->blocks, &blocks_sql, ret_error);
+    if (err != APM_OK)
+        return err;
+    *ret_row = block_of(reader->blocks.rows, reader->blocks.next++);
+    reader->blocks.after = ret_row->height;
     return APM_OK;
+}
+
+bool store_look_ahead(const struct store_reader *reader, uint32_t i,
+                      struct store_block_row *ret_row)
+{
+    const struct stretch *blocks = &reader->blocks;
+    if (i >= (uint32_t)(PQntuples(blocks->rows) - blocks->next))
+        return false;
+    *ret_row = block_of(blocks->rows, blocks->next + (int)i);
+    return true;
 }
 
 enum apm_err store_peek_place(struct store_reader *reader, struct store_place *ret_place,
@@ -348,14 +366,34 @@ enum apm_err store_epoch_after(struct store_reader *reader, uint64_t epoch,
     return err;
 }
 
-enum apm_err store_tip_height(struct store_reader *reader, uint64_t *ret_height,
-                              struct command_error *ret_error)
+/* The answer is one number. */
+static enum apm_err ask_height(struct store_reader *reader, PGresult *result, uint64_t *ret_height,
+                               struct command_error *error)
 {
-    PGresult *result = run(reader, tip_sql, 0);
     bool ok = PQresultStatus(result) == PGRES_TUPLES_OK && PQntuples(result) == 1;
     if (ok)
         *ret_height = column_u64(result, 0, 0);
-    enum apm_err err = ok ? APM_OK : refuse(reader, result, ret_error);
+    enum apm_err err = ok ? APM_OK : refuse(reader, result, error);
     PQclear(result);
     return err;
+}
+
+enum apm_err store_tip_height(struct store_reader *reader, uint64_t *ret_height,
+                              struct command_error *ret_error)
+{
+    return ask_height(reader, run(reader, tip_sql, 0), ret_height, ret_error);
+}
+
+enum apm_err store_whole_height(struct store_reader *reader, uint64_t *ret_height,
+                                struct command_error *ret_error)
+{
+    static const char sql[] = "SELECT count(*) FROM (SELECT height, row_number() OVER (ORDER BY"
+                              " height) AS place FROM block_v1) AS b WHERE height = place";
+    return ask_height(reader, run(reader, sql, 0), ret_height, ret_error);
+}
+
+enum apm_err store_proven_below(struct store_reader *reader, uint64_t height, uint64_t *ret_height,
+                                struct command_error *ret_error)
+{
+    return ask_height(reader, run(reader, proven_sql, height), ret_height, ret_error);
 }

@@ -42,10 +42,17 @@ struct store_block_row {
     uint64_t time_ms;
 };
 
+/* What stands at this height or below is left out: before segments and places are read. */
+void store_start_after(struct store_reader *reader, uint64_t height);
+
 /* From height 1 upwards, dense or not as stored. NOT_FOUND after the last. */
 WARN_UNUSED enum apm_err store_next_block(struct store_reader *reader,
                                           struct store_block_row *ret_row,
                                           struct command_error *ret_error);
+
+/* The i-th row after that one, if it is here already. Borrows until a row is taken that was not. */
+bool store_look_ahead(const struct store_reader *reader, uint32_t i,
+                      struct store_block_row *ret_row);
 
 /* A row of segment_v1. Borrowed likewise. */
 struct store_segment_row {
@@ -98,10 +105,18 @@ WARN_UNUSED enum apm_err store_stray_height(struct store_reader *reader, uint64_
 WARN_UNUSED enum apm_err store_parent_at(struct store_reader *reader, uint64_t height,
                                          struct hash *ret_parent, struct command_error *ret_error);
 
+/* The newest block below `height` that a commit proof covers; 0: none. */
+WARN_UNUSED enum apm_err store_proven_below(struct store_reader *reader, uint64_t height,
+                                            uint64_t *ret_height, struct command_error *ret_error);
+
 /* Why the first epoch after this one may begin: an epoch_proof record. NOT_FOUND. */
 WARN_UNUSED enum apm_err store_epoch_after(struct store_reader *reader, uint64_t epoch,
                                            uint8_t ret_proof[EPOCH_PROOF_BYTES_MAX],
                                            size_t *ret_size, struct command_error *ret_error);
+
+/* The height up to which no block is missing. It reads a row of each. */
+WARN_UNUSED enum apm_err store_whole_height(struct store_reader *reader, uint64_t *ret_height,
+                                            struct command_error *ret_error);
 
 /* The newest height, 0 when there is none. */
 WARN_UNUSED enum apm_err store_tip_height(struct store_reader *reader, uint64_t *ret_height,

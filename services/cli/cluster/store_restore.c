@@ -15,15 +15,44 @@
 /* The new epoch of the fence keeps out whoever believes that the database is still its own. */
 static const char take_sql[] = "UPDATE fence SET epoch = epoch + 1 WHERE service = '" FENCE "'";
 static const char chain_sql[] = "SELECT chain FROM chain WHERE id = 1";
-static const char proven_sql[] = "SELECT coalesce(max(height), 0)::bigint FROM committed"
-                                 " WHERE proof IS NOT NULL AND height > 0 AND height < $1::bigint";
 /* A damaged row may stand at any height. */
 static const char *const cut_sql[] = {
+    /* first: the blocks themselves */
     "DELETE FROM block WHERE id IN (SELECT block FROM committed"
-    " WHERE height > $1::bigint OR height < 1)",
+    " WHERE height > $1::bigint OR height < 1"
+    " EXCEPT SELECT block FROM committed WHERE height BETWEEN 1 AND $1::bigint)",
     "DELETE FROM committed WHERE height > $1::bigint OR height < 1",
     "DELETE FROM segment WHERE height > $1::bigint OR height < 1",
     "DELETE FROM bundle_index WHERE height > $1::bigint OR height < 1",
+};
+/* The same names, in front of the real ones. The views are read first: their text then names
+ * whatever table comes first. */
+static const char try_sql[] =
+    "DO $$ DECLARE name text; names text[] := '{block_v1,segment_v1,bundle_v1,epoch_v1}';"
+    " texts text[]; BEGIN"
+    " SELECT array_agg(pg_get_viewdef(v::regclass) ORDER BY i) INTO texts"
+    " FROM unnest(names) WITH ORDINALITY AS u (v, i);"
+    " FOREACH name IN ARRAY '{block,committed,segment,bundle_index,epoch_proof}'::text[] LOOP"
+    " EXECUTE format('CREATE TEMP TABLE %I (LIKE public.%I INCLUDING ALL)', name, name);"
+    " END LOOP;"
+    " FOR i IN 1 .. array_length(names, 1) LOOP"
+    " EXECUTE format('CREATE TEMP VIEW %I AS %s', names[i], texts[i]);"
+    " END LOOP; END $$";
+static const char *const set_aside_sql[] = {
+    "CREATE TEMP TABLE own_block ON COMMIT DROP AS SELECT b.* FROM block b"
+    " JOIN committed c ON c.block = b.id WHERE c.height > $1::bigint",
+    "CREATE TEMP TABLE own_segment ON COMMIT DROP AS"
+    " SELECT * FROM segment WHERE height > $1::bigint",
+    "CREATE TEMP TABLE own_index ON COMMIT DROP AS"
+    " SELECT * FROM bundle_index WHERE height > $1::bigint",
+    "CREATE TEMP TABLE own_committed ON COMMIT DROP AS"
+    " SELECT * FROM committed WHERE height > $1::bigint",
+};
+static const char *const put_back_sql[] = {
+    "INSERT INTO block SELECT * FROM own_block ON CONFLICT DO NOTHING",
+    "INSERT INTO segment SELECT * FROM own_segment ON CONFLICT DO NOTHING",
+    "INSERT INTO bundle_index SELECT * FROM own_index ON CONFLICT DO NOTHING",
+    "INSERT INTO committed SELECT * FROM own_committed ON CONFLICT DO NOTHING",
 };
 static const char block_sql[] =
     "WITH body AS (INSERT INTO block (id, epoch, term, seq, height, parent, proposal, n_bundles,"
@@ -115,19 +144,33 @@ static enum apm_err check_chain(struct store_restore *restore, const struct hash
     return err;
 }
 
-enum apm_err store_restore_open(const struct db_console_setup *setup, const struct hash *chain,
-                                struct store_restore **ret_restore, struct command_error *ret_error)
+/* Connects, and runs what the transaction begins with. */
+static enum apm_err begin(const struct db_console_setup *setup, const char *sql,
+                          struct store_restore **ret_restore, struct command_error *error)
 {
     struct store_restore *restore = mem_new(1, sizeof(*restore));
     struct error_detail why;
     *ret_restore = restore;
     enum apm_err err = db_console_open(setup, &restore->console, &why);
     if (err != APM_OK)
-        return command_fail(ret_error, err, "database: %s", why.text);
-    err = run(restore, "SET synchronous_commit = on; BEGIN", ret_error);
+        return command_fail(error, err, "database: %s", why.text);
+    return run(restore, sql, error);
+}
+
+enum apm_err store_restore_open(const struct db_console_setup *setup, const struct hash *chain,
+                                struct store_restore **ret_restore, struct command_error *ret_error)
+{
+    enum apm_err err = begin(setup, "SET synchronous_commit = on; BEGIN", ret_restore, ret_error);
     if (err == APM_OK)
-        err = take(restore, ret_error);
-    return err == APM_OK ? check_chain(restore, chain, ret_error) : err;
+        err = take(*ret_restore, ret_error);
+    return err == APM_OK ? check_chain(*ret_restore, chain, ret_error) : err;
+}
+
+enum apm_err store_restore_try(const struct db_console_setup *setup,
+                               struct store_restore **ret_restore, struct command_error *ret_error)
+{
+    enum apm_err err = begin(setup, "BEGIN", ret_restore, ret_error);
+    return err == APM_OK ? run(*ret_restore, try_sql, ret_error) : err;
 }
 
 void store_restore_close(struct store_restore **restore)
@@ -158,27 +201,53 @@ struct store_reader *store_restore_read(struct store_restore *restore)
     return store_reader_on(restore->console);
 }
 
-enum apm_err store_restore_proven_below(struct store_restore *restore, uint64_t height,
-                                        uint64_t *ret_height, struct command_error *ret_error)
+/* Each of them with a height. */
+static enum apm_err run_all(struct store_restore *restore, const char *const *sql, size_t n,
+                            uint64_t height, struct command_error *error)
 {
     const struct db_param param = db_limit(height);
-    uint64_t found = 0;
-    PGresult *result = ask(restore, proven_sql, &param, 1);
-    if (PQntuples(result) == 1 && PQgetlength(result, 0, 0) == sizeof(found))
-        memcpy(&found, PQgetvalue(result, 0, 0), sizeof(found));
-    enum apm_err err = finish(restore, result, ret_error);
-    if (err == APM_OK)
-        *ret_height = be64toh(found);
+    enum apm_err err = APM_OK;
+    for (size_t i = 0; i < n && err == APM_OK; i++)
+        err = finish(restore, ask(restore, sql[i], &param, 1), error);
     return err;
 }
 
 enum apm_err store_restore_cut(struct store_restore *restore, uint64_t height,
                                struct command_error *ret_error)
 {
-    const struct db_param param = db_limit(height);
+    return run_all(restore, cut_sql, N_ELEMENTS(cut_sql), height, ret_error);
+}
+
+enum apm_err store_restore_cut_epochs(struct store_restore *restore, uint64_t epoch,
+                                      struct command_error *ret_error)
+{
+    static const char *const sql = "DELETE FROM epoch_proof WHERE epoch > $1::bigint";
+    return run_all(restore, &sql, 1, epoch, ret_error);
+}
+
+enum apm_err store_restore_reopen(struct store_restore *restore, uint64_t height,
+                                  struct command_error *ret_error)
+{
+    return run_all(restore, cut_sql + 1, N_ELEMENTS(cut_sql) - 1, height, ret_error);
+}
+
+enum apm_err store_restore_set_aside(struct store_restore *restore, uint64_t height, bool *ret_any,
+                                     struct command_error *ret_error)
+{
+    enum apm_err err =
+        run_all(restore, set_aside_sql, N_ELEMENTS(set_aside_sql), height, ret_error);
+    if (err != APM_OK)
+        return err;
+    PGresult *result = db_console_run(restore->console, "SELECT 1 FROM own_committed LIMIT 1");
+    *ret_any = PQntuples(result) == 1;
+    return finish(restore, result, ret_error);
+}
+
+enum apm_err store_restore_put_back(struct store_restore *restore, struct command_error *ret_error)
+{
     enum apm_err err = APM_OK;
-    for (size_t i = 0; i < N_ELEMENTS(cut_sql) && err == APM_OK; i++)
-        err = finish(restore, ask(restore, cut_sql[i], &param, 1), ret_error);
+    for (size_t i = 0; i < N_ELEMENTS(put_back_sql) && err == APM_OK; i++)
+        err = run(restore, put_back_sql[i], ret_error);
     return err;
 }
 

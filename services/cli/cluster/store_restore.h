@@ -16,19 +16,33 @@ WARN_UNUSED enum apm_err store_restore_open(const struct db_console_setup *setup
                                             const struct hash *chain,
                                             struct store_restore **ret_restore,
                                             struct command_error *ret_error);
+/* In tables of its own, which are gone afterwards: to see whether a ledger holds, while consensus
+ * runs. It cannot be committed. */
+WARN_UNUSED enum apm_err store_restore_try(const struct db_console_setup *setup,
+                                           struct store_restore **ret_restore,
+                                           struct command_error *ret_error);
 /* What is not committed is undone. */
 void store_restore_close(struct store_restore **restore);
 
 /* Sees what was changed so far; the caller closes it before the next call of another function. */
 struct store_reader *store_restore_read(struct store_restore *restore);
 
-/* The newest block below `height` that a commit proof covers; 0: none. */
-WARN_UNUSED enum apm_err store_restore_proven_below(struct store_restore *restore, uint64_t height,
-                                                    uint64_t *ret_height,
-                                                    struct command_error *ret_error);
-/* Removes everything above. */
+/* Removes the proofs of all later epochs. */
+WARN_UNUSED enum apm_err store_restore_cut_epochs(struct store_restore *restore, uint64_t epoch,
+                                                  struct command_error *ret_error);
+/* Removes all blocks above. */
 WARN_UNUSED enum apm_err store_restore_cut(struct store_restore *restore, uint64_t height,
                                            struct command_error *ret_error);
+/* Likewise, but the blocks stay, as ones that are not committed yet: consensus commits them again.
+ */
+WARN_UNUSED enum apm_err store_restore_reopen(struct store_restore *restore, uint64_t height,
+                                              struct command_error *ret_error);
+/* Keeps what stands above, until store_restore_put_back; `ret_any`: whether there is something. */
+WARN_UNUSED enum apm_err store_restore_set_aside(struct store_restore *restore, uint64_t height,
+                                                 bool *ret_any, struct command_error *ret_error);
+/* Where something else stands now, that stays. */
+WARN_UNUSED enum apm_err store_restore_put_back(struct store_restore *restore,
+                                                struct command_error *ret_error);
 /* Removes all blocks; then they are put from height 1 on. */
 WARN_UNUSED enum apm_err store_restore_clear(struct store_restore *restore,
                                              struct command_error *ret_error);

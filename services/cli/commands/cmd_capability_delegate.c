@@ -1,4 +1,5 @@
 #include "services/cli/submit/capability_payload.h"
+#include "services/cli/submit/full_table.h"
 #include "services/cli/submit/submit_session.h"
 
 int cmd_capability_delegate(const struct invocation *invocation)
@@ -11,5 +12,8 @@ int cmd_capability_delegate(const struct invocation *invocation)
     if (capability_payload(invocation, &payload, &error) != APM_OK)
         return say_error(invocation, &error);
     (void)json_object_set_new(payload, "from", json_string(parent));
-    return submit_one_event(invocation, "CapabilityDelegated", payload);
+    int code = submit_one_event(invocation, "CapabilityDelegated", payload);
+    if (code == 0)
+        full_table_warn(invocation);
+    return code;
 }

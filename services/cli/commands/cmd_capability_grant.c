@@ -1,4 +1,5 @@
 #include "services/cli/submit/capability_payload.h"
+#include "services/cli/submit/full_table.h"
 #include "services/cli/submit/submit_session.h"
 
 int cmd_capability_grant(const struct invocation *invocation)
@@ -7,5 +8,8 @@ int cmd_capability_grant(const struct invocation *invocation)
     json_t *payload = NULL;
     if (capability_payload(invocation, &payload, &error) != APM_OK)
         return say_error(invocation, &error);
-    return submit_one_event(invocation, "CapabilityGranted", payload);
+    int code = submit_one_event(invocation, "CapabilityGranted", payload);
+    if (code == 0)
+        full_table_warn(invocation);
+    return code;
 }

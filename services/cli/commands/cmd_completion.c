@@ -1,9 +1,8 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "common/platform/keys/genesis.h"
 #include "common/platform/os/mem.h"
-#include "services/cli/cluster/cluster.h"
+#include "services/cli/cluster/known_members.h"
 #include "services/cli/line/help.h"
 #include "services/cli/line/say.h"
 
@@ -23,19 +22,17 @@ static void print_options(option_set options, const char *before, const char *be
 static int print_nodes(const struct invocation *invocation)
 {
     struct command_error ignored = {0};
-    struct error_detail detail = {""};
-    struct genesis *genesis = NULL;
+    struct known_members *known = NULL;
     struct cluster *cluster = mem_new(1, sizeof(*cluster));
 
     if (cluster_open(invocation, cluster, &ignored) != APM_OK)
         cluster->n = 0;
-    bool has_genesis =
-        cluster->genesis[0] != 0 && genesis_read(cluster->genesis, &genesis, &detail) == APM_OK;
-    for (uint32_t i = 0; has_genesis && i < genesis->n_validators; i++)
-        (void)printf("%s\n", genesis->cards[i].id);
+    bool has_genesis = known_members_read(cluster, &known, &ignored) == APM_OK;
+    for (uint32_t i = 0; has_genesis && i < known->view.members.n; i++)
+        (void)printf("%s\n", known->view.members.cards[i].id);
     for (uint32_t i = 0; !has_genesis && i < cluster->n; i++)
         (void)printf("%s\n", cluster->nodes[i].name);
-    genesis_destroy(&genesis);
+    known_members_destroy(&known);
     free(cluster);
     return 0;
 }

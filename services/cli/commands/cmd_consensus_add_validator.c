@@ -1,7 +1,24 @@
+#include <arpa/inet.h>
+
 #include "services/cli/governance/decide.h"
 #include "services/cli/governance/new_card.h"
 #include "services/cli/governance/survivors.h"
 #include "services/cli/governance/validator_rows.h"
+
+/* A node may listen there, but whoever calls it reaches its own host. */
+static enum apm_err refuse_wildcard(const char *address, struct command_error *error)
+{
+    struct in_addr v4;
+    struct in6_addr v6;
+    bool is_wildcard = (inet_aton(address, &v4) != 0 && v4.s_addr == INADDR_ANY) ||
+                       (inet_pton(AF_INET6, address, &v6) == 1 && IN6_IS_ADDR_UNSPECIFIED(&v6));
+
+    return is_wildcard ? command_fail(error, APM_ERR_USAGE,
+                                      "%s is no host's address: give --address with the one at "
+                                      "which the others reach the new validator",
+                                      address)
+                       : APM_OK;
+}
 
 int cmd_consensus_add_validator(const struct invocation *invocation)
 {
@@ -14,9 +31,13 @@ int cmd_consensus_add_validator(const struct invocation *invocation)
 
     enum apm_err err = new_card_read(invocation->option[OPTION_key_file], &wish, &card, &error);
     if (err == APM_OK)
+        err = refuse_wildcard(card.address, &error);
+    if (err == APM_OK)
         err = validator_rows_read(invocation, &rows, &error);
     if (err == APM_OK)
         err = validator_rows_refuse_known(rows, &card, NULL, &error);
+    if (err == APM_OK)
+        err = new_card_refuse_promised(invocation, &card, &error);
     if (err == APM_OK)
         err = new_card_save(invocation->option[OPTION_key_file], &card, &error);
     if (err == APM_OK)

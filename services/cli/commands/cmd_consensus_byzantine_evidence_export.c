@@ -1,26 +1,9 @@
 #include <stdio.h>
-#include <stdlib.h>
 
 #include "common/platform/os/file.h"
-#include "common/pure/base/hash.h"
 #include "services/cli/cluster/ask.h"
 #include "services/cli/cluster/evidence_file.h"
 #include "services/cli/output/output_text.h"
-
-static enum apm_err render(const json_t *body, struct buf *text, struct command_error *error)
-{
-    static uint8_t const none[1] = {0};
-    const char *hex = json_text(body, "record");
-    size_t size = strlen(hex) / 2;
-    uint8_t *record = malloc(size + 1);
-
-    bool is_written = record != NULL && hex_decode(hex, size, record) &&
-                      evidence_file_write(span_of(size > 0 ? record : none, size),
-                                          json_text(body, "validator_id"), text);
-    free(record);
-    return is_written ? APM_OK
-                      : command_fail(error, APM_ERR_CORRUPT, "the node's record is unreadable");
-}
 
 static enum apm_err deliver(const char *path, const struct buf *text, struct command_error *error)
 {
@@ -48,7 +31,9 @@ int cmd_consensus_byzantine_evidence_export(const struct invocation *invocation)
     if (err != APM_OK)
         return say_error(invocation, &error);
     buf_init(&text, EVIDENCE_FILE_BYTES_MAX);
-    err = render(body, &text, &error);
+    err = evidence_add_epochs(invocation, json_u64(body, "epoch"), body, &error);
+    if (err == APM_OK && !evidence_file_write(body, &text))
+        err = command_fail(&error, APM_ERR_CORRUPT, "the node's record is unreadable");
     if (err == APM_OK)
         err = deliver(invocation->option[OPTION_output], &text, &error);
     buf_release(&text);

@@ -2,6 +2,7 @@
 #include <unistd.h>
 
 #include "services/cli/cluster/ask.h"
+#include "services/cli/cluster/evidence_file.h"
 #include "services/cli/line/parse_value.h"
 #include "services/cli/output/output_json.h"
 #include "services/cli/output/output_text.h"
@@ -65,6 +66,7 @@ static enum apm_err add_records(const struct invocation *invocation, json_t *bod
                                 struct command_error *error)
 {
     json_t *row = NULL;
+    uint64_t newest = 0;
     size_t i = 0;
 
     json_array_foreach(json_object_get(body, "evidence"), i, row)
@@ -78,8 +80,10 @@ static enum apm_err add_records(const struct invocation *invocation, json_t *bod
             return err;
         (void)json_object_set(row, "record", json_object_get(whole, "record"));
         json_decref(whole);
+        if (json_u64(row, "epoch") > newest)
+            newest = json_u64(row, "epoch");
     }
-    return APM_OK;
+    return evidence_add_epochs(invocation, newest, body, error);
 }
 
 static void add_row(struct table *table, const json_t *row)

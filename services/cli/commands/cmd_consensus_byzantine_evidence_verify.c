@@ -7,8 +7,6 @@
 #include "services/cli/cluster/node_conf.h"
 #include "services/cli/output/output_json.h"
 
-#define LIST_BYTES_MAX (256u * MIB)
-
 /* --genesis, for whoever has the file and no node, or the node's own. */
 static enum apm_err read_genesis(const struct invocation *invocation, struct genesis **ret_genesis,
                                  struct command_error *error)
@@ -34,7 +32,7 @@ static void print(const struct invocation *invocation, enum evidence_verdict ver
 {
     bool is_record = verdict != EVIDENCE_MALFORMED;
     bool is_valid = verdict == EVIDENCE_PROVEN && file->is_intact;
-    const char *detail = is_record && !file->is_intact
+    const char *detail = is_record && !file->is_intact && verdict != EVIDENCE_WRONG_CHAIN
                              ? "tampered with: the file's fields do not match its signed record"
                              : evidence_verdict_text(verdict);
     const char *kind = is_record ? evidence_kind_text(file->evidence.kind) : NULL;
@@ -98,7 +96,7 @@ int cmd_consensus_byzantine_evidence_verify(const struct invocation *invocation)
     struct genesis *genesis = NULL;
     struct buf text = {0};
 
-    enum apm_err err = file_read(invocation->args[0], LIST_BYTES_MAX, &text);
+    enum apm_err err = file_read(invocation->args[0], EVIDENCE_FILE_BYTES_MAX, &text);
     if (err != APM_OK)
         (void)command_fail(&error, err, "%s: %s", invocation->args[0], apm_err_text(err));
     else

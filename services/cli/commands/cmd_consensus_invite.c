@@ -44,9 +44,24 @@ static enum apm_err ask_for(const struct invocation *invocation, json_t **ret_an
     return err;
 }
 
-static void report(const struct invocation *invocation, const struct token *token,
-                   uint64_t expires_at_ms)
+static void warn_of_earlier(const char *id, const json_t *earlier)
 {
+    const json_t *places = json_object_get(earlier, "asked_from"), *place = NULL;
+    size_t i = 0;
+
+    if (json_flag(earlier, "is_replaced"))
+        (void)fprintf(stderr, "the invitation that %s had is no longer good\n", id);
+    json_array_foreach(places, i, place)(void)
+        fprintf(stderr,
+                "%s has asked already, from %s: if T0 approves both cards, the later one "
+                "counts, and the other's key is used up\n",
+                id, json_string_value(place));
+}
+
+static void report(const struct invocation *invocation, const struct token *token,
+                   const json_t *answer)
+{
+    const uint64_t expires_at_ms = json_u64(answer, "expires_at_ms");
     char text[TOKEN_TEXT_MAX];
 
     token_print(token, text);
@@ -58,9 +73,10 @@ static void report(const struct invocation *invocation, const struct token *toke
     }
     (void)printf("%s\n", text);
     (void)fflush(stdout);
+    warn_of_earlier(token->id, json_object_get(answer, "earlier"));
     (void)fprintf(stderr,
                   "next, on the host of %s, once, and before the invitation expires:\n"
-                  "    apm2 consensus join --token TOKEN\n",
+                  "    apm2 node join --token TOKEN\n",
                   token->id);
 }
 
@@ -83,7 +99,7 @@ int cmd_consensus_invite(const struct invocation *invocation)
     if (err == APM_OK)
         err = take_token(answer, id, &token, &error);
     if (err == APM_OK)
-        report(invocation, &token, json_u64(answer, "expires_at_ms"));
+        report(invocation, &token, answer);
     json_decref(answer);
     return err == APM_OK ? 0 : say_error(invocation, &error);
 }

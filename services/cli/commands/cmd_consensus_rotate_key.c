@@ -20,9 +20,10 @@ static enum apm_err plan_rotation(const struct invocation *invocation, const jso
     if (err != APM_OK)
         return err;
     /* Who and where it is stays as it was. */
-    const struct card_wish wish = {json_text(row, "id"), json_text(row, "address"),
-                                   (uint16_t)json_u64(row, "port"),
-                                   (uint16_t)json_u64(row, "client_port")};
+    const struct card_wish wish = {.id = json_text(row, "id"),
+                                   .address = json_text(row, "address"),
+                                   .port = (uint16_t)json_u64(row, "port"),
+                                   .client_port = (uint16_t)json_u64(row, "client_port")};
     err = new_card_read(invocation->option[OPTION_key_file], &wish, &card, error);
     if (err != APM_OK)
         return err;
@@ -31,6 +32,8 @@ static enum apm_err plan_rotation(const struct invocation *invocation, const jso
     if (plan->is_in_force)
         return APM_OK;
     err = validator_rows_refuse_known(rows, &card, row, error);
+    if (err == APM_OK)
+        err = new_card_refuse_promised(invocation, &card, error);
     if (err == APM_OK)
         err = new_card_save(invocation->option[OPTION_key_file], &card, error);
     if (err == APM_OK)

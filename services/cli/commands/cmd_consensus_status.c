@@ -40,7 +40,15 @@ static const char *seat_text(const char *seat)
 {
     if (strcmp(seat, "candidate") == 0)
         return ", a candidate: it becomes a validator when it has caught up";
-    return strcmp(seat, "none") == 0 ? ", no validator: it follows, and votes on nothing" : "";
+    if (strcmp(seat, "removed") == 0)
+        return ", no validator any more";
+    return strcmp(seat, "none") == 0 ? ", no validator yet" : "";
+}
+
+/* What has no quorum is critical: here it only was not judged. */
+static bool is_judged(const json_t *status)
+{
+    return json_flag(status, "quorum_met") || strcmp(json_text(status, "health"), "critical") == 0;
 }
 
 /* Once a newer version is known to somebody, who is awaited? */
@@ -68,11 +76,15 @@ static void print_position(const json_t *status)
 {
     print_field("node_id", "%s%s", json_text(status, "node_id"),
                 seat_text(json_text(status, "seat")));
-    print_field("validators", "%llu of %llu work, quorum %llu: %s",
-                (unsigned long long)json_u64(status, "active_validators"),
-                (unsigned long long)json_u64(status, "validator_count"),
-                (unsigned long long)json_u64(status, "quorum_threshold"),
-                json_flag(status, "quorum_met") ? "met" : "NOT met");
+    if (!is_judged(status))
+        print_field("validators", "%llu; this node cannot tell whether they work",
+                    (unsigned long long)json_u64(status, "validator_count"));
+    else
+        print_field("validators", "%llu of %llu work, quorum %llu: %s",
+                    (unsigned long long)json_u64(status, "active_validators"),
+                    (unsigned long long)json_u64(status, "validator_count"),
+                    (unsigned long long)json_u64(status, "quorum_threshold"),
+                    json_flag(status, "quorum_met") ? "met" : "NOT met");
     print_field("leader_id", "%s%s", json_text(status, "leader_id"),
                 json_flag(status, "is_leader") ? ", this node" : "");
     print_field("epoch, term", "%llu, %llu", (unsigned long long)json_u64(status, "epoch"),

@@ -66,6 +66,16 @@ static enum apm_err give_up(const struct transfer *transfer, const json_t *statu
     return error->err;
 }
 
+/* While no block is certified, nobody can hand off. Then the leaders time out one after the other,
+ * and the wanted one comes within a round of them. */
+static bool is_going_round(const struct transfer *transfer, const json_t *status)
+{
+    uint64_t n_terms = json_u64(status, "term") - transfer->old_term;
+
+    return !has_option(&transfer->invocation, OPTION_timeout) && n_terms > 0 &&
+           n_terms < json_u64(status, "validator_count");
+}
+
 /* Asked again every second: the message to the leader may be lost; and a silent leader is first
  * replaced by the next of the schedule, which then hands off. */
 static enum apm_err await_leader(const struct transfer *transfer, json_t **ret_status,
@@ -75,7 +85,7 @@ static enum apm_err await_leader(const struct transfer *transfer, json_t **ret_s
     uint64_t timeout_ms = 0, asked_ms = clock_mono_ms();
     enum apm_err err =
         parse_timeout(&transfer->invocation, TRANSFER_TIMEOUT_MS, &timeout_ms, error);
-    uint64_t deadline_ms = asked_ms + timeout_ms;
+    uint64_t deadline_ms = asked_ms + timeout_ms, term = transfer->old_term;
     while (err == APM_OK) {
         json_t *status = NULL;
         uint64_t now_ms = clock_mono_ms();
@@ -83,6 +93,10 @@ static enum apm_err await_leader(const struct transfer *transfer, json_t **ret_s
         if (err == APM_OK && has_moved(transfer, status)) {
             *ret_status = status;
             return APM_OK;
+        }
+        if (err == APM_OK && json_u64(status, "term") > term && is_going_round(transfer, status)) {
+            term = json_u64(status, "term");
+            deadline_ms = now_ms + timeout_ms;
         }
         if (err == APM_OK && now_ms > deadline_ms) {
             err = give_up(transfer, status, error);

@@ -38,8 +38,8 @@ static void explain_candidates(const json_t *candidates)
     size_t n = json_array_size(candidates);
 
     if (n > 0)
-        (void)printf("%zu approved, and not there yet; to take one back: apm2 consensus "
-                     "remove-validator --id %s\n",
+        (void)printf("%zu approved, and not there yet; to take one back, whose key is then spent: "
+                     "apm2 consensus remove-validator --id %s\n",
                      n, json_text(json_array_get(candidates, 0), "id"));
 }
 

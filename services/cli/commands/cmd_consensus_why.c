@@ -39,6 +39,18 @@ static void print_block(const json_t *block)
     print_names("not commit voted", json_object_get(block, "not_commit_voted"));
 }
 
+static void print_pending(const json_t *why)
+{
+    const json_t *busiest = json_object_get(why, "busiest");
+    uint64_t n = json_u64(why, "pending"), n_busiest = json_u64(busiest, "bundles");
+
+    print_field("pending", "%llu bundle%s", (unsigned long long)n, n == 1 ? "" : "s");
+    if (n_busiest > 1 && n_busiest > n / 2)
+        print_field("most signed by", "%s: %llu bundles, %llu KiB", json_text(busiest, "actor"),
+                    (unsigned long long)n_busiest,
+                    (unsigned long long)json_u64(busiest, "bytes") / 1024);
+}
+
 static void print_text(const struct invocation *invocation, const json_t *why)
 {
     uint64_t since_ms = json_u64(why, "since_ms"), now_ms = clock_wall_ms();
@@ -59,8 +71,7 @@ static void print_text(const struct invocation *invocation, const json_t *why)
         age_text(json_u64(why, "last_replaced_ago_ms"), age);
         print_field("last replaced", "%s, %s", json_text(why, "last_replaced"), age);
     }
-    print_field("pending", "%llu bundle%s", (unsigned long long)json_u64(why, "pending"),
-                json_u64(why, "pending") == 1 ? "" : "s");
+    print_pending(why);
     print_names("silent", json_object_get(why, "silent"));
     if (json_array_size(json_object_get(why, "timed_out")) > 0)
         print_names("want a new term", json_object_get(why, "timed_out"));

@@ -3,8 +3,8 @@
 #include "common/pure/base/hash.h"
 #include "services/cli/cluster/ask.h"
 #include "services/cli/governance/decide.h"
-#include "services/cli/governance/removal.h"
-#include "services/cli/governance/validator_rows.h"
+#include "services/cli/governance/proposal_report.h"
+#include "services/cli/governance/replacement.h"
 
 /* The node's signer holds the key; it signs this one statement and nothing else. */
 static enum apm_err sign_here(const struct invocation *invocation, struct proposal *proposal,
@@ -14,12 +14,12 @@ static enum apm_err sign_here(const struct invocation *invocation, struct propos
     struct approval approval;
     json_t *answer = NULL;
 
-    if (clock_wall_ms() >= proposal->expires_at_ms)
-        return command_fail(error, APM_ERR_REJECTED,
-                            "the proposal has expired: have the change proposed again");
+    enum apm_err err = proposal_check_time(proposal, clock_wall_ms(), &detail);
+    if (err != APM_OK)
+        return command_fail(error, err, "%s", detail.text);
     json_t *args = json_pack("{s:s, s:I}", "content", hash_to_text(&proposal->content).text,
                              "rules", (json_int_t)proposal_rules(proposal));
-    enum apm_err err = ask(invocation, "approve", args, &answer, error);
+    err = ask(invocation, "approve", args, &answer, error);
     json_decref(args);
     if (err != APM_OK)
         return err;
@@ -29,28 +29,11 @@ static enum apm_err sign_here(const struct invocation *invocation, struct propos
     json_decref(answer);
     if (!is_whole)
         return command_fail(error, APM_ERR_FAILED, "the node sent an unreadable approval");
+    err = replacement_check_signer(invocation, proposal, &approval.key, error);
+    if (err != APM_OK)
+        return err;
     err = proposal_add(proposal, &approval, &detail);
     return err == APM_OK ? err : command_fail(error, err, "%s", detail.text);
-}
-
-/* Things may have changed since it was proposed. */
-static enum apm_err check_now(const struct invocation *invocation, const struct proposal *proposal,
-                              struct command_error *error)
-{
-    struct span id = proposal->payload.ValidatorRemoved.id;
-    char name[ID_BYTES_MAX + 1];
-    json_t *rows = NULL;
-    const json_t *row = NULL;
-    struct command_error unknown;
-
-    if (proposal->event.type != EVENT_ValidatorRemoved)
-        return APM_OK;
-    enum apm_err err = validator_rows_read(invocation, &rows, error);
-    (void)snprintf(name, sizeof(name), "%.*s", (int)id.size, id.data);
-    if (err == APM_OK && validator_rows_find(rows, name, &row, &unknown) == APM_OK)
-        err = removal_check(rows, name, error);
-    json_decref(rows);
-    return err;
 }
 
 int cmd_governance_approve(const struct invocation *invocation)
@@ -65,8 +48,8 @@ int cmd_governance_approve(const struct invocation *invocation)
     if (err == APM_OK && notice->is_withdrawn)
         err = command_fail(&error, APM_ERR_REJECTED, "%s has withdrawn this proposal",
                            notice->author);
-    if (err == APM_OK)
-        err = check_now(invocation, notice->proposal, &error);
+    if (err == APM_OK && !say_is_json(invocation))
+        proposal_report_author(notice);
     if (err == APM_OK)
         err = has_option(invocation, OPTION_approve_with) || invocation->n_args > 1
                   ? decide_approve_with(invocation, 1, notice->proposal, &error)

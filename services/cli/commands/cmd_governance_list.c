@@ -1,22 +1,8 @@
-#include "common/platform/os/clock.h"
 #include "common/pure/base/hash.h"
 #include "services/cli/governance/board.h"
 #include "services/cli/governance/proposal_report.h"
 #include "services/cli/output/output_json.h"
 #include "services/cli/output/output_text.h"
-
-static const char *state_of(const struct board *board, const struct notice *notice)
-{
-    struct support support = proposal_support(notice->proposal);
-
-    if (board_is_over(board, notice->proposal))
-        return "over";
-    if (notice->is_withdrawn)
-        return "withdrawn";
-    if (clock_wall_ms() >= notice->proposal->expires_at_ms)
-        return "expired";
-    return support_suffices(&support) ? "approved" : "open";
-}
 
 static void print_json(const struct board *board)
 {
@@ -24,7 +10,8 @@ static void print_json(const struct board *board)
 
     for (uint32_t i = 0; i < board->n; i++) {
         json_t *one = proposal_to_json(board->list[i].proposal);
-        (void)json_object_set_new(one, "state", json_string(state_of(board, &board->list[i])));
+        (void)json_object_set_new(one, "state",
+                                  json_string(proposal_state_text(board, &board->list[i])));
         (void)json_object_set_new(one, "proposed_by", json_string(board->list[i].author));
         (void)json_array_append_new(all, one);
     }
@@ -45,10 +32,14 @@ static void print_table(const struct board *board)
         (void)snprintf(id, sizeof(id), "%.12s", hash_to_text(&notice->proposal->content).text);
         support_text(notice->proposal, support);
         change_text(notice->proposal, change);
-        const char *const cells[] = {id, state_of(board, notice), support, notice->author, change};
+        const char *const cells[] = {id, proposal_state_text(board, notice), support,
+                                     notice->author, change};
         table_add(&table, cells);
     }
     table_print(&table);
+    for (uint32_t i = 0; i < board->n; i++)
+        if (board_is_stuck(board, &board->list[i]))
+            proposal_report_stuck(board->list[i].proposal, board->list[i].refusal);
 }
 
 int cmd_governance_list(const struct invocation *invocation)

@@ -64,6 +64,9 @@ int cmd_governance_replace_t0(const struct invocation *invocation)
     if (err == APM_OK)
         payload = payload_of(&next, &board->electors.t0);
     board_destroy(&board);
+    if (err == APM_OK && next.threshold == 1)
+        (void)fprintf(stderr, "warning: with a threshold of 1, whoever steals one T0 key decides "
+                              "everything. Better name three keys or more, and --threshold 2\n");
     return err == APM_OK ? decide_propose(invocation, "RootSetChanged", payload, &is_made)
                          : say_error(invocation, &error);
 }

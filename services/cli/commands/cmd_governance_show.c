@@ -50,7 +50,7 @@ int cmd_governance_show(const struct invocation *invocation)
     if (err == APM_OK && output != NULL)
         err = save(notice->proposal, output, &error);
     if (err == APM_OK)
-        proposal_report(invocation, notice->proposal, output);
+        proposal_report_notice(invocation, board, notice, output);
     board_destroy(&board);
     return err == APM_OK ? 0 : say_error(invocation, &error);
 }

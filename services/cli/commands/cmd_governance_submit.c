@@ -1,6 +1,14 @@
+#include <unistd.h>
+
 #include "common/platform/os/clock.h"
 #include "services/cli/governance/decide.h"
 #include "services/cli/governance/survivors.h"
+
+/* Or the beginning of one; anything else is a file's name, if a mistyped one. */
+static bool is_id(const char *text)
+{
+    return text[0] != 0 && text[strspn(text, "0123456789abcdef")] == 0;
+}
 
 /* The file's approvals together with those that the nodes know. */
 static enum apm_err put_together(const struct board *board, const struct proposal *file,
@@ -11,10 +19,9 @@ static enum apm_err put_together(const struct board *board, const struct proposa
     if (!hash_eq(&file->chain, &board->chain))
         return command_fail(error, APM_ERR_BAD_INPUT,
                             "the proposal is for another cluster: choose it with --cluster");
-    if (clock_wall_ms() >= file->expires_at_ms)
-        return command_fail(error, APM_ERR_REJECTED,
-                            "the proposal has expired: have the change proposed again");
-    enum apm_err err = proposal_again(file, &board->electors, ret_whole, &detail);
+    enum apm_err err = proposal_check_time(file, clock_wall_ms(), &detail);
+    if (err == APM_OK)
+        err = proposal_again(file, &board->electors, ret_whole, &detail);
     if (err != APM_OK)
         return command_fail(error, err, "%s", detail.text);
     proposal_merge(*ret_whole, file);
@@ -24,16 +31,14 @@ static enum apm_err put_together(const struct board *board, const struct proposa
     return APM_OK;
 }
 
-int cmd_governance_submit(const struct invocation *invocation)
+static int submit_file(const struct invocation *invocation, const char *path)
 {
     struct command_error error = {0};
     struct error_detail detail = {""};
     struct board *board = NULL;
     struct proposal *file = NULL, *whole = NULL;
 
-    if (recovery_is_file(invocation->args[0]))
-        return survivors_submit_file(invocation, invocation->args[0]);
-    enum apm_err err = proposal_read(invocation->args[0], &file, &detail);
+    enum apm_err err = proposal_read(path, &file, &detail);
     if (err != APM_OK)
         (void)command_fail(&error, err, "%s", detail.text);
     if (err == APM_OK)
@@ -45,4 +50,35 @@ int cmd_governance_submit(const struct invocation *invocation)
     proposal_destroy(&file);
     board_destroy(&board);
     return code;
+}
+
+/* Whoever brought the last approval could not submit it. */
+static int submit_known(const struct invocation *invocation, const char *id)
+{
+    struct command_error error = {0};
+    struct board *board = NULL;
+    const struct notice *notice = NULL;
+
+    enum apm_err err = board_read(invocation, &board, &error);
+    if (err == APM_OK)
+        err = board_find(board, id, &notice, &error);
+    if (err == APM_OK && board_state(board, notice) != PROPOSAL_APPROVED) {
+        err = command_fail(&error, APM_ERR_REJECTED,
+                           "only what is approved and not in force can be submitted");
+        command_hint(&error, "apm2 governance list");
+    }
+    int code =
+        err == APM_OK ? decide_go_on(invocation, notice->proposal) : say_error(invocation, &error);
+    board_destroy(&board);
+    return code;
+}
+
+int cmd_governance_submit(const struct invocation *invocation)
+{
+    const char *what = invocation->args[0];
+
+    if (recovery_is_file(what))
+        return survivors_submit_file(invocation, what);
+    return access(what, F_OK) != 0 && is_id(what) ? submit_known(invocation, what)
+                                                  : submit_file(invocation, what);
 }

@@ -1,4 +1,5 @@
 #include "services/cli/governance/board.h"
+#include "services/cli/governance/removal.h"
 
 /* Only the node that proposed it can withdraw it. */
 static enum apm_err withdraw(const struct invocation *given, const struct notice *notice,
@@ -7,6 +8,7 @@ static enum apm_err withdraw(const struct invocation *given, const struct notice
     struct invocation invocation = *given;
 
     invocation.option[OPTION_node] = notice->author;
+    removal_hear_again(&invocation, notice->proposal);
     return board_withdraw(&invocation, notice->proposal, error);
 }
 
@@ -19,6 +21,9 @@ int cmd_governance_withdraw(const struct invocation *invocation)
     enum apm_err err = board_read(invocation, &board, &error);
     if (err == APM_OK)
         err = board_find(board, invocation->args[0], &notice, &error);
+    /* Whatever the others do, this node may change its mind. */
+    if (err == APM_OK && (notice->is_shared || strcmp(notice->author, board->asked) != 0))
+        removal_hear_again(invocation, notice->proposal);
     if (err == APM_OK && notice->is_shared)
         err = command_fail(&error, APM_ERR_REJECTED,
                            "others have approved it: it stays open until it expires");

@@ -46,14 +46,41 @@ static enum apm_err read_old(const struct invocation *invocation, struct change 
                           actor != NULL ? "--actor" : "--key", &change->rotation.old_key, error);
 }
 
-/* A file that is there already is the new key of an earlier try. */
-static enum apm_err read_new(const char *output, struct change *change, struct command_error *error)
+/* Under the passphrase of the old one, if that is encrypted. */
+static enum apm_err make_new(const char *old, const char *output, struct sign_pair *ret_new,
+                             struct error_detail *ret_detail)
 {
-    struct error_detail detail = {""};
-    enum apm_err err = access(output, F_OK) == 0 ? APM_OK : key_new(output, NULL, NULL, &detail);
+    struct passphrase room = {""};
+    struct sign_pair pair;
+    enum apm_err err = APM_OK;
 
+    if (!keyfile_is_encrypted(old)) {
+        err = key_new(output, NULL, NULL, ret_detail);
+        return err == APM_OK ? key_file_read(output, ret_new, ret_detail) : err;
+    }
+    if (key_file_ask(old, &room) == NULL)
+        err = passphrase_read(&room, ret_detail);
     if (err == APM_OK)
-        err = key_file_read(output, &change->new, &detail);
+        err = keyfile_open_sign(old, &room, &pair, ret_detail);
+    if (err == APM_OK) {
+        sign_pair_wipe(&pair);
+        err = key_new(output, &room, NULL, ret_detail);
+    }
+    if (err == APM_OK)
+        err = keyfile_open_sign(output, &room, ret_new, ret_detail);
+    passphrase_wipe(&room);
+    return err;
+}
+
+/* A file that is there already is the new key of an earlier try. */
+static enum apm_err read_new(const struct invocation *invocation, const char *output,
+                             struct change *change, struct command_error *error)
+{
+    const char *old = change->is_own ? change->signer : invocation->option[OPTION_actor];
+    struct error_detail detail = {""};
+    enum apm_err err = access(output, F_OK) == 0 ? key_file_read(output, &change->new, &detail)
+                                                 : make_new(old, output, &change->new, &detail);
+
     if (err != APM_OK)
         return command_fail(error, err, "%s", detail.text);
     change->rotation.new_key = change->new.public_key;
@@ -113,7 +140,7 @@ int cmd_key_rotate(const struct invocation *invocation)
     if (err == APM_OK)
         err = read_old(invocation, &change, &error);
     if (err == APM_OK)
-        err = read_new(output, &change, &error);
+        err = read_new(invocation, output, &change, &error);
     if (err != APM_OK)
         return say_error(invocation, &error);
 

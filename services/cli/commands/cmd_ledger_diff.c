@@ -1,9 +1,12 @@
 #include <stdio.h>
 
 #include "services/cli/cluster/ask.h"
+#include "services/cli/cluster/ask_diff.h"
 #include "services/cli/cluster/peer_name.h"
 #include "services/cli/output/output_json.h"
 #include "services/cli/output/output_text.h"
+
+#define STATUS_TIMEOUT_MS 2000u
 
 typedef unsigned long long ull;
 
@@ -66,6 +69,43 @@ static void print_agreement(const json_t *body)
                      (ull)(ours > theirs ? ours - theirs : theirs - ours), (ull)theirs);
 }
 
+/* What is compared is what the node has stored, even if it cannot go on from there. */
+static bool has_consensus(const struct cluster *cluster, const char *name)
+{
+    const struct question question = {
+        .verb = "status", .timeout_ms = STATUS_TIMEOUT_MS, .cluster = cluster};
+    struct command_error ignored = {0};
+    json_t *status = NULL;
+    uint32_t i = cluster_index_of(cluster, name);
+
+    bool is_there =
+        i < cluster->n && ask_one(&cluster->nodes[i], &question, &status, &ignored) == APM_OK;
+    json_decref(status);
+    return is_there;
+}
+
+static void print_damage(const struct invocation *invocation, const json_t *body)
+{
+    const json_t *own = json_object_get(body, "own");
+
+    (void)printf("DAMAGED: %s and %s had the same ledger up to height %llu\n",
+                 json_text(own, "node"), json_text(json_object_get(body, "peer"), "node"),
+                 (ull)json_u64(body, "height"));
+    print_fault(invocation, own);
+}
+
+static void print_extent(const struct invocation *invocation, const json_t *body)
+{
+    const char *node = json_text(json_object_get(body, "own"), "node");
+
+    if (!json_flag(body, "consensus"))
+        (void)printf(
+            "The consensus of %s does not answer: this is what it stored before.\nnext: %s\n", node,
+            say_next(invocation, "apm2 doctor").text);
+    (void)printf(
+        "Only the newest hashes were compared: apm2 ledger verify-chain reads everything.\n");
+}
+
 static int report(const struct invocation *invocation, const json_t *body)
 {
     const char *result = json_text(body, "result");
@@ -78,6 +118,7 @@ static int report(const struct invocation *invocation, const json_t *body)
         return say_error(invocation, &error);
     }
     bool is_foreign = strcmp(result, "incompatible") == 0;
+    bool is_damaged = strcmp(result, "damaged") == 0;
     bool is_different = is_foreign || strcmp(result, "different") == 0;
     if (say_is_json(invocation))
         output_json(body);
@@ -85,9 +126,13 @@ static int report(const struct invocation *invocation, const json_t *body)
         print_fault(invocation, json_object_get(body, "peer"));
     else if (is_different)
         print_difference(invocation, body);
+    else if (is_damaged)
+        print_damage(invocation, body);
     else
         print_agreement(body);
-    return is_different ? 1 : 0;
+    if (!say_is_json(invocation) && !is_different && !is_damaged)
+        print_extent(invocation, body);
+    return is_different || is_damaged ? 1 : 0;
 }
 
 int cmd_ledger_diff(const struct invocation *invocation)
@@ -101,11 +146,10 @@ int cmd_ledger_diff(const struct invocation *invocation)
 
     if (peer_name_choose(&chosen, &cluster, peer, &error) != APM_OK)
         return say_error(invocation, &error);
-    json_t *args =
-        json_pack("{s:s, s:s}", "peer", peer, "namespace", space != NULL ? space : "kernel");
-    const struct request request = {"anti-entropy", "diff", args};
-    enum apm_err err = ask_service(&chosen, &request, &body, &error);
-    json_decref(args);
+    enum apm_err err = ask_diff(&chosen, peer, space != NULL ? space : "kernel", &body, &error);
+    if (err == APM_OK)
+        json_object_set_new(body, "consensus",
+                            json_boolean(has_consensus(&cluster, chosen.option[OPTION_node])));
     int code = err == APM_OK ? report(invocation, body) : say_error(invocation, &error);
     json_decref(body);
     return code;

@@ -1,9 +1,11 @@
 #include <stdio.h>
+#include <string.h>
 
 #include "common/platform/keys/keygen.h"
 #include "common/platform/os/clock.h"
 #include "services/cli/backup/ledger_export.h"
 #include "services/cli/cluster/node_conf.h"
+#include "services/cli/verify/verify_height.h"
 
 #define PROGRESS_BLOCKS 500u
 
@@ -45,14 +47,13 @@ static int report(const struct invocation *invocation, const struct ledger_expor
     return 0;
 }
 
-static enum apm_err write_file(const struct invocation *invocation, const struct conf *conf,
-                               struct ledger_export *plan, struct ledger_export_totals *ret_totals,
-                               struct command_error *error)
+static enum apm_err write_file(const struct cluster_node *node,
+                               const struct db_console_setup *database, struct ledger_export *plan,
+                               struct ledger_export_totals *ret_totals, struct command_error *error)
 {
-    struct db_console_setup setup;
-    enum apm_err err = node_conf_database(invocation, conf, "apm2-ledger-export", &setup, error);
+    enum apm_err err = verify_height_await_executed(node, database, error);
     if (err == APM_OK)
-        err = store_reader_open(&setup, &plan->reader, error);
+        err = store_reader_open(database, &plan->reader, error);
     if (err == APM_OK)
         err = ledger_export(plan, ret_totals, error);
     store_reader_close(&plan->reader);
@@ -62,27 +63,38 @@ static enum apm_err write_file(const struct invocation *invocation, const struct
 int cmd_ledger_export(const struct invocation *invocation)
 {
     struct command_error error = {0};
+    struct cluster_node node;
     struct conf *conf = NULL;
     struct genesis *genesis = NULL;
+    struct db_console_setup database;
     struct card card;
     struct sign_pair feed_key = {0};
     struct ledger_export_totals totals = {0};
     uint64_t began_ms = clock_mono_ms();
 
-    enum apm_err err = node_conf_read(invocation, &conf, &error);
+    if (strcmp(invocation->args[0], "-") == 0) {
+        (void)command_fail(&error, APM_ERR_USAGE,
+                           "a backup is written to a file, not to standard output");
+        command_hint(&error, "apm2 ledger export ledger.db");
+        return say_error(invocation, &error);
+    }
+    enum apm_err err = node_conf_open(invocation, &node, &conf, &error);
     if (err == APM_OK)
         err = node_conf_genesis(conf, &genesis, &error);
     if (err == APM_OK)
         err = read_keys(conf, &card, &feed_key, &error);
+    if (err == APM_OK)
+        err = node_conf_database(invocation, conf, "apm2-ledger-export", &database, &error);
     if (err == APM_OK) {
         struct ledger_export plan = {
             .path = invocation->args[0],
             .genesis = genesis,
             .card = &card,
             .feed_key = &feed_key,
+            .may_replace = has_option(invocation, OPTION_yes),
             .progress = show,
         };
-        err = write_file(invocation, conf, &plan, &totals, &error);
+        err = write_file(&node, &database, &plan, &totals, &error);
         if (say_has_progress())
             say_progress("%s", "");
     }

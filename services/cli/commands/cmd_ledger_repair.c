@@ -1,40 +1,115 @@
+#include <signal.h>
 #include <stdio.h>
 #include <time.h>
 
+#include "common/platform/db/db.h"
 #include "common/platform/os/clock.h"
+#include "services/cli/backup/ledger_copies.h"
 #include "services/cli/backup/ledger_import.h"
+#include "services/cli/cluster/ask.h"
 #include "services/cli/cluster/node_conf.h"
 #include "services/cli/cluster/service_verb.h"
+#include "services/cli/cluster/store_files.h"
+#include "services/cli/cluster/store_withhold.h"
 #include "services/cli/line/confirm.h"
+#include "services/cli/output/output_text.h"
 #include "services/cli/verify/verify_chain.h"
+#include "services/cli/verify/verify_height.h"
 
 /* The server notices a little later that consensus has gone. */
 #define RELEASE_MS 5000u
+#define BY_HAND_MS 120000u
+#define LAST_COPIES_MS 3000u
+#define FETCH_MS 30000u
 #define PAUSE_MS 200u
 
-/* Looks while the node works. CORRUPT: something is damaged. */
-static enum apm_err look(const struct ledger_import *plan, struct command_error *error)
+/* Found while the node works. */
+struct damage {
+    bool is_there;
+    bool was_in_files; /* they were salvaged */
+    uint64_t intact;   /* a commit proof covers everything up to this height */
+    uint64_t tip;
+};
+
+struct job {
+    struct invocation invocation; /* names the node */
+    struct cluster_node node;
+    struct ledger_import plan;
+    struct damage damage;
+    struct ledger_import_report repaired;
+    bool is_by_hand; /* the operator starts consensus again, after this command */
+    bool is_back;    /* all that was removed */
+};
+
+static void tell(const struct verify_finding *finding)
 {
-    struct store_reader *reader = NULL;
-    struct verify_totals totals;
-    struct verify_finding finding = {0};
-    enum apm_err err = store_reader_open(plan->database, &reader, error);
-    if (err != APM_OK)
-        return err;
-    const struct verify_plan walk = {.genesis = plan->genesis, .reader = reader};
-    err = verify_chain(&walk, &totals, &finding, error);
-    store_reader_close(&reader);
-    if (err == APM_ERR_CORRUPT && finding.table != NULL)
-        (void)fprintf(stderr, "table %s, height %llu: %s\n", finding.table,
-                      (unsigned long long)finding.height, finding.text);
-    return err;
+    (void)fprintf(stderr, "table %s, height %llu: %s\n", finding->table,
+                  (unsigned long long)finding->height, finding->text);
 }
 
-static enum apm_err repair(const struct ledger_import *plan,
+static enum apm_err walk(const struct ledger_import *plan, struct store_reader *reader,
+                         struct damage *ret_damage, struct command_error *error)
+{
+    struct verify_totals totals;
+    struct verify_finding finding = {0};
+    const struct verify_plan walk = {.genesis = plan->genesis, .reader = reader};
+    enum apm_err err = verify_chain(&walk, &totals, &finding, error);
+    if (err != APM_ERR_CORRUPT)
+        return err;
+    ret_damage->is_there = true;
+    if (finding.table != NULL)
+        tell(&finding);
+    err = store_proven_below(reader, finding.height, &ret_damage->intact, error);
+    return err == APM_OK ? store_tip_height(reader, &ret_damage->tip, error) : err;
+}
+
+/* Nothing has to be removed then: consensus fetches what its database lacks when it starts. */
+static enum apm_err look_at_end(struct job *job, struct command_error *error)
+{
+    struct verify_finding finding = {0};
+    enum apm_err err =
+        verify_height(&job->node, job->plan.database, &finding, &job->damage.tip, error);
+    if (err != APM_ERR_CORRUPT)
+        return err;
+    tell(&finding);
+    job->damage.is_there = true;
+    job->damage.intact = finding.height - 1;
+    return APM_OK;
+}
+
+static enum apm_err look(struct job *job, struct command_error *error)
+{
+    const struct ledger_import *plan = &job->plan;
+    struct store_reader *reader = NULL;
+    enum apm_err err = store_files_check(plan->database, error);
+    if (err == APM_OK)
+        err = store_reader_open(plan->database, &reader, error);
+    if (err == APM_OK)
+        err = walk(plan, reader, &job->damage, error);
+    store_reader_close(&reader);
+    return err == APM_OK && !job->damage.is_there ? look_at_end(job, error) : err;
+}
+
+/* `error` says what PostgreSQL could not read. Afterwards only rows can be missing. */
+static enum apm_err salvage(struct job *job, struct command_error *error)
+{
+    (void)fprintf(stderr, "%s\n", error->message);
+    *error = (struct command_error){0};
+    job->damage = (struct damage){.was_in_files = true};
+    enum apm_err err = confirm(&job->invocation,
+                               "the database's files are damaged. This writes the damaged tables "
+                               "anew, without the rows that cannot be read",
+                               error);
+    if (err == APM_OK)
+        err = store_files_salvage(job->plan.database, error);
+    return err == APM_OK ? look(job, error) : err;
+}
+
+static enum apm_err repair(const struct ledger_import *plan, uint64_t patience_ms,
                            struct ledger_import_report *ret_report, struct command_error *error)
 {
     const struct timespec pause = {0, PAUSE_MS * 1000000};
-    uint64_t deadline_ms = clock_mono_ms() + RELEASE_MS;
+    uint64_t deadline_ms = clock_mono_ms() + patience_ms;
     enum apm_err err;
     while ((err = ledger_repair(plan, ret_report, error)) == APM_ERR_BUSY &&
            clock_mono_ms() < deadline_ms)
@@ -42,36 +117,162 @@ static enum apm_err repair(const struct ledger_import *plan,
     return err;
 }
 
-/* Consensus is started again whatever came of it. */
-static enum apm_err repair_stopped(const struct invocation *invocation, const char *node,
-                                   const struct ledger_import *plan,
-                                   struct ledger_import_report *ret_report,
+/* As in containers. */
+static enum apm_err repair_without_apm2d(const struct ledger_import *plan,
+                                         struct ledger_import_report *ret_report,
+                                         struct command_error *error)
+{
+    (void)fprintf(stderr, "no apm2d runs here: stop this node's consensus now, and start it again "
+                          "when this has ended\n");
+    *error = (struct command_error){0};
+    return repair(plan, BY_HAND_MS, ret_report, error);
+}
+
+/* Consensus is started again whatever came of it, also if somebody types Ctrl-C. */
+static enum apm_err repair_stopped(struct job *job, const struct ledger_import *plan,
                                    struct command_error *error)
 {
-    struct invocation consensus = *invocation;
+    struct invocation consensus = job->invocation;
     struct command_error start_error = {0};
+    sigset_t held, before;
     consensus.args[0] = "consensus";
     consensus.n_args = 1;
-    consensus.option[OPTION_node] = node;
+    (void)sigemptyset(&held);
+    (void)sigaddset(&held, SIGINT);
+    (void)sigaddset(&held, SIGTERM);
+    (void)sigaddset(&held, SIGHUP);
+    (void)sigprocmask(SIG_BLOCK, &held, &before);
     enum apm_err err = service_verb_do(&consensus, SERVICE_STOP, error);
+    job->is_by_hand = err == APM_ERR_UNREACHABLE;
     if (err == APM_OK)
-        err = repair(plan, ret_report, error);
+        err = repair(plan, RELEASE_MS, &job->repaired, error);
     enum apm_err started = service_verb_do(&consensus, SERVICE_START, &start_error);
+    (void)sigprocmask(SIG_SETMASK, &before, NULL);
+    if (job->is_by_hand)
+        return repair_without_apm2d(plan, &job->repaired, error);
     if (err != APM_OK || started == APM_OK)
         return err;
     *error = start_error;
     return started;
 }
 
-static int report(const struct invocation *invocation, bool is_damaged, uint64_t height)
+/* What other nodes have shown, while this one shows nothing to them. */
+struct copies {
+    const struct invocation *invocation;
+    struct db_console *withheld;
+    uint64_t height; /* they have all blocks up to this one */
+};
+
+/* Consensus went on until it was stopped, and the others store its last blocks a little later. */
+static enum apm_err may_cut(void *context, uint64_t tip, struct command_error *error)
 {
+    struct copies *copies = context;
+    const struct timespec pause = {0, PAUSE_MS * 1000000};
+    uint64_t deadline_ms = clock_mono_ms() + LAST_COPIES_MS;
+    while (copies->height < tip) {
+        enum apm_err err = ledger_copies_check(copies->invocation, copies->height + 1, tip, error);
+        if (err == APM_OK)
+            copies->height = tip;
+        else if (clock_mono_ms() > deadline_ms)
+            return err;
+        else
+            (void)nanosleep(&pause, NULL);
+    }
+    *error = (struct command_error){0};
+    return store_withhold_confirm(copies->withheld, error);
+}
+
+static enum apm_err await_blocks(struct job *job, uint64_t tip, struct command_error *error)
+{
+    const struct verify_height plan = {&job->node, job->plan.database, tip, FETCH_MS};
+    uint64_t height = 0;
+    enum apm_err err = verify_height_await(&plan, &height, error);
+    job->is_back = err == APM_OK && height >= tip;
+    if (err != APM_OK || job->is_back)
+        return err;
+    (void)command_fail(error, APM_ERR_TIMED_OUT,
+                       "the damage is removed, but the node has only %llu of its %llu blocks back, "
+                       "and goes on asking for the rest. Repair no other node meanwhile",
+                       (unsigned long long)height, (unsigned long long)tip);
+    command_hint(error, "apm2 consensus status");
+    return APM_ERR_TIMED_OUT;
+}
+
+/* Nothing is removed that no other node has, and keeps: see store_withhold.h. */
+static enum apm_err replace(struct job *job, struct command_error *error)
+{
+    const struct damage *damage = &job->damage;
+    struct copies copies = {.invocation = &job->invocation, .height = damage->tip};
+    enum apm_err err = confirm(&job->invocation,
+                               "this stops the node's consensus for a moment and removes what is "
+                               "damaged, and all blocks above it, once other nodes have shown that "
+                               "they have them",
+                               error);
+    if (err == APM_OK)
+        err = store_withhold_open(job->plan.database, &copies.withheld, error);
+    if (err == APM_OK)
+        err = ledger_copies_check(&job->invocation, damage->intact + 1, damage->tip, error);
+    struct ledger_import plan = job->plan;
+    plan.keep_height = damage->intact;
+    plan.may_cut = may_cut;
+    plan.context = &copies;
+    if (err == APM_OK)
+        err = repair_stopped(job, &plan, error);
+    if (err == APM_OK && !job->is_by_hand)
+        err = await_blocks(job, copies.height, error);
+    db_console_close(&copies.withheld);
+    return err;
+}
+
+/* Such a ledger verifies: only consensus knows that the cluster has another one. */
+static bool is_on_dead_branch(const struct invocation *invocation)
+{
+    struct command_error ignored = {0};
+    json_t *status = NULL, *args = json_pack("{s:b}", "verbose", 1);
+    bool is_dead = ask(invocation, "status", args, &status, &ignored) == APM_OK &&
+                   json_flag(status, "dead_branch");
+
+    json_decref(status);
+    json_decref(args);
+    return is_dead;
+}
+
+static enum apm_err discard(struct job *job, struct command_error *error)
+{
+    enum apm_err err = confirm(&job->invocation,
+                               "the cluster went on without this node's last blocks. This removes "
+                               "its whole ledger, also what no other node has, and fetches theirs",
+                               error);
+    return err == APM_OK ? repair_stopped(job, &job->plan, error) : err;
+}
+
+static enum apm_err mend(struct job *job, struct command_error *error)
+{
+    job->plan.is_dead_branch = is_on_dead_branch(&job->invocation);
+    if (job->plan.is_dead_branch)
+        return discard(job, error);
+    enum apm_err err = look(job, error);
+    if (err == APM_ERR_DB_DAMAGED)
+        err = salvage(job, error);
+    if (err == APM_OK && job->damage.is_there)
+        return replace(job, error);
+    /* No block is lost, but consensus may have given up. */
+    job->plan.keep_height = UINT64_MAX;
+    return err == APM_OK && job->damage.was_in_files ? repair_stopped(job, &job->plan, error) : err;
+}
+
+static int report(const struct invocation *invocation, const struct job *job)
+{
+    bool is_damaged =
+        job->damage.is_there || job->damage.was_in_files || job->repaired.result == LEDGER_CUT;
+    unsigned long long height = job->repaired.height;
     if (say_is_json(invocation))
         (void)printf("{\"was_damaged\": %s, \"kept_height\": %llu}\n",
-                     is_damaged ? "true" : "false", (unsigned long long)height);
+                     is_damaged ? "true" : "false", height);
     else if (is_damaged)
-        (void)printf("intact up to block %llu; the node gets the others from its peers now\n"
-                     "next: %s\n",
-                     (unsigned long long)height,
+        (void)printf("intact up to block %llu; the node %s\nnext: %s\n", height,
+                     job->is_back ? "has the later ones back from its peers"
+                                  : "gets later ones from its peers now",
                      say_next(invocation, "apm2 ledger verify-chain").text);
     else
         (void)printf("nothing is damaged\n");
@@ -81,32 +282,24 @@ static int report(const struct invocation *invocation, bool is_damaged, uint64_t
 int cmd_ledger_repair(const struct invocation *invocation)
 {
     struct command_error error = {0};
-    struct cluster_node node;
+    struct job job = {.invocation = *invocation};
     struct conf *conf = NULL;
     struct genesis *genesis = NULL;
-    struct ledger_import_report repaired = {0};
+    struct db_console_setup setup;
 
-    enum apm_err err = node_conf_open(invocation, &node, &conf, &error);
+    enum apm_err err = node_conf_open(invocation, &job.node, &conf, &error);
     if (err == APM_OK)
         err = node_conf_genesis(conf, &genesis, &error);
-    bool is_damaged = false;
-    struct db_console_setup setup;
     if (err == APM_OK)
         err = node_conf_database(invocation, conf, "apm2-ledger-repair", &setup, &error);
     if (err == APM_OK) {
-        const struct ledger_import plan = {.genesis = genesis, .database = &setup};
-        err = look(&plan, &error);
-        is_damaged = err == APM_ERR_CORRUPT;
-        if (is_damaged)
-            err = confirm(invocation,
-                          "this stops the node's consensus for a moment and removes what is "
-                          "damaged, and all blocks above it, which the other nodes have to have",
-                          &error);
-        if (is_damaged && err == APM_OK)
-            err = repair_stopped(invocation, node.name, &plan, &repaired, &error);
+        job.plan = (struct ledger_import){.genesis = genesis, .database = &setup};
+        job.invocation.option[OPTION_node] = job.node.name;
+        err = mend(&job, &error);
     }
     genesis_destroy(&genesis);
     conf_destroy(&conf);
-    return err == APM_OK ? report(invocation, is_damaged, repaired.height)
-                         : say_error(invocation, &error);
+    if (err == APM_ERR_DB_DAMAGED)
+        command_hint(&error, DB_NEW_DATABASE);
+    return err == APM_OK ? report(invocation, &job) : say_error(invocation, &error);
 }

@@ -2,9 +2,13 @@
 
 #include "common/platform/os/clock.h"
 #include "common/pure/base/hash.h"
+#include "services/cli/backup/ledger_import.h"
 #include "services/cli/cluster/node_conf.h"
+#include "services/cli/cluster/store_files.h"
+#include "services/cli/lease/lease_text.h"
 #include "services/cli/line/parse_value.h"
-#include "services/cli/verify/verify_chain.h"
+#include "services/cli/verify/verify_height.h"
+#include "services/cli/verify/verify_keep.h"
 
 #define PROGRESS_BLOCKS 500u
 
@@ -25,15 +29,19 @@ static int report_ok(const struct invocation *invocation, const char *source,
     if (say_is_json(invocation))
         (void)printf("{\"ok\": true, \"blocks\": %llu, \"bundles\": %llu, \"records\": %llu, "
                      "\"last_committed_hash\": \"%s\", \"state_root\": \"%s\", "
-                     "\"recoveries\": %llu, \"recovered_height\": %llu, "
+                     "\"recoveries\": %llu, \"recovered_height\": %llu, \"first_height\": %llu, "
                      "\"seconds\": %.3f, \"read_from\": \"%s\"}\n",
                      blocks, bundles, records, last.text, root.text,
                      (unsigned long long)totals->n_recoveries,
-                     (unsigned long long)totals->recovered_height, seconds, source);
+                     (unsigned long long)totals->recovered_height,
+                     (unsigned long long)totals->first_height, seconds, source);
     else
         (void)printf("ok: %llu blocks, %llu bundles, %llu records in %.2f s\n"
                      "last block %s\nstate root %s\nread from %s\n",
                      blocks, bundles, records, seconds, last.text, root.text, source);
+    if (totals->first_height > 1 && !say_is_json(invocation))
+        (void)printf("checked now from height %llu on: an earlier run had checked what is below\n",
+                     (unsigned long long)totals->first_height);
     if (totals->n_recoveries > 0 && !say_is_json(invocation))
         (void)printf("recovered by T0 at height %llu: from there on it vouches for the chain\n",
                      (unsigned long long)totals->recovered_height);
@@ -43,50 +51,104 @@ static int report_ok(const struct invocation *invocation, const char *source,
 static int report_finding(const struct invocation *invocation, const char *source,
                           const struct verify_finding *finding)
 {
+    char record[ID_BYTES_MAX + 64] = ""; /* a proof, or a block that is missing, has none */
+    if (finding->space[0] != 0)
+        (void)snprintf(record, sizeof(record), ", namespace %s, first bad sequence %llu",
+                       finding->space, (unsigned long long)finding->seq);
     if (say_is_json(invocation))
         (void)printf("{\"ok\": false, \"table\": \"%s\", \"namespace\": \"%s\", \"seq\": %llu, "
                      "\"height\": %llu, \"message\": \"%s\", \"read_from\": \"%s\"}\n",
                      finding->table, finding->space, (unsigned long long)finding->seq,
                      (unsigned long long)finding->height, finding->text, source);
     else
-        (void)printf("BAD: table %s, height %llu, namespace %s, first bad sequence %llu: %s\n"
-                     "read from %s\n",
-                     finding->table, (unsigned long long)finding->height, finding->space,
-                     (unsigned long long)finding->seq, finding->text, source);
+        (void)printf("BAD: table %s, height %llu%s: %s\nread from %s\n", finding->table,
+                     (unsigned long long)finding->height, record, finding->text, source);
     if (!say_is_json(invocation) && invocation->option[OPTION_from_db] == NULL)
         (void)printf("next: %s\n", say_next(invocation, "apm2 ledger repair").text);
     return apm_err_exit(APM_ERR_CORRUPT);
 }
 
-static enum apm_err open_reader(const struct invocation *invocation, const struct conf *conf,
-                                struct store_reader **ret_reader, struct command_error *error)
+static enum apm_err choose_database(const struct invocation *invocation, const struct conf *conf,
+                                    struct db_console_setup *ret_setup, struct command_error *error)
 {
-    struct db_console_setup setup;
-    enum apm_err err = node_conf_database(invocation, conf, "apm2-verify-chain", &setup, error);
+    enum apm_err err = node_conf_database(invocation, conf, "apm2-verify-chain", ret_setup, error);
     if (invocation->option[OPTION_from_db] != NULL) {
-        setup.conninfo = invocation->option[OPTION_from_db];
-        setup.owned_by = NULL;
+        ret_setup->conninfo = invocation->option[OPTION_from_db];
+        ret_setup->owned_by = NULL;
     }
-    return err == APM_OK ? store_reader_open(&setup, ret_reader, error) : err;
+    return err;
 }
 
-int cmd_ledger_verify_chain(const struct invocation *invocation)
+/* A backup. */
+static int check_file(const struct invocation *invocation, const char *path)
 {
-    struct command_error error = {0};
+    struct command_error error = {0}, fault = {0};
     struct conf *conf = NULL;
     struct genesis *genesis = NULL;
-    struct store_reader *reader = NULL;
-    struct verify_totals totals;
-    struct verify_finding finding = {0};
-    uint64_t began_ms = clock_mono_ms();
+    struct db_console_setup setup;
+    struct ledger_import_report found = {0};
 
     enum apm_err err = node_conf_read(invocation, &conf, &error);
     if (err == APM_OK)
         err = node_conf_genesis(conf, &genesis, &error);
     if (err == APM_OK)
-        err = open_reader(invocation, conf, &reader, &error);
+        err = node_conf_database(invocation, conf, "apm2-verify-chain", &setup, &error);
     if (err == APM_OK) {
+        const struct ledger_import plan = {.path = path, .genesis = genesis, .database = &setup};
+        err = ledger_check(&plan, &found, &fault);
+        if (err != APM_OK)
+            (void)command_fail(&error, err, "%s: %s", path, fault.message);
+    }
+    genesis_destroy(&genesis);
+    conf_destroy(&conf);
+    if (err != APM_OK)
+        return say_error(invocation, &error);
+    char when[LEASE_TIME_BYTES];
+    lease_time_text(found.source.time_ms, when);
+    if (say_is_json(invocation))
+        (void)printf("{\"ok\": true, \"height\": %llu, \"time_ms\": %llu, \"node\": \"%s\"}\n",
+                     (unsigned long long)found.height, (unsigned long long)found.source.time_ms,
+                     found.source.card.id);
+    else
+        (void)printf("ok: a backup of %s, blocks 1 to %llu, made at %s\n", found.source.card.id,
+                     (unsigned long long)found.height, when);
+    return 0;
+}
+
+int cmd_ledger_verify_chain(const struct invocation *invocation)
+{
+    if (invocation->n_args == 1)
+        return check_file(invocation, invocation->args[0]);
+    struct command_error error = {0};
+    struct conf *conf = NULL;
+    struct genesis *genesis = NULL;
+    struct cluster_node node;
+    struct db_console_setup setup;
+    struct store_reader *reader = NULL;
+    struct verify_totals totals;
+    struct verify_finding finding = {0};
+    uint64_t began_ms = clock_mono_ms(), executed = 0;
+
+    enum apm_err err = node_conf_open(invocation, &node, &conf, &error);
+    if (err == APM_OK)
+        err = node_conf_genesis(conf, &genesis, &error);
+    if (err == APM_OK)
+        err = choose_database(invocation, conf, &setup, &error);
+    if (err == APM_OK && !has_option(invocation, OPTION_new))
+        err = store_files_check(&setup, &error);
+    if (err == APM_OK && invocation->option[OPTION_from_db] == NULL)
+        err = verify_height_await_executed(&node, &setup, &error);
+    if (err == APM_OK)
+        err = store_reader_open(&setup, &reader, &error);
+    if (err == APM_OK) {
+        /* A part of the records, or somebody else's database, is checked from the beginning. */
+        bool is_whole = invocation->option[OPTION_namespace] == NULL &&
+                        invocation->option[OPTION_from_db] == NULL;
+        struct verify_keep keep;
+        verify_keep_open(&keep, &genesis->chain, conf_str(conf, SETTING_node),
+                         has_option(invocation, OPTION_new));
         struct verify_plan plan = {
+            .keep = is_whole ? &keep : NULL,
             .genesis = genesis,
             .reader = reader,
             .space = invocation->option[OPTION_namespace],
@@ -96,10 +158,12 @@ int cmd_ledger_verify_chain(const struct invocation *invocation)
         if (say_has_progress())
             say_progress("%s", "");
     }
+    store_reader_close(&reader);
+    if (err == APM_OK && invocation->option[OPTION_from_db] == NULL)
+        err = verify_height(&node, &setup, &finding, &executed, &error);
     char source[ID_BYTES_MAX + 1] = "--from-db"; /* a connection string may hold a password */
     if (conf != NULL && invocation->option[OPTION_from_db] == NULL)
         (void)snprintf(source, sizeof(source), "%s", conf_str(conf, SETTING_node));
-    store_reader_close(&reader);
     genesis_destroy(&genesis);
     conf_destroy(&conf);
     if (err == APM_ERR_CORRUPT && finding.table != NULL)

@@ -64,7 +64,7 @@ int cmd_observe_conflicts(const struct invocation *invocation)
 
     enum apm_err err = parse_ms(invocation, OPTION_since, &period_ms, &error);
     if (err == APM_OK)
-        err = observed_state_read(invocation, &list, fold_claim_of, &state, &error);
+        err = observed_state_read(invocation, &list, OBSERVED_CLAIMS, &state, &error);
     if (err == APM_OK) {
         uint64_t now_ms = clock_wall_ms();
         json_t *all = observed_conflicts_json(

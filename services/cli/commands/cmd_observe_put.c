@@ -4,8 +4,23 @@
 #include "common/platform/os/file.h"
 #include "common/platform/os/log.h"
 #include "common/pure/base/hash.h"
+#include "common/pure/base/must.h"
 #include "services/cli/cluster/observation.h"
 #include "services/cli/output/output_json.h"
+
+/* Values are compared as bytes, so the order of keys must not make a difference. Takes the
+ * reference, and returns a new one. */
+static json_t *with_sorted_keys(json_t *json)
+{
+    char *text = json_dumps(json, JSON_ENCODE_ANY | JSON_COMPACT | JSON_SORT_KEYS);
+
+    MUST(text != NULL);
+    json_t *sorted = json_loads(text, JSON_DECODE_ANY, NULL);
+    MUST(sorted != NULL);
+    free(text);
+    json_decref(json);
+    return sorted;
+}
 
 static enum apm_err read_payload(const char *text, struct buf *ret_bytes,
                                  struct command_error *error)
@@ -20,6 +35,7 @@ static enum apm_err read_payload(const char *text, struct buf *ret_bytes,
         command_hint(error, "quote texts: apm2 observe put --kind Note '\"text\"'");
         return APM_ERR_BAD_INPUT;
     }
+    json = with_sorted_keys(json);
     enum apm_err err = msgpack_of_json(json, ret_bytes);
     json_decref(json);
     if (err == APM_ERR_BAD_INPUT)
@@ -56,8 +72,6 @@ int cmd_observe_put(const struct invocation *invocation)
     struct observation_place place;
     struct buf payload;
 
-    if (!has_option(invocation, OPTION_kind))
-        return say_usage(invocation, "say what is observed: --kind KIND");
     buf_init(&payload, OBSERVATION_BYTES_MAX);
     enum apm_err err = read_payload(invocation->args[0], &payload, &error);
     const struct wire_observe_put put = {

@@ -61,7 +61,7 @@ int cmd_observe_state(const struct invocation *invocation)
         .key = log_text(key),
     };
 
-    enum apm_err err = observed_state_read(invocation, &list, fold_version_of, &state, &error);
+    enum apm_err err = observed_state_read(invocation, &list, OBSERVED_STATE, &state, &error);
     if (err == APM_OK && state.n == 0 && key[0] != 0)
         err = command_fail(&error, APM_ERR_NOT_FOUND, "nobody has observed %s in namespace %.*s",
                            key, (int)list.space.size, (const char *)list.space.data);

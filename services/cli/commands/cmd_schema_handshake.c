@@ -3,6 +3,7 @@
 
 #include "common/platform/os/clock.h"
 #include "services/cli/cluster/ask.h"
+#include "services/cli/cluster/ask_diff.h"
 #include "services/cli/cluster/peer_name.h"
 #include "services/cli/output/output_json.h"
 #include "services/cli/output/output_text.h"
@@ -11,6 +12,7 @@
 #define RENEW_MS 25000u
 #define PAUSE_MS 500u
 
+#define EXIT_DAMAGED 1
 #define EXIT_DIVERGENT 4
 #define EXIT_INCOMPATIBLE 5
 #define EXIT_UNCERTIFIED 6
@@ -46,6 +48,8 @@ static struct verdict judge(const json_t *diff)
         return (struct verdict){"unreachable", apm_err_exit(APM_ERR_UNREACHABLE)};
     if (strcmp(result, "incompatible") == 0)
         return (struct verdict){result, EXIT_INCOMPATIBLE};
+    if (strcmp(result, "damaged") == 0)
+        return (struct verdict){result, EXIT_DAMAGED};
     if (strcmp(result, "different") != 0)
         return (struct verdict){strcmp(result, "equal") == 0 ? "identical" : result, 0};
     bool is_certified = json_flag(own, "is_proven") || json_flag(peer, "is_proven");
@@ -69,6 +73,13 @@ static void print_peer(const struct invocation *invocation, const char *peer, co
     if (verdict->code == EXIT_INCOMPATIBLE) {
         (void)printf("%s: the genesis file of %s is that of another cluster, with other schemas\n",
                      verdict->word, peer);
+        return;
+    }
+    if (verdict->code == EXIT_DAMAGED) {
+        (void)printf("damaged: %s has the same schemas in force, but %s lacks blocks that say so\n"
+                     "next: %s\n",
+                     peer, invocation->option[OPTION_node],
+                     say_next(invocation, "apm2 ledger verify-chain").text);
         return;
     }
     (void)snprintf(command, sizeof(command), "apm2 ledger diff --peer %s", peer);
@@ -106,12 +117,8 @@ int cmd_schema_handshake(const struct invocation *invocation)
     if (peer_name_choose(&chosen, &cluster, peer, &error) != APM_OK)
         return say_error(invocation, &error);
     enum apm_err err = renew(&chosen, &renewed, &error);
-    if (err == APM_OK) {
-        json_t *args = json_pack("{s:s, s:s}", "peer", peer, "namespace", "kernel");
-        const struct request request = {"anti-entropy", "diff", args};
-        err = ask_service(&chosen, &request, &diff, &error);
-        json_decref(args);
-    }
+    if (err == APM_OK)
+        err = ask_diff(&chosen, peer, "kernel", &diff, &error);
     int code = err == APM_OK ? report(&chosen, peer, diff, renewed) : say_error(invocation, &error);
     json_decref(diff);
     json_decref(renewed);

@@ -25,6 +25,21 @@ static void print_peers(const json_t *peers)
     table_print(&table);
 }
 
+static void print_forked(const json_t *body)
+{
+    const json_t *forked = json_object_get(body, "forked");
+    size_t n = json_array_size(forked);
+
+    for (size_t i = 0; i < n; i++) {
+        const json_t *feed = json_array_get(forked, i);
+        print_field("forked", "%s signed two histories in %s, up to record %llu",
+                    json_text(feed, "author"), json_text(feed, "namespace"),
+                    (unsigned long long)json_u64(feed, "size"));
+    }
+    if (json_u64(body, "forks") > n)
+        print_field("forked", "%llu more feeds", (unsigned long long)(json_u64(body, "forks") - n));
+}
+
 static void print_text(const json_t *body)
 {
     const json_t *run = json_object_get(body, "catch_up");
@@ -33,6 +48,18 @@ static void print_text(const json_t *body)
     print_field("node", "%s", json_text(body, "node"));
     print_field("feeds", "%llu", (unsigned long long)json_u64(body, "feeds"));
     print_field("records", "%llu", (unsigned long long)json_u64(body, "records"));
+    if (json_u64(body, "stamped_ahead_ms") > 0)
+        print_field("clock_was_ahead",
+                    "what was observed then counts in %llu s: put it again to have it count now",
+                    (unsigned long long)(json_u64(body, "stamped_ahead_ms") / 1000 + 1));
+    if (json_u64(body, "damaged") > 0)
+        print_field("damaged", "%llu feeds%s", (unsigned long long)json_u64(body, "damaged"),
+                    json_flag(body, "healing") ? "; one waits until a peer has all of it"
+                                               : ", fetched again from peers");
+    print_forked(body);
+    if (json_text(body, "share_full")[0] != 0)
+        print_field("share_full", "no more observations of %s are fetched: raise author_share",
+                    json_text(body, "share_full"));
     if (json_flag(run, "is_active"))
         print_field("catching_up", "at %llu of %llu", (unsigned long long)json_u64(run, "height"),
                     (unsigned long long)json_u64(run, "tip"));

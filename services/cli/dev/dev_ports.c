@@ -40,20 +40,33 @@ static int try_bind(const char *address, uint16_t port)
     return error;
 }
 
+/* Whose port it is may also listen at the last loopback address, which no cluster uses: then at all
+ * of them, and another block is of no help. */
+static enum apm_err say_in_use(const char *address, uint16_t port, struct command_error *error)
+{
+    bool is_everywhere = try_bind("127.255.255.254", port) == EADDRINUSE;
+
+    (void)command_fail(error, APM_ERR_PORT_IN_USE, "%s:%u is in use", address, port);
+    if (is_everywhere)
+        command_hint(error,
+                     "this host's own node? set listen in " CLUSTER_HOST_CONFIG " to its address "
+                     "alone, or find the process: ss -ltnp '( sport = :%u )'",
+                     port);
+    else
+        command_hint(error,
+                     "another cluster? apm2 dev up --net 127.0.11, or find the process: ss -ltnp "
+                     "'( sport = :%u )'",
+                     port);
+    return APM_ERR_PORT_IN_USE;
+}
+
 static enum apm_err check(const char *address, uint16_t port, struct command_error *error)
 {
     int failure = try_bind(address, port);
     if (failure == 0)
         return APM_OK;
-    if (failure == EADDRINUSE) {
-        (void)command_fail(error, APM_ERR_PORT_IN_USE, "%s:%u is in use", address, port);
-        command_hint(
-            error,
-            "another cluster? apm2 dev up --net 127.0.11, or find the process: ss -ltnp '( sport = "
-            ":%u )'",
-            port);
-        return APM_ERR_PORT_IN_USE;
-    }
+    if (failure == EADDRINUSE)
+        return say_in_use(address, port, error);
     (void)command_fail(error, APM_ERR_CONFIG, "cannot listen on %s:%u: %s", address, port,
                        strerror(failure));
     command_hint(error, "choose a loopback block of this host: --net 127.0.10");
@@ -62,7 +75,7 @@ static enum apm_err check(const char *address, uint16_t port, struct command_err
 
 static enum apm_err check_all(const struct dev_ports *wanted, struct command_error *error)
 {
-    static const uint16_t ports[] = {9090, 9091, 9095, 9096, 9470, 9471, 9472, 9473, 9474};
+    static const uint16_t ports[] = {9090, 9091, 9095, 9096, 9097, 9470, 9471, 9472, 9473, 9474};
     for (uint32_t i = 0; i < wanted->n_nodes; i++) {
         char address[64];
         (void)snprintf(address, sizeof(address), "%s.%u", wanted->net, i + 1);

@@ -8,6 +8,7 @@
 #include "common/platform/os/clock.h"
 #include "services/cli/cluster/ask.h"
 #include "services/cli/cluster/process.h"
+#include "services/cli/cluster/service_advice.h"
 #include "services/cli/cluster/watcher_client.h"
 
 #define PAUSE_MS 100u
@@ -49,8 +50,18 @@ static enum apm_err given_up(const struct cluster_node *node, const json_t *serv
     (void)command_fail(error, APM_ERR_UNHEALTHY, "%s: %s is %s (%s); its log ends:\n%s", node->name,
                        text_of(service, "service"), text_of(service, "state"),
                        text_of(service, "last_exit"), tail);
-    command_hint(error, "apm2 dev logs %s; then apm2 dev restart %s", node->name, node->name);
+    if (service_found_damage(text_of(service, "service"), text_of(service, "last_exit")))
+        command_hint(error, "apm2 --node %s ledger repair", node->name);
+    else
+        command_hint(error, "apm2 dev logs %s; then apm2 dev restart %s", node->name, node->name);
     return APM_ERR_UNHEALTHY;
+}
+
+/* Another start will end like the last one. */
+static bool is_in_vain(const json_t *service)
+{
+    return strcmp(text_of(service, "state"), "waiting") == 0 &&
+           service_found_damage(text_of(service, "service"), text_of(service, "last_exit"));
 }
 
 /* What the watcher sees of one node. */
@@ -66,7 +77,7 @@ static enum apm_err look_at_processes(const struct cluster_node *node, const jso
     json_array_foreach(json_object_get(entry, "services"), i, service)
     {
         const char *state = text_of(service, "state");
-        if (strcmp(state, "failed") == 0 || strcmp(state, "fenced") == 0)
+        if (strcmp(state, "failed") == 0 || strcmp(state, "fenced") == 0 || is_in_vain(service))
             return given_up(node, service, error);
         if (strcmp(text_of(service, "service"), "consensus") == 0)
             sight->is_up = strcmp(state, "up") == 0;

@@ -47,7 +47,7 @@ static void check_schema(struct doctor *doctor, struct db_console *console)
     uint64_t version = is_there ? strtoull(PQgetvalue(found, 0, 0), NULL, 10) : 0;
     uint64_t newest = migrations[n_migrations - 1].version;
     PQclear(found);
-    if (version == newest) {
+    if (version >= newest && version <= DB_SCHEMA_MAX) {
         doctor_report(doctor, FINDING_OK, "database", "answers, schema version %llu",
                       (unsigned long long)version);
         return;

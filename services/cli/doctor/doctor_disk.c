@@ -8,6 +8,7 @@
 #include "common/platform/os/disk_room.h"
 
 #define FREE_BYTES_WARN (2ull * 1024 * MIB)
+#define SOCKETS_FREE_BYTES_WARN (4ull * MIB)
 
 #define PLACES_MAX 4u
 
@@ -32,14 +33,14 @@ static bool is_seen(struct places *seen, const char *dir)
 }
 
 static void check_room(struct doctor *doctor, struct places *seen, const char *what,
-                       const char *dir)
+                       const char *dir, uint64_t wanted_bytes)
 {
     struct disk_room room;
     if (is_seen(seen, dir) || !disk_room_of(dir, &room))
         return;
-    enum finding_level level = disk_is_full(&room)                 ? FINDING_BAD
-                               : room.free_bytes < FREE_BYTES_WARN ? FINDING_WARN
-                                                                   : FINDING_OK;
+    enum finding_level level = disk_is_full(&room)              ? FINDING_BAD
+                               : room.free_bytes < wanted_bytes ? FINDING_WARN
+                                                                : FINDING_OK;
     doctor_report(doctor, level, "disk", "%llu MiB%s free for %s in %s",
                   (unsigned long long)(room.free_bytes / MIB),
                   room.lacks_files ? " and no more files" : "", what, dir);
@@ -58,12 +59,12 @@ void doctor_disk(struct doctor *doctor)
         doctor_report(doctor, FINDING_BAD, "disk", "data_dir %s: %m", data_dir);
         doctor_next(doctor, "install -d -o apm2 -g apm2 -m 0700 '%s'", data_dir);
     }
-    check_room(doctor, &seen, "the node's files", data_dir);
+    check_room(doctor, &seen, "the node's files", data_dir, FREE_BYTES_WARN);
     (void)snprintf(keys, sizeof(keys), "%s", conf_str(doctor->conf, SETTING_key_file));
     if (strrchr(keys, '/') != NULL)
         *strrchr(keys, '/') = 0;
-    check_room(doctor, &seen, "its signer's record", keys);
-    check_room(doctor, &seen, "its sockets", doctor->node->run_dir);
+    check_room(doctor, &seen, "its signer's record", keys, FREE_BYTES_WARN);
+    check_room(doctor, &seen, "its sockets", doctor->node->run_dir, SOCKETS_FREE_BYTES_WARN);
     disk_of_database(data_dir, database, sizeof(database));
-    check_room(doctor, &seen, "the database", database);
+    check_room(doctor, &seen, "the database", database, FREE_BYTES_WARN);
 }

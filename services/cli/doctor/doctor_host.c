@@ -8,6 +8,7 @@
 #include "common/platform/service/admin.h"
 #include "common/platform/service/program.h"
 #include "services/cli/cluster/ask.h"
+#include "services/cli/cluster/service_advice.h"
 #include "services/cli/output/output_text.h"
 
 /* Blocks must not be dated further from the validators' clocks than this allows. */
@@ -81,13 +82,13 @@ void doctor_limits(struct doctor *doctor)
 
 static void say_down(struct doctor *doctor, enum node_service service, const char *why)
 {
-    /* Somebody stopped it; any other state is explained by its log. */
+    /* Somebody stopped it; any other state has a reason. */
     bool was_stopped = strstr(why, "(stopped") != NULL;
     struct command_text start = cluster_remedy(doctor->node, REMEDY_RESTART);
-    struct command_text log = remedy_log_of(cluster_host_of(doctor->node),
-                                            node_service_name(service), doctor->node->name);
+    struct command_text mend = service_remedy(cluster_host_of(doctor->node),
+                                              node_service_name(service), doctor->node->name, why);
     doctor_report(doctor, FINDING_BAD, "services", "%s", why);
-    doctor_next(doctor, "%s", was_stopped ? start.text : log.text);
+    doctor_next(doctor, "%s", was_stopped ? start.text : mend.text);
 }
 
 /* An upgrade without a restart leaves the old program running. */

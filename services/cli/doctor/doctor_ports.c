@@ -6,19 +6,14 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-#include "services/cli/cluster/endpoint.h"
+#include "common/platform/net/endpoint.h"
 
 /* 0 or errno. */
 static int try_to_bind(const struct endpoint *at)
 {
-    int fd = socket(at->address.ss_family, SOCK_STREAM | SOCK_CLOEXEC, 0);
-    int on = 1, why = 0;
-    if (fd < 0)
-        return errno;
-    if (setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &on, sizeof(on)) != 0 ||
-        bind(fd, (const struct sockaddr *)&at->address, at->size) != 0)
-        why = errno;
-    (void)close(fd);
+    int fd = -1, why = endpoint_listen(at, &fd);
+    if (why == 0)
+        (void)close(fd);
     return why;
 }
 

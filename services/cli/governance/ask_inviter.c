@@ -64,8 +64,8 @@ static enum apm_err ask_over(void *zmq, const struct token *token, struct span f
     return err;
 }
 
-static enum apm_err ask_frame(const struct token *token, const char *verb, const json_t *args,
-                              json_t **ret_body)
+enum apm_err ask_host(const struct token *token, const char *verb, const json_t *args,
+                      json_t **ret_body)
 {
     char *text = json_dumps(args, JSON_COMPACT);
     const struct wire_query query = {REQUEST, log_text(verb), log_text(text)};
@@ -90,7 +90,7 @@ enum apm_err ask_inviter(const struct token *token, const char *verb, json_t *ar
 
     (void)snprintf(who, sizeof(who), "%s port %u", token->address, token->client_port);
     MUST(json_object_set_new(args, "secret", json_of_hex(token->secret.b, 32)) == 0);
-    enum apm_err err = ask_frame(token, verb, args, &body);
+    enum apm_err err = ask_host(token, verb, args, &body);
     json_decref(args);
     if (err != APM_ERR_UNREACHABLE)
         return ask_take(who, err, body, ret_body, ret_error);

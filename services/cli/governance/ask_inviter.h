@@ -15,4 +15,8 @@
 WARN_UNUSED enum apm_err ask_inviter(const struct token *token, const char *verb, json_t *args,
                                      json_t **ret_body, struct command_error *ret_error);
 
+/* A question that is answered to everybody, to the node at the token's address that has its key. */
+WARN_UNUSED enum apm_err ask_host(const struct token *token, const char *verb, const json_t *args,
+                                  json_t **ret_body);
+
 #endif

@@ -7,13 +7,14 @@
 #include "common/platform/os/log.h"
 #include "common/platform/os/mem.h"
 #include "common/pure/base/hash.h"
+#include "common/pure/event/outcome.h"
 #include "common/pure/governance/notice.h"
 #include "services/cli/cluster/ask.h"
 #include "services/cli/cluster/observation.h"
+#include "services/cli/governance/notices.h"
 #include "services/cli/output/output_text.h"
 
 #define RECORDS_MAX 100000u
-#define MEMORY_MS 604800000u /* a week */
 
 /* ---- who may approve ---- */
 
@@ -47,7 +48,7 @@ static enum apm_err read_validators(const struct invocation *invocation, struct 
 {
     struct electors *electors = &board->electors;
     json_t *body = NULL;
-    enum apm_err err = ask(invocation, "validators", NULL, &body, error);
+    enum apm_err err = ask_when_loaded(invocation, "validators", &body, error);
     if (err != APM_OK)
         return err;
     const json_t *rows = json_object_get(body, "validators");
@@ -60,6 +61,8 @@ static enum apm_err read_validators(const struct invocation *invocation, struct 
             !json_field_hex(row, "instance", sizeof(struct hash), board->instances[i].b) ||
             !json_field_text(row, "id", electors->ids[i], sizeof(electors->ids[i])))
             err = command_fail(error, APM_ERR_FAILED, "the node's list of validators is malformed");
+        if (json_flag(row, "self"))
+            memcpy(board->asked, electors->ids[i], sizeof(board->asked));
         electors->n_validators++;
     }
     if (err == APM_OK)
@@ -72,7 +75,7 @@ static enum apm_err read_spaces(const struct invocation *invocation, struct boar
                                 struct command_error *error)
 {
     json_t *body = NULL;
-    enum apm_err err = ask(invocation, "namespaces", NULL, &body, error);
+    enum apm_err err = ask_when_loaded(invocation, "namespaces", &body, error);
     const json_t *rows = json_object_get(body, "namespaces");
 
     for (size_t i = 0; i < json_array_size(rows) && i < NAMESPACES_MAX; i++)
@@ -105,13 +108,15 @@ void board_destroy(struct board **board)
 {
     for (uint32_t i = 0; *board != NULL && i < (*board)->n; i++)
         proposal_destroy(&(*board)->list[i].proposal);
+    if (*board != NULL)
+        json_decref((*board)->withdrawals);
     free(*board);
     *board = NULL;
 }
 
 /* ---- records ---- */
 
-static struct notice *notice_of(struct board *board, const struct hash *content)
+struct notice *board_notice(struct board *board, const struct hash *content)
 {
     for (uint32_t i = 0; i < board->n; i++)
         if (hash_eq(&board->list[i].proposal->content, content))
@@ -119,77 +124,7 @@ static struct notice *notice_of(struct board *board, const struct hash *content)
     return NULL;
 }
 
-static void remove_notice(struct board *board, uint32_t at)
-{
-    proposal_destroy(&board->list[at].proposal);
-    board->n--;
-    memmove(&board->list[at], &board->list[at + 1], (board->n - at) * sizeof(board->list[0]));
-}
-
-static void make_room(struct board *board, const struct hash *feed)
-{
-    uint32_t n = 0, oldest = board->n;
-
-    for (uint32_t i = board->n; i-- > 0;) {
-        if (!hash_eq(&board->list[i].feed, feed))
-            continue;
-        oldest = i;
-        n++;
-    }
-    if (n >= BOARD_SHARE)
-        remove_notice(board, oldest);
-    else if (board->n == BOARD_PROPOSALS_MAX) /* many nodes came and went */
-        remove_notice(board, 0);
-}
-
-/* With the approvals of those who have a say now. */
-static struct notice *add_notice(struct board *board, const struct proposal *copy,
-                                 const json_t *record)
-{
-    struct error_detail ignored;
-    struct notice notice = {0};
-
-    if (!json_field_hex(record, "feed", sizeof(notice.feed), notice.feed.b) ||
-        proposal_again(copy, &board->electors, &notice.proposal, &ignored) != APM_OK)
-        return NULL;
-    (void)snprintf(notice.author, sizeof(notice.author), "%s", json_text(record, "author"));
-    make_room(board, &notice.feed);
-    board->list[board->n] = notice;
-    return &board->list[board->n++];
-}
-
-static void take_proposal(struct board *board, const json_t *record)
-{
-    struct error_detail ignored; /* any node may publish nonsense */
-    struct proposal *copy = NULL;
-
-    if (proposal_from_json(json_object_get(record, "payload"), &copy, &ignored) != APM_OK)
-        return;
-    if (hash_eq(&copy->chain, &board->chain) && clock_wall_ms() < copy->expires_at_ms + MEMORY_MS) {
-        struct notice *notice = notice_of(board, &copy->content);
-        if (notice == NULL)
-            notice = add_notice(board, copy, record);
-        else if (strcmp(notice->author, json_text(record, "author")) != 0)
-            notice->is_shared = true;
-        if (notice != NULL)
-            proposal_merge(notice->proposal, copy);
-    }
-    proposal_destroy(&copy);
-}
-
-static void take_withdrawal(struct board *board, const json_t *record)
-{
-    struct hash content, feed;
-
-    if (!json_field_hex(record, "id", sizeof(content), content.b) ||
-        !json_field_hex(record, "feed", sizeof(feed), feed.b))
-        return;
-    struct notice *notice = notice_of(board, &content);
-    if (notice != NULL && hash_eq(&notice->feed, &feed) && !notice->is_shared)
-        notice->is_withdrawn = true;
-}
-
-typedef void record_taker(struct board *board, const json_t *record);
+typedef void record_taker(struct board *board, const json_t *record, uint64_t now_ms);
 
 static enum apm_err read_kind(const struct invocation *invocation, struct board *board,
                               const char *kind, record_taker *take, struct command_error *error)
@@ -200,24 +135,8 @@ static enum apm_err read_kind(const struct invocation *invocation, struct board 
     enum apm_err err = observation_list(invocation, &list, all, error);
 
     for (size_t i = 0; i < json_array_size(all) && err == APM_OK; i++)
-        take(board, json_array_get(all, i));
+        take(board, json_array_get(all, i), clock_wall_ms());
     json_decref(all);
-    return err;
-}
-
-enum apm_err board_read(const struct invocation *invocation, struct board **ret_board,
-                        struct command_error *ret_error)
-{
-    struct board *board = NULL;
-    enum apm_err err = board_open(invocation, &board, ret_error);
-    if (err == APM_OK)
-        err = read_kind(invocation, board, NOTICE_PROPOSED, take_proposal, ret_error);
-    if (err == APM_OK)
-        err = read_kind(invocation, board, NOTICE_WITHDRAWN, take_withdrawal, ret_error);
-    if (err == APM_OK)
-        *ret_board = board;
-    else
-        board_destroy(&board);
     return err;
 }
 
@@ -249,6 +168,14 @@ bool board_has_space(const struct board *board, struct span name)
     return false;
 }
 
+static bool is_candidate(const struct board *board, const struct hash *instance)
+{
+    for (uint32_t i = 0; i < board->n_candidates; i++)
+        if (hash_eq(&board->candidates[i], instance))
+            return true;
+    return false;
+}
+
 bool board_is_over(const struct board *board, const struct proposal *proposal)
 {
     struct hash instance;
@@ -267,10 +194,80 @@ bool board_is_over(const struct board *board, const struct proposal *proposal)
     for (uint32_t i = 0; i < board->electors.n_validators; i++)
         is_there = is_there || hash_eq(&board->instances[i], &instance);
     /* Candidates can be taken back, and nothing else. */
-    for (uint32_t i = 0; i < board->n_candidates; i++)
-        is_there = is_there || (proposal->event.type == EVENT_ValidatorRemoved &&
-                                hash_eq(&board->candidates[i], &instance));
+    is_there = is_there ||
+               (proposal->event.type == EVENT_ValidatorRemoved && is_candidate(board, &instance));
     return is_there == (proposal->event.type == EVENT_ValidatorAdded);
+}
+
+enum proposal_state board_state(const struct board *board, const struct notice *notice)
+{
+    const struct proposal *proposal = notice->proposal;
+    struct support support = proposal_support(proposal);
+    struct hash instance;
+
+    if (board_is_over(board, proposal))
+        return PROPOSAL_OVER;
+    if (proposal->event.type == EVENT_ValidatorAdded && names_instance(proposal, &instance) &&
+        is_candidate(board, &instance))
+        return PROPOSAL_JOINING;
+    if (notice->is_withdrawn)
+        return PROPOSAL_WITHDRAWN;
+    if (clock_wall_ms() >= proposal->expires_at_ms)
+        return PROPOSAL_EXPIRED;
+    if (!support_suffices(&support))
+        return PROPOSAL_OPEN;
+    return notice->refusal != OUTCOME_APPLIED ? PROPOSAL_VOID : PROPOSAL_APPROVED;
+}
+
+/* As when another card of the same id was approved later: the key of the first is used up then. */
+static void judge_card(const struct invocation *invocation, const struct board *board,
+                       struct notice *notice)
+{
+    struct command_error ignored = {0};
+    struct card card;
+    json_t *body = NULL;
+
+    if (notice->proposal->event.type != EVENT_ValidatorAdded ||
+        board_state(board, notice) != PROPOSAL_APPROVED ||
+        proposal_card(notice->proposal, &card) != APM_OK)
+        return;
+    json_t *args = json_pack("{s:o}", "card", card_to_json(&card));
+    if (ask(invocation, "judge_card", args, &body, &ignored) == APM_OK)
+        notice->refusal = (uint8_t)json_u64(body, "outcome");
+    json_decref(body);
+    json_decref(args);
+}
+
+enum apm_err board_read(const struct invocation *invocation, struct board **ret_board,
+                        struct command_error *ret_error)
+{
+    struct board *board = NULL;
+    enum apm_err err = board_open(invocation, &board, ret_error);
+    if (err == APM_OK)
+        err = read_kind(invocation, board, NOTICE_WITHDRAWN, notices_take_withdrawal, ret_error);
+    if (err == APM_OK)
+        err = read_kind(invocation, board, NOTICE_PROPOSED, notices_take_proposal, ret_error);
+    for (uint32_t i = 0; err == APM_OK && i < board->n; i++)
+        judge_card(invocation, board, &board->list[i]);
+    if (err == APM_OK)
+        *ret_board = board;
+    else
+        board_destroy(&board);
+    return err;
+}
+
+const struct notice *board_that_brings(const struct board *board, const struct card *card)
+{
+    struct card brought;
+
+    for (uint32_t i = 0; i < board->n; i++) {
+        enum proposal_state state = board_state(board, &board->list[i]);
+        if ((state == PROPOSAL_OPEN || state == PROPOSAL_APPROVED) &&
+            proposal_card(board->list[i].proposal, &brought) == APM_OK &&
+            hash_eq(&brought.instance, &card->instance))
+            return &board->list[i];
+    }
+    return NULL;
 }
 
 /* All but the time at which it expires and who has approved it. */
@@ -289,11 +286,14 @@ static bool is_about(const struct proposal *proposal, const char *id)
            span_eq(proposal->payload.ValidatorRemoved.id, log_text(id));
 }
 
+/* Whoever approves for a day does not mean a month. */
 static bool is_open_for(const struct notice *notice, const struct proposal *wanted)
 {
-    uint64_t now_ms = clock_wall_ms(), end_ms = now_ms + (wanted->expires_at_ms - now_ms) / 2;
+    uint64_t now_ms = clock_wall_ms(), life_ms = wanted->expires_at_ms - now_ms;
+    uint64_t end_ms = notice->proposal->expires_at_ms;
 
-    return !notice->is_withdrawn && notice->proposal->expires_at_ms >= end_ms &&
+    return !notice->is_withdrawn && end_ms >= now_ms + life_ms / 2 &&
+           end_ms <= now_ms + life_ms * 2 && end_ms <= now_ms + APPROVAL_LIFE_MAX_MS &&
            !is_about(wanted, notice->author);
 }
 
@@ -319,6 +319,11 @@ enum apm_err board_find(const struct board *board, const char *id, const struct 
 {
     const struct notice *found = NULL;
 
+    if (id[0] == 0) { /* as from a script's variable that is not set */
+        (void)command_fail(ret_error, APM_ERR_USAGE, "the id of the proposal is empty");
+        command_hint(ret_error, "apm2 governance list");
+        return APM_ERR_USAGE;
+    }
     for (uint32_t i = 0; i < board->n; i++) {
         if (strncmp(hash_to_text(&board->list[i].proposal->content).text, id, strlen(id)) != 0)
             continue;
@@ -337,12 +342,12 @@ enum apm_err board_find(const struct board *board, const char *id, const struct 
     return APM_OK;
 }
 
-static enum apm_err put(const struct invocation *invocation, const char *kind,
-                        const struct proposal *proposal, json_t *payload,
+static enum apm_err put(const struct invocation *invocation, const struct proposal *proposal,
+                        bool is_withdrawal, struct observation_place *ret_place,
                         struct command_error *error)
 {
     const struct hash_text id = hash_to_text(&proposal->content);
-    struct observation_place place;
+    json_t *payload = is_withdrawal ? json_object() : proposal_to_json(proposal);
     struct buf bytes;
 
     buf_init(&bytes, OBSERVATION_BYTES_MAX);
@@ -350,24 +355,26 @@ static enum apm_err put(const struct invocation *invocation, const char *kind,
     json_decref(payload);
     const struct wire_observe_put observation = {
         .space = log_text(NAMESPACE_KERNEL),
-        .kind = log_text(kind),
+        .kind = log_text(is_withdrawal ? NOTICE_WITHDRAWN : NOTICE_PROPOSED),
         .key = log_text(id.text),
         .payload = buf_span(&bytes),
     };
     err = err != APM_OK ? command_fail(error, err, "the proposal is too large")
-                        : observation_put(invocation, &observation, &place, error);
+                        : observation_put(invocation, &observation, ret_place, error);
     buf_release(&bytes);
     return err;
 }
 
 enum apm_err board_post(const struct invocation *invocation, const struct proposal *proposal,
-                        struct command_error *ret_error)
+                        struct observation_place *ret_place, struct command_error *ret_error)
 {
-    return put(invocation, NOTICE_PROPOSED, proposal, proposal_to_json(proposal), ret_error);
+    return put(invocation, proposal, false, ret_place, ret_error);
 }
 
 enum apm_err board_withdraw(const struct invocation *invocation, const struct proposal *proposal,
                             struct command_error *ret_error)
 {
-    return put(invocation, NOTICE_WITHDRAWN, proposal, json_object(), ret_error);
+    struct observation_place ignored;
+
+    return put(invocation, proposal, true, &ignored, ret_error);
 }

@@ -9,30 +9,37 @@
 #define APM2_CLI_BOARD_H
 
 #include "common/pure/ledger/ledger.h"
+#include "services/cli/cluster/observation.h"
 #include "services/cli/governance/proposal.h"
 #include "services/cli/line/say.h"
 
-/* A node that proposes more displaces the oldest of its own: it cannot fill the board. */
+/* A node cannot fill the board. If it proposes more, one of its own that is finished gives way; an
+ * open one never does, because people may have signed it. */
 #define BOARD_SHARE 16u
 #define BOARD_PROPOSALS_MAX (BOARD_SHARE * VALIDATORS_MAX)
 
 struct board {
     struct hash chain;
     struct electors electors;
+    char asked[ID_BYTES_MAX + 1];          /* the validator that answered; "": it is none */
     struct hash instances[VALIDATORS_MAX]; /* of the validators' cards in force */
     uint32_t n_candidates;
     struct hash candidates[CANDIDATES_MAX]; /* the same of those that are not there yet */
     uint64_t n_parameter_changes;           /* since genesis */
     uint32_t n_spaces;
     char spaces[NAMESPACES_MAX][ID_BYTES_MAX + 1];
+    json_t *withdrawals; /* a set, for notices.c; NULL: empty */
     uint32_t n;
     struct notice {
         struct proposal *proposal;
+        uint8_t refusal;  /* its event would have this outcome; APPLIED: none is known */
         struct hash feed; /* of the node that proposed it */
         char author[ID_BYTES_MAX + 1];
-        bool is_shared;          /* another node has published it, too, with its approval */
-        bool is_withdrawn;       /* by its author, while it was nobody else's */
-    } list[BOARD_PROPOSALS_MAX]; /* oldest first */
+        bool is_shared;    /* another node has published it, too, with its approval */
+        bool is_withdrawn; /* by its author, while it was nobody else's */
+        uint64_t last_ms;
+        struct observation_place last; /* of all records about it, the same on each node */
+    } list[BOARD_PROPOSALS_MAX];       /* oldest first */
 };
 
 /* The chain and who may approve, as the cluster says it. The list stays empty. */
@@ -43,12 +50,35 @@ WARN_UNUSED enum apm_err board_read(const struct invocation *invocation, struct 
                                     struct command_error *ret_error);
 void board_destroy(struct board **board);
 
+/* NULL: nobody has published it. */
+struct notice *board_notice(struct board *board, const struct hash *content);
 bool board_has_space(const struct board *board, struct span name);
 
 /* Has the change been made, or another in its place? It takes no effect any more. */
 bool board_is_over(const struct board *board, const struct proposal *proposal);
 
-/* The same change, proposed earlier and open for at least half as long as this one; NULL: none.
+enum proposal_state {
+    PROPOSAL_OPEN,
+    PROPOSAL_APPROVED, /* by all who must, but nobody has brought it to the cluster */
+    PROPOSAL_VOID,     /* likewise, and the cluster would refuse it: see the notice's refusal */
+    PROPOSAL_JOINING,  /* a candidate, which has to catch up */
+    PROPOSAL_OVER,
+    PROPOSAL_WITHDRAWN,
+    PROPOSAL_EXPIRED,
+};
+enum proposal_state board_state(const struct board *board, const struct notice *notice);
+
+/* Approved, and not in force. */
+static inline bool board_is_stuck(const struct board *board, const struct notice *notice)
+{
+    enum proposal_state state = board_state(board, notice);
+    return state == PROPOSAL_APPROVED || state == PROPOSAL_VOID;
+}
+
+/* What may still give a validator the key and record of this card; NULL: nothing. */
+const struct notice *board_that_brings(const struct board *board, const struct card *card);
+
+/* The same change, proposed earlier and open for half to twice as long as this one; NULL: none.
  * Whoever repeats a command goes on with it. Never a validator's proposal of its own removal: it
  * could withdraw it. */
 struct proposal *board_find_alike(const struct board *board, const struct proposal *proposal);
@@ -61,6 +91,7 @@ WARN_UNUSED enum apm_err board_find(const struct board *board, const char *id,
 /* Makes the proposal with all its approvals known to all nodes. */
 WARN_UNUSED enum apm_err board_post(const struct invocation *invocation,
                                     const struct proposal *proposal,
+                                    struct observation_place *ret_place,
                                     struct command_error *ret_error);
 /* Counts only for the node that proposed it, and until another has approved it. */
 WARN_UNUSED enum apm_err board_withdraw(const struct invocation *invocation,

@@ -2,17 +2,29 @@
 
 #include <time.h>
 
+#include "common/platform/keys/card.h"
 #include "common/platform/os/clock.h"
+#include "common/pure/base/hash.h"
 #include "services/cli/cluster/ask.h"
+#include "services/cli/governance/notices.h"
 #include "services/cli/governance/proposal_report.h"
+#include "services/cli/governance/removal.h"
+#include "services/cli/governance/replacement.h"
+#include "services/cli/governance/validator_rows.h"
 #include "services/cli/line/key_file.h"
 #include "services/cli/line/parse_value.h"
 #include "services/cli/output/output_text.h"
 #include "services/cli/submit/submit_session.h"
 
 #define PROPOSAL_TTL_MS 604800000u /* a week */
+#define PROPOSAL_TTL_MIN_MS 1000u
 #define WAIT_TIMEOUT_MS 60000u
 #define PAUSE_NS 200000000L
+
+/* What one node publishes is everywhere by then. */
+#define MEET_MS 2000u
+/* Who has to bring an approved change may be gone. */
+#define BRING_MS 10000u
 
 /* --approve-with takes one file; a shell's pattern gives the others as arguments. */
 static enum apm_err sign_with(const char *file, struct proposal *proposal,
@@ -80,8 +92,9 @@ static enum apm_err propose(const struct invocation *invocation, const char *typ
     struct board *board = NULL;
     uint64_t ttl_ms = PROPOSAL_TTL_MS;
     enum apm_err err = parse_ms(invocation, OPTION_ttl, &ttl_ms, error);
-    if (err == APM_OK && ttl_ms >= APPROVAL_LIFE_MAX_MS)
-        err = command_fail(error, APM_ERR_USAGE, "--ttl: must be below 30 days (720h)");
+    if (err == APM_OK && (ttl_ms < PROPOSAL_TTL_MIN_MS || ttl_ms >= APPROVAL_LIFE_MAX_MS))
+        err = command_fail(error, APM_ERR_USAGE,
+                           "--ttl: must be at least 1s, and below 30 days (720h)");
     if (err == APM_OK)
         err = board_read(invocation, &board, error);
     if (err != APM_OK)
@@ -164,7 +177,7 @@ int decide_parameter(const struct invocation *invocation, const char *assignment
     json_t *body = NULL;
     bool is_made;
 
-    if (ask(invocation, "parameters", NULL, &body, &error) != APM_OK)
+    if (ask_when_loaded(invocation, "parameters", &body, &error) != APM_OK)
         return say_error(invocation, &error);
     json_int_t number = (json_int_t)json_u64(body, "changes") + 1;
     json_decref(body);
@@ -173,16 +186,191 @@ int decide_parameter(const struct invocation *invocation, const char *assignment
                           &is_made);
 }
 
-int decide_go_on(const struct invocation *invocation, const struct proposal *proposal)
+/* Who approves with a validator's key or T0's may be no actor. */
+static bool has_actor_key(const struct invocation *invocation)
+{
+    struct cluster cluster;
+    struct command_error ignored = {0};
+
+    return cluster_open(invocation, &cluster, &ignored) != APM_OK || cluster.actor_key[0] != 0;
+}
+
+/* One after the other. */
+static void await_turn(const struct invocation *invocation, const struct proposal *proposal)
+{
+    const enum event_type type = proposal->event.type;
+    struct card card = {.id = ""};
+
+    if (!event_changes_set(type))
+        return;
+    if (type == EVENT_ValidatorKeyRotated)
+        (void)card_from_record(proposal->payload.ValidatorKeyRotated.card, &card);
+    if (type == EVENT_ValidatorRemoved) {
+        const struct span id = proposal->payload.ValidatorRemoved.id;
+        (void)snprintf(card.id, sizeof(card.id), "%.*s", (int)id.size, (const char *)id.data);
+    }
+    absence_await(invocation, card.id);
+}
+
+/* Validators may have stopped since the change was proposed. */
+static enum apm_err check_quorum(const struct invocation *invocation,
+                                 const struct proposal *proposal, struct command_error *error)
+{
+    /* Before the rows: the files move when the change comes into force. */
+    bool is_staged = replacement_is_staged(invocation, proposal);
+    json_t *rows = NULL;
+    enum apm_err err = validator_rows_read(invocation, &rows, error);
+
+    if (err == APM_OK)
+        err = removal_check_proposal(rows, proposal, is_staged, error);
+    json_decref(rows);
+    return err;
+}
+
+static enum apm_err check_in_turn(const struct invocation *invocation,
+                                  const struct proposal *proposal, struct command_error *error)
+{
+    await_turn(invocation, proposal);
+    return check_quorum(invocation, proposal, error);
+}
+
+/* Approvals that are published cannot be taken back, and any actor can bring them to the cluster.
+ * Who is missing for the quorum may only be starting anew. */
+static enum apm_err check_before_posting(const struct invocation *invocation,
+                                         const struct proposal *proposal,
+                                         struct command_error *error)
+{
+    struct command_error ignored = {0};
+
+    return check_quorum(invocation, proposal, &ignored) == APM_OK
+               ? APM_OK
+               : check_in_turn(invocation, proposal, error);
+}
+
+/* Nobody would see it, and so nobody could approve it. */
+static enum apm_err check_room(const struct invocation *invocation, const struct proposal *proposal,
+                               struct command_error *error)
+{
+    struct board *board = NULL;
+    enum apm_err err = board_read(invocation, &board, error);
+
+    if (err == APM_OK && board_notice(board, &proposal->content) == NULL &&
+        !notices_have_room(board, board->asked, clock_wall_ms())) {
+        err = command_fail(error, APM_ERR_REJECTED,
+                           "%s has %u open proposals, and a node may have no more: withdraw one, "
+                           "or propose this on another node",
+                           board->asked, BOARD_SHARE);
+        command_hint(error, "apm2 governance list; apm2 governance withdraw ID");
+    }
+    board_destroy(&board);
+    return err;
+}
+
+/* Their approval stays good, and may have been a thief's. */
+static void warn_of_candidates(const struct invocation *invocation)
+{
+    struct command_error ignored = {0};
+    json_t *rows = NULL;
+
+    if (validator_rows_read_candidates(invocation, &rows, &ignored) != APM_OK)
+        return;
+    for (size_t i = 0; i < json_array_size(rows); i++) {
+        const char *id = json_text(json_array_get(rows, i), "id");
+        if (card_id_is_valid(id))
+            (void)fprintf(stderr,
+                          "warning: the old T0 keys approved %s, which can still join after they "
+                          "are replaced. If it shall not:\n"
+                          "    apm2 consensus remove-validator --id %s\n",
+                          id, id);
+    }
+    json_decref(rows);
+}
+
+/* What the nodes know by now, together with the proposal's approvals. */
+static enum proposal_state look_again(const struct invocation *invocation,
+                                      struct proposal *proposal,
+                                      const struct observation_place *mine, bool *ret_is_last)
+{
+    struct command_error ignored = {0};
+    struct board *board = NULL;
+    enum proposal_state state = PROPOSAL_OPEN;
+
+    *ret_is_last = false;
+    if (board_read(invocation, &board, &ignored) != APM_OK)
+        return state;
+    const struct notice *notice = board_notice(board, &proposal->content);
+    if (notice != NULL) {
+        proposal_merge(proposal, notice->proposal);
+        state = board_state(board, notice);
+        if (state == PROPOSAL_WITHDRAWN || state == PROPOSAL_EXPIRED)
+            state = PROPOSAL_OPEN;
+        *ret_is_last = notice->last.seq == mine->seq && hash_eq(&notice->last.feed, &mine->feed);
+    }
+    board_destroy(&board);
+    return state;
+}
+
+/* Others may approve at the same moment, and each of them sees too few. Whoever was the last to
+ * publish brings the change to the cluster, and the rest see it happen. */
+static enum proposal_state meet(const struct invocation *invocation, struct proposal *proposal,
+                                const struct observation_place *mine)
+{
+    const struct timespec pause = {0, PAUSE_NS};
+    uint64_t began_ms = clock_mono_ms();
+
+    for (;;) {
+        bool is_last;
+        enum proposal_state state = look_again(invocation, proposal, mine, &is_last);
+        uint64_t limit_ms = state == PROPOSAL_APPROVED ? BRING_MS : MEET_MS;
+        if (is_last && state == PROPOSAL_APPROVED)
+            return state;
+        if (state == PROPOSAL_OVER || state == PROPOSAL_JOINING ||
+            clock_mono_ms() >= began_ms + limit_ms)
+            return state;
+        (void)nanosleep(&pause, NULL);
+    }
+}
+
+/* Nothing is left to do here. */
+static int report_rest(const struct invocation *invocation, const struct proposal *proposal,
+                       enum proposal_state state)
+{
+    proposal_report(invocation, proposal, NULL);
+    if (state != PROPOSAL_OPEN && !say_is_json(invocation))
+        (void)printf("who approved it at the same moment has brought it to the cluster\n");
+    return 0;
+}
+
+int decide_go_on(const struct invocation *invocation, struct proposal *proposal)
 {
     struct command_error error = {0};
     struct support support = proposal_support(proposal);
+    struct observation_place place;
+    enum proposal_state state = support_suffices(&support) ? PROPOSAL_APPROVED : PROPOSAL_OPEN;
 
-    if (board_post(invocation, proposal, &error) != APM_OK)
+    if (state == PROPOSAL_OPEN && check_room(invocation, proposal, &error) != APM_OK)
         return say_error(invocation, &error);
-    if (support_suffices(&support))
-        return submit_one_event(invocation, event_info(proposal->event.type)->name,
-                                proposal_payload(proposal));
-    proposal_report(invocation, proposal, NULL);
-    return 0;
+    if (check_before_posting(invocation, proposal, &error) != APM_OK ||
+        board_post(invocation, proposal, &place, &error) != APM_OK)
+        return say_error(invocation, &error);
+    if (proposal->event.type == EVENT_RootSetChanged)
+        warn_of_candidates(invocation);
+    if (state == PROPOSAL_OPEN)
+        removal_ignore(invocation, proposal);
+    if (state == PROPOSAL_OPEN && proposal->approvals.n > 0)
+        state = meet(invocation, proposal, &place);
+    if (state != PROPOSAL_APPROVED)
+        return report_rest(invocation, proposal, state);
+    if (!has_actor_key(invocation)) {
+        (void)command_fail(&error, APM_ERR_USAGE,
+                           "approved by all who must, but not in force: any actor's key can bring "
+                           "it to the cluster, and none was given");
+        command_hint(&error, "apm2 governance approve %.12s --key PEM",
+                     hash_to_text(&proposal->content).text);
+        return say_error(invocation, &error);
+    }
+    if (check_in_turn(invocation, proposal, &error) != APM_OK)
+        return say_error(invocation, &error);
+    return submit_one_event(invocation, event_info(proposal->event.type)->name,
+                            proposal_payload(proposal));
 }

@@ -23,8 +23,9 @@ WARN_UNUSED enum apm_err decide_approve_with(const struct invocation *invocation
                                              struct proposal *proposal,
                                              struct command_error *ret_error);
 
-/* Publishes the proposal; submits the event if it is approved, and else says what is missing.
- * Returns the exit code. */
-int decide_go_on(const struct invocation *invocation, const struct proposal *proposal);
+/* Publishes the proposal and adds what others approve at the same moment; submits the event if it
+ * is approved, and else says what is missing. Every change comes this way, so here one is refused
+ * that would leave no quorum of working validators. Returns the exit code. */
+int decide_go_on(const struct invocation *invocation, struct proposal *proposal);
 
 #endif

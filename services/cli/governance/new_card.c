@@ -6,9 +6,10 @@
 #include "common/platform/keys/keygen.h"
 #include "common/platform/os/clock.h"
 #include "common/pure/base/hash.h"
+#include "services/cli/governance/board.h"
 #include "services/cli/line/key_file.h"
 
-static bool ends_in_pem(const char *path)
+bool new_card_has_key(const char *path)
 {
     size_t size = strlen(path);
     return size > 4 && strcmp(path + size - 4, ".pem") == 0;
@@ -46,13 +47,26 @@ enum apm_err new_card_read_key(const char *key_file, const struct card *card,
                         key_file);
 }
 
-static enum apm_err sign_again(const char *key_file, struct card *card, struct command_error *error)
+/* This host's clock may be behind the one by which the last card was signed. */
+static uint64_t later_than(const struct card *card, const struct card *held)
+{
+    struct card next = {.moved_ms = clock_wall_ms()};
+
+    if (!card_is_later(&next, card))
+        next.moved_ms = card->moved_ms + 1;
+    if (held != NULL && !card_is_later(&next, held))
+        next.moved_ms = held->moved_ms + 1;
+    return next.moved_ms;
+}
+
+static enum apm_err sign_again(const char *key_file, const struct card *held, struct card *card,
+                               struct command_error *error)
 {
     struct sign_pair pair;
     enum apm_err err = new_card_read_key(key_file, card, &pair, error);
     if (err != APM_OK)
         return err;
-    card->moved_ms = clock_wall_ms();
+    card->moved_ms = later_than(card, held);
     card_sign(card, &pair);
     sign_pair_wipe(&pair);
     return APM_OK;
@@ -60,7 +74,7 @@ static enum apm_err sign_again(const char *key_file, struct card *card, struct c
 
 static bool name_file(const char *path, char file[PATH_MAX])
 {
-    if (ends_in_pem(path))
+    if (new_card_has_key(path))
         return keygen_sibling(path, "card.json", file, PATH_MAX);
     int size = snprintf(file, PATH_MAX, "%s", path);
     return size > 0 && size < PATH_MAX;
@@ -69,7 +83,7 @@ static bool name_file(const char *path, char file[PATH_MAX])
 enum apm_err new_card_read(const char *path, const struct card_wish *wish, struct card *ret_card,
                            struct command_error *ret_error)
 {
-    bool has_key = ends_in_pem(path);
+    bool has_key = new_card_has_key(path);
     struct error_detail detail = {""};
     char file[PATH_MAX];
     struct card card;
@@ -78,7 +92,7 @@ enum apm_err new_card_read(const char *path, const struct card_wish *wish, struc
         return command_fail(ret_error, APM_ERR_USAGE,
                             "--id %s: use letters, digits, '.', '_' and '-'", wish->id);
     if (wish->address != NULL && !card_address_is_valid(wish->address))
-        return command_fail(ret_error, APM_ERR_USAGE, "--address %s: give a host without a port",
+        return command_fail(ret_error, APM_ERR_USAGE, "--address %s: " CARD_ADDRESS_HINT,
                             wish->address);
     if (!name_file(path, file))
         return command_fail(ret_error, APM_ERR_USAGE, "--key-file %s: the name is too long", path);
@@ -90,16 +104,37 @@ enum apm_err new_card_read(const char *path, const struct card_wish *wish, struc
                                 "with its card; an actor's key has none");
         return err;
     }
-    if (grant(wish, &card)) {
+    if (grant(wish, &card) || wish->held != NULL) {
         if (!has_key)
             return command_fail(ret_error, APM_ERR_USAGE,
                                 "%s has another id or address, and only the card's own key can "
                                 "change them: give the PEM file",
                                 file);
-        err = sign_again(path, &card, ret_error);
+        err = sign_again(path, wish->held, &card, ret_error);
     }
     if (err == APM_OK)
         *ret_card = card;
+    return err;
+}
+
+enum apm_err new_card_refuse_promised(const struct invocation *invocation, const struct card *card,
+                                      struct command_error *ret_error)
+{
+    struct command_error ignored = {0};
+    struct board *board = NULL;
+    struct card brought;
+    enum apm_err err = APM_OK;
+
+    if (board_read(invocation, &board, &ignored) != APM_OK)
+        return APM_OK;
+    const struct notice *notice = board_that_brings(board, card);
+    if (notice != NULL && proposal_card(notice->proposal, &brought) == APM_OK &&
+        strcmp(brought.id, card->id) != 0) {
+        err = command_fail(ret_error, APM_ERR_REJECTED, "%s waits for this key, in proposal %.12s",
+                           brought.id, hash_to_text(&notice->proposal->content).text);
+        command_hint(ret_error, "make another one: apm2 consensus keygen --output FILE.pem");
+    }
+    board_destroy(&board);
     return err;
 }
 

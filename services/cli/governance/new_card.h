@@ -16,6 +16,9 @@ struct card_wish {
     const char *address;  /* likewise */
     uint16_t port;        /* of consensus; 0: likewise */
     uint16_t client_port; /* likewise */
+    /* NULL: the card is signed again only if this changes it. Otherwise it always is, and later
+     * than this one, which others may have. */
+    const struct card *held;
 };
 
 WARN_UNUSED enum apm_err new_card_read(const char *path, const struct card_wish *wish,
@@ -26,11 +29,20 @@ WARN_UNUSED enum apm_err new_card_read_key(const char *key_file, const struct ca
                                            struct sign_pair *ret_pair,
                                            struct command_error *ret_error);
 
+/* REJECTED: an open proposal gives the card's key to another validator. Where the proposals cannot
+ * be read, nothing is refused. */
+WARN_UNUSED enum apm_err new_card_refuse_promised(const struct invocation *invocation,
+                                                  const struct card *card,
+                                                  struct command_error *ret_error);
+
 /* Writes the card back if it is another than the file's. */
 WARN_UNUSED enum apm_err new_card_save(const char *path, const struct card *card,
                                        struct command_error *ret_error);
 
 /* As a change of the validators has it: hex of its record. A new reference. */
 json_t *new_card_json(const struct card *card);
+
+/* Does the path name a key, and not only its card? */
+bool new_card_has_key(const char *path);
 
 #endif

@@ -245,6 +245,29 @@ json_t *proposal_payload(const struct proposal *proposal)
     return payload;
 }
 
+/* NULL: the event has none. */
+static const struct span *card_of(const struct proposal *proposal)
+{
+    const union event_payload *payload = &proposal->payload;
+
+    if (proposal->event.type == EVENT_ValidatorAdded)
+        return &payload->ValidatorAdded.card;
+    if (proposal->event.type == EVENT_ValidatorReinstated)
+        return &payload->ValidatorReinstated.card;
+    if (proposal->event.type == EVENT_ValidatorKeyRotated)
+        return &payload->ValidatorKeyRotated.card;
+    return NULL;
+}
+
+enum apm_err proposal_card(const struct proposal *proposal, struct card *ret_card)
+{
+    const struct span *record = card_of(proposal);
+
+    if (record == NULL)
+        return APM_ERR_NOT_FOUND;
+    return card_from_record(*record, ret_card) ? APM_OK : APM_ERR_BAD_INPUT;
+}
+
 /* ---- approvals ---- */
 
 static bool is_listed(const struct t0_set *t0, const struct key *key)
@@ -284,15 +307,28 @@ enum apm_err proposal_add(struct proposal *proposal, const struct approval *appr
     return APM_OK;
 }
 
+enum apm_err proposal_check_time(const struct proposal *proposal, uint64_t now_ms,
+                                 struct error_detail *ret_detail)
+{
+    if (now_ms >= proposal->expires_at_ms)
+        return explain(ret_detail, APM_ERR_REJECTED,
+                       "the proposal has expired: have the change proposed again");
+    if (proposal->expires_at_ms > now_ms + APPROVAL_LIFE_MAX_MS)
+        return explain(ret_detail, APM_ERR_REJECTED,
+                       "the proposal expires in more than 30 days, which no cluster takes: is the "
+                       "clock right here, and where it was made? Have the change proposed again");
+    return APM_OK;
+}
+
 enum apm_err proposal_sign(struct proposal *proposal, const struct sign_pair *pair, uint64_t now_ms,
                            struct error_detail *ret_detail)
 {
     struct approval approval = {.key = pair->public_key};
     uint8_t statement[APPROVAL_STATEMENT_BYTES];
+    enum apm_err err = proposal_check_time(proposal, now_ms, ret_detail);
 
-    if (now_ms >= proposal->expires_at_ms)
-        return explain(ret_detail, APM_ERR_REJECTED,
-                       "the proposal has expired: have the change proposed again");
+    if (err != APM_OK)
+        return err;
     approval_statement(&proposal->chain, &proposal->content, statement);
     (void)crypto_sign_detached(approval.signature.b, NULL, statement, sizeof(statement),
                                pair->secret);

@@ -10,6 +10,7 @@
 #define APM2_CLI_PROPOSAL_H
 
 #include "common/platform/json/event_json.h"
+#include "common/platform/keys/card.h"
 #include "common/platform/keys/keyfile.h"
 #include "common/pure/governance/electorate.h"
 
@@ -55,10 +56,16 @@ WARN_UNUSED enum apm_err proposal_read(const char *path, struct proposal **ret_p
 /* The event's payload with the approvals so far: what is submitted. A new reference. */
 json_t *proposal_payload(const struct proposal *proposal);
 
+/* The validator that it brings. NOT_FOUND: it brings none; BAD_INPUT: its card is malformed. */
+WARN_UNUSED enum apm_err proposal_card(const struct proposal *proposal, struct card *ret_card);
+
+/* REJECTED: no approval is good any more, or for as long as that. */
+WARN_UNUSED enum apm_err proposal_check_time(const struct proposal *proposal, uint64_t now_ms,
+                                             struct error_detail *ret_detail);
 /* DENIED: a stranger, or a signature for something else. */
 WARN_UNUSED enum apm_err proposal_add(struct proposal *proposal, const struct approval *approval,
                                       struct error_detail *ret_detail);
-/* DENIED, or REJECTED: it has expired. Signing twice changes nothing. */
+/* DENIED, or as proposal_check_time. Signing twice changes nothing. */
 WARN_UNUSED enum apm_err proposal_sign(struct proposal *proposal, const struct sign_pair *pair,
                                        uint64_t now_ms, struct error_detail *ret_detail);
 /* Those of a copy. */

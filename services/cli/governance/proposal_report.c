@@ -1,33 +1,20 @@
 #include "services/cli/governance/proposal_report.h"
 
-#include "common/platform/keys/card.h"
 #include "common/platform/os/clock.h"
 #include "common/platform/os/log.h"
 #include "common/pure/base/hash.h"
+#include "common/pure/event/outcome.h"
+#include "services/cli/governance/replacement.h"
 #include "services/cli/output/output_json.h"
 #include "services/cli/output/output_text.h"
 
 #define DAY_MS 86400000u
 #define HOUR_MS 3600000u
 
-/* NULL: the event has none. */
-static const struct span *card_of(const struct proposal *proposal)
-{
-    const union event_payload *payload = &proposal->payload;
-
-    if (proposal->event.type == EVENT_ValidatorAdded)
-        return &payload->ValidatorAdded.card;
-    if (proposal->event.type == EVENT_ValidatorReinstated)
-        return &payload->ValidatorReinstated.card;
-    if (proposal->event.type == EVENT_ValidatorKeyRotated)
-        return &payload->ValidatorKeyRotated.card;
-    return NULL;
-}
-
 void change_text(const struct proposal *proposal, char out[CHANGE_TEXT_BYTES])
 {
-    const struct span *record = card_of(proposal);
     struct card card;
+    enum apm_err err = proposal_card(proposal, &card);
 
     if (proposal->event.type == EVENT_RootSetChanged) {
         (void)snprintf(out, CHANGE_TEXT_BYTES,
@@ -49,12 +36,12 @@ void change_text(const struct proposal *proposal, char out[CHANGE_TEXT_BYTES])
                        (int)asked->name.size, asked->name.data, owner);
         return;
     }
-    if (record == NULL) {
+    if (err == APM_ERR_NOT_FOUND) {
         struct span id = proposal->payload.ValidatorRemoved.id;
         (void)snprintf(out, CHANGE_TEXT_BYTES, "remove validator %.*s", (int)id.size, id.data);
         return;
     }
-    if (!card_from_record(*record, &card)) {
+    if (err != APM_OK) {
         (void)snprintf(out, CHANGE_TEXT_BYTES, "a card that is malformed: do not approve it");
         return;
     }
@@ -83,6 +70,18 @@ void support_text(const struct proposal *proposal, char out[CHANGE_TEXT_BYTES])
     if (support.next_needed > 0 && n > 0)
         (void)snprintf(out + n, CHANGE_TEXT_BYTES - (size_t)n, ", and %u of %u new ones",
                        support.next, support.next_needed);
+}
+
+const char *proposal_state_text(const struct board *board, const struct notice *notice)
+{
+    static const char *const texts[] = {
+        [PROPOSAL_OPEN] = "open",           [PROPOSAL_APPROVED] = "approved",
+        [PROPOSAL_JOINING] = "joining",     [PROPOSAL_OVER] = "over",
+        [PROPOSAL_WITHDRAWN] = "withdrawn", [PROPOSAL_EXPIRED] = "expired",
+        [PROPOSAL_VOID] = "void",
+    };
+
+    return texts[board_state(board, notice)];
 }
 
 static void expiry_text(uint64_t at_ms, char out[32])
@@ -141,8 +140,10 @@ static void print_next(const struct proposal *proposal, const char *file)
     if (support_suffices(&support))
         return;
     if (support.validators_needed > 0)
-        (void)printf("next, on the hosts of other validators:\n    apm2 governance approve %s\n",
-                     id);
+        (void)printf(
+            "next, on the host of each validator that agrees (to propose is not to approve):\n"
+            "    apm2 governance approve %s\n",
+            id);
     if (support.t0_needed == 0)
         return;
     (void)printf("%s with T0 keys, which may be offline:\n"
@@ -152,23 +153,65 @@ static void print_next(const struct proposal *proposal, const char *file)
                  support.validators_needed > 0 ? "or" : "next,", id);
 }
 
-void proposal_report(const struct invocation *invocation, const struct proposal *proposal,
-                     const char *file)
+void proposal_report_stuck(const struct proposal *proposal, uint8_t refusal)
+{
+    const struct hash_text id = hash_to_text(&proposal->content);
+
+    if (refusal != OUTCOME_APPLIED)
+        (void)printf("%.12s was approved, and takes no effect any more: %s\n", id.text,
+                     outcome_text(refusal));
+    else
+        (void)printf("approved, but NOT in force; next:\n    apm2 governance submit %.12s\n",
+                     id.text);
+}
+
+void proposal_report_author(const struct notice *notice)
+{
+    struct card card;
+
+    if (!replacement_card(notice->proposal, &card) || strcmp(card.id, notice->author) == 0 ||
+        replacement_is_accepted(notice->proposal))
+        return;
+    (void)fflush(stdout);
+    (void)fprintf(stderr,
+                  "warning: %s proposed this, not %s. Whoever made the card gets the seat of %s: "
+                  "ask its operator whether the card is theirs\n",
+                  notice->author, card.id, card.id);
+}
+
+/* A file does not say who proposed it, and could say anything. */
+static void print_doubt(const struct proposal *proposal)
+{
+    char text[CHANGE_TEXT_BYTES];
+    struct card card;
+
+    if (!replacement_card(proposal, &card) || replacement_is_accepted(proposal))
+        return;
+    (void)snprintf(text, sizeof(text),
+                   "%s has not approved this itself: ask its operator whether the card is theirs",
+                   card.id);
+    print_wrapped("caution", text);
+}
+
+static json_t *report_json(const struct proposal *proposal)
+{
+    struct support count = proposal_support(proposal);
+    json_t *json = proposal_to_json(proposal);
+    char change[CHANGE_TEXT_BYTES];
+
+    change_text(proposal, change);
+    (void)json_object_set_new(json, "change", json_string(change));
+    (void)json_object_set_new(json, "is_approved", json_boolean(support_suffices(&count)));
+    return json;
+}
+
+static void print_fields(const struct proposal *proposal)
 {
     char change[CHANGE_TEXT_BYTES], support[CHANGE_TEXT_BYTES], expiry[32];
+
     change_text(proposal, change);
     support_text(proposal, support);
     expiry_text(proposal->expires_at_ms, expiry);
-
-    if (say_is_json(invocation)) {
-        struct support count = proposal_support(proposal);
-        json_t *json = proposal_to_json(proposal);
-        (void)json_object_set_new(json, "change", json_string(change));
-        (void)json_object_set_new(json, "is_approved", json_boolean(support_suffices(&count)));
-        output_json(json);
-        json_decref(json);
-        return;
-    }
     print_field("proposal", "%s", hash_to_text(&proposal->content).text);
     print_field("chain id", "%s", hash_to_text(&proposal->chain).text);
     print_wrapped("change", change);
@@ -176,5 +219,47 @@ void proposal_report(const struct invocation *invocation, const struct proposal 
     print_field("approvals", "%s", support);
     print_approvals(proposal);
     print_new_keys(proposal);
+}
+
+void proposal_report(const struct invocation *invocation, const struct proposal *proposal,
+                     const char *file)
+{
+    if (say_is_json(invocation)) {
+        json_t *json = report_json(proposal);
+        output_json(json);
+        json_decref(json);
+        return;
+    }
+    print_fields(proposal);
+    if (file != NULL)
+        print_doubt(proposal);
     print_next(proposal, file);
+}
+
+void proposal_report_notice(const struct invocation *invocation, const struct board *board,
+                            const struct notice *notice, const char *file)
+{
+    if (say_is_json(invocation)) {
+        json_t *json = report_json(notice->proposal);
+        (void)json_object_set_new(json, "state", json_string(proposal_state_text(board, notice)));
+        (void)json_object_set_new(json, "proposed_by", json_string(notice->author));
+        output_json(json);
+        json_decref(json);
+        return;
+    }
+    print_fields(notice->proposal);
+    print_field("proposed by", "%s", notice->author);
+    print_field("state", "%s", proposal_state_text(board, notice));
+    const enum proposal_state state = board_state(board, notice);
+    if (state != PROPOSAL_OPEN && !board_is_stuck(board, notice)) {
+        (void)printf("nothing is left to approve%s\n",
+                     state == PROPOSAL_WITHDRAWN || state == PROPOSAL_EXPIRED
+                         ? ": if the change is still wanted, propose it again"
+                         : "");
+        return;
+    }
+    proposal_report_author(notice);
+    print_next(notice->proposal, file);
+    if (file == NULL && board_is_stuck(board, notice))
+        proposal_report_stuck(notice->proposal, notice->refusal);
 }

@@ -1,9 +1,38 @@
 #include "services/cli/governance/removal.h"
 
+#include <time.h>
+
+#include "common/platform/os/clock.h"
 #include "common/pure/cert/cert.h"
+#include "common/pure/base/hash.h"
+#include "services/cli/cluster/ask.h"
+#include "services/cli/governance/replacement.h"
+#include "services/cli/governance/validator_rows.h"
 #include "services/cli/output/output_text.h"
 
 #define VALIDATORS_LEFT_MIN 3u
+
+/* A start takes less, but with a very long ledger. Who needs longer may not come at all. */
+#define START_MS 10000u
+#define PAUSE_NS 200000000L
+
+/* Without this one. ret_idle: one of the others that do not work; NULL: there is none. */
+static uint32_t count_working(const json_t *rows, const char *id, const char **ret_idle)
+{
+    uint32_t working = 0;
+
+    *ret_idle = NULL;
+    for (size_t i = 0; i < json_array_size(rows); i++) {
+        const json_t *row = json_array_get(rows, i);
+        if (strcmp(json_text(row, "id"), id) == 0)
+            continue;
+        if (json_flag(row, "active"))
+            working++;
+        else
+            *ret_idle = json_text(row, "id");
+    }
+    return working;
+}
 
 static enum apm_err refuse_too_few(uint32_t left, const char *id, struct command_error *error)
 {
@@ -17,20 +46,12 @@ static enum apm_err refuse_too_few(uint32_t left, const char *id, struct command
 
 enum apm_err removal_check(const json_t *rows, const char *id, struct command_error *ret_error)
 {
-    uint32_t left = (uint32_t)json_array_size(rows) - 1, working = 0;
-    const char *idle = NULL;
+    uint32_t left = (uint32_t)json_array_size(rows) - 1;
+    const char *idle;
 
     if (left < VALIDATORS_LEFT_MIN)
         return refuse_too_few(left, id, ret_error);
-    for (size_t i = 0; i <= left; i++) {
-        const json_t *row = json_array_get(rows, i);
-        if (strcmp(json_text(row, "id"), id) == 0)
-            continue;
-        if (json_flag(row, "active"))
-            working++;
-        else
-            idle = json_text(row, "id");
-    }
+    uint32_t working = count_working(rows, id, &idle);
     if (working >= quorum_size(left))
         return APM_OK;
     (void)command_fail(ret_error, APM_ERR_USAGE,
@@ -40,4 +61,135 @@ enum apm_err removal_check(const json_t *rows, const char *id, struct command_er
     if (idle != NULL)
         command_hint(ret_error, "first get %s to work, or remove it instead", idle);
     return APM_ERR_USAGE;
+}
+
+/* It keeps its seat, so the quorum stays as large. One that does not work cannot be missed. */
+static enum apm_err check_replacement(const json_t *rows, const struct proposal *proposal,
+                                      struct command_error *error)
+{
+    /* A reinstatement has the same fields. */
+    const json_t *row =
+        validator_rows_with_instance(rows, &proposal->payload.ValidatorKeyRotated.replaces);
+    const char *id = json_text(row, "id"), *idle;
+    uint32_t n = (uint32_t)json_array_size(rows), working = count_working(rows, id, &idle);
+
+    if (!json_flag(row, "active") || working >= quorum_size(n))
+        return APM_OK;
+    (void)command_fail(error, APM_ERR_USAGE,
+                       "nothing shows that %s holds the files of this card. Without it only %u of "
+                       "%u validators would work, and a quorum takes %u: nothing could be decided "
+                       "any more",
+                       id, working, n, quorum_size(n));
+    if (idle != NULL)
+        command_hint(error, "first get %s to work, or have %s approve its new card on its own host",
+                     idle, id);
+    else
+        command_hint(error, "first have %s approve its new card on its own host", id);
+    return APM_ERR_USAGE;
+}
+
+enum apm_err removal_check_proposal(const json_t *rows, const struct proposal *proposal,
+                                    bool is_staged, struct command_error *ret_error)
+{
+    struct card card;
+
+    if (replacement_card(proposal, &card))
+        return is_staged || replacement_is_accepted(proposal)
+                   ? APM_OK
+                   : check_replacement(rows, proposal, ret_error);
+    if (proposal->event.type != EVENT_ValidatorRemoved)
+        return APM_OK;
+    const json_t *row =
+        validator_rows_with_instance(rows, &proposal->payload.ValidatorRemoved.replaces);
+    return row != NULL ? removal_check(rows, json_text(row, "id"), ret_error) : APM_OK;
+}
+
+/* NULL: the node did not take it. */
+static json_t *ask_to_ignore(const struct invocation *invocation, const struct proposal *proposal,
+                             uint64_t until_ms)
+{
+    struct command_error ignored = {0};
+    json_t *body = NULL;
+
+    if (proposal->event.type != EVENT_ValidatorRemoved)
+        return NULL;
+    json_t *args = json_pack("{s:s, s:I}", "instance",
+                             hash_to_text(&proposal->payload.ValidatorRemoved.replaces).text,
+                             "until_ms", (json_int_t)until_ms);
+    enum apm_err err = ask(invocation, "ignore", args, &body, &ignored);
+    json_decref(args);
+    return err == APM_OK ? body : NULL;
+}
+
+void removal_ignore(const struct invocation *invocation, const struct proposal *proposal)
+{
+    const struct payload_ValidatorRemoved *removal = &proposal->payload.ValidatorRemoved;
+    json_t *body = ask_to_ignore(invocation, proposal, removal->expires_at_ms);
+
+    if (body != NULL)
+        (void)fprintf(stderr,
+                      "until this is approved, %s takes no blocks or votes from %.*s, unless a "
+                      "quorum needs them\n",
+                      json_text(body, "node_id"), (int)removal->id.size,
+                      (const char *)removal->id.data);
+    json_decref(body);
+}
+
+void removal_hear_again(const struct invocation *invocation, const struct proposal *proposal)
+{
+    json_t *body = ask_to_ignore(invocation, proposal, 0);
+
+    if (body != NULL)
+        (void)fprintf(stderr, "%s takes blocks and votes from that validator again\n",
+                      json_text(body, "node_id"));
+    json_decref(body);
+}
+
+/* It is the newcomer for the whole epoch: it may have come, and stopped again long ago. */
+static bool may_be_starting(const json_t *row)
+{
+    uint64_t seen_ms = json_u64(row, "last_seen_ms");
+
+    return json_flag(row, "newcomer") && !json_flag(row, "active") &&
+           (seen_ms == 0 || clock_wall_ms() < seen_ms + START_MS);
+}
+
+/* Who has got another key and does not work yet; NULL: nobody else. */
+static const char *find_newcomer(const json_t *rows, const char *id)
+{
+    for (size_t i = 0; i < json_array_size(rows); i++) {
+        const json_t *row = json_array_get(rows, i);
+        if (may_be_starting(row) && strcmp(json_text(row, "id"), id) != 0)
+            return json_text(row, "id");
+    }
+    return NULL;
+}
+
+static bool must_wait(const struct invocation *invocation, const char *id, bool is_first)
+{
+    struct command_error ignored = {0};
+    json_t *rows = NULL;
+
+    if (validator_rows_read(invocation, &rows, &ignored) != APM_OK)
+        return false;
+    const char *newcomer = find_newcomer(rows, id);
+    if (newcomer != NULL && is_first)
+        (void)fprintf(stderr,
+                      "%s got its place or its key with the last change and does not work: "
+                      "waiting up to %u s for it\n",
+                      newcomer, START_MS / 1000);
+    json_decref(rows);
+    return newcomer != NULL;
+}
+
+void absence_await(const struct invocation *invocation, const char *id)
+{
+    const struct timespec pause = {0, PAUSE_NS};
+    uint64_t deadline_ms = clock_mono_ms() + START_MS;
+
+    for (bool is_first = true; must_wait(invocation, id, is_first); is_first = false) {
+        if (clock_mono_ms() >= deadline_ms)
+            return;
+        (void)nanosleep(&pause, NULL);
+    }
 }

@@ -6,11 +6,27 @@
 
 #include <jansson.h>
 
+#include "services/cli/governance/proposal.h"
 #include "services/cli/line/say.h"
 
 /* `rows` are the validators as a node sees them. Refuses to leave too few of them, or too few that
  * work for a quorum: then nothing could be decided any more, not even their return. */
 WARN_UNUSED enum apm_err removal_check(const json_t *rows, const char *id,
                                        struct command_error *ret_error);
+
+/* The same for what a proposal removes; OK if that is no validator now. A validator is as good as
+ * removed, too, if it gets a card that it may not hold (replacement.h). */
+WARN_UNUSED enum apm_err removal_check_proposal(const json_t *rows, const struct proposal *proposal,
+                                                bool is_staged, struct command_error *ret_error);
+
+/* If the proposal removes a validator, the node that is asked ignores that one until the proposal
+ * expires, or hears it again. A node on another host does neither. */
+void removal_ignore(const struct invocation *invocation, const struct proposal *proposal);
+void removal_hear_again(const struct invocation *invocation, const struct proposal *proposal);
+
+/* Who gets another key starts anew with it, and is away meanwhile. The next change, which is not
+ * about that validator itself, waits for it: it might lead the next epoch, or be needed for the
+ * quorum. `id`: whom the change is about, "" for nobody. */
+void absence_await(const struct invocation *invocation, const char *id);
 
 #endif

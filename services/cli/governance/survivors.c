@@ -11,6 +11,7 @@
 #include "common/pure/base/hash.h"
 #include "services/cli/cluster/ask.h"
 #include "services/cli/governance/proposal.h"
+#include "services/cli/governance/survey.h"
 #include "services/cli/line/parse_value.h"
 #include "services/cli/output/output_text.h"
 
@@ -18,60 +19,61 @@
 #define WAIT_TIMEOUT_MS 30000u
 #define PAUSE_NS 200000000L
 
+/* Longer than it takes to replace a few leaders. */
+#define STUCK_MS 30000u
+
 /* Config blocks that nobody here knows of may have opened the next one. */
 #define EPOCHS_SKIPPED 2u
 
-/* The node that has committed most. */
-struct survey {
-    struct cluster cluster;
-    uint32_t best; /* cluster.n: nobody answers */
-    json_t *status;
-    uint64_t epoch; /* the latest of any */
-};
+/* ---- whether the validators can decide ---- */
 
-static void survey_end(struct survey *survey)
+static bool is_undecided(const struct survey *survey)
 {
-    json_decref(survey->status);
-    free(survey);
+    return json_flag(survey->status, "has_open_block") || json_u64(survey->status, "pending") > 0;
 }
 
-static enum apm_err survey_begin(const struct invocation *invocation, struct survey **ret_survey,
-                                 struct command_error *error)
+/* A quorum may work and still decide nothing: what it certified last may be gone from all disks, as
+ * after an old backup. Then something waits, and no block comes. */
+static enum apm_err watch(const struct invocation *invocation, struct survey **survey,
+                          bool *ret_decides, struct command_error *error)
 {
-    struct survey *survey = mem_new(1, sizeof(*survey));
-    json_t *args = json_pack("{s:b}", "verbose", 1);
-    struct question question = {"status", args, ASK_MS, NULL, &survey->cluster};
-    enum apm_err err = cluster_open(invocation, &survey->cluster, error);
+    const struct timespec pause = {0, PAUSE_NS};
+    const uint64_t deadline_ms = clock_mono_ms() + STUCK_MS;
+    const uint64_t height = json_u64((*survey)->status, "height");
+    enum apm_err err = APM_OK;
 
-    survey->best = survey->cluster.n;
-    for (uint32_t i = 0; err == APM_OK && i < survey->cluster.n; i++) {
-        struct command_error silent = {0};
-        json_t *status = NULL;
-        if (ask_one(&survey->cluster.nodes[i], &question, &status, &silent) != APM_OK)
-            continue;
-        if (json_flag(status, "loading")) /* it may have committed more than it knows yet */
-            err = command_fail(error, APM_ERR_BUSY, "%s still reads its blocks: try again soon",
-                               survey->cluster.nodes[i].name);
-        if (json_u64(status, "epoch") > survey->epoch)
-            survey->epoch = json_u64(status, "epoch");
-        if (survey->status != NULL &&
-            json_u64(status, "height") <= json_u64(survey->status, "height")) {
-            json_decref(status);
-            continue;
-        }
-        json_decref(survey->status);
-        survey->status = status;
-        survey->best = i;
+    if (is_undecided(*survey))
+        (void)fprintf(stderr, "a quorum works: watching for %u s whether it decides anything\n",
+                      STUCK_MS / 1000);
+    while (err == APM_OK && is_undecided(*survey) && clock_mono_ms() < deadline_ms &&
+           json_u64((*survey)->status, "height") == height) {
+        (void)nanosleep(&pause, NULL);
+        survey_end(*survey);
+        *survey = NULL;
+        err = survey_begin(invocation, survey, error);
     }
-    json_decref(args);
-    if (err == APM_OK && survey->status == NULL)
-        err = command_fail(error, APM_ERR_UNREACHABLE,
-                           "no node answers here: run it on the host of one that is left");
-    if (err == APM_OK)
-        *ret_survey = survey;
-    else
-        survey_end(survey);
+    *ret_decides =
+        err == APM_OK && (!is_undecided(*survey) || json_u64((*survey)->status, "height") > height);
     return err;
+}
+
+/* Also when it is signed: those that were lost may be back since. */
+static enum apm_err refuse_if_decides(const struct invocation *invocation, struct survey **survey,
+                                      struct command_error *error)
+{
+    bool decides = false;
+    enum apm_err err = json_flag((*survey)->status, "quorum_met")
+                           ? watch(invocation, survey, &decides, error)
+                           : APM_OK;
+
+    if (err != APM_OK || !decides)
+        return err;
+    (void)command_fail(
+        error, APM_ERR_REJECTED,
+        "a quorum of the validators works: they decide by themselves, and a recovery "
+        "would throw out who is not named in it");
+    command_hint(error, "apm2 consensus remove-validator --id ID");
+    return APM_ERR_REJECTED;
 }
 
 /* ---- the plan ---- */
@@ -81,12 +83,6 @@ static enum apm_err read_place(const struct survey *survey, struct recovery *rec
 {
     const json_t *status = survey->status;
 
-    if (json_flag(status, "quorum_met")) {
-        (void)command_fail(error, APM_ERR_REJECTED,
-                           "a quorum of the validators works: they decide by themselves");
-        command_hint(error, "apm2 consensus remove-validator --id ID");
-        return APM_ERR_REJECTED;
-    }
     recovery->epoch = survey->epoch + EPOCHS_SKIPPED;
     recovery->height = json_u64(status, "height");
     if (json_u64(status, "executed_height") != recovery->height ||
@@ -180,6 +176,8 @@ enum apm_err survivors_plan(const struct invocation *invocation, const char *rea
         memcpy(recovery->reason, reason, recovery->reason_size);
         err = read_root(survey->cluster.genesis, plan, ret_error);
     }
+    if (err == APM_OK)
+        err = refuse_if_decides(invocation, &survey, ret_error);
     if (err == APM_OK)
         err = read_place(survey, recovery, ret_error);
     if (err == APM_OK)
@@ -298,8 +296,11 @@ enum apm_err survivors_recover(const struct invocation *invocation,
     struct survey *survey = NULL;
     enum apm_err err = survey_begin(invocation, &survey, ret_error);
 
-    if (err == APM_OK)
-        err = is_in_force(survey, plan) ? APM_OK : bring(survey, plan, ret_error);
+    bool is_done = err == APM_OK && is_in_force(survey, plan);
+    if (err == APM_OK && !is_done)
+        err = refuse_if_decides(invocation, &survey, ret_error);
+    if (err == APM_OK && !is_done)
+        err = bring(survey, plan, ret_error);
     if (survey != NULL)
         survey_end(survey);
     if (err == APM_OK)

@@ -18,8 +18,8 @@ WARN_UNUSED enum apm_err survivors_plan(const struct invocation *invocation, con
 WARN_UNUSED enum apm_err survivors_need_quorum(const struct invocation *invocation,
                                                struct command_error *ret_error);
 
-/* Brings a plan with enough signatures to them, and waits until it is in force. REJECTED: one of
- * them has committed more than the plan knows of. */
+/* Brings a plan with enough signatures to them, and waits until it is in force. REJECTED: a
+ * quorum works, or one of them has committed more than the plan knows of. */
 WARN_UNUSED enum apm_err survivors_recover(const struct invocation *invocation,
                                            const struct recovery_plan *plan,
                                            struct command_error *ret_error);

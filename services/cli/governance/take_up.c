@@ -1,9 +1,16 @@
 #include "services/cli/governance/take_up.h"
 
 #include "common/platform/keys/keygen.h"
+#include "common/pure/base/hash.h"
+#include "services/cli/cluster/ask.h"
 #include "services/cli/cluster/cluster.h"
 #include "services/cli/cluster/node_conf.h"
 #include "services/cli/cluster/watcher_client.h"
+#include "services/cli/governance/board.h"
+#include "services/cli/governance/new_card.h"
+#include "services/cli/output/output_text.h"
+
+#define LOOK_MS 1000u
 
 /* The cluster file's nodes, or the one installed here. */
 static bool is_here(const struct cluster *cluster, const char *id)
@@ -26,6 +33,46 @@ static bool is_used_already(const char *key_file, const char *own)
            hash_eq(&given.instance, &used.instance);
 }
 
+static bool is_other_card(const char *key_file, const struct card *waiting)
+{
+    struct error_detail ignored;
+    struct card given;
+    char path[1100];
+
+    return keygen_sibling(key_file, "card.json", path, sizeof(path)) &&
+           card_read(path, &given, &ignored) == APM_OK &&
+           !hash_eq(&given.instance, &waiting->instance);
+}
+
+/* Once the earlier change is in force, the node could not vote without the files of that one. */
+static enum apm_err refuse_second(const struct invocation *invocation, const char *key_file,
+                                  const char *own, struct command_error *error)
+{
+    struct error_detail ignored;
+    struct card waiting;
+    struct board *board = NULL;
+    char id[13];
+
+    if (keygen_next_card(own, &waiting, &ignored) != APM_OK || !is_other_card(key_file, &waiting))
+        return APM_OK;
+    enum apm_err err = board_read(invocation, &board, error);
+    const struct notice *notice = err == APM_OK ? board_that_brings(board, &waiting) : NULL;
+    if (notice != NULL) {
+        (void)snprintf(id, sizeof(id), "%.12s", hash_to_text(&notice->proposal->content).text);
+        err = command_fail(error, APM_ERR_REJECTED,
+                           "%s waits for another key already, that of proposal %s", waiting.id, id);
+        if (notice->is_shared)
+            command_hint(error,
+                         "have that one approved first, with `apm2 governance approve %s`. If it "
+                         "never may be, delete the node's *.next.* files and repeat this",
+                         id);
+        else
+            command_hint(error, "apm2 governance withdraw %s", id);
+    }
+    board_destroy(&board);
+    return err;
+}
+
 static enum apm_err replace_files(const struct invocation *given, const char *id,
                                   const char *key_file, bool is_now, struct command_error *error)
 {
@@ -38,6 +85,12 @@ static enum apm_err replace_files(const struct invocation *given, const char *id
     if (err != APM_OK)
         return err;
     const char *own = conf_str(conf, SETTING_key_file);
+    if (key_file != NULL && !is_now)
+        err = refuse_second(given, key_file, own, error);
+    if (err != APM_OK) {
+        conf_destroy(&conf);
+        return err;
+    }
     if (key_file != NULL && !is_used_already(key_file, own))
         err = keygen_stage(key_file, own, &detail);
     if (err == APM_OK && is_now)
@@ -65,7 +118,7 @@ enum apm_err take_up_later(const struct invocation *invocation, const char *id,
     enum apm_err err = cluster_open(invocation, &cluster, ret_error);
     if (err != APM_OK)
         return err;
-    if (is_here(&cluster, id))
+    if (is_here(&cluster, id) && (key_file == NULL || new_card_has_key(key_file)))
         return replace_files(invocation, id, key_file, false, ret_error);
     (void)fprintf(stderr,
                   "next: repeat this command on the host of %s, with the key's files, before the "
@@ -92,4 +145,22 @@ enum apm_err take_up_now(const struct invocation *invocation, const char *id, co
     if (err == APM_OK)
         (void)fprintf(stderr, "%s goes on with its new files\n", id);
     return err;
+}
+
+bool take_up_is_done(const struct cluster_node *node)
+{
+    const struct question question = {.verb = "validators", .timeout_ms = LOOK_MS};
+    struct command_error ignored = {0};
+    json_t *body = NULL, *row = NULL;
+    bool is_active = false;
+    size_t i = 0;
+
+    if (ask_one(node, &question, &body, &ignored) != APM_OK)
+        return false;
+    json_array_foreach(json_object_get(body, "validators"), i, row)
+    {
+        is_active = is_active || (json_flag(row, "self") && json_flag(row, "active"));
+    }
+    json_decref(body);
+    return is_active;
 }

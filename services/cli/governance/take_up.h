@@ -21,4 +21,7 @@ WARN_UNUSED enum apm_err take_up_now(const struct invocation *invocation, const 
 WARN_UNUSED enum apm_err take_up_restart(const struct cluster *cluster, const char *id,
                                          struct command_error *ret_error);
 
+/* The node takes part, as it sees that itself. */
+bool take_up_is_done(const struct cluster_node *node);
+
 #endif

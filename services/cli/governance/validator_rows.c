@@ -8,7 +8,7 @@ static enum apm_err read_list(const struct invocation *invocation, const char *n
                               json_t **ret_rows, struct command_error *error)
 {
     json_t *body = NULL;
-    enum apm_err err = ask(invocation, "validators", NULL, &body, error);
+    enum apm_err err = ask_when_loaded(invocation, "validators", &body, error);
     if (err != APM_OK)
         return err;
     *ret_rows = json_incref(json_object_get(body, name));
@@ -32,6 +32,16 @@ const json_t *validator_rows_with_id(const json_t *rows, const char *id)
 {
     for (size_t i = 0; i < json_array_size(rows); i++)
         if (strcmp(json_text(json_array_get(rows, i), "id"), id) == 0)
+            return json_array_get(rows, i);
+    return NULL;
+}
+
+const json_t *validator_rows_with_instance(const json_t *rows, const struct hash *instance)
+{
+    const struct hash_text wanted = hash_to_text(instance);
+
+    for (size_t i = 0; i < json_array_size(rows); i++)
+        if (strcmp(json_text(json_array_get(rows, i), "instance"), wanted.text) == 0)
             return json_array_get(rows, i);
     return NULL;
 }

@@ -19,6 +19,8 @@ WARN_UNUSED enum apm_err validator_rows_read_candidates(const struct invocation 
 
 /* Borrowed. NULL: nobody there has this id. */
 const json_t *validator_rows_with_id(const json_t *rows, const char *id);
+/* Likewise by the safety record, as a change names it. */
+const json_t *validator_rows_with_instance(const json_t *rows, const struct hash *instance);
 
 /* Borrowed. id NULL: the node that answered. NOT_FOUND names those there are. */
 WARN_UNUSED enum apm_err validator_rows_find(const json_t *rows, const char *id,

@@ -53,7 +53,7 @@ static enum apm_err choose(const struct invocation *invocation, const char *id,
         return command_fail(error, APM_ERR_USAGE, "--id %s: use letters, digits, '.', '_' and '-'",
                             ret_plan->id);
     if (!card_address_is_valid(ret_plan->address))
-        return command_fail(error, APM_ERR_USAGE, "--address %s: give a host without a port",
+        return command_fail(error, APM_ERR_USAGE, "--address %s: " CARD_ADDRESS_HINT,
                             ret_plan->address);
     return APM_OK;
 }
@@ -78,7 +78,8 @@ static enum apm_err refuse_other(const struct conf *conf, const struct plan *pla
         return APM_OK;
     (void)command_fail(error, APM_ERR_CONFIG, "%s is in a cluster, which reaches it at %s", node,
                        address);
-    command_hint(error, "to move it: remove it from the cluster, and let it join with new keys");
+    command_hint(error, "to move it, change `address` in its settings, then: apm2 consensus "
+                        "change-address");
     return error->err;
 }
 
@@ -138,7 +139,7 @@ enum apm_err host_setup(const struct invocation *invocation, const char *id, str
     if (err == APM_OK)
         err = node_conf_read(&host, &conf, ret_error);
     if (err == APM_OK)
-        err = node_card_have(conf, plan.id, ret_card, ret_error);
+        err = node_card_have(&host, conf, plan.id, ret_card, ret_error);
     if (err == APM_OK)
         err = host_database_make(conf, ret_error);
     conf_destroy(&conf);

@@ -19,9 +19,10 @@ static bool does_answer(const struct cluster_node *node)
     return is_there;
 }
 
-static enum apm_err call(const char *verb, struct command_error *error)
+/* Without `waits` it returns before systemd has done it. */
+static enum apm_err call(const char *verb, bool waits, struct command_error *error)
 {
-    const char *const argv[] = {SYSTEMCTL, "--quiet", "--no-block", verb, "apm2d", NULL};
+    const char *const argv[] = {SYSTEMCTL, waits ? "--quiet" : "--no-block", verb, "apm2d", NULL};
     char output[512];
 
     if (process_run(&(struct process){.argv = argv}, output, sizeof(output)))
@@ -36,7 +37,12 @@ enum apm_err host_start(const struct cluster_node *node, struct command_error *r
     if (strcmp(node->config, CLUSTER_HOST_CONFIG) != 0 || geteuid() != 0 ||
         cluster_host_of(node) != HOST_SYSTEMD || does_answer(node))
         return APM_OK;
-    enum apm_err err = call("enable", ret_error);
+    enum apm_err err = call("enable", false, ret_error);
     /* Not "start": it may run, and have failed for want of its genesis. */
-    return err == APM_OK ? call("restart", ret_error) : err;
+    return err == APM_OK ? call("restart", false, ret_error) : err;
+}
+
+enum apm_err host_restart(struct command_error *ret_error)
+{
+    return call("restart", true, ret_error);
 }

@@ -1,5 +1,5 @@
 /*
- * host_start - starts the installed node of this host.
+ * host_start - starts and restarts the installed node of this host.
  */
 #ifndef APM2_CLI_HOST_START_H
 #define APM2_CLI_HOST_START_H
@@ -10,5 +10,8 @@
  * nor without root: what to type then is said elsewhere. */
 WARN_UNUSED enum apm_err host_start(const struct cluster_node *node,
                                     struct command_error *ret_error);
+
+/* Needs root. Returns once its services are up, or known to fail. */
+WARN_UNUSED enum apm_err host_restart(struct command_error *ret_error);
 
 #endif

@@ -128,7 +128,7 @@ int joiner_run(const struct invocation *invocation)
     if (err == APM_OK)
         err = have_genesis(&joiner, &error);
     if (err == APM_OK)
-        err = node_card_have(joiner.conf, joiner.token.id, &joiner.card, &error);
+        err = node_card_have(invocation, joiner.conf, joiner.token.id, &joiner.card, &error);
     if (err == APM_OK)
         err = host_start(&joiner.node, &error);
     if (err == APM_OK)

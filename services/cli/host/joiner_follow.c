@@ -6,6 +6,7 @@
 #include "common/pure/event/approval.h"
 #include "services/cli/cluster/ask.h"
 #include "services/cli/governance/ask_inviter.h"
+#include "services/cli/governance/take_up.h"
 #include "services/cli/host/joiner.h"
 #include "services/cli/line/parse_value.h"
 #include "services/cli/output/output_text.h"
@@ -35,7 +36,8 @@ static void say_asked(const struct joiner *joiner, const json_t *answer)
                   "or with T0 keys that are offline:\n"
                   "    apm2 governance show %.12s --output FILE\n"
                   "    apm2 governance sign FILE --key PEM\n"
-                  "    apm2 governance submit FILE\n",
+                  "    apm2 governance submit FILE\n"
+                  "waiting for the approval; if this is interrupted, type it again\n",
                   joiner->card.id, json_text(answer, "node"), key, json_text(answer, "node"),
                   json_text(answer, "proposal"), json_text(answer, "proposal"));
 }
@@ -89,25 +91,6 @@ static enum apm_err look(const struct joiner *joiner, struct progress *progress,
     return err;
 }
 
-/* As the node itself sees it: who gave the invitation may be gone for good by now. */
-static bool does_vote(const struct joiner *joiner)
-{
-    const struct question question = {.verb = "validators", .timeout_ms = LOOK_MS};
-    struct command_error ignored = {0};
-    json_t *body = NULL, *row = NULL;
-    bool is_active = false;
-    size_t i = 0;
-
-    if (ask_one(&joiner->node, &question, &body, &ignored) != APM_OK)
-        return false;
-    json_array_foreach(json_object_get(body, "validators"), i, row)
-    {
-        is_active = is_active || (json_flag(row, "self") && json_flag(row, "active"));
-    }
-    json_decref(body);
-    return is_active;
-}
-
 static bool is_done(const struct progress *progress)
 {
     return strcmp(progress->state, "works") == 0;
@@ -124,7 +107,8 @@ static enum apm_err look_patiently(const struct joiner *joiner, struct progress 
         progress->heard_ms = now_ms;
     if (err != APM_ERR_UNREACHABLE && err != APM_ERR_BUSY)
         return err;
-    if (does_vote(joiner))
+    /* As the node itself sees it: who gave the invitation may be gone for good by now. */
+    if (take_up_is_done(&joiner->node))
         (void)snprintf(progress->state, sizeof(progress->state), "works");
     bool is_short = progress->heard_ms != 0 && now_ms < progress->heard_ms + SILENCE_MAX_MS;
     return is_short || is_done(progress) ? APM_OK : err;

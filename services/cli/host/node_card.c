@@ -4,19 +4,26 @@
 
 #include "common/platform/keys/keygen.h"
 #include "services/cli/governance/new_card.h"
+#include "services/cli/line/key_file.h"
 
-static enum apm_err make_keys(const struct conf *conf, const char *id, struct command_error *error)
+static enum apm_err make_keys(const struct invocation *invocation, const struct conf *conf,
+                              const char *id, struct command_error *error)
 {
     struct error_detail detail = {""};
-    const struct keygen_options options = {
+    struct passphrase room;
+    struct keygen_options options = {
         .id = id,
         .address = conf_str(conf, SETTING_address),
         .ports = {(uint16_t)conf_u64(conf, SETTING_port),
                   (uint16_t)conf_u64(conf, SETTING_anti_entropy_port)},
         .client_port = (uint16_t)conf_u64(conf, SETTING_client_port),
     };
-    enum apm_err err = keygen_write(conf_str(conf, SETTING_key_file), &options, NULL, &detail);
+    enum apm_err err = key_file_choose(invocation, &room, &options.passphrase, error);
 
+    if (err != APM_OK)
+        return err;
+    err = keygen_write(conf_str(conf, SETTING_key_file), &options, NULL, &detail);
+    passphrase_wipe(&room);
     return err == APM_OK ? err : command_fail(error, err, "%s", detail.text);
 }
 
@@ -32,8 +39,8 @@ static enum apm_err check_key(const char *key_file, const struct card *card,
     return err;
 }
 
-enum apm_err node_card_have(const struct conf *conf, const char *id, struct card *ret_card,
-                            struct command_error *ret_error)
+enum apm_err node_card_have(const struct invocation *invocation, const struct conf *conf,
+                            const char *id, struct card *ret_card, struct command_error *ret_error)
 {
     const char *key_file = conf_str(conf, SETTING_key_file);
     const struct card_wish wish = {
@@ -44,11 +51,12 @@ enum apm_err node_card_have(const struct conf *conf, const char *id, struct card
     };
     enum apm_err err = APM_OK;
 
-    if (access(key_file, F_OK) != 0)
-        err = make_keys(conf, id, ret_error);
+    bool is_new = access(key_file, F_OK) != 0;
+    if (is_new)
+        err = make_keys(invocation, conf, id, ret_error);
     if (err == APM_OK)
         err = new_card_read(key_file, &wish, ret_card, ret_error);
-    if (err == APM_OK)
+    if (err == APM_OK && !is_new)
         err = check_key(key_file, ret_card, ret_error);
     return err == APM_OK ? new_card_save(key_file, ret_card, ret_error) : err;
 }

@@ -8,9 +8,11 @@
 #include "common/platform/keys/card.h"
 #include "services/cli/line/say.h"
 
-/* Makes them if there are none. The card says what the settings say, and is signed again if they
- * have changed. A key that the services would refuse is refused here. */
-WARN_UNUSED enum apm_err node_card_have(const struct conf *conf, const char *id,
+/* Makes them if there are none, with --encrypt under a passphrase. The card says what the settings
+ * say, and is signed again if they have changed. A key that the services would refuse is refused
+ * here. */
+WARN_UNUSED enum apm_err node_card_have(const struct invocation *invocation,
+                                        const struct conf *conf, const char *id,
                                         struct card *ret_card, struct command_error *ret_error);
 
 #endif

@@ -1,5 +1,6 @@
 #include "services/cli/host/settings_file.h"
 
+#include <limits.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -80,9 +81,12 @@ static bool edit(struct span text, const struct settings_line *lines, size_t n_l
 /* The services read it as a member of its group. */
 static enum apm_err replace(const char *path, struct span text, const struct stat *old)
 {
-    enum apm_err err = new_file_replace(path, text, (int)(old->st_mode & 0777));
+    char target[PATH_MAX];
+    enum apm_err err = new_file_target(path, target);
 
-    if (err == APM_OK && geteuid() == 0 && chown(path, old->st_uid, old->st_gid) != 0)
+    if (err == APM_OK)
+        err = new_file_replace(target, text, (int)(old->st_mode & 0777));
+    if (err == APM_OK && geteuid() == 0 && chown(target, old->st_uid, old->st_gid) != 0)
         err = APM_ERR_DENIED;
     return err;
 }

@@ -9,6 +9,7 @@
 #include "services/cli/cluster/ask.h"
 #include "services/cli/lease/lease_text.h"
 #include "services/cli/output/output_json.h"
+#include "services/cli/submit/submit_input.h"
 
 enum apm_err lease_call_open(const struct invocation *invocation, struct lease_call *ret_call,
                              struct command_error *ret_error)

@@ -260,7 +260,8 @@ static enum parse_verdict unknown_command(struct parse *parse)
     for (uint32_t i = 0; i < n_commands; i++) {
         join_words(parse, count_words(command_table[i].words), typed);
         uint32_t distance = edit_distance(typed, command_table[i].words);
-        if (distance < best_distance) {
+        bool is_alike = 2 * distance <= strlen(command_table[i].words);
+        if (is_alike && distance < best_distance) {
             best_distance = distance;
             best = &command_table[i];
         }

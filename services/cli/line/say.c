@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <unistd.h>
 
+#include "common/pure/base/one_line.h"
 #include "services/cli/line/terminal.h"
 
 enum apm_err command_fail(struct command_error *error, enum apm_err err, const char *format, ...)
@@ -71,6 +72,7 @@ static const char *usual_hint(enum apm_err err)
         {APM_ERR_TIMED_OUT, "try again, or wait longer with --timeout"},
         {APM_ERR_DB_UNREACHABLE, "apm2 doctor"},
         {APM_ERR_DB_FAILED, "apm2 doctor"},
+        {APM_ERR_DB_DAMAGED, "apm2 ledger repair"},
         {APM_ERR_CONFIG, "apm2 doctor"},
         {APM_ERR_KEY_FILE, "apm2 doctor"},
         {APM_ERR_SCHEMA_VERSION, "apm2 doctor"},
@@ -112,6 +114,16 @@ static bool is_about_cluster(const char *line, const char *at)
            strncmp(at, "apm2 help", 9) != 0 && strncmp(at, "apm2 --cluster", 14) != 0;
 }
 
+/* The node that was asked: the next command is about the same one. A cluster of `apm2 dev` has its
+ * own way to name nodes. */
+static const char *node_named(const struct invocation *invocation, const char *command)
+{
+    const char *node = invocation->option[OPTION_node];
+    bool is_needed =
+        node != NULL && strstr(command, "--node") == NULL && strstr(command, "apm2 dev ") == NULL;
+    return is_needed ? node : NULL;
+}
+
 struct next_command say_next(const struct invocation *invocation, const char *command)
 {
     struct next_command next, quoted;
@@ -119,14 +131,17 @@ struct next_command say_next(const struct invocation *invocation, const char *co
     const char *cluster = dir != NULL ? dir : invocation->option[OPTION_cluster];
 
     (void)snprintf(next.text, sizeof(next.text), "%s", command);
-    if (cluster == NULL || strstr(command, "--dir") != NULL)
+    const char *node = node_named(invocation, command);
+    if ((cluster == NULL && node == NULL) || strstr(command, "--dir") != NULL)
         return next;
-    quote_word(cluster, &quoted);
+    quote_word(cluster != NULL ? cluster : "", &quoted);
     size_t used = 0;
     for (const char *at = command; *at != 0 && used + 1 < sizeof(next.text);) {
         bool is_named = is_about_cluster(command, at);
-        int n = is_named ? snprintf(next.text + used, sizeof(next.text) - used,
-                                    "apm2 --cluster %s ", quoted.text)
+        int n = is_named ? snprintf(next.text + used, sizeof(next.text) - used, "apm2 %s%s%s%s%s%s",
+                                    cluster != NULL ? "--cluster " : "", quoted.text,
+                                    cluster != NULL ? " " : "", node != NULL ? "--node " : "",
+                                    node != NULL ? node : "", node != NULL ? " " : "")
                          : snprintf(next.text + used, sizeof(next.text) - used, "%c", *at);
         used += (size_t)n;
         at += is_named ? 5 : 1;
@@ -149,6 +164,9 @@ int say_error(const struct invocation *invocation, const struct command_error *e
         say_json(&said);
         return apm_err_exit(said.err);
     }
+    /* They may quote a file, or another node. */
+    one_line_mask(said.message, true);
+    one_line_mask(said.hint, true);
     (void)fprintf(stderr, "apm2: %s\n", said.message);
     if (said.hint[0] != 0)
         (void)fprintf(stderr, "next: %s\n", say_next(invocation, said.hint).text);

@@ -23,7 +23,8 @@ enum apm_err command_fail(struct command_error *error, enum apm_err err, const c
 void command_hint(struct command_error *error, const char *format, ...)
     __attribute__((format(printf, 2, 3)));
 
-/* A command that is suggested, about the same cluster: with the --cluster or --dir that was typed.
+/* A command that is suggested, about the same cluster: and node: with the --cluster or
+ * --dir, and the --node, that was typed.
  */
 struct next_command {
     char text[768];

@@ -6,6 +6,7 @@
 
 #include "common/platform/os/mem.h"
 #include "common/pure/base/must.h"
+#include "common/pure/base/one_line.h"
 #include "services/cli/line/say.h"
 
 #define FIELD_COLUMNS 22u
@@ -25,9 +26,11 @@ void table_add(struct table *table, const char *const *cells)
         table->cells =
             mem_resize(table->cells, sizeof(*table->cells) * table->capacity * table->n_columns);
     }
-    for (uint32_t i = 0; i < table->n_columns; i++)
-        (void)snprintf(table->cells[table->n_rows * table->n_columns + i], CELL_BYTES_MAX, "%s",
-                       cells[i]);
+    for (uint32_t i = 0; i < table->n_columns; i++) {
+        char *cell = table->cells[table->n_rows * table->n_columns + i];
+        (void)snprintf(cell, CELL_BYTES_MAX, "%s", cells[i]);
+        one_line_mask(cell, false);
+    }
     table->n_rows++;
 }
 
@@ -64,12 +67,17 @@ void table_print(struct table *table)
 
 void print_field(const char *name, const char *format, ...)
 {
+    char *line = NULL;
     va_list args;
     va_start(args, format);
-    (void)printf("%-*s", (int)FIELD_COLUMNS, name);
-    (void)vprintf(format, args);
-    (void)fputc('\n', stdout);
+    int size = vasprintf(&line, format, args);
     va_end(args);
+    MUST(size >= 0);
+    char *both = mem_printf("%-*s%s", (int)FIELD_COLUMNS, name, line);
+    one_line_mask(both, false);
+    (void)printf("%s\n", both);
+    free(both);
+    free(line);
 }
 
 void print_wrapped(const char *name, const char *text)
@@ -95,8 +103,12 @@ void print_health(const struct invocation *invocation, const char *name, const c
                          : strcmp(health, "degraded") == 0 ? "\033[33m"
                                                            : "\033[31m";
     bool has_colour = say_has_colour(invocation);
+    char word[SCALAR_BYTES];
 
-    print_field(name, "%s%s%s", has_colour ? colour : "", health, has_colour ? "\033[0m" : "");
+    (void)snprintf(word, sizeof(word), "%s", health);
+    one_line_mask(word, false);
+    (void)printf("%-*s%s%s%s\n", (int)FIELD_COLUMNS, name, has_colour ? colour : "", word,
+                 has_colour ? "\033[0m" : "");
 }
 
 uint64_t json_u64(const json_t *object, const char *name)

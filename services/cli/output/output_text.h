@@ -2,7 +2,8 @@
  * output_text - answers for people: aligned tables and lists of names and values.
  *
  * A table is printed in one go by table_print, so that columns fit their content.
- * Cells are cut at CELL_BYTES_MAX.
+ * Cells are cut at CELL_BYTES_MAX. Cells and fields may come from a file or from another node, so
+ * their control characters are masked.
  */
 #ifndef APM2_CLI_OUTPUT_TEXT_H
 #define APM2_CLI_OUTPUT_TEXT_H

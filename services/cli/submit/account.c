@@ -1,61 +1,152 @@
 #include "services/cli/submit/account.h"
 
+#include <stdio.h>
+
+#include "common/platform/os/clock.h"
 #include "common/pure/base/hash.h"
+#include "common/pure/cert/cert.h"
 #include "services/cli/cluster/ask.h"
+#include "services/cli/submit/doubts.h"
 
 #define ASK_TIMEOUT_MS 2000u
+#define POLL_MS 5 /* until it is connected, and then until the answer comes */
 
 struct asking {
+    const struct submitter_plan *plan;
     json_t *args;
-    struct account account;
+    uint64_t height;
     uint32_t n_answers;
+    bool has_answered[VALIDATORS_MAX];
     bool is_known;
 };
 
-static void take_highest(const json_t *object, const char *name, uint64_t *highest)
+static void take(struct asking *asking, uint32_t node, const json_t *account)
 {
-    uint64_t value = (uint64_t)json_integer_value(json_object_get(object, name));
-    *highest = value > *highest ? value : *highest;
+    uint64_t height = (uint64_t)json_integer_value(json_object_get(account, "height"));
+
+    asking->height = height > asking->height ? height : asking->height;
+    asking->is_known |= json_is_true(json_object_get(account, "known"));
+    asking->has_answered[node] = true;
+    asking->n_answers++;
 }
 
-static enum apm_err ask_node(const struct cluster *cluster, uint32_t node, struct asking *asking,
-                             struct command_error *error)
+/* ---- one after the other ---- */
+
+static enum apm_err ask_node(struct asking *asking, uint32_t node, struct command_error *error)
 {
-    json_t *account = NULL;
+    const struct cluster *cluster = asking->plan->cluster;
     const struct question question = {"account", asking->args, ASK_TIMEOUT_MS, NULL, cluster};
+    json_t *account = NULL;
 
     enum apm_err err = ask_one(&cluster->nodes[node], &question, &account, error);
-    if (err != APM_OK)
-        return err;
-    take_highest(account, "height", &asking->account.height);
-    asking->is_known |= json_is_true(json_object_get(account, "known"));
+    if (err == APM_OK)
+        take(asking, node, account);
     json_decref(account);
-    return APM_OK;
+    return err;
 }
 
-static enum apm_err ask_all(const struct account_question *question, struct asking *asking,
-                            struct command_error *error)
+/* Where they run on this host, it is known at once which of them are down. */
+static void ask_here(struct asking *asking)
 {
     struct command_error ignored = {0};
-    for (uint32_t i = 0; i < question->cluster->n; i++) {
-        uint32_t node = (question->first_node + i) % question->cluster->n;
-        enum apm_err err = ask_node(question->cluster, node, asking, i == 0 ? error : &ignored);
-        if (err != APM_OK && i == 0 && question->is_first_needed)
-            return err;
-        if (err == APM_OK && asking->n_answers++ == 0)
-            asking->account.node = node;
-    }
-    return asking->n_answers > 0 ? APM_OK : error->err;
+
+    for (uint32_t i = 0; i < asking->plan->cluster->n; i++)
+        (void)ask_node(asking, i, &ignored);
 }
 
-enum apm_err account_ask(const struct account_question *question, struct account *ret_account,
+/* ---- all at once ---- */
+
+struct talks {
+    struct apm2_client *clients[VALIDATORS_MAX];
+    uint32_t nodes[VALIDATORS_MAX]; /* index in the cluster */
+    bool is_sent[VALIDATORS_MAX];
+    uint32_t n, n_ended;
+};
+
+static void begin_talks(const struct submitter_plan *plan, struct talks *talks)
+{
+    for (uint32_t i = 0; i < plan->cluster->n; i++)
+        if (doubts_is_member(plan, i) &&
+            apm2_client_new(plan->chain, doubts_place(plan, i), &talks->clients[talks->n], NULL))
+            talks->nodes[talks->n++] = i;
+}
+
+static void talk(struct asking *asking, struct talks *talks, uint32_t i, const char *args)
+{
+    struct apm2_reply reply;
+
+    if (!talks->is_sent[i])
+        talks->is_sent[i] = apm2_client_query(talks->clients[i], 1, "account", args, NULL);
+    if (!apm2_client_next(talks->clients[i], &reply))
+        return;
+    talks->n_ended++;
+    json_t *account = json_loads(reply.detail, 0, NULL);
+    if (account != NULL && strcmp(reply.error, "OK") == 0)
+        take(asking, talks->nodes[i], account);
+    json_decref(account);
+}
+
+/* In each quorum there is one that is not behind. */
+static bool is_enough(const struct asking *asking, const struct talks *talks)
+{
+    const struct submitter_plan *plan = asking->plan;
+
+    if (talks->n_ended == talks->n)
+        return true;
+    return asking->n_answers >= quorum_size(talks->n) &&
+           (!plan->is_only_node || asking->has_answered[plan->first_node]);
+}
+
+/* On other hosts, one that is down says nothing: nobody waits for it while the others answer. */
+static void ask_elsewhere_at_once(struct asking *asking)
+{
+    struct talks talks = {.n = 0};
+    char *args = json_dumps(asking->args, JSON_COMPACT);
+    uint64_t end_ms = clock_mono_ms() + ASK_TIMEOUT_MS;
+
+    begin_talks(asking->plan, &talks);
+    while (!is_enough(asking, &talks) && clock_mono_ms() < end_ms) {
+        for (uint32_t i = 0; i < talks.n; i++)
+            talk(asking, &talks, i, args);
+        apm2_client_wait(talks.clients, talks.n, POLL_MS);
+    }
+    for (uint32_t i = 0; i < talks.n; i++)
+        apm2_client_close(&talks.clients[i]);
+    free(args);
+}
+
+/* ---- all of it ---- */
+
+static uint32_t first_that_answered(const struct asking *asking)
+{
+    uint32_t n = asking->plan->cluster->n, node = asking->plan->first_node;
+
+    for (uint32_t i = 0; i < n && !asking->has_answered[node]; i++)
+        node = (node + 1) % n;
+    return node;
+}
+
+static enum apm_err ask_all(struct asking *asking, struct command_error *error)
+{
+    const struct submitter_plan *plan = asking->plan;
+
+    if (plan->cluster->nodes[plan->first_node].run_dir[0] != 0)
+        ask_here(asking);
+    else
+        ask_elsewhere_at_once(asking);
+    if (asking->n_answers > 0 && (!plan->is_only_node || asking->has_answered[plan->first_node]))
+        return APM_OK;
+    return ask_node(asking, plan->first_node, error); /* once more, to say why */
+}
+
+enum apm_err account_ask(const struct submitter_plan *plan, struct account *ret_account,
                          struct command_error *ret_error)
 {
     char key[2 * sizeof(struct hash) + 1];
-    hex_encode(question->public_key, sizeof(struct hash), key);
-    struct asking asking = {.args = json_pack("{s:s}", "actor", key)};
+    hex_encode(apm2_key_public(plan->key), sizeof(struct hash), key);
+    struct asking asking = {.plan = plan, .args = json_pack("{s:s}", "actor", key)};
 
-    enum apm_err err = ask_all(question, &asking, ret_error);
+    enum apm_err err = ask_all(&asking, ret_error);
     if (err == APM_OK && !asking.is_known) {
         err = command_fail(ret_error, APM_ERR_DENIED,
                            "the key %.16s... belongs to no actor of this cluster: it holds no "
@@ -64,7 +155,7 @@ enum apm_err account_ask(const struct account_question *question, struct account
         command_hint(ret_error, "apm2 key list");
     }
     if (err == APM_OK)
-        *ret_account = asking.account;
+        *ret_account = (struct account){asking.height, first_that_answered(&asking)};
     json_decref(asking.args);
     return err;
 }

@@ -30,6 +30,11 @@ static void explain(struct command_error *error, const json_t *share, bool is_le
                            "LEASE_SHARE_FULL: capability %s allows %lld leases, %lld are held; "
                            "release one, or revoke a capability below it with --release-leases",
                            id, (long long)max, (long long)n);
+    else if (n < max)
+        (void)command_fail(error, error->err,
+                           "ACTOR_SHARE_FULL: capability %s allows %lld capabilities below it, and "
+                           "ended ones count while they hold leases; release these leases",
+                           id, (long long)max);
     else
         (void)command_fail(error, error->err,
                            "ACTOR_SHARE_FULL: capability %s allows %lld capabilities below it, "

@@ -114,3 +114,18 @@ enum apm_err submit_input_read(const char *path, struct apm2_cluster *chain, uin
     *ret_batches = reading.batches;
     return APM_OK;
 }
+
+void batches_release(struct batches *batches)
+{
+    for (uint32_t i = 0; i < batches->n; i++) {
+        struct batch *batch = &batches->list[i];
+        for (uint32_t j = 0; j < batch->n_events; j++)
+            apm2_event_free(&batch->events[j].event);
+        free(batch->events);
+        free(batch->bundle);
+        free(batch->codes);
+        free(batch->lease);
+    }
+    free(batches->list);
+    *batches = (struct batches){0};
+}

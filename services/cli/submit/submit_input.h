@@ -12,5 +12,7 @@
 WARN_UNUSED enum apm_err submit_input_read(const char *path, struct apm2_cluster *chain,
                                            uint32_t per_bundle, struct batches *ret_batches,
                                            struct command_error *ret_error);
+/* Also what was made of them. */
+void batches_release(struct batches *batches);
 
 #endif

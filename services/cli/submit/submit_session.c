@@ -11,6 +11,8 @@
 #include "services/cli/cluster/session_key.h"
 #include "services/cli/line/parse_value.h"
 #include "services/cli/submit/full_share.h"
+#include "services/cli/submit/full_table.h"
+#include "services/cli/submit/submit_input.h"
 
 #define SUBMIT_TIMEOUT_MS 30000u
 #define EXPIRY_HEIGHTS 5000u
@@ -121,6 +123,12 @@ static int report_rejected(const struct invocation *invocation, const char *type
                        "%s: %s", apm2_outcome_name(code), apm2_outcome_text(code));
     name_list(type, list);
     command_hint(&error, "apm2 %s", code == OUTCOME_NO_RIGHT ? "capability list" : list);
+    if (code == OUTCOME_NO_RIGHT && strcmp(type, "CapabilityRevoked") == 0)
+        command_hint(&error, "see with `apm2 capability list` who may revoke; nobody may revoke a "
+                             "root, which has no parent");
+    if (code == OUTCOME_CAPABILITY_EXISTS)
+        command_hint(&error, "choose another id; an ended capability keeps its id until its leases "
+                             "are gone, which takes some blocks after --release-leases");
     if (code == OUTCOME_CANDIDATES_FULL)
         command_hint(&error, "see who waits with `apm2 consensus validators`, and take one back "
                              "with `apm2 consensus remove-validator --id ID`");
@@ -129,6 +137,8 @@ static int report_rejected(const struct invocation *invocation, const char *type
         full_share_explain(invocation, actor, invocation->args[0], &error);
     if (code == OUTCOME_ACTOR_SHARE_FULL)
         full_share_explain(invocation, actor, NULL, &error);
+    if (code == OUTCOME_STATE_FULL)
+        full_table_explain(invocation, event_type_of(span_of(type, strlen(type))), &error);
     return say_error(invocation, &error);
 }
 

@@ -29,6 +29,7 @@ struct submitter {
     uint64_t height; /* the highest heard of */
     uint32_t node;   /* index in the cluster */
     struct apm2_panel *panel;
+    uint64_t epoch;    /* of the validators that it knows */
     uint64_t heard_ms; /* the node's last word, or when it was turned to */
     uint64_t moved_ms; /* the last batch's end */
     uint64_t shown_ms;
@@ -67,6 +68,7 @@ static bool turn_to(struct submitter *self, uint32_t node, struct apm2_error_det
     apm2_panel_close(&self->panel);
     self->node = node;
     self->heard_ms = clock_mono_ms();
+    self->epoch = apm2_cluster_epoch(self->plan->chain);
     return apm2_panel_new(self->plan->chain, doubts_place(self->plan, node),
                           self->plan->trusts_node, &self->panel, why);
 }
@@ -95,6 +97,15 @@ static void turn_to_another(struct submitter *self)
         requeue_open(self);
 }
 
+/* Some may have other keys now. */
+static void follow_validators(struct submitter *self)
+{
+    struct apm2_error_detail why;
+
+    if (self->epoch != apm2_cluster_epoch(self->plan->chain) && turn_to(self, self->node, &why))
+        requeue_open(self);
+}
+
 static enum apm_err learn(struct submitter *self, struct account *ret_account,
                           struct command_error *error)
 {
@@ -104,13 +115,7 @@ static enum apm_err learn(struct submitter *self, struct account *ret_account,
         *ret_account = (struct account){.node = plan->first_node};
         return APM_OK;
     }
-    const struct account_question question = {
-        .cluster = plan->cluster,
-        .public_key = apm2_key_public(plan->key),
-        .first_node = plan->first_node,
-        .is_first_needed = plan->is_only_node,
-    };
-    enum apm_err err = account_ask(&question, ret_account, error);
+    enum apm_err err = account_ask(plan, ret_account, error);
     if (err != APM_OK)
         return err;
     self->height = ret_account->height;
@@ -302,6 +307,7 @@ static void drive(struct submitter *self)
             return;
         if (now_ms - self->heard_ms > SILENCE_MS)
             turn_to_another(self);
+        follow_validators(self);
         if (self->panel != NULL && send_again(self, now_ms))
             send_new(self);
         struct apm2_reply reply;
@@ -372,19 +378,4 @@ enum apm_err submitter_run(const struct submitter_plan *plan, const struct batch
     }
     *ret_totals = totals;
     return APM_OK;
-}
-
-void batches_release(struct batches *batches)
-{
-    for (uint32_t i = 0; i < batches->n; i++) {
-        struct batch *batch = &batches->list[i];
-        for (uint32_t j = 0; j < batch->n_events; j++)
-            apm2_event_free(&batch->events[j].event);
-        free(batch->events);
-        free(batch->bundle);
-        free(batch->codes);
-        free(batch->lease);
-    }
-    free(batches->list);
-    *batches = (struct batches){0};
 }

@@ -53,9 +53,6 @@ struct batches {
     uint32_t n;
 };
 
-/* Also what was made of them. */
-void batches_release(struct batches *batches);
-
 struct submitter_plan {
     const struct cluster *cluster;
     struct apm2_cluster *chain;

@@ -66,16 +66,27 @@ static bool check_repeated(const struct store_block_row *row, const struct wire_
     return true;
 }
 
-/* The certificates that the header cites. */
-static bool check_certificates(const struct validator_set *set,
-                               const struct wire_proposal *proposal,
-                               const struct wire_header *header, struct block_fault *fault)
+/* Mostly the proof of the block two below is this very certificate. */
+static enum cert_verdict check_justify(const struct checked_block *block, const struct qc *qc)
 {
+    struct commit_proof *known = mem_new(1, sizeof(*known));
+    bool is_known = block->known.size > 0 && commit_proof_decode(block->known, known) == CERT_OK &&
+                    known->is_child_qc;
+    enum cert_verdict verdict = qc_verify_beside(block->set, qc, is_known ? &known->qc : NULL);
+    free(known);
+    return verdict;
+}
+
+/* The certificates that the header cites. */
+static bool check_certificates(const struct checked_block *block,
+                               const struct wire_proposal *proposal, struct block_fault *fault)
+{
+    const struct wire_header *header = &block->header;
     struct qc *qc = mem_new(1, sizeof(*qc));
     struct entry *entry = mem_new(1, sizeof(*entry));
     enum cert_verdict verdict = qc_decode(proposal->justify, qc);
     if (verdict == CERT_OK)
-        verdict = qc_verify(set, qc);
+        verdict = check_justify(block, qc);
     bool ok = verdict == CERT_OK || bad(fault, "justify: %s", cert_verdict_text(verdict));
     struct hash digest = ok ? qc_digest(qc) : (struct hash){{0}};
     if (ok && !hash_eq(&digest, &header->justify))
@@ -84,7 +95,7 @@ static bool check_certificates(const struct validator_set *set,
     if (ok && proposal->entry.size > 0) {
         verdict = entry_decode(proposal->entry, entry);
         if (verdict == CERT_OK)
-            verdict = entry_verify(set, entry);
+            verdict = entry_verify(block->set, entry);
         ok = verdict == CERT_OK || bad(fault, "entry: %s", cert_verdict_text(verdict));
     }
     digest = ok ? entry_digest(entry) : (struct hash){{0}};
@@ -174,7 +185,7 @@ bool verify_block(const struct genesis *genesis, const struct store_block_row *r
         return bad(ret_fault, "the proposal is malformed");
     return check_header(genesis, row, &proposal, block, ret_fault) &&
            check_repeated(row, &block->header, ret_fault) &&
-           check_certificates(block->set, &proposal, &block->header, ret_fault) &&
+           check_certificates(block, &proposal, ret_fault) &&
            check_payload(genesis, row, &proposal, block, ret_fault) &&
            check_proof(row, block, ret_fault);
 }

@@ -21,6 +21,8 @@ struct block_fault {
 /* A checked block; spans borrow from the row. */
 struct checked_block {
     const struct validator_set *set; /* of its epoch: the caller's */
+    struct span
+        known; /* a commit proof that holds, or empty: what it repeats is not checked again */
     struct wire_header header;
     struct bundle_view *bundles; /* room for BLOCK_BUNDLES_MAX, the caller's */
     uint32_t n_bundles;

@@ -10,9 +10,11 @@
 #ifndef APM2_CLI_VERIFY_CHAIN_H
 #define APM2_CLI_VERIFY_CHAIN_H
 
+#include "common/pure/ledger/replay.h"
 #include "services/cli/verify/verify_block.h"
 
 struct verify_totals {
+    uint64_t first_height; /* of those checked in this run */
     uint64_t blocks, bundles, records;
     struct hash last_block;
     struct hash state_root;
@@ -24,14 +26,23 @@ struct verify_finding {
     char space[ID_BYTES_MAX + 1];
     uint64_t seq; /* the first record that can no longer be trusted */
     uint64_t height;
+    uint64_t good_epoch; /* of "epoch_proof": the proofs up to this one hold; else 0 */
     char text[320];
 };
+
+struct verify_keep;
 
 struct verify_plan {
     const struct genesis *genesis;
     struct store_reader *reader;
-    const char *space; /* check the records of this namespace only; NULL = of all */
+    struct verify_keep *keep; /* NULL = from genesis on */
+    const char *space;        /* check the records of this namespace only; NULL = of all */
     void (*progress)(uint64_t height, uint64_t tip); /* NULL = none */
+    /* Gets each block that holds, and what it added to the ledger; NULL = nobody. An error of it
+     * ends the walk. Only the walk's end shows that commit proofs cover the last ones. */
+    enum apm_err (*take)(void *context, const struct store_block_row *row,
+                         const struct ledger_segments *segments);
+    void *context;
 };
 
 /* APM_OK, CORRUPT with a finding, or an error of the database. */

@@ -23,6 +23,8 @@ static const char *find_fault(const struct epoch_proof *proof, const struct epoc
 
     if (verdict != CERT_OK)
         return cert_verdict_text(verdict);
+    if (root == NULL)
+        return NULL;
     struct hash named = epoch_proof_root(proof);
     if (!hash_eq(&named, &root->block) || epoch_proof_height(proof) != root->height)
         return "its proof names another block";
@@ -43,9 +45,10 @@ enum apm_err verify_epoch(struct store_reader *reader, const struct epoch_root *
     enum apm_err err = store_epoch_after(reader, set->epoch, bytes, &size, ret_error);
 
     *ret_step = (struct epoch_step){.epoch = set->epoch + 1};
-    if (err == APM_OK && epoch_proof_decode(span_of(bytes, size), proof) != CERT_OK)
+    if (err == APM_OK && (epoch_proof_decode(span_of(bytes, size), proof) != CERT_OK ||
+                          proof->kind == EPOCH_PROOF_NONE))
         fault = cert_verdict_text(CERT_MALFORMED);
-    else if (err == APM_OK && epoch_proof_height(proof) > root->height)
+    else if (err == APM_OK && root != NULL && epoch_proof_height(proof) > root->height)
         err = APM_ERR_NOT_FOUND;
     else if (err == APM_OK)
         fault = find_fault(proof, root, set);

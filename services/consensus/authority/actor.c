@@ -4,7 +4,6 @@
 #include "common/pure/base/must.h"
 
 #define ACTOR_TAG "apm2/actor/1"
-#define ACTOR_STATE_TAG "apm2/actor-state/1"
 
 static struct hash key_of(const struct key *key)
 {
@@ -16,6 +15,15 @@ uint32_t actor_find(const struct authority *authority, const struct key *key)
 {
     struct hash at = key_of(key);
     return table_find(&authority->actor_table, &at);
+}
+
+uint32_t actor_find_newest(const struct authority *authority, const struct key *key)
+{
+    uint32_t slot = actor_find(authority, key);
+
+    while (slot != SLOT_NONE && actor_is_rotated(authority, slot))
+        slot = authority->actors[slot].successor;
+    return slot;
 }
 
 static void mark(struct authority *authority, uint32_t slot)
@@ -59,6 +67,17 @@ bool actor_answers_to(const struct authority *authority, uint32_t slot, const st
     return at != SLOT_NONE;
 }
 
+bool actor_is_named(const struct authority *authority, uint32_t slot, struct span name)
+{
+    char hex[2 * sizeof(struct key) + 1] = "";
+    struct key key;
+
+    if (name.size != sizeof(hex) - 1)
+        return false;
+    memcpy(hex, name.data, name.size);
+    return hex_decode(hex, sizeof(key.b), key.b) && actor_answers_to(authority, slot, &key);
+}
+
 void actor_succeed(struct authority *authority, uint32_t from, uint32_t to, uint64_t time_ms)
 {
     struct actor *actor = &authority->actors[from];
@@ -93,7 +112,7 @@ static void put(struct authority *authority, uint32_t slot)
         writer_bin(&writer, span_of(next->b, sizeof(next->b)));
         writer_u64(&writer, actor->rotated_at_ms);
     }
-    authority_put(authority, &authority->actor_table.keys[slot], ACTOR_STATE_TAG, &writer);
+    authority_put(authority, &authority->actor_table.keys[slot], &writer);
 }
 
 /* The key and all that it replaced. */
@@ -101,7 +120,7 @@ static void forget(struct authority *authority, uint32_t slot)
 {
     while (slot != SLOT_NONE) {
         uint32_t older = authority->actors[slot].older;
-        smap_remove(&authority->map, &authority->actor_table.keys[slot]);
+        authority_remove(authority, &authority->actor_table.keys[slot]);
         table_remove(&authority->actor_table, slot);
         slot = older;
     }

@@ -20,6 +20,8 @@ static inline uint32_t actor_slots(uint32_t actors_max)
 }
 
 uint32_t actor_find(const struct authority *authority, const struct key *key);
+/* The actor that has the key, or has replaced it. SLOT_NONE: the key is not remembered. */
+uint32_t actor_find_newest(const struct authority *authority, const struct key *key);
 /* Is there room for an actor that comes with a grant? */
 static inline bool actor_has_room(const struct authority *authority)
 {
@@ -31,6 +33,8 @@ uint32_t actor_add(struct authority *authority, const struct key *key);
 /* Do things that the key signed belong to the actor now? True for its own key, and for former keys
  * that are remembered. */
 bool actor_answers_to(const struct authority *authority, uint32_t slot, const struct key *key);
+/* Is the name such a key, in hex? */
+bool actor_is_named(const struct authority *authority, uint32_t slot, struct span name);
 /* From now on `to` acts for `from`, which holds nothing any more (MUST). */
 void actor_succeed(struct authority *authority, uint32_t from, uint32_t to, uint64_t time_ms);
 static inline bool actor_is_rotated(const struct authority *authority, uint32_t slot)
@@ -39,7 +43,7 @@ static inline bool actor_is_rotated(const struct authority *authority, uint32_t 
 }
 /* The actor holds one capability more, or one less. */
 void actor_count(struct authority *authority, uint32_t slot, int change);
-/* Takes every changed actor into the map, and forgets those that hold nothing. */
+/* Puts every changed actor, and forgets those that hold nothing. */
 void actor_flush(struct authority *authority);
 
 #endif

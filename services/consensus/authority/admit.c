@@ -85,13 +85,12 @@ struct admit_fault admit_event(const struct authority *authority, struct span by
     if (!is_canonical(&event))
         return fault(OUTCOME_BAD_PAYLOAD, "", "canonicalizer must be apm2-msgpack, version 1");
 
-    struct admit_event admitted = {.type = type};
-    struct payload_fault payload = event_payload_decode(type, event.payload, &admitted.payload);
+    ret_event->type = type;
+    struct payload_fault payload = event_payload_decode(type, event.payload, &ret_event->payload);
     if (payload.verdict != PAYLOAD_OK)
         return fault(OUTCOME_BAD_PAYLOAD, payload.field, payload_verdict_text(payload.verdict));
-    if (!has_good_rights(&admitted))
+    if (!has_good_rights(ret_event))
         return fault(OUTCOME_BAD_PAYLOAD, "rights", "must be names like lease/issue");
-    *ret_event = admitted;
     return fault(OUTCOME_APPLIED, "", "");
 }
 
@@ -138,7 +137,7 @@ struct authority_refusal authority_admit(const struct authority *authority,
     size_t cursor = 0;
     struct span bytes;
     for (uint32_t i = 0; blobs_next(&bundle->events, &cursor, &bytes); i++) {
-        struct admit_event event;
+        UNCLEARED struct admit_event event;
         struct admit_fault found = admit_event(authority, bytes, &event);
         if (found.code != OUTCOME_APPLIED)
             return (struct authority_refusal){found.code, i, found.field, found.reason};

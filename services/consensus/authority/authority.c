@@ -112,13 +112,6 @@ void authority_lay_out(struct authority *authority, struct arena *arena)
 
     lay_out_nonces(authority, arena);
     authority->validators = arena_take(arena, 1, sizeof(*authority->validators));
-
-    /* One entry for each slot, schema and expiry height, and one for parameters; an entry takes two
-     * nodes at most. */
-    uint32_t n_entries = limits->leases + limits->capabilities + n_actors + EVENT_NONE +
-                         limits->expiry_heights_max + 1 + VALIDATOR_ENTRIES_MAX + 1;
-    authority->n_map_nodes = 2 * n_entries + 1;
-    authority->map_nodes = arena_take(arena, authority->n_map_nodes, sizeof(*authority->map_nodes));
 }
 
 struct hash entry_key(const char *tag, struct span space, struct span name)
@@ -130,14 +123,44 @@ struct hash entry_key(const char *tag, struct span space, struct span name)
     return hash_tagged(tag, parts, N_ELEMENTS(parts));
 }
 
-void authority_put(struct authority *authority, const struct hash *key, const char *tag,
-                   const struct writer *value)
+static void hash_changes(struct authority *authority)
 {
-    MUST(!value->overflow);
+    struct changes *changes = &authority->changes;
+    const struct span parts[] = {hash_span(&authority->root),
+                                 span_of(changes->bytes, changes->size)};
 
-    struct span bytes = span_of(value->out, value->size);
-    struct hash hash = hash_tagged(tag, &bytes, 1);
-    MUST(smap_put(&authority->map, key, &hash));
+    authority->root = hash_tagged("apm2/authority/1", parts, N_ELEMENTS(parts));
+    changes->size = 0;
+}
+
+/* The key, the size of the value in two bytes, and the value. */
+static void note_change(struct authority *authority, const struct hash *key, struct span value)
+{
+    struct changes *changes = &authority->changes;
+    size_t size = sizeof(*key) + 2 + value.size;
+
+    MUST(size <= sizeof(changes->bytes));
+    if (size > sizeof(changes->bytes) - changes->size)
+        hash_changes(authority);
+    uint8_t *at = changes->bytes + changes->size;
+    memcpy(at, key, sizeof(*key));
+    at += sizeof(*key);
+    *at++ = (uint8_t)(value.size >> 8);
+    *at++ = (uint8_t)value.size;
+    if (value.size > 0)
+        memcpy(at, value.data, value.size);
+    changes->size += size;
+}
+
+void authority_put(struct authority *authority, const struct hash *key, const struct writer *value)
+{
+    MUST(!value->overflow && value->size > 0);
+    note_change(authority, key, span_of(value->out, value->size));
+}
+
+void authority_remove(struct authority *authority, const struct hash *key)
+{
+    note_change(authority, key, span_of(NULL, 0));
 }
 
 uint32_t authority_space(const struct authority *authority, struct span space)
@@ -179,14 +202,13 @@ static bool add_schema(struct authority *authority, const struct authority_schem
     uint8_t bytes[sizeof(struct hash) + 2];
     struct writer writer = writer_of(bytes, sizeof(bytes));
     writer_bin(&writer, hash_span(&schema->digest));
-    authority_put(authority, &key, "apm2/schema-of-state/1", &writer);
+    authority_put(authority, &key, &writer);
     authority->schemas[type] = schema->digest;
     return true;
 }
 
 enum apm_err authority_init(struct authority *authority, const struct authority_genesis *genesis)
 {
-    smap_init(&authority->map, authority->map_nodes, authority->n_map_nodes);
     authority->time_ahead_max_ms = genesis->time_ahead_max_ms;
     authority->parameters = genesis->parameters;
     authority->first_ended = authority->last_ended = SLOT_NONE;
@@ -207,6 +229,7 @@ enum apm_err authority_init(struct authority *authority, const struct authority_
 struct hash authority_root(struct authority *authority)
 {
     actor_flush(authority);
-    nonces_flush(&authority->nonces, &authority->map);
-    return smap_root(&authority->map);
+    if (authority->changes.size > 0)
+        hash_changes(authority);
+    return authority->root;
 }

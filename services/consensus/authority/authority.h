@@ -222,6 +222,7 @@ bool authority_holds_in(const struct authority *authority, const struct key *key
 
 struct authority_counts {
     uint32_t leases, capabilities, actors, namespaces;
+    uint32_t actor_places; /* what counts against limits.actors: live capabilities do, too */
     struct authority_limits limits;
 };
 struct authority_counts authority_count(const struct authority *authority);

@@ -2,6 +2,7 @@
 
 #include "services/consensus/authority/actor.h"
 #include "services/consensus/authority/capability_tree.h"
+#include "services/consensus/authority/payer.h"
 #include "services/consensus/authority/share.h"
 
 uint32_t capability_find(const struct authority *authority, uint32_t space, struct span id)
@@ -55,28 +56,30 @@ bool capability_allows(const struct authority *authority, const struct capabilit
     return false;
 }
 
-/* The older of two; the first may be SLOT_NONE. */
-static uint32_t older(const struct authority *authority, uint32_t a, uint32_t b)
+bool capability_has_room_for(const struct authority *authority, uint32_t slot,
+                             const struct capability_need *need)
 {
-    const struct capability *all = authority->capabilities;
+    return covers(authority, slot, need) && share_find_full(authority, slot) == SLOT_NONE;
+}
 
-    return a != SLOT_NONE && all[a].number < all[b].number ? a : b;
+static bool may_pay(const struct authority *authority, uint32_t slot, const void *need)
+{
+    return capability_has_room_for(authority, slot, need);
+}
+
+static bool might_pay(const struct authority *authority, uint32_t slot, const void *need)
+{
+    return covers(authority, slot, need);
 }
 
 struct capability_payers capability_find_payers(const struct authority *authority,
                                                 const struct capability_need *need)
 {
-    const struct capability *all = authority->capabilities;
-    struct capability_payers found = {SLOT_NONE, SLOT_NONE};
-    uint32_t slot = authority->actors[need->actor].capabilities[need->space];
+    uint32_t first = authority->actors[need->actor].capabilities[need->space];
+    struct capability_payers found = {payer_choose(authority, first, may_pay, need), SLOT_NONE};
 
-    for (; slot != SLOT_NONE; slot = all[slot].next_of_subject) {
-        if (!covers(authority, slot, need))
-            continue;
-        bool has_room = share_find_full(authority, slot) == SLOT_NONE;
-        uint32_t *first = has_room ? &found.with_room : &found.full;
-        *first = older(authority, *first, slot);
-    }
+    if (found.with_room == SLOT_NONE)
+        found.full = payer_choose(authority, first, might_pay, need);
     return found;
 }
 
@@ -167,33 +170,39 @@ static enum outcome cut(const struct act *act, uint32_t from, const struct capab
     return capability_make(authority, &plan) ? OUTCOME_APPLIED : OUTCOME_STATE_FULL;
 }
 
-static bool may_grant(const struct act *act, uint32_t slot, const struct capability_plan *asked)
+struct source_need {
+    const struct capability_plan *asked;
+    uint64_t time_ms;
+    bool needs_actor;
+};
+
+static bool may_grant(const struct authority *authority, uint32_t slot, const void *context)
 {
-    const struct capability *capability = &act->authority->capabilities[slot];
-    struct capability_plan plan = inherit(asked, capability);
+    const struct source_need *need = context;
+    const struct capability *capability = &authority->capabilities[slot];
+    struct capability_plan plan = inherit(need->asked, capability);
 
     return rights_allow(&capability->rights, EVENT_CapabilityGranted) &&
-           !has_lapsed(capability, act->time_ms) && is_subset(&plan, capability) &&
-           capability_state_of(act->authority, slot) == CAPABILITY_LIVE;
+           is_subset(&plan, capability) && capability_is_live(authority, slot, need->time_ms);
 }
 
-/* The granter's oldest capability that may grant this and has room, else the oldest without. */
+static bool has_room_to_grant(const struct authority *authority, uint32_t slot, const void *context)
+{
+    const struct source_need *need = context;
+
+    return may_grant(authority, slot, need) &&
+           share_find_full_of_actors(authority, slot, need->needs_actor) == SLOT_NONE;
+}
+
+/* A capability of the granter that may grant this and has room, else one without. */
 static uint32_t find_source(const struct act *act, const struct capability_plan *asked)
 {
     const struct authority *authority = act->authority;
-    uint32_t slot = authority->actors[act->actor].capabilities[act->space];
-    uint32_t with_room = SLOT_NONE, full = SLOT_NONE;
-    bool needs_actor = is_new(authority, &asked->subject);
+    const struct source_need need = {asked, act->time_ms, is_new(authority, &asked->subject)};
+    uint32_t first = authority->actors[act->actor].capabilities[act->space];
+    uint32_t slot = payer_choose(authority, first, has_room_to_grant, &need);
 
-    for (; slot != SLOT_NONE; slot = authority->capabilities[slot].next_of_subject) {
-        if (!may_grant(act, slot, asked))
-            continue;
-        if (share_find_full_of_actors(authority, slot, needs_actor) == SLOT_NONE)
-            with_room = older(authority, with_room, slot);
-        else
-            full = older(authority, full, slot);
-    }
-    return with_room != SLOT_NONE ? with_room : full;
+    return slot != SLOT_NONE ? slot : payer_choose(authority, first, may_grant, &need);
 }
 
 enum outcome capability_grant(const struct act *act)
@@ -323,7 +332,7 @@ enum outcome capability_revoke(const struct act *act)
     if (act->authority->capabilities[slot].state == CAPABILITY_LIVE)
         capability_end(act->authority, slot, CAPABILITY_ENDED_REVOKED);
     if (releases)
-        share_release(act->authority, slot);
+        share_release(act->authority, slot, &act->authority->actors[act->actor].key);
     return OUTCOME_APPLIED;
 }
 

@@ -48,10 +48,12 @@ struct capability_need {
 /* Neither it nor one above it was revoked, and its time is not over. */
 bool capability_is_live(const struct authority *authority, uint32_t slot, uint64_t time_ms);
 bool capability_allows(const struct authority *authority, const struct capability_need *need);
+/* Does this one cover the need, and has it room for another lease? */
+bool capability_has_room_for(const struct authority *authority, uint32_t slot,
+                             const struct capability_need *need);
 
-/* Of the actor's capabilities that cover the need, the oldest: among those with room for another
- * lease, and among the others. So a later grant by a third party changes nothing for the actor.
- * SLOT_NONE: there is none. */
+/* Of the actor's capabilities that cover the need, the one that pays (payer.h). If none has room
+ * for another lease, the one that would. SLOT_NONE: there is none. */
 struct capability_payers {
     uint32_t with_room;
     uint32_t full;

@@ -5,7 +5,6 @@
 #include "services/consensus/authority/share.h"
 
 #define CAPABILITY_TAG "apm2/capability/1"
-#define CAPABILITY_STATE_TAG "apm2/capability-state/1"
 /* Steps to find one that has ended with its parent, when a new one needs the room. A step may only
  * go down one level. */
 #define MARKED_FOR_ONE (DELEGATION_DEPTH_MAX + 1)
@@ -37,8 +36,11 @@ void capability_put(struct authority *authority, uint32_t slot)
     writer_u64(&writer, capability->leases_max);
     writer_u64(&writer, capability->actors_max);
     writer_u64(&writer, capability->are_leases_over);
-    authority_put(authority, &authority->capability_table.keys[slot], CAPABILITY_STATE_TAG,
-                  &writer);
+    if (capability->are_leases_over) {
+        writer_bin(&writer, span_of(capability->releaser.b, sizeof(capability->releaser.b)));
+        writer_u64(&writer, capability->n_made_at_release);
+    }
+    authority_put(authority, &authority->capability_table.keys[slot], &writer);
 }
 
 static void link_subject(struct authority *authority, uint32_t slot, uint32_t subject)
@@ -116,7 +118,7 @@ static void forget(struct authority *authority, uint32_t slot)
     *(previous != SLOT_NONE ? &all[previous].next_ended : &authority->first_ended) = next;
     *(next != SLOT_NONE ? &all[next].previous_ended : &authority->last_ended) = previous;
     authority->n_ended--;
-    smap_remove(&authority->map, &authority->capability_table.keys[slot]);
+    authority_remove(authority, &authority->capability_table.keys[slot]);
     table_remove(&authority->capability_table, slot);
 }
 
@@ -231,6 +233,8 @@ static bool make_room(struct authority *authority, const struct capability_plan 
 {
     uint32_t actor = actor_find(authority, &plan->subject);
 
+    if (plan->parent != SLOT_NONE && authority->n_live >= authority->limits.actors)
+        return false;
     if (actor == SLOT_NONE ? !actor_has_room(authority) : !has_place(authority, actor, plan))
         return false;
     struct hash key = capability_key(authority, plan->space, plan->id);

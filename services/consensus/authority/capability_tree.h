@@ -37,7 +37,7 @@ void capability_give(struct authority *authority, uint32_t slot, uint32_t to);
 /* The ended capability may be overwritten, unless leases count for it or children are below it. */
 void capability_retire(struct authority *authority, uint32_t slot);
 
-/* Takes a changed capability into the map. */
+/* It has changed. */
 void capability_put(struct authority *authority, uint32_t slot);
 
 /* Has it ended, itself or with one above it? */

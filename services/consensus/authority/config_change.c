@@ -18,6 +18,7 @@ static enum outcome judge_kind(const struct authority *authority, const struct b
     if (outcome == OUTCOME_APPLIED) {
         validators_members(authority->validators, ret_next);
         ret_next->t0 = (struct t0_set){.n = 0};
+        ret_next->newcomer = 0;
     }
     return outcome;
 }

@@ -5,7 +5,7 @@
 void derived_add(struct derived *derived, const struct derived_space *space,
                  const struct event_head *head, const union event_payload *payload)
 {
-    uint8_t event[EVENT_ENCODED_MAX];
+    UNCLEARED uint8_t event[EVENT_ENCODED_MAX];
     size_t size = event_encode(head, payload, event, sizeof(event));
     MUST(size > 0);
 

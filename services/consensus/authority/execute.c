@@ -18,12 +18,31 @@ struct pages {
     uint8_t *outcomes; /* OUTCOMES_BYTES_MAX */
 };
 
+/* One way through a block. */
+struct run {
+    struct execution *execution;
+    struct wire_header header;
+    const struct bundle_view *bundles;
+    uint32_t n_bundles;
+    uint32_t n_executed; /* of them */
+    struct derived derived;
+    bool is_config;
+    uint32_t n_events;
+    uint32_t n_applied;
+    bool is_recording; /* all are executed, and their records are being appended */
+    struct ledger_block block;
+    struct replay replay;
+};
+
 struct execution {
     struct authority authority;
     struct pages pages;
     struct ledger ledger;
     uint64_t height;
     struct hash state_root;
+    bool is_running; /* a block has been begun */
+    struct run run;
+    struct executed executed;
 };
 
 static void lay_out(struct authority *authority, struct pages *pages, struct arena *arena)
@@ -117,7 +136,7 @@ static enum outcome execute_event(struct act *act, struct span bytes)
     if (act->actor != SLOT_NONE && actor_is_rotated(act->authority, act->actor))
         return OUTCOME_KEY_ROTATED_AWAY; /* by an event before it in the bundle */
 
-    struct admit_event event;
+    UNCLEARED struct admit_event event;
     struct admit_fault fault = admit_event(act->authority, bytes, &event);
     if (fault.code != OUTCOME_APPLIED)
         return fault.code;
@@ -128,16 +147,6 @@ static enum outcome execute_event(struct act *act, struct span bytes)
     act->payload = NULL;
     return outcome;
 }
-
-/* One way through a block. */
-struct run {
-    struct execution *execution;
-    const struct wire_header *header;
-    struct derived derived;
-    bool is_config;
-    uint32_t n_events;
-    uint32_t n_applied;
-};
 
 static void note(struct run *run, enum outcome code)
 {
@@ -160,14 +169,22 @@ static void execute_events(struct run *run, const struct bundle_view *bundle, st
 }
 
 /* Whatever the outcomes are: what stands in a block takes no effect later. */
-static void use_nonce(const struct run *run, const struct wire_bundle_body *body)
+static void use_nonce(const struct run *run, const struct bundle_view *bundle)
 {
     struct authority *authority = &run->execution->authority;
-    const struct nonce_bundle bundle = {body->actor, body->nonce, body->expiry_height};
+    const struct wire_bundle_body *body = &bundle->body;
+    const struct nonce_bundle use = {body->actor, body->nonce, body->expiry_height};
+    uint8_t bytes[sizeof(use) + 16];
+    struct writer writer = writer_of(bytes, sizeof(bytes));
 
-    if (bundle_may_stand_at(body->expiry_height, run->header->height,
-                            authority->limits.expiry_heights_max))
-        nonce_use(&authority->nonces, &bundle);
+    if (!bundle_may_stand_at(body->expiry_height, run->header.height,
+                             authority->limits.expiry_heights_max))
+        return;
+    nonce_use(&authority->nonces, &use);
+    writer_bin(&writer, span_of(use.actor.b, sizeof(use.actor.b)));
+    writer_u64(&writer, use.nonce);
+    writer_u64(&writer, use.expiry_height);
+    authority_put(authority, &bundle->id, &writer);
 }
 
 /* The event that made it is its first record, and none of kernel. */
@@ -185,16 +202,16 @@ static void execute_bundle(struct run *run, const struct bundle_view *bundle)
         .authority = authority,
         .space = space == SLOT_NONE ? KERNEL_SPACE : space, /* as the ledger has it */
         .space_name = bundle->body.space,
-        .time_ms = run->header->time_ms,
-        .chain = &run->header->chain,
+        .time_ms = run->header.time_ms,
+        .chain = &run->header.chain,
         .bundle = &bundle->id,
         .derived = &run->derived,
         .is_config = run->is_config && bundle->events.n == 1,
     };
     act.bundle_number = run->derived.next_number[act.space];
 
-    enum outcome code = admit_bundle(authority, &bundle->body, run->header->height, &act.actor);
-    use_nonce(run, &bundle->body);
+    enum outcome code = admit_bundle(authority, &bundle->body, run->header.height, &act.actor);
+    use_nonce(run, bundle);
     if (code == OUTCOME_APPLIED && space == SLOT_NONE && !admit_makes_space(bundle))
         code = OUTCOME_UNKNOWN_NAMESPACE;
     if (code == OUTCOME_APPLIED) {
@@ -249,53 +266,103 @@ static void do_upkeep(struct run *run)
     struct authority *authority = &run->execution->authority;
     uint32_t left = BLOCK_EXPIRIES_MAX;
 
-    nonces_advance(&authority->nonces, &authority->map);
+    nonces_advance(&authority->nonces);
     left -= capability_sweep(authority, run->derived.time_ms, left);
     left -= lease_clean_up(authority, &run->derived, left);
     lease_sweep(authority, &run->derived, left);
+}
+
+void execution_begin(struct execution *execution, const struct wire_header *header,
+                     const struct bundle_view *bundles, uint32_t n_bundles)
+{
+    struct run *run = &execution->run;
+
+    MUST(!execution->is_running && header->height == execution->height + 1);
+    *run = (struct run){
+        .execution = execution,
+        .header = *header,
+        .bundles = bundles,
+        .n_bundles = n_bundles,
+        .derived = {.bytes = execution->pages.derived,
+                    .capacity = OUTCOMES_BYTES_MAX,
+                    .time_ms = header->time_ms},
+        .is_config = !hash_is_zero(&header->next_set) && n_bundles == 1,
+        .block = {header->height, bundles, n_bundles},
+    };
+    execution->is_running = true;
+    begin_numbers(run);
+    do_upkeep(run);
+}
+
+static void begin_records(struct run *run)
+{
+    struct execution *execution = run->execution;
+
+    execution->executed = (struct executed){
+        .height = run->header.height,
+        .codes = span_of(execution->pages.codes, run->n_events),
+        .outcomes = write_outcomes(run),
+        .n_applied = run->n_applied,
+        .n_rejected = run->n_events - run->n_applied,
+        .n_derived = run->derived.n,
+    };
+    run->is_recording = true;
+    enum records_verdict verdict =
+        replay_begin(&run->replay, &execution->ledger, &run->block, execution->executed.outcomes);
+    MUST(verdict == RECORDS_OK);
+}
+
+static void end(struct run *run)
+{
+    struct execution *execution = run->execution;
+    struct executed *executed = &execution->executed;
+
+    replay_end(&run->replay, &executed->segments);
+    check_numbers(run);
+    executed->authority_root = authority_root(&execution->authority);
+    executed->ledger_root = ledger_root(&execution->ledger);
+    executed->state_root = state_root_of(&executed->authority_root, &executed->ledger_root);
+    validators_note_block(execution->authority.validators, &run->header);
+    execution->height = run->header.height;
+    execution->state_root = executed->state_root;
+    execution->is_running = false;
+}
+
+const struct executed *execution_go_on(struct execution *execution, uint32_t n)
+{
+    struct run *run = &execution->run;
+    uint32_t n_before = run->n_events;
+
+    if (!execution->is_running)
+        return &execution->executed;
+    while (run->n_executed < run->n_bundles && run->n_events - n_before < n)
+        execute_bundle(run, &run->bundles[run->n_executed++]);
+    if (run->n_executed < run->n_bundles)
+        return NULL;
+    if (!run->is_recording)
+        begin_records(run);
+    if (replay_go_on(&run->replay, n))
+        return NULL;
+    end(run);
+    return &execution->executed;
+}
+
+static const struct executed *finish(struct execution *execution)
+{
+    const struct executed *executed;
+
+    do
+        executed = execution_go_on(execution, UINT32_MAX);
+    while (executed == NULL);
+    return executed;
 }
 
 void execution_apply(struct execution *execution, const struct wire_header *header,
                      const struct bundle_view *bundles, uint32_t n_bundles,
                      struct executed *ret_executed)
 {
-    struct authority *authority = &execution->authority;
-    struct run run = {
-        .execution = execution,
-        .header = header,
-        .derived = {.bytes = execution->pages.derived,
-                    .capacity = OUTCOMES_BYTES_MAX,
-                    .time_ms = header->time_ms},
-        .is_config = !hash_is_zero(&header->next_set) && n_bundles == 1,
-    };
-
-    MUST(header->height == execution->height + 1);
-    begin_numbers(&run);
-    do_upkeep(&run);
-    for (uint32_t i = 0; i < n_bundles; i++)
-        execute_bundle(&run, &bundles[i]);
-
-    struct executed executed = {
-        .height = header->height,
-        .codes = span_of(execution->pages.codes, run.n_events),
-        .outcomes = write_outcomes(&run),
-        .n_applied = run.n_applied,
-        .n_rejected = run.n_events - run.n_applied,
-        .n_derived = run.derived.n,
-    };
-    const struct ledger_block block = {header->height, bundles, n_bundles};
-    enum records_verdict verdict =
-        ledger_replay(&execution->ledger, &block, executed.outcomes, &executed.segments);
-    MUST(verdict == RECORDS_OK);
-    check_numbers(&run);
-
-    executed.authority_root = authority_root(authority);
-    executed.ledger_root = ledger_root(&execution->ledger);
-    executed.state_root = state_root_of(&executed.authority_root, &executed.ledger_root);
-    validators_note_block(authority->validators, header);
-    execution->height = header->height;
-    execution->state_root = executed.state_root;
-    *ret_executed = executed;
+    execution_begin(execution, header, bundles, n_bundles);
+    *ret_executed = *finish(execution);
 }
 
 void execution_recover(struct execution *execution, const struct members *next)
@@ -303,22 +370,31 @@ void execution_recover(struct execution *execution, const struct members *next)
     validators_recover(&execution->authority, next);
 }
 
-uint64_t execution_height(const struct execution *execution)
+uint64_t execution_height(struct execution *execution)
 {
+    (void)finish(execution);
     return execution->height;
 }
 
-struct hash execution_state_root(const struct execution *execution)
+struct hash execution_state_root(struct execution *execution)
 {
+    (void)finish(execution);
     return execution->state_root;
 }
 
-const struct authority *execution_authority(const struct execution *execution)
+const struct authority *execution_authority(struct execution *execution)
+{
+    (void)finish(execution);
+    return &execution->authority;
+}
+
+const struct authority *execution_authority_now(const struct execution *execution)
 {
     return &execution->authority;
 }
 
-const struct ledger *execution_ledger(const struct execution *execution)
+const struct ledger *execution_ledger(struct execution *execution)
 {
+    (void)finish(execution);
     return &execution->ledger;
 }

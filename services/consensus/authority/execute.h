@@ -47,13 +47,25 @@ void execution_apply(struct execution *execution, const struct wire_header *head
                      const struct bundle_view *bundles, uint32_t n_bundles,
                      struct executed *ret_executed);
 
+/* The same in parts, so that nobody waits for a large block. Borrows the bundles, and what they
+ * point to, until the last part. */
+void execution_begin(struct execution *execution, const struct wire_header *header,
+                     const struct bundle_view *bundles, uint32_t n_bundles);
+/* About so many events or records more; a bundle is executed in one go. NULL: there is more to do.
+ */
+const struct executed *execution_go_on(struct execution *execution, uint32_t n);
+
 /* The newest block is the root of an epoch that T0 began: from the next one on, only these are
  * validators (EPOCH 7). The root of this state shows it from the next block on, too. */
 void execution_recover(struct execution *execution, const struct members *next);
 
-uint64_t execution_height(const struct execution *execution);
-struct hash execution_state_root(const struct execution *execution);
-const struct authority *execution_authority(const struct execution *execution);
-const struct ledger *execution_ledger(const struct execution *execution);
+/* These four are of the newest whole block: one that has been begun is executed to its end. */
+uint64_t execution_height(struct execution *execution);
+struct hash execution_state_root(struct execution *execution);
+const struct authority *execution_authority(struct execution *execution);
+const struct ledger *execution_ledger(struct execution *execution);
+/* As it stands, with a part of the block that has been begun: to judge what may come in a later
+ * block. */
+const struct authority *execution_authority_now(const struct execution *execution);
 
 #endif

@@ -1,11 +1,15 @@
 #include "services/consensus/authority/expiry.h"
 
+#include <endian.h>
+
 #include "common/pure/base/must.h"
 
 static bool is_before(const struct expiry *expiry, struct expiry_entry a, struct expiry_entry b)
 {
     if (a.when_ms != b.when_ms)
         return a.when_ms < b.when_ms;
+    if (a.key != b.key)
+        return a.key < b.key;
     return memcmp(expiry->keys[a.slot].b, expiry->keys[b.slot].b, sizeof(struct hash)) < 0;
 }
 
@@ -57,7 +61,9 @@ void expiry_set(struct expiry *expiry, uint32_t slot, uint64_t when_ms)
 {
     uint32_t hole = expiry->places[slot] == 0 ? expiry->n++ : expiry->places[slot] - 1;
 
-    settle(expiry, hole, (struct expiry_entry){when_ms, slot});
+    uint32_t key;
+    memcpy(&key, expiry->keys[slot].b, sizeof(key));
+    settle(expiry, hole, (struct expiry_entry){when_ms, slot, be32toh(key)});
 }
 
 void expiry_remove(struct expiry *expiry, uint32_t slot)

@@ -13,6 +13,7 @@
 struct expiry_entry {
     uint64_t when_ms;
     uint32_t slot;
+    uint32_t key; /* its first bytes: the rest is seldom needed, and far away */
 };
 
 struct expiry {

@@ -4,6 +4,8 @@
 #include "common/pure/event/lease_id.h"
 #include "services/consensus/authority/actor.h"
 #include "services/consensus/authority/capability.h"
+#include "services/consensus/authority/lease_time.h"
+#include "services/consensus/authority/payer.h"
 #include "services/consensus/authority/share.h"
 
 #define LEASE_TAG "apm2/lease/1"
@@ -11,8 +13,6 @@
 #define SLOTS_SEARCHED_MAX 8192u
 /* When a new one needs the room. */
 #define SLOTS_SEARCHED_FOR_ONE 64u
-
-#define LEASE_STATE_TAG "apm2/lease-state/1"
 
 static struct span resource_of(const struct lease *lease)
 {
@@ -61,7 +61,7 @@ static void put(struct authority *authority, uint32_t slot)
     writer_u64(&writer, lease->expires_at_ms);
     writer_u64(&writer, lease->n_renewals);
     writer_str(&writer, name_span(&authority->capabilities[lease->payer].id));
-    authority_put(authority, &authority->lease_table.keys[slot], LEASE_STATE_TAG, &writer);
+    authority_put(authority, &authority->lease_table.keys[slot], &writer);
 }
 
 static void leave_session(struct authority *authority, const struct lease *lease)
@@ -78,7 +78,7 @@ static void drop(struct authority *authority, uint32_t slot)
     if (authority->leases[slot].n_members > 0)
         authority->cleanup.n_left = authority->lease_table.capacity;
     slot_index_remove(&authority->lease_ids, slot);
-    smap_remove(&authority->map, &authority->lease_table.keys[slot]);
+    authority_remove(authority, &authority->lease_table.keys[slot]);
     expiry_remove(&authority->lease_expiry, slot);
     share_give_back(authority, authority->leases[slot].payer);
     table_remove(&authority->lease_table, slot);
@@ -88,48 +88,6 @@ static struct event_head head_of(const struct authority *authority, enum event_t
                                  const struct derived *derived)
 {
     return (struct event_head){type, authority->schemas[type], derived->time_ms, 0};
-}
-
-/* A leader's clock may be this far ahead of the others. The holder keeps its lease until
- * `expires_at_ms` by its own clock, so others have to wait for longer. */
-static uint64_t free_at(const struct authority *authority, uint64_t expires_at_ms)
-{
-    uint64_t ahead_ms = authority->time_ahead_max_ms;
-
-    return expires_at_ms > UINT64_MAX - ahead_ms ? UINT64_MAX : expires_at_ms + ahead_ms;
-}
-
-static bool has_run_out(const struct authority *authority, const struct lease *lease,
-                        uint64_t time_ms)
-{
-    return free_at(authority, lease->expires_at_ms) <= time_ms ||
-           share_is_released(authority, lease->payer);
-}
-
-/* Over by itself, or with its session. */
-static bool is_over(const struct authority *authority, const struct lease *lease, uint64_t time_ms)
-{
-    if (has_run_out(authority, lease, time_ms))
-        return true;
-    if (hash_is_zero(&lease->session))
-        return false;
-    uint32_t session = lease_find_id(authority, &lease->session);
-    return session == SLOT_NONE || has_run_out(authority, &authority->leases[session], time_ms);
-}
-
-uint64_t lease_end(const struct authority *authority, const struct lease *lease)
-{
-    if (hash_is_zero(&lease->session))
-        return lease->expires_at_ms;
-
-    uint32_t session = lease_find_id(authority, &lease->session);
-    uint64_t session_end_ms = session == SLOT_NONE ? 0 : authority->leases[session].expires_at_ms;
-    return lease->expires_at_ms < session_end_ms ? lease->expires_at_ms : session_end_ms;
-}
-
-uint64_t lease_free_at(const struct authority *authority, const struct lease *lease)
-{
-    return free_at(authority, lease_end(authority, lease));
 }
 
 static void expire(struct authority *authority, struct derived *derived, uint32_t slot)
@@ -148,6 +106,23 @@ static void expire(struct authority *authority, struct derived *derived, uint32_
     drop(authority, slot);
 }
 
+/* Leases run out in an order that has nothing to do with their places in memory. */
+static void prefetch_next_to_expire(const struct authority *authority)
+{
+    uint32_t slot;
+
+    if (!expiry_due(&authority->lease_expiry, UINT64_MAX, &slot))
+        return;
+    const struct lease *lease = &authority->leases[slot];
+    __builtin_prefetch(&lease->id);
+    __builtin_prefetch(&lease->space);
+    __builtin_prefetch(lease->resource);
+    __builtin_prefetch(lease->holder);
+    __builtin_prefetch(&authority->lease_table.keys[slot]);
+    slot_index_prefetch_slot(&authority->lease_table.index, slot);
+    slot_index_prefetch_slot(&authority->lease_ids, slot);
+}
+
 void lease_sweep(struct authority *authority, struct derived *derived, uint32_t max)
 {
     uint32_t slot;
@@ -155,19 +130,38 @@ void lease_sweep(struct authority *authority, struct derived *derived, uint32_t 
     for (uint32_t n = 0; n < max; n++) {
         if (!expiry_due(&authority->lease_expiry, derived->time_ms, &slot))
             return;
+        expiry_remove(&authority->lease_expiry, slot);
+        prefetch_next_to_expire(authority);
         expire(authority, derived, slot);
     }
 }
 
-/* Its capability gave up all leases, or the lease that it belongs to is gone. */
-static bool has_lost_its_ground(const struct authority *authority, const struct lease *lease)
+/* Ends the lease if its session is gone. If its payer was released, it ends or goes to its heir.
+ * Returns the work, in leases that ended. */
+static uint32_t settle(struct authority *authority, struct derived *derived, uint32_t slot)
 {
-    return share_is_released(authority, lease->payer) ||
-           (!hash_is_zero(&lease->session) &&
-            lease_find_id(authority, &lease->session) == SLOT_NONE);
+    struct lease *lease = &authority->leases[slot];
+
+    if (!hash_is_zero(&lease->session) && lease_find_id(authority, &lease->session) == SLOT_NONE) {
+        expire(authority, derived, slot);
+        return 1;
+    }
+    if (share_find_released(authority, lease->payer) == SLOT_NONE)
+        return 0;
+    uint32_t work = 1 + payer_heir_cost(authority, lease);
+    uint32_t heir = payer_heir(authority, lease, derived->time_ms);
+    if (heir == SLOT_NONE) {
+        expire(authority, derived, slot);
+        return work;
+    }
+    share_give_back(authority, lease->payer);
+    share_take(authority, heir);
+    lease->payer = heir;
+    put(authority, slot);
+    return work;
 }
 
-/* Ends at most `max` of them, and looks at `n_slots` at most. */
+/* Settles at most `max` of them, and looks at `n_slots` at most. */
 static uint32_t clean_up(struct authority *authority, struct derived *derived, uint32_t n_slots,
                          uint32_t max)
 {
@@ -179,13 +173,10 @@ static uint32_t clean_up(struct authority *authority, struct derived *derived, u
         uint32_t slot = cleanup->next_slot;
         cleanup->next_slot = (slot + 1) % table->capacity;
         cleanup->n_left--;
-        if (!table_is_used(table, slot) ||
-            !has_lost_its_ground(authority, &authority->leases[slot]))
-            continue;
-        expire(authority, derived, slot);
-        n++;
+        if (table_is_used(table, slot))
+            n += settle(authority, derived, slot);
     }
-    return n;
+    return n < max ? n : max;
 }
 
 uint32_t lease_clean_up(struct authority *authority, struct derived *derived, uint32_t max)
@@ -247,7 +238,7 @@ static void make(const struct act *act, uint32_t slot, uint32_t payer)
     uint32_t session = lease_find_id(authority, &lease->session);
     if (session != SLOT_NONE)
         authority->leases[session].n_members++;
-    expiry_set(&authority->lease_expiry, slot, free_at(authority, lease->expires_at_ms));
+    expiry_set(&authority->lease_expiry, slot, lease_free_after(authority, lease->expires_at_ms));
     put(authority, slot);
 }
 
@@ -263,19 +254,6 @@ static uint32_t find_payer(const struct act *act)
     return capability_find_payers(act->authority, &need).with_room;
 }
 
-/* A holder that is an actor's key in hex. */
-static bool is_held_by(const struct authority *authority, const struct lease *lease, uint32_t actor)
-{
-    struct span holder = holder_of(lease);
-    char hex[2 * sizeof(struct key) + 1] = "";
-    struct key key;
-
-    if (holder.size != sizeof(hex) - 1)
-        return false;
-    memcpy(hex, holder.data, holder.size);
-    return hex_decode(hex, sizeof(key.b), key.b) && actor_answers_to(authority, actor, &key);
-}
-
 /* The capability with which it was issued may belong to a newer key than the issuer's. */
 static bool holds_payer(const struct act *act, const struct lease *lease)
 {
@@ -284,11 +262,15 @@ static bool holds_payer(const struct act *act, const struct lease *lease)
     return payer->state == CAPABILITY_LIVE && payer->subject == act->actor;
 }
 
+static bool is_issuer_or_holder(const struct act *act, const struct lease *lease)
+{
+    return actor_answers_to(act->authority, act->actor, &lease->issuer) ||
+           actor_is_named(act->authority, act->actor, holder_of(lease));
+}
+
 static bool is_its_own(const struct act *act, const struct lease *lease)
 {
-    return holds_payer(act, lease) ||
-           actor_answers_to(act->authority, act->actor, &lease->issuer) ||
-           is_held_by(act->authority, lease, act->actor);
+    return holds_payer(act, lease) || is_issuer_or_holder(act, lease);
 }
 
 /* A session is a live lease of the same signer that belongs to no session itself. */
@@ -298,18 +280,21 @@ static bool is_session(const struct act *act, const struct hash *id)
     uint32_t slot = lease_find_id(authority, id);
 
     return slot != SLOT_NONE && hash_is_zero(&authority->leases[slot].session) &&
-           !has_run_out(authority, &authority->leases[slot], act->time_ms) &&
+           !lease_has_run_out(authority, &authority->leases[slot], act->time_ms) &&
            is_its_own(act, &authority->leases[slot]);
 }
 
 enum outcome lease_issue(const struct act *act)
 {
     struct authority *authority = act->authority;
+    const struct hash id = lease_id(act->bundle, act->position);
+
+    slot_index_prefetch_key(&authority->lease_ids, &id);
     struct hash key = key_of(authority, act->space, act->payload->LeaseIssued.resource);
     uint32_t slot = table_find(&authority->lease_table, &key);
 
     if (slot != SLOT_NONE) {
-        if (!is_over(authority, &authority->leases[slot], act->time_ms)) {
+        if (!lease_is_over(authority, &authority->leases[slot], act->time_ms)) {
             note_conflict(act, &authority->leases[slot]);
             return OUTCOME_LEASE_CONFLICT;
         }
@@ -340,7 +325,7 @@ static enum outcome look_up(const struct act *act, struct span resource, const s
     if (hash_is_zero(id) && (lease == NULL || lease->token < act->bundle_number))
         return OUTCOME_LEASE_UNNAMED;
     if (lease == NULL || (!hash_is_zero(id) && !hash_eq(id, &lease->id)) ||
-        is_over(authority, lease, act->time_ms))
+        lease_is_over(authority, lease, act->time_ms))
         return OUTCOME_LEASE_LOST;
     *ret_slot = slot;
     return OUTCOME_APPLIED;
@@ -363,7 +348,8 @@ enum outcome lease_renew(const struct act *act)
     if (end_ms > lease->expires_at_ms)
         lease->expires_at_ms = end_ms;
     lease->n_renewals++;
-    expiry_set(&act->authority->lease_expiry, slot, free_at(act->authority, lease->expires_at_ms));
+    expiry_set(&act->authority->lease_expiry, slot,
+               lease_free_after(act->authority, lease->expires_at_ms));
     put(act->authority, slot);
     return OUTCOME_APPLIED;
 }
@@ -377,9 +363,11 @@ enum outcome lease_release(const struct act *act)
     if (outcome != OUTCOME_APPLIED)
         return outcome;
 
-    /* Whoever stands above the capability that pays for the lease gets the room back. */
+    /* Whoever stands above the payer gets the room back, unless the lease can do without it. */
     const struct lease *lease = &act->authority->leases[slot];
-    if (!is_its_own(act, lease) && !capability_owns_from(act->authority, act->actor, lease->payer))
+    if (!is_issuer_or_holder(act, lease) &&
+        (!capability_owns_from(act->authority, act->actor, lease->payer) ||
+         payer_heir_against(act->authority, lease, act->actor, act->time_ms) != SLOT_NONE))
         return OUTCOME_LEASE_NOT_HOLDER;
     drop(act->authority, slot);
     return OUTCOME_APPLIED;

@@ -19,17 +19,12 @@ enum outcome lease_release(const struct act *act);
  * (expiry, key). */
 void lease_sweep(struct authority *authority, struct derived *derived, uint32_t max);
 
-/* Expires leases that ended with their capability or session, at most `max`; returns how many. Each
- * call looks at a bounded part of the table. */
+/* Expires leases that ended with their capability or session, or gives them to their heirs: at most
+ * `max`; returns how much of that it used. Each call looks at a bounded part of the table. */
 uint32_t lease_clean_up(struct authority *authority, struct derived *derived, uint32_t max);
 
 uint32_t lease_find(const struct authority *authority, uint32_t space, struct span resource);
 /* SLOT_NONE for a zero id, too. */
 uint32_t lease_find_id(const struct authority *authority, const struct hash *id);
-
-/* When its holder stops, and when others get the resource: its session counts, too. 0: the session
- * has ended. */
-uint64_t lease_end(const struct authority *authority, const struct lease *lease);
-uint64_t lease_free_at(const struct authority *authority, const struct lease *lease);
 
 #endif

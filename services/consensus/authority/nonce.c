@@ -1,8 +1,5 @@
 #include "services/consensus/authority/nonce.h"
 
-#include <endian.h>
-
-#include "common/pure/base/hash.h"
 #include "common/pure/base/must.h"
 
 /* More than one block can use, so that expired uses never pile up. */
@@ -55,45 +52,12 @@ static uint32_t new_slot(struct nonces *nonces)
     return nonces->n_touched++;
 }
 
-/* ---- the map's entries ---- */
+/* ---- uses ---- */
 
-static struct nonce_height *at_height(const struct nonces *nonces, uint64_t expiry_height)
+static struct nonce_list *at_height(const struct nonces *nonces, uint64_t expiry_height)
 {
     return &nonces->heights[expiry_height % (nonces->heights_max + 1u)];
 }
-
-static struct hash map_key(uint64_t expiry_height)
-{
-    uint64_t bytes = htobe64(expiry_height);
-    struct span part = span_of(&bytes, sizeof(bytes));
-    return hash_tagged("apm2/nonces/1", &part, 1);
-}
-
-static void add_to_digest(struct hash *digest, const struct nonce_bundle *bundle)
-{
-    uint64_t nonce = htobe64(bundle->nonce);
-    const struct span parts[] = {
-        span_of(digest->b, sizeof(digest->b)),
-        span_of(bundle->actor.b, sizeof(bundle->actor.b)),
-        span_of(&nonce, sizeof(nonce)),
-    };
-    *digest = hash_tagged("apm2/nonce-used/1", parts, N_ELEMENTS(parts));
-}
-
-void nonces_flush(struct nonces *nonces, struct smap *map)
-{
-    while (nonces->first_dirty != 0) {
-        uint64_t expiry_height = nonces->first_dirty;
-        struct nonce_height *at = at_height(nonces, expiry_height);
-        struct hash key = map_key(expiry_height);
-
-        MUST(smap_put(map, &key, &at->digest));
-        at->is_dirty = false;
-        nonces->first_dirty = at->next_dirty;
-    }
-}
-
-/* ---- uses ---- */
 
 static bool expires_before(const struct nonce_use *use, uint64_t height)
 {
@@ -137,14 +101,7 @@ void nonce_use(struct nonces *nonces, const struct nonce_bundle *bundle)
     };
     slot_index_insert(&nonces->index, slot);
 
-    struct nonce_height *at = at_height(nonces, expiry_height);
-    append(nonces, &at->uses, slot);
-    add_to_digest(&at->digest, bundle);
-    if (at->is_dirty)
-        return;
-    at->is_dirty = true;
-    at->next_dirty = nonces->first_dirty;
-    nonces->first_dirty = expiry_height;
+    append(nonces, at_height(nonces, expiry_height), slot);
 }
 
 static void free_some(struct nonces *nonces)
@@ -157,17 +114,9 @@ static void free_some(struct nonces *nonces)
     }
 }
 
-void nonces_advance(struct nonces *nonces, struct smap *map)
+void nonces_advance(struct nonces *nonces)
 {
-    struct nonce_height *gone = at_height(nonces, nonces->height);
-
-    MUST(nonces->first_dirty == 0);
-    if (gone->uses.n > 0) {
-        struct hash key = map_key(nonces->height);
-        smap_remove(map, &key);
-        move_all(nonces, &nonces->expired, &gone->uses);
-    }
-    *gone = (struct nonce_height){.next_dirty = 0};
+    move_all(nonces, &nonces->expired, at_height(nonces, nonces->height));
     nonces->height++;
     free_some(nonces);
 }

@@ -10,16 +10,12 @@
  * most heights_max ahead, so there is room for every pair that can be in use. Nobody
  * can take room from others. However many pairs expire at one height, each block frees
  * a bounded number of them.
- *
- * In the state's map stands one entry per expiry height: a digest over the uses of
- * that height, in the order of their execution.
  */
 #ifndef APM2_AUTHORITY_NONCE_H
 #define APM2_AUTHORITY_NONCE_H
 
 #include "common/pure/base/limits.h"
 #include "common/pure/base/slot_index.h"
-#include "common/pure/merkle/merkle.h"
 
 /* A number that an actor has chosen. The actor stands here by the first bytes of its key, so that
  * its uses outlive it: a bundle takes effect once, even if its actor is gone and comes again.
@@ -51,24 +47,15 @@ struct nonce_list {
     uint32_t first, last; /* meaningless when n is 0 */
 };
 
-/* The uses of one expiry height. */
-struct nonce_height {
-    struct nonce_list uses;
-    struct hash digest;
-    bool is_dirty; /* the map has an older digest */
-    uint64_t next_dirty;
-};
-
 struct nonces {
     struct nonce_use *uses; /* nonces_capacity() of them */
     struct slot_index index;
-    struct nonce_height *heights; /* heights_max + 1, by expiry height modulo that */
+    struct nonce_list *heights; /* heights_max + 1, by expiry height modulo that */
     uint32_t heights_max;
     uint64_t height;           /* of the newest block */
     struct nonce_list expired; /* to be freed */
     struct nonce_list free;
-    uint32_t n_touched;   /* uses beyond were never needed */
-    uint64_t first_dirty; /* an expiry height; 0: none */
+    uint32_t n_touched; /* uses beyond were never needed */
 };
 
 static inline uint32_t nonces_capacity(uint32_t heights_max)
@@ -83,7 +70,7 @@ bool nonce_is_used(const struct nonces *nonces, struct nonce_pair pair, uint64_t
 uint64_t nonce_first_height(const struct nonces *nonces, struct nonce_pair pair);
 
 /* The next block begins: what expired with the last one goes. */
-void nonces_advance(struct nonces *nonces, struct smap *map);
+void nonces_advance(struct nonces *nonces);
 
 struct nonce_bundle {
     struct key actor;
@@ -93,8 +80,5 @@ struct nonce_bundle {
 
 /* The newest block holds this bundle, the first with its pair or a repeat. */
 void nonce_use(struct nonces *nonces, const struct nonce_bundle *bundle);
-
-/* Takes every changed digest into the map, which has room for heights_max + 1. */
-void nonces_flush(struct nonces *nonces, struct smap *map);
 
 #endif

@@ -20,7 +20,7 @@ static void put(struct authority *authority)
     CHANGEABLE_PARAMETERS(PUT)
     RULES_PARAMETER(PUT)
 #undef PUT
-    authority_put(authority, &key, PARAMETERS_TAG, &writer);
+    authority_put(authority, &key, &writer);
 }
 
 struct assigned {

@@ -3,6 +3,7 @@
 #include "services/consensus/authority/capability.h"
 #include "services/consensus/authority/capability_tree.h"
 #include "services/consensus/authority/lease.h"
+#include "services/consensus/authority/lease_time.h"
 #include "services/consensus/authority/share.h"
 
 static struct capability_need need_of(const struct authority *authority,
@@ -280,6 +281,8 @@ struct authority_counts authority_count(const struct authority *authority)
         .capabilities = authority->capability_table.n,
         .actors = authority->n_actors,
         .namespaces = authority->n_spaces,
+        .actor_places =
+            authority->n_live > authority->n_actors ? authority->n_live : authority->n_actors,
         .limits = authority->limits,
     };
 }

@@ -25,6 +25,16 @@ static uint32_t n_places(const struct capability *capability)
     return capability->n_below + capability->n_kept;
 }
 
+/* Nobody stands above roots, so those of one owner stay together and need one actor's place. */
+static bool is_last_root_of_owner(const struct capability *all, uint32_t root)
+{
+    uint32_t at = all[root].next_sibling;
+
+    while (at != SLOT_NONE && all[at].subject != all[root].subject)
+        at = all[at].next_sibling;
+    return at == SLOT_NONE;
+}
+
 /* Later there may be more roots: then each has a smaller part, of which some is taken. */
 void share_divide(struct authority *authority)
 {
@@ -40,7 +50,9 @@ void share_divide(struct authority *authority)
         leases.each = limits->leases / 2 / n;
         capabilities.each = places / 2 / n;
     }
+    authority->n_live = 0;
     for (uint32_t at = authority->first_root; at != SLOT_NONE; at = all[at].next_sibling) {
+        authority->n_live += all[at].n_below + is_last_root_of_owner(all, at);
         leases.n_untaken += less(leases.each, all[at].n_leases);
         capabilities.n_untaken += less(capabilities.each, n_places(&all[at]));
     }
@@ -110,8 +122,10 @@ static void set_places(struct authority *authority, uint32_t slot, uint32_t n_be
 {
     struct capability *capability = &authority->capabilities[slot];
 
-    if (capability->depth == 0)
+    if (capability->depth == 0) {
         count_part(&authority->capability_parts, n_places(capability), n_below + n_kept);
+        authority->n_live = authority->n_live - capability->n_below + n_below;
+    }
     capability->n_below = n_below;
     capability->n_kept = n_kept;
 }
@@ -153,7 +167,7 @@ void share_give_back(struct authority *authority, uint32_t payer)
     give_back(authority, payer, 1, 0);
 }
 
-void share_release(struct authority *authority, uint32_t slot)
+void share_release(struct authority *authority, uint32_t slot, const struct key *releaser)
 {
     struct capability *capability = &authority->capabilities[slot];
 
@@ -162,6 +176,8 @@ void share_release(struct authority *authority, uint32_t slot)
         return;
     uint32_t above = share_above(authority, slot);
     capability->are_leases_over = true;
+    capability->releaser = *releaser;
+    capability->n_made_at_release = authority->n_capabilities_made;
     capability_put(authority, slot);
     give_back(authority, above, capability->n_leases, capability->n_kept + capability->is_kept);
     capability->is_kept = false;
@@ -169,23 +185,26 @@ void share_release(struct authority *authority, uint32_t slot)
     authority->cleanup.n_left = authority->lease_table.capacity;
 }
 
-bool share_is_released(const struct authority *authority, uint32_t payer)
+uint32_t share_find_released(const struct authority *authority, uint32_t payer)
 {
     for (uint32_t at = payer; at != SLOT_NONE; at = share_above(authority, at)) {
         if (authority->capabilities[at].are_leases_over)
-            return true;
+            return at;
     }
-    return false;
+    return SLOT_NONE;
 }
 
-/* Places for capabilities and, if needed, for actors. */
+/* Places for capabilities, each with one for an actor. Actors that hold nothing live any more are
+ * here a little longer, and only in the way of new ones. */
 static uint32_t free_places(const struct authority *authority, bool is_new)
 {
     const struct table *table = &authority->capability_table;
     uint32_t n_free = table->capacity - table->n + authority->n_ended;
-    uint32_t n_actors_free = less(authority->limits.actors, authority->n_actors);
+    uint32_t n_taken =
+        is_new && authority->n_actors > authority->n_live ? authority->n_actors : authority->n_live;
+    uint32_t n_actors_free = less(authority->limits.actors, n_taken);
 
-    return is_new && n_actors_free < n_free ? n_actors_free : n_free;
+    return n_actors_free < n_free ? n_actors_free : n_free;
 }
 
 uint32_t share_find_full_of_actors(const struct authority *authority, uint32_t slot, bool is_new)

@@ -5,9 +5,11 @@
  * counting when the payer ends, so that nobody gets more room by revoking and granting again.
  * An ended capability is therefore kept while leases count for it.
  *
- * Each live capability counts as one actor for all above it, even if one actor holds several: an
- * actor is here for its capabilities only, so a limit on them bounds both. When one ends, the room
- * of all below it is free for those above at once, except for those that are kept for their leases.
+ * Each live capability counts as one actor, for all above it and for the limit of genesis, even if
+ * one actor holds several: whoever stands above it can move it to a key of its own at any time, and
+ * that must not fail. An actor is here for its capabilities only, so a limit on them bounds both.
+ * When one ends, the room of all below it is free for those above at once, except for those that
+ * are kept for their leases.
  *
  * Nobody can take all the room. Each root has a part of its own. A capability that was cut from a
  * root and has no limit may take, with all below it, as much as it leaves free: half of the room if
@@ -28,11 +30,11 @@ void share_take(struct authority *authority, uint32_t payer);
 void share_give_back(struct authority *authority, uint32_t payer);
 
 /* Ends the leases of an ended capability and of all below it. Those above have the room again at
- * once; the leases themselves go in the following blocks (lease_clean_up). */
-void share_release(struct authority *authority, uint32_t slot);
+ * once; the leases themselves go, or find an heir, in the following blocks (lease_clean_up). */
+void share_release(struct authority *authority, uint32_t slot, const struct key *releaser);
 
-/* Was the payer, or one above it, released? */
-bool share_is_released(const struct authority *authority, uint32_t payer);
+/* The released one among the payer and those above it; SLOT_NONE: there is none. */
+uint32_t share_find_released(const struct authority *authority, uint32_t payer);
 
 /* The one among the capability and those above it that allows no further capability below, for a
  * new actor or for one that is here; SLOT_NONE: there is room. */

@@ -1,14 +1,13 @@
 /*
  * state - the parts of struct authority; private to this directory.
  *
- * Every entry has a table slot and, as a hash, a place in the sparse map whose root is the
- * authority root. Code that changes an entry has to put it into the map again; for actors and
- * used nonces this happens once a block, at its end.
+ * The authority root is a hash over every change of every entry since genesis, in the order of
+ * execution. Code that changes an entry has to put it again; for actors this happens once a block,
+ * at its end.
  */
 #ifndef APM2_AUTHORITY_STATE_H
 #define APM2_AUTHORITY_STATE_H
 
-#include "common/pure/merkle/merkle.h"
 #include "services/consensus/authority/arena.h"
 #include "services/consensus/authority/authority.h"
 #include "services/consensus/authority/derived.h"
@@ -55,15 +54,17 @@ struct capability {
     uint64_t expires_at_ms; /* 0: never */
     uint32_t depth;
     enum capability_state state;
-    uint32_t leases_max;  /* 0: no limit of its own */
-    uint32_t n_leases;    /* issued with it or with one below it */
-    bool are_leases_over; /* its leases end, and count no longer for those above */
-    uint32_t actors_max;  /* 0: no limit of its own */
-    uint32_t n_below;     /* live capabilities below it: each takes the place of an actor */
-    uint32_t n_kept;      /* ended ones below it that are here only because leases count for them */
-    bool is_kept;         /* it is such a one itself, and counts for those above */
-    uint32_t root;        /* above it, or itself */
-    uint32_t branch;      /* the one directly below the root, or itself */
+    uint32_t leases_max;        /* 0: no limit of its own */
+    uint32_t n_leases;          /* issued with it or with one below it */
+    bool are_leases_over;       /* its leases end, and count no longer for those above */
+    struct key releaser;        /* who ended them */
+    uint64_t n_made_at_release; /* no capability with a greater number inherits one of them */
+    uint32_t actors_max;        /* 0: no limit of its own */
+    uint32_t n_below;           /* live capabilities below it: each takes the place of an actor */
+    uint32_t n_kept; /* ended ones below it that are here only because leases count for them */
+    bool is_kept;    /* it is such a one itself, and counts for those above */
+    uint32_t root;   /* above it, or itself */
+    uint32_t branch; /* the one directly below the root, or itself */
     uint32_t parent, first_child, next_sibling, previous_sibling;
     uint32_t next_of_subject, previous_of_subject;
     uint32_t next_ended; /* of those to be overwritten, or of those with children to be marked */
@@ -99,6 +100,12 @@ struct lease_cleanup {
     uint32_t n_left; /* slots to look at; 0: nothing to do */
 };
 
+/* Many are hashed at once: a hash of a few bytes costs as much as one of a hundred. */
+struct changes {
+    size_t size;
+    uint8_t bytes[8 * KIB]; /* more than the longest entry */
+};
+
 struct validators;
 
 struct authority {
@@ -125,6 +132,7 @@ struct authority {
     uint32_t n_ended;
     uint32_t first_unmarked; /* ended, with children still to be marked */
     uint64_t n_capabilities_made;
+    uint32_t n_live; /* each has an actor's place; the roots of one owner count as one */
 
     struct table actor_table;
     struct actor *actors;
@@ -138,9 +146,8 @@ struct authority {
     struct nonces nonces;
     struct validators *validators;
 
-    struct smap map;
-    struct smap_node *map_nodes;
-    uint32_t n_map_nodes;
+    struct hash root; /* without the changes that are still to be hashed */
+    struct changes changes;
 };
 
 /* One event being executed. */
@@ -167,7 +174,7 @@ bool authority_limits_fill(const struct authority_limits *limits,
 void authority_lay_out(struct authority *authority, struct arena *arena);
 enum apm_err WARN_UNUSED authority_init(struct authority *authority,
                                         const struct authority_genesis *genesis);
-/* Takes what the block has changed into the map and gives its root. */
+/* With all that the block has changed. */
 struct hash authority_root(struct authority *authority);
 
 /* SLOT_NONE: the chain has no such namespace. */
@@ -180,10 +187,10 @@ static inline struct span name_span(const struct name *name)
     return span_of(name->text, name->size);
 }
 
-/* The entry's place in the map: H(tag, namespace, name). */
+/* What the entry is called in the root: H(tag, namespace, name). */
 struct hash entry_key(const char *tag, struct span space, struct span name);
-/* There is room for every entry the tables hold (authority_lay_out). */
-void authority_put(struct authority *authority, const struct hash *key, const char *tag,
-                   const struct writer *value);
+/* The entry is new, or has changed. */
+void authority_put(struct authority *authority, const struct hash *key, const struct writer *value);
+void authority_remove(struct authority *authority, const struct hash *key);
 
 #endif

@@ -18,7 +18,7 @@ static void put_seat(struct authority *authority, const char *tag, const struct 
 
     writer_bin(&writer, span_of(seat->card, seat->card_size));
     writer_u64(&writer, seat->expires_at_ms);
-    authority_put(authority, &key, tag, &writer);
+    authority_put(authority, &key, &writer);
 }
 
 static void put_t0(struct authority *authority)
@@ -30,41 +30,46 @@ static void put_t0(struct authority *authority)
 
     writer_u64(&writer, t0->threshold);
     writer_bin(&writer, span_of(t0->keys, t0->n * sizeof(t0->keys[0])));
-    authority_put(authority, &key, ROOT_SET_TAG, &writer);
+    authority_put(authority, &key, &writer);
 }
 
 static void forget_seat(struct authority *authority, const char *tag, const struct seat *seat)
 {
     struct hash key = entry_key(tag, span_of(NULL, 0), name_span(&seat->id));
 
-    smap_remove(&authority->map, &key);
+    authority_remove(authority, &key);
 }
 
-static struct hash place_of_former(const struct key *key)
+static struct hash place_of_former(const struct former *former)
 {
-    struct span bytes = span_of(key->b, sizeof(key->b));
+    const struct span parts[] = {span_of(former->key.b, sizeof(former->key.b)),
+                                 span_of(former->replaced.b, sizeof(former->replaced.b))};
 
-    return hash_tagged(FORMER_TAG, &bytes, 1);
+    return hash_tagged(FORMER_TAG, parts, N_ELEMENTS(parts));
 }
 
 /* The caller has seen that it may (validators_may_retire). */
-static void retire_key(struct authority *authority, const struct key *key, uint64_t time_ms)
+static void retire(struct authority *authority, struct former gone)
 {
     struct validators *validators = authority->validators;
-    struct former_key *former = &validators->former[validators->n_former % FORMER_VALIDATORS_MAX];
-    uint8_t value[sizeof(*former) + 16];
+    struct former *former = &validators->former[validators->n_former % FORMER_VALIDATORS_MAX];
+    uint8_t value[16];
     struct writer writer = writer_of(value, sizeof(value));
 
     if (validators->n_former >= FORMER_VALIDATORS_MAX) {
-        struct hash oldest = place_of_former(&former->key);
-        smap_remove(&authority->map, &oldest);
+        struct hash oldest = place_of_former(former);
+        authority_remove(authority, &oldest);
     }
-    *former = (struct former_key){*key, time_ms};
+    *former = gone;
     validators->n_former++;
-    writer_bin(&writer, span_of(key->b, sizeof(key->b)));
-    writer_u64(&writer, time_ms);
-    struct hash at = place_of_former(key);
-    authority_put(authority, &at, FORMER_TAG, &writer);
+    writer_u64(&writer, gone.retired_at_ms);
+    struct hash at = place_of_former(former);
+    authority_put(authority, &at, &writer);
+}
+
+static struct former former_of(const struct seat *seat, uint64_t time_ms)
+{
+    return (struct former){seat->member.key, seat->member.instance, time_ms};
 }
 
 static void take_out(struct seat *seats, uint32_t *n, uint32_t at)
@@ -101,10 +106,8 @@ static void drop_candidate(struct authority *authority, uint32_t at)
 /* Its card must not come back either: the approval may still be good, and its key stolen. */
 static void take_back(struct authority *authority, uint32_t at, uint64_t time_ms)
 {
-    const struct key key = authority->validators->candidates[at].member.key;
-
+    retire(authority, former_of(&authority->validators->candidates[at], time_ms));
     drop_candidate(authority, at);
-    retire_key(authority, &key, time_ms);
 }
 
 /* Who takes a seat is no candidate any more. */
@@ -131,15 +134,19 @@ static enum outcome change_set(const struct act *act, enum event_type type)
         return outcome;
     uint32_t place = validators_place(validators, &plan);
     validators->version++;
+    validators->newcomer = plan.has_seat ? place + 1 : 0;
     validators->has_new_t0 = plan.t0.n > 0;
     if (validators->has_new_t0) {
+        retire(authority, (struct former){.replaced = t0_digest(&validators->t0),
+                                          .retired_at_ms = act->time_ms});
         validators->t0 = plan.t0;
         put_t0(authority);
     }
     if (plan.leaves < validators->n) {
-        const struct key key = validators->seats[plan.leaves].member.key;
-        if (!plan.has_seat || !key_eq(&key, &plan.seat.member.key))
-            retire_key(authority, &key, act->time_ms);
+        struct former gone = former_of(&validators->seats[plan.leaves], act->time_ms);
+        if (plan.has_seat && key_eq(&gone.key, &plan.seat.member.key))
+            gone.key = (struct key){{0}}; /* who is reinstated keeps it */
+        retire(authority, gone);
         drop_seat(authority, plan.leaves);
     }
     if (plan.has_seat) {
@@ -181,6 +188,7 @@ void validators_keep(struct validators *validators)
 {
     validators->version++;
     validators->has_new_t0 = false;
+    validators->newcomer = 0;
 }
 
 void validators_note_block(struct validators *validators, const struct wire_header *header)
@@ -217,12 +225,12 @@ void validators_recover(struct authority *authority, const struct members *next)
     if (n == 0)
         return;
     validators->has_new_t0 = false;
+    validators->newcomer = 0;
     for (uint32_t i = validators->n; i > 0; i--) {
-        const struct key key = validators->seats[i - 1].member.key;
         if (stays(next, &validators->seats[i - 1]))
             continue;
+        retire(authority, former_of(&validators->seats[i - 1], validators->time_ms));
         drop_seat(authority, i - 1);
-        retire_key(authority, &key, validators->time_ms);
     }
     validators->version++;
 }
@@ -256,8 +264,8 @@ static bool has_room(const struct validators *validators, struct span id, uint64
     return n < CANDIDATES_MAX;
 }
 
-/* The newest approval of an id counts. The older one must not come back: its key is a former one
- * now, and a card with the same key and another record is not taken. */
+/* The newest approval of an id counts. The older one must not come back: its key and record are
+ * former ones now, and a card that shares only one of the two with it is not taken. */
 static enum outcome supersede(struct authority *authority, struct seat *seat, uint64_t time_ms)
 {
     const struct validators *validators = authority->validators;
@@ -266,17 +274,16 @@ static enum outcome supersede(struct authority *authority, struct seat *seat, ui
     if (at == validators->n_candidates)
         return OUTCOME_APPLIED;
     const struct seat *older = &validators->candidates[at];
-    const struct key key = older->member.key;
-    bool has_new_key = !key_eq(&key, &seat->member.key);
-    if (!has_new_key && !hash_eq(&older->member.instance, &seat->member.instance))
+    bool has_new_key = !key_eq(&older->member.key, &seat->member.key);
+    if (has_new_key == hash_eq(&older->member.instance, &seat->member.instance))
         return OUTCOME_VALIDATOR_KEY_USED;
     if (has_new_key && !validators_may_retire(validators, time_ms))
         return OUTCOME_STATE_FULL;
     if (!has_new_key && older->expires_at_ms > seat->expires_at_ms)
         seat->expires_at_ms = older->expires_at_ms;
-    drop_candidate(authority, at);
     if (has_new_key)
-        retire_key(authority, &key, time_ms);
+        retire(authority, former_of(older, time_ms));
+    drop_candidate(authority, at);
     return OUTCOME_APPLIED;
 }
 

@@ -22,12 +22,14 @@
 /* A candidate has caught up if it names one of so many newest blocks. */
 #define RECENT_BLOCKS 1000u
 
-/* Keys that may not come back. The oldest is forgotten for a new one, but not while an approval may
+/* What may not come back: keys, and whatever a change has named as `replaces`, or its approvals
+ * would be good a second time. The oldest is forgotten for a new one, but not while an approval may
  * still name it. */
 #define FORMER_VALIDATORS_MAX 4096u
 
-struct former_key {
-    struct key key;
+struct former {
+    struct key key;       /* a validator's or a candidate's; zero: none went */
+    struct hash replaced; /* the instance of a card, or the digest of a T0 set */
     uint64_t retired_at_ms;
 };
 
@@ -46,15 +48,13 @@ struct validators {
     uint64_t n_former;                 /* ever */
     struct seat seats[VALIDATORS_MAX]; /* in the order of their ids */
     struct seat candidates[CANDIDATES_MAX];
-    struct former_key former[FORMER_VALIDATORS_MAX]; /* a ring */
+    struct former former[FORMER_VALIDATORS_MAX]; /* a ring */
     struct t0_set t0;
     bool has_new_t0;                   /* by the last change of the set */
+    uint32_t newcomer;                 /* likewise: as in struct members */
     uint64_t height, time_ms;          /* of the newest executed block */
     struct hash recent[RECENT_BLOCKS]; /* ids of the newest blocks, by height */
 };
-
-/* Entries that they take in the map, at most. */
-#define VALIDATOR_ENTRIES_MAX (VALIDATORS_MAX + CANDIDATES_MAX + FORMER_VALIDATORS_MAX + 1u)
 
 /* False: a card that is none, or two that clash. */
 bool validators_start(struct authority *authority, const struct authority_genesis *genesis);

@@ -48,10 +48,17 @@ static bool is_former(const struct validators *validators, const struct key *key
     return false;
 }
 
+static bool was_replaced(const struct validators *validators, const struct hash *name)
+{
+    for (uint32_t i = 0; i < validators->n_former && i < FORMER_VALIDATORS_MAX; i++)
+        if (hash_eq(&validators->former[i].replaced, name))
+            return true;
+    return false;
+}
+
 bool validators_may_retire(const struct validators *validators, uint64_t time_ms)
 {
-    const struct former_key *oldest =
-        &validators->former[validators->n_former % FORMER_VALIDATORS_MAX];
+    const struct former *oldest = &validators->former[validators->n_former % FORMER_VALIDATORS_MAX];
 
     return validators->n_former < FORMER_VALIDATORS_MAX ||
            time_ms >= oldest->retired_at_ms + APPROVAL_LIFE_MAX_MS;
@@ -146,7 +153,7 @@ static enum outcome plan_removal(const struct validators *validators,
 enum outcome validators_check_card(const struct validators *validators,
                                    const struct wire_card *card, uint32_t leaves)
 {
-    if (is_former(validators, &card->key))
+    if (is_former(validators, &card->key) || was_replaced(validators, &card->instance))
         return OUTCOME_VALIDATOR_KEY_USED;
     for (uint32_t i = 0; i < validators->n; i++)
         if (i != leaves && do_clash(card, &validators->seats[i]))
@@ -191,6 +198,9 @@ static enum outcome plan_root_set(const struct validators *validators,
         return OUTCOME_BAD_PAYLOAD;
     if (!hash_eq(&in_force, &asked->replaces))
         return OUTCOME_ROOT_SET_REPLACED;
+    const struct hash next = t0_digest(&plan->t0);
+    if (hash_eq(&next, &in_force) || was_replaced(validators, &next))
+        return OUTCOME_ROOT_SET_USED;
     return validators_check_approval(validators, change, asked->expires_at_ms, asked->approvals);
 }
 
@@ -252,6 +262,7 @@ void validators_members(const struct validators *validators, struct members *ret
     for (uint32_t i = 0; i < validators->n; i++)
         ret_members->list[i] = validators->seats[i].member;
     ret_members->t0 = validators->has_new_t0 ? validators->t0 : (struct t0_set){.n = 0};
+    ret_members->newcomer = validators->newcomer;
 }
 
 /* Where the seat belongs among those that stay. */
@@ -276,6 +287,7 @@ enum outcome validators_judge(const struct validators *validators,
         return outcome;
     ret_next->n = 0;
     ret_next->t0 = plan.t0;
+    ret_next->newcomer = plan.has_seat ? place + 1 : 0;
     for (uint32_t i = 0; i <= validators->n; i++) {
         if (ret_next->n == place)
             ret_next->list[ret_next->n++] = plan.seat.member;

@@ -33,6 +33,8 @@ static enum metric_label busy_label(enum mempool_verdict verdict)
 {
     if (verdict == MEMPOOL_BUSY_ACTOR)
         return LABEL_actor_quota;
+    if (verdict == MEMPOOL_BUSY_LEDGER)
+        return LABEL_ledger_quota;
     return verdict == MEMPOOL_BUSY_ORIGIN ? LABEL_origin_quota : LABEL_mempool_full;
 }
 
@@ -47,13 +49,19 @@ static void finish(struct node *node, struct waiter *waiter, const struct hash *
         waiters_give_back(node->waiters, waiter);
 }
 
-static void past(struct node *node, struct waiter *waiter, const struct hash *bundle,
+static void past(struct node *node, struct waiter *waiter, const struct bundle_view *bundle,
                  struct body *body)
 {
     struct client_ref client = waiter->client;
 
     waiters_give_back(node->waiters, waiter);
     past_outcome_answer(node, &client, bundle, body);
+}
+
+static void committed(struct node *node, struct waiter *waiter, const struct bundle_view *bundle)
+{
+    if (!recent_outcome_answer(node, waiter, bundle))
+        past(node, waiter, bundle, NULL);
 }
 
 enum metric_label clients_refusal_label(enum outcome code)
@@ -82,7 +90,7 @@ enum metric_label clients_refusal_label(enum outcome code)
     case OUTCOME_VALIDATOR_KEY_USED: case OUTCOME_VALIDATORS_TOO_FEW: case OUTCOME_NOT_APPROVED:
     case OUTCOME_APPROVAL_EXPIRED: case OUTCOME_NOT_ALONE: case OUTCOME_CANDIDATE_NOT_FOUND:
     case OUTCOME_APPROVAL_TOO_LONG: case OUTCOME_NOT_CAUGHT_UP:
-    case OUTCOME_ROOT_SET_REPLACED: case OUTCOME_CANDIDATES_FULL:
+    case OUTCOME_ROOT_SET_REPLACED: case OUTCOME_ROOT_SET_USED: case OUTCOME_CANDIDATES_FULL:
     case OUTCOME_NAMESPACE_EXISTS: case OUTCOME_PARAMETERS_CHANGED:
         break;
         /* clang-format on */
@@ -95,14 +103,16 @@ enum metric_label clients_refusal_label(enum outcome code)
 static bool is_refused_now(struct node *node, struct waiter *waiter,
                            const struct bundle_view *bundle, struct body *body)
 {
-    struct authority_refusal refusal = authority_admit(execution_authority(node->execution), bundle,
-                                                       node->view.committed.height + 1);
+    struct authority_refusal refusal = authority_admit(execution_authority_now(node->execution),
+                                                       bundle, node->view.committed.height + 1);
     char detail[256];
 
     if (refusal.code == OUTCOME_APPLIED)
         return false;
-    if (refusal.code == OUTCOME_REPLAYED) {
-        past(node, waiter, &bundle->id, body); /* its own earlier submission, or another's */
+    /* It may have taken effect before: the state forgets a bundle once it has expired. */
+    if (refusal.code == OUTCOME_REPLAYED ||
+        (refusal.code == OUTCOME_EXPIRED && clients_has_expired(node, bundle))) {
+        past(node, waiter, bundle, body);
         return true;
     }
     int n = snprintf(detail, sizeof(detail), "%s: %s", outcome_name((uint8_t)refusal.code),
@@ -147,11 +157,11 @@ static void take(struct node *node, const struct verify_job *job)
     }
     enum mempool_verdict seen = mempool_seen(node->mempool, id);
     if (seen == MEMPOOL_DUPLICATE) {
-        finish(node, waiter, id, APM_OK, "");
+        clients_wait_again(node, waiter, id);
         return;
     }
     if (seen == MEMPOOL_COMMITTED) {
-        past(node, waiter, id, NULL);
+        committed(node, waiter, &job->bundle);
         return;
     }
     if (is_refused_now(node, waiter, &job->bundle, job->body))
@@ -210,14 +220,14 @@ static bool is_settled_early(struct node *node, struct waiter *waiter, struct sp
     }
     enum mempool_verdict seen = mempool_seen(node->mempool, &ret_bundle->id);
     if (seen == MEMPOOL_DUPLICATE) {
-        finish(node, waiter, &ret_bundle->id, APM_OK, "");
+        clients_wait_again(node, waiter, &ret_bundle->id);
         return true;
     }
     if (seen == MEMPOOL_COMMITTED) { /* it may have replaced the very key that signed it */
-        past(node, waiter, &ret_bundle->id, NULL);
+        committed(node, waiter, ret_bundle);
         return true;
     }
-    return !authority_find_actor(execution_authority(node->execution), &ret_bundle->body.actor,
+    return !authority_find_actor(execution_authority_now(node->execution), &ret_bundle->body.actor,
                                  &actor) &&
            is_refused_now(node, waiter, ret_bundle, NULL);
 }
@@ -256,14 +266,14 @@ static void on_submit(struct node *node, const struct client_ref *from, const st
 {
     static const struct hash unknown = {{0}};
     struct client_ref client = *from;
-    struct waiter *waiter = node->phase == NODE_RUNNING ? waiters_take(node->waiters) : NULL;
+    const char *why = overload_reason(node, from, submit->bundle.size);
+    struct waiter *waiter = why == NULL ? waiters_take(node->waiters) : NULL;
 
     client.request = submit->request;
     if (waiter == NULL) {
-        const char *why =
-            node->phase == NODE_RUNNING ? "too many clients are waiting" : "not ready";
         metric_add(node->env->metrics, METRIC_busy_total, LABEL_mempool_full, 1);
-        clients_reply(node, &client, &unknown, APM_ERR_BUSY, why);
+        clients_reply(node, &client, &unknown, APM_ERR_BUSY,
+                      why != NULL ? why : "too many clients are waiting");
         return;
     }
     waiter->client = client;
@@ -273,7 +283,7 @@ static void on_submit(struct node *node, const struct client_ref *from, const st
 
 enum outcome clients_judge(const struct node *node, const struct wire_bundle_body *body)
 {
-    const struct authority *authority = execution_authority(node->execution);
+    const struct authority *authority = execution_authority_now(node->execution);
     return authority_judge(authority, body, node->view.committed.height + 1);
 }
 

@@ -3,12 +3,15 @@
  * same events, which is the same request. */
 #include "services/consensus/node.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 
 #include "common/platform/os/mem.h"
 #include "common/pure/event/outcome.h"
 #include "common/pure/ledger/replay.h"
-#include "services/consensus/clients/outcome_leases.h"
+
+/* The node's own operators count as one connection. */
+#define OPERATORS_CONNECTION UINT64_MAX
 
 struct past_outcome {
     struct node *node;
@@ -24,8 +27,19 @@ struct past_outcome {
 
 static void release(struct past_outcome *past)
 {
+    past_line_remove(&past->node->past_line, past);
     body_unref(&past->body);
     free(past);
+}
+
+static void start_waiting(struct node *node);
+
+static void finish(struct past_outcome *past)
+{
+    struct node *node = past->node;
+
+    release(past);
+    start_waiting(node);
 }
 
 static void tell(struct past_outcome *past, enum apm_err err, const char *detail)
@@ -63,11 +77,12 @@ static bool is_meant(const struct past_outcome *past, uint64_t index,
 {
     if (!past->is_repeat)
         return index == past->index;
-    struct bundle_view asked = bundle_reopen(body_span(past->body));
+    struct bundle_view asked = bundle_reopen(body_span(past->body), &past->bundle);
     return bundle->body.nonce == asked.body.nonce && key_eq(&bundle->body.actor, &asked.body.actor);
 }
 
-/* The bundle that is meant, and its codes: they stand after those of the bundles before it. */
+/* The bundle that is meant, and its codes: they stand after those of the bundles before it. Only
+ * that one is looked at as a whole: who asks for a small one must not cost us a large block. */
 static bool find(struct past_outcome *past, const struct store_committed *row,
                  struct bundle_view *ret_bundle, struct span *ret_codes)
 {
@@ -80,9 +95,12 @@ static bool find(struct past_outcome *past, const struct store_committed *row,
     if (!outcomes_parse(row->outcomes, &outcomes))
         return false;
     for (uint64_t i = 0; blobs_next(&row->block.bundles, &cursor, &bytes); i++) {
-        if (bundle_parse(bytes, &past->node->genesis->chain, &view) != BUNDLE_OK)
+        if (bundle_skim(bytes, &past->node->genesis->chain, &view) != BUNDLE_OK)
             return false;
-        if (is_meant(past, i, &view) && before + view.events.n <= outcomes.codes.size) {
+        if (is_meant(past, i, &view)) {
+            if (bundle_parse(bytes, &past->node->genesis->chain, &view) != BUNDLE_OK ||
+                before + view.events.n > outcomes.codes.size)
+                return false;
             past->index = i;
             *ret_codes = span_of(outcomes.codes.data + before, view.events.n);
             *ret_bundle = view;
@@ -99,35 +117,49 @@ static void refuse_replayed(struct past_outcome *past)
     tell(past, APM_ERR_REJECTED, "REPLAYED: the nonce was used for other events");
 }
 
+/* The ledger has neither the bundle nor its request. */
+static void refuse_unknown(struct past_outcome *past)
+{
+    struct bundle_view asked = {0};
+    char detail[256];
+
+    if (past->body != NULL)
+        asked = bundle_reopen(body_span(past->body), &past->bundle);
+    if (past->body == NULL || !clients_has_expired(past->node, &asked)) {
+        refuse_replayed(past);
+        return;
+    }
+    metric_add(past->node->env->metrics, METRIC_client_refused_total, LABEL_expired, 1);
+    (void)snprintf(detail, sizeof(detail), "%s: %s", outcome_name(OUTCOME_EXPIRED),
+                   outcome_text(OUTCOME_EXPIRED));
+    tell(past, APM_ERR_REJECTED, detail);
+}
+
 /* As for a bundle that was just committed: accepted, and then its outcome. */
 static void on_row(void *context, const struct store_committed *row)
 {
     struct past_outcome *past = context;
-    struct outcome_leases leases;
     struct bundle_view bundle;
     struct span codes;
 
     if (!find(past, row, &bundle, &codes))
         return;
     if (past->is_repeat) {
-        struct bundle_view asked = bundle_reopen(body_span(past->body));
+        struct bundle_view asked = bundle_reopen(body_span(past->body), &past->bundle);
         if (!has_same_events(&asked, &bundle)) {
             refuse_replayed(past);
             return;
         }
     }
-    outcome_leases_init(&leases, execution_authority(past->node->execution), &bundle);
     const struct wire_outcome outcome = {
         .bundle = bundle.id,
         .height = past->height,
         .index = past->index,
         .block = row->block.id,
         .codes = codes,
-        .leases = leases.blobs,
     };
     tell(past, APM_OK, "");
-    clients_send_outcome(past->node, &past->client, &outcome);
-    outcome_leases_release(&leases);
+    clients_send_earlier_outcome(past->node, &past->client, &outcome, &bundle);
 }
 
 static void on_rows_done(void *context, enum apm_err err)
@@ -138,8 +170,9 @@ static void on_rows_done(void *context, enum apm_err err)
 
     if (!past->is_told)
         tell(past, is_corrupt ? APM_ERR_CORRUPT : APM_ERR_BUSY,
-             "committed, but its outcome cannot be read now");
-    release(past);
+             past->is_repeat ? "another bundle used its nonce, and cannot be read now"
+                             : "committed, but its outcome cannot be read now");
+    finish(past);
 }
 
 static bool read_block(struct past_outcome *past)
@@ -155,7 +188,7 @@ static bool find_first(struct past_outcome *past)
 {
     if (past->body == NULL)
         return false;
-    struct bundle_view asked = bundle_reopen(body_span(past->body));
+    struct bundle_view asked = bundle_reopen(body_span(past->body), &past->bundle);
     past->is_repeat = true;
     past->height = authority_used_at(execution_authority(past->node->execution), &asked.body.actor,
                                      asked.body.nonce);
@@ -177,29 +210,54 @@ static void on_found(void *context, enum apm_err err, uint64_t height, uint64_t 
     past->height = height;
     past->index = index;
     if (is_other && !find_first(past)) {
-        refuse_replayed(past);
-        release(past);
+        refuse_unknown(past);
+        finish(past);
         return;
     }
     if ((err == APM_OK || is_other) && read_block(past))
         return;
     tell(past, APM_ERR_BUSY, "the database is busy");
-    release(past);
+    finish(past);
 }
 
-void past_outcome_answer(struct node *node, const struct client_ref *client,
-                         const struct hash *bundle, struct body *body)
+static void start_waiting(struct node *node)
 {
-    struct past_outcome *past = mem_new(1, sizeof(*past));
-    struct store_finder finder = {.context = past, .found = on_found};
+    struct past_outcome *past;
 
-    *past = (struct past_outcome){.node = node,
-                                  .client = *client,
-                                  .bundle = *bundle,
-                                  .body = body != NULL ? body_ref(body) : NULL};
-    past->is_recent = is_on_its_way(past);
-    if (store_find_bundle(node->store, bundle, &finder) != APM_OK) {
+    while ((past = past_line_start(&node->past_line)) != NULL) {
+        struct store_finder finder = {.context = past, .found = on_found};
+        past->is_recent = is_on_its_way(past);
+        if (store_find_bundle(node->store, &past->bundle, &finder) == APM_OK)
+            continue;
         tell(past, APM_ERR_BUSY, "the database is busy");
         release(past);
     }
+}
+
+void past_outcome_answer(struct node *node, const struct client_ref *client,
+                         const struct bundle_view *bundle, struct body *body)
+{
+    struct past_outcome *past = mem_new(1, sizeof(*past));
+    uint64_t connection =
+        client->kind == CLIENT_DOOR ? client->route.connection : OPERATORS_CONNECTION;
+
+    if (!past_line_put(&node->past_line, connection, bundle->bytes.size, past)) {
+        free(past);
+        clients_reply(node, client, &bundle->id, APM_ERR_BUSY,
+                      "too many outcomes of committed bundles are being looked up");
+        return;
+    }
+    *past = (struct past_outcome){.node = node,
+                                  .client = *client,
+                                  .bundle = bundle->id,
+                                  .body = body != NULL ? body_ref(body) : NULL};
+    start_waiting(node);
+}
+
+void past_outcome_stop(struct node *node)
+{
+    const struct past_line *line = &node->past_line;
+
+    for (uint32_t n = line->n; n > 0; n--)
+        release(line->places[n - 1].past);
 }

@@ -43,8 +43,21 @@ void clients_reply(struct node *node, const struct client_ref *client, const str
     clients_send(node, client, act_encode(node, WIRE_submit_reply, &reply));
 }
 
-void clients_send_outcome(struct node *node, const struct client_ref *client,
-                          const struct wire_outcome *outcome)
+void clients_wait_again(struct node *node, struct waiter *waiter, const struct hash *bundle)
+{
+    const struct client_ref client = waiter->client;
+
+    if (waiters_hang_again(node->waiters, waiter, bundle)) {
+        clients_reply(node, &client, bundle, APM_OK, "");
+        return;
+    }
+    metric_add(node->env->metrics, METRIC_busy_total, LABEL_mempool_full, 1);
+    clients_reply(node, &client, bundle, APM_ERR_BUSY,
+                  "the node has this bundle, but too many clients are waiting");
+}
+
+static void send_outcome(struct node *node, const struct client_ref *client,
+                         const struct wire_outcome *outcome)
 {
     struct wire_outcome message = *outcome;
 
@@ -52,9 +65,25 @@ void clients_send_outcome(struct node *node, const struct client_ref *client,
     clients_send(node, client, act_encode(node, WIRE_outcome, &message));
 }
 
-/* If a bundle was sent again while this node was still catching up, it may be ordered twice. The
- * client has to learn the first outcome. */
-static bool is_repeat(const struct wire_outcome *outcome)
+void clients_send_earlier_outcome(struct node *node, const struct client_ref *client,
+                                  const struct wire_outcome *outcome,
+                                  const struct bundle_view *bundle)
+{
+    struct wire_outcome message = *outcome;
+    struct outcome_leases leases;
+
+    outcome_leases_init(&leases, execution_authority(node->execution), bundle);
+    message.leases = leases.blobs;
+    send_outcome(node, client, &message);
+    outcome_leases_release(&leases);
+}
+
+bool clients_has_expired(const struct node *node, const struct bundle_view *bundle)
+{
+    return bundle->body.expiry_height <= node->view.committed.height;
+}
+
+bool clients_is_repeat(const struct wire_outcome *outcome)
 {
     return outcome->codes.size > 0 && outcome->codes.data[0] == OUTCOME_REPLAYED;
 }
@@ -67,20 +96,30 @@ void clients_spent(struct node *node, const struct hash *bundle, enum outcome co
     (void)snprintf(detail, sizeof(detail), "%s: %s", outcome_name((uint8_t)code),
                    outcome_text((uint8_t)code));
     while (waiters_claim(node->waiters, bundle, &waiter)) {
+        /* Only its bytes tell whether it repeats the same request, and they are gone. */
         if (code == OUTCOME_REPLAYED)
-            past_outcome_answer(node, &waiter.client, bundle, NULL);
+            clients_reply(node, &waiter.client, bundle, APM_ERR_BUSY,
+                          "its nonce was used meanwhile: send it again to learn the outcome");
         else
             clients_reply(node, &waiter.client, bundle, APM_ERR_REJECTED, detail);
     }
 }
 
+void clients_put_off(struct node *node, const struct hash *bundle, enum mempool_verdict why)
+{
+    struct waiter waiter;
+
+    while (waiters_claim(node->waiters, bundle, &waiter))
+        clients_reply(node, &waiter.client, bundle, APM_ERR_BUSY, mempool_verdict_text(why));
+}
+
 static void tell(struct node *node, const struct client_ref *client,
                  const struct wire_outcome *outcome)
 {
-    if (is_repeat(outcome))
-        past_outcome_answer(node, client, &outcome->bundle, NULL);
+    if (clients_is_repeat(outcome))
+        past_outcome_answer(node, client, &(struct bundle_view){.id = outcome->bundle}, NULL);
     else
-        clients_send_outcome(node, client, outcome);
+        send_outcome(node, client, outcome);
 }
 
 void clients_outcome(struct node *node, const struct wire_outcome *outcome,

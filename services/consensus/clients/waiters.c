@@ -90,6 +90,17 @@ void waiters_hang(struct waiters *waiters, struct waiter *waiter, const struct h
     waiters->all[first].next = waiters_index(waiters, waiter);
 }
 
+bool waiters_hang_again(struct waiters *waiters, struct waiter *waiter, const struct hash *bundle)
+{
+    bool has_room = waiters->n_taken <= waiters->max / 2;
+
+    if (has_room)
+        waiters_hang(waiters, waiter, bundle);
+    else
+        waiters_give_back(waiters, waiter);
+    return has_room;
+}
+
 bool waiters_claim(struct waiters *waiters, const struct hash *bundle, struct waiter *ret_waiter)
 {
     uint32_t first = slot_index_find(&waiters->index, bundle);

@@ -40,6 +40,10 @@ uint32_t waiters_index(const struct waiters *waiters, const struct waiter *waite
 struct waiter *waiters_at(struct waiters *waiters, uint32_t index);
 
 void waiters_hang(struct waiters *waiters, struct waiter *waiter, const struct hash *bundle);
+/* The same for a bundle that was here before. Anybody can send one of those as often as they like,
+ * so half of all places are kept for new ones. False: the waiter was given back. */
+WARN_UNUSED bool waiters_hang_again(struct waiters *waiters, struct waiter *waiter,
+                                    const struct hash *bundle);
 /* A waiter of the bundle, copied and given back. False: none is left. */
 bool waiters_claim(struct waiters *waiters, const struct hash *bundle, struct waiter *ret_waiter);
 

@@ -1,5 +1,7 @@
 /* DURABILITY 4: before the first signature after a start, do our peers hold a newer signature of
- * ours than our own record knows?||A record restored from a backup looks intact. So we ask until
+ * ours than our own record knows?
+ *
+ * A record restored from a backup looks intact. So we ask until
  * q - 1 of the others have answered, however long that takes. While the network is down nobody
  * answers, and that says nothing about what we signed. No cluster waits for ever: a validator
  * that waits answers the others, and without q validators there is nothing to sign for. */
@@ -106,6 +108,7 @@ static void on_query(struct core *core, const struct input *input)
 
     struct action *action = emit_send(core, SEND_RANK_ANSWER, from);
     action->send.rank_answer.nonce = input->nonce;
+    action->send.rank_answer.epoch = core->config.set.epoch;
     action->send.rank_answer.vote = told->has_vote ? &told->vote : NULL;
     action->send.rank_answer.commit_vote = told->has_commit_vote ? &told->commit_vote : NULL;
     action->send.rank_answer.timeout = told->has_timeout ? &told->timeout : NULL;
@@ -133,6 +136,9 @@ static bool is_newer_than_record(const struct core *core, const struct input *in
 static void on_answer(struct core *core, const struct input *input)
 {
     if (core->is_admitted || input->rank_answer.nonce != core->config.nonce)
+        return;
+    /* We cannot check what it holds of a later epoch. We ask again when we are there. */
+    if (input->rank_answer.epoch > core->config.set.epoch)
         return;
     core->peers[input->from].has_answered = true;
     if (core->record.observing || core->is_behind_record || !is_newer_than_record(core, input))

@@ -33,7 +33,8 @@ enum note_reason {
     /* timeouts */
     REASON_LEADER_SILENT,
     REASON_STALL,
-    REASON_AMPLIFIED, /* f + 1 others had timed out (TIMEOUT 4) */
+    REASON_AMPLIFIED,   /* f + 1 others had timed out (TIMEOUT 4) */
+    REASON_LEADER_LEFT, /* the leader itself had timed out (TIMEOUT 4) */
     REASON_OPERATOR,
     REASON_BODY_LOST,
     /* refusals, by the rule that was broken */

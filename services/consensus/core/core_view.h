@@ -13,6 +13,7 @@ struct core_view {
     uint64_t executed_height;
     struct rank high_qc;
     struct hash high_block; /* the block that the high QC certifies */
+    bool lacks_high_block;  /* it is not here, and nothing can follow it */
     struct term timed_out;
     bool is_observing;
     bool is_admitted;           /* rank queries answered: signing allowed */

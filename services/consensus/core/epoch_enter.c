@@ -82,25 +82,6 @@ static void begin_term(struct core *core, enum note_reason reason)
     emit_note(core, NOTE_TERM_ENTERED, reason, core->leader, NULL);
 }
 
-/* Does somebody lead the first term whose key is none of the last epoch? */
-static bool has_new_leader(const struct validator_set *before, const struct validator_set *set)
-{
-    const struct key *key = &set->keys[scheduled_leader(set, 1)];
-    uint32_t i = 0;
-
-    while (i < before->n && !key_eq(&before->keys[i], key))
-        i++;
-    return i == before->n;
-}
-
-/* TIMER 2: it may be starting anew, with that key. */
-static void expect_soon(struct core *core)
-{
-    uint64_t spared_ms = core->config.round_timeout_ms * 7 / 10;
-
-    core->leader_seen_ms -= spared_ms < core->leader_seen_ms ? spared_ms : core->leader_seen_ms;
-}
-
 /* Nothing is known of this epoch but its root. What the record says of a later epoch waits. */
 static void set_aside(struct core *core)
 {
@@ -146,15 +127,12 @@ void epoch_enter(struct core *core)
     epoch_proof_copy(&core->entered, &core->pending);
     core->pending.kind = EPOCH_PROOF_NONE;
     epoch_proof_set(&core->config.set, &core->entered, &next);
-    bool is_led_anew = has_new_leader(&core->config.set, &next);
     core->config.set = next;
     find_self(core, &core->entered.next);
     take_record_along(core);
     forget_epoch(core);
     root_the_tip(core);
     begin_term(core, core->entered.kind == EPOCH_PROOF_RECOVERY ? REASON_RECOVERY : REASON_CONFIG);
-    if (is_led_anew)
-        expect_soon(core);
     emit(core, ACTION_EPOCH)->epoch = &core->entered;
     struct action *action = emit_send(core, SEND_EPOCH_PROOF, TO_ALL);
     action->send.epoch_proof.after = next.epoch - 1;

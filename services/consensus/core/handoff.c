@@ -185,6 +185,9 @@ void handoff_entered(struct core *core, enum note_reason reason, uint32_t last_l
         core->idle_handoffs = 0;
         return;
     }
+    /* Once is enough: leaders that all drain would hand the office round without end. */
+    if (last_leader == core->config.self && core->leader != last_leader)
+        core->is_draining = false;
     core->idle_handoffs++;
     note_handed(core, &core->peers[core->leader], core->leader == last_leader);
 }

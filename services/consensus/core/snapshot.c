@@ -15,6 +15,7 @@ const char *note_reason_text(enum note_reason reason)
         [REASON_STALL] = "stall",
         [REASON_AMPLIFIED] = "amplified",
         [REASON_OPERATOR] = "operator",
+        [REASON_LEADER_LEFT] = "leader_left",
         [REASON_BODY_LOST] = "body_lost",
         [REASON_NOT_LEADER] = "not_leader",
         [REASON_BAD_RANK] = "bad_rank",
@@ -37,6 +38,22 @@ const char *note_reason_text(enum note_reason reason)
 const struct qc *core_high_qc(const struct core *core)
 {
     return &core->record.high_qc;
+}
+
+bool core_knows_vote(const struct core *core, const struct wire_vote *vote)
+{
+    const struct qc *high = &core->record.high_qc;
+
+    return rank_eq(vote->rank, high->rank) && hash_eq(&vote->block, &high->block) &&
+           hash_eq(&vote->parent, &high->parent) && rank_eq(vote->parent_rank, high->parent_rank);
+}
+
+bool core_knows_commit_vote(const struct core *core, const struct wire_commit_vote *vote)
+{
+    struct hash committed = commit_proof_block(&core->best_proof);
+
+    return rank_eq(vote->rank, commit_proof_rank(&core->best_proof)) &&
+           hash_eq(&vote->block, &committed);
 }
 
 const struct validator_set *core_set(const struct core *core)
@@ -73,6 +90,9 @@ void core_snapshot(const struct core *core, struct core_view *ret_view)
     ret_view->executed_height = core->executed_height;
     ret_view->high_qc = core->record.high_qc.rank;
     ret_view->high_block = core->record.high_qc.block;
+    ret_view->lacks_high_block = rank_cmp(core->record.high_qc.rank, core->committed.rank) > 0 &&
+                                 !hash_eq(&core->record.high_qc.block, &core->committed.block) &&
+                                 !core_has_block(core, &core->record.high_qc.block);
     ret_view->timed_out = core->record.timed_out;
     ret_view->is_observing = core->record.observing;
     ret_view->is_admitted = core->is_admitted;

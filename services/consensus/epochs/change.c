@@ -12,7 +12,7 @@ static enum outcome judge(const struct node *node, const struct hash *bundle, ui
 
     if (body == NULL)
         return OUTCOME_NOT_ALONE;
-    struct bundle_view view = bundle_reopen(body_span(body));
+    struct bundle_view view = bundle_reopen(body_span(body), bundle);
     return authority_judge_change(execution_authority(node->execution), &view,
                                   node->view.committed.height + 1, time_ms, ret_next);
 }

@@ -1,5 +1,6 @@
 /* The cards that validators had before their present ones. Who was away when its own key was
- * replaced goes on with the old one until it hears of that. */
+ * replaced goes on with the old one until it hears of that. And what was signed with an old feed
+ * key still has to reach nodes that lack it. */
 #include "services/consensus/node.h"
 
 /* The oldest makes room. */
@@ -28,6 +29,7 @@ void earlier_look(struct node *node)
     while (authority_next_card(authority, &cursor, &view)) {
         if (view.is_candidate || !card_from_record(view.card, &card))
             continue;
+        feed_keys_add(&earlier->feed_keys, card.id, &card.feed);
         struct card_history *history = find_history(earlier, &card);
         if (curve_key_eq(&history->now.services[CARD_CONSENSUS].curve,
                          &card.services[CARD_CONSENSUS].curve))

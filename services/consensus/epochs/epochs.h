@@ -33,12 +33,14 @@ struct observation_client;
 
 struct kept_proof {
     uint64_t epoch;
+    struct hash root;
     uint64_t height; /* of its root */
     uint8_t *bytes;  /* an epoch_proof record */
     size_t size;
     bool is_recovery;          /* it may skip epochs */
     struct hash recovered_set; /* who goes on, if it is one */
     uint64_t rules;            /* from then on; 0: as before */
+    bool has_self;             /* this node's key is a validator's in this epoch */
     bool is_stored;
 };
 
@@ -56,6 +58,7 @@ struct earlier_cards {
     struct card_history {
         struct card now, before; /* no id: it had none */
     } list[VALIDATORS_MAX];
+    struct feed_keys feed_keys;
 };
 
 /* With a peer that is not heard. */
@@ -72,6 +75,8 @@ struct epochs {
     uint32_t n_proofs;
     uint64_t recovered;        /* the newest epoch by T0 that the executed state has */
     uint64_t other_recovery;   /* an epoch of which T0 signed another one, too; 0: none */
+    uint64_t refused_height;   /* the tip when a proven epoch did not stand on it; 0: never */
+    uint64_t refused_ms;       /* when that was */
     struct succession *newest; /* that is proven; this node may have to catch up with it */
     struct visit visit;
     struct earlier_cards earlier;
@@ -121,6 +126,12 @@ bool epochs_may_store(const struct node *node, uint64_t height);
 /* The chain goes on from this node's tip by rules that its program does not know: their version. 0:
  * it can follow. */
 uint64_t epochs_unknown_rules(const struct node *node);
+/* Where the validators decided to go on without this node's key; 0: it is one of theirs, or never
+ * was. */
+uint64_t epochs_removed_height(const struct node *node);
+/* The cluster went on from another block than this node has committed: a proven epoch says so, and
+ * no quorum works in this node's own. */
+bool epochs_is_on_dead_branch(const struct node *node);
 /* What the core was not started with. */
 void epochs_give_next(struct node *node);
 
@@ -208,8 +219,14 @@ json_t *recovery_json(const struct node *node);
  * that this node did follow, so that two clusters may decide. */
 bool recovery_is_other(struct node *node, const struct epoch_proof *proof);
 void recovery_compare(struct node *node, const json_t *hex);
+/* What this node was shown before its start. */
+void recovery_recall(struct node *node);
 /* Does it matter still? */
 bool recovery_is_disputed(const struct epochs *epochs);
+/* Would following it take back a block that this node has committed? */
+bool recovery_goes_back(const struct node *node, const struct epoch_proof *proof);
+/* Somebody has lately shown such a one, while the validators that this node follows go on. */
+bool recovery_has_rival(const struct node *node);
 
 /* ---- joining.c ---- */
 

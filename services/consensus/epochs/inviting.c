@@ -28,6 +28,26 @@ static enum apm_err refuse_until_ready(struct buf *ret_body)
 
 /* ---- the operator's side ---- */
 
+/* What became of earlier invitations of this id: one that nobody used is replaced by a new one, and
+ * whoever used one has asked with a card that T0 may approve, or the next one. */
+static json_t *earlier_json(const struct node *node, const char *id)
+{
+    const struct invitations *invitations = &node->epochs.inviter.invitations;
+    json_t *earlier = json_pack("{s:b, s:[]}", "is_replaced", 0, "asked_from");
+
+    for (uint32_t i = 0; i < invitations->n; i++) {
+        const struct invitation *invitation = &invitations->list[i];
+        if (strcmp(invitation->id, id) != 0 || clock_wall_ms() >= invitation->expires_at_ms)
+            continue;
+        if (invitation->is_spent)
+            json_array_append_new(json_object_get(earlier, "asked_from"),
+                                  json_string(invitation->card.address));
+        else
+            json_object_set_new(earlier, "is_replaced", json_true());
+    }
+    return earlier;
+}
+
 /* What the token needs beside the id. */
 static json_t *invitation_json(const struct node *node, const struct hash *secret,
                                uint64_t expires_at_ms)
@@ -63,12 +83,17 @@ static enum apm_err invite(struct node *node, const char *id, uint64_t ttl_ms, s
     if (is_known_id(node, id))
         return refuse(ret_body, APM_ERR_BAD_INPUT, "a validator has this id already",
                       "choose another --id, or remove that one first");
+    json_t *earlier = earlier_json(node, id);
     enum apm_err err =
         invitations_add(&node->epochs.inviter.invitations, id, life, &secret, &detail);
-    if (err != APM_OK)
+    if (err != APM_OK) {
+        json_decref(earlier);
         return refuse(ret_body, err, detail.text, NULL);
+    }
     LOG_INFO("invited", F_STR("id", id), F_U64("ttl_ms", ttl_ms));
-    return admin_body(invitation_json(node, &secret, life.now_ms + ttl_ms), ret_body);
+    json_t *body = invitation_json(node, &secret, life.now_ms + ttl_ms);
+    json_object_set_new(body, "earlier", earlier);
+    return admin_body(body, ret_body);
 }
 
 static enum apm_err revoke(struct node *node, const char *id, struct buf *ret_body)
@@ -175,8 +200,12 @@ static enum apm_err take_card(struct node *node, struct invitation *invitation,
         enum outcome outcome = authority_judge_card(execution_authority(node->execution),
                                                     span_of(record, card_to_record(card, record)));
         if (outcome != OUTCOME_APPLIED)
-            return refuse(ret_body, APM_ERR_REJECTED, outcome_text((uint8_t)outcome),
-                          "a new node has an address and keys of its own");
+            return refuse(
+                ret_body, APM_ERR_REJECTED, outcome_text((uint8_t)outcome),
+                outcome == OUTCOME_VALIDATOR_KEY_USED
+                    ? "on the new host, stop the node and move the files of its key away; "
+                      "then type this again: it makes new ones"
+                    : "a new node has an address and keys of its own");
     }
     enum apm_err err = invitations_spend(&node->epochs.inviter.invitations, invitation, card,
                                          clock_wall_ms(), &detail);
@@ -227,6 +256,21 @@ enum apm_err query_join(void *state, struct span args, struct buf *ret_body)
                                 "expires_at_ms", (json_int_t)invitation->expires_at_ms, "height",
                                 (json_int_t)node->view.committed.height),
                       ret_body);
+}
+
+enum apm_err query_judge_card(void *state, struct span args, struct buf *ret_body)
+{
+    const struct node *node = state;
+    struct error_detail detail = {""};
+    uint8_t record[CARD_BYTES_MAX];
+    struct card card;
+
+    enum apm_err err = read_card(args, &card, &detail);
+    if (err != APM_OK)
+        return refuse(ret_body, err, detail.text, NULL);
+    const struct span bytes = span_of(record, card_to_record(&card, record));
+    enum outcome outcome = authority_judge_card(execution_authority(node->execution), bytes);
+    return admin_body(json_pack("{s:i}", "outcome", (int)outcome), ret_body);
 }
 
 /* ---- the proposal ---- */

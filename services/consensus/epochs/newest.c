@@ -74,12 +74,14 @@ static void keep(void *context, const struct epoch_proof *proof)
     epochs_hear(&node->epochs, proof);
 }
 
-bool newest_read(struct node *node, const json_t *news)
+static bool learn(struct node *node, const json_t *news)
 {
     struct succession *newest = node->epochs.newest;
-    uint64_t before = newest_epoch(node);
+    uint64_t before = newest_epoch(node), n_taken = newest->n_taken;
     bool is_good = succession_read(newest, news, keep, node);
 
+    if (newest->n_taken != n_taken)
+        (void)roster_rebuild(node); /* somebody moved */
     if (newest_epoch(node) == before)
         return is_good;
     LOG_INFO("validators_learned", F_U64("epoch", newest_epoch(node)),
@@ -87,6 +89,32 @@ bool newest_read(struct node *node, const json_t *news)
     next_keys_look(node, &newest->list);
     roster_reach(node);
     epochs_give_next(node);
+    return is_good;
+}
+
+static bool find_way_back(const struct node *node, const json_t *proofs,
+                          struct epoch_proof *ret_proof)
+{
+    for (size_t i = 0; i < json_array_size(proofs) && i < SUCCESSION_PROOFS_MAX; i++)
+        if (recovery_read(json_array_get(proofs, i), ret_proof) &&
+            recovery_goes_back(node, ret_proof))
+            return true;
+    return false;
+}
+
+/* EPOCH 7: the validators after a recovery that this node refuses are those of another cluster. The
+ * core is shown it all the same, because it reports what it refuses. */
+bool newest_read(struct node *node, const json_t *news)
+{
+    struct epoch_proof *proof = mem_new(1, sizeof(*proof));
+    struct input input = {.kind = INPUT_EPOCH_PROOF, .from = VALIDATOR_NONE, .epoch_proof = proof};
+    bool goes_back = find_way_back(node, json_object_get(news, "proofs"), proof);
+    bool is_good =
+        goes_back ? epoch_proof_verify(core_set(node->core), proof) == CERT_OK : learn(node, news);
+
+    if (goes_back && is_good)
+        act_input(node, &input);
+    free(proof);
     return is_good;
 }
 

@@ -1,5 +1,6 @@
 #include <stdlib.h>
 
+#include "common/platform/os/clock.h"
 #include "common/platform/os/mem.h"
 #include "common/pure/base/must.h"
 #include "services/consensus/node.h"
@@ -55,13 +56,23 @@ static void insert(struct epochs *epochs, const struct kept_proof *proof)
     epochs->n_proofs++;
 }
 
+static bool has_key(const struct members *members, const struct key *key)
+{
+    for (uint32_t i = 0; i < members->n; i++)
+        if (key_eq(&members->list[i].key, key))
+            return true;
+    return false;
+}
+
 void epochs_keep(struct epochs *epochs, const struct epoch_proof *proof, bool is_stored)
 {
     struct kept_proof kept = {
         .epoch = epoch_proof_epoch(proof),
+        .root = epoch_proof_root(proof),
         .height = epoch_proof_height(proof),
         .is_recovery = proof->kind == EPOCH_PROOF_RECOVERY,
         .rules = proof->next.rules,
+        .has_self = has_key(&proof->next, &epochs->self.key),
         .is_stored = is_stored,
     };
     if (kept.is_recovery)
@@ -154,6 +165,29 @@ uint64_t epochs_unknown_rules(const struct node *node)
     return next != NULL && next->rules > rules_known && next->height <= node->view.committed.height
                ? next->rules
                : 0;
+}
+
+uint64_t epochs_removed_height(const struct node *node)
+{
+    const struct epochs *epochs = &node->epochs;
+    uint32_t i = epochs->n_proofs;
+
+    while (i > 0 && !epochs->proofs[i - 1].has_self)
+        i--;
+    bool was_there =
+        i > 0 || genesis_index_of(node->genesis, &epochs->self.key) < node->genesis->n_validators;
+    return was_there && i < epochs->n_proofs ? epochs->proofs[i].height : 0;
+}
+
+bool epochs_is_on_dead_branch(const struct node *node)
+{
+    uint64_t refused = node->epochs.refused_height, now_ms = clock_mono_ms();
+    uint32_t n_working = 0;
+
+    for (uint32_t i = 0; i < node->members->n; i++)
+        n_working += now_ms < node->watch.peers[i].worked_ms + node_idle_ms(node);
+    return refused != 0 && refused == node->view.committed.height &&
+           n_working < quorum_size(node->members->n);
 }
 
 void epochs_give_next(struct node *node)

@@ -2,6 +2,8 @@
 #include <stdlib.h>
 
 #include "common/platform/json/json_field.h"
+#include "common/platform/os/clock.h"
+#include "common/platform/os/file.h"
 #include "common/platform/os/log.h"
 #include "common/platform/os/mem.h"
 #include "common/pure/base/must.h"
@@ -66,6 +68,42 @@ static bool is_followed(const struct kept_proof *own, const struct recovery *rec
            hash_eq(&own->recovered_set, &recovery->set);
 }
 
+/* So that the warning outlives a restart: who told it may not come again. */
+static bool other_file(const struct node *node, char path[1100])
+{
+    int size =
+        snprintf(path, 1100, "%s/other-recovery", conf_str(node->env->conf, SETTING_data_dir));
+
+    return size > 0 && size < 1100;
+}
+
+static void keep_other(const struct node *node, const struct epoch_proof *proof)
+{
+    uint8_t *bytes = mem_new(1, EPOCH_PROOF_BYTES_MAX);
+    size_t size = epoch_proof_encode(proof, bytes, EPOCH_PROOF_BYTES_MAX);
+    char path[1100];
+    enum apm_err err =
+        other_file(node, path) ? file_replace(path, span_of(bytes, size)) : APM_ERR_TOO_LARGE;
+
+    if (err != APM_OK)
+        LOG_WARN("other_recovery_not_kept", F_ERR(err));
+    free(bytes);
+}
+
+void recovery_recall(struct node *node)
+{
+    struct epoch_proof *proof = mem_new(1, sizeof(*proof));
+    struct buf bytes;
+    char path[1100];
+
+    if (other_file(node, path) && file_read(path, EPOCH_PROOF_BYTES_MAX, &bytes) == APM_OK) {
+        if (epoch_proof_decode(buf_span(&bytes), proof) == CERT_OK)
+            (void)recovery_is_other(node, proof);
+        buf_release(&bytes);
+    }
+    free(proof);
+}
+
 /* By the T0 keys that are in force now: what others signed is worth nothing any more. */
 bool recovery_is_other(struct node *node, const struct epoch_proof *proof)
 {
@@ -79,11 +117,13 @@ bool recovery_is_other(struct node *node, const struct epoch_proof *proof)
     if (own == NULL || !own->is_recovery || is_followed(own, &proof->recovery) ||
         epoch_proof_verify(&before, proof) != CERT_OK)
         return false;
-    if (epochs->other_recovery < own->epoch)
+    if (epochs->other_recovery < own->epoch) {
+        keep_other(node, proof);
         LOG_ERROR("two_recoveries", F_U64("epoch", own->epoch), F_U64("height", own->height),
                   F_U64("other_height", proof->recovery.height),
                   F_STR("meaning", "T0 signed another recovery than this node follows: whoever "
                                    "follows that one is another cluster"));
+    }
     epochs->other_recovery = own->epoch;
     return true;
 }
@@ -102,4 +142,27 @@ bool recovery_is_disputed(const struct epochs *epochs)
     const struct kept_proof *own = recovery_last(epochs);
 
     return own != NULL && own->epoch == epochs->other_recovery;
+}
+
+/* ---- one that this chain has left behind ---- */
+
+/* Whoever follows it tells so every few seconds. */
+#define RIVAL_MS 60000u
+
+bool recovery_goes_back(const struct node *node, const struct epoch_proof *proof)
+{
+    const struct tip *tip = &node->view.committed;
+    const struct recovery *recovery = &proof->recovery;
+
+    return recovery->epoch > core_set(node->core)->epoch &&
+           (recovery->height < tip->height ||
+            (recovery->height == tip->height && !hash_eq(&recovery->block, &tip->block)));
+}
+
+bool recovery_has_rival(const struct node *node)
+{
+    uint64_t refused_ms = node->epochs.refused_ms;
+
+    return refused_ms != 0 && clock_mono_ms() < refused_ms + RIVAL_MS &&
+           !epochs_is_on_dead_branch(node);
 }

@@ -23,8 +23,7 @@ static bool is_here(const struct node *node, const struct card *card)
 
 static void take_newer(const struct card *card, const struct member *member, struct card *ret_card)
 {
-    if (card_is_of_member(card, member) &&
-        (ret_card->id[0] == 0 || card->moved_ms > ret_card->moved_ms))
+    if (card_is_of_member(card, member) && (ret_card->id[0] == 0 || card_is_later(card, ret_card)))
         *ret_card = *card;
 }
 
@@ -108,9 +107,9 @@ static void move_all(struct node *node, const struct membership *before)
     for (uint32_t i = 0; i < VALIDATORS_MAX; i++) {
         uint32_t was = place_before(before, &node->members->cards[i]);
         bool is_new = was == VALIDATORS_MAX;
-        node->watch.peers[i] = is_new
-                                   ? (struct watched_peer){.heard_ms = now_ms, .worked_ms = now_ms}
-                                   : old->watched[was];
+        /* It has yet to show that it works with its new record: it may be starting anew. */
+        node->watch.peers[i] =
+            is_new ? (struct watched_peer){.heard_ms = now_ms} : old->watched[was];
         node->watch.peers[i].hears = UINT64_MAX; /* it named others by their old numbers */
         node->outbox.next[i] = is_new ? node->outbox.end : old->next[was]; /* offered later */
         node->n_missed[i] = is_new ? 0 : old->n_missed[was];
@@ -209,6 +208,7 @@ bool roster_rebuild(struct node *node)
     *before = *node->members;
     members->n = list->n;
     members->set = *core_set(node->core);
+    members->ever = node->epochs.earlier.feed_keys;
     members->recovered_height = recovery != NULL ? recovery->height : 0;
     for (uint32_t i = 0; i < list->n; i++)
         find_card(node, &list->list[i], &members->cards[i]);
@@ -374,7 +374,7 @@ bool roster_start(struct node *node, struct error_detail *ret_detail)
     free(first);
     bool has_card = read_own_card(node, ret_detail);
     if (at < node->genesis->n_validators) {
-        if (!has_card || epochs->self.moved_ms <= node->genesis->cards[at].moved_ms)
+        if (!has_card || !card_is_later(&epochs->self, &node->genesis->cards[at]))
             epochs->self = node->genesis->cards[at];
     } else if (!has_card) {
         return false;

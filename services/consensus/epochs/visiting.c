@@ -5,7 +5,10 @@
  * But the others know its card. So they come as clients, and whoever knows the newer epochs tells
  * the other. Nothing depends on who tells: each proof and card is checked against the set before.
  *
- * Who has another address is heard by nobody either, and shows its new card on its visits.
+ * Who has another address is heard by nobody either, and shows its new card on its visits. Two that
+ * moved at the same time look for each other where neither is: so as long as somebody is silent, a
+ * peer that is heard is visited now and then, too, and tells all cards that it has. Among them may
+ * be this node's own, signed elsewhere with the same key.
  */
 #include <stdlib.h>
 
@@ -19,6 +22,8 @@
 #define POLL_MS 50u
 /* So that each message fits into a query's arguments. */
 #define CARDS_TOLD 16u
+/* In each of so many rounds through the silent ones, one that is heard is asked, too. */
+#define INFORMANT_ROUNDS 4u
 /* In one visit: the next one goes on. */
 #define PROOFS_TOLD_MAX 256u
 
@@ -40,7 +45,7 @@ enum apm_err query_epochs(void *state, struct span args, struct buf *ret_body)
     struct node *node = state;
     uint64_t after = query_u64(args, "after", 0), newest = newest_epoch(node), last = after;
     const struct epochs *epochs = &node->epochs;
-    json_t *proofs = json_array(), *question = admin_args(args), *answer = NULL;
+    json_t *proofs = json_array(), *question = admin_args(args), *cards = NULL, *answer = NULL;
 
     recovery_compare(node, json_object_get(question, "recovery"));
     newest_hear_card(node, json_object_get(question, "card"));
@@ -52,9 +57,8 @@ enum apm_err query_epochs(void *state, struct span args, struct buf *ret_body)
         json_array_append_new(proofs, succession_proof_json(span_of(kept->bytes, kept->size)));
         last = kept->epoch;
     }
-    json_t *cards = after < newest && last >= newest
-                        ? succession_cards_json(epochs->newest, 0, VALIDATORS_MAX)
-                        : json_array();
+    cards =
+        last >= newest ? succession_cards_json(epochs->newest, 0, VALIDATORS_MAX) : json_array();
     answer =
         json_pack("{s:I, s:o, s:o}", "epoch", (json_int_t)newest, "proofs", proofs, "cards", cards);
     add_recovery(node, answer);
@@ -177,18 +181,34 @@ static const struct card *choose_card(const struct node *node)
     return earlier != NULL ? earlier : card;
 }
 
+static bool is_anybody_silent(const struct node *node, uint64_t now_ms)
+{
+    for (uint32_t i = 0; i < VALIDATORS_MAX; i++)
+        if (is_silent(node, i, now_ms))
+            return true;
+    return false;
+}
+
+/* Somebody who is heard, another one each time. */
+static bool is_informant(const struct node *node, uint32_t place)
+{
+    uint32_t round = node->epochs.visit.round;
+
+    return round % INFORMANT_ROUNDS == 0 && place != node->self && place < node->members->n &&
+           place == round / INFORMANT_ROUNDS % node->members->n;
+}
+
 static void begin(struct node *node, uint64_t now_ms)
 {
     struct visit *visit = &node->epochs.visit;
-    uint32_t n = 0;
 
+    visit->next_ms = now_ms + PAUSE_MS;
+    if (!is_anybody_silent(node, now_ms))
+        return;
     do {
         visit->place = (visit->place + 1) % VALIDATORS_MAX;
         visit->round += visit->place == 0;
-    } while (!is_silent(node, visit->place, now_ms) && ++n < VALIDATORS_MAX);
-    visit->next_ms = now_ms + PAUSE_MS;
-    if (n == VALIDATORS_MAX)
-        return;
+    } while (!is_silent(node, visit->place, now_ms) && !is_informant(node, visit->place));
     const struct card *card = choose_card(node);
     if (client_connection_new(node->env->zmq, card->address, card->client_port,
                               &card->services[CARD_CONSENSUS].curve, &visit->line) != APM_OK)

@@ -105,18 +105,40 @@ static void sight(struct node *node, uint32_t from, enum evidence_kind kind, str
 
 /* ---- messages with good signatures ---- */
 
+static bool is_signed(const struct node *node, struct span bytes)
+{
+    struct signed_message read;
+
+    return signed_message_read(set_of(node), bytes, &read) == CERT_OK;
+}
+
+/* Up to here honest validators may have signed. */
+static struct rank reach(const struct node *node)
+{
+    const struct core_view *view = &node->view;
+    bool has_certificate = term_cmp(rank_term(view->high_qc), view->term) == 0;
+
+    return (struct rank){view->term.epoch, view->term.term,
+                         (has_certificate ? view->high_qc.seq : 0) + CHAIN_WINDOW};
+}
+
 /* REPLAYED: the signer's own old message again. `bytes` as evidence keeps them. */
 static enum signed_history_verdict see(struct node *node, const struct signed_statement *seen)
 {
     struct evidence_bytes evidence;
     struct span earlier;
+
+    signed_history_reach(node->misbehaviour.history, reach(node));
     enum signed_history_verdict verdict =
         signed_history_add(node->misbehaviour.history, seen, clock_mono_ms(), &earlier);
 
+    if (verdict != SIGNED_HISTORY_DIFFERS)
+        return verdict;
     /* Other bytes may be the same statement under another signature: no offence. */
-    if (verdict == SIGNED_HISTORY_DIFFERS &&
-        evidence_pair(set_of(node), earlier, seen->bytes, &evidence) == EVIDENCE_PROVEN)
+    if (evidence_pair(set_of(node), earlier, seen->bytes, &evidence) == EVIDENCE_PROVEN)
         report_proof(node, &evidence);
+    else if (!is_signed(node, earlier)) /* a vote that came too late to be checked */
+        signed_history_replace(node->misbehaviour.history, seen);
     return verdict;
 }
 
@@ -124,6 +146,44 @@ static void see_own(struct node *node, const struct signed_statement *seen)
 {
     if (see(node, seen) == SIGNED_HISTORY_REPLAYED)
         sight(node, (uint32_t)seen->validator, EVIDENCE_REPLAY, seen->rank);
+}
+
+static bool knows(const struct node *node, const struct signed_statement *said)
+{
+    struct span known =
+        signed_history_find(node->misbehaviour.history, said->what, said->validator, said->rank);
+
+    return known.size > 0 && span_eq(known, said->bytes);
+}
+
+bool misbehaviour_knows_vote(const struct node *node, const struct wire_vote *vote,
+                             struct span frame)
+{
+    return knows(node, &(struct signed_statement){WIRE_vote, vote->voter, vote->rank, frame});
+}
+
+bool misbehaviour_knows_commit_vote(const struct node *node, const struct wire_commit_vote *vote,
+                                    struct span frame)
+{
+    return knows(node,
+                 &(struct signed_statement){WIRE_commit_vote, vote->voter, vote->rank, frame});
+}
+
+/* `bytes` has SIGNED_MESSAGE_BYTES_MAX, and is borrowed. */
+static struct signed_statement statement_of(const struct wire_timeout *timeout, uint8_t *bytes)
+{
+    size_t size = signed_message_of_timeout(timeout, bytes, SIGNED_MESSAGE_BYTES_MAX);
+    struct rank rank = {timeout->epoch, timeout->term, 0};
+
+    return (struct signed_statement){WIRE_timeout, timeout->voter, rank, span_of(bytes, size)};
+}
+
+bool misbehaviour_knows_timeout(const struct node *node, const struct wire_timeout *timeout)
+{
+    uint8_t bytes[SIGNED_MESSAGE_BYTES_MAX];
+    struct signed_statement said = statement_of(timeout, bytes);
+
+    return knows(node, &said);
 }
 
 void misbehaviour_saw_vote(struct node *node, const struct wire_vote *vote, struct span frame)
@@ -140,11 +200,9 @@ void misbehaviour_saw_commit_vote(struct node *node, const struct wire_commit_vo
 void misbehaviour_saw_timeout(struct node *node, const struct wire_timeout *timeout)
 {
     uint8_t bytes[SIGNED_MESSAGE_BYTES_MAX];
-    size_t size = signed_message_of_timeout(timeout, bytes, sizeof(bytes));
-    struct rank rank = {timeout->epoch, timeout->term, 0};
+    struct signed_statement seen = statement_of(timeout, bytes);
 
-    see_own(node,
-            &(struct signed_statement){WIRE_timeout, timeout->voter, rank, span_of(bytes, size)});
+    see_own(node, &seen);
 }
 
 /* Any peer that was asked for a block sends its proposal, so only the content is judged. */
@@ -204,6 +262,8 @@ void misbehaviour_committed(struct node *node, struct rank rank, const struct ha
             struct hash other = bytes.size > 0 ? block_of(bytes) : *block;
             if (!hash_eq(&other, block))
                 report_loser(node, v, bytes);
+            else if (bytes.size > 0)
+                check_budget_give_back(&node->checks, v);
         }
     }
 }
@@ -235,6 +295,7 @@ void misbehaviour_not_its_own(struct node *node, uint32_t from)
     struct wire_timeout timeout;
     struct signed_message read;
 
+    peer_checked(node, from);
     if (wire_decode_as(WIRE_timeout, frame, &timeout) == WIRE_OK)
         frame = span_of(bytes, signed_message_of_timeout(&timeout, bytes, sizeof(bytes)));
     enum cert_verdict verdict = signed_message_read(set_of(node), frame, &read);

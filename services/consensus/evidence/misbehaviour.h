@@ -33,6 +33,14 @@ void misbehaviour_enter_epoch(struct node *node);
 void misbehaviour_handle(struct node *node, enum wire_id id, struct span frame);
 void misbehaviour_handled(struct node *node);
 
+/* These very bytes came before in this epoch, and the signature was good: whoever says the same a
+ * thousand times does not cost a thousand checks. */
+bool misbehaviour_knows_vote(const struct node *node, const struct wire_vote *vote,
+                             struct span frame);
+bool misbehaviour_knows_commit_vote(const struct node *node, const struct wire_commit_vote *vote,
+                                    struct span frame);
+bool misbehaviour_knows_timeout(const struct node *node, const struct wire_timeout *timeout);
+
 /* A message with a good signature, from its signer's own session. */
 void misbehaviour_saw_vote(struct node *node, const struct wire_vote *vote, struct span frame);
 void misbehaviour_saw_commit_vote(struct node *node, const struct wire_commit_vote *vote,

@@ -19,6 +19,7 @@ struct reporter {
     struct reporter_config config;
     struct loop *loop;
     void *dealer;
+    bool is_dealer_used; /* for the loop */
     struct report_queue *queue;
     uint64_t source; /* of this start */
     uint64_t number;
@@ -27,11 +28,17 @@ struct reporter {
     uint64_t sent_ms;
 };
 
-static void send_frame(struct reporter *reporter, uint64_t now_ms)
+static void send(struct reporter *reporter, struct span bytes, uint64_t now_ms)
 {
     /* The monitor does not run: try again later. */
-    (void)zmq_send(reporter->dealer, reporter->frame, reporter->frame_size, ZMQ_DONTWAIT);
+    (void)zmq_send(reporter->dealer, bytes.data, bytes.size, ZMQ_DONTWAIT);
+    reporter->is_dealer_used = true;
     reporter->sent_ms = now_ms;
+}
+
+static void send_frame(struct reporter *reporter, uint64_t now_ms)
+{
+    send(reporter, span_of(reporter->frame, reporter->frame_size), now_ms);
 }
 
 static void send_next(struct reporter *reporter, uint64_t now_ms)
@@ -53,8 +60,7 @@ static void say_hello(struct reporter *reporter, uint64_t now_ms)
     if (now_ms < reporter->sent_ms + HELLO_MS)
         return;
     size_t size = wire_encode(WIRE_report, &hello, bytes, sizeof(bytes));
-    (void)zmq_send(reporter->dealer, bytes, size, ZMQ_DONTWAIT);
-    reporter->sent_ms = now_ms;
+    send(reporter, span_of(bytes, size), now_ms);
 }
 
 static void on_ack(struct reporter *reporter, struct span bytes)
@@ -163,7 +169,8 @@ enum apm_err reporter_start(const struct reporter_config *config, struct reporte
     reporter->frame = mem_new(REPORT_BYTES_MAX, 1);
     randombytes_buf(&reporter->source, sizeof(reporter->source));
     reporter->source &= INT64_MAX; /* a bigint there */
-    loop_add_socket(config->loop, dealer, ZMQ_POLLIN, (struct loop_fn){on_readable, reporter});
+    loop_add_socket(config->loop, dealer, &reporter->is_dealer_used,
+                    (struct loop_fn){on_readable, reporter});
     loop_add_hook(config->loop, (struct loop_hook){turn, deadline_ms, reporter});
     *ret_reporter = reporter;
     return APM_OK;

@@ -29,6 +29,9 @@ struct entry_head {
     uint32_t size; /* 0: free */
 };
 
+/* This part of the places is for ranks beyond reach. */
+#define BEYOND_PART 4u
+
 /* How high a validator had come, once a second: the oldest entry tells its rank at that time. */
 #define MARKS 6u
 #define MARK_MS (SIGNED_HISTORY_OLD_MS / (MARKS - 1))
@@ -46,6 +49,7 @@ struct track {
 struct signed_history {
     uint32_t n_validators;
     uint32_t depths[FORMS];
+    struct rank highest; /* within reach */
     uint64_t n;
     struct track *tracks; /* n_validators rows of FORMS */
 };
@@ -91,11 +95,33 @@ static uint32_t form_of(enum wire_id what)
     return f;
 }
 
+void signed_history_reach(struct signed_history *history, struct rank highest)
+{
+    history->highest = highest;
+}
+
 /* The ranks of a term lie side by side. Terms are spread so that they do not overwrite each
  * other. */
-static uint32_t place_of(const struct signed_history *history, uint32_t form, struct rank rank)
+static uint32_t place_in(const struct signed_history *history, uint32_t form, struct rank rank,
+                         bool is_beyond)
 {
-    return (uint32_t)((rank.epoch * 131 + rank.term * 37 + rank.seq) % history->depths[form]);
+    uint64_t spread = rank.epoch * 131 + rank.term * 37 + rank.seq;
+    uint32_t n_beyond = history->depths[form] / BEYOND_PART;
+    uint32_t n_within = history->depths[form] - n_beyond;
+
+    return (uint32_t)(is_beyond ? n_within + spread % n_beyond : spread % n_within);
+}
+
+/* Where the rank is, or else where it belongs. */
+static uint32_t place_of(const struct signed_history *history, const struct track *track,
+                         uint32_t form, struct rank rank)
+{
+    bool is_beyond = rank_cmp(rank, history->highest) > 0;
+    uint32_t place = place_in(history, form, rank, is_beyond);
+    uint32_t other = place_in(history, form, rank, !is_beyond); /* as it was when that came */
+    bool is_there = track->heads[other].size != 0 && rank_eq(track->heads[other].rank, rank);
+
+    return is_there ? other : place;
 }
 
 static void mark(struct track *track, struct rank rank, uint64_t now_ms)
@@ -129,7 +155,7 @@ enum signed_history_verdict signed_history_add(struct signed_history *history,
     if (seen->bytes.size == 0 || seen->bytes.size > forms[f].bytes_max)
         return SIGNED_HISTORY_NEW; /* longer than an honest one ever is: nothing to compare */
     struct track *track = &history->tracks[seen->validator * FORMS + f];
-    uint32_t place = place_of(history, f, seen->rank);
+    uint32_t place = place_of(history, track, f, seen->rank);
     struct entry_head *head = &track->heads[place];
     uint8_t *bytes = track->bytes + (size_t)place * forms[f].bytes_max;
 
@@ -152,6 +178,17 @@ enum signed_history_verdict signed_history_add(struct signed_history *history,
     return SIGNED_HISTORY_NEW;
 }
 
+void signed_history_replace(struct signed_history *history, const struct signed_statement *seen)
+{
+    uint32_t f = form_of(seen->what);
+    struct track *track = &history->tracks[seen->validator * FORMS + f];
+    uint32_t place = place_of(history, track, f, seen->rank);
+
+    MUST(rank_eq(track->heads[place].rank, seen->rank) && seen->bytes.size <= forms[f].bytes_max);
+    track->heads[place].size = (uint32_t)seen->bytes.size;
+    memcpy(track->bytes + (size_t)place * forms[f].bytes_max, seen->bytes.data, seen->bytes.size);
+}
+
 struct span signed_history_find(const struct signed_history *history, enum wire_id what,
                                 uint64_t validator, struct rank rank)
 {
@@ -160,7 +197,7 @@ struct span signed_history_find(const struct signed_history *history, enum wire_
     if (f == FORMS || validator >= history->n_validators)
         return span_of(NULL, 0);
     const struct track *track = &history->tracks[validator * FORMS + f];
-    uint32_t place = place_of(history, f, rank);
+    uint32_t place = place_of(history, track, f, rank);
     if (track->heads[place].size == 0 || !rank_eq(track->heads[place].rank, rank))
         return span_of(NULL, 0);
     return span_of(track->bytes + (size_t)place * forms[f].bytes_max, track->heads[place].size);

@@ -5,7 +5,8 @@
  *
  * Memory only, all of it allocated at the start: a direct-mapped table for each validator and
  * type, where a newer rank replaces an older one. Takes messages whose signature was checked
- * (signed_message.h describes them); it judges, and the caller reports. A known message is
+ * (signed_message.h describes them), and votes that came too late to matter, which are checked once
+ * another contradicts them; it judges, and the caller reports. A known message is
  * not refused: otherwise an equivocation could hide behind a replay.
  */
 #ifndef APM2_SIGNED_HISTORY_H
@@ -29,6 +30,10 @@ struct signed_history;
 struct signed_history *signed_history_new(uint32_t n_validators);
 void signed_history_destroy(struct signed_history **history);
 
+/* No honest validator signs at a higher rank yet. What is signed there is kept apart: else a
+ * validator could fill the table with such ranks, and contradict itself at those that count. */
+void signed_history_reach(struct signed_history *history, struct rank highest);
+
 /* What is said, by whom, and its bytes as evidence keeps them. */
 struct signed_statement {
     enum wire_id what;
@@ -41,6 +46,9 @@ struct signed_statement {
 enum signed_history_verdict signed_history_add(struct signed_history *history,
                                                const struct signed_statement *seen, uint64_t now_ms,
                                                struct span *ret_earlier);
+
+/* After DIFFERS: what stands at that rank was not signed after all, and gives way to this. */
+void signed_history_replace(struct signed_history *history, const struct signed_statement *seen);
 
 /* What this validator signed at this rank; empty when not known (any more). */
 struct span signed_history_find(const struct signed_history *history, enum wire_id what,

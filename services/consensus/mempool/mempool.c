@@ -16,6 +16,8 @@ struct mempool_limits mempool_limits_default(void)
         .peer_bundles_max = MEMPOOL_BUNDLES_MAX / 2,
         .peer_bytes_max = MEMPOOL_BYTES_MAX / 2,
         .actor_bundles_max = MEMPOOL_BUNDLES_MAX / 8,
+        .actor_bytes_max = MEMPOOL_BYTES_MAX / 8,
+        .actor_ledger_bytes = 1024ull * MIB,
         .expiry_heights_max = BUNDLE_EXPIRY_HEIGHTS_MAX,
     };
 }
@@ -48,6 +50,8 @@ struct mempool *mempool_new(const struct mempool_limits *limits, const struct sl
     slot_index_init(&pool->index, &index);
     mempool_shares_init(&pool->origins, live_max, seed);
     mempool_shares_init(&pool->actors, live_max, seed);
+    mempool_charged_init(&pool->charged, seed);
+    pool->turns = mem_new(live_max, sizeof(*pool->turns));
 
     pool->live = pool->committed = (struct list){SLOT_NONE, SLOT_NONE};
     pool->first_unsent = SLOT_NONE;
@@ -78,8 +82,10 @@ void mempool_destroy(struct mempool **pool)
         body_unref(&it->entries[at].body);
     mempool_shares_release(&it->origins);
     mempool_shares_release(&it->actors);
+    mempool_charged_release(&it->charged);
     free(it->index.config.links);
     free(it->listed);
+    free(it->turns);
     free(it->entries);
     free(it);
 }
@@ -108,13 +114,32 @@ static enum mempool_verdict judge_usage(const struct mempool_limits *limits,
         return MEMPOOL_BUSY_BYTES;
     if (usage->origin.bundles > origin_bundles_max || usage->origin.bytes > origin_bytes_max)
         return MEMPOOL_BUSY_ORIGIN;
-    if (usage->actor.bundles > limits->actor_bundles_max)
+    if (usage->actor.bundles > limits->actor_bundles_max ||
+        usage->actor.bytes > limits->actor_bytes_max)
         return MEMPOOL_BUSY_ACTOR;
     return MEMPOOL_ADDED;
 }
 
+static bool leaves_enough(const struct mempool_limits *limits, const struct usage *usage,
+                          const struct mempool_share *share)
+{
+    return share->bundles == 1 || (share->bundles <= limits->bundles_max - usage->bundles &&
+                                   share->bytes <= limits->bytes_max - usage->bytes);
+}
+
+/* Nobody takes more than he leaves to the others, so there is always room for one more of them. */
+static enum mempool_verdict judge_rest(const struct mempool_limits *limits,
+                                       const struct usage *usage)
+{
+    if (!leaves_enough(limits, usage, &usage->origin))
+        return MEMPOOL_BUSY_ORIGIN;
+    return leaves_enough(limits, usage, &usage->actor) ? MEMPOOL_ADDED : MEMPOOL_BUSY_ACTOR;
+}
+
 static enum mempool_verdict judge_new(const struct mempool *pool, const struct mempool_item *item)
 {
+    if (!mempool_has_ledger_share(pool, item))
+        return MEMPOOL_BUSY_LEDGER;
     struct usage usage = {
         .bundles = pool->n_live + 1,
         .bytes = pool->bytes + item->body->size,
@@ -125,7 +150,9 @@ static enum mempool_verdict judge_new(const struct mempool *pool, const struct m
     usage.origin.bundles++;
     usage.origin.bytes += item->body->size;
     usage.actor.bundles++;
-    return judge_usage(&pool->limits, &usage);
+    usage.actor.bytes += item->body->size;
+    enum mempool_verdict verdict = judge_usage(&pool->limits, &usage);
+    return verdict == MEMPOOL_ADDED ? judge_rest(&pool->limits, &usage) : verdict;
 }
 
 /* An entry that no block lists any more has to fit the limits like a new one: else a
@@ -182,6 +209,9 @@ const char *mempool_verdict_text(enum mempool_verdict verdict)
         return "busy: the sender's share is used up";
     case MEMPOOL_BUSY_ACTOR:
         return "busy: the signing key's share is used up";
+    case MEMPOOL_BUSY_LEDGER:
+        return "busy: the signing key's hourly share of the ledger is used up: try again in a "
+               "minute, or have ledger_per_actor raised on every node";
     }
     return "unknown";
 }
@@ -327,4 +357,16 @@ struct mempool_size mempool_size(const struct mempool *pool)
         .oldest_ms =
             pool->live.first == SLOT_NONE ? 0 : pool->entries[pool->live.first].received_ms,
     };
+}
+
+struct mempool_share mempool_busiest(const struct mempool *pool)
+{
+    struct mempool_share most = {.bundles = 0};
+
+    for (uint32_t i = 0; i < pool->actors.n_touched; i++) {
+        const struct mempool_share *share = &pool->actors.list[i];
+        if (share->bundles > 0 && share->bytes > most.bytes)
+            most = *share;
+    }
+    return most;
 }

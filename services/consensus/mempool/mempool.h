@@ -23,7 +23,9 @@
 #include "common/pure/base/ids.h"
 #include "common/pure/base/limits.h"
 #include "common/pure/base/slot_index.h"
+#include "common/pure/event/bundle.h"
 #include "services/consensus/mempool/body.h"
+#include "services/consensus/mempool/mempool_share.h"
 
 struct mempool;
 
@@ -37,7 +39,9 @@ struct mempool_limits {
     uint64_t client_bytes_max;
     uint32_t peer_bundles_max; /* that one validator passed on */
     uint64_t peer_bytes_max;
-    uint32_t actor_bundles_max;  /* signed by one key */
+    uint32_t actor_bundles_max; /* signed by one key, over whatever connections */
+    uint64_t actor_bytes_max;
+    uint64_t actor_ledger_bytes; /* committed ones, an hour: never 0 */
     uint64_t expiry_heights_max; /* of genesis: ..BUNDLE_EXPIRY_HEIGHTS_MAX */
 };
 
@@ -75,6 +79,7 @@ enum mempool_verdict {
     MEMPOOL_BUSY_BYTES,     /* bytes_max */
     MEMPOOL_BUSY_ORIGIN,    /* the sender's share */
     MEMPOOL_BUSY_ACTOR,     /* the signer's share */
+    MEMPOOL_BUSY_LEDGER,    /* the signer's share of what an hour adds to the ledger */
 };
 
 const char *mempool_verdict_text(enum mempool_verdict verdict);
@@ -92,6 +97,21 @@ bool mempool_is_wanted(const struct mempool *pool, const struct hash *id);
 /* The bundle is not worth a place in a block any more. False: it stays, because a marked
  * block lists it, or it is not here. */
 bool mempool_drop(struct mempool *pool, const struct hash *id);
+
+/* Has its signer used up its share of the ledger, so that other validators may refuse the bundle?
+ * Then no leader owes it a place. */
+bool mempool_is_overdrawn(const struct mempool *pool, const struct hash *id, uint64_t now_ms);
+
+/* A block is executed, which was made at `at_ms`: monotonic, so below 0 if that was before this
+ * host started. Its signers owe the ledger what it adds, also under the key that they rotate
+ * to. `codes` as in struct executed. */
+struct mempool_charge {
+    const struct bundle_view *bundles;
+    uint32_t n_bundles;
+    struct span codes;
+    int64_t at_ms;
+};
+void mempool_charge(struct mempool *pool, const struct mempool_charge *charge);
 
 /* Validators known to have the bundle, as bits; all of them when it does not wait here. */
 uint64_t mempool_holders(const struct mempool *pool, const struct hash *id);
@@ -125,10 +145,11 @@ struct mempool_budget {
     uint64_t height; /* of the block to be built: what may not stand there stays out */
 };
 
-/* The oldest bundles that no block of `chain` holds, within the budget: their ids in
- * order of arrival. Stops at the first that does not fit. Returns how many. Leaves out those that
- * need a block of their own. */
-uint32_t mempool_pick(const struct mempool *pool, const struct mempool_chain *chain,
+/* The oldest bundles that no block of `chain` holds, within the budget. No actor gets more than a
+ * quarter of it before all others had a turn; its own bundles stay in order of arrival. Stops at
+ * the first that does not fit. Returns how many. Leaves out those that need a block of their own.
+ */
+uint32_t mempool_pick(struct mempool *pool, const struct mempool_chain *chain,
                       const struct mempool_budget *budget, struct hash *ret_ids);
 
 struct mempool_pending {
@@ -194,5 +215,8 @@ struct mempool_size {
 };
 
 struct mempool_size mempool_size(const struct mempool *pool);
+
+/* What the actor has here who has the most bytes; zeros: nothing waits. */
+struct mempool_share mempool_busiest(const struct mempool *pool);
 
 #endif

@@ -22,27 +22,70 @@ static bool may_propose(const struct mempool *pool, const struct mempool_entry *
            bundle_may_stand_at(entry->expiry_height, height, pool->limits.expiry_heights_max);
 }
 
-uint32_t mempool_pick(const struct mempool *pool, const struct mempool_chain *chain,
+struct pick {
+    const struct mempool_budget *budget;
+    uint64_t excluded;
+    uint64_t bytes, cost;
+    uint32_t n;
+    struct hash *ids;
+};
+
+/* Of a block, for each actor before the others had their turn. */
+#define TURN_PART 4u
+
+/* An actor's first bundle always has its turn, so the oldest of all is never passed over. */
+static bool has_turn(struct mempool *pool, const struct mempool_entry *entry,
+                     const struct mempool_budget *budget)
+{
+    struct mempool_turn *turn = &pool->turns[entry->actor];
+
+    if (turn->pick != pool->n_picks)
+        *turn = (struct mempool_turn){.pick = pool->n_picks};
+    else if (turn->bytes + entry->body->size > budget->bytes_max / TURN_PART ||
+             turn->cost + entry->cost > budget->cost_max / TURN_PART)
+        turn->is_over = true;
+    turn->bytes += entry->body->size;
+    turn->cost += entry->cost;
+    return !turn->is_over;
+}
+
+static bool is_candidate(const struct mempool *pool, const struct mempool_entry *entry,
+                         const struct pick *pick)
+{
+    return entry->picked != pool->n_picks && !entry->is_config &&
+           may_propose(pool, entry, pick->excluded, pick->budget->height) &&
+           entry->body->size <= pick->budget->bytes_max && entry->cost <= pick->budget->cost_max;
+}
+
+static void pick_round(struct mempool *pool, struct pick *pick, bool in_turn)
+{
+    const struct mempool_budget *budget = pick->budget;
+    uint32_t at = pool->live.first;
+
+    for (; at != SLOT_NONE && pick->n < budget->bundles_max; at = pool->entries[at].order.next) {
+        struct mempool_entry *entry = &pool->entries[at];
+        if (!is_candidate(pool, entry, pick) || (in_turn && !has_turn(pool, entry, budget)))
+            continue;
+        if (pick->bytes + entry->body->size > budget->bytes_max ||
+            pick->cost + entry->cost > budget->cost_max)
+            break;
+        pick->bytes += entry->body->size;
+        pick->cost += entry->cost;
+        pick->ids[pick->n++] = entry->id;
+        entry->picked = pool->n_picks;
+    }
+}
+
+uint32_t mempool_pick(struct mempool *pool, const struct mempool_chain *chain,
                       const struct mempool_budget *budget, struct hash *ret_ids)
 {
     MUST(budget->bundles_max <= BLOCK_BUNDLES_MAX);
-    uint64_t excluded = chain_bits(pool, chain);
-    uint64_t bytes = 0, cost = 0;
-    uint32_t n = 0;
-    uint32_t at = pool->live.first;
-    for (; at != SLOT_NONE && n < budget->bundles_max; at = pool->entries[at].order.next) {
-        const struct mempool_entry *entry = &pool->entries[at];
-        if (entry->is_config || !may_propose(pool, entry, excluded, budget->height))
-            continue;
-        if (entry->body->size > budget->bytes_max || entry->cost > budget->cost_max)
-            continue; /* fits no such block */
-        if (bytes + entry->body->size > budget->bytes_max || cost + entry->cost > budget->cost_max)
-            break;
-        bytes += entry->body->size;
-        cost += entry->cost;
-        ret_ids[n++] = entry->id;
-    }
-    return n;
+    struct pick pick = {.budget = budget, .excluded = chain_bits(pool, chain), .ids = ret_ids};
+
+    pool->n_picks++;
+    pick_round(pool, &pick, true);
+    pick_round(pool, &pick, false);
+    return pick.n;
 }
 
 /* Does the chain hold everything that is here? A quick answer for the usual case: where no

@@ -5,6 +5,7 @@
 #define APM2_MEMPOOL_STATE_H
 
 #include "services/consensus/mempool/mempool.h"
+#include "services/consensus/mempool/mempool_charged.h"
 #include "services/consensus/mempool/mempool_share.h"
 
 /* Expiry heights wrap around a wheel: wider than any expiry is ahead. */
@@ -46,6 +47,7 @@ struct mempool_entry {
     struct body *body;
     uint64_t nonce;
     uint32_t cost;
+    uint32_t picked; /* LIVE: the last pick that took it */
     uint64_t expiry_height;
     uint64_t received_ms;
     uint64_t resent_ms;
@@ -58,6 +60,23 @@ struct mempool_block {
     uint32_t n_live; /* of them here */
 };
 
+/* What an actor has of the block that is being put together. */
+struct mempool_turn {
+    uint32_t pick; /* of an earlier pick: nothing */
+    bool is_over;
+    uint64_t bytes;
+    uint64_t cost;
+};
+
+/* Signers that owe the ledger something at a time. */
+#define MEMPOOL_DEBTORS_MAX 1024u
+
+struct mempool_debt {
+    struct key actor;
+    struct key former; /* its key before, which blocks under way may still name; else `actor` */
+    int64_t paid_us;   /* when nothing is owed any more */
+};
+
 struct mempool {
     struct mempool_limits limits;
     uint32_t committed_max; /* ids remembered */
@@ -66,6 +85,11 @@ struct mempool {
     struct slot_index index;
     struct mempool_shares origins;
     struct mempool_shares actors;
+    struct mempool_debt debts[MEMPOOL_DEBTORS_MAX];
+    uint32_t n_debts;
+    struct mempool_charged charged;
+    struct mempool_turn *turns; /* by the actor's slot in `actors` */
+    uint32_t n_picks;
     uint32_t n_blocks;
     struct mempool_block blocks[MEMPOOL_BLOCKS_MAX];
     uint32_t *listed; /* slots of block i's bundles: from i * BLOCK_BUNDLES_MAX */
@@ -111,6 +135,9 @@ void mempool_remember(struct mempool *pool, uint32_t slot);
 
 /* After a block has let go of the entry: frees it if it may not stay. */
 void mempool_settle(struct mempool *pool, uint32_t slot);
+
+/* May its signer add more to the ledger? */
+bool mempool_has_ledger_share(const struct mempool *pool, const struct mempool_item *item);
 
 /* The block's number, MEMPOOL_BLOCKS_MAX if it is not marked. */
 uint32_t mempool_block_find(const struct mempool *pool, const struct hash *block);

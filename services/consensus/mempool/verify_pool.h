@@ -19,11 +19,9 @@ struct verify_pool;
 struct verify_pool_config {
     struct hash chain;
     struct bundle_limits limits;
-    uint32_t n_threads;       /* 1..VERIFY_THREADS_MAX */
-    uint32_t jobs_max;        /* queued, running and not yet drained */
-    uint64_t bytes_max;       /* of their bodies */
-    uint32_t origin_jobs_max; /* of them one origin's */
-    uint64_t origin_bytes_max;
+    uint32_t n_threads; /* 1..VERIFY_THREADS_MAX */
+    uint32_t jobs_max;  /* queued, running and not yet drained; half of them validators' */
+    uint64_t bytes_max; /* of their bodies; likewise */
     struct slot_seed seed;
 };
 
@@ -32,7 +30,7 @@ struct verify_pool_config {
 enum apm_err verify_pool_start(const struct verify_pool_config *config,
                                struct verify_pool **ret_pool) WARN_UNUSED;
 
-/* Takes job->body over. APM_ERR_BUSY when the pool or the origin's share of it is full: the
+/* Takes job->body over. APM_ERR_BUSY when the origin has as much inside as there is room left: the
  * body stays the caller's. */
 enum apm_err verify_pool_submit(struct verify_pool *pool, const struct verify_job *job) WARN_UNUSED;
 

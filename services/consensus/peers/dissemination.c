@@ -9,10 +9,14 @@
 #define BODIES_BYTES (512u * KIB)
 /* A message and the one bundle that may overfill it. */
 #define ROOM_MIN (BODIES_BYTES + BUNDLE_BYTES_MAX)
-/* How long a body may be under way: when nothing waits for the validator any more, and while
- * something does. */
-#define SENT_MS 2000u
+/* How long a body may be under way: the operating system's buffers hold what a slow line takes
+ * seconds for. Longer while more waits here, or did until then. */
+#define SENT_MS 5000u
 #define QUEUED_MS 10000u
+/* Who took a bundle in sends it to all at once. To some it takes longer than to here: over a long
+ * line so many round trips. */
+#define SPREAD_ROUND_TRIPS 3u
+#define SPREAD_MAX_MS 1000u
 /* How often a full queue of a validator is checked for room. */
 #define ROOM_MS 5u
 
@@ -77,12 +81,26 @@ static uint64_t since(uint64_t now_ms, uint64_t ms)
     return now_ms > ms ? now_ms - ms : 1;
 }
 
+static bool is_under_way_from_another(const struct node *node, const struct hash *id, uint32_t to,
+                                      uint64_t now_ms)
+{
+    uint64_t rtt_ms = node->watch.peers[to].rtt_ms;
+    uint64_t spread_ms =
+        rtt_ms < SPREAD_MAX_MS / SPREAD_ROUND_TRIPS ? SPREAD_ROUND_TRIPS * rtt_ms : SPREAD_MAX_MS;
+    struct mempool_item item;
+
+    return mempool_look(node->mempool, id, &item) && item.is_from_peer &&
+           now_ms < item.received_ms + spread_ms;
+}
+
 bool is_body_under_way(const struct node *node, const struct hash *id, uint32_t to, uint64_t now_ms)
 {
-    bool is_queueing = bus_bulk_room(node->bus, to) < BUS_BULK_BYTES_MAX;
+    bool is_queueing = now_ms < node->outbox.queued_ms[to] + SENT_MS;
     uint64_t sent_ms = since(now_ms, is_queueing ? QUEUED_MS : SENT_MS);
+    uint64_t back_ms = node->watch.peers[to].rejoined_ms; /* what was sent before is lost */
 
-    return (mempool_sent(node->mempool, id, sent_ms) >> to & 1) != 0;
+    return is_under_way_from_another(node, id, to, now_ms) ||
+           (mempool_sent(node->mempool, id, back_ms > sent_ms ? back_ms : sent_ms) >> to & 1) != 0;
 }
 
 static struct batch gather(struct node *node, uint64_t peers, uint64_t next)
@@ -185,8 +203,17 @@ static void expire(struct node *node)
     } while (n == N_ELEMENTS(gone));
 }
 
+static void note_queues(struct node *node, uint64_t now_ms)
+{
+    for (uint32_t i = 0; i < node->members->n; i++) {
+        if (i != node->self && bus_bulk_room(node->bus, i) < BUS_BULK_BYTES_MAX)
+            node->outbox.queued_ms[i] = now_ms;
+    }
+}
+
 void disseminate_turn(struct node *node, uint64_t now_ms)
 {
+    note_queues(node, now_ms);
     expire(node);
     offer_old(node, now_ms);
     send_bodies(node);

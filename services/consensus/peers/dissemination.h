@@ -18,9 +18,10 @@
 struct node;
 
 struct outbox {
-    struct hash *ids;              /* a ring of MEMPOOL_BUNDLES_MAX */
-    uint64_t end;                  /* as many were put in since the start */
-    uint64_t next[VALIDATORS_MAX]; /* the first that this validator has not been sent */
+    struct hash *ids;                   /* a ring of MEMPOOL_BUNDLES_MAX */
+    uint64_t end;                       /* as many were put in since the start */
+    uint64_t next[VALIDATORS_MAX];      /* the first that this validator has not been sent */
+    uint64_t queued_ms[VALIDATORS_MAX]; /* when bodies waited for it last, in the bus's queue */
 };
 
 void outbox_init(struct outbox *outbox);

@@ -100,7 +100,7 @@ void offer_turn(struct node *node, uint64_t now_ms)
     struct offer_intake *intake = &node->offers;
     struct wire_offer_range offer;
 
-    if (intake->frame == NULL || commit_log_is_busy(&node->log))
+    if (!offer_is_due(intake, &node->log))
         return;
     MUST(wire_decode_as(WIRE_offer_range, span_of(intake->frame, intake->size), &offer) == WIRE_OK);
     enum apm_err err = take(node, &offer);

@@ -11,6 +11,7 @@
 
 #include "common/pure/wire/wire.h"
 #include "services/consensus/clients/waiters.h"
+#include "services/consensus/commit_log.h"
 
 struct node;
 
@@ -24,6 +25,11 @@ struct offer_intake {
 
 /* True if the frame is an offer or a question about our height. */
 bool offer_on_frame(struct node *node, const struct client_ref *client, struct span frame);
+/* Is one held that can be taken at once? */
+static inline bool offer_is_due(const struct offer_intake *intake, const struct commit_log *log)
+{
+    return intake->frame != NULL && !commit_log_is_busy(log);
+}
 void offer_turn(struct node *node, uint64_t now_ms);
 /* Are ranges coming in, or about to, so that fetching them here would be double work? */
 bool offer_is_fed(const struct node *node, uint64_t now_ms);

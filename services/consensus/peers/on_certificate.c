@@ -45,6 +45,15 @@ static void on_entry(struct node *node, uint32_t from, struct span body)
         act_input(node, &input);
 }
 
+/* A recovery far ahead may be signed by T0 keys of which this node has yet to learn. */
+static enum cert_verdict check_epoch_proof(const struct node *node, const struct epoch_proof *proof)
+{
+    enum cert_verdict verdict = epoch_proof_verify(core_set(node->core), proof);
+    bool is_far = epoch_proof_epoch(proof) > node->view.term.epoch + 1;
+
+    return verdict != CERT_OK && is_far ? CERT_WRONG_EPOCH : verdict;
+}
+
 static void on_epoch_proof(struct node *node, uint32_t from, struct span body)
 {
     struct epoch_proof *proof = mem_new(1, sizeof(*proof));
@@ -53,7 +62,7 @@ static void on_epoch_proof(struct node *node, uint32_t from, struct span body)
     if (verify_cert(node, from, epoch_proof_decode(body, proof), "epoch proof") &&
         proof->kind != EPOCH_PROOF_NONE && !recovery_is_other(node, proof) &&
         epoch_proof_epoch(proof) > node->view.term.epoch &&
-        verify_cert(node, from, epoch_proof_verify(core_set(node->core), proof), "epoch proof")) {
+        verify_cert(node, from, check_epoch_proof(node, proof), "epoch proof")) {
         epochs_hear(&node->epochs, proof);
         act_input(node, &input);
     }

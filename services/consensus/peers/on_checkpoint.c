@@ -11,6 +11,10 @@ void on_checkpoint(struct node *node, uint32_t from, const struct wire_checkpoin
         peer_refuse(node, from, LABEL_stranger, "checkpoint of another validator");
         return;
     }
-    if (verify_cert(node, from, checkpoint_verify(core_set(node->core), message), "checkpoint"))
+    peer_checked(node, from);
+    /* It names no epoch, so its sender may have another key by now: that is no evidence. */
+    if (checkpoint_verify(core_set(node->core), message) == CERT_OK)
         act_input(node, &input);
+    else
+        peer_refuse(node, from, LABEL_bad_signature, "checkpoint");
 }

@@ -49,6 +49,7 @@ void on_heartbeat(struct node *node, uint32_t from, const struct wire_heartbeat 
     if (from < node->members->n) {
         node->watch.peers[from].duty = message->duty;
         node->watch.peers[from].rules = message->rules;
+        peer_watch_probe(&node->watch, from, message->probe, clock_mono_ms());
     }
     if (message->epoch == core_set(node->core)->epoch && from < node->members->n)
         probe_received(node, from, message);

@@ -31,6 +31,7 @@ void on_rank_answer(struct node *node, uint32_t from, const struct wire_rank_ans
 
     (void)frame;
     input.rank_answer.nonce = message->nonce;
+    input.rank_answer.epoch = message->epoch;
     input.rank_answer.has_vote = take_vote(node, message->vote, &input.rank_answer.vote);
     input.rank_answer.has_commit_vote =
         take_commit_vote(node, message->commit_vote, &input.rank_answer.commit_vote);

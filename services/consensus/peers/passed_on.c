@@ -1,40 +1,17 @@
 #include "services/consensus/node.h"
 
-/* ---- kept aside ---- */
-
-static struct verify_job take_oldest(struct kept_aside *kept)
+static void count_refused(struct node *node, enum outcome code, uint32_t n)
 {
-    struct verify_job job = kept->jobs[kept->first];
-
-    kept->first = (kept->first + 1) % KEPT_ASIDE_MAX;
-    kept->n--;
-    kept->bytes -= job.body->size;
-    return job;
+    metric_add(node->env->metrics, METRIC_peer_refused_total, clients_refusal_label(code), n);
 }
 
-static void drop_oldest(struct kept_aside *kept)
+/* Takes the body over. Its sender is not blamed: an honest one may be a block ahead. */
+static void keep_aside(struct node *node, struct kept_bundle bundle)
 {
-    struct verify_job job = take_oldest(kept);
-
-    body_unref(&job.body);
-}
-
-static void keep_aside(struct kept_aside *kept, const struct verify_job *job)
-{
-    while (kept->n == KEPT_ASIDE_MAX ||
-           (kept->n > 0 && kept->bytes + job->body->size > KEPT_ASIDE_BYTES_MAX))
-        drop_oldest(kept);
-    struct verify_job *place = &kept->jobs[(kept->first + kept->n) % KEPT_ASIDE_MAX];
-    *place = *job;
-    place->body = body_ref(job->body);
-    kept->n++;
-    kept->bytes += job->body->size;
-}
-
-void kept_aside_release(struct kept_aside *kept)
-{
-    while (kept->n > 0)
-        drop_oldest(kept);
+    if (kept_aside_has(&node->kept_aside, &bundle.id))
+        body_unref(&bundle.body);
+    else
+        count_refused(node, OUTCOME_UNKNOWN_ACTOR, kept_aside_put(&node->kept_aside, &bundle));
 }
 
 /* ---- judged ---- */
@@ -52,7 +29,7 @@ static void admit(struct node *node, const struct verify_job *job)
 
     /* What a block lists is for that block's voters to judge, whatever we think of it now. */
     if (!mempool_is_wanted(node->mempool, &job->id))
-        refusal = authority_admit(execution_authority(node->execution), &job->bundle,
+        refusal = authority_admit(execution_authority_now(node->execution), &job->bundle,
                                   node->view.committed.height + 1);
     if (refusal.code == OUTCOME_APPLIED) {
         uint32_t peer = sender_of(node, job);
@@ -60,10 +37,9 @@ static void admit(struct node *node, const struct verify_job *job)
         if (peer < VALIDATORS_MAX)
             mempool_note_holder(node->mempool, &job->id, peer);
     } else if (refusal.code == OUTCOME_UNKNOWN_ACTOR) {
-        keep_aside(&node->kept_aside, job);
+        keep_aside(node, (struct kept_bundle){job->id, body_ref(job->body), job->origin});
     } else {
-        metric_add(node->env->metrics, METRIC_peer_refused_total,
-                   clients_refusal_label(refusal.code), 1);
+        count_refused(node, refusal.code, 1);
     }
 }
 
@@ -71,7 +47,9 @@ void passed_on_verified(struct node *node, const struct verify_job *job)
 {
     uint32_t peer = sender_of(node, job);
 
-    if (job->verdict == BUNDLE_OK)
+    if (job->verdict == BUNDLE_OK && mempool_seen(node->mempool, &job->id) == MEMPOOL_COMMITTED)
+        commit_take(node, &job->id, body_span(job->body));
+    else if (job->verdict == BUNDLE_OK)
         admit(node, job);
     if (job->verdict == BUNDLE_OK || peer == VALIDATORS_MAX)
         return;
@@ -83,28 +61,54 @@ void passed_on_verified(struct node *node, const struct verify_job *job)
                 bundle_verdict_text(job->verdict));
 }
 
-void passed_on_turn(struct node *node)
-{
-    struct kept_aside *kept = &node->kept_aside;
-
-    if (kept->height == node->view.executed_height)
-        return;
-    kept->height = node->view.executed_height;
-    for (uint32_t n = kept->n; n > 0; n--) {
-        struct verify_job job = take_oldest(kept);
-        admit(node, &job);
-        body_unref(&job.body);
-    }
-}
-
 /* ---- arrived ---- */
 
-/* The same bytes are being checked already: another validator was quicker. */
-static bool is_under_way(const struct node *node, const struct hash *id, struct span bytes)
+/* It is here, or the same bytes are being checked already: another validator was quicker. */
+static bool is_known(struct node *node, const struct hash *id, struct span bytes)
 {
-    const struct body *body = verify_pool_body(node->verify_pool, id);
+    enum mempool_verdict seen = mempool_seen(node->mempool, id);
 
+    if (seen == MEMPOOL_COMMITTED)
+        commit_take(node, id, bytes);
+    if (seen != MEMPOOL_ADDED)
+        return true;
+    const struct body *body = verify_pool_body(node->verify_pool, id);
     return body != NULL && span_eq(body_span(body), bytes);
+}
+
+/* Takes the body over. */
+static void check(struct node *node, struct kept_bundle bundle)
+{
+    struct verify_job job = {
+        .id = bundle.id,
+        .body = bundle.body,
+        .origin = bundle.origin,
+        .from = VERIFY_VALIDATOR,
+    };
+
+    if (verify_pool_submit(node->verify_pool, &job) == APM_OK)
+        return;
+    body_unref(&job.body);
+    metric_add(node->env->metrics, METRIC_busy_total, LABEL_rate, 1);
+}
+
+/* Rights first: a bundle whose signer or nonce is of no use is not checked, unless a block
+ * lists it.
+ * Takes the body over. */
+static void sort(struct node *node, struct kept_bundle bundle, const struct wire_bundle_body *body)
+{
+    enum outcome code =
+        mempool_is_wanted(node->mempool, &bundle.id) ? OUTCOME_APPLIED : clients_judge(node, body);
+
+    if (code == OUTCOME_UNKNOWN_ACTOR) {
+        keep_aside(node, bundle);
+    } else if (code == OUTCOME_APPLIED || code == OUTCOME_EXPIRED) {
+        check(node, bundle); /* an expiry that is too far ahead may be right a moment later */
+    } else {
+        if (code != OUTCOME_REPLAYED) /* usual: the block was quicker than the bundle */
+            count_refused(node, code, 1);
+        body_unref(&bundle.body);
+    }
 }
 
 void passed_on_arrived(struct node *node, uint32_t peer, struct span bytes)
@@ -117,21 +121,41 @@ void passed_on_arrived(struct node *node, uint32_t peer, struct span bytes)
         return;
     }
     mempool_note_holder(node->mempool, &bundle.id, peer);
-    if (mempool_seen(node->mempool, &bundle.id) != MEMPOOL_ADDED ||
-        is_under_way(node, &bundle.id, bytes))
+    if (!is_known(node, &bundle.id, bytes))
+        sort(node, (struct kept_bundle){bundle.id, body_new(bytes), node->members->cards[peer].key},
+             &bundle.body);
+}
+
+/* ---- kept aside ---- */
+
+/* Does a block wait for one of them? Its sender would not send it again for some seconds. */
+static bool is_any_wanted(const struct node *node)
+{
+    const struct kept_aside *kept = &node->kept_aside;
+
+    if (kept->n == 0 || mempool_size(node->mempool).wanted == 0)
+        return false;
+    for (uint32_t i = 0; i < kept->n; i++)
+        if (mempool_is_wanted(node->mempool, &kept->ring[(kept->first + i) % KEPT_ASIDE_MAX].id))
+            return true;
+    return false;
+}
+
+void passed_on_turn(struct node *node)
+{
+    struct kept_aside *kept = &node->kept_aside;
+
+    if (kept->height == node->view.executed_height && !is_any_wanted(node))
         return;
-    /* A repeat waits for nothing, unless a block lists it. */
-    if (clients_judge(node, &bundle.body) == OUTCOME_REPLAYED &&
-        !mempool_is_wanted(node->mempool, &bundle.id))
-        return;
-    struct verify_job job = {
-        .id = bundle.id,
-        .body = body_new(bytes),
-        .origin = node->members->cards[peer].key,
-        .from = VERIFY_VALIDATOR,
-    };
-    if (verify_pool_submit(node->verify_pool, &job) == APM_OK)
-        return;
-    body_unref(&job.body);
-    metric_add(node->env->metrics, METRIC_busy_total, LABEL_rate, 1);
+    kept->height = node->view.executed_height;
+    for (uint32_t n = kept->n; n > 0; n--) {
+        struct kept_bundle bundle = kept_aside_take(kept);
+        struct span bytes = body_span(bundle.body);
+        struct bundle_view view;
+        if (!is_known(node, &bundle.id, bytes) &&
+            bundle_skim(bytes, &node->genesis->chain, &view) == BUNDLE_OK)
+            sort(node, bundle, &view.body);
+        else
+            body_unref(&bundle.body);
+    }
 }

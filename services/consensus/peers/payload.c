@@ -102,6 +102,15 @@ static void report(struct node *node, struct pooled_block *block, bool is_valid)
     act_input(node, &input);
 }
 
+/* The core votes as soon as it hears that the bodies are here, so DURABILITY 9 holds that back. */
+static void report_whole(struct node *node, struct pooled_block *block, uint64_t now_ms)
+{
+    if (commit_log_allows_vote(&node->log, block->header.height))
+        report(node, block, is_legal(node, block));
+    else
+        block->ask_ms = now_ms + ASK_AGAIN_MS;
+}
+
 void payload_wanted(struct node *node, const struct hash *id)
 {
     struct pooled_block *block = block_pool_find(&node->pool, id);
@@ -115,7 +124,7 @@ void payload_wanted(struct node *node, const struct hash *id)
     MUST(mempool_mark(node->mempool, &block->id, (const struct hash *)block->ids.data,
                       block->n_bundles));
     if (mempool_n_missing(node->mempool, &block->id) == 0)
-        report(node, block, is_legal(node, block));
+        report_whole(node, block, block->wanted_ms);
 }
 
 /* ---- fetching what is missing ---- */
@@ -176,7 +185,7 @@ void payload_turn(struct node *node, uint64_t now_ms)
         if (!block->is_used || !block->is_payload_wanted)
             continue;
         if (mempool_n_missing(node->mempool, &block->id) == 0)
-            report(node, block, is_legal(node, block));
+            report_whole(node, block, now_ms);
         else if (now_ms < block->ask_ms)
             continue;
         else if (are_bodies_coming(node, block, now_ms))

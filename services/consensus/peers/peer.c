@@ -24,6 +24,26 @@ bool peer_is_of_epoch(struct node *node, uint32_t from, uint64_t epoch)
     return false;
 }
 
+void peer_checked(struct node *node, uint32_t from)
+{
+    if (from < VALIDATORS_MAX)
+        check_budget_charge(&node->checks, from, clock_mono_ms());
+}
+
+/* Is its signature, or that of a certificate in it, worth a look? Who repeats itself or makes
+ * things up has had its share at some time. */
+static bool may_be_checked(struct node *node, uint32_t from, enum wire_id id)
+{
+    bool is_signed = id == WIRE_proposal || id == WIRE_vote || id == WIRE_commit_vote ||
+                     id == WIRE_timeout || id == WIRE_certificate || id == WIRE_checkpoint ||
+                     id == WIRE_position_answer;
+
+    if (!is_signed || check_budget_allows(&node->checks, from, clock_mono_ms()))
+        return true;
+    metric_add(node->env->metrics, METRIC_peer_refused_total, LABEL_rate, 1);
+    return false;
+}
+
 /* 0: the message does not say, or its handler looks. */
 static uint64_t epoch_of(const struct wire_message *message)
 {
@@ -41,9 +61,9 @@ static bool is_backlogged(const struct node *node)
     return commit_log_is_busy(&node->log);
 }
 
-static bool is_taken(const struct node *node, enum wire_id id)
+static bool is_taken(const struct node *node, uint32_t from, enum wire_id id)
 {
-    if (node->phase == NODE_LOADING)
+    if (node->phase == NODE_LOADING || ignored_drops(&node->ignored, from, id))
         return false;
     return !is_backlogged(node) || id == WIRE_range || id == WIRE_range_request ||
            id == WIRE_block_request || id == WIRE_bundle_request || id == WIRE_rank_query ||
@@ -84,7 +104,8 @@ static void take(struct node *node, const struct bus_message *frame)
 
     if (verdict != WIRE_OK)
         peer_refuse(node, frame->from, LABEL_malformed, wire_verdict_text(verdict));
-    else if (is_taken(node, message.id) && !handle(node, frame, &message))
+    else if (is_taken(node, frame->from, message.id) &&
+             may_be_checked(node, frame->from, message.id) && !handle(node, frame, &message))
         peer_refuse(node, frame->from, LABEL_malformed, wire_name(message.id));
 }
 

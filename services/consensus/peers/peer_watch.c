@@ -53,6 +53,49 @@ void peer_watch_measure(struct peer_watch *watch, uint32_t peer, const struct an
     them->own_base_ms = (int64_t)times->wall_ms - (int64_t)times->now_ms;
 }
 
+/* What comes at once may have waited in two connections of one machine. */
+#define BACK_APART_MS 500u
+#define BACK_PERIOD_MS 10000u
+#define BACK_MAX 6u
+
+void peer_watch_probe(struct peer_watch *watch, uint32_t peer, uint64_t number, uint64_t now_ms)
+{
+    struct watched_peer *them = &watch->peers[peer];
+    bool is_back = number < them->said_probe && now_ms >= them->back_ms + BACK_APART_MS;
+
+    them->said_probe = number;
+    if (!is_back)
+        return;
+    if (now_ms >= them->first_back_ms + BACK_PERIOD_MS &&
+        !peer_watch_is_double(watch, peer, now_ms))
+        them->n_back = 0;
+    if (them->n_back == 0)
+        them->first_back_ms = now_ms;
+    them->n_back++;
+    them->back_ms = now_ms;
+}
+
+bool peer_watch_is_double(const struct peer_watch *watch, uint32_t peer, uint64_t now_ms)
+{
+    const struct watched_peer *them = &watch->peers[peer];
+
+    return them->n_back >= BACK_MAX && now_ms < them->back_ms + BACK_PERIOD_MS;
+}
+
+uint64_t peer_watch_nearest_ms(const struct peer_watch *watch, uint32_t n_validators)
+{
+    uint64_t nearest_ms = PEER_NEAREST_MAX_MS;
+    bool is_known = false;
+
+    for (uint32_t i = 0; i < n_validators; i++) {
+        const struct watched_peer *peer = &watch->peers[i];
+        is_known |= peer->is_measured;
+        if (peer->is_measured && peer->rtt_ms < nearest_ms)
+            nearest_ms = peer->rtt_ms;
+    }
+    return is_known ? nearest_ms : 0;
+}
+
 static void insert(int64_t *sorted, uint32_t n, int64_t value)
 {
     while (n > 0 && sorted[n - 1] > value) {

@@ -2,8 +2,9 @@
  * peer_watch - which validators came back recently, which of them work, how far away each one is,
  * and what its clock says.
  *
- * Pure. For operators only, who look for the node that was away when something goes wrong;
- * the protocol does not use it. Times are monotonic milliseconds. If this node itself stood
+ * Pure. For operators, who look for the node that was away when something goes wrong. The protocol
+ * does not use it, but over a long line a node is more patient before it asks for bodies or sends
+ * them again. Times are monotonic milliseconds. If this node itself stood
  * still (a stopped process, a slow disk), that is not counted as silence of the others.
  */
 #ifndef APM2_PEER_WATCH_H
@@ -31,6 +32,11 @@ struct watched_peer {
     uint64_t worked_ms; /* when it came; 0: never */
     uint64_t voted_ms;  /* its last vote */
     uint64_t n_unvoted; /* blocks committed since then, while it seemed to work */
+
+    uint64_t said_probe; /* in its last heartbeat */
+    uint64_t back_ms;    /* when it last said a lower number than before */
+    uint64_t first_back_ms;
+    uint32_t n_back; /* since then */
 };
 
 struct peer_watch {
@@ -55,6 +61,16 @@ struct answer_times {
     uint64_t sent_ms, wall_ms; /* Unix time: theirs when sending, ours now */
 };
 void peer_watch_measure(struct peer_watch *watch, uint32_t peer, const struct answer_times *times);
+
+/* A probe's number never falls but at a start. Two machines with one key say theirs in turns: then
+ * it falls again and again, faster than any node can start. */
+void peer_watch_probe(struct peer_watch *watch, uint32_t peer, uint64_t number, uint64_t now_ms);
+bool peer_watch_is_double(const struct peer_watch *watch, uint32_t peer, uint64_t now_ms);
+
+/* The shortest round trip to another validator, so that a liar cannot lengthen it. At most
+ * PEER_NEAREST_MAX_MS; 0: none is known. */
+#define PEER_NEAREST_MAX_MS 200u
+uint64_t peer_watch_nearest_ms(const struct peer_watch *watch, uint32_t n_validators);
 
 /* Unix time between those of two honest validators, as far as their clocks are known. `now` is what
  * this node's clocks say. If its own was set a moment ago, the others' still count as measured. */

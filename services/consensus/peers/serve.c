@@ -4,16 +4,43 @@
 #include <stdlib.h>
 
 #include "common/platform/db/range_answer.h"
+#include "common/platform/os/clock.h"
 #include "common/platform/os/mem.h"
 
 /* Reads of the store on one validator's behalf at a time. */
 #define SERVING_MAX 2u
+/* A node is idle when no bundle waits and nothing was committed for this long. */
+#define IDLE_MS 1000u
 
 /* Only as fast as the peer takes the answers: while its queue is full, nothing is read for it. */
 static bool may_serve(const struct node *node, uint32_t to)
 {
     return node->n_serving[to] < SERVING_MAX &&
            bus_bulk_room(node->bus, to) >= BUS_BULK_BYTES_MAX / 2;
+}
+
+static void charge(struct node *node, uint32_t to, struct serve_cost cost)
+{
+    uint64_t now_ms = clock_mono_ms();
+
+    cost.is_idle =
+        mempool_size(node->mempool).bundles == 0 && now_ms >= node->committed_ms + IDLE_MS;
+    serve_budget_charge(&node->served, to, &cost, now_ms);
+}
+
+/* All that was read counts, whether it is sent or not. */
+static void charge_row(struct node *node, uint32_t to, const struct store_committed *row)
+{
+    size_t bytes = row->block.proposal.size + row->block.bundles.raw.size + row->proof.size +
+                   row->outcomes.size;
+
+    charge(node, to, (struct serve_cost){.n_blocks = 1, .bytes = bytes});
+}
+
+static void end_read(struct node *node, uint32_t to)
+{
+    charge(node, to, (struct serve_cost){.n_reads = 1});
+    node->n_serving[to]--;
 }
 
 struct serving {
@@ -27,6 +54,7 @@ static void add_row(void *context, const struct store_committed *row)
     struct serving *serving = context;
     const struct wire_sync_block block = {row->block.proposal, row->block.bundles};
 
+    charge_row(serving->node, serving->to, row);
     range_answer_add(&serving->answer, &block, row->proof);
 }
 
@@ -39,14 +67,14 @@ static void send_range(void *context, enum apm_err err)
     if (err == APM_OK || err == APM_ERR_NOT_FOUND)
         (void)bus_send_bulk(node->bus, UINT64_C(1) << serving->to,
                             act_encode(node, WIRE_range, &range));
-    node->n_serving[serving->to]--;
+    end_read(node, serving->to);
     range_answer_release(&serving->answer);
     free(serving);
 }
 
 void sync_serve(struct node *node, uint32_t to, const struct wire_range_request *request)
 {
-    if (!may_serve(node, to))
+    if (!may_serve(node, to) || !serve_budget_allows_range(&node->served, to, clock_mono_ms()))
         return; /* the asker turns to another */
     struct serving *serving = mem_new(1, sizeof(*serving));
     struct store_reader reader = {.context = serving, .row = add_row, .done = send_range};
@@ -77,6 +105,7 @@ static void send_row(void *context, const struct store_committed *row)
 {
     struct one_block *one = context;
 
+    charge_row(one->node, one->to, row);
     (void)bus_send(one->node->bus, one->to, row->block.proposal);
 }
 
@@ -85,16 +114,21 @@ static void send_done(void *context, enum apm_err err)
     struct one_block *one = context;
 
     (void)err;
-    one->node->n_serving[one->to]--;
+    end_read(one->node, one->to);
     free(one);
 }
 
 void sync_serve_block(struct node *node, uint32_t to, const struct hash *id)
 {
+    if (!serve_budget_allows_block(&node->served, to, clock_mono_ms()))
+        return;
     const struct pooled_block *block = block_pool_find(&node->pool, id);
+    struct span proposal = block != NULL ? span_of(block->proposal, block->proposal_size)
+                                         : store_new_proposal(node->store, id);
 
-    if (block != NULL) {
-        (void)bus_send(node->bus, to, span_of(block->proposal, block->proposal_size));
+    if (proposal.size > 0) {
+        charge(node, to, (struct serve_cost){.n_blocks = 1, .bytes = proposal.size});
+        (void)bus_send(node->bus, to, proposal);
         return;
     }
     if (!may_serve(node, to))

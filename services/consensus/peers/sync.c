@@ -8,8 +8,6 @@
 #include "common/platform/os/log.h"
 #include "common/platform/os/mem.h"
 
-/* A step commits all of a range: its actions must fit (ACTIONS_MAX). */
-#define RANGE_ASKED 128u
 #define ASK_TIMEOUT_MS 1000u
 
 static bool is_behind(struct node *node)
@@ -47,12 +45,12 @@ static uint32_t choose_peer(const struct node *node)
     return best;
 }
 
-static void ask(struct node *node, uint64_t now_ms)
+static void ask(struct node *node, uint64_t from_height, uint64_t now_ms)
 {
     struct syncer *sync = &node->sync;
     struct wire_range_request request = {
         .request = ++sync->request,
-        .from_height = wanted_height(node),
+        .from_height = from_height,
         .max_blocks = RANGE_ASKED,
     };
 
@@ -111,7 +109,7 @@ void sync_turn(struct node *node, uint64_t now_ms)
         return;
     }
     if (!offer_is_fed(node, now_ms))
-        ask(node, now_ms);
+        ask(node, wanted_height(node), now_ms);
 }
 
 uint64_t sync_deadline(const struct node *node)
@@ -156,7 +154,7 @@ static bool stage(struct node *node, struct span bytes, struct staged_block *ret
         return false;
     /* The certificate covers the header alone, and what is stored is audited whole. */
     if (proposal.header.height > node->view.committed.height &&
-        !verify_author(node, &message, &proposal))
+        !verify_author_later(node, &message, &proposal))
         return false;
     *ret_staged = (struct staged_block){
         .id = proposal.id,
@@ -244,22 +242,33 @@ bool sync_take(struct node *node, uint32_t from, const struct wire_range *range)
     while (is_good && blobs_next(&range->blocks, &cursor, &bytes)) {
         struct staged_block staged;
         is_good = node->n_staged < RANGE_ASKED && stage(node, bytes, &staged);
-        if (!is_good) {
-            peer_refuse(node, from, LABEL_malformed, "block of a range");
-        } else if (staged.header.height <= node->view.committed.height) {
+        if (is_good && staged.header.height <= node->view.committed.height) {
             fill_known(node, &staged);
-        } else {
+        } else if (is_good) {
             node->staged[node->n_staged++] = staged;
             offer.headers[offer.n] = staged.header;
             offer.ids[offer.n++] = staged.id;
         }
     }
+    is_good = author_checks_finish(node->author_checks) && is_good;
+    if (!is_good)
+        peer_refuse(node, from, LABEL_malformed, "block of a range");
     if (is_good && offer.n > 0)
         is_good = offer_staged(node, from, &offer, range->proof);
     node->n_staged = 0;
     free(offer.headers);
     free(offer.ids);
     return is_good;
+}
+
+/* The peer reads the next range while this one is checked. */
+static void ask_ahead(struct node *node, const struct wire_range *range)
+{
+    uint64_t next = sync_next_height(range);
+    uint64_t now_ms = clock_mono_ms();
+
+    if (next != 0 && !commit_log_is_busy(&node->log) && !offer_is_fed(node, now_ms))
+        ask(node, next, now_ms);
 }
 
 void sync_on_range(struct node *node, uint32_t from, const struct wire_range *range)
@@ -272,6 +281,7 @@ void sync_on_range(struct node *node, uint32_t from, const struct wire_range *ra
         return;
     sync->is_waiting = false;
     sync->request_answered = true;
+    ask_ahead(node, range);
     if (!sync_take(node, from, range)) {
         fail(node);
         return;

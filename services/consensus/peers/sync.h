@@ -2,8 +2,9 @@
  * sync - fetches committed ranges from peers (sync.c) while there are no offers (offer.h),
  * and serves ranges to others (serve.c).
  *
- * One request at a time, to one peer; another peer after a failure. The blocks of a range are
- * staged while the core judges it, and borrow from the message.
+ * One request at a time, to one peer, which reads the next range while this one is checked;
+ * another peer after a failure. The blocks of a range are staged while the core judges it, and
+ * borrow from the message.
  */
 #ifndef APM2_SYNC_H
 #define APM2_SYNC_H
@@ -11,6 +12,9 @@
 #include "common/pure/wire/wire.h"
 
 struct node;
+
+/* A step commits all of a range: its actions must fit (ACTIONS_MAX). */
+#define RANGE_ASKED 128u
 
 struct staged_block {
     struct hash id;
@@ -33,6 +37,15 @@ struct syncer {
     uint64_t started_ms;
     uint64_t started_height;
 };
+
+/* Where to go on before this range is checked. 0: check it first, because the peer has no more, or
+ * an epoch may end here. */
+static inline uint64_t sync_next_height(const struct wire_range *range)
+{
+    uint64_t next = range->from_height + range->blocks.n;
+
+    return range->blocks.n == RANGE_ASKED && next <= range->tip_height ? next : 0;
+}
 
 void sync_begin(struct node *node, uint32_t peer, uint64_t signers);
 void sync_turn(struct node *node, uint64_t now_ms);

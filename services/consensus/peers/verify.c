@@ -24,6 +24,7 @@ static enum metric_label label_of(enum cert_verdict verdict)
 
 bool verify_cert(struct node *node, uint32_t from, enum cert_verdict verdict, const char *what)
 {
+    peer_checked(node, from);
     if (verdict == CERT_OK)
         return true;
     if (verdict == CERT_BAD_SIGNATURE)
@@ -76,16 +77,39 @@ bool verify_proposal_form(const struct node *node, const struct wire_proposal *m
            hash_eq(&root, &ret_proposal->header.payload_root);
 }
 
-bool verify_author(const struct node *node, const struct wire_proposal *message,
-                   const struct proposal *proposal)
+/* False: it is no validator of this epoch. */
+static bool author_check_of(const struct node *node, const struct wire_proposal *message,
+                            const struct proposal *proposal, struct author_check *ret_check)
 {
     const struct validator_set *set = core_set(node->core);
-    uint8_t statement[STATEMENT_BYTES_MAX];
-    size_t size = statement_proposal(&set->chain, &proposal->id, statement);
 
-    return proposal->header.rank.epoch == set->epoch && proposal->header.author < set->n &&
-           set->check(&set->keys[proposal->header.author], span_of(statement, size),
-                      &message->signature);
+    if (proposal->header.rank.epoch != set->epoch || proposal->header.author >= set->n)
+        return false;
+    ret_check->check = set->check;
+    ret_check->key = set->keys[proposal->header.author];
+    ret_check->signature = message->signature;
+    ret_check->size = statement_proposal(&set->chain, &proposal->id, ret_check->statement);
+    return true;
+}
+
+static bool verify_author(const struct node *node, const struct wire_proposal *message,
+                          const struct proposal *proposal)
+{
+    struct author_check check;
+
+    return author_check_of(node, message, proposal, &check) &&
+           check.check(&check.key, span_of(check.statement, check.size), &check.signature);
+}
+
+bool verify_author_later(const struct node *node, const struct wire_proposal *message,
+                         const struct proposal *proposal)
+{
+    struct author_check check;
+    bool is_author = author_check_of(node, message, proposal, &check);
+
+    if (is_author)
+        author_checks_add(node->author_checks, &check);
+    return is_author;
 }
 
 /* Checks a certificate that a proposal cites. The author signed the proposal and is responsible
@@ -115,6 +139,7 @@ bool verify_proposal(struct node *node, uint32_t from, const struct wire_proposa
         peer_refuse(node, from, LABEL_malformed, "proposal by other rules");
         return false;
     }
+    peer_checked(node, from);
     if (!verify_author(node, message, ret_proposal)) {
         misbehaviour_bad_signature(node, from);
         peer_refuse(node, from, LABEL_bad_signature, "proposal");

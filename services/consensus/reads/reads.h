@@ -34,6 +34,8 @@ struct reads {
     struct read_line from_store; /* these also wait for the rows of what was executed */
     uint64_t final_height;       /* was known to be final at `final_ms` */
     uint64_t final_ms;
+    uint32_t n_lookups;     /* the store is looking for these */
+    uint64_t rest_until_ms; /* until then others have their turn */
 };
 
 void reads_start(struct node *node);
@@ -55,6 +57,10 @@ uint64_t reads_now_ms(const struct node *node);
 /* The node's operators read everything, and every actor every namespace, unless genesis keeps a
  * namespace to those that hold a capability in it. */
 bool reads_may(const struct node *node, const struct asker *asker, struct span space);
+
+/* An answer was made since then. While somebody writes, all answers together take a quarter of this
+ * node's time: else whoever may read could make everybody wait who writes. */
+void reads_worked(struct node *node, uint64_t since_ms);
 
 void reads_turn(struct node *node, uint64_t now_ms);
 uint64_t reads_deadline(const struct node *node);

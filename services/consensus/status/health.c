@@ -99,6 +99,8 @@ static void describe_validator(const struct node *node, uint32_t i, uint64_t now
         .n_unvoted = peer->n_unvoted,
         .duty = is_self ? node_duty(node) : (enum duty)peer->duty,
         .hears = peer->hears,
+        .is_ignored = (node->ignored.now >> i & 1) != 0,
+        .is_double = !is_self && peer_watch_is_double(&node->watch, i, now_ms),
         .is_clock_known = peer->is_clock_known,
         .clock_ahead_ms = peer->clock_offset_ms,
     };
@@ -123,25 +125,63 @@ const char *node_last_replaced(const struct node *node, char *text, size_t capac
         [REASON_STALL] = "events waited too long",
         [REASON_AMPLIFIED] = "others had given it up",
         [REASON_OPERATOR] = "an operator asked for it",
+        [REASON_LEADER_LEFT] = "it gave up itself",
         [REASON_BODY_LOST] = "it did not hand out what it had proposed",
+        [REASON_BAD_TIME] = "its last block had become too old",
     };
     const char *reason = why[node->replaced.reason];
 
-    if (node->replaced.at_ms == 0)
+    const char *leader = node_name_of(node, node->replaced.leader);
+    if (node->replaced.at_ms == 0 || leader[0] == 0) /* or it is no validator any more */
         return NULL;
-    (void)snprintf(text, capacity, "%s%s%s", node_name_of(node, node->replaced.leader),
-                   reason == NULL ? "" : ", because ", reason == NULL ? "" : reason);
+    (void)snprintf(text, capacity, "%s%s%s", leader, reason == NULL ? "" : ", because ",
+                   reason == NULL ? "" : reason);
     return text;
 }
 
+/* In the newest epoch that is proven here: it may be long after the one in force. */
+static bool is_other_key_registered(const struct node *node)
+{
+    const struct members *list = &node->epochs.newest->list;
+    const struct member self = member_of_card(&node->epochs.self);
+
+    for (uint32_t i = 0; i < list->n; i++)
+        if (hash_eq(&list->list[i].card, &self.card))
+            return !key_eq(&list->list[i].key, &self.key);
+    return false;
+}
+
+static bool is_let_in(const struct node *node)
+{
+    uint64_t now_ms = clock_mono_ms();
+
+    for (uint32_t i = 0; i < node->members->n; i++)
+        if (i != node->self && node_is_heard(node, i, now_ms))
+            return true;
+    return false;
+}
+
+/* Who comes back with its old name and a new key finds its old key in genesis, until it has caught
+ * up. The others let it in, which they do with nobody who has a wrong key. */
 enum seat node_seat(const struct node *node)
 {
-    if (node->self < node->members->n)
+    bool is_removed = epochs_removed_height(node) != 0;
+
+    if (node->self < node->members->n && !is_removed)
         return SEAT_VALIDATOR;
-    for (uint32_t i = 0; i < node->members->n; i++)
-        if (strcmp(node->members->cards[i].id, node->epochs.self.id) == 0)
-            return SEAT_OTHER_KEY;
-    return joining_is_candidate(node) ? SEAT_CANDIDATE : SEAT_NONE;
+    if (is_other_key_registered(node) && (is_removed || !is_let_in(node)))
+        return SEAT_OTHER_KEY;
+    if (joining_is_candidate(node))
+        return SEAT_CANDIDATE;
+    return is_removed ? SEAT_REMOVED : SEAT_NONE;
+}
+
+/* A later card with this node's key was signed on another machine, or before a restore. */
+static const char *find_elsewhere(const struct node *node)
+{
+    const struct card *held = &node->members->cards[node->self], *self = &node->epochs.self;
+
+    return card_is_later(held, self) && !card_is_at(held, self) ? held->address : NULL;
 }
 
 /* ---- the last minutes ---- */
@@ -209,17 +249,23 @@ void node_judge(const struct node *node, struct verdict *ret_verdict)
         .n = node->members->n,
         .self = node->self,
         .seat = node_seat(node),
+        .removed_height = epochs_removed_height(node),
+        .elsewhere = find_elsewhere(node),
         .silence_ms = node_silence_ms(node),
         .idle_ms = node_idle_ms(node),
         .observing = node->view.is_observing ? node_why_observing(node) : NULL,
         .database = store_is_up(node->store) ? NULL : store_detail(node->store),
+        .lacks_journal = !store_has_journal(node->store),
         .full_disk = find_full_disk(node, full_disk, sizeof(full_disk)) ? full_disk : NULL,
         .other_recovery = recovery_is_disputed(&node->epochs) ? node->epochs.other_recovery : 0,
+        .has_rival = recovery_has_rival(node),
+        .is_on_dead_branch = epochs_is_on_dead_branch(node),
         .last_replaced = node_last_replaced(node, replaced, sizeof(replaced)),
         .height = node->view.executed_height,
         .tip_height = node_tip_height(node),
         .n_waiting = size.bundles,
         .waiting_ms = size.oldest_ms == 0 ? 0 : age(size.oldest_ms, now_ms),
+        .lacking_ms = node->lacking_ms == 0 ? 0 : age(node->lacking_ms, now_ms),
         .committed_ms = age(node->committed_ms, now_ms),
         .stall_ms = node->core_config.stall_timeout_ms,
         .chain_ahead_ms = chain_ahead_ms(node),

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 
 #include "common/platform/json/event_json.h"
+#include "common/platform/os/clock.h"
 #include "common/platform/os/mem.h"
 #include "common/pure/event/outcome.h"
 #include "common/pure/ledger/records.h"
@@ -37,6 +38,12 @@ static void answer(struct lookup *lookup, enum apm_err err, json_t *body)
     reads_answer(lookup->node, &lookup->asker, err, buf_span(&text));
     buf_release(&text);
     lookup->is_answered = true;
+}
+
+static void release(struct lookup *lookup)
+{
+    lookup->node->reads.n_lookups--;
+    free(lookup);
 }
 
 static void refuse(struct lookup *lookup, enum apm_err err, const char *message)
@@ -188,6 +195,7 @@ static void on_row(void *context, const struct store_committed *row)
     struct lookup *lookup = context;
     const struct blobs *bundles = &row->block.bundles;
     struct looked_up at = {.row = row};
+    uint64_t since_ms = clock_mono_ms();
 
     if (bundles->n > BLOCK_BUNDLES_MAX || row->block.height != lookup->height)
         return;
@@ -198,6 +206,7 @@ static void on_row(void *context, const struct store_committed *row)
                       row->outcomes) == RECORDS_OK)
         answer_from(lookup, &at);
     free(views);
+    reads_worked(lookup->node, since_ms);
 }
 
 static void on_done(void *context, enum apm_err err)
@@ -206,7 +215,7 @@ static void on_done(void *context, enum apm_err err)
 
     if (!lookup->is_answered)
         refuse(lookup, err == APM_OK ? APM_ERR_CORRUPT : err, "its block cannot be read");
-    free(lookup);
+    release(lookup);
 }
 
 /* What it means for a client that waits: the bundle may still come, or never will. */
@@ -244,7 +253,7 @@ static void on_found(void *context, enum apm_err err, uint64_t height, uint64_t 
         refuse_absent(lookup);
     else
         refuse(lookup, err, "the database does not answer");
-    free(lookup);
+    release(lookup);
 }
 
 static enum apm_err find_record(struct lookup *lookup, struct span args,
@@ -265,6 +274,7 @@ void lookup_begin(struct node *node, const struct asker *asker, struct span args
     enum apm_err err;
 
     *lookup = (struct lookup){.node = node, .asker = *asker};
+    node->reads.n_lookups++;
     if (query_hash(args, "bundle", &lookup->bundle))
         err = store_find_bundle(lookup->node->store, &lookup->bundle, &finder);
     else
@@ -274,5 +284,5 @@ void lookup_begin(struct node *node, const struct asker *asker, struct span args
     refuse(lookup, err,
            err == APM_ERR_BAD_INPUT ? "bundle: must be 64 hex digits; or a namespace and a seq"
                                     : "the database does not answer");
-    free(lookup);
+    release(lookup);
 }

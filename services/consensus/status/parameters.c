@@ -11,14 +11,25 @@ enum { GENESIS_PARAMETERS(GENESIS_BOUNDS) };
 CHANGEABLE_PARAMETERS(SAME_BOUNDS)
 #undef SAME_BOUNDS
 
+/* How much of each limit is taken, by the limit's name. */
+static json_t *used_json(const struct authority *authority)
+{
+    struct authority_counts counts = authority_count(authority);
+
+    return json_pack("{s:I, s:I, s:I}", "leases_max", (json_int_t)counts.leases, "capabilities_max",
+                     (json_int_t)counts.capabilities, "actors_max",
+                     (json_int_t)counts.actor_places);
+}
+
 enum apm_err query_parameters(void *state, struct span args, struct buf *ret_body)
 {
     const struct node *node = state;
     const struct authority *authority = execution_authority(node->execution);
     const struct changeable_parameters *now = authority_parameters(authority);
-    json_t *values = json_object(), *changeable = json_array();
 
-    (void)args;
+    if (query_comes_too_early(node, args, ret_body))
+        return APM_ERR_NOT_CURRENT;
+    json_t *values = json_object(), *changeable = json_array();
 #define ADD(name, highest, fallback, lowest)                                                       \
     json_object_set_new(values, #name, json_integer((json_int_t)node->genesis->parameters.name));
     GENESIS_PARAMETERS(ADD)
@@ -29,7 +40,8 @@ enum apm_err query_parameters(void *state, struct span args, struct buf *ret_bod
     CHANGEABLE_PARAMETERS(REPLACE)
     RULES_PARAMETER(REPLACE)
 #undef REPLACE
-    return admin_body(json_pack("{s:o, s:o, s:I}", "parameters", values, "changeable", changeable,
-                                "changes", (json_int_t)authority_parameter_changes(authority)),
+    return admin_body(json_pack("{s:o, s:o, s:o, s:I}", "parameters", values, "used",
+                                used_json(authority), "changeable", changeable, "changes",
+                                (json_int_t)authority_parameter_changes(authority)),
                       ret_body);
 }

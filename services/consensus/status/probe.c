@@ -143,8 +143,10 @@ void probe_received(struct node *node, uint32_t from, const struct wire_heartbea
 {
     struct watched_peer *peer = &node->watch.peers[from];
 
-    if (heartbeat->probe <= peer->probe)
+    if (heartbeat->probe <= peer->probe ||
+        !check_budget_allows(&node->checks, from, clock_mono_ms()))
         return;
+    peer_checked(node, from);
     if (!is_genuine(node, from, heartbeat)) {
         peer_refuse(node, from, LABEL_bad_signature, "probe");
         return;

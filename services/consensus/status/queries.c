@@ -57,6 +57,15 @@ bool query_hash(struct span args, const char *name, struct hash *ret_hash)
     return copy_text(args, name, text, 64) && hex_decode(text, sizeof(ret_hash->b), ret_hash->b);
 }
 
+bool query_comes_too_early(const struct node *node, struct span args, struct buf *ret_body)
+{
+    if (node->phase != NODE_LOADING || !query_flag(args, "loaded"))
+        return false;
+    admin_error_body(ret_body, "this node is still loading its blocks",
+                     "try again shortly, or ask another node");
+    return true;
+}
+
 static void read_for(void *state, uint64_t ticket, enum read_subject subject, struct span args)
 {
     reads_ask(state, &(struct asker){.ticket = ticket}, subject, args);
@@ -95,6 +104,7 @@ const struct admin_query node_queries[] = {
     {"siblings", "takes what the metrics exporter says of this node's other services",
      query_siblings, NULL},
     {"votes", "who voted for each of the last blocks", query_votes, NULL},
+    {"trace", "when a block reached each stage here", query_trace, NULL},
     {"why", "what consensus is waiting for, and since when", query_why, NULL},
     {"transfer", "transfer leadership", query_transfer, NULL},
     {"account", "whether an actor is known, and a nonce it has not used", query_account, NULL},
@@ -104,10 +114,13 @@ const struct admin_query node_queries[] = {
      query_full_share, NULL},
     {"actors", "actors' keys and their state", NULL, read_actors},
     {"approve", "approves a change of the validators with this node's key", NULL, approve},
+    {"ignore", "takes no votes from a validator whose removal waits", query_ignore, NULL},
     {"invite", "makes or revokes an invitation to become a validator", query_invite, NULL},
     {"invited", "the cluster's genesis, for a node with an invitation", query_invited, NULL},
     {"join", "takes the card of a node with an invitation, and says how its request stands",
      query_join, NULL},
+    {"judge_card", "whether a validator with this card could still be added", query_judge_card,
+     NULL},
     {"epochs", "why each epoch may begin, and the newest validators' cards", query_epochs, NULL},
     {"learn", "takes newer epochs and cards from anybody, if they prove right", query_learn, NULL},
     {"recover", "goes on with the validators that T0 names, because the quorum is lost",

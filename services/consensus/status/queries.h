@@ -18,6 +18,10 @@ bool query_resource(struct span args, char ret_resource[EVENT_RESOURCE_MAX + 1])
 bool query_key(struct span args, const char *name, struct key *ret_key);
 bool query_hash(struct span args, const char *name, struct hash *ret_hash);
 
+/* Who derives a change from an answer asks with "loaded": while the node still executes its blocks,
+ * it knows an old state. True: the body says so, and NOT_CURRENT is the result. */
+bool query_comes_too_early(const struct node *node, struct span args, struct buf *ret_body);
+
 /* status.c */
 enum apm_err query_status(void *state, struct span args, struct buf *ret_body);
 enum apm_err query_validators(void *state, struct span args, struct buf *ret_body);
@@ -29,6 +33,9 @@ enum apm_err query_siblings(void *state, struct span args, struct buf *ret_body)
 
 /* votes.c */
 enum apm_err query_votes(void *state, struct span args, struct buf *ret_body);
+
+/* blocks.c */
+enum apm_err query_trace(void *state, struct span args, struct buf *ret_body);
 
 /* why.c */
 enum apm_err query_why(void *state, struct span args, struct buf *ret_body);
@@ -43,14 +50,18 @@ enum apm_err query_actors(void *state, struct span args, struct buf *ret_body);
 /* approve.c: the node's key signs that its operators want a change of the validators */
 void approve_begin(struct node *node, const struct asker *asker, struct span args);
 
-/* epochs/inviting.c. The last two are answered to anybody who knows an invitation's secret. */
+/* epochs/inviting.c. The next two are answered to anybody who knows an invitation's secret. */
 enum apm_err query_invite(void *state, struct span args, struct buf *ret_body);
 enum apm_err query_invited(void *state, struct span args, struct buf *ret_body);
 enum apm_err query_join(void *state, struct span args, struct buf *ret_body);
+enum apm_err query_judge_card(void *state, struct span args, struct buf *ret_body);
 
 /* epochs/visiting.c. Answered to anybody. */
 enum apm_err query_epochs(void *state, struct span args, struct buf *ret_body);
 enum apm_err query_learn(void *state, struct span args, struct buf *ret_body);
+
+/* peers/ignored.c */
+enum apm_err query_ignore(void *state, struct span args, struct buf *ret_body);
 
 /* parameters.c */
 enum apm_err query_parameters(void *state, struct span args, struct buf *ret_body);

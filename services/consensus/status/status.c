@@ -147,11 +147,15 @@ static void add_rules(const struct node *node, json_t *status)
 static void add_verbose(const struct node *node, const struct verdict *verdict, json_t *status)
 {
     struct mempool_size size = mempool_size(node->mempool);
+    /* Certified, and not committed: a quorum cannot go on without it, wherever it is. */
+    bool has_open_block = rank_cmp(node->view.high_qc, node->view.committed.rank) > 0 &&
+                          !hash_eq(&node->view.high_block, &node->view.committed.block);
 
     json_object_set_new(status, "high_qc", rank_json(node->view.high_qc));
     json_object_set_new(status, "high_qc_round", json_integer((json_int_t)node->view.high_qc.term));
     json_object_set_new(status, "locked_qc_round",
                         json_integer((json_int_t)node->view.high_qc.term));
+    json_object_set_new(status, "has_open_block", json_boolean(has_open_block));
     json_object_set_new(status, "committed_blocks",
                         json_integer((json_int_t)node->view.committed.height));
     json_object_set_new(status, "committed_rank", rank_json(node->view.committed.rank));
@@ -163,6 +167,7 @@ static void add_verbose(const struct node *node, const struct verdict *verdict, 
     json_object_set_new(status, "observing_because",
                         json_string(node->view.is_observing ? node_why_observing(node) : ""));
     json_object_set_new(status, "admitted", json_boolean(node->view.is_admitted));
+    json_object_set_new(status, "dead_branch", json_boolean(epochs_is_on_dead_branch(node)));
     json_object_set_new(status, "loading", json_boolean(node->phase == NODE_LOADING));
     json_object_set_new(status, "catching_up", json_boolean(node->sync.is_active));
     json_object_set_new(status, "mempool_bytes", json_integer((json_int_t)size.bytes));
@@ -182,10 +187,8 @@ static void add_verbose(const struct node *node, const struct verdict *verdict, 
 }
 
 static const char *const seats[] = {
-    [SEAT_VALIDATOR] = "validator",
-    [SEAT_CANDIDATE] = "candidate",
-    [SEAT_OTHER_KEY] = "replaced",
-    [SEAT_NONE] = "none",
+    [SEAT_VALIDATOR] = "validator", [SEAT_CANDIDATE] = "candidate", [SEAT_OTHER_KEY] = "replaced",
+    [SEAT_REMOVED] = "removed",     [SEAT_NONE] = "none",
 };
 
 enum apm_err query_status(void *state, struct span args, struct buf *ret_body)
@@ -256,6 +259,7 @@ static json_t *validator_json(const struct node *node, const struct verdict *ver
     json_object_set_new(json, "self", json_boolean(strcmp(card->id, node->epochs.self.id) == 0));
     json_object_set_new(json, "client_port", json_integer(card->client_port));
     json_object_set_new(json, "has_voted", json_boolean(is_self || peer->has_voted));
+    json_object_set_new(json, "newcomer", json_boolean(i + 1 == node->epochs.members.newcomer));
     return json;
 }
 
@@ -292,10 +296,11 @@ enum apm_err query_validators(void *state, struct span args, struct buf *ret_bod
 {
     const struct node *node = state;
     uint64_t now_ms = clock_mono_ms();
-    json_t *list = json_array();
     struct verdict verdict;
 
-    (void)args;
+    if (query_comes_too_early(node, args, ret_body))
+        return APM_ERR_NOT_CURRENT;
+    json_t *list = json_array();
     node_judge(node, &verdict);
     for (uint32_t i = 0; i < node->members->n; i++)
         json_array_append_new(list, validator_json(node, &verdict, i, now_ms));
@@ -313,9 +318,10 @@ enum apm_err query_namespaces(void *state, struct span args, struct buf *ret_bod
     const struct node *node = state;
     const struct ledger *ledger = execution_ledger(node->execution);
     const struct authority *authority = execution_authority(node->execution);
-    json_t *list = json_array();
 
-    (void)args;
+    if (query_comes_too_early(node, args, ret_body))
+        return APM_ERR_NOT_CURRENT;
+    json_t *list = json_array();
     for (uint32_t i = 0; i < ledger->n; i++) {
         const struct ledger_head *head = &ledger->heads[i];
         bool is_wall = authority_has_wall_clock(authority, log_text(head->space));

@@ -59,7 +59,9 @@ void votes_committed(struct node *node, const struct wire_header *header,
         block.voters = proof->is_child_qc ? proof->qc.signers : proof->cc.signers;
     vote_strip_commit(&node->strip, &block);
     count_missed(node, vote_strip_settled(&node->strip));
-    count_unvoted(node);
+    /* An old block was fetched, as after a repair: its votes were sent long ago. */
+    if (clock_wall_ms() < header->time_ms + node_silence_ms(node))
+        count_unvoted(node);
 }
 
 static json_t *row_json(const struct node *node, uint32_t validator)

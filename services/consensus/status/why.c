@@ -236,6 +236,11 @@ static void explain_wait(const struct node *node, const struct core_waiting *wai
     } else if (!store_is_up(node->store)) {
         say(cause, "database", "the database cannot be written, so this node signs nothing: %s",
             store_detail(node->store));
+    } else if (!commit_log_allows_vote(&node->log, height + 1)) {
+        say(cause, "database",
+            "block %" PRIu64 " is committed, and the database has recorded only up to %" PRIu64
+            ": this node votes again when it has more",
+            height, node->log.recorded_height);
     } else if (waiting->timed_out != 0) {
         wait_for_term(node, waiting, now_ms, cause);
     } else if (waiting->has_block) {
@@ -277,6 +282,19 @@ static json_t *block_json(const struct node *node, const struct core_waiting *wa
                      names_json(node, all_of(node) & ~waiting->commit_voted));
 }
 
+/* Of a flood, operators want to know whose it is. */
+static json_t *busiest_json(const struct node *node)
+{
+    struct mempool_share most = mempool_busiest(node->mempool);
+    char actor[65];
+
+    if (most.bundles == 0)
+        return json_null();
+    hex_encode(most.key.b, sizeof(most.key.b), actor);
+    return json_pack("{s:s,s:i,s:I}", "actor", actor, "bundles", (int)most.bundles, "bytes",
+                     (json_int_t)most.bytes);
+}
+
 /* waiting_for: start, quorum, admission, record, database, term, bundles, votes, commit_votes,
  * leader, execution or nothing. */
 enum apm_err query_why(void *state, struct span args, struct buf *ret_body)
@@ -294,14 +312,14 @@ enum apm_err query_why(void *state, struct span args, struct buf *ret_body)
     char replaced[REPLACED_BYTES];
     uint64_t replaced_ms = node->replaced.at_ms == 0 ? 0 : now_ms - node->replaced.at_ms;
     json_t *body = json_pack(
-        "{s:s?,s:I,s:s,s:s,s:s,s:s,s:I,s:I,s:I,s:s,s:i,s:i,s:o,s:o,s:o}", "last_replaced",
+        "{s:s?,s:I,s:s,s:s,s:s,s:s,s:I,s:I,s:I,s:s,s:i,s:o,s:i,s:o,s:o,s:o}", "last_replaced",
         node_last_replaced(node, replaced, sizeof(replaced)), "last_replaced_ago_ms",
         (json_int_t)replaced_ms, "node_id", node_name_of(node, node->self), "next", cause.next,
         "waiting_for", cause.waiting_for, "summary", cause.summary, "since_ms",
         (json_int_t)since_ms, "height", (json_int_t)node->view.committed.height, "term",
         (json_int_t)node->view.term.term, "leader_id", node_name_of(node, node->view.leader),
-        "pending", (int)mempool_size(node->mempool).bundles, "quorum_threshold",
-        (int)quorum_size(node->members->n), "silent",
+        "pending", (int)mempool_size(node->mempool).bundles, "busiest", busiest_json(node),
+        "quorum_threshold", (int)quorum_size(node->members->n), "silent",
         names_json(node, silent_set(node, now_ms, &silent_ms)), "timed_out",
         names_json(node, waiting.timed_out), "block", block_json(node, &waiting));
     return admin_body(body, ret_body);

@@ -16,6 +16,8 @@
  * one persist and one commit in flight (the node merges what comes meanwhile), of
  * STORE_WRITE_BYTES_MAX; STORE_READS_MAX reads.
  *
+ * With a journal a write is durable there first, and the database follows: see store_persist.c.
+ *
  * Durability: `persisted` and `committed` both mean flushed to disk. The committed rows could
  * be rebuilt, but abandoned blocks are deleted on their strength, so a server that crashes
  * must not take them back.
@@ -28,19 +30,21 @@
 #include "common/pure/base/err.h"
 #include "common/pure/wire/wire.h"
 
-#define STORE_FDS_MAX 3u
+#define STORE_FDS_MAX 4u
 #define STORE_READS_MAX 64u
 #define STORE_WRITE_BYTES_MAX (64u * MIB)
 
+struct journal;
 struct loop;
 struct store;
 
 struct store_config {
     const char *conninfo;
-    const char *node;    /* its name: application_name is apm2-consensus/<node> */
-    struct hash chain;   /* a database of another chain is refused (GENESIS) */
-    uint64_t timeout_ms; /* longest silence of the server; default 10000 */
-    uint64_t seed;       /* of the reconnect jitter */
+    const char *node;        /* its name: application_name is apm2-consensus/<node> */
+    struct hash chain;       /* a database of another chain is refused (GENESIS) */
+    uint64_t timeout_ms;     /* longest silence of the server; default 10000 */
+    uint64_t seed;           /* of the reconnect jitter */
+    struct journal *journal; /* NULL: none. The store closes it. */
 };
 
 struct store_events {
@@ -62,6 +66,9 @@ uint64_t store_deadline_ms(const struct store *store);
 /* Does the polling by itself: a hook and the descriptors in the loop, which
  * outlives the store. The three above are then not for the caller. */
 void store_attach(struct store *store, struct loop *loop);
+
+/* False: it was not to be had, or a write to it failed. Votes then wait for the database. */
+bool store_has_journal(const struct store *store);
 
 /* For readyz: connected, fence held, schema in range. detail says why not. */
 bool store_is_up(const struct store *store);
@@ -122,10 +129,11 @@ struct store_write {
     struct hash instance;
     struct span record; /* encoded; empty = only blocks (an observer, catch-up) */
     const struct store_block *blocks;
-    uint32_t n_blocks; /* at most RANGE_BLOCKS_MAX; known ones are skipped */
+    uint32_t n_blocks;   /* at most RANGE_BLOCKS_MAX; known ones are skipped */
+    bool needs_database; /* the journal alone is not enough */
 };
 
-/* False while one is in flight. */
+/* False while one is in flight, and while too much waits for the database. */
 bool store_can_persist(const struct store *store);
 void store_persist(struct store *store, const struct store_write *write, uint64_t token);
 
@@ -184,6 +192,10 @@ enum apm_err store_read_range(struct store *store, const struct store_range *ran
 /* A stored block by id, committed or not; proof and roots are empty if not. */
 enum apm_err store_read_block(struct store *store, const struct hash *id,
                               const struct store_reader *reader) WARN_UNUSED;
+
+/* What the database has not got yet is found at once: the block's proposal, empty if it is not
+ * among that. Borrows until the store's next turn. */
+struct span store_new_proposal(const struct store *store, const struct hash *id);
 
 struct store_finder {
     void *context;

@@ -205,7 +205,8 @@ static void drop_losers(struct store *store, struct db_param epoch)
 void commit_resume(struct store *store)
 {
     struct commit *commit = &store->commit;
-    bool can_send = db_is_up(store->projector) && db_fence_epoch(store->writer) != 0;
+    bool can_send = db_is_up(store->projector) && db_fence_epoch(store->writer) != 0 &&
+                    store->persist.settled >= commit->after;
     if (!commit->is_active || commit->is_sent || !can_send)
         return;
     struct db_param epoch = db_u64(db_fence_epoch(store->writer));
@@ -242,5 +243,7 @@ void store_commit(struct store *store, const struct store_commit_row *rows, uint
     commit->n_rows = n_rows;
     commit->first_height = rows[0].height;
     commit->last_height = rows[n_rows - 1].height;
+    commit->after = store->persist.n_writes;
+    persist_want(store, commit->after);
     commit_resume(store);
 }

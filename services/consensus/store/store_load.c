@@ -1,6 +1,6 @@
 /*
- * Reads what a starting node needs: the chain is checked, then the safety record, the
- * committed blocks, and the blocks above them.
+ * Reads what a starting node needs: the chain is checked and the journal replayed, then the
+ * safety record, the committed blocks, and the blocks above them.
  *
  * A few MiB in each query, so that memory stays bounded and the loop keeps running. After a
  * lost connection the present query is repeated, and no row is reported twice.
@@ -11,27 +11,56 @@
 
 #define LOAD_BYTES (4u * MIB)
 
+static void go_on(struct store *store, enum load_phase phase)
+{
+    store->load.phase = phase;
+    load_resume(store);
+}
+
+/* Otherwise the question is repeated when the connection is back, if that can help. */
+static bool is_answered(struct store *store, enum apm_err err)
+{
+    if (err == APM_ERR_DB_DAMAGED)
+        store_fail(store, APM_ERR_CORRUPT,
+                   "PostgreSQL cannot read its own files: run `apm2 ledger repair`");
+    return err == APM_OK;
+}
+
 static void on_chain(void *context, enum apm_err err, const struct db_rows *rows)
 {
     struct store *store = context;
-    if (err == APM_OK && db_rows_n(rows) == 1)
-        store->load.chain = db_get_hash(rows, 0, 0);
+    if (!is_answered(store, err))
+        return;
+    if (db_rows_n(rows) != 1) {
+        store_fail(store, APM_ERR_FENCED, "another process has taken this node's database");
+        return;
+    }
+    struct hash chain = db_get_hash(rows, 0, 0);
+    if (hash_eq(&chain, &store->config.chain))
+        go_on(store, LOAD_JOURNAL);
+    else
+        store_fail(store, APM_ERR_GENESIS,
+                   "the database holds another chain than this genesis: use the genesis it began "
+                   "with, or an empty database");
+}
+
+static void ask_chain(struct store *store)
+{
+    const struct db_param params[] = {
+        db_u64(db_fence_epoch(store->writer)),
+        db_hash(&store->config.chain),
+    };
+    db_run(store->writer, &(struct db_call){STORE_ADOPT_CHAIN, 2, params, NULL, NULL});
+    db_run(store->writer, &(struct db_call){STORE_GET_CHAIN, 0, NULL, on_chain, store});
+    db_flush(store->writer);
 }
 
 static void on_safety(void *context, enum apm_err err, const struct db_rows *rows)
 {
     struct store *store = context;
     struct load *load = &store->load;
-    if (err != APM_OK)
-        return; /* again when the writer is back */
-    if (!hash_eq(&load->chain, &store->config.chain)) {
-        bool is_none = hash_is_zero(&load->chain);
-        store_fail(store, is_none ? APM_ERR_FENCED : APM_ERR_GENESIS,
-                   is_none ? "another process has taken this node's database"
-                           : "the database holds another chain than this genesis: use the "
-                             "genesis it began with, or an empty database");
+    if (!is_answered(store, err))
         return;
-    }
     if (db_rows_n(rows) != 1) {
         store_fail(store, APM_ERR_CORRUPT, "table safety has no row: restore the database");
         return;
@@ -41,22 +70,17 @@ static void on_safety(void *context, enum apm_err err, const struct db_rows *row
         .instance = db_get_hash(rows, 0, 1),
         .record = db_get_bytes(rows, 0, 2),
     };
-    load->phase = LOAD_EPOCHS;
     load->next_height = 1;
     if (load->loader.safety != NULL)
         load->loader.safety(load->loader.context, &safety);
-    load_resume(store);
+    persist_claim(store);
+    go_on(store, LOAD_EPOCHS);
 }
 
 static void ask_safety(struct store *store)
 {
-    const struct db_param params[] = {
-        db_u64(db_fence_epoch(store->writer)),
-        db_hash(&store->config.chain),
-    };
-    store->load.chain = (struct hash){{0}};
-    db_run(store->writer, &(struct db_call){STORE_ADOPT_CHAIN, 2, params, NULL, NULL});
-    db_run(store->writer, &(struct db_call){STORE_GET_CHAIN, 0, NULL, on_chain, store});
+    const struct db_param params[] = {db_hash(&store->persist.id), db_u64(FENCE_MS)};
+    db_run(store->writer, &(struct db_call){STORE_WAIT_OUT, 2, params, NULL, NULL});
     db_run(store->writer, &(struct db_call){STORE_GET_SAFETY, 0, NULL, on_safety, store});
     db_flush(store->writer);
 }
@@ -67,7 +91,7 @@ static void on_epochs(void *context, enum apm_err err, const struct db_rows *row
 {
     struct store *store = context;
     struct load *load = &store->load;
-    if (err != APM_OK)
+    if (!is_answered(store, err))
         return;
     for (uint32_t i = 0; i < db_rows_n(rows); i++) {
         uint64_t epoch = db_get_u64(rows, i, 0);
@@ -107,7 +131,7 @@ static void on_committed(void *context, enum apm_err err, const struct db_rows *
 {
     struct store *store = context;
     struct load *load = &store->load;
-    if (err != APM_OK)
+    if (!is_answered(store, err))
         return;
     for (uint32_t i = 0; i < db_rows_n(rows); i++) {
         struct store_committed row;
@@ -142,7 +166,7 @@ static void on_uncommitted(void *context, enum apm_err err, const struct db_rows
 {
     struct store *store = context;
     struct load *load = &store->load;
-    if (err != APM_OK)
+    if (!is_answered(store, err))
         return;
     for (uint32_t i = 0; i < db_rows_n(rows); i++) {
         struct store_committed row;
@@ -181,6 +205,14 @@ void load_resume(struct store *store)
     if (store->failure != APM_OK)
         return;
     switch (store->load.phase) {
+    case LOAD_CHAIN:
+        if (db_is_up(store->writer))
+            ask_chain(store);
+        break;
+    case LOAD_JOURNAL:
+        if (!persist_replay(store))
+            go_on(store, LOAD_SAFETY);
+        break;
     case LOAD_SAFETY:
         if (db_is_up(store->writer))
             ask_safety(store);
@@ -207,6 +239,5 @@ void store_load(struct store *store, const struct store_loader *loader)
 {
     MUST(store->load.phase == LOAD_NONE);
     store->load.loader = *loader;
-    store->load.phase = LOAD_SAFETY;
-    load_resume(store);
+    go_on(store, LOAD_CHAIN);
 }

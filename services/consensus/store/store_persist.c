@@ -1,55 +1,80 @@
 /*
- * Writes the safety record and block bodies, durably in one transaction.
+ * Writes the safety record and block bodies: to the journal, and to the database in lots.
  *
- * A request is kept until the server has confirmed COMMIT. After a lost connection the result
- * is unknown, and the safety row shows whether the record has to be written again. Blocks
- * without a record are simply written again.
+ * Without a journal a write is durable once the server has confirmed COMMIT. With one it is
+ * durable as soon as the journal has it, and the database gets it with others when somebody needs
+ * it there: a commit names its blocks, a probe tests the database, the lot is full.
+ *
+ * Then the fence can't stop each write of a process that has lost the database to another one. So
+ * the fence is a lease: a journaled write counts for FENCE_MS after the last transaction that found
+ * the fence ours, and a new owner waits that long (store_load.c), unless the fence's row names its
+ * own journal: only one process can have that open.
+ *
+ * A lot is kept until the server has confirmed it. After a lost connection the result is unknown,
+ * and the safety row shows whether the record has to be written again. Blocks without a record are
+ * simply written again.
  */
 #include "services/consensus/store/store_state.h"
 
 #include <inttypes.h>
 #include <stdio.h>
 
+#include "common/platform/os/clock.h"
+#include "common/platform/os/log.h"
 #include "common/pure/base/must.h"
 
-/* ---- keeping ---- */
-
-/* Bundles are stored as the encoded bins of a message's list of them. */
-static void keep_bundles(struct buf *bytes, const struct blobs *bundles)
+/* The lot under way to the database; empty if there is none. */
+static struct lot *sent_lot(struct persist *persist)
 {
-    if (bundles->items == NULL) {
-        MUST(buf_append_span(bytes, bundles->raw));
-        return;
-    }
-    for (uint32_t i = 0; i < bundles->n; i++) {
-        size_t most = bundles->items[i].size + 5; /* a bin 32 header */
-        uint8_t *room = buf_reserve(bytes, most);
-        MUST(room != NULL);
-        struct writer writer = writer_of(room, most);
-        writer_bin(&writer, bundles->items[i]);
-        buf_grow(bytes, writer.size);
-    }
+    return &persist->lots[1 - persist->filling];
 }
 
-static void keep_block(struct persist *persist, const struct store_block *block)
+/* ---- when is it durable ---- */
+
+static bool is_fence_fresh(const struct persist *persist)
 {
-    MUST(persist->n_blocks < RANGE_BLOCKS_MAX);
-    struct kept_block *kept = &persist->blocks[persist->n_blocks++];
-    *kept = (struct kept_block){
-        .id = block->id,
-        .rank = block->rank,
-        .height = block->height,
-        .parent = block->parent,
-        .n_bundles = block->bundles.n,
-        .proposal_at = persist->bytes.size,
-    };
-    MUST(buf_append_span(&persist->bytes, block->proposal));
-    kept->bundles_at = persist->bytes.size;
-    keep_bundles(&persist->bytes, &block->bundles);
-    kept->end = persist->bytes.size;
+    return persist->fence_ms != 0 && clock_boot_ms() < persist->fence_ms + FENCE_MS;
+}
+
+static void complete(struct store *store)
+{
+    struct persist *persist = &store->persist;
+    bool is_in_journal =
+        persist->is_journaled && !persist->needs_database && is_fence_fresh(persist);
+
+    if (!persist->is_active)
+        return;
+    if (!is_in_journal && persist->settled != persist->n_writes) {
+        /* The lease may run out during a slow sync. Then only the database can end the write. */
+        if (!is_fence_fresh(persist))
+            persist_want(store, persist->n_writes);
+        return;
+    }
+    persist->is_active = false;
+    store->events.persisted(store->events.context, persist->token);
 }
 
 /* ---- one transaction ---- */
+
+static void flush(struct store *store);
+
+static void settle(struct store *store)
+{
+    struct persist *persist = &store->persist;
+    struct lot *lot = sent_lot(persist);
+
+    persist->settled = lot->newest;
+    persist->is_claiming = false;
+    persist->fence_ms = persist->sent_ms;
+    lot_clear(lot);
+    if (persist->journal != NULL)
+        journal_settle(persist->journal, persist->settled);
+    complete(store);
+    flush(store);
+    commit_resume(store);
+    if (store->load.phase == LOAD_JOURNAL)
+        load_resume(store);
+}
 
 static void on_fence(void *context, enum apm_err err, const struct db_rows *rows)
 {
@@ -63,45 +88,50 @@ static void on_record(void *context, enum apm_err err, const struct db_rows *row
     store->persist.is_record_set = err == APM_OK && db_rows_changed(rows) == 1;
 }
 
-static void complete(struct store *store)
-{
-    store->persist.is_active = false;
-    store->events.persisted(store->events.context, store->persist.token);
-}
-
 static void reread(struct store *store, bool is_refused);
 
+/* What the journal gives back may be older than the row. */
 static void on_commit(void *context, enum apm_err err, const struct db_rows *rows)
 {
     (void)rows;
     struct store *store = context;
-    const struct persist *persist = &store->persist;
+    struct persist *persist = &store->persist;
+    bool has_new_record = sent_lot(persist)->record.size > 0 && store->load.phase != LOAD_JOURNAL;
     if (err != APM_OK)
         return; /* unknown: persist_resume finds out */
     if (!persist->is_fence_held)
         store_fail(store, APM_ERR_FENCED, "another process has taken this node's database");
-    else if (persist->record_size > 0 && !persist->is_record_set)
+    else if (has_new_record && !persist->is_record_set)
         reread(store, true);
     else
-        complete(store);
+        settle(store);
 }
 
-static void put_record(struct store *store)
+static void put_claim(struct store *store)
 {
     const struct persist *persist = &store->persist;
+    bool has_journal = persist->journal != NULL;
     const struct db_param params[] = {
         db_u64(db_fence_epoch(store->writer)),
-        db_u64(persist->counter),
-        db_hash(&persist->instance),
-        db_bytes(span_of(persist->bytes.data, persist->record_size)),
+        db_bytes_or_null(has_journal ? hash_span(&persist->id) : span_of(NULL, 0)),
+    };
+    db_run(store->writer, &(struct db_call){STORE_CLAIM, N_ELEMENTS(params), params, NULL, NULL});
+}
+
+static void put_record(struct store *store, const struct lot *lot)
+{
+    const struct db_param params[] = {
+        db_u64(db_fence_epoch(store->writer)),
+        db_u64(lot->counter),
+        db_hash(&lot->instance),
+        db_bytes(buf_span(&lot->record)),
     };
     db_run(store->writer,
            &(struct db_call){STORE_SET_SAFETY, N_ELEMENTS(params), params, on_record, store});
 }
 
-static void put_block(struct store *store, const struct kept_block *kept)
+static void put_block(struct store *store, const uint8_t *bytes, const struct kept_block *kept)
 {
-    const uint8_t *bytes = store->persist.bytes.data;
     const struct db_param params[] = {
         db_u64(db_fence_epoch(store->writer)),
         db_hash(&kept->id),
@@ -122,50 +152,147 @@ static void put_block(struct store *store, const struct kept_block *kept)
 static void send(struct store *store)
 {
     struct persist *persist = &store->persist;
+    const struct lot *lot = sent_lot(persist);
     persist->is_fence_held = false;
     persist->is_record_set = false;
+    persist->sent_ms = clock_boot_ms();
 
     const struct db_param epoch = db_u64(db_fence_epoch(store->writer));
     db_begin(store->writer);
     db_run(store->writer, &(struct db_call){STORE_HOLD_FENCE, 1, &epoch, on_fence, store});
-    if (persist->record_size > 0)
-        put_record(store);
-    for (uint32_t i = 0; i < persist->n_blocks; i++)
-        put_block(store, &persist->blocks[i]);
+    if (persist->is_claiming)
+        put_claim(store);
+    if (lot->record.size > 0)
+        put_record(store, lot);
+    for (uint32_t i = 0; i < lot->n_blocks; i++)
+        put_block(store, lot->bytes.data, &lot->blocks[i]);
     db_commit(store->writer, on_commit, store);
 }
 
+/* Sends the lot that is being filled, if somebody waits for it. */
+static void flush(struct store *store)
+{
+    struct persist *persist = &store->persist;
+    const struct lot *lot = &persist->lots[persist->filling];
+    bool is_wanted = persist->wanted > persist->settled || lot_is_full(lot);
+
+    if (lot->newest == 0 || sent_lot(persist)->newest != 0 || !is_wanted ||
+        !db_is_up(store->writer))
+        return;
+    persist->filling = 1 - persist->filling;
+    send(store);
+}
+
+void persist_want(struct store *store, uint64_t number)
+{
+    if (number > store->persist.wanted)
+        store->persist.wanted = number;
+    flush(store);
+}
+
+/* ---- writes ---- */
+
 bool store_can_persist(const struct store *store)
 {
-    return !store->persist.is_active;
+    return !store->persist.is_active && !lot_is_full(&store->persist.lots[store->persist.filling]);
+}
+
+static bool write_to_journal(struct store *store, const struct store_write *write)
+{
+    const struct persist *persist = &store->persist;
+
+    return persist->journal != NULL &&
+           lot_to_journal(&persist->lots[persist->filling], write->n_blocks, write->record.size > 0,
+                          persist->journal);
 }
 
 void store_persist(struct store *store, const struct store_write *write, uint64_t token)
 {
     struct persist *persist = &store->persist;
-    MUST(!persist->is_active && write->n_blocks <= RANGE_BLOCKS_MAX);
+    MUST(store_can_persist(store) && write->n_blocks <= RANGE_BLOCKS_MAX);
 
     persist->is_active = true;
+    persist->is_journaled = false;
+    persist->needs_database = write->needs_database;
     persist->token = token;
-    persist->counter = write->counter;
-    persist->instance = write->instance;
-    persist->n_blocks = 0;
-    buf_clear(&persist->bytes);
-    MUST(buf_append_span(&persist->bytes, write->record));
-    persist->record_size = write->record.size;
-    for (uint32_t i = 0; i < write->n_blocks; i++)
-        keep_block(persist, &write->blocks[i]);
-    if (db_is_up(store->writer))
-        send(store);
+    lot_add(&persist->lots[persist->filling], ++persist->n_writes, write);
+    if (!write_to_journal(store, write) || write->needs_database || !is_fence_fresh(persist))
+        persist_want(store, persist->n_writes);
+    else
+        flush(store);
+}
+
+struct span store_new_proposal(const struct store *store, const struct hash *id)
+{
+    for (uint32_t i = 0; i < N_ELEMENTS(store->persist.lots); i++) {
+        struct span proposal = lot_proposal(&store->persist.lots[i], id);
+        if (proposal.size > 0)
+            return proposal;
+    }
+    return span_of(NULL, 0);
+}
+
+/* ---- the journal ---- */
+
+void persist_on_journal(struct store *store)
+{
+    struct persist *persist = &store->persist;
+    enum journal_state state = journal_look(persist->journal);
+
+    persist->is_journal_lost = state == JOURNAL_DEAD;
+    if (state == JOURNAL_DEAD) {
+        LOG_ERROR(
+            "journal_lost",
+            F_STR("meaning", "a write to it failed: votes wait for the database from now on"));
+        persist_want(store, persist->n_writes);
+    }
+    if (state == JOURNAL_WRITTEN && journal_newest(persist->journal) == persist->n_writes)
+        persist->is_journaled = true;
+    complete(store);
+}
+
+bool store_has_journal(const struct store *store)
+{
+    return store->persist.journal != NULL && !store->persist.is_journal_lost;
+}
+
+void persist_claim(struct store *store)
+{
+    struct persist *persist = &store->persist;
+    const struct store_write nothing = {.needs_database = true};
+
+    persist->is_claiming = true;
+    persist->fence_ms = 0; /* nothing counts in the journal alone before that */
+    lot_add(&persist->lots[persist->filling], ++persist->n_writes, &nothing);
+    (void)write_to_journal(store, &nothing);
+    persist_want(store, persist->n_writes);
+}
+
+bool persist_replay(struct store *store)
+{
+    struct persist *persist = &store->persist;
+    struct lot *lot = &persist->lots[persist->filling];
+    struct span entry;
+    uint64_t number;
+
+    if (persist->journal == NULL)
+        return false;
+    while (!lot_is_full(lot) && journal_next(persist->journal, &number, &entry))
+        if (!lot_add_entry(lot, number, entry))
+            LOG_ERROR("journal_entry_malformed", F_U64("number", number));
+    if (lot->newest != 0)
+        LOG_INFO("journal_replayed", F_U64("to", lot->newest));
+    persist_want(store, lot->newest);
+    return lot->newest != 0 || sent_lot(persist)->newest != 0;
 }
 
 /* ---- when in doubt, the row decides ---- */
 
-static bool is_what_we_wrote(const struct persist *persist, const struct db_rows *rows)
+static bool is_what_we_wrote(const struct lot *lot, const struct db_rows *rows)
 {
     struct hash instance = db_get_hash(rows, 0, 1);
-    return db_get_u64(rows, 0, 0) == persist->counter && hash_eq(&instance, &persist->instance) &&
-           span_eq(db_get_bytes(rows, 0, 2), span_of(persist->bytes.data, persist->record_size));
+    return db_get_u64(rows, 0, 0) == lot->counter && hash_eq(&instance, &lot->instance) &&
+           span_eq(db_get_bytes(rows, 0, 2), buf_span(&lot->record));
 }
 
 static void fail_refused(struct store *store, uint64_t stored)
@@ -174,7 +301,7 @@ static void fail_refused(struct store *store, uint64_t stored)
     (void)snprintf(detail, sizeof(detail),
                    "the stored safety record is number %" PRIu64 ", not older than ours, %" PRIu64
                    ": another process wrote it",
-                   stored, store->persist.counter);
+                   stored, sent_lot(&store->persist)->counter);
     store_fail(store, APM_ERR_FENCED, detail);
 }
 
@@ -185,8 +312,8 @@ static void on_reread(void *context, enum apm_err err, const struct db_rows *row
         return;
     if (db_rows_n(rows) != 1)
         store_fail(store, APM_ERR_CORRUPT, "table safety has no row: restore the database");
-    else if (is_what_we_wrote(&store->persist, rows))
-        complete(store); /* the blocks went in the same transaction */
+    else if (is_what_we_wrote(sent_lot(&store->persist), rows))
+        settle(store); /* the blocks went in the same transaction */
     else if (store->persist.is_refused)
         fail_refused(store, db_get_u64(rows, 0, 0));
     else
@@ -206,15 +333,32 @@ static void reread(struct store *store, bool is_refused)
 
 void persist_resume(struct store *store)
 {
-    if (!store->persist.is_active)
-        return;
-    if (store->persist.record_size > 0)
+    const struct lot *lot = sent_lot(&store->persist);
+
+    if (lot->newest == 0)
+        flush(store);
+    else if (lot->record.size > 0)
         reread(store, false);
     else
         send(store);
 }
 
+void persist_init(struct store *store)
+{
+    struct persist *persist = &store->persist;
+
+    persist->journal = store->config.journal;
+    if (persist->journal != NULL) {
+        persist->n_writes = journal_newest(persist->journal);
+        persist->id = journal_identity(persist->journal);
+    }
+    for (uint32_t i = 0; i < N_ELEMENTS(persist->lots); i++)
+        lot_init(&persist->lots[i]);
+}
+
 void persist_release(struct store *store)
 {
-    buf_release(&store->persist.bytes);
+    journal_close(&store->persist.journal);
+    for (uint32_t i = 0; i < N_ELEMENTS(store->persist.lots); i++)
+        lot_release(&store->persist.lots[i]);
 }

@@ -9,7 +9,7 @@
 #include "common/pure/base/must.h"
 
 #define FENCE "apm2-consensus"
-#define SCHEMA_MIN 6u /* epoch_proof */
+#define SCHEMA_MIN 8u /* fence.journal */
 
 /* True while the epoch $1 is the newest. Each writing statement checks it, so that a process that
  * lost the database to another one writes nothing. */
@@ -33,6 +33,11 @@ static const struct db_statement statements[STORE_STATEMENTS] = {
                                         "' AND epoch = $1::bigint FOR SHARE"},
     [STORE_SEE_FENCE] = {"see_fence", "SELECT epoch FROM fence WHERE service = '" FENCE
                                       "' AND epoch = $1::bigint"},
+    [STORE_WAIT_OUT] = {"wait_out", "SELECT pg_sleep(CASE WHEN journal = $1::bytea THEN 0"
+                                    " ELSE $2::bigint / 1000.0 END) FROM fence"
+                                    " WHERE service = '" FENCE "' AND journal IS NOT NULL"},
+    [STORE_CLAIM] = {"claim", "UPDATE fence SET journal = $2::bytea WHERE service = '" FENCE
+                              "' AND epoch = $1::bigint"},
     [STORE_SET_SAFETY] = {"set_safety",
                           "UPDATE safety SET counter = $2::bigint, instance = $3::bytea,"
                           " record = $4::bytea WHERE id = 1"
@@ -119,7 +124,7 @@ static void on_writer_up(void *context)
 {
     struct store *store = context;
     persist_resume(store);
-    if (store->load.phase == LOAD_SAFETY)
+    if (store->load.phase <= LOAD_SAFETY)
         load_resume(store);
     commit_resume(store); /* it may have waited for the epoch */
     epoch_resume(store);
@@ -135,7 +140,7 @@ static void on_projector_up(void *context)
 static void on_reader_up(void *context)
 {
     struct store *store = context;
-    if (store->load.phase != LOAD_SAFETY)
+    if (store->load.phase > LOAD_SAFETY)
         load_resume(store);
 }
 
@@ -149,7 +154,7 @@ struct store *store_new(const struct store_config *config, const struct store_ev
     struct store *store = mem_new(1, sizeof(*store));
     store->config = *config;
     store->events = *events;
-    buf_init(&store->persist.bytes, STORE_WRITE_BYTES_MAX);
+    persist_init(store);
     commit_init(store);
     buf_init(&store->epoch.proof, EPOCH_PROOF_BYTES_MAX);
 
@@ -200,6 +205,8 @@ size_t store_poll(const struct store *store, struct pollfd fds[STORE_FDS_MAX])
     poll_one(store->writer, fds, &n);
     poll_one(store->projector, fds, &n);
     poll_one(store->reader, fds, &n);
+    if (store->persist.journal != NULL)
+        fds[n++] = (struct pollfd){.fd = journal_fd(store->persist.journal), .events = POLLIN};
     return n;
 }
 
@@ -208,6 +215,8 @@ void store_ready(struct store *store, uint64_t now_ms)
     struct db *const connections[] = {store->writer, store->projector, store->reader};
     for (size_t i = 0; i < N_ELEMENTS(connections) && store->failure == APM_OK; i++)
         db_ready(connections[i], now_ms);
+    if (store->persist.journal != NULL && store->failure == APM_OK)
+        persist_on_journal(store);
 }
 
 uint64_t store_deadline_ms(const struct store *store)

@@ -10,7 +10,10 @@
 
 #include "common/platform/db/db_watch.h"
 #include "common/platform/os/buf.h"
+#include "services/consensus/store/lot.h"
 #include "services/consensus/store/store.h"
+
+#define STORE_CONNECTIONS 3u
 
 /* Indices into the table of statements in store_pg.c. */
 enum store_statement {
@@ -19,6 +22,8 @@ enum store_statement {
     STORE_GET_SAFETY,
     STORE_HOLD_FENCE,
     STORE_SEE_FENCE,
+    STORE_WAIT_OUT,
+    STORE_CLAIM,
     STORE_SET_SAFETY,
     STORE_PUT_BLOCK,
     STORE_PUT_COMMITTED,
@@ -55,28 +60,29 @@ enum store_column {
     COLUMN_TIME_MS,
 };
 
-/* ---- the write in flight, kept until its outcome is known ---- */
+/* ---- writes that the database lacks ---- */
 
-struct kept_block {
-    struct hash id;
-    struct rank rank;
-    uint64_t height;
-    struct hash parent;
-    uint32_t n_bundles;
-    size_t proposal_at; /* offsets into persist.bytes */
-    size_t bundles_at;
-    size_t end;
-};
+/* How long a journaled write counts after the fence was last found ours, and how long the next
+ * owner waits for that. */
+#define FENCE_MS 3000u
 
+/* The owner's write, and the lots on their way to the database. */
 struct persist {
+    struct journal *journal; /* NULL: there is none */
+    bool is_journal_lost;    /* it takes no more */
     bool is_active;
     uint64_t token;
-    uint64_t counter;
-    struct hash instance;
-    struct buf bytes; /* the record, then each block's proposal and bundles */
-    size_t record_size;
-    uint32_t n_blocks;
-    struct kept_block blocks[RANGE_BLOCKS_MAX];
+    uint64_t n_writes;   /* numbers them */
+    bool needs_database; /* the active one */
+    bool is_journaled;   /* ditto */
+    struct lot lots[2];  /* one is filled while the other is on its way */
+    uint32_t filling;    /* which */
+    uint64_t settled;    /* the database has all writes up to this number */
+    uint64_t wanted;     /* somebody waits until it has this one */
+    uint64_t sent_ms;    /* the transaction under way */
+    uint64_t fence_ms;   /* when the last one that found the fence ours was sent */
+    struct hash id;      /* journal_identity; zero: there is none */
+    bool is_claiming;    /* the next transaction writes it into the fence's row */
     /* What the server said so far in this transaction. */
     bool is_fence_held;
     bool is_record_set;
@@ -90,6 +96,7 @@ struct commit {
     bool is_sent; /* on the projector as it is connected now */
     uint64_t first_height;
     uint64_t last_height;
+    uint64_t after; /* the write that brings its blocks into the database */
     uint32_t n_rows;
     bool is_fence_held; /* what the server said so far in this transaction */
     uint64_t n_stored;
@@ -117,7 +124,11 @@ struct read_slot {
 
 enum load_phase {
     LOAD_NONE,
-    LOAD_SAFETY, /* on the writer */
+    /* on the writer */
+    LOAD_CHAIN,
+    LOAD_JOURNAL, /* what it has goes to the database */
+    LOAD_SAFETY,
+    /* on the reader */
     LOAD_EPOCHS,
     LOAD_COMMITTED,
     LOAD_UNCOMMITTED,
@@ -127,7 +138,6 @@ enum load_phase {
 struct load {
     enum load_phase phase;
     struct store_loader loader;
-    struct hash chain;    /* as stored */
     uint64_t next_epoch;  /* EPOCHS */
     uint64_t next_height; /* COMMITTED */
     struct rank after;    /* UNCOMMITTED: the last one told */
@@ -137,8 +147,9 @@ struct load {
 struct store {
     struct store_config config;
     struct store_events events;
-    struct db_watch watches[STORE_FDS_MAX]; /* all zero unless attached */
-    enum apm_err failure;                   /* final; APM_OK = none */
+    struct db_watch watches[STORE_CONNECTIONS]; /* all zero unless attached */
+    struct loop *loop;                          /* that watches the journal, or NULL */
+    enum apm_err failure;                       /* final; APM_OK = none */
 
     struct db *writer;
     struct db *projector;
@@ -158,10 +169,19 @@ void store_detach(struct store *store);
 
 /* The connections came up; what waits for them goes on. */
 void persist_resume(struct store *store);
+/* Sends to the database what it lacks up to that write. */
+void persist_want(struct store *store, uint64_t number);
+/* The journal's descriptor is readable. */
+void persist_on_journal(struct store *store);
+/* Sends a part of what the journal has. False: the database has all of it. */
+bool persist_replay(struct store *store);
+/* Writes down whose journal goes with the fence now. */
+void persist_claim(struct store *store);
 void commit_resume(struct store *store);
 void load_resume(struct store *store);
 void epoch_resume(struct store *store);
 
+void persist_init(struct store *store);
 void persist_release(struct store *store);
 void commit_init(struct store *store);
 void commit_release(struct store *store);

@@ -44,6 +44,7 @@ enum fault {
     FAULT_ABSENCE,      /* a node is off for a long time */
     FAULT_SPLIT_WRITE,  /* a write takes only the first part of what is queued */
     FAULT_ENDLESS_LIES, /* liars go on when everything else has healed */
+    FAULT_SLOW_BLOCK,   /* a leader's proposal leaves before its block is stored */
     FAULTS_END,
 };
 

@@ -17,7 +17,7 @@ struct replica;
 
 enum lie {
     /* of its core's messages */
-    LIE_MUTE,      /* heartbeats, but no proposal */
+    LIE_MUTE,      /* heartbeats, but neither proposals nor Timeouts */
     LIE_DRIP,      /* proposals as late as a leader may be */
     LIE_WITHHOLD,  /* votes, certificates and timeouts go to some only */
     LIE_CENSOR,    /* empty blocks that hand off to itself, slowly, to the end */

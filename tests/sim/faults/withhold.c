@@ -36,8 +36,12 @@ static enum lie withheld_by(const struct world *world, const struct replica *lia
             return LIE_AHEAD; /* a true one would only help */
         lie = is_friend ? LIES_END : LIE_WITHHOLD;
         break;
-    case MESSAGE_VOTE:
     case MESSAGE_TIMEOUT:
+        if (liar_tells(liar->lies, LIE_MUTE))
+            return LIE_MUTE; /* who gives up its term would be followed at once */
+        lie = is_friend ? LIES_END : LIE_WITHHOLD;
+        break;
+    case MESSAGE_VOTE:
     case MESSAGE_QC:
     case MESSAGE_ENTRY:
         lie = is_friend ? LIES_END : LIE_WITHHOLD;

@@ -117,11 +117,14 @@ static void watch_deaf(struct world *world)
         world->net.is_cut[i][deaf] = true;
     schedule_submit(world, COST_REQUEST + 1, deaf + 1);
     schedule_run_for(world, DEAF_MS / 2);
+    /* Where others may not sign either, the rest are no quorum, and go on asking for a new term. */
+    bool is_decided = (world->checkers.requests >> (COST_REQUEST + 1) & 1) != 0;
     world->net.meter = &meter;
     schedule_run_for(world, DEAF_MS / 2);
     world->net.meter = NULL;
     net_mend(world);
-    check_deaf(world, &meter, DEAF_MS / 2);
+    if (is_decided)
+        check_deaf(world, &meter, DEAF_MS / 2);
 }
 
 void idle_watch(struct world *world)

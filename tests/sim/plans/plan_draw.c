@@ -16,7 +16,7 @@ static void draw_levels(struct draw *draw)
         {FAULT_REORDER, 1, 1},      {FAULT_SKEW, 1, 1},           {FAULT_SLOW_STORE, 1, 1},
         {FAULT_TORN, 1, 1},         {FAULT_STALE, 1, 1},          {FAULT_DRIFT, 100, 20000},
         {FAULT_CRASH, 1, 1},        {FAULT_SLOW_EXECUTION, 1, 1}, {FAULT_SPLIT_WRITE, 1, 1},
-        {FAULT_ENDLESS_LIES, 1, 1},
+        {FAULT_ENDLESS_LIES, 1, 1}, {FAULT_SLOW_BLOCK, 1, 1},
     };
 
     for (size_t i = 0; i < N_ELEMENTS(lasting); i++)

@@ -206,8 +206,9 @@ bool schedule_finish(struct world *world)
         idle_watch(world);
     if (!world->checkers.has_failed)
         check_finality(world);
-    /* What a liar had committed while the others were watched reaches all in a moment. */
-    for (int i = 0; i < 100 && !has_ended(world); i++)
+    /* What was committed while the others were watched reaches all. Who was deaf ends a term, and
+     * validators that cannot lead may come first. */
+    for (uint32_t i = 0; i < PROGRESS_MS / STEP_MS && !has_ended(world); i++)
         schedule_run_for(world, STEP_MS);
     if (!world->checkers.has_failed)
         check_end(world);

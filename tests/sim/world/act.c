@@ -52,6 +52,7 @@ static const struct entry *intern_entry(struct world *world, const struct entry 
 static void fill_rank_answer(struct message *message, const struct action *action)
 {
     message->rank_answer.nonce = action->send.rank_answer.nonce;
+    message->rank_answer.epoch = action->send.rank_answer.epoch;
     message->rank_answer.has_vote = action->send.rank_answer.vote != NULL;
     message->rank_answer.has_commit_vote = action->send.rank_answer.commit_vote != NULL;
     message->rank_answer.has_timeout = action->send.rank_answer.timeout != NULL;

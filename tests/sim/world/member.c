@@ -334,6 +334,7 @@ void member_recover(struct world *world, const struct strike *strike)
     uint64_t victims = choose_victims(world, strike->from);
     stop_all(world, victims);
     begin_proof(world, proof, world->checkers.committed[world->checkers.height]);
+    proof->next.newcomer = 0;
     /* Above whatever epoch a config block may have opened unseen. */
     proof->recovery.epoch = roster->newest + 2 + rng_below(&world->rng, 2);
     for (uint32_t i = 0; i < proof->next.n; i++) {

@@ -62,7 +62,7 @@ struct message {
         struct wire_heartbeat heartbeat;
         uint64_t nonce;
         struct {
-            uint64_t nonce;
+            uint64_t nonce, epoch;
             bool has_vote, has_commit_vote, has_timeout;
             struct wire_vote vote;
             struct wire_commit_vote commit_vote;

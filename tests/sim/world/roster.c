@@ -127,13 +127,15 @@ static bool is_tenable(const struct world *world, const struct members *members)
     return n_faulty <= faulty_max(members->n) && members_are_valid(members);
 }
 
-static void insert(struct members *members, const struct member *member)
+/* Returns its place. */
+static uint32_t insert(struct members *members, const struct member *member)
 {
     uint32_t i = members->n++;
 
     for (; i > 0 && memcmp(members->list[i - 1].card.b, member->card.b, 32) > 0; i--)
         members->list[i] = members->list[i - 1];
     members->list[i] = *member;
+    return i;
 }
 
 bool change_apply(const struct world *world, const struct change *change, uint64_t epoch,
@@ -146,11 +148,12 @@ bool change_apply(const struct world *world, const struct change *change, uint64
         return false;
     struct members *next = ret_next;
     *next = world->roster->epochs[epoch].members;
+    next->newcomer = 0;
     switch (change->kind) {
     case CHANGE_ADD:
         if (caught_up_verify(&world->set, &change->caught_up) != CERT_OK)
             return false;
-        insert(next, &change->member);
+        next->newcomer = insert(next, &change->member) + 1;
         break;
     case CHANGE_REMOVE:
         next->n--;
@@ -161,6 +164,7 @@ bool change_apply(const struct world *world, const struct change *change, uint64
         if (hash_eq(&next->list[at].instance, &change->member.instance))
             return false;
         next->list[at] = change->member;
+        next->newcomer = at + 1;
         break;
     }
     return is_tenable(world, next);

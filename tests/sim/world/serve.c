@@ -25,6 +25,7 @@ static void give_rank_answer(struct world *world, struct replica *replica,
 {
     input->kind = INPUT_RANK_ANSWER;
     input->rank_answer.nonce = message->rank_answer.nonce;
+    input->rank_answer.epoch = message->rank_answer.epoch;
     if (message->rank_answer.nonce == replica->nonce)
         replica->answered |= UINT64_C(1) << world->replicas[message->from].key % 64;
     /* A twin is not told what its other half signed, nor a liar what it signed itself. */

@@ -228,6 +228,27 @@ static struct sig sign(struct world *world, struct replica *replica, const struc
     return sig;
 }
 
+/* A new proposal leaves once its record is durable in both. Its block is stored afterwards, and
+ * only then the core hears of it. Liars have ways of their own. */
+static void propose(struct world *world, struct replica *replica, const struct batch *batch)
+{
+    struct message message = {.kind = MESSAGE_PROPOSAL, .to_epoch = batch->record.epoch};
+
+    if (!world_has(world, FAULT_SLOW_BLOCK) || (world->liar_keys >> replica->key & 1) != 0)
+        return;
+    for (uint32_t i = 0; i < batch->n_persists; i++)
+        for (uint32_t j = 0; j < batch->persists[i].n_intents; j++) {
+            const struct intent *intent = &batch->persists[i].intents[j];
+            if (intent->kind != INTENT_PROPOSAL)
+                continue;
+            copy_record(&replica->store.record, &batch->record);
+            world->stats->faults[FAULT_SLOW_BLOCK]++;
+            (void)sign(world, replica, intent);
+            message.block = pool_find_block(&world->pool, &intent->proposal.block);
+            net_send(world, replica->index, TO_ALL, &message);
+        }
+}
+
 /* Tells the core of each persist, in order; any of them may be its end. */
 static void complete_persists(struct world *world, struct replica *replica,
                               const struct batch *batch)
@@ -303,6 +324,8 @@ void store_completed(struct world *world, struct replica *replica, bool is_file)
         if (batch->tip != NO_BLOCK)
             check_acknowledged(world, replica, batch->tip);
     }
+    if (is_file && !batch->is_store_done && !store->is_store_full)
+        propose(world, replica, batch);
     if (!batch->is_file_done || !batch->is_store_done) {
         if (is_cut_off(world, replica))
             replica_crash(world, replica, rng_between(&world->rng, 5, 300));

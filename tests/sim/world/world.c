@@ -49,6 +49,7 @@ const char *fault_name(enum fault fault)
         [FAULT_ABSENCE] = "absence",
         [FAULT_SPLIT_WRITE] = "split write",
         [FAULT_ENDLESS_LIES] = "endless lies",
+        [FAULT_SLOW_BLOCK] = "slow block",
     };
     return names[fault];
 }

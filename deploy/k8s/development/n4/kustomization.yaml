@@ -1,5 +1,4 @@
-# One of the four. Organisations have a directory like this each, with the address at which the others
-# reach their validator, and a namespace of their own.
+# One of the four. For a validator whose peers are elsewhere, see ../../organisation.
 namePrefix: n4-
 resources: [../../base]
 labels:

@@ -47,7 +47,23 @@ START_TEST(evidence_has_a_share_of_its_own)
 }
 END_TEST
 
+/* One of them was begun while the clock was ahead. */
+START_TEST(a_feed_that_takes_the_place_of_others_has_the_highest_name)
+{
+    const struct feed_name next = {text("kernel"), text("n1"), 50};
+
+    add("kernel", "n1", 10, 0);
+    ck_assert_uint_eq(feeds_next_incarnation(&feeds, &next), 50);
+    add("kernel", "n1", 9000, 0);
+    add("kernel", "n2", 12000, 0);
+    add("billing", "n1", 13000, 0);
+    ck_assert_uint_eq(feeds_next_incarnation(&feeds, &next), 9001);
+    ck_assert_uint_eq(feeds_of(&feeds, text("n1")), 3);
+}
+END_TEST
+
 UNIT_MAIN("feeds", NULL, NULL, {
+    tcase_add_test(tc, a_feed_that_takes_the_place_of_others_has_the_highest_name);
     tcase_add_test(tc, all_feeds_of_an_author_count_for_its_share);
     tcase_add_test(tc, evidence_has_a_share_of_its_own);
 })

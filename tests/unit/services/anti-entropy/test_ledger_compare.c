@@ -40,15 +40,17 @@ static struct span event_of(const struct world *world, uint64_t seq, char out[32
     return span_of(out, (size_t)n);
 }
 
-static struct ledger_record record_of(const struct world *world, uint64_t seq)
+/* The records of the block that begins with this one. */
+static void records_of(const struct world *world, uint64_t first_seq,
+                       uint8_t out[PER_BLOCK * LEDGER_RECORD_BYTES])
 {
     char text[32];
 
-    return (struct ledger_record){
-        .height = seq / PER_BLOCK + 1,
-        .index = seq % PER_BLOCK,
-        .subject = ledger_derived_subject(event_of(world, seq, text)),
-    };
+    for (uint64_t i = 0; i < PER_BLOCK; i++) {
+        const struct ledger_record record = {
+            .subject = ledger_derived_subject(event_of(world, first_seq + i, text)), .index = i};
+        ledger_record_encode(&record, &out[i * LEDGER_RECORD_BYTES]);
+    }
 }
 
 static void make(struct world *world, uint64_t top, uint64_t other_from)
@@ -58,10 +60,9 @@ static void make(struct world *world, uint64_t top, uint64_t other_from)
     *world = (struct world){.top = top, .other_from = other_from};
     merkle_frontier_init(&head.tree);
     for (uint64_t height = 1; height <= top; height++) {
-        for (uint64_t i = 0; i < PER_BLOCK; i++) {
-            const struct ledger_record record = record_of(world, head.n_records);
-            ledger_append(&head, &record);
-        }
+        uint8_t records[PER_BLOCK * LEDGER_RECORD_BYTES];
+        records_of(world, head.n_records, records);
+        ledger_append(&head, height, span_of(records, sizeof(records)));
         world->chains[height] = head.chain;
         world->trees[height] = merkle_frontier_root(&head.tree);
     }
@@ -125,31 +126,28 @@ static void answer_heads(const struct world *world, struct wire_ledger_query que
 
 struct records {
     struct wire_block_records message;
-    struct hash leaves[PER_BLOCK];
+    uint8_t records[PER_BLOCK * LEDGER_RECORD_BYTES];
     uint8_t entry[256];
 };
 
 static void answer_records(const struct world *world, const struct wire_records_query *query,
                            struct records *ret_records)
 {
-    struct ledger_head head = {.space = "kernel", .n_records = (query->height - 1) * PER_BLOCK};
+    uint64_t first_seq = (query->height - 1) * PER_BLOCK;
     struct wire_ledger_entry entry = {.index = query->seq % PER_BLOCK};
     char text[32];
 
-    ret_records->message = (struct wire_block_records){.first_seq = head.n_records};
+    ret_records->message = (struct wire_block_records){.first_seq = first_seq};
     if (query->is_entry_wanted) {
-        entry.event = event_of(world, query->seq, text);
+        entry.derived = event_of(world, query->seq, text);
         if (world->is_record_hidden)
-            entry.event = span_of("none", 4);
+            entry.derived = span_of("none", 4);
         ret_records->message.entry = span_of(
             ret_records->entry, wire_encode(WIRE_ledger_entry, &entry, ret_records->entry, 256));
         return;
     }
-    for (uint32_t i = 0; i < PER_BLOCK; i++, head.n_records++) {
-        const struct ledger_record record = record_of(world, head.n_records);
-        ret_records->leaves[i] = ledger_leaf(&head, &record);
-    }
-    ret_records->message.leaves = span_of(ret_records->leaves, sizeof(ret_records->leaves));
+    records_of(world, first_seq, ret_records->records);
+    ret_records->message.records = span_of(ret_records->records, sizeof(ret_records->records));
 }
 
 /* ---- a comparison, as ledger_diff.c carries it out ---- */
@@ -312,6 +310,25 @@ START_TEST(a_record_that_is_not_shown)
 }
 END_TEST
 
+START_TEST(an_event_is_shown_in_its_bundle)
+{
+    const struct span events[] = {span_of("one", 3), span_of("two", 3)};
+    const struct wire_bundle bundle = {.events = {.n = 2, .items = events}};
+    uint8_t bytes[256];
+    struct span event;
+    struct wire_ledger_entry entry = {
+        .position = 1, .bundle = span_of(bytes, wire_encode(WIRE_bundle, &bundle, bytes, 256))};
+
+    ck_assert(ledger_entry_event(&entry, &event));
+    ck_assert(span_eq(event, events[1]));
+    entry.position = 2;
+    ck_assert(!ledger_entry_event(&entry, &event));
+    entry.bundle.size--;
+    entry.position = 0;
+    ck_assert(!ledger_entry_event(&entry, &event));
+}
+END_TEST
+
 /* Answers that fit in form and say anything come to an end all the same. */
 START_TEST(a_liar_cannot_keep_it_busy)
 {
@@ -372,6 +389,7 @@ UNIT_MAIN("ledger_compare", all_good, NULL, {
     tcase_add_test(tc, two_proven_ledgers_are_a_fork);
     tcase_add_test(tc, a_proof_from_before_the_difference_says_nothing);
     tcase_add_test(tc, a_record_that_is_not_shown);
+    tcase_add_test(tc, an_event_is_shown_in_its_bundle);
     tcase_add_loop_test(tc, a_liar_cannot_keep_it_busy, 0, 50);
     tcase_add_loop_test(tc, answers_that_do_not_fit, 0, 3);
     tcase_add_test(tc, another_cluster_is_told_at_once);

@@ -307,8 +307,26 @@ START_TEST(what_is_suggested_can_be_typed)
 }
 END_TEST
 
+static const struct next nexts_on_n3[] = {
+    {NULL, "apm2 ledger repair", "apm2 --node n3 ledger repair"},
+    {"/c", "apm2 ledger repair", "apm2 --cluster /c --node n3 ledger repair"},
+    {NULL, "apm2 service list --node n2", "apm2 service list --node n2"},
+    {"/c", "apm2 dev restart n2", "apm2 --cluster /c dev restart n2"},
+};
+
+START_TEST(what_is_suggested_is_about_the_same_node)
+{
+    const struct next *row = &nexts_on_n3[_i];
+    struct invocation invocation = {.option[OPTION_cluster] = row->cluster};
+
+    invocation.option[OPTION_node] = "n3";
+    ck_assert_str_eq(say_next(&invocation, row->said).text, row->want);
+}
+END_TEST
+
 UNIT_MAIN("commands", NULL, NULL, {
     tcase_add_loop_test(tc, what_is_suggested_can_be_typed, 0, N_ELEMENTS(nexts));
+    tcase_add_loop_test(tc, what_is_suggested_is_about_the_same_node, 0, N_ELEMENTS(nexts_on_n3));
     tcase_add_loop_test(tc, understood, 0, N_ELEMENTS(good_rows));
     tcase_add_loop_test(tc, refused_with_a_reason, 0, N_ELEMENTS(wrong_rows));
     tcase_add_test(tc, the_words_of_a_program_are_left_to_it);

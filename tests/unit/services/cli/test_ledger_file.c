@@ -98,6 +98,21 @@ START_TEST(it_comes_back_whole)
 }
 END_TEST
 
+START_TEST(a_second_writer_is_refused)
+{
+    const struct wire_backup_head head = {.chain = chain, .height = BLOCKS};
+    struct ledger_writer *first, *second;
+
+    ck_assert_int_eq(file_replace(next_path, span_of("of a crash", 10)), APM_OK);
+    ck_assert_int_eq(ledger_writer_open(path, &head, &first, &error), APM_OK);
+    ck_assert_int_eq(ledger_writer_open(path, &head, &second, &error), APM_ERR_BUSY);
+    ledger_writer_close(&second);
+    ck_assert_int_eq(access(next_path, F_OK), 0);
+    ledger_writer_close(&first);
+    ck_assert_int_ne(access(next_path, F_OK), 0);
+}
+END_TEST
+
 START_TEST(another_clusters_is_refused)
 {
     uint64_t blocks;
@@ -156,6 +171,7 @@ END_TEST
 
 UNIT_MAIN("ledger_file", begin, end, {
     tcase_add_test(tc, it_comes_back_whole);
+    tcase_add_test(tc, a_second_writer_is_refused);
     tcase_add_test(tc, another_clusters_is_refused);
     tcase_add_test(tc, every_changed_byte_is_noticed);
     tcase_add_test(tc, every_other_length_is_noticed);

@@ -126,6 +126,19 @@ START_TEST(nobody_signs_after_the_expiry)
 }
 END_TEST
 
+/* Kept until it is near enough, the signature would be good long after it was given. */
+START_TEST(nobody_signs_for_longer_than_a_month)
+{
+    struct proposal *proposal = removal("n4");
+
+    proposal->expires_at_ms = 1 + APPROVAL_LIFE_MAX_MS + 1;
+    ck_assert_int_eq(proposal_sign(proposal, &t0[0], 1, &detail), APM_ERR_REJECTED);
+    ck_assert_ptr_nonnull(strstr(detail.text, "more than 30 days"));
+    ck_assert_int_eq(proposal_sign(proposal, &t0[0], 2, &detail), APM_OK);
+    proposal_destroy(&proposal);
+}
+END_TEST
+
 START_TEST(an_approval_of_another_change_does_not_count)
 {
     struct proposal *other = removal("n3"), *proposal = removal("n4");
@@ -173,6 +186,7 @@ UNIT_MAIN("proposal", begin, NULL, {
     tcase_add_test(tc, copies_signed_apart_are_put_together);
     tcase_add_test(tc, who_has_no_say_is_refused);
     tcase_add_test(tc, nobody_signs_after_the_expiry);
+    tcase_add_test(tc, nobody_signs_for_longer_than_a_month);
     tcase_add_test(tc, an_approval_of_another_change_does_not_count);
     tcase_add_test(tc, a_file_that_was_changed_is_refused);
     tcase_add_test(tc, what_needs_no_approval_is_no_proposal);

@@ -37,7 +37,7 @@ START_TEST(a_row_outlives_all_it_was_made_of)
     uint8_t outcomes[256];
     memcpy(outcomes, before.outcomes.data, before.outcomes.size);
     struct executed_row row;
-    executed_row_init(&row, &entry, executed);
+    executed_row_init(&row, &entry, world->bundles, executed);
     (void)world_apply(world); /* takes back what `executed` pointed to */
     struct hash first = ids[0];
     memset(ids, 0, sizeof(ids));
@@ -59,7 +59,7 @@ END_TEST
 START_TEST(segments_say_what_each_namespace_gained)
 {
     struct executed_row row;
-    executed_row_init(&row, &entry, world_apply(world));
+    executed_row_init(&row, &entry, world->bundles, world_apply(world));
     static const char *const names[] = {"kernel", "payments"};
 
     ck_assert_uint_eq(row.row.n_segments, 2);
@@ -78,12 +78,33 @@ START_TEST(segments_say_what_each_namespace_gained)
 }
 END_TEST
 
+START_TEST(each_bundle_has_its_own_codes)
+{
+    union event_payload again = issue_of("r", "other", 100);
+    const struct hash unknown = {{1}};
+    struct wire_outcome outcome;
+    struct executed_row row;
+
+    world_event(world, EVENT_LeaseIssued, &again);
+    executed_row_init(&row, &entry, world->bundles, world_apply(world));
+    ck_assert(executed_row_outcome(&row, &ids[0], &outcome));
+    ck_assert(span_eq(outcome.codes, span_of((uint8_t[]){OUTCOME_APPLIED}, 1)));
+    ck_assert(executed_row_outcome(&row, &ids[1], &outcome));
+    ck_assert_uint_eq(outcome.height, 1);
+    ck_assert_uint_eq(outcome.index, 1);
+    const uint8_t codes[] = {OUTCOME_APPLIED, OUTCOME_LEASE_CONFLICT};
+    ck_assert(span_eq(outcome.codes, span_of(codes, sizeof(codes))));
+    ck_assert(!executed_row_outcome(&row, &unknown, &outcome));
+    executed_row_release(&row);
+}
+END_TEST
+
 START_TEST(an_empty_block_has_a_row)
 {
     (void)world_apply(world);
     struct commit_entry nothing = {.height = 2};
     struct executed_row row;
-    executed_row_init(&row, &nothing, world_apply(world));
+    executed_row_init(&row, &nothing, NULL, world_apply(world));
     ck_assert_uint_eq(row.row.n_segments, 0);
     ck_assert_uint_eq(row.row.bundles.size, 0);
     ck_assert_uint_eq(row.row.proof.size, 0);
@@ -95,5 +116,6 @@ END_TEST
 UNIT_MAIN("executed_row", two_namespaces, worlds_end, {
     tcase_add_test(tc, a_row_outlives_all_it_was_made_of);
     tcase_add_test(tc, segments_say_what_each_namespace_gained);
+    tcase_add_test(tc, each_bundle_has_its_own_codes);
     tcase_add_test(tc, an_empty_block_has_a_row);
 })

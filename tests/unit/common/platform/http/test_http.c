@@ -232,6 +232,21 @@ START_TEST(the_sixty_fifth_connection_waits_or_is_closed)
 }
 END_TEST
 
+START_TEST(it_listens_again_after_all_places_were_taken)
+{
+    int fds[HTTP_CONNECTIONS_MAX];
+    for (size_t i = 0; i < N_ELEMENTS(fds); i++) {
+        fds[i] = connect_to(http_port(http));
+        loop_turn(loop, 1);
+    }
+    loop_turn(loop, 10);
+    for (size_t i = 0; i < N_ELEMENTS(fds); i++) {
+        close(fds[i]);
+    }
+    ck_assert_ptr_nonnull(strstr(ask("GET /echo" CLOSE "\r\n"), "200"));
+}
+END_TEST
+
 START_TEST(a_port_in_use_and_a_bad_address_are_named)
 {
     struct http *second = NULL;
@@ -265,6 +280,7 @@ UNIT_MAIN("http", served, NULL, {
     tcase_add_test(tc, a_client_that_asks_again_stays);
     tcase_add_test(tc, a_flood_is_refused);
     tcase_add_test(tc, the_sixty_fifth_connection_waits_or_is_closed);
+    tcase_add_test(tc, it_listens_again_after_all_places_were_taken);
     tcase_add_test(tc, a_port_in_use_and_a_bad_address_are_named);
     tcase_add_test(tc, stops_listening_when_destroyed);
 })

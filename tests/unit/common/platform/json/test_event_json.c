@@ -115,7 +115,7 @@ static const struct bad {
     {"{\"type\":\"LeaseIssued\"}", "payload: must be an object"},
     {LEASE("\"resource\":\"r\",\"holder\":\"h\""), "payload.ttl_ms: missing"},
     {LEASE("\"resource\":\"r\",\"holder\":\"h\",\"ttl_ms\":0"), "1..31536000000"},
-    {LEASE("\"resource\":\"r\",\"holder\":\"h\",\"ttl_ms\":-1"), "payload.ttl_ms"},
+    {LEASE("\"resource\":\"r\",\"holder\":\"h\",\"ttl_ms\":-1"), "up to 365 days"},
     {LEASE("\"resource\":\"r\",\"holder\":\"h\",\"ttl_ms\":1.5"), "must be an integer"},
     {LEASE("\"resource\":\"r\",\"holder\":\"h\",\"ttl_ms\":\"1\""), "must be an integer"},
     {LEASE("\"resource\":\"r\",\"holder\":\"h\",\"ttl_ms\":99999999999999999999"), "not JSON"},

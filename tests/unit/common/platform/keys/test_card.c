@@ -210,6 +210,9 @@ static const struct bad_option {
     {"empty id", "x.pem", {.id = "", .address = "h"}},
     {"id with a slash", "x.pem", {.id = "a/b", .address = "h"}},
     {"address with a port", "x.pem", {.id = "a", .address = "h:1"}},
+    {"address in octal", "x.pem", {.id = "a", .address = "10.0.0.010"}},
+    {"address of two parts", "x.pem", {.id = "a", .address = "10.7"}},
+    {"IPv4 in IPv6", "x.pem", {.id = "a", .address = "::ffff:10.0.0.7"}},
     {"no .pem", "x.key", {.id = "a", .address = "h"}},
     {"nothing but .pem", ".pem", {.id = "a", .address = "h"}},
 };

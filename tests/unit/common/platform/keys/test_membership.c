@@ -2,6 +2,7 @@
 #include "tests/support/unit.h"
 
 #include <stdlib.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "common/platform/keys/membership.h"
@@ -54,6 +55,8 @@ static void write_with_spaces(uint64_t epoch, uint32_t n_spaces)
     membership_of_genesis(genesis, members);
     members->set.epoch = epoch;
     members->set.root.b[0] = 9;
+    members->set.t0 = (struct t0_set){.n = 2, .threshold = 2, .keys = {{{5}}, {{6}}}};
+    members->set.rules = 2;
     members->n = 3;
     add_card(members->cards, 2, "c");
     for (; members->n_spaces < n_spaces; members->n_spaces++)
@@ -66,6 +69,23 @@ static void write_epoch(uint64_t epoch)
 {
     write_with_spaces(epoch, 0);
 }
+
+/* Otherwise a client would believe a recovery by T0 keys that were replaced, and not the new ones.
+ */
+START_TEST(the_next_program_of_any_user_knows_the_t0_keys_in_force)
+{
+    struct stat status;
+
+    write_epoch(2);
+    membership_follow(directory, genesis, view);
+    ck_assert_uint_eq(view->members.set.t0.n, 2);
+    ck_assert_uint_eq(view->members.set.t0.threshold, 2);
+    ck_assert_uint_eq(view->members.set.t0.keys[1].b[0], 6);
+    ck_assert_uint_eq(view->members.set.rules, 2);
+    ck_assert_int_eq(stat(path, &status), 0);
+    ck_assert_uint_eq(status.st_mode & 0777, 0644);
+}
+END_TEST
 
 /* Somebody forges, its work is judged an epoch later, and one before it has left: then its number
  * is that of an honest validator. */
@@ -146,4 +166,5 @@ UNIT_MAIN("membership", fixture, cleanup, {
     tcase_add_test(tc, another_epoch_is_noticed_once);
     tcase_add_test(tc, so_is_another_namespace);
     tcase_add_test(tc, a_file_of_another_chain_is_ignored);
+    tcase_add_test(tc, the_next_program_of_any_user_knows_the_t0_keys_in_force);
 })

@@ -6,6 +6,7 @@
 #include <stdlib.h>
 
 #include "common/platform/keys/succession.h"
+#include "common/platform/os/clock.h"
 
 #define N 4u
 
@@ -132,6 +133,22 @@ START_TEST(a_validator_that_moved_is_followed_and_not_back)
 }
 END_TEST
 
+/* Else who signs one for the end of time would have the address for good. */
+START_TEST(a_card_from_the_future_is_not_followed)
+{
+    struct card moved = cards[1];
+
+    ck_assert_int_eq(succession_advance(succession, &proofs.own), CERT_OK);
+    ck_assert_int_eq(succession_take_card(succession, &cards[1]), CARD_TAKEN);
+    moved.moved_ms = UINT64_C(1) << 52;
+    card_sign(&moved, &pairs[1]);
+    ck_assert_int_eq(succession_take_card(succession, &moved), CARD_KNOWN);
+    moved.moved_ms = clock_wall_ms() + CARD_AHEAD_MAX_MS / 2;
+    card_sign(&moved, &pairs[1]);
+    ck_assert_int_eq(succession_take_card(succession, &moved), CARD_TAKEN);
+}
+END_TEST
+
 START_TEST(without_all_cards_it_is_incomplete)
 {
     ck_assert(reads(json_pack("{s:[o], s:[o]}", "proofs", proof_json(&proofs.own), "cards",
@@ -216,6 +233,7 @@ END_TEST
 UNIT_MAIN("succession", fixture, cleanup, {
     tcase_add_test(tc, a_proof_and_its_cards_lead_to_the_next_epoch);
     tcase_add_test(tc, a_validator_that_moved_is_followed_and_not_back);
+    tcase_add_test(tc, a_card_from_the_future_is_not_followed);
     tcase_add_test(tc, without_all_cards_it_is_incomplete);
     tcase_add_test(tc, a_forged_proof_changes_nothing);
     tcase_add_test(tc, an_old_proof_is_no_forgery);

@@ -1,8 +1,10 @@
 #include "common/platform/os/file.h"
 #include "common/platform/os/lock.h"
 #include "common/platform/os/mem.h"
+#include "common/platform/os/new_file.h"
 #include "tests/support/unit.h"
 
+#include <limits.h>
 #include <signal.h>
 #include <sys/resource.h>
 #include <sys/stat.h>
@@ -80,6 +82,39 @@ START_TEST(create_never_replaces)
 }
 END_TEST
 
+/* Whether each of its writes worked, and the file was whole after it. */
+static bool replace_often(bool is_new_file)
+{
+    bool is_good = true;
+    for (int i = 0; is_good && i < 20; i++) {
+        struct buf content;
+        enum apm_err err = is_new_file ? new_file_replace(path, text_span("whole"), 0600)
+                                       : file_replace(path, text_span("whole"));
+        if (err != APM_OK || file_read(path, 100, &content) != APM_OK)
+            return false;
+        is_good = span_eq(buf_span(&content), text_span("whole"));
+        buf_release(&content);
+    }
+    return is_good;
+}
+
+START_TEST(writers_at_the_same_time_take_turns)
+{
+    pid_t children[3];
+    for (size_t i = 0; i < N_ELEMENTS(children); i++) {
+        children[i] = fork();
+        if (children[i] == 0)
+            _exit(replace_often(_i == 1) ? 0 : 1);
+    }
+    for (size_t i = 0; i < N_ELEMENTS(children); i++) {
+        int status = 0;
+        waitpid(children[i], &status, 0);
+        ck_assert_int_eq(status, 0);
+    }
+    sweep();
+}
+END_TEST
+
 START_TEST(a_full_disk_keeps_the_old_content)
 {
     /* A limit on file size stands in for the disk: write(2) fails half way. */
@@ -116,6 +151,27 @@ START_TEST(makes_what_is_missing)
     *strrchr(deep, '/') = 0;
     rmdir(deep);
     free(deep);
+    sweep();
+}
+END_TEST
+
+/* What a user named may be a link, and must not be replaced if it is no file. */
+START_TEST(a_link_is_followed_and_a_device_spared)
+{
+    char target[PATH_MAX];
+    char *link_path = mem_printf("%s/link", dir);
+
+    ck_assert_int_eq(file_replace(path, text_span("old")), APM_OK);
+    ck_assert_int_eq(symlink(path, link_path), 0);
+    ck_assert_int_eq(new_file_target(link_path, target), APM_OK);
+    ck_assert_str_eq(target, path);
+    ck_assert_int_eq(new_file_target("/dev/null", target), APM_ERR_BAD_INPUT);
+    ck_assert_int_eq(unlink(path), 0);
+    ck_assert_int_eq(new_file_target(path, target), APM_OK);
+    ck_assert_str_eq(target, path);
+    ck_assert_int_eq(new_file_target(link_path, target), APM_ERR_NOT_FOUND);
+    ck_assert_int_eq(unlink(link_path), 0);
+    free(link_path);
     sweep();
 }
 END_TEST
@@ -167,8 +223,10 @@ UNIT_MAIN("file", scratch, NULL, {
     tcase_add_test(tc, a_byte_over_the_limit_is_too_large);
     tcase_add_test(tc, failures_are_named);
     tcase_add_test(tc, create_never_replaces);
+    tcase_add_loop_test(tc, writers_at_the_same_time_take_turns, 0, 2);
     tcase_add_test(tc, a_full_disk_keeps_the_old_content);
     tcase_add_test(tc, makes_what_is_missing);
+    tcase_add_test(tc, a_link_is_followed_and_a_device_spared);
     tcase_add_test(tc, one_holds_the_lock);
     tcase_add_test(tc, a_child_that_let_go_does_not_hold_it);
 })

@@ -125,14 +125,22 @@ START_TEST(the_same_descriptor_twice_is_our_bug)
 }
 END_TEST
 
-START_TEST(zeromq_messages_left_behind_come_again)
+static void *make_pair(void **ret_a, void **ret_b)
 {
     void *context = zmq_ctx_new();
-    void *a = zmq_socket(context, ZMQ_PAIR);
-    void *b = zmq_socket(context, ZMQ_PAIR);
-    ck_assert_int_eq(zmq_bind(a, "inproc://x"), 0);
-    ck_assert_int_eq(zmq_connect(b, "inproc://x"), 0);
-    loop_add_socket(loop, a, POLLIN, into(&seen)); /* takes nothing off the socket */
+    *ret_a = zmq_socket(context, ZMQ_PAIR);
+    *ret_b = zmq_socket(context, ZMQ_PAIR);
+    ck_assert_int_eq(zmq_bind(*ret_a, "inproc://x"), 0);
+    ck_assert_int_eq(zmq_connect(*ret_b, "inproc://x"), 0);
+    return context;
+}
+
+START_TEST(zeromq_messages_left_behind_come_again)
+{
+    void *a, *b;
+    void *context = make_pair(&a, &b);
+    bool is_used;
+    loop_add_socket(loop, a, &is_used, into(&seen)); /* takes nothing off the socket */
     for (int i = 0; i < 3; i++) {
         ck_assert_int_eq(zmq_send(b, "x", 1, 0), 1);
     }
@@ -143,6 +151,35 @@ START_TEST(zeromq_messages_left_behind_come_again)
     loop_remove_socket(loop, a);
     loop_turn(loop, 0);
     ck_assert_int_eq(seen.calls, 2);
+    zmq_close(a);
+    zmq_close(b);
+    zmq_ctx_term(context);
+}
+END_TEST
+
+/* As a send may do, whose socket then has messages and a silent descriptor. */
+static void take_the_news(void *socket)
+{
+    int events = 0;
+    size_t size = sizeof(events);
+    ck_assert_int_eq(zmq_getsockopt(socket, ZMQ_EVENTS, &events, &size), 0);
+    ck_assert_int_eq(events & ZMQ_POLLIN, ZMQ_POLLIN);
+}
+
+START_TEST(a_socket_that_was_used_is_looked_at)
+{
+    void *a, *b;
+    void *context = make_pair(&a, &b);
+    bool is_used;
+    loop_add_socket(loop, a, &is_used, into(&seen));
+    loop_turn(loop, 0);
+    ck_assert_int_eq(seen.calls, 0);
+    ck_assert_int_eq(zmq_send(b, "x", 1, 0), 1);
+    take_the_news(a);
+    is_used = true;
+    loop_turn(loop, 1000);
+    ck_assert_int_eq(seen.calls, 1);
+    loop_remove_socket(loop, a);
     zmq_close(a);
     zmq_close(b);
     zmq_ctx_term(context);
@@ -214,6 +251,7 @@ UNIT_MAIN("loop", fresh, NULL, {
     tcase_add_test(tc, a_callback_may_remove_and_add);
     tcase_add_test_raise_signal(tc, the_same_descriptor_twice_is_our_bug, SIGABRT);
     tcase_add_test(tc, zeromq_messages_left_behind_come_again);
+    tcase_add_test(tc, a_socket_that_was_used_is_looked_at);
     tcase_add_test(tc, the_earliest_deadline_wakes_it);
     tcase_add_test(tc, signals_arrive_in_the_loop_only);
 })

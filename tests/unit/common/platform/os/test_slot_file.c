@@ -1,4 +1,5 @@
 /* slot_file: whatever a crash leaves in one slot, the other's record stands. */
+#include "tests/support/damage.h"
 #include "tests/support/unit.h"
 
 #include <fcntl.h>
@@ -48,17 +49,6 @@ static void expect(const struct slot_file *file, uint64_t counter, const char *r
     ck_assert_uint_eq(got_counter, counter);
     ck_assert(span_eq(got, text(record)));
     ck_assert_int_eq(got_torn, torn);
-}
-
-/* Changes one byte of the file, as a torn write or a bad sector would. */
-static void flip(off_t at)
-{
-    int fd = open(path, O_RDWR);
-    uint8_t byte;
-    ck_assert_int_eq(pread(fd, &byte, 1, at), 1);
-    byte ^= 0x40;
-    ck_assert_int_eq(pwrite(fd, &byte, 1, at), 1);
-    close(fd);
 }
 
 START_TEST(what_was_written_last_is_read)
@@ -120,7 +110,7 @@ START_TEST(one_bad_slot_leaves_the_other)
 {
     const struct row *row = &rows[_i];
     write_three();
-    flip(row->at);
+    damage_byte(path, row->at);
 
     struct slot_file *file = open_file();
     expect(file, row->counter, row->want, true);
@@ -137,8 +127,8 @@ END_TEST
 START_TEST(two_bad_slots_are_corrupt)
 {
     write_three();
-    flip(56);
-    flip(SLOT_BYTES + 56);
+    damage_byte(path, 56);
+    damage_byte(path, SLOT_BYTES + 56);
     struct slot_file *file = NULL;
     ck_assert_int_eq(slot_file_open(path, &file), APM_ERR_CORRUPT);
     ck_assert_ptr_null(file);

@@ -41,7 +41,19 @@ START_TEST(a_line_fits)
 }
 END_TEST
 
+START_TEST(a_terminal_finds_no_command)
+{
+    char field[] = "a  \033[2J\r\n\xc2\x9bh\xc3\xb6he\xc2", message[] = "a\n\tb\033c";
+
+    one_line_mask(field, false);
+    ck_assert_str_eq(field, "a  ?[2J????h\xc3\xb6he\xc2");
+    one_line_mask(message, true);
+    ck_assert_str_eq(message, "a\n\tb?c");
+}
+END_TEST
+
 UNIT_MAIN("one_line", NULL, NULL, {
     tcase_add_loop_test(tc, a_message_becomes_one_line, 0, N_ELEMENTS(rows));
     tcase_add_test(tc, a_line_fits);
+    tcase_add_test(tc, a_terminal_finds_no_command);
 })

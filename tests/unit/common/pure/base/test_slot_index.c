@@ -12,7 +12,8 @@ struct element {
 };
 
 static struct element elements[SLOTS];
-static uint32_t links[2 * SLOTS];
+#define BUCKETS (SLOT_INDEX_BUCKETS_PER_SLOT * SLOTS)
+static uint32_t links[BUCKETS + 2 * SLOTS];
 
 static void index_of_seed(struct slot_index *index, uint8_t seed)
 {
@@ -78,7 +79,7 @@ END_TEST
 static uint32_t chain_length(uint32_t bucket)
 {
     uint32_t n = 0;
-    for (uint32_t link = links[bucket]; link != 0; link = links[SLOTS + link - 1])
+    for (uint32_t link = links[bucket]; link != 0; link = links[BUCKETS + 2 * (link - 1)])
         n++;
     return n;
 }
@@ -96,9 +97,9 @@ START_TEST(chosen_keys_do_not_collide_for_another_seed)
         slot_index_insert(&index, i);
     }
     for (uint32_t bucket = 0; bucket < index.n_buckets && n < N_ELEMENTS(chosen); bucket++)
-        if (chain_length(bucket) > 2)
+        if (chain_length(bucket) > 1)
             for (uint32_t at = links[bucket]; at != 0 && n < N_ELEMENTS(chosen);
-                 at = links[SLOTS + at - 1])
+                 at = links[BUCKETS + 2 * (at - 1)])
                 memcpy(chosen[n++], elements[at - 1].key, 12);
     ck_assert_uint_gt(n, 50);
 

@@ -97,7 +97,7 @@ START_TEST(a_reopened_bundle_is_the_parsed_one)
     struct span bytes = span_of(fix.bytes, fix.size);
     ck_assert_int_eq(bundle_parse(bytes, &fix.draft.chain, &parsed), BUNDLE_OK);
 
-    struct bundle_view again = bundle_reopen(bytes);
+    struct bundle_view again = bundle_reopen(bytes, &parsed.id);
     ck_assert(hash_eq(&again.id, &parsed.id));
     ck_assert(span_eq(again.bytes, bytes));
     ck_assert(memcmp(&again.signature, &parsed.signature, sizeof(again.signature)) == 0);
@@ -140,14 +140,15 @@ START_TEST(id_and_signature_are_what_the_header_says)
 }
 END_TEST
 
-START_TEST(the_root_is_rfc_9162)
+START_TEST(events_are_hashed_with_their_sizes)
 {
-    struct hash leaf[3];
-    for (size_t i = 0; i < 3; i++)
-        leaf[i] = merkle_leaf(fix.events[i]);
-    struct hash left = merkle_node(&leaf[0], &leaf[1]);
-    struct hash want = merkle_node(&left, &leaf[2]);
-    struct hash got = bundle_events_root(fix.events, 3);
+    const uint8_t sizes[3][4] = {{[3] = (uint8_t)fix.events[0].size},
+                                 {[3] = (uint8_t)fix.events[1].size},
+                                 {[3] = (uint8_t)fix.events[2].size}};
+    const struct span parts[] = {span_of(sizes[0], 4), fix.events[0],        span_of(sizes[1], 4),
+                                 fix.events[1],        span_of(sizes[2], 4), fix.events[2]};
+    struct hash want = hash_tagged("apm2/events/1", parts, N_ELEMENTS(parts));
+    struct hash got = bundle_events_hash(fix.events, 3);
 
     ck_assert(hash_eq(&got, &want));
 }
@@ -229,7 +230,7 @@ START_TEST(other_events_than_signed_are_refused)
     const struct span swapped[] = {fix.events[1], fix.events[0], fix.events[2]};
 
     ck_assert_int_eq(parse_with(fix.events, 3), BUNDLE_OK);
-    ck_assert_int_eq(parse_with(swapped, 3), BUNDLE_BAD_ROOT);
+    ck_assert_int_eq(parse_with(swapped, 3), BUNDLE_OTHER_EVENTS);
     ck_assert_int_eq(parse_with(fix.events, 2), BUNDLE_MALFORMED);
 }
 END_TEST
@@ -331,7 +332,7 @@ UNIT_MAIN("bundle", sign_a_bundle, NULL, {
     tcase_add_test(tc, a_reopened_bundle_is_the_parsed_one);
     tcase_add_test(tc, the_id_covers_the_signature);
     tcase_add_test(tc, id_and_signature_are_what_the_header_says);
-    tcase_add_test(tc, the_root_is_rfc_9162);
+    tcase_add_test(tc, events_are_hashed_with_their_sizes);
     tcase_add_test(tc, any_changed_byte_is_noticed);
     tcase_add_test(tc, a_bundle_cut_anywhere_is_malformed);
     tcase_add_test(tc, another_chain_is_refused_twice);

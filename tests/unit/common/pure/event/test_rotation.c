@@ -36,23 +36,31 @@ static struct span rotation_event(const struct key *old, const struct key *signe
     return span_of(bytes, size);
 }
 
-/* The verdict on a bundle of `actor` that holds such a rotation. */
-static enum bundle_verdict check_rotation(const struct key *old, const struct key *signed_for)
+/* `actor` signs the events. */
+static struct bundle_view sign(const struct span *events, uint32_t n)
 {
-    static uint8_t bytes[2048];
-    struct span event = rotation_event(old, signed_for);
+    static uint8_t bytes[16384];
     struct bundle_draft draft = {
         .chain = chain,
         .actor = actor,
         .space = span_of("kernel", 6),
         .expiry_height = 100,
-        .events = &event,
-        .n_events = 1,
+        .events = events,
+        .n_events = n,
     };
     struct bundle_view bundle;
 
     size_t size = bundle_sign(&draft, secret, bytes, sizeof(bytes), NULL);
     ck_assert_int_eq(bundle_parse(span_of(bytes, size), &chain, &bundle), BUNDLE_OK);
+    return bundle;
+}
+
+/* The verdict on a bundle that holds such a rotation. */
+static enum bundle_verdict check_rotation(const struct key *old, const struct key *signed_for)
+{
+    struct span event = rotation_event(old, signed_for);
+    struct bundle_view bundle = sign(&event, 1);
+
     return bundle_check_proofs(&bundle, &chain);
 }
 
@@ -67,5 +75,30 @@ START_TEST(a_new_key_must_sign_for_its_rotation)
 }
 END_TEST
 
-UNIT_MAIN("rotation", make_actor, NULL,
-          { tcase_add_test(tc, a_new_key_must_sign_for_its_rotation); })
+/* No check of a bundle keeps a thread for long: the last of many proofs is looked at in the end. */
+START_TEST(many_proofs_are_checked_in_parts)
+{
+    const struct key own = {{0}}, other = {{5}};
+    static uint8_t good[1024];
+    struct span event = rotation_event(&own, &actor);
+    memcpy(good, event.data, event.size);
+    struct span events[40];
+    enum bundle_verdict verdict;
+    uint32_t n_parts = 1;
+    size_t at = 0;
+
+    for (uint32_t i = 0; i < N_ELEMENTS(events); i++)
+        events[i] = span_of(good, event.size);
+    events[N_ELEMENTS(events) - 1] = rotation_event(&own, &other);
+    struct bundle_view bundle = sign(events, N_ELEMENTS(events));
+    for (; !bundle_check_part(&bundle, &chain, &at, &verdict); n_parts++)
+        ck_assert_int_eq(verdict, BUNDLE_OK);
+    ck_assert_int_eq(verdict, BUNDLE_BAD_PROOF);
+    ck_assert_uint_ge(n_parts, 4);
+}
+END_TEST
+
+UNIT_MAIN("rotation", make_actor, NULL, {
+    tcase_add_test(tc, a_new_key_must_sign_for_its_rotation);
+    tcase_add_test(tc, many_proofs_are_checked_in_parts);
+})

@@ -188,6 +188,8 @@ START_TEST(what_is_wanted_is_what_is_missing)
     ck_assert_uint_eq(runs[1].from_seq, 6);
     ck_assert_uint_eq(runs[1].to_seq, 9);
     ck_assert_uint_eq(feed_want(ours, others, runs, 1), 1);
+    const struct feed_position deleted = position(4, 0, 2);
+    ck_assert_uint_eq(feed_want((struct feed_list){&deleted, 1}, others, runs, 4), 4);
 }
 END_TEST
 

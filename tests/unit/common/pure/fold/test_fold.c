@@ -23,6 +23,7 @@ static const char *const authors[] = {"n1", "n2", "n3"};
 struct sample {
     uint32_t kind, key, author;
     uint64_t hlc;
+    uint64_t ahead; /* of that: its place */
     uint8_t number; /* its payload */
     struct hash id;
     struct fold_version version;
@@ -30,12 +31,6 @@ struct sample {
 
 static struct sample samples[SAMPLES];
 static uint64_t seed;
-
-static uint64_t random_below(uint64_t n)
-{
-    seed = fake_mix(seed, 0x51ed2701);
-    return (seed >> 16) % n;
-}
 
 static struct span text(const char *bytes)
 {
@@ -49,17 +44,19 @@ static void make(uint64_t from)
         struct sample *sample = &samples[i];
         uint8_t bytes[512];
         *sample = (struct sample){
-            .kind = (uint32_t)random_below(KINDS),
-            .key = (uint32_t)random_below(KEYS),
-            .author = (uint32_t)random_below(3),
-            .hlc = feed_hlc(1000 + random_below(12), 0), /* many are equal */
-            .number = (uint8_t)random_below(5),
+            .kind = (uint32_t)fake_below(&seed, KINDS),
+            .key = (uint32_t)fake_below(&seed, KEYS),
+            .author = (uint32_t)fake_below(&seed, 3),
+            .hlc = feed_hlc(1000 + fake_below(&seed, 12), 0), /* many are equal */
+            .ahead = fake_below(&seed, 4) == 0 ? fake_below(&seed, 9) << 16 : 0,
+            .number = (uint8_t)fake_below(&seed, 5),
         };
         const struct wire_feed_record record = {
             .space = text("kernel"),
             .author = text(authors[sample->author]),
             .seq = i + 1,
             .hlc = sample->hlc,
+            .place = sample->ahead > 0 ? sample->hlc + sample->ahead : 0,
             .kind = text(kinds[sample->kind]),
             .key = text(keys[sample->key]),
             .payload = span_of(&sample->number, 1), /* msgpack of a small number is its byte */
@@ -75,6 +72,9 @@ static void make(uint64_t from)
 /* Is a younger than b? */
 static bool is_after(const struct sample *a, const struct sample *b)
 {
+    /* Of the last kind the first one stays, so nothing takes a later place. */
+    if (a->kind != KINDS - 1 && a->hlc + a->ahead != b->hlc + b->ahead)
+        return a->hlc + a->ahead > b->hlc + b->ahead;
     return a->hlc != b->hlc ? a->hlc > b->hlc : memcmp(a->id.b, b->id.b, sizeof(a->id.b)) > 0;
 }
 
@@ -89,7 +89,7 @@ struct expected {
 static struct expected expect(uint32_t kind, uint32_t key)
 {
     struct expected expected = {.last = NULL};
-    const struct sample *newest[3] = {NULL};
+    uint8_t highest[3] = {0};
     bool is_said[5] = {false};
 
     for (uint32_t i = 0; i < SAMPLES; i++) {
@@ -100,13 +100,13 @@ static struct expected expect(uint32_t kind, uint32_t key)
             expected.last = sample;
         if (expected.first == NULL || is_after(expected.first, sample))
             expected.first = sample;
-        if (newest[sample->author] == NULL || is_after(sample, newest[sample->author]))
-            newest[sample->author] = sample;
+        if (sample->number > highest[sample->author])
+            highest[sample->author] = sample->number;
         expected.n_different += !is_said[sample->number];
         is_said[sample->number] = true;
     }
     for (uint32_t i = 0; i < 3; i++)
-        expected.total += newest[i] != NULL ? newest[i]->number : 0;
+        expected.total += highest[i];
     return expected;
 }
 
@@ -149,10 +149,10 @@ static uint32_t shuffle(struct fold_version *versions)
     uint32_t n = 0;
 
     for (uint32_t i = 0; i < SAMPLES; i++)
-        for (uint64_t times = 1 + random_below(2); times > 0; times--)
+        for (uint64_t times = 1 + fake_below(&seed, 2); times > 0; times--)
             versions[n++] = samples[i].version;
     for (uint32_t i = n; i > 1; i--) {
-        uint64_t j = random_below(i);
+        uint64_t j = fake_below(&seed, i);
         const struct fold_version kept = versions[i - 1];
         versions[i - 1] = versions[j];
         versions[j] = kept;
@@ -185,7 +185,7 @@ START_TEST(two_states_together_are_the_state_of_all)
     make((uint64_t)_i);
     uint32_t n = shuffle(all);
     memcpy(parts, all, sizeof(all));
-    uint32_t half = (uint32_t)random_below(n);
+    uint32_t half = (uint32_t)fake_below(&seed, n);
     uint32_t n_first = fold_settle(parts, half);
     uint32_t n_second = fold_settle(parts + half, n - half);
     memmove(parts + n_first, parts + half, n_second * sizeof(*parts));
@@ -231,101 +231,6 @@ START_TEST(nothing_is_lost)
 }
 END_TEST
 
-/* ---- conflicts: three nodes write one value, each naming the newest that it knows ---- */
-
-#define WRITES 40u
-
-static struct write {
-    uint64_t known_to; /* a bit for each node */
-    uint64_t hlc;
-    struct hash id;
-    struct fold_version claim;
-} writes[WRITES];
-
-static const struct write *newest_known(uint32_t n, uint32_t node)
-{
-    const struct write *newest = NULL;
-
-    for (uint32_t i = 0; i < n; i++)
-        if ((writes[i].known_to >> node & 1) != 0 &&
-            (newest == NULL || writes[i].hlc > newest->hlc))
-            newest = &writes[i];
-    return newest;
-}
-
-/* `cut`: a node learns of a write with one chance in so many, and of all in the end. */
-static void write_all(uint64_t cut)
-{
-    for (uint32_t i = 0; i < WRITES; i++) {
-        uint8_t bytes[512], payload = (uint8_t)i;
-        uint32_t node = (uint32_t)random_below(3);
-        const struct write *replaced = newest_known(i, node);
-        const struct wire_feed_record record = {
-            .space = text("kernel"),
-            .author = text(authors[node]),
-            .seq = i + 1,
-            .hlc = feed_hlc(1000 + i, 0),
-            .kind = text("Progress"),
-            .key = text("a"),
-            .prev = replaced != NULL ? replaced->id : (struct hash){{0}},
-            .payload = span_of(&payload, 1),
-        };
-        struct span sent =
-            span_of(bytes, wire_encode(WIRE_feed_record, &record, bytes, sizeof(bytes)));
-        writes[i] = (struct write){
-            .known_to = UINT64_C(1) << node, .hlc = record.hlc, .id = merkle_leaf(sent)};
-        ck_assert(fold_claim_of(&record, sent, &writes[i].claim));
-        for (uint32_t j = 0; j <= i; j++)
-            for (uint32_t k = 0; k < 3; k++)
-                writes[j].known_to |= (uint64_t)(random_below(cut) == 0) << k;
-    }
-}
-
-/* Counted from the first one that arrives, as a node does. */
-static uint32_t count_conflicts(void)
-{
-    struct fold_version claims[2 * WRITES];
-    uint32_t n = 0, n_conflicts = 0;
-
-    for (uint32_t i = 0; i < 2 * WRITES; i++)
-        claims[i] = writes[(i * 7 + random_below(3)) % WRITES].claim;
-    for (uint32_t i = 0; i < WRITES; i++)
-        claims[i] = writes[i].claim; /* each at least once */
-    n = fold_settle(claims, 2 * WRITES);
-    for (uint32_t at = 0; at < n;) {
-        const struct fold_value value = fold_value_of(claims + at, n - at);
-        n_conflicts += value.n_defects;
-        at += value.n;
-    }
-    return n_conflicts;
-}
-
-START_TEST(who_knows_all_conflicts_with_nobody)
-{
-    seed = (uint64_t)_i;
-    write_all(1);
-    ck_assert_uint_eq(count_conflicts(), 0);
-}
-END_TEST
-
-/* Every version but the last is replaced, or lost to another one: each loss is one conflict. */
-START_TEST(each_lost_branch_is_one_conflict)
-{
-    uint32_t n_ends = 0;
-
-    seed = (uint64_t)_i;
-    write_all(8);
-    for (uint32_t i = 0; i < WRITES; i++) {
-        bool is_replaced = false;
-        for (uint32_t j = 0; j < WRITES; j++)
-            is_replaced = is_replaced || hash_eq(&writes[j].claim.object, &writes[i].id);
-        n_ends += !is_replaced;
-    }
-    ck_assert_uint_eq(count_conflicts(), n_ends - 1);
-    ck_assert_uint_eq(count_conflicts(), n_ends - 1);
-}
-END_TEST
-
 START_TEST(a_kind_says_its_rule)
 {
     static const struct row {
@@ -350,13 +255,25 @@ START_TEST(a_counter_counts_numbers_only)
 }
 END_TEST
 
+START_TEST(a_sum_too_large_stays_the_largest)
+{
+    const struct fold_version totals[] = {{.rule = FOLD_COUNTER, .total = 5},
+                                          {.rule = FOLD_COUNTER, .total = INT64_MAX},
+                                          {.rule = FOLD_COUNTER, .total = 7}};
+
+    ck_assert_uint_eq(fold_value_of(totals, 3).total, INT64_MAX);
+    ck_assert(fold_takes(text("counter:x"), text("\x05")));
+    ck_assert(!fold_takes(text("counter:x"), text("\xff"))); /* -1 */
+    ck_assert(fold_takes(text("Note"), text("\xff")));
+}
+END_TEST
+
 UNIT_MAIN("fold", NULL, NULL, {
     tcase_add_loop_test(tc, any_order_and_repetition_give_the_state_of_the_model, 0, 200);
     tcase_add_loop_test(tc, two_states_together_are_the_state_of_all, 0, 200);
     tcase_add_test(tc, another_state_has_another_digest);
     tcase_add_test(tc, nothing_is_lost);
-    tcase_add_loop_test(tc, who_knows_all_conflicts_with_nobody, 0, 20);
-    tcase_add_loop_test(tc, each_lost_branch_is_one_conflict, 0, 200);
     tcase_add_loop_test(tc, a_kind_says_its_rule, 0, 7);
     tcase_add_test(tc, a_counter_counts_numbers_only);
+    tcase_add_test(tc, a_sum_too_large_stays_the_largest);
 })

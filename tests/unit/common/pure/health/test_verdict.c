@@ -141,6 +141,11 @@ static void no_room(void)
     facts.full_disk = "/var/lib/postgresql";
 }
 
+static void without_journal(void)
+{
+    facts.lacks_journal = true;
+}
+
 static void service_unready(void)
 {
     facts.services[facts.n_services++] =
@@ -171,20 +176,12 @@ static const struct row {
     {"silent", silent, LEVEL_DEGRADED, {LAST, "n3 is not heard from"}, "systemctl status apm2d"},
     {"never heard", never_heard, LEVEL_DEGRADED, {LAST, "n3 is not heard from"}, "# on n3"},
     {"talks only", idle, LEVEL_DEGRADED, {LAST, "n3 is connected and signs nothing"}, "# on n3"},
-    {"votes for nothing",
-     voting_for_nothing,
-     LEVEL_DEGRADED,
-     {LAST, "none of the last 50"},
-     "journalctl"},
+    {"never votes", voting_for_nothing, LEVEL_DEGRADED, {LAST, "of the last 50"}, "journalctl"},
     {"back since", back_since, LEVEL_HEALTHY, {NULL}, NULL},
     {"votes late", voting_late, LEVEL_HEALTHY, {NULL}, NULL},
     {"observes", observing, LEVEL_DEGRADED, {LAST, "n3 observes: it signs nothing"}, "# on n3"},
     {"itself observes", itself_observing, LEVEL_DEGRADED, {LAST, "because the file is"}, "# on n1"},
-    {"no database",
-     without_database,
-     LEVEL_DEGRADED,
-     {LAST, "its database"},
-     "apm2 doctor  # on n3"},
+    {"no database", without_database, LEVEL_DEGRADED, {LAST, "its database"}, "doctor  # on n3"},
     {"itself without", itself_without_database, LEVEL_DEGRADED, {LAST, ": refused"}, "doctor"},
     {"no signer", without_signer, LEVEL_DEGRADED, {LAST, "signer does not answer"}, "status"},
     {"asks its peers", asking, LEVEL_DEGRADED, {LAST, "n3 has started"}, "why"},
@@ -200,6 +197,7 @@ static const struct row {
     {"this clock", own_clock_behind, LEVEL_DEGRADED, {"n1 is 3 s behind"}, "# on n1"},
     {"two clocks", own_clock_unheard, LEVEL_HEALTHY, {NULL}, NULL},
     {"no room", no_room, LEVEL_DEGRADED, {"the disk of n1 is full"}, "doctor"},
+    {"no journal", without_journal, LEVEL_DEGRADED, {"n1 cannot write its journal"}, "journalctl"},
     {"another key", key_replaced, LEVEL_DEGRADED, {"registered another key"}, "rotate-key"},
     {"a service gone", service_gone, LEVEL_DEGRADED, {"anti-entropy does not"}, "service list"},
     {"not ready", service_unready, LEVEL_DEGRADED, {"not ready: database"}, "-t apm2-anti-entropy"},
@@ -249,6 +247,7 @@ static const struct limit {
      "9 bundles wait for a decision, the oldest for 60 s",
      "why"},
     {"stuck", {IS(n_waiting, 1), IS(waiting_ms, 6001)}, LEVEL_CRITICAL, "nothing is being", "why"},
+    {"lacks a block", {IS(lacking_ms, 10001)}, LEVEL_CRITICAL, "n1 lacks the newest", "recover"},
     {"chain time", {IS(chain_ahead_ms, 5999)}, LEVEL_HEALTHY, NULL, NULL},
     {"chain time an hour ahead",
      {IS(chain_ahead_ms, 3600000)},

@@ -23,8 +23,10 @@ static void fixture(void)
     ledger_init(&ledger);
     for (uint32_t i = 0; i < SPACES; i++) {
         struct ledger_head *head = ledger_head_of(&ledger, spaces[i]);
-        const struct ledger_record record = {.height = 8, .subject = filled((uint8_t)i)};
-        ledger_append(head, &record);
+        const struct ledger_record record = {.subject = filled((uint8_t)i)};
+        uint8_t encoded[LEDGER_RECORD_BYTES];
+        ledger_record_encode(&record, encoded);
+        ledger_append(head, 8, span_of(encoded, sizeof(encoded)));
         heads[i] =
             (struct ledger_position){spaces[i], 1, head->chain, merkle_frontier_root(&head->tree)};
     }

@@ -95,21 +95,22 @@ static void append_found(struct ledger *by_number, const struct ledger_block *fr
                          const struct executed *executed, const struct ledger_segment *segment)
 {
     struct ledger_head *head = ledger_head_of(by_number, text(segment->head->space));
+    static uint8_t records_found[1000 * LEDGER_RECORD_BYTES];
     struct records records;
     struct record found;
 
+    ck_assert_uint_le(segment->n_records * LEDGER_RECORD_BYTES, sizeof(records_found));
     for (uint32_t k = 0; k <= segment->n_records; k++) {
         ck_assert_int_eq(records_begin(&records, &ledger, from, executed->outcomes), RECORDS_OK);
         bool is_there = records_find(&records, text(head->space), k, &found);
         ck_assert_int_eq(is_there, k < segment->n_records);
         if (!is_there)
-            return;
-        struct hash subject = found.bundle == NULL
-                                  ? ledger_derived_subject(found.event)
-                                  : ledger_subject(&found.bundle->id, found.position, found.event);
-        ledger_append(head,
-                      &(struct ledger_record){from->height, found.index, found.code, subject});
+            break;
+        const struct ledger_record record = record_entry(&found);
+        ledger_record_encode(&record, &records_found[k * LEDGER_RECORD_BYTES]);
     }
+    ledger_append(head, from->height,
+                  span_of(records_found, segment->n_records * LEDGER_RECORD_BYTES));
 }
 
 START_TEST(records_found_by_number_are_those_chained)

@@ -233,7 +233,8 @@ START_TEST(actors_are_bounded)
 
     ck_assert_int_eq(do_grant(world, 0, "a", 2, "lease/*"), OUTCOME_APPLIED);
     ck_assert_int_eq(do_grant(world, 0, "b", 3, "lease/*"), OUTCOME_STATE_FULL);
-    ck_assert_int_eq(do_grant(world, 0, "b", 2, "lease/*"), OUTCOME_APPLIED);
+    /* It could be moved to a key of its own later. */
+    ck_assert_int_eq(do_grant(world, 0, "b", 2, "lease/*"), OUTCOME_STATE_FULL);
 }
 END_TEST
 

@@ -7,18 +7,16 @@
 #define HEIGHTS_MAX 20u
 
 static struct nonces nonces;
-static struct smap map;
 
-static void make(uint8_t seed)
+static void setup(void)
 {
     uint32_t capacity = nonces_capacity(HEIGHTS_MAX);
-    uint32_t n_nodes = 2 * (HEIGHTS_MAX + 1) + 1;
 
     nonces = (struct nonces){.heights_max = HEIGHTS_MAX};
     nonces.uses = calloc(capacity, sizeof(*nonces.uses));
     nonces.heights = calloc(HEIGHTS_MAX + 1, sizeof(*nonces.heights));
     const struct slot_index_config config = {
-        .seed = {{seed}},
+        .seed = {{1}},
         .slots_max = capacity,
         .links = calloc(slot_index_links(capacity), sizeof(uint32_t)),
         .keys = nonces.uses,
@@ -26,12 +24,6 @@ static void make(uint8_t seed)
         .key_size = NONCE_PAIR_BYTES,
     };
     slot_index_init(&nonces.index, &config);
-    smap_init(&map, calloc(n_nodes, sizeof(*map.nodes)), n_nodes);
-}
-
-static void setup(void)
-{
-    make(1);
 }
 
 static void teardown(void)
@@ -39,7 +31,6 @@ static void teardown(void)
     free(nonces.uses);
     free(nonces.heights);
     free(nonces.index.config.links);
-    free(map.nodes);
 }
 
 static void use(uint64_t nonce, uint32_t actor, uint64_t expiry_height)
@@ -54,19 +45,11 @@ static bool is_used(uint64_t nonce, uint32_t actor)
                          nonces.height);
 }
 
-static struct hash next_block(void)
-{
-    nonces_flush(&nonces, &map);
-    struct hash root = smap_root(&map);
-    nonces_advance(&nonces, &map);
-    return root;
-}
-
 START_TEST(any_number_is_used_until_its_bundle_has_expired)
 {
     static const uint64_t numbers[] = {0, 1, UINT64_MAX, UINT64_MAX - 1, UINT64_C(1) << 63};
 
-    (void)next_block();
+    nonces_advance(&nonces);
     for (size_t i = 0; i < N_ELEMENTS(numbers); i++) {
         ck_assert(!is_used(numbers[i], 3));
         use(numbers[i], 3, 5);
@@ -74,10 +57,10 @@ START_TEST(any_number_is_used_until_its_bundle_has_expired)
         ck_assert(!is_used(numbers[i], 4));
     }
     while (nonces.height < 5)
-        (void)next_block();
+        nonces_advance(&nonces);
     ck_assert(is_used(0, 3));
     ck_assert(!nonce_is_used(&nonces, nonce_pair_of(&(struct key){{3}}, 0), 6));
-    (void)next_block();
+    nonces_advance(&nonces);
     ck_assert(!is_used(0, 3));
 }
 END_TEST
@@ -85,14 +68,14 @@ END_TEST
 /* Else the repeat, refused once, would take effect when the first one has expired. */
 START_TEST(a_repeat_that_expires_later_keeps_the_nonce_used)
 {
-    (void)next_block();
+    nonces_advance(&nonces);
     use(7, 0, 3);
     use(7, 0, 9);
     use(7, 0, 5);
     while (nonces.height < 9)
-        (void)next_block();
+        nonces_advance(&nonces);
     ck_assert(is_used(7, 0));
-    (void)next_block();
+    nonces_advance(&nonces);
     ck_assert(!is_used(7, 0));
 }
 END_TEST
@@ -102,17 +85,17 @@ START_TEST(the_first_height_is_known_as_long_as_the_nonce_is_used)
 {
     const struct nonce_pair pair = {7, 0};
 
-    (void)next_block();
-    (void)next_block();
+    nonces_advance(&nonces);
+    nonces_advance(&nonces);
     ck_assert_uint_eq(nonce_first_height(&nonces, pair), 0);
     use(7, 0, 4);
     uint64_t first = nonces.height;
-    (void)next_block();
+    nonces_advance(&nonces);
     use(7, 0, 6); /* a repeat that was ordered, too */
     while (nonces.height < 6)
-        (void)next_block();
+        nonces_advance(&nonces);
     ck_assert_uint_eq(nonce_first_height(&nonces, pair), first);
-    (void)next_block();
+    nonces_advance(&nonces);
     ck_assert_uint_eq(nonce_first_height(&nonces, pair), 0);
     use(7, 0, 9);
     ck_assert_uint_eq(nonce_first_height(&nonces, pair), nonces.height);
@@ -134,7 +117,7 @@ START_TEST(uses_match_a_naive_list_of_expiry_heights)
     uint32_t state = (uint32_t)_i + 1;
 
     for (uint32_t block = 0; block < 3000; block++) {
-        (void)next_block();
+        nonces_advance(&nonces);
         for (uint32_t n = next_random(&state) % 12; n > 0; n--) {
             uint32_t actor = next_random(&state) % ACTORS;
             uint32_t number = next_random(&state) % NUMBERS;
@@ -159,32 +142,12 @@ START_TEST(full_blocks_never_run_out_of_room)
 
     for (uint32_t block = 0; block < 6 * HEIGHTS_MAX; block++) {
         uint32_t n_expired = nonces.expired.n;
-        (void)next_block();
+        nonces_advance(&nonces);
         ck_assert_uint_le(n_expired, nonces.expired.n + 2 * BLOCK_BUNDLES_MAX);
         uint64_t until = (nonces.height / HEIGHTS_MAX + 1) * HEIGHTS_MAX;
         for (uint32_t i = 0; i < BLOCK_BUNDLES_MAX; i++)
             use(nonce++, 0, until);
     }
-}
-END_TEST
-
-START_TEST(the_root_tells_uses_apart_and_forgets_them)
-{
-    struct hash roots[3][HEIGHTS_MAX + 2];
-
-    for (uint8_t run = 0; run < 3; run++) {
-        teardown();
-        make(run);
-        (void)next_block();
-        use(run == 2, 0, 4);
-        for (uint32_t i = 0; i < N_ELEMENTS(roots[0]); i++)
-            roots[run][i] = next_block();
-    }
-    ck_assert(hash_eq(&roots[0][0], &roots[1][0])); /* whatever the seed */
-    ck_assert(!hash_eq(&roots[0][0], &roots[2][0]));
-    ck_assert(!hash_is_zero(&roots[0][3]));
-    ck_assert(hash_is_zero(&roots[0][4]));
-    ck_assert(hash_is_zero(&roots[2][4]));
 }
 END_TEST
 
@@ -194,5 +157,4 @@ UNIT_MAIN("nonce", setup, teardown, {
     tcase_add_test(tc, the_first_height_is_known_as_long_as_the_nonce_is_used);
     tcase_add_loop_test(tc, uses_match_a_naive_list_of_expiry_heights, 0, 4);
     tcase_add_test(tc, full_blocks_never_run_out_of_room);
-    tcase_add_test(tc, the_root_tells_uses_apart_and_forgets_them);
 })

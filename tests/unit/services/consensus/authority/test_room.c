@@ -82,6 +82,39 @@ START_TEST(a_delegate_leaves_places_for_capabilities_and_actors)
 }
 END_TEST
 
+/* Execution does not look at the proof. */
+static enum outcome replace_key(struct world *world, unsigned int actor, unsigned int old,
+                                unsigned int new)
+{
+    union event_payload payload = {
+        .KeyRotated = {.new_key = actor_key(new), .possession = {{1}}, .old_key = actor_key(old)}};
+    return world_do(world, actor, EVENT_KeyRotated, &payload);
+}
+
+/* Six helpers give something to the same keys, and then each moves its gifts to new keys. */
+START_TEST(replacing_keys_makes_no_more_actors_than_were_counted)
+{
+    struct world *world = world_with((struct authority_limits){.actors = 60});
+    unsigned int fresh = 100;
+    char id[32];
+    GRANT(world, 0, "team", 2);
+    for (unsigned int helper = 3; helper < 9; helper++) {
+        (void)snprintf(id, sizeof(id), "helper/%u", helper);
+        GRANT(world, 2, id, helper);
+    }
+
+    for (unsigned int i = 0; i < 60; i++) {
+        (void)snprintf(id, sizeof(id), "gift/%u", i);
+        (void)do_grant(world, 3 + i / 10, id, 10 + i % 10, "lease/*");
+    }
+    for (unsigned int i = 10; i < 60; i++)
+        ck_assert_int_ne(replace_key(world, 3 + i / 10, 10 + i % 10, fresh++), OUTCOME_STATE_FULL);
+    ck_assert_uint_le(authority_count(world->authority).actors, 30);
+    GRANT(world, 0, "good", 200);
+    ck_assert_int_eq(replace_key(world, 0, 200, 201), OUTCOME_APPLIED);
+}
+END_TEST
+
 /* Each of them has to be kept for its lease. */
 START_TEST(ended_capabilities_with_leases_count_for_those_above)
 {
@@ -155,6 +188,7 @@ END_TEST
 UNIT_MAIN("room", NULL, worlds_end, {
     tcase_add_test(tc, a_delegate_leaves_leases_to_its_root_and_that_to_the_others);
     tcase_add_loop_test(tc, a_delegate_leaves_places_for_capabilities_and_actors, 0, 2);
+    tcase_add_test(tc, replacing_keys_makes_no_more_actors_than_were_counted);
     tcase_add_test(tc, ended_capabilities_with_leases_count_for_those_above);
     tcase_add_test(tc, who_makes_and_releases_leases_keeps_nobody_out);
 })

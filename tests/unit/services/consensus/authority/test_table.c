@@ -27,7 +27,7 @@ static struct table *table_new(void)
 {
     static struct hash keys[SLOTS];
     static uint32_t next_free[SLOTS];
-    static uint32_t links[2 * SLOTS];
+    static uint32_t links[(SLOT_INDEX_BUCKETS_PER_SLOT + 2) * SLOTS];
     static struct table table;
     const struct slot_index_config index = {
         .seed = {{1}},

@@ -38,6 +38,15 @@ START_TEST(a_change_stands_alone_in_its_block)
 }
 END_TEST
 
+/* MODEL 3. Its place + 1; 0: nobody is. */
+static uint32_t newcomer(const struct world *world)
+{
+    struct members members;
+
+    authority_members(world->authority, &members);
+    return members.newcomer;
+}
+
 START_TEST(a_key_is_replaced_and_never_comes_back)
 {
     uint8_t bytes[CARD_BYTES_MAX];
@@ -47,6 +56,7 @@ START_TEST(a_key_is_replaced_and_never_comes_back)
     ck_assert_int_eq(replace(world, rotated, card_bytes(2, 1, bytes), instance_of(2, 0)),
                      OUTCOME_APPLIED);
     ck_assert_uint_eq(place_of(world, 2, 1), 2);
+    ck_assert_uint_eq(newcomer(world), 3);
     ck_assert_int_eq(replace(world, rotated, card_bytes(2, 0, bytes), instance_of(2, 1)),
                      OUTCOME_VALIDATOR_KEY_USED);
     ck_assert_int_eq(replace(world, rotated, card_bytes(2, 1, bytes), instance_of(2, 1)),
@@ -98,9 +108,11 @@ START_TEST(a_candidate_takes_its_place_once_it_has_caught_up)
     ck_assert(!hash_eq(&newest, &world->last_block));
     ck_assert_int_eq(enter(world, 9, 0), OUTCOME_APPLIED);
     ck_assert_uint_eq(place_of(world, 9, 0), 4);
+    ck_assert_uint_eq(newcomer(world), 5);
     ck_assert_int_eq(enter(world, 9, 0), OUTCOME_CANDIDATE_NOT_FOUND);
 
     ck_assert_int_eq(remove_validator(world, 9, approved_by_t0(2)), OUTCOME_APPLIED);
+    ck_assert_uint_eq(newcomer(world), 0);
     ck_assert_int_eq(add(world, card_bytes(9, 0, bytes), 2), OUTCOME_VALIDATOR_KEY_USED);
     ck_assert_int_eq(add(world, card_bytes(9, 1, bytes), 2), OUTCOME_APPLIED);
 }
@@ -254,6 +266,69 @@ START_TEST(t0_and_the_new_keys_replace_t0)
 }
 END_TEST
 
+static enum outcome replace_t0_by(struct world *world, const struct key keys[3])
+{
+    const struct key all[] = {t0_key(0), t0_key(1), t0_key(7), t0_key(8)};
+    const struct hash in_force = t0_digest(authority_t0(world->authority));
+    union event_payload payload = {.RootSetChanged = {.keys = span_of(keys, 3 * sizeof(keys[0])),
+                                                      .threshold = 2,
+                                                      .replaces = in_force,
+                                                      .expires_at_ms = world->time_ms + SOON_MS,
+                                                      .approvals = approved_by(all, 4)}};
+    return change(world, EVENT_RootSetChanged, &payload);
+}
+
+/* The approvals that replaced it would be good again. */
+START_TEST(a_t0_set_never_comes_back)
+{
+    struct world *world = world_of_validators(4);
+    const struct key both[] = {t0_key(0), t0_key(1), t0_key(7), t0_key(8)};
+    const struct key first[] = {t0_key(0), t0_key(1), t0_key(2)};
+    const struct key reordered[] = {t0_key(1), t0_key(0), t0_key(2)};
+
+    ck_assert_int_eq(replace_t0_by(world, first), OUTCOME_ROOT_SET_USED);
+    ck_assert_int_eq(replace_t0(world, 7, both, 4), OUTCOME_APPLIED);
+    ck_assert_int_eq(replace_t0_by(world, first), OUTCOME_ROOT_SET_USED);
+    ck_assert_int_eq(replace_t0_by(world, reordered), OUTCOME_APPLIED);
+    ck_assert_int_eq(replace_t0(world, 7, both, 4), OUTCOME_ROOT_SET_REPLACED);
+}
+END_TEST
+
+static struct span with_record(struct span bytes, struct hash instance, uint8_t out[CARD_BYTES_MAX])
+{
+    struct wire_card card;
+
+    ck_assert_int_eq(wire_decode_as(WIRE_card, bytes, &card), WIRE_OK);
+    card.instance = instance;
+    return span_of(out, wire_encode(WIRE_card, &card, out, CARD_BYTES_MAX));
+}
+
+/* Likewise those that reinstated its validator, or removed it. */
+START_TEST(a_safety_record_never_comes_back)
+{
+    uint8_t bytes[CARD_BYTES_MAX], other[CARD_BYTES_MAX];
+    struct world *world = world_of_validators(4);
+    const enum event_type reinstated = EVENT_ValidatorReinstated;
+    const struct hash renewed = {{42}};
+    struct span card = card_bytes(3, 0, bytes);
+
+    ck_assert_int_eq(
+        replace(world, reinstated, with_record(card, renewed, other), instance_of(3, 0)),
+        OUTCOME_APPLIED);
+    ck_assert_int_eq(replace(world, reinstated, card, renewed), OUTCOME_VALIDATOR_KEY_USED);
+
+    ck_assert_int_eq(remove_validator(world, 1, approved_by_t0(2)), OUTCOME_APPLIED);
+    card = with_record(card_bytes(1, 1, bytes), instance_of(1, 0), other);
+    ck_assert_int_eq(add(world, card, 2), OUTCOME_VALIDATOR_KEY_USED);
+
+    ck_assert_int_eq(add(world, card_bytes(9, 0, bytes), 2), OUTCOME_APPLIED);
+    card = with_record(card_bytes(9, 1, bytes), instance_of(9, 0), other);
+    ck_assert_int_eq(add(world, card, 2), OUTCOME_VALIDATOR_KEY_USED);
+    ck_assert_int_eq(remove_validator(world, 9, approved_by_t0(2)), OUTCOME_APPLIED);
+    ck_assert_int_eq(add(world, card, 2), OUTCOME_VALIDATOR_KEY_USED);
+}
+END_TEST
+
 /* EPOCH 7: T0 names those who go on. Others join them in the ordinary way. */
 START_TEST(after_a_recovery_only_those_named_are_validators)
 {
@@ -298,5 +373,7 @@ UNIT_MAIN("validator", NULL, worlds_end, {
     tcase_add_test(tc, a_set_leaves_places_for_guests);
     tcase_add_test(tc, every_change_shows_in_the_root);
     tcase_add_test(tc, t0_and_the_new_keys_replace_t0);
+    tcase_add_test(tc, a_t0_set_never_comes_back);
+    tcase_add_test(tc, a_safety_record_never_comes_back);
     tcase_add_test(tc, after_a_recovery_only_those_named_are_validators);
 })

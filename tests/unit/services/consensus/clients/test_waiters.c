@@ -90,6 +90,20 @@ START_TEST(a_taken_one_is_clean)
 }
 END_TEST
 
+START_TEST(repeats_leave_half_of_the_places)
+{
+    const struct hash id = id_of(1, 1);
+    uint32_t n_hung = 0;
+
+    for (uint32_t i = 0; i < 10 * MAX; i++)
+        n_hung += waiters_hang_again(waiters, waiters_take(waiters), &id);
+    ck_assert_uint_eq(n_hung, MAX / 2);
+    for (uint8_t i = 0; i < MAX / 2; i++)
+        hang(2, i, i);
+    ck_assert_uint_eq(waiters_count(waiters), MAX);
+}
+END_TEST
+
 START_TEST(an_index_never_taken_is_our_bug)
 {
     (void)waiters_at(waiters, 0);
@@ -99,6 +113,7 @@ END_TEST
 UNIT_MAIN("waiters", eight, NULL, {
     tcase_add_test(tc, an_outcome_claims_all_who_wait_and_no_others);
     tcase_add_test(tc, places_end_and_come_back);
+    tcase_add_test(tc, repeats_leave_half_of_the_places);
     tcase_add_test(tc, a_taken_one_is_clean);
     tcase_add_test_raise_signal(tc, an_index_never_taken_is_our_bug, SIGABRT);
 })

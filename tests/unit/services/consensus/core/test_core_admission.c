@@ -74,6 +74,21 @@ START_TEST(silence_is_no_consent)
 }
 END_TEST
 
+/* A backup from before the last change of the validators. */
+START_TEST(answers_from_a_later_epoch_admit_nobody)
+{
+    struct safety_record record = solo_record();
+    struct input answer = {.kind = INPUT_RANK_ANSWER};
+
+    solo_boot(&record);
+    answer.rank_answer.nonce = solo.config.nonce;
+    answer.rank_answer.epoch = solo.config.set.epoch + 1;
+    for (answer.from = 1; answer.from < 4; answer.from++)
+        solo_say(&answer);
+    ck_assert(!solo_look().is_admitted);
+}
+END_TEST
+
 /* A peer that has just started heard nobody yet: its stored certificates answer. */
 START_TEST(certificates_remember_who_signed)
 {
@@ -117,6 +132,7 @@ END_TEST
 
 UNIT_MAIN("core_admission", solo_start, solo_end, {
     tcase_add_test(tc, silence_is_no_consent);
+    tcase_add_test(tc, answers_from_a_later_epoch_admit_nobody);
     tcase_add_test(tc, certificates_remember_who_signed);
     tcase_add_loop_test(tc, newer_signatures_make_an_observer, 0, N_ELEMENTS(answer_rows));
     tcase_add_test(tc, a_record_without_certificates_starts_at_the_root);

@@ -87,20 +87,18 @@ START_TEST(an_epoch_by_unknown_rules_is_not_entered)
 }
 END_TEST
 
-/* TIMER 2. */
-START_TEST(a_first_leader_with_a_new_key_has_less_time)
+/* MODEL 3: it may be starting anew, with its next key. */
+START_TEST(a_newcomer_leads_last)
 {
     struct epoch_proof proof = recovery_on(&solo.config.set.root, 0);
 
-    for (uint32_t i = 1; i < SOLO_N; i++)
-        proof.next.list[i].key = fake_key(_i == 1 ? i + 40 : i);
+    proof.next.newcomer = (uint32_t)_i + 1;
     proof.recovery.set = members_digest(&proof.next);
     give_proof(&proof);
     solo_tick(1);
     ck_assert_uint_eq(solo_look().term.epoch, 2);
-    ck_assert_uint_ne(solo_look().leader, 0);
-    solo_tick(solo.config.round_timeout_ms / 2);
-    ck_assert((solo_signed(INTENT_TIMEOUT) != NULL) == (_i == 1));
+    ck_assert_uint_eq(solo_look().leader, ((uint32_t)_i + 1) % SOLO_N);
+    ck_assert_uint_eq(scheduled_leader(core_set(solo.core), SOLO_N), (uint32_t)_i);
 }
 END_TEST
 
@@ -362,7 +360,7 @@ END_TEST
 
 UNIT_MAIN("core_ends", end_fixture, solo_end, {
     tcase_add_test(tc, a_recovery_on_what_is_committed_opens_its_epoch);
-    tcase_add_loop_test(tc, a_first_leader_with_a_new_key_has_less_time, 0, 2);
+    tcase_add_loop_test(tc, a_newcomer_leads_last, 0, SOLO_N);
     tcase_add_test(tc, an_epoch_by_unknown_rules_is_not_entered);
     tcase_add_loop_test(tc, a_recovery_beside_or_below_what_is_committed_is_refused, 0, 2);
     tcase_add_test(tc, a_range_up_to_a_recovery_s_root_is_committed);

@@ -29,9 +29,8 @@ static void lead_term_one(void)
 /* ---- transfers ---- */
 
 /* We hand the lead to 2, who hands it back. */
-static void go_round(void)
+static void hand_over_and_back(void)
 {
-    ask_for(INPUT_TRANSFER, 2);
     const struct proposal *ours = solo_build(true);
     ck_assert(ours != NULL && ours->header.handoff == 2 + 1);
     struct proposal last = *ours;
@@ -49,6 +48,12 @@ static void go_round(void)
     solo_certify(&back);
     solo_commit(&back);
     ck_assert(solo_look().is_leader && solo_look().term.term == 3);
+}
+
+static void go_round(void)
+{
+    ask_for(INPUT_TRANSFER, 2);
+    hand_over_and_back();
 }
 
 START_TEST(who_was_handed_the_lead_waits_before_it_gets_it_again)
@@ -108,6 +113,19 @@ START_TEST(a_draining_leader_that_is_alone_keeps_the_lead)
     hear(2);
     ck_assert_ptr_nonnull(solo_seen(ACTION_BUILD));
     ck_assert_uint_eq(solo_build(true)->header.handoff, 2 + 1);
+}
+END_TEST
+
+/* Whoever hands it back may drain as well. */
+START_TEST(a_draining_leader_hands_off_once)
+{
+    struct input drain = {.kind = INPUT_DRAIN, .from = VALIDATOR_NONE};
+
+    hear(2);
+    solo_say(&drain);
+    hand_over_and_back();
+    hear(3);
+    ck_assert_ptr_null(solo_seen(ACTION_BUILD));
 }
 END_TEST
 
@@ -193,6 +211,7 @@ UNIT_MAIN("core_handoff", lead_term_one, solo_end, {
     tcase_add_test(tc, who_leads_in_vain_waits_twice_as_long);
     tcase_add_test(tc, asking_for_anyone_gets_it_no_sooner);
     tcase_add_test(tc, our_own_operator_need_not_wait);
+    tcase_add_test(tc, a_draining_leader_hands_off_once);
     tcase_add_test(tc, a_draining_leader_that_is_alone_keeps_the_lead);
     tcase_add_test(tc, a_lead_that_goes_round_for_nothing_is_ended);
     tcase_add_test(tc, the_muted_are_woken);

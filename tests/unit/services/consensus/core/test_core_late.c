@@ -312,6 +312,49 @@ START_TEST(a_checkpoint_goes_to_who_lacks_it)
 }
 END_TEST
 
+/* Nobody has to check their signatures, if they say exactly what is certified. */
+START_TEST(what_a_certificate_says_is_known)
+{
+    struct proposal first = solo_first(), child = solo_child(&first);
+    struct wire_vote vote = {.rank = first.header.rank,
+                             .block = first.id,
+                             .parent = first.header.parent,
+                             .parent_rank = first.justify.rank};
+    struct wire_commit_vote promise = {.rank = first.header.rank, .block = first.id};
+
+    solo_give(&first);
+    ck_assert(!core_knows_vote(solo.core, &vote));
+    solo_certify(&first);
+    ck_assert(core_knows_vote(solo.core, &vote));
+    vote.parent_rank.term++;
+    ck_assert(!core_knows_vote(solo.core, &vote));
+    vote.parent.b[0]++;
+    ck_assert(!core_knows_vote(solo.core, &vote));
+    vote.block = child.id;
+    ck_assert(!core_knows_vote(solo.core, &vote));
+
+    ck_assert(!core_knows_commit_vote(solo.core, &promise));
+    solo_commit(&first);
+    ck_assert(core_knows_commit_vote(solo.core, &promise));
+    promise.block = child.id;
+    ck_assert(!core_knows_commit_vote(solo.core, &promise));
+}
+END_TEST
+
+START_TEST(a_certified_block_that_is_not_here_is_missed)
+{
+    struct proposal first = solo_first(), child = solo_child(&first);
+
+    solo_give(&first);
+    solo_certify(&first);
+    ck_assert(!solo_look().lacks_high_block);
+    solo_certify(&child);
+    ck_assert(solo_look().lacks_high_block);
+    solo_give(&child);
+    ck_assert(!solo_look().lacks_high_block);
+}
+END_TEST
+
 UNIT_MAIN("core_late", solo_start, solo_end, {
     tcase_add_loop_test(tc, votes_of_our_epoch_count, 0, N_ELEMENTS(vote_rows));
     tcase_add_test(tc, nobody_displaces_the_votes_of_others);
@@ -328,4 +371,6 @@ UNIT_MAIN("core_late", solo_start, solo_end, {
     tcase_add_test(tc, a_number_that_is_nobody_s_is_not_helped);
     tcase_add_test(tc, an_outsider_s_answer_is_not_answered);
     tcase_add_loop_test(tc, a_checkpoint_goes_to_who_lacks_it, 0, N_ELEMENTS(lack_rows));
+    tcase_add_test(tc, what_a_certificate_says_is_known);
+    tcase_add_test(tc, a_certified_block_that_is_not_here_is_missed);
 })

@@ -119,6 +119,27 @@ START_TEST(a_proposal_that_lost_ends_the_term)
 }
 END_TEST
 
+/* Stopped for longer than a block may be old, with a proposal under way: nobody would vote for it,
+ * and another must not take its place. */
+START_TEST(a_proposal_grown_too_old_ends_the_term)
+{
+    struct safety_record record = solo_record();
+    struct proposal own = solo_first();
+    struct input restored = {.kind = INPUT_PROPOSAL, .from = VALIDATOR_NONE, .proposal = &own};
+
+    solo.config.self = SOLO_LEADER;
+    solo.tip.time_ms = SOLO_WALL_MS;
+    solo.now_ms += (uint64_t)_i * 60000;
+    record.last_vote = record.last_proposal = own.header.rank;
+    record.last_vote_id = record.last_proposal_id = own.id;
+    solo_boot(&record);
+    solo_say(&restored);
+    solo_admit();
+    ck_assert_int_eq(solo_noted(NOTE_TIMED_OUT), _i == 0 ? REASON_END : REASON_BAD_TIME);
+    ck_assert((solo_signed(INTENT_VOTE) != NULL) == (_i == 0)); /* the same vote again */
+}
+END_TEST
+
 /* The record was written before the epoch began: its certificate counts for nothing here. */
 START_TEST(a_certificate_of_an_earlier_epoch_is_replaced_by_the_root)
 {
@@ -156,4 +177,5 @@ UNIT_MAIN("core_restart", solo_start, solo_end, {
     tcase_add_test(tc, a_proposal_the_safety_rules_refuse_is_not_sent);
     tcase_add_test(tc, a_full_window_has_no_room_for_a_proposal);
     tcase_add_test(tc, a_proposal_that_lost_ends_the_term);
+    tcase_add_loop_test(tc, a_proposal_grown_too_old_ends_the_term, 0, 2);
 })

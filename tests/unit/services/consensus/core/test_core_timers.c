@@ -49,6 +49,20 @@ static uint64_t patience_ms(void)
     return solo.now_ms - start_ms;
 }
 
+/* One impatient validator moves nobody, unless it is the one that all wait for. */
+START_TEST(a_leader_that_gives_up_is_followed_at_once)
+{
+    struct qc root = qc_of_root(&solo.config.set);
+    struct input input = {.kind = INPUT_TIMEOUT, .from = _i == 1 ? SOLO_LEADER : 2};
+
+    input.timeout.timeout = (struct wire_timeout){
+        .epoch = 1, .term = 1, .high = root.rank, .voter = (uint64_t)input.from};
+    input.timeout.high_qc = &root;
+    solo_say(&input);
+    ck_assert((solo_signed(INTENT_TIMEOUT) != NULL) == (_i == 1));
+}
+END_TEST
+
 static void enter_term(uint64_t term)
 {
     struct entry entry = {.kind = ENTRY_TC, .tc.term = {1, term - 1}, .tc.signers = SOLO_QUORUM};
@@ -256,6 +270,7 @@ START_TEST(full_blocks_hide_no_censor)
 END_TEST
 
 UNIT_MAIN("core_timers", solo_start, solo_end, {
+    tcase_add_loop_test(tc, a_leader_that_gives_up_is_followed_at_once, 0, 2);
     tcase_add_loop_test(tc, the_stall_timer_backs_off, 0, 3);
     tcase_add_test(tc, a_certificate_starts_the_clock_again);
     tcase_add_test(tc, a_handoff_does_not_start_it_again);

@@ -39,6 +39,20 @@ START_TEST(another_statement_finds_the_first)
 }
 END_TEST
 
+START_TEST(what_was_not_signed_gives_way)
+{
+    struct signed_statement other = {WIRE_vote, 2, RANK(3), span_of("BB", 2)};
+
+    ck_assert_int_eq(see(WIRE_vote, RANK(3), "A", 1000), SIGNED_HISTORY_NEW);
+    ck_assert_int_eq(see(WIRE_vote, RANK(3), "BB", 1001), SIGNED_HISTORY_DIFFERS);
+    signed_history_replace(history, &other);
+    ck_assert_int_eq(see(WIRE_vote, RANK(3), "BB", 1002), SIGNED_HISTORY_AGAIN);
+    ck_assert_int_eq(see(WIRE_vote, RANK(3), "A", 1003), SIGNED_HISTORY_DIFFERS);
+    ck_assert(span_eq(earlier, other.bytes));
+    ck_assert_uint_eq(signed_history_n(history), 1);
+}
+END_TEST
+
 START_TEST(types_ranks_and_validators_are_apart)
 {
     ck_assert_int_eq(see(WIRE_vote, RANK(3), "A", 1000), SIGNED_HISTORY_NEW);
@@ -94,6 +108,31 @@ START_TEST(an_old_one_does_not_wipe_out_a_newer)
 }
 END_TEST
 
+START_TEST(votes_for_nothing_hide_no_contradiction)
+{
+    signed_history_reach(history, RANK(100));
+    for (uint64_t seq = 101; seq < 5000; seq++)
+        (void)see(WIRE_vote, RANK(seq), "nothing", 1000);
+    for (uint64_t seq = 1; seq <= 100; seq++)
+        ck_assert_int_eq(see(WIRE_vote, RANK(seq), "A", 1000), SIGNED_HISTORY_NEW);
+    for (uint64_t seq = 101; seq < 5000; seq++)
+        (void)see(WIRE_vote, RANK(seq), "nothing", 1000);
+    for (uint64_t seq = 1; seq <= 100; seq++)
+        ck_assert_int_eq(see(WIRE_vote, RANK(seq), "B", 1000), SIGNED_HISTORY_DIFFERS);
+}
+END_TEST
+
+/* A validator that was ahead of us contradicts itself when we have followed. */
+START_TEST(what_came_early_is_found)
+{
+    signed_history_reach(history, RANK(2));
+    ck_assert_int_eq(see(WIRE_vote, RANK(3), "A", 1000), SIGNED_HISTORY_NEW);
+    signed_history_reach(history, RANK(9));
+    ck_assert_int_eq(see(WIRE_vote, RANK(3), "B", 1000), SIGNED_HISTORY_DIFFERS);
+    ck_assert_uint_eq(signed_history_find(history, WIRE_vote, 2, RANK(3)).size, 1);
+}
+END_TEST
+
 START_TEST(memory_does_not_grow)
 {
     for (uint64_t seq = 1; seq < 100000; seq++)
@@ -106,10 +145,13 @@ END_TEST
 
 UNIT_MAIN("history", fresh, done, {
     tcase_add_test(tc, another_statement_finds_the_first);
+    tcase_add_test(tc, what_was_not_signed_gives_way);
     tcase_add_test(tc, types_ranks_and_validators_are_apart);
     tcase_add_test(tc, a_resend_of_the_newest_is_never_a_replay);
     tcase_add_test(tc, nor_is_one_that_was_just_overtaken);
     tcase_add_test(tc, one_long_overtaken_is);
     tcase_add_test(tc, an_old_one_does_not_wipe_out_a_newer);
+    tcase_add_test(tc, votes_for_nothing_hide_no_contradiction);
+    tcase_add_test(tc, what_came_early_is_found);
     tcase_add_test(tc, memory_does_not_grow);
 })

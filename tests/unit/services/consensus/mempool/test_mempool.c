@@ -59,9 +59,10 @@ static const struct limit_row {
     {"bytes", 5, 400, false, false, false, MEMPOOL_BUSY_BYTES},
     {"a client's bundles", 4, 10, true, false, false, MEMPOOL_BUSY_ORIGIN},
     {"a client's bytes", 2, 400, true, false, false, MEMPOOL_BUSY_ORIGIN},
-    {"a peer's bundles", 6, 10, true, false, true, MEMPOOL_BUSY_ORIGIN},
-    {"a peer's bytes", 3, 500, true, false, true, MEMPOOL_BUSY_ORIGIN},
+    {"a peer's bundles", 4, 10, true, false, true, MEMPOOL_BUSY_ORIGIN},
+    {"a peer's bytes", 2, 500, true, false, true, MEMPOOL_BUSY_ORIGIN},
     {"an actor's bundles", 3, 10, false, true, false, MEMPOOL_BUSY_ACTOR},
+    {"an actor's bytes", 2, 400, false, true, false, MEMPOOL_BUSY_ACTOR},
 };
 
 START_TEST(says_which_limit)
@@ -86,6 +87,43 @@ START_TEST(says_which_limit)
         ck_assert_uint_eq(mempool_size(pool).bundles, 0);
         ck_assert_uint_eq(mempool_size(pool).bytes, 0);
     }
+}
+END_TEST
+
+static uint32_t add_until_busy(uint32_t n_origins)
+{
+    uint32_t n = 0, n_refused = 0;
+
+    for (uint32_t i = 0; n_refused < n_origins; i++) {
+        struct mempool_item item = item_of(i);
+        item.origin = key_of(1000 + i % n_origins);
+        bool is_added = add_item(item, 10) == MEMPOOL_ADDED;
+        n += is_added;
+        n_refused = is_added ? 0 : n_refused + 1;
+    }
+    return n;
+}
+
+START_TEST(a_flood_leaves_room_for_newcomers)
+{
+    ck_assert_uint_lt(add_until_busy(2), small.bundles_max);
+    ck_assert_int_eq(add_item(item_of(100), 10), MEMPOOL_ADDED);
+}
+END_TEST
+
+START_TEST(tells_whose_flood_it_is)
+{
+    ck_assert_uint_eq(mempool_busiest(pool).bundles, 0);
+    for (uint32_t i = 0; i < 5; i++) {
+        struct mempool_item item = item_of(i);
+        item.actor = key_of(i < 2 ? 1 : i);
+        ck_assert_int_eq(add_item(item, 100), MEMPOOL_ADDED);
+    }
+    struct mempool_share most = mempool_busiest(pool);
+    struct key flooder = key_of(1);
+    ck_assert(key_eq(&most.key, &flooder));
+    ck_assert_uint_eq(most.bundles, 2);
+    ck_assert_uint_eq(most.bytes, 200);
 }
 END_TEST
 
@@ -313,6 +351,8 @@ UNIT_MAIN("mempool", mempool_fixture, mempool_cleanup, {
     tcase_add_test(tc, keeps_what_it_is_given);
     tcase_add_test(tc, knows_what_it_has_seen);
     tcase_add_loop_test(tc, says_which_limit, 0, N_ELEMENTS(limit_rows));
+    tcase_add_test(tc, a_flood_leaves_room_for_newcomers);
+    tcase_add_test(tc, tells_whose_flood_it_is);
     tcase_add_test(tc, the_oldest_counts);
     tcase_add_test(tc, resends_each_once_a_round);
     tcase_add_test(tc, who_has_a_bundle_is_remembered);

@@ -140,9 +140,26 @@ START_TEST(a_change_of_validators_is_picked_by_nobody_else)
 }
 END_TEST
 
+/* 1, 2 and 3 are of one actor. */
+START_TEST(others_have_their_turn_before_a_flood)
+{
+    for (uint32_t i = 1; i <= 4; i++) {
+        struct mempool_item item = item_of(i);
+        item.cost = 20;
+        item.actor = key_of(i < 4 ? 1000 : 4);
+        ck_assert_int_eq(add_item(item, BODY_BYTES), MEMPOOL_ADDED);
+    }
+    expect_pick("", &(struct mempool_budget){9, 10000, 40, 1}, "14");
+    expect_pick("", &(struct mempool_budget){9, 10000, 60, 1}, "142");
+    expect_pick("", &(struct mempool_budget){9, 300, 999, 1}, "142");
+    expect_pick("", &plenty, "1234");
+}
+END_TEST
+
 UNIT_MAIN("mempool_block", mempool_fixture, mempool_cleanup, {
     tcase_add_test(tc, a_change_of_validators_is_picked_by_nobody_else);
     tcase_add_test(tc, picks_by_arrival_within_the_budget);
+    tcase_add_test(tc, others_have_their_turn_before_a_flood);
     tcase_add_test(tc, picks_no_more_work_than_a_block_may_do);
     tcase_add_test(tc, what_is_pending_depends_on_the_branch);
     tcase_add_test(tc, a_block_wants_what_is_not_here);

@@ -5,9 +5,12 @@
 #include <sodium.h>
 
 #include "common/pure/event/bundle.h"
+#include "common/pure/base/hash.h"
 #include "services/consensus/mempool/verify_pool.h"
 
 #define JOBS_MAX 64u
+/* Of one origin that is alone: half of what clients may have. */
+#define JOBS_OF_ONE (JOBS_MAX / 4)
 
 static struct verify_pool *pool;
 static struct hash chain;
@@ -33,8 +36,6 @@ static struct verify_pool_config config_of(uint32_t n_threads, uint64_t bytes_ma
         .n_threads = n_threads,
         .jobs_max = JOBS_MAX,
         .bytes_max = bytes_max,
-        .origin_jobs_max = JOBS_MAX,
-        .origin_bytes_max = bytes_max,
     };
 }
 
@@ -71,7 +72,8 @@ static struct body *bundle(uint64_t nonce, struct hash *ret_id)
 
 static enum apm_err submit(struct body *body, uint64_t tag)
 {
-    struct verify_job job = {.body = body, .origin = actor, .tag = tag};
+    struct verify_job job = {
+        .id = hash_bytes(body_span(body)), .body = body, .origin = actor, .tag = tag};
     return verify_pool_submit(pool, &job);
 }
 
@@ -180,8 +182,8 @@ START_TEST(full_says_busy)
 {
     struct hash id;
     struct body *body = bundle(1, &id);
-    uint32_t want = _i == 0 ? JOBS_MAX : 10;
-    start(2, _i == 0 ? MIB : 10 * body->size);
+    uint32_t want = _i == 0 ? JOBS_OF_ONE : 10;
+    start(2, _i == 0 ? MIB : 4 * want * body->size);
     for (uint32_t i = 0; i < want; i++)
         ck_assert_int_eq(submit(body_new(body_span(body)), i), APM_OK);
     ck_assert_int_eq(submit(body, 0), APM_ERR_BUSY);
@@ -195,19 +197,32 @@ START_TEST(full_says_busy)
 }
 END_TEST
 
-START_TEST(an_origin_fills_its_own_share_only)
+static bool add(struct body *body, const struct verify_job *draft)
+{
+    struct verify_job job = *draft;
+
+    job.body = body_new(body_span(body));
+    if (verify_pool_submit(pool, &job) == APM_OK)
+        return true;
+    body_unref(&job.body);
+    return false;
+}
+
+/* However many take what they can get, by number or by bytes. */
+START_TEST(a_flood_leaves_room_for_newcomers)
 {
     struct hash id;
     struct body *body = bundle(1, &id);
-    struct verify_pool_config config = config_of(2, MIB);
-    config.origin_jobs_max = 5;
-    ck_assert_int_eq(verify_pool_start(&config, &pool), APM_OK);
-    for (uint32_t i = 0; i < 5; i++)
-        ck_assert_int_eq(submit(body_new(body_span(body)), i), APM_OK);
-    ck_assert_int_eq(submit(body, 0), APM_ERR_BUSY);
-
-    struct verify_job other = {.body = body, .origin = {{9}}};
-    ck_assert_int_eq(verify_pool_submit(pool, &other), APM_OK);
+    start(1, _i == 0 ? MIB : JOBS_MAX * body->size);
+    for (uint32_t n_refused = 0; n_refused < 7;) {
+        n_refused = 0;
+        for (uint8_t i = 1; i <= 7; i++)
+            n_refused += !add(body, &(struct verify_job){.origin = {{i}}, .from = VERIFY_CLIENT});
+    }
+    ck_assert(add(body, &(struct verify_job){.origin = {{99}}, .from = VERIFY_CLIENT}));
+    for (uint32_t i = 0; i < JOBS_OF_ONE; i++)
+        ck_assert(add(body, &(struct verify_job){.origin = {{100}}, .from = VERIFY_VALIDATOR}));
+    body_unref(&body);
 }
 END_TEST
 
@@ -251,7 +266,7 @@ START_TEST(stops_with_work_inside)
 {
     struct hash id;
     start(2, MIB);
-    for (uint32_t i = 0; i < JOBS_MAX; i++)
+    for (uint32_t i = 0; i < JOBS_OF_ONE; i++)
         ck_assert_int_eq(submit(bundle(i, &id), i), APM_OK);
     verify_pool_stop(&pool);
     ck_assert_ptr_null(pool);
@@ -262,7 +277,7 @@ UNIT_MAIN("verify_pool", fixture, cleanup, {
     tcase_add_loop_test(tc, verdicts, 0, N_ELEMENTS(rows));
     tcase_add_loop_test(tc, each_job_comes_out_once, 1, 5);
     tcase_add_loop_test(tc, full_says_busy, 0, 2);
-    tcase_add_test(tc, an_origin_fills_its_own_share_only);
+    tcase_add_loop_test(tc, a_flood_leaves_room_for_newcomers, 0, 2);
     tcase_add_test(tc, what_is_inside_is_found_by_its_id);
     tcase_add_loop_test(tc, genesis_limits_are_kept, 0, 3);
     tcase_add_test(tc, stops_with_work_inside);

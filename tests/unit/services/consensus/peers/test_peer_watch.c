@@ -129,13 +129,62 @@ START_TEST(a_clock_that_was_just_set_does_not_count)
 }
 END_TEST
 
+START_TEST(the_nearest_counts)
+{
+    const uint64_t rtt_ms[] = {900, 60, 5000};
+    ck_assert_uint_eq(peer_watch_nearest_ms(&watch, 4), 0);
+    for (uint32_t i = 0; i < 3; i++) {
+        const struct answer_times times = {.stamp_ms = START_MS, .now_ms = START_MS + rtt_ms[i]};
+        peer_watch_measure(&watch, i, &times);
+        ck_assert_uint_eq(peer_watch_nearest_ms(&watch, 4), i == 0 ? PEER_NEAREST_MAX_MS : 60);
+    }
+}
+END_TEST
+
+/* The peer's heartbeats of two machines, a second each; the numbers of the first one grow. */
+static void hear_both(uint64_t from_ms, uint64_t to_ms)
+{
+    for (uint64_t now_ms = from_ms; now_ms < to_ms; now_ms += 1000) {
+        peer_watch_probe(&watch, PEER, 100 + now_ms / 2000, now_ms);
+        peer_watch_probe(&watch, PEER, 0, now_ms + 500);
+    }
+}
+
+START_TEST(two_machines_with_one_key)
+{
+    hear_both(START_MS, START_MS + 5000);
+    ck_assert(!peer_watch_is_double(&watch, PEER, START_MS + 5000));
+    hear_both(START_MS + 5000, START_MS + 40000);
+    for (uint64_t now_ms = START_MS + 40000; now_ms < START_MS + 49500; now_ms += 1000)
+        ck_assert(peer_watch_is_double(&watch, PEER, now_ms));
+    ck_assert(!peer_watch_is_double(&watch, PEER, START_MS + 49500));
+    ck_assert(!peer_watch_is_double(&watch, PEER + 1, START_MS + 40000));
+}
+END_TEST
+
+/* Every 2 s, which no supervisor allows for long, and with an old connection's rest each time. */
+START_TEST(a_node_that_starts_again_and_again_is_one)
+{
+    for (uint64_t now_ms = START_MS; now_ms < START_MS + 60000; now_ms += 2000) {
+        for (uint64_t i = 0; i < 5; i++) {
+            peer_watch_probe(&watch, PEER, now_ms, now_ms + i);
+            peer_watch_probe(&watch, PEER, 0, now_ms + i);
+        }
+        ck_assert(!peer_watch_is_double(&watch, PEER, now_ms + 10));
+    }
+}
+END_TEST
+
 UNIT_MAIN("peer_watch", started, NULL, {
     tcase_add_loop_test(tc, one_wrong_clock_does_not_count, 0, 5);
     tcase_add_test(tc, a_clock_that_was_just_set_does_not_count);
     tcase_add_test(tc, back_after_a_silence);
+    tcase_add_test(tc, two_machines_with_one_key);
+    tcase_add_test(tc, a_node_that_starts_again_and_again_is_one);
     tcase_add_test(tc, silence_counts_from_our_start);
     tcase_add_test(tc, the_same_message_is_heard_once);
     tcase_add_test(tc, our_own_absence_is_no_silence);
+    tcase_add_test(tc, the_nearest_counts);
     tcase_add_test(tc, an_answer_measures_distance_and_clock);
     tcase_add_test(tc, an_answer_to_nothing_measures_nothing);
 })

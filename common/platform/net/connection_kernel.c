@@ -1,0 +1,60 @@
+#include "common/platform/net/connection_kernel.h"
+
+#include <linux/tcp.h>
+#include <netinet/in.h>
+#include <string.h>
+
+struct end connection_peer_of(int fd)
+{
+    struct end peer = {.size = sizeof(peer.address)};
+
+    if (getpeername(fd, (struct sockaddr *)&peer.address, &peer.size) != 0)
+        peer.size = 0;
+    return peer;
+}
+
+/* libzmq owns the descriptor. It may have closed it and opened another under the same number. */
+static bool is_still(const struct connection *connection)
+{
+    struct end now = connection_peer_of(connection->fd);
+
+    return now.size > 0 && now.size == connection->peer.size &&
+           memcmp(&now.address, &connection->peer.address, now.size) == 0;
+}
+
+uint16_t connection_port_of(int fd)
+{
+    union {
+        struct sockaddr_storage any;
+        struct sockaddr_in in;
+        struct sockaddr_in6 in6;
+    } own = {.any = {.ss_family = AF_UNSPEC}};
+    socklen_t size = sizeof(own);
+
+    if (getsockname(fd, (struct sockaddr *)&own.any, &size) != 0)
+        return 0;
+    if (own.any.ss_family == AF_INET6)
+        return ntohs(own.in6.sin6_port);
+    return own.any.ss_family == AF_INET ? ntohs(own.in.sin_port) : 0;
+}
+
+bool connection_received_bytes(int fd, uint64_t *ret_bytes)
+{
+    struct tcp_info info = {0};
+    socklen_t size = sizeof(info);
+
+    if (getsockopt(fd, IPPROTO_TCP, TCP_INFO, &info, &size) != 0)
+        return false;
+    *ret_bytes = info.tcpi_bytes_received;
+    return true;
+}
+
+/* Connecting to nowhere also drops what the kernel has received. After shutdown(2) alone, libzmq
+ * would still read all of that. */
+bool connection_reset(const struct connection *connection)
+{
+    const struct sockaddr nowhere = {.sa_family = AF_UNSPEC};
+
+    return is_still(connection) && (connect(connection->fd, &nowhere, sizeof(nowhere)) == 0 ||
+                                    shutdown(connection->fd, SHUT_RDWR) == 0);
+}

@@ -1,0 +1,21 @@
+/*
+ * connection_kernel - what the kernel knows of a connection whose descriptor belongs to libzmq.
+ *
+ * The descriptor may be closed at any moment: then the answers are zero or false. For
+ * connection_guard only.
+ */
+#ifndef APM2_CONNECTION_KERNEL_H
+#define APM2_CONNECTION_KERNEL_H
+
+#include "common/platform/net/connection_rank.h"
+
+struct end connection_peer_of(int fd);
+/* On this side. */
+uint16_t connection_port_of(int fd);
+/* Since it began, whether libzmq has read them or not. */
+bool connection_received_bytes(int fd, uint64_t *ret_bytes);
+
+/* Ends it, and libzmq then closes it. False: it had ended already. */
+bool connection_reset(const struct connection *connection);
+
+#endif

@@ -1,0 +1,75 @@
+#include "common/platform/net/endpoint.h"
+
+#include <errno.h>
+#include <netdb.h>
+#include <poll.h>
+#include <stdio.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "common/platform/net/name_lookup.h"
+
+#define BACKLOG 64
+
+bool endpoint_find(const char *host, uint64_t port, struct endpoint *ret_endpoint)
+{
+    struct host_numbers numbers = {.n = 0};
+    const struct addrinfo hints = {.ai_flags = AI_NUMERICHOST, .ai_socktype = SOCK_STREAM};
+    struct addrinfo *found = NULL;
+    char service[16];
+    if (!host_is_number(host) && !name_lookup_wait(host, ENDPOINT_LOOKUP_MS, &numbers))
+        return false;
+    (void)snprintf(service, sizeof(service), "%llu", (unsigned long long)port);
+    if (getaddrinfo(numbers.n > 0 ? numbers.text[0] : host, service, &hints, &found) != 0)
+        return false;
+    memcpy(&ret_endpoint->address, found->ai_addr, found->ai_addrlen);
+    ret_endpoint->size = found->ai_addrlen;
+    freeaddrinfo(found);
+    return true;
+}
+
+static int hand_over(int fd, int why, int *ret_fd)
+{
+    if (why == 0)
+        *ret_fd = fd;
+    else
+        (void)close(fd);
+    return why;
+}
+
+int endpoint_listen(const struct endpoint *at, int *ret_fd)
+{
+    int fd = socket(at->address.ss_family, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
+    int on = 1;
+    if (fd < 0)
+        return errno;
+    bool is_bound = setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &on, sizeof(on)) == 0 &&
+                    bind(fd, (const struct sockaddr *)&at->address, at->size) == 0 &&
+                    listen(fd, BACKLOG) == 0;
+    return hand_over(fd, is_bound ? 0 : errno, ret_fd);
+}
+
+int endpoint_open(const struct endpoint *to, int timeout_ms, int *ret_fd)
+{
+    int fd = socket(to->address.ss_family, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
+    int why = 0;
+    socklen_t size = sizeof(why);
+    if (fd < 0)
+        return errno;
+    if (connect(fd, (const struct sockaddr *)&to->address, to->size) != 0)
+        why = errno;
+    struct pollfd socket = {.fd = fd, .events = POLLOUT};
+    if (why == EINPROGRESS && poll(&socket, 1, timeout_ms) != 1)
+        why = ETIMEDOUT;
+    else if (why == EINPROGRESS && getsockopt(fd, SOL_SOCKET, SO_ERROR, &why, &size) != 0)
+        why = errno;
+    return hand_over(fd, why, ret_fd);
+}
+
+int endpoint_connect(const struct endpoint *to, int timeout_ms)
+{
+    int fd = -1, why = endpoint_open(to, timeout_ms, &fd);
+    if (why == 0)
+        (void)close(fd);
+    return why;
+}

@@ -1,0 +1,8 @@
+# Maintenance does not evict the validator: another organisation's may be away just then. Delete the
+# pod yourself when `apm2 consensus validators` shows that the others work.
+apiVersion: policy/v1
+kind: PodDisruptionBudget
+metadata: {name: node}
+spec:
+  minAvailable: 1
+  selector: {matchLabels: {app: apm2-node}}

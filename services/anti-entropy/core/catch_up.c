@@ -1,0 +1,353 @@
+#include "services/anti-entropy/core/catch_up.h"
+
+#include "common/pure/base/must.h"
+#include "services/anti-entropy/core/range_check.h"
+
+#define POLL_MS 250u
+#define POLL_IDLE_MS 500u /* while nothing is missing */
+#define REPLY_MS 30000u
+/* Consensus fetches a shorter gap by itself. */
+#define BEHIND_MIN 64u
+#define NEAR_TIP 8u
+#define PAUSE_MS 1000u
+
+void catch_up_init(struct catch_up *run, const struct catch_up_config *config)
+{
+    run->config = *config;
+    run->offered = CATCH_UP_SLOTS;
+}
+
+void catch_up_follow(struct catch_up *run, uint32_t n)
+{
+    run->config.n = n;
+    run->next_peer %= n;
+}
+
+static struct catch_up_action *act(struct catch_up *run, enum catch_up_action_kind kind,
+                                   uint32_t peer)
+{
+    struct catch_up_actions *actions = run->actions;
+
+    MUST(actions->n < CATCH_UP_ACTIONS_MAX);
+    struct catch_up_action *action = &actions->list[actions->n++];
+    *action = (struct catch_up_action){.kind = kind, .peer = peer};
+    return action;
+}
+
+static void accuse(struct catch_up *run, uint32_t peer, enum strike_reason reason, const char *what)
+{
+    struct catch_up_action *action = act(run, CATCH_UP_DO_ACCUSE, peer);
+
+    action->accuse.reason = reason;
+    action->accuse.what = what;
+    strikes_add(run->config.strikes, peer, reason, run->now_ms);
+}
+
+/* ---- requests ---- */
+
+static void plan(struct catch_up *run)
+{
+    for (uint32_t i = 0; i < CATCH_UP_SLOTS && run->planned < run->tip; i++) {
+        struct slot *slot = &run->slots[i];
+        if (slot->state != SLOT_FREE)
+            continue;
+        slot->state = SLOT_WANTED;
+        slot->from = run->planned + 1;
+        slot->to = run->planned + CATCH_UP_BLOCKS;
+        run->planned = slot->to;
+    }
+}
+
+/* The next peer in turn that may be asked; config.n: none. */
+static uint32_t choose_peer(struct catch_up *run)
+{
+    uint32_t n = run->config.n;
+
+    for (uint32_t i = 0; i < n; i++) {
+        uint32_t peer = run->next_peer;
+        run->next_peer = (run->next_peer + 1) % n;
+        if (peer != run->config.self && run->now_ms >= run->pause_ms[peer] &&
+            !strikes_is_out(run->config.strikes, peer, run->now_ms) &&
+            range_requests_may(&run->requests, peer))
+            return peer;
+    }
+    return n;
+}
+
+static void ask_peers(struct catch_up *run)
+{
+    for (uint32_t i = 0; i < CATCH_UP_SLOTS; i++) {
+        struct slot *slot = &run->slots[i];
+        if (slot->state != SLOT_WANTED)
+            continue;
+        uint32_t peer = choose_peer(run);
+        if (peer == run->config.n)
+            return;
+        const struct range_request asked = {
+            .request = ++run->request, .from = slot->from, .to = slot->to, .asked_ms = run->now_ms};
+        range_requests_add(&run->requests, peer, &asked);
+        slot->state = SLOT_ASKED;
+        act(run, CATCH_UP_DO_REQUEST, peer)->request = (struct wire_range_request){
+            .request = asked.request,
+            .from_height = slot->from,
+            .max_blocks = slot->to - slot->from + 1,
+        };
+    }
+}
+
+/* The slot that still waits for this range; NULL: another peer was faster. */
+static struct slot *find_slot(struct catch_up *run, const struct range_request *asked)
+{
+    for (uint32_t i = 0; i < CATCH_UP_SLOTS; i++) {
+        struct slot *slot = &run->slots[i];
+        if ((slot->state == SLOT_ASKED || slot->state == SLOT_WANTED) &&
+            slot->from == asked->from && slot->to == asked->to)
+            return slot;
+    }
+    return NULL;
+}
+
+static void want_from_another(struct catch_up *run, const struct range_request *asked)
+{
+    struct slot *slot = find_slot(run, asked);
+
+    if (slot != NULL)
+        slot->state = SLOT_WANTED;
+}
+
+static void check_deadlines(struct catch_up *run)
+{
+    struct range_request asked;
+    uint32_t peer;
+
+    while (run->actions->n < VALIDATORS_MAX) {
+        enum range_request_due due = range_requests_due(&run->requests, run->now_ms, &peer, &asked);
+        if (due == RANGE_REQUEST_NOT_DUE)
+            return;
+        want_from_another(run, &asked);
+        run->n_overdue++;
+        if (due == RANGE_REQUEST_LOST && run->is_heard[peer] && !asked.is_excused)
+            accuse(run, peer, STRIKE_WITHHELD, "range of blocks");
+    }
+}
+
+static void on_heard(struct catch_up *run, uint32_t peer)
+{
+    if (!run->is_heard[peer])
+        range_requests_excuse(&run->requests, peer);
+    run->is_heard[peer] = true;
+}
+
+static void on_unsent(struct catch_up *run, uint32_t peer, uint64_t request)
+{
+    struct range_request asked;
+
+    run->pause_ms[peer] = run->now_ms + PAUSE_MS;
+    if (range_requests_take_back(&run->requests, peer, request, &asked))
+        want_from_another(run, &asked);
+    ask_peers(run);
+}
+
+/* ---- what comes back ---- */
+
+/* Fewer blocks than requested, although more exist and would have fitted. */
+static bool is_short(const struct catch_up *run, const struct range_request *asked,
+                     const struct wire_range *range)
+{
+    uint64_t last = asked->from + range->blocks.n - 1;
+
+    return range->blocks.n == 0 || (last < asked->to && last < run->tip &&
+                                    range->blocks.raw.size < RANGE_ANSWER_READ_MAX / 2);
+}
+
+static void keep(struct catch_up *run, struct slot *slot, uint32_t from,
+                 const struct wire_range *range)
+{
+    slot->peer = from;
+    slot->last = slot->from + range->blocks.n - 1;
+    slot->state = SLOT_READY;
+    run->bytes += range->blocks.raw.size;
+    act(run, CATCH_UP_DO_KEEP, from)->slot = (uint32_t)(slot - run->slots);
+}
+
+static void on_range(struct catch_up *run, uint32_t from, const struct wire_range *range)
+{
+    enum strike_reason reason = STRIKE_NONE;
+    const char *what = "";
+    struct range_request asked;
+
+    if (!range_requests_answered(&run->requests, from, range->request, run->now_ms, &asked))
+        return;
+    if (is_short(run, &asked, range))
+        run->pause_ms[from] = run->now_ms + PAUSE_MS;
+    struct slot *slot = find_slot(run, &asked);
+    if (slot == NULL)
+        return;
+    if (range->blocks.n > 0)
+        reason = range_check(run->config.set, &asked, range, &what);
+    if (reason != STRIKE_NONE)
+        accuse(run, from, reason, what);
+    if (range->blocks.n == 0 || reason != STRIKE_NONE)
+        slot->state = SLOT_WANTED;
+    else
+        keep(run, slot, from, range);
+}
+
+/* ---- consensus ---- */
+
+static void ask_consensus(struct catch_up *run, uint32_t slot)
+{
+    struct catch_up_action *action = act(run, CATCH_UP_DO_ASK, 0);
+
+    run->is_asking = true;
+    run->offered = slot;
+    run->question = ++run->request;
+    run->asked_ms = run->now_ms;
+    run->poll_ms = run->now_ms + (run->is_active ? POLL_MS : POLL_IDLE_MS);
+    action->slot = slot;
+    action->question = run->question;
+    if (slot < CATCH_UP_SLOTS)
+        action->peer = run->slots[slot].peer;
+}
+
+static void offer(struct catch_up *run)
+{
+    for (uint32_t i = 0; i < CATCH_UP_SLOTS && run->is_active; i++) {
+        if (run->slots[i].state == SLOT_READY && run->slots[i].from <= run->committed + 1) {
+            ask_consensus(run, i);
+            return;
+        }
+    }
+    if (run->now_ms >= run->poll_ms)
+        ask_consensus(run, CATCH_UP_SLOTS);
+}
+
+static void begin(struct catch_up *run)
+{
+    run->is_active = true;
+    run->planned = run->committed;
+    run->started_ms = run->now_ms;
+    run->started_height = run->committed;
+    run->bytes = 0;
+    run->n_overdue = 0;
+    (void)act(run, CATCH_UP_DO_SAY, 0);
+}
+
+static void end(struct catch_up *run)
+{
+    run->is_active = false;
+    range_requests_drop(&run->requests);
+    for (uint32_t i = 0; i < CATCH_UP_SLOTS; i++)
+        run->slots[i] = (struct slot){.state = SLOT_FREE};
+    run->last = (struct catch_up_last){run->committed - run->started_height, run->bytes,
+                                       run->now_ms - run->started_ms};
+    (void)act(run, CATCH_UP_DO_SAY, 0);
+}
+
+/* Consensus has handled the offer, or the peer that sent the range lied. */
+static void settle_offer(struct catch_up *run, bool is_busy)
+{
+    struct slot *slot = &run->slots[run->offered];
+
+    run->offered = CATCH_UP_SLOTS;
+    if (slot->state != SLOT_READY || is_busy)
+        return;
+    if (run->committed >= slot->to) {
+        slot->state = SLOT_FREE;
+        return;
+    }
+    if (run->committed >= slot->last) /* it had fewer than asked for */
+        slot->from = run->committed + 1;
+    else
+        accuse(run, slot->peer, STRIKE_BAD_BLOCKS, "range that consensus refused");
+    slot->state = SLOT_WANTED;
+}
+
+/* Consensus has passed these slots by itself, so they are no longer needed. */
+static void drop_passed(struct catch_up *run)
+{
+    for (uint32_t i = 0; i < CATCH_UP_SLOTS; i++) {
+        struct slot *slot = &run->slots[i];
+        if (slot->state != SLOT_FREE && slot->to <= run->committed)
+            slot->state = SLOT_FREE;
+        else if (slot->state == SLOT_WANTED && slot->from <= run->committed)
+            slot->from = run->committed + 1;
+    }
+}
+
+static void on_reply(struct catch_up *run, const struct catch_up_input *input)
+{
+    if (!run->is_asking || input->reply.request != run->question)
+        return;
+    run->is_asking = false;
+    run->committed = input->reply.committed;
+    run->tip = input->reply.tip;
+    if (run->offered < CATCH_UP_SLOTS)
+        settle_offer(run, input->reply.is_busy);
+    if (!run->is_active && run->tip > run->committed + BEHIND_MIN)
+        begin(run);
+    if (run->is_active && run->committed + NEAR_TIP >= run->tip)
+        end(run);
+    if (run->planned < run->committed)
+        run->planned = run->committed;
+    drop_passed(run);
+}
+
+/* The question was lost, or did not leave. */
+static void forget_question(struct catch_up *run)
+{
+    run->is_asking = false;
+    run->offered = CATCH_UP_SLOTS;
+}
+
+/* ---- the step ---- */
+
+static void on_tick(struct catch_up *run)
+{
+    if (run->is_asking && run->now_ms >= run->asked_ms + REPLY_MS)
+        forget_question(run);
+    if (run->is_active) {
+        check_deadlines(run);
+        plan(run);
+        ask_peers(run);
+    }
+    if (!run->is_asking)
+        offer(run);
+}
+
+void catch_up_step(struct catch_up *run, const struct catch_up_input *input,
+                   struct catch_up_actions *ret_actions)
+{
+    run->now_ms = input->now_ms;
+    run->actions = ret_actions;
+    ret_actions->n = 0;
+    switch (input->kind) {
+    case CATCH_UP_TICK:
+        on_tick(run);
+        break;
+    case CATCH_UP_HEARD:
+        on_heard(run, input->from);
+        break;
+    case CATCH_UP_RANGE:
+        on_range(run, input->from, input->range);
+        break;
+    case CATCH_UP_UNSENT:
+        on_unsent(run, input->from, input->unsent);
+        break;
+    case CATCH_UP_REPLY:
+        on_reply(run, input);
+        break;
+    case CATCH_UP_UNASKED:
+        forget_question(run);
+        break;
+    }
+    run->actions = NULL;
+}
+
+uint64_t catch_up_deadline_ms(const struct catch_up *run)
+{
+    uint64_t first = run->is_asking ? run->asked_ms + REPLY_MS : run->poll_ms;
+    uint64_t due = run->is_active ? range_requests_deadline_ms(&run->requests) : UINT64_MAX;
+
+    return due < first ? due : first;
+}

@@ -1,0 +1,105 @@
+#include "services/anti-entropy/anti_entropy.h"
+
+#include "common/platform/os/clock.h"
+#include "common/platform/os/log.h"
+
+static void next_feed(struct feed_audit *audit)
+{
+    audit->at++;
+    feed_edge_init(&audit->edge);
+}
+
+static bool is_whole(struct feed_audit *audit, const struct store_chunk *chunk)
+{
+    struct wire_feed_head head;
+    uint32_t n;
+
+    return feed_head_decode(chunk->head, &head) == FEED_OK &&
+           feed_edge_take_chunk(&audit->edge, &head, chunk->records, &n) == FEED_OK;
+}
+
+static void note_damage(struct feed_audit *audit, struct feed *feed, uint64_t whole_up_to)
+{
+    audit->damaged = feed;
+    audit->found_ms = clock_mono_ms();
+    audit->n_damaged++;
+    LOG_WARN("observations_damaged", F_STR("author", feed->author), F_STR("namespace", feed->space),
+             F_U64("whole_up_to", whole_up_to), F_U64("size", feed->durable.size),
+             F_STR("meaning", "fetched again once a peer is known to have them"));
+}
+
+static void on_reread(void *context, enum apm_err err, const struct store_chunk *chunk)
+{
+    struct anti_entropy *entropy = context;
+    struct feed_audit *audit = &entropy->audit;
+    struct feed *feed = &entropy->exchange.feeds.slots[audit->at];
+
+    audit->is_reading = false;
+    audit->due_ms = clock_mono_ms() + FEED_AUDIT_PAUSE_MS;
+    if (err == APM_ERR_DB_UNREACHABLE || (err == APM_OK && is_whole(audit, chunk)))
+        return;
+    note_damage(audit, feed, audit->edge.tree.n);
+}
+
+static void heal(struct anti_entropy *entropy, uint64_t now_ms)
+{
+    struct feed_audit *audit = &entropy->audit;
+
+    audit->due_ms = now_ms + EXCHANGE_PERIOD_MIN_MS;
+    if (!exchange_may_forget(&entropy->exchange, audit->damaged, audit->found_ms) ||
+        !store_forget(entropy->store, audit->damaged))
+        return;
+    exchange_forget(&entropy->exchange, audit->damaged);
+    if (audit->damaged == &entropy->exchange.feeds.slots[audit->at])
+        next_feed(audit);
+    audit->damaged = NULL;
+}
+
+static void read_on(struct anti_entropy *entropy, uint64_t now_ms)
+{
+    struct feed_audit *audit = &entropy->audit;
+    const struct feeds *feeds = &entropy->exchange.feeds;
+    const struct store_chunk_reader reader = {entropy, on_reread, anti_entropy_held};
+
+    while (audit->at < feeds->n && audit->edge.tree.n >= feeds->slots[audit->at].durable.size)
+        next_feed(audit);
+    if (audit->at >= feeds->n) {
+        audit->at = 0;
+        audit->due_ms = now_ms + FEED_AUDIT_PERIOD_MS;
+        return;
+    }
+    audit->due_ms = now_ms + FEED_AUDIT_PAUSE_MS;
+    audit->is_reading = store_read_chunk(entropy->store, &feeds->slots[audit->at].id,
+                                         audit->edge.tree.n + 1, &reader) == APM_OK;
+}
+
+/* These come first, because they get no new records until they are healed. */
+static struct feed *damaged_at_load(const struct feeds *feeds)
+{
+    for (uint32_t i = 0; i < feeds->n; i++)
+        if (feeds->by_id[i]->is_damaged)
+            return feeds->by_id[i];
+    return NULL;
+}
+
+void feed_audit_turn(struct anti_entropy *entropy, uint64_t now_ms)
+{
+    struct feed_audit *audit = &entropy->audit;
+
+    if (audit->is_reading || now_ms < audit->due_ms || !store_is_up(entropy->store))
+        return;
+    struct feed *found = damaged_at_load(&entropy->exchange.feeds);
+    if (audit->damaged != NULL)
+        heal(entropy, now_ms);
+    else if (found != NULL)
+        note_damage(audit, found, 0);
+    else
+        read_on(entropy, now_ms);
+}
+
+uint64_t feed_audit_deadline_ms(const struct anti_entropy *entropy)
+{
+    bool is_waiting = entropy->audit.is_reading || !store_is_up(entropy->store);
+
+    return is_waiting ? CLOCK_NEVER : entropy->audit.due_ms;
+}

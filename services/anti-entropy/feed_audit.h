@@ -1,0 +1,35 @@
+/*
+ * feed_audit - reads this node's feeds again, and has damaged ones fetched anew.
+ *
+ * A database can lose or change rows: a disk does, and people do. Nobody would notice, as nodes
+ * compare heads only. So each chunk is read and hashed as if a peer had sent it: from the start on,
+ * and again every FEED_AUDIT_PERIOD_MS. The columns beside a record, by which readers find it, are
+ * compared with the record. A damaged feed is deleted only after a peer has shown that it has
+ * everything that is here.
+ */
+#ifndef APM2_FEED_AUDIT_H
+#define APM2_FEED_AUDIT_H
+
+#include "common/pure/feed/feed.h"
+
+#define FEED_AUDIT_PERIOD_MS 3600000u
+/* Between two chunks, so that an audit takes little of the database's time. */
+#define FEED_AUDIT_PAUSE_MS 20u
+
+struct anti_entropy;
+struct feed;
+
+struct feed_audit {
+    uint32_t at;           /* the feed being read, in order of their arrival */
+    struct feed_edge edge; /* of what was read of it */
+    bool is_reading;
+    uint64_t due_ms;
+    struct feed *damaged; /* waits until it may be fetched anew; NULL: none */
+    uint64_t found_ms;
+    uint64_t n_damaged; /* since the start */
+};
+
+void feed_audit_turn(struct anti_entropy *entropy, uint64_t now_ms);
+uint64_t feed_audit_deadline_ms(const struct anti_entropy *entropy);
+
+#endif

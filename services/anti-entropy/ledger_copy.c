@@ -1,0 +1,104 @@
+#include "services/anti-entropy/anti_entropy.h"
+
+#include "common/platform/json/json_field.h"
+#include "common/platform/os/clock.h"
+#include "common/platform/os/log.h"
+#include "common/platform/service/admin_json.h"
+#include "common/pure/base/hash.h"
+#include "services/anti-entropy/core/range_check.h"
+
+/* Requests of block_fetcher.c count from 1 on and never come so far. */
+#define FIRST_REQUEST (UINT64_C(1) << 62)
+#define RANGE_ASKED 128u
+
+static void answer(struct anti_entropy *entropy, uint64_t ticket, enum apm_err err, json_t *body)
+{
+    struct buf text;
+
+    buf_init(&text, KIB);
+    if (admin_body(body, &text) != APM_OK)
+        err = APM_ERR_TOO_LARGE;
+    admin_answer(entropy->env->admin, ticket, err, buf_span(&text));
+    buf_release(&text);
+}
+
+/* `fault`: why the peer gave no more; empty: it may have more. */
+static void finish(struct anti_entropy *entropy, uint64_t height, const char *fault)
+{
+    struct ledger_copy *copy = &entropy->copy;
+    struct hash_text last = hash_to_text(&copy->last);
+
+    copy->is_active = false;
+    answer(entropy, copy->ticket, APM_OK,
+           json_pack("{s:I, s:s, s:s}", "height", (json_int_t)height, "last", last.text, "fault",
+                     fault));
+}
+
+bool ledger_copy_take(struct anti_entropy *entropy, uint32_t from, const struct wire_range *range)
+{
+    struct ledger_copy *copy = &entropy->copy;
+
+    if (range->request < FIRST_REQUEST)
+        return false;
+    if (!copy->is_active || from != copy->peer || range->request != FIRST_REQUEST + copy->n_asked)
+        return true; /* too late */
+    uint64_t height = range_intact(&entropy->members.members.set, range, copy->from, &copy->last);
+    finish(entropy, height,
+           height >= copy->from   ? ""
+           : range->blocks.n == 0 ? "lacks it or is being repaired"
+                                  : "has it damaged too");
+    return true;
+}
+
+static const char *read_question(const struct anti_entropy *entropy, struct span args,
+                                 struct ledger_copy *ret_copy)
+{
+    char peer[ID_BYTES_MAX + 1];
+    json_t *json = admin_args(args);
+    bool is_complete = json_field_text(json, "peer", peer, sizeof(peer)) &&
+                       json_field_u64(json, "from", INT64_MAX, &ret_copy->from) &&
+                       ret_copy->from > 0 &&
+                       json_field_hex(json, "last", sizeof(ret_copy->last), ret_copy->last.b);
+
+    json_decref(json);
+    if (!is_complete)
+        return "say a peer, a height and the block before it";
+    ret_copy->peer = anti_entropy_index_of(entropy, log_text(peer));
+    if (ret_copy->peer == entropy->members.members.n || ret_copy->peer == entropy->self)
+        return "the peer is no other validator";
+    return entropy->copy.is_active ? "another question is under way: try again shortly" : NULL;
+}
+
+void ledger_copy_begin(void *state, uint64_t ticket, struct span args)
+{
+    struct anti_entropy *entropy = state;
+    struct ledger_copy copy = {
+        .is_active = true, .ticket = ticket, .n_asked = entropy->copy.n_asked + 1};
+    const char *why = read_question(entropy, args, &copy);
+
+    if (why != NULL) {
+        answer(entropy, ticket, entropy->copy.is_active ? APM_ERR_BUSY : APM_ERR_BAD_INPUT,
+               json_pack("{s:s}", "message", why));
+        return;
+    }
+    copy.deadline_ms = clock_mono_ms() + LEDGER_COPY_ANSWER_MS;
+    entropy->copy = copy;
+    const struct wire_range_request request = {
+        .request = FIRST_REQUEST + copy.n_asked,
+        .from_height = copy.from,
+        .max_blocks = RANGE_ASKED,
+    };
+    if (!anti_entropy_send(entropy, copy.peer, WIRE_range_request, &request))
+        finish(entropy, copy.from - 1, "is not connected");
+}
+
+uint64_t ledger_copy_deadline_ms(const struct anti_entropy *entropy)
+{
+    return entropy->copy.is_active ? entropy->copy.deadline_ms : CLOCK_NEVER;
+}
+
+void ledger_copy_turn(struct anti_entropy *entropy, uint64_t now_ms)
+{
+    if (entropy->copy.is_active && now_ms >= entropy->copy.deadline_ms)
+        finish(entropy, entropy->copy.from - 1, "does not answer");
+}

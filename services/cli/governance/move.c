@@ -1,0 +1,174 @@
+#include "services/cli/governance/move.h"
+
+#include <stdlib.h>
+#include <time.h>
+
+#include "common/platform/keys/membership.h"
+#include "common/platform/os/clock.h"
+#include "common/platform/os/mem.h"
+#include "services/cli/cluster/node_conf.h"
+#include "services/cli/governance/ask_inviter.h"
+#include "services/cli/governance/new_card.h"
+#include "services/cli/governance/take_up.h"
+
+/* A start, the visits of the others, and the node's first signatures. */
+#define AWAIT_MS 15000u
+#define PAUSE_NS 500000000L
+
+struct move {
+    struct cluster cluster;
+    struct cluster_node node;
+    struct conf *conf;
+    struct membership_view known; /* as the node knew them last */
+    struct token others[VALIDATORS_MAX];
+    uint32_t n_others;
+    struct card card;
+};
+
+static const struct card *find_card(const struct move *move, const char *id)
+{
+    const struct membership *members = &move->known.members;
+
+    for (uint32_t i = 0; i < VALIDATORS_MAX; i++)
+        if (members->cards[i].id[0] != 0 && strcmp(members->cards[i].id, id) == 0)
+            return &members->cards[i];
+    return NULL;
+}
+
+/* ---- what is given ---- */
+
+static enum apm_err open_node(const struct invocation *invocation, struct move *move,
+                              struct command_error *error)
+{
+    struct genesis *genesis = NULL;
+    enum apm_err err = cluster_open(invocation, &move->cluster, error);
+
+    if (err == APM_OK)
+        err = node_conf_open(invocation, &move->node, &move->conf, error);
+    if (err == APM_OK)
+        err = node_conf_genesis(move->conf, &genesis, error);
+    if (err == APM_OK)
+        membership_follow(move->node.run_dir, genesis, &move->known);
+    genesis_destroy(&genesis);
+    return err;
+}
+
+/* "n3=10.0.0.7" */
+static enum apm_err read_other(struct move *move, const char *text, struct command_error *error)
+{
+    const char *host = strchr(text, '=');
+    struct token *other = &move->others[move->n_others];
+    char id[ID_BYTES_MAX + 1] = "";
+
+    if (host != NULL && (size_t)(host - text) < sizeof(id))
+        memcpy(id, text, (size_t)(host - text));
+    if (id[0] == 0 || !card_address_is_valid(host + 1))
+        return command_fail(error, APM_ERR_USAGE,
+                            "%s: say who has moved, and where to, as in n3=10.0.0.7", text);
+    const struct card *card = find_card(move, id);
+    if (card == NULL || strcmp(id, move->node.name) == 0)
+        return command_fail(error, APM_ERR_USAGE, "%s: %s is no other validator", text, id);
+    *other = (struct token){.client_port = card->client_port,
+                            .curve = card->services[CARD_CONSENSUS].curve};
+    (void)snprintf(other->id, sizeof(other->id), "%s", id);
+    (void)snprintf(other->address, sizeof(other->address), "%s", host + 1);
+    move->n_others++;
+    return APM_OK;
+}
+
+/* ---- the card ---- */
+
+static enum apm_err refuse_taken(const struct move *move, struct command_error *error)
+{
+    const struct membership *members = &move->known.members;
+
+    for (uint32_t i = 0; i < members->n; i++) {
+        const struct card *other = &members->cards[i];
+        if (strcmp(other->id, move->card.id) == 0 || !card_is_at(other, &move->card))
+            continue;
+        (void)command_fail(error, APM_ERR_USAGE, "%s is the address of %s", other->address,
+                           other->id);
+        command_hint(error, "put the address of %s into %s", move->card.id, move->node.config);
+        return error->err;
+    }
+    return APM_OK;
+}
+
+/* The node's own key is enough: who it is stays as it was. Whatever address its own card has, the
+ * others may have a later one, signed on another machine. */
+static enum apm_err sign(struct move *move, struct command_error *error)
+{
+    const char *key_file = conf_str(move->conf, SETTING_key_file);
+    const struct card none = {.moved_ms = 0}, *held = find_card(move, move->node.name);
+    const struct card_wish wish = {
+        .address = conf_str(move->conf, SETTING_address),
+        .port = (uint16_t)conf_u64(move->conf, SETTING_port),
+        .client_port = (uint16_t)conf_u64(move->conf, SETTING_client_port),
+        .held = held != NULL ? held : &none,
+    };
+
+    enum apm_err err = new_card_read(key_file, &wish, &move->card, error);
+    if (err == APM_OK)
+        err = refuse_taken(move, error);
+    return err == APM_OK ? new_card_save(key_file, &move->card, error) : err;
+}
+
+/* ---- the others ---- */
+
+/* It then visits this node, which so learns the other one's new address, too. */
+static enum apm_err tell(const struct move *move, const struct token *other,
+                         struct command_error *error)
+{
+    json_t *args = json_pack("{s:o}", "card", new_card_json(&move->card)), *answer = NULL;
+    enum apm_err err = ask_host(other, "epochs", args, &answer);
+
+    json_decref(args);
+    json_decref(answer);
+    if (err == APM_OK)
+        return err;
+    (void)command_fail(error, err, "%s does not answer at %s", other->id, other->address);
+    command_hint(error, "type this again once it runs there");
+    return err;
+}
+
+static void await(const struct move *move)
+{
+    const struct timespec pause = {0, PAUSE_NS};
+    uint64_t end_ms = clock_mono_ms() + AWAIT_MS;
+
+    while (!take_up_is_done(&move->node)) {
+        if (clock_mono_ms() >= end_ms) {
+            (void)fprintf(stderr,
+                          "%s does not take part yet, and `apm2 consensus status` says why. If "
+                          "other validators have moved, too, say where one of them is:\n"
+                          "    apm2 consensus change-address ID=HOST\n",
+                          move->card.id);
+            return;
+        }
+        (void)nanosleep(&pause, NULL);
+    }
+}
+
+int move_run(const struct invocation *invocation)
+{
+    struct command_error error = {0};
+    struct move *move = mem_new(1, sizeof(*move));
+
+    enum apm_err err = open_node(invocation, move, &error);
+    for (uint32_t i = 0; err == APM_OK && i < invocation->n_args; i++)
+        err = read_other(move, invocation->args[i], &error);
+    if (err == APM_OK)
+        err = sign(move, &error);
+    if (err == APM_OK)
+        err = take_up_restart(&move->cluster, move->node.name, &error);
+    if (err == APM_OK)
+        (void)printf("%s is at %s from now on\n", move->card.id, move->card.address);
+    (void)fflush(stdout);
+    for (uint32_t i = 0; err == APM_OK && i < move->n_others; i++)
+        err = tell(move, &move->others[i], &error);
+    if (err == APM_OK)
+        await(move);
+    conf_destroy(&move->conf);
+    free(move);
+    return err == APM_OK ? 0 : say_error(invocation, &error);
+}

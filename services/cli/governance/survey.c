@@ -1,0 +1,77 @@
+#include "services/cli/governance/survey.h"
+
+#include <stdlib.h>
+#include <time.h>
+
+#include "common/platform/os/clock.h"
+#include "common/platform/os/mem.h"
+#include "services/cli/cluster/ask.h"
+#include "services/cli/output/output_text.h"
+
+#define ASK_MS 3000u
+#define PAUSE_NS 200000000L
+/* A node that has just been started is waited for so long. */
+#define LOADING_MS 10000u
+
+void survey_end(struct survey *survey)
+{
+    json_decref(survey->status);
+    free(survey);
+}
+
+/* What a node says once it has read its blocks: before, it may have committed more than it knows.
+ * NULL: it does not answer. */
+static json_t *status_of(const struct cluster_node *node, const struct question *question)
+{
+    const struct timespec pause = {.tv_nsec = PAUSE_NS};
+    uint64_t end_ms = clock_mono_ms() + LOADING_MS;
+
+    for (;;) {
+        struct command_error silent = {0};
+        json_t *status = NULL;
+        if (ask_one(node, question, &status, &silent) != APM_OK)
+            return NULL;
+        if (!json_flag(status, "loading") || clock_mono_ms() >= end_ms)
+            return status;
+        json_decref(status);
+        (void)nanosleep(&pause, NULL);
+    }
+}
+
+enum apm_err survey_begin(const struct invocation *invocation, struct survey **ret_survey,
+                          struct command_error *error)
+{
+    struct survey *survey = mem_new(1, sizeof(*survey));
+    json_t *args = json_pack("{s:b}", "verbose", 1);
+    struct question question = {"status", args, ASK_MS, NULL, &survey->cluster};
+    enum apm_err err = cluster_open(invocation, &survey->cluster, error);
+
+    survey->best = survey->cluster.n;
+    for (uint32_t i = 0; err == APM_OK && i < survey->cluster.n; i++) {
+        json_t *status = status_of(&survey->cluster.nodes[i], &question);
+        if (status == NULL)
+            continue;
+        if (json_flag(status, "loading"))
+            err = command_fail(error, APM_ERR_BUSY, "%s still reads its blocks: try again soon",
+                               survey->cluster.nodes[i].name);
+        if (json_u64(status, "epoch") > survey->epoch)
+            survey->epoch = json_u64(status, "epoch");
+        if (survey->status != NULL &&
+            json_u64(status, "height") <= json_u64(survey->status, "height")) {
+            json_decref(status);
+            continue;
+        }
+        json_decref(survey->status);
+        survey->status = status;
+        survey->best = i;
+    }
+    json_decref(args);
+    if (err == APM_OK && survey->status == NULL)
+        err = command_fail(error, APM_ERR_UNREACHABLE,
+                           "no node answers here: run it on the host of one that is left");
+    if (err == APM_OK)
+        *ret_survey = survey;
+    else
+        survey_end(survey);
+    return err;
+}

@@ -1,0 +1,150 @@
+#include "services/cli/host/host_upgrade.h"
+
+#include <stdio.h>
+#include <time.h>
+#include <unistd.h>
+
+#include "common/platform/os/clock.h"
+#include "services/cli/cluster/ask.h"
+#include "services/cli/cluster/watcher_client.h"
+#include "services/cli/output/output_text.h"
+
+#define ANSWER_MS 2000u
+#define PAUSE_MS 100u
+/* The validator that was upgraded before this one may have come back a moment ago. */
+#define TURN_MS 10000u
+
+/* ---- what runs ---- */
+
+/* The kernel notes it in the name of a program whose file is gone. Who may not read that name has
+ * to assume so. */
+static bool is_replaced(json_int_t pid)
+{
+    static const char mark[] = " (deleted)";
+    char link[64], path[CLUSTER_PATH_MAX];
+
+    (void)snprintf(link, sizeof(link), "/proc/%lld/exe", (long long)pid);
+    ssize_t n = readlink(link, path, sizeof(path));
+    size_t size = sizeof(mark) - 1;
+    return n < (ssize_t)size || memcmp(path + n - size, mark, size) == 0;
+}
+
+static bool is_any_replaced(const json_t *state)
+{
+    const json_t *node = json_array_get(json_object_get(state, "nodes"), 0), *service = NULL;
+    bool is_any = is_replaced(json_integer_value(json_object_get(state, "pid")));
+    size_t i = 0;
+
+    json_array_foreach(json_object_get(node, "services"), i, service)
+    {
+        json_int_t pid = json_integer_value(json_object_get(service, "pid"));
+        is_any = is_any || (pid != 0 && is_replaced(pid));
+    }
+    return is_any;
+}
+
+enum apm_err host_upgrade_is_due(const struct cluster_node *node, bool *ret_is_due,
+                                 struct command_error *ret_error)
+{
+    json_t *state = NULL;
+    enum apm_err err = watcher_request(node->run_dir, "status", NULL, &state, ret_error);
+
+    if (err == APM_ERR_UNREACHABLE)
+        command_hint(ret_error, "%s", cluster_remedy(node, REMEDY_START).text);
+    if (err == APM_OK)
+        *ret_is_due = is_any_replaced(state);
+    json_decref(state);
+    return err;
+}
+
+/* ---- whether the cluster can do without it, and has it back ---- */
+
+/* NULL: its consensus does not answer. */
+static json_t *status_of(const struct cluster_node *node, struct command_error *ret_error)
+{
+    json_t *status = NULL, *args = json_pack("{s:b}", "verbose", 1);
+    const struct question question = {.verb = "status", .args = args, .timeout_ms = ANSWER_MS};
+    enum apm_err err = ask_one(node, &question, &status, ret_error);
+
+    json_decref(args);
+    return err == APM_OK ? status : NULL;
+}
+
+/* A validator that has stopped counts as working for two round timeouts. */
+static uint64_t noticed_after_ms(const json_t *status)
+{
+    return 2 * json_u64(json_object_get(status, "timeouts"), "round_timeout_ms") + PAUSE_MS;
+}
+
+static bool is_needed(const json_t *status)
+{
+    return strcmp(json_text(status, "seat"), "validator") == 0 && json_flag(status, "quorum_met") &&
+           json_u64(status, "active_validators") <= json_u64(status, "quorum_threshold");
+}
+
+static void pause_a_moment(void)
+{
+    const struct timespec pause = {0, PAUSE_MS * 1000000L};
+
+    (void)nanosleep(&pause, NULL);
+}
+
+enum apm_err host_upgrade_await_turn(const struct cluster_node *node, uint64_t *ret_n_working,
+                                     struct command_error *ret_error)
+{
+    uint64_t began_ms = clock_mono_ms(), deadline_ms = began_ms + TURN_MS;
+
+    for (;;) {
+        struct command_error ignored = {0};
+        json_t *status = status_of(node, &ignored);
+        uint64_t n_working = json_u64(status, "active_validators");
+        bool is_free = !is_needed(status);
+        bool is_sure = clock_mono_ms() > began_ms + noticed_after_ms(status);
+        json_decref(status);
+        if (is_free && is_sure) {
+            *ret_n_working = n_working;
+            return APM_OK;
+        }
+        if (!is_free && clock_mono_ms() > deadline_ms) {
+            (void)command_fail(ret_error, APM_ERR_UNHEALTHY,
+                               "only %llu validators work, which is just a quorum: %s goes on with "
+                               "its old version",
+                               (unsigned long long)n_working, node->name);
+            command_hint(ret_error,
+                         "apm2 consensus validators  # once all work: apm2 node upgrade");
+            return ret_error->err;
+        }
+        pause_a_moment();
+    }
+}
+
+static enum apm_err not_back(const struct cluster_node *node, const json_t *status,
+                             const struct command_error *silence, struct command_error *ret_error)
+{
+    const json_t *reason = json_array_get(json_object_get(status, "reasons"), 0);
+
+    (void)command_fail(ret_error, APM_ERR_UNHEALTHY, "%s does not take part again yet: %s",
+                       node->name, status == NULL ? silence->message : json_text(reason, "text"));
+    command_hint(ret_error, "%s", cluster_remedy(node, REMEDY_LOG).text);
+    return ret_error->err;
+}
+
+enum apm_err host_upgrade_await_return(const struct cluster_node *node, uint64_t n_working,
+                                       uint64_t timeout_ms, struct command_error *ret_error)
+{
+    uint64_t deadline_ms = clock_mono_ms() + timeout_ms;
+    enum apm_err err = APM_OK;
+
+    for (bool is_back = false; !is_back && err == APM_OK;) {
+        struct command_error silence = {0};
+        json_t *status = status_of(node, &silence);
+        is_back = status != NULL && json_flag(status, "quorum_met") &&
+                  json_u64(status, "active_validators") >= n_working;
+        if (!is_back && clock_mono_ms() > deadline_ms)
+            err = not_back(node, status, &silence, ret_error);
+        json_decref(status);
+        if (!is_back)
+            pause_a_moment();
+    }
+    return err;
+}

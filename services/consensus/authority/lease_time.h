@@ -1,0 +1,26 @@
+/*
+ * lease_time - when a lease ends, for its holder and for everybody else.
+ *
+ * Pure. Times are block times, in Unix milliseconds.
+ */
+#ifndef APM2_AUTHORITY_LEASE_TIME_H
+#define APM2_AUTHORITY_LEASE_TIME_H
+
+#include "services/consensus/authority/state.h"
+
+/* A leader's clock may be ahead of the others. The holder keeps its lease until `expires_at_ms` by
+ * its own clock, so others have to wait for longer: until this time. */
+uint64_t lease_free_after(const struct authority *authority, uint64_t expires_at_ms);
+
+/* By its own time, or with the capability that pays for it. */
+bool lease_has_run_out(const struct authority *authority, const struct lease *lease,
+                       uint64_t time_ms);
+/* It has run out, or its session has. */
+bool lease_is_over(const struct authority *authority, const struct lease *lease, uint64_t time_ms);
+
+/* When its holder stops, and when others get the resource: its session counts, too. 0: the session
+ * has ended, or the lease was released with its capability. */
+uint64_t lease_end(const struct authority *authority, const struct lease *lease);
+uint64_t lease_free_at(const struct authority *authority, const struct lease *lease);
+
+#endif

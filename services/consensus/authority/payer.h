@@ -1,0 +1,39 @@
+/*
+ * payer - which of an actor's capabilities pays for a lease or a grant.
+ *
+ * Pure. Anybody who may grant can give something to any key, and who stands above the payer can end
+ * what it paid for. Two rules keep a giver from using that against the receiver.
+ *
+ * The oldest capability pays, unless another one was cut further above on the same way to the root:
+ * nobody stands above that one who does not stand above the oldest, too.
+ *
+ * Between other capabilities nothing tells a wanted one from an unwanted one. So a lease whose
+ * payer is taken away goes on if it has an heir: another capability with which its issuer could
+ * take it now, and above which the one who ends it does not stand.
+ */
+#ifndef APM2_AUTHORITY_PAYER_H
+#define APM2_AUTHORITY_PAYER_H
+
+#include "services/consensus/authority/state.h"
+
+typedef bool payer_test(const struct authority *authority, uint32_t slot, const void *context);
+
+/* Of the capabilities that pass the test, in an actor's list from `first` on. SLOT_NONE: none. */
+uint32_t payer_choose(const struct authority *authority, uint32_t first, payer_test *test,
+                      const void *context);
+
+/* The heir if the actor `ender` wants the lease to end. SLOT_NONE: there is none. */
+uint32_t payer_heir_against(const struct authority *authority, const struct lease *lease,
+                            uint32_t ender, uint64_t time_ms);
+
+/* The heir of a lease whose payer was released (MUST). Only a capability that was there at that
+ * time counts: a lease that has ended does not come back with a grant. */
+uint32_t payer_heir(const struct authority *authority, const struct lease *lease, uint64_t time_ms);
+
+/* Was its payer released, and is there no heir? */
+bool payer_is_lost(const struct authority *authority, const struct lease *lease, uint64_t time_ms);
+
+/* What the search for an heir costs at most, in leases that could end in the same time. */
+uint32_t payer_heir_cost(const struct authority *authority, const struct lease *lease);
+
+#endif

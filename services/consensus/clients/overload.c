@@ -1,0 +1,21 @@
+/* Back-pressure on clients. Large bundles fill memory, and small ones wait behind them, so large
+ * ones are put off first. */
+#include "services/consensus/node.h"
+
+/* Hashing a larger bundle takes longer than answering it. */
+#define SMALL_BUNDLE_BYTES (32u * KIB)
+/* Committed, and not in the database yet. */
+#define UNWRITTEN_BYTES_MAX BLOCK_BYTES_MAX
+
+const char *overload_reason(const struct node *node, const struct client_ref *client, size_t size)
+{
+    if (node->phase != NODE_RUNNING)
+        return "not ready";
+    if (size <= SMALL_BUNDLE_BYTES)
+        return NULL;
+    if (client->kind == CLIENT_DOOR && client_listener_has_backlog(node->listener))
+        return "too many large bundles are arriving";
+    if (commit_log_unwritten_bytes(&node->log) > UNWRITTEN_BYTES_MAX)
+        return "the node is still writing large blocks";
+    return NULL;
+}

@@ -1,0 +1,34 @@
+/* The outcome of a bundle whose block is committed, and not in the database yet. Every careful
+ * client asks for one: it has just heard the outcome from another node, and wants it confirmed. */
+#include "services/consensus/node.h"
+
+/* One question searches so many blocks. A node that is further behind does not vote either. */
+#define RECENT_BLOCKS_MAX UNRECORDED_BLOCKS_MAX
+
+/* Oldest first: a bundle that was ordered twice took effect the first time. */
+static bool find_executed(const struct commit_log *log, const struct hash *bundle,
+                          struct wire_outcome *ret_outcome)
+{
+    for (uint32_t i = 0; i < log->n_rows && i < RECENT_BLOCKS_MAX; i++)
+        if (executed_row_outcome(&log->rows[i], bundle, ret_outcome))
+            return !clients_is_repeat(ret_outcome);
+    return false;
+}
+
+bool recent_outcome_answer(struct node *node, struct waiter *waiter,
+                           const struct bundle_view *bundle)
+{
+    struct wire_outcome outcome;
+
+    if (find_executed(&node->log, &bundle->id, &outcome)) {
+        const struct bundle_view whole = bundle_reopen(bundle->bytes, &bundle->id);
+        clients_reply(node, &waiter->client, &bundle->id, APM_OK, "");
+        clients_send_earlier_outcome(node, &waiter->client, &outcome, &whole);
+        waiters_give_back(node->waiters, waiter);
+        return true;
+    }
+    if (!commit_log_will_execute(&node->log, &bundle->id, RECENT_BLOCKS_MAX))
+        return false;
+    clients_wait_again(node, waiter, &bundle->id);
+    return true;
+}

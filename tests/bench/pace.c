@@ -1,0 +1,56 @@
+#include "tests/bench/pace.h"
+
+#define DRAIN_MS 10000u
+#define LOST_MS 5000u /* silence that ends a wait for outcomes */
+#define IDLE_MS 10
+
+void pace_begin(struct pace *pace)
+{
+    pace->begin_us = bench_now_us();
+    pace->first_us = pace->begin_us + pace->warmup_ms * 1000;
+    pace->end_us = pace->begin_us + (uint64_t)pace->seconds * 1000000u;
+}
+
+static uint64_t due_us(const struct pace *pace)
+{
+    return pace->begin_us + (uint64_t)pace->n_sent * 1000000u / pace->rate;
+}
+
+bool pace_is_due(const struct pace *pace, uint64_t now_us, uint64_t *ret_started_us)
+{
+    if (now_us >= pace->end_us)
+        return false;
+    *ret_started_us = pace->rate > 0 ? due_us(pace) : bench_now_us();
+    return pace->rate > 0 ? *ret_started_us <= now_us : pace->n_sent - pace->n_done < pace->window;
+}
+
+int pace_wait_ms(const struct pace *pace, uint64_t now_us)
+{
+    if (pace->rate == 0 || now_us >= pace->end_us)
+        return IDLE_MS;
+    uint64_t due = due_us(pace);
+    return due > now_us ? (int)((due - now_us + 999) / 1000) : 0;
+}
+
+bool pace_is_over(const struct pace *pace, uint64_t now_us)
+{
+    return now_us >= pace->end_us &&
+           (pace->n_done == pace->n_sent || now_us > pace->end_us + (uint64_t)DRAIN_MS * 1000 ||
+            now_us > pace->last_us + (uint64_t)LOST_MS * 1000);
+}
+
+void pace_take(struct pace *pace, uint64_t started_us, uint64_t now_us)
+{
+    if (pace->last_us != 0 && now_us - pace->last_us > pace->gap_us)
+        pace->gap_us = now_us - pace->last_us;
+    pace->last_us = now_us;
+    if (now_us >= pace->first_us && now_us < pace->end_us)
+        pace->n_measured++;
+    if (started_us >= pace->first_us)
+        sample_add(&pace->took, now_us - started_us);
+}
+
+double pace_per_s(const struct pace *pace)
+{
+    return (double)pace->n_measured / ((double)(pace->end_us - pace->first_us) / 1e6);
+}

@@ -1,0 +1,186 @@
+# shellcheck shell=bash disable=SC2154 # scripts/bench sets root build dir net seconds
+# What scripts/bench compares. A SYSTEM is five functions:
+#
+#   SYSTEM_begin               starts its servers; false: it cannot be had here, and has said why
+#   SYSTEM_ticks               CPU that its servers have used, in the kernel's ticks
+#   SYSTEM_load EVENTS ...     one run of bundles of so many events (--rate N | --window N,
+#                              --seconds S), as JSON: per_s p50_ms p99_ms longest_gap_ms sent
+#   SYSTEM_leader, SYSTEM_kill WHICH   who leads, and its end
+#
+# While `victim` is set, loads ask others. All of it lives below $dir and on the addresses $net.1
+# to $net.4; scripts/bench ends it.
+
+started=() # servers that end with end_servers
+victim=
+
+# start NAME COMMAND...: in the background, its words in a file.
+start() {
+    local log=$dir/$1.log
+    shift
+    "$@" >"$log" 2>&1 &
+    started+=($!)
+    disown # or bash tells of each that is killed
+}
+
+end_servers() {
+    local pid
+    for pid in "${started[@]}"; do
+        kill "$pid" 2>/dev/null || true
+    done
+    for pid in "${started[@]}"; do
+        timeout 10 tail -s 0.1 --pid="$pid" -f /dev/null || kill -9 "$pid" 2>/dev/null || true
+    done
+    started=()
+}
+
+# await COMMAND...: until it succeeds, half a minute at most.
+await() {
+    local i
+    for ((i = 0; i < 150; i++)); do
+        ! "$@" >"$dir/await.log" 2>&1 || return 0
+        sleep 0.2
+    done
+    tail -n 5 "$dir/await.log" >&2
+    say "bench: waited in vain for $*, as above"
+    return 1
+}
+
+# Ticks that these processes and all below them have used, those that have ended included.
+ticks_below() {
+    { grep -s . /proc/[0-9]*/stat || true; } | awk -v roots=" $* " '
+        {
+            split($0, path, "/")
+            sub(/.*\) /, "")
+            parent[path[3]] = $2
+            used[path[3]] = $12 + $13 + $14 + $15
+        }
+        END {
+            for (pid in used) {
+                for (at = pid; at in parent && !index(roots, " " at " ");) at = parent[at]
+                if (at in parent) sum += used[pid]
+            }
+            print sum + 0
+        }'
+}
+
+# ---- the floor: the same parts without the protocol ----
+
+floor_begin() { :; }
+floor_ticks() { echo 0; } # it counts for itself
+floor_load() {
+    local events=$1 bundles=200
+    shift
+    [[ " $* " != *' --window 1 '* ]] || bundles=1
+    ((events == 1)) || bundles=20
+    "$build/tests/bench/floor" --dir "$dir" --seconds "$seconds" --bundles "$bundles" \
+        --events "$events"
+}
+
+# ---- ours: four validators with all their services ----
+
+apm2() { "$build/services/cli/apm2" --cluster "$dir/c" "$@"; }
+
+# A lease that has run out keeps its place for time_ahead_max_ms. With a whole second the table
+# would fill, and events would be rejected, which is less work: such a run gives no figure.
+ours_begin() {
+    "$build/services/cli/apm2" dev up --dir "$dir/c" --net "$net" \
+        --parameter time_ahead_max_ms=500 >&2
+}
+
+ours_end() { "$build/services/cli/apm2" dev down --dir "$dir/c" >/dev/null 2>&1 || true; }
+
+ours_ticks() { ticks_below "$(pgrep -f -- "apm2d --dir $dir/c " | head -n 1)"; }
+
+ours_load() {
+    local events=$1 node=()
+    shift
+    [[ " $* " != *' --window 1 '* ]] || node=(--node 1) # one that does not lead
+    [[ -z $victim ]] || node=(--node $((${victim#n} % 4)))
+    "$build/tests/bench/load" --genesis "$dir/c/genesis.json" --key "$dir/c/operator.pem" \
+        --json --events "$events" "${node[@]}" "$@" |
+        jq -c 'select(.rejected == 0) + {per_s: .bundles_per_s}'
+}
+
+# A loaded cluster is degraded, which the exit code tells: its blocks were slow.
+ours_leader() {
+    { apm2 consensus status --json || true; } | jq -re 'select(.quorum_met) | .leader_id'
+}
+ours_kill() { kill -9 "$(tr -dc 0-9 <"$dir/c/$1/run/apm2-consensus.lock")"; }
+ours_change() { apm2 consensus transfer-leadership --to "n$((${1#n} % 4 + 1))" >/dev/null; }
+
+# ---- etcd: three members, durable, nothing signed ----
+
+etcd_status() { curl -sf -d '{}' "http://$net.$1:2379/v3/maintenance/status"; }
+etcd_leads() { etcd_status "$1" | jq -e '.leader == .header.member_id' >/dev/null; }
+
+etcd_begin() {
+    local etcd i all="m1=http://$net.1:2380,m2=http://$net.2:2380,m3=http://$net.3:2380"
+    etcd=$("$root/scripts/debian-tool" etcd) || return 1
+    for i in 1 2 3; do
+        start "etcd$i" "$etcd" --name "m$i" --data-dir "$dir/etcd$i" --log-level error \
+            --listen-peer-urls "http://$net.$i:2380" --listen-client-urls "http://$net.$i:2379" \
+            --initial-advertise-peer-urls "http://$net.$i:2380" \
+            --advertise-client-urls "http://$net.$i:2379" --initial-cluster "$all"
+    done
+    for i in 1 2 3; do await etcd_status "$i" || return 1; done
+    await etcd_leader
+}
+
+etcd_ticks() { ticks_below "${started[@]}"; }
+
+etcd_leader() {
+    local i
+    for i in 1 2 3; do
+        ! etcd_leads "$i" || { echo "$i" && return 0; }
+    done
+    return 1
+}
+
+# To the leader, as that is quickest; while it is killed, to the others.
+etcd_load() {
+    local events=$1 doors i
+    shift
+    doors=("$net.$(etcd_leader)")
+    [[ -z $victim ]] || doors=("$net.$((victim % 3 + 1))" "$net.$(((victim + 1) % 3 + 1))")
+    "$build/tests/bench/etcd" --events "$events" "$@" "${doors[@]}"
+}
+
+etcd_kill() { kill -9 "${started[$1 - 1]}"; }
+
+# ---- CometBFT: four validators, durable, signed; a Go program of ours (tests/bench/cometbft) ----
+
+cometbft() { "$build/tests/bench/cometbft" "$@"; }
+
+cometbft_build() {
+    command -v go >/dev/null || {
+        say "bench: no column for CometBFT: there is no go in PATH (https://go.dev/dl)"
+        return 1
+    }
+    (cd "$root/tests/bench/cometbft" &&
+        go build -buildvcs=false -o "$build/tests/bench/cometbft" .) >"$dir/go.log" 2>&1 || {
+        tail -n 3 "$dir/go.log" >&2
+        say "bench: no column for CometBFT: go build failed, as above"
+        return 1
+    }
+}
+
+cometbft_begin() {
+    local i
+    cometbft_build && cometbft init "$dir/cometbft" "$net" || return 1
+    for i in 1 2 3 4; do
+        start "cometbft$i" "$build/tests/bench/cometbft" node "$dir/cometbft" "$net" "$i"
+    done
+    for i in 1 2 3 4; do
+        await eval "curl -sf http://$net.$i:26657/net_info | jq -e '.result.n_peers == \"3\"'" ||
+            return 1
+    done
+}
+
+cometbft_ticks() { ticks_below "${started[@]}"; }
+cometbft_load() {
+    local bytes=$((214 + 130 * $1)) # as many as one of our bundles has
+    shift
+    cometbft load "$net" --bytes "$bytes" "$@"
+}
+cometbft_leader() { echo 4; } # all lead in turn, and this one no load asks
+cometbft_kill() { kill -9 "${started[$1 - 1]}"; }

@@ -1,0 +1,29 @@
+# The rows of scripts/bench, tab-separated. Beside a figure: how many times better ours is.
+def figure: if . == null then "-" elif . >= 100 then round else . * 100 | round / 100 end | tostring;
+def ratio($ours; $is_rate):
+    if . == null or $ours == null or . == 0 or $ours == 0 then ""
+    else (if $is_rate then $ours / . else . / $ours end) * 100 | round / 100 | "\(.)x" end;
+def row($title; $phase; $key):
+    (.phases[$phase] // {}) as $of | $of.ours[$key] as $ours
+    | if all($of[]; .[$key] == null) then empty else
+        [$title, ($ours | figure)]
+        + (["floor", "etcd", "cometbft"]
+           | map($of[.][$key] | figure, ratio($ours; $key == "per_s")))
+      end;
+([ "", "ours", "floor", "", "etcd", "", "CometBFT", ""],
+ row("one at a time, p50 ms"; "one_at_a_time"; "p50_ms"),
+ row("  p99 ms"; "one_at_a_time"; "p99_ms"),
+ row("  CPU of all servers, us"; "one_at_a_time"; "cpu_us"),
+ row("100 a second, p50 ms"; "rate_100"; "p50_ms"),
+ row("  p99 ms"; "rate_100"; "p99_ms"),
+ row("  CPU of all servers, us each"; "rate_100"; "cpu_us"),
+ row("saturated, single, a second"; "saturated_1"; "per_s"),
+ row("  p99 ms"; "saturated_1"; "p99_ms"),
+ row("  CPU of all servers, us each"; "saturated_1"; "cpu_us"),
+ row("saturated, hundreds, events a second"; "saturated_100"; "per_s"),
+ row("  p99 ms"; "saturated_100"; "p99_ms"),
+ row("  CPU of all servers, us an event"; "saturated_100"; "cpu_us"),
+ row("leader killed, ms without outcome"; "leader_killed"; "gap_ms"),
+ row("leader changed, ms without outcome"; "leader_changed"; "gap_ms"),
+ row("idle, % of a core for all servers"; "idle"; "cpu_percent")
+ | join("\t"))

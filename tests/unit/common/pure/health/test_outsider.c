@@ -1,0 +1,116 @@
+/* Nodes that nobody speaks with, and keys that two machines use: no failure of the cluster. */
+#include "common/pure/health/verdict.h"
+#include "tests/support/unit.h"
+
+static struct facts facts;
+static struct verdict verdict;
+
+static void well(void)
+{
+    static const char *const ids[] = {"n1", "n2", "n3", "n4"};
+
+    facts = (struct facts){.is_consensus_up = true,
+                           .n = 4,
+                           .silence_ms = 2000,
+                           .idle_ms = 6000,
+                           .committed_ms = AGE_NEVER,
+                           .stall_ms = 2000};
+    for (uint32_t i = 0; i < facts.n; i++)
+        facts.validators[i] = (struct validator_facts){.id = ids[i],
+                                                       .host = "10.0.0.9",
+                                                       .heard_age_ms = 500,
+                                                       .work_age_ms = 2500,
+                                                       .hears = 15};
+}
+
+static void leave(enum seat seat)
+{
+    facts.seat = seat;
+    facts.self = VALIDATORS_MAX - 1;
+    facts.validators[facts.self] = facts.validators[0];
+    facts.validators[facts.self].id = "n5";
+    for (uint32_t i = 0; i < facts.n; i++)
+        facts.validators[i].heard_age_ms = AGE_NEVER;
+}
+
+static void removed(void)
+{
+    leave(SEAT_REMOVED);
+    facts.removed_height = 13;
+}
+
+static void not_approved(void)
+{
+    leave(SEAT_NONE);
+}
+
+/* Its own ledger does not know yet, and the others have let it in. */
+static void just_approved(void)
+{
+    leave(SEAT_NONE);
+    for (uint32_t i = 0; i < facts.n; i++)
+        facts.validators[i].heard_age_ms = 100;
+}
+
+static void taken_for_another(void)
+{
+    for (uint32_t i = 1; i < facts.n; i++)
+        facts.validators[i].heard_age_ms = AGE_NEVER;
+    facts.elsewhere = "10.0.0.66";
+}
+
+/* One of the two machines starts again and again to ask its peers. */
+static void twice_there(void)
+{
+    facts.validators[2].is_double = true;
+    facts.validators[2].duty = DUTY_STARTS;
+    facts.validators[2].hears = 1 << 2;
+}
+
+static void with_rival(void)
+{
+    facts.has_rival = true;
+}
+
+/* Its votes are not missed. */
+static void to_be_removed(void)
+{
+    facts.validators[3].is_ignored = true;
+    facts.validators[3].n_unvoted = 1000;
+    facts.validators[3].vote_age_ms = 60000;
+    facts.committed_ms = 0;
+}
+
+static const struct row {
+    const char *label;
+    void (*happens)(void);
+    enum health_level want;
+    const char *part, *command; /* of the only reason; NULL: there is none */
+} rows[] = {
+    {"removed", removed, LEVEL_DEGRADED, "n5 was removed at height 13", "node join"},
+    {"not approved", not_approved, LEVEL_DEGRADED, "T0 has not approved n5", "governance list"},
+    {"just approved", just_approved, LEVEL_HEALTHY, NULL, NULL},
+    {"elsewhere", taken_for_another, LEVEL_DEGRADED, "n1 at 10.0.0.66", "change-address"},
+    {"two machines", twice_there, LEVEL_DEGRADED, "two machines use the key of n3", "rotate"},
+    {"a rival", with_rival, LEVEL_CRITICAL, "somebody follows a recovery", "validators"},
+    {"ignored", to_be_removed, LEVEL_DEGRADED, "votes from n4, whose removal", "governance list"},
+};
+
+START_TEST(each_says_what_it_is)
+{
+    const struct row *row = &rows[_i];
+
+    row->happens();
+    verdict_reach(&facts, &verdict);
+    ck_assert_msg(verdict.level == row->want, "%s: %s", row->label, health_word(verdict.level));
+    ck_assert_msg(verdict.n == (row->part != NULL), "%s: %u reasons", row->label, verdict.n);
+    if (row->part == NULL)
+        return;
+    ck_assert_msg(strstr(verdict.reasons[0].text, row->part) != NULL, "%s: %s", row->label,
+                  verdict.reasons[0].text);
+    ck_assert_ptr_nonnull(strstr(verdict.reasons[0].command, row->command));
+}
+END_TEST
+
+UNIT_MAIN("outsider", well, NULL,
+          { tcase_add_loop_test(tc, each_says_what_it_is, 0, N_ELEMENTS(rows)); })

@@ -1,0 +1,333 @@
+/* catch_up: whom it asks for blocks, what it offers consensus, who is struck. Then all of it with
+ * peers that lie, drip and vanish, until consensus is at the tip. */
+#include "services/anti-entropy/core/catch_up.h"
+
+#include "common/pure/base/hash.h"
+#include "common/pure/base/must.h"
+#include "tests/support/unit.h"
+
+#define N 4u
+#define TIP 5000u
+#define CATCH_UP_NEAR 8u /* the rest is left to consensus */
+#define FORGED 99u       /* a block's author, where nobody else would know */
+
+static struct catch_up run;
+static struct strikes strikes;
+static struct validator_set set;
+static struct catch_up_actions actions;
+static uint64_t now_ms;
+static struct hash ids[TIP + 1];
+
+/* ---- blocks ---- */
+
+static struct span block(uint64_t height, const struct hash *parent, bool is_forged,
+                         uint8_t out[HEADER_BYTES_MAX * 2])
+{
+    const struct wire_header header = {
+        .height = height, .parent = *parent, .author = is_forged ? FORGED : 1};
+    uint8_t header_bytes[HEADER_BYTES_MAX];
+    uint8_t proposal_bytes[HEADER_BYTES_MAX + 256];
+    size_t size = wire_encode(WIRE_header, &header, header_bytes, sizeof(header_bytes));
+    const struct wire_proposal proposal = {.header = span_of(header_bytes, size)};
+    size = wire_encode(WIRE_proposal, &proposal, proposal_bytes, sizeof(proposal_bytes));
+    const struct wire_sync_block wrapped = {.proposal = span_of(proposal_bytes, size)};
+
+    return span_of(out, wire_encode(WIRE_sync_block, &wrapped, out, HEADER_BYTES_MAX * 2));
+}
+
+static struct hash id_of(struct span bytes)
+{
+    struct wire_sync_block wrapped;
+    struct wire_proposal proposal;
+
+    MUST(wire_decode_as(WIRE_sync_block, bytes, &wrapped) == WIRE_OK &&
+         wire_decode_as(WIRE_proposal, wrapped.proposal, &proposal) == WIRE_OK);
+    return hash_bytes(proposal.header);
+}
+
+static void setup(void)
+{
+    const struct catch_up_config config = {.set = &set, .strikes = &strikes, .self = 0, .n = N};
+    uint8_t bytes[HEADER_BYTES_MAX * 2];
+
+    now_ms = 1000;
+    strikes = (struct strikes){.peers = {{0}}};
+    run = (struct catch_up){.tip = 0};
+    catch_up_init(&run, &config);
+    for (uint64_t height = 1; height <= TIP; height++)
+        ids[height] = id_of(block(height, &ids[height - 1], false, bytes));
+}
+
+/* ---- steps ---- */
+
+enum lie { TRUTH, UNLINKED, FALSE_BLOCKS, NOTHING };
+
+static void step(struct catch_up_input input)
+{
+    input.now_ms = now_ms;
+    catch_up_step(&run, &input, &actions);
+}
+
+static void tick(void)
+{
+    step((struct catch_up_input){.kind = CATCH_UP_TICK});
+}
+
+static uint32_t count(enum catch_up_action_kind kind)
+{
+    uint32_t n = 0;
+
+    for (uint32_t i = 0; i < actions.n; i++)
+        n += actions.list[i].kind == kind;
+    return n;
+}
+
+static void give(const struct catch_up_action *asked, enum lie lie)
+{
+    static uint8_t bytes[CATCH_UP_BLOCKS][HEADER_BYTES_MAX * 2];
+    static uint8_t frame[CATCH_UP_BLOCKS * HEADER_BYTES_MAX * 2];
+    const struct wire_range_request *request = &asked->request;
+    struct hash parent = ids[request->from_height - 1];
+    struct span blocks[CATCH_UP_BLOCKS];
+    struct wire_range range = {.request = request->request, .from_height = request->from_height};
+
+    while (lie != NOTHING && range.blocks.n < request->max_blocks &&
+           request->from_height + range.blocks.n <= TIP) {
+        uint64_t height = request->from_height + range.blocks.n;
+        uint32_t i = range.blocks.n++;
+        blocks[i] = block(height, &parent, lie == FALSE_BLOCKS, bytes[i]);
+        parent = lie == UNLINKED ? ids[0] : id_of(blocks[i]);
+    }
+    range.blocks.items = blocks;
+    size_t size = wire_encode(WIRE_range, &range, frame, sizeof(frame));
+    ck_assert(size > 0 && wire_decode_as(WIRE_range, span_of(frame, size), &range) == WIRE_OK);
+    step((struct catch_up_input){.kind = CATCH_UP_RANGE, .from = asked->peer, .range = &range});
+}
+
+static void reply(uint64_t committed, bool is_busy)
+{
+    struct catch_up_input input = {.kind = CATCH_UP_REPLY};
+
+    input.reply.request = run.question;
+    input.reply.is_busy = is_busy;
+    input.reply.committed = committed;
+    input.reply.tip = TIP;
+    step(input);
+}
+
+/* Behind, with three requests to each of the others, which are returned. */
+static struct catch_up_actions begin(void)
+{
+    tick();
+    ck_assert_uint_eq(count(CATCH_UP_DO_ASK), 1);
+    reply(0, false);
+    ck_assert(run.is_active);
+    tick();
+    ck_assert_uint_eq(count(CATCH_UP_DO_REQUEST), (N - 1) * RANGE_REQUESTS_PER_PEER);
+    return actions;
+}
+
+/* ---- tests ---- */
+
+START_TEST(a_short_gap_is_left_to_consensus)
+{
+    tick();
+    reply(TIP - 64, false);
+    ck_assert(!run.is_active);
+    tick();
+    ck_assert_uint_eq(actions.n, 0); /* until it is due again */
+    now_ms = catch_up_deadline_ms(&run);
+    tick();
+    ck_assert_uint_eq(count(CATCH_UP_DO_ASK), 1);
+}
+END_TEST
+
+START_TEST(ranges_are_offered_in_order)
+{
+    const struct catch_up_actions asked = begin();
+
+    reply(0, false);
+    give(&asked.list[1], TRUTH);
+    ck_assert_uint_eq(count(CATCH_UP_DO_KEEP), 1);
+    tick();
+    ck_assert_uint_eq(count(CATCH_UP_DO_ASK), 0); /* the first is missing */
+    give(&asked.list[0], TRUTH);
+    for (uint32_t slot = 0; slot < 2; slot++) {
+        tick();
+        ck_assert_uint_eq(count(CATCH_UP_DO_ASK), 1);
+        ck_assert_uint_eq(actions.list[actions.n - 1].slot, slot);
+        ck_assert_uint_eq(actions.list[actions.n - 1].peer, asked.list[slot].peer);
+        reply((slot + 1) * CATCH_UP_BLOCKS, false);
+    }
+    ck_assert_uint_eq(strikes.peers[1].total + strikes.peers[2].total, 0);
+}
+END_TEST
+
+START_TEST(a_request_that_cannot_leave_goes_to_another_at_once)
+{
+    const struct catch_up_actions asked = begin();
+    const struct catch_up_action *first = &asked.list[0];
+
+    give(&asked.list[1], TRUTH); /* so that this peer has room */
+    step((struct catch_up_input){
+        .kind = CATCH_UP_UNSENT, .from = first->peer, .unsent = first->request.request});
+    ck_assert_uint_eq(count(CATCH_UP_DO_REQUEST), 1);
+    ck_assert_uint_eq(actions.list[0].peer, asked.list[1].peer);
+    ck_assert_uint_eq(actions.list[0].request.from_height, first->request.from_height);
+    ck_assert_uint_eq(strikes.peers[first->peer].total, 0);
+}
+END_TEST
+
+START_TEST(who_sends_what_does_not_link_is_struck)
+{
+    const struct catch_up_actions asked = begin();
+
+    give(&asked.list[0], UNLINKED);
+    ck_assert_uint_eq(count(CATCH_UP_DO_ACCUSE), 1);
+    ck_assert_int_eq(actions.list[0].accuse.reason, STRIKE_BAD_BLOCKS);
+    ck_assert_int_eq(run.slots[0].state, SLOT_WANTED);
+}
+END_TEST
+
+START_TEST(who_sends_what_consensus_refuses_is_struck)
+{
+    const struct catch_up_actions asked = begin();
+
+    reply(0, false);
+    give(&asked.list[0], FALSE_BLOCKS);
+    ck_assert_uint_eq(count(CATCH_UP_DO_KEEP), 1);
+    tick();
+    reply(0, true); /* it had no time */
+    ck_assert_uint_eq(count(CATCH_UP_DO_ACCUSE), 0);
+    tick();
+    ck_assert_uint_eq(actions.list[actions.n - 1].slot, 0);
+    reply(0, false);
+    ck_assert_uint_eq(count(CATCH_UP_DO_ACCUSE), 1);
+    ck_assert_uint_eq(actions.list[0].peer, asked.list[0].peer);
+    ck_assert_int_eq(run.slots[0].state, SLOT_WANTED);
+}
+END_TEST
+
+START_TEST(silence_is_a_strike_only_for_whom_we_hear)
+{
+    (void)begin();
+    step((struct catch_up_input){.kind = CATCH_UP_HEARD, .from = 1});
+    now_ms += RANGE_REQUEST_EXCUSED_MS;
+    tick(); /* what was asked before it was heard is excused */
+    now_ms += RANGE_REQUEST_LOST_MS;
+    tick();
+    now_ms += RANGE_REQUEST_LOST_MS;
+    tick();
+    ck_assert_uint_gt(strikes.peers[1].total, 0);
+    ck_assert_uint_eq(strikes.peers[2].total + strikes.peers[3].total, 0);
+}
+END_TEST
+
+/* ---- all of it ---- */
+
+#define PENDING_MAX 64u
+#define RUN_MS (10u * 60000u)
+
+static struct world {
+    uint64_t random;
+    uint64_t committed;
+    bool is_kept_false[CATCH_UP_SLOTS];
+    bool is_asked; /* consensus, and not answered */
+    uint32_t offered;
+    struct {
+        uint64_t due_ms; /* 0: free */
+        struct catch_up_action asked;
+    } pending[PENDING_MAX];
+} world;
+
+static uint64_t draw(uint64_t below)
+{
+    world.random ^= world.random << 13;
+    world.random ^= world.random >> 7;
+    world.random ^= world.random << 17;
+    return world.random % below;
+}
+
+/* Peer 1 is honest, 2 slow and often away, 3 a liar. */
+static void send_request(const struct catch_up_action *asked)
+{
+    uint64_t takes_ms = asked->peer == 2 ? draw(3000) : 1 + draw(50);
+
+    if (asked->peer == 2 && draw(4) == 0)
+        return;
+    for (uint32_t i = 0; i < PENDING_MAX; i++) {
+        if (world.pending[i].due_ms == 0) {
+            world.pending[i].due_ms = now_ms + takes_ms;
+            world.pending[i].asked = *asked;
+            return;
+        }
+    }
+}
+
+static void obey(bool is_false)
+{
+    const struct catch_up_actions done = actions;
+
+    for (uint32_t i = 0; i < done.n; i++) {
+        const struct catch_up_action *action = &done.list[i];
+        if (action->kind == CATCH_UP_DO_REQUEST) {
+            send_request(action);
+        } else if (action->kind == CATCH_UP_DO_KEEP) {
+            world.is_kept_false[action->slot] = is_false;
+        } else if (action->kind == CATCH_UP_DO_ASK) {
+            world.is_asked = true;
+            world.offered = action->slot;
+        } else if (action->kind == CATCH_UP_DO_ACCUSE) {
+            ck_assert_uint_ne(action->peer, 1);
+        }
+    }
+}
+
+static void consensus_answers(void)
+{
+    if (!world.is_asked)
+        return;
+    world.is_asked = false;
+    if (world.offered < CATCH_UP_SLOTS && !world.is_kept_false[world.offered])
+        world.committed = run.slots[world.offered].last;
+    reply(world.committed, false);
+    obey(false);
+}
+
+static void peers_answer(void)
+{
+    for (uint32_t i = 0; i < PENDING_MAX; i++) {
+        if (world.pending[i].due_ms == 0 || world.pending[i].due_ms > now_ms)
+            continue;
+        const struct catch_up_action asked = world.pending[i].asked;
+        enum lie lie = asked.peer == 3 ? (enum lie)draw(NOTHING + 1) : TRUTH;
+        world.pending[i].due_ms = 0;
+        step((struct catch_up_input){.kind = CATCH_UP_HEARD, .from = asked.peer});
+        give(&asked, lie);
+        obey(lie == FALSE_BLOCKS);
+    }
+}
+
+START_TEST(whatever_peers_do_consensus_gets_to_the_tip)
+{
+    world = (struct world){.random = (uint64_t)_i * 2654435761u + 1};
+    do {
+        now_ms += 5;
+        tick();
+        obey(false);
+        consensus_answers();
+        peers_answer();
+    } while ((world.committed == 0 || run.is_active) && now_ms < RUN_MS);
+    ck_assert_uint_ge(world.committed + CATCH_UP_NEAR, TIP);
+}
+END_TEST
+
+UNIT_MAIN("catch_up", setup, NULL, {
+    tcase_add_test(tc, a_short_gap_is_left_to_consensus);
+    tcase_add_test(tc, ranges_are_offered_in_order);
+    tcase_add_test(tc, a_request_that_cannot_leave_goes_to_another_at_once);
+    tcase_add_test(tc, who_sends_what_does_not_link_is_struck);
+    tcase_add_test(tc, who_sends_what_consensus_refuses_is_struck);
+    tcase_add_test(tc, silence_is_a_strike_only_for_whom_we_hear);
+    tcase_add_loop_test(tc, whatever_peers_do_consensus_gets_to_the_tip, 0, 20);
+})

@@ -1,0 +1,130 @@
+/* serve: a validator that takes every answer at once gets no more than its budget. The clock, the
+ * bus and the store are fakes; every block is as large as `proposal`. */
+#include "tests/support/unit.h"
+
+#include "common/platform/os/clock.h"
+#include "services/consensus/node.h"
+
+static const uint8_t proposal[256u * KIB];
+static struct node server;
+static struct store_reader reading; /* `done` is NULL while nothing is read */
+static uint64_t time_ms, served_bytes;
+static uint32_t n_waiting;
+static bool is_in_memory;
+
+uint64_t clock_mono_ms(void)
+{
+    return time_ms;
+}
+
+struct mempool_size mempool_size(const struct mempool *pool)
+{
+    (void)pool;
+    return (struct mempool_size){.bundles = n_waiting};
+}
+
+uint64_t bus_bulk_room(const struct bus *bus, uint32_t to)
+{
+    (void)bus, (void)to;
+    return BUS_BULK_BYTES_MAX;
+}
+
+bool bus_send(struct bus *bus, uint32_t to, struct span body)
+{
+    (void)bus, (void)to, (void)body;
+    return true;
+}
+
+uint64_t bus_send_bulk(struct bus *bus, uint64_t peers, struct span body)
+{
+    (void)bus, (void)peers, (void)body;
+    return 0;
+}
+
+struct span act_encode(struct node *node, enum wire_id id, const void *message)
+{
+    (void)node, (void)id, (void)message;
+    return span_of(NULL, 0);
+}
+
+struct pooled_block *block_pool_find(struct block_pool *pool, const struct hash *id)
+{
+    (void)pool, (void)id;
+    return NULL;
+}
+
+struct span store_new_proposal(const struct store *store, const struct hash *id)
+{
+    (void)store, (void)id;
+    served_bytes += is_in_memory ? sizeof(proposal) : 0;
+    return span_of(proposal, is_in_memory ? sizeof(proposal) : 0);
+}
+
+enum apm_err store_read_block(struct store *store, const struct hash *id,
+                              const struct store_reader *reader)
+{
+    (void)store, (void)id;
+    reading = *reader;
+    return APM_OK;
+}
+
+enum apm_err store_read_range(struct store *store, const struct store_range *range,
+                              const struct store_reader *reader)
+{
+    (void)range;
+    return store_read_block(store, NULL, reader);
+}
+
+static void ask_range(void)
+{
+    sync_serve(&server, 1, &(struct wire_range_request){.from_height = 1, .max_blocks = 1});
+}
+
+static void ask_block(void)
+{
+    sync_serve_block(&server, 1, &(struct hash){{1}});
+}
+
+static const struct row {
+    const char *label;
+    void (*ask)(void);
+    bool is_in_memory;
+    uint32_t n_waiting;
+    uint64_t committed_ms;
+    uint32_t bytes_per_s;
+} rows[] = {
+    {"ranges", ask_range, false, 1, 0, SERVE_BYTES_PER_S},
+    {"ranges, just after a commit", ask_range, false, 0, 20000, SERVE_BYTES_PER_S},
+    {"ranges of an idle node", ask_range, false, 0, 0, SERVE_IDLE_BYTES_PER_S},
+    {"stored blocks", ask_block, false, 1, 0, SERVE_BYTES_PER_S},
+    {"blocks in memory", ask_block, true, 1, 0, SERVE_BYTES_PER_S},
+};
+
+START_TEST(ten_seconds_of_requests)
+{
+    const struct row *row = &rows[_i];
+    /* Outcomes are read but not sent. */
+    const struct store_committed stored = {.block.proposal = {proposal, KIB},
+                                           .outcomes = {proposal, sizeof(proposal) - KIB}};
+
+    server = (struct node){.committed_ms = row->committed_ms};
+    is_in_memory = row->is_in_memory;
+    n_waiting = row->n_waiting;
+    served_bytes = 0;
+    for (time_ms = 10000; time_ms < 20000; time_ms++) {
+        reading.done = NULL;
+        row->ask();
+        if (reading.done == NULL)
+            continue;
+        served_bytes += sizeof(proposal);
+        reading.row(reading.context, &stored);
+        reading.done(reading.context, APM_OK);
+    }
+    uint64_t seconds = served_bytes / row->bytes_per_s;
+    ck_assert_msg(seconds >= 10 && seconds <= 10 + SERVE_BLOCKS_AHEAD_S, "%s: %llu seconds' worth",
+                  row->label, (unsigned long long)seconds);
+}
+END_TEST
+
+UNIT_MAIN("serve", NULL, NULL,
+          { tcase_add_loop_test(tc, ten_seconds_of_requests, 0, N_ELEMENTS(rows)); })
