@@ -335,6 +335,16 @@ START_TEST(one_handler_per_context)
 }
 END_TEST
 
+/* A closed socket keeps its name until libzmq's reaper gets to it, and swallows what it is sent. */
+START_TEST(a_stopped_handler_is_gone_at_once)
+{
+    for (unsigned i = 0; i < 200; i++) {
+        zap_destroy(&sites[0].zap);
+        ck_assert_int_eq(zap_new(sites[0].context, &sites[0].zap), APM_OK);
+    }
+}
+END_TEST
+
 UNIT_MAIN("bus", two_sites, close_bus, {
     tcase_add_test(tc, two_peers_exchange);
     tcase_add_test(tc, a_vote_overtakes_bodies_and_what_waits_is_bounded);
@@ -353,4 +363,5 @@ UNIT_MAIN("bus", two_sites, close_bus, {
     tcase_add_test(tc, the_proof_passes_only_behind_a_lock);
     tcase_add_test(tc, a_bus_does_not_open_without_its_handler);
     tcase_add_test(tc, one_handler_per_context);
+    tcase_add_test(tc, a_stopped_handler_is_gone_at_once);
 })

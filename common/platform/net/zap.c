@@ -258,6 +258,9 @@ void zap_stop(struct zap *zap)
         return;
     (void)zmq_send(zap->control_out, "", 0, 0);
     MUST(pthread_join(zap->thread, NULL) == 0);
+    /* A close gives the names back only later, and a request sent until then is never answered. */
+    (void)zmq_unbind(zap->handler, ZAP_ENDPOINT);
+    (void)zmq_unbind(zap->control_in, ZAP_CONTROL);
     close_sockets(zap);
 }
 
