@@ -1,13 +1,12 @@
 /* The check at the start that bus.h promises: a stranger's connection has to be refused. */
 #include "common/platform/net/bus.h"
 
-#include <sodium.h>
+#include <string.h>
 
 #include "common/platform/net/bus_socket.h"
 #include "common/pure/base/must.h"
 
 #define PROOF_MS 3000
-#define PROOF_MONITOR "inproc://apm2.proof"
 #define ZAP_DENIED 400
 
 enum knock {
@@ -104,20 +103,12 @@ enum apm_err bus_prove_stranger_refused(void *context, void *guarded,
                                         const struct curve_key *server,
                                         struct error_detail *ret_detail)
 {
-    char endpoint[64];
-    /* A name of its own: one that was used is given back some time after the close. */
-    (void)snprintf(endpoint, sizeof(endpoint), "%s.%08x%08x", PROOF_MONITOR, randombytes_random(),
-                   randombytes_random());
     int events = ZMQ_EVENT_HANDSHAKE_SUCCEEDED | ZMQ_EVENT_HANDSHAKE_FAILED_AUTH |
                  ZMQ_EVENT_HANDSHAKE_FAILED_PROTOCOL | ZMQ_EVENT_HANDSHAKE_FAILED_NO_DETAIL;
-    if (zmq_socket_monitor(guarded, endpoint, events) != 0)
+    void *monitor = bus_socket_monitor(context, guarded, events);
+    if (monitor == NULL)
         return judge(KNOCK_UNANSWERED, ret_detail);
-    void *monitor = zmq_socket(context, ZMQ_PAIR);
-    enum knock verdict = KNOCK_UNANSWERED;
-    if (monitor != NULL && zmq_connect(monitor, endpoint) == 0)
-        verdict = bind_and_knock(context, guarded, monitor, server);
-    (void)zmq_socket_monitor(guarded, NULL, 0);
-    if (monitor != NULL)
-        zmq_close(monitor);
+    enum knock verdict = bind_and_knock(context, guarded, monitor, server);
+    bus_socket_monitor_end(guarded, monitor);
     return judge(verdict, ret_detail);
 }

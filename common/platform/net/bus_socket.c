@@ -144,6 +144,29 @@ static void drain(void *socket, zmq_msg_t *last)
     }
 }
 
+void *bus_socket_monitor(void *context, void *watched, int events)
+{
+    char endpoint[64];
+    void *monitor = zmq_socket(context, ZMQ_PAIR);
+
+    if (monitor == NULL)
+        return NULL;
+    set_int(monitor, ZMQ_RCVHWM, 0); /* no bound, or libzmq's thread would wait for us */
+    /* A name of its own: one that was used is given back some time after the close. */
+    (void)snprintf(endpoint, sizeof(endpoint), "inproc://apm2.monitor.%08x%08x",
+                   randombytes_random(), randombytes_random());
+    if (zmq_socket_monitor(watched, endpoint, events) == 0 && zmq_connect(monitor, endpoint) == 0)
+        return monitor;
+    bus_socket_monitor_end(watched, monitor);
+    return NULL;
+}
+
+void bus_socket_monitor_end(void *watched, void *monitor)
+{
+    (void)zmq_socket_monitor(watched, NULL, 0);
+    zmq_close(monitor);
+}
+
 int bus_socket_receive(void *router, zmq_msg_t *route, zmq_msg_t *body)
 {
     if (zmq_msg_recv(route, router, ZMQ_DONTWAIT) < 0)

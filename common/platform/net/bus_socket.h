@@ -40,6 +40,11 @@ bool bus_socket_dial(void *socket, const char *number, uint16_t port);
 #define BUS_ENDPOINT_BYTES_MAX 300u
 void bus_endpoint(const char *address, uint16_t port, char ret_text[BUS_ENDPOINT_BYTES_MAX]);
 
+/* A socket that receives these ZMQ_EVENTs of `watched`, however many wait. NULL as above. */
+void *bus_socket_monitor(void *context, void *watched, int events);
+/* Before `watched` is closed. */
+void bus_socket_monitor_end(void *watched, void *monitor);
+
 /* Takes [route][body] off a ROUTER without blocking. Both are zmq_msg_init'ed by
  * the caller. 0: nothing there. -1: taken, but not of this form. 1: here it is. */
 int bus_socket_receive(void *router, zmq_msg_t *route, zmq_msg_t *body);
