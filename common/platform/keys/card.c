@@ -3,6 +3,7 @@
 #include <arpa/inet.h>
 #include <ctype.h>
 #include <sodium.h>
+#include <strings.h>
 
 #include "common/platform/json/canonical_json.h"
 #include "common/platform/json/json_field.h"
@@ -63,6 +64,22 @@ bool card_address_is_valid(const char *address)
         return !IN6_IS_ADDR_V4MAPPED(&number);
     return strlen(address) <= CARD_ADDRESS_MAX && is_made_of(address, ".-") &&
            !is_disguised_ipv4(address);
+}
+
+static size_t size_without_last_dot(const char *name)
+{
+    size_t size = strlen(name);
+    return size > 0 && name[size - 1] == '.' ? size - 1 : size;
+}
+
+bool card_address_eq(const char *a, const char *b)
+{
+    struct in6_addr number_a, number_b;
+    size_t size = size_without_last_dot(a);
+
+    if (inet_pton(AF_INET6, a, &number_a) == 1 && inet_pton(AF_INET6, b, &number_b) == 1)
+        return IN6_ARE_ADDR_EQUAL(&number_a, &number_b);
+    return size == size_without_last_dot(b) && strncasecmp(a, b, size) == 0;
 }
 
 static void set_new(json_t *object, const char *key, json_t *value)
@@ -128,7 +145,7 @@ bool card_is_later(const struct card *card, const struct card *other)
 
 bool card_is_at(const struct card *card, const struct card *other)
 {
-    return strcmp(card->address, other->address) == 0 &&
+    return card_address_eq(card->address, other->address) &&
            card->services[CARD_CONSENSUS].port == other->services[CARD_CONSENSUS].port;
 }
 

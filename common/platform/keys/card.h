@@ -53,6 +53,8 @@ bool card_id_is_valid(const char *id);
 /* A host name, an IPv4 or an IPv6 address, without port or brackets. IPv4 has one spelling. */
 bool card_address_is_valid(const char *address);
 #define CARD_ADDRESS_HINT "give a host without a port; write an IPv4 address like 10.0.0.7"
+/* The same address, however it is spelled. Names are not looked up: an alias is another one. */
+bool card_address_eq(const char *a, const char *b);
 
 /* Of two cards of one validator: was it signed for another address later than the other one? What
  * was signed in the future counts as never moved, or nobody could ever sign a later one. */

@@ -29,7 +29,7 @@ static const char *card_clash(const struct card *a, const struct card *b)
         return "key";
     if (key_eq(&a->feed, &b->feed))
         return "feed key";
-    if (strcmp(a->address, b->address) == 0)
+    if (card_address_eq(a->address, b->address))
         return "address";
     if (hash_eq(&a->instance, &b->instance))
         return "instance";

@@ -72,7 +72,7 @@ static uint32_t find(const struct membership *members, const char *text)
     if (i < members->n || !peer_address_parse(text, &address))
         return i;
     for (i = 0; i < members->n; i++)
-        if (strcmp(members->cards[i].address, address.host) == 0 &&
+        if (card_address_eq(members->cards[i].address, address.host) &&
             has_port(&members->cards[i], address.port))
             return i;
     const struct host_numbers wanted = numbers_of(address.host);

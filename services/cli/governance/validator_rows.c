@@ -96,7 +96,7 @@ enum apm_err validator_rows_refuse_known(const json_t *rows, const struct card *
                                 "%s is a validator already: choose another --id, or remove it "
                                 "first with `apm2 consensus remove-validator --id %s`",
                                 id, id);
-        if (strcmp(json_text(row, "address"), card->address) == 0)
+        if (card_address_eq(json_text(row, "address"), card->address))
             return command_fail(ret_error, APM_ERR_USAGE,
                                 "%s has the address %s already: give the new one's with --address",
                                 id, card->address);

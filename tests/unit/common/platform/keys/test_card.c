@@ -202,6 +202,16 @@ START_TEST(an_incomplete_set_of_files_replaces_nothing)
 }
 END_TEST
 
+START_TEST(an_address_is_the_same_in_any_spelling)
+{
+    ck_assert(card_address_eq("n1.example.net", "N1.Example.NET."));
+    ck_assert(card_address_eq("fd99::3", "FD99:0:0::0003"));
+    ck_assert(!card_address_eq("fd99::3", "fd99::30"));
+    ck_assert(!card_address_eq("n1.example.net", "n1.example"));
+    ck_assert(!card_address_eq("10.0.0.1", "10.0.0.11"));
+}
+END_TEST
+
 static const struct bad_option {
     const char *label;
     const char *output;
@@ -313,6 +323,7 @@ UNIT_MAIN("card", fixture, cleanup, {
     tcase_add_test(tc, a_record_in_use_is_never_replaced_by_what_it_was);
     tcase_add_test(tc, what_was_interrupted_is_finished_at_the_next_start);
     tcase_add_test(tc, a_failure_half_way_leaves_nothing);
+    tcase_add_test(tc, an_address_is_the_same_in_any_spelling);
     tcase_add_loop_test(tc, bad_options_are_refused, 0, (int)N_ELEMENTS(bad_options));
     tcase_add_loop_test(tc, a_changed_card_is_refused, 0, (int)N_ELEMENTS(changes));
     tcase_add_test(tc, a_record_is_the_same_card);
