@@ -206,6 +206,8 @@ apm2 --node n1 ledger export "$backup" >"$WORK/export" 2>&1 || fail "export: $(<
 for each in $(printf '%s\n' "${NODES[@]}" | grep -vx "$last") "$last"; do
     apm2 --node "$each" service stop consensus >/dev/null || fail "$each: consensus does not stop"
 done
+must apm2 --node n1 ledger verify-chain
+grep -q "^not checked: whether blocks are missing" "$WORK/said" || fail "stopped: $(<"$WORK/said")"
 for each in "${NODES[@]}"; do
     query "$each" "TRUNCATE block, committed, segment, bundle_index, chain;
         UPDATE safety SET counter = 0, instance = '', record = ''"

@@ -12,6 +12,7 @@ for node in "${NODES[@]}"; do
         fail "$node: exit $?: $(<"$WORK/verify.$node")"
     [[ $(jq -r .state_root "$WORK/verify.$node") == $(field "$node" state_root) ]] ||
         fail "$node: verify-chain recomputes another state root than the node has"
+    [[ $(jq .end_checked "$WORK/verify.$node") == true ]] || fail "$node: the end is not checked"
 done
 
 # Only what came since: fewer blocks, and the same state in the end.

@@ -67,13 +67,14 @@ static enum apm_err walk(const struct ledger_import *plan, struct store_reader *
 static enum apm_err look_at_end(struct job *job, struct command_error *error)
 {
     struct verify_finding finding = {0};
-    enum apm_err err =
-        verify_height(&job->node, job->plan.database, &finding, &job->damage.tip, error);
+    uint64_t executed = 0;
+    enum apm_err err = verify_height(&job->node, job->plan.database, &finding, &executed, error);
     if (err != APM_ERR_CORRUPT)
         return err;
     tell(&finding);
     job->damage.is_there = true;
     job->damage.intact = finding.height - 1;
+    job->damage.tip = executed;
     return APM_OK;
 }
 

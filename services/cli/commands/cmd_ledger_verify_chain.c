@@ -18,8 +18,9 @@ static void show(uint64_t height, uint64_t tip)
         say_progress("%llu of %llu blocks", (unsigned long long)height, (unsigned long long)tip);
 }
 
+/* `executed`: the height of the node's consensus, or 0 if it is not known. */
 static int report_ok(const struct invocation *invocation, const char *source,
-                     const struct verify_totals *totals, uint64_t elapsed_ms)
+                     const struct verify_totals *totals, uint64_t executed, uint64_t elapsed_ms)
 {
     unsigned long long blocks = totals->blocks, bundles = totals->bundles;
     unsigned long long records = totals->records;
@@ -30,11 +31,12 @@ static int report_ok(const struct invocation *invocation, const char *source,
         (void)printf("{\"ok\": true, \"blocks\": %llu, \"bundles\": %llu, \"records\": %llu, "
                      "\"last_committed_hash\": \"%s\", \"state_root\": \"%s\", "
                      "\"recoveries\": %llu, \"recovered_height\": %llu, \"first_height\": %llu, "
-                     "\"seconds\": %.3f, \"read_from\": \"%s\"}\n",
+                     "\"seconds\": %.3f, \"read_from\": \"%s\", \"end_checked\": %s}\n",
                      blocks, bundles, records, last.text, root.text,
                      (unsigned long long)totals->n_recoveries,
                      (unsigned long long)totals->recovered_height,
-                     (unsigned long long)totals->first_height, seconds, source);
+                     (unsigned long long)totals->first_height, seconds, source,
+                     executed > 0 ? "true" : "false");
     else
         (void)printf("ok: %llu blocks, %llu bundles, %llu records in %.2f s\n"
                      "last block %s\nstate root %s\nread from %s\n",
@@ -45,6 +47,9 @@ static int report_ok(const struct invocation *invocation, const char *source,
     if (totals->n_recoveries > 0 && !say_is_json(invocation))
         (void)printf("recovered by T0 at height %llu: from there on it vouches for the chain\n",
                      (unsigned long long)totals->recovered_height);
+    if (executed == 0 && blocks > 0 && !say_is_json(invocation))
+        (void)printf("not checked: whether blocks are missing at the end. Only the node's running "
+                     "consensus knows that\n");
     return 0;
 }
 
@@ -168,6 +173,7 @@ int cmd_ledger_verify_chain(const struct invocation *invocation)
     conf_destroy(&conf);
     if (err == APM_ERR_CORRUPT && finding.table != NULL)
         return report_finding(invocation, source, &finding);
-    return err == APM_OK ? report_ok(invocation, source, &totals, clock_mono_ms() - began_ms)
-                         : say_error(invocation, &error);
+    if (err != APM_OK)
+        return say_error(invocation, &error);
+    return report_ok(invocation, source, &totals, executed, clock_mono_ms() - began_ms);
 }

@@ -99,6 +99,7 @@ enum apm_err verify_height(const struct cluster_node *node, const struct db_cons
     uint64_t height = 0;
     enum apm_err err = verify_height_await(&plan, &height, ret_error);
 
+    *ret_height = plan.wanted;
     /* A block that was stored meanwhile stands above those that were lost. */
     if (err == APM_OK && height >= plan.wanted && plan.wanted > 0)
         err = read_height(database, store_whole_height, &height, ret_error);
@@ -108,6 +109,5 @@ enum apm_err verify_height(const struct cluster_node *node, const struct db_cons
     (void)snprintf(ret_finding->text, sizeof(ret_finding->text),
                    "the block is missing, although consensus has executed %llu blocks",
                    (unsigned long long)plan.wanted);
-    *ret_height = plan.wanted;
     return APM_ERR_CORRUPT;
 }

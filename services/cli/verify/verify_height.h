@@ -25,7 +25,7 @@ WARN_UNUSED enum apm_err verify_height_await_executed(const struct cluster_node 
                                                       struct command_error *ret_error);
 
 /* A ledger that lost its end verifies: only a consensus that runs knows that there was more.
- * CORRUPT with a finding, and in `ret_height` how far consensus is. */
+ * CORRUPT with a finding. `ret_height`: how far consensus is, 0 if it does not answer. */
 WARN_UNUSED enum apm_err verify_height(const struct cluster_node *node,
                                        const struct db_console_setup *database,
                                        struct verify_finding *ret_finding, uint64_t *ret_height,
