@@ -67,6 +67,11 @@ refused_of() {
     apm2 --node $target consensus metrics --json | jq ".$1.$2"
 }
 
+# shellcheck disable=SC2317 # called by wait_until
+has_more_malformed() {
+    (($(refused_of client_refused_total malformed) > $1))
+}
+
 stranger_at() {
     timeout 20 "$stranger" "$address" "$@"
 }
@@ -82,9 +87,7 @@ throw_as_client() {
     [[ $answer == admitted ]] || fail "a client with any key on 9096 is $answer"
     # Longer than any message may be: the connection is cut.
     stranger_at 9096 "$curve" 8000000 3 >/dev/null
-    sleep 1
-    (($(refused_of client_refused_total malformed) > malformed)) ||
-        fail "noise on 9096 is not counted as malformed"
+    wait_until 10 "noise on 9096 is counted as malformed" has_more_malformed "$malformed"
 }
 
 # Epochs may be told by anybody. Who made one up is counted as a stranger, and not heard again.

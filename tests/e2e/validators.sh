@@ -61,13 +61,14 @@ epoch_gaps() {
 }
 
 # A change of the validators costs the clients no more than half a second. Where the machine pauses
-# for longer than that by itself, it is the measure.
+# for longer than that by itself, it is the measure. The small runs share their machine with others:
+# they only show that nobody waited for a round_timeout.
 assert_no_epoch_gap() {
     local n gap ordinary
     read -r n gap ordinary < <(epoch_gaps "$1")
     note "epochs=$n epoch_gap_ms=$gap ordinary_gap_ms=$ordinary"
     ((n > 0)) || fail "no epoch has begun since $1"
-    ((gap <= 500 || gap <= 2 * ordinary)) ||
+    ((gap <= $(small_or_full 900 500) || gap <= 2 * ordinary)) ||
         fail "no commit for $gap ms when the validators changed, $ordinary ms at other times"
 }
 

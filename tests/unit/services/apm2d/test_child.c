@@ -106,9 +106,10 @@ END_TEST
 
 START_TEST(a_child_that_does_not_stop_is_killed)
 {
-    a_shell_child("trap '' TERM; while :; do sleep 0.05; done");
+    a_shell_child("trap '' TERM; kill -STOP $$; while :; do sleep 0.05; done");
     child_start(&child, 1000);
-    (void)usleep(200000); /* until the trap is set */
+    ck_assert_int_eq(waitpid(child.pid, NULL, WUNTRACED), child.pid); /* the trap is set */
+    ck_assert_int_eq(kill(child.pid, SIGCONT), 0);
     child_stop(&child, 1000);
     child_turn(&child, 1999);
     ck_assert_int_eq(waitpid(child.pid, NULL, WNOHANG), 0);

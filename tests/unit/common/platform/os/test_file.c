@@ -196,18 +196,21 @@ START_TEST(a_child_that_let_go_does_not_hold_it)
 {
     struct lock lock = {-1};
     ck_assert_int_eq(lock_take(path, &lock, NULL), APM_OK);
-    int alive[2];
+    int alive[2], holding[2];
+    char byte;
     ck_assert_int_eq(pipe(alive), 0);
+    ck_assert_int_eq(pipe(holding), 0);
     pid_t child = fork();
     if (child == 0) {
         lock_release(&lock);
+        close(holding[1]);
         close(alive[1]);
-        char byte;
         _exit((int)read(alive[0], &byte, 1)); /* until the parent is done */
     }
     /* The parent holds it still, though the child closed its copy. */
     struct lock other = {-1};
-    usleep(50000);
+    close(holding[1]);
+    ck_assert_int_eq(read(holding[0], &byte, 1), 0);
     ck_assert_int_eq(lock_take(path, &other, NULL), APM_ERR_FENCED);
     lock_release(&lock);
     ck_assert_int_eq(lock_take(path, &other, NULL), APM_OK);

@@ -62,12 +62,12 @@ START_TEST(a_bad_reload_keeps_the_old_settings)
     up();
     write_settings("stall_timeout: never\n");
     kill(child, SIGHUP);
-    usleep(200000);
+    wait_until_logged("event=reload_refused");
     ck_assert_int_eq(ask("look"), APM_OK);
     ck_assert_ptr_nonnull(strstr(buf_str(&body), "\"reloads\":0,\"prefork\":1,\"stall\":3000"));
     write_settings("stall_timeout: 4s\n");
     kill(child, SIGHUP);
-    usleep(200000);
+    wait_until_logged("event=reloaded");
     ck_assert_int_eq(ask("look"), APM_OK);
     ck_assert_ptr_nonnull(strstr(buf_str(&body), "\"reloads\":1,\"prefork\":1,\"stall\":4000"));
     down();
