@@ -1,6 +1,7 @@
 /* The registry's SQL. */
 #include "services/schema-registry/store.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 
 #include "common/platform/db/db_watch.h"
@@ -182,6 +183,17 @@ static void remove_row(struct store *store, struct span digest)
     db_flush(store->db);
 }
 
+/* The supervisor then runs the migrations, which make a dropped table anew. */
+static void fail_unreadable(struct store *store)
+{
+    char detail[512];
+
+    (void)snprintf(detail, sizeof(detail),
+                   "schema_text cannot be read (%s); if it was dropped, run `apm2 db migrate`",
+                   db_detail(store->db));
+    on_failed(store, APM_ERR_SCHEMA_VERSION, detail);
+}
+
 static void on_rows(void *context, enum apm_err err, const struct db_rows *rows)
 {
     struct store *store = context;
@@ -195,10 +207,8 @@ static void on_rows(void *context, enum apm_err err, const struct db_rows *rows)
     else if (err == APM_OK && store->failure == APM_OK)
         store->events.checked(store->events.context,
                               &(struct store_found){db_rows_n(rows), store->n_new, store->n_wrong});
-    /* The supervisor then runs the migrations, which make the table anew. */
     if (err == APM_ERR_DB_FAILED || err == APM_ERR_DB_DAMAGED)
-        on_failed(store, APM_ERR_SCHEMA_VERSION,
-                  "schema_text cannot be read, as if it were dropped: run `apm2 db migrate`");
+        fail_unreadable(store);
     free(text);
 }
 
