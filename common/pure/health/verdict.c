@@ -98,7 +98,7 @@ static void judge_chain_time(const struct facts *facts, struct verdict *verdict)
                                " s ahead of the clock of %s: until the clock is there, no lease "
                                "ends",
                                facts->chain_ahead_ms / 1000, facts->validators[facts->self].id),
-                    "chronyc tracking");
+                    "chronyc tracking  # if the clock is right: apm2 lease release --now RESOURCE");
 }
 
 /* ---- work ---- */

@@ -178,6 +178,14 @@ static bool say_cut_off(const struct facts *facts, uint64_t heard, struct verdic
 
     if (facts->n < 3 || (heard & ~bit(facts->self)) != 0)
         return false;
+    if (facts->moved_to != NULL) {
+        reason_ask(reason_add(verdict, LEVEL_DEGRADED,
+                              "%s hears none of the others: they look for it at %s, but its "
+                              "settings say %s",
+                              self->id, self->host, facts->moved_to),
+                   facts, "consensus change-address");
+        return true;
+    }
     struct reason *reason =
         reason_add(verdict, LEVEL_DEGRADED,
                    "%s hears none of the others: either all are down, or they cannot reach it at "

@@ -184,6 +184,13 @@ static const char *find_elsewhere(const struct node *node)
     return card_is_later(held, self) && !card_is_at(held, self) ? held->address : NULL;
 }
 
+static const char *find_moved_to(const struct node *node)
+{
+    const char *address = conf_str(node->env->conf, SETTING_address);
+
+    return card_address_eq(address, node->epochs.self.address) ? NULL : address;
+}
+
 /* ---- the last minutes ---- */
 
 /* Of the last minute. */
@@ -251,6 +258,7 @@ void node_judge(const struct node *node, struct verdict *ret_verdict)
         .seat = node_seat(node),
         .removed_height = epochs_removed_height(node),
         .elsewhere = find_elsewhere(node),
+        .moved_to = find_moved_to(node),
         .silence_ms = node_silence_ms(node),
         .idle_ms = node_idle_ms(node),
         .observing = node->view.is_observing ? node_why_observing(node) : NULL,

@@ -112,5 +112,21 @@ START_TEST(each_says_what_it_is)
 }
 END_TEST
 
-UNIT_MAIN("outsider", well, NULL,
-          { tcase_add_loop_test(tc, each_says_what_it_is, 0, N_ELEMENTS(rows)); })
+/* A wrong setting alone cuts nobody off: the node may listen at all of its addresses. */
+START_TEST(a_node_that_moved_is_told_to_say_so)
+{
+    facts.moved_to = "10.0.0.77";
+    verdict_reach(&facts, &verdict);
+    ck_assert_uint_eq(verdict.n, 0);
+    for (uint32_t i = 1; i < facts.n; i++)
+        facts.validators[i].heard_age_ms = AGE_NEVER;
+    verdict_reach(&facts, &verdict);
+    ck_assert_ptr_nonnull(strstr(verdict.reasons[1].text, "its settings say 10.0.0.77"));
+    ck_assert_ptr_nonnull(strstr(verdict.reasons[1].command, "consensus change-address"));
+}
+END_TEST
+
+UNIT_MAIN("outsider", well, NULL, {
+    tcase_add_loop_test(tc, each_says_what_it_is, 0, N_ELEMENTS(rows));
+    tcase_add_test(tc, a_node_that_moved_is_told_to_say_so);
+})
