@@ -26,6 +26,8 @@
 /* What clients send. */
 #define EVENT_BYTES_MAX (64u * KIB)
 #define BUNDLE_EVENTS_MAX 1000u
+/* Queues and shares count bundles, so none may take much longer to check than another. */
+#define BUNDLE_ROTATIONS_MAX 2u
 #define BUNDLE_BYTES_MAX (1u * MIB)
 #define BUNDLE_EXPIRY_HEIGHTS_MAX 10000u
 #define EVENT_DEPTH_MAX 64u

@@ -7,9 +7,6 @@
 #include "common/pure/event/event.h"
 #include "common/pure/event/rotation.h"
 
-/* Hardly more work than the rest of a bundle's check. */
-#define PROOFS_AT_ONCE 8u
-
 enum bundle_verdict bundle_check_limits(const struct bundle_view *bundle,
                                         const struct bundle_limits *limits)
 {
@@ -85,7 +82,7 @@ static enum bundle_verdict check_event(const struct bundle_view *bundle, enum ev
 }
 
 /* What changes the validators. Many of them in one bundle would cost a verifier seconds: each has
- * signatures inside. (KeyRotated may stand beside others, and its cost keeps it rare.) */
+ * signatures inside. */
 static bool must_be_alone(enum event_type type)
 {
     return type != EVENT_NONE && (type == EVENT_EpochChanged || approval_is_needed(type));
@@ -96,53 +93,36 @@ bool event_has_proofs(enum event_type type)
     return type == EVENT_KeyRotated || must_be_alone(type);
 }
 
-static bool is_badly_mixed(const struct bundle_view *bundle)
+static enum bundle_verdict check_mix(const struct bundle_view *bundle)
+{
+    size_t cursor = 0;
+    struct span bytes;
+    struct wire_event event;
+    uint32_t n_rotations = 0;
+
+    while (bundle->events.n > 1 && blobs_next(&bundle->events, &cursor, &bytes)) {
+        enum event_type type = type_of(bytes, &event);
+        if (must_be_alone(type))
+            return BUNDLE_NOT_ALONE;
+        if (type == EVENT_KeyRotated && ++n_rotations > BUNDLE_ROTATIONS_MAX)
+            return BUNDLE_TOO_MANY_ROTATIONS;
+    }
+    return BUNDLE_OK;
+}
+
+enum bundle_verdict bundle_check_proofs(const struct bundle_view *bundle, const struct hash *chain)
 {
     size_t cursor = 0;
     struct span bytes;
     struct wire_event event;
 
-    while (bundle->events.n > 1 && blobs_next(&bundle->events, &cursor, &bytes)) {
-        if (must_be_alone(type_of(bytes, &event)))
-            return true;
-    }
-    return false;
-}
-
-bool bundle_check_part(const struct bundle_view *bundle, const struct hash *chain, size_t *at,
-                       enum bundle_verdict *ret_verdict)
-{
-    enum bundle_verdict verdict = BUNDLE_OK;
-    struct span bytes;
-
-    if (!bundle->has_proofs) {
-        *ret_verdict = BUNDLE_OK;
-        return true;
-    }
-    if (*at == 0 && is_badly_mixed(bundle))
-        verdict = BUNDLE_NOT_ALONE; /* before any signature is looked at */
-    for (uint32_t n = 0; verdict == BUNDLE_OK && n < PROOFS_AT_ONCE;) {
-        struct wire_event event;
-        if (!blobs_next(&bundle->events, at, &bytes)) {
-            *ret_verdict = BUNDLE_OK;
-            return true;
-        }
+    if (!bundle->has_proofs)
+        return BUNDLE_OK;
+    enum bundle_verdict verdict = check_mix(bundle); /* before any signature is looked at */
+    while (verdict == BUNDLE_OK && blobs_next(&bundle->events, &cursor, &bytes)) {
         enum event_type type = type_of(bytes, &event);
-        if (!event_has_proofs(type))
-            continue;
-        verdict = check_event(bundle, type, event.payload, chain);
-        n++;
+        if (event_has_proofs(type))
+            verdict = check_event(bundle, type, event.payload, chain);
     }
-    *ret_verdict = verdict;
-    return verdict != BUNDLE_OK;
-}
-
-enum bundle_verdict bundle_check_proofs(const struct bundle_view *bundle, const struct hash *chain)
-{
-    enum bundle_verdict verdict;
-    size_t at = 0;
-
-    while (!bundle_check_part(bundle, chain, &at, &verdict))
-        continue;
     return verdict;
 }

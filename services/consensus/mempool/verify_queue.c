@@ -108,20 +108,6 @@ uint32_t verify_queue_take(struct verify_queue *queue)
     return slot;
 }
 
-void verify_queue_put_back(struct verify_queue *queue, uint32_t slot)
-{
-    uint32_t line = queue->slots[slot].line;
-    struct verify_list *jobs = &queue->lines[line].jobs;
-
-    queue->slots[slot].next = jobs->first;
-    if (jobs->first == SLOT_NONE) {
-        append_line(queue, queue->slots[slot].job.from, line);
-        jobs->last = slot;
-    }
-    jobs->first = slot;
-    queue->n_waiting++;
-}
-
 void verify_queue_free(struct verify_queue *queue, uint32_t slot)
 {
     struct verify_slot *it = &queue->slots[slot];

@@ -3,8 +3,7 @@
  *
  * Every origin has a queue of its own, and the queues take turns, so that a flood delays
  * mainly its sender. Validators, known clients and strangers take turns in the same way: a
- * stranger with many keys delays only other strangers. A turn is short: whoever has many
- * signatures in a bundle needs many turns for it.
+ * stranger with many keys delays only other strangers. A turn is one bundle.
  *
  * A data structure without threads: verify_pool locks it. A job keeps its slot from put to
  * free, also while a thread works on it and until its result is drained.
@@ -30,8 +29,6 @@ struct verify_job {
     enum verify_class from;
     uint64_t tag; /* the caller's, handed back as it is */
     /* Set by the check. */
-    bool is_signed;   /* its own signature is good: now come those inside */
-    size_t proofs_at; /* so far are they checked */
     enum bundle_verdict verdict;
     struct bundle_view bundle; /* borrows from body */
 };
@@ -72,8 +69,6 @@ void verify_queue_release(struct verify_queue *queue);
 uint32_t verify_queue_put(struct verify_queue *queue, const struct verify_job *job);
 /* The next whose turn it is. Some job must wait. */
 uint32_t verify_queue_take(struct verify_queue *queue);
-/* It was taken and needs another turn: the next of its origin. */
-void verify_queue_put_back(struct verify_queue *queue, uint32_t slot);
 void verify_queue_free(struct verify_queue *queue, uint32_t slot);
 
 void verify_list_append(struct verify_queue *queue, struct verify_list *list, uint32_t slot);

@@ -75,30 +75,28 @@ START_TEST(a_new_key_must_sign_for_its_rotation)
 }
 END_TEST
 
-/* No check of a bundle keeps a thread for long: the last of many proofs is looked at in the end. */
-START_TEST(many_proofs_are_checked_in_parts)
+/* The last proof is wrong: it is found within the limit, and beyond it none is looked at. */
+START_TEST(a_bundle_holds_few_rotations)
 {
     const struct key own = {{0}}, other = {{5}};
     static uint8_t good[1024];
     struct span event = rotation_event(&own, &actor);
     memcpy(good, event.data, event.size);
-    struct span events[40];
-    enum bundle_verdict verdict;
-    uint32_t n_parts = 1;
-    size_t at = 0;
+    struct span events[BUNDLE_ROTATIONS_MAX + 1];
 
-    for (uint32_t i = 0; i < N_ELEMENTS(events); i++)
+    for (uint32_t i = 0; i < BUNDLE_ROTATIONS_MAX; i++)
         events[i] = span_of(good, event.size);
-    events[N_ELEMENTS(events) - 1] = rotation_event(&own, &other);
-    struct bundle_view bundle = sign(events, N_ELEMENTS(events));
-    for (; !bundle_check_part(&bundle, &chain, &at, &verdict); n_parts++)
-        ck_assert_int_eq(verdict, BUNDLE_OK);
-    ck_assert_int_eq(verdict, BUNDLE_BAD_PROOF);
-    ck_assert_uint_ge(n_parts, 4);
+    events[BUNDLE_ROTATIONS_MAX] = rotation_event(&own, &other);
+    struct bundle_view bundle = sign(events, BUNDLE_ROTATIONS_MAX);
+    ck_assert_int_eq(bundle_check_proofs(&bundle, &chain), BUNDLE_OK);
+    bundle = sign(events + 1, BUNDLE_ROTATIONS_MAX);
+    ck_assert_int_eq(bundle_check_proofs(&bundle, &chain), BUNDLE_BAD_PROOF);
+    bundle = sign(events, BUNDLE_ROTATIONS_MAX + 1);
+    ck_assert_int_eq(bundle_check_proofs(&bundle, &chain), BUNDLE_TOO_MANY_ROTATIONS);
 }
 END_TEST
 
 UNIT_MAIN("rotation", make_actor, NULL, {
     tcase_add_test(tc, a_new_key_must_sign_for_its_rotation);
-    tcase_add_test(tc, many_proofs_are_checked_in_parts);
+    tcase_add_test(tc, a_bundle_holds_few_rotations);
 })

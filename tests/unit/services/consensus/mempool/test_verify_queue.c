@@ -71,22 +71,6 @@ START_TEST(many_keys_delay_strangers_only)
 }
 END_TEST
 
-START_TEST(long_work_takes_turns_too)
-{
-    put(VERIFY_CLIENT, 1, 1);
-    put(VERIFY_CLIENT, 1, 2);
-    put(VERIFY_CLIENT, 2, 100);
-    put(VERIFY_CLIENT, 2, 101);
-    verify_queue_put_back(&queue, verify_queue_take(&queue));
-    ck_assert_uint_eq(take(), 100);
-    ck_assert_uint_eq(take(), 1);
-    ck_assert_uint_eq(take(), 101);
-    verify_queue_put_back(&queue, verify_queue_take(&queue));
-    ck_assert_uint_eq(take(), 2);
-    ck_assert_uint_eq(queue.n_waiting, 0);
-}
-END_TEST
-
 START_TEST(slots_are_used_again)
 {
     for (uint64_t i = 0; i < 10 * JOBS_MAX; i++) {
@@ -109,7 +93,6 @@ UNIT_MAIN("verify_queue", fixture, cleanup, {
     tcase_add_test(tc, one_origins_jobs_keep_their_order);
     tcase_add_test(tc, a_flood_waits_behind_itself);
     tcase_add_test(tc, many_keys_delay_strangers_only);
-    tcase_add_test(tc, long_work_takes_turns_too);
     tcase_add_test(tc, slots_are_used_again);
     tcase_add_test(tc, what_waits_at_the_end_is_dropped);
 })
