@@ -22,9 +22,12 @@ static const struct event_field *field_of(enum event_type type, const char *name
     return NULL;
 }
 
+/* Asked of every event, so only the last field is looked at: EVENT_FIELDS_approved ends a table. */
 bool approval_is_needed(enum event_type type)
 {
-    return field_of(type, "approvals") != NULL;
+    const struct event_info *info = event_info(type);
+
+    return info->n_fields > 0 && strcmp(info->fields[info->n_fields - 1].name, "approvals") == 0;
 }
 
 struct span *approvals_of(enum event_type type, union event_payload *payload)

@@ -1,7 +1,12 @@
 #include "services/consensus/authority/admit.h"
 
+#include "common/pure/governance/electorate.h"
 #include "services/consensus/authority/actor.h"
 #include "services/consensus/authority/validator.h"
+
+/* Every node checks every approval, and anybody can make keys. A few are tolerated: their keys may
+ * have been replaced while the others were collected. */
+#define STRAY_APPROVALS_MAX 5u
 
 /* A repeat is told first: it may have replaced its own key, or ended the actor. */
 enum outcome admit_bundle(const struct authority *authority, const struct wire_bundle_body *body,
@@ -71,6 +76,22 @@ static bool has_good_rights(const struct admit_event *event)
     return true;
 }
 
+/* Those by keys that decide nothing. New T0 keys count only beside one that does. */
+static size_t count_stray_approvals(const struct validators *validators, struct admit_event *event)
+{
+    const struct span approvals = *approvals_of(event->type, &event->payload);
+    size_t n = approvals.size / APPROVAL_BYTES;
+    size_t n_known = approvals_count(approvals, validators->t0.keys, validators->t0.n);
+    struct t0_set next;
+
+    for (uint32_t i = 0; i < validators->n; i++)
+        n_known += approvals_count(approvals, &validators->seats[i].member.key, 1);
+    if (n_known > 0 && event->type == EVENT_RootSetChanged &&
+        electorate_read_next(&event->payload.RootSetChanged, &next))
+        n_known += approvals_count(approvals, next.keys, next.n);
+    return n > n_known ? n - n_known : 0;
+}
+
 struct admit_fault admit_event(const struct authority *authority, struct span bytes,
                                struct admit_event *ret_event)
 {
@@ -91,6 +112,9 @@ struct admit_fault admit_event(const struct authority *authority, struct span by
         return fault(OUTCOME_BAD_PAYLOAD, payload.field, payload_verdict_text(payload.verdict));
     if (!has_good_rights(ret_event))
         return fault(OUTCOME_BAD_PAYLOAD, "rights", "must be names like lease/issue");
+    if (approval_is_needed(type) &&
+        count_stray_approvals(authority->validators, ret_event) > STRAY_APPROVALS_MAX)
+        return fault(OUTCOME_NOT_APPROVED, "approvals", "has too many by keys that decide nothing");
     return fault(OUTCOME_APPLIED, "", "");
 }
 

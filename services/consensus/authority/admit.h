@@ -29,7 +29,8 @@ struct admit_fault {
     const char *reason;
 };
 
-/* Type, schema, canonicalizer, payload. ret_event means nothing unless APPLIED. */
+/* Type, schema, canonicalizer, payload and whose approvals it has. ret_event means nothing unless
+ * APPLIED. */
 struct admit_fault admit_event(const struct authority *authority, struct span bytes,
                                struct admit_event *ret_event);
 

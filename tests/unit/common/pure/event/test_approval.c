@@ -201,7 +201,20 @@ START_TEST(a_candidate_joins_in_a_bundle_of_its_own)
 }
 END_TEST
 
+START_TEST(every_type_with_approvals_needs_them)
+{
+    for (enum event_type type = 0; type < EVENT_NONE; type++) {
+        const struct event_info *info = event_info(type);
+        bool has_them = false;
+        for (uint32_t i = 0; i < info->n_fields; i++)
+            has_them |= strcmp(info->fields[i].name, "approvals") == 0;
+        ck_assert_int_eq(approval_is_needed(type), has_them);
+    }
+}
+END_TEST
+
 UNIT_MAIN("approval", NULL, NULL, {
+    tcase_add_test(tc, every_type_with_approvals_needs_them);
     tcase_add_test(tc, approvals_are_no_part_of_what_is_approved);
     tcase_add_test(tc, every_other_part_is);
     tcase_add_test(tc, a_list_is_sorted_and_holds_each_key_once);

@@ -42,6 +42,19 @@ START_TEST(t0_makes_one_and_its_owner_acts_in_it)
 }
 END_TEST
 
+/* Two of T0 are enough, but every node would have to check the others, too. */
+START_TEST(approvals_by_strangers_are_few)
+{
+    struct world *world = world_of_validators(4);
+    struct key keys[2 + 6] = {t0_key(0), t0_key(1)};
+
+    for (uint8_t i = 2; i < N_ELEMENTS(keys); i++)
+        keys[i] = (struct key){{0xee, i}};
+    ck_assert_int_eq(create(world, "new", approved_by(keys, 2 + 6)), OUTCOME_NOT_APPROVED);
+    ck_assert_int_eq(create(world, "new", approved_by(keys, 2 + 5)), OUTCOME_APPLIED);
+}
+END_TEST
+
 START_TEST(it_begins_with_a_block_and_a_bundle_of_its_own)
 {
     struct world *world = world_of_validators(4);
@@ -129,6 +142,7 @@ END_TEST
 
 UNIT_MAIN("namespace", NULL, worlds_end, {
     tcase_add_test(tc, t0_makes_one_and_its_owner_acts_in_it);
+    tcase_add_test(tc, approvals_by_strangers_are_few);
     tcase_add_test(tc, it_begins_with_a_block_and_a_bundle_of_its_own);
     tcase_add_test(tc, a_verifier_has_the_same_ledger);
     tcase_add_test(tc, there_are_only_so_many);
