@@ -48,8 +48,8 @@ START_TEST(approvals_by_strangers_are_few)
     struct world *world = world_of_validators(4);
     struct key keys[2 + 6] = {t0_key(0), t0_key(1)};
 
-    for (uint8_t i = 2; i < N_ELEMENTS(keys); i++)
-        keys[i] = (struct key){{0xee, i}};
+    for (size_t i = 2; i < N_ELEMENTS(keys); i++)
+        keys[i] = (struct key){{0xee, (uint8_t)i}};
     ck_assert_int_eq(create(world, "new", approved_by(keys, 2 + 6)), OUTCOME_NOT_APPROVED);
     ck_assert_int_eq(create(world, "new", approved_by(keys, 2 + 5)), OUTCOME_APPLIED);
 }
