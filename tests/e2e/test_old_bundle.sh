@@ -28,12 +28,18 @@ for node in n1 n2; do
     wait_until 20 "all four healthy" all_healthy
 done
 submit settle 5 --window 1
-term=$(field n3 term)
+# Not the term: a leader ends one by itself if somebody timed out in it earlier (TIMER 5).
+n_timeouts() {
+    cat "$DIR"/n[1-4]/log/consensus.log | grep -c ' event=timeout ' || true
+}
+timeouts=$(n_timeouts)
+leading=$(leader)
 "$hostile" "$DIR/genesis.json" "$DIR/n4/keys/n4.pem" old_bundle "$WORK/bundle" \
     >"$WORK/hostile" 2>&1 ||
     fail "hostile: $(<"$WORK/hostile")"
 sleep $watch_s
-[[ $(field n3 term) == "$term" ]] || fail "term $(field n3 term) after $watch_s s, $term before"
+(($(n_timeouts) == timeouts)) || fail "$(n_timeouts) timeouts after $watch_s s, $timeouts before"
+[[ $(leader) == "$leading" ]] || fail "$(leader) leads after $watch_s s, $leading before"
 for node in "${NODES[@]}"; do
     [[ $(field "$node" pending) == 0 ]] || fail "$node: $(field "$node" pending) bundles pending"
 done

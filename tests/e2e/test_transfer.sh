@@ -13,10 +13,10 @@ elections() {
 }
 
 load_start singles 1000
-if [[ $(leader) == "$to" ]]; then
-    apm2 consensus transfer-leadership --to n1 >/dev/null || fail "to n1: exit $?"
-    wait_until 10 "n1 leads" status_has n1 leader_id n1
-fi
+# A new term: if somebody has timed out in the old one, its leader ends it some time (TIMER 5).
+from=$([[ $(leader) == n1 ]] && echo n2 || echo n1)
+must apm2 consensus transfer-leadership --to "$from"
+wait_until 10 "$from leads" status_has "$from" leader_id "$from"
 sleep 1
 term=$(field "$to" term)
 began_s=$SECONDS
