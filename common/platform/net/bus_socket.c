@@ -152,7 +152,7 @@ void *bus_socket_monitor(void *context, void *watched, int events)
     if (monitor == NULL)
         return NULL;
     set_int(monitor, ZMQ_RCVHWM, 0); /* no bound, or libzmq's thread would wait for us */
-    /* A name of its own: one that was used is given back some time after the close. */
+    /* The name is random, because libzmq frees a used one only some time after the close. */
     (void)snprintf(endpoint, sizeof(endpoint), "inproc://apm2.monitor.%08x%08x",
                    randombytes_random(), randombytes_random());
     if (zmq_socket_monitor(watched, endpoint, events) == 0 && zmq_connect(monitor, endpoint) == 0)

@@ -42,7 +42,7 @@ void bus_endpoint(const char *address, uint16_t port, char ret_text[BUS_ENDPOINT
 
 /* A socket that receives these ZMQ_EVENTs of `watched`, however many wait. NULL as above. */
 void *bus_socket_monitor(void *context, void *watched, int events);
-/* Before `watched` is closed. */
+/* Call it before `watched` is closed. */
 void bus_socket_monitor_end(void *watched, void *monitor);
 
 /* Takes [route][body] off a ROUTER without blocking. Both are zmq_msg_init'ed by

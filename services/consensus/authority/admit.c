@@ -76,7 +76,8 @@ static bool has_good_rights(const struct admit_event *event)
     return true;
 }
 
-/* Those by keys that decide nothing. New T0 keys count only beside one that does. */
+/* An approval is stray if its key is neither in T0 nor a validator's. The new keys of a
+ * RootSetChanged are not stray if T0 or a validator has approved it, too. */
 static size_t count_stray_approvals(const struct validators *validators, struct admit_event *event)
 {
     const struct span approvals = *approvals_of(event->type, &event->payload);
