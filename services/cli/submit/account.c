@@ -9,11 +9,13 @@
 #include "services/cli/submit/doubts.h"
 
 #define ASK_TIMEOUT_MS 2000u
+#define QUICK_MS 100u /* in the first round on this host */
 #define POLL_MS 5 /* until it is connected, and then until the answer comes */
 
 struct asking {
     const struct submitter_plan *plan;
     json_t *args;
+    uint64_t timeout_ms; /* for each node */
     uint64_t height;
     uint32_t n_answers;
     bool has_answered[VALIDATORS_MAX];
@@ -30,12 +32,26 @@ static void take(struct asking *asking, uint32_t node, const json_t *account)
     asking->n_answers++;
 }
 
+/* In each quorum there is one that is not behind. */
+static bool has_quorum(const struct asking *asking)
+{
+    const struct submitter_plan *plan = asking->plan;
+    uint32_t n_members = 0, n_answers = 0;
+
+    for (uint32_t i = 0; i < plan->cluster->n; i++) {
+        n_members += doubts_is_member(plan, i);
+        n_answers += doubts_is_member(plan, i) && asking->has_answered[i];
+    }
+    return n_members > 0 && n_answers >= quorum_size(n_members) &&
+           (!plan->is_only_node || asking->has_answered[plan->first_node]);
+}
+
 /* ---- one after the other ---- */
 
 static enum apm_err ask_node(struct asking *asking, uint32_t node, struct command_error *error)
 {
     const struct cluster *cluster = asking->plan->cluster;
-    const struct question question = {"account", asking->args, ASK_TIMEOUT_MS, NULL, cluster};
+    const struct question question = {"account", asking->args, asking->timeout_ms, NULL, cluster};
     json_t *account = NULL;
 
     enum apm_err err = ask_one(&cluster->nodes[node], &question, &account, error);
@@ -45,13 +61,22 @@ static enum apm_err ask_node(struct asking *asking, uint32_t node, struct comman
     return err;
 }
 
-/* Where they run on this host, it is known at once which of them are down. */
-static void ask_here(struct asking *asking)
+static void ask_in_turn(struct asking *asking, uint64_t timeout_ms)
 {
     struct command_error ignored = {0};
 
-    for (uint32_t i = 0; i < asking->plan->cluster->n; i++)
-        (void)ask_node(asking, i, &ignored);
+    asking->timeout_ms = timeout_ms;
+    for (uint32_t i = 0; i < asking->plan->cluster->n && !has_quorum(asking); i++)
+        if (!asking->has_answered[i])
+            (void)ask_node(asking, i, &ignored);
+}
+
+/* Where they run on this host, it is known at once which of them are down. One that hangs is waited
+ * for only if the others are too few. */
+static void ask_here(struct asking *asking)
+{
+    ask_in_turn(asking, QUICK_MS);
+    ask_in_turn(asking, ASK_TIMEOUT_MS);
 }
 
 /* ---- all at once ---- */
@@ -86,17 +111,6 @@ static void talk(struct asking *asking, struct talks *talks, uint32_t i, const c
     json_decref(account);
 }
 
-/* In each quorum there is one that is not behind. */
-static bool is_enough(const struct asking *asking, const struct talks *talks)
-{
-    const struct submitter_plan *plan = asking->plan;
-
-    if (talks->n_ended == talks->n)
-        return true;
-    return asking->n_answers >= quorum_size(talks->n) &&
-           (!plan->is_only_node || asking->has_answered[plan->first_node]);
-}
-
 /* On other hosts, one that is down says nothing: nobody waits for it while the others answer. */
 static void ask_elsewhere_at_once(struct asking *asking)
 {
@@ -105,7 +119,7 @@ static void ask_elsewhere_at_once(struct asking *asking)
     uint64_t end_ms = clock_mono_ms() + ASK_TIMEOUT_MS;
 
     begin_talks(asking->plan, &talks);
-    while (!is_enough(asking, &talks) && clock_mono_ms() < end_ms) {
+    while (talks.n_ended < talks.n && !has_quorum(asking) && clock_mono_ms() < end_ms) {
         for (uint32_t i = 0; i < talks.n; i++)
             talk(asking, &talks, i, args);
         apm2_client_wait(talks.clients, talks.n, POLL_MS);
@@ -144,7 +158,8 @@ enum apm_err account_ask(const struct submitter_plan *plan, struct account *ret_
 {
     char key[2 * sizeof(struct hash) + 1];
     hex_encode(apm2_key_public(plan->key), sizeof(struct hash), key);
-    struct asking asking = {.plan = plan, .args = json_pack("{s:s}", "actor", key)};
+    struct asking asking = {
+        .plan = plan, .args = json_pack("{s:s}", "actor", key), .timeout_ms = ASK_TIMEOUT_MS};
 
     enum apm_err err = ask_all(&asking, ret_error);
     if (err == APM_OK && !asking.is_known) {
