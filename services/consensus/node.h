@@ -224,6 +224,8 @@ bool payload_may_ask(struct node *node, const struct hash *id, uint64_t now_ms);
 /* peer.c: frames from the bus, dispatched to the handlers below. */
 bool peer_on_bus(void *arg, short revents);
 void peer_refuse(struct node *node, uint32_t peer, enum metric_label why, const char *what);
+/* It sent a wrong signature or certificate, and does not stay our leader (TIMER 8). */
+void peer_forged(struct node *node, uint32_t from);
 /* A signature of the peer's is checked. */
 void peer_checked(struct node *node, uint32_t from);
 /* What another epoch's validators signed cannot be checked: the core hears just that. */

@@ -112,7 +112,8 @@ bool chain_is_whole(struct core *core, const struct hash *id, bool with_bodies,
     return false;
 }
 
-/* RESEND 2: the proposer, then who signed, can be asked. */
+/* RESEND 2: at first `from` is asked, or a signer other than the leader, which has not sent it
+ * unasked. Later any signer is, and everybody where none is known. */
 void chain_want(struct core *core, const struct hash *id, struct rank rank, uint64_t signers,
                 uint32_t from)
 {
@@ -136,8 +137,8 @@ void chain_want(struct core *core, const struct hash *id, struct rank rank, uint
     struct action *action = emit(core, ACTION_NEED_BLOCK);
     action->need.block = *id;
     action->need.rank = rank;
-    action->need.signers = signers;
-    action->need.from = from;
+    action->need.signers = is_known ? signers : signers & ~(UINT64_C(1) << core->leader);
+    action->need.from = is_known ? VALIDATOR_NONE : from;
 }
 
 bool chain_is_wanted(const struct core *core, const struct hash *id)

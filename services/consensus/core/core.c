@@ -260,6 +260,9 @@ static void dispatch(struct core *core, const struct input *input)
     case INPUT_CHECKPOINT:
         checkpoint_on(core, &input->checkpoint);
         break;
+    case INPUT_FORGED:
+        pacemaker_on_lie(core, input->from);
+        break;
     case INPUT_TRANSFER:
         handoff_on_transfer(core, input->transfer_to);
         break;

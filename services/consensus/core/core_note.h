@@ -35,6 +35,7 @@ enum note_reason {
     REASON_STALL,
     REASON_AMPLIFIED,   /* f + 1 others had timed out (TIMEOUT 4) */
     REASON_LEADER_LEFT, /* the leader itself had timed out (TIMEOUT 4) */
+    REASON_LEADER_LIED, /* TIMER 8 */
     REASON_OPERATOR,
     REASON_BODY_LOST,
     /* refusals, by the rule that was broken */

@@ -20,6 +20,7 @@ static void admit_block(struct core *core, const struct proposal *proposal, uint
         return;
 
     block->is_refused = is_refused;
+    core->is_passed_over = from != VALIDATOR_NONE && from != block->header.author;
     if (proposal->is_payload_empty) {
         block->payload = PAYLOAD_READY;
         return;
@@ -75,6 +76,8 @@ void vote_on_proposal(struct core *core, const struct input *input)
         emit_note(core, NOTE_REFUSED, reason, (uint32_t)header->author, &refused);
     }
     bool is_current = term_cmp(rank_term(header->rank), core->cur) == 0;
+    if (reason != REASON_NONE && is_current)
+        pacemaker_on_lie(core, (uint32_t)header->author);
     if (!is_wanted && (reason != REASON_NONE || !is_current))
         return;
     note_leader_sign(core, header);
@@ -125,6 +128,21 @@ static void count_commit_vote(struct core *core, const struct wire_commit_vote *
         emit_send(core, SEND_CC, TO_ALL)->send.cc = &core->best_proof.cc;
 }
 
+/* RESEND 2: where the leader leaves us out, its votes are missing as well, and the others' make no
+ * certificate without ours. Of f + 1 voters one is correct and has the block. */
+static void want_voted_block(struct core *core, const struct wire_vote *vote)
+{
+    const struct ballot ballot = {vote->rank, vote->block, vote->parent, vote->parent_rank,
+                                  vote->signature};
+
+    if (!core->is_passed_over || vote_is_renewal(vote) ||
+        rank_cmp(vote->rank, commit_rank(core)) <= 0 || chain_find(core, &vote->block) != NULL)
+        return;
+    uint64_t voters = vote_set_agreeing(&core->votes, &ballot);
+    if ((uint32_t)__builtin_popcountll(voters) > faulty_max(core->config.set.n))
+        chain_want(core, &vote->block, vote->rank, voters, VALIDATOR_NONE);
+}
+
 void vote_on_vote(struct core *core, const struct input *input)
 {
     const struct wire_vote *vote = &input->vote;
@@ -137,6 +155,7 @@ void vote_on_vote(struct core *core, const struct input *input)
         by->vote = *vote;
     }
     count_vote(core, vote);
+    want_voted_block(core, vote);
 }
 
 void vote_on_commit_vote(struct core *core, const struct input *input)

@@ -14,6 +14,13 @@ void peer_refuse(struct node *node, uint32_t peer, enum metric_label why, const 
     LOG_WARN("message_invalid", F_STR("peer", node_name_of(node, peer)), F_STR("what", what));
 }
 
+void peer_forged(struct node *node, uint32_t from)
+{
+    struct input input = {.kind = INPUT_FORGED, .from = from};
+
+    act_input(node, &input);
+}
+
 bool peer_is_of_epoch(struct node *node, uint32_t from, uint64_t epoch)
 {
     struct input input = {.kind = INPUT_OTHER_EPOCH, .from = from, .epoch = epoch};

@@ -27,8 +27,10 @@ bool verify_cert(struct node *node, uint32_t from, enum cert_verdict verdict, co
     peer_checked(node, from);
     if (verdict == CERT_OK)
         return true;
-    if (verdict == CERT_BAD_SIGNATURE)
+    if (verdict == CERT_BAD_SIGNATURE) {
         misbehaviour_bad_signature(node, from);
+        peer_forged(node, from);
+    }
     peer_refuse(node, from, label_of(verdict), what);
     return false;
 }
@@ -120,6 +122,7 @@ static bool verify_cited(struct node *node, uint32_t from, const struct wire_pro
     if (verdict == CERT_OK)
         return true;
     misbehaviour_cited(node, message, certificate);
+    peer_forged(node, from);
     peer_refuse(node, from, label_of(verdict), "a certificate that a proposal cites");
     return false;
 }
@@ -142,6 +145,7 @@ bool verify_proposal(struct node *node, uint32_t from, const struct wire_proposa
     peer_checked(node, from);
     if (!verify_author(node, message, ret_proposal)) {
         misbehaviour_bad_signature(node, from);
+        peer_forged(node, from);
         peer_refuse(node, from, LABEL_bad_signature, "proposal");
         return false;
     }

@@ -126,6 +126,7 @@ const char *node_last_replaced(const struct node *node, char *text, size_t capac
         [REASON_AMPLIFIED] = "others had given it up",
         [REASON_OPERATOR] = "an operator asked for it",
         [REASON_LEADER_LEFT] = "it gave up itself",
+        [REASON_LEADER_LIED] = "it sent what no correct validator sends",
         [REASON_BODY_LOST] = "it did not hand out what it had proposed",
         [REASON_BAD_TIME] = "its last block had become too old",
     };
