@@ -24,6 +24,7 @@ trick_s=4
 # Half of stall_timeout, then backoff_max; the schedule may name the liar once more.
 replaced_max_s=8
 # A slow leader may finish a batch of the load just in time: then its clock starts anew, once.
+batch=200
 batch_s=5
 deaf_s=5 # enough for twice as much, if nothing bounded it
 kept_max_kib=32768
@@ -183,7 +184,7 @@ play() {
         i=$((RANDOM % ${#left[@]}))
         trick=${left[i]}
         left=("${left[@]:0:i}" "${left[@]:i+1}")
-        echo "$((SECONDS - start)) $trick" >>"$WORK/tricks"
+        echo "$(now_ms) ${trick/ $WORK*/}" >>"$WORK/tricks"
         $trick >>"$WORK/tricks.log" 2>&1 || fail "the trick '$trick' failed: see $WORK/tricks.log"
         n=$((n + 1))
     done
@@ -195,6 +196,20 @@ play() {
 rate() {
     jq -rs --argjson s "$2" 'map((.applied // 0) + (.rejected // 0)) | add / $s | round' \
         "$WORK/acks/$1"-*.json
+}
+
+# How long each trick was played and what the load got meanwhile, the most costly first.
+print_costs() {
+    find "$WORK/acks" -name 'day-*.json' -printf '%T@\n' | awk '{ printf "%.0f\n", $1 * 1000 }' |
+        sort -n - "$WORK/tricks" | awk -v batch="$batch" -v calm="$calm_rate" '
+            trick != "" { s[trick] += ($1 - last) / 1000; events[trick] += NF == 1 ? batch : 0 }
+            { last = $1 }
+            NF > 1 { trick = $2 " " $3 }
+            END {
+                for (t in s)
+                    printf "%4.0f s lost in %3.0f s at %4.0f events/s: %s\n",
+                        s[t] - events[t] / calm, s[t], events[t] / (s[t] + 0.001), t
+            }' | sort -rn
 }
 
 confine_services
@@ -217,13 +232,13 @@ for ((i = 0; i < 1000; i++)); do
 done >"$WORK/greed"
 
 start=$SECONDS
-load_start calm 200 --window 16
+load_start calm "$batch" --window 16
 sleep "$calm_s"
 load_stop calm
 calm_rate=$(rate calm $((SECONDS - start)))
 
 start=$SECONDS
-load_start day 200 --window 16
+load_start day "$batch" --window 16
 gap_start
 n=0
 play $((day_s / 2)) "${tricks_with_services[@]}"
@@ -233,6 +248,7 @@ play "$day_s" "${tricks_without[@]}"
 gap=$(gap_stop)
 load_stop day
 day_rate=$(rate day $((SECONDS - start)))
+print_costs >"$WORK/costs"
 [[ ! -e $WORK/replaced ]] || note "replaced after ms: $(paste -sd ' ' "$WORK/replaced")"
 note "seed=$seed tricks=$n seconds=$((SECONDS - start)) gap_ms=$gap" \
     "events_per_s_before=$calm_rate meanwhile=$day_rate"

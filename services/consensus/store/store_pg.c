@@ -54,8 +54,9 @@ static const struct db_statement statements[STORE_STATEMENTS] = {
     [STORE_PUT_COMMITTED] = {"put_committed",
                              "INSERT INTO committed (height, block, proof, outcomes, state_root,"
                              " authority_root, ledger_root, time_ms)"
-                             " SELECT * FROM unnest($2::bigint[], $3::bytea[], $4::bytea[],"
-                             " $5::bytea[], $6::bytea[], $7::bytea[], $8::bytea[], $9::bigint[])"
+                             " SELECT unnest($2::bigint[]), unnest($3::bytea[]),"
+                             " unnest($4::bytea[]), unnest($5::bytea[]), unnest($6::bytea[]),"
+                             " unnest($7::bytea[]), unnest($8::bytea[]), unnest($9::bigint[])"
                              " WHERE " IF_FENCED " ON CONFLICT (height) DO UPDATE"
                              " SET block = excluded.block WHERE committed.block = excluded.block"},
     [STORE_PUT_SEGMENTS] = {"put_segments",
