@@ -44,7 +44,7 @@ migrations = custom_target('migrations',
     '../../schemas/sql/0004_feeds.sql', '../../schemas/sql/0005_schemas.sql',
     '../../schemas/sql/0006_epochs.sql', '../../schemas/sql/0007_conflicts.sql',
     '../../schemas/sql/0008_journal.sql',
-    '../../schemas/sql/0009_compression.sql'],
+    '../../schemas/sql/0009_compression.sql', '../../schemas/sql/0010_statistics.sql'],
   command: [find_program('../../schemas/sql/embed.sh'), '@OUTPUT@', '@INPUT@'])
 platform_deps = [sodium, crypto, zmq, pq, yaml, jansson, microhttpd, systemd, threads]
 common_platform = static_library('common_platform', platform_sources, kernel_schemas_c, migrations,

@@ -248,6 +248,14 @@ static enum apm_err renew_schemas(struct migrator *m)
                "COMMIT");
 }
 
+/* Otherwise autovacuum does it within a minute, while the node commits. It goes by the count of
+ * changes, which this session has to hand in first. A server that refuses loses nothing. */
+static void analyse_catalogues(struct migrator *m)
+{
+    PQclear(db_console_run(m->console, "SELECT pg_stat_force_next_flush()"));
+    PQclear(db_console_run(m->console, "ANALYZE pg_attribute, pg_class, pg_depend"));
+}
+
 static enum apm_err migrate_all(struct migrator *m, migrate_progress *progress, void *context)
 {
     enum apm_err renewed = renew_schemas(m);
@@ -290,6 +298,8 @@ enum apm_err db_migrate_by(const struct db_console_setup *setup, migrate_progres
         err = check_version(&m);
     if (err == APM_OK && !may_not)
         err = migrate_all(&m, progress, context);
+    if (err == APM_OK && ret_report->n_applied > 0)
+        analyse_catalogues(&m);
     if (err == APM_OK)
         err = check_version(&m);
     db_console_close(&m.console);
