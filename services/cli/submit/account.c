@@ -10,7 +10,7 @@
 
 #define ASK_TIMEOUT_MS 2000u
 #define QUICK_MS 100u /* in the first round on this host */
-#define POLL_MS 5 /* until it is connected, and then until the answer comes */
+#define POLL_MS 5     /* until it is connected, and then until the answer comes */
 
 struct asking {
     const struct submitter_plan *plan;

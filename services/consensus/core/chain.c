@@ -149,14 +149,20 @@ bool chain_is_wanted(const struct core *core, const struct hash *id)
     return false;
 }
 
+bool chain_has_passed(const struct core *core, const struct wire_header *header)
+{
+    return header->height <= core->committed.height ||
+           rank_cmp(header->rank, core->committed.rank) <= 0;
+}
+
 void chain_trim(struct core *core)
 {
-    /* A block at or below the committed height that is still here was abandoned. So was every
-     * descendant of such a block. It cannot be reached any more, and is dropped when its own
-     * height is passed or its place is needed. */
+    /* A block that the chain has passed and that is still here was abandoned. So was every
+     * descendant of such a block. It cannot be reached any more, and is dropped when it is passed
+     * itself or its place is needed. */
     for (uint32_t i = 0; i < CHAIN_WINDOW; i++) {
         struct block *block = &core->blocks[i];
-        if (block->is_used && block->header.height <= core->committed.height)
+        if (block->is_used && chain_has_passed(core, &block->header))
             chain_forget(core, block);
     }
 }

@@ -224,6 +224,16 @@ static void on_operator_transfer(struct core *core, uint32_t to, uint64_t past)
     pacemaker_time_out(core, past > core->cur.term ? past : core->cur.term, REASON_OPERATOR);
 }
 
+static void on_handoff_request(struct core *core, const struct input *input)
+{
+    if (input->kind == INPUT_TRANSFER)
+        handoff_on_transfer(core, input->transfer_to);
+    else if (input->kind == INPUT_OPERATOR_TRANSFER)
+        on_operator_transfer(core, input->transfer_to, input->transfer_past);
+    else
+        core->is_draining = true;
+}
+
 static void dispatch(struct core *core, const struct input *input)
 {
     switch (input->kind) {
@@ -264,13 +274,9 @@ static void dispatch(struct core *core, const struct input *input)
         pacemaker_on_lie(core, input->from);
         break;
     case INPUT_TRANSFER:
-        handoff_on_transfer(core, input->transfer_to);
-        break;
     case INPUT_OPERATOR_TRANSFER:
-        on_operator_transfer(core, input->transfer_to, input->transfer_past);
-        break;
     case INPUT_DRAIN:
-        core->is_draining = true;
+        on_handoff_request(core, input);
         break;
     case INPUT_PERSISTED:
         on_persisted(core, input);

@@ -20,7 +20,8 @@ static void admit_block(struct core *core, const struct proposal *proposal, uint
         return;
 
     block->is_refused = is_refused;
-    core->is_passed_over = from != VALIDATOR_NONE && from != block->header.author;
+    if (block->header.author == core->leader)
+        core->is_passed_over = from != VALIDATOR_NONE && from != core->leader;
     if (proposal->is_payload_empty) {
         block->payload = PAYLOAD_READY;
         return;
@@ -51,7 +52,7 @@ void vote_on_proposal(struct core *core, const struct input *input)
         core->tip_header = *header; /* a start: what the proof of the next epoch is made of */
     observe_entry(core, &proposal->entry);
     observe_qc(core, &proposal->justify);
-    if (header->height <= core->committed.height)
+    if (chain_has_passed(core, header))
         return;
     if (chain_find(core, &proposal->id) != NULL) {
         note_leader_sign(core, header);
@@ -63,6 +64,8 @@ void vote_on_proposal(struct core *core, const struct input *input)
     bool is_wanted = input->from == VALIDATOR_NONE || chain_is_wanted(core, &proposal->id) ||
                      hash_eq(&core->record.high_qc.block, &proposal->id);
     enum note_reason reason = judge_form(core, proposal);
+    if (reason == REASON_NONE && !is_wanted)
+        reason = judge_descent(core, header);
     const struct block *twin = find_twin(core, header);
     if (twin != NULL) {
         /* Both are signed. That one of them is malformed as well is no excuse. */

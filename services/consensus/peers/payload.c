@@ -9,6 +9,13 @@
 #define ASK_AFTER_MS 20u
 #define ASK_AGAIN_MS 100u
 #define ASK_PATIENCE_MS 200u
+/* The pause for each id is not enough: an author can choose ids that body_requests forgets. */
+#define ASK_DOUBLINGS_MAX 5u
+
+static uint64_t lower(uint64_t a, uint64_t b)
+{
+    return a < b ? a : b;
+}
 
 static struct hash id_at(struct span ids, uint32_t i)
 {
@@ -169,6 +176,7 @@ static void ask_for_bodies(struct node *node, struct pooled_block *block, uint64
     if (n == 0)
         return;
     payload_ask(node, whom_to_ask(node, block), ids, n);
+    block->ask_ms = now_ms + (ASK_AGAIN_MS << lower(block->n_asks, ASK_DOUBLINGS_MAX));
     block->n_asks++;
 }
 
@@ -207,11 +215,6 @@ uint64_t payload_deadline(const struct node *node)
 }
 
 /* ---- our own ---- */
-
-static uint64_t lower(uint64_t a, uint64_t b)
-{
-    return a < b ? a : b;
-}
 
 void payload_build(struct node *node, const struct action *action)
 {

@@ -42,6 +42,39 @@ START_TEST(an_illegal_block_of_another_does_not_end_the_term)
 }
 END_TEST
 
+/* After a handoff another one leads than the schedule says. */
+START_TEST(a_leader_that_is_only_guessed_cannot_end_the_term)
+{
+    const struct qc qc = {.rank = {1, 2, 5}, .block = {{9}}, .signers = SOLO_QUORUM};
+
+    solo_say(&(struct input){.kind = INPUT_QC, .from = OTHER, .qc = &qc});
+    ck_assert_uint_eq(solo_look().leader, OTHER);
+    solo_say(&(struct input){.kind = INPUT_FORGED, .from = OTHER});
+    ck_assert_ptr_null(solo_signed(INTENT_TIMEOUT));
+}
+END_TEST
+
+/* On the newest certificate, or on one whose block is long gone. */
+START_TEST(no_bodies_are_fetched_for_a_block_that_cannot_be_committed)
+{
+    struct proposal chain[3] = {solo_first()};
+
+    for (size_t i = 0; i < N_ELEMENTS(chain); i++) {
+        chain[i] = i == 0 ? chain[0] : solo_child(&chain[i - 1]);
+        solo_give(&chain[i]);
+        solo_commit(&chain[i]);
+    }
+    struct proposal junk = solo_child(&chain[_i]);
+    junk.header.author = OTHER;
+    junk.header.height = 1000000;
+    junk.is_payload_empty = false;
+    solo_seal(&junk);
+    solo_give(&junk);
+    ck_assert_ptr_null(solo_seen(ACTION_NEED_PAYLOAD));
+    ck_assert(!core_has_block(solo.core, &junk.id));
+}
+END_TEST
+
 static void say_vote(uint32_t voter, const struct proposal *proposal)
 {
     const struct qc qc = solo_qc(proposal);
@@ -85,6 +118,8 @@ UNIT_MAIN("core_liar", solo_start, solo_end, {
     tcase_add_test(tc, a_wrong_signature_ends_the_term_if_the_leader_sent_it);
     tcase_add_test(tc, two_blocks_for_one_rank_end_the_term);
     tcase_add_test(tc, an_illegal_block_of_another_does_not_end_the_term);
+    tcase_add_test(tc, a_leader_that_is_only_guessed_cannot_end_the_term);
+    tcase_add_loop_test(tc, no_bodies_are_fetched_for_a_block_that_cannot_be_committed, 0, 3);
     tcase_add_loop_test(tc, who_was_passed_over_asks_the_voters_for_the_next_block, 0, 2);
     tcase_add_test(tc, an_author_that_keeps_the_parent_back_is_asked_once);
 })
