@@ -204,7 +204,7 @@ print_costs() {
         sort -n - "$WORK/tricks" | awk -v batch="$batch" -v calm="$calm_rate" '
             trick != "" { s[trick] += ($1 - last) / 1000; events[trick] += NF == 1 ? batch : 0 }
             { last = $1 }
-            NF > 1 { trick = $2 " " $3 }
+            NF > 1 { trick = $2 (NF > 2 ? " " $3 : "") }
             END {
                 for (t in s)
                     printf "%4.0f s lost in %3.0f s at %4.0f events/s: %s\n",
@@ -233,7 +233,9 @@ done >"$WORK/greed"
 
 start=$SECONDS
 load_start calm "$batch" --window 16
+gap_start # as in the day: asking for the height so often takes its part of the machine
 sleep "$calm_s"
+calm_gap=$(gap_stop)
 load_stop calm
 calm_rate=$(rate calm $((SECONDS - start)))
 
@@ -249,9 +251,10 @@ gap=$(gap_stop)
 load_stop day
 day_rate=$(rate day $((SECONDS - start)))
 print_costs >"$WORK/costs"
+note "most costly: $(head -n 3 "$WORK/costs" | tr -s " " | paste -sd ";")"
 [[ ! -e $WORK/replaced ]] || note "replaced after ms: $(paste -sd ' ' "$WORK/replaced")"
 note "seed=$seed tricks=$n seconds=$((SECONDS - start)) gap_ms=$gap" \
-    "events_per_s_before=$calm_rate meanwhile=$day_rate"
+    "gap_ms_before=$calm_gap events_per_s_before=$calm_rate meanwhile=$day_rate"
 
 # ---- what became of it ----
 
