@@ -53,9 +53,16 @@ kill -STOP "$pid"
 began=$(now_ms)
 away lease issue reads/three --holder far --ttl 600s >/dev/null || fail "no lease without $still"
 took_ms=$(($(now_ms) - began))
-kill -CONT "$pid"
 ((took_ms < 1500)) || fail "a lease takes $took_ms ms while $still stands still"
 unset APM2_KEY
+# Nor on its own host, where waiting for it would take 2 s each time.
+began=$(now_ms)
+for i in 1 2; do
+    apm2 lease issue "near/$i" --holder near --ttl 5s >/dev/null || fail "no lease beside $still"
+done
+took_ms=$(($(now_ms) - began))
+kill -CONT "$pid"
+((took_ms < 4000)) || fail "two leases take $took_ms ms on the host where $still stands still"
 
 # n1 alone: the others stand still.
 pids=()
