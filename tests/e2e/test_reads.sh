@@ -55,7 +55,7 @@ away lease issue reads/three --holder far --ttl 600s >/dev/null || fail "no leas
 took_ms=$(($(now_ms) - began))
 ((took_ms < 1500)) || fail "a lease takes $took_ms ms while $still stands still"
 unset APM2_KEY
-# Nor on its own host, where waiting for it would take 2 s each time.
+# A command on the same host does not wait for it either. That would take 2 s each time.
 began=$(now_ms)
 for i in 1 2; do
     apm2 lease issue "near/$i" --holder near --ttl 5s >/dev/null || fail "no lease beside $still"

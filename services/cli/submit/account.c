@@ -15,7 +15,6 @@
 struct asking {
     const struct submitter_plan *plan;
     json_t *args;
-    uint64_t timeout_ms; /* for each node */
     uint64_t height;
     uint32_t n_answers;
     bool has_answered[VALIDATORS_MAX];
@@ -48,10 +47,11 @@ static bool has_quorum(const struct asking *asking)
 
 /* ---- one after the other ---- */
 
-static enum apm_err ask_node(struct asking *asking, uint32_t node, struct command_error *error)
+static enum apm_err ask_node(struct asking *asking, uint32_t node, uint64_t timeout_ms,
+                             struct command_error *error)
 {
     const struct cluster *cluster = asking->plan->cluster;
-    const struct question question = {"account", asking->args, asking->timeout_ms, NULL, cluster};
+    const struct question question = {"account", asking->args, timeout_ms, NULL, cluster};
     json_t *account = NULL;
 
     enum apm_err err = ask_one(&cluster->nodes[node], &question, &account, error);
@@ -65,10 +65,9 @@ static void ask_in_turn(struct asking *asking, uint64_t timeout_ms)
 {
     struct command_error ignored = {0};
 
-    asking->timeout_ms = timeout_ms;
     for (uint32_t i = 0; i < asking->plan->cluster->n && !has_quorum(asking); i++)
         if (!asking->has_answered[i])
-            (void)ask_node(asking, i, &ignored);
+            (void)ask_node(asking, i, timeout_ms, &ignored);
 }
 
 /* Where they run on this host, it is known at once which of them are down. One that hangs is waited
@@ -150,7 +149,7 @@ static enum apm_err ask_all(struct asking *asking, struct command_error *error)
         ask_elsewhere_at_once(asking);
     if (asking->n_answers > 0 && (!plan->is_only_node || asking->has_answered[plan->first_node]))
         return APM_OK;
-    return ask_node(asking, plan->first_node, error); /* once more, to say why */
+    return ask_node(asking, plan->first_node, ASK_TIMEOUT_MS, error); /* once more, to say why */
 }
 
 enum apm_err account_ask(const struct submitter_plan *plan, struct account *ret_account,
@@ -158,8 +157,7 @@ enum apm_err account_ask(const struct submitter_plan *plan, struct account *ret_
 {
     char key[2 * sizeof(struct hash) + 1];
     hex_encode(apm2_key_public(plan->key), sizeof(struct hash), key);
-    struct asking asking = {
-        .plan = plan, .args = json_pack("{s:s}", "actor", key), .timeout_ms = ASK_TIMEOUT_MS};
+    struct asking asking = {.plan = plan, .args = json_pack("{s:s}", "actor", key)};
 
     enum apm_err err = ask_all(&asking, ret_error);
     if (err == APM_OK && !asking.is_known) {

@@ -101,10 +101,15 @@ static bool count(struct core *core, struct vote_set *set, uint64_t voter,
     return verdict == VOTE_COUNTED;
 }
 
+static struct ballot ballot_of(const struct wire_vote *vote)
+{
+    return (struct ballot){vote->rank, vote->block, vote->parent, vote->parent_rank,
+                           vote->signature};
+}
+
 static void count_vote(struct core *core, const struct wire_vote *vote)
 {
-    struct ballot ballot = {vote->rank, vote->block, vote->parent, vote->parent_rank,
-                            vote->signature};
+    struct ballot ballot = ballot_of(vote);
     struct qc qc;
 
     if (!count(core, &core->votes, vote->voter, &ballot) ||
@@ -131,12 +136,11 @@ static void count_commit_vote(struct core *core, const struct wire_commit_vote *
         emit_send(core, SEND_CC, TO_ALL)->send.cc = &core->best_proof.cc;
 }
 
-/* RESEND 2: where the leader leaves us out, its votes are missing as well, and the others' make no
- * certificate without ours. Of f + 1 voters one is correct and has the block. */
+/* RESEND 2: a leader that leaves us out also keeps its vote from us, so we need our own vote for a
+ * certificate. One of f + 1 voters is correct and has the block. */
 static void want_voted_block(struct core *core, const struct wire_vote *vote)
 {
-    const struct ballot ballot = {vote->rank, vote->block, vote->parent, vote->parent_rank,
-                                  vote->signature};
+    const struct ballot ballot = ballot_of(vote);
 
     if (!core->is_passed_over || vote_is_renewal(vote) ||
         rank_cmp(vote->rank, commit_rank(core)) <= 0 || chain_find(core, &vote->block) != NULL)
