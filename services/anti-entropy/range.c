@@ -31,7 +31,7 @@ static void add_block(void *context, const struct store_block *row)
                                           blobs_stored(row->bundles, row->n_bundles)};
 
     charge(&serving->entropy->ranges[serving->to], row);
-    if (row->height == answer->from_height + answer->n)
+    if (row->height == answer->from_height + answer->n_rows)
         range_answer_add(answer, &block, row->proof);
 }
 
@@ -55,19 +55,16 @@ static void send_range(void *context, enum apm_err err)
 static void begin_read(struct anti_entropy *entropy, uint32_t to,
                        const struct wire_range_request *request)
 {
+    struct serving_range *serving = mem_new(1, sizeof(*serving));
     const struct store_range range = {
         .from_height = request->from_height,
-        .max_blocks =
-            request->max_blocks < RANGE_BLOCKS_MAX ? request->max_blocks : RANGE_BLOCKS_MAX,
+        .max_blocks = range_answer_begin(request, &serving->answer),
         .max_bytes = RANGE_ANSWER_READ_MAX,
     };
-    struct serving_range *serving = mem_new(1, sizeof(*serving));
     const struct store_block_reader reader = {serving, add_block, send_range};
 
     serving->entropy = entropy;
     serving->to = to;
-    serving->answer.request = request->request;
-    serving->answer.from_height = request->from_height;
     entropy->ranges[to].is_reading = true;
     if (store_read_range(entropy->store, &range, &reader) == APM_OK)
         return;

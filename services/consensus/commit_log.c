@@ -8,9 +8,6 @@
 #include "common/platform/os/mem.h"
 #include "common/pure/base/must.h"
 
-/* Executed rows handed to the store at a time. While it is busy they are collected here. */
-#define ROWS_BATCH 512u
-#define ROWS_BATCH_BYTES (1u * MIB) /* of outcomes; one row may have more */
 /* The shortest time between two transactions of rows, unless somebody waits for them: many rows
  * cost as little as one. */
 #define ROWS_PACE_MS 100u
@@ -142,8 +139,8 @@ static struct commit_entry entry_of_pooled(struct node *node, struct pooled_bloc
     return entry;
 }
 
-/* A block of a peer's range: copied out of the message with its bodies. */
-static struct commit_entry entry_of_staged(const struct staged_block *staged)
+/* A block of a peer's range: copied out of the message with its bodies, if it has them. */
+static struct commit_entry entry_of_staged(struct node *node, const struct staged_block *staged)
 {
     struct commit_entry entry = {
         .id = staged->id,
@@ -152,7 +149,6 @@ static struct commit_entry entry_of_staged(const struct staged_block *staged)
         .proposal = mem_new(1, staged->proposal.size),
         .proposal_size = staged->proposal.size,
         .n_bundles = staged->n_bundles,
-        .bodies = mem_new(staged->n_bundles + 1, sizeof(struct body *)),
     };
     size_t cursor = 0;
     struct span bytes;
@@ -160,6 +156,11 @@ static struct commit_entry entry_of_staged(const struct staged_block *staged)
     memcpy(entry.proposal, staged->proposal.data, staged->proposal.size);
     entry.ids =
         span_of(entry.proposal + (staged->ids.data - staged->proposal.data), staged->ids.size);
+    if (staged->bundles.n < staged->n_bundles) {
+        keep_bodies(node, &entry);
+        return entry;
+    }
+    entry.bodies = mem_new(staged->n_bundles + 1, sizeof(struct body *));
     for (uint32_t i = 0; blobs_next(&staged->bundles, &cursor, &bytes); i++)
         entry.bodies[i] = body_new(bytes);
     return entry;
@@ -176,7 +177,7 @@ void commit_append(struct node *node, const struct action *action)
     uint64_t proposed_us = pooled != NULL && staged == NULL ? pooled->seen_us : 0;
     struct commit_entry *entry = commit_log_at(&node->log, node->log.n++);
     if (staged != NULL) {
-        *entry = entry_of_staged(staged);
+        *entry = entry_of_staged(node, staged);
         if (pooled != NULL) {
             entry->is_stored = pooled->is_stored;
             pooled_block_release(pooled);
@@ -275,25 +276,15 @@ static bool is_paced(const struct node *node, uint64_t now_ms)
            node->reads.from_store.n > 0 || now_ms >= node->log.rows_sent_ms + ROWS_PACE_MS;
 }
 
-static uint32_t list_rows(const struct commit_log *log, struct store_commit_row rows[ROWS_BATCH])
-{
-    uint64_t bytes = 0;
-    uint32_t n = 0;
-
-    while (n < log->n_rows && n < ROWS_BATCH && bytes < ROWS_BATCH_BYTES) {
-        rows[n] = log->rows[n].row;
-        bytes += rows[n++].outcomes.size;
-    }
-    return n;
-}
-
 static void give_rows(struct node *node, uint64_t now_ms)
 {
     struct store_commit_row rows[ROWS_BATCH];
-    uint32_t n = list_rows(&node->log, rows);
+    uint32_t n = commit_log_rows_due(&node->log);
 
-    if (!epochs_may_store(node, rows[n - 1].height))
+    if (n == 0 || !epochs_may_store(node, node->log.rows[n - 1].row.height))
         return;
+    for (uint32_t i = 0; i < n; i++)
+        rows[i] = node->log.rows[i].row;
     node->log.rows_sent_ms = now_ms;
     node->log.n_rows_sent = n;
     store_commit(node->store, rows, n);
@@ -329,7 +320,7 @@ void commit_turn(struct node *node, uint64_t now_ms)
     uint64_t until_ms = clock_mono_ms() + EXECUTE_MS;
 
     store_blocks(node);
-    if (log->n > 0 && commit_log_at(log, 0)->n_missing > 0)
+    if (commit_log_lacks_bodies(log))
         fetch_bodies(node, commit_log_at(log, 0), now_ms);
     while (commit_can_execute(log) && clock_mono_ms() <= until_ms)
         commit_execute_some(node);
@@ -338,7 +329,7 @@ void commit_turn(struct node *node, uint64_t now_ms)
 
 uint64_t commit_deadline(const struct node *node)
 {
-    bool waits = node->log.n_rows > 0 && node->log.n_rows_sent == 0;
+    bool waits = node->log.n_rows_sent == 0 && commit_log_rows_due(&node->log) > 0;
 
     if (commit_can_execute(&node->log))
         return 0; /* at once: the last turn used up its time */

@@ -26,6 +26,10 @@ struct node;
  * The rest of the core's window is for the blocks that commit it after a start. */
 #define UNRECORDED_BLOCKS_MAX (CHAIN_WINDOW - 4u)
 
+/* Executed rows handed to the store at a time. While it is busy they are collected here. */
+#define ROWS_BATCH 512u
+#define ROWS_BATCH_BYTES (1u * MIB) /* of outcomes; the rows up to the next proof may have more */
+
 struct commit_entry {
     struct hash id;
     struct wire_header header;
@@ -105,6 +109,12 @@ static inline struct commit_entry *commit_log_at(const struct commit_log *log, u
     return &log->entries[(log->first + i) % COMMIT_LOG_MAX];
 }
 
+/* Execution waits for bundles of the oldest block. */
+static inline bool commit_log_lacks_bodies(const struct commit_log *log)
+{
+    return log->n > 0 && commit_log_at(log, 0)->n_missing > 0;
+}
+
 static inline bool commit_log_is_busy(const struct commit_log *log)
 {
     return log->n >= COMMIT_LOG_BUSY || log->bytes >= COMMIT_LOG_BUSY_BYTES;
@@ -113,6 +123,22 @@ static inline bool commit_log_is_busy(const struct commit_log *log)
 static inline bool commit_log_allows_vote(const struct commit_log *log, uint64_t height)
 {
     return height <= log->recorded_height + UNRECORDED_BLOCKS_MAX;
+}
+
+/* How many of the executed rows go to the store next. They end with a proof, so that whoever reads
+ * the ledger can check all of it. Only the root of an epoch may have none to wait for. */
+static inline uint32_t commit_log_rows_due(const struct commit_log *log)
+{
+    uint64_t bytes = 0;
+    uint32_t n = 0, n_proven = 0;
+
+    while (n < log->n_rows && n < ROWS_BATCH && (n_proven == 0 || bytes < ROWS_BATCH_BYTES)) {
+        const struct store_commit_row *row = &log->rows[n++].row;
+        bytes += row->outcomes.size;
+        n_proven = row->proof.size > 0 ? n : n_proven;
+    }
+    bool is_more_to_come = log->n > 0 || log->running.views != NULL;
+    return n_proven > 0 || (is_more_to_come && n < ROWS_BATCH) ? n_proven : n;
 }
 
 void commit_entry_release(struct commit_entry *entry);

@@ -2,6 +2,7 @@
 # A node that was away while many events committed catches up, with one of its three peers
 # lying to it, names the liar, and votes again; once more with one that drips; and once more with
 # one whose blocks are true but for a signature that no certificate covers: the audit finds none.
+# At last its peers have a single proof for all that it missed.
 # E2E_BLOCKS: how many blocks of one bundle (100000 take about 8 minutes to make).
 # shellcheck disable=SC2317 # functions are called by wait_until
 . "$(dirname "$0")/lib.sh"
@@ -11,6 +12,8 @@ singles=$(small_or_full 1000 5000)
 blocks=${E2E_BLOCKS:-$(small_or_full 600 2000)}
 dripped=1000
 spoiled=300
+unproven=300 # more than a range has
+large=20
 batch=20000 # of one submission
 voting_max_ms=30000
 
@@ -23,6 +26,10 @@ missed_votes() {
 
 has_caught_up() {
     (($(field "$1" executed_height) >= target)) 2>/dev/null
+}
+
+has_recorded() {
+    (($(query "$1" "SELECT max(height) FROM committed") >= target))
 }
 
 # Its vote is missing from no certificate of a whole submission.
@@ -169,6 +176,30 @@ note "$line"
 wait_until 10 "$away naming $liar a liar" says "event=peer_struck peer=$liar "
 assert_no_honest_peer_struck
 kill "$false_pid" && wait "$false_pid" 2>/dev/null
+
+# ---- few proofs, as in nodes that caught up themselves; the last blocks seem to be large ----
+
+# set_sizes SIGN: three such blocks are more than a frame.
+set_sizes() {
+    for node in "${NODES[@]}"; do
+        [[ $node == "$away" ]] || query_as_admin "$node" "UPDATE block
+            SET n_bytes = n_bytes $1 2000000 WHERE height BETWEEN $target - $large AND $target"
+    done
+}
+
+send_away
+make_blocks unproven "$unproven"
+for node in "${NODES[@]}"; do
+    [[ $node != "$away" ]] || continue
+    wait_until 10 "$node's rows" has_recorded "$node"
+    query_as_admin "$node" "UPDATE committed SET proof = NULL
+        WHERE height > $height AND height < $target" || fail "$node keeps its proofs"
+done
+set_sizes + || fail "the sizes stay"
+come_back
+note "$line"
+assert_no_honest_peer_struck
+set_sizes - || fail "the sizes stay wrong"
 
 assert_agreement
 assert_nothing_lost

@@ -326,7 +326,7 @@ static struct store_reader reader_for(struct rig *rig)
 void rig_read_range(struct rig *rig, uint64_t from, uint32_t max_blocks, size_t max_bytes)
 {
     struct store_reader reader = reader_for(rig);
-    MUST(store_read_range(rig->store, &(struct store_range){from, max_blocks, max_bytes},
+    MUST(store_read_range(rig->store, &(struct store_range){from, max_blocks, max_bytes, false},
                           &reader) == APM_OK);
     MUST(rig_turn_until(rig, rig_is_read));
 }

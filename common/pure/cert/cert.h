@@ -81,6 +81,9 @@ struct commit_proof {
     struct qc qc; /* is_child_qc: of the child, same term, seq + 1 */
 };
 
+/* By its ranks alone (COMMIT 3). */
+bool qc_commits_parent(const struct qc *child);
+
 /* The block that a commit proof commits, and its rank. */
 struct hash commit_proof_block(const struct commit_proof *proof);
 struct rank commit_proof_rank(const struct commit_proof *proof);

@@ -262,7 +262,7 @@ enum cert_verdict entry_verify(const struct validator_set *set, const struct ent
     return CERT_MALFORMED;
 }
 
-static bool is_two_chain(const struct qc *child)
+bool qc_commits_parent(const struct qc *child)
 {
     return is_block_rank(child->parent_rank) && child->parent_rank.epoch == child->rank.epoch &&
            child->parent_rank.term == child->rank.term &&
@@ -275,7 +275,7 @@ enum cert_verdict commit_proof_verify(const struct validator_set *set,
     if (!proof->is_child_qc)
         return cc_verify(set, &proof->cc);
     enum cert_verdict verdict = qc_verify(set, &proof->qc);
-    if (verdict == CERT_OK && !is_two_chain(&proof->qc))
+    if (verdict == CERT_OK && !qc_commits_parent(&proof->qc))
         return CERT_INCONSISTENT;
     return verdict;
 }

@@ -165,6 +165,7 @@ static void keep(struct catch_up *run, struct slot *slot, uint32_t from,
 {
     slot->peer = from;
     slot->last = slot->from + range->blocks.n - 1;
+    slot->has_proof = range->proof.size > 0;
     slot->state = SLOT_READY;
     run->bytes += range->blocks.raw.size;
     act(run, CATCH_UP_DO_KEEP, from)->slot = (uint32_t)(slot - run->slots);
@@ -258,8 +259,10 @@ static void settle_offer(struct catch_up *run, bool is_busy)
     }
     if (run->committed >= slot->last) /* it had fewer than asked for */
         slot->from = run->committed + 1;
-    else
+    else if (slot->has_proof)
         accuse(run, slot->peer, STRIKE_BAD_BLOCKS, "range that consensus refused");
+    else /* no lie: consensus has to fetch the proof (RESEND 3) */
+        run->pause_ms[slot->peer] = run->now_ms + PAUSE_MS;
     slot->state = SLOT_WANTED;
 }
 

@@ -89,8 +89,9 @@ struct slot {
     enum slot_state state;
     uint64_t from;
     uint64_t to;
-    uint32_t peer; /* READY: whose answer it is */
-    uint64_t last; /* READY: the last block that came */
+    uint32_t peer;  /* READY: whose answer it is */
+    uint64_t last;  /* READY: the last block that came */
+    bool has_proof; /* READY */
 };
 
 struct catch_up_config {

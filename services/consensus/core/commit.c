@@ -229,6 +229,8 @@ void commit_on_range(struct core *core, const struct input *input)
             held->is_used = false;
         commit_block(core, &block, i + 1 == input->range.n ? input->range.proof : NULL);
     }
+    if (input->range.is_outline)
+        core->unready_height = core->committed.height;
     after_commit(core);
 }
 

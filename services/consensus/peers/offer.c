@@ -63,7 +63,7 @@ static enum apm_err take(struct node *node, const struct wire_offer_range *offer
     if (offer->from >= node->members->n ||
         wire_decode_as(WIRE_range, offer->range, &range) != WIRE_OK)
         return APM_ERR_BAD_INPUT;
-    return sync_take(node, (uint32_t)offer->from, &range) ? APM_OK : APM_ERR_REJECTED;
+    return sync_take(node, (uint32_t)offer->from, &range, false) ? APM_OK : APM_ERR_REJECTED;
 }
 
 static void drop(struct offer_intake *intake)
@@ -103,8 +103,9 @@ void offer_turn(struct node *node, uint64_t now_ms)
     if (!offer_is_due(intake, &node->log))
         return;
     MUST(wire_decode_as(WIRE_offer_range, span_of(intake->frame, intake->size), &offer) == WIRE_OK);
+    uint64_t before = node->view.committed.height;
     enum apm_err err = take(node, &offer);
-    if (err == APM_OK) {
+    if (node->view.committed.height > before) {
         intake->fed_ms = now_ms;
         node->sync.request_answered = true;
     }

@@ -5,5 +5,5 @@ void on_range_request(struct node *node, uint32_t from, const struct wire_range_
                       struct span frame)
 {
     (void)frame;
-    sync_serve(node, from, message);
+    sync_serve(node, from, message, false);
 }

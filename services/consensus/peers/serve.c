@@ -72,7 +72,8 @@ static void send_range(void *context, enum apm_err err)
     free(serving);
 }
 
-void sync_serve(struct node *node, uint32_t to, const struct wire_range_request *request)
+void sync_serve(struct node *node, uint32_t to, const struct wire_range_request *request,
+                bool is_outline)
 {
     if (!may_serve(node, to) || !serve_budget_allows_range(&node->served, to, clock_mono_ms()))
         return; /* the asker turns to another */
@@ -80,16 +81,15 @@ void sync_serve(struct node *node, uint32_t to, const struct wire_range_request 
     struct store_reader reader = {.context = serving, .row = add_row, .done = send_range};
     struct store_range range = {
         .from_height = request->from_height,
-        .max_blocks = request->max_blocks < RANGE_BLOCKS_MAX ? (uint32_t)request->max_blocks
-                                                             : RANGE_BLOCKS_MAX,
+        .max_blocks = range_answer_begin(request, &serving->answer),
         .max_bytes = RANGE_ANSWER_READ_MAX,
+        .is_outline = is_outline,
     };
 
     serving->node = node;
     serving->to = to;
-    serving->answer.request = request->request;
-    serving->answer.from_height = request->from_height;
-    if (range.max_blocks == 0 || range.from_height == 0 ||
+    serving->answer.is_outline = is_outline;
+    if (request->max_blocks == 0 || range.from_height == 0 ||
         store_read_range(node->store, &range, &reader) != APM_OK)
         free(serving);
     else

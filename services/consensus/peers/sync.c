@@ -12,11 +12,9 @@
 
 static bool is_behind(struct node *node)
 {
-    const struct commit_entry *first = node->log.n > 0 ? commit_log_at(&node->log, 0) : NULL;
-
     return (node->sync.tip_height > node->view.committed.height &&
             epochs_unknown_rules(node) == 0) ||
-           (first != NULL && first->n_missing > 0);
+           commit_log_lacks_bodies(&node->log);
 }
 
 /* The first height whose block or bodies are not here. */
@@ -45,18 +43,30 @@ static uint32_t choose_peer(const struct node *node)
     return best;
 }
 
-static void ask(struct node *node, uint64_t from_height, uint64_t now_ms)
+static void ask(struct node *node, uint64_t from_height, uint64_t n_blocks, uint64_t now_ms)
 {
     struct syncer *sync = &node->sync;
-    struct wire_range_request request = {
-        .request = ++sync->request,
-        .from_height = from_height,
-        .max_blocks = RANGE_ASKED,
-    };
+    const struct wire_range_request range = {++sync->request, from_height, n_blocks};
+    const struct wire_outline_request outline = {sync->request, from_height, n_blocks};
 
     sync->is_waiting = true;
     sync->asked_ms = now_ms;
-    (void)bus_send(node->bus, sync->peer, act_encode(node, WIRE_range_request, &request));
+    sync->asked_height = from_height + n_blocks - 1;
+    (void)bus_send(node->bus, sync->peer,
+                   sync->is_outline ? act_encode(node, WIRE_outline_request, &outline)
+                                    : act_encode(node, WIRE_range_request, &range));
+}
+
+/* Bodies that execution waits for are asked for in any case: offers do not bring them, and a busy
+ * log stays busy without them. */
+static void ask_next(struct node *node, uint64_t now_ms)
+{
+    uint64_t height = wanted_height(node), n_committed = node->view.committed.height + 1 - height;
+
+    if (!commit_log_is_busy(&node->log) && !offer_is_fed(node, now_ms))
+        ask(node, height, RANGE_ASKED, now_ms);
+    else if (commit_log_lacks_bodies(&node->log))
+        ask(node, height, n_committed < RANGE_ASKED ? n_committed : RANGE_ASKED, now_ms);
 }
 
 void sync_begin(struct node *node, uint32_t peer, uint64_t signers)
@@ -68,6 +78,7 @@ void sync_begin(struct node *node, uint32_t peer, uint64_t signers)
         return;
     sync->is_active = true;
     sync->is_waiting = false;
+    sync->is_outline = false;
     sync->request_answered = false;
     sync->n_failures = 0;
     sync->started_ms = clock_mono_ms();
@@ -79,6 +90,7 @@ void sync_begin(struct node *node, uint32_t peer, uint64_t signers)
 static void fail(struct node *node)
 {
     node->sync.is_waiting = false;
+    node->sync.is_outline = false;
     node->sync.n_failures++;
     node->sync.peer = choose_peer(node);
 }
@@ -101,15 +113,14 @@ void sync_turn(struct node *node, uint64_t now_ms)
         return;
     if (sync->is_waiting && now_ms >= sync->asked_ms + ASK_TIMEOUT_MS)
         fail(node);
-    if (sync->is_waiting || commit_log_is_busy(&node->log))
+    if (sync->is_waiting ||
+        (commit_log_is_busy(&node->log) && !commit_log_lacks_bodies(&node->log)))
         return;
     if (sync->n_failures > 2 * node->members->n ||
-        (sync->n_failures == 0 && sync->request_answered && !is_behind(node))) {
+        (sync->n_failures == 0 && sync->request_answered && !is_behind(node)))
         end(node, now_ms);
-        return;
-    }
-    if (!offer_is_fed(node, now_ms))
-        ask(node, wanted_height(node), now_ms);
+    else
+        ask_next(node, now_ms);
 }
 
 uint64_t sync_deadline(const struct node *node)
@@ -142,7 +153,8 @@ static bool are_bodies_right(const struct node *node, const struct staged_block 
     return true;
 }
 
-static bool stage(struct node *node, struct span bytes, struct staged_block *ret_staged)
+static bool stage(struct node *node, struct span bytes, bool is_outline,
+                  struct staged_block *ret_staged)
 {
     struct wire_sync_block block;
     struct wire_proposal message;
@@ -164,7 +176,7 @@ static bool stage(struct node *node, struct span bytes, struct staged_block *ret
         .n_bundles = (uint32_t)(message.bundles.size / sizeof(struct hash)),
         .bundles = block.bundles,
     };
-    return are_bodies_right(node, ret_staged);
+    return is_outline ? block.bundles.n == 0 : are_bodies_right(node, ret_staged);
 }
 
 /* Blocks that are committed already but whose bodies are missing: the id is the proof. */
@@ -180,6 +192,7 @@ struct offer {
     struct wire_header *headers;
     struct hash *ids;
     uint32_t n;
+    bool is_outline;
 };
 
 static void give_range(struct node *node, uint32_t from, const struct offer *offer,
@@ -190,6 +203,7 @@ static void give_range(struct node *node, uint32_t from, const struct offer *off
     input.range.headers = offer->headers;
     input.range.ids = offer->ids;
     input.range.n = offer->n;
+    input.range.is_outline = offer->is_outline;
     input.range.proof = proof;
     act_input(node, &input);
 }
@@ -230,10 +244,10 @@ static bool offer_staged(struct node *node, uint32_t from, const struct offer *o
     return true;
 }
 
-bool sync_take(struct node *node, uint32_t from, const struct wire_range *range)
+bool sync_take(struct node *node, uint32_t from, const struct wire_range *range, bool is_outline)
 {
     struct offer offer = {mem_new(RANGE_ASKED, sizeof(*offer.headers)),
-                          mem_new(RANGE_ASKED, sizeof(*offer.ids)), 0};
+                          mem_new(RANGE_ASKED, sizeof(*offer.ids)), 0, is_outline};
     size_t cursor = 0;
     struct span bytes;
     bool is_good = true;
@@ -241,7 +255,7 @@ bool sync_take(struct node *node, uint32_t from, const struct wire_range *range)
     node->n_staged = 0;
     while (is_good && blobs_next(&range->blocks, &cursor, &bytes)) {
         struct staged_block staged;
-        is_good = node->n_staged < RANGE_ASKED && stage(node, bytes, &staged);
+        is_good = node->n_staged < RANGE_ASKED && stage(node, bytes, is_outline, &staged);
         if (is_good && staged.header.height <= node->view.committed.height) {
             fill_known(node, &staged);
         } else if (is_good) {
@@ -268,7 +282,7 @@ static void ask_ahead(struct node *node, const struct wire_range *range)
     uint64_t now_ms = clock_mono_ms();
 
     if (next != 0 && !commit_log_is_busy(&node->log) && !offer_is_fed(node, now_ms))
-        ask(node, next, now_ms);
+        ask(node, next, RANGE_ASKED, now_ms);
 }
 
 void sync_on_range(struct node *node, uint32_t from, const struct wire_range *range)
@@ -276,23 +290,31 @@ void sync_on_range(struct node *node, uint32_t from, const struct wire_range *ra
     struct syncer *sync = &node->sync;
     uint64_t before = node->view.committed.height;
     uint64_t wanted = wanted_height(node);
+    bool is_outline = sync->is_outline;
+    struct wire_range taken = *range;
 
     if (!sync->is_waiting || from != sync->peer || range->request != sync->request)
         return;
     sync->is_waiting = false;
     sync->request_answered = true;
-    ask_ahead(node, range);
-    if (!sync_take(node, from, range)) {
+    sync->is_outline = false;
+    if (sync->asked_height <= before)
+        taken.proof.size = 0; /* the log may have no room for blocks that were not asked for */
+    if (!is_outline && taken.proof.size > 0)
+        ask_ahead(node, range);
+    if (!sync_take(node, from, &taken, is_outline)) {
         fail(node);
         return;
     }
     bool is_progress = node->view.committed.height > before || wanted_height(node) > wanted;
     if (range->tip_height > sync->tip_height || is_progress)
         sync->tip_height = range->tip_height;
-    if (!is_progress && is_behind(node))
-        fail(node); /* it has nothing for us: ask another */
-    else
+    if (is_progress || !is_behind(node))
         sync->n_failures = 0;
+    else if (!is_outline && wanted > before && range->blocks.n > 0 && range->proof.size == 0)
+        sync->is_outline = true; /* their proof is further away than a frame reaches */
+    else
+        fail(node); /* it has nothing for us: ask another */
 }
 
 const struct staged_block *sync_staged(const struct node *node, const struct hash *id)

@@ -29,10 +29,12 @@ struct syncer {
     bool is_active;
     bool is_waiting;       /* for the answer to `request` */
     bool request_answered; /* one of this run was */
+    bool is_outline;       /* the peer is asked for blocks without their bundles (RESEND 3) */
     uint32_t peer;
     uint64_t request; /* the newest's number */
     uint64_t asked_ms;
-    uint64_t tip_height; /* as the peer says: a hint, certificates decide */
+    uint64_t asked_height; /* of the last block that it asks for */
+    uint64_t tip_height;   /* as the peer says: a hint, certificates decide */
     uint32_t n_failures;
     uint64_t started_ms;
     uint64_t started_height;
@@ -50,12 +52,14 @@ static inline uint64_t sync_next_height(const struct wire_range *range)
 void sync_begin(struct node *node, uint32_t peer, uint64_t signers);
 void sync_turn(struct node *node, uint64_t now_ms);
 uint64_t sync_deadline(const struct node *node);
-/* A range of that peer, whoever fetched it: its blocks are committed, or false. */
-bool sync_take(struct node *node, uint32_t from, const struct wire_range *range);
+/* A range of that peer, whoever fetched it: commits the blocks that it proves, and completes those
+ * that are committed. False: the peer lied. */
+bool sync_take(struct node *node, uint32_t from, const struct wire_range *range, bool is_outline);
 void sync_on_range(struct node *node, uint32_t from, const struct wire_range *range);
 const struct staged_block *sync_staged(const struct node *node, const struct hash *id);
 
-void sync_serve(struct node *node, uint32_t to, const struct wire_range_request *request);
+void sync_serve(struct node *node, uint32_t to, const struct wire_range_request *request,
+                bool is_outline);
 void sync_serve_block(struct node *node, uint32_t to, const struct hash *block);
 
 #endif

@@ -184,6 +184,7 @@ struct store_range {
     uint64_t from_height;
     uint32_t max_blocks; /* at most RANGE_BLOCKS_MAX */
     size_t max_bytes;    /* of proposals and bundles; the first block always comes */
+    bool is_outline;     /* without bundles and outcomes */
 };
 
 /* BUSY or DB_UNREACHABLE at once: no callback follows. */

@@ -89,6 +89,14 @@ static const struct db_statement statements[STORE_STATEMENTS] = {
                          " AS n_bytes FROM committed c JOIN block b ON b.id = c.block"
                          " WHERE c.height >= $1::bigint AND c.height < $2::bigint) r"
                          " WHERE n_bytes <= $3::bigint OR height = $1::bigint ORDER BY height"},
+    [STORE_GET_OUTLINE] = {"get_outline",
+                           "SELECT id, epoch, term, seq, height, parent, proposal, 0::bigint,"
+                           " ''::bytea, proof, ''::bytea, state_root, authority_root, ledger_root,"
+                           " time_ms FROM (SELECT " BLOCK_COLUMNS ", " COMMITTED_COLUMNS ","
+                           " sum(octet_length(b.proposal)) OVER (ORDER BY c.height)"
+                           " AS n_bytes FROM committed c JOIN block b ON b.id = c.block"
+                           " WHERE c.height >= $1::bigint AND c.height < $2::bigint) r"
+                           " WHERE n_bytes <= $3::bigint ORDER BY height"},
     [STORE_GET_TIP] = {"get_tip", "SELECT coalesce(max(height), 0) FROM committed"},
     [STORE_GET_BLOCK] = {"get_block",
                          "SELECT " BLOCK_COLUMNS ", " COMMITTED_COLUMNS " FROM block b"

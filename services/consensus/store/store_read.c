@@ -99,7 +99,8 @@ enum apm_err store_read_range(struct store *store, const struct store_range *ran
         db_u64(end),
         db_u64(range->max_bytes),
     };
-    run(store, &(struct db_call){STORE_GET_RANGE, N_ELEMENTS(params), params, on_blocks, slot});
+    uint32_t statement = range->is_outline ? STORE_GET_OUTLINE : STORE_GET_RANGE;
+    run(store, &(struct db_call){statement, N_ELEMENTS(params), params, on_blocks, slot});
     return APM_OK;
 }
 

@@ -33,6 +33,7 @@ enum store_statement {
     STORE_PUT_EPOCH,
     STORE_GET_EPOCHS,
     STORE_GET_RANGE,
+    STORE_GET_OUTLINE,
     STORE_GET_TIP,
     STORE_GET_BLOCK,
     STORE_GET_UNCOMMITTED,
@@ -41,7 +42,7 @@ enum store_statement {
     STORE_STATEMENTS,
 };
 
-/* The columns of STORE_GET_RANGE, _BLOCK and _UNCOMMITTED, in order. */
+/* The columns of STORE_GET_RANGE, _OUTLINE, _BLOCK and _UNCOMMITTED, in order. */
 enum store_column {
     COLUMN_ID,
     COLUMN_EPOCH,

@@ -124,6 +124,7 @@ static void give_range(struct world *world, struct replica *replica, const struc
     if (message->range.from_height > above + 1)
         return;
     input->range.n = collect_range(pool, last, above, world->range_headers, world->range_ids);
+    input->range.is_outline = false;
     if (input->range.n == 0)
         return;
     for (uint32_t at = last; pool->blocks[at].proposal.header.height > above;

@@ -99,6 +99,11 @@ static void give(const struct catch_up_action *asked, enum lie lie)
         parent = lie == UNLINKED ? ids[0] : id_of(blocks[i]);
     }
     range.blocks.items = blocks;
+    /* Of another epoch, which only consensus can judge. */
+    const struct commit_proof proof = {.cc = {.rank = {9, 1, 1}, .block = parent, .signers = 1}};
+    uint8_t proof_bytes[QC_BYTES_MAX];
+    if (lie == FALSE_BLOCKS)
+        range.proof = span_of(proof_bytes, commit_proof_encode(&proof, proof_bytes, QC_BYTES_MAX));
     size_t size = wire_encode(WIRE_range, &range, frame, sizeof(frame));
     ck_assert(size > 0 && wire_decode_as(WIRE_range, span_of(frame, size), &range) == WIRE_OK);
     step((struct catch_up_input){.kind = CATCH_UP_RANGE, .from = asked->peer, .range = &range});
@@ -205,6 +210,20 @@ START_TEST(who_sends_what_consensus_refuses_is_struck)
     ck_assert_uint_eq(count(CATCH_UP_DO_ACCUSE), 1);
     ck_assert_uint_eq(actions.list[0].peer, asked.list[0].peer);
     ck_assert_int_eq(run.slots[0].state, SLOT_WANTED);
+}
+END_TEST
+
+START_TEST(a_range_without_a_proof_is_no_lie)
+{
+    const struct catch_up_actions asked = begin();
+
+    reply(0, false);
+    give(&asked.list[0], TRUTH);
+    tick();
+    reply(0, false);
+    ck_assert_uint_eq(count(CATCH_UP_DO_ACCUSE), 0);
+    ck_assert_int_eq(run.slots[0].state, SLOT_WANTED);
+    ck_assert_uint_gt(run.pause_ms[asked.list[0].peer], now_ms);
 }
 END_TEST
 
@@ -328,6 +347,7 @@ UNIT_MAIN("catch_up", setup, NULL, {
     tcase_add_test(tc, a_request_that_cannot_leave_goes_to_another_at_once);
     tcase_add_test(tc, who_sends_what_does_not_link_is_struck);
     tcase_add_test(tc, who_sends_what_consensus_refuses_is_struck);
+    tcase_add_test(tc, a_range_without_a_proof_is_no_lie);
     tcase_add_test(tc, silence_is_a_strike_only_for_whom_we_hear);
     tcase_add_loop_test(tc, whatever_peers_do_consensus_gets_to_the_tip, 0, 20);
 })

@@ -77,7 +77,7 @@ enum apm_err store_read_range(struct store *store, const struct store_range *ran
 
 static void ask_range(void)
 {
-    sync_serve(&server, 1, &(struct wire_range_request){.from_height = 1, .max_blocks = 1});
+    sync_serve(&server, 1, &(struct wire_range_request){.from_height = 1, .max_blocks = 1}, false);
 }
 
 static void ask_block(void)
