@@ -163,6 +163,7 @@ static bool on_consensus(void *arg, short revents)
         struct catch_up_input input = {.kind = CATCH_UP_REPLY};
         input.reply.request = reply.request;
         input.reply.is_busy = admin_err_named(reply.error) == APM_ERR_BUSY;
+        input.reply.is_refused = admin_err_named(reply.error) == APM_ERR_REJECTED;
         input.reply.committed = reply.committed_height;
         input.reply.tip = reply.tip_height;
         take(entropy, &input);

@@ -125,6 +125,16 @@ static inline bool commit_log_allows_vote(const struct commit_log *log, uint64_t
     return height <= log->recorded_height + UNRECORDED_BLOCKS_MAX;
 }
 
+/* Of the newest executed blocks: their rows wait for a later one that has their proof. */
+static inline uint32_t commit_log_n_unproven(const struct commit_log *log)
+{
+    uint32_t n = 0;
+
+    while (n < log->n_rows && log->rows[log->n_rows - 1 - n].row.proof.size == 0)
+        n++;
+    return n;
+}
+
 /* How many of the executed rows go to the store next. They end with a proof, so that whoever reads
  * the ledger can check all of it. Only the root of an epoch may have none to wait for. */
 static inline uint32_t commit_log_rows_due(const struct commit_log *log)

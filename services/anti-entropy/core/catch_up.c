@@ -10,6 +10,8 @@
 #define BEHIND_MIN 64u
 #define NEAR_TIP 8u
 #define PAUSE_MS 1000u
+/* An answer that did not come may have waited behind so many bytes of others. */
+#define CROWDED_BYTES (2u * MIB)
 
 void catch_up_init(struct catch_up *run, const struct catch_up_config *config)
 {
@@ -76,15 +78,18 @@ static uint32_t choose_peer(struct catch_up *run)
 
 static void ask_peers(struct catch_up *run)
 {
-    for (uint32_t i = 0; i < CATCH_UP_SLOTS; i++) {
+    for (uint32_t i = 0; i < CATCH_UP_SLOTS && !run->is_line_slow; i++) {
         struct slot *slot = &run->slots[i];
         if (slot->state != SLOT_WANTED)
             continue;
         uint32_t peer = choose_peer(run);
         if (peer == run->config.n)
             return;
-        const struct range_request asked = {
-            .request = ++run->request, .from = slot->from, .to = slot->to, .asked_ms = run->now_ms};
+        const struct range_request asked = {.request = ++run->request,
+                                            .from = slot->from,
+                                            .to = slot->to,
+                                            .asked_ms = run->now_ms,
+                                            .received_bytes = run->received_bytes};
         range_requests_add(&run->requests, peer, &asked);
         slot->state = SLOT_ASKED;
         act(run, CATCH_UP_DO_REQUEST, peer)->request = (struct wire_range_request){
@@ -115,6 +120,15 @@ static void want_from_another(struct catch_up *run, const struct range_request *
         slot->state = SLOT_WANTED;
 }
 
+/* If nobody's answer got through, they crowd each other out, and one at a time is faster. */
+static void on_lost(struct catch_up *run, uint32_t peer, const struct range_request *asked)
+{
+    if (run->answered_ms < asked->asked_ms)
+        run->is_line_slow = true;
+    else if (run->received_bytes < asked->received_bytes + CROWDED_BYTES)
+        accuse(run, peer, STRIKE_WITHHELD, "range of blocks");
+}
+
 static void check_deadlines(struct catch_up *run)
 {
     struct range_request asked;
@@ -127,7 +141,7 @@ static void check_deadlines(struct catch_up *run)
         want_from_another(run, &asked);
         run->n_overdue++;
         if (due == RANGE_REQUEST_LOST && run->is_heard[peer] && !asked.is_excused)
-            accuse(run, peer, STRIKE_WITHHELD, "range of blocks");
+            on_lost(run, peer, &asked);
     }
 }
 
@@ -165,7 +179,6 @@ static void keep(struct catch_up *run, struct slot *slot, uint32_t from,
 {
     slot->peer = from;
     slot->last = slot->from + range->blocks.n - 1;
-    slot->has_proof = range->proof.size > 0;
     slot->state = SLOT_READY;
     run->bytes += range->blocks.raw.size;
     act(run, CATCH_UP_DO_KEEP, from)->slot = (uint32_t)(slot - run->slots);
@@ -179,6 +192,8 @@ static void on_range(struct catch_up *run, uint32_t from, const struct wire_rang
 
     if (!range_requests_answered(&run->requests, from, range->request, run->now_ms, &asked))
         return;
+    run->answered_ms = run->now_ms;
+    run->received_bytes += range->blocks.raw.size;
     if (is_short(run, &asked, range))
         run->pause_ms[from] = run->now_ms + PAUSE_MS;
     struct slot *slot = find_slot(run, &asked);
@@ -226,6 +241,7 @@ static void offer(struct catch_up *run)
 static void begin(struct catch_up *run)
 {
     run->is_active = true;
+    run->is_line_slow = false;
     run->planned = run->committed;
     run->started_ms = run->now_ms;
     run->started_height = run->committed;
@@ -234,19 +250,24 @@ static void begin(struct catch_up *run)
     (void)act(run, CATCH_UP_DO_SAY, 0);
 }
 
-static void end(struct catch_up *run)
+static void stop(struct catch_up *run)
 {
     run->is_active = false;
     range_requests_drop(&run->requests);
     for (uint32_t i = 0; i < CATCH_UP_SLOTS; i++)
         run->slots[i] = (struct slot){.state = SLOT_FREE};
+}
+
+static void end(struct catch_up *run)
+{
+    stop(run);
     run->last = (struct catch_up_last){run->committed - run->started_height, run->bytes,
                                        run->now_ms - run->started_ms};
     (void)act(run, CATCH_UP_DO_SAY, 0);
 }
 
 /* Consensus has handled the offer, or the peer that sent the range lied. */
-static void settle_offer(struct catch_up *run, bool is_busy)
+static void settle_offer(struct catch_up *run, bool is_busy, bool is_refused)
 {
     struct slot *slot = &run->slots[run->offered];
 
@@ -259,9 +280,9 @@ static void settle_offer(struct catch_up *run, bool is_busy)
     }
     if (run->committed >= slot->last) /* it had fewer than asked for */
         slot->from = run->committed + 1;
-    else if (slot->has_proof)
+    else if (is_refused)
         accuse(run, slot->peer, STRIKE_BAD_BLOCKS, "range that consensus refused");
-    else /* no lie: consensus has to fetch the proof (RESEND 3) */
+    else /* consensus has to fetch its proof, or that of its epoch */
         run->pause_ms[slot->peer] = run->now_ms + PAUSE_MS;
     slot->state = SLOT_WANTED;
 }
@@ -283,10 +304,12 @@ static void on_reply(struct catch_up *run, const struct catch_up_input *input)
     if (!run->is_asking || input->reply.request != run->question)
         return;
     run->is_asking = false;
+    if (input->reply.committed < run->committed)
+        stop(run); /* consensus has started again */
     run->committed = input->reply.committed;
     run->tip = input->reply.tip;
     if (run->offered < CATCH_UP_SLOTS)
-        settle_offer(run, input->reply.is_busy);
+        settle_offer(run, input->reply.is_busy, input->reply.is_refused);
     if (!run->is_active && run->tip > run->committed + BEHIND_MIN)
         begin(run);
     if (run->is_active && run->committed + NEAR_TIP >= run->tip)

@@ -42,7 +42,8 @@ struct catch_up_input {
         uint64_t unsent; /* the request's number */
         struct {
             uint64_t request;
-            bool is_busy; /* it had no time for the range: offer it again */
+            bool is_busy;    /* it had no time for the range: offer it again */
+            bool is_refused; /* it found a lie in it */
             uint64_t committed, tip;
         } reply;
     };
@@ -89,9 +90,8 @@ struct slot {
     enum slot_state state;
     uint64_t from;
     uint64_t to;
-    uint32_t peer;  /* READY: whose answer it is */
-    uint64_t last;  /* READY: the last block that came */
-    bool has_proof; /* READY */
+    uint32_t peer; /* READY: whose answer it is */
+    uint64_t last; /* READY: the last block that came */
 };
 
 struct catch_up_config {
@@ -118,7 +118,9 @@ struct catch_up {
                                         * then */
     struct slot slots[CATCH_UP_SLOTS];
     struct range_requests requests;
-    bool is_heard[VALIDATORS_MAX];              /* heard since the start, so it can reach us */
+    bool is_heard[VALIDATORS_MAX]; /* heard since the start, so it can reach us */
+    bool is_line_slow;             /* this catching up is left to consensus */
+    uint64_t received_bytes, answered_ms;
     uint64_t started_ms, started_height, bytes; /* of the run */
     uint64_t n_overdue;                         /* answers that were late, or did not come */
     struct catch_up_last {

@@ -23,6 +23,7 @@ struct range_request {
     uint64_t request; /* 0: none */
     uint64_t from, to;
     uint64_t asked_ms;
+    uint64_t received_bytes; /* of all answers until it was asked */
     bool is_late;
     bool is_excused; /* if it does not come, the peer is not to blame */
 };

@@ -15,7 +15,7 @@
 
 struct position {
     bool is_loading;
-    uint64_t executed_height;
+    uint64_t executed_height; /* without the blocks whose rows wait for a proof */
 };
 
 /* All zero: consensus does not answer. */
@@ -27,8 +27,9 @@ static struct position ask_consensus(const struct cluster_node *node)
     const struct question question = {.verb = "status", .args = args, .timeout_ms = ASK_MS};
 
     if (ask_one(node, &question, &status, &ignored) == APM_OK)
-        position =
-            (struct position){json_flag(status, "loading"), json_u64(status, "executed_height")};
+        position = (struct position){json_flag(status, "loading"),
+                                     json_u64(status, "executed_height") -
+                                         json_u64(status, "unproven_blocks")};
     json_decref(status);
     json_decref(args);
     return position;

@@ -8,8 +8,6 @@
 #include "common/platform/os/log.h"
 #include "common/platform/os/mem.h"
 
-#define ASK_TIMEOUT_MS 1000u
-
 static bool is_behind(struct node *node)
 {
     return (node->sync.tip_height > node->view.committed.height &&
@@ -28,19 +26,28 @@ static uint64_t wanted_height(struct node *node)
     return node->view.committed.height + 1;
 }
 
-/* The peer that seems furthest ahead, and another one after each failure. */
-static uint32_t choose_peer(const struct node *node)
+static uint32_t furthest_peer(const struct node *node)
 {
     uint32_t n = node->members->n;
-    uint32_t best = (node->self + 1 + node->sync.n_failures) % n;
+    uint32_t best = (node->self + 1) % n;
 
-    if (best == node->self)
-        best = (best + 1) % n;
-    for (uint32_t i = 0; i < n && node->sync.n_failures == 0; i++)
+    for (uint32_t i = 0; i < n; i++)
         if (i != node->self &&
             node->view.peers[i].committed_height > node->view.peers[best].committed_height)
             best = i;
     return best;
+}
+
+/* The next in turn that is heard. If nobody is, the very next. */
+static uint32_t next_peer(const struct node *node)
+{
+    uint32_t n = node->members->n, next = (node->sync.peer + 1) % n;
+    uint64_t now_ms = clock_mono_ms();
+
+    for (uint32_t i = 0; i < n; i++)
+        if ((next + i) % n != node->self && node_is_heard(node, (next + i) % n, now_ms))
+            return (next + i) % n;
+    return next != node->self ? next : (next + 1) % n;
 }
 
 static void ask(struct node *node, uint64_t from_height, uint64_t n_blocks, uint64_t now_ms)
@@ -81,9 +88,10 @@ void sync_begin(struct node *node, uint32_t peer, uint64_t signers)
     sync->is_outline = false;
     sync->request_answered = false;
     sync->n_failures = 0;
+    sync->patience_ms = sync_next_patience_ms(sync->patience_ms, 0);
     sync->started_ms = clock_mono_ms();
     sync->started_height = node->view.committed.height;
-    sync->peer = peer < node->members->n && peer != node->self ? peer : choose_peer(node);
+    sync->peer = peer < node->members->n && peer != node->self ? peer : furthest_peer(node);
     sync->tip_height = node->view.peers[sync->peer].committed_height;
 }
 
@@ -92,7 +100,32 @@ static void fail(struct node *node)
     node->sync.is_waiting = false;
     node->sync.is_outline = false;
     node->sync.n_failures++;
-    node->sync.peer = choose_peer(node);
+    node->sync.peer = next_peer(node);
+}
+
+static void succeed(struct node *node)
+{
+    node->sync.n_failures = 0;
+    if (!node->sync.is_waiting)
+        node->sync.peer = next_peer(node);
+}
+
+/* The answer of a peer that is heard may be on its way over a slow line. */
+static uint64_t overdue_ms(const struct node *node)
+{
+    const struct syncer *sync = &node->sync;
+    bool is_heard = node_is_heard(node, sync->peer, clock_mono_ms());
+
+    return sync->asked_ms + (is_heard ? sync->patience_ms : SYNC_PATIENCE_MIN_MS);
+}
+
+static void give_up(struct node *node, uint64_t now_ms)
+{
+    struct syncer *sync = &node->sync;
+
+    if (node_is_heard(node, sync->peer, now_ms))
+        sync->patience_ms = sync_next_patience_ms(sync->patience_ms, now_ms - sync->asked_ms);
+    fail(node);
 }
 
 static void end(struct node *node, uint64_t now_ms)
@@ -111,8 +144,8 @@ void sync_turn(struct node *node, uint64_t now_ms)
 
     if (!sync->is_active)
         return;
-    if (sync->is_waiting && now_ms >= sync->asked_ms + ASK_TIMEOUT_MS)
-        fail(node);
+    if (sync->is_waiting && now_ms >= overdue_ms(node))
+        give_up(node, now_ms);
     if (sync->is_waiting ||
         (commit_log_is_busy(&node->log) && !commit_log_lacks_bodies(&node->log)))
         return;
@@ -125,8 +158,7 @@ void sync_turn(struct node *node, uint64_t now_ms)
 
 uint64_t sync_deadline(const struct node *node)
 {
-    return node->sync.is_active && node->sync.is_waiting ? node->sync.asked_ms + ASK_TIMEOUT_MS
-                                                         : CLOCK_NEVER;
+    return node->sync.is_active && node->sync.is_waiting ? overdue_ms(node) : CLOCK_NEVER;
 }
 
 /* ---- what comes back ---- */
@@ -177,6 +209,22 @@ static bool stage(struct node *node, struct span bytes, bool is_outline,
         .bundles = block.bundles,
     };
     return is_outline ? block.bundles.n == 0 : are_bodies_right(node, ret_staged);
+}
+
+/* No lie, but nothing in it can be checked before this node has entered that epoch. */
+static bool is_of_later_epoch(const struct node *node, const struct wire_range *range)
+{
+    struct wire_sync_block block;
+    struct wire_proposal proposal;
+    struct wire_header header;
+    size_t cursor = 0;
+    struct span bytes;
+
+    return blobs_next(&range->blocks, &cursor, &bytes) &&
+           wire_decode_as(WIRE_sync_block, bytes, &block) == WIRE_OK &&
+           wire_decode_as(WIRE_proposal, block.proposal, &proposal) == WIRE_OK &&
+           wire_decode_as(WIRE_header, proposal.header, &header) == WIRE_OK &&
+           header.rank.epoch > core_set(node->core)->epoch;
 }
 
 /* Blocks that are committed already but whose bodies are missing: the id is the proof. */
@@ -246,6 +294,8 @@ static bool offer_staged(struct node *node, uint32_t from, const struct offer *o
 
 bool sync_take(struct node *node, uint32_t from, const struct wire_range *range, bool is_outline)
 {
+    if (is_of_later_epoch(node, range))
+        return true;
     struct offer offer = {mem_new(RANGE_ASKED, sizeof(*offer.headers)),
                           mem_new(RANGE_ASKED, sizeof(*offer.ids)), 0, is_outline};
     size_t cursor = 0;
@@ -281,7 +331,8 @@ static void ask_ahead(struct node *node, const struct wire_range *range)
     uint64_t next = sync_next_height(range);
     uint64_t now_ms = clock_mono_ms();
 
-    if (next != 0 && !commit_log_is_busy(&node->log) && !offer_is_fed(node, now_ms))
+    if (next != 0 && now_ms < node->sync.asked_ms + SYNC_PATIENCE_MIN_MS &&
+        !commit_log_is_busy(&node->log) && !offer_is_fed(node, now_ms))
         ask(node, next, RANGE_ASKED, now_ms);
 }
 
@@ -290,7 +341,7 @@ void sync_on_range(struct node *node, uint32_t from, const struct wire_range *ra
     struct syncer *sync = &node->sync;
     uint64_t before = node->view.committed.height;
     uint64_t wanted = wanted_height(node);
-    bool is_outline = sync->is_outline;
+    bool is_outline = sync->is_outline, wants_blocks = !is_outline && wanted > before;
     struct wire_range taken = *range;
 
     if (!sync->is_waiting || from != sync->peer || range->request != sync->request)
@@ -298,9 +349,10 @@ void sync_on_range(struct node *node, uint32_t from, const struct wire_range *ra
     sync->is_waiting = false;
     sync->request_answered = true;
     sync->is_outline = false;
+    sync->patience_ms = sync_next_patience_ms(sync->patience_ms, clock_mono_ms() - sync->asked_ms);
     if (sync->asked_height <= before)
         taken.proof.size = 0; /* the log may have no room for blocks that were not asked for */
-    if (!is_outline && taken.proof.size > 0)
+    if (wants_blocks && range->proof.size > 0)
         ask_ahead(node, range);
     if (!sync_take(node, from, &taken, is_outline)) {
         fail(node);
@@ -310,8 +362,8 @@ void sync_on_range(struct node *node, uint32_t from, const struct wire_range *ra
     if (range->tip_height > sync->tip_height || is_progress)
         sync->tip_height = range->tip_height;
     if (is_progress || !is_behind(node))
-        sync->n_failures = 0;
-    else if (!is_outline && wanted > before && range->blocks.n > 0 && range->proof.size == 0)
+        succeed(node);
+    else if (wants_blocks && range->blocks.n > 0 && range->proof.size == 0)
         sync->is_outline = true; /* their proof is further away than a frame reaches */
     else
         fail(node); /* it has nothing for us: ask another */

@@ -2,9 +2,9 @@
  * sync - fetches committed ranges from peers (sync.c) while there are no offers (offer.h),
  * and serves ranges to others (serve.c).
  *
- * One request at a time, to one peer, which reads the next range while this one is checked;
- * another peer after a failure. The blocks of a range are staged while the core judges it, and
- * borrow from the message.
+ * One request at a time. A peer that gives full ranges quickly reads the next while this one is
+ * checked. Otherwise the peers take turns, so that none can set the pace. The blocks of a range are
+ * staged while the core judges it, and borrow from the message.
  */
 #ifndef APM2_SYNC_H
 #define APM2_SYNC_H
@@ -15,6 +15,9 @@ struct node;
 
 /* A step commits all of a range: its actions must fit (ACTIONS_MAX). */
 #define RANGE_ASKED 128u
+/* For an answer. A full frame takes the longer time on a line of 1.3 Mbit/s. */
+#define SYNC_PATIENCE_MIN_MS 1000u
+#define SYNC_PATIENCE_MAX_MS 32000u
 
 struct staged_block {
     struct hash id;
@@ -33,6 +36,7 @@ struct syncer {
     uint32_t peer;
     uint64_t request; /* the newest's number */
     uint64_t asked_ms;
+    uint64_t patience_ms;
     uint64_t asked_height; /* of the last block that it asks for */
     uint64_t tip_height;   /* as the peer says: a hint, certificates decide */
     uint32_t n_failures;
@@ -47,6 +51,16 @@ static inline uint64_t sync_next_height(const struct wire_range *range)
     uint64_t next = range->from_height + range->blocks.n;
 
     return range->blocks.n == RANGE_ASKED && next <= range->tip_height ? next : 0;
+}
+
+/* After an answer that took so long, or was given up on after so long. */
+static inline uint64_t sync_next_patience_ms(uint64_t patience_ms, uint64_t took_ms)
+{
+    uint64_t next_ms = 2 * took_ms > patience_ms / 2 ? 2 * took_ms : patience_ms / 2;
+
+    if (next_ms < SYNC_PATIENCE_MIN_MS)
+        return SYNC_PATIENCE_MIN_MS;
+    return next_ms < SYNC_PATIENCE_MAX_MS ? next_ms : SYNC_PATIENCE_MAX_MS;
 }
 
 void sync_begin(struct node *node, uint32_t peer, uint64_t signers);

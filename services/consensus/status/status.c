@@ -214,8 +214,8 @@ enum apm_err query_status(void *state, struct span args, struct buf *ret_body)
     json_object_set_new(status, "state_root", hash_json(&root));
     json_object_set_new(status, "executed_height",
                         json_integer((json_int_t)node->view.executed_height));
-    json_object_set_new(status, "pending",
-                        json_integer((json_int_t)mempool_size(node->mempool).bundles));
+    json_object_set_new(status, "unproven_blocks", json_integer(commit_log_n_unproven(&node->log)));
+    json_object_set_new(status, "pending", json_integer(mempool_size(node->mempool).bundles));
     json_object_set_new(status, "validator_count", json_integer(n));
     json_object_set_new(status, "active_validators", json_integer(verdict.n_working));
     json_object_set_new(status, "quorum_threshold", json_integer(quorum_size(n)));

@@ -16,6 +16,7 @@ static struct strikes strikes;
 static struct validator_set set;
 static struct catch_up_actions actions;
 static uint64_t now_ms;
+static bool is_kept_false; /* the range that consensus answers about */
 static struct hash ids[TIP + 1];
 
 /* ---- blocks ---- */
@@ -51,6 +52,7 @@ static void setup(void)
     uint8_t bytes[HEADER_BYTES_MAX * 2];
 
     now_ms = 1000;
+    is_kept_false = false;
     strikes = (struct strikes){.peers = {{0}}};
     run = (struct catch_up){.tip = 0};
     catch_up_init(&run, &config);
@@ -99,11 +101,6 @@ static void give(const struct catch_up_action *asked, enum lie lie)
         parent = lie == UNLINKED ? ids[0] : id_of(blocks[i]);
     }
     range.blocks.items = blocks;
-    /* Of another epoch, which only consensus can judge. */
-    const struct commit_proof proof = {.cc = {.rank = {9, 1, 1}, .block = parent, .signers = 1}};
-    uint8_t proof_bytes[QC_BYTES_MAX];
-    if (lie == FALSE_BLOCKS)
-        range.proof = span_of(proof_bytes, commit_proof_encode(&proof, proof_bytes, QC_BYTES_MAX));
     size_t size = wire_encode(WIRE_range, &range, frame, sizeof(frame));
     ck_assert(size > 0 && wire_decode_as(WIRE_range, span_of(frame, size), &range) == WIRE_OK);
     step((struct catch_up_input){.kind = CATCH_UP_RANGE, .from = asked->peer, .range = &range});
@@ -115,6 +112,7 @@ static void reply(uint64_t committed, bool is_busy)
 
     input.reply.request = run.question;
     input.reply.is_busy = is_busy;
+    input.reply.is_refused = is_kept_false;
     input.reply.committed = committed;
     input.reply.tip = TIP;
     step(input);
@@ -206,6 +204,7 @@ START_TEST(who_sends_what_consensus_refuses_is_struck)
     ck_assert_uint_eq(count(CATCH_UP_DO_ACCUSE), 0);
     tick();
     ck_assert_uint_eq(actions.list[actions.n - 1].slot, 0);
+    is_kept_false = true;
     reply(0, false);
     ck_assert_uint_eq(count(CATCH_UP_DO_ACCUSE), 1);
     ck_assert_uint_eq(actions.list[0].peer, asked.list[0].peer);
@@ -227,18 +226,68 @@ START_TEST(a_range_without_a_proof_is_no_lie)
 }
 END_TEST
 
-START_TEST(silence_is_a_strike_only_for_whom_we_hear)
+START_TEST(a_restart_of_consensus_is_not_the_end)
+{
+    (void)begin();
+    now_ms += 1000;
+    tick();
+    reply(5, false);
+    now_ms += 1000;
+    tick();
+    step((struct catch_up_input){.kind = CATCH_UP_REPLY,
+                                 .reply = {.request = run.question, .is_busy = true}});
+    ck_assert(!run.is_active);
+    ck_assert_uint_eq(count(CATCH_UP_DO_SAY), 0);
+}
+END_TEST
+
+/* Peer 1 is heard, and has been asked since. */
+static void ask_one_that_is_heard(void)
 {
     (void)begin();
     step((struct catch_up_input){.kind = CATCH_UP_HEARD, .from = 1});
     now_ms += RANGE_REQUEST_EXCUSED_MS;
     tick(); /* what was asked before it was heard is excused */
-    now_ms += RANGE_REQUEST_LOST_MS;
-    tick();
+    ck_assert_uint_ne(run.requests.peers[1][0].request, 0);
+}
+
+static void another_answers(void)
+{
+    const struct range_request *owed = &run.requests.peers[2][0];
+
+    give(&(struct catch_up_action){.peer = 2, .request = {owed->request, owed->from, 1}}, TRUTH);
+}
+
+START_TEST(silence_is_a_strike_only_for_whom_we_hear)
+{
+    ask_one_that_is_heard();
+    another_answers();
     now_ms += RANGE_REQUEST_LOST_MS;
     tick();
     ck_assert_uint_gt(strikes.peers[1].total, 0);
     ck_assert_uint_eq(strikes.peers[2].total + strikes.peers[3].total, 0);
+}
+END_TEST
+
+START_TEST(a_crowded_line_is_nobodys_fault)
+{
+    ask_one_that_is_heard();
+    another_answers();
+    run.received_bytes += FRAME_BYTES_MAX;
+    now_ms += RANGE_REQUEST_LOST_MS;
+    tick();
+    ck_assert_uint_eq(strikes.peers[1].total, 0);
+    ck_assert_uint_gt(count(CATCH_UP_DO_REQUEST), 0);
+}
+END_TEST
+
+START_TEST(a_line_that_brings_nothing_is_left_to_consensus)
+{
+    ask_one_that_is_heard();
+    now_ms += RANGE_REQUEST_LOST_MS;
+    tick();
+    ck_assert_uint_eq(strikes.peers[1].total, 0);
+    ck_assert_uint_eq(count(CATCH_UP_DO_REQUEST), 0);
 }
 END_TEST
 
@@ -307,7 +356,8 @@ static void consensus_answers(void)
     if (!world.is_asked)
         return;
     world.is_asked = false;
-    if (world.offered < CATCH_UP_SLOTS && !world.is_kept_false[world.offered])
+    is_kept_false = world.offered < CATCH_UP_SLOTS && world.is_kept_false[world.offered];
+    if (world.offered < CATCH_UP_SLOTS && !is_kept_false)
         world.committed = run.slots[world.offered].last;
     reply(world.committed, false);
     obey(false);
@@ -349,5 +399,8 @@ UNIT_MAIN("catch_up", setup, NULL, {
     tcase_add_test(tc, who_sends_what_consensus_refuses_is_struck);
     tcase_add_test(tc, a_range_without_a_proof_is_no_lie);
     tcase_add_test(tc, silence_is_a_strike_only_for_whom_we_hear);
+    tcase_add_test(tc, a_restart_of_consensus_is_not_the_end);
+    tcase_add_test(tc, a_crowded_line_is_nobodys_fault);
+    tcase_add_test(tc, a_line_that_brings_nothing_is_left_to_consensus);
     tcase_add_loop_test(tc, whatever_peers_do_consensus_gets_to_the_tip, 0, 20);
 })

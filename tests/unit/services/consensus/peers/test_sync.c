@@ -33,7 +33,18 @@ START_TEST(a_short_range_is_checked_first)
 }
 END_TEST
 
+START_TEST(patience_follows_the_line)
+{
+    ck_assert_uint_eq(sync_next_patience_ms(0, 5), SYNC_PATIENCE_MIN_MS);
+    ck_assert_uint_eq(sync_next_patience_ms(1000, 1000), 2000);
+    ck_assert_uint_eq(sync_next_patience_ms(8000, 3000), 6000);
+    ck_assert_uint_eq(sync_next_patience_ms(8000, 5), 4000);
+    ck_assert_uint_eq(sync_next_patience_ms(8000, 60000), SYNC_PATIENCE_MAX_MS);
+}
+END_TEST
+
 UNIT_MAIN("sync", NULL, NULL, {
+    tcase_add_test(tc, patience_follows_the_line);
     tcase_add_test(tc, a_full_range_is_followed_by_the_next);
     tcase_add_test(tc, the_last_range_is_checked_first);
     tcase_add_test(tc, a_short_range_is_checked_first);
