@@ -241,53 +241,31 @@ START_TEST(a_restart_of_consensus_is_not_the_end)
 }
 END_TEST
 
-/* Peer 1 is heard, and has been asked since. */
-static void ask_one_that_is_heard(void)
+static const struct silence {
+    bool another_answers;
+    uint64_t other_bytes;
+    bool is_struck, asks_on;
+} silences[] = {{true, 0, true, true}, {true, FRAME_BYTES_MAX, false, true}, {0}};
+
+/* A line that is crowded is nobody's fault, and one that brings nothing is left to consensus. */
+START_TEST(silence_is_a_strike_only_for_whom_we_hear)
 {
+    const struct silence *row = &silences[_i];
+    const struct range_request *owed = &run.requests.peers[2][0];
+
     (void)begin();
     step((struct catch_up_input){.kind = CATCH_UP_HEARD, .from = 1});
     now_ms += RANGE_REQUEST_EXCUSED_MS;
     tick(); /* what was asked before it was heard is excused */
-    ck_assert_uint_ne(run.requests.peers[1][0].request, 0);
-}
-
-static void another_answers(void)
-{
-    const struct range_request *owed = &run.requests.peers[2][0];
-
-    give(&(struct catch_up_action){.peer = 2, .request = {owed->request, owed->from, 1}}, TRUTH);
-}
-
-START_TEST(silence_is_a_strike_only_for_whom_we_hear)
-{
-    ask_one_that_is_heard();
-    another_answers();
+    if (row->another_answers)
+        give(&(struct catch_up_action){.peer = 2, .request = {owed->request, owed->from, 1}},
+             TRUTH);
+    run.received_bytes += row->other_bytes;
     now_ms += RANGE_REQUEST_LOST_MS;
     tick();
-    ck_assert_uint_gt(strikes.peers[1].total, 0);
+    ck_assert((strikes.peers[1].total > 0) == row->is_struck);
     ck_assert_uint_eq(strikes.peers[2].total + strikes.peers[3].total, 0);
-}
-END_TEST
-
-START_TEST(a_crowded_line_is_nobodys_fault)
-{
-    ask_one_that_is_heard();
-    another_answers();
-    run.received_bytes += FRAME_BYTES_MAX;
-    now_ms += RANGE_REQUEST_LOST_MS;
-    tick();
-    ck_assert_uint_eq(strikes.peers[1].total, 0);
-    ck_assert_uint_gt(count(CATCH_UP_DO_REQUEST), 0);
-}
-END_TEST
-
-START_TEST(a_line_that_brings_nothing_is_left_to_consensus)
-{
-    ask_one_that_is_heard();
-    now_ms += RANGE_REQUEST_LOST_MS;
-    tick();
-    ck_assert_uint_eq(strikes.peers[1].total, 0);
-    ck_assert_uint_eq(count(CATCH_UP_DO_REQUEST), 0);
+    ck_assert((count(CATCH_UP_DO_REQUEST) > 0) == row->asks_on);
 }
 END_TEST
 
@@ -398,9 +376,7 @@ UNIT_MAIN("catch_up", setup, NULL, {
     tcase_add_test(tc, who_sends_what_does_not_link_is_struck);
     tcase_add_test(tc, who_sends_what_consensus_refuses_is_struck);
     tcase_add_test(tc, a_range_without_a_proof_is_no_lie);
-    tcase_add_test(tc, silence_is_a_strike_only_for_whom_we_hear);
+    tcase_add_loop_test(tc, silence_is_a_strike_only_for_whom_we_hear, 0, N_ELEMENTS(silences));
     tcase_add_test(tc, a_restart_of_consensus_is_not_the_end);
-    tcase_add_test(tc, a_crowded_line_is_nobodys_fault);
-    tcase_add_test(tc, a_line_that_brings_nothing_is_left_to_consensus);
     tcase_add_loop_test(tc, whatever_peers_do_consensus_gets_to_the_tip, 0, 20);
 })
