@@ -40,7 +40,10 @@ static enum deed first_deed(const char *site)
 
 void provoke_begin(struct provoker *provoker, const char *site)
 {
-    *provoker = (struct provoker){.step = first_deed(site), .stopped = -1};
+    enum deed deed = first_deed(site);
+
+    /* Nothing else causes a transfer, and one is refused while a node still recovers. */
+    *provoker = (struct provoker){.step = deed, .is_repeated = deed == TRANSFER, .stopped = -1};
 }
 
 static uint32_t leader_of(const struct world *world)
@@ -123,7 +126,7 @@ void provoke_turn(struct world *world, struct provoker *provoker)
     if (provoker->stopped >= 0 || now < provoker->next_ms)
         return;
     act(world, provoker, (enum deed)(provoker->step % DEEDS));
-    provoker->step++;
+    provoker->step += !provoker->is_repeated;
     provoker->next_ms = now + STEP_MS;
 }
 

@@ -98,6 +98,7 @@ struct provoker {
     uint64_t next_ms;
     int stopped; /* a node kept down or frozen, -1 none */
     uint64_t release_ms;
+    bool is_repeated; /* the first deed, in place of the others */
 };
 void provoke_begin(struct provoker *provoker, const char *site);
 void provoke_turn(struct world *world, struct provoker *provoker);
