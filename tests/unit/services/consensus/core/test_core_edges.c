@@ -227,6 +227,22 @@ START_TEST(a_range_is_committed_whole)
 }
 END_TEST
 
+START_TEST(nothing_gets_a_vote_on_an_outline_before_it_is_executed)
+{
+    static struct range range;
+    struct proposal block = solo_first();
+
+    make_range(&range);
+    for (uint32_t i = 0; i < RANGE_N; i++)
+        block = solo_child(&block);
+    range.input.range.is_outline = _i == 1;
+    solo.is_slow = true;
+    solo_say(&range.input);
+    solo_give(&block);
+    ck_assert((solo_signed(INTENT_VOTE) == NULL) == range.input.range.is_outline);
+}
+END_TEST
+
 static void nothing_in_it(struct range *range)
 {
     range->input.range.n = 0;
@@ -361,6 +377,7 @@ UNIT_MAIN("core_edges", solo_start, solo_end, {
     tcase_add_test(tc, a_full_window_keeps_what_is_needed);
     tcase_add_test(tc, a_full_window_forgets_the_lowest_that_is_not_needed);
     tcase_add_test(tc, a_range_is_committed_whole);
+    tcase_add_loop_test(tc, nothing_gets_a_vote_on_an_outline_before_it_is_executed, 0, 2);
     tcase_add_loop_test(tc, ranges_that_do_not_link, 0, N_ELEMENTS(range_rows));
     tcase_add_loop_test(tc, a_root_too_old_to_be_cited_is_not_restored, 0, 2);
     tcase_add_test(tc, a_full_queue_of_persists_signs_nothing);
