@@ -10,7 +10,7 @@
 #define BEHIND_MIN 64u
 #define NEAR_TIP 8u
 #define PAUSE_MS 1000u
-/* An answer that did not come may have waited behind so many bytes of others. */
+/* If this many bytes arrived meanwhile, a missing answer may only have waited behind them. */
 #define CROWDED_BYTES (2u * MIB)
 
 void catch_up_init(struct catch_up *run, const struct catch_up_config *config)
@@ -120,7 +120,7 @@ static void want_from_another(struct catch_up *run, const struct range_request *
         slot->state = SLOT_WANTED;
 }
 
-/* If nobody's answer got through, they crowd each other out, and one at a time is faster. */
+/* If no answer arrived at all, the line is too slow for several ranges at a time. */
 static void on_lost(struct catch_up *run, uint32_t peer, const struct range_request *asked)
 {
     if (run->answered_ms < asked->asked_ms)

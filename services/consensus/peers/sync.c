@@ -38,7 +38,7 @@ static uint32_t furthest_peer(const struct node *node)
     return best;
 }
 
-/* The next in turn that is heard. If nobody is, the very next. */
+/* Peers take turns. Silent ones are skipped, unless all are silent. */
 static uint32_t next_peer(const struct node *node)
 {
     uint32_t n = node->members->n, next = (node->sync.peer + 1) % n;
@@ -64,8 +64,8 @@ static void ask(struct node *node, uint64_t from_height, uint64_t n_blocks, uint
                                     : act_encode(node, WIRE_range_request, &range));
 }
 
-/* Bodies that execution waits for are asked for in any case: offers do not bring them, and a busy
- * log stays busy without them. */
+/* The node always asks for the bodies that execution waits for: offers do not bring them, and a
+ * busy log stays busy without them. */
 static void ask_next(struct node *node, uint64_t now_ms)
 {
     uint64_t height = wanted_height(node), n_committed = node->view.committed.height + 1 - height;
@@ -211,7 +211,7 @@ static bool stage(struct node *node, struct span bytes, bool is_outline,
     return is_outline ? block.bundles.n == 0 : are_bodies_right(node, ret_staged);
 }
 
-/* No lie, but nothing in it can be checked before this node has entered that epoch. */
+/* An honest peer may send such a range. This node can check it only after entering that epoch. */
 static bool is_of_later_epoch(const struct node *node, const struct wire_range *range)
 {
     struct wire_sync_block block;
@@ -364,7 +364,7 @@ void sync_on_range(struct node *node, uint32_t from, const struct wire_range *ra
     if (is_progress || !is_behind(node))
         succeed(node);
     else if (wants_blocks && range->blocks.n > 0 && range->proof.size == 0)
-        sync->is_outline = true; /* their proof is further away than a frame reaches */
+        sync->is_outline = true; /* the block with their proof does not fit into the frame */
     else
         fail(node); /* it has nothing for us: ask another */
 }
