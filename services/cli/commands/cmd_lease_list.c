@@ -1,6 +1,7 @@
 #include "services/cli/cluster/list_objects.h"
 
-static const char *const columns[] = {"resource", "holder", "state", "issued_ms", "expires_ms"};
+static const char *const columns[] = {"resource",  "holder",     "state",
+                                      "issued_ms", "expires_ms", "capability"};
 
 int cmd_lease_list(const struct invocation *invocation)
 {

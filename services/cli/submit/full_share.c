@@ -36,10 +36,11 @@ static void explain(struct command_error *error, const json_t *share, bool is_le
                            "ended ones count while they hold leases; release these leases",
                            id, (long long)max);
     else
-        (void)command_fail(error, error->err,
-                           "ACTOR_SHARE_FULL: capability %s allows %lld capabilities below it, "
-                           "there are %lld; revoke one first",
-                           id, (long long)max, (long long)n);
+        (void)command_fail(
+            error, error->err,
+            "ACTOR_SHARE_FULL: capability %s allows %lld capabilities below it, "
+            "there are %lld; revoke one first, with --release-leases if it holds any",
+            id, (long long)max, (long long)n);
     command_hint(error, is_lease ? "apm2 lease list" : "apm2 capability list");
 }
 

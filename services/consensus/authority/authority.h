@@ -150,6 +150,7 @@ struct lease_view {
     struct hash session; /* the lease that this one ends with; zero: none */
     uint32_t n_members;  /* leases that end with this one */
     struct span space, resource, holder;
+    struct span capability; /* the id of the one that it counts for */
     struct key issuer;
     uint64_t issued_at_ms, renewed_at_ms;
     uint64_t expires_at_ms; /* the holder stops then, by its own clock */

@@ -58,6 +58,7 @@ static struct lease_view view_lease(const struct authority *authority, uint32_t 
         .space = name_span(&authority->spaces[lease->space]),
         .resource = span_of(lease->resource, lease->resource_size),
         .holder = span_of(lease->holder, lease->holder_size),
+        .capability = name_span(&authority->capabilities[lease->payer].id),
         .issuer = lease->issuer,
         .issued_at_ms = lease->issued_at_ms,
         .renewed_at_ms = lease->renewed_at_ms,

@@ -63,6 +63,7 @@ static json_t *lease_json(const struct lease_view *lease, uint64_t now_ms)
     set_u64(json, "ttl_ms", lease->ttl_ms);
     set_u64(json, "renewals", lease->n_renewals);
     set_key(json, "issuer", &lease->issuer);
+    set_span(json, "capability", lease->capability);
     json_object_set_new(json, "id", json_string(id.text));
     set_u64(json, "token", lease->token);
     if (!hash_is_zero(&lease->session)) {
