@@ -190,6 +190,8 @@ void node_health(void *state, struct health *health);
 void node_client(void *state, struct span from, struct span frame);
 /* Timers and limits from the settings, again after a reload. */
 void node_configure(struct node *node);
+/* The limits of the mempool alone, again in each epoch. */
+void node_share_mempool(struct node *node);
 /* For metrics of single validators, again in each epoch. */
 void node_name_validators(struct node *node);
 /* Ends the service: a bug of ours, or a failure that cannot be repaired. */
@@ -218,7 +220,9 @@ void payload_forget(struct node *node, const struct hash *block);
 void payload_turn(struct node *node, uint64_t now_ms);
 uint64_t payload_deadline(const struct node *node);
 void payload_ask(struct node *node, uint32_t to, const struct hash *ids, uint32_t n);
-/* The body is neither here nor on its way, as far as we know; then it counts as asked for. */
+/* The body is neither here nor being checked. */
+bool payload_lacks(const struct node *node, const struct hash *id);
+/* It is lacking and was not asked for lately; then it counts as asked for. */
 bool payload_may_ask(struct node *node, const struct hash *id, uint64_t now_ms);
 
 /* peer.c: frames from the bus, dispatched to the handlers below. */

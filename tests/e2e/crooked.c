@@ -120,7 +120,8 @@ static void send_copy(const void *bytes, size_t size, void *socket, int flags)
 static bool is_question(enum wire_id id)
 {
     return id == WIRE_bundle_request || id == WIRE_block_request || id == WIRE_range_request ||
-           id == WIRE_rank_query || id == WIRE_position_query || id == WIRE_bundle_offer;
+           id == WIRE_rank_query || id == WIRE_position_query || id == WIRE_bundle_offer ||
+           id == WIRE_bundles_sent || id == WIRE_bundles_lost;
 }
 
 static bool is_swallowed(enum wire_id id, void *socket)

@@ -17,7 +17,7 @@
 #define SUBMIT_TIMEOUT_MS 30000u
 #define EXPIRY_HEIGHTS 5000u
 #define WINDOW_BUNDLES 256u
-#define WINDOW_MAX 4000u /* a node lets about as many of one key's wait (quota_per_actor) */
+#define WINDOW_MAX 4000u /* one of four validators lets about as many of one key's wait */
 
 static enum apm_err read_limits(const struct invocation *invocation, struct submitter_plan *plan,
                                 struct command_error *error)

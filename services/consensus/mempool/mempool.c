@@ -13,10 +13,11 @@ struct mempool_limits mempool_limits_default(void)
         .bytes_max = MEMPOOL_BYTES_MAX,
         .client_bundles_max = MEMPOOL_BUNDLES_MAX / 8,
         .client_bytes_max = MEMPOOL_BYTES_MAX / 8,
-        .peer_bundles_max = MEMPOOL_BUNDLES_MAX / 2,
-        .peer_bytes_max = MEMPOOL_BYTES_MAX / 2,
+        .part_bundles_max = MEMPOOL_BUNDLES_MAX / 4,
+        .part_bytes_max = MEMPOOL_BYTES_MAX / 4,
         .actor_bundles_max = MEMPOOL_BUNDLES_MAX / 8,
         .actor_bytes_max = MEMPOOL_BYTES_MAX / 8,
+        .small_bytes_max = 2 * KIB,
         .actor_ledger_bytes = 1024ull * MIB,
         .expiry_heights_max = BUNDLE_EXPIRY_HEIGHTS_MAX,
     };
@@ -90,71 +91,6 @@ void mempool_destroy(struct mempool **pool)
     free(it);
 }
 
-/* ---- limits ---- */
-
-/* What there would be with one bundle counted in. */
-struct usage {
-    uint32_t bundles;
-    uint64_t bytes;
-    struct mempool_share origin;
-    struct mempool_share actor;
-    bool is_from_peer;
-};
-
-static enum mempool_verdict judge_usage(const struct mempool_limits *limits,
-                                        const struct usage *usage)
-{
-    uint32_t origin_bundles_max =
-        usage->is_from_peer ? limits->peer_bundles_max : limits->client_bundles_max;
-    uint64_t origin_bytes_max =
-        usage->is_from_peer ? limits->peer_bytes_max : limits->client_bytes_max;
-    if (usage->bundles > limits->bundles_max)
-        return MEMPOOL_BUSY_BUNDLES;
-    if (usage->bytes > limits->bytes_max)
-        return MEMPOOL_BUSY_BYTES;
-    if (usage->origin.bundles > origin_bundles_max || usage->origin.bytes > origin_bytes_max)
-        return MEMPOOL_BUSY_ORIGIN;
-    if (usage->actor.bundles > limits->actor_bundles_max ||
-        usage->actor.bytes > limits->actor_bytes_max)
-        return MEMPOOL_BUSY_ACTOR;
-    return MEMPOOL_ADDED;
-}
-
-static bool leaves_enough(const struct mempool_limits *limits, const struct usage *usage,
-                          const struct mempool_share *share)
-{
-    return share->bundles == 1 || (share->bundles <= limits->bundles_max - usage->bundles &&
-                                   share->bytes <= limits->bytes_max - usage->bytes);
-}
-
-/* Nobody takes more than he leaves to the others, so there is always room for one more of them. */
-static enum mempool_verdict judge_rest(const struct mempool_limits *limits,
-                                       const struct usage *usage)
-{
-    if (!leaves_enough(limits, usage, &usage->origin))
-        return MEMPOOL_BUSY_ORIGIN;
-    return leaves_enough(limits, usage, &usage->actor) ? MEMPOOL_ADDED : MEMPOOL_BUSY_ACTOR;
-}
-
-static enum mempool_verdict judge_new(const struct mempool *pool, const struct mempool_item *item)
-{
-    if (!mempool_has_ledger_share(pool, item))
-        return MEMPOOL_BUSY_LEDGER;
-    struct usage usage = {
-        .bundles = pool->n_live + 1,
-        .bytes = pool->bytes + item->body->size,
-        .origin = mempool_shares_look(&pool->origins, &item->origin),
-        .actor = mempool_shares_look(&pool->actors, &item->actor),
-        .is_from_peer = item->is_from_peer,
-    };
-    usage.origin.bundles++;
-    usage.origin.bytes += item->body->size;
-    usage.actor.bundles++;
-    usage.actor.bytes += item->body->size;
-    enum mempool_verdict verdict = judge_usage(&pool->limits, &usage);
-    return verdict == MEMPOOL_ADDED ? judge_rest(&pool->limits, &usage) : verdict;
-}
-
 /* An entry that no block lists any more has to fit the limits like a new one: else a
  * faulty leader could fill the pool through blocks that never commit. */
 void mempool_settle(struct mempool *pool, uint32_t slot)
@@ -173,14 +109,7 @@ void mempool_settle(struct mempool *pool, uint32_t slot)
         mempool_remember(pool, slot);
         return;
     }
-    struct usage usage = {
-        .bundles = pool->n_live,
-        .bytes = pool->bytes,
-        .origin = pool->origins.list[entry->origin],
-        .actor = pool->actors.list[entry->actor],
-        .is_from_peer = entry->is_from_peer,
-    };
-    if (judge_usage(&pool->limits, &usage) == MEMPOOL_ADDED)
+    if (mempool_may_stay(pool, entry))
         return;
     mempool_entry_empty(pool, slot);
     mempool_entry_free(pool, slot);
@@ -205,6 +134,8 @@ const char *mempool_verdict_text(enum mempool_verdict verdict)
         return "busy: too many bundles are waiting";
     case MEMPOOL_BUSY_BYTES:
         return "busy: too many bytes are waiting";
+    case MEMPOOL_BUSY_CLIENTS:
+        return "busy: too much from this node's clients is waiting";
     case MEMPOOL_BUSY_ORIGIN:
         return "busy: the sender's share is used up";
     case MEMPOOL_BUSY_ACTOR:
@@ -253,23 +184,19 @@ void mempool_note_holder(struct mempool *pool, const struct hash *id, uint32_t v
         pool->entries[slot].holders |= UINT64_C(1) << validator;
 }
 
-uint64_t mempool_sent(const struct mempool *pool, const struct hash *id, uint64_t since_ms)
+uint64_t mempool_sent(const struct mempool *pool, const struct hash *id)
 {
     uint32_t slot = mempool_entry_find(pool, id);
 
-    return slot != SLOT_NONE && pool->entries[slot].sent_ms >= since_ms ? pool->entries[slot].sent
-                                                                        : 0;
+    return slot == SLOT_NONE ? 0 : pool->entries[slot].sent;
 }
 
-void mempool_note_sent(struct mempool *pool, const struct hash *id, uint64_t validators,
-                       uint64_t now_ms)
+void mempool_note_sent(struct mempool *pool, const struct hash *id, uint64_t validators)
 {
     uint32_t slot = mempool_entry_find(pool, id);
 
-    if (slot == SLOT_NONE)
-        return;
-    pool->entries[slot].sent |= validators;
-    pool->entries[slot].sent_ms = now_ms;
+    if (slot != SLOT_NONE)
+        pool->entries[slot].sent |= validators;
 }
 
 enum mempool_verdict mempool_add(struct mempool *pool, const struct mempool_item *item)
@@ -287,7 +214,7 @@ enum mempool_verdict mempool_add(struct mempool *pool, const struct mempool_item
                                                    pool->limits.expiry_heights_max)))
         return MEMPOOL_EXPIRY_TOO_FAR;
     if (slot == SLOT_NONE) {
-        verdict = judge_new(pool, item);
+        verdict = mempool_judge_new(pool, item);
         if (verdict != MEMPOOL_ADDED)
             return verdict;
         slot = mempool_entry_new(pool, &item->id, ENTRY_LIVE);

@@ -14,6 +14,9 @@
  * vote does. The mempool remembers committed bundles only to keep them from being proposed
  * again until the executed state knows them (mempool_forget).
  *
+ * Each validator has a part of the room for what it takes from clients, and that part is as large
+ * at every other validator. So honest ones hold the same bundles, however many are refused.
+ *
  * Order is the order of arrival. Nothing costs more than O(1) a bundle, except that
  * pick and pending step over the bundles held by ancestors.
  */
@@ -37,16 +40,17 @@ struct mempool_limits {
     uint64_t bytes_max;          /* ..MEMPOOL_BYTES_MAX */
     uint32_t client_bundles_max; /* of one client (origin) */
     uint64_t client_bytes_max;
-    uint32_t peer_bundles_max; /* that one validator passed on */
-    uint64_t peer_bytes_max;
-    uint32_t actor_bundles_max; /* signed by one key, over whatever connections */
+    uint32_t part_bundles_max; /* that one validator passed on; as many of all clients here */
+    uint64_t part_bytes_max;
+    uint32_t actor_bundles_max; /* signed by one key: above this, clients are refused */
     uint64_t actor_bytes_max;
+    uint64_t small_bytes_max;    /* an actor's only bundle fits a full part, if no larger */
     uint64_t actor_ledger_bytes; /* committed ones, an hour: never 0 */
     uint64_t expiry_heights_max; /* of genesis: ..BUNDLE_EXPIRY_HEIGHTS_MAX */
 };
 
 /* The limits of a node that has set nothing: no client or actor takes more than an
- * eighth, no validator more than half. */
+ * eighth, no validator more than a quarter. */
 struct mempool_limits mempool_limits_default(void);
 
 struct mempool *mempool_new(const struct mempool_limits *limits, const struct slot_seed *seed);
@@ -77,6 +81,7 @@ enum mempool_verdict {
     MEMPOOL_EXPIRY_TOO_FAR, /* over expiry_heights_max ahead */
     MEMPOOL_BUSY_BUNDLES,   /* bundles_max */
     MEMPOOL_BUSY_BYTES,     /* bytes_max */
+    MEMPOOL_BUSY_CLIENTS,   /* the part of all this node's clients */
     MEMPOOL_BUSY_ORIGIN,    /* the sender's share */
     MEMPOOL_BUSY_ACTOR,     /* the signer's share */
     MEMPOOL_BUSY_LEDGER,    /* the signer's share of what an hour adds to the ledger */
@@ -117,10 +122,9 @@ void mempool_charge(struct mempool *pool, const struct mempool_charge *charge);
 uint64_t mempool_holders(const struct mempool *pool, const struct hash *id);
 void mempool_note_holder(struct mempool *pool, const struct hash *id, uint32_t validator);
 
-/* Validators to which this node has sent the body, the last of them at `since_ms` or later. */
-uint64_t mempool_sent(const struct mempool *pool, const struct hash *id, uint64_t since_ms);
-void mempool_note_sent(struct mempool *pool, const struct hash *id, uint64_t validators,
-                       uint64_t now_ms);
+/* Validators to which this node has sent the body. */
+uint64_t mempool_sent(const struct mempool *pool, const struct hash *id);
+void mempool_note_sent(struct mempool *pool, const struct hash *id, uint64_t validators);
 
 /* Validators have other numbers now: nothing is known of who has what. */
 void mempool_forget_holders(struct mempool *pool);
@@ -146,9 +150,9 @@ struct mempool_budget {
 };
 
 /* The oldest bundles that no block of `chain` holds, within the budget. No actor gets more than a
- * quarter of it before all others had a turn; its own bundles stay in order of arrival. Stops at
- * the first that does not fit. Returns how many. Leaves out those that need a block of their own.
- */
+ * quarter of it before all others had a turn, and an eighth goes first to actors that ask for
+ * little, however young their bundles are. An actor's own bundles stay in order of arrival. Returns
+ * how many. Leaves out those that need a block of their own. */
 uint32_t mempool_pick(struct mempool *pool, const struct mempool_chain *chain,
                       const struct mempool_budget *budget, struct hash *ret_ids);
 

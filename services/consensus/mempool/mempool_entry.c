@@ -112,6 +112,10 @@ void mempool_entry_fill(struct mempool *pool, uint32_t slot, const struct mempoo
     entry->is_from_peer = item->is_from_peer;
     entry->origin = mempool_shares_take(&pool->origins, &item->origin, item->body->size);
     entry->actor = mempool_shares_take(&pool->actors, &item->actor, item->body->size);
+    if (!item->is_from_peer) {
+        pool->clients.bundles++;
+        pool->clients.bytes += item->body->size;
+    }
     entry->body = body_ref(item->body);
     entry->nonce = item->nonce;
     entry->cost = item->cost;
@@ -119,7 +123,7 @@ void mempool_entry_fill(struct mempool *pool, uint32_t slot, const struct mempoo
     entry->expiry_height = item->expiry_height;
     entry->received_ms = item->received_ms;
     entry->holders = 0;
-    entry->sent = entry->sent_ms = 0;
+    entry->sent = 0;
     entry->n_offers = 0;
     entry->resent_ms = 0;
     mempool_order_append(pool, &pool->live, slot);
@@ -144,6 +148,10 @@ void mempool_entry_empty(struct mempool *pool, uint32_t slot)
     wheel_remove(pool, slot);
     mempool_shares_give(&pool->origins, entry->origin, entry->body->size);
     mempool_shares_give(&pool->actors, entry->actor, entry->body->size);
+    if (!entry->is_from_peer) {
+        pool->clients.bundles--;
+        pool->clients.bytes -= entry->body->size;
+    }
     pool->n_live--;
     pool->n_config -= entry->is_config;
     pool->bytes -= entry->body->size;

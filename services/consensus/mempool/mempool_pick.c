@@ -25,28 +25,42 @@ static bool may_propose(const struct mempool *pool, const struct mempool_entry *
 struct pick {
     const struct mempool_budget *budget;
     uint64_t excluded;
-    uint64_t bytes, cost;
-    uint32_t n;
+    struct mempool_load load;
     struct hash *ids;
 };
 
-/* Of a block, for each actor before the others had their turn. */
-#define TURN_PART 4u
+/* Parts of a block are counted in these. */
+#define WHOLE 1024u
 
-/* An actor's first bundle always has its turn, so the oldest of all is never passed over. */
-static bool has_turn(struct mempool *pool, const struct mempool_entry *entry,
-                     const struct mempool_budget *budget)
+static const struct pick_round {
+    uint32_t block_part; /* the round ends with the first bundle that would overfill it */
+    uint32_t actor_part;
+    bool is_first_free; /* an actor's first bundle may be larger than its part */
+} rounds[] = {
+    {WHOLE * 7 / 8, WHOLE / 4, true}, /* by age, and actors take turns */
+    {WHOLE * 15 / 16, 1, false},      /* an event or two do not wait behind larger bundles */
+    {WHOLE, WHOLE / 64, false},       /* nor do some dozens */
+    {WHOLE, WHOLE / 4, true},         /* the turns go on */
+    {WHOLE, WHOLE, true},             /* nobody else needs what is left */
+};
+
+static struct mempool_load load_with(struct mempool_load load, const struct mempool_entry *entry)
 {
-    struct mempool_turn *turn = &pool->turns[entry->actor];
+    return (struct mempool_load){load.bundles + 1, load.bytes + entry->body->size,
+                                 load.cost + entry->cost};
+}
 
-    if (turn->pick != pool->n_picks)
-        *turn = (struct mempool_turn){.pick = pool->n_picks};
-    else if (turn->bytes + entry->body->size > budget->bytes_max / TURN_PART ||
-             turn->cost + entry->cost > budget->cost_max / TURN_PART)
-        turn->is_over = true;
-    turn->bytes += entry->body->size;
-    turn->cost += entry->cost;
-    return !turn->is_over;
+/* Rounded up: every part of a block holds a bundle. */
+static uint64_t part_of(uint64_t whole, uint32_t part)
+{
+    return (whole * part + WHOLE - 1) / WHOLE;
+}
+
+static bool fits(struct mempool_load load, const struct mempool_budget *budget, uint32_t part)
+{
+    return load.bundles <= part_of(budget->bundles_max, part) &&
+           load.bytes <= part_of(budget->bytes_max, part) &&
+           load.cost <= part_of(budget->cost_max, part);
 }
 
 static bool is_candidate(const struct mempool *pool, const struct mempool_entry *entry,
@@ -54,24 +68,36 @@ static bool is_candidate(const struct mempool *pool, const struct mempool_entry 
 {
     return entry->picked != pool->n_picks && !entry->is_config &&
            may_propose(pool, entry, pick->excluded, pick->budget->height) &&
-           entry->body->size <= pick->budget->bytes_max && entry->cost <= pick->budget->cost_max;
+           fits(load_with((struct mempool_load){0}, entry), pick->budget, WHOLE);
 }
 
-static void pick_round(struct mempool *pool, struct pick *pick, bool in_turn)
+/* An actor that is passed over stays so for the round: its bundles keep their order. */
+static bool has_turn(struct mempool_turn *turn, const struct mempool_entry *entry,
+                     const struct pick *pick, const struct pick_round *round)
 {
-    const struct mempool_budget *budget = pick->budget;
-    uint32_t at = pool->live.first;
+    bool is_free = round->is_first_free && turn->load.bundles == 0;
 
-    for (; at != SLOT_NONE && pick->n < budget->bundles_max; at = pool->entries[at].order.next) {
+    if (!is_free && !fits(load_with(turn->load, entry), pick->budget, round->actor_part))
+        turn->ended = round;
+    return turn->ended != round;
+}
+
+/* The first bundle of a block may fill it, so the oldest of all is never passed over. */
+static void run_round(struct mempool *pool, struct pick *pick, const struct pick_round *round)
+{
+    for (uint32_t at = pool->live.first; at != SLOT_NONE; at = pool->entries[at].order.next) {
         struct mempool_entry *entry = &pool->entries[at];
-        if (!is_candidate(pool, entry, pick) || (in_turn && !has_turn(pool, entry, budget)))
+        struct mempool_turn *turn = &pool->turns[entry->actor];
+        if (turn->pick != pool->n_picks)
+            *turn = (struct mempool_turn){.pick = pool->n_picks};
+        if (!is_candidate(pool, entry, pick) || !has_turn(turn, entry, pick, round))
             continue;
-        if (pick->bytes + entry->body->size > budget->bytes_max ||
-            pick->cost + entry->cost > budget->cost_max)
-            break;
-        pick->bytes += entry->body->size;
-        pick->cost += entry->cost;
-        pick->ids[pick->n++] = entry->id;
+        if (pick->load.bundles > 0 &&
+            !fits(load_with(pick->load, entry), pick->budget, round->block_part))
+            return;
+        pick->ids[pick->load.bundles] = entry->id;
+        pick->load = load_with(pick->load, entry);
+        turn->load = load_with(turn->load, entry);
         entry->picked = pool->n_picks;
     }
 }
@@ -83,9 +109,9 @@ uint32_t mempool_pick(struct mempool *pool, const struct mempool_chain *chain,
     struct pick pick = {.budget = budget, .excluded = chain_bits(pool, chain), .ids = ret_ids};
 
     pool->n_picks++;
-    pick_round(pool, &pick, true);
-    pick_round(pool, &pick, false);
-    return pick.n;
+    for (size_t i = 0; i < N_ELEMENTS(rounds) && pick.load.bundles < pool->n_live; i++)
+        run_round(pool, &pick, &rounds[i]);
+    return pick.load.bundles;
 }
 
 /* Does the chain hold everything that is here? A quick answer for the usual case: where no

@@ -39,8 +39,7 @@ struct mempool_entry {
     uint32_t actor;
     uint64_t held;            /* bit per marked block */
     uint64_t holders;         /* LIVE: bit per validator known to have it */
-    uint64_t sent;            /* likewise: bit per validator that was sent the body ... */
-    uint64_t sent_ms;         /* ... the last of them then */
+    uint64_t sent;            /* likewise: bit per validator that was sent the body */
     uint32_t n_offers;        /* LIVE */
     struct entry_links order; /* LIVE: by arrival. COMMITTED: by commit. FREE: next only */
     struct entry_links wheel; /* LIVE */
@@ -60,12 +59,17 @@ struct mempool_block {
     uint32_t n_live; /* of them here */
 };
 
-/* What an actor has of the block that is being put together. */
-struct mempool_turn {
-    uint32_t pick; /* of an earlier pick: nothing */
-    bool is_over;
+struct mempool_load {
+    uint32_t bundles;
     uint64_t bytes;
     uint64_t cost;
+};
+
+/* What an actor has of the block that is being put together. */
+struct mempool_turn {
+    uint32_t pick;                  /* of an earlier pick: nothing */
+    const struct pick_round *ended; /* the last round that passed it over */
+    struct mempool_load load;
 };
 
 /* Signers that owe the ledger something at a time. */
@@ -85,6 +89,7 @@ struct mempool {
     struct slot_index index;
     struct mempool_shares origins;
     struct mempool_shares actors;
+    struct mempool_share clients; /* all of them together */
     struct mempool_debt debts[MEMPOOL_DEBTORS_MAX];
     uint32_t n_debts;
     struct mempool_charged charged;
@@ -135,6 +140,11 @@ void mempool_remember(struct mempool *pool, uint32_t slot);
 
 /* After a block has let go of the entry: frees it if it may not stay. */
 void mempool_settle(struct mempool *pool, uint32_t slot);
+
+/* Is there room for a new bundle? ADDED, or the BUSY_ that says why not. */
+enum mempool_verdict mempool_judge_new(const struct mempool *pool, const struct mempool_item *item);
+/* Is there room for a LIVE entry that came beyond the limits? */
+bool mempool_may_stay(const struct mempool *pool, const struct mempool_entry *entry);
 
 /* May its signer add more to the ledger? */
 bool mempool_has_ledger_share(const struct mempool *pool, const struct mempool_item *item);

@@ -5,18 +5,6 @@
 #include "common/platform/os/clock.h"
 #include "common/platform/os/mem.h"
 
-/* Bodies per bundles message, by their bytes. */
-#define BODIES_BYTES (512u * KIB)
-/* A message and the one bundle that may overfill it. */
-#define ROOM_MIN (BODIES_BYTES + BUNDLE_BYTES_MAX)
-/* How long a body may be under way: the operating system's buffers hold what a slow line takes
- * seconds for. Longer while more waits here, or did until then. */
-#define SENT_MS 5000u
-#define QUEUED_MS 10000u
-/* Who took a bundle in sends it to all at once. To some it takes longer than to here: over a long
- * line so many round trips. */
-#define SPREAD_ROUND_TRIPS 3u
-#define SPREAD_MAX_MS 1000u
 /* How often a full queue of a validator is checked for room. */
 #define ROOM_MS 5u
 
@@ -66,7 +54,7 @@ static uint64_t pick_peers(const struct node *node, uint64_t *ret_next)
 
     for (uint32_t i = 0; i < node->members->n; i++) {
         if (i == node->self || outbox->next[i] > next || outbox->next[i] == outbox->end ||
-            bus_bulk_room(node->bus, i) < ROOM_MIN)
+            bus_bulk_room(node->bus, i) < BODIES_ROOM_MIN)
             continue;
         peers = outbox->next[i] == next ? peers : 0;
         next = outbox->next[i];
@@ -76,36 +64,8 @@ static uint64_t pick_peers(const struct node *node, uint64_t *ret_next)
     return peers;
 }
 
-static uint64_t since(uint64_t now_ms, uint64_t ms)
-{
-    return now_ms > ms ? now_ms - ms : 1;
-}
-
-static bool is_under_way_from_another(const struct node *node, const struct hash *id, uint32_t to,
-                                      uint64_t now_ms)
-{
-    uint64_t rtt_ms = node->watch.peers[to].rtt_ms;
-    uint64_t spread_ms =
-        rtt_ms < SPREAD_MAX_MS / SPREAD_ROUND_TRIPS ? SPREAD_ROUND_TRIPS * rtt_ms : SPREAD_MAX_MS;
-    struct mempool_item item;
-
-    return mempool_look(node->mempool, id, &item) && item.is_from_peer &&
-           now_ms < item.received_ms + spread_ms;
-}
-
-bool is_body_under_way(const struct node *node, const struct hash *id, uint32_t to, uint64_t now_ms)
-{
-    bool is_queueing = now_ms < node->outbox.queued_ms[to] + SENT_MS;
-    uint64_t sent_ms = since(now_ms, is_queueing ? QUEUED_MS : SENT_MS);
-    uint64_t back_ms = node->watch.peers[to].rejoined_ms; /* what was sent before is lost */
-
-    return is_under_way_from_another(node, id, to, now_ms) ||
-           (mempool_sent(node->mempool, id, back_ms > sent_ms ? back_ms : sent_ms) >> to & 1) != 0;
-}
-
 static struct batch gather(struct node *node, uint64_t peers, uint64_t next)
 {
-    uint64_t now_ms = clock_mono_ms();
     const struct outbox *outbox = &node->outbox;
     struct batch batch = {.end = next, .message = {.bundles = {.items = node->spans}}};
     size_t bytes = 0;
@@ -113,11 +73,9 @@ static struct batch gather(struct node *node, uint64_t peers, uint64_t next)
     for (; batch.end < outbox->end; batch.end++) {
         const struct hash *id = &outbox->ids[batch.end % MEMPOOL_BUNDLES_MAX];
         const struct body *body = mempool_body(node->mempool, id);
-        uint64_t lacking = body != NULL
-                               ? peers & ~mempool_holders(node->mempool, id) &
-                                     ~mempool_sent(node->mempool, id, since(now_ms, SENT_MS))
-                               : 0;
-        if (lacking == 0)
+        uint64_t lacking =
+            peers & ~mempool_holders(node->mempool, id) & ~mempool_sent(node->mempool, id);
+        if (body == NULL || lacking == 0)
             continue;
         uint32_t n = batch.message.bundles.n;
         if (n > 0 &&
@@ -125,7 +83,7 @@ static struct batch gather(struct node *node, uint64_t peers, uint64_t next)
             break;
         batch.peers = lacking;
         bytes += body->size;
-        mempool_note_sent(node->mempool, id, lacking, now_ms);
+        mempool_note_sent(node->mempool, id, lacking);
         node->spans[batch.message.bundles.n++] = body_span(body);
     }
     return batch;
@@ -203,17 +161,8 @@ static void expire(struct node *node)
     } while (n == N_ELEMENTS(gone));
 }
 
-static void note_queues(struct node *node, uint64_t now_ms)
-{
-    for (uint32_t i = 0; i < node->members->n; i++) {
-        if (i != node->self && bus_bulk_room(node->bus, i) < BUS_BULK_BYTES_MAX)
-            node->outbox.queued_ms[i] = now_ms;
-    }
-}
-
 void disseminate_turn(struct node *node, uint64_t now_ms)
 {
-    note_queues(node, now_ms);
     expire(node);
     offer_old(node, now_ms);
     send_bodies(node);

@@ -15,13 +15,17 @@
 #include "common/pure/base/ids.h"
 #include "common/pure/base/limits.h"
 
+/* Bodies per bundles message, by their bytes. */
+#define BODIES_BYTES (512u * KIB)
+/* A message and the one bundle that may overfill it. */
+#define BODIES_ROOM_MIN (BODIES_BYTES + BUNDLE_BYTES_MAX)
+
 struct node;
 
 struct outbox {
-    struct hash *ids;                   /* a ring of MEMPOOL_BUNDLES_MAX */
-    uint64_t end;                       /* as many were put in since the start */
-    uint64_t next[VALIDATORS_MAX];      /* the first that this validator has not been sent */
-    uint64_t queued_ms[VALIDATORS_MAX]; /* when bodies waited for it last, in the bus's queue */
+    struct hash *ids;              /* a ring of MEMPOOL_BUNDLES_MAX */
+    uint64_t end;                  /* as many were put in since the start */
+    uint64_t next[VALIDATORS_MAX]; /* the first that this validator has not been sent */
 };
 
 void outbox_init(struct outbox *outbox);
@@ -30,10 +34,9 @@ void outbox_release(struct outbox *outbox);
 
 void disseminate(struct node *node, const struct hash *id);
 
-/* Is the body still on its way to the validator, as far as this node can tell? Over a slow line
- * that takes seconds, and sending it again would only make the way longer. */
-bool is_body_under_way(const struct node *node, const struct hash *id, uint32_t to,
-                       uint64_t now_ms);
+/* Sends those of the bodies that are here, as far as the validator's queue has room; it asks again
+ * for the rest. A body that it was sent before goes again only if it `is_lost` (RESEND 2). */
+void disseminate_answer(struct node *node, uint32_t to, struct span ids, bool is_lost);
 /* The end of a turn: sends, offers what is old, gives up what has expired. */
 void disseminate_turn(struct node *node, uint64_t now_ms);
 /* When it wants the next turn because a validator has no room for more now. */

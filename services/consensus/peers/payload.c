@@ -144,11 +144,15 @@ void payload_ask(struct node *node, uint32_t to, const struct hash *ids, uint32_
     (void)bus_send(node->bus, to, frame); /* asked again if it is lost */
 }
 
-bool payload_may_ask(struct node *node, const struct hash *id, uint64_t now_ms)
+bool payload_lacks(const struct node *node, const struct hash *id)
 {
     return mempool_seen(node->mempool, id) == MEMPOOL_ADDED &&
-           verify_pool_body(node->verify_pool, id) == NULL &&
-           body_requests_take(&node->requests, id, now_ms);
+           verify_pool_body(node->verify_pool, id) == NULL;
+}
+
+bool payload_may_ask(struct node *node, const struct hash *id, uint64_t now_ms)
+{
+    return payload_lacks(node, id) && body_requests_take(&node->requests, id, now_ms);
 }
 
 /* The proposer first, then one validator after the other. */

@@ -59,8 +59,7 @@ static const struct limit_row {
     {"bytes", 5, 400, false, false, false, MEMPOOL_BUSY_BYTES},
     {"a client's bundles", 4, 10, true, false, false, MEMPOOL_BUSY_ORIGIN},
     {"a client's bytes", 2, 400, true, false, false, MEMPOOL_BUSY_ORIGIN},
-    {"a peer's bundles", 4, 10, true, false, true, MEMPOOL_BUSY_ORIGIN},
-    {"a peer's bytes", 2, 500, true, false, true, MEMPOOL_BUSY_ORIGIN},
+    {"one actor's, from a peer", 8, 10, true, true, true, MEMPOOL_BUSY_BUNDLES},
     {"an actor's bundles", 3, 10, false, true, false, MEMPOOL_BUSY_ACTOR},
     {"an actor's bytes", 2, 400, false, true, false, MEMPOOL_BUSY_ACTOR},
 };
@@ -179,12 +178,12 @@ START_TEST(who_has_a_bundle_is_remembered)
     mempool_note_holder(pool, &id, 0);
     ck_assert_uint_eq(mempool_holders(pool, &id), 9);
 
-    ck_assert_uint_eq(mempool_sent(pool, &id, 1), 0);
-    mempool_note_sent(pool, &id, 2, 500);
-    mempool_note_sent(pool, &id, 4, 700);
-    mempool_note_sent(pool, &unknown, 1, 900);
-    ck_assert_uint_eq(mempool_sent(pool, &id, 700), 6);
-    ck_assert_uint_eq(mempool_sent(pool, &id, 701), 0);
+    ck_assert_uint_eq(mempool_sent(pool, &id), 0);
+    mempool_note_sent(pool, &id, 2);
+    mempool_note_sent(pool, &id, 4);
+    mempool_note_sent(pool, &unknown, 1);
+    ck_assert_uint_eq(mempool_sent(pool, &id), 6);
+    ck_assert_uint_eq(mempool_sent(pool, &unknown), 0);
     ck_assert_uint_eq(mempool_holders(pool, &id), 9);
     commit('A', "1");
     ck_assert_uint_eq(mempool_holders(pool, &id), UINT64_MAX);

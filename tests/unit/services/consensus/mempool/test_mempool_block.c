@@ -156,10 +156,30 @@ START_TEST(others_have_their_turn_before_a_flood)
 }
 END_TEST
 
+/* Six actors could fill two blocks exactly. 7 and 8 are of one actor, and keep their order. */
+START_TEST(a_small_bundle_does_not_wait_behind_many_floods)
+{
+    static const uint32_t costs[] = {2000, 2000, 2000, 2000, 2000, 2000, 500, 5};
+
+    for (uint32_t i = 1; i <= 8; i++) {
+        struct mempool_item item = item_of(i);
+        item.cost = costs[i - 1];
+        item.actor = key_of(i == 8 ? 7 : i);
+        item.is_from_peer = true;
+        ck_assert_int_eq(add_item(item, 10), MEMPOOL_ADDED);
+    }
+    const struct mempool_budget budget = {1024, BLOCK_BYTES_MAX, 6000, 1};
+    expect_pick("", &budget, "123");
+    commit('A', "7");
+    expect_pick("", &budget, "128");
+}
+END_TEST
+
 UNIT_MAIN("mempool_block", mempool_fixture, mempool_cleanup, {
     tcase_add_test(tc, a_change_of_validators_is_picked_by_nobody_else);
     tcase_add_test(tc, picks_by_arrival_within_the_budget);
     tcase_add_test(tc, others_have_their_turn_before_a_flood);
+    tcase_add_test(tc, a_small_bundle_does_not_wait_behind_many_floods);
     tcase_add_test(tc, picks_no_more_work_than_a_block_may_do);
     tcase_add_test(tc, what_is_pending_depends_on_the_branch);
     tcase_add_test(tc, a_block_wants_what_is_not_here);

@@ -1,0 +1,97 @@
+/* Who gets room. Only the validator that takes a bundle from a client judges the shares of client
+ * and signer. If the others did so too, each would keep different bundles of a busy signer: voters
+ * would lack what the leader proposes, and blame it for leaving out what only they have. */
+#include "services/consensus/mempool/mempool_state.h"
+
+/* What there would be with one bundle counted in. */
+struct usage {
+    struct mempool_share all;
+    struct mempool_share part; /* of the validator that passed it on, or of all clients */
+    struct mempool_share origin;
+    struct mempool_share actor;
+    bool is_from_peer;
+};
+
+static bool is_within(const struct mempool_share *share, uint32_t bundles_max, uint64_t bytes_max)
+{
+    return share->bundles <= bundles_max && share->bytes <= bytes_max;
+}
+
+/* Many actors together can fill a part. One that asks for little still gets in. */
+static bool is_small(const struct mempool_limits *limits, const struct usage *usage)
+{
+    return is_within(&usage->actor, 1, limits->small_bytes_max);
+}
+
+static enum mempool_verdict judge_room(const struct mempool_limits *limits,
+                                       const struct usage *usage)
+{
+    if (usage->all.bundles > limits->bundles_max)
+        return MEMPOOL_BUSY_BUNDLES;
+    if (usage->all.bytes > limits->bytes_max)
+        return MEMPOOL_BUSY_BYTES;
+    if (is_within(&usage->part, limits->part_bundles_max, limits->part_bytes_max) ||
+        is_small(limits, usage))
+        return MEMPOOL_ADDED;
+    return usage->is_from_peer ? MEMPOOL_BUSY_ORIGIN : MEMPOOL_BUSY_CLIENTS;
+}
+
+/* Nobody takes more than it leaves to the others, so there is always room for one more of them. */
+static bool leaves_enough(const struct mempool_limits *limits, const struct usage *usage,
+                          const struct mempool_share *share)
+{
+    return share->bundles == 1 || is_small(limits, usage) ||
+           (usage->part.bundles + share->bundles <= limits->part_bundles_max &&
+            usage->part.bytes + share->bytes <= limits->part_bytes_max);
+}
+
+static enum mempool_verdict judge_client(const struct mempool_limits *limits,
+                                         const struct usage *usage)
+{
+    if (!is_within(&usage->actor, limits->actor_bundles_max, limits->actor_bytes_max) ||
+        !leaves_enough(limits, usage, &usage->actor))
+        return MEMPOOL_BUSY_ACTOR;
+    if (!is_within(&usage->origin, limits->client_bundles_max, limits->client_bytes_max) ||
+        !leaves_enough(limits, usage, &usage->origin))
+        return MEMPOOL_BUSY_ORIGIN;
+    return MEMPOOL_ADDED;
+}
+
+static struct usage usage_of(const struct mempool *pool, const struct key *origin,
+                             const struct key *actor, bool is_from_peer)
+{
+    struct usage usage = {
+        .all = {.bundles = pool->n_live, .bytes = pool->bytes},
+        .origin = mempool_shares_look(&pool->origins, origin),
+        .actor = mempool_shares_look(&pool->actors, actor),
+        .is_from_peer = is_from_peer,
+    };
+
+    usage.part = is_from_peer ? usage.origin : pool->clients;
+    return usage;
+}
+
+enum mempool_verdict mempool_judge_new(const struct mempool *pool, const struct mempool_item *item)
+{
+    if (!mempool_has_ledger_share(pool, item))
+        return MEMPOOL_BUSY_LEDGER;
+    struct usage usage = usage_of(pool, &item->origin, &item->actor, item->is_from_peer);
+    struct mempool_share *shares[] = {&usage.all, &usage.part, &usage.origin, &usage.actor};
+
+    for (size_t i = 0; i < N_ELEMENTS(shares); i++) {
+        shares[i]->bundles++;
+        shares[i]->bytes += item->body->size;
+    }
+    enum mempool_verdict verdict = judge_room(&pool->limits, &usage);
+    if (verdict != MEMPOOL_ADDED || item->is_from_peer)
+        return verdict;
+    return judge_client(&pool->limits, &usage);
+}
+
+bool mempool_may_stay(const struct mempool *pool, const struct mempool_entry *entry)
+{
+    struct usage usage = usage_of(pool, &pool->origins.list[entry->origin].key,
+                                  &pool->actors.list[entry->actor].key, entry->is_from_peer);
+
+    return judge_room(&pool->limits, &usage) == MEMPOOL_ADDED;
+}

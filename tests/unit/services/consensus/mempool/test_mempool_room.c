@@ -1,0 +1,122 @@
+/*
+ * Room in the mempools of four validators: what one of them takes from a client, all others take.
+ */
+#include "tests/support/unit.h"
+
+#include "tests/support/mempool_rig.h"
+
+#define N_NODES 4u
+#define SMALL_BYTES 20u
+
+static const struct mempool_limits limits = {
+    .bundles_max = 256,
+    .bytes_max = 16000,
+    .client_bundles_max = 128,
+    .client_bytes_max = 8000,
+    .part_bundles_max = 56,
+    .part_bytes_max = 3500,
+    .actor_bundles_max = 64,
+    .actor_bytes_max = 2000,
+    .small_bytes_max = SMALL_BYTES,
+    .actor_ledger_bytes = 3600,
+    .expiry_heights_max = BUNDLE_EXPIRY_HEIGHTS_MAX,
+};
+
+static struct mempool *pools[N_NODES];
+
+static void fixture(void)
+{
+    for (uint32_t i = 0; i < N_NODES; i++)
+        pools[i] = mempool_new(&limits, &(struct slot_seed){{42}});
+}
+
+static void cleanup(void)
+{
+    for (uint32_t i = 0; i < N_NODES; i++)
+        mempool_destroy(&pools[i]);
+}
+
+static enum mempool_verdict submit(uint32_t node, uint32_t number, uint32_t actor, uint32_t size)
+{
+    struct mempool_item item = item_of(number);
+
+    item.actor = key_of(actor);
+    pool = pools[node];
+    return add_item(item, size);
+}
+
+static enum mempool_verdict pass_on(uint32_t from, uint32_t to, uint32_t number)
+{
+    struct mempool_item item = item_of(number);
+
+    ck_assert(mempool_look(pools[from], &item.id, &item));
+    item.origin = key_of(9000 + from);
+    item.is_from_peer = true;
+    return mempool_add(pools[to], &item);
+}
+
+static void expect_taken_by_all(uint32_t from, uint32_t number)
+{
+    for (uint32_t to = 0; to < N_NODES; to++)
+        if (to != from)
+            ck_assert_int_eq(pass_on(from, to, number), MEMPOOL_ADDED);
+}
+
+static const struct flood {
+    uint32_t n_actors;
+    uint32_t size;
+} floods[] = {{1, 100}, {1, 21}, {3, 400}, {200, 100}, {200, 21}};
+
+/* All four are filled before any of them hears of the others. */
+START_TEST(a_flood_on_all_nodes_fits_everywhere)
+{
+    const struct flood *flood = &floods[_i];
+    bool is_taken[800];
+
+    for (uint32_t i = 0; i < N_ELEMENTS(is_taken); i++)
+        is_taken[i] =
+            submit(i % N_NODES, i, i / N_NODES % flood->n_actors, flood->size) == MEMPOOL_ADDED;
+    ck_assert(is_taken[0] && !is_taken[N_ELEMENTS(is_taken) - 1]);
+    for (uint32_t i = 0; i < N_ELEMENTS(is_taken); i++)
+        if (is_taken[i])
+            expect_taken_by_all(i % N_NODES, i);
+
+    ck_assert_int_eq(submit(0, 1000, 1000, SMALL_BYTES), MEMPOOL_ADDED);
+    expect_taken_by_all(0, 1000);
+}
+END_TEST
+
+START_TEST(a_full_part_takes_one_small_bundle_of_an_actor)
+{
+    for (uint32_t i = 0; i < 7; i++)
+        ck_assert_int_eq(submit(0, i, i, 500), MEMPOOL_ADDED);
+    ck_assert_int_eq(submit(0, 10, 10, SMALL_BYTES + 1), MEMPOOL_BUSY_CLIENTS);
+    ck_assert_int_eq(submit(0, 11, 10, SMALL_BYTES), MEMPOOL_ADDED);
+    ck_assert_int_eq(submit(0, 12, 10, SMALL_BYTES), MEMPOOL_BUSY_CLIENTS);
+    commit('A', "0");
+    ck_assert_int_eq(submit(0, 13, 13, 400), MEMPOOL_ADDED);
+}
+END_TEST
+
+START_TEST(a_validator_fills_only_its_own_part)
+{
+    struct mempool_item item;
+
+    pool = pools[0];
+    for (uint32_t i = 0; i <= 7; i++) {
+        item = item_of(i);
+        item.origin = key_of(9001);
+        item.is_from_peer = true;
+        ck_assert_int_eq(add_item(item, 500), i < 7 ? MEMPOOL_ADDED : MEMPOOL_BUSY_ORIGIN);
+    }
+    item.origin = key_of(9002);
+    ck_assert_int_eq(add_item(item, 500), MEMPOOL_ADDED);
+    ck_assert_int_eq(submit(0, 10, 10, 2000), MEMPOOL_ADDED);
+}
+END_TEST
+
+UNIT_MAIN("mempool_room", fixture, cleanup, {
+    tcase_add_loop_test(tc, a_flood_on_all_nodes_fits_everywhere, 0, N_ELEMENTS(floods));
+    tcase_add_test(tc, a_full_part_takes_one_small_bundle_of_an_actor);
+    tcase_add_test(tc, a_validator_fills_only_its_own_part);
+})
