@@ -32,6 +32,7 @@
 #include "services/consensus/mempool/mempool.h"
 #include "services/consensus/mempool/verify_pool.h"
 #include "services/consensus/peers/author_checks.h"
+#include "services/consensus/peers/block_size.h"
 #include "services/consensus/peers/body_requests.h"
 #include "services/consensus/peers/check_budget.h"
 #include "services/consensus/peers/dissemination.h"
@@ -122,6 +123,7 @@ struct node {
     struct block_pool pool;
     struct hash built_ids[BLOCK_BUNDLES_MAX]; /* of the last BUILD */
     uint32_t n_built;
+    struct block_size built;
     struct persister persister;
     struct commit_log log;
     struct waiters *waiters;

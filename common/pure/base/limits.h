@@ -35,7 +35,7 @@
 /* Blocks: the sum of the bundles' bytes, their number, and what their execution costs (cost.h). */
 #define BLOCK_BYTES_MAX (4u * MIB)
 #define BLOCK_BUNDLES_MAX 1024u
-#define BLOCK_COST_MAX 60000u
+#define BLOCK_COST_MAX 240000u
 /* What a block spends besides on work that earlier ones left. */
 #define BLOCK_UPKEEP_MAX 10000u
 

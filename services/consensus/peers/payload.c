@@ -76,7 +76,7 @@ static uint64_t n_full(const struct node *node, const struct mempool_size *size)
     return most;
 }
 
-static bool is_full(const struct node *node, const struct hash *ids, uint32_t n)
+static struct mempool_size size_of(const struct node *node, const struct hash *ids, uint32_t n)
 {
     struct mempool_size size = {.bundles = n};
 
@@ -87,6 +87,13 @@ static bool is_full(const struct node *node, const struct hash *ids, uint32_t n)
         size.bytes += item.body->size;
         size.cost += item.cost;
     }
+    return size;
+}
+
+static bool is_full(const struct node *node, const struct hash *ids, uint32_t n)
+{
+    struct mempool_size size = size_of(node, ids, n);
+
     return n_full(node, &size) > 0;
 }
 
@@ -224,6 +231,8 @@ void payload_build(struct node *node, const struct action *action)
 {
     const struct genesis_parameters *parameters = &node->genesis->parameters;
     const struct conf *conf = node->env->conf;
+    uint64_t now_ms = clock_mono_ms();
+    uint64_t rtt_ms = peer_watch_quorum_ms(&node->watch, node->members->n, node->self);
     struct hash blocks[POOLED_BLOCKS_MAX];
     struct mempool_chain chain = {
         blocks, block_pool_chain(&node->pool, &action->build.parent, blocks, POOLED_BLOCKS_MAX)};
@@ -231,7 +240,8 @@ void payload_build(struct node *node, const struct action *action)
         .bundles_max =
             (uint32_t)lower(conf_u64(conf, SETTING_block_bundles), parameters->block_bundles_max),
         .bytes_max = lower(conf_bytes(conf, SETTING_block_bytes), parameters->block_bytes_max),
-        .cost_max = parameters->block_cost_max,
+        .cost_max =
+            lower(block_size_next(&node->built, rtt_ms, now_ms), parameters->block_cost_max),
         .height = action->build.height,
     };
     struct input input = {.kind = INPUT_BUILT, .from = VALIDATOR_NONE};
@@ -241,10 +251,12 @@ void payload_build(struct node *node, const struct action *action)
     node->n_built = 0;
     if (!action->build.must_be_empty)
         node->n_built = mempool_pick(node->mempool, &chain, &budget, node->built_ids);
+    struct mempool_size size = size_of(node, node->built_ids, node->n_built);
+    node->built = (struct block_size){size.cost, now_ms};
     input.built.parent = action->build.parent;
     input.built.payload_root = merkle_root_of_hashes(node->built_ids, node->n_built);
     input.built.is_empty = node->n_built == 0;
-    input.built.is_full = is_full(node, node->built_ids, node->n_built);
+    input.built.is_full = n_full(node, &size) > 0;
     act_input(node, &input);
 }
 

@@ -1,5 +1,7 @@
 #include "services/consensus/peers/peer_watch.h"
 
+#include "common/pure/cert/cert.h"
+
 static void hear_all(struct peer_watch *watch, uint64_t now_ms)
 {
     for (uint32_t i = 0; i < VALIDATORS_MAX; i++)
@@ -42,8 +44,11 @@ void peer_watch_measure(struct peer_watch *watch, uint32_t peer, const struct an
 
     if (times->stamp_ms == 0 || times->stamp_ms > times->now_ms)
         return;
-    them->is_measured = true;
     them->rtt_ms = times->now_ms - times->stamp_ms;
+    /* It rises slowly, for a line may become longer. */
+    them->line_ms =
+        them->is_measured && them->line_ms < them->rtt_ms ? them->line_ms + 1 : them->rtt_ms;
+    them->is_measured = true;
     if (them->rtt_ms > CLOCK_RTT_MAX_MS)
         return;
     /* It was sent half a round trip ago. */
@@ -103,6 +108,17 @@ static void insert(int64_t *sorted, uint32_t n, int64_t value)
         n--;
     }
     sorted[n] = value;
+}
+
+uint64_t peer_watch_quorum_ms(const struct peer_watch *watch, uint32_t n_validators, uint32_t self)
+{
+    int64_t sorted[VALIDATORS_MAX] = {0};
+    uint32_t n = 1, quorum = quorum_size(n_validators);
+
+    for (uint32_t i = 0; i < n_validators; i++)
+        if (i != self && watch->peers[i].is_measured && n < VALIDATORS_MAX)
+            insert(sorted, n++, (int64_t)watch->peers[i].line_ms);
+    return n >= quorum ? (uint64_t)sorted[quorum - 1] : 0;
 }
 
 uint64_t peer_watch_time(const struct peer_watch *watch, uint32_t n_validators, uint32_t self,

@@ -3,8 +3,8 @@
  * and what its clock says.
  *
  * Pure. For operators, who look for the node that was away when something goes wrong. The protocol
- * does not use it, but over a long line a node is more patient before it asks for bodies or sends
- * them again. Times are monotonic milliseconds. If this node itself stood
+ * does not use it, but over a long line a node is more patient with bodies, and makes larger
+ * blocks. Times are monotonic milliseconds. If this node itself stood
  * still (a stopped process, a slow disk), that is not counted as silence of the others.
  */
 #ifndef APM2_PEER_WATCH_H
@@ -19,6 +19,7 @@ struct watched_peer {
 
     bool is_measured;
     uint64_t rtt_ms;
+    uint64_t line_ms; /* the shortest of the recent round trips: without what waited in queues */
     bool is_clock_known;
     int64_t clock_offset_ms; /* its clock's lead over ours */
     int64_t own_base_ms;     /* ours over our monotonic one when that was measured */
@@ -71,6 +72,9 @@ bool peer_watch_is_double(const struct peer_watch *watch, uint32_t peer, uint64_
  * PEER_NEAREST_MAX_MS; 0: none is known. */
 #define PEER_NEAREST_MAX_MS 200u
 uint64_t peer_watch_nearest_ms(const struct peer_watch *watch, uint32_t n_validators);
+
+/* The round trip within which a quorum answers when nothing waits; 0: it is not known. */
+uint64_t peer_watch_quorum_ms(const struct peer_watch *watch, uint32_t n_validators, uint32_t self);
 
 /* Unix time between those of two honest validators, as far as their clocks are known. `now` is what
  * this node's clocks say. If its own was set a moment ago, the others' still count as measured. */

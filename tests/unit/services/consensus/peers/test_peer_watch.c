@@ -129,6 +129,27 @@ START_TEST(a_clock_that_was_just_set_does_not_count)
 }
 END_TEST
 
+static void measure(uint32_t peer, uint64_t rtt_ms)
+{
+    peer_watch_measure(&watch, peer,
+                       &(struct answer_times){.stamp_ms = START_MS, .now_ms = START_MS + rtt_ms});
+}
+
+/* Neither one slow validator nor a queue makes the way to a quorum longer. */
+START_TEST(a_quorum_is_as_far_as_its_last_member)
+{
+    measure(1, 2);
+    ck_assert_uint_eq(peer_watch_quorum_ms(&watch, 4, 0), 0);
+    measure(2, 5000);
+    measure(3, 100);
+    ck_assert_uint_eq(peer_watch_quorum_ms(&watch, 4, 0), 100);
+    measure(3, 900);
+    ck_assert_uint_eq(peer_watch_quorum_ms(&watch, 4, 0), 101);
+    measure(3, 40);
+    ck_assert_uint_eq(peer_watch_quorum_ms(&watch, 4, 0), 40);
+}
+END_TEST
+
 START_TEST(the_nearest_counts)
 {
     const uint64_t rtt_ms[] = {900, 60, 5000};
@@ -184,6 +205,7 @@ UNIT_MAIN("peer_watch", started, NULL, {
     tcase_add_test(tc, silence_counts_from_our_start);
     tcase_add_test(tc, the_same_message_is_heard_once);
     tcase_add_test(tc, our_own_absence_is_no_silence);
+    tcase_add_test(tc, a_quorum_is_as_far_as_its_last_member);
     tcase_add_test(tc, the_nearest_counts);
     tcase_add_test(tc, an_answer_measures_distance_and_clock);
     tcase_add_test(tc, an_answer_to_nothing_measures_nothing);

@@ -1,0 +1,34 @@
+/*
+ * block_size - how much work a leader puts into its next block.
+ *
+ * Pure. A leader proposes once in a round trip, so over a long line only larger blocks keep the
+ * validators busy. Where the time goes into work or into a narrow line, larger blocks would only
+ * make small requests wait. So blocks grow while they are certified in little more than a round
+ * trip, and shrink when they are not. Costs are those of cost.h, times are monotonic.
+ */
+#ifndef APM2_BLOCK_SIZE_H
+#define APM2_BLOCK_SIZE_H
+
+#include "common/pure/base/limits.h"
+
+/* Two of the most expensive bundles fit, so a block before a queue counts as full (TIMER 3). */
+#define BLOCK_COST_LEAST (BLOCK_COST_MAX / 4)
+
+/* Of the leader's last block; all zero: it has made none. */
+struct block_size {
+    uint64_t cost;
+    uint64_t built_ms;
+};
+
+/* BLOCK_COST_LEAST or more: the caller keeps it within genesis. `rtt_ms` is the round trip to a
+ * quorum when nothing waits. */
+static inline uint64_t block_size_next(const struct block_size *last, uint64_t rtt_ms,
+                                       uint64_t now_ms)
+{
+    uint64_t took_ms = now_ms - last->built_ms > rtt_ms ? now_ms - last->built_ms : rtt_ms;
+    uint64_t cost = last->cost * 2 * rtt_ms / (took_ms + 1);
+
+    return cost > BLOCK_COST_LEAST ? cost : BLOCK_COST_LEAST;
+}
+
+#endif
