@@ -39,16 +39,23 @@ static void print_block(const json_t *block)
     print_names("not commit voted", json_object_get(block, "not_commit_voted"));
 }
 
+/* With so many waiting, the busiest key is named even if it is one of many. */
+#define FLOOD_BUNDLES 50u
+
 static void print_pending(const json_t *why)
 {
     const json_t *busiest = json_object_get(why, "busiest");
     uint64_t n = json_u64(why, "pending"), n_busiest = json_u64(busiest, "bundles");
 
     print_field("pending", "%llu bundle%s", (unsigned long long)n, n == 1 ? "" : "s");
-    if (n_busiest > 1 && n_busiest > n / 2)
-        print_field("most signed by", "%s: %llu bundles, %llu KiB", json_text(busiest, "actor"),
-                    (unsigned long long)n_busiest,
-                    (unsigned long long)json_u64(busiest, "bytes") / 1024);
+    if (n_busiest < 2 || (n_busiest <= n / 2 && n < FLOOD_BUNDLES))
+        return;
+    print_field("most signed by", "%s: %llu bundles, %llu KiB", json_text(busiest, "actor"),
+                (unsigned long long)n_busiest,
+                (unsigned long long)json_u64(busiest, "bytes") / 1024);
+    print_field(
+        "if it floods",
+        "find the key with `apm2 capability list`, and revoke its capability or the one above");
 }
 
 static void print_text(const struct invocation *invocation, const json_t *why)
