@@ -137,6 +137,7 @@ struct node {
     struct offer_intake offers;
     struct kept_aside kept_aside;
     struct body_requests requests;
+    uint64_t spoilers; /* validators that have passed on a bad bundle in this epoch, a bit each */
     struct reads reads;
     struct reader_proofs proofs;
     uint64_t bodies_ms;                 /* when some came last from another validator */
@@ -224,8 +225,6 @@ uint64_t payload_deadline(const struct node *node);
 void payload_ask(struct node *node, uint32_t to, const struct hash *ids, uint32_t n);
 /* The body is neither here nor being checked. */
 bool payload_lacks(const struct node *node, const struct hash *id);
-/* It is lacking and was not asked for lately; then it counts as asked for. */
-bool payload_may_ask(struct node *node, const struct hash *id, uint64_t now_ms);
 
 /* peer.c: frames from the bus, dispatched to the handlers below. */
 bool peer_on_bus(void *arg, short revents);

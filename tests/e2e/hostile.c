@@ -23,7 +23,6 @@
  * Prints what it sent; exits 0.
  */
 #include <inttypes.h>
-#include <libgen.h>
 #include <sodium.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -48,14 +47,12 @@ static struct hash block_of(uint8_t byte)
 
 #define SPLIT_RANKS 8u
 
-static struct membership_view known;
-
-static struct rank rank_at(uint64_t seq)
+static struct rank rank_at(const struct hostile *hostile, uint64_t seq)
 {
     const char *term = getenv("HOSTILE_TERM");
 
-    return (struct rank){known.members.set.epoch, term != NULL ? strtoull(term, NULL, 10) : 1,
-                         SEQ_BASE + seq};
+    return (struct rank){hostile->known.members.set.epoch,
+                         term != NULL ? strtoull(term, NULL, 10) : 1, SEQ_BASE + seq};
 }
 
 static struct sig sign(const struct hostile *hostile, const uint8_t *statement, size_t size)
@@ -99,7 +96,7 @@ static void vote_at(const struct hostile *hostile, struct rank rank, uint8_t blo
 
 static void vote(const struct hostile *hostile, uint64_t seq, uint8_t block, struct letter *letter)
 {
-    vote_at(hostile, rank_at(seq), block, letter);
+    vote_at(hostile, rank_at(hostile, seq), block, letter);
 }
 
 static void commit_vote(const struct hostile *hostile, uint64_t seq, uint8_t block,
@@ -107,7 +104,7 @@ static void commit_vote(const struct hostile *hostile, uint64_t seq, uint8_t blo
 {
     uint8_t statement[STATEMENT_BYTES_MAX];
     struct wire_commit_vote message = {
-        .rank = rank_at(seq), .block = block_of(block), .voter = hostile->self};
+        .rank = rank_at(hostile, seq), .block = block_of(block), .voter = hostile->self};
     size_t size = statement_commit_vote(&hostile->genesis->chain, &message, statement);
     message.signature = sign(hostile, statement, size);
     encode(letter, WIRE_commit_vote, &message);
@@ -121,7 +118,7 @@ static void proposal(const struct hostile *hostile, uint64_t seq, uint8_t salt,
     uint8_t statement[STATEMENT_BYTES_MAX];
     struct wire_header header = {.rules_version = hostile->genesis->rules_version,
                                  .chain = hostile->genesis->chain,
-                                 .rank = rank_at(seq),
+                                 .rank = rank_at(hostile, seq),
                                  .height = 1000000 + seq,
                                  .parent = block_of(salt),
                                  .justify = qc_digest(justify),
@@ -189,7 +186,7 @@ static void split(struct hostile *hostile, struct rank tip)
 static void forge(struct hostile *hostile)
 {
     uint32_t n = hostile->members->n;
-    struct qc justify = {.rank = rank_at(++hostile->seq),
+    struct qc justify = {.rank = rank_at(hostile, ++hostile->seq),
                          .block = block_of(0xf0),
                          .parent = block_of(0xee),
                          .parent_rank = {hostile->members->set.epoch, 0, 0}};
@@ -322,23 +319,14 @@ static void act(struct hostile *hostile, const char *fault, unsigned int seconds
 int main(int argc, char **argv)
 {
     struct hostile hostile = {.seq = 0};
-    struct error_detail detail = {""};
 
     if (argc < 4 || sodium_init() < 0)
         die("usage: hostile GENESIS KEY.pem FAULT [SECONDS]");
-    if (genesis_read(argv[1], &hostile.genesis, &detail) != APM_OK ||
-        keyfile_read_sign(argv[2], &hostile.pair, &detail) != APM_OK)
-        die(detail.text);
-    membership_follow(dirname(argv[1]), hostile.genesis, &known);
-    hostile.members = &known.members;
-    hostile.self = membership_index_of(hostile.members, &hostile.pair.public_key);
-    if (hostile.self >= hostile.members->n)
-        die("not a validator's key");
+    take_keys(&hostile, argv[1], argv[2]);
     /* Another fault, other ranks: what one run said must not contradict another's. */
     for (const char *c = argv[3]; *c != 0; c++)
         hostile.seq = (hostile.seq * 31 + (unsigned char)*c) % 10007;
     hostile.seq *= 1000;
-    hostile.zmq = zmq_ctx_new();
     connect_all(&hostile, argv[2]);
     (void)sleep(SETTLE_S);
     if (argc == 5 && strcmp(argv[3], "old_bundle") == 0)

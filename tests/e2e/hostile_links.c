@@ -1,5 +1,6 @@
 #include "tests/e2e/hostile_links.h"
 
+#include <libgen.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <zmq.h>
@@ -26,6 +27,21 @@ void send_all(struct hostile *hostile, struct span frame)
 {
     for (uint32_t i = 0; i < hostile->members->n; i++)
         send_to(hostile, i, frame);
+}
+
+void take_keys(struct hostile *hostile, char *genesis_file, const char *key_file)
+{
+    struct error_detail detail = {""};
+
+    if (genesis_read(genesis_file, &hostile->genesis, &detail) != APM_OK ||
+        keyfile_read_sign(key_file, &hostile->pair, &detail) != APM_OK)
+        die(detail.text);
+    membership_follow(dirname(genesis_file), hostile->genesis, &hostile->known);
+    hostile->members = &hostile->known.members;
+    hostile->self = membership_index_of(hostile->members, &hostile->pair.public_key);
+    if (hostile->self >= hostile->members->n)
+        die("not a validator's key");
+    hostile->zmq = zmq_ctx_new();
 }
 
 void connect_all(struct hostile *hostile, const char *key_file)

@@ -11,7 +11,8 @@
 
 struct hostile {
     struct genesis *genesis;
-    const struct membership *members;
+    struct membership_view known;
+    const struct membership *members; /* of `known` */
     struct sign_pair pair;
     struct curve_pair curve;
     uint32_t self;
@@ -22,6 +23,8 @@ struct hostile {
 
 _Noreturn void die(const char *what);
 
+/* Genesis, the validators of the epoch that validators.json beside it names, and its own keys. */
+void take_keys(struct hostile *hostile, char *genesis_file, const char *key_file);
 void connect_all(struct hostile *hostile, const char *key_file);
 /* After what was sent has gone. */
 void disconnect(struct hostile *hostile);

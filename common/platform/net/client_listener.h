@@ -29,7 +29,7 @@
 #define CLIENT_LISTENER_CONNECTIONS_MAX 512u
 #define CLIENT_LISTENER_UNTAKEN_BYTES_MAX (16u * MIB)
 /* Long answers that clients have yet to take. Who has none to take always gets one. */
-#define CLIENT_LISTENER_UNREAD_BYTES_MAX (32u * MIB)
+#define CLIENT_LISTENER_UNREAD_BYTES_MAX (16u * MIB)
 #define CLIENT_LISTENER_UNREAD_OF_ONE_MAX (8u * MIB)
 
 struct client_listener;

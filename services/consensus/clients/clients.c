@@ -49,6 +49,13 @@ static void finish(struct node *node, struct waiter *waiter, const struct hash *
         waiters_give_back(node->waiters, waiter);
 }
 
+static void put_off(struct node *node, struct waiter *waiter, const struct hash *bundle,
+                    enum mempool_verdict why)
+{
+    metric_add(node->env->metrics, METRIC_busy_total, busy_label(why), 1);
+    finish(node, waiter, bundle, APM_ERR_BUSY, mempool_verdict_text(why));
+}
+
 static void past(struct node *node, struct waiter *waiter, const struct bundle_view *bundle,
                  struct body *body)
 {
@@ -62,40 +69,6 @@ static void committed(struct node *node, struct waiter *waiter, const struct bun
 {
     if (!recent_outcome_answer(node, waiter, bundle))
         past(node, waiter, bundle, NULL);
-}
-
-enum metric_label clients_refusal_label(enum outcome code)
-{
-    switch (code) {
-    case OUTCOME_NO_RIGHT:
-        return LABEL_no_right;
-    case OUTCOME_EXPIRED:
-        return LABEL_expired;
-    case OUTCOME_UNKNOWN_TYPE:
-    case OUTCOME_DERIVED_TYPE:
-        return LABEL_unknown_type;
-    case OUTCOME_BAD_PAYLOAD:
-        return LABEL_malformed;
-    /* clang-format off */
-    case OUTCOME_APPLIED: case OUTCOME_UNKNOWN_ACTOR: case OUTCOME_REPLAYED:
-    case OUTCOME_UNKNOWN_SCHEMA: case OUTCOME_STATE_FULL: case OUTCOME_UNKNOWN_NAMESPACE:
-    case OUTCOME_LEASE_CONFLICT: case OUTCOME_LEASE_LOST: case OUTCOME_LEASE_NOT_HOLDER:
-    case OUTCOME_LEASE_UNNAMED: case OUTCOME_LEASE_SHARE_FULL: case OUTCOME_LEASE_NO_SESSION:
-    case OUTCOME_CAPABILITY_NOT_FOUND: case OUTCOME_CAPABILITY_EXISTS:
-    case OUTCOME_CAPABILITY_REVOKED: case OUTCOME_CAPABILITY_NOT_SUBSET:
-    case OUTCOME_CAPABILITY_NOT_OWNER: case OUTCOME_CAPABILITY_EXPIRED:
-    case OUTCOME_CAPABILITY_TOO_DEEP: case OUTCOME_ACTOR_SHARE_FULL:
-    case OUTCOME_KEY_ROTATED_AWAY: case OUTCOME_KEY_NOT_PROVED: case OUTCOME_KEY_IN_USE:
-    case OUTCOME_KEY_NOT_OWNER: case OUTCOME_VALIDATOR_EXISTS: case OUTCOME_VALIDATOR_NOT_FOUND:
-    case OUTCOME_VALIDATOR_KEY_USED: case OUTCOME_VALIDATORS_TOO_FEW: case OUTCOME_NOT_APPROVED:
-    case OUTCOME_APPROVAL_EXPIRED: case OUTCOME_NOT_ALONE: case OUTCOME_CANDIDATE_NOT_FOUND:
-    case OUTCOME_APPROVAL_TOO_LONG: case OUTCOME_NOT_CAUGHT_UP:
-    case OUTCOME_ROOT_SET_REPLACED: case OUTCOME_ROOT_SET_USED: case OUTCOME_CANDIDATES_FULL:
-    case OUTCOME_NAMESPACE_EXISTS: case OUTCOME_PARAMETERS_CHANGED:
-        break;
-        /* clang-format on */
-    }
-    return LABEL_other;
 }
 
 /* What execution would certainly reject is refused before it takes up room in a block. `body` is
@@ -169,16 +142,14 @@ static void take(struct node *node, const struct verify_job *job)
     if (waiter->client.kind == CLIENT_DOOR)
         client_listener_praise(node->listener, &waiter->client.route, &job->bundle.body.actor);
     enum mempool_verdict verdict = clients_add(node, job);
-    const char *text = mempool_verdict_text(verdict);
     if (verdict == MEMPOOL_ADDED) {
         disseminate(node, id);
         finish(node, waiter, id, APM_OK, "");
     } else if (verdict == MEMPOOL_EXPIRED || verdict == MEMPOOL_EXPIRY_TOO_FAR) {
         metric_add(node->env->metrics, METRIC_client_refused_total, LABEL_expired, 1);
-        finish(node, waiter, id, APM_ERR_REJECTED, text);
+        finish(node, waiter, id, APM_ERR_REJECTED, mempool_verdict_text(verdict));
     } else {
-        metric_add(node->env->metrics, METRIC_busy_total, busy_label(verdict), 1);
-        finish(node, waiter, id, APM_ERR_BUSY, text);
+        put_off(node, waiter, id, verdict);
     }
 }
 
@@ -251,12 +222,20 @@ static void check_bundle(struct node *node, struct waiter *waiter, const struct 
         .id = bundle.id,
         .body = body_new(bytes),
         .origin = *origin,
+        .actor = bundle.body.actor,
         .from = class_of(node, &waiter->client),
         .tag = waiters_index(node->waiters, waiter),
     };
-    if (verify_pool_submit(node->verify_pool, &job) == APM_OK)
+    enum mempool_verdict room = mempool_judge_room(
+        node->mempool,
+        &(struct mempool_item){.body = job.body, .origin = job.origin, .actor = job.actor});
+    if (room == MEMPOOL_ADDED && verify_pool_submit(node->verify_pool, &job) == APM_OK)
         return;
     body_unref(&job.body);
+    if (room != MEMPOOL_ADDED) {
+        put_off(node, waiter, &bundle.id, room);
+        return;
+    }
     metric_add(node->env->metrics, METRIC_busy_total, LABEL_rate, 1);
     finish(node, waiter, &bundle.id, APM_ERR_BUSY, "too many signature checks are queued");
 }

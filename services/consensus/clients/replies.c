@@ -88,6 +88,40 @@ bool clients_is_repeat(const struct wire_outcome *outcome)
     return outcome->codes.size > 0 && outcome->codes.data[0] == OUTCOME_REPLAYED;
 }
 
+enum metric_label clients_refusal_label(enum outcome code)
+{
+    switch (code) {
+    case OUTCOME_NO_RIGHT:
+        return LABEL_no_right;
+    case OUTCOME_EXPIRED:
+        return LABEL_expired;
+    case OUTCOME_UNKNOWN_TYPE:
+    case OUTCOME_DERIVED_TYPE:
+        return LABEL_unknown_type;
+    case OUTCOME_BAD_PAYLOAD:
+        return LABEL_malformed;
+    /* clang-format off */
+    case OUTCOME_APPLIED: case OUTCOME_UNKNOWN_ACTOR: case OUTCOME_REPLAYED:
+    case OUTCOME_UNKNOWN_SCHEMA: case OUTCOME_STATE_FULL: case OUTCOME_UNKNOWN_NAMESPACE:
+    case OUTCOME_LEASE_CONFLICT: case OUTCOME_LEASE_LOST: case OUTCOME_LEASE_NOT_HOLDER:
+    case OUTCOME_LEASE_UNNAMED: case OUTCOME_LEASE_SHARE_FULL: case OUTCOME_LEASE_NO_SESSION:
+    case OUTCOME_CAPABILITY_NOT_FOUND: case OUTCOME_CAPABILITY_EXISTS:
+    case OUTCOME_CAPABILITY_REVOKED: case OUTCOME_CAPABILITY_NOT_SUBSET:
+    case OUTCOME_CAPABILITY_NOT_OWNER: case OUTCOME_CAPABILITY_EXPIRED:
+    case OUTCOME_CAPABILITY_TOO_DEEP: case OUTCOME_ACTOR_SHARE_FULL:
+    case OUTCOME_KEY_ROTATED_AWAY: case OUTCOME_KEY_NOT_PROVED: case OUTCOME_KEY_IN_USE:
+    case OUTCOME_KEY_NOT_OWNER: case OUTCOME_VALIDATOR_EXISTS: case OUTCOME_VALIDATOR_NOT_FOUND:
+    case OUTCOME_VALIDATOR_KEY_USED: case OUTCOME_VALIDATORS_TOO_FEW: case OUTCOME_NOT_APPROVED:
+    case OUTCOME_APPROVAL_EXPIRED: case OUTCOME_NOT_ALONE: case OUTCOME_CANDIDATE_NOT_FOUND:
+    case OUTCOME_APPROVAL_TOO_LONG: case OUTCOME_NOT_CAUGHT_UP:
+    case OUTCOME_ROOT_SET_REPLACED: case OUTCOME_ROOT_SET_USED: case OUTCOME_CANDIDATES_FULL:
+    case OUTCOME_NAMESPACE_EXISTS: case OUTCOME_PARAMETERS_CHANGED:
+        break;
+        /* clang-format on */
+    }
+    return LABEL_other;
+}
+
 void clients_spent(struct node *node, const struct hash *bundle, enum outcome code)
 {
     struct waiter waiter;

@@ -131,17 +131,17 @@ const char *mempool_verdict_text(enum mempool_verdict verdict)
     case MEMPOOL_EXPIRY_TOO_FAR:
         return "expiry height is too far ahead";
     case MEMPOOL_BUSY_BUNDLES:
-        return "busy: too many bundles are waiting";
+        return "too many bundles are waiting";
     case MEMPOOL_BUSY_BYTES:
-        return "busy: too many bytes are waiting";
+        return "too many bytes are waiting";
     case MEMPOOL_BUSY_CLIENTS:
-        return "busy: too much from this node's clients is waiting";
+        return "too much from this node's clients is waiting";
     case MEMPOOL_BUSY_ORIGIN:
-        return "busy: the sender's share is used up";
+        return "too much from this connection is waiting: send more when outcomes have come";
     case MEMPOOL_BUSY_ACTOR:
-        return "busy: the signing key's share is used up";
+        return "too much that this key signed is waiting: send more when outcomes have come";
     case MEMPOOL_BUSY_LEDGER:
-        return "busy: the signing key's hourly share of the ledger is used up: try again in a "
+        return "the signing key's hourly share of the ledger is used up: try again in a "
                "minute, or have ledger_per_actor raised on every node";
     }
     return "unknown";
@@ -214,7 +214,9 @@ enum mempool_verdict mempool_add(struct mempool *pool, const struct mempool_item
                                                    pool->limits.expiry_heights_max)))
         return MEMPOOL_EXPIRY_TOO_FAR;
     if (slot == SLOT_NONE) {
-        verdict = mempool_judge_new(pool, item);
+        if (!mempool_has_ledger_share(pool, item))
+            return MEMPOOL_BUSY_LEDGER;
+        verdict = mempool_judge_room(pool, item);
         if (verdict != MEMPOOL_ADDED)
             return verdict;
         slot = mempool_entry_new(pool, &item->id, ENTRY_LIVE);

@@ -92,6 +92,11 @@ const char *mempool_verdict_text(enum mempool_verdict verdict);
 /* ADDED takes one reference of item->body; the caller keeps its own. */
 enum mempool_verdict mempool_add(struct mempool *pool, const struct mempool_item *item);
 
+/* Is there room for a new bundle? ADDED, or the BUSY_ that says why not. Needs only the item's
+ * body, origin, is_from_peer and actor, so it can be asked before a signature is checked. */
+enum mempool_verdict mempool_judge_room(const struct mempool *pool,
+                                        const struct mempool_item *item);
+
 /* What mempool_add would say of an id before its signature is checked: DUPLICATE,
  * COMMITTED, or ADDED for one that is new here. */
 enum mempool_verdict mempool_seen(const struct mempool *pool, const struct hash *id);

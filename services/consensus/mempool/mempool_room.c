@@ -23,7 +23,7 @@ static bool is_small(const struct mempool_limits *limits, const struct usage *us
     return is_within(&usage->actor, 1, limits->small_bytes_max);
 }
 
-static enum mempool_verdict judge_room(const struct mempool_limits *limits,
+static enum mempool_verdict judge_part(const struct mempool_limits *limits,
                                        const struct usage *usage)
 {
     if (usage->all.bundles > limits->bundles_max)
@@ -71,10 +71,8 @@ static struct usage usage_of(const struct mempool *pool, const struct key *origi
     return usage;
 }
 
-enum mempool_verdict mempool_judge_new(const struct mempool *pool, const struct mempool_item *item)
+enum mempool_verdict mempool_judge_room(const struct mempool *pool, const struct mempool_item *item)
 {
-    if (!mempool_has_ledger_share(pool, item))
-        return MEMPOOL_BUSY_LEDGER;
     struct usage usage = usage_of(pool, &item->origin, &item->actor, item->is_from_peer);
     struct mempool_share *shares[] = {&usage.all, &usage.part, &usage.origin, &usage.actor};
 
@@ -82,7 +80,7 @@ enum mempool_verdict mempool_judge_new(const struct mempool *pool, const struct 
         shares[i]->bundles++;
         shares[i]->bytes += item->body->size;
     }
-    enum mempool_verdict verdict = judge_room(&pool->limits, &usage);
+    enum mempool_verdict verdict = judge_part(&pool->limits, &usage);
     if (verdict != MEMPOOL_ADDED || item->is_from_peer)
         return verdict;
     return judge_client(&pool->limits, &usage);
@@ -93,5 +91,5 @@ bool mempool_may_stay(const struct mempool *pool, const struct mempool_entry *en
     struct usage usage = usage_of(pool, &pool->origins.list[entry->origin].key,
                                   &pool->actors.list[entry->actor].key, entry->is_from_peer);
 
-    return judge_room(&pool->limits, &usage) == MEMPOOL_ADDED;
+    return judge_part(&pool->limits, &usage) == MEMPOOL_ADDED;
 }

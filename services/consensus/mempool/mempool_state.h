@@ -141,8 +141,6 @@ void mempool_remember(struct mempool *pool, uint32_t slot);
 /* After a block has let go of the entry: frees it if it may not stay. */
 void mempool_settle(struct mempool *pool, uint32_t slot);
 
-/* Is there room for a new bundle? ADDED, or the BUSY_ that says why not. */
-enum mempool_verdict mempool_judge_new(const struct mempool *pool, const struct mempool_item *item);
 /* Is there room for a LIVE entry that came beyond the limits? */
 bool mempool_may_stay(const struct mempool *pool, const struct mempool_entry *entry);
 

@@ -40,8 +40,12 @@ int verify_pool_fd(const struct verify_pool *pool);
 /* Moves up to `max` results out, with their bodies; returns how many. */
 size_t verify_pool_drain(struct verify_pool *pool, struct verify_job *ret_jobs, size_t max);
 
-/* The body of a bundle that is inside, borrowed until the next drain; NULL: none of this id. */
-const struct body *verify_pool_body(const struct verify_pool *pool, const struct hash *id);
+/* A job that is inside, borrowed until the next drain; NULL: none of this id. What the check sets
+ * must not be read. */
+const struct verify_job *verify_pool_find(const struct verify_pool *pool, const struct hash *id);
+
+/* A block lists these: those that wait go to the front of their origins' queues. */
+void verify_pool_hurry(struct verify_pool *pool, const struct hash *ids, uint32_t n);
 
 /* Jobs queued, running or not yet drained: for metrics. */
 uint32_t verify_pool_depth(struct verify_pool *pool);

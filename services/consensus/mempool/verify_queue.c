@@ -14,6 +14,7 @@ void verify_queue_init(struct verify_queue *queue, uint32_t jobs_max, const stru
         .lines = mem_new(jobs_max, sizeof(*queue->lines)),
     };
     mempool_shares_init(&queue->origins, jobs_max, seed);
+    mempool_shares_init(&queue->signers, jobs_max, seed);
     for (uint32_t i = 0; i < VERIFY_CLASSES; i++)
         queue->classes[i] = empty;
 }
@@ -23,6 +24,7 @@ void verify_queue_release(struct verify_queue *queue)
     for (uint32_t i = 0; i < queue->n_touched; i++)
         body_unref(&queue->slots[i].job.body);
     mempool_shares_release(&queue->origins);
+    mempool_shares_release(&queue->signers);
     free(queue->lines);
     free(queue->slots);
 }
@@ -32,11 +34,21 @@ void verify_queue_release(struct verify_queue *queue)
 void verify_list_append(struct verify_queue *queue, struct verify_list *list, uint32_t slot)
 {
     queue->slots[slot].next = SLOT_NONE;
-    if (list->first == SLOT_NONE)
+    queue->slots[slot].prev = list->last;
+    if (list->last == SLOT_NONE)
         list->first = slot;
     else
         queue->slots[list->last].next = slot;
     list->last = slot;
+}
+
+static void list_remove(struct verify_queue *queue, struct verify_list *list, uint32_t slot)
+{
+    struct verify_slot *it = &queue->slots[slot];
+
+    *(it->prev == SLOT_NONE ? &list->first : &queue->slots[it->prev].next) = it->next;
+    *(it->next == SLOT_NONE ? &list->last : &queue->slots[it->next].prev) = it->prev;
+    it->is_behind = false;
 }
 
 uint32_t verify_list_take(struct verify_queue *queue, struct verify_list *list)
@@ -44,7 +56,7 @@ uint32_t verify_list_take(struct verify_queue *queue, struct verify_list *list)
     uint32_t slot = list->first;
 
     if (slot != SLOT_NONE)
-        list->first = queue->slots[slot].next;
+        list_remove(queue, list, slot);
     return slot;
 }
 
@@ -60,6 +72,13 @@ static void append_line(struct verify_queue *queue, enum verify_class from, uint
     else
         queue->lines[lines->last].next = line;
     lines->last = line;
+    queue->n_lines[from]++;
+}
+
+static void pass_turn(struct verify_queue *queue)
+{
+    queue->turn = (queue->turn + 1) % VERIFY_CLASSES;
+    queue->n_left = queue->turn == VERIFY_VALIDATOR ? 2 * queue->n_lines[VERIFY_VALIDATOR] : 1;
 }
 
 static uint32_t take_slot(struct verify_queue *queue)
@@ -74,36 +93,77 @@ static uint32_t take_slot(struct verify_queue *queue)
     return slot;
 }
 
+static bool is_empty(const struct verify_line *line)
+{
+    return line->front.first == SLOT_NONE && line->rest.first == SLOT_NONE;
+}
+
+/* With the origin mixed in: any origin can name any signer. */
+static struct key signer_of(const struct verify_job *job)
+{
+    struct key key = job->actor;
+
+    for (size_t i = 0; i < sizeof(key.b); i++)
+        key.b[i] ^= job->origin.b[i];
+    return key;
+}
+
+bool verify_queue_is_urgent(const struct verify_queue *queue, const struct verify_job *job)
+{
+    const struct key signer = signer_of(job);
+
+    return job->is_listed || mempool_shares_look(&queue->signers, &signer).bundles == 0;
+}
+
 uint32_t verify_queue_put(struct verify_queue *queue, const struct verify_job *job)
 {
+    const struct key signer = signer_of(job);
+    bool is_urgent = verify_queue_is_urgent(queue, job);
     uint32_t slot = take_slot(queue);
-    bool is_new = mempool_shares_look(&queue->origins, &job->origin).bundles == 0;
-    uint32_t line = mempool_shares_take(&queue->origins, &job->origin, job->body->size);
-    struct verify_list *jobs = &queue->lines[line].jobs;
+    uint32_t at = mempool_shares_take(&queue->origins, &job->origin, job->body->size);
+    struct verify_line *line = &queue->lines[at];
 
-    if (is_new)
-        *jobs = empty;
-    queue->slots[slot] = (struct verify_slot){.job = *job, .line = line};
-    if (jobs->first == SLOT_NONE)
-        append_line(queue, job->from, line);
-    verify_list_append(queue, jobs, slot);
+    if (queue->origins.list[at].bundles == 1)
+        line->front = line->rest = empty;
+    queue->slots[slot] = (struct verify_slot){
+        .job = *job,
+        .line = at,
+        .signer = mempool_shares_take(&queue->signers, &signer, 0),
+        .is_behind = !is_urgent,
+    };
+    if (is_empty(line))
+        append_line(queue, job->from, at);
+    verify_list_append(queue, is_urgent ? &line->front : &line->rest, slot);
     queue->n_waiting++;
     return slot;
+}
+
+void verify_queue_hurry(struct verify_queue *queue, uint32_t slot)
+{
+    struct verify_line *line = &queue->lines[queue->slots[slot].line];
+
+    if (!queue->slots[slot].is_behind)
+        return;
+    list_remove(queue, &line->rest, slot);
+    verify_list_append(queue, &line->front, slot);
 }
 
 uint32_t verify_queue_take(struct verify_queue *queue)
 {
     MUST(queue->n_waiting > 0);
-    while (queue->classes[queue->turn].first == SLOT_NONE)
-        queue->turn = (queue->turn + 1) % VERIFY_CLASSES;
+    while (queue->n_left == 0 || queue->n_lines[queue->turn] == 0)
+        pass_turn(queue);
     enum verify_class from = queue->turn;
-    uint32_t line = queue->classes[from].first;
+    uint32_t at = queue->classes[from].first;
+    struct verify_line *line = &queue->lines[at];
 
-    queue->classes[from].first = queue->lines[line].next;
-    uint32_t slot = verify_list_take(queue, &queue->lines[line].jobs);
-    if (queue->lines[line].jobs.first != SLOT_NONE)
-        append_line(queue, from, line);
-    queue->turn = (queue->turn + 1) % VERIFY_CLASSES;
+    queue->classes[from].first = line->next;
+    queue->n_lines[from]--;
+    uint32_t slot =
+        verify_list_take(queue, line->front.first != SLOT_NONE ? &line->front : &line->rest);
+    if (!is_empty(line))
+        append_line(queue, from, at);
+    queue->n_left--;
     queue->n_waiting--;
     return slot;
 }
@@ -113,6 +173,7 @@ void verify_queue_free(struct verify_queue *queue, uint32_t slot)
     struct verify_slot *it = &queue->slots[slot];
 
     mempool_shares_give(&queue->origins, it->line, it->job.body->size);
+    mempool_shares_give(&queue->signers, it->signer, 0);
     *it = (struct verify_slot){.next = queue->free};
     queue->free = slot;
 }

@@ -3,7 +3,13 @@
  *
  * Every origin has a queue of its own, and the queues take turns, so that a flood delays
  * mainly its sender. Validators, known clients and strangers take turns in the same way: a
- * stranger with many keys delays only other strangers. A turn is one bundle.
+ * stranger with many keys delays only other strangers. A turn is one bundle, but the validators'
+ * is two for each of them: a node that took in more than it checks for the others would make all
+ * queues grow, and every block wait in them.
+ *
+ * A validator passes on a flood with everything else, so within an origin's queue two kinds go
+ * first: bundles that a block lists, and a bundle whose signer has no other one there. An origin
+ * that lies about them gains nothing over the others.
  *
  * A data structure without threads: verify_pool locks it. A job keeps its slot from put to
  * free, also while a thread works on it and until its result is drained.
@@ -26,8 +32,10 @@ struct verify_job {
     struct hash id; /* the bundle's: BLAKE2b-256 of its body */
     struct body *body;
     struct key origin; /* who sent it */
+    struct key actor;  /* who signed it, as it says */
     enum verify_class from;
-    uint64_t tag; /* the caller's, handed back as it is */
+    bool is_listed; /* by a block */
+    uint64_t tag;   /* the caller's, handed back as it is */
     /* Set by the check. */
     enum bundle_verdict verdict;
     struct bundle_view bundle; /* borrows from body */
@@ -36,7 +44,10 @@ struct verify_job {
 struct verify_slot {
     struct verify_job job;
     uint32_t next; /* in its line, among the done, or among the free */
+    uint32_t prev;
     uint32_t line;
+    uint32_t signer; /* slot in `signers` */
+    bool is_behind;  /* it waits among the rest of its line */
 };
 
 struct verify_list {
@@ -45,7 +56,7 @@ struct verify_list {
 };
 
 struct verify_line {
-    struct verify_list jobs;
+    struct verify_list front, rest;
     uint32_t next; /* line of the same class */
 };
 
@@ -55,9 +66,12 @@ struct verify_queue {
     uint32_t n_touched; /* slots beyond were never used */
     uint32_t free;
     struct mempool_shares origins; /* what each has between put and free */
+    struct mempool_shares signers; /* likewise, of each origin's signers */
     struct verify_line *lines;     /* by the origin's slot in `origins` */
     struct verify_list classes[VERIFY_CLASSES];
-    uint32_t turn; /* the class that is served next */
+    uint32_t n_lines[VERIFY_CLASSES];
+    uint32_t turn;   /* the class that is served ... */
+    uint32_t n_left; /* ... for so many more jobs */
     uint32_t n_waiting;
 };
 
@@ -67,6 +81,10 @@ void verify_queue_release(struct verify_queue *queue);
 
 /* The job waits in its origin's line. There must be room: fewer than jobs_max jobs. */
 uint32_t verify_queue_put(struct verify_queue *queue, const struct verify_job *job);
+/* Would it wait at the front of its line? */
+bool verify_queue_is_urgent(const struct verify_queue *queue, const struct verify_job *job);
+/* A block lists it now. One that does not wait any more is left alone. */
+void verify_queue_hurry(struct verify_queue *queue, uint32_t slot);
 /* The next whose turn it is. Some job must wait. */
 uint32_t verify_queue_take(struct verify_queue *queue);
 void verify_queue_free(struct verify_queue *queue, uint32_t slot);

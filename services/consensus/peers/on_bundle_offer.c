@@ -7,6 +7,7 @@ void on_bundle_offer(struct node *node, uint32_t from, const struct wire_bundle_
                      struct span frame)
 {
     struct hash wanted[BLOCK_BUNDLES_MAX];
+    const struct offerer offerer = {from, node->members->n};
     uint64_t now_ms = clock_mono_ms();
     uint32_t n = 0;
 
@@ -15,7 +16,7 @@ void on_bundle_offer(struct node *node, uint32_t from, const struct wire_bundle_
         struct hash id;
         memcpy(&id, message->ids.data + at, sizeof(id));
         mempool_note_holder(node->mempool, &id, from);
-        if (payload_may_ask(node, &id, now_ms))
+        if (payload_lacks(node, &id) && body_requests_take(&node->requests, &id, &offerer, now_ms))
             wanted[n++] = id;
     }
     if (n > 0)

@@ -53,12 +53,24 @@ void passed_on_verified(struct node *node, const struct verify_job *job)
         admit(node, job);
     if (job->verdict == BUNDLE_OK || peer == VALIDATORS_MAX)
         return;
+    node->spoilers |= UINT64_C(1) << peer;
     bool is_forged = job->verdict == BUNDLE_BAD_SIGNATURE || job->verdict == BUNDLE_BAD_PROOF ||
                      job->verdict == BUNDLE_BAD_APPROVAL;
     if (is_forged)
         misbehaviour_bad_signature(node, peer);
     peer_refuse(node, peer, is_forged ? LABEL_bad_signature : LABEL_malformed,
                 bundle_verdict_text(job->verdict));
+}
+
+/* An id does not cover the signature. If every copy counted, a stream of spoilt ones would keep us
+ * from asking for a good one. */
+bool passed_on_is_coming(const struct node *node, const struct hash *id)
+{
+    const struct verify_job *job = verify_pool_find(node->verify_pool, id);
+    uint32_t peer =
+        job != NULL && job->from == VERIFY_VALIDATOR ? sender_of(node, job) : VALIDATORS_MAX;
+
+    return peer < VALIDATORS_MAX && (node->spoilers >> peer & 1) == 0;
 }
 
 /* ---- arrived ---- */
@@ -72,18 +84,20 @@ static bool is_known(struct node *node, const struct hash *id, struct span bytes
         commit_take(node, id, bytes);
     if (seen != MEMPOOL_ADDED)
         return true;
-    const struct body *body = verify_pool_body(node->verify_pool, id);
-    return body != NULL && span_eq(body_span(body), bytes);
+    const struct verify_job *job = verify_pool_find(node->verify_pool, id);
+    return job != NULL && span_eq(body_span(job->body), bytes);
 }
 
 /* Takes the body over. */
-static void check(struct node *node, struct kept_bundle bundle)
+static void check(struct node *node, struct kept_bundle bundle, const struct key *actor)
 {
     struct verify_job job = {
         .id = bundle.id,
         .body = bundle.body,
         .origin = bundle.origin,
+        .actor = *actor,
         .from = VERIFY_VALIDATOR,
+        .is_listed = mempool_is_wanted(node->mempool, &bundle.id),
     };
 
     if (verify_pool_submit(node->verify_pool, &job) == APM_OK)
@@ -103,7 +117,8 @@ static void sort(struct node *node, struct kept_bundle bundle, const struct wire
     if (code == OUTCOME_UNKNOWN_ACTOR) {
         keep_aside(node, bundle);
     } else if (code == OUTCOME_APPLIED || code == OUTCOME_EXPIRED) {
-        check(node, bundle); /* an expiry that is too far ahead may be right a moment later */
+        /* An expiry that is too far ahead may be right a moment later. */
+        check(node, bundle, &body->actor);
     } else {
         if (code != OUTCOME_REPLAYED) /* usual: the block was quicker than the bundle */
             count_refused(node, code, 1);

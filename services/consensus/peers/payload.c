@@ -9,8 +9,9 @@
 #define ASK_AFTER_MS 20u
 #define ASK_AGAIN_MS 100u
 #define ASK_PATIENCE_MS 200u
-/* The pause for each id is not enough: an author can choose ids that body_requests forgets. */
-#define ASK_DOUBLINGS_MAX 5u
+/* Between two questions for one block. Offers have no say in it, or their senders could. */
+#define ASK_PAUSE_MS 200u
+#define ASK_DOUBLINGS_MAX 4u
 
 static uint64_t lower(uint64_t a, uint64_t b)
 {
@@ -125,6 +126,14 @@ static void report_whole(struct node *node, struct pooled_block *block, uint64_t
         block->ask_ms = now_ms + ASK_AGAIN_MS;
 }
 
+static void hurry(struct node *node, const struct pooled_block *block)
+{
+    struct hash ids[BLOCK_BUNDLES_MAX];
+
+    verify_pool_hurry(node->verify_pool, ids,
+                      mempool_missing(node->mempool, &block->id, ids, N_ELEMENTS(ids)));
+}
+
 void payload_wanted(struct node *node, const struct hash *id)
 {
     struct pooled_block *block = block_pool_find(&node->pool, id);
@@ -139,6 +148,8 @@ void payload_wanted(struct node *node, const struct hash *id)
                       block->n_bundles));
     if (mempool_n_missing(node->mempool, &block->id) == 0)
         report_whole(node, block, block->wanted_ms);
+    else
+        hurry(node, block);
 }
 
 /* ---- fetching what is missing ---- */
@@ -153,13 +164,7 @@ void payload_ask(struct node *node, uint32_t to, const struct hash *ids, uint32_
 
 bool payload_lacks(const struct node *node, const struct hash *id)
 {
-    return mempool_seen(node->mempool, id) == MEMPOOL_ADDED &&
-           verify_pool_body(node->verify_pool, id) == NULL;
-}
-
-bool payload_may_ask(struct node *node, const struct hash *id, uint64_t now_ms)
-{
-    return payload_lacks(node, id) && body_requests_take(&node->requests, id, now_ms);
+    return mempool_seen(node->mempool, id) == MEMPOOL_ADDED && !passed_on_is_coming(node, id);
 }
 
 /* The proposer first, then one validator after the other. */
@@ -180,14 +185,14 @@ static void ask_for_bodies(struct node *node, struct pooled_block *block, uint64
     uint32_t n = 0;
 
     for (uint32_t i = 0; i < n_missing; i++) {
-        if (payload_may_ask(node, &ids[i], now_ms))
+        if (payload_lacks(node, &ids[i]))
             ids[n++] = ids[i];
     }
     block->ask_ms = now_ms + ASK_AGAIN_MS;
     if (n == 0)
         return;
     payload_ask(node, whom_to_ask(node, block), ids, n);
-    block->ask_ms = now_ms + (ASK_AGAIN_MS << lower(block->n_asks, ASK_DOUBLINGS_MAX));
+    block->ask_ms = now_ms + (ASK_PAUSE_MS << lower(block->n_asks, ASK_DOUBLINGS_MAX));
     block->n_asks++;
 }
 

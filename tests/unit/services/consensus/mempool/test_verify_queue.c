@@ -59,6 +59,58 @@ START_TEST(a_flood_waits_behind_itself)
 }
 END_TEST
 
+/* Its tag is its slot. */
+static void pass_on(uint8_t origin, uint8_t actor, bool is_listed)
+{
+    struct verify_job job = {.body = body_new(span_of("x", 1)),
+                             .origin = {{origin}},
+                             .actor = {{0, actor}},
+                             .from = VERIFY_VALIDATOR,
+                             .is_listed = is_listed,
+                             .tag = queue.n_touched};
+
+    (void)verify_queue_put(&queue, &job);
+}
+
+START_TEST(what_is_urgent_passes_a_flood_of_the_same_validator)
+{
+    static const uint64_t order[] = {0, 5, 6, 3, 4, 1, 2, 7};
+
+    for (uint32_t i = 0; i < 5; i++)
+        pass_on(1, 1, false);
+    pass_on(1, 2, false);
+    pass_on(1, 1, true);
+    pass_on(1, 2, false);
+    verify_queue_hurry(&queue, 3);
+    verify_queue_hurry(&queue, 4);
+    verify_queue_hurry(&queue, 3);
+    for (size_t i = 0; i < N_ELEMENTS(order); i++)
+        ck_assert_uint_eq(take(), order[i]);
+}
+END_TEST
+
+START_TEST(what_is_urgent_passes_no_other_validator)
+{
+    for (uint32_t i = 0; i < 5; i++)
+        pass_on(1, 1, true);
+    pass_on(2, 1, false);
+    pass_on(2, 1, false);
+    ck_assert_uint_eq(take() + take() + take() + take(), 0 + 5 + 1 + 6);
+}
+END_TEST
+
+START_TEST(validators_together_are_served_more_than_clients)
+{
+    uint64_t n_clients = 0;
+
+    for (uint8_t i = 0; i < 40; i++)
+        put(i % 4 == 0 ? VERIFY_CLIENT : VERIFY_VALIDATOR, i % 4, i % 4 == 0);
+    for (uint32_t i = 0; i < 21; i++)
+        n_clients += take();
+    ck_assert_uint_eq(n_clients, 3);
+}
+END_TEST
+
 /* Forty keys of one stranger are forty lines. */
 START_TEST(many_keys_delay_strangers_only)
 {
@@ -92,6 +144,9 @@ END_TEST
 UNIT_MAIN("verify_queue", fixture, cleanup, {
     tcase_add_test(tc, one_origins_jobs_keep_their_order);
     tcase_add_test(tc, a_flood_waits_behind_itself);
+    tcase_add_test(tc, what_is_urgent_passes_a_flood_of_the_same_validator);
+    tcase_add_test(tc, what_is_urgent_passes_no_other_validator);
+    tcase_add_test(tc, validators_together_are_served_more_than_clients);
     tcase_add_test(tc, many_keys_delay_strangers_only);
     tcase_add_test(tc, slots_are_used_again);
     tcase_add_test(tc, what_waits_at_the_end_is_dropped);
