@@ -40,8 +40,8 @@ node_dep = declare_dependency(link_with: consensus_node,
   dependencies: [core_dep, authority_dep, platform_dep])
 
 apm2_consensus = executable('apm2-consensus',
-  'act.c', 'commit_execute.c', 'commit_log.c', 'main.c', 'node.c', 'persist.c', 'persist_batch.c', 'setup.c',
-  'start.c',
+  'act.c', 'commit_execute.c', 'commit_log.c', 'main.c', 'mempool_settings.c', 'node.c', 'persist.c',
+  'persist_batch.c', 'setup.c', 'start.c',
   'clients/clients.c', 'clients/on_read.c', 'clients/overload.c', 'clients/past_outcome.c',
   'clients/recent_outcome.c', 'clients/replies.c', 'evidence/misbehaviour.c',
   'epochs/change.c', 'epochs/earlier.c', 'epochs/inviting.c', 'epochs/joining.c', 'epochs/newest.c', 'epochs/next_keys.c',

@@ -137,7 +137,6 @@ struct node {
     struct offer_intake offers;
     struct kept_aside kept_aside;
     struct body_requests requests;
-    uint64_t spoilers; /* validators that have passed on a bad bundle in this epoch, a bit each */
     struct reads reads;
     struct reader_proofs proofs;
     uint64_t bodies_ms;                 /* when some came last from another validator */
@@ -193,13 +192,15 @@ void node_health(void *state, struct health *health);
 void node_client(void *state, struct span from, struct span frame);
 /* Timers and limits from the settings, again after a reload. */
 void node_configure(struct node *node);
-/* The limits of the mempool alone, again in each epoch. */
-void node_share_mempool(struct node *node);
 /* For metrics of single validators, again in each epoch. */
 void node_name_validators(struct node *node);
 /* Ends the service: a bug of ours, or a failure that cannot be repaired. */
 void node_fail(struct node *node, enum apm_err err);
 extern const struct admin_query node_queries[];
+
+/* mempool_settings.c: the limits of the mempool; set again after a reload and in each epoch. */
+struct mempool_limits mempool_settings(const struct node *node);
+void node_share_mempool(struct node *node);
 
 /* start.c: from the stored rows to a running core. */
 void start_load(struct node *node);

@@ -21,6 +21,8 @@ static const struct mempool_limits small = {
     .part_bytes_max = 2000,
     .actor_bundles_max = 3,
     .actor_bytes_max = 900,
+    .offered_bundles_max = 5,
+    .offered_bytes_max = 1000,
     .actor_ledger_bytes = 3600, /* one a second */
     .expiry_heights_max = BUNDLE_EXPIRY_HEIGHTS_MAX,
 };

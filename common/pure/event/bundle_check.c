@@ -93,6 +93,24 @@ bool event_has_proofs(enum event_type type)
     return type == EVENT_KeyRotated || must_be_alone(type);
 }
 
+#define FEW_APPROVALS 5u
+
+bool bundle_has_many_approvals(const struct bundle_view *bundle)
+{
+    size_t cursor = 0;
+    struct span bytes;
+    struct wire_event event;
+    union event_payload payload;
+
+    if (bundle->events.n != 1 || !blobs_next(&bundle->events, &cursor, &bytes) ||
+        bytes.size <= FEW_APPROVALS * APPROVAL_BYTES)
+        return false;
+    enum event_type type = type_of(bytes, &event);
+    return type != EVENT_NONE && approval_is_needed(type) &&
+           event_payload_decode(type, event.payload, &payload).verdict == PAYLOAD_OK &&
+           approvals_of(type, &payload)->size > FEW_APPROVALS * APPROVAL_BYTES;
+}
+
 static enum bundle_verdict check_mix(const struct bundle_view *bundle)
 {
     size_t cursor = 0;

@@ -177,8 +177,8 @@ bool clients_on_verified(void *arg, short revents)
 
 /* ---- frames in ---- */
 
-/* What can be said without checking a signature: not a bundle, here already, or signed by a
- * key that is no actor's. */
+/* What can be said without checking a signature: not a bundle, here already, signed by a key
+ * that is no actor's, or approved by many that decide nothing. */
 static bool is_settled_early(struct node *node, struct waiter *waiter, struct span bytes,
                              struct bundle_view *ret_bundle)
 {
@@ -198,8 +198,9 @@ static bool is_settled_early(struct node *node, struct waiter *waiter, struct sp
         committed(node, waiter, ret_bundle);
         return true;
     }
-    return !authority_find_actor(execution_authority_now(node->execution), &ret_bundle->body.actor,
-                                 &actor) &&
+    bool is_actor = authority_find_actor(execution_authority_now(node->execution),
+                                         &ret_bundle->body.actor, &actor);
+    return (!is_actor || bundle_has_many_approvals(ret_bundle)) &&
            is_refused_now(node, waiter, ret_bundle, NULL);
 }
 

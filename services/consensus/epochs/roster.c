@@ -253,7 +253,6 @@ static void start_over(struct node *node)
     reads_enter_epoch(node);
     misbehaviour_enter_epoch(node);
     node->sync.is_waiting = false;
-    node->spoilers = 0;
     node_share_mempool(node);
     node_name_validators(node);
 }

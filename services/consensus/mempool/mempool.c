@@ -17,6 +17,8 @@ struct mempool_limits mempool_limits_default(void)
         .part_bytes_max = MEMPOOL_BYTES_MAX / 4,
         .actor_bundles_max = MEMPOOL_BUNDLES_MAX / 8,
         .actor_bytes_max = MEMPOOL_BYTES_MAX / 8,
+        .offered_bundles_max = 2 * BLOCK_BUNDLES_MAX,
+        .offered_bytes_max = BLOCK_BYTES_MAX,
         .small_bytes_max = 2 * KIB,
         .actor_ledger_bytes = 1024ull * MIB,
         .expiry_heights_max = BUNDLE_EXPIRY_HEIGHTS_MAX,
@@ -197,6 +199,19 @@ void mempool_note_sent(struct mempool *pool, const struct hash *id, uint64_t val
 
     if (slot != SLOT_NONE)
         pool->entries[slot].sent |= validators;
+}
+
+bool mempool_take_repeat(struct mempool *pool, const struct hash *id, uint32_t validator)
+{
+    uint32_t slot = mempool_entry_find(pool, id);
+    uint64_t bit = UINT64_C(1) << validator;
+
+    if (slot == SLOT_NONE)
+        return false;
+    struct mempool_entry *entry = &pool->entries[slot];
+    bool is_due = (entry->repeated & bit) == 0;
+    entry->repeated |= bit;
+    return is_due;
 }
 
 enum mempool_verdict mempool_add(struct mempool *pool, const struct mempool_item *item)

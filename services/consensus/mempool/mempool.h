@@ -44,6 +44,8 @@ struct mempool_limits {
     uint64_t part_bytes_max;
     uint32_t actor_bundles_max; /* signed by one key: above this, clients are refused */
     uint64_t actor_bytes_max;
+    uint32_t offered_bundles_max; /* at a time (mempool_resend) */
+    uint64_t offered_bytes_max;
     uint64_t small_bytes_max;    /* an actor's only bundle fits a full part, if no larger */
     uint64_t actor_ledger_bytes; /* committed ones, an hour: never 0 */
     uint64_t expiry_heights_max; /* of genesis: ..BUNDLE_EXPIRY_HEIGHTS_MAX */
@@ -131,6 +133,10 @@ void mempool_note_holder(struct mempool *pool, const struct hash *id, uint32_t v
 uint64_t mempool_sent(const struct mempool *pool, const struct hash *id);
 void mempool_note_sent(struct mempool *pool, const struct hash *id, uint64_t validators);
 
+/* May a body that the validator has lost be sent to it again? Once after each offer, and once
+ * for each block that lists it. */
+bool mempool_take_repeat(struct mempool *pool, const struct hash *id, uint32_t validator);
+
 /* Validators have other numbers now: nothing is known of who has what. */
 void mempool_forget_holders(struct mempool *pool);
 
@@ -209,7 +215,9 @@ uint32_t mempool_expire(struct mempool *pool, uint64_t height, struct mempool_it
 
 /* Ids of bundles that came and were last offered at or before `before_ms`; notes them as
  * offered at now_ms. Up to `max`, oldest first; returns how many. From one round over all of
- * them to the next the time doubles, up to MEMPOOL_OFFER_DOUBLINGS times. */
+ * them to the next the time doubles, up to MEMPOOL_OFFER_DOUBLINGS times. Only the oldest
+ * `offered_*_max` are offered, and further ones as these go: what one validator has given to this
+ * one alone would otherwise fill this one's part at all others. */
 #define MEMPOOL_OFFER_DOUBLINGS 4u
 uint32_t mempool_resend(struct mempool *pool, uint64_t before_ms, uint64_t now_ms,
                         struct hash *ret_ids, uint32_t max);

@@ -55,6 +55,16 @@ static void begin_round(struct mempool *pool, uint64_t gap_ms, uint64_t now_ms)
         pool->first_unsent = pool->live.first;
 }
 
+static bool take_place(struct mempool *pool, const struct mempool_entry *entry)
+{
+    if (pool->offered.bundles >= pool->limits.offered_bundles_max ||
+        pool->offered.bytes >= pool->limits.offered_bytes_max)
+        return false;
+    pool->offered.bundles++;
+    pool->offered.bytes += entry->body->size;
+    return true;
+}
+
 uint32_t mempool_resend(struct mempool *pool, uint64_t before_ms, uint64_t now_ms,
                         struct hash *ret_ids, uint32_t max)
 {
@@ -65,7 +75,10 @@ uint32_t mempool_resend(struct mempool *pool, uint64_t before_ms, uint64_t now_m
         struct mempool_entry *entry = &pool->entries[pool->first_unsent];
         if (entry->received_ms > before_ms || entry->resent_ms > before_ms)
             break;
+        if (entry->n_offers == 0 && !take_place(pool, entry))
+            break;
         entry->resent_ms = now_ms;
+        entry->repeated = 0;
         if (entry->n_offers <= MEMPOOL_OFFER_DOUBLINGS)
             entry->n_offers++;
         ret_ids[n++] = entry->id;

@@ -38,6 +38,7 @@ static void list_bundle(struct mempool *pool, uint32_t number, const struct hash
         return; /* listed twice: not for us to judge */
     pool->n_shared += is_single(entry->held);
     entry->held |= bit;
+    entry->repeated = 0;
 
     struct mempool_block *block = &pool->blocks[number];
     pool->listed[number * BLOCK_BUNDLES_MAX + block->n++] = slot;

@@ -123,7 +123,7 @@ void mempool_entry_fill(struct mempool *pool, uint32_t slot, const struct mempoo
     entry->expiry_height = item->expiry_height;
     entry->received_ms = item->received_ms;
     entry->holders = 0;
-    entry->sent = 0;
+    entry->sent = entry->repeated = 0;
     entry->n_offers = 0;
     entry->resent_ms = 0;
     mempool_order_append(pool, &pool->live, slot);
@@ -151,6 +151,10 @@ void mempool_entry_empty(struct mempool *pool, uint32_t slot)
     if (!entry->is_from_peer) {
         pool->clients.bundles--;
         pool->clients.bytes -= entry->body->size;
+    }
+    if (entry->n_offers > 0) {
+        pool->offered.bundles--;
+        pool->offered.bytes -= entry->body->size;
     }
     pool->n_live--;
     pool->n_config -= entry->is_config;

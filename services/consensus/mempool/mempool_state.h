@@ -40,6 +40,7 @@ struct mempool_entry {
     uint64_t held;            /* bit per marked block */
     uint64_t holders;         /* LIVE: bit per validator known to have it */
     uint64_t sent;            /* likewise: bit per validator that was sent the body */
+    uint64_t repeated;        /* likewise, again since the last offer or block */
     uint32_t n_offers;        /* LIVE */
     struct entry_links order; /* LIVE: by arrival. COMMITTED: by commit. FREE: next only */
     struct entry_links wheel; /* LIVE */
@@ -90,6 +91,7 @@ struct mempool {
     struct mempool_shares origins;
     struct mempool_shares actors;
     struct mempool_share clients; /* all of them together */
+    struct mempool_share offered; /* what has been offered at least once */
     struct mempool_debt debts[MEMPOOL_DEBTORS_MAX];
     uint32_t n_debts;
     struct mempool_charged charged;

@@ -40,12 +40,12 @@ int verify_pool_fd(const struct verify_pool *pool);
 /* Moves up to `max` results out, with their bodies; returns how many. */
 size_t verify_pool_drain(struct verify_pool *pool, struct verify_job *ret_jobs, size_t max);
 
-/* A job that is inside, borrowed until the next drain; NULL: none of this id. What the check sets
- * must not be read. */
-const struct verify_job *verify_pool_find(const struct verify_pool *pool, const struct hash *id);
+/* Is a bundle of this id inside? An id covers every byte, so it is the same one. */
+bool verify_pool_has(const struct verify_pool *pool, const struct hash *id);
 
-/* A block lists these: those that wait go to the front of their origins' queues. */
-void verify_pool_hurry(struct verify_pool *pool, const struct hash *ids, uint32_t n);
+/* A validator offers these ids, or a block lists them (`offerer` NULL). Those that wait move up in
+ * their origins' queues, but not at the word of the origin itself. */
+void verify_pool_hurry(struct verify_pool *pool, struct span ids, const struct key *offerer);
 
 /* Jobs queued, running or not yet drained: for metrics. */
 uint32_t verify_pool_depth(struct verify_pool *pool);

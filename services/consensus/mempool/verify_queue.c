@@ -48,7 +48,7 @@ static void list_remove(struct verify_queue *queue, struct verify_list *list, ui
 
     *(it->prev == SLOT_NONE ? &list->first : &queue->slots[it->prev].next) = it->next;
     *(it->next == SLOT_NONE ? &list->last : &queue->slots[it->next].prev) = it->prev;
-    it->is_behind = false;
+    it->rank = VERIFY_RANKS;
 }
 
 uint32_t verify_list_take(struct verify_queue *queue, struct verify_list *list)
@@ -95,7 +95,10 @@ static uint32_t take_slot(struct verify_queue *queue)
 
 static bool is_empty(const struct verify_line *line)
 {
-    return line->front.first == SLOT_NONE && line->rest.first == SLOT_NONE;
+    for (uint32_t i = 0; i < VERIFY_RANKS; i++)
+        if (line->ranks[i].first != SLOT_NONE)
+            return false;
+    return true;
 }
 
 /* With the origin mixed in: any origin can name any signer. */
@@ -108,44 +111,63 @@ static struct key signer_of(const struct verify_job *job)
     return key;
 }
 
-bool verify_queue_is_urgent(const struct verify_queue *queue, const struct verify_job *job)
+enum verify_rank verify_queue_rank(const struct verify_queue *queue, const struct verify_job *job)
 {
     const struct key signer = signer_of(job);
 
-    return job->is_listed || mempool_shares_look(&queue->signers, &signer).bundles == 0;
+    if (job->is_listed)
+        return VERIFY_LISTED;
+    return mempool_shares_look(&queue->signers, &signer).bundles == 0 ? VERIFY_EARLY
+                                                                      : VERIFY_ORDINARY;
 }
 
 uint32_t verify_queue_put(struct verify_queue *queue, const struct verify_job *job)
 {
     const struct key signer = signer_of(job);
-    bool is_urgent = verify_queue_is_urgent(queue, job);
+    enum verify_rank rank = verify_queue_rank(queue, job);
     uint32_t slot = take_slot(queue);
     uint32_t at = mempool_shares_take(&queue->origins, &job->origin, job->body->size);
     struct verify_line *line = &queue->lines[at];
 
     if (queue->origins.list[at].bundles == 1)
-        line->front = line->rest = empty;
+        *line = (struct verify_line){.ranks = {empty, empty, empty}};
     queue->slots[slot] = (struct verify_slot){
         .job = *job,
         .line = at,
         .signer = mempool_shares_take(&queue->signers, &signer, 0),
-        .is_behind = !is_urgent,
+        .rank = rank,
+        .number = queue->n_put++,
     };
     if (is_empty(line))
         append_line(queue, job->from, at);
-    verify_list_append(queue, is_urgent ? &line->front : &line->rest, slot);
+    verify_list_append(queue, &line->ranks[rank], slot);
     queue->n_waiting++;
     return slot;
 }
 
-void verify_queue_hurry(struct verify_queue *queue, uint32_t slot)
+void verify_queue_hurry(struct verify_queue *queue, uint32_t slot, enum verify_rank rank)
 {
-    struct verify_line *line = &queue->lines[queue->slots[slot].line];
+    struct verify_slot *it = &queue->slots[slot];
+    struct verify_line *line = &queue->lines[it->line];
 
-    if (!queue->slots[slot].is_behind)
+    if (it->rank == VERIFY_RANKS || it->rank <= rank)
         return;
-    list_remove(queue, &line->rest, slot);
-    verify_list_append(queue, &line->front, slot);
+    list_remove(queue, &line->ranks[it->rank], slot);
+    verify_list_append(queue, &line->ranks[rank], slot);
+    it->rank = rank;
+}
+
+/* Early ones alternate with older ordinary ones, or an origin could hold a bundle back for ever. */
+static enum verify_rank next_rank(const struct verify_queue *queue, const struct verify_line *line)
+{
+    uint32_t early = line->ranks[VERIFY_EARLY].first, other = line->ranks[VERIFY_ORDINARY].first;
+
+    if (line->ranks[VERIFY_LISTED].first != SLOT_NONE)
+        return VERIFY_LISTED;
+    if (early == SLOT_NONE || other == SLOT_NONE)
+        return early == SLOT_NONE ? VERIFY_ORDINARY : VERIFY_EARLY;
+    bool is_older = queue->slots[other].number < queue->slots[early].number;
+    return line->was_early && is_older ? VERIFY_ORDINARY : VERIFY_EARLY;
 }
 
 uint32_t verify_queue_take(struct verify_queue *queue)
@@ -159,8 +181,9 @@ uint32_t verify_queue_take(struct verify_queue *queue)
 
     queue->classes[from].first = line->next;
     queue->n_lines[from]--;
-    uint32_t slot =
-        verify_list_take(queue, line->front.first != SLOT_NONE ? &line->front : &line->rest);
+    enum verify_rank rank = next_rank(queue, line);
+    uint32_t slot = verify_list_take(queue, &line->ranks[rank]);
+    line->was_early = rank == VERIFY_EARLY;
     if (!is_empty(line))
         append_line(queue, from, at);
     queue->n_left--;

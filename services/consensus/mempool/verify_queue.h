@@ -7,9 +7,8 @@
  * is two for each of them: a node that took in more than it checks for the others would make all
  * queues grow, and every block wait in them.
  *
- * A validator passes on a flood with everything else, so within an origin's queue two kinds go
- * first: bundles that a block lists, and a bundle whose signer has no other one there. An origin
- * that lies about them gains nothing over the others.
+ * A validator passes on a flood with everything else, so some jobs go first within their origin's
+ * queue (enum verify_rank). An origin that lies about them gains nothing over the others.
  *
  * A data structure without threads: verify_pool locks it. A job keeps its slot from put to
  * free, also while a thread works on it and until its result is drained.
@@ -26,6 +25,13 @@ enum verify_class {
     VERIFY_CLIENT,   /* a bundle from this connection was accepted before */
     VERIFY_STRANGER, /* nothing is known in its favour yet */
     VERIFY_CLASSES,
+};
+
+enum verify_rank {
+    VERIFY_LISTED,   /* by a block: before all else of its origin */
+    VERIFY_EARLY,    /* its signer's only one, or offered by another: every second turn at least */
+    VERIFY_ORDINARY, /* passes no older one, so a signer's bundles keep their order */
+    VERIFY_RANKS,
 };
 
 struct verify_job {
@@ -46,8 +52,9 @@ struct verify_slot {
     uint32_t next; /* in its line, among the done, or among the free */
     uint32_t prev;
     uint32_t line;
-    uint32_t signer; /* slot in `signers` */
-    bool is_behind;  /* it waits among the rest of its line */
+    uint32_t signer;       /* slot in `signers` */
+    enum verify_rank rank; /* VERIFY_RANKS: it does not wait */
+    uint64_t number;       /* in the order of arrival */
 };
 
 struct verify_list {
@@ -56,8 +63,9 @@ struct verify_list {
 };
 
 struct verify_line {
-    struct verify_list front, rest;
-    uint32_t next; /* line of the same class */
+    struct verify_list ranks[VERIFY_RANKS];
+    bool was_early; /* its last job */
+    uint32_t next;  /* line of the same class */
 };
 
 struct verify_queue {
@@ -73,6 +81,7 @@ struct verify_queue {
     uint32_t turn;   /* the class that is served ... */
     uint32_t n_left; /* ... for so many more jobs */
     uint32_t n_waiting;
+    uint64_t n_put;
 };
 
 void verify_queue_init(struct verify_queue *queue, uint32_t jobs_max, const struct slot_seed *seed);
@@ -81,10 +90,10 @@ void verify_queue_release(struct verify_queue *queue);
 
 /* The job waits in its origin's line. There must be room: fewer than jobs_max jobs. */
 uint32_t verify_queue_put(struct verify_queue *queue, const struct verify_job *job);
-/* Would it wait at the front of its line? */
-bool verify_queue_is_urgent(const struct verify_queue *queue, const struct verify_job *job);
-/* A block lists it now. One that does not wait any more is left alone. */
-void verify_queue_hurry(struct verify_queue *queue, uint32_t slot);
+/* With which it would wait. */
+enum verify_rank verify_queue_rank(const struct verify_queue *queue, const struct verify_job *job);
+/* Left alone: one that has this rank or a better one, or does not wait any more. */
+void verify_queue_hurry(struct verify_queue *queue, uint32_t slot, enum verify_rank rank);
 /* The next whose turn it is. Some job must wait. */
 uint32_t verify_queue_take(struct verify_queue *queue);
 void verify_queue_free(struct verify_queue *queue, uint32_t slot);

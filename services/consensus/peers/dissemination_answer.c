@@ -29,12 +29,15 @@ static bool is_spreading(const struct node *node, const struct answer *answer,
 }
 
 /* A validator can call a body lost as often as it likes, so repeats are paid from its budget. */
-static bool may_repeat(struct node *node, const struct answer *answer, const struct body *body)
+static bool may_repeat(struct node *node, const struct answer *answer,
+                       const struct mempool_item *item)
 {
-    if (!serve_budget_allows_block(&node->served, answer->to, answer->now_ms))
+    if (!serve_budget_allows_block(&node->served, answer->to, answer->now_ms) ||
+        !mempool_take_repeat(node->mempool, &item->id, answer->to))
         return false;
     serve_budget_charge(&node->served, answer->to,
-                        &(struct serve_cost){.n_blocks = 1, .bytes = body->size}, answer->now_ms);
+                        &(struct serve_cost){.n_blocks = 1, .bytes = item->body->size},
+                        answer->now_ms);
     return true;
 }
 
@@ -43,7 +46,7 @@ static bool is_due(struct node *node, struct answer *answer, const struct mempoo
     if ((mempool_sent(node->mempool, &item->id) >> answer->to & 1) == 0)
         return !is_spreading(node, answer, item);
     if (answer->is_lost)
-        return may_repeat(node, answer, item->body);
+        return may_repeat(node, answer, item);
     answer->sent[answer->n_sent++] = item->id;
     return false;
 }

@@ -19,6 +19,7 @@ void on_bundle_offer(struct node *node, uint32_t from, const struct wire_bundle_
         if (payload_lacks(node, &id) && body_requests_take(&node->requests, &id, &offerer, now_ms))
             wanted[n++] = id;
     }
+    verify_pool_hurry(node->verify_pool, message->ids, &node->members->cards[from].key);
     if (n > 0)
         payload_ask(node, from, wanted, n);
 }

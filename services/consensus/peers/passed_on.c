@@ -23,14 +23,19 @@ static uint32_t sender_of(const struct node *node, const struct verify_job *job)
     return membership_index_of(node->members, &job->origin);
 }
 
+static struct authority_refusal judge(const struct node *node, const struct bundle_view *bundle)
+{
+    return authority_admit(execution_authority_now(node->execution), bundle,
+                           node->view.committed.height + 1);
+}
+
 static void admit(struct node *node, const struct verify_job *job)
 {
     struct authority_refusal refusal = {.code = OUTCOME_APPLIED};
 
     /* What a block lists is for that block's voters to judge, whatever we think of it now. */
     if (!mempool_is_wanted(node->mempool, &job->id))
-        refusal = authority_admit(execution_authority_now(node->execution), &job->bundle,
-                                  node->view.committed.height + 1);
+        refusal = judge(node, &job->bundle);
     if (refusal.code == OUTCOME_APPLIED) {
         uint32_t peer = sender_of(node, job);
         (void)clients_add(node, job); /* busy: asked for if a block lists it */
@@ -53,7 +58,6 @@ void passed_on_verified(struct node *node, const struct verify_job *job)
         admit(node, job);
     if (job->verdict == BUNDLE_OK || peer == VALIDATORS_MAX)
         return;
-    node->spoilers |= UINT64_C(1) << peer;
     bool is_forged = job->verdict == BUNDLE_BAD_SIGNATURE || job->verdict == BUNDLE_BAD_PROOF ||
                      job->verdict == BUNDLE_BAD_APPROVAL;
     if (is_forged)
@@ -62,20 +66,9 @@ void passed_on_verified(struct node *node, const struct verify_job *job)
                 bundle_verdict_text(job->verdict));
 }
 
-/* An id does not cover the signature. If every copy counted, a stream of spoilt ones would keep us
- * from asking for a good one. */
-bool passed_on_is_coming(const struct node *node, const struct hash *id)
-{
-    const struct verify_job *job = verify_pool_find(node->verify_pool, id);
-    uint32_t peer =
-        job != NULL && job->from == VERIFY_VALIDATOR ? sender_of(node, job) : VALIDATORS_MAX;
-
-    return peer < VALIDATORS_MAX && (node->spoilers >> peer & 1) == 0;
-}
-
 /* ---- arrived ---- */
 
-/* It is here, or the same bytes are being checked already: another validator was quicker. */
+/* It is here, or is being checked already: another validator was quicker. */
 static bool is_known(struct node *node, const struct hash *id, struct span bytes)
 {
     enum mempool_verdict seen = mempool_seen(node->mempool, id);
@@ -84,8 +77,7 @@ static bool is_known(struct node *node, const struct hash *id, struct span bytes
         commit_take(node, id, bytes);
     if (seen != MEMPOOL_ADDED)
         return true;
-    const struct verify_job *job = verify_pool_find(node->verify_pool, id);
-    return job != NULL && span_eq(body_span(job->body), bytes);
+    return verify_pool_has(node->verify_pool, id);
 }
 
 /* Takes the body over. */
@@ -99,26 +91,32 @@ static void check(struct node *node, struct kept_bundle bundle, const struct key
         .from = VERIFY_VALIDATOR,
         .is_listed = mempool_is_wanted(node->mempool, &bundle.id),
     };
+    const struct mempool_item item = {
+        .body = job.body, .origin = job.origin, .is_from_peer = true, .actor = job.actor};
+    bool has_room = job.is_listed || mempool_judge_room(node->mempool, &item) == MEMPOOL_ADDED;
 
-    if (verify_pool_submit(node->verify_pool, &job) == APM_OK)
+    if (has_room && verify_pool_submit(node->verify_pool, &job) == APM_OK)
         return;
     body_unref(&job.body);
-    metric_add(node->env->metrics, METRIC_busy_total, LABEL_rate, 1);
+    metric_add(node->env->metrics, METRIC_busy_total, has_room ? LABEL_rate : LABEL_origin_quota,
+               1);
 }
 
-/* Rights first: a bundle whose signer or nonce is of no use is not checked, unless a block
- * lists it.
- * Takes the body over. */
-static void sort(struct node *node, struct kept_bundle bundle, const struct wire_bundle_body *body)
+/* Rights first: a bundle whose signer, nonce or approvers are of no use is not checked, unless a
+ * block lists it. Takes the body over. */
+static void sort(struct node *node, struct kept_bundle bundle, const struct bundle_view *view)
 {
-    enum outcome code =
-        mempool_is_wanted(node->mempool, &bundle.id) ? OUTCOME_APPLIED : clients_judge(node, body);
+    bool is_wanted = mempool_is_wanted(node->mempool, &bundle.id);
+    bool is_costly = !is_wanted && bundle_has_many_approvals(view);
+    enum outcome code = OUTCOME_APPLIED;
 
+    if (!is_wanted)
+        code = is_costly ? judge(node, view).code : clients_judge(node, &view->body);
     if (code == OUTCOME_UNKNOWN_ACTOR) {
         keep_aside(node, bundle);
-    } else if (code == OUTCOME_APPLIED || code == OUTCOME_EXPIRED) {
+    } else if (code == OUTCOME_APPLIED || (code == OUTCOME_EXPIRED && !is_costly)) {
         /* An expiry that is too far ahead may be right a moment later. */
-        check(node, bundle, &body->actor);
+        check(node, bundle, &view->body.actor);
     } else {
         if (code != OUTCOME_REPLAYED) /* usual: the block was quicker than the bundle */
             count_refused(node, code, 1);
@@ -138,7 +136,7 @@ void passed_on_arrived(struct node *node, uint32_t peer, struct span bytes)
     mempool_note_holder(node->mempool, &bundle.id, peer);
     if (!is_known(node, &bundle.id, bytes))
         sort(node, (struct kept_bundle){bundle.id, body_new(bytes), node->members->cards[peer].key},
-             &bundle.body);
+             &bundle);
 }
 
 /* ---- kept aside ---- */
@@ -169,7 +167,7 @@ void passed_on_turn(struct node *node)
         struct bundle_view view;
         if (!is_known(node, &bundle.id, bytes) &&
             bundle_skim(bytes, &node->genesis->chain, &view) == BUNDLE_OK)
-            sort(node, bundle, &view.body);
+            sort(node, bundle, &view);
         else
             body_unref(&bundle.body);
     }

@@ -18,7 +18,5 @@ struct node;
 void passed_on_arrived(struct node *node, uint32_t peer, struct span bytes);
 void passed_on_verified(struct node *node, const struct verify_job *job);
 void passed_on_turn(struct node *node);
-/* It is being checked, and its sender has never passed on a bad one. */
-bool passed_on_is_coming(const struct node *node, const struct hash *id);
 
 #endif

@@ -129,9 +129,9 @@ static void report_whole(struct node *node, struct pooled_block *block, uint64_t
 static void hurry(struct node *node, const struct pooled_block *block)
 {
     struct hash ids[BLOCK_BUNDLES_MAX];
+    uint32_t n = mempool_missing(node->mempool, &block->id, ids, N_ELEMENTS(ids));
 
-    verify_pool_hurry(node->verify_pool, ids,
-                      mempool_missing(node->mempool, &block->id, ids, N_ELEMENTS(ids)));
+    verify_pool_hurry(node->verify_pool, span_of(ids, n * sizeof(*ids)), NULL);
 }
 
 void payload_wanted(struct node *node, const struct hash *id)
@@ -164,7 +164,8 @@ void payload_ask(struct node *node, uint32_t to, const struct hash *ids, uint32_
 
 bool payload_lacks(const struct node *node, const struct hash *id)
 {
-    return mempool_seen(node->mempool, id) == MEMPOOL_ADDED && !passed_on_is_coming(node, id);
+    return mempool_seen(node->mempool, id) == MEMPOOL_ADDED &&
+           !verify_pool_has(node->verify_pool, id);
 }
 
 /* The proposer first, then one validator after the other. */

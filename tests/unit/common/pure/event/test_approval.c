@@ -132,8 +132,8 @@ START_TEST(a_list_with_one_bad_approval_is_bad)
 }
 END_TEST
 
-/* The verdict on a bundle with a removal of n4, `n` times, with the approvals. */
-static enum bundle_verdict check_removal(struct span approvals, uint32_t n)
+/* A bundle with a removal of n4, `n` times, with the approvals. Valid until the next call. */
+static struct bundle_view bundle_of_removal(struct span approvals, uint32_t n)
 {
     static uint8_t bytes[4096], event[1024];
     const struct event_head head = {.type = EVENT_ValidatorRemoved};
@@ -155,8 +155,27 @@ static enum bundle_verdict check_removal(struct span approvals, uint32_t n)
     ck_assert_uint_gt(size, 0);
     size = bundle_sign(&draft, sender.secret, bytes, sizeof(bytes), NULL);
     ck_assert_int_eq(bundle_parse(span_of(bytes, size), &chain, &bundle), BUNDLE_OK);
+    return bundle;
+}
+
+static enum bundle_verdict check_removal(struct span approvals, uint32_t n)
+{
+    const struct bundle_view bundle = bundle_of_removal(approvals, n);
+
     return bundle_check_proofs(&bundle, &chain);
 }
+
+START_TEST(many_approvals_are_seen_before_any_is_checked)
+{
+    static const struct approval approvals[6];
+
+    for (size_t n = 1; n <= N_ELEMENTS(approvals); n++) {
+        const struct bundle_view bundle =
+            bundle_of_removal(span_of(approvals, n * sizeof(*approvals)), 1);
+        ck_assert(bundle_has_many_approvals(&bundle) == (n == 6));
+    }
+}
+END_TEST
 
 START_TEST(a_bundle_is_refused_unless_its_approvals_are_good)
 {
@@ -219,6 +238,7 @@ UNIT_MAIN("approval", NULL, NULL, {
     tcase_add_test(tc, every_other_part_is);
     tcase_add_test(tc, a_list_is_sorted_and_holds_each_key_once);
     tcase_add_test(tc, a_list_with_one_bad_approval_is_bad);
+    tcase_add_test(tc, many_approvals_are_seen_before_any_is_checked);
     tcase_add_test(tc, a_bundle_is_refused_unless_its_approvals_are_good);
     tcase_add_test(tc, a_candidate_joins_in_a_bundle_of_its_own);
 })

@@ -168,6 +168,31 @@ START_TEST(resends_each_once_a_round)
 }
 END_TEST
 
+START_TEST(only_the_oldest_are_offered)
+{
+    struct hash ids[8], sixth = id_of(6);
+    add_some("1234567");
+    ck_assert_uint_eq(mempool_resend(pool, 1009, 2000, ids, 8), 5);
+    ck_assert_uint_eq(mempool_resend(pool, 1009, 2001, ids, 8), 0);
+    commit('A', "2");
+    ck_assert_uint_eq(mempool_resend(pool, 1009, 2002, ids, 8), 1);
+    ck_assert(hash_eq(&ids[0], &sixth));
+}
+END_TEST
+
+START_TEST(a_lost_body_is_repeated_once_for_each_offer_and_block)
+{
+    struct hash ids[8], id = id_of(1);
+    add_some("1");
+    ck_assert(mempool_take_repeat(pool, &id, 2) && !mempool_take_repeat(pool, &id, 2));
+    ck_assert(mempool_take_repeat(pool, &id, 3));
+    ck_assert_uint_eq(mempool_resend(pool, 1009, 2000, ids, 8), 1);
+    ck_assert(mempool_take_repeat(pool, &id, 2) && !mempool_take_repeat(pool, &id, 2));
+    ck_assert(mark('A', "1"));
+    ck_assert(mempool_take_repeat(pool, &id, 2) && !mempool_take_repeat(pool, &id, 2));
+}
+END_TEST
+
 START_TEST(who_has_a_bundle_is_remembered)
 {
     struct hash id = id_of(1), unknown = id_of(2);
@@ -354,6 +379,8 @@ UNIT_MAIN("mempool", mempool_fixture, mempool_cleanup, {
     tcase_add_test(tc, tells_whose_flood_it_is);
     tcase_add_test(tc, the_oldest_counts);
     tcase_add_test(tc, resends_each_once_a_round);
+    tcase_add_test(tc, only_the_oldest_are_offered);
+    tcase_add_test(tc, a_lost_body_is_repeated_once_for_each_offer_and_block);
     tcase_add_test(tc, who_has_a_bundle_is_remembered);
     tcase_add_test(tc, only_what_no_block_lists_is_dropped);
     tcase_add_test(tc, expires_by_height);

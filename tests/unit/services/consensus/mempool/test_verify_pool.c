@@ -232,11 +232,11 @@ START_TEST(what_is_inside_is_found_by_its_id)
     struct body *body = bundle(1, &id);
     struct verify_job job = {.id = id, .body = body, .origin = actor}, done;
     start(1, MIB);
-    ck_assert_ptr_null(verify_pool_find(pool, &id));
+    ck_assert(!verify_pool_has(pool, &id));
     ck_assert_int_eq(verify_pool_submit(pool, &job), APM_OK);
-    ck_assert_ptr_eq(verify_pool_find(pool, &id)->body, body);
+    ck_assert(verify_pool_has(pool, &id));
     ck_assert_uint_eq(await(&done, 1), 1);
-    ck_assert_ptr_null(verify_pool_find(pool, &id));
+    ck_assert(!verify_pool_has(pool, &id));
     body_unref(&done.body);
 }
 END_TEST

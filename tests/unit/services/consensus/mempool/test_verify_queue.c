@@ -74,18 +74,30 @@ static void pass_on(uint8_t origin, uint8_t actor, bool is_listed)
 
 START_TEST(what_is_urgent_passes_a_flood_of_the_same_validator)
 {
-    static const uint64_t order[] = {0, 5, 6, 3, 4, 1, 2, 7};
+    static const uint64_t order[] = {6, 3, 0, 1, 5, 2, 4, 7};
 
     for (uint32_t i = 0; i < 5; i++)
         pass_on(1, 1, false);
     pass_on(1, 2, false);
     pass_on(1, 1, true);
     pass_on(1, 2, false);
-    verify_queue_hurry(&queue, 3);
-    verify_queue_hurry(&queue, 4);
-    verify_queue_hurry(&queue, 3);
+    verify_queue_hurry(&queue, 3, VERIFY_LISTED);
+    verify_queue_hurry(&queue, 4, VERIFY_EARLY);
+    verify_queue_hurry(&queue, 3, VERIFY_EARLY);
     for (size_t i = 0; i < N_ELEMENTS(order); i++)
         ck_assert_uint_eq(take(), order[i]);
+}
+END_TEST
+
+START_TEST(many_signers_hold_no_bundle_back)
+{
+    pass_on(1, 1, false);
+    pass_on(1, 1, false);
+    for (uint8_t i = 2; i < 20; i++)
+        pass_on(1, i, false);
+    pass_on(1, 19, false);
+    for (uint64_t i = 0; i <= 20; i++)
+        ck_assert_uint_eq(take(), i);
 }
 END_TEST
 
@@ -145,6 +157,7 @@ UNIT_MAIN("verify_queue", fixture, cleanup, {
     tcase_add_test(tc, one_origins_jobs_keep_their_order);
     tcase_add_test(tc, a_flood_waits_behind_itself);
     tcase_add_test(tc, what_is_urgent_passes_a_flood_of_the_same_validator);
+    tcase_add_test(tc, many_signers_hold_no_bundle_back);
     tcase_add_test(tc, what_is_urgent_passes_no_other_validator);
     tcase_add_test(tc, validators_together_are_served_more_than_clients);
     tcase_add_test(tc, many_keys_delay_strangers_only);

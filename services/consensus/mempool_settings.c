@@ -1,0 +1,44 @@
+/* The limits of the mempool, from the settings and the number of validators. */
+#include "services/consensus/node.h"
+
+/* Of the mempool's bytes; always room for one bundle. */
+static uint64_t part_of(uint64_t bytes, uint32_t n)
+{
+    return bytes / n > BUNDLE_BYTES_MAX ? bytes / n : BUNDLE_BYTES_MAX;
+}
+
+/* In larger sets the validators' parts overlap, or they would not hold a block. */
+#define PARTS_MAX 16u
+
+/* An eighth of the mempool belongs to no validator: it is left for small bundles. */
+static void set_parts(const struct node *node, struct mempool_limits *limits)
+{
+    uint32_t n = node->members->n < PARTS_MAX ? node->members->n : PARTS_MAX;
+
+    limits->part_bundles_max = (limits->bundles_max - limits->bundles_max / 8 + n - 1) / n;
+    limits->part_bytes_max = part_of(limits->bytes_max - limits->bytes_max / 8, n);
+}
+
+struct mempool_limits mempool_settings(const struct node *node)
+{
+    const struct conf *conf = node->env->conf;
+    struct mempool_limits limits = mempool_limits_default();
+
+    limits.bundles_max = (uint32_t)conf_u64(conf, SETTING_mempool_bundles);
+    limits.bytes_max = conf_bytes(conf, SETTING_mempool_bytes);
+    limits.client_bundles_max = (uint32_t)conf_u64(conf, SETTING_quota_per_origin);
+    limits.client_bytes_max = part_of(limits.bytes_max, 2);
+    set_parts(node, &limits);
+    limits.actor_bundles_max = (uint32_t)conf_u64(conf, SETTING_quota_per_actor);
+    limits.actor_bytes_max = part_of(limits.bytes_max, 8);
+    limits.actor_ledger_bytes = conf_bytes(conf, SETTING_ledger_per_actor);
+    limits.expiry_heights_max = node->genesis->parameters.bundle_expiry_heights_max;
+    return limits;
+}
+
+void node_share_mempool(struct node *node)
+{
+    struct mempool_limits limits = mempool_settings(node);
+
+    mempool_set_shares(node->mempool, &limits);
+}
