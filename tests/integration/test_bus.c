@@ -99,7 +99,7 @@ START_TEST(an_unknown_key_reaches_no_decoder)
     struct curve_pair stranger;
     curve_pair_new(&stranger);
     void *dealer = dealer_to(context, PORT, &stranger);
-    zmq_send(dealer, "let me in", 9, 0);
+    zmq_send(dealer, "let me in", 9, ZMQ_DONTWAIT);
     expect_silence(buses[0]);
     ck_assert_uint_gt(zap_refused(sites[0].zap), before);
     expect_alive();
@@ -117,8 +117,8 @@ START_TEST(a_dead_handler_lets_nobody_in)
     /* Even a key that is on the table: nobody is left to say so. */
     void *dealers[] = {dealer_to(context, PORT, &stranger),
                        dealer_to(context, PORT, &sites[1].pair)};
-    zmq_send(dealers[0], "let me in", 9, 0);
-    zmq_send(dealers[1], "and me", 6, 0);
+    zmq_send(dealers[0], "let me in", 9, ZMQ_DONTWAIT);
+    zmq_send(dealers[1], "and me", 6, ZMQ_DONTWAIT);
     expect_silence(buses[0]);
     ck_assert_uint_eq(bus_strangers(buses[0]), 0);
     zmq_close(dealers[0]);
@@ -131,7 +131,7 @@ START_TEST(a_plain_connection_is_refused)
     open_both();
     void *context = zmq_ctx_new();
     void *dealer = dealer_to(context, PORT, NULL);
-    zmq_send(dealer, "plain", 5, 0);
+    zmq_send(dealer, "plain", 5, ZMQ_DONTWAIT);
     expect_silence(buses[0]);
     expect_alive();
     close_dealer(context, dealer);

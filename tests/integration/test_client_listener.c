@@ -164,7 +164,7 @@ START_TEST(the_doors_garbage_costs_its_sender_only)
     void *crooked = dealer_to(context, PORT, &pair);
     void *fat = dealer_to(context, PORT, &pair);
     uint8_t *large = calloc(1, CLIENT_LISTENER_FRAME_BYTES_MAX + 1);
-    zmq_send(plain, "plain", 5, 0);
+    zmq_send(plain, "plain", 5, ZMQ_DONTWAIT); /* once it is refused, it would wait for ever */
     zmq_send(fat, large, CLIENT_LISTENER_FRAME_BYTES_MAX + 1, 0);
     zmq_send(crooked, "a", 1, ZMQ_SNDMORE);
     zmq_send(crooked, "b", 1, 0);
