@@ -19,6 +19,14 @@ static bool goes_to_client(enum wire_id id)
     return id == WIRE_submit_reply || id == WIRE_outcome || id == WIRE_answer;
 }
 
+/* The further steps of a request for bodies promise nothing, and come too rarely to wait for. */
+static const char *site_of(enum wire_id id)
+{
+    bool is_step = id == WIRE_bundles_sent || id == WIRE_bundles_lost;
+
+    return wire_name(is_step ? WIRE_bundle_request : id);
+}
+
 static void raise_rank(struct rank *rank, struct rank to)
 {
     if (rank_cmp(to, *rank) > 0)
@@ -84,7 +92,7 @@ SHIM_API int zmq_msg_send(zmq_msg_t *frame, void *socket, int flags)
     if (!shim_is_node() || wire_decode(frame_span(frame), &message) != WIRE_OK)
         return SHIM_NEXT(zmq_msg_send)(frame, socket, flags);
     enum crash_mode mode =
-        shim_at(goes_to_client(message.id) ? "door" : "bus", wire_name(message.id));
+        shim_at(goes_to_client(message.id) ? "door" : "bus", site_of(message.id));
     before(mode, !goes_to_all(message.id));
     note(&message); /* first: it borrows from the frame */
     int n = SHIM_NEXT(zmq_msg_send)(frame, socket, flags);
