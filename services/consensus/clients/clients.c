@@ -76,8 +76,7 @@ static void committed(struct node *node, struct waiter *waiter, const struct bun
 static bool is_refused_now(struct node *node, struct waiter *waiter,
                            const struct bundle_view *bundle, struct body *body)
 {
-    struct authority_refusal refusal = authority_admit(execution_authority_now(node->execution),
-                                                       bundle, node->view.committed.height + 1);
+    struct authority_refusal refusal = clients_admit(node, bundle);
     char detail[256];
 
     if (refusal.code == OUTCOME_APPLIED)
@@ -265,6 +264,12 @@ enum outcome clients_judge(const struct node *node, const struct wire_bundle_bod
 {
     const struct authority *authority = execution_authority_now(node->execution);
     return authority_judge(authority, body, node->view.committed.height + 1);
+}
+
+struct authority_refusal clients_admit(const struct node *node, const struct bundle_view *bundle)
+{
+    return authority_admit(execution_authority_now(node->execution), bundle,
+                           node->view.committed.height + 1);
 }
 
 static const struct admin_query *open_query(struct span verb)

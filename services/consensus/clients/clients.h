@@ -22,6 +22,8 @@ void clients_frame(struct node *node, const struct client_ref *client, const str
                    struct span frame);
 /* A checked and admitted bundle, a client's or a validator's, into the mempool. */
 enum mempool_verdict clients_add(struct node *node, const struct verify_job *job);
+/* Would the next block certainly reject it? Looks at every event, but at no signature. */
+struct authority_refusal clients_admit(const struct node *node, const struct bundle_view *bundle);
 enum metric_label clients_refusal_label(enum outcome code);
 
 /* To every client that waits for the bundle; NULL if it expired without being ordered. */

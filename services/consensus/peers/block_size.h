@@ -3,15 +3,15 @@
  *
  * Pure. A leader proposes once in a round trip, so over a long line only larger blocks keep the
  * validators busy. Where the time goes into work or into a narrow line, larger blocks would only
- * make small requests wait. So blocks grow while they are certified in little more than a round
- * trip, and shrink when they are not. Costs are those of cost.h, times are monotonic.
+ * make small requests wait. So blocks grow while they are certified in less than two round
+ * trips, and shrink when they are not. Costs are those of cost.h, times are monotonic.
  */
 #ifndef APM2_BLOCK_SIZE_H
 #define APM2_BLOCK_SIZE_H
 
 #include "common/pure/base/limits.h"
 
-/* Two of the most expensive bundles fit, so a block before a queue counts as full (TIMER 3). */
+/* Two of the most expensive bundles fit, so a block counts as full if more waits (TIMER 3). */
 #define BLOCK_COST_LEAST (BLOCK_COST_MAX / 4)
 
 /* Of the leader's last block; all zero: it has made none. */

@@ -4,8 +4,8 @@
 
 #include "common/platform/os/clock.h"
 
-/* Who took a bundle in sends it to all at once. To some it takes longer than to here: over a long
- * line so many round trips. */
+/* The node that takes a bundle from a client sends it to all at once. It may reach the asker up to
+ * this many round trips later than us. */
 #define SPREAD_ROUND_TRIPS 3u
 #define SPREAD_MAX_MS 1000u
 

@@ -23,19 +23,13 @@ static uint32_t sender_of(const struct node *node, const struct verify_job *job)
     return membership_index_of(node->members, &job->origin);
 }
 
-static struct authority_refusal judge(const struct node *node, const struct bundle_view *bundle)
-{
-    return authority_admit(execution_authority_now(node->execution), bundle,
-                           node->view.committed.height + 1);
-}
-
 static void admit(struct node *node, const struct verify_job *job)
 {
     struct authority_refusal refusal = {.code = OUTCOME_APPLIED};
 
     /* What a block lists is for that block's voters to judge, whatever we think of it now. */
     if (!mempool_is_wanted(node->mempool, &job->id))
-        refusal = judge(node, &job->bundle);
+        refusal = clients_admit(node, &job->bundle);
     if (refusal.code == OUTCOME_APPLIED) {
         uint32_t peer = sender_of(node, job);
         (void)clients_add(node, job); /* busy: asked for if a block lists it */
@@ -111,7 +105,7 @@ static void sort(struct node *node, struct kept_bundle bundle, const struct bund
     enum outcome code = OUTCOME_APPLIED;
 
     if (!is_wanted)
-        code = is_costly ? judge(node, view).code : clients_judge(node, &view->body);
+        code = is_costly ? clients_admit(node, view).code : clients_judge(node, &view->body);
     if (code == OUTCOME_UNKNOWN_ACTOR) {
         keep_aside(node, bundle);
     } else if (code == OUTCOME_APPLIED || (code == OUTCOME_EXPIRED && !is_costly)) {

@@ -9,7 +9,7 @@
 #define ASK_AFTER_MS 20u
 #define ASK_AGAIN_MS 100u
 #define ASK_PATIENCE_MS 200u
-/* Between two questions for one block. Offers have no say in it, or their senders could. */
+/* Between two questions for one block. If offers counted, their sender could prolong it. */
 #define ASK_PAUSE_MS 200u
 #define ASK_DOUBLINGS_MAX 4u
 
