@@ -3,6 +3,7 @@
 integration_tests = {
   'bus': [[], [platform_dep]],
   'bus_connections': [['../support/raw_curve.c'], [platform_dep]],
+  'client_answers': [['../support/raw_curve.c'], [platform_dep]],
   'client_listener': [['../support/raw_curve.c'], [platform_dep]],
   'db': [['../support/pg.c'], [platform_dep]],
   'db_console': [['../support/pg.c'], [platform_dep]],

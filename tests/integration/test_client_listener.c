@@ -239,39 +239,6 @@ START_TEST(a_message_without_end_is_cut_off)
 }
 END_TEST
 
-/* Long answers to a client that takes none, until it gets no more. */
-static uint64_t answer_the_deaf(struct client_listener *listener, int fd)
-{
-    static uint8_t answer[MIB];
-    struct client_listener_message message;
-    struct raw_curve curve;
-    uint64_t bytes = 0;
-
-    ck_assert(raw_curve_connect(fd, sites[0].pair.public_key.b, &curve));
-    ck_assert(raw_curve_send(&curve, (const uint8_t *)"question", 8, true));
-    ck_assert_int_eq(door_next(listener, &message, PATIENCE_MS), CLIENT_LISTENER_MESSAGE);
-    while (bytes < 64 * MIB && client_listener_send(listener, &message.route,
-                                                    span_of(answer, sizeof(answer))) == APM_OK)
-        bytes += sizeof(answer);
-    client_listener_message_release(&message);
-    return bytes;
-}
-
-START_TEST(answers_that_are_not_taken_are_bounded)
-{
-    struct client_listener *listener = open_door();
-    struct client_connection *client = open_client();
-    int fd = tcp_to(PORT);
-    uint64_t bytes = answer_the_deaf(listener, fd);
-    ck_assert_uint_ge(bytes, CLIENT_LISTENER_UNREAD_OF_ONE_MAX);
-    ck_assert_uint_lt(bytes, 3ull * CLIENT_LISTENER_UNREAD_OF_ONE_MAX); /* with the kernel's part */
-    must_serve(listener, client);
-    close(fd);
-    client_connection_destroy(&client);
-    client_listener_destroy(&listener);
-}
-END_TEST
-
 START_TEST(messages_that_are_taken_are_not_counted)
 {
     struct client_listener *listener = open_door();
@@ -390,7 +357,6 @@ UNIT_MAIN("door", two_sites, close_sites, {
     tcase_add_test(tc, an_answer_to_a_client_that_went_is_said);
     tcase_add_test(tc, the_doors_garbage_costs_its_sender_only);
     tcase_add_test(tc, a_message_without_end_is_cut_off);
-    tcase_add_test(tc, answers_that_are_not_taken_are_bounded);
     tcase_add_test(tc, messages_that_are_taken_are_not_counted);
     tcase_add_test(tc, a_whole_message_hides_no_unfinished_one);
     tcase_add_test(tc, connections_beyond_the_bound_are_shut_and_the_rest_stay);

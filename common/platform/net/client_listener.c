@@ -2,7 +2,6 @@
 
 #include <errno.h>
 
-#include "common/platform/net/bus_held.h"
 #include "common/platform/net/bus_socket.h"
 #include "common/platform/net/connection_guard.h"
 #include "common/pure/base/must.h"
@@ -12,18 +11,15 @@
 static const struct bus_socket_bounds client_listener_bounds = {CLIENT_LISTENER_FRAME_BYTES_MAX, 8,
                                                                 4096};
 
-/* Shorter ones are bounded by their number. */
-#define LONG_ANSWER_BYTES (16u * KIB)
+/* libzmq takes up to 80 KiB for a busy connection, so many connections leave less room for what
+ * waits on them. The rest has to stay for those who behave. */
+#define CONNECTION_BYTES (20u * KIB)
 
 struct client_listener {
     void *router;
     bool is_router_used; /* for the loop */
     struct connection_guard *guard;
     uint64_t refused;
-    struct reader {
-        uint64_t connection;
-        struct bus_held *held; /* long answers that it has yet to take; NULL: none so far */
-    } readers[CLIENT_LISTENER_CONNECTIONS_MAX];
 };
 
 static enum apm_err open_router(struct client_listener *listener,
@@ -45,7 +41,9 @@ static enum apm_err open_router(struct client_listener *listener,
         return explain(ret_detail, APM_ERR_DENIED, "this libzmq cannot tell clients apart");
     const struct guard_bounds bounds = {.port = config->port,
                                         .connections = CLIENT_LISTENER_CONNECTIONS_MAX,
-                                        .untaken_bytes = CLIENT_LISTENER_UNTAKEN_BYTES_MAX};
+                                        .untaken_bytes = CLIENT_LISTENER_UNTAKEN_BYTES_MAX,
+                                        .unread_bytes = CLIENT_LISTENER_UNREAD_BYTES_MAX,
+                                        .connection_bytes = CONNECTION_BYTES};
     listener->guard = guard_new(config->context, listener->router, &bounds);
     if (listener->guard == NULL)
         return explain(ret_detail, APM_ERR_IO, "no monitor: %s", zmq_strerror(zmq_errno()));
@@ -74,8 +72,6 @@ void client_listener_destroy(struct client_listener **listener)
     guard_destroy(&(*listener)->guard);
     if ((*listener)->router != NULL)
         zmq_close((*listener)->router);
-    for (uint32_t i = 0; i < CLIENT_LISTENER_CONNECTIONS_MAX; i++)
-        bus_held_release(&(*listener)->readers[i].held);
     free(*listener);
     *listener = NULL;
 }
@@ -166,68 +162,19 @@ void client_listener_message_release(struct client_listener_message *message)
     message->body = (struct span){0};
 }
 
-/* Where the connection's long answers are counted. NULL: it has to take some of them first. */
-static struct bus_held *find_reader(struct client_listener *listener, uint64_t connection,
-                                    size_t size)
-{
-    struct reader *own = NULL, *unused = NULL;
-    uint64_t total = size;
-
-    for (uint32_t i = 0; i < CLIENT_LISTENER_CONNECTIONS_MAX; i++) {
-        struct reader *reader = &listener->readers[i];
-        uint64_t bytes = reader->held == NULL ? 0 : bus_held_bytes(reader->held);
-        total += bytes;
-        if (bytes > 0 && reader->connection == connection)
-            own = reader;
-        else if (bytes == 0)
-            unused = reader;
-    }
-    if (own != NULL)
-        return total <= CLIENT_LISTENER_UNREAD_BYTES_MAX &&
-                       bus_held_bytes(own->held) + size <= CLIENT_LISTENER_UNREAD_OF_ONE_MAX
-                   ? own->held
-                   : NULL;
-    if (unused == NULL)
-        return NULL;
-    if (unused->held == NULL)
-        unused->held = bus_held_new();
-    unused->connection = connection;
-    return unused->held;
-}
-
-/* With ROUTER_MANDATORY the first part says whether there is room for the whole. */
-static enum apm_err send_parts(struct client_listener *listener,
-                               const struct client_listener_route *route, zmq_msg_t *body)
-{
-    listener->is_router_used = true;
-    if (zmq_send(listener->router, route->bytes, route->size, ZMQ_SNDMORE | ZMQ_DONTWAIT) < 0)
-        return errno == EAGAIN ? APM_ERR_BUSY : APM_ERR_NOT_FOUND;
-    if (zmq_msg_send(body, listener->router, ZMQ_DONTWAIT) < 0)
-        return errno == EAGAIN ? APM_ERR_BUSY : APM_ERR_IO;
-    return APM_OK;
-}
-
 enum apm_err client_listener_send(struct client_listener *listener,
                                   const struct client_listener_route *route, struct span body)
 {
-    zmq_msg_t frame;
-
-    if (body.size <= LONG_ANSWER_BYTES) {
-        MUST(zmq_msg_init_size(&frame, body.size) == 0);
-        if (body.size > 0)
-            memcpy(zmq_msg_data(&frame), body.data, body.size);
-    } else {
-        struct bus_held *held = find_reader(listener, route->connection, body.size);
-        if (held == NULL)
-            return APM_ERR_BUSY;
-        struct bus_packet *packet = bus_packet_new(body);
-        bus_held_lend(held, packet, &frame);
-        bus_packet_unref(&packet);
-    }
-    enum apm_err err = send_parts(listener, route, &frame);
-    if (err != APM_OK)
-        zmq_msg_close(&frame);
-    return err;
+    if (guard_unread_bytes(listener->guard, route->connection) >= CLIENT_LISTENER_UNREAD_OF_ONE_MAX)
+        return APM_ERR_BUSY;
+    listener->is_router_used = true;
+    /* With ROUTER_MANDATORY the first part says whether there is room for the whole. */
+    if (zmq_send(listener->router, route->bytes, route->size, ZMQ_SNDMORE | ZMQ_DONTWAIT) < 0)
+        return errno == EAGAIN ? APM_ERR_BUSY : APM_ERR_NOT_FOUND;
+    if (zmq_send(listener->router, body.data, body.size, ZMQ_DONTWAIT) < 0)
+        return errno == EAGAIN ? APM_ERR_BUSY : APM_ERR_IO;
+    guard_given(listener->guard, route->connection, body.size);
+    return APM_OK;
 }
 
 void client_listener_praise(struct client_listener *listener,

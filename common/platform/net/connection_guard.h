@@ -1,11 +1,11 @@
 /*
- * connection_guard - limits a socket's connections, and the unfinished messages on them.
+ * connection_guard - limits a socket's connections, and the bytes that wait on them.
  *
  * libzmq limits the size of frames and of whole messages. It limits neither the number of
  * connections nor a message whose parts never end, and it aborts when descriptors run out. The
  * guard learns of connections from the socket's monitor, and asks the kernel how much each has
- * received since the last message that was taken from it. A connection beyond the limits is
- * shut down; only its sender notices.
+ * received since the last message that was taken from it, and how much of what it was given has
+ * arrived. A connection beyond the limits is shut down; only its other end notices.
  *
  * When all places are taken, a newcomer gets the place of the connection with the least reason
  * to stay (connection_rank.h). Used by the socket's thread only.
@@ -26,10 +26,12 @@
 #define GUARD_GOOD_OF_ONE_MAX 32u
 
 struct guard_bounds {
-    uint16_t port;          /* the socket's own */
-    uint32_t connections;   /* at most GUARD_CONNECTIONS_MAX */
-    uint32_t of_one_owner;  /* 0: not counted */
-    uint64_t untaken_bytes; /* in all; 0: not counted */
+    uint16_t port;             /* the socket's own */
+    uint32_t connections;      /* at most GUARD_CONNECTIONS_MAX */
+    uint32_t of_one_owner;     /* 0: not counted */
+    uint64_t untaken_bytes;    /* in all; 0: no bytes are counted */
+    uint64_t unread_bytes;     /* in all, of those that guard_given reports */
+    uint32_t connection_bytes; /* each connection takes so much from both, for libzmq's buffers */
 };
 
 struct connection_guard;
@@ -42,6 +44,11 @@ void guard_destroy(struct connection_guard **guard);
 /* A whole message was taken; it is one of its parts, its sender the owner or GUARD_NOBODY.
  * Returns a ticket by which the connection can be judged later, 0 if it is gone. */
 uint64_t guard_taken(struct connection_guard *guard, zmq_msg_t *part, uint32_t owner);
+
+/* libzmq took a message of this size for the connection. Any connection may be cut off now. */
+void guard_given(struct connection_guard *guard, uint64_t ticket, size_t size);
+/* What it had yet to read at the last check, which is at most a mebibyte ago. */
+uint64_t guard_unread_bytes(struct connection_guard *guard, uint64_t ticket);
 
 /* Nothing whole waits to be taken any more. */
 void guard_drained(struct connection_guard *guard);

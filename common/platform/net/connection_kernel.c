@@ -38,14 +38,14 @@ uint16_t connection_port_of(int fd)
     return own.any.ss_family == AF_INET ? ntohs(own.in.sin_port) : 0;
 }
 
-bool connection_received_bytes(int fd, uint64_t *ret_bytes)
+bool connection_traffic_of(int fd, struct traffic *ret_traffic)
 {
     struct tcp_info info = {0};
     socklen_t size = sizeof(info);
 
     if (getsockopt(fd, IPPROTO_TCP, TCP_INFO, &info, &size) != 0)
         return false;
-    *ret_bytes = info.tcpi_bytes_received;
+    *ret_traffic = (struct traffic){info.tcpi_bytes_received, info.tcpi_bytes_acked};
     return true;
 }
 

@@ -12,8 +12,7 @@
 struct end connection_peer_of(int fd);
 /* On this side. */
 uint16_t connection_port_of(int fd);
-/* Since it began, whether libzmq has read them or not. */
-bool connection_received_bytes(int fd, uint64_t *ret_bytes);
+bool connection_traffic_of(int fd, struct traffic *ret_traffic);
 
 /* Ends it, and libzmq then closes it. False: it had ended already. */
 bool connection_reset(const struct connection *connection);

@@ -7,6 +7,8 @@
 #define SILENT_MS 1000u
 /* Of all places, this part is kept for newcomers. */
 #define OPEN_PART 8u
+/* Of what is no message, such as the handshake, in one check. */
+#define FORGIVEN_BYTES 4096u
 
 /* How many connections an owner and an address hold. Two that share a cell are counted
  * together, which at worst lets the wrong stranger go. */
@@ -120,4 +122,55 @@ struct connection *connection_least_entitled(struct connection *connections, uin
         }
     }
     return least;
+}
+
+/* ---- bytes that wait ---- */
+
+struct connection *connection_most_untaken(struct connection *connections, uint32_t n)
+{
+    struct connection *most = &connections[0];
+
+    for (uint32_t i = 1; i < n; i++) {
+        if (connections[i].untaken_bytes > most->untaken_bytes)
+            most = &connections[i];
+    }
+    return most;
+}
+
+static bool is_deafer(const struct connection *a, const struct connection *b)
+{
+    return a->read_all_ms != b->read_all_ms ? a->read_all_ms < b->read_all_ms
+                                            : a->unread_bytes > b->unread_bytes;
+}
+
+struct connection *connection_longest_unread(struct connection *connections, uint32_t n)
+{
+    struct connection *longest = NULL;
+
+    for (uint32_t i = 0; i < n; i++) {
+        struct connection *connection = &connections[i];
+        if (connection->unread_bytes > 0 && (longest == NULL || is_deafer(connection, longest)))
+            longest = connection;
+    }
+    return longest;
+}
+
+static void count_untaken(struct connection *connection, uint64_t received_bytes)
+{
+    if (connection->heard_bytes > 0)
+        connection->taken_bytes += connection->heard_bytes + FORGIVEN_BYTES;
+    if (connection->taken_bytes > received_bytes)
+        connection->taken_bytes = received_bytes;
+    connection->heard_bytes = 0;
+    connection->untaken_bytes = received_bytes - connection->taken_bytes;
+}
+
+void connection_count(struct connection *connection, const struct traffic *traffic, uint64_t now_ms)
+{
+    count_untaken(connection, traffic->received_bytes);
+    if (connection->given_bytes < traffic->delivered_bytes)
+        connection->given_bytes = traffic->delivered_bytes; /* the handshake, longer framing */
+    connection->unread_bytes = connection->given_bytes - traffic->delivered_bytes;
+    if (connection->unread_bytes <= FORGIVEN_BYTES)
+        connection->read_all_ms = now_ms;
 }

@@ -4,7 +4,9 @@
  * In this order: a connection that sent something faulty; one that sent no message within a
  * second; one that has sent nothing good yet. Among equals, the key with the most connections
  * loses one, then the address with the most; of its connections the oldest. Good standing counts
- * for nothing while nearly all have it. For connection_guard only.
+ * for nothing while nearly all have it.
+ *
+ * When too many bytes wait, other reasons count: see below. For connection_guard only.
  */
 #ifndef APM2_CONNECTION_RANK_H
 #define APM2_CONNECTION_RANK_H
@@ -18,6 +20,12 @@ struct end {
     socklen_t size;
 };
 
+/* Since a connection began, as the kernel counts. */
+struct traffic {
+    uint64_t received_bytes;  /* whether libzmq has read them or not */
+    uint64_t delivered_bytes; /* acknowledged by the other end */
+};
+
 enum standing { STANDING_OPEN, STANDING_FAULTY, STANDING_GOOD };
 
 struct connection {
@@ -29,11 +37,23 @@ struct connection {
     uint32_t owner;       /* whose message it was */
     uint64_t taken_bytes; /* of all it received, what is not held against it */
     uint64_t untaken_bytes;
-    uint64_t heard_bytes; /* of the messages that were taken since the last check */
+    uint64_t heard_bytes;  /* of the messages that were taken since the last check */
+    uint64_t given_bytes;  /* to libzmq, for it, ever */
+    uint64_t unread_bytes; /* of those, in libzmq or in the kernel */
+    uint64_t read_all_ms;  /* when it last had next to nothing to read */
     struct end peer;
 };
 
 /* Of GUARD_CONNECTIONS_MAX places, of which at least one is taken. */
 struct connection *connection_least_entitled(struct connection *connections, uint64_t now_ms);
+/* Of the first n places. */
+struct connection *connection_most_untaken(struct connection *connections, uint32_t n);
+/* Of the first n places, the one that has left answers unread for the longest time. Not the one
+ * with the most: many deaf connections would then cost a reader its one long answer. NULL: none. */
+struct connection *connection_longest_unread(struct connection *connections, uint32_t n);
+
+/* Sets untaken_bytes, unread_bytes and read_all_ms. */
+void connection_count(struct connection *connection, const struct traffic *traffic,
+                      uint64_t now_ms);
 
 #endif
