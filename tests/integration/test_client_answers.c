@@ -9,7 +9,7 @@
 #include "common/platform/os/clock.h"
 
 #define PORT 29195
-#define DEAF 40u
+#define DEAF 14u
 #define RECEIVE_BUFFER_BYTES 4096
 /* What the checks come late by, and what the receivers' kernels take. */
 #define SLACK_BYTES (4u * MIB)
@@ -101,7 +101,7 @@ START_TEST(many_deaf_clients_share_one_limit_whatever_the_size_of_the_answers)
 
     for (uint32_t i = 0; i < DEAF; i++) {
         deaf[i] = connect_deaf();
-        give(&deaf[i], answer_sizes[_i], MIB);
+        give(&deaf[i], answer_sizes[_i], 2 * MIB);
     }
     for (uint32_t i = 0; i < DEAF; i++) {
         kept_bytes += was_reset(&deaf[i]) ? 0 : deaf[i].given_bytes;
@@ -118,7 +118,7 @@ START_TEST(the_deaf_go_before_one_who_has_just_got_more)
 
     for (uint32_t i = 0; i < DEAF; i++) {
         deaf[i] = connect_deaf();
-        give(&deaf[i], 15 * KIB, MIB / 2);
+        give(&deaf[i], 15 * KIB, 3 * MIB / 2);
     }
     usleep(50 * 1000);
     (void)client_listener_turn(listener, clock_mono_ms());

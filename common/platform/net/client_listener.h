@@ -8,9 +8,9 @@
  * At most CLIENT_LISTENER_CONNECTIONS_MAX connections are held. connection_guard decides
  * which one has to go, by what client_listener_praise and _blame have reported. Messages that
  * are not taken or have no end may have about CLIENT_LISTENER_UNTAKEN_BYTES_MAX in all;
- * beyond that the largest sender is cut off. Answers that have not arrived may have about
- * CLIENT_LISTENER_UNREAD_BYTES_MAX; beyond that, who has not read for the longest time is cut off.
- * Both limits shrink as connections come. client_listener_turn does all this.
+ * answers that have not arrived, about CLIENT_LISTENER_UNREAD_BYTES_MAX. Both limits shrink as
+ * connections come, and beyond them connections are cut off (connection_rank.h).
+ * client_listener_turn does all this.
  *
  * client_connection is the other end, for libapm2 and the command: a temporary key, and the
  * server's key from its card. One thread uses either; nothing blocks. A server known by name

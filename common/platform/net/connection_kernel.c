@@ -1,6 +1,7 @@
 #include "common/platform/net/connection_kernel.h"
 
 #include <linux/tcp.h>
+#include <netdb.h>
 #include <netinet/in.h>
 #include <string.h>
 
@@ -11,6 +12,15 @@ struct end connection_peer_of(int fd)
     if (getpeername(fd, (struct sockaddr *)&peer.address, &peer.size) != 0)
         peer.size = 0;
     return peer;
+}
+
+struct address_text connection_address_of(const struct end *end)
+{
+    struct address_text address = {""};
+
+    (void)getnameinfo((const struct sockaddr *)&end->address, end->size, address.text,
+                      sizeof(address.text), NULL, 0, NI_NUMERICHOST);
+    return address;
 }
 
 /* libzmq owns the descriptor. It may have closed it and opened another under the same number. */

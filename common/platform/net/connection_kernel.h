@@ -10,6 +10,13 @@
 #include "common/platform/net/connection_rank.h"
 
 struct end connection_peer_of(int fd);
+
+struct address_text {
+    char text[64];
+};
+
+/* Numeric, without the port; empty if it is not known. */
+struct address_text connection_address_of(const struct end *end);
 /* On this side. */
 uint16_t connection_port_of(int fd);
 bool connection_traffic_of(int fd, struct traffic *ret_traffic);

@@ -126,15 +126,41 @@ struct connection *connection_least_entitled(struct connection *connections, uin
 
 /* ---- bytes that wait ---- */
 
-struct connection *connection_most_untaken(struct connection *connections, uint32_t n)
-{
-    struct connection *most = &connections[0];
+struct holding {
+    uint64_t stalled_ms; /* 0: it is not */
+    uint64_t of_address_bytes;
+    uint64_t bytes;
+};
 
-    for (uint32_t i = 1; i < n; i++) {
-        if (connections[i].untaken_bytes > most->untaken_bytes)
-            most = &connections[i];
+static bool is_worse(const struct holding *a, const struct holding *b)
+{
+    if (a->stalled_ms != b->stalled_ms)
+        return a->stalled_ms > b->stalled_ms;
+    if (a->of_address_bytes != b->of_address_bytes)
+        return a->of_address_bytes > b->of_address_bytes;
+    return a->bytes > b->bytes;
+}
+
+struct connection *connection_worst_sender(struct connection *connections, uint32_t n,
+                                           uint64_t now_ms)
+{
+    uint64_t of_address_bytes[TALLY_CELLS] = {0};
+    struct connection *worst = NULL;
+    struct holding of_worst = {0};
+
+    for (uint32_t i = 0; i < n; i++)
+        of_address_bytes[address_cell(&connections[i])] += connections[i].untaken_bytes;
+    for (uint32_t i = 0; i < n; i++) {
+        uint64_t waited_ms = now_ms - connections[i].heard_ms;
+        const struct holding it = {waited_ms > SILENT_MS ? waited_ms : 0,
+                                   of_address_bytes[address_cell(&connections[i])],
+                                   connections[i].untaken_bytes};
+        if (it.bytes > 0 && is_worse(&it, &of_worst)) {
+            worst = &connections[i];
+            of_worst = it;
+        }
     }
-    return most;
+    return worst;
 }
 
 static bool is_deafer(const struct connection *a, const struct connection *b)
@@ -167,7 +193,11 @@ static void count_untaken(struct connection *connection, uint64_t received_bytes
 
 void connection_count(struct connection *connection, const struct traffic *traffic, uint64_t now_ms)
 {
+    bool was_heard = connection->heard_bytes > 0;
+
     count_untaken(connection, traffic->received_bytes);
+    if (was_heard || connection->untaken_bytes <= FORGIVEN_BYTES)
+        connection->heard_ms = now_ms;
     if (connection->given_bytes < traffic->delivered_bytes)
         connection->given_bytes = traffic->delivered_bytes; /* the handshake, longer framing */
     connection->unread_bytes = connection->given_bytes - traffic->delivered_bytes;

@@ -1,6 +1,8 @@
 /* connection_rank: who makes room when all places are taken. */
 #include "tests/support/unit.h"
 
+#include <netinet/in.h>
+
 #include "common/platform/net/connection_rank.h"
 
 #define PLACES 512u
@@ -34,7 +36,45 @@ START_TEST(many_keys_lock_no_newcomer_out)
 }
 END_TEST
 
+/* The first has one large message under way since now. All others hold less. */
+static void hold(uint64_t since_ms, uint64_t now_ms)
+{
+    fill(0);
+    for (uint32_t i = 0; i < PLACES; i++) {
+        connections[i].untaken_bytes = i == 0 ? 1000000 : 20000 + i;
+        connections[i].heard_ms = i == 0 ? now_ms : since_ms;
+    }
+}
+
+START_TEST(of_one_address_the_largest_sender_goes)
+{
+    hold(5000, 5500);
+    ck_assert_ptr_eq(connection_worst_sender(connections, PLACES, 5500), &connections[0]);
+}
+END_TEST
+
+START_TEST(unfinished_messages_go_before_a_larger_new_one)
+{
+    hold(5000, 7000);
+    connections[9].heard_ms = 4000;
+    ck_assert_ptr_eq(connection_worst_sender(connections, PLACES, 7000), &connections[9]);
+}
+END_TEST
+
+START_TEST(many_connections_of_one_address_count_together)
+{
+    const struct sockaddr_in other = {.sin_family = AF_INET, .sin_addr = {.s_addr = 77}};
+
+    hold(5000, 5000);
+    memcpy(&connections[0].peer.address, &other, sizeof(other));
+    ck_assert_ptr_eq(connection_worst_sender(connections, PLACES, 5000), &connections[PLACES - 1]);
+}
+END_TEST
+
 UNIT_MAIN("connection_rank", NULL, NULL, {
     tcase_add_test(tc, strangers_displace_nobody_in_good_standing);
     tcase_add_loop_test(tc, many_keys_lock_no_newcomer_out, 0, 3);
+    tcase_add_test(tc, of_one_address_the_largest_sender_goes);
+    tcase_add_test(tc, unfinished_messages_go_before_a_larger_new_one);
+    tcase_add_test(tc, many_connections_of_one_address_count_together);
 })
