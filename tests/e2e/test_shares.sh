@@ -100,5 +100,12 @@ grep -q "keeps its id until its leases are gone" "$WORK/refused" ||
     fail "the refusal does not say how long an id is taken: $(<"$WORK/refused")"
 wait_until 30 "the id of the revoked capability" is_id_free
 [[ $(n_leases_below shares/operator) != 0 ]] || fail "the operator's lease went too"
+
+# ---- nobody's names make the list too long to be read ----
+
+jq -nc 'range(2000) | {type: "LeaseIssued", namespace: "kernel", payload:
+    {resource: ("shares/long/\(.)" + "\"" * 240), holder: ("\"" * 128), ttl_ms: 8000}}' >"$WORK/long"
+must apm2 event submit "$WORK/long"
+[[ $(n_leases_below shares/long/) == 2000 ]] || fail "lease list: $(apm2 lease list 2>&1 | tail -n 1)"
 assert_agreement
 pass

@@ -85,9 +85,15 @@ static struct span space_of(struct span args, char text[ID_BYTES_MAX + 1])
 
 /* Objects per answer: one that is full names the cursor to go on from as `next`. */
 #define PAGE_OBJECTS_MAX 1000u
+/* Clients choose the texts. In JSON one of their bytes may take six, and the rest of an object less
+ * than this. */
+#define ESCAPED_BYTES 6u
+#define OBJECT_BYTES 640u
+#define PAGE_BYTES_MAX (JSON_BYTES_MAX - 16u * KIB) /* the last object goes beyond it */
 
 struct page {
     json_t *list;
+    size_t bytes; /* at most, as text */
     uint32_t cursor;
     bool is_full;
     bool is_stale; /* nobody else was asked */
@@ -104,8 +110,15 @@ static struct page page_begin(const struct node *node, struct span args)
 
 static bool page_has_room(struct page *page)
 {
-    page->is_full = json_array_size(page->list) >= PAGE_OBJECTS_MAX;
+    page->is_full =
+        json_array_size(page->list) >= PAGE_OBJECTS_MAX || page->bytes >= PAGE_BYTES_MAX;
     return !page->is_full;
+}
+
+static void page_add(struct page *page, json_t *object, size_t text_bytes)
+{
+    json_array_append_new(page->list, object);
+    page->bytes += OBJECT_BYTES + ESCAPED_BYTES * text_bytes;
 }
 
 static enum apm_err page_done(const struct node *node, struct page *page, const char *name,
@@ -125,7 +138,8 @@ static enum apm_err page_done(const struct node *node, struct page *page, const 
 static void add_lease(struct page *page, const struct lease_view *lease)
 {
     if (lease->free_at_ms > page->now_ms) /* READ 6 */
-        json_array_append_new(page->list, lease_json(lease, page->now_ms));
+        page_add(page, lease_json(lease, page->now_ms),
+                 lease->resource.size + lease->holder.size + lease->capability.size);
 }
 
 enum apm_err query_leases(void *state, struct span args, struct buf *ret_body)
@@ -183,6 +197,13 @@ static json_t *capability_json(const struct capability_view *capability, uint64_
     return json;
 }
 
+static void add_capability(struct page *page, const struct capability_view *capability)
+{
+    page_add(page, capability_json(capability, page->now_ms),
+             capability->id.size + capability->parent.size + capability->resource_prefix.size +
+                 rights_text(&capability->rights).size);
+}
+
 enum apm_err query_capabilities(void *state, struct span args, struct buf *ret_body)
 {
     const struct node *node = state;
@@ -194,11 +215,11 @@ enum apm_err query_capabilities(void *state, struct span args, struct buf *ret_b
 
     if (query_text(args, "id", id)) {
         if (authority_find_capability(authority, space, span_of(id, strlen(id)), &capability))
-            json_array_append_new(page.list, capability_json(&capability, page.now_ms));
+            add_capability(&page, &capability);
     } else {
         while (page_has_room(&page) &&
                authority_next_capability(authority, space, &page.cursor, &capability))
-            json_array_append_new(page.list, capability_json(&capability, page.now_ms));
+            add_capability(&page, &capability);
     }
     return page_done(node, &page, "capabilities", ret_body);
 }
@@ -223,7 +244,7 @@ enum apm_err query_full_share(void *state, struct span args, struct buf *ret_bod
         .resource = span_of(resource, strlen(resource)),
     };
     if (authority_find_full_share(execution_authority(node->execution), &question, &capability))
-        json_array_append_new(page.list, capability_json(&capability, page.now_ms));
+        add_capability(&page, &capability);
     return page_done(node, &page, "full_share", ret_body);
 }
 
@@ -265,10 +286,10 @@ enum apm_err query_actors(void *state, struct span args, struct buf *ret_body)
 
     if (query_key(args, "key", &key)) {
         if (authority_find_actor(authority, &key, &actor))
-            json_array_append_new(page.list, actor_json(&actor));
+            page_add(&page, actor_json(&actor), 0);
     } else {
         while (page_has_room(&page) && authority_next_actor(authority, &page.cursor, &actor))
-            json_array_append_new(page.list, actor_json(&actor));
+            page_add(&page, actor_json(&actor), 0);
     }
     return page_done(node, &page, "actors", ret_body);
 }
