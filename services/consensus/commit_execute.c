@@ -4,8 +4,10 @@
 #include <stdlib.h>
 
 #include "common/platform/os/clock.h"
+#include "common/platform/os/log.h"
 #include "common/platform/os/mem.h"
 #include "common/pure/base/must.h"
+#include "common/pure/event/outcome.h"
 
 /* Of a part: a millisecond's work or two. */
 #define EXECUTE_EVENTS 100u
@@ -78,9 +80,9 @@ static void note_executed(struct node *node, const struct executed *executed)
     metric_add(metrics, METRIC_events_total, LABEL_rejected, executed->n_rejected);
 }
 
-void commit_charge(struct node *node, const struct wire_header *header,
-                   const struct bundle_view *bundles, uint32_t n_bundles,
-                   const struct executed *executed)
+struct mempool_size commit_charge(struct node *node, const struct wire_header *header,
+                                  const struct bundle_view *bundles, uint32_t n_bundles,
+                                  const struct executed *executed)
 {
     int64_t age_ms = (int64_t)clock_wall_ms() - (int64_t)header->time_ms;
     const struct mempool_charge charge = {
@@ -90,18 +92,60 @@ void commit_charge(struct node *node, const struct wire_header *header,
         .at_ms = (int64_t)clock_mono_ms() - (age_ms > 0 ? age_ms : 0),
     };
 
-    mempool_charge(node->mempool, &charge);
+    return mempool_charge(node->mempool, &charge);
+}
+
+/* Both have to agree, this node when the bundle came and execution now: a node that lags refuses
+ * what is good, and a bundle that all took may be rejected in the end. */
+static bool is_waste(const struct node *node, const struct body *body, const struct key *signer,
+                     uint8_t code)
+{
+    return body->was_refused &&
+           (code == OUTCOME_UNKNOWN_ACTOR || code == OUTCOME_KEY_ROTATED_AWAY ||
+            mempool_refuses_signer(node->mempool, signer, clock_mono_ms()));
+}
+
+static struct wasted charge_signers(struct node *node, const struct commit_entry *entry,
+                                    const struct executed *executed)
+{
+    const struct bundle_view *bundles = node->log.running.views;
+    struct mempool_size repeats =
+        commit_charge(node, &entry->header, bundles, entry->n_bundles, executed);
+    struct wasted wasted = {repeats.bundles, repeats.bytes};
+    const uint8_t *code = executed->codes.data;
+
+    for (uint32_t i = 0; i < entry->n_bundles; code += bundles[i++].events.n) {
+        if (!is_waste(node, entry->bodies[i], &bundles[i].body.actor, *code))
+            continue;
+        wasted.n_bundles++;
+        wasted.bytes += entry->bodies[i]->size;
+    }
+    return wasted;
+}
+
+static void charge_leader(struct node *node, const struct wire_header *header,
+                          const struct wasted *wasted)
+{
+    uint32_t author = (uint32_t)header->author;
+
+    if (header->rank.epoch != core_set(node->core)->epoch ||
+        !waste_charge(&node->waste, author, wasted, header->time_ms))
+        return;
+    LOG_WARN("leader_wastes_ledger", F_STR("leader", node_name_of(node, author)),
+             F_U64("height", header->height), F_U64("bytes", wasted->bytes));
+    peer_forged(node, author);
 }
 
 static void end_first(struct node *node, const struct executed *executed)
 {
     struct commit_log *log = &node->log;
     struct commit_entry entry = log->running.entry;
+    const struct wire_header header = entry.header;
 
     recovery_take_up(node);
     roster_refresh(node);
     note_executed(node, executed);
-    commit_charge(node, &entry.header, log->running.views, entry.n_bundles, executed);
+    struct wasted wasted = charge_signers(node, &entry, executed);
     tell_clients(node, &entry, log->running.views, executed);
     MUST(log->n_rows < COMMIT_LOG_MAX);
     executed_row_init(&log->rows[log->n_rows++], &entry, log->running.views, executed);
@@ -113,6 +157,7 @@ static void end_first(struct node *node, const struct executed *executed)
     input.executed.root = executed->state_root;
     commit_entry_release(&entry);
     act_input(node, &input);
+    charge_leader(node, &header, &wasted);
 }
 
 void commit_execute_some(struct node *node)

@@ -42,6 +42,7 @@
 #include "services/consensus/peers/peer_watch.h"
 #include "services/consensus/peers/serve_budget.h"
 #include "services/consensus/peers/sync.h"
+#include "services/consensus/peers/waste.h"
 #include "services/consensus/persist.h"
 #include "services/consensus/reads/reader_proofs.h"
 #include "services/consensus/reads/reads.h"
@@ -115,6 +116,7 @@ struct node {
     struct core_view view; /* after the last step */
     struct peer_watch watch;
     struct check_budget checks;
+    struct waste waste;
     struct ignored ignored;
     struct vote_strip strip;
     struct trace trace;
@@ -196,6 +198,9 @@ void node_configure(struct node *node);
 void node_name_validators(struct node *node);
 /* Ends the service: a bug of ours, or a failure that cannot be repaired. */
 void node_fail(struct node *node, enum apm_err err);
+/* Takes a waiting bundle out, and tells its clients, if its signer or nonce is spent, or its
+ * signer's share of the ledger. False: it stays. */
+bool node_drop_if_useless(struct node *node, const struct hash *id);
 extern const struct admin_query node_queries[];
 
 /* mempool_settings.c: the limits of the mempool; set again after a reload and in each epoch. */

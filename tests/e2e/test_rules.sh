@@ -5,28 +5,9 @@
 # shellcheck disable=SC2317 # functions are called by wait_until
 . "$(dirname "$0")/lib.sh"
 . "$(dirname "$0")/validators.sh"
+. "$(dirname "$0")/crooked.sh"
 
-build=$(dirname "$APM2_BIN")/../..
-bin=$WORK/bin
-mkdir "$bin"
-find "$build/services" -maxdepth 2 -type f -perm -u+x -name 'apm2*' -exec cp {} "$bin" \;
-mv "$bin/apm2-consensus" "$bin/older"
-cp "$build/tests/e2e/apm2-consensus-later" "$bin/later" || fail "it is not built"
-cat >"$bin/apm2-consensus" <<EOF
-#!/bin/sh
-case "\$*" in
-*/n4/*) [ -e "$bin/upgraded" ] || exec "$bin/older" "\$@" ;;
-esac
-exec "$bin/later" "\$@"
-EOF
-chmod 755 "$bin/apm2-consensus"
-
-apm2 dev down >"$WORK/down" 2>&1 || fail "dev down: $(tail -n 1 "$WORK/down")"
-DIR=$WORK/c
-APM2_BIN=$bin/apm2
-at_exit "$APM2_BIN" dev down --dir "$DIR"
-"$APM2_BIN" dev up --dir "$DIR" --net "$E2E_NET" >"$WORK/up" 2>&1 ||
-    fail "dev up: $(tail -n 1 "$WORK/up")"
+start_with_programs apm2-consensus apm2-consensus-later
 
 # ---- side by side ----
 
@@ -77,7 +58,7 @@ grep -E 'proposal_rejected|peer_refused|equivocation' "$DIR"/n*/log/*consensus* 
 
 # ---- the newer program, on another host: the others follow n4 there by themselves ----
 
-touch "$bin/upgraded"
+cp --remove-destination "$WORK/bin/of_others" "$WORK/bin/of_n4"
 sed -i "s/: $E2E_NET\.4\$/: $E2E_NET.44/" "$DIR/n4/apm2.yaml"
 apm2 --node n4 consensus change-address >"$WORK/move" 2>&1 || fail "moving: $(<"$WORK/move")"
 is_moved() {

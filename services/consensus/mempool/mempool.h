@@ -114,16 +114,19 @@ bool mempool_drop(struct mempool *pool, const struct hash *id);
  * Then no leader owes it a place. */
 bool mempool_is_overdrawn(const struct mempool *pool, const struct hash *id, uint64_t now_ms);
 
+/* Does the signer owe so much that this node would not take its bundles from a validator? */
+bool mempool_refuses_signer(const struct mempool *pool, const struct key *signer, uint64_t now_ms);
+
 /* A block is executed, which was made at `at_ms`: monotonic, so below 0 if that was before this
  * host started. Its signers owe the ledger what it adds, also under the key that they rotate
- * to. `codes` as in struct executed. */
+ * to. `codes` as in struct executed. Returns what nobody owes, because it was ordered before. */
 struct mempool_charge {
     const struct bundle_view *bundles;
     uint32_t n_bundles;
     struct span codes;
     int64_t at_ms;
 };
-void mempool_charge(struct mempool *pool, const struct mempool_charge *charge);
+struct mempool_size mempool_charge(struct mempool *pool, const struct mempool_charge *charge);
 
 /* Validators known to have the bundle, as bits; all of them when it does not wait here. */
 uint64_t mempool_holders(const struct mempool *pool, const struct hash *id);

@@ -59,6 +59,11 @@ bool mempool_is_overdrawn(const struct mempool *pool, const struct hash *id, uin
            is_ahead(pool, &item.actor, now_ms, AHEAD_WAITING_HOURS);
 }
 
+bool mempool_refuses_signer(const struct mempool *pool, const struct key *signer, uint64_t now_ms)
+{
+    return is_ahead(pool, signer, now_ms, AHEAD_PEER_HOURS);
+}
+
 static void charge(struct mempool *pool, const struct bundle_view *bundle, int64_t now_us)
 {
     uint32_t place = place_of(pool, &bundle->body.actor, now_us);
@@ -129,15 +134,20 @@ static void follow_rotation(struct mempool *pool, const struct bundle_view *bund
         (struct mempool_debt){next, bundle->body.actor, now_us + owed_us};
 }
 
-void mempool_charge(struct mempool *pool, const struct mempool_charge *block)
+struct mempool_size mempool_charge(struct mempool *pool, const struct mempool_charge *block)
 {
     const uint8_t *code = block->codes.data;
+    struct mempool_size repeats = {.bundles = 0};
 
     for (uint32_t i = 0; i < block->n_bundles; i++) {
         if (mempool_charged_note(&pool->charged, &block->bundles[i], *code == OUTCOME_REPLAYED)) {
             charge(pool, &block->bundles[i], block->at_ms * 1000);
             follow_rotation(pool, &block->bundles[i], code, block->at_ms * 1000);
+        } else {
+            repeats.bundles++;
+            repeats.bytes += block->bundles[i].bytes.size;
         }
         code += block->bundles[i].events.n;
     }
+    return repeats;
 }

@@ -1,5 +1,7 @@
 #include "services/consensus/node.h"
 
+#include "common/platform/os/clock.h"
+
 static void count_refused(struct node *node, enum outcome code, uint32_t n)
 {
     metric_add(node->env->metrics, METRIC_peer_refused_total, clients_refusal_label(code), n);
@@ -28,7 +30,11 @@ static void admit(struct node *node, const struct verify_job *job)
     struct authority_refusal refusal = {.code = OUTCOME_APPLIED};
 
     /* What a block lists is for that block's voters to judge, whatever we think of it now. */
-    if (!mempool_is_wanted(node->mempool, &job->id))
+    if (mempool_is_wanted(node->mempool, &job->id))
+        job->body->was_refused =
+            clients_judge(node, &job->bundle.body) != OUTCOME_APPLIED ||
+            mempool_refuses_signer(node->mempool, &job->actor, clock_mono_ms());
+    else
         refusal = clients_admit(node, &job->bundle);
     if (refusal.code == OUTCOME_APPLIED) {
         uint32_t peer = sender_of(node, job);

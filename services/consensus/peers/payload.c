@@ -233,6 +233,20 @@ uint64_t payload_deadline(const struct node *node)
 
 /* ---- our own ---- */
 
+/* What has become useless while it waited would be held against us (waste.h). */
+static void pick(struct node *node, const struct mempool_chain *chain,
+                 const struct mempool_budget *budget)
+{
+    uint32_t n_dropped;
+
+    do {
+        node->n_built = mempool_pick(node->mempool, chain, budget, node->built_ids);
+        n_dropped = 0;
+        for (uint32_t i = 0; i < node->n_built; i++)
+            n_dropped += node_drop_if_useless(node, &node->built_ids[i]);
+    } while (n_dropped > 0);
+}
+
 void payload_build(struct node *node, const struct action *action)
 {
     const struct genesis_parameters *parameters = &node->genesis->parameters;
@@ -256,7 +270,7 @@ void payload_build(struct node *node, const struct action *action)
         return;
     node->n_built = 0;
     if (!action->build.must_be_empty)
-        node->n_built = mempool_pick(node->mempool, &chain, &budget, node->built_ids);
+        pick(node, &chain, &budget);
     struct mempool_size size = size_of(node, node->built_ids, node->n_built);
     node->built = (struct block_size){size.cost, now_ms};
     input.built.parent = action->build.parent;

@@ -1,0 +1,30 @@
+#!/usr/bin/env bash
+# A leader serves everybody, and fills its blocks with bundles of keys that have no right
+# (wasteful.c). It is replaced before the ledger has grown by much, and it is named.
+# shellcheck disable=SC2317 # functions are called by wait_until
+. "$(dirname "$0")/lib.sh"
+. "$(dirname "$0")/crooked.sh"
+
+ledger_max_bytes=$((48 << 20)) # the allowance, and the blocks that are under way by then
+
+start_with_programs apm2-consensus-wasteful apm2-consensus
+must apm2 consensus transfer-leadership --to n4
+load_start waste 10
+
+is_named() {
+    apm2 --node n1 consensus why | grep -q 'n4.*no correct validator'
+}
+wait_until 20 "n1 says that n4 was replaced for a lie" is_named
+load_stop waste
+[[ $(leader) != n4 ]] || fail "n4 still leads"
+grep -q 'event=leader_wastes_ledger leader=n4' "$DIR"/n1/log/consensus.log ||
+    fail "n1's log does not say what n4 did"
+! grep -q 'event=leader_wastes_ledger leader=n[123]' "$DIR"/n?/log/consensus.log ||
+    fail "an honest leader is blamed"
+
+assert_agreement
+assert_nothing_lost
+bytes=$(query n1 "SELECT sum(length(bundles)) FROM block_v1")
+note "ledger_bytes=$bytes"
+((bytes <= ledger_max_bytes)) || fail "the ledger has $bytes bytes"
+pass
