@@ -193,10 +193,10 @@ static void count_untaken(struct connection *connection, uint64_t received_bytes
 
 void connection_count(struct connection *connection, const struct traffic *traffic, uint64_t now_ms)
 {
-    bool was_heard = connection->heard_bytes > 0;
+    bool has_sent = traffic->received_bytes > connection->taken_bytes + connection->untaken_bytes;
 
     count_untaken(connection, traffic->received_bytes);
-    if (was_heard || connection->untaken_bytes <= FORGIVEN_BYTES)
+    if (has_sent || connection->untaken_bytes <= FORGIVEN_BYTES)
         connection->heard_ms = now_ms;
     if (connection->given_bytes < traffic->delivered_bytes)
         connection->given_bytes = traffic->delivered_bytes; /* the handshake, longer framing */

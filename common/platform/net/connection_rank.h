@@ -38,7 +38,7 @@ struct connection {
     uint64_t taken_bytes; /* of all it received, what is not held against it */
     uint64_t untaken_bytes;
     uint64_t heard_bytes;  /* of the messages that were taken since the last check */
-    uint64_t heard_ms;     /* when one was last taken, or next to nothing was untaken */
+    uint64_t heard_ms;     /* when bytes came last, or next to nothing was untaken */
     uint64_t given_bytes;  /* to libzmq, for it, ever */
     uint64_t unread_bytes; /* of those, in libzmq or in the kernel */
     uint64_t read_all_ms;  /* when it last had next to nothing to read */
@@ -47,8 +47,8 @@ struct connection {
 
 /* Of GUARD_CONNECTIONS_MAX places, of which at least one is taken. */
 struct connection *connection_least_entitled(struct connection *connections, uint64_t now_ms);
-/* Of the first n places, who goes when too much is untaken: the one whose message has been
- * unfinished for the longest time, if for more than a second; else, of the address that has the
+/* Of the first n places, who goes when too much is untaken: the one that has added nothing to
+ * its message for the longest time, if for more than a second; else, of the address that has the
  * most, the one with the most. Size alone would not do: many small holders would then cost another
  * client every large message. */
 struct connection *connection_worst_sender(struct connection *connections, uint32_t n,

@@ -61,6 +61,17 @@ START_TEST(unfinished_messages_go_before_a_larger_new_one)
 }
 END_TEST
 
+START_TEST(a_slow_message_is_not_one_that_stands_still)
+{
+    hold(5000, 5000);
+    for (uint32_t i = 0; i < 2; i++) {
+        const struct traffic traffic = {.received_bytes = connections[i].untaken_bytes + (i == 0)};
+        connection_count(&connections[i], &traffic, 7000);
+    }
+    ck_assert_ptr_eq(connection_worst_sender(connections, 2, 7000), &connections[1]);
+}
+END_TEST
+
 START_TEST(many_connections_of_one_address_count_together)
 {
     const struct sockaddr_in other = {.sin_family = AF_INET, .sin_addr = {.s_addr = 77}};
@@ -76,5 +87,6 @@ UNIT_MAIN("connection_rank", NULL, NULL, {
     tcase_add_loop_test(tc, many_keys_lock_no_newcomer_out, 0, 3);
     tcase_add_test(tc, of_one_address_the_largest_sender_goes);
     tcase_add_test(tc, unfinished_messages_go_before_a_larger_new_one);
+    tcase_add_test(tc, a_slow_message_is_not_one_that_stands_still);
     tcase_add_test(tc, many_connections_of_one_address_count_together);
 })
