@@ -100,9 +100,15 @@ struct mempool_size commit_charge(struct node *node, const struct wire_header *h
 static bool is_waste(const struct node *node, const struct body *body, const struct key *signer,
                      uint8_t code)
 {
-    return body->was_refused &&
-           (code == OUTCOME_UNKNOWN_ACTOR || code == OUTCOME_KEY_ROTATED_AWAY ||
-            mempool_refuses_signer(node->mempool, signer, clock_mono_ms()));
+    struct actor_view actor;
+
+    if (!body->was_refused)
+        return false;
+    /* By the signer, not by the code: a used nonce hides that its key is unknown. */
+    bool is_actor = authority_find_actor(execution_authority(node->execution), signer, &actor) &&
+                    !actor.is_rotated;
+    return (!is_actor && code != OUTCOME_APPLIED) ||
+           mempool_refuses_signer(node->mempool, signer, clock_mono_ms());
 }
 
 static struct wasted charge_signers(struct node *node, const struct commit_entry *entry,

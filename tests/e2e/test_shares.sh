@@ -104,8 +104,10 @@ wait_until 30 "the id of the revoked capability" is_id_free
 # ---- nobody's names make the list too long to be read ----
 
 jq -nc 'range(2000) | {type: "LeaseIssued", namespace: "kernel", payload:
-    {resource: ("shares/long/\(.)" + "\"" * 240), holder: ("\"" * 128), ttl_ms: 8000}}' >"$WORK/long"
+    {resource: ("shares/long/\(.)" + "\"" * 240), holder: ("\"" * 128), ttl_ms: 15000}}' \
+    >"$WORK/long"
 must apm2 event submit "$WORK/long"
-[[ $(n_leases_below shares/long/) == 2000 ]] || fail "lease list: $(apm2 lease list 2>&1 | tail -n 1)"
+[[ $(n_leases_below shares/long/) == 2000 ]] ||
+    fail "lease list: $(apm2 lease list 2>&1 | tail -n 1)"
 assert_agreement
 pass

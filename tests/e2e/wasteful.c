@@ -33,6 +33,7 @@ static void add_junk(struct node *node, uint64_t height)
     struct span events[JUNK_EVENTS];
     struct bundle_draft draft = {.chain = node->genesis->chain,
                                  .space = span_of("kernel", 6),
+                                 .nonce = height / 2, /* a new one and a used one in turn */
                                  .expiry_height = height + EXPIRY_HEIGHTS,
                                  .events = events,
                                  .n_events = JUNK_EVENTS};
@@ -42,7 +43,7 @@ static void add_junk(struct node *node, uint64_t height)
 
     for (uint32_t i = 0; i < JUNK_EVENTS; i++)
         events[i] = junk_event();
-    (void)crypto_sign_keypair(draft.actor.b, secret);
+    (void)crypto_sign_seed_keypair(draft.actor.b, secret, node->genesis->chain.b);
     item.actor = draft.actor;
     item.body =
         body_new(span_of(bytes, bundle_sign(&draft, secret, bytes, sizeof(bytes), &item.id)));
