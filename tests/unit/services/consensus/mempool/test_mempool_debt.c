@@ -32,7 +32,9 @@ static void execute(const struct mempool_item *item, int64_t at_ms)
 
     bundles[0].body.actor = key_of(REPEATED);
     bundles[1].body.actor = item->actor;
-    mempool_charge(pool, &charge);
+    struct mempool_size repeats = mempool_charge(pool, &charge);
+    ck_assert_uint_eq(repeats.bundles, 1);
+    ck_assert_uint_eq(repeats.bytes, bundles[0].bytes.size);
 }
 
 /* A bundle comes, and is committed if it is taken. */
