@@ -162,6 +162,20 @@ void client_listener_message_release(struct client_listener_message *message)
     message->body = (struct span){0};
 }
 
+static enum apm_err send_body(void *router, struct span body)
+{
+    zmq_msg_t frame;
+
+    MUST(zmq_msg_init_size(&frame, body.size) == 0);
+    if (body.size > 0)
+        memcpy(zmq_msg_data(&frame), body.data, body.size);
+    if (zmq_msg_send(&frame, router, ZMQ_DONTWAIT) >= 0)
+        return APM_OK;
+    enum apm_err err = errno == EAGAIN ? APM_ERR_BUSY : APM_ERR_IO;
+    zmq_msg_close(&frame);
+    return err;
+}
+
 enum apm_err client_listener_send(struct client_listener *listener,
                                   const struct client_listener_route *route, struct span body)
 {
@@ -171,10 +185,10 @@ enum apm_err client_listener_send(struct client_listener *listener,
     /* With ROUTER_MANDATORY the first part says whether there is room for the whole. */
     if (zmq_send(listener->router, route->bytes, route->size, ZMQ_SNDMORE | ZMQ_DONTWAIT) < 0)
         return errno == EAGAIN ? APM_ERR_BUSY : APM_ERR_NOT_FOUND;
-    if (zmq_send(listener->router, body.data, body.size, ZMQ_DONTWAIT) < 0)
-        return errno == EAGAIN ? APM_ERR_BUSY : APM_ERR_IO;
-    guard_given(listener->guard, route->connection, body.size);
-    return APM_OK;
+    enum apm_err err = send_body(listener->router, body);
+    if (err == APM_OK)
+        guard_given(listener->guard, route->connection, body.size);
+    return err;
 }
 
 void client_listener_praise(struct client_listener *listener,
