@@ -95,8 +95,8 @@ struct mempool_size commit_charge(struct node *node, const struct wire_header *h
     return mempool_charge(node->mempool, &charge);
 }
 
-/* Both have to agree, this node when the bundle came and execution now: a node that lags refuses
- * what is good, and a bundle that all took may be rejected in the end. */
+/* A bundle is waste only if this node refused it on arrival and execution confirms that. A node
+ * that lags refuses good bundles, and execution may reject a bundle that every node took. */
 static bool is_waste(const struct node *node, const struct body *body, const struct key *signer,
                      uint8_t code)
 {
@@ -104,7 +104,7 @@ static bool is_waste(const struct node *node, const struct body *body, const str
 
     if (!body->was_refused)
         return false;
-    /* By the signer, not by the code: a used nonce hides that its key is unknown. */
+    /* The code does not tell: with a used nonce it is REPLAYED, also for an unknown key. */
     bool is_actor = authority_find_actor(execution_authority(node->execution), signer, &actor) &&
                     !actor.is_rotated;
     return (!is_actor && code != OUTCOME_APPLIED) ||

@@ -235,7 +235,8 @@ bool payload_lacks(const struct node *node, const struct hash *id);
 /* peer.c: frames from the bus, dispatched to the handlers below. */
 bool peer_on_bus(void *arg, short revents);
 void peer_refuse(struct node *node, uint32_t peer, enum metric_label why, const char *what);
-/* It sent a wrong signature or certificate, and does not stay our leader (TIMER 8). */
+/* It sent a wrong signature or certificate, or wasted the ledger, and does not stay our leader
+ * (TIMER 8). */
 void peer_forged(struct node *node, uint32_t from);
 /* A signature of the peer's is checked. */
 void peer_checked(struct node *node, uint32_t from);

@@ -90,6 +90,13 @@ START_TEST(one_deaf_client_gets_no_more_than_its_part)
     ck_assert_uint_ge(deaf.given_bytes, CLIENT_LISTENER_UNREAD_OF_ONE_MAX);
     ck_assert_uint_lt(deaf.given_bytes, CLIENT_LISTENER_UNREAD_OF_ONE_MAX + SLACK_BYTES);
     ck_assert(!was_reset(&deaf));
+
+    struct asker other = connect_deaf();
+    zmq_pollitem_t answered = {NULL, other.fd, ZMQ_POLLIN, 0};
+    give(&other, 200, 200);
+    ck_assert_uint_eq(other.given_bytes, 200);
+    ck_assert_int_eq(zmq_poll(&answered, 1, PATIENCE_MS), 1);
+    close(other.fd);
     close(deaf.fd);
 }
 END_TEST

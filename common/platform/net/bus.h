@@ -50,7 +50,8 @@ struct bus_rate {
 /* Room for every peer's, and as many that are shaking hands. */
 #define BUS_CONNECTIONS_MAX 1024u
 #define BUS_CONNECTIONS_OF_PEER 8u
-/* What peers have sent in all, and is not taken or has no end. The largest sender is cut off. */
+/* What peers have sent in all, and is not taken or has no end. Beyond it a sender is cut off
+ * (connection_worst_sender). */
 #define BUS_UNTAKEN_BYTES_MAX (48u * MIB)
 
 struct bus_config {

@@ -12,7 +12,7 @@ static const struct bus_socket_bounds client_listener_bounds = {CLIENT_LISTENER_
                                                                 4096};
 
 /* libzmq takes up to 80 KiB for a busy connection, so many connections leave less room for what
- * waits on them. The rest has to stay for those who behave. */
+ * waits on them. Only a part is deducted, so that some room is always left. */
 #define CONNECTION_BYTES (20u * KIB)
 
 struct client_listener {

@@ -31,7 +31,7 @@ struct guard_bounds {
     uint32_t of_one_owner;     /* 0: not counted */
     uint64_t untaken_bytes;    /* in all; 0: no bytes are counted */
     uint64_t unread_bytes;     /* in all, of those that guard_given reports */
-    uint32_t connection_bytes; /* each connection takes so much from both, for libzmq's buffers */
+    uint32_t connection_bytes; /* each connection lowers both limits by this much */
 };
 
 struct connection_guard;
@@ -47,7 +47,7 @@ uint64_t guard_taken(struct connection_guard *guard, zmq_msg_t *part, uint32_t o
 
 /* libzmq took a message of this size for the connection. Any connection may be cut off now. */
 void guard_given(struct connection_guard *guard, uint64_t ticket, size_t size);
-/* What it had yet to read at the last check, which is at most a mebibyte ago. */
+/* What it had yet to read at the last check. The guard checks again after each MiB given. */
 uint64_t guard_unread_bytes(struct connection_guard *guard, uint64_t ticket);
 
 /* Nothing whole waits to be taken any more. */

@@ -5,6 +5,8 @@
 
 /* A handshake takes less: without a complete message by then, a connection counts as silent. */
 #define SILENT_MS 1000u
+/* A message that has not grown for this long stands still. */
+#define STALLED_MS 1000u
 /* Of all places, this part is kept for newcomers. */
 #define OPEN_PART 8u
 /* Of what is no message, such as the handshake, in one check. */
@@ -127,7 +129,7 @@ struct connection *connection_least_entitled(struct connection *connections, uin
 /* ---- bytes that wait ---- */
 
 struct holding {
-    uint64_t stalled_ms; /* 0: it is not */
+    uint64_t stalled_ms; /* 0: its message still grows */
     uint64_t of_address_bytes;
     uint64_t bytes;
 };
@@ -152,7 +154,7 @@ struct connection *connection_worst_sender(struct connection *connections, uint3
         of_address_bytes[address_cell(&connections[i])] += connections[i].untaken_bytes;
     for (uint32_t i = 0; i < n; i++) {
         uint64_t waited_ms = now_ms - connections[i].heard_ms;
-        const struct holding it = {waited_ms > SILENT_MS ? waited_ms : 0,
+        const struct holding it = {waited_ms > STALLED_MS ? waited_ms : 0,
                                    of_address_bytes[address_cell(&connections[i])],
                                    connections[i].untaken_bytes};
         if (it.bytes > 0 && is_worse(&it, &of_worst)) {

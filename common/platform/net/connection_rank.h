@@ -39,7 +39,7 @@ struct connection {
     uint64_t untaken_bytes;
     uint64_t heard_bytes;  /* of the messages that were taken since the last check */
     uint64_t heard_ms;     /* when bytes came last, or next to nothing was untaken */
-    uint64_t given_bytes;  /* to libzmq, for it, ever */
+    uint64_t given_bytes;  /* all that libzmq was given for it */
     uint64_t unread_bytes; /* of those, in libzmq or in the kernel */
     uint64_t read_all_ms;  /* when it last had next to nothing to read */
     struct end peer;
@@ -47,10 +47,9 @@ struct connection {
 
 /* Of GUARD_CONNECTIONS_MAX places, of which at least one is taken. */
 struct connection *connection_least_entitled(struct connection *connections, uint64_t now_ms);
-/* Of the first n places, who goes when too much is untaken: the one that has added nothing to
- * its message for the longest time, if for more than a second; else, of the address that has the
- * most, the one with the most. Size alone would not do: many small holders would then cost another
- * client every large message. */
+/* Chooses among the first n places when too many bytes are untaken. A message that has not grown
+ * for more than a second goes first, the oldest of them. Otherwise the address that holds the most
+ * loses its largest. By size alone, many small holders could stop every large message of others. */
 struct connection *connection_worst_sender(struct connection *connections, uint32_t n,
                                            uint64_t now_ms);
 /* Of the first n places, the one that has left answers unread for the longest time. Not the one

@@ -14,13 +14,13 @@
 
 #include "common/pure/base/limits.h"
 
-/* At once, and anew in every hour: several full blocks. */
+/* A leader may waste this much at once, and again in every hour. It is several full blocks. */
 #define WASTE_BYTES_MAX (32u * MIB)
 /* What each bundle counts beside its bytes: all validators have checked its signature. */
 #define WASTE_BUNDLE_BYTES (4u * KIB)
 
 struct waste {
-    uint64_t paid_ms[VALIDATORS_MAX]; /* the block time by which all so far is forgiven */
+    uint64_t paid_us[VALIDATORS_MAX]; /* in block time, as in bucket.h */
 };
 
 struct wasted {
@@ -28,7 +28,8 @@ struct wasted {
     uint64_t bytes;
 };
 
-/* The author's block of `time_ms` held that much. True: it held some, and that was too much. */
+/* Counts the waste of one block, whose time is `time_ms`, against its author. True: the block has
+ * waste, and its author is beyond the allowance. */
 bool waste_charge(struct waste *waste, uint32_t author, const struct wasted *wasted,
                   uint64_t time_ms);
 

@@ -11,7 +11,7 @@ static struct waste waste;
 
 static void fixture(void)
 {
-    waste = (struct waste){.paid_ms = {0}};
+    waste = (struct waste){.paid_us = {0}};
 }
 
 /* How many blocks of validator 1 pass, up to a thousand. */
