@@ -1,9 +1,12 @@
 /* bus: how many connections it holds, and whose. */
 #include "common/platform/net/bus_socket.h"
+#include "common/platform/net/connection_guard.h"
 #include "tests/support/buses.h"
 #include "tests/support/raw_curve.h"
 #include "tests/support/unit.h"
 
+#include <malloc.h>
+#include <netinet/tcp.h>
 #include <sys/resource.h>
 
 #define SILENT (BUS_CONNECTIONS_MAX + 200u)
@@ -91,15 +94,62 @@ START_TEST(a_peers_message_without_end_is_cut_off)
     ck_assert(raw_curve_connect_as(fd, sites[0].pair.public_key.b, sites[1].pair.secret, &curve));
     uint64_t sent_bytes = 0;
     uint32_t n_cut = 0;
-    while (n_cut == 0 && sent_bytes < 4ull * BUS_UNTAKEN_BYTES_MAX) {
+    while (n_cut == 0 && sent_bytes < BUS_UNTAKEN_BYTES_MAX / 2) {
         sent_bytes += raw_curve_send(&curve, part, sizeof(part), false) ? sizeof(part) : 0;
         n_cut += turn(buses[0], 1);
     }
     ck_assert_uint_eq(n_cut, 1);
-    ck_assert_uint_gt(sent_bytes, BUS_UNTAKEN_BYTES_MAX / 2);
+    ck_assert_uint_gt(sent_bytes, GUARD_UNFINISHED_BYTES_MAX);
     send_soon(1, 0, text("its own"));
     expect(buses[0], 1, text("its own"));
     close(fd);
+}
+END_TEST
+
+START_TEST(parts_that_drip_keep_no_buffers)
+{
+    enum { PARTS = 1000, OF_ONE_BYTES_MAX = 1024 };
+    static const uint8_t part[40];
+    const int on = 1;
+    struct raw_curve curve;
+    open_both();
+    int fd = tcp_to(PORT);
+    ck_assert_int_eq(setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &on, sizeof(on)), 0);
+    ck_assert(raw_curve_connect_as(fd, sites[0].pair.public_key.b, sites[1].pair.secret, &curve));
+    size_t before_bytes = mallinfo2().uordblks;
+    for (unsigned i = 0; i < PARTS; i++) {
+        ck_assert(raw_curve_send(&curve, part, sizeof(part), false));
+        usleep(200); /* libzmq reads each by itself */
+    }
+    ck_assert_uint_lt(mallinfo2().uordblks, before_bytes + (size_t)PARTS * OF_ONE_BYTES_MAX);
+    close(fd);
+}
+END_TEST
+
+/* Which of bus 1's connections the next message from bus 0 comes by. */
+static uint64_t next_route(void)
+{
+    uint64_t route = 0;
+
+    send_soon(0, 1, text("hello"));
+    ck_assert_int_gt(zmq_recv(bus_socket(buses[1]), &route, sizeof(route), 0), 0);
+    ck_assert_int_gt(zmq_recv(bus_socket(buses[1]), NULL, 0, 0), 0);
+    return route;
+}
+
+START_TEST(a_peer_that_answers_is_cut_off)
+{
+    enum { ROUTE_BYTES = 5, PARTS = 1000 };
+    open_both();
+    uint64_t route = next_route();
+    (void)turn(buses[0], 5);
+    ck_assert_uint_eq(next_route(), route);
+
+    ck_assert_int_gt(zmq_send(bus_socket(buses[1]), &route, ROUTE_BYTES, ZMQ_SNDMORE), 0);
+    for (unsigned i = 1; i <= PARTS; i++)
+        ck_assert_int_gt(zmq_send(bus_socket(buses[1]), "x", 1, i < PARTS ? ZMQ_SNDMORE : 0), 0);
+    (void)turn(buses[0], 25);
+    ck_assert_uint_ne(next_route(), route);
 }
 END_TEST
 
@@ -127,5 +177,7 @@ UNIT_MAIN("bus connections", two_sites, close_bus, {
     tcase_add_test(tc, silent_connections_make_room_for_peers);
     tcase_add_test(tc, a_peer_holds_a_few_connections_only);
     tcase_add_test(tc, a_peers_message_without_end_is_cut_off);
+    tcase_add_test(tc, parts_that_drip_keep_no_buffers);
+    tcase_add_test(tc, a_peer_that_answers_is_cut_off);
     tcase_add_test(tc, a_server_with_a_false_key_ends_nobody);
 })

@@ -280,6 +280,23 @@ START_TEST(a_whole_message_hides_no_unfinished_one)
 }
 END_TEST
 
+START_TEST(who_hangs_up_in_a_message_leaves_no_backlog)
+{
+    struct client_listener *listener = open_door();
+    struct raw_curve curve;
+    static uint8_t part[MIB];
+    int fd = tcp_to(PORT);
+    ck_assert(raw_curve_connect(fd, sites[0].pair.public_key.b, &curve));
+    for (unsigned i = 0; i < 3; i++)
+        ck_assert(raw_curve_send(&curve, part, MIB, false));
+    ck_assert_uint_eq(turn_for(listener, 200), 0);
+    close(fd);
+    ck_assert_uint_eq(turn_for(listener, 200), 0);
+    ck_assert(!client_listener_has_backlog(listener));
+    client_listener_destroy(&listener);
+}
+END_TEST
+
 static void raise_files(void)
 {
     struct rlimit files; /* both ends are ours */
@@ -359,6 +376,7 @@ UNIT_MAIN("door", two_sites, close_sites, {
     tcase_add_test(tc, a_message_without_end_is_cut_off);
     tcase_add_test(tc, messages_that_are_taken_are_not_counted);
     tcase_add_test(tc, a_whole_message_hides_no_unfinished_one);
+    tcase_add_test(tc, who_hangs_up_in_a_message_leaves_no_backlog);
     tcase_add_test(tc, connections_beyond_the_bound_are_shut_and_the_rest_stay);
     tcase_add_test(tc, talkers_make_room_for_a_newcomer);
 })

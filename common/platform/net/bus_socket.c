@@ -13,6 +13,7 @@
 #define KEEPALIVE_COUNT 3
 #define CURVE_OVERHEAD_BYTES 33 /* command name, nonce, MAC, flags: MAXMSGSIZE counts them */
 #define UNACKNOWLEDGED_MS 10000 /* TCP_USER_TIMEOUT */
+#define ZERO_COPY_RECV 10       /* zmq.h names it only among its drafts; every build has it */
 #define RECONNECT_MS 100
 #define RECONNECT_MAX_MS 1000
 
@@ -35,6 +36,8 @@ void bus_socket_set_apart(void *context, void *socket)
 
 void *bus_socket_new(void *context, int type, const struct bus_socket_bounds *bounds)
 {
+    /* Otherwise each part of a message, however small, can keep a buffer of 8 KiB. */
+    MUST(zmq_ctx_set(context, ZERO_COPY_RECV, 0) == 0);
     void *socket = zmq_socket(context, type);
     if (socket == NULL)
         return NULL;
@@ -165,6 +168,30 @@ void bus_socket_monitor_end(void *watched, void *monitor)
 {
     (void)zmq_socket_monitor(watched, NULL, 0);
     zmq_close(monitor);
+}
+
+/* An event is its number and a value, then an address. */
+bool bus_socket_next_event(void *monitor, uint16_t *ret_event, int *ret_fd)
+{
+    uint8_t head[sizeof(uint16_t) + sizeof(uint32_t)];
+    char address[BUS_ENDPOINT_BYTES_MAX];
+
+    if (zmq_recv(monitor, head, sizeof(head), ZMQ_DONTWAIT) != (int)sizeof(head))
+        return false;
+    (void)zmq_recv(monitor, address, sizeof(address), ZMQ_DONTWAIT);
+    uint32_t value = 0;
+    memcpy(ret_event, head, sizeof(*ret_event));
+    memcpy(&value, head + sizeof(*ret_event), sizeof(value));
+    *ret_fd = (int)value;
+    return true;
+}
+
+bool bus_socket_has_message(void *socket)
+{
+    int events = 0;
+    size_t size = sizeof(events);
+
+    return zmq_getsockopt(socket, ZMQ_EVENTS, &events, &size) != 0 || (events & ZMQ_POLLIN) != 0;
 }
 
 int bus_socket_receive(void *router, zmq_msg_t *route, zmq_msg_t *body)

@@ -49,4 +49,10 @@ void bus_socket_monitor_end(void *watched, void *monitor);
  * the caller. 0: nothing there. -1: taken, but not of this form. 1: here it is. */
 int bus_socket_receive(void *router, zmq_msg_t *route, zmq_msg_t *body);
 
+/* The monitor's next event and the descriptor that it is about. False: none waits. */
+bool bus_socket_next_event(void *monitor, uint16_t *ret_event, int *ret_fd);
+
+/* A whole one waits; also true if that cannot be told. */
+bool bus_socket_has_message(void *socket);
+
 #endif

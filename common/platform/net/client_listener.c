@@ -44,7 +44,8 @@ static enum apm_err open_router(struct client_listener *listener,
                                         .untaken_bytes = CLIENT_LISTENER_UNTAKEN_BYTES_MAX,
                                         .unread_bytes = CLIENT_LISTENER_UNREAD_BYTES_MAX,
                                         .connection_bytes = CONNECTION_BYTES};
-    listener->guard = guard_new(config->context, listener->router, &bounds);
+    listener->guard =
+        guard_new(config->context, listener->router, &listener->is_router_used, &bounds);
     if (listener->guard == NULL)
         return explain(ret_detail, APM_ERR_IO, "no monitor: %s", zmq_strerror(zmq_errno()));
     return bus_socket_bind(listener->router, config->address, config->port, ret_detail);

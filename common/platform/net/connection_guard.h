@@ -24,20 +24,25 @@
 #define GUARD_NOBODY UINT32_MAX
 /* With more connections than this nobody is in good standing. */
 #define GUARD_GOOD_OF_ONE_MAX 32u
+/* Of messages that have no end yet. In parts of one byte they take 4.4 times as much memory. */
+#define GUARD_UNFINISHED_BYTES_MAX (10u * 1024 * 1024)
 
 struct guard_bounds {
-    uint16_t port;             /* the socket's own */
-    uint32_t connections;      /* at most GUARD_CONNECTIONS_MAX */
-    uint32_t of_one_owner;     /* 0: not counted */
-    uint64_t untaken_bytes;    /* in all; 0: no bytes are counted */
-    uint64_t unread_bytes;     /* in all, of those that guard_given reports */
-    uint32_t connection_bytes; /* each connection lowers both limits by this much */
+    uint16_t port;                  /* the socket's own */
+    uint32_t connections;           /* at most GUARD_CONNECTIONS_MAX */
+    uint32_t of_one_owner;          /* 0: not counted */
+    uint64_t untaken_bytes;         /* in all; 0: no bytes are counted */
+    uint64_t unread_bytes;          /* in all, of those that guard_given reports */
+    uint32_t connection_bytes;      /* each connection lowers both limits by this much */
+    bool is_unfinished_per_address; /* otherwise GUARD_UNFINISHED_BYTES_MAX is for all together */
 };
 
 struct connection_guard;
 
-/* NULL: no monitor, out of descriptors. Before the socket is bound. */
-struct connection_guard *guard_new(void *context, void *router, const struct guard_bounds *bounds);
+/* NULL: no monitor, out of descriptors. Before the socket is bound. *is_used is set whenever the
+ * guard looks at the socket (loop_add_socket). */
+struct connection_guard *guard_new(void *context, void *router, bool *is_used,
+                                   const struct guard_bounds *bounds);
 /* Before the socket is closed. */
 void guard_destroy(struct connection_guard **guard);
 

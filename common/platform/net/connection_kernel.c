@@ -4,6 +4,7 @@
 #include <netdb.h>
 #include <netinet/in.h>
 #include <string.h>
+#include <sys/ioctl.h>
 
 struct end connection_peer_of(int fd)
 {
@@ -57,6 +58,13 @@ bool connection_traffic_of(int fd, struct traffic *ret_traffic)
         return false;
     *ret_traffic = (struct traffic){info.tcpi_bytes_received, info.tcpi_bytes_acked};
     return true;
+}
+
+uint64_t connection_queued_bytes(int fd)
+{
+    int n = 0;
+
+    return ioctl(fd, FIONREAD, &n) == 0 && n > 0 ? (uint64_t)n : 0;
 }
 
 /* Connecting to nowhere also drops what the kernel has received. After shutdown(2) alone, libzmq

@@ -2,7 +2,7 @@
  * connection_kernel - what the kernel knows of a connection whose descriptor belongs to libzmq.
  *
  * The descriptor may be closed at any moment: then the answers are zero or false. For
- * connection_guard only.
+ * connection_guard and bus_line only.
  */
 #ifndef APM2_CONNECTION_KERNEL_H
 #define APM2_CONNECTION_KERNEL_H
@@ -20,6 +20,8 @@ struct address_text connection_address_of(const struct end *end);
 /* On this side. */
 uint16_t connection_port_of(int fd);
 bool connection_traffic_of(int fd, struct traffic *ret_traffic);
+/* Received, and not yet read by libzmq. */
+uint64_t connection_queued_bytes(int fd);
 
 /* Ends it, and libzmq then closes it. False: it had ended already. */
 bool connection_reset(const struct connection *connection);

@@ -128,65 +128,78 @@ struct connection *connection_least_entitled(struct connection *connections, uin
 
 /* ---- bytes that wait ---- */
 
+static uint64_t bytes_of(const struct connection *connection, enum waiting what)
+{
+    if (what == WAITING_UNREAD)
+        return connection->unread_bytes;
+    return what == WAITING_UNTAKEN ? connection->untaken_bytes : connection->unfinished_bytes;
+}
+
+static uint64_t waited_ms_of(const struct connection *connection, enum waiting what,
+                             uint64_t now_ms)
+{
+    if (what == WAITING_UNREAD)
+        return now_ms - connection->read_all_ms;
+    return now_ms - connection->heard_ms > STALLED_MS ? now_ms - connection->heard_ms : 0;
+}
+
 struct holding {
-    uint64_t stalled_ms; /* 0: its message still grows */
+    bool is_greedy; /* its address holds more than its part */
+    uint64_t waited_ms;
     uint64_t of_address_bytes;
     uint64_t bytes;
 };
 
 static bool is_worse(const struct holding *a, const struct holding *b)
 {
-    if (a->stalled_ms != b->stalled_ms)
-        return a->stalled_ms > b->stalled_ms;
+    if (a->is_greedy != b->is_greedy)
+        return a->is_greedy;
+    if (a->waited_ms != b->waited_ms)
+        return a->waited_ms > b->waited_ms;
     if (a->of_address_bytes != b->of_address_bytes)
         return a->of_address_bytes > b->of_address_bytes;
     return a->bytes > b->bytes;
 }
 
-struct connection *connection_worst_sender(struct connection *connections, uint32_t n,
-                                           uint64_t now_ms)
+static struct connection *worst_holder(struct connection *connections, uint32_t n,
+                                       const struct waiting_limit *limit, uint64_t now_ms)
 {
+    uint64_t part_bytes = limit->is_per_address ? limit->bytes : limit->bytes / 2;
     uint64_t of_address_bytes[TALLY_CELLS] = {0};
     struct connection *worst = NULL;
     struct holding of_worst = {0};
 
     for (uint32_t i = 0; i < n; i++)
-        of_address_bytes[address_cell(&connections[i])] += connections[i].untaken_bytes;
+        of_address_bytes[address_cell(&connections[i])] += bytes_of(&connections[i], limit->what);
     for (uint32_t i = 0; i < n; i++) {
-        uint64_t waited_ms = now_ms - connections[i].heard_ms;
-        const struct holding it = {waited_ms > STALLED_MS ? waited_ms : 0,
-                                   of_address_bytes[address_cell(&connections[i])],
-                                   connections[i].untaken_bytes};
+        uint64_t held_bytes = of_address_bytes[address_cell(&connections[i])];
+        const struct holding it = {held_bytes > part_bytes,
+                                   waited_ms_of(&connections[i], limit->what, now_ms), held_bytes,
+                                   bytes_of(&connections[i], limit->what)};
         if (it.bytes > 0 && is_worse(&it, &of_worst)) {
             worst = &connections[i];
             of_worst = it;
         }
     }
-    return worst;
+    return limit->is_per_address && !of_worst.is_greedy ? NULL : worst;
 }
 
-static bool is_deafer(const struct connection *a, const struct connection *b)
+struct connection *connection_over_limit(struct connection *connections, uint32_t n,
+                                         const struct waiting_limit *limit, uint64_t now_ms)
 {
-    return a->read_all_ms != b->read_all_ms ? a->read_all_ms < b->read_all_ms
-                                            : a->unread_bytes > b->unread_bytes;
-}
+    uint64_t total_bytes = 0;
 
-struct connection *connection_longest_unread(struct connection *connections, uint32_t n)
-{
-    struct connection *longest = NULL;
-
-    for (uint32_t i = 0; i < n; i++) {
-        struct connection *connection = &connections[i];
-        if (connection->unread_bytes > 0 && (longest == NULL || is_deafer(connection, longest)))
-            longest = connection;
-    }
-    return longest;
+    for (uint32_t i = 0; i < n; i++)
+        total_bytes += bytes_of(&connections[i], limit->what);
+    return total_bytes > limit->bytes ? worst_holder(connections, n, limit, now_ms) : NULL;
 }
 
 static void count_untaken(struct connection *connection, uint64_t received_bytes)
 {
-    if (connection->heard_bytes > 0)
+    if (connection->heard_bytes > 0) {
         connection->taken_bytes += connection->heard_bytes + FORGIVEN_BYTES;
+        connection->unfinished_bytes = connection->held_bytes = 0;
+    }
     if (connection->taken_bytes > received_bytes)
         connection->taken_bytes = received_bytes;
     connection->heard_bytes = 0;
@@ -205,4 +218,12 @@ void connection_count(struct connection *connection, const struct traffic *traff
     connection->unread_bytes = connection->given_bytes - traffic->delivered_bytes;
     if (connection->unread_bytes <= FORGIVEN_BYTES)
         connection->read_all_ms = now_ms;
+}
+
+void connection_end_round(struct connection *connection, uint64_t queued_bytes)
+{
+    uint64_t untaken_bytes = connection->untaken_bytes;
+
+    connection->unfinished_bytes = connection->held_bytes;
+    connection->held_bytes = untaken_bytes > queued_bytes ? untaken_bytes - queued_bytes : 0;
 }

@@ -37,27 +37,40 @@ struct connection {
     uint32_t owner;       /* whose message it was */
     uint64_t taken_bytes; /* of all it received, what is not held against it */
     uint64_t untaken_bytes;
-    uint64_t heard_bytes;  /* of the messages that were taken since the last check */
-    uint64_t heard_ms;     /* when bytes came last, or next to nothing was untaken */
-    uint64_t given_bytes;  /* all that libzmq was given for it */
-    uint64_t unread_bytes; /* of those, in libzmq or in the kernel */
-    uint64_t read_all_ms;  /* when it last had next to nothing to read */
+    uint64_t held_bytes; /* of those, in libzmq when the round began; 0 once a message is taken */
+    uint64_t unfinished_bytes; /* held for a whole round */
+    uint64_t heard_bytes;      /* of the messages that were taken since the last check */
+    uint64_t heard_ms;         /* when bytes came last, or next to nothing was untaken */
+    uint64_t given_bytes;      /* all that libzmq was given for it */
+    uint64_t unread_bytes;     /* of those, in libzmq or in the kernel */
+    uint64_t read_all_ms;      /* when it last had next to nothing to read */
     struct end peer;
 };
 
 /* Of GUARD_CONNECTIONS_MAX places, of which at least one is taken. */
 struct connection *connection_least_entitled(struct connection *connections, uint64_t now_ms);
-/* Chooses among the first n places when too many bytes are untaken. A message that has not grown
- * for more than a second goes first, the oldest of them. Otherwise the address that holds the most
- * loses its largest. By size alone, many small holders could stop every large message of others. */
-struct connection *connection_worst_sender(struct connection *connections, uint32_t n,
-                                           uint64_t now_ms);
-/* Of the first n places, the one that has left answers unread for the longest time. Not the one
- * with the most: many deaf connections would then cost a reader its one long answer. NULL: none. */
-struct connection *connection_longest_unread(struct connection *connections, uint32_t n);
+
+enum waiting { WAITING_UNTAKEN, WAITING_UNFINISHED, WAITING_UNREAD };
+
+struct waiting_limit {
+    enum waiting what;
+    uint64_t bytes;
+    bool is_per_address; /* otherwise for all together */
+};
+
+/* Which of the first n places has to go next; NULL: the limit is kept. An address that holds more
+ * than half of a common limit loses first. Then goes who has left answers unread for the longest
+ * time, or whose message has stood still longest, if for more than a second. Otherwise the address
+ * that holds the most loses its largest. By size alone, many small holders could stop every large
+ * message of others. */
+struct connection *connection_over_limit(struct connection *connections, uint32_t n,
+                                         const struct waiting_limit *limit, uint64_t now_ms);
 
 /* Sets untaken_bytes and unread_bytes, and since when they wait. */
 void connection_count(struct connection *connection, const struct traffic *traffic,
                       uint64_t now_ms);
+/* In a round each connection had the chance to hand over a message. If it did not, what libzmq held
+ * for it all that time is no whole message. queued_bytes: untaken, but still in the kernel. */
+void connection_end_round(struct connection *connection, uint64_t queued_bytes);
 
 #endif

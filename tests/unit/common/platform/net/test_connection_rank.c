@@ -46,10 +46,24 @@ static void hold(uint64_t since_ms, uint64_t now_ms)
     }
 }
 
+static struct connection *worst_sender(uint32_t n, uint64_t now_ms)
+{
+    const struct waiting_limit limit = {WAITING_UNTAKEN, 1000000, false};
+
+    return connection_over_limit(connections, n, &limit, now_ms);
+}
+
+static void move_to_another_address(struct connection *connection)
+{
+    const struct sockaddr_in other = {.sin_family = AF_INET, .sin_addr = {.s_addr = 77}};
+
+    memcpy(&connection->peer.address, &other, sizeof(other));
+}
+
 START_TEST(of_one_address_the_largest_sender_goes)
 {
     hold(5000, 5500);
-    ck_assert_ptr_eq(connection_worst_sender(connections, PLACES, 5500), &connections[0]);
+    ck_assert_ptr_eq(worst_sender(PLACES, 5500), &connections[0]);
 }
 END_TEST
 
@@ -57,7 +71,7 @@ START_TEST(unfinished_messages_go_before_a_larger_new_one)
 {
     hold(5000, 7000);
     connections[9].heard_ms = 4000;
-    ck_assert_ptr_eq(connection_worst_sender(connections, PLACES, 7000), &connections[9]);
+    ck_assert_ptr_eq(worst_sender(PLACES, 7000), &connections[9]);
 }
 END_TEST
 
@@ -68,17 +82,62 @@ START_TEST(a_slow_message_is_not_one_that_stands_still)
         const struct traffic traffic = {.received_bytes = connections[i].untaken_bytes + (i == 0)};
         connection_count(&connections[i], &traffic, 7000);
     }
-    ck_assert_ptr_eq(connection_worst_sender(connections, 2, 7000), &connections[1]);
+    ck_assert_ptr_eq(worst_sender(2, 7000), &connections[1]);
 }
 END_TEST
 
 START_TEST(many_connections_of_one_address_count_together)
 {
-    const struct sockaddr_in other = {.sin_family = AF_INET, .sin_addr = {.s_addr = 77}};
-
     hold(5000, 5000);
-    memcpy(&connections[0].peer.address, &other, sizeof(other));
-    ck_assert_ptr_eq(connection_worst_sender(connections, PLACES, 5000), &connections[PLACES - 1]);
+    move_to_another_address(&connections[0]);
+    ck_assert_ptr_eq(worst_sender(PLACES, 5000), &connections[PLACES - 1]);
+}
+END_TEST
+
+/* The first has waited for seconds with little. All others are quick, and hold the rest. */
+START_TEST(an_address_that_holds_most_displaces_no_slow_client)
+{
+    const struct waiting_limit limit = {(enum waiting)_i, 1000000, false};
+
+    fill(0);
+    for (uint32_t i = 0; i < PLACES; i++) {
+        struct connection *it = &connections[i];
+        it->untaken_bytes = it->unfinished_bytes = it->unread_bytes = i == 0 ? 90000 : 2000 + i;
+        it->heard_ms = it->read_all_ms = i == 0 ? 1000 : 5000;
+    }
+    move_to_another_address(&connections[0]);
+    ck_assert_ptr_eq(connection_over_limit(connections, PLACES, &limit, 5000),
+                     &connections[PLACES - 1]);
+}
+END_TEST
+
+START_TEST(a_limit_per_address_spares_the_others)
+{
+    const struct waiting_limit limit = {WAITING_UNFINISHED, 1000, true};
+
+    fill(0);
+    move_to_another_address(&connections[0]);
+    connections[0].unfinished_bytes = connections[1].unfinished_bytes = 1000;
+    ck_assert_ptr_null(connection_over_limit(connections, PLACES, &limit, 0));
+    connections[2].unfinished_bytes = 1;
+    ck_assert_ptr_eq(connection_over_limit(connections, PLACES, &limit, 0), &connections[1]);
+}
+END_TEST
+
+START_TEST(only_what_libzmq_held_for_a_whole_round_is_unfinished)
+{
+    struct connection connection = {.fd = 1};
+    const struct traffic traffic = {.received_bytes = 90000};
+
+    connection_count(&connection, &traffic, 0);
+    connection_end_round(&connection, 10000);
+    ck_assert_uint_eq(connection.unfinished_bytes, 0);
+    connection_end_round(&connection, 0);
+    ck_assert_uint_eq(connection.unfinished_bytes, 80000);
+    connection.heard_bytes = 100;
+    connection_count(&connection, &traffic, 0);
+    connection_end_round(&connection, 0);
+    ck_assert_uint_eq(connection.unfinished_bytes, 0);
 }
 END_TEST
 
@@ -89,4 +148,8 @@ UNIT_MAIN("connection_rank", NULL, NULL, {
     tcase_add_test(tc, unfinished_messages_go_before_a_larger_new_one);
     tcase_add_test(tc, a_slow_message_is_not_one_that_stands_still);
     tcase_add_test(tc, many_connections_of_one_address_count_together);
+    tcase_add_loop_test(tc, an_address_that_holds_most_displaces_no_slow_client, WAITING_UNTAKEN,
+                        WAITING_UNREAD + 1);
+    tcase_add_test(tc, a_limit_per_address_spares_the_others);
+    tcase_add_test(tc, only_what_libzmq_held_for_a_whole_round_is_unfinished);
 })
