@@ -153,10 +153,13 @@ uint64_t anti_entropy_deadline_ms(void *state)
     uint64_t first = exchange_deadline_ms(&entropy->exchange, store_is_up(entropy->store));
 
     if (!entropy->is_loaded)
-        return CLOCK_NEVER;
+        return bus_deadline_ms(entropy->bus);
     uint64_t others[] = {catch_up_deadline_ms(&entropy->fetcher.run),
-                         ledger_diff_deadline_ms(entropy), ledger_copy_deadline_ms(entropy),
-                         feed_audit_deadline_ms(entropy), range_deadline_ms(entropy)};
+                         ledger_diff_deadline_ms(entropy),
+                         ledger_copy_deadline_ms(entropy),
+                         feed_audit_deadline_ms(entropy),
+                         range_deadline_ms(entropy),
+                         bus_deadline_ms(entropy->bus)};
     for (size_t i = 0; i < N_ELEMENTS(others); i++)
         first = others[i] < first ? others[i] : first;
     return first;

@@ -265,7 +265,7 @@ START_TEST(sends_to_an_absent_peer_are_dropped_and_counted)
     ck_assert_int_eq(open_bus(0, (struct bus_rate){0}), APM_OK);
     ck_assert(!bus_send(buses[0], 1, text("anybody?")));
     ck_assert_uint_eq(bus_send_all(buses[0], text("anybody?")), 0);
-    ck_assert_uint_eq(bus_drops(buses[0], 1), 2);
+    ck_assert_uint_eq(bus_counters(buses[0], 1).dropped, 2);
     ck_assert_int_eq(open_bus(1, (struct bus_rate){0}), APM_OK);
     send_soon(0, 1, text("there you are"));
     expect(buses[1], 0, text("there you are")); /* nothing old comes first */

@@ -51,7 +51,7 @@ START_TEST(silent_connections_make_room_for_peers)
     ck_assert_uint_ge(n_cut, 100); /* 201, less what libzmq was tired of already */
     send_soon(1, 0, text("still connected"));
     expect(buses[0], 1, text("still connected"));
-    ck_assert_uint_eq(bus_drops(buses[1], 0), 0);
+    ck_assert_uint_eq(bus_counters(buses[1], 0).dropped, 0);
 
     bus_destroy(&buses[1]);
     ck_assert_int_eq(reopen_bus(1, (struct bus_rate){0}), APM_OK);
@@ -137,19 +137,36 @@ static uint64_t next_route(void)
     return route;
 }
 
-START_TEST(a_peer_that_answers_is_cut_off)
+START_TEST(a_peer_that_answers_is_cut_off_and_dialled_again)
 {
-    enum { ROUTE_BYTES = 5, PARTS = 1000 };
+    enum { ROUTE_BYTES = 5, MESSAGES = 4, PARTS = 1000 };
     open_both();
     uint64_t route = next_route();
     (void)turn(buses[0], 5);
     ck_assert_uint_eq(next_route(), route);
 
-    ck_assert_int_gt(zmq_send(bus_socket(buses[1]), &route, ROUTE_BYTES, ZMQ_SNDMORE), 0);
-    for (unsigned i = 1; i <= PARTS; i++)
-        ck_assert_int_gt(zmq_send(bus_socket(buses[1]), "x", 1, i < PARTS ? ZMQ_SNDMORE : 0), 0);
+    for (unsigned n = 0; n < MESSAGES; n++) {
+        ck_assert_int_gt(zmq_send(bus_socket(buses[1]), &route, ROUTE_BYTES, ZMQ_SNDMORE), 0);
+        for (unsigned i = 1; i <= PARTS; i++)
+            ck_assert_int_gt(zmq_send(bus_socket(buses[1]), "x", 1, i < PARTS ? ZMQ_SNDMORE : 0),
+                             0);
+        usleep(20000); /* the queue takes one at a time */
+    }
     (void)turn(buses[0], 25);
     ck_assert_uint_ne(next_route(), route);
+}
+END_TEST
+
+START_TEST(a_handshake_with_many_properties_fails)
+{
+    open_both();
+    int fd = tcp_to(PORT);
+    ck_assert(raw_curve_connect_talkative(fd, sites[0].pair.public_key.b, sites[1].pair.secret, 2));
+    close(fd);
+    fd = tcp_to(PORT);
+    ck_assert(!raw_curve_connect_talkative(fd, sites[0].pair.public_key.b, sites[1].pair.secret,
+                                           RAW_CURVE_PROPERTIES_MAX));
+    close(fd);
 }
 END_TEST
 
@@ -178,6 +195,7 @@ UNIT_MAIN("bus connections", two_sites, close_bus, {
     tcase_add_test(tc, a_peer_holds_a_few_connections_only);
     tcase_add_test(tc, a_peers_message_without_end_is_cut_off);
     tcase_add_test(tc, parts_that_drip_keep_no_buffers);
-    tcase_add_test(tc, a_peer_that_answers_is_cut_off);
+    tcase_add_test(tc, a_peer_that_answers_is_cut_off_and_dialled_again);
+    tcase_add_test(tc, a_handshake_with_many_properties_fails);
     tcase_add_test(tc, a_server_with_a_false_key_ends_nobody);
 })

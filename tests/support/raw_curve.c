@@ -10,6 +10,7 @@
 #define GREETING_BYTES 64u
 #define WELCOME_BYTES 168u
 #define COOKIE_BYTES 96u
+#define PROPERTY_BYTES ((size_t)6) /* a name of one letter, and no value */
 #define FRAME_COMMAND 4u
 #define FRAME_COMMAND_LONG 6u
 #define FRAME_MESSAGE_LONG 2u
@@ -101,7 +102,9 @@ static bool initiate(struct raw_curve *curve, const struct keys *brief, const st
                                    "DEALER";
     uint8_t vouch[64];
     uint8_t nonce[24] = "VOUCH---";
-    uint8_t inner[32 + 16 + 64 + BOX + sizeof(metadata) - 1];
+    size_t size = 32 + 16 + 64 + BOX + sizeof(metadata) - 1;
+    uint8_t inner[32 + 16 + 64 + BOX + sizeof(metadata) +
+                  RAW_CURVE_PROPERTIES_MAX * PROPERTY_BYTES] = {0};
     uint8_t body[9 + COOKIE_BYTES + 8 + sizeof(inner) + BOX] = "\x08INITIATE";
 
     randombytes_buf(nonce + 8, 16);
@@ -111,12 +114,14 @@ static bool initiate(struct raw_curve *curve, const struct keys *brief, const st
     memcpy(inner + 32, nonce + 8, 16);
     MUST(crypto_box_easy(inner + 48, vouch, sizeof(vouch), nonce, plain, lasting->secret) == 0);
     memcpy(inner + 48 + 64 + BOX, metadata, sizeof(metadata) - 1);
+    for (unsigned i = 0; i < curve->n_properties; i++, size += PROPERTY_BYTES)
+        memcpy(inner + size, (const uint8_t[]){1, 'X'}, 2);
     count_nonce(curve, "CurveZMQINITIATE", nonce);
     memcpy(body + 9, plain + 32, COOKIE_BYTES);
     memcpy(body + 9 + COOKIE_BYTES, nonce + 16, 8);
-    MUST(crypto_box_easy_afternm(body + 9 + COOKIE_BYTES + 8, inner, sizeof(inner), nonce,
-                                 curve->shared) == 0);
-    return send_frame(curve->fd, FRAME_COMMAND_LONG, body, sizeof(body));
+    MUST(crypto_box_easy_afternm(body + 9 + COOKIE_BYTES + 8, inner, size, nonce, curve->shared) ==
+         0);
+    return send_frame(curve->fd, FRAME_COMMAND_LONG, body, 9 + COOKIE_BYTES + 8 + size + BOX);
 }
 
 static bool ready(const struct raw_curve *curve)
@@ -135,22 +140,36 @@ bool raw_curve_connect(int fd, const uint8_t server[32], struct raw_curve *ret_c
     return raw_curve_connect_as(fd, server, drawn.secret, ret_curve);
 }
 
-bool raw_curve_connect_as(int fd, const uint8_t server[32], const uint8_t secret[32],
-                          struct raw_curve *ret_curve)
+static bool shake_hands(struct raw_curve curve, const uint8_t server[32], const uint8_t secret[32],
+                        struct raw_curve *ret_curve)
 {
-    struct raw_curve curve = {.fd = fd};
     struct keys brief, lasting;
     uint8_t plain[32 + COOKIE_BYTES];
     memcpy(lasting.secret, secret, sizeof(lasting.secret));
     MUST(crypto_scalarmult_base(lasting.public_key, secret) == 0);
     crypto_box_keypair(brief.public_key, brief.secret);
-    if (!greet(fd, false) || !hello(&curve, &brief, server) ||
+    if (!greet(curve.fd, false) || !hello(&curve, &brief, server) ||
         !welcome(&curve, &brief, server, plain) ||
         crypto_box_beforenm(curve.shared, plain, brief.secret) != 0 ||
         !initiate(&curve, &brief, &lasting, server, plain) || !ready(&curve))
         return false;
     *ret_curve = curve;
     return true;
+}
+
+bool raw_curve_connect_as(int fd, const uint8_t server[32], const uint8_t secret[32],
+                          struct raw_curve *ret_curve)
+{
+    return shake_hands((struct raw_curve){.fd = fd}, server, secret, ret_curve);
+}
+
+bool raw_curve_connect_talkative(int fd, const uint8_t server[32], const uint8_t secret[32],
+                                 unsigned n_properties)
+{
+    struct raw_curve curve = {.fd = fd, .n_properties = n_properties};
+
+    MUST(n_properties <= RAW_CURVE_PROPERTIES_MAX);
+    return shake_hands(curve, server, secret, &curve);
 }
 
 bool raw_curve_welcome_zero(int fd, const uint8_t secret[32])

@@ -262,6 +262,11 @@ uint32_t bus_turn(struct bus *bus, uint64_t now_ms)
     return guard_turn(bus->guard, now_ms);
 }
 
+uint64_t bus_deadline_ms(const struct bus *bus)
+{
+    return guard_deadline_ms(bus->guard);
+}
+
 void *bus_socket(struct bus *bus)
 {
     return bus->router;
@@ -384,11 +389,6 @@ struct bus_counters bus_counters(const struct bus *bus, uint32_t peer)
 {
     MUST(peer < VALIDATORS_MAX);
     return bus->slots[peer] != NULL ? bus->slots[peer]->counters : (struct bus_counters){0};
-}
-
-uint64_t bus_drops(const struct bus *bus, uint32_t peer)
-{
-    return bus_counters(bus, peer).dropped;
 }
 
 uint64_t bus_strangers(const struct bus *bus)

@@ -78,9 +78,10 @@ void bus_destroy(struct bus **bus);
 WARN_UNUSED enum apm_err bus_set_peers(struct bus *bus, const struct bus_peer *peers, uint32_t n,
                                        struct error_detail *ret_detail);
 
-/* Several times a second, however quiet: also follows peers whose names lead elsewhere now.
+/* By bus_deadline_ms, however quiet: also follows peers whose names lead elsewhere now.
  * Returns how many connections were cut off. */
 uint32_t bus_turn(struct bus *bus, uint64_t now_ms);
+uint64_t bus_deadline_ms(const struct bus *bus);
 
 /* The peer refused us, and would not any more: it is dialled at the next turn. */
 void bus_dial_again(struct bus *bus, uint32_t peer);
@@ -129,7 +130,6 @@ struct bus_counters {
     uint64_t heard_ms;  /* by clock_mono_ms, when a frame came last; 0: never */
 };
 struct bus_counters bus_counters(const struct bus *bus, uint32_t peer);
-uint64_t bus_drops(const struct bus *bus, uint32_t peer);
 /* Frames on live connections of keys that are no peer's any more. */
 uint64_t bus_strangers(const struct bus *bus);
 

@@ -50,9 +50,6 @@ static void follow_connection(struct bus_line *line)
             line->connection = (struct connection){.fd = fd, .peer = connection_peer_of(fd)};
         else if (fd == line->connection.fd)
             line->connection.fd = 0;
-        /* libzmq keeps the whole messages of every connection that has ended. */
-        while (zmq_recv(line->dealer, NULL, 0, ZMQ_DONTWAIT) >= 0)
-            continue;
     }
 }
 
@@ -63,6 +60,9 @@ static void cut_if_answered(struct bus_line *line)
     struct traffic traffic;
 
     follow_connection(line);
+    /* While whole messages wait, libzmq keeps them and does not notice the connection's end. */
+    while (zmq_recv(line->dealer, NULL, 0, ZMQ_DONTWAIT) >= 0)
+        continue;
     if (connection->fd == 0 || !connection_traffic_of(connection->fd, &traffic) ||
         traffic.received_bytes <= RECEIVED_BYTES_MAX || !connection_reset(connection))
         return;

@@ -11,9 +11,10 @@
 #define KEEPALIVE_IDLE_S 10
 #define KEEPALIVE_INTERVAL_S 5
 #define KEEPALIVE_COUNT 3
-#define CURVE_OVERHEAD_BYTES 33 /* command name, nonce, MAC, flags: MAXMSGSIZE counts them */
-#define UNACKNOWLEDGED_MS 10000 /* TCP_USER_TIMEOUT */
-#define ZERO_COPY_RECV 10       /* zmq.h names it only among its drafts; every build has it */
+#define CURVE_OVERHEAD_BYTES 33     /* command name, nonce, MAC, flags: MAXMSGSIZE counts them */
+#define UNACKNOWLEDGED_MS 10000     /* TCP_USER_TIMEOUT */
+#define ZERO_COPY_RECV 10           /* libzmq names it only among its drafts; 4.3.4 has it */
+#define INITIATE_BOX_BYTES_MAX 512u /* ours has about 200; an identity may add 255 */
 #define RECONNECT_MS 100
 #define RECONNECT_MAX_MS 1000
 
@@ -119,6 +120,21 @@ int crypto_box_beforenm(unsigned char *shared, const unsigned char *public_key,
     if (crypto_box_curve25519xsalsa20poly1305_beforenm(shared, public_key, secret) != 0)
         randombytes_buf(shared, crypto_box_BEFORENMBYTES);
     return 0;
+}
+
+/* In place of libsodium's function as well. libzmq keeps the properties that a client names in its
+ * INITIATE for as long as the connection lasts, in 27 times their bytes, and has no limit for them.
+ */
+/* NOLINTNEXTLINE(readability-function-size): libsodium's parameters */
+int crypto_box_open(unsigned char *plain, const unsigned char *box, unsigned long long size,
+                    const unsigned char *nonce, const unsigned char *public_key,
+                    const unsigned char *secret)
+{
+    static const char initiate[] = "CurveZMQINITIATE";
+
+    if (size > INITIATE_BOX_BYTES_MAX && memcmp(nonce, initiate, sizeof(initiate) - 1) == 0)
+        return -1;
+    return crypto_box_curve25519xsalsa20poly1305_open(plain, box, size, nonce, public_key, secret);
 }
 
 bool bus_socket_secure(void *socket, const struct curve_key *server, const struct curve_pair *pair)

@@ -68,9 +68,9 @@ void guard_blame(struct connection_guard *guard, uint64_t ticket);
 bool guard_is_good(struct connection_guard *guard, uint64_t ticket);
 bool guard_is_faulty(struct connection_guard *guard, uint64_t ticket);
 
-/* Several times a second. Returns how many connections were cut off. */
+/* Returns how many connections were cut off. */
 uint32_t guard_turn(struct connection_guard *guard, uint64_t now_ms);
-/* During a flood the next turn is due sooner. UINT64_MAX: there is none. */
+/* When the next turn is due; sooner during a flood. */
 uint64_t guard_deadline_ms(const struct connection_guard *guard);
 
 #endif

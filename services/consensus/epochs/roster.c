@@ -154,7 +154,7 @@ void roster_reach(struct node *node)
     if (err != APM_OK)
         LOG_ERROR("peers_not_connected", F_ERR(err), F_STR("detail", detail.text));
     for (uint32_t i = 0; i < VALIDATORS_MAX; i++)
-        node->n_dropped[i] = bus_drops(node->bus, i);
+        node->n_dropped[i] = bus_counters(node->bus, i).dropped;
     free(peers);
 }
 
