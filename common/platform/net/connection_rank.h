@@ -59,8 +59,8 @@ struct waiting_limit {
 };
 
 /* Which of the first n places has to go next; NULL: the limit is kept. An address that holds more
- * than half of a common limit loses first. Then goes who has left answers unread for the longest
- * time, or whose message has stood still longest, if for more than a second. Otherwise the address
+ * than half of a common limit loses first. Next is the connection with the oldest unread answer,
+ * or the one whose message has stood still longest, if for over a second. Otherwise the address
  * that holds the most loses its largest. By size alone, many small holders could stop every large
  * message of others. */
 struct connection *connection_over_limit(struct connection *connections, uint32_t n,
