@@ -106,6 +106,28 @@ START_TEST(a_peers_message_without_end_is_cut_off)
 }
 END_TEST
 
+START_TEST(a_peer_gains_no_room_by_more_addresses)
+{
+    enum { ADDRESSES = 5, PARTS = 4 };
+    static uint8_t part[MIB];
+    struct raw_curve curve;
+    uint32_t n_cut = 0;
+    open_both();
+    for (uint32_t i = 1; i <= ADDRESSES; i++) {
+        int fd = tcp_from_to(htonl(INADDR_LOOPBACK + i), PORT);
+        ck_assert(
+            raw_curve_connect_as(fd, sites[0].pair.public_key.b, sites[1].pair.secret, &curve));
+        for (unsigned n = 0; n < PARTS; n++)
+            ck_assert(raw_curve_send(&curve, part, sizeof(part), false));
+    }
+    for (unsigned i = 0; i < 200 && n_cut < 3; i++)
+        n_cut += turn(buses[0], 1);
+    ck_assert_uint_eq(n_cut, 3); /* two of 4 MiB fit */
+    send_soon(1, 0, text("its own"));
+    expect(buses[0], 1, text("its own"));
+}
+END_TEST
+
 START_TEST(parts_that_drip_keep_no_buffers)
 {
     enum { PARTS = 1000, OF_ONE_BYTES_MAX = 1024 };
@@ -194,6 +216,7 @@ UNIT_MAIN("bus connections", two_sites, close_bus, {
     tcase_add_test(tc, silent_connections_make_room_for_peers);
     tcase_add_test(tc, a_peer_holds_a_few_connections_only);
     tcase_add_test(tc, a_peers_message_without_end_is_cut_off);
+    tcase_add_test(tc, a_peer_gains_no_room_by_more_addresses);
     tcase_add_test(tc, parts_that_drip_keep_no_buffers);
     tcase_add_test(tc, a_peer_that_answers_is_cut_off_and_dialled_again);
     tcase_add_test(tc, a_handshake_with_many_properties_fails);

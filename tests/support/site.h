@@ -81,16 +81,25 @@ static inline void close_dealer(void *context, void *dealer)
     zmq_ctx_term(context);
 }
 
-static inline int tcp_to(uint16_t port)
+/* `from`: an address of this host, in network order. */
+static inline int tcp_from_to(in_addr_t from, uint16_t port)
 {
     int fd = socket(AF_INET, SOCK_STREAM, 0);
+    struct sockaddr_in own = {.sin_family = AF_INET, .sin_addr = {from}};
     struct sockaddr_in to = {.sin_family = AF_INET, .sin_port = htons(port)};
     struct timeval patience = {.tv_sec = PATIENCE_MS / 1000};
     ck_assert_int_eq(inet_pton(AF_INET, address_of(0), &to.sin_addr), 1);
+    if (from != INADDR_ANY)
+        ck_assert_int_eq(bind(fd, (struct sockaddr *)&own, sizeof(own)), 0);
     ck_assert_int_eq(connect(fd, (struct sockaddr *)&to, sizeof(to)), 0);
     (void)setsockopt(fd, SOL_SOCKET, SO_SNDTIMEO, &patience, sizeof(patience));
     (void)setsockopt(fd, SOL_SOCKET, SO_RCVTIMEO, &patience, sizeof(patience));
     return fd;
+}
+
+static inline int tcp_to(uint16_t port)
+{
+    return tcp_from_to(INADDR_ANY, port);
 }
 
 #endif

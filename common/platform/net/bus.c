@@ -176,7 +176,7 @@ static enum apm_err open_router(struct bus *bus, const struct bus_config *config
                                         .connections = BUS_CONNECTIONS_MAX,
                                         .of_one_owner = BUS_CONNECTIONS_OF_PEER,
                                         .untaken_bytes = BUS_UNTAKEN_BYTES_MAX,
-                                        .is_unfinished_per_address = true};
+                                        .is_unfinished_per_owner = true};
     bus->guard = guard_new(bus->context, bus->router, &bus->is_router_used, &bounds);
     if (bus->guard == NULL)
         return explain(ret_detail, APM_ERR_IO, "no monitor: %s", zmq_strerror(zmq_errno()));

@@ -51,7 +51,7 @@ struct bus_rate {
 #define BUS_CONNECTIONS_MAX 1024u
 #define BUS_CONNECTIONS_OF_PEER 8u
 /* What peers have sent in all, and is not taken or has no end. Beyond it a sender is cut off
- * (connection_worst_sender). */
+ * (connection_over_limit). */
 #define BUS_UNTAKEN_BYTES_MAX (48u * MIB)
 
 struct bus_config {

@@ -28,13 +28,13 @@
 #define GUARD_UNFINISHED_BYTES_MAX (10u * 1024 * 1024)
 
 struct guard_bounds {
-    uint16_t port;                  /* the socket's own */
-    uint32_t connections;           /* at most GUARD_CONNECTIONS_MAX */
-    uint32_t of_one_owner;          /* 0: not counted */
-    uint64_t untaken_bytes;         /* in all; 0: no bytes are counted */
-    uint64_t unread_bytes;          /* in all, of those that guard_given reports */
-    uint32_t connection_bytes;      /* each connection lowers both limits by this much */
-    bool is_unfinished_per_address; /* otherwise GUARD_UNFINISHED_BYTES_MAX is for all together */
+    uint16_t port;                /* the socket's own */
+    uint32_t connections;         /* at most GUARD_CONNECTIONS_MAX */
+    uint32_t of_one_owner;        /* 0: not counted */
+    uint64_t untaken_bytes;       /* in all; 0: no bytes are counted */
+    uint64_t unread_bytes;        /* in all, of those that guard_given reports */
+    uint32_t connection_bytes;    /* each connection lowers both limits by this much */
+    bool is_unfinished_per_owner; /* otherwise GUARD_UNFINISHED_BYTES_MAX is for all together */
 };
 
 struct connection_guard;

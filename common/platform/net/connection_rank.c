@@ -161,37 +161,77 @@ static bool is_worse(const struct holding *a, const struct holding *b)
     return a->bytes > b->bytes;
 }
 
-static struct connection *worst_holder(struct connection *connections, uint32_t n,
-                                       const struct waiting_limit *limit, uint64_t now_ms)
+/* What counts against a limit, and whose connections pay if it is too much. */
+struct charge {
+    uint64_t bytes;
+    bool is_on_all;
+    uint32_t owner;
+};
+
+static struct charge charge_all(const struct connection *connections, uint32_t n, enum waiting what)
 {
-    uint64_t part_bytes = limit->is_per_address ? limit->bytes : limit->bytes / 2;
+    struct charge charge = {.is_on_all = true};
+
+    for (uint32_t i = 0; i < n; i++)
+        charge.bytes += bytes_of(&connections[i], what);
+    return charge;
+}
+
+static struct charge charge_owner(const struct connection *connections, uint32_t n,
+                                  enum waiting what)
+{
+    uint64_t of_owner_bytes[TALLY_CELLS] = {0}, unowned_bytes = 0;
+    struct charge most = {.owner = GUARD_NOBODY};
+
+    for (uint32_t i = 0; i < n; i++) {
+        uint32_t owner = connections[i].owner;
+        uint64_t *bytes = owner == GUARD_NOBODY ? &unowned_bytes : &of_owner_bytes[cell_of(owner)];
+        *bytes += bytes_of(&connections[i], what);
+        if (owner != GUARD_NOBODY && *bytes > most.bytes)
+            most = (struct charge){.bytes = *bytes, .owner = owner};
+    }
+    return (struct charge){.bytes = most.bytes + unowned_bytes,
+                           .owner = most.bytes > unowned_bytes ? most.owner : GUARD_NOBODY};
+}
+
+static uint64_t charged_bytes_of(const struct connection *connection, enum waiting what,
+                                 const struct charge *charge)
+{
+    return charge->is_on_all || connection->owner == charge->owner ? bytes_of(connection, what) : 0;
+}
+
+static struct connection *worst_holder(struct connection *connections, uint32_t n,
+                                       const struct waiting_limit *limit,
+                                       const struct charge *charge, uint64_t now_ms)
+{
     uint64_t of_address_bytes[TALLY_CELLS] = {0};
     struct connection *worst = NULL;
     struct holding of_worst = {0};
 
     for (uint32_t i = 0; i < n; i++)
-        of_address_bytes[address_cell(&connections[i])] += bytes_of(&connections[i], limit->what);
+        of_address_bytes[address_cell(&connections[i])] +=
+            charged_bytes_of(&connections[i], limit->what, charge);
     for (uint32_t i = 0; i < n; i++) {
         uint64_t held_bytes = of_address_bytes[address_cell(&connections[i])];
-        const struct holding it = {held_bytes > part_bytes,
+        const struct holding it = {held_bytes > limit->bytes / 2,
                                    waited_ms_of(&connections[i], limit->what, now_ms), held_bytes,
-                                   bytes_of(&connections[i], limit->what)};
+                                   charged_bytes_of(&connections[i], limit->what, charge)};
         if (it.bytes > 0 && is_worse(&it, &of_worst)) {
             worst = &connections[i];
             of_worst = it;
         }
     }
-    return limit->is_per_address && !of_worst.is_greedy ? NULL : worst;
+    return worst;
 }
 
 struct connection *connection_over_limit(struct connection *connections, uint32_t n,
                                          const struct waiting_limit *limit, uint64_t now_ms)
 {
-    uint64_t total_bytes = 0;
+    const struct charge charge = limit->is_per_owner ? charge_owner(connections, n, limit->what)
+                                                     : charge_all(connections, n, limit->what);
 
-    for (uint32_t i = 0; i < n; i++)
-        total_bytes += bytes_of(&connections[i], limit->what);
-    return total_bytes > limit->bytes ? worst_holder(connections, n, limit, now_ms) : NULL;
+    return charge.bytes > limit->bytes ? worst_holder(connections, n, limit, &charge, now_ms)
+                                       : NULL;
 }
 
 static void count_untaken(struct connection *connection, uint64_t received_bytes)

@@ -55,14 +55,18 @@ enum waiting { WAITING_UNTAKEN, WAITING_UNFINISHED, WAITING_UNREAD };
 struct waiting_limit {
     enum waiting what;
     uint64_t bytes;
-    bool is_per_address; /* otherwise for all together */
+    bool is_per_owner; /* otherwise for all together */
 };
 
 /* Which of the first n places has to go next; NULL: the limit is kept. An address that holds more
- * than half of a common limit loses first. Next is the connection with the oldest unread answer,
+ * than half of the limit loses first. Next is the connection with the oldest unread answer,
  * or the one whose message has stood still longest, if for over a second. Otherwise the address
  * that holds the most loses its largest. By size alone, many small holders could stop every large
- * message of others. */
+ * message of others.
+ *
+ * A connection has no owner until its first message, so it may be anybody's. A limit per owner is
+ * therefore for the owner that holds the most together with all who have none, and the larger of
+ * these two loses. */
 struct connection *connection_over_limit(struct connection *connections, uint32_t n,
                                          const struct waiting_limit *limit, uint64_t now_ms);
 

@@ -111,16 +111,46 @@ START_TEST(an_address_that_holds_most_displaces_no_slow_client)
 }
 END_TEST
 
-START_TEST(a_limit_per_address_spares_the_others)
-{
-    const struct waiting_limit limit = {WAITING_UNFINISHED, 1000, true};
+static const struct waiting_limit per_owner = {WAITING_UNFINISHED, 1000, true};
 
+/* Each from an address of its own. */
+static void leave_unfinished(uint32_t place, uint32_t owner, uint64_t bytes)
+{
+    const struct sockaddr_in own = {.sin_family = AF_INET, .sin_addr = {.s_addr = place + 1}};
+
+    connections[place].owner = owner;
+    connections[place].unfinished_bytes = bytes;
+    memcpy(&connections[place].peer.address, &own, sizeof(own));
+}
+
+START_TEST(an_owner_gains_no_room_by_more_addresses)
+{
     fill(0);
-    move_to_another_address(&connections[0]);
-    connections[0].unfinished_bytes = connections[1].unfinished_bytes = 1000;
-    ck_assert_ptr_null(connection_over_limit(connections, PLACES, &limit, 0));
-    connections[2].unfinished_bytes = 1;
-    ck_assert_ptr_eq(connection_over_limit(connections, PLACES, &limit, 0), &connections[1]);
+    leave_unfinished(0, 1, 1000);
+    leave_unfinished(1, 2, 600);
+    leave_unfinished(2, 2, 400);
+    ck_assert_ptr_null(connection_over_limit(connections, PLACES, &per_owner, 0));
+    leave_unfinished(3, 2, 1);
+    ck_assert_ptr_eq(connection_over_limit(connections, PLACES, &per_owner, 0), &connections[1]);
+}
+END_TEST
+
+START_TEST(an_owner_gains_no_room_by_connections_that_said_nothing)
+{
+    fill(0);
+    leave_unfinished(0, 1, 600);
+    leave_unfinished(1, GUARD_NOBODY, 401);
+    ck_assert_ptr_eq(connection_over_limit(connections, PLACES, &per_owner, 0), &connections[0]);
+}
+END_TEST
+
+START_TEST(many_small_holders_stop_no_large_message_of_a_peer)
+{
+    fill(0);
+    leave_unfinished(0, 1, 500);
+    for (uint32_t i = 1; i <= 100; i++)
+        leave_unfinished(i, GUARD_NOBODY, i == 7 ? 6 : 5);
+    ck_assert_ptr_eq(connection_over_limit(connections, PLACES, &per_owner, 0), &connections[7]);
 }
 END_TEST
 
@@ -150,6 +180,8 @@ UNIT_MAIN("connection_rank", NULL, NULL, {
     tcase_add_test(tc, many_connections_of_one_address_count_together);
     tcase_add_loop_test(tc, an_address_that_holds_most_displaces_no_slow_client, WAITING_UNTAKEN,
                         WAITING_UNREAD + 1);
-    tcase_add_test(tc, a_limit_per_address_spares_the_others);
+    tcase_add_test(tc, an_owner_gains_no_room_by_more_addresses);
+    tcase_add_test(tc, an_owner_gains_no_room_by_connections_that_said_nothing);
+    tcase_add_test(tc, many_small_holders_stop_no_large_message_of_a_peer);
     tcase_add_test(tc, only_what_libzmq_held_for_a_whole_round_is_unfinished);
 })
