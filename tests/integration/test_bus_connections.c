@@ -179,16 +179,26 @@ START_TEST(a_peer_that_answers_is_cut_off_and_dialled_again)
 }
 END_TEST
 
-START_TEST(a_handshake_with_many_properties_fails)
+#define ADMITS(properties) admits(span_of(properties, sizeof(properties) - 1))
+
+static bool admits(struct span more)
+{
+    int fd = tcp_to(PORT);
+    bool is_admitted =
+        raw_curve_connect_talkative(fd, sites[0].pair.public_key.b, sites[1].pair.secret, more);
+
+    close(fd);
+    return is_admitted;
+}
+
+START_TEST(a_handshake_with_an_identity_or_other_properties_fails)
 {
     open_both();
-    int fd = tcp_to(PORT);
-    ck_assert(raw_curve_connect_talkative(fd, sites[0].pair.public_key.b, sites[1].pair.secret, 2));
-    close(fd);
-    fd = tcp_to(PORT);
-    ck_assert(!raw_curve_connect_talkative(fd, sites[0].pair.public_key.b, sites[1].pair.secret,
-                                           RAW_CURVE_PROPERTIES_MAX));
-    close(fd);
+    ck_assert(ADMITS(""));
+    ck_assert(ADMITS("\010Identity\0\0\0\0"));
+    ck_assert(!ADMITS("\010Identity\0\0\0\004same"));
+    ck_assert(!ADMITS("\010Identity\0\0\0\0\010Identity\0\0\0\004same"));
+    ck_assert(!ADMITS("\010X-Banana\0\0\0\0"));
 }
 END_TEST
 
@@ -219,6 +229,6 @@ UNIT_MAIN("bus connections", two_sites, close_bus, {
     tcase_add_test(tc, a_peer_gains_no_room_by_more_addresses);
     tcase_add_test(tc, parts_that_drip_keep_no_buffers);
     tcase_add_test(tc, a_peer_that_answers_is_cut_off_and_dialled_again);
-    tcase_add_test(tc, a_handshake_with_many_properties_fails);
+    tcase_add_test(tc, a_handshake_with_an_identity_or_other_properties_fails);
     tcase_add_test(tc, a_server_with_a_false_key_ends_nobody);
 })

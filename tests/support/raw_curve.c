@@ -10,7 +10,6 @@
 #define GREETING_BYTES 64u
 #define WELCOME_BYTES 168u
 #define COOKIE_BYTES 96u
-#define PROPERTY_BYTES ((size_t)6) /* a name of one letter, and no value */
 #define FRAME_COMMAND 4u
 #define FRAME_COMMAND_LONG 6u
 #define FRAME_MESSAGE_LONG 2u
@@ -103,8 +102,7 @@ static bool initiate(struct raw_curve *curve, const struct keys *brief, const st
     uint8_t vouch[64];
     uint8_t nonce[24] = "VOUCH---";
     size_t size = 32 + 16 + 64 + BOX + sizeof(metadata) - 1;
-    uint8_t inner[32 + 16 + 64 + BOX + sizeof(metadata) +
-                  RAW_CURVE_PROPERTIES_MAX * PROPERTY_BYTES] = {0};
+    uint8_t inner[32 + 16 + 64 + BOX + sizeof(metadata) + RAW_CURVE_MORE_BYTES_MAX];
     uint8_t body[9 + COOKIE_BYTES + 8 + sizeof(inner) + BOX] = "\x08INITIATE";
 
     randombytes_buf(nonce + 8, 16);
@@ -114,8 +112,9 @@ static bool initiate(struct raw_curve *curve, const struct keys *brief, const st
     memcpy(inner + 32, nonce + 8, 16);
     MUST(crypto_box_easy(inner + 48, vouch, sizeof(vouch), nonce, plain, lasting->secret) == 0);
     memcpy(inner + 48 + 64 + BOX, metadata, sizeof(metadata) - 1);
-    for (unsigned i = 0; i < curve->n_properties; i++, size += PROPERTY_BYTES)
-        memcpy(inner + size, (const uint8_t[]){1, 'X'}, 2);
+    if (curve->more.size > 0)
+        memcpy(inner + size, curve->more.data, curve->more.size);
+    size += curve->more.size;
     count_nonce(curve, "CurveZMQINITIATE", nonce);
     memcpy(body + 9, plain + 32, COOKIE_BYTES);
     memcpy(body + 9 + COOKIE_BYTES, nonce + 16, 8);
@@ -164,11 +163,11 @@ bool raw_curve_connect_as(int fd, const uint8_t server[32], const uint8_t secret
 }
 
 bool raw_curve_connect_talkative(int fd, const uint8_t server[32], const uint8_t secret[32],
-                                 unsigned n_properties)
+                                 struct span more)
 {
-    struct raw_curve curve = {.fd = fd, .n_properties = n_properties};
+    struct raw_curve curve = {.fd = fd, .more = more};
 
-    MUST(n_properties <= RAW_CURVE_PROPERTIES_MAX);
+    MUST(more.size <= RAW_CURVE_MORE_BYTES_MAX);
     return shake_hands(curve, server, secret, &curve);
 }
 

@@ -11,13 +11,15 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#define RAW_CURVE_PROPERTIES_MAX 100u
+#include "common/pure/base/ids.h"
+
+#define RAW_CURVE_MORE_BYTES_MAX 64u
 
 struct raw_curve {
     int fd;
     uint64_t nonce;
-    unsigned n_properties; /* in its INITIATE, beside the socket's type */
-    uint8_t shared[32];    /* between both ends' short-lived keys */
+    struct span more;   /* properties in its INITIATE, beside the socket's type */
+    uint8_t shared[32]; /* between both ends' short-lived keys */
 };
 
 /* False: the other end does not admit us. A DEALER with a key drawn here. */
@@ -25,9 +27,10 @@ bool raw_curve_connect(int fd, const uint8_t server[32], struct raw_curve *ret_c
 /* With a key of the caller's. */
 bool raw_curve_connect_as(int fd, const uint8_t server[32], const uint8_t secret[32],
                           struct raw_curve *ret_curve);
-/* Only the handshake, with so many properties that mean nothing. */
+/* Only the handshake, with these bytes behind the socket's type: RAW_CURVE_MORE_BYTES_MAX at most.
+ */
 bool raw_curve_connect_talkative(int fd, const uint8_t server[32], const uint8_t secret[32],
-                                 unsigned n_properties);
+                                 struct span more);
 
 /* The server's side: welcomes a client with a short-lived key of small order, 32 zero bytes. True:
  * the client has read it, and has answered or hung up. */

@@ -11,12 +11,14 @@
 #define KEEPALIVE_IDLE_S 10
 #define KEEPALIVE_INTERVAL_S 5
 #define KEEPALIVE_COUNT 3
-#define CURVE_OVERHEAD_BYTES 33     /* command name, nonce, MAC, flags: MAXMSGSIZE counts them */
-#define UNACKNOWLEDGED_MS 10000     /* TCP_USER_TIMEOUT */
-#define ZERO_COPY_RECV 10           /* libzmq names it only among its drafts; 4.3.4 has it */
-#define INITIATE_BOX_BYTES_MAX 512u /* ours has about 200; an identity may add 255 */
+#define CURVE_OVERHEAD_BYTES 33 /* command name, nonce, MAC, flags: MAXMSGSIZE counts them */
+#define UNACKNOWLEDGED_MS 10000 /* TCP_USER_TIMEOUT */
+#define ZERO_COPY_RECV 10       /* libzmq names it only among its drafts; 4.3.4 has it */
 #define RECONNECT_MS 100
 #define RECONNECT_MAX_MS 1000
+/* In an opened INITIATE they stand behind the client's key and its vouch (ZeroMQ RFC 26). */
+#define PROPERTIES_AT (crypto_box_ZEROBYTES + 32 + 96)
+#define DEALER_TYPE "\013Socket-Type\0\0\0\006DEALER"
 
 static void set_int(void *socket, int option, int value)
 {
@@ -122,9 +124,18 @@ int crypto_box_beforenm(unsigned char *shared, const unsigned char *public_key,
     return 0;
 }
 
-/* In place of libsodium's function as well. libzmq keeps the properties that a client names in its
- * INITIATE for as long as the connection lasts, in 27 times their bytes, and has no limit for them.
- */
+/* What a DEALER says of itself in its INITIATE: its type, and perhaps an empty identity. */
+static bool is_plain_dealer(const unsigned char *properties, size_t size)
+{
+    static const char type[] = DEALER_TYPE, all[] = DEALER_TYPE "\010Identity\0\0\0\0";
+
+    return (size == sizeof(type) - 1 || size == sizeof(all) - 1) &&
+           memcmp(properties, all, size) == 0;
+}
+
+/* In place of libsodium's function as well, to refuse all other properties. libzmq keeps them in 27
+ * times their bytes. It aborts if a client has named an identity that it later gives to another,
+ * and it never frees the messages of a client whose identity was taken already. */
 /* NOLINTNEXTLINE(readability-function-size): libsodium's parameters */
 int crypto_box_open(unsigned char *plain, const unsigned char *box, unsigned long long size,
                     const unsigned char *nonce, const unsigned char *public_key,
@@ -132,9 +143,14 @@ int crypto_box_open(unsigned char *plain, const unsigned char *box, unsigned lon
 {
     static const char initiate[] = "CurveZMQINITIATE";
 
-    if (size > INITIATE_BOX_BYTES_MAX && memcmp(nonce, initiate, sizeof(initiate) - 1) == 0)
+    if (crypto_box_curve25519xsalsa20poly1305_open(plain, box, size, nonce, public_key, secret) !=
+        0)
         return -1;
-    return crypto_box_curve25519xsalsa20poly1305_open(plain, box, size, nonce, public_key, secret);
+    if (memcmp(nonce, initiate, sizeof(initiate) - 1) != 0)
+        return 0;
+    return size > PROPERTIES_AT && is_plain_dealer(plain + PROPERTIES_AT, size - PROPERTIES_AT)
+               ? 0
+               : -1;
 }
 
 bool bus_socket_secure(void *socket, const struct curve_key *server, const struct curve_pair *pair)
