@@ -47,8 +47,8 @@ struct bus_rate {
 #define BUS_URGENT_BYTES_MAX (2u * MIB)
 #define BUS_BULK_BYTES_MAX (8u * MIB)
 
-/* Room for every peer's, and as many that are shaking hands. */
-#define BUS_CONNECTIONS_MAX 1024u
+/* Two of every peer, and as many that are shaking hands. A busy one takes up to 80 KiB. */
+#define BUS_CONNECTIONS_MAX (4u * VALIDATORS_MAX)
 #define BUS_CONNECTIONS_OF_PEER 8u
 /* What peers have sent in all, and is not taken or has no end. Beyond it a sender is cut off
  * (connection_over_limit). */
