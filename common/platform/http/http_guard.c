@@ -1,8 +1,6 @@
 #include "common/platform/http/http_guard.h"
 #include "common/platform/os/clock.h"
 
-#define TIMEOUT_MS (HTTP_TIMEOUT_S * 1000u)
-
 void http_guard_init(struct http_guard *guard, uint64_t now_us)
 {
     *guard = (struct http_guard){.requests = bucket_full(HTTP_REQUESTS_PER_S, now_us)};
@@ -34,10 +32,21 @@ void http_guard_closed(struct http_guard *guard, int fd)
     stamp(guard, fd, 0, 0);
 }
 
-int http_guard_overdue(struct http_guard *guard, uint64_t now_ms)
+static uint64_t allowed_ms(const struct http_guard *guard)
 {
     for (size_t i = 0; i < HTTP_CONNECTIONS_MAX; i++) {
-        bool is_over = now_ms >= guard->clients[i].since_ms + TIMEOUT_MS;
+        if (guard->clients[i].fd == 0) {
+            return (uint64_t)HTTP_TIMEOUT_S * 1000;
+        }
+    }
+    return HTTP_CROWDED_TIMEOUT_MS;
+}
+
+int http_guard_overdue(struct http_guard *guard, uint64_t now_ms)
+{
+    uint64_t timeout_ms = allowed_ms(guard);
+    for (size_t i = 0; i < HTTP_CONNECTIONS_MAX; i++) {
+        bool is_over = now_ms >= guard->clients[i].since_ms + timeout_ms;
         if (guard->clients[i].fd != 0 && is_over) {
             guard->clients[i].since_ms = now_ms;
             return guard->clients[i].fd;
@@ -48,9 +57,9 @@ int http_guard_overdue(struct http_guard *guard, uint64_t now_ms)
 
 uint64_t http_guard_deadline_ms(const struct http_guard *guard)
 {
-    uint64_t first = CLOCK_NEVER;
+    uint64_t first = CLOCK_NEVER, timeout_ms = allowed_ms(guard);
     for (size_t i = 0; i < HTTP_CONNECTIONS_MAX; i++) {
-        uint64_t end_ms = guard->clients[i].since_ms + TIMEOUT_MS;
+        uint64_t end_ms = guard->clients[i].since_ms + timeout_ms;
         if (guard->clients[i].fd != 0 && end_ms < first) {
             first = end_ms;
         }

@@ -232,6 +232,26 @@ START_TEST(the_sixty_fifth_connection_waits_or_is_closed)
 }
 END_TEST
 
+START_TEST(a_crowd_of_silent_clients_gets_less_time)
+{
+    int fds[HTTP_CONNECTIONS_MAX];
+    for (size_t i = 0; i < N_ELEMENTS(fds); i++) {
+        fds[i] = connect_to(http_port(http));
+        loop_turn(loop, 1);
+    }
+    for (uint64_t end_ms = clock_mono_ms() + HTTP_CROWDED_TIMEOUT_MS; clock_mono_ms() <= end_ms;) {
+        loop_turn(loop, 10);
+    }
+    loop_turn(loop, 10);
+    char byte;
+    ck_assert_int_eq(recv(fds[0], &byte, 1, MSG_DONTWAIT), 0);
+    ck_assert_ptr_nonnull(strstr(ask("GET /echo" CLOSE "\r\n"), "200"));
+    for (size_t i = 0; i < N_ELEMENTS(fds); i++) {
+        close(fds[i]);
+    }
+}
+END_TEST
+
 START_TEST(it_listens_again_after_all_places_were_taken)
 {
     int fds[HTTP_CONNECTIONS_MAX];
@@ -280,6 +300,7 @@ UNIT_MAIN("http", served, NULL, {
     tcase_add_test(tc, a_client_that_asks_again_stays);
     tcase_add_test(tc, a_flood_is_refused);
     tcase_add_test(tc, the_sixty_fifth_connection_waits_or_is_closed);
+    tcase_add_test(tc, a_crowd_of_silent_clients_gets_less_time);
     tcase_add_test(tc, it_listens_again_after_all_places_were_taken);
     tcase_add_test(tc, a_port_in_use_and_a_bad_address_are_named);
     tcase_add_test(tc, stops_listening_when_destroyed);
