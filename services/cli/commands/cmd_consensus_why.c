@@ -53,6 +53,9 @@ static void print_pending(const json_t *why)
     print_field("most signed by", "%s: %llu bundles, %llu KiB", json_text(busiest, "actor"),
                 (unsigned long long)n_busiest,
                 (unsigned long long)json_u64(busiest, "bytes") / 1024);
+    /* Without a quorum everybody's bundles pile up, and no revocation would be decided. */
+    if (strcmp(json_text(why, "waiting_for"), "quorum") == 0)
+        return;
     print_field(
         "if it floods",
         "find the key with `apm2 capability list`, and revoke its capability or the one above");
