@@ -11,7 +11,7 @@ platform_sources = files(
   'net/bus.c', 'net/bus_held.c', 'net/bus_line.c', 'net/bus_proof.c', 'net/bus_socket.c',
   'net/client_connection.c', 'net/client_listener.c', 'net/connection_guard.c',
   'net/connection_kernel.c', 'net/connection_rank.c', 'net/dialer.c', 'net/endpoint.c', 'net/greeting.c',
-  'net/name_lookup.c', 'net/zap.c',
+  'net/name_lookup.c', 'net/zap.c', 'net/zmq_hooks.c', 'net/zmtp_filter.c',
   'db/db.c', 'db/db_array.c', 'db/db_connect.c', 'db/db_console.c', 'db/db_pipeline.c', 'db/db_session.c',
   'db/db_watch.c', 'db/migrate.c', 'db/range_answer.c',
   'conf/conf.c', 'conf/conf_print.c', 'conf/conf_value.c', 'conf/conf_yaml.c',

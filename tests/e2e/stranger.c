@@ -113,7 +113,8 @@ static int send_endless(const char *address, uint64_t port, const uint8_t server
     int fd = connect_to(address, port);
     if (fd < 0 || !raw_curve_connect(fd, server, &curve))
         return 2;
-    while (mib < ENDLESS_MIB_MAX && raw_curve_send(&curve, part, sizeof(part), false))
+    while (mib < ENDLESS_MIB_MAX &&
+           raw_curve_send(&curve, span_of(part, sizeof(part)), (struct raw_flags){.inner = 1}))
         mib++;
     (void)printf("%d\n", mib);
     return mib < ENDLESS_MIB_MAX ? 0 : 1;

@@ -218,23 +218,6 @@ START_TEST(an_oversize_frame_is_refused)
 }
 END_TEST
 
-START_TEST(only_one_body_frame_is_taken)
-{
-    open_both();
-    void *context = zmq_ctx_new();
-    void *dealer = dealer_to(context, PORT, &sites[1].pair);
-    zmq_send(dealer, "one", 3, ZMQ_SNDMORE);
-    zmq_send(dealer, "two", 3, ZMQ_SNDMORE);
-    zmq_send(dealer, "three", 5, 0);
-    zmq_send(dealer, "alone", 5, 0);
-    struct bus_message message;
-    ck_assert_int_eq(next(buses[0], &message, PATIENCE_MS), BUS_REFUSED);
-    ck_assert_uint_eq(bus_counters(buses[0], 1).malformed, 1);
-    expect(buses[0], 1, text("alone"));
-    close_dealer(context, dealer);
-}
-END_TEST
-
 START_TEST(what_is_over_rate_is_refused)
 {
     ck_assert_int_eq(open_bus(0, (struct bus_rate){.messages_per_s = 20}), APM_OK);
@@ -356,7 +339,6 @@ UNIT_MAIN("bus", two_sites, close_bus, {
     tcase_add_test(tc, a_removed_peers_live_connection_is_ignored);
     tcase_add_test(tc, who_was_refused_gets_in_once_it_is_known);
     tcase_add_test(tc, an_oversize_frame_is_refused);
-    tcase_add_test(tc, only_one_body_frame_is_taken);
     tcase_add_test(tc, what_is_over_rate_is_refused);
     tcase_add_test(tc, sends_to_an_absent_peer_are_dropped_and_counted);
     tcase_add_test(tc, what_cannot_be_bound_is_said);

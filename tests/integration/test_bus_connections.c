@@ -1,12 +1,9 @@
 /* bus: how many connections it holds, and whose. */
 #include "common/platform/net/bus_socket.h"
-#include "common/platform/net/connection_guard.h"
 #include "tests/support/buses.h"
 #include "tests/support/raw_curve.h"
 #include "tests/support/unit.h"
 
-#include <malloc.h>
-#include <netinet/tcp.h>
 #include <sys/resource.h>
 
 #define SILENT (BUS_CONNECTIONS_MAX + 200u)
@@ -85,97 +82,67 @@ START_TEST(a_peer_holds_a_few_connections_only)
 }
 END_TEST
 
-START_TEST(a_peers_message_without_end_is_cut_off)
+static struct raw_curve connect_as_peer(in_addr_t from)
 {
-    static uint8_t part[MIB];
     struct raw_curve curve;
-    open_both();
-    int fd = tcp_to(PORT);
-    ck_assert(raw_curve_connect_as(fd, sites[0].pair.public_key.b, sites[1].pair.secret, &curve));
-    uint64_t sent_bytes = 0;
-    uint32_t n_cut = 0;
-    while (n_cut == 0 && sent_bytes < BUS_UNTAKEN_BYTES_MAX / 2) {
-        sent_bytes += raw_curve_send(&curve, part, sizeof(part), false) ? sizeof(part) : 0;
-        n_cut += turn(buses[0], 1);
-    }
-    ck_assert_uint_eq(n_cut, 1);
-    ck_assert_uint_gt(sent_bytes, GUARD_UNFINISHED_BYTES_MAX);
-    send_soon(1, 0, text("its own"));
-    expect(buses[0], 1, text("its own"));
-    close(fd);
-}
-END_TEST
 
-START_TEST(a_peer_gains_no_room_by_more_addresses)
+    ck_assert(raw_curve_connect_as(tcp_from_to(from, PORT), sites[0].pair.public_key.b,
+                                   sites[1].pair.secret, &curve));
+    return curve;
+}
+
+START_TEST(a_peers_unfinished_messages_are_cut_off_whatever_its_address)
 {
-    enum { ADDRESSES = 5, PARTS = 4 };
-    static uint8_t part[MIB];
-    struct raw_curve curve;
     uint32_t n_cut = 0;
     open_both();
-    for (uint32_t i = 1; i <= ADDRESSES; i++) {
-        int fd = tcp_from_to(htonl(INADDR_LOOPBACK + i), PORT);
-        ck_assert(
-            raw_curve_connect_as(fd, sites[0].pair.public_key.b, sites[1].pair.secret, &curve));
-        for (unsigned n = 0; n < PARTS; n++)
-            ck_assert(raw_curve_send(&curve, part, sizeof(part), false));
+    for (uint32_t i = 1; i <= 5; i++) {
+        const struct raw_curve curve = connect_as_peer(htonl(INADDR_LOOPBACK + i));
+        ck_assert(raw_curve_begin(&curve, (size_t)4 * MIB));
     }
     for (unsigned i = 0; i < 200 && n_cut < 3; i++)
         n_cut += turn(buses[0], 1);
-    ck_assert_uint_eq(n_cut, 3); /* two of 4 MiB fit */
+    ck_assert_uint_eq(n_cut, 3); /* two fit */
     send_soon(1, 0, text("its own"));
     expect(buses[0], 1, text("its own"));
 }
 END_TEST
 
-START_TEST(parts_that_drip_keep_no_buffers)
+static const struct raw_flags forbidden[] = {
+    {.outer = 1}, {.inner = 1}, {.outer = 4}, {.inner = 2}};
+
+/* libzmq would collect the parts without a limit, and answering a PING can make it abort. */
+START_TEST(a_part_or_a_command_ends_the_connection)
 {
-    enum { PARTS = 1000, OF_ONE_BYTES_MAX = 1024 };
-    static const uint8_t part[40];
-    const int on = 1;
-    struct raw_curve curve;
+    uint8_t answer;
     open_both();
-    int fd = tcp_to(PORT);
-    ck_assert_int_eq(setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &on, sizeof(on)), 0);
-    ck_assert(raw_curve_connect_as(fd, sites[0].pair.public_key.b, sites[1].pair.secret, &curve));
-    size_t before_bytes = mallinfo2().uordblks;
-    for (unsigned i = 0; i < PARTS; i++) {
-        ck_assert(raw_curve_send(&curve, part, sizeof(part), false));
-        usleep(200); /* libzmq reads each by itself */
-    }
-    ck_assert_uint_lt(mallinfo2().uordblks, before_bytes + (size_t)PARTS * OF_ONE_BYTES_MAX);
-    close(fd);
+    struct raw_curve curve = connect_as_peer(INADDR_ANY);
+    ck_assert(raw_curve_send(&curve, text("plain"), (struct raw_flags){0}));
+    expect(buses[0], 1, text("plain"));
+    ck_assert(raw_curve_send(&curve, span_of("\004PING\0\0", 7), forbidden[_i]));
+    ck_assert_int_eq(recv(curve.fd, &answer, 1, 0), 0);
+    ck_assert(!bus_socket_has_message(bus_socket(buses[0])));
+    close(curve.fd);
 }
 END_TEST
 
-/* Which of bus 1's connections the next message from bus 0 comes by. */
-static uint64_t next_route(void)
+START_TEST(a_peer_that_answered_is_dialled_again)
 {
-    uint64_t route = 0;
-
-    send_soon(0, 1, text("hello"));
-    ck_assert_int_gt(zmq_recv(bus_socket(buses[1]), &route, sizeof(route), 0), 0);
-    ck_assert_int_gt(zmq_recv(bus_socket(buses[1]), NULL, 0, 0), 0);
-    return route;
-}
-
-START_TEST(a_peer_that_answers_is_cut_off_and_dialled_again)
-{
-    enum { ROUTE_BYTES = 5, MESSAGES = 4, PARTS = 1000 };
+    uint8_t route[5];
     open_both();
-    uint64_t route = next_route();
-    (void)turn(buses[0], 5);
-    ck_assert_uint_eq(next_route(), route);
-
-    for (unsigned n = 0; n < MESSAGES; n++) {
-        ck_assert_int_gt(zmq_send(bus_socket(buses[1]), &route, ROUTE_BYTES, ZMQ_SNDMORE), 0);
-        for (unsigned i = 1; i <= PARTS; i++)
-            ck_assert_int_gt(zmq_send(bus_socket(buses[1]), "x", 1, i < PARTS ? ZMQ_SNDMORE : 0),
-                             0);
+    send_soon(0, 1, text("hello"));
+    ck_assert_int_eq(zmq_recv(bus_socket(buses[1]), route, sizeof(route), 0), sizeof(route));
+    for (unsigned i = 0; i < 4; i++) {
+        ck_assert_int_gt(zmq_send(bus_socket(buses[1]), route, sizeof(route), ZMQ_SNDMORE), 0);
+        ck_assert_int_gt(zmq_send(bus_socket(buses[1]), "x", 1, 0), 0);
         usleep(20000); /* the queue takes one at a time */
     }
-    (void)turn(buses[0], 25);
-    ck_assert_uint_ne(next_route(), route);
+    bus_destroy(&buses[1]);
+    ck_assert_int_eq(reopen_bus(1, (struct bus_rate){0}), APM_OK);
+    for (unsigned i = 0; i < 200 && !bus_socket_has_message(bus_socket(buses[1])); i++) {
+        (void)bus_send(buses[0], 1, text("again"));
+        (void)turn(buses[0], 1);
+    }
+    expect(buses[1], 0, text("again"));
 }
 END_TEST
 
@@ -202,33 +169,54 @@ START_TEST(a_handshake_with_an_identity_or_other_properties_fails)
 }
 END_TEST
 
-/* libzmq aborts without our crypto_box_beforenm. */
-START_TEST(a_server_with_a_false_key_ends_nobody)
+/* A DEALER with a message to send connects. Returns what `serve` returns. */
+static bool play_server(bool (*serve)(int fd))
 {
+    const int on = 1;
     struct sockaddr_in address = {.sin_family = AF_INET, .sin_port = htons(PORT + 9)};
     void *context = zmq_ctx_new();
     void *dealer = dealer_to(context, PORT + 9, &sites[1].pair);
     int listener = socket(AF_INET, SOCK_STREAM, 0);
 
+    ck_assert_int_eq(zmq_send(dealer, "secret", 6, ZMQ_DONTWAIT), 6);
+    ck_assert_int_eq(setsockopt(listener, SOL_SOCKET, SO_REUSEADDR, &on, sizeof(on)), 0);
     ck_assert_int_eq(inet_pton(AF_INET, address_of(0), &address.sin_addr), 1);
     ck_assert_int_eq(bind(listener, (struct sockaddr *)&address, sizeof(address)), 0);
     ck_assert_int_eq(listen(listener, 1), 0);
     int fd = accept(listener, NULL, NULL);
-    ck_assert(raw_curve_welcome_zero(fd, sites[0].pair.secret));
+    bool result = serve(fd);
     close(fd);
     close(listener);
     zmq_close(dealer);
     zmq_ctx_term(context);
+    return result;
+}
+
+static bool welcome_with_zero_key(int fd)
+{
+    return raw_curve_welcome_zero(fd, sites[0].pair.secret);
+}
+
+/* libzmq aborts without our crypto_box_beforenm. */
+START_TEST(a_server_with_a_false_key_ends_nobody)
+{
+    ck_assert(play_server(welcome_with_zero_key));
+}
+END_TEST
+
+START_TEST(a_server_without_any_key_gets_no_message)
+{
+    ck_assert(!play_server(raw_curve_ready_zero));
 }
 END_TEST
 
 UNIT_MAIN("bus connections", two_sites, close_bus, {
     tcase_add_test(tc, silent_connections_make_room_for_peers);
     tcase_add_test(tc, a_peer_holds_a_few_connections_only);
-    tcase_add_test(tc, a_peers_message_without_end_is_cut_off);
-    tcase_add_test(tc, a_peer_gains_no_room_by_more_addresses);
-    tcase_add_test(tc, parts_that_drip_keep_no_buffers);
-    tcase_add_test(tc, a_peer_that_answers_is_cut_off_and_dialled_again);
+    tcase_add_test(tc, a_peers_unfinished_messages_are_cut_off_whatever_its_address);
+    tcase_add_loop_test(tc, a_part_or_a_command_ends_the_connection, 0, N_ELEMENTS(forbidden));
+    tcase_add_test(tc, a_peer_that_answered_is_dialled_again);
     tcase_add_test(tc, a_handshake_with_an_identity_or_other_properties_fails);
     tcase_add_test(tc, a_server_with_a_false_key_ends_nobody);
+    tcase_add_test(tc, a_server_without_any_key_gets_no_message);
 })

@@ -61,7 +61,7 @@ static struct asker connect_deaf(void)
 
     ck_assert_int_eq(setsockopt(fd, SOL_SOCKET, SO_RCVBUF, &room, sizeof(room)), 0);
     ck_assert(raw_curve_connect(fd, sites[0].pair.public_key.b, &curve));
-    ck_assert(raw_curve_send(&curve, (const uint8_t *)"question", 8, true));
+    ck_assert(raw_curve_send(&curve, span_of("question", 8), (struct raw_flags){0}));
     return (struct asker){.fd = fd, .route = next_route()};
 }
 

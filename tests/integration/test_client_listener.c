@@ -172,8 +172,6 @@ START_TEST(the_doors_garbage_costs_its_sender_only)
     (void)send(fd, "GET / HTTP/1.0\r\n\r\n", 18, MSG_NOSIGNAL);
 
     struct client_listener_message message;
-    ck_assert_int_eq(door_next(listener, &message, PATIENCE_MS), CLIENT_LISTENER_REFUSED);
-    ck_assert_uint_eq(client_listener_refused(listener), 1);
     ck_assert_int_eq(door_next(listener, &message, SILENCE_MS), CLIENT_LISTENER_NOTHING);
     ask(client, span_of(large, CLIENT_LISTENER_FRAME_BYTES_MAX));
     ck_assert_int_eq(door_next(listener, &message, PATIENCE_MS), CLIENT_LISTENER_MESSAGE);
@@ -213,27 +211,31 @@ static void must_serve(struct client_listener *listener, struct client_connectio
     client_listener_message_release(&message);
 }
 
+/* A MiB of it, on a new connection. */
+static int begin_message(void)
+{
+    struct raw_curve curve;
+
+    ck_assert(raw_curve_connect(tcp_to(PORT), sites[0].pair.public_key.b, &curve));
+    ck_assert(raw_curve_begin(&curve, MIB));
+    return curve.fd;
+}
+
 START_TEST(a_message_without_end_is_cut_off)
 {
     struct client_listener *listener = open_door();
     struct client_connection *client = open_client();
     must_serve(listener, client);
 
-    struct raw_curve curve;
-    static uint8_t part[1024 * 1024];
-    int fd = tcp_to(PORT);
-    ck_assert(raw_curve_connect(fd, sites[0].pair.public_key.b, &curve));
     uint64_t sent_bytes = 0;
     unsigned n_cut = 0;
-    while (n_cut == 0 && sent_bytes < 12ull * CLIENT_LISTENER_UNTAKEN_BYTES_MAX) {
-        if (raw_curve_send(&curve, part, sizeof(part), false))
-            sent_bytes += sizeof(part);
-        n_cut += client_listener_turn(listener, clock_mono_ms());
+    for (; n_cut == 0 && sent_bytes < 2ull * CLIENT_LISTENER_UNTAKEN_BYTES_MAX; sent_bytes += MIB) {
+        (void)begin_message();
+        n_cut += turn_for(listener, 80);
     }
-    ck_assert_uint_eq(n_cut, 1);
+    ck_assert_uint_gt(n_cut, 0);
     ck_assert_uint_gt(sent_bytes, CLIENT_LISTENER_UNTAKEN_BYTES_MAX / 2);
     must_serve(listener, client);
-    close(fd);
     client_connection_destroy(&client);
     client_listener_destroy(&listener);
 }
@@ -248,7 +250,7 @@ START_TEST(messages_that_are_taken_are_not_counted)
     ck_assert(raw_curve_connect(fd, sites[0].pair.public_key.b, &curve));
     for (unsigned i = 0; i < 2 * CLIENT_LISTENER_UNTAKEN_BYTES_MAX / sizeof(part); i++) {
         struct client_listener_message message;
-        ck_assert(raw_curve_send(&curve, part, sizeof(part), true));
+        ck_assert(raw_curve_send(&curve, span_of(part, sizeof(part)), (struct raw_flags){0}));
         ck_assert_int_eq(door_next(listener, &message, PATIENCE_MS), CLIENT_LISTENER_MESSAGE);
         ck_assert_uint_eq(message.body.size, sizeof(part));
         client_listener_message_release(&message);
@@ -264,13 +266,12 @@ START_TEST(a_whole_message_hides_no_unfinished_one)
     struct client_listener *listener = open_door();
     struct client_listener_message message;
     struct raw_curve curve;
-    static uint8_t part[MIB];
     unsigned n_cut = 0;
     for (unsigned i = 0; n_cut == 0 && i < 2 * CLIENT_LISTENER_UNTAKEN_BYTES_MAX / MIB; i++) {
         ck_assert(raw_curve_connect(tcp_to(PORT), sites[0].pair.public_key.b, &curve));
         n_cut += turn_for(listener, 30);
-        ck_assert(raw_curve_send(&curve, part, 1, true) &&
-                  raw_curve_send(&curve, part, MIB, false));
+        ck_assert(raw_curve_send(&curve, text("x"), (struct raw_flags){0}) &&
+                  raw_curve_begin(&curve, MIB));
         ck_assert_int_eq(door_next(listener, &message, PATIENCE_MS), CLIENT_LISTENER_MESSAGE);
         client_listener_message_release(&message);
         ck_assert_int_eq(client_listener_receive(listener, &message), CLIENT_LISTENER_NOTHING);
@@ -283,14 +284,10 @@ END_TEST
 START_TEST(who_hangs_up_in_a_message_leaves_no_backlog)
 {
     struct client_listener *listener = open_door();
-    struct raw_curve curve;
-    static uint8_t part[MIB];
-    int fd = tcp_to(PORT);
-    ck_assert(raw_curve_connect(fd, sites[0].pair.public_key.b, &curve));
-    for (unsigned i = 0; i < 3; i++)
-        ck_assert(raw_curve_send(&curve, part, MIB, false));
+    const int fds[] = {begin_message(), begin_message(), begin_message()};
     ck_assert_uint_eq(turn_for(listener, 200), 0);
-    close(fd);
+    for (size_t i = 0; i < N_ELEMENTS(fds); i++)
+        close(fds[i]);
     ck_assert_uint_eq(turn_for(listener, 200), 0);
     ck_assert(!client_listener_has_backlog(listener));
     client_listener_destroy(&listener);

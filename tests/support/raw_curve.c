@@ -188,20 +188,46 @@ bool raw_curve_welcome_zero(int fd, const uint8_t secret[32])
     return send_frame(fd, FRAME_COMMAND, body, sizeof(body)) && recv(fd, &answer, 1, 0) >= 0;
 }
 
-bool raw_curve_send(struct raw_curve *curve, const uint8_t *part, size_t size, bool is_last)
+bool raw_curve_ready_zero(int fd)
 {
+    static const uint8_t key[32], type[] = "\013Socket-Type\0\0\0\006ROUTER";
+    uint8_t hello[2 + 200], body[14 + BOX + sizeof(type) - 1] = "\005READY", nonce[24], answer;
+    struct raw_curve curve = {.fd = fd};
+
+    count_nonce(&curve, "CurveZMQREADY---", nonce);
+    memcpy(body + 6, nonce + 16, 8);
+    MUST(crypto_box_easy_afternm(body + 14, type, sizeof(type) - 1, nonce, key) == 0);
+    return greet(fd, true) && receive_all(fd, hello, sizeof(hello)) &&
+           send_frame(fd, FRAME_COMMAND, body, sizeof(body)) && recv(fd, &answer, 1, 0) == 1;
+}
+
+bool raw_curve_begin(const struct raw_curve *curve, size_t size)
+{
+    uint8_t head[9] = {FRAME_MESSAGE_LONG};
+    uint8_t *body = calloc(1, size);
+
+    MUST(body != NULL);
+    big_endian(size + 1, head + 1);
+    bool is_sent = send_all(curve->fd, head, sizeof(head)) && send_all(curve->fd, body, size);
+    free(body);
+    return is_sent;
+}
+
+bool raw_curve_send(struct raw_curve *curve, struct span part, struct raw_flags flags)
+{
+    size_t size = part.size;
     size_t body_size = 16 + BOX + 1 + size;
     uint8_t *plain = malloc(1 + size);
     uint8_t *body = malloc(body_size);
     uint8_t nonce[24];
     MUST(plain != NULL && body != NULL);
-    plain[0] = is_last ? 0 : 1;
-    memcpy(plain + 1, part, size);
+    plain[0] = flags.inner;
+    memcpy(plain + 1, part.data, size);
     count_nonce(curve, "CurveZMQMESSAGEC", nonce);
     memcpy(body, "\7MESSAGE", 8);
     memcpy(body + 8, nonce + 16, 8);
     MUST(crypto_box_easy_afternm(body + 16, plain, 1 + size, nonce, curve->shared) == 0);
-    bool is_sent = send_frame(curve->fd, FRAME_MESSAGE_LONG, body, body_size);
+    bool is_sent = send_frame(curve->fd, FRAME_MESSAGE_LONG | flags.outer, body, body_size);
     free(plain);
     free(body);
     return is_sent;

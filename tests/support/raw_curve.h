@@ -36,7 +36,18 @@ bool raw_curve_connect_talkative(int fd, const uint8_t server[32], const uint8_t
  * the client has read it, and has answered or hung up. */
 bool raw_curve_welcome_zero(int fd, const uint8_t secret[32]);
 
-/* One part of a message. False: cut off. */
-bool raw_curve_send(struct raw_curve *curve, const uint8_t *part, size_t size, bool is_last);
+/* The server's side without any key: skips WELCOME, and seals READY with 32 zero bytes. True: the
+ * client took that for a handshake and sent a message. */
+bool raw_curve_ready_zero(int fd);
+
+/* ZMTP's flags, 1 for "more" and 4 for "command"; and CURVE's, 1 and 2. We send none. */
+struct raw_flags {
+    uint8_t outer, inner;
+};
+
+/* One frame. False: cut off. */
+bool raw_curve_send(struct raw_curve *curve, struct span part, struct raw_flags flags);
+/* So many bytes of a frame that has a few more. */
+bool raw_curve_begin(const struct raw_curve *curve, size_t size);
 
 #endif

@@ -7,14 +7,10 @@
 #define APM2_BUS_LINE_H
 
 #include "common/platform/net/bus_held.h"
-#include "common/platform/net/connection_rank.h"
 #include "common/platform/net/dialer.h"
 
 struct bus_line {
     void *dealer;
-    void *monitor;
-    struct connection connection; /* only its descriptor and its peer; descriptor 0: none */
-    uint64_t listened_ms;
     struct dialer dialer; /* the caller's to start and to turn */
     struct bus_held *held;
     uint64_t bytes_max;
@@ -26,8 +22,7 @@ bool bus_line_open(struct bus_line *line, void *context, uint64_t bytes_max);
 /* All zero is fine. */
 void bus_line_close(struct bus_line *line);
 
-/* Several times a second: takes back what was queued for a connection that is gone, and cuts off a
- * peer that answers. */
+/* Several times a second: takes back what was queued for a connection that is gone. */
 void bus_line_turn(struct bus_line *line, uint64_t now_ms);
 
 /* How many bytes may be sent now. Whatever its size, a frame fits an empty queue. */

@@ -4,6 +4,7 @@
 #include <sodium.h>
 
 #include "common/platform/net/name_lookup.h"
+#include "common/platform/net/zmq_hooks.h"
 #include "common/pure/base/must.h"
 
 #define HANDSHAKE_MS 3000
@@ -16,9 +17,6 @@
 #define ZERO_COPY_RECV 10       /* libzmq names it only among its drafts; 4.3.4 has it */
 #define RECONNECT_MS 100
 #define RECONNECT_MAX_MS 1000
-/* In an opened INITIATE they stand behind the client's key and its vouch (ZeroMQ RFC 26). */
-#define PROPERTIES_AT (crypto_box_ZEROBYTES + 32 + 96)
-#define DEALER_TYPE "\013Socket-Type\0\0\0\006DEALER"
 
 static void set_int(void *socket, int option, int value)
 {
@@ -39,7 +37,8 @@ void bus_socket_set_apart(void *context, void *socket)
 
 void *bus_socket_new(void *context, int type, const struct bus_socket_bounds *bounds)
 {
-    /* Otherwise each part of a message, however small, can keep a buffer of 8 KiB. */
+    MUST(zmq_hooks_are_ready());
+    /* Otherwise each message, however small, can keep a buffer of 8 KiB. */
     MUST(zmq_ctx_set(context, ZERO_COPY_RECV, 0) == 0);
     void *socket = zmq_socket(context, type);
     if (socket == NULL)
@@ -110,47 +109,6 @@ enum apm_err bus_socket_bind(void *socket, const char *address, uint16_t port,
         return explain(ret_detail, APM_ERR_IO, "%s: cannot listen: %s", endpoint,
                        zmq_strerror(errno));
     }
-}
-
-/* In place of libsodium's function, for libzmq, which calls it with the key that a server names in
- * its WELCOME. For a key of small order, such as 32 zero bytes, libsodium reports a failure, and
- * libzmq 4.3.4 aborts: any server could end the process that dials it. With a random key the
- * handshake fails like any other that is wrong. */
-int crypto_box_beforenm(unsigned char *shared, const unsigned char *public_key,
-                        const unsigned char *secret)
-{
-    if (crypto_box_curve25519xsalsa20poly1305_beforenm(shared, public_key, secret) != 0)
-        randombytes_buf(shared, crypto_box_BEFORENMBYTES);
-    return 0;
-}
-
-/* What a DEALER says of itself in its INITIATE: its type, and perhaps an empty identity. */
-static bool is_plain_dealer(const unsigned char *properties, size_t size)
-{
-    static const char type[] = DEALER_TYPE, all[] = DEALER_TYPE "\010Identity\0\0\0\0";
-
-    return (size == sizeof(type) - 1 || size == sizeof(all) - 1) &&
-           memcmp(properties, all, size) == 0;
-}
-
-/* In place of libsodium's function as well, to refuse all other properties. libzmq keeps them in 27
- * times their bytes. It aborts if a client has named an identity that it later gives to another,
- * and it never frees the messages of a client whose identity was taken already. */
-/* NOLINTNEXTLINE(readability-function-size): libsodium's parameters */
-int crypto_box_open(unsigned char *plain, const unsigned char *box, unsigned long long size,
-                    const unsigned char *nonce, const unsigned char *public_key,
-                    const unsigned char *secret)
-{
-    static const char initiate[] = "CurveZMQINITIATE";
-
-    if (crypto_box_curve25519xsalsa20poly1305_open(plain, box, size, nonce, public_key, secret) !=
-        0)
-        return -1;
-    if (memcmp(nonce, initiate, sizeof(initiate) - 1) != 0)
-        return 0;
-    return size > PROPERTIES_AT && is_plain_dealer(plain + PROPERTIES_AT, size - PROPERTIES_AT)
-               ? 0
-               : -1;
 }
 
 bool bus_socket_secure(void *socket, const struct curve_key *server, const struct curve_pair *pair)

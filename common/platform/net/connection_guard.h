@@ -1,8 +1,8 @@
 /*
  * connection_guard - limits a socket's connections, and the bytes that wait on them.
  *
- * libzmq limits the size of frames and of whole messages. It limits neither the number of
- * connections nor a message whose parts never end, and it aborts when descriptors run out. The
+ * libzmq limits the size of a message. It limits neither the number of connections nor what they
+ * hold together, and it aborts when descriptors run out. The
  * guard learns of connections from the socket's monitor, and asks the kernel how much each has
  * received since the last message that was taken from it, and how much of what it was given has
  * arrived. A connection beyond the limits is shut down; only its other end notices.
@@ -24,7 +24,7 @@
 #define GUARD_NOBODY UINT32_MAX
 /* With more connections than this nobody is in good standing. */
 #define GUARD_GOOD_OF_ONE_MAX 32u
-/* Of messages that have no end yet. In parts of one byte they take 4.4 times as much memory. */
+/* Of messages that have no end yet: two of the largest. */
 #define GUARD_UNFINISHED_BYTES_MAX (10u * 1024 * 1024)
 
 struct guard_bounds {

@@ -2,7 +2,7 @@
  * connection_kernel - what the kernel knows of a connection whose descriptor belongs to libzmq.
  *
  * The descriptor may be closed at any moment: then the answers are zero or false. For
- * connection_guard and bus_line only.
+ * connection_guard only.
  */
 #ifndef APM2_CONNECTION_KERNEL_H
 #define APM2_CONNECTION_KERNEL_H
