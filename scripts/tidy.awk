@@ -108,6 +108,9 @@ function check_static(text) {
     sub(/^[ \t]+/, "", text)
     if (is_test || FILENAME == "common/platform/os/log.c" || text ~ /(^|[ *])const[ ]/)
         return
+    # Its functions have libc's parameters, so nothing can be handed down to them.
+    if (FILENAME == "common/platform/net/zmq_hooks.c")
+        return
     if (text ~ /^(typedef|extern|enum |_Static_assert|static_assert)/)
         return
     if (text ~ /^(struct|union) [a-z_0-9]+ *(\{|$)/ || text ~ /^[A-Z_0-9]+\(/)

@@ -17,8 +17,7 @@
 
 #define HTTP_CONNECTIONS_MAX 64u
 #define HTTP_TIMEOUT_S 5u
-#define HTTP_CROWDED_TIMEOUT_MS                                                                    \
-    500u /* while all connections are taken, and others may be waiting */
+#define HTTP_CROWDED_TIMEOUT_MS 500u /* while all connections are taken */
 #define HTTP_REQUESTS_PER_S 100u
 #define HTTP_BODY_BYTES_MAX (1024u * 1024u)
 

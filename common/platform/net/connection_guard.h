@@ -2,10 +2,10 @@
  * connection_guard - limits a socket's connections, and the bytes that wait on them.
  *
  * libzmq limits the size of a message. It limits neither the number of connections nor what they
- * hold together, and it aborts when descriptors run out. The
- * guard learns of connections from the socket's monitor, and asks the kernel how much each has
- * received since the last message that was taken from it, and how much of what it was given has
- * arrived. A connection beyond the limits is shut down; only its other end notices.
+ * hold together, and it aborts when descriptors run out. The guard learns of connections from the
+ * socket's monitor, and asks the kernel how much each has received since the last message that was
+ * taken from it, and how much of what it was given has arrived. A connection beyond the limits is
+ * shut down; only its other end notices.
  *
  * When all places are taken, a newcomer gets the place of the connection with the least reason
  * to stay (connection_rank.h). Used by the socket's thread only.
