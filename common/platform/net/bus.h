@@ -3,8 +3,8 @@
  *
  * One receive-only ROUTER on the node's address, two send-only DEALERs per peer: one for what
  * is urgent, one for bulk, so that a vote never waits behind bodies.
- * libzmq 4.3.4 aborts on ZMTP heartbeats when a receiving, connecting socket
- * stalls; this shape and no heartbeats avoid it. Who sent a frame is decided by
+ * libzmq 4.3.4 aborts on ZMTP heartbeats when a receiving socket stalls, so we
+ * send none and refuse those of others (zmq_hooks.h). Who sent a frame is decided by
  * its connection's CURVE key, looked up in the current peers on every frame.
  * Refusals (strangers, over rate, malformed) happen before any decoder sees a byte.
  *
