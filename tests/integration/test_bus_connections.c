@@ -113,13 +113,13 @@ static const struct raw_flags forbidden[] = {
 /* libzmq would collect the parts without a limit, and answering a PING can make it abort. */
 START_TEST(a_part_or_a_command_ends_the_connection)
 {
-    uint8_t answer;
     open_both();
     struct raw_curve curve = connect_as_peer(INADDR_ANY);
     ck_assert(raw_curve_send(&curve, text("plain"), (struct raw_flags){0}));
     expect(buses[0], 1, text("plain"));
-    ck_assert(raw_curve_send(&curve, span_of("\004PING\0\0", 7), forbidden[_i]));
-    ck_assert_int_eq(recv(curve.fd, &answer, 1, 0), 0);
+    /* The frame's head may end the connection before its body is sent. */
+    (void)raw_curve_send(&curve, span_of("\004PING\0\0", 7), forbidden[_i]);
+    ck_assert(raw_curve_is_closed(&curve));
     ck_assert(!bus_socket_has_message(bus_socket(buses[0])));
     close(curve.fd);
 }

@@ -1,6 +1,7 @@
 /* As rfc.zeromq.org/spec/26 has it; the names are its own. */
 #include "tests/support/raw_curve.h"
 
+#include <errno.h>
 #include <sodium.h>
 #include <sys/socket.h>
 
@@ -30,6 +31,12 @@ static bool send_all(int fd, const void *bytes, size_t size)
 static bool receive_all(int fd, void *bytes, size_t size)
 {
     return size == 0 || recv(fd, bytes, size, MSG_WAITALL) == (ssize_t)size;
+}
+
+/* An end that closes with bytes unread resets the connection. */
+static bool has_ended(ssize_t n_received)
+{
+    return n_received == 0 || (n_received < 0 && errno == ECONNRESET);
 }
 
 static void big_endian(uint64_t value, uint8_t ret_bytes[8])
@@ -185,7 +192,10 @@ bool raw_curve_welcome_zero(int fd, const uint8_t secret[32])
     memcpy(body + 8, nonce + 8, 16);
     MUST(crypto_box_easy(body + 24, plain, sizeof(plain), nonce, hello_frame + 2 + 80, secret) ==
          0);
-    return send_frame(fd, FRAME_COMMAND, body, sizeof(body)) && recv(fd, &answer, 1, 0) >= 0;
+    if (!send_frame(fd, FRAME_COMMAND, body, sizeof(body)))
+        return false;
+    ssize_t n = recv(fd, &answer, 1, 0);
+    return n == 1 || has_ended(n);
 }
 
 bool raw_curve_ready_zero(int fd)
@@ -199,6 +209,13 @@ bool raw_curve_ready_zero(int fd)
     MUST(crypto_box_easy_afternm(body + 14, type, sizeof(type) - 1, nonce, key) == 0);
     return greet(fd, true) && receive_all(fd, hello, sizeof(hello)) &&
            send_frame(fd, FRAME_COMMAND, body, sizeof(body)) && recv(fd, &answer, 1, 0) == 1;
+}
+
+bool raw_curve_is_closed(const struct raw_curve *curve)
+{
+    uint8_t answer;
+
+    return has_ended(recv(curve->fd, &answer, 1, 0));
 }
 
 bool raw_curve_begin(const struct raw_curve *curve, size_t size)

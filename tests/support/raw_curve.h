@@ -49,5 +49,7 @@ struct raw_flags {
 bool raw_curve_send(struct raw_curve *curve, struct span part, struct raw_flags flags);
 /* So many bytes of a frame that has a few more. */
 bool raw_curve_begin(const struct raw_curve *curve, size_t size);
+/* Waits as long as the descriptor does. True: the other end closed or reset the connection. */
+bool raw_curve_is_closed(const struct raw_curve *curve);
 
 #endif
