@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <zmq.h>
 
+#include "common/platform/net/zmq_hooks.h"
 #include "common/platform/os/mem.h"
 #include "common/pure/base/must.h"
 #include "common/pure/event/outcome.h"
@@ -56,10 +57,12 @@ bool apm2_cluster_open(const char *genesis_path, struct apm2_cluster **ret_clust
     membership_of_genesis(genesis, &cluster->members);
     cluster_begin(cluster, &cluster->members);
     follow_beside(cluster, genesis_path);
-    cluster->zmq = zmq_ctx_new();
+    cluster->zmq = zmq_hooks_context_new();
     if (cluster->zmq == NULL) {
         apm2_cluster_close(&cluster);
-        return apm2_fail(ret_detail, APM_ERR_FAILED, "no ZeroMQ context");
+        return apm2_fail(ret_detail, APM_ERR_FAILED,
+                         "no ZeroMQ context: out of file descriptors (see: ulimit -n), or "
+                         "libzmq is not a shared library that uses libsodium, as Debian's is");
     }
     *ret_cluster = cluster;
     return true;

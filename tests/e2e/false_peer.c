@@ -18,6 +18,7 @@
 #include "common/platform/keys/genesis.h"
 #include "common/platform/keys/keygen.h"
 #include "common/platform/net/bus.h"
+#include "common/platform/net/zmq_hooks.h"
 #include "common/platform/os/clock.h"
 #include "common/platform/os/mem.h"
 #include "common/pure/feed/feed.h"
@@ -212,7 +213,7 @@ static enum apm_err open_bus(struct liar *liar, const char *key_file, struct err
 {
     struct bus_peer *peers = mem_new(VALIDATORS_MAX, sizeof(*peers));
     struct bus_config config = {
-        .context = zmq_ctx_new(), .service = "anti-entropy", .peers = peers};
+        .context = zmq_hooks_context_new(), .service = "anti-entropy", .peers = peers};
     char path[1100];
     bool is_named = keygen_sibling(key_file, "anti-entropy.pem", path, sizeof(path));
     enum apm_err err =

@@ -7,6 +7,7 @@
 
 #include "common/platform/net/bus_socket.h"
 #include "common/platform/net/name_lookup.h"
+#include "common/platform/net/zmq_hooks.h"
 
 #define LOOKUP_MS 2000
 
@@ -41,7 +42,7 @@ void take_keys(struct hostile *hostile, char *genesis_file, const char *key_file
     hostile->self = membership_index_of(hostile->members, &hostile->pair.public_key);
     if (hostile->self >= hostile->members->n)
         die("not a validator's key");
-    hostile->zmq = zmq_ctx_new();
+    hostile->zmq = zmq_hooks_context_new();
 }
 
 void connect_all(struct hostile *hostile, const char *key_file)

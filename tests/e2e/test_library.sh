@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # The client library from C and from Python, as its README and its example show: a lease keeps
 # others out while it is renewed, its successor has a higher token, and a repeat takes effect once.
+# Nobody can pose as a node to it.
 . "$(dirname "$0")/lib.sh"
 
 source=$E2E_HERE/../../services/libapm2
@@ -32,7 +33,7 @@ cat >"$WORK/wait" <<END
 exec "$APM2_BIN" --cluster "$DIR" lease hold "\$1" --wait -- true
 END
 chmod +x "$WORK/rotate" "$WORK/rotate-only" "$WORK/release" "$WORK/wait"
-at_exit rm -f "$WORK/actor.pem"
+at_exit rm -f "$WORK/actor.pem" "$WORK"/posed{1..4}.pem
 apm2 key new --output "$WORK/actor.pem" >/dev/null
 apm2 capability grant "library-$$" --grantee "$WORK/actor.pem" --right 'lease/*' >/dev/null
 export WORK
@@ -109,6 +110,17 @@ with apm2.lease("library/b") as lease:
     assert lease.token > second.token
 PYTHON
     fail "Python: $(tail -n 1 "$WORK/out")"
+
+cards=()
+for i in 1 2 3 4; do
+    apm2 consensus keygen --output "$WORK/posed$i.pem" --address "$E2E_NET.20$i" >/dev/null
+    cards+=(--card "$WORK/posed$i.card.json")
+done
+apm2 consensus genesis create --output "$WORK/posed.json" --name posed "${cards[@]}" \
+    --t0-key "$WORK/actor.pem" --threshold 1 --actor-key "$WORK/actor.pem" >"$WORK/out" 2>&1 ||
+    fail "no genesis of another cluster: $(cat "$WORK/out")"
+timeout 30 python3 "$E2E_HERE/false_node.py" "$WORK/posed.json" >"$WORK/out" 2>&1 ||
+    fail "a false node: $(tail -n 1 "$WORK/out")"
 
 # From two hosts, and once more: one lease, one answer.
 for node in n1 n2 n3; do

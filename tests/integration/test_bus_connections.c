@@ -172,12 +172,16 @@ END_TEST
 /* A DEALER with a message to send connects. Returns what `serve` returns. */
 static bool play_server(bool (*serve)(int fd))
 {
-    const int on = 1;
+    const int on = 1, off = 0;
     struct sockaddr_in address = {.sin_family = AF_INET, .sin_port = htons(PORT + 9)};
-    void *context = zmq_ctx_new();
-    void *dealer = dealer_to(context, PORT + 9, &sites[1].pair);
+    const struct bus_socket_bounds bounds = {KIB, 1, 1};
+    void *dealer = bus_socket_new(sites[1].context, ZMQ_DEALER, &bounds);
     int listener = socket(AF_INET, SOCK_STREAM, 0);
 
+    ck_assert_int_eq(zmq_setsockopt(dealer, ZMQ_IMMEDIATE, &off, sizeof(off)), 0);
+    ck_assert_int_eq(zmq_setsockopt(dealer, ZMQ_LINGER, &off, sizeof(off)), 0);
+    ck_assert(bus_socket_secure(dealer, &sites[0].pair.public_key, &sites[1].pair));
+    ck_assert(bus_socket_dial(dealer, address_of(0), PORT + 9));
     ck_assert_int_eq(zmq_send(dealer, "secret", 6, ZMQ_DONTWAIT), 6);
     ck_assert_int_eq(setsockopt(listener, SOL_SOCKET, SO_REUSEADDR, &on, sizeof(on)), 0);
     ck_assert_int_eq(inet_pton(AF_INET, address_of(0), &address.sin_addr), 1);
@@ -188,7 +192,6 @@ static bool play_server(bool (*serve)(int fd))
     close(fd);
     close(listener);
     zmq_close(dealer);
-    zmq_ctx_term(context);
     return result;
 }
 
@@ -197,7 +200,7 @@ static bool welcome_with_zero_key(int fd)
     return raw_curve_welcome_zero(fd, sites[0].pair.secret);
 }
 
-/* libzmq aborts without our crypto_box_beforenm. */
+/* libzmq aborts without our hook for crypto_box_beforenm. */
 START_TEST(a_server_with_a_false_key_ends_nobody)
 {
     ck_assert(play_server(welcome_with_zero_key));
@@ -210,6 +213,32 @@ START_TEST(a_server_without_any_key_gets_no_message)
 }
 END_TEST
 
+/* As a program has them that also uses libapm2. */
+START_TEST(sockets_of_other_contexts_are_not_restricted)
+{
+    const int on = 1, patience_ms = PATIENCE_MS;
+    char endpoint[BUS_ENDPOINT_BYTES_MAX], part[8];
+    void *context = zmq_ctx_new();
+    void *router = zmq_socket(context, ZMQ_ROUTER);
+    void *dealer = zmq_socket(context, ZMQ_DEALER);
+
+    bus_endpoint(address_of(0), PORT, endpoint);
+    ck_assert_int_eq(zmq_setsockopt(router, ZMQ_CURVE_SERVER, &on, sizeof(on)), 0);
+    ck_assert_int_eq(zmq_setsockopt(router, ZMQ_CURVE_SECRETKEY, sites[0].pair.secret, 32), 0);
+    ck_assert_int_eq(zmq_setsockopt(router, ZMQ_RCVTIMEO, &patience_ms, sizeof(patience_ms)), 0);
+    ck_assert_int_eq(zmq_bind(router, endpoint), 0);
+    ck_assert_int_eq(zmq_setsockopt(dealer, ZMQ_ROUTING_ID, "a", 1), 0);
+    ck_assert(bus_socket_secure(dealer, &sites[0].pair.public_key, &sites[1].pair));
+    ck_assert_int_eq(zmq_connect(dealer, endpoint), 0);
+    ck_assert_int_eq(zmq_send(dealer, "bb", 2, ZMQ_SNDMORE), 2);
+    ck_assert_int_eq(zmq_send(dealer, "ccc", 3, 0), 3);
+    for (int size = 1; size <= 3; size++)
+        ck_assert_int_eq(zmq_recv(router, part, sizeof(part), 0), size);
+    zmq_close(router);
+    close_dealer(context, dealer);
+}
+END_TEST
+
 UNIT_MAIN("bus connections", two_sites, close_bus, {
     tcase_add_test(tc, silent_connections_make_room_for_peers);
     tcase_add_test(tc, a_peer_holds_a_few_connections_only);
@@ -219,4 +248,5 @@ UNIT_MAIN("bus connections", two_sites, close_bus, {
     tcase_add_test(tc, a_handshake_with_an_identity_or_other_properties_fails);
     tcase_add_test(tc, a_server_with_a_false_key_ends_nobody);
     tcase_add_test(tc, a_server_without_any_key_gets_no_message);
+    tcase_add_test(tc, sockets_of_other_contexts_are_not_restricted);
 })

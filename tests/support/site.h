@@ -15,6 +15,7 @@
 #include <zmq.h>
 
 #include "common/platform/net/zap.h"
+#include "common/platform/net/zmq_hooks.h"
 
 #define PATIENCE_MS 5000
 /* How long a frame that must not come is waited for: far above the few ms that the
@@ -39,7 +40,7 @@ static inline const char *address_of(unsigned i)
 static inline void two_sites(void)
 {
     for (unsigned i = 0; i < 2; i++) {
-        sites[i].context = zmq_ctx_new();
+        sites[i].context = zmq_hooks_context_new();
         ck_assert_int_eq(zap_new(sites[i].context, &sites[i].zap), APM_OK);
         curve_pair_new(&sites[i].pair);
     }

@@ -37,7 +37,7 @@ void bus_socket_set_apart(void *context, void *socket)
 
 void *bus_socket_new(void *context, int type, const struct bus_socket_bounds *bounds)
 {
-    MUST(zmq_hooks_are_ready());
+    MUST(zmq_hooks_hold_for(context));
     /* Otherwise each message, however small, can keep a buffer of 8 KiB. */
     MUST(zmq_ctx_set(context, ZERO_COPY_RECV, 0) == 0);
     void *socket = zmq_socket(context, type);

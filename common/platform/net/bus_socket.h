@@ -18,7 +18,7 @@ struct bus_socket_bounds {
     int send_frames_max;
 };
 
-/* NULL: out of descriptors, or the context ends. */
+/* The context is one of zmq_hooks_context_new. NULL: out of descriptors, or the context ends. */
 void *bus_socket_new(void *context, int type, const struct bus_socket_bounds *bounds);
 
 /* libzmq's network threads in a service: one for the peers, one for sockets that are set apart. */

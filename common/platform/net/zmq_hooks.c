@@ -1,19 +1,35 @@
 #include "common/platform/net/zmq_hooks.h"
 
-#include <dlfcn.h>
 #include <errno.h>
 #include <sodium.h>
+#include <sys/prctl.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
 #include <zmq.h>
 
 #include "common/platform/net/zmtp_filter.h"
+#include "common/platform/os/import_table.h"
+#include "common/pure/base/must.h"
 
-/* A connection with a higher descriptor is refused. Only the pages that are used take memory. */
-#define DESCRIPTORS_MAX 65536
+/* The kernel's default limit. A connection with a higher descriptor is refused. Only the pages that
+ * are used take memory. */
+#define DESCRIPTORS_MAX 1048576
+/* libzmq names a context's threads after a number of our choice. */
+#define THREAD_PREFIX 2762
+#define THREAD_NAME "2762/ZMQbg/"
+#define THREAD_NAME_BYTES 16
 /* In an opened INITIATE they stand behind the client's key and its vouch (ZeroMQ RFC 26). */
 #define PROPERTIES_AT (crypto_box_ZEROBYTES + 32 + 96)
 #define DEALER_TYPE "\013Socket-Type\0\0\0\006DEALER"
+
+static bool is_our_thread(void)
+{
+    static _Thread_local char name[THREAD_NAME_BYTES];
+
+    if (name[0] == 0)
+        (void)prctl(PR_GET_NAME, name);
+    return memcmp(name, THREAD_NAME, sizeof(THREAD_NAME) - 1) == 0;
+}
 
 /* ---- what stands outside the encryption ---- */
 
@@ -25,25 +41,6 @@ struct stream {
 
 /* By descriptor. Each is used by the one thread of libzmq that reads the connection. */
 static struct stream streams[DESCRIPTORS_MAX];
-static struct dl_find_object libzmq;
-static ssize_t (*next_recv)(int fd, void *bytes, size_t size, int flags);
-
-__attribute__((constructor)) static void find_libraries(void)
-{
-    next_recv = (__typeof__(next_recv))dlsym(RTLD_NEXT, "recv");
-    (void)_dl_find_object((void *)zmq_version, &libzmq);
-}
-
-bool zmq_hooks_are_ready(void)
-{
-    return next_recv != NULL && libzmq.dlfo_map_start != NULL;
-}
-
-static bool is_in_libzmq(const void *code)
-{
-    return (uintptr_t)code >= (uintptr_t)libzmq.dlfo_map_start &&
-           (uintptr_t)code < (uintptr_t)libzmq.dlfo_map_end;
-}
 
 static bool is_local(int fd)
 {
@@ -65,16 +62,11 @@ static bool allows(int fd, struct span bytes)
     return stream->is_local || zmtp_filter_allows(&stream->filter, bytes);
 }
 
-/* It has another name in C, because libc's header may define recv inline. */
-__attribute__((visibility("default"))) ssize_t filtered_recv(int fd, void *bytes, size_t size,
-                                                             int flags) __asm__("recv");
-
-ssize_t filtered_recv(int fd, void *bytes, size_t size, int flags)
+static ssize_t filtered_recv(int fd, void *bytes, size_t size, int flags)
 {
-    ssize_t n = next_recv(fd, bytes, size, flags);
+    ssize_t n = recv(fd, bytes, size, flags);
 
-    if (n <= 0 || !is_in_libzmq(__builtin_return_address(0)) ||
-        allows(fd, span_of(bytes, (size_t)n)))
+    if (n <= 0 || !is_our_thread() || allows(fd, span_of(bytes, (size_t)n)))
         return n;
     errno = ECONNRESET;
     return -1;
@@ -82,14 +74,13 @@ ssize_t filtered_recv(int fd, void *bytes, size_t size, int flags)
 
 /* ---- what stands inside it ---- */
 
-/* libzmq calls it with the key that a server names in
- * its WELCOME. For a key of small order, such as 32 zero bytes, libsodium reports a failure, and
- * libzmq 4.3.4 aborts: any server could end the process that dials it. With a random key the
- * handshake fails like any other that is wrong. */
-int crypto_box_beforenm(unsigned char *shared, const unsigned char *public_key,
-                        const unsigned char *secret)
+/* libzmq calls it with the key that a server names in its WELCOME. For a key of small order, such
+ * as 32 zero bytes, libsodium reports a failure, and libzmq 4.3.4 aborts: any server could end the
+ * process that dials it. With a random key the handshake fails like any other that is wrong. */
+static int share_key(unsigned char *shared, const unsigned char *public_key,
+                     const unsigned char *secret)
 {
-    if (crypto_box_curve25519xsalsa20poly1305_beforenm(shared, public_key, secret) != 0)
+    if (crypto_box_beforenm(shared, public_key, secret) != 0)
         randombytes_buf(shared, crypto_box_BEFORENMBYTES);
     return 0;
 }
@@ -103,20 +94,19 @@ static bool is_plain_dealer(const unsigned char *properties, size_t size)
            memcmp(properties, all, size) == 0;
 }
 
-/* Refuses all other properties. libzmq keeps them in 27
- * times their bytes. It aborts if a client has named an identity that it later gives to another,
- * and it never frees the messages of a client whose identity was taken already. */
+/* Refuses all other properties. libzmq keeps them in 27 times their bytes. It aborts if a client
+ * has named an identity that it later gives to another, and it never frees the messages of a client
+ * whose identity was taken already. */
 /* NOLINTNEXTLINE(readability-function-size): libsodium's parameters */
-int crypto_box_open(unsigned char *plain, const unsigned char *box, unsigned long long size,
-                    const unsigned char *nonce, const unsigned char *public_key,
-                    const unsigned char *secret)
+static int open_command(unsigned char *plain, const unsigned char *box, unsigned long long size,
+                        const unsigned char *nonce, const unsigned char *public_key,
+                        const unsigned char *secret)
 {
     static const char initiate[] = "CurveZMQINITIATE";
 
-    if (crypto_box_curve25519xsalsa20poly1305_open(plain, box, size, nonce, public_key, secret) !=
-        0)
+    if (crypto_box_open(plain, box, size, nonce, public_key, secret) != 0)
         return -1;
-    if (memcmp(nonce, initiate, sizeof(initiate) - 1) != 0)
+    if (!is_our_thread() || memcmp(nonce, initiate, sizeof(initiate) - 1) != 0)
         return 0;
     return size > PROPERTIES_AT && is_plain_dealer(plain + PROPERTIES_AT, size - PROPERTIES_AT)
                ? 0
@@ -124,15 +114,38 @@ int crypto_box_open(unsigned char *plain, const unsigned char *box, unsigned lon
 }
 
 /* A message's first byte repeats the frame's flags, and libzmq obeys both. */
-int crypto_box_open_easy_afternm(unsigned char *plain, const unsigned char *box,
-                                 unsigned long long size, const unsigned char *nonce,
-                                 const unsigned char *shared)
+static int open_message(unsigned char *plain, const unsigned char *box, unsigned long long size,
+                        const unsigned char *nonce, const unsigned char *shared)
 {
-    static const char message[] = "CurveZMQMESSAGE";
-
-    if (crypto_secretbox_open_easy(plain, box, size, nonce, shared) != 0)
+    if (crypto_box_open_easy_afternm(plain, box, size, nonce, shared) != 0)
         return -1;
-    if (memcmp(nonce, message, sizeof(message) - 1) != 0)
-        return 0;
-    return size > crypto_box_MACBYTES && plain[0] == 0 ? 0 : -1;
+    return !is_our_thread() || (size > crypto_box_MACBYTES && plain[0] == 0) ? 0 : -1;
+}
+
+/* ---- setting them ---- */
+
+static bool are_hooks_set;
+
+__attribute__((constructor)) static void set_hooks(void)
+{
+    const void *libzmq = (const void *)zmq_version;
+
+    are_hooks_set =
+        import_table_replace(libzmq, "crypto_box_beforenm", (void *)share_key) &&
+        import_table_replace(libzmq, "crypto_box_open", (void *)open_command) &&
+        import_table_replace(libzmq, "crypto_box_open_easy_afternm", (void *)open_message) &&
+        import_table_replace(libzmq, "recv", (void *)filtered_recv);
+}
+
+void *zmq_hooks_context_new(void)
+{
+    void *context = are_hooks_set ? zmq_ctx_new() : NULL;
+
+    MUST(context == NULL || zmq_ctx_set(context, ZMQ_THREAD_NAME_PREFIX, THREAD_PREFIX) == 0);
+    return context;
+}
+
+bool zmq_hooks_hold_for(void *context)
+{
+    return zmq_ctx_get(context, ZMQ_THREAD_NAME_PREFIX) == THREAD_PREFIX;
 }

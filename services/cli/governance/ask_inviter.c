@@ -4,6 +4,7 @@
 
 #include "common/platform/json/json_field.h"
 #include "common/platform/net/client_listener.h"
+#include "common/platform/net/zmq_hooks.h"
 #include "common/platform/os/clock.h"
 #include "common/platform/os/log.h"
 #include "common/platform/os/mem.h"
@@ -72,7 +73,7 @@ enum apm_err ask_host(const struct token *token, const char *verb, const json_t 
     size_t max = wire_encoded_max(WIRE_query, &query);
     uint8_t *bytes = mem_new(max, 1);
     size_t size = wire_encode(WIRE_query, &query, bytes, max);
-    void *zmq = zmq_ctx_new();
+    void *zmq = zmq_hooks_context_new();
 
     MUST(size > 0 && zmq != NULL);
     enum apm_err err = ask_over(zmq, token, span_of(bytes, size), ret_body);
