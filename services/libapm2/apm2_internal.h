@@ -6,6 +6,7 @@
 
 #include "common/platform/json/event_json.h"
 #include "common/platform/keys/succession.h"
+#include "common/platform/net/client_listener.h"
 #include "common/pure/base/hlc.h"
 #include "common/pure/wire/wire.h"
 #include "services/libapm2/apm2.h"
@@ -17,6 +18,7 @@ struct apm2_cluster {
     uint64_t epoch;                  /* of the cards */
     char dir[256];                   /* where they are kept; "": nowhere */
     void *zmq;                       /* context of all clients */
+    enum client_queue queue;         /* of each client */
     struct hlc hlc;                  /* stamps of the events made here: no two alike, in order */
     bool is_doubted[VALIDATORS_MAX]; /* of the members: see apm2_cluster_doubts */
 };
@@ -46,7 +48,7 @@ bool apm2_pass_on(struct apm2_error_detail *ret_detail, const struct apm2_error_
 /* From these validators on, nodes tell who came later. */
 void cluster_begin(struct apm2_cluster *cluster, const struct membership *known);
 /* A node's answer to "epochs". True: it has more to tell. */
-bool cluster_hear(struct apm2_cluster *cluster, const char *answer);
+bool cluster_hear(struct apm2_cluster *cluster, struct span answer);
 
 /* Asks the node now and then who the validators are. */
 void client_follow(struct apm2_client *client);

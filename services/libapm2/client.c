@@ -21,6 +21,7 @@ struct apm2_client {
     struct apm2_cluster *cluster;
     struct client_connection *door;
     uint64_t follow_ms; /* when it is asked next who the validators are */
+    bool awaits_epochs; /* the answer to that */
     struct hash chain;
     bool awaits_room; /* it could not send: it is not connected yet, or too much is queued */
     bool is_signed_in;
@@ -40,8 +41,9 @@ bool apm2_client_new(struct apm2_cluster *cluster, uint32_t node, struct apm2_cl
         return apm2_fail(ret_detail, APM_ERR_BAD_INPUT, "no such node");
     const struct card *card = &cluster->members.cards[node];
     struct client_connection *door = NULL;
-    enum apm_err err = client_connection_new(cluster->zmq, card->address, card->client_port,
-                                             &card->services[CARD_CONSENSUS].curve, &door);
+    const struct client_target target = {card->address, card->client_port,
+                                         &card->services[CARD_CONSENSUS].curve, cluster->queue};
+    enum apm_err err = client_connection_new(cluster->zmq, &target, &door);
     if (err != APM_OK)
         return apm2_fail(ret_detail, err, NULL);
 
@@ -101,8 +103,10 @@ void client_follow(struct apm2_client *client)
         .verb = span_of("epochs", strlen("epochs")),
         .args = span_of(args, (size_t)size),
     };
-    if (transmit(client, WIRE_query, &query, NULL))
-        client->follow_ms = now_ms + FOLLOW_EVERY_MS;
+    if (!transmit(client, WIRE_query, &query, NULL))
+        return;
+    client->follow_ms = now_ms + FOLLOW_EVERY_MS;
+    client->awaits_epochs = true;
 }
 
 bool apm2_client_submit(struct apm2_client *client, uint64_t request,
@@ -259,8 +263,9 @@ static bool take(struct apm2_client *client, struct apm2_reply *reply)
         keep_texts(client, message.answer.error, message.answer.body, reply);
         if (reply->request != FOLLOW_REQUEST)
             return true;
-        if (cluster_hear(client->cluster, client->detail))
+        if (client->awaits_epochs && cluster_hear(client->cluster, message.answer.body))
             client->follow_ms = 0;
+        client->awaits_epochs = false;
     }
     return false;
 }

@@ -54,6 +54,7 @@ bool apm2_cluster_open(const char *genesis_path, struct apm2_cluster **ret_clust
 
     struct apm2_cluster *cluster = mem_new(1, sizeof(*cluster));
     cluster->genesis = genesis;
+    cluster->queue = CLIENT_QUEUE_MANY;
     membership_of_genesis(genesis, &cluster->members);
     cluster_begin(cluster, &cluster->members);
     follow_beside(cluster, genesis_path);

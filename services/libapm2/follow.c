@@ -4,6 +4,7 @@
 #include <stdlib.h>
 
 #include "common/platform/json/json_field.h"
+#include "common/platform/json/json_read.h"
 #include "common/platform/os/mem.h"
 #include "services/libapm2/apm2_internal.h"
 
@@ -32,12 +33,14 @@ static void take(struct apm2_cluster *cluster, const struct card *card)
         members->n++;
 }
 
-bool cluster_hear(struct apm2_cluster *cluster, const char *answer)
+bool cluster_hear(struct apm2_cluster *cluster, struct span answer)
 {
     struct succession *newest = cluster->newest;
-    json_t *news = json_loads(answer, 0, NULL);
+    struct error_detail detail;
+    json_t *news = NULL;
     uint64_t before = newest->members.set.epoch, theirs = 0;
-    bool is_good = json_field_u64(news, "epoch", INT64_MAX, &theirs) &&
+    bool is_good = json_read(answer, &news, &detail) == APM_OK &&
+                   json_field_u64(news, "epoch", INT64_MAX, &theirs) &&
                    succession_read(newest, news, NULL, NULL);
 
     json_decref(news);

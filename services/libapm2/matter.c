@@ -19,6 +19,7 @@ struct matter *matter_add(struct matter **list, uint32_t n_seats, uint64_t reque
     matter->round_ms = matter->spread_ms = CLOCK_NEVER;
     matter->opinions = mem_new(n_seats, sizeof(*matter->opinions));
     matter->ask_ms = mem_new(n_seats, sizeof(*matter->ask_ms));
+    matter->n_owed = mem_new(n_seats, sizeof(*matter->n_owed));
     for (uint32_t i = 0; i < n_seats; i++)
         matter->ask_ms[i] = CLOCK_NEVER;
     matter->next = *list;
@@ -38,5 +39,6 @@ void matter_end(struct matter **at)
     free(matter->args);
     free(matter->opinions);
     free(matter->ask_ms);
+    free(matter->n_owed);
     free(matter);
 }

@@ -22,6 +22,7 @@ struct matter {
     uint32_t n_rounds;
     struct opinion *opinions; /* by seat */
     uint64_t *ask_ms;         /* by seat: when to ask. CLOCK_NEVER: it is asked, or not needed */
+    uint32_t *n_owed;         /* by seat: answers to a question */
 };
 
 /* Where it hangs in the list; *result is NULL if there is none. */

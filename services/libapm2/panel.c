@@ -173,13 +173,16 @@ bool panel_ask(struct apm2_panel *panel, const struct panel_question *question)
     if (!apm2_client_query(panel->seats[0].client, question->request, question->verb,
                            question->args, NULL))
         return false;
-    if (panel->needed == 1 || !question->is_vital ||
-        *matter_find(&panel->matters, question->request) != NULL)
+    if (panel->needed == 1 || !question->is_vital)
         return true;
-    struct matter *matter = matter_add(&panel->matters, panel->n, question->request);
-    matter->verb = mem_strdup(question->verb);
-    matter->args = question->args != NULL ? mem_strdup(question->args) : NULL;
-    spread(panel, matter);
+    struct matter *matter = *matter_find(&panel->matters, question->request);
+    if (matter == NULL) {
+        matter = matter_add(&panel->matters, panel->n, question->request);
+        matter->verb = mem_strdup(question->verb);
+        matter->args = question->args != NULL ? mem_strdup(question->args) : NULL;
+        spread(panel, matter);
+    }
+    matter->n_owed[0]++;
     return true;
 }
 
@@ -193,6 +196,7 @@ static void ask_seat(struct apm2_panel *panel, struct matter *matter, uint32_t i
              : apm2_client_query(seat->client, matter->request, matter->verb, matter->args, NULL));
 
     matter->ask_ms[i] = is_sent ? CLOCK_NEVER : now_ms + DUE_POLL_MS;
+    matter->n_owed[i] += is_sent && matter->bundle == NULL;
 }
 
 /* Some are silent, or honest ones have seen different moments. */
@@ -297,6 +301,9 @@ static bool take(struct apm2_panel *panel, uint32_t seat, const struct apm2_repl
         opinion = opinion_of_outcome(reply);
         return hear(panel, matter, seat, &opinion);
     case APM2_ANSWER:
+        if (matter->n_owed[seat] == 0) /* parsing them all would keep us from the other seats */
+            return false;
+        matter->n_owed[seat]--;
         if (strcmp(reply->error, "OK") != 0)
             return hear_refusal(matter, seat);
         opinion = opinion_of_answer(reply);

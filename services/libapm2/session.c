@@ -307,6 +307,7 @@ static bool begin(struct apm2_session *session, struct apm2_error_detail *ret_de
     session->wake_fd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
     if (session->wake_fd < 0)
         return apm2_fail(ret_detail, APM_ERR_IO, "no descriptor is left");
+    session->cluster->queue = CLIENT_QUEUE_FEW;
     turn_to(session, 0);
     if (pthread_create(&session->thread, NULL, run, session) == 0)
         return true;

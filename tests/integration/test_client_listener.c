@@ -32,9 +32,9 @@ static struct client_listener *open_door(void)
 static struct client_connection *open_client_to(const char *address)
 {
     struct client_connection *client = NULL;
-    ck_assert_int_eq(
-        client_connection_new(sites[1].context, address, PORT, &sites[0].pair.public_key, &client),
-        APM_OK);
+    const struct client_target target = {address, PORT, &sites[0].pair.public_key,
+                                         CLIENT_QUEUE_MANY};
+    ck_assert_int_eq(client_connection_new(sites[1].context, &target, &client), APM_OK);
     return client;
 }
 

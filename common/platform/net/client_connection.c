@@ -7,8 +7,7 @@
 #include "common/platform/os/mem.h"
 
 #define ANSWER_BYTES_MAX (JSON_BYTES_MAX + 4u * KIB)
-
-static const struct bus_socket_bounds client_bounds = {ANSWER_BYTES_MAX, 4096, 1000};
+#define SEND_FRAMES_MAX 1000
 
 struct client_connection {
     void *dealer;
@@ -17,22 +16,23 @@ struct client_connection {
     char address[];
 };
 
-enum apm_err client_connection_new(void *context, const char *address, uint16_t port,
-                                   const struct curve_key *server,
+enum apm_err client_connection_new(void *context, const struct client_target *target,
                                    struct client_connection **ret_client)
 {
-    void *dealer = bus_socket_new(context, ZMQ_DEALER, &client_bounds);
+    const struct bus_socket_bounds bounds = {ANSWER_BYTES_MAX, (int)target->queue, SEND_FRAMES_MAX};
+    size_t address_bytes = strlen(target->address) + 1;
+    void *dealer = bus_socket_new(context, ZMQ_DEALER, &bounds);
     if (dealer == NULL)
         return APM_ERR_IO;
     struct curve_pair ephemeral;
     curve_pair_new(&ephemeral);
-    bool is_secure = bus_socket_secure(dealer, server, &ephemeral);
-    struct client_connection *client = mem_new(1, sizeof(*client) + strlen(address) + 1);
+    bool is_secure = bus_socket_secure(dealer, target->key, &ephemeral);
+    struct client_connection *client = mem_new(1, sizeof(*client) + address_bytes);
     client->key = ephemeral.public_key;
     curve_pair_wipe(&ephemeral);
-    memcpy(client->address, address, strlen(address) + 1);
+    memcpy(client->address, target->address, address_bytes);
     client->dealer = dealer;
-    if (!is_secure || !dialer_start(&client->dialer, dealer, client->address, port)) {
+    if (!is_secure || !dialer_start(&client->dialer, dealer, client->address, target->port)) {
         client_connection_destroy(&client);
         return APM_ERR_CONFIG;
     }

@@ -109,8 +109,19 @@ uint64_t client_listener_refused(const struct client_listener *listener);
 
 struct client_connection;
 
-WARN_UNUSED enum apm_err client_connection_new(void *context, const char *address, uint16_t port,
-                                               const struct curve_key *server,
+/* How many answers, of up to a MiB each, may wait to be read. FEW is for callers that read all the
+ * time, MANY for programs that may send much before they read. */
+enum client_queue { CLIENT_QUEUE_FEW = 16, CLIENT_QUEUE_MANY = 4096 };
+
+struct client_target {
+    const char *address;
+    uint16_t port;
+    const struct curve_key *key;
+    enum client_queue queue;
+};
+
+/* The node may lie, and send without end. Spend no work on an answer that it does not owe. */
+WARN_UNUSED enum apm_err client_connection_new(void *context, const struct client_target *target,
                                                struct client_connection **ret_client);
 void client_connection_destroy(struct client_connection **client);
 void *client_connection_socket(struct client_connection *client);

@@ -56,8 +56,9 @@ static enum apm_err ask_over(void *zmq, const struct token *token, struct span f
                              json_t **ret_body)
 {
     struct client_connection *line = NULL;
-    enum apm_err err =
-        client_connection_new(zmq, token->address, token->client_port, &token->curve, &line);
+    const struct client_target target = {token->address, token->client_port, &token->curve,
+                                         CLIENT_QUEUE_FEW};
+    enum apm_err err = client_connection_new(zmq, &target, &line);
 
     if (err == APM_OK)
         err = exchange(line, frame, ret_body);

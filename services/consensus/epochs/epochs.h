@@ -67,7 +67,9 @@ struct visit {
     uint32_t place;                 /* whose, or the last one's */
     uint32_t round;                 /* in each second one, by earlier cards */
     bool is_asked;
-    uint64_t next_ms; /* the next one begins, or this one ends */
+    bool awaits_epochs;  /* the answer to that */
+    uint32_t n_receipts; /* that are owed for what was told */
+    uint64_t next_ms;    /* the next one begins, or this one ends */
 };
 
 struct epochs {

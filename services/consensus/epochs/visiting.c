@@ -26,6 +26,8 @@
 #define INFORMANT_ROUNDS 4u
 /* In one visit: the next one goes on. */
 #define PROOFS_TOLD_MAX 256u
+/* The answer to what was told: an epoch, or an error. */
+#define RECEIPT_BYTES_MAX 512u
 
 enum { ASKED = 1, TOLD = 2 }; /* numbers of requests */
 
@@ -87,15 +89,19 @@ enum apm_err query_learn(void *state, struct span args, struct buf *ret_body)
 
 static bool send(struct node *node, uint64_t request, const char *verb, json_t *args)
 {
+    struct visit *visit = &node->epochs.visit;
     char *text = json_dumps(args, JSON_COMPACT);
     struct wire_query query = {.request = request,
                                .verb = span_of(verb, strlen(verb)),
                                .args = span_of(text, strlen(text))};
-    enum apm_err err =
-        client_connection_send(node->epochs.visit.line, act_encode(node, WIRE_query, &query));
+    enum apm_err err = client_connection_send(visit->line, act_encode(node, WIRE_query, &query));
 
     free(text);
     json_decref(args);
+    if (err == APM_OK && request == ASKED)
+        visit->awaits_epochs = true;
+    else if (err == APM_OK)
+        visit->n_receipts++;
     return err == APM_OK;
 }
 
@@ -138,13 +144,27 @@ static void end(struct visit *visit, uint64_t now_ms)
     visit->next_ms = now_ms + PAUSE_MS;
 }
 
+/* One answer for each question. Otherwise the host could keep the loop that votes busy for ever. */
+static bool take_if_owed(struct visit *visit, const struct wire_answer *answer)
+{
+    if (answer->request == ASKED && visit->awaits_epochs)
+        visit->awaits_epochs = false;
+    else if (answer->request == TOLD && visit->n_receipts > 0 &&
+             answer->body.size <= RECEIPT_BYTES_MAX)
+        visit->n_receipts--;
+    else
+        return false;
+    return true;
+}
+
 /* Returns whether there is nothing more to say. */
 static bool take_answer(struct node *node, struct span frame)
 {
     struct wire_message message;
     uint64_t theirs = 0, before = newest_epoch(node);
 
-    if (wire_decode(frame, &message) != WIRE_OK || message.id != WIRE_answer)
+    if (wire_decode(frame, &message) != WIRE_OK || message.id != WIRE_answer ||
+        !take_if_owed(&node->epochs.visit, &message.answer))
         return true;
     json_t *news = admin_args(message.answer.body);
     bool is_epoch = json_field_u64(news, "epoch", INT64_MAX, &theirs);
@@ -210,10 +230,12 @@ static void begin(struct node *node, uint64_t now_ms)
         visit->round += visit->place == 0;
     } while (!is_silent(node, visit->place, now_ms) && !is_informant(node, visit->place));
     const struct card *card = choose_card(node);
-    if (client_connection_new(node->env->zmq, card->address, card->client_port,
-                              &card->services[CARD_CONSENSUS].curve, &visit->line) != APM_OK)
+    const struct client_target target = {card->address, card->client_port,
+                                         &card->services[CARD_CONSENSUS].curve, CLIENT_QUEUE_FEW};
+    if (client_connection_new(node->env->zmq, &target, &visit->line) != APM_OK)
         return;
-    visit->is_asked = false;
+    visit->is_asked = visit->awaits_epochs = false;
+    visit->n_receipts = 0;
     visit->next_ms = now_ms + VISIT_MS;
 }
 

@@ -1,0 +1,105 @@
+/*
+ * babble - a validator that is silent at its port for peers, and never stops at the one for
+ * clients: whoever asks for the epochs gets large answers for as long as it takes them.
+ *
+ *   babble GENESIS KEY.pem SECONDS
+ *
+ * The node whose keys it has must be down. Prints how many callers it had; exits 0.
+ */
+#include <sodium.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <unistd.h>
+
+#include "common/platform/net/bus_socket.h"
+#include "common/platform/os/clock.h"
+#include "common/pure/wire/wire.h"
+#include "tests/e2e/hostile_links.h"
+
+#define ROUTE_BYTES 5
+#define CALLERS_MAX 8u         /* the latest ones */
+#define OWN_REQUEST UINT64_MAX /* libapm2 asks with this number */
+#define TOLD_REQUEST 2u        /* a visitor expects many answers with this one */
+
+struct caller {
+    uint8_t route[ROUTE_BYTES];
+    uint64_t request;
+};
+
+static struct caller callers[CALLERS_MAX];
+static uint32_t n_callers;
+static char body[JSON_BYTES_MAX];
+static uint8_t frame[2 * JSON_BYTES_MAX];
+
+static void *listen_for_clients(const struct hostile *hostile)
+{
+    static const struct bus_socket_bounds bounds = {FRAME_BYTES_MAX, 100, 4};
+    const struct card *card = &hostile->members->cards[hostile->self];
+    struct error_detail detail = {""};
+    void *router = bus_socket_new(hostile->zmq, ZMQ_ROUTER, &bounds);
+    int on = 1;
+
+    if (router == NULL || zmq_setsockopt(router, ZMQ_CURVE_SERVER, &on, sizeof(on)) != 0 ||
+        zmq_setsockopt(router, ZMQ_ROUTER_MANDATORY, &on, sizeof(on)) != 0 ||
+        zmq_setsockopt(router, ZMQ_CURVE_SECRETKEY, hostile->curve.secret, 32) != 0 ||
+        bus_socket_bind(router, card->address, card->client_port, &detail) != APM_OK)
+        die("cannot listen");
+    return router;
+}
+
+static void hear(void *router)
+{
+    struct caller caller;
+    struct wire_query query;
+
+    if (zmq_recv(router, caller.route, ROUTE_BYTES, ZMQ_DONTWAIT) != ROUTE_BYTES)
+        return;
+    int size = zmq_recv(router, frame, sizeof(frame), 0);
+    if (size <= 0 || wire_decode_as(WIRE_query, span_of(frame, (size_t)size), &query) != WIRE_OK)
+        return;
+    caller.request = query.request == OWN_REQUEST ? OWN_REQUEST : TOLD_REQUEST;
+    callers[n_callers++ % CALLERS_MAX] = caller;
+}
+
+static void answer(void *router, const struct caller *caller)
+{
+    const struct wire_answer message = {caller->request, span_of("OK", 2),
+                                        span_of(body, sizeof(body))};
+
+    if (zmq_send(router, caller->route, ROUTE_BYTES, ZMQ_SNDMORE | ZMQ_DONTWAIT) == ROUTE_BYTES)
+        (void)zmq_send(router, frame, wire_encode(WIRE_answer, &message, frame, sizeof(frame)), 0);
+}
+
+/* It claims a later epoch, and gives no proof that could be found false. */
+static void write_body(void)
+{
+    static const char head[] = "{\"epoch\":99,\"padding\":\"", tail[] = "\"}";
+
+    memset(body, 'x', sizeof(body));
+    memcpy(body, head, sizeof(head) - 1);
+    memcpy(body + sizeof(body) - (sizeof(tail) - 1), tail, sizeof(tail) - 1);
+}
+
+int main(int argc, char **argv)
+{
+    struct hostile hostile = {.seq = 0};
+
+    if (argc != 4 || sodium_init() < 0)
+        die("usage: babble GENESIS KEY.pem SECONDS");
+    take_keys(&hostile, argv[1], argv[2]);
+    connect_all(&hostile, argv[2]);
+    write_body();
+    void *router = listen_for_clients(&hostile);
+    uint64_t end_ms = clock_mono_ms() + 1000 * strtoull(argv[3], NULL, 10);
+    while (clock_mono_ms() < end_ms) {
+        hear(router);
+        for (uint32_t i = 0; i < n_callers && i < CALLERS_MAX; i++)
+            answer(router, &callers[i]);
+        (void)usleep(1000);
+    }
+    (void)printf("%u\n", n_callers);
+    zmq_close(router);
+    disconnect(&hostile);
+    genesis_destroy(&hostile.genesis);
+    return 0;
+}
