@@ -22,13 +22,13 @@
 #define PROPERTIES_AT (crypto_box_ZEROBYTES + 32 + 96)
 #define DEALER_TYPE "\013Socket-Type\0\0\0\006DEALER"
 
+static _Thread_local char thread_name[THREAD_NAME_BYTES];
+
 static bool is_our_thread(void)
 {
-    static _Thread_local char name[THREAD_NAME_BYTES];
-
-    if (name[0] == 0)
-        (void)prctl(PR_GET_NAME, name);
-    return memcmp(name, THREAD_NAME, sizeof(THREAD_NAME) - 1) == 0;
+    if (thread_name[0] == 0)
+        (void)prctl(PR_GET_NAME, thread_name);
+    return memcmp(thread_name, THREAD_NAME, sizeof(THREAD_NAME) - 1) == 0;
 }
 
 /* ---- what stands outside the encryption ---- */
@@ -128,7 +128,8 @@ static bool are_hooks_set;
 
 __attribute__((constructor)) static void set_hooks(void)
 {
-    const void *libzmq = (const void *)zmq_version;
+    /* A text that lies in libzmq. A function's address may be a stub in the program instead. */
+    const void *libzmq = zmq_strerror(ETERM);
 
     are_hooks_set =
         import_table_replace(libzmq, "crypto_box_beforenm", (void *)share_key) &&
