@@ -12,12 +12,19 @@
 /* How a namespace stands after a block that added to it. */
 #define LAST_SEGMENT "SELECT first_seq + n_records AS n_records, chain, tree_root FROM segment_v1"
 #define TWIN "SELECT kind, arrival, replaces, content, name, place, hlc, hash FROM feed_record"
+/* An author can make any number of twins, and comparing them takes the square of that. So only so
+ * many are looked at, of one record and for one write; beyond that, conflicts may go uncounted. */
+#define TWINS_MAX "64"
+#define TWINS_IN_WRITE_MAX "2048"
+#define TWINS_OF(record)                                                                           \
+    TWIN " WHERE replaces = " record ".replaces AND content = " record ".content LIMIT " TWINS_MAX
 /* Among the records that have arrived so: `t` is replaced, and has a later twin. */
 #define IS_BRANCH(arrived)                                                                         \
     "(t.arrival " arrived " AND EXISTS (SELECT 1 FROM feed_record AS o WHERE o.replaces = t.name"  \
-    " AND o.arrival + 0 " arrived " OFFSET 0) AND EXISTS (SELECT 1 FROM feed_record AS o"          \
-    " WHERE o.replaces = t.replaces AND o.content = t.content AND o.arrival + 0 " arrived          \
-    " AND (o.place, o.hlc, o.hash) > (t.place, t.hlc, t.hash) OFFSET 0))"
+    " AND o.arrival + 0 " arrived " OFFSET 0) AND EXISTS (SELECT 1 FROM (" TWINS_OF(               \
+        "t") ") AS o"                                                                              \
+             " WHERE o.arrival " arrived                                                           \
+             " AND (o.place, o.hlc, o.hash) > (t.place, t.hlc, t.hash)))"
 #define IS_BRANCH_NOW IS_BRANCH("<= $2::bigint")
 #define WAS_BRANCH IS_BRANCH("< $1::bigint")
 /* Chunks end where a signed head stands; the next head always may be reached. */
@@ -80,17 +87,23 @@ static const struct db_statement statements[STORE_STATEMENTS] = {
          "WITH siblings AS (SELECT kind, arrival, replaces, content FROM feed_record AS r"
          " WHERE arrival BETWEEN $1::bigint AND $2::bigint AND EXISTS (SELECT 1 FROM feed_record"
          " AS o WHERE o.replaces = r.replaces AND o.arrival + 0 < r.arrival OFFSET 0)),"
-         " twins AS (SELECT t.* FROM (SELECT DISTINCT replaces, content FROM siblings) AS r,"
-         " LATERAL (" TWIN " WHERE replaces = r.replaces AND content = r.content OFFSET 0) AS t"
-         " UNION SELECT t.* FROM feed_record AS r, LATERAL (" TWIN " AS p WHERE name = r.replaces"
-         " AND EXISTS (SELECT 1 FROM feed_record AS o WHERE o.replaces = p.replaces"
-         " AND o.content = p.content AND o.name <> p.name OFFSET 0) OFFSET 0) AS t"
-         " WHERE r.arrival BETWEEN $1::bigint AND $2::bigint)"
-         " SELECT kind, count(*) FROM (SELECT kind FROM siblings AS r WHERE NOT EXISTS (SELECT 1"
-         " FROM feed_record AS o WHERE o.replaces = r.replaces AND o.content = r.content"
-         " AND o.arrival + 0 < r.arrival OFFSET 0)"
-         " UNION ALL SELECT kind FROM twins AS t WHERE " IS_BRANCH_NOW " AND NOT " WAS_BRANCH
-         ") AS counted GROUP BY kind"},
+         " twins AS ((SELECT t.* FROM (SELECT DISTINCT replaces, content FROM siblings) AS r,"
+         " LATERAL (" TWINS_OF(
+             "r") ") AS t LIMIT " TWINS_IN_WRITE_MAX ")"
+                  " UNION (SELECT t.* FROM (SELECT p.* FROM (SELECT DISTINCT replaces FROM "
+                  "feed_record"
+                  " WHERE arrival BETWEEN $1::bigint AND $2::bigint) AS r, LATERAL (" TWIN
+                  " WHERE name = r.replaces LIMIT " TWINS_MAX ") AS p LIMIT " TWINS_IN_WRITE_MAX
+                  ") AS t"
+                  " WHERE EXISTS (SELECT 1 FROM (" TWINS_OF(
+                      "t") ") AS o WHERE o.name <> t.name)))"
+                           " SELECT kind, count(*) FROM (SELECT kind FROM siblings AS r WHERE NOT "
+                           "EXISTS (SELECT 1"
+                           " FROM feed_record AS o WHERE o.replaces = r.replaces AND o.content = "
+                           "r.content"
+                           " AND o.arrival + 0 < r.arrival OFFSET 0)"
+                           " UNION ALL SELECT kind FROM twins AS t WHERE " IS_BRANCH_NOW
+                           " AND NOT " WAS_BRANCH ") AS counted GROUP BY kind"},
     [STORE_MARK_FORK] = {"mark_fork", "UPDATE feed SET fork_at = $3::bigint WHERE feed = $2::bytea"
                                       " AND fork_at IS NULL AND " IF_FENCED},
     [STORE_FORGET] = {"forget",

@@ -57,6 +57,22 @@ START_TEST(conflicts_are_counted_as_the_fold_counts_them)
 }
 END_TEST
 
+/* Each twin is replaced, and none is later than another. Compared in pairs, they would take longer
+ * than a write may. */
+START_TEST(many_twins_do_not_hold_up_a_write)
+{
+    put_start(1);
+    wait_done(1);
+    pg_exec(&pg, "feeds",
+            "INSERT INTO feed_record SELECT 'other', i, namespace, kind, key, hlc + 1000000, hash,"
+            " record, held, -i, object, place, CASE WHEN i % 2 = 0 THEN replaces ELSE i - 1 END,"
+            " content, i FROM feed_record, generate_series(2, 40001) AS i",
+            NULL);
+    put_start(2);
+    wait_done(2);
+}
+END_TEST
+
 /* ---- the audit ---- */
 
 static bool is_audited;
@@ -119,6 +135,7 @@ int main(void)
     tcase_set_timeout(tc, 120);
     tcase_add_checked_fixture(tc, fixture, clear);
     tcase_add_loop_test(tc, conflicts_are_counted_as_the_fold_counts_them, 0, 3);
+    tcase_add_test(tc, many_twins_do_not_hold_up_a_write);
     tcase_add_test(tc, an_audit_finds_each_changed_column);
     suite_add_tcase(suite, tc);
     return pg_run_suite(&pg, suite);

@@ -102,6 +102,8 @@ enum strike_reason believe_head(struct exchange *exchange, struct span bytes,
     const struct feed_name name = feed_head_name(ret_head);
     struct hash id = feed_id(&name);
     struct feed *feed = feeds_find(&exchange->feeds, &id);
+    if (feed == NULL && !feeds_have_room(&exchange->feeds, ret_head->author))
+        return STRIKE_NONE; /* it would be news, and cost a check, however often it came */
     if (is_news(feed, ret_head)) {
         if (!is_by(exchange, author, bytes) &&
             !is_by_former_key(exchange, feed, ret_head->author, bytes))
@@ -109,12 +111,10 @@ enum strike_reason believe_head(struct exchange *exchange, struct span bytes,
                        ? STRIKE_NONE /* this node may have yet to learn of the key */
                        : STRIKE_BAD_SIGNATURE;
         feed = feeds_add(&exchange->feeds, &name);
-        if (feed != NULL) { /* otherwise its author has more feeds than the limits allow */
-            check_fork(exchange, feed, ret_head);
-            check_own(exchange, feed, ret_head);
-        }
+        check_fork(exchange, feed, ret_head);
+        check_own(exchange, feed, ret_head);
     }
-    if (feed != NULL && ret_head->size >= feed->durable.size) {
+    if (ret_head->size >= feed->durable.size) {
         feed->shown_size = ret_head->size;
         feed->shown_ms = exchange->input->now_ms;
     }

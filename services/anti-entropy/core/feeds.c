@@ -43,7 +43,7 @@ uint32_t feeds_of(const struct feeds *feeds, struct span author)
     return n;
 }
 
-static bool has_room(const struct feeds *feeds, struct span author)
+bool feeds_have_room(const struct feeds *feeds, struct span author)
 {
     return feeds_of(feeds, author) < FEEDS_PER_AUTHOR_MAX && feeds->n < FEEDS_MAX;
 }
@@ -75,7 +75,7 @@ struct feed *feeds_add(struct feeds *feeds, const struct feed_name *name)
     struct hash id = feed_id(name);
     struct feed *feed = feeds_find(feeds, &id);
 
-    if (feed != NULL || !has_room(feeds, name->author))
+    if (feed != NULL || !feeds_have_room(feeds, name->author))
         return feed;
     feed = &feeds->slots[feeds->n];
     feed->id = id;

@@ -69,6 +69,8 @@ struct stored_feed {
 struct feed *feeds_load(struct feeds *feeds, const struct stored_feed *stored, struct span self);
 
 struct feed *feeds_find(const struct feeds *feeds, const struct hash *id);
+/* For one more feed of this author. */
+bool feeds_have_room(const struct feeds *feeds, struct span author);
 /* The feed of that name: known, or new and empty. NULL: too many, or no room. */
 struct feed *feeds_add(struct feeds *feeds, const struct feed_name *name);
 /* This node's own feed of a namespace; NULL: none yet. */
