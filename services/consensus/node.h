@@ -18,6 +18,7 @@
 #include "common/platform/net/bus.h"
 #include "common/platform/net/client_listener.h"
 #include "common/platform/service/service.h"
+#include "common/pure/base/bucket.h"
 #include "common/pure/base/hash.h"
 #include "common/pure/governance/rules.h"
 #include "common/pure/health/verdict.h"
@@ -141,6 +142,7 @@ struct node {
     struct body_requests requests;
     struct reads reads;
     struct reader_proofs proofs;
+    struct bucket large_questions;      /* in bytes */
     uint64_t bodies_ms;                 /* when some came last from another validator */
     uint32_t n_serving[VALIDATORS_MAX]; /* reads of the store on a validator's behalf */
     struct serve_budget served;

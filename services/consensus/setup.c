@@ -236,6 +236,7 @@ static void make_memory(struct node *node)
     node->frame = mem_new(1, FRAME_BYTES_MAX);
     node->spans = mem_new(SPANS_MAX, sizeof(*node->spans));
     commit_log_init(&node->log);
+    node->large_questions = bucket_full(LARGE_QUESTIONS_BYTES_PER_S, 0);
     node->staged = mem_new(RANGE_BLOCKS_MAX, sizeof(*node->staged));
     struct mempool_limits limits = mempool_settings(node);
     struct slot_seed seed = random_seed();

@@ -68,3 +68,12 @@ enum apm_err json_read(struct span text, json_t **ret_json, struct error_detail 
     *ret_json = json;
     return APM_OK;
 }
+
+bool json_has_few_values(struct span text)
+{
+    size_t n_commas = 0;
+
+    for (size_t i = 0; i < text.size; i++)
+        n_commas += text.data[i] == ',';
+    return n_commas < JSON_FEW_VALUES;
+}

@@ -21,4 +21,9 @@
 WARN_UNUSED enum apm_err json_read(struct span text, json_t **ret_json,
                                    struct error_detail *ret_detail);
 
+/* For the loop that votes, which cannot afford to parse thousands of numbers. Counts commas, also
+ * those in strings. */
+#define JSON_FEW_VALUES 128u
+bool json_has_few_values(struct span text);
+
 #endif

@@ -143,6 +143,19 @@ bool card_is_later(const struct card *card, const struct card *other)
     return moved_ms(card) > moved_ms(other);
 }
 
+bool card_has_keys_of(const struct card *card, const struct card *other)
+{
+    for (unsigned i = 0; i < CARD_SERVICES_N; i++)
+        if (!curve_key_eq(&card->services[i].curve, &other->services[i].curve))
+            return false;
+    return key_eq(&card->feed, &other->feed);
+}
+
+bool card_is_move_of(const struct card *card, const struct card *other)
+{
+    return card_is_later(card, other) && card_has_keys_of(card, other);
+}
+
 bool card_is_at(const struct card *card, const struct card *other)
 {
     return card_address_eq(card->address, other->address) &&
@@ -195,7 +208,7 @@ static const char *fields_from_json(const json_t *json, struct card *ret_card)
     if (!json_field_port(json, "client_port", &ret_card->client_port))
         return "client_port";
     if (json_object_get(json, "moved_ms") != NULL &&
-        (!json_field_u64(json, "moved_ms", INT64_MAX, &ret_card->moved_ms) ||
+        (!json_field_u64(json, "moved_ms", CARD_MOVED_MAX_MS, &ret_card->moved_ms) ||
          ret_card->moved_ms == 0))
         return "moved_ms";
     if (!json_field_hex(json, "key", 32, ret_card->key.b))

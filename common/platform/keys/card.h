@@ -23,6 +23,8 @@
     X(SCHEMA_REGISTRY, "schema-registry", 9095)
 
 #define CARD_CLIENT_PORT 9096u
+/* The largest integer of canonical JSON, in which a card is signed. */
+#define CARD_MOVED_MAX_MS ((UINT64_C(1) << 53) - 1)
 
 #define CARD_SERVICE_ENUM(name, text, port) CARD_##name,
 enum card_service { CARD_SERVICES(CARD_SERVICE_ENUM) CARD_SERVICES_N };
@@ -60,6 +62,11 @@ bool card_address_eq(const char *a, const char *b);
  * was signed in the future counts as never moved, or nobody could ever sign a later one. */
 #define CARD_AHEAD_MAX_MS 600000u
 bool card_is_later(const struct card *card, const struct card *other);
+/* The same feed key and CURVE keys. */
+bool card_has_keys_of(const struct card *card, const struct card *other);
+/* Later, and with the same keys. A validator chooses its address alone, but not its keys: with
+ * another one's CURVE key it would take that one's place. */
+bool card_is_move_of(const struct card *card, const struct card *other);
 /* Whether others reach both at the same place. */
 bool card_is_at(const struct card *card, const struct card *other);
 

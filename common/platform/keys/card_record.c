@@ -58,7 +58,7 @@ bool card_from_record(struct span bytes, struct card *ret_card)
         !span_to_text(record.id, card.id, sizeof(card.id)) || !card_id_is_valid(card.id) ||
         !span_to_text(record.address, card.address, sizeof(card.address)) ||
         !card_address_is_valid(card.address) || !is_port(record.client_port) ||
-        record.moved_ms > INT64_MAX ||
+        record.moved_ms > CARD_MOVED_MAX_MS ||
         !take_endpoint(&record.consensus_curve, record.consensus_port, &services[CARD_CONSENSUS]) ||
         !take_endpoint(&record.anti_entropy_curve, record.anti_entropy_port,
                        &services[CARD_ANTI_ENTROPY]) ||

@@ -3,6 +3,7 @@
 #include <stdlib.h>
 
 #include "common/platform/json/json_field.h"
+#include "common/platform/os/clock.h"
 #include "common/platform/os/mem.h"
 #include "common/pure/base/hash.h"
 #include "common/pure/base/must.h"
@@ -23,20 +24,50 @@ bool card_is_of_member(const struct card *card, const struct member *member)
            hash_eq(&card->instance, &member->instance);
 }
 
-enum card_verdict succession_take_card(struct succession *succession, const struct card *card)
+static uint32_t place_of(const struct succession *succession, const struct card *card)
 {
-    struct card *cards = succession->members.cards;
     uint32_t i = 0;
 
     while (i < succession->list.n && !card_is_of_member(card, &succession->list.list[i]))
         i++;
-    if (i == succession->list.n || (cards[i].id[0] != 0 && !card_is_later(card, &cards[i])))
-        return CARD_KNOWN;
+    return i;
+}
+
+static enum card_verdict take_at(struct succession *succession, uint32_t i, const struct card *card)
+{
     if (!card_verify(card))
         return CARD_FORGED;
-    cards[i] = *card;
+    succession->members.cards[i] = *card;
     succession->n_taken++;
     return CARD_TAKEN;
+}
+
+enum card_verdict succession_take_card(struct succession *succession, const struct card *card)
+{
+    const struct card *cards = succession->members.cards;
+    uint32_t i = place_of(succession, card);
+    uint64_t now_ms = clock_mono_ms();
+
+    if (i == succession->list.n)
+        return CARD_KNOWN;
+    if (cards[i].id[0] == 0)
+        return take_at(succession, i, card);
+    if (!card_is_move_of(card, &cards[i]) || now_ms < succession->next_move_ms[i])
+        return CARD_KNOWN;
+    enum card_verdict verdict = take_at(succession, i, card);
+    if (verdict == CARD_TAKEN)
+        succession->next_move_ms[i] = now_ms + SUCCESSION_MOVE_PAUSE_MS;
+    return verdict;
+}
+
+enum card_verdict succession_take_approved_card(struct succession *succession,
+                                                const struct card *card)
+{
+    uint32_t i = place_of(succession, card);
+
+    if (i < succession->list.n && !card_has_keys_of(card, &succession->members.cards[i]))
+        return take_at(succession, i, card);
+    return succession_take_card(succession, card);
 }
 
 bool succession_is_complete(const struct succession *succession)

@@ -19,11 +19,14 @@
 
 /* In one answer: it stays below JSON_BYTES_MAX, cards included. */
 #define SUCCESSION_PROOFS_MAX 16u
+/* Between two moves of one validator: each costs others a write and new connections. */
+#define SUCCESSION_MOVE_PAUSE_MS 2000u
 
 struct succession {
     struct members list;       /* as the newest proof names them */
     struct membership members; /* of the same epoch; a card without an id is not known yet */
     uint64_t n_taken;          /* cards, ever */
+    uint64_t next_move_ms[VALIDATORS_MAX]; /* by clock_mono_ms: none is taken before */
 };
 
 /* The validator that a card is about. */
@@ -40,10 +43,13 @@ enum cert_verdict succession_advance(struct succession *succession,
 
 enum card_verdict {
     CARD_TAKEN,
-    CARD_KNOWN,  /* or older than what is known, or of nobody in this epoch */
+    CARD_KNOWN,  /* or no move of the known one, or one too soon, or of nobody in this epoch */
     CARD_FORGED, /* it names a validator's key, which did not sign it */
 };
 enum card_verdict succession_take_card(struct succession *succession, const struct card *card);
+/* For a card whose keys the ledger confirms: it also replaces one with other keys. */
+enum card_verdict succession_take_approved_card(struct succession *succession,
+                                                const struct card *card);
 
 /* Every card is known. */
 bool succession_is_complete(const struct succession *succession);

@@ -272,57 +272,6 @@ struct authority_refusal clients_admit(const struct node *node, const struct bun
                            node->view.committed.height + 1);
 }
 
-static const struct admin_query *open_query(struct span verb)
-{
-    /* Queries that any client may send. The rest is for the node's own operators. */
-    static const char *const open[] = {"account", "epochs", "invited", "join", "learn"};
-
-    for (size_t i = 0; i < N_ELEMENTS(open); i++)
-        if (span_eq(verb, span_of(open[i], strlen(open[i]))))
-            for (const struct admin_query *row = node_queries; row->verb != NULL; row++)
-                if (strcmp(row->verb, open[i]) == 0 && row->answer != NULL)
-                    return row;
-    return NULL;
-}
-
-/* A stranger's forgery costs one check: what else comes over its connection is not looked at. */
-static enum apm_err learn(struct node *node, const struct client_ref *client, struct span args,
-                          struct buf *ret_body)
-{
-    bool is_stranger = client->kind == CLIENT_DOOR;
-
-    if (is_stranger && client_listener_blamed(node->listener, &client->route))
-        return APM_ERR_DENIED;
-    enum apm_err err = query_learn(node, args, ret_body);
-    if (err == APM_ERR_REJECTED && is_stranger) {
-        client_listener_blame(node->listener, &client->route);
-        metric_add(node->env->metrics, METRIC_peer_refused_total, LABEL_stranger, 1);
-    }
-    return err;
-}
-
-void clients_on_query(struct node *node, const struct client_ref *client,
-                      const struct wire_query *query)
-{
-    const struct admin_query *row = open_query(query->verb);
-    enum apm_err err = APM_ERR_DENIED;
-    struct buf body;
-
-    buf_init(&body, JSON_BYTES_MAX);
-    if (row != NULL && row->answer == query_learn)
-        err = learn(node, client, query->args, &body);
-    else if (row != NULL)
-        err = row->answer(node, query->args, &body);
-    else
-        admin_error_body(
-            &body, "this question is answered only on the node's host, or to an actor's key",
-            "type it on the node's host, or name an actor's key with --key if it takes one");
-    const char *name = apm_err_name(err);
-    struct wire_answer answer = {query->request, span_of(name, strlen(name)), buf_span(&body)};
-    clients_send(node, client, act_encode(node, WIRE_answer, &answer));
-    buf_release(&body);
-}
-
 static void refuse_frame(struct node *node, const struct client_ref *client)
 {
     metric_add(node->env->metrics, METRIC_client_refused_total, LABEL_malformed, 1);

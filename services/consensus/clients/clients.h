@@ -53,7 +53,8 @@ void clients_reply(struct node *node, const struct client_ref *client, const str
                    enum apm_err err, const char *detail);
 void clients_send(struct node *node, const struct client_ref *client, struct span frame);
 
-/* A question that anybody may ask. */
+/* on_query.c: a question that anybody may ask. All askers share a rate of large ones. */
+#define LARGE_QUESTIONS_BYTES_PER_S (2u * MIB)
 void clients_on_query(struct node *node, const struct client_ref *client,
                       const struct wire_query *query);
 

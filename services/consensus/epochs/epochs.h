@@ -178,8 +178,8 @@ uint64_t newest_epoch(const struct node *node);
 const struct card *newest_card(const struct node *node, uint32_t place);
 /* Proofs and cards from anybody (succession.h). False: something was forged. */
 bool newest_read(struct node *node, const json_t *news);
-/* A visitor's own card, in hex: it may have moved. */
-void newest_hear_card(struct node *node, const json_t *hex);
+/* A visitor's own card, in hex: it may have moved. False: it is forged. */
+bool newest_hear_card(struct node *node, const json_t *hex);
 
 /* ---- earlier.c ---- */
 

@@ -18,7 +18,8 @@ void newest_enter(struct node *node, const struct epoch_proof *proof)
 void newest_take_cards(struct node *node)
 {
     for (uint32_t i = 0; i < node->members->n; i++)
-        if (succession_take_card(node->epochs.newest, &node->members->cards[i]) == CARD_FORGED)
+        if (succession_take_approved_card(node->epochs.newest, &node->members->cards[i]) ==
+            CARD_FORGED)
             LOG_WARN("card_not_signed", F_STR("id", node->members->cards[i].id));
 }
 
@@ -118,16 +119,17 @@ bool newest_read(struct node *node, const json_t *news)
     return is_good;
 }
 
-void newest_hear_card(struct node *node, const json_t *hex)
+bool newest_hear_card(struct node *node, const json_t *hex)
 {
     uint8_t record[CARD_BYTES_MAX];
     size_t size = json_string_length(hex) / 2;
     struct card card;
 
     if (node->phase != NODE_RUNNING || size > sizeof(record) || !json_hex(hex, size, record) ||
-        !card_from_record(span_of(record, size), &card) ||
-        succession_take_card(node->epochs.newest, &card) != CARD_TAKEN)
-        return;
-    if (roster_rebuild(node))
+        !card_from_record(span_of(record, size), &card))
+        return true;
+    enum card_verdict verdict = succession_take_card(node->epochs.newest, &card);
+    if (verdict == CARD_TAKEN && roster_rebuild(node))
         LOG_INFO("validator_moved", F_STR("id", card.id), F_STR("address", card.address));
+    return verdict != CARD_FORGED;
 }

@@ -23,12 +23,14 @@ static bool is_here(const struct node *node, const struct card *card)
 
 static void take_newer(const struct card *card, const struct member *member, struct card *ret_card)
 {
-    if (card_is_of_member(card, member) && (ret_card->id[0] == 0 || card_is_later(card, ret_card)))
+    if (card_is_of_member(card, member) &&
+        (ret_card->id[0] == 0 || card_is_move_of(card, ret_card)))
         *ret_card = *card;
 }
 
 /* The state has it once the block that named the validator is executed here. Until then a node that
- * catches up knows the key alone, unless it is in the newest epoch, too. */
+ * catches up knows the key alone, unless it is in the newest epoch, too. The state's card comes
+ * first, because its keys are the approved ones. */
 static void find_card(const struct node *node, const struct member *member, struct card *ret_card)
 {
     const struct authority *authority = execution_authority(node->execution);
@@ -37,14 +39,14 @@ static void find_card(const struct node *node, const struct member *member, stru
     uint32_t cursor = 0;
 
     *ret_card = (struct card){.key = member->key, .instance = member->instance};
+    while (authority_next_card(authority, &cursor, &view))
+        if (card_from_record(view.card, &card))
+            take_newer(&card, member, ret_card);
     take_newer(&node->epochs.self, member, ret_card);
     for (uint32_t i = 0; i < VALIDATORS_MAX; i++) {
         take_newer(&node->members->cards[i], member, ret_card);
         take_newer(&node->epochs.newest->members.cards[i], member, ret_card);
     }
-    while (authority_next_card(authority, &cursor, &view))
-        if (card_from_record(view.card, &card))
-            take_newer(&card, member, ret_card);
 }
 
 /* ---- guests ---- */
@@ -375,7 +377,7 @@ bool roster_start(struct node *node, struct error_detail *ret_detail)
     free(first);
     bool has_card = read_own_card(node, ret_detail);
     if (at < node->genesis->n_validators) {
-        if (!has_card || !card_is_later(&epochs->self, &node->genesis->cards[at]))
+        if (!has_card || !card_is_move_of(&epochs->self, &node->genesis->cards[at]))
             epochs->self = node->genesis->cards[at];
     } else if (!has_card) {
         return false;

@@ -13,6 +13,7 @@
 #include <stdlib.h>
 
 #include "common/platform/json/json_field.h"
+#include "common/platform/json/json_read.h"
 #include "common/platform/os/clock.h"
 #include "services/consensus/status/queries.h"
 
@@ -42,16 +43,31 @@ static void add_recovery(const struct node *node, json_t *message)
         json_object_set_new(message, "recovery", recovery);
 }
 
+/* False: the visitor's card is forged. */
+static bool hear_question(struct node *node, struct span args, uint64_t *ret_after)
+{
+    json_t *question = admin_args(args);
+    bool is_good = newest_hear_card(node, json_object_get(question, "card"));
+
+    if (!json_field_u64(question, "after", INT64_MAX, ret_after))
+        *ret_after = 0;
+    recovery_compare(node, json_object_get(question, "recovery"));
+    json_decref(question);
+    return is_good;
+}
+
 enum apm_err query_epochs(void *state, struct span args, struct buf *ret_body)
 {
     struct node *node = state;
-    uint64_t after = query_u64(args, "after", 0), newest = newest_epoch(node), last = after;
     const struct epochs *epochs = &node->epochs;
-    json_t *proofs = json_array(), *question = admin_args(args), *cards = NULL, *answer = NULL;
+    uint64_t after = 0;
 
-    recovery_compare(node, json_object_get(question, "recovery"));
-    newest_hear_card(node, json_object_get(question, "card"));
-    json_decref(question);
+    if (!hear_question(node, args, &after)) {
+        admin_error_body(ret_body, "this card is not signed by the key that it names", NULL);
+        return APM_ERR_REJECTED;
+    }
+    uint64_t newest = newest_epoch(node), last = after;
+    json_t *proofs = json_array(), *cards = NULL, *answer = NULL;
     for (uint32_t i = 0; i < epochs->n_proofs; i++) {
         const struct kept_proof *kept = &epochs->proofs[i];
         if (kept->epoch <= after || json_array_size(proofs) == SUCCESSION_PROOFS_MAX)
@@ -164,7 +180,8 @@ static bool take_answer(struct node *node, struct span frame)
     uint64_t theirs = 0, before = newest_epoch(node);
 
     if (wire_decode(frame, &message) != WIRE_OK || message.id != WIRE_answer ||
-        !take_if_owed(&node->epochs.visit, &message.answer))
+        !take_if_owed(&node->epochs.visit, &message.answer) ||
+        !json_has_few_values(message.answer.body))
         return true;
     json_t *news = admin_args(message.answer.body);
     bool is_epoch = json_field_u64(news, "epoch", INT64_MAX, &theirs);

@@ -28,8 +28,12 @@ void on_rank_answer(struct node *node, uint32_t from, const struct wire_rank_ans
                     struct span frame)
 {
     struct input input = {.kind = INPUT_RANK_ANSWER, .from = from};
+    const struct span signed_parts[] = {message->vote, message->commit_vote, message->timeout};
 
     (void)frame;
+    for (size_t i = 0; i < N_ELEMENTS(signed_parts); i++)
+        if (signed_parts[i].size > 0)
+            peer_checked(node, from);
     input.rank_answer.nonce = message->nonce;
     input.rank_answer.epoch = message->epoch;
     input.rank_answer.has_vote = take_vote(node, message->vote, &input.rank_answer.vote);

@@ -43,7 +43,7 @@ static bool may_be_checked(struct node *node, uint32_t from, enum wire_id id)
 {
     bool is_signed = id == WIRE_proposal || id == WIRE_vote || id == WIRE_commit_vote ||
                      id == WIRE_timeout || id == WIRE_certificate || id == WIRE_checkpoint ||
-                     id == WIRE_position_answer;
+                     id == WIRE_position_answer || id == WIRE_rank_answer;
 
     if (!is_signed || check_budget_allows(&node->checks, from, clock_mono_ms()))
         return true;

@@ -298,6 +298,11 @@ START_TEST(a_record_is_the_same_card)
     made.id[0] = '/';
     ck_assert(!card_from_record(span_of(record, card_to_record(&made, record)), &read));
     made.id[0] = 'n';
+    made.moved_ms = CARD_MOVED_MAX_MS + 1; /* checking its signature would abort */
+    ck_assert(!card_from_record(span_of(record, card_to_record(&made, record)), &read));
+    made.moved_ms = CARD_MOVED_MAX_MS;
+    ck_assert(card_from_record(span_of(record, card_to_record(&made, record)), &read));
+    ck_assert(!card_verify(&read));
     made.services[CARD_ANTI_ENTROPY].port = 0;
     ck_assert(!card_from_record(span_of(record, card_to_record(&made, record)), &read));
 }

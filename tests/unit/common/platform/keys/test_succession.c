@@ -149,6 +149,51 @@ START_TEST(a_card_from_the_future_is_not_followed)
 }
 END_TEST
 
+/* With another one's transport key, it would take that one's place at every node. */
+START_TEST(a_move_changes_no_key)
+{
+    struct card moved = cards[1];
+
+    ck_assert_int_eq(succession_advance(succession, &proofs.own), CERT_OK);
+    ck_assert_int_eq(succession_take_card(succession, &cards[1]), CARD_TAKEN);
+    moved.moved_ms = 7;
+    if (_i < CARD_SERVICES_N)
+        moved.services[_i].curve.b[0] = 66;
+    else
+        moved.feed.b[0] = 66;
+    card_sign(&moved, &pairs[1]);
+    ck_assert_int_eq(succession_take_card(succession, &moved), CARD_KNOWN);
+}
+END_TEST
+
+START_TEST(the_approved_keys_replace_those_that_were_heard_first)
+{
+    struct card false_card = cards[1];
+
+    ck_assert_int_eq(succession_advance(succession, &proofs.own), CERT_OK);
+    false_card.moved_ms = 7;
+    false_card.services[CARD_CONSENSUS].curve.b[0] = 66;
+    card_sign(&false_card, &pairs[1]);
+    ck_assert_int_eq(succession_take_card(succession, &false_card), CARD_TAKEN);
+    ck_assert_int_eq(succession_take_approved_card(succession, &cards[1]), CARD_TAKEN);
+    ck_assert(card_has_keys_of(&succession->members.cards[1], &cards[1]));
+}
+END_TEST
+
+START_TEST(a_second_move_has_to_wait)
+{
+    ck_assert_int_eq(succession_advance(succession, &proofs.own), CERT_OK);
+    for (uint64_t i = 0; i < 3; i++) {
+        cards[1].moved_ms = i;
+        card_sign(&cards[1], &pairs[1]);
+        ck_assert_int_eq(succession_take_card(succession, &cards[1]),
+                         i < 2 ? CARD_TAKEN : CARD_KNOWN);
+    }
+    succession->next_move_ms[1] -= SUCCESSION_MOVE_PAUSE_MS;
+    ck_assert_int_eq(succession_take_card(succession, &cards[1]), CARD_TAKEN);
+}
+END_TEST
+
 START_TEST(without_all_cards_it_is_incomplete)
 {
     ck_assert(reads(json_pack("{s:[o], s:[o]}", "proofs", proof_json(&proofs.own), "cards",
@@ -234,6 +279,9 @@ UNIT_MAIN("succession", fixture, cleanup, {
     tcase_add_test(tc, a_proof_and_its_cards_lead_to_the_next_epoch);
     tcase_add_test(tc, a_validator_that_moved_is_followed_and_not_back);
     tcase_add_test(tc, a_card_from_the_future_is_not_followed);
+    tcase_add_loop_test(tc, a_move_changes_no_key, 0, CARD_SERVICES_N + 1);
+    tcase_add_test(tc, the_approved_keys_replace_those_that_were_heard_first);
+    tcase_add_test(tc, a_second_move_has_to_wait);
     tcase_add_test(tc, without_all_cards_it_is_incomplete);
     tcase_add_test(tc, a_forged_proof_changes_nothing);
     tcase_add_test(tc, an_old_proof_is_no_forgery);
