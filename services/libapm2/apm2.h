@@ -228,7 +228,9 @@ APM2_API void apm2_panel_wait(struct apm2_panel *panel, int timeout_ms);
 /* ---- session: a cluster and an actor, whichever node answers ---- */
 
 /* One connection that all threads of a program may share. A thread of its own sends again what
- * is not answered, and turns to another node when one is silent, behind or cut off. */
+ * is not answered, and turns to another node when one is silent, slow, behind or cut off, or has
+ * refused a call. The child of a fork() has no such thread: it must not use or close the session.
+ */
 struct apm2_session;
 
 /* `genesis_path` and `key_path` are all that a host needs: copies will do. */

@@ -56,4 +56,10 @@ void client_follow(struct apm2_client *client);
 /* To poll. */
 void *apm2_client_socket(struct apm2_client *client);
 
+/* For so long one connection is read, at most, before others have their turn. */
+#define CLIENT_TURN_MS 2u
+
+/* Replaces control characters, with which a node could write on a terminal what it likes. */
+void make_printable(char *text);
+
 #endif

@@ -171,12 +171,20 @@ bool apm2_client_query(struct apm2_client *client, uint64_t request, const char 
     return transmit(client, WIRE_query, &query, ret_detail);
 }
 
+void make_printable(char *text)
+{
+    for (; *text != 0; text++)
+        if ((unsigned char)*text < ' ' || *text == '\x7f')
+            *text = '?';
+}
+
 static void keep_texts(struct apm2_client *client, struct span error, struct span detail,
                        struct apm2_reply *reply)
 {
     /* Both were bounded by the decoder. */
     (void)snprintf(client->error, sizeof(client->error), "%.*s", (int)error.size,
                    (const char *)error.data);
+    make_printable(client->error);
     MUST(detail.size < DETAIL_BYTES_MAX);
     if (detail.size > 0)
         memcpy(client->detail, detail.data, detail.size);
@@ -191,6 +199,7 @@ static void take_submit_reply(struct apm2_client *client, const struct wire_subm
     reply->request = got->request;
     memcpy(reply->bundle, got->bundle.b, sizeof(reply->bundle));
     keep_texts(client, got->error, got->detail, reply);
+    make_printable(client->detail);
     reply->kind = strcmp(reply->error, "OK") == 0 ? APM2_ACCEPTED : APM2_REFUSED;
 }
 
@@ -272,7 +281,10 @@ static bool take(struct apm2_client *client, struct apm2_reply *reply)
 
 bool apm2_client_next(struct apm2_client *client, struct apm2_reply *ret_reply)
 {
-    for (;;) {
+    uint64_t until_ms = clock_mono_ms() + CLIENT_TURN_MS;
+
+    /* A node may send without end what is no reply. An honest one does so once in a while. */
+    for (uint32_t n_dropped = 0; n_dropped < 2 || clock_mono_ms() < until_ms; n_dropped++) {
         struct apm2_reply reply = {0};
         drop_frame(client);
         if (!client_connection_receive(client->door, &client->frame))
@@ -283,6 +295,7 @@ bool apm2_client_next(struct apm2_client *client, struct apm2_reply *ret_reply)
             return true;
         }
     }
+    return false;
 }
 
 void apm2_client_wait(struct apm2_client *const *clients, uint32_t n, int timeout_ms)

@@ -155,7 +155,7 @@ static bool is_taken(struct apm2_session *session, const char *resource)
     const struct apm2_question question = {"leases", args, TIMEOUT_MS};
 
     bool is_told = args != NULL && apm2_session_ask(session, &question, &answer, NULL);
-    json_t *body = is_told ? json_loads(answer, 0, NULL) : NULL;
+    json_t *body = is_told ? answer_read(answer) : NULL;
     bool is_held = json_array_size(json_object_get(body, "leases")) > 0;
     json_decref(body);
     free(answer);
@@ -252,7 +252,7 @@ static char *question_about(const char *resource)
 
 static bool is_in(const char *answer, const struct apm2_held *held)
 {
-    json_t *body = json_loads(answer, 0, NULL);
+    json_t *body = answer_read(answer);
     const json_t *lease = json_array_get(json_object_get(body, "leases"), 0);
     bool is_there = lease != NULL && json_integer_value(json_object_get(lease, "token")) ==
                                          (json_int_t)held->lease.token;

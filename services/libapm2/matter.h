@@ -15,7 +15,8 @@ struct matter {
     uint64_t request;
     struct apm2_bundle *bundle; /* NULL: a question */
     char *verb, *args;
-    bool is_spread; /* others are asked, too */
+    bool is_for_first; /* a question that the first one's word settles */
+    bool is_spread;    /* others are asked, too */
     uint64_t
         spread_ms; /* when they are if the first does not tell more; CLOCK_NEVER: not for that */
     uint64_t round_ms; /* CLOCK_NEVER: nobody has told anything */

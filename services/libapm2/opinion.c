@@ -1,11 +1,19 @@
 #include "services/libapm2/opinion.h"
 
-#include <jansson.h>
 #include <stdlib.h>
 
+#include "common/platform/json/json_read.h"
 #include "common/pure/base/hash.h"
 #include "common/pure/base/must.h"
 #include "services/libapm2/apm2_internal.h"
+
+json_t *answer_read(const char *text)
+{
+    struct error_detail detail;
+    json_t *json = NULL;
+
+    return json_read(span_of(text, strlen(text)), &json, &detail) == APM_OK ? json : NULL;
+}
 
 struct opinion opinion_of_outcome(const struct apm2_reply *reply)
 {
@@ -28,7 +36,7 @@ struct opinion opinion_of_outcome(const struct apm2_reply *reply)
 
 struct opinion opinion_of_answer(const struct apm2_reply *reply)
 {
-    json_t *body = json_loads(reply->detail, 0, NULL);
+    json_t *body = answer_read(reply->detail);
     struct opinion opinion = {.is_told = json_is_object(body)};
 
     if (opinion.is_told) {

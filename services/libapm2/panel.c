@@ -27,6 +27,8 @@ struct apm2_panel {
     uint32_t n;                 /* seats; the first is the node that everything is sent to */
     uint32_t needed;            /* to agree */
     struct seat seats[VALIDATORS_MAX];
+    uint32_t speaker; /* the seat that is being read */
+    uint64_t speaker_until_ms;
     struct matter *matters;
     bool is_first_silent; /* it took a bundle, and only others told what became of it */
 };
@@ -173,14 +175,16 @@ bool panel_ask(struct apm2_panel *panel, const struct panel_question *question)
     if (!apm2_client_query(panel->seats[0].client, question->request, question->verb,
                            question->args, NULL))
         return false;
-    if (panel->needed == 1 || !question->is_vital)
+    if (panel->needed == 1)
         return true;
     struct matter *matter = *matter_find(&panel->matters, question->request);
     if (matter == NULL) {
         matter = matter_add(&panel->matters, panel->n, question->request);
         matter->verb = mem_strdup(question->verb);
         matter->args = question->args != NULL ? mem_strdup(question->args) : NULL;
-        spread(panel, matter);
+        matter->is_for_first = !question->is_vital;
+        if (question->is_vital)
+            spread(panel, matter);
     }
     matter->n_owed[0]++;
     return true;
@@ -283,7 +287,9 @@ static bool take(struct apm2_panel *panel, uint32_t seat, const struct apm2_repl
 {
     struct matter *matter = *matter_find(&panel->matters, reply->request);
     if (matter == NULL)
-        return panel->needed == 1 || (seat == 0 && reply->kind == APM2_ANSWER);
+        return panel->needed == 1;
+    if ((reply->kind == APM2_ANSWER) != (matter->bundle == NULL))
+        return false;
 
     struct opinion opinion;
     switch (reply->kind) {
@@ -304,6 +310,8 @@ static bool take(struct apm2_panel *panel, uint32_t seat, const struct apm2_repl
         if (matter->n_owed[seat] == 0) /* parsing them all would keep us from the other seats */
             return false;
         matter->n_owed[seat]--;
+        if (matter->is_for_first)
+            return true;
         if (strcmp(reply->error, "OK") != 0)
             return hear_refusal(matter, seat);
         opinion = opinion_of_answer(reply);
@@ -312,18 +320,23 @@ static bool take(struct apm2_panel *panel, uint32_t seat, const struct apm2_repl
     return false;
 }
 
+/* The seats take turns, so that one that never stops does not drown the others. */
 bool apm2_panel_next(struct apm2_panel *panel, struct apm2_reply *ret_reply)
 {
     struct apm2_reply reply;
 
     ask_due(panel);
-    for (uint32_t i = 0; i < panel->n; i++) {
-        while (panel->seats[i].client != NULL && apm2_client_next(panel->seats[i].client, &reply)) {
-            if (!take(panel, i, &reply))
+    for (uint32_t i = 0; i <= panel->n; i++) {
+        struct apm2_client *client = panel->seats[panel->speaker].client;
+        while (client != NULL && clock_mono_ms() < panel->speaker_until_ms &&
+               apm2_client_next(client, &reply)) {
+            if (!take(panel, panel->speaker, &reply))
                 continue;
             *ret_reply = reply;
             return true;
         }
+        panel->speaker = (panel->speaker + 1) % panel->n;
+        panel->speaker_until_ms = clock_mono_ms() + CLIENT_TURN_MS;
     }
     return false;
 }

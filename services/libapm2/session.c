@@ -9,10 +9,15 @@
 
 #include "common/platform/os/clock.h"
 #include "common/platform/os/mem.h"
+#include "common/platform/os/thread.h"
 #include "common/pure/base/must.h"
 
 #define SILENCE_MS 1500u /* of a node that owes answers, before another is tried */
-#define AGAIN_MS 50u     /* after BUSY; doubled each time up to 1.6 s */
+#define PATIENCE_MS                                                                                \
+    6000u              /* with one that talks, but does not settle a call; if urgent, as above     \
+                        */
+#define STAY_MS 500u   /* with one that refuses: the fault may be the caller's, every time */
+#define YIELD_US 1000u /* to callers, who wait for the mutex while replies keep coming */
 #define POLL_MS 100
 #define CONNECT_POLL_MS 5 /* a socket does not tell when it takes messages */
 
@@ -52,8 +57,8 @@ static void end_call(struct apm2_session *session, struct call *call)
     session_tell(session);
 }
 
-static void end(struct apm2_session *session, struct call *call, const char *error,
-                const char *text)
+void session_end_call(struct apm2_session *session, struct call *call, const char *error,
+                      const char *text)
 {
     (void)snprintf(call->why.error, sizeof(call->why.error), "%s", error);
     (void)snprintf(call->why.text, sizeof(call->why.text), "%s", text);
@@ -64,16 +69,18 @@ static void end_late(struct apm2_session *session, struct call *call)
 {
     note_told(session, call);
     if (call->n_told > 0)
-        end(session, call, apm_err_name(APM_ERR_UNDECIDED),
-            "too few validators answered to be sure: can this host reach the others?");
+        session_end_call(session, call, apm_err_name(APM_ERR_UNDECIDED),
+                         "too few validators answered to be sure: can this host reach the others?");
     else if (call->bundle != NULL && call->is_sent)
-        end(session, call, apm_err_name(APM_ERR_UNDECIDED), apm_err_text(APM_ERR_UNDECIDED));
+        session_end_call(session, call, apm_err_name(APM_ERR_UNDECIDED),
+                         apm_err_text(APM_ERR_UNDECIDED));
     else if (call->why.error[0] != 0)
         end_call(session, call);
     else if (call->is_sent)
-        end(session, call, "TIMED_OUT", "no node has answered in time");
+        session_end_call(session, call, "TIMED_OUT", "no node has answered in time");
     else
-        end(session, call, "UNREACHABLE",
+        session_end_call(
+            session, call, "UNREACHABLE",
             "no node lets this client in: they are down, or all have newer keys than are known "
             "here. Then type: apm2 --cluster GENESIS consensus find HOST");
 }
@@ -87,11 +94,14 @@ static void send_again(struct apm2_session *session)
 
 static void turn_to(struct apm2_session *session, uint32_t node)
 {
-    for (struct call *call = session->calls; call != NULL; call = call->next)
+    session->heard_ms = clock_mono_ms();
+    session->was_refused = false;
+    for (struct call *call = session->calls; call != NULL; call = call->next) {
         note_told(session, call);
+        call->since_ms = session->heard_ms;
+    }
     apm2_panel_close(&session->panel);
     session->node = node % apm2_cluster_n_nodes(session->cluster);
-    session->heard_ms = clock_mono_ms();
     session->epoch = session->cluster->epoch;
     if (apm2_panel_new(session->cluster, session->node, false, &session->panel, NULL))
         panel_sign_in(session->panel, session->key);
@@ -107,6 +117,24 @@ static uint32_t next_node(const struct apm2_session *session)
     for (uint32_t i = 1; i < n && apm2_cluster_doubts(session->cluster, node); i++)
         node = (node + 1) % n;
     return node;
+}
+
+void session_turn_on(struct apm2_session *session)
+{
+    turn_to(session, next_node(session));
+}
+
+/* A refusal is one node's word, and so may be the height that caused it. */
+static void leave_refuser(struct apm2_session *session)
+{
+    if (!session->was_refused)
+        return;
+    session->was_refused = false;
+    session->height_ms = 0;
+    if (clock_mono_ms() < session->stay_until_ms)
+        return;
+    session->stay_until_ms = clock_mono_ms() + STAY_MS;
+    session_turn_on(session);
 }
 
 static void leave_faulty(struct apm2_session *session)
@@ -146,7 +174,16 @@ static bool transmit(struct apm2_session *session, const struct call *call)
     return panel_ask(session->panel, &question);
 }
 
-enum debt { NOTHING_OWED, ANSWER_OWED, NOT_SENT };
+enum debt { NOTHING_OWED, ANSWER_OWED, NOT_SENT, OVERDUE }; /* in rising order */
+
+static enum debt debt_for(const struct call *call, uint64_t now_ms)
+{
+    if (call->is_done)
+        return NOTHING_OWED;
+    if (now_ms >= call->since_ms + (call->is_urgent ? SILENCE_MS : PATIENCE_MS))
+        return OVERDUE;
+    return call->send_ms != 0 ? NOT_SENT : ANSWER_OWED;
+}
 
 /* Sends what is due and ends what is late. */
 static enum debt drive(struct apm2_session *session, uint64_t now_ms)
@@ -161,97 +198,10 @@ static enum debt drive(struct apm2_session *session, uint64_t now_ms)
             call->send_ms = 0;
             call->is_sent = true;
         }
-        if (!call->is_done && call->send_ms != 0)
-            debt = NOT_SENT;
-        else if (!call->is_done && debt == NOTHING_OWED)
-            debt = ANSWER_OWED;
+        if (debt_for(call, now_ms) > debt)
+            debt = debt_for(call, now_ms);
     }
     return debt;
-}
-
-/* ---- answers ---- */
-
-static struct call *find_call(const struct apm2_session *session, uint64_t request)
-{
-    struct call *call = session->calls;
-
-    while (call != NULL && (call->request != request || call->is_done))
-        call = call->next;
-    return call;
-}
-
-/* A refused question is answered with {"message", "hint"}, a refused bundle with text. */
-static void note_why(struct call *call, const struct apm2_reply *reply)
-{
-    json_t *body = reply->kind == APM2_ANSWER ? json_loads(reply->detail, 0, NULL) : NULL;
-    const char *message = json_string_value(json_object_get(body, "message"));
-
-    (void)snprintf(call->why.error, sizeof(call->why.error), "%s", reply->error);
-    (void)snprintf(call->why.text, sizeof(call->why.text), "%s",
-                   message != NULL ? message : reply->detail);
-    json_decref(body);
-}
-
-/* The node cannot help now, but it or another one may soon. */
-static void put_off(struct apm2_session *session, struct call *call, const struct apm2_reply *reply)
-{
-    uint64_t pause_ms = AGAIN_MS << (call->n_refusals < 5 ? call->n_refusals : 5);
-
-    call->n_refusals++;
-    note_why(call, reply);
-    if (strcmp(reply->error, "NOT_CURRENT") == 0)
-        turn_to(session, next_node(session));
-    call->send_ms = clock_mono_ms() + pause_ms;
-}
-
-static void take_outcome(struct apm2_session *session, struct call *call,
-                         const struct apm2_reply *reply)
-{
-    if (call->bundle == NULL || memcmp(call->bundle->id, reply->bundle, sizeof(reply->bundle)) != 0)
-        return;
-    if (reply->height > session->height)
-        session->height = reply->height;
-    session->height_ms = clock_mono_ms();
-    if (reply->height == 0) {
-        end(session, call, "TIMED_OUT", "expired before it was ordered");
-        return;
-    }
-    MUST(reply->n_codes <= sizeof(call->codes));
-    call->height = reply->height;
-    call->n_codes = reply->n_codes;
-    memcpy(call->codes, reply->codes, reply->n_codes);
-    call->has_lease = apm2_reply_lease(reply, 0, &call->lease);
-    end(session, call, "OK", "");
-}
-
-static void take(struct apm2_session *session, const struct apm2_reply *reply)
-{
-    struct call *call = find_call(session, reply->request);
-    bool is_passing = strcmp(reply->error, "BUSY") == 0 || strcmp(reply->error, "NOT_CURRENT") == 0;
-
-    session->heard_ms = clock_mono_ms();
-    if (call == NULL || reply->kind == APM2_ACCEPTED)
-        return;
-    if (reply->kind == APM2_OUTCOME) {
-        take_outcome(session, call, reply);
-    } else if (is_passing) {
-        put_off(session, call, reply);
-    } else if (strcmp(reply->error, "OK") == 0) {
-        call->answer = mem_strdup(reply->detail);
-        end(session, call, "OK", "");
-    } else {
-        note_why(call, reply);
-        end_call(session, call);
-    }
-}
-
-static void receive(struct apm2_session *session)
-{
-    struct apm2_reply reply;
-
-    while (session->panel != NULL && apm2_panel_next(session->panel, &reply))
-        take(session, &reply);
-    leave_faulty(session);
 }
 
 /* ---- the thread ---- */
@@ -280,7 +230,9 @@ static void *run(void *arg)
         if (session->preferred > 0)
             turn_to(session, session->preferred - 1);
         session->preferred = 0;
-        receive(session);
+        bool has_read_all = session_receive(session);
+        leave_refuser(session);
+        leave_faulty(session);
         lease_keeper_turn(session);
         if (session->epoch != session->cluster->epoch)
             turn_to(session, session->node);
@@ -289,10 +241,12 @@ static void *run(void *arg)
         enum debt debt = drive(session, now_ms);
         if (debt == NOTHING_OWED)
             session->heard_ms = now_ms;
-        else if (now_ms >= session->heard_ms + SILENCE_MS)
-            turn_to(session, next_node(session));
-        bool is_due = debt == NOT_SENT || (session->panel != NULL && panel_is_due(session->panel));
+        else if (debt == OVERDUE || now_ms >= session->heard_ms + SILENCE_MS)
+            session_turn_on(session);
+        bool is_due = debt >= NOT_SENT || (session->panel != NULL && panel_is_due(session->panel));
         session_unlock(session);
+        if (!has_read_all)
+            (void)usleep(YIELD_US);
         rest(session, is_due ? CONNECT_POLL_MS : POLL_MS);
         session_lock(session);
     }
@@ -309,7 +263,7 @@ static bool begin(struct apm2_session *session, struct apm2_error_detail *ret_de
         return apm2_fail(ret_detail, APM_ERR_IO, "no descriptor is left");
     session->cluster->queue = CLIENT_QUEUE_FEW;
     turn_to(session, 0);
-    if (pthread_create(&session->thread, NULL, run, session) == 0)
+    if (thread_start(&session->thread, run, session))
         return true;
     apm2_panel_close(&session->panel);
     (void)close(session->wake_fd);
@@ -392,7 +346,8 @@ void session_forget(struct apm2_session *session, const struct call *call)
 void session_post(struct apm2_session *session, struct call *call, uint64_t timeout_ms)
 {
     call->request = ++session->last_request;
-    call->deadline_ms = clock_mono_ms() + timeout_ms;
+    call->since_ms = clock_mono_ms();
+    call->deadline_ms = call->since_ms + timeout_ms;
     call->send_ms = 1;
     call->next = session->calls;
     session->calls = call;

@@ -1,5 +1,5 @@
 /*
- * session - what session.c and lease.c share: calls that a thread carries out.
+ * session - what the files of a session share: calls that a thread carries out.
  *
  * Private to services/libapm2. The session's own thread alone uses the connection. A caller puts
  * its call into the list and waits. Everything here is guarded by `mutex`.
@@ -11,6 +11,7 @@
 #include <pthread.h>
 
 #include "common/pure/event/event.h"
+#include "services/libapm2/opinion.h"
 #include "services/libapm2/panel.h"
 
 /* How long a bundle may wait to be ordered. */
@@ -23,8 +24,10 @@ struct call {
     uint64_t request;
     const struct apm2_bundle *bundle; /* NULL: a question */
     const char *verb;
-    const char *args; /* NULL: none */
-    bool is_vital;    /* a question that one node's answer does not settle */
+    const char *args;  /* NULL: none */
+    bool is_vital;     /* a question that one node's answer does not settle */
+    bool is_urgent;    /* a lease depends on it: one node gets less time for it */
+    uint64_t since_ms; /* the present node has had it */
     uint64_t deadline_ms;
     uint64_t send_ms; /* not before; 0: it is under way */
     uint32_t n_refusals;
@@ -85,8 +88,11 @@ struct apm2_session {
     uint64_t heard_ms;  /* its last word, or when it was turned to */
     struct call *calls;
     uint64_t last_request;
-    uint64_t height; /* the highest heard of */
-    uint64_t height_ms;
+    bool was_refused;        /* by the present node, which may lie */
+    uint64_t stay_until_ms;  /* with that node, even if it refuses */
+    uint64_t agreed_height;  /* of the newest outcome */
+    uint64_t height;         /* that, or a later one that a single node has told since */
+    uint64_t height_ms;      /* 0: it has to be asked */
     struct call height_call; /* in the list while `is_asking_height` */
     char height_args[100];
     bool is_asking_height;
@@ -132,6 +138,17 @@ struct apm2_bundle *session_post_event(struct apm2_session *session, const char 
 /* Locked, as part of lease_keeper_turn: after a long silence the chain may be further than
  * any bundle reaches that is signed by what was heard last. */
 void session_height_turn(struct apm2_session *session);
+
+/* Locked. */
+void session_end_call(struct apm2_session *session, struct call *call, const char *error,
+                      const char *text);
+/* Locked, in the session's thread: leaves the present node. */
+void session_turn_on(struct apm2_session *session);
+
+/* ---- session_reply.c ---- */
+
+/* Locked, in the session's thread. False: its time was over before all was read. */
+bool session_receive(struct apm2_session *session);
 
 /* ---- late_release.c ---- */
 

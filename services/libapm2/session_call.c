@@ -36,12 +36,13 @@ static void name_account(const struct apm2_session *session, char ret_args[100])
 /* Locked. True: the key is an actor's. */
 static bool take_account(struct apm2_session *session, const char *answer)
 {
-    json_t *body = json_loads(answer, 0, NULL);
+    json_t *body = answer_read(answer);
     uint64_t height = (uint64_t)json_integer_value(json_object_get(body, "height"));
     bool is_actor = json_is_true(json_object_get(body, "known"));
 
     json_decref(body);
-    session->height = height > session->height ? height : session->height;
+    session->height = height > session->agreed_height ? height : session->agreed_height;
+    session->was_refused |= !is_actor;
     session->height_ms = clock_mono_ms();
     return is_actor;
 }
@@ -199,7 +200,7 @@ struct apm2_bundle *session_post_event(struct apm2_session *session, const char 
     apm2_event_free(&event);
     if (!is_made)
         return NULL;
-    *call = (struct call){.bundle = bundle};
+    *call = (struct call){.bundle = bundle, .is_urgent = true};
     session_post(session, call, timeout_ms);
     return bundle;
 }

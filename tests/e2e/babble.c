@@ -2,8 +2,9 @@
  * babble - a validator that is silent at its port for peers, and never stops at the one for
  * clients: whoever asks for the epochs gets large answers for as long as it takes them.
  *
- *   babble GENESIS KEY.pem SECONDS
+ *   babble GENESIS KEY.pem SECONDS [eager]
  *
+ * `eager`: it tells sessions a false height, and says OK to the request that they will make next.
  * The node whose keys it has must be down. Prints how many callers it had; exits 0.
  */
 #include <sodium.h>
@@ -28,7 +29,7 @@ struct caller {
 
 static struct caller callers[CALLERS_MAX];
 static uint32_t n_callers;
-static char body[JSON_BYTES_MAX];
+static char body[JSON_BYTES_MAX + 1];
 static uint8_t frame[2 * JSON_BYTES_MAX];
 
 static void *listen_for_clients(const struct hostile *hostile)
@@ -47,27 +48,42 @@ static void *listen_for_clients(const struct hostile *hostile)
     return router;
 }
 
-static void hear(void *router)
+static void answer(void *router, const struct caller *caller)
+{
+    const struct wire_answer message = {caller->request, span_of("OK", 2),
+                                        span_of(body, strlen(body))};
+
+    if (zmq_send(router, caller->route, ROUTE_BYTES, ZMQ_SNDMORE | ZMQ_DONTWAIT) == ROUTE_BYTES)
+        (void)zmq_send(router, frame, wire_encode(WIRE_answer, &message, frame, sizeof(frame)), 0);
+}
+
+static void forestall(void *router, struct caller *caller, const struct wire_message *message)
+{
+    if (message->id != WIRE_read && message->id != WIRE_submit)
+        return;
+    caller->request = message->id == WIRE_read ? message->read.request : message->submit.request;
+    answer(router, caller);
+    caller->request++;
+    for (n_callers = 0; n_callers < CALLERS_MAX; n_callers++)
+        callers[n_callers] = *caller;
+}
+
+static void hear(void *router, bool is_eager)
 {
     struct caller caller;
-    struct wire_query query;
+    struct wire_message message;
 
     if (zmq_recv(router, caller.route, ROUTE_BYTES, ZMQ_DONTWAIT) != ROUTE_BYTES)
         return;
     int size = zmq_recv(router, frame, sizeof(frame), 0);
-    if (size <= 0 || wire_decode_as(WIRE_query, span_of(frame, (size_t)size), &query) != WIRE_OK)
+    if (size <= 0 || wire_decode(span_of(frame, (size_t)size), &message) != WIRE_OK)
         return;
-    caller.request = query.request == OWN_REQUEST ? OWN_REQUEST : TOLD_REQUEST;
-    callers[n_callers++ % CALLERS_MAX] = caller;
-}
-
-static void answer(void *router, const struct caller *caller)
-{
-    const struct wire_answer message = {caller->request, span_of("OK", 2),
-                                        span_of(body, sizeof(body))};
-
-    if (zmq_send(router, caller->route, ROUTE_BYTES, ZMQ_SNDMORE | ZMQ_DONTWAIT) == ROUTE_BYTES)
-        (void)zmq_send(router, frame, wire_encode(WIRE_answer, &message, frame, sizeof(frame)), 0);
+    if (is_eager) {
+        forestall(router, &caller, &message);
+    } else if (message.id == WIRE_query) {
+        caller.request = message.query.request == OWN_REQUEST ? OWN_REQUEST : TOLD_REQUEST;
+        callers[n_callers++ % CALLERS_MAX] = caller;
+    }
 }
 
 /* It claims a later epoch, and gives no proof that could be found false. */
@@ -77,25 +93,29 @@ static void write_body(void)
 
     memset(body, 'x', sizeof(body));
     memcpy(body, head, sizeof(head) - 1);
-    memcpy(body + sizeof(body) - (sizeof(tail) - 1), tail, sizeof(tail) - 1);
+    memcpy(body + sizeof(body) - sizeof(tail), tail, sizeof(tail));
 }
 
 int main(int argc, char **argv)
 {
     struct hostile hostile = {.seq = 0};
+    bool is_eager = argc == 5;
 
-    if (argc != 4 || sodium_init() < 0)
-        die("usage: babble GENESIS KEY.pem SECONDS");
+    if (argc < 4 || sodium_init() < 0)
+        die("usage: babble GENESIS KEY.pem SECONDS [eager]");
     take_keys(&hostile, argv[1], argv[2]);
     connect_all(&hostile, argv[2]);
-    write_body();
+    if (is_eager)
+        (void)snprintf(body, sizeof(body), "{\"known\":true,\"height\":1000000000}");
+    else
+        write_body();
     void *router = listen_for_clients(&hostile);
     uint64_t end_ms = clock_mono_ms() + 1000 * strtoull(argv[3], NULL, 10);
     while (clock_mono_ms() < end_ms) {
-        hear(router);
+        hear(router, is_eager);
         for (uint32_t i = 0; i < n_callers && i < CALLERS_MAX; i++)
             answer(router, &callers[i]);
-        (void)usleep(1000);
+        (void)usleep(is_eager ? 0 : 1000);
     }
     (void)printf("%u\n", n_callers);
     zmq_close(router);

@@ -1,12 +1,13 @@
 #!/usr/bin/env bash
 # A validator is silent, so that the others visit its port for clients, and there it answers without
-# end. They go on voting, a client keeps its lease, and nobody's memory fills.
+# end. They go on voting, a client keeps its lease, and nobody's memory fills. Then it lies
+# to a session that begins there, and is not believed.
 # shellcheck disable=SC2317 # functions are called by wait_until
 . "$(dirname "$0")/lib.sh"
 
 babble=${E2E_BUILT:-$(dirname "$APM2_BIN")/../../tests/e2e}/babble
 more_max_kib=65536
-seconds=10
+seconds=8
 
 # rss_kib PID
 rss_kib() {
@@ -41,6 +42,15 @@ wait $holder || fail "the client lost its lease: $(<"$WORK/hold")"
 wait $babbler || fail "babble: $(<"$WORK/babble")"
 (($(<"$WORK/callers") >= 3)) || fail "only $(<"$WORK/callers") called"
 note "callers=$(<"$WORK/callers")"
+
+"$babble" "$DIR/genesis.json" "$DIR/n4/keys/n4.pem" 60 eager >/dev/null 2>"$WORK/babble" &
+liar=$!
+at_exit kill $liar
+APM2_LIBRARY=${APM2_BIN%/*}/../libapm2/libapm2.so.0 PYTHONDONTWRITEBYTECODE=1 \
+    PYTHONPATH=$E2E_HERE/../../services/libapm2/python python3 "$E2E_HERE/misled.py" \
+    "$DIR/genesis.json" "$DIR/operator.pem" 3 >"$WORK/out" 2>&1 || fail "$(tail -n 1 "$WORK/out")"
+kill $liar || fail "babble ended: $(<"$WORK/babble")"
+wait $liar || true
 
 must apm2 dev restart n4
 wait_until 30 "all four healthy" all_healthy

@@ -3,6 +3,7 @@
 #include <stdio.h>
 
 #include "common/platform/os/clock.h"
+#include "common/platform/service/admin_json.h"
 #include "common/pure/base/hash.h"
 #include "common/pure/cert/cert.h"
 #include "services/cli/cluster/ask.h"
@@ -15,7 +16,7 @@
 struct asking {
     const struct submitter_plan *plan;
     json_t *args;
-    uint64_t height;
+    uint64_t heights[VALIDATORS_MAX]; /* of the answers, the highest first */
     uint32_t n_answers;
     bool has_answered[VALIDATORS_MAX];
     bool is_known;
@@ -24,8 +25,11 @@ struct asking {
 static void take(struct asking *asking, uint32_t node, const json_t *account)
 {
     uint64_t height = (uint64_t)json_integer_value(json_object_get(account, "height"));
+    uint32_t at = asking->n_answers;
 
-    asking->height = height > asking->height ? height : asking->height;
+    for (; at > 0 && asking->heights[at - 1] < height; at--)
+        asking->heights[at] = asking->heights[at - 1];
+    asking->heights[at] = height;
     asking->is_known |= json_is_true(json_object_get(account, "known"));
     asking->has_answered[node] = true;
     asking->n_answers++;
@@ -43,6 +47,17 @@ static bool has_quorum(const struct asking *asking)
     }
     return n_members > 0 && n_answers >= quorum_size(n_members) &&
            (!plan->is_only_node || asking->has_answered[plan->first_node]);
+}
+
+/* The f highest may be made up, and a bundle that expires too far ahead is refused. With fewer than
+ * a quorum, the others may all be behind. */
+static uint64_t believed_height(const struct asking *asking)
+{
+    uint32_t n_members = 0;
+
+    for (uint32_t i = 0; i < asking->plan->cluster->n; i++)
+        n_members += doubts_is_member(asking->plan, i);
+    return asking->heights[has_quorum(asking) ? faulty_max(n_members) : 0];
 }
 
 /* ---- one after the other ---- */
@@ -83,7 +98,7 @@ static void ask_here(struct asking *asking)
 struct talks {
     struct apm2_client *clients[VALIDATORS_MAX];
     uint32_t nodes[VALIDATORS_MAX]; /* index in the cluster */
-    bool is_sent[VALIDATORS_MAX];
+    bool is_sent[VALIDATORS_MAX], has_ended[VALIDATORS_MAX];
     uint32_t n, n_ended;
 };
 
@@ -101,10 +116,11 @@ static void talk(struct asking *asking, struct talks *talks, uint32_t i, const c
 
     if (!talks->is_sent[i])
         talks->is_sent[i] = apm2_client_query(talks->clients[i], 1, "account", args, NULL);
-    if (!apm2_client_next(talks->clients[i], &reply))
+    if (!apm2_client_next(talks->clients[i], &reply) || talks->has_ended[i])
         return;
+    talks->has_ended[i] = true;
     talks->n_ended++;
-    json_t *account = json_loads(reply.detail, 0, NULL);
+    json_t *account = admin_args(span_of(reply.detail, strlen(reply.detail)));
     if (account != NULL && strcmp(reply.error, "OK") == 0)
         take(asking, talks->nodes[i], account);
     json_decref(account);
@@ -168,7 +184,7 @@ enum apm_err account_ask(const struct submitter_plan *plan, struct account *ret_
         command_hint(ret_error, "apm2 key list");
     }
     if (err == APM_OK)
-        *ret_account = (struct account){asking.height, first_that_answered(&asking)};
+        *ret_account = (struct account){believed_height(&asking), first_that_answered(&asking)};
     json_decref(asking.args);
     return err;
 }

@@ -312,7 +312,9 @@ static void drive(struct submitter *self)
             send_new(self);
         struct apm2_reply reply;
         bool got = false;
-        while (self->panel != NULL && apm2_panel_next(self->panel, &reply)) {
+        uint64_t until_ms = clock_mono_ms() + PROGRESS_MS; /* a node may reply without end */
+        while (self->panel != NULL && clock_mono_ms() < until_ms &&
+               apm2_panel_next(self->panel, &reply)) {
             on_reply(self, &reply);
             got = true;
         }
