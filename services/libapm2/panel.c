@@ -233,13 +233,15 @@ static void ask_due(struct apm2_panel *panel)
 
 /* ---- in ---- */
 
-static void doubt_liars(const struct apm2_panel *panel, const struct matter *matter,
+static void judge_seats(const struct apm2_panel *panel, const struct matter *matter,
                         uint32_t speaker)
 {
     for (uint32_t i = 0; i < panel->n; i++) {
         uint32_t place = place_of(&panel->cluster->members, panel->seats[i].node);
-        if (place < panel->cluster->members.n &&
-            agreement_contradicts(&matter->opinions[i], &matter->opinions[speaker]))
+        if (place == panel->cluster->members.n)
+            continue;
+        panel->cluster->is_witness[place] = matter->opinions[i].is_told;
+        if (agreement_contradicts(&matter->opinions[i], &matter->opinions[speaker]))
             panel->cluster->is_doubted[place] = true;
     }
 }
@@ -267,7 +269,7 @@ static bool hear(struct apm2_panel *panel, struct matter *matter, uint32_t seat,
         spread(panel, matter);
         return false;
     }
-    doubt_liars(panel, matter, seat);
+    judge_seats(panel, matter, seat);
     panel->is_first_silent = !matter->opinions[0].is_told && clock_mono_ms() >= matter->spread_ms;
     apm2_panel_forget(panel, matter->request);
     return true;

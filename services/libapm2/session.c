@@ -124,6 +124,19 @@ void session_turn_on(struct apm2_session *session)
     turn_to(session, next_node(session));
 }
 
+/* The next one that is known to be up, if any: waiting for one that is down may cost a lease. */
+static uint32_t next_witness(const struct apm2_session *session)
+{
+    uint32_t n = apm2_cluster_n_nodes(session->cluster);
+
+    for (uint32_t i = 1; i < n; i++) {
+        uint32_t node = (session->node + i) % n;
+        if (session->cluster->is_witness[node] && !apm2_cluster_doubts(session->cluster, node))
+            return node;
+    }
+    return next_node(session);
+}
+
 /* A refusal is one node's word, and so may be the height that caused it. */
 static void leave_refuser(struct apm2_session *session)
 {
@@ -134,7 +147,7 @@ static void leave_refuser(struct apm2_session *session)
     if (clock_mono_ms() < session->stay_until_ms)
         return;
     session->stay_until_ms = clock_mono_ms() + STAY_MS;
-    session_turn_on(session);
+    turn_to(session, next_witness(session));
 }
 
 static void leave_faulty(struct apm2_session *session)

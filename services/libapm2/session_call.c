@@ -11,6 +11,7 @@
 #define HEIGHT_AGE_MAX_MS 10000u
 /* Renewals tell the height more often than that while they arrive. */
 #define HEIGHT_SILENCE_MAX_MS 30000u
+#define HEIGHT_PAUSE_MS 500u /* between two questions */
 #define RECORD_TIMEOUT_MS 10000u
 #define RECORD_EVERY_MS 100u /* while it does not exist */
 
@@ -87,7 +88,8 @@ void session_height_turn(struct apm2_session *session)
         call->answer = NULL;
     }
     if (session->is_asking_height || session->keeper.number == 0 ||
-        now_ms < session->height_ms + HEIGHT_SILENCE_MAX_MS)
+        now_ms < session->height_ms + HEIGHT_SILENCE_MAX_MS ||
+        now_ms < call->since_ms + HEIGHT_PAUSE_MS)
         return;
     name_account(session, session->height_args);
     *call = (struct call){.verb = "account", .args = session->height_args};
@@ -111,7 +113,7 @@ bool session_submit(struct apm2_session *session, const struct apm2_event *const
         return false;
     call->bundle = bundle;
     bool is_final = session_call(session, call, timeout_ms);
-    call->is_open = !is_final && strcmp(call->why.error, apm_err_name(APM_ERR_UNDECIDED)) == 0;
+    call->is_open = !is_final && call->is_sent; /* who refuses it may pass it on all the same */
     apm2_lease_id(bundle, 0, call->grant);
     free(bundle);
     return is_final;

@@ -18,13 +18,16 @@ static struct call *find_call(const struct apm2_session *session, uint64_t reque
     return call;
 }
 
-/* A refused question is answered with {"message", "hint"}, a refused bundle with text. */
+/* A refused question is answered with {"message", "hint"}, a refused bundle with text. Errors
+ * about leases come only from outcomes, which several nodes confirm: callers act on them. */
 static void note_why(struct call *call, const struct apm2_reply *reply)
 {
     json_t *body = reply->kind == APM2_ANSWER ? answer_read(reply->detail) : NULL;
     const char *message = json_string_value(json_object_get(body, "message"));
+    bool is_about_lease = strncmp(reply->error, "LEASE_", strlen("LEASE_")) == 0;
 
-    (void)snprintf(call->why.error, sizeof(call->why.error), "%s", reply->error);
+    (void)snprintf(call->why.error, sizeof(call->why.error), "%s",
+                   is_about_lease ? apm_err_name(APM_ERR_REJECTED) : reply->error);
     (void)snprintf(call->why.text, sizeof(call->why.text), "%s",
                    message != NULL ? message : reply->detail);
     make_printable(call->why.text);
@@ -81,7 +84,8 @@ static void take(struct apm2_session *session, const struct apm2_reply *reply)
         session_end_call(session, call, "OK", "");
     } else {
         note_why(call, reply);
-        session->was_refused |= call->verb == NULL || call->is_vital;
+        session->was_refused |=
+            call->verb == NULL || call->is_vital || strcmp(call->verb, "account") == 0;
         call->is_done = true;
         session_tell(session);
     }

@@ -5,6 +5,7 @@
  *   babble GENESIS KEY.pem SECONDS [eager]
  *
  * `eager`: it tells sessions a false height, and says OK to the request that they will make next.
+ * It refuses large bundles, with the name of an outcome.
  * The node whose keys it has must be down. Prints how many callers it had; exits 0.
  */
 #include <sodium.h>
@@ -18,6 +19,7 @@
 #include "tests/e2e/hostile_links.h"
 
 #define ROUTE_BYTES 5
+#define LARGE_BUNDLE_BYTES 500u
 #define CALLERS_MAX 8u         /* the latest ones */
 #define OWN_REQUEST UINT64_MAX /* libapm2 asks with this number */
 #define TOLD_REQUEST 2u        /* a visitor expects many answers with this one */
@@ -48,13 +50,27 @@ static void *listen_for_clients(const struct hostile *hostile)
     return router;
 }
 
+static void say(void *router, const struct caller *caller, enum wire_id id, const void *message)
+{
+    if (zmq_send(router, caller->route, ROUTE_BYTES, ZMQ_SNDMORE | ZMQ_DONTWAIT) == ROUTE_BYTES)
+        (void)zmq_send(router, frame, wire_encode(id, message, frame, sizeof(frame)), 0);
+}
+
+static void refuse(void *router, const struct caller *caller)
+{
+    static const char name[] = "LEASE_NO_SESSION";
+    const struct wire_submit_reply message = {.request = caller->request,
+                                              .error = span_of(name, sizeof(name) - 1)};
+
+    say(router, caller, WIRE_submit_reply, &message);
+}
+
 static void answer(void *router, const struct caller *caller)
 {
     const struct wire_answer message = {caller->request, span_of("OK", 2),
                                         span_of(body, strlen(body))};
 
-    if (zmq_send(router, caller->route, ROUTE_BYTES, ZMQ_SNDMORE | ZMQ_DONTWAIT) == ROUTE_BYTES)
-        (void)zmq_send(router, frame, wire_encode(WIRE_answer, &message, frame, sizeof(frame)), 0);
+    say(router, caller, WIRE_answer, &message);
 }
 
 static void forestall(void *router, struct caller *caller, const struct wire_message *message)
@@ -62,6 +78,8 @@ static void forestall(void *router, struct caller *caller, const struct wire_mes
     if (message->id != WIRE_read && message->id != WIRE_submit)
         return;
     caller->request = message->id == WIRE_read ? message->read.request : message->submit.request;
+    if (message->id == WIRE_submit && message->submit.bundle.size > LARGE_BUNDLE_BYTES)
+        refuse(router, caller);
     answer(router, caller);
     caller->request++;
     for (n_callers = 0; n_callers < CALLERS_MAX; n_callers++)

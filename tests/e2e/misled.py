@@ -12,19 +12,24 @@ TRIES = 40
 ATTEMPTS = 3
 
 
-def is_applied(session, kind, timeout, **payload):
+def error_of(session, kind, timeout, **payload):
     try:
         session.apply(kind, timeout=timeout, **payload)
-    except apm2.Error:
-        return False
-    return True
+    except apm2.Error as error:
+        return error.name
+    return None
+
+
+def issue(session, resource):
+    return error_of(session, "LeaseIssued", 10, resource=resource, holder="h" * 60, ttl_ms=1000)
 
 
 with apm2.connect(sys.argv[1], sys.argv[2]) as session:
     library.apm2_session_prefer(session._handle, int(sys.argv[3]))
     for _ in range(TRIES):
-        if is_applied(session, "LeaseReleased", 0.03, resource="never", lease_id="11" * 32):
+        if not error_of(session, "LeaseReleased", 0.03, resource="never", lease_id="11" * 32):
             sys.exit("one node made the session believe that an event was applied")
-    lease = {"resource": "misled", "holder": "h", "ttl_ms": 1000}
-    if not any(is_applied(session, "LeaseIssued", 10, **lease) for _ in range(ATTEMPTS)):
+    if (error := issue(session, "x" * 250)) != "REJECTED":
+        sys.exit(f"one node's refusal is told as {error}")
+    if all(issue(session, "misled") for _ in range(ATTEMPTS)):
         sys.exit("the session does not get over the height that one node told")
