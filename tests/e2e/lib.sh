@@ -134,6 +134,11 @@ query_as_admin() {
     query "$@" -U postgres
 }
 
+# publish FILE TEXT: for a file that another process reads meanwhile. `>` would empty it first.
+publish() {
+    echo "$2" >"$1.new" && mv -f "$1.new" "$1"
+}
+
 # ---- waiting ----
 
 now_ms() {

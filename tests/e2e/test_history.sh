@@ -51,7 +51,7 @@ consensus_of_n4() {
             "$built/services/consensus/apm2-consensus" --config "$DIR/n4/apm2.yaml" \
             >>"$WORK/n4.log" 2>&1 &
         pid=$!
-        echo "$pid" >"$WORK/n4.pid"
+        publish "$WORK/n4.pid" "$pid"
         wait "$pid"
     done
 }
@@ -99,7 +99,7 @@ client() { # NAME NODE
     while [[ ! -e $WORK/done && ! -e $WORK/stop ]]; do
         WRONG_CLOCK=$WORK/$1/clock LD_PRELOAD=$built/tests/e2e/libwrong_clock.so \
             python3 "$E2E_HERE/lease_client.py" "$1" "$2" 2>>errors &
-        echo $! >pid
+        publish pid $!
         wait $!
     done
 }
@@ -163,18 +163,18 @@ cut_off_many() {
 
 # It leads, and is as far ahead as others let it be, or further, or behind.
 move_clock_of_leader() {
-    any_of 900 990 3000 60000 -900 -5000 >"$clock"
+    publish "$clock" "$(any_of 900 990 3000 60000 -900 -5000)"
     apm2 --timeout 5s consensus transfer-leadership --to n4
     sleep 3
-    echo 0 >"$clock"
+    publish "$clock" 0
 }
 
 move_clock_of_client() {
     local client
     client=$WORK/$(any_of "${clients[@]}")
-    any_of 1500 -1500 60000 -60000 >"$client/clock"
+    publish "$client/clock" "$(any_of 1500 -1500 60000 -60000)"
     sleep 3
-    echo 0 >"$client/clock"
+    publish "$client/clock" 0
 }
 
 pause_client() {

@@ -67,7 +67,7 @@ row() {
 # that there is something to commit, they go to a node that is left alone.
 load_away_from() {
     local i=${1#n}
-    echo "n$((i % 4 + 1))" >"$WORK/load.node"
+    publish "$WORK/load.node" "n$((i % 4 + 1))"
     sleep 1 # until what is under way is through
 }
 
