@@ -18,13 +18,13 @@
 #define TWINS_IN_WRITE_MAX "2048"
 #define TWINS_OF(record)                                                                           \
     TWIN " WHERE replaces = " record ".replaces AND content = " record ".content LIMIT " TWINS_MAX
+#define TWINS_OF_R TWINS_OF("r")
+#define TWINS_OF_T TWINS_OF("t")
 /* Among the records that have arrived so: `t` is replaced, and has a later twin. */
 #define IS_BRANCH(arrived)                                                                         \
     "(t.arrival " arrived " AND EXISTS (SELECT 1 FROM feed_record AS o WHERE o.replaces = t.name"  \
-    " AND o.arrival + 0 " arrived " OFFSET 0) AND EXISTS (SELECT 1 FROM (" TWINS_OF(               \
-        "t") ") AS o"                                                                              \
-             " WHERE o.arrival " arrived                                                           \
-             " AND (o.place, o.hlc, o.hash) > (t.place, t.hlc, t.hash)))"
+    " AND o.arrival + 0 " arrived " OFFSET 0) AND EXISTS (SELECT 1 FROM (" TWINS_OF_T ") AS o"     \
+    " WHERE o.arrival " arrived " AND (o.place, o.hlc, o.hash) > (t.place, t.hlc, t.hash)))"
 #define IS_BRANCH_NOW IS_BRANCH("<= $2::bigint")
 #define WAS_BRANCH IS_BRANCH("< $1::bigint")
 /* Chunks end where a signed head stands; the next head always may be reached. */
@@ -88,22 +88,16 @@ static const struct db_statement statements[STORE_STATEMENTS] = {
          " WHERE arrival BETWEEN $1::bigint AND $2::bigint AND EXISTS (SELECT 1 FROM feed_record"
          " AS o WHERE o.replaces = r.replaces AND o.arrival + 0 < r.arrival OFFSET 0)),"
          " twins AS ((SELECT t.* FROM (SELECT DISTINCT replaces, content FROM siblings) AS r,"
-         " LATERAL (" TWINS_OF(
-             "r") ") AS t LIMIT " TWINS_IN_WRITE_MAX ")"
-                  " UNION (SELECT t.* FROM (SELECT p.* FROM (SELECT DISTINCT replaces FROM "
-                  "feed_record"
-                  " WHERE arrival BETWEEN $1::bigint AND $2::bigint) AS r, LATERAL (" TWIN
-                  " WHERE name = r.replaces LIMIT " TWINS_MAX ") AS p LIMIT " TWINS_IN_WRITE_MAX
-                  ") AS t"
-                  " WHERE EXISTS (SELECT 1 FROM (" TWINS_OF(
-                      "t") ") AS o WHERE o.name <> t.name)))"
-                           " SELECT kind, count(*) FROM (SELECT kind FROM siblings AS r WHERE NOT "
-                           "EXISTS (SELECT 1"
-                           " FROM feed_record AS o WHERE o.replaces = r.replaces AND o.content = "
-                           "r.content"
-                           " AND o.arrival + 0 < r.arrival OFFSET 0)"
-                           " UNION ALL SELECT kind FROM twins AS t WHERE " IS_BRANCH_NOW
-                           " AND NOT " WAS_BRANCH ") AS counted GROUP BY kind"},
+         " LATERAL (" TWINS_OF_R ") AS t LIMIT " TWINS_IN_WRITE_MAX ")"
+         " UNION (SELECT t.* FROM (SELECT p.* FROM (SELECT DISTINCT replaces FROM feed_record"
+         " WHERE arrival BETWEEN $1::bigint AND $2::bigint) AS r, LATERAL (" TWIN
+         " WHERE name = r.replaces LIMIT " TWINS_MAX ") AS p LIMIT " TWINS_IN_WRITE_MAX ") AS t"
+         " WHERE EXISTS (SELECT 1 FROM (" TWINS_OF_T ") AS o WHERE o.name <> t.name)))"
+         " SELECT kind, count(*) FROM (SELECT kind FROM siblings AS r WHERE NOT EXISTS (SELECT 1"
+         " FROM feed_record AS o WHERE o.replaces = r.replaces AND o.content = r.content"
+         " AND o.arrival + 0 < r.arrival OFFSET 0)"
+         " UNION ALL SELECT kind FROM twins AS t WHERE " IS_BRANCH_NOW " AND NOT " WAS_BRANCH
+         ") AS counted GROUP BY kind"},
     [STORE_MARK_FORK] = {"mark_fork", "UPDATE feed SET fork_at = $3::bigint WHERE feed = $2::bytea"
                                       " AND fork_at IS NULL AND " IF_FENCED},
     [STORE_FORGET] = {"forget",
