@@ -14,6 +14,7 @@
  *        invalid_signature
  *        replay           its old votes, after newer ones
  *        flood            votes at ranks that nobody heard of, as fast as they are taken
+ *        rank_answers     answers that nobody asked for, with three signatures each
  *        deaf             asks for blocks all the time, and reads nothing
  *        honest           what an honest validator sends twice: none of it is an offence
  *
@@ -37,6 +38,7 @@
 
 #define SEQ_BASE 1000000u
 #define SETTLE_S 1u
+#define RANK_ANSWERS 1500u
 
 static struct hash block_of(uint8_t byte)
 {
@@ -256,6 +258,22 @@ static void flood(struct hostile *hostile, unsigned int seconds)
     (void)printf("%" PRIu64 " votes for nothing\n", hostile->seq - first);
 }
 
+static void answer_unasked(struct hostile *hostile)
+{
+    vote(hostile, ++hostile->seq, 0xa1, &b);
+    struct wire_rank_answer message = {.epoch = hostile->members->set.epoch,
+                                       .vote = letter_span(&b),
+                                       .commit_vote = letter_span(&b),
+                                       .timeout = letter_span(&b)};
+
+    for (; message.nonce < RANK_ANSWERS; message.nonce++) {
+        encode(&a, WIRE_rank_answer, &message);
+        send_all(hostile, letter_span(&a));
+        (void)usleep(500);
+    }
+    (void)printf("%u rank answers\n", RANK_ANSWERS);
+}
+
 /* The only bundle of a block, as the ledger keeps it, passed on as if it were new. */
 static void pass_on(struct hostile *hostile, const char *path)
 {
@@ -308,6 +326,8 @@ static void act(struct hostile *hostile, const char *fault, unsigned int seconds
         replay(hostile, seconds);
     else if (strcmp(fault, "flood") == 0)
         flood(hostile, seconds);
+    else if (strcmp(fault, "rank_answers") == 0)
+        answer_unasked(hostile);
     else if (strcmp(fault, "deaf") == 0)
         be_deaf(hostile, seconds);
     else if (strcmp(fault, "honest") == 0)

@@ -138,6 +138,10 @@ counted() {
             '/^apm2_byzantine_evidence_total/ && index($0, fault) { print $2 }'
 }
 
+over_budget() {
+    apm2 --node n1 consensus metrics --json | jq .peer_refused_total.rate
+}
+
 submit warm 200
 apm2 dev down "$liar" >"$WORK/down" 2>&1 || fail "dev down $liar: $(<"$WORK/down")"
 
@@ -187,6 +191,11 @@ tell_lies invalid_signature
 assert_sighted invalid_signature
 tell_lies replay 8
 assert_sighted replay
+
+# Rank answers prove nothing against their sender, but their signatures count for its budget.
+before=$(over_budget)
+tell_lies rank_answers
+(($(over_budget) > before)) || fail "n1 looked at every rank answer"
 
 # Consensus went on all the while.
 submit after 200

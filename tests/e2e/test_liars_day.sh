@@ -173,7 +173,7 @@ tricks_with_services=("say mute" "say late" "say favour" "say deaf" "say storm" 
 tricks_without=("tell equivocation" "tell lonely" "tell quorum_forgery" "tell invalid_signature"
     "tell replay 8" "tell flood $trick_s" "tell old_bundle $WORK/bundle" split_votes
     "false_data forge" "false_data withhold" "false_data drip" "false_data spoil" abuse
-    "ask_as guest" "ask_as stranger")
+    "ask_as guest" "ask_as stranger" "tell rank_answers")
 
 # play UNTIL_S TRICK...: all in turn, each time in another order.
 play() {
