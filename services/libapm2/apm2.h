@@ -245,7 +245,7 @@ APM2_API void apm2_session_prefer(struct apm2_session *session, uint32_t node);
 /* A question as in apm2_client_query; waits for the answer. Free *ret_json with free(). */
 struct apm2_question {
     const char *verb;
-    const char *args; /* JSON or NULL */
+    const char *args; /* JSON of at most 4 KiB, or NULL */
     uint64_t timeout_ms;
 };
 APM2_API bool apm2_session_ask(struct apm2_session *session, const struct apm2_question *question,

@@ -124,6 +124,11 @@ bool apm2_session_ask(struct apm2_session *session, const struct apm2_question *
 {
     struct call call = {.verb = question->verb, .args = question->args};
 
+    /* It could never be sent, and the session would blame one node after the other for that. */
+    if (strlen(call.verb) > ID_BYTES_MAX ||
+        (call.args != NULL && strlen(call.args) > READ_ARGS_BYTES_MAX))
+        return apm2_fail(ret_detail, APM_ERR_TOO_LARGE,
+                         "a question's verb may have 64 bytes, and its arguments 4 KiB");
     if (session_call(session, &call, question->timeout_ms)) {
         *ret_json = call.answer;
         return true;

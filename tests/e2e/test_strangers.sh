@@ -91,6 +91,7 @@ throw_as_client() {
 }
 
 # Epochs may be told by anybody. Who made one up is counted as a stranger, and not heard again.
+# Questions that would be costly to parse are not read at all.
 forge_an_epoch() {
     local before library
     before=$(refused_of peer_refused_total stranger)
@@ -101,13 +102,21 @@ forge_an_epoch() {
         timeout 30 python3 - >"$WORK/forger" 2>&1 <<'PYTHON' ||
 import apm2
 
+
+def assert_refused(names, verb, **args):
+    try:
+        session.ask(verb, timeout=10, **args)
+        raise SystemExit(f"{verb} was answered")
+    except apm2.Error as error:
+        assert error.name in names, error
+
+
 with apm2.connect() as session:
+    assert_refused(["TOO_LARGE"], "epochs", padding=[0] * 500)
+    assert_refused(["TOO_LARGE"], "leases", padding="x" * 9000)
+    assert_refused(["TOO_LARGE"], "x" * 9000)
     for _ in range(3):
-        try:
-            session.ask("learn", proofs=["00"])
-            raise SystemExit("it was taken")
-        except apm2.Error as error:
-            assert error.name in ("REJECTED", "DENIED"), error
+        assert_refused(["REJECTED", "DENIED"], "learn", proofs=["00"])
 PYTHON
         fail "a forged epoch: $(<"$WORK/forger")"
     (($(refused_of peer_refused_total stranger) > before)) || fail "a forged epoch is not counted"

@@ -53,6 +53,8 @@
 #define WIRE_DEPTH_MAX 8u
 #define FRAME_BYTES_MAX (5u * MIB)
 #define ID_BYTES_MAX 64u /* names of nodes, namespaces, event types, keys */
+/* Of an actor's question: two names of resources, with every byte escaped. */
+#define READ_ARGS_BYTES_MAX (4u * KIB)
 #define JSON_BYTES_MAX (1u * MIB)
 
 /* A node's card: its address, and the card as an event holds it. */

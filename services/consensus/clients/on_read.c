@@ -1,9 +1,6 @@
 /* Reads of clients elsewhere: for actors, who prove their key once per connection. */
 #include "services/consensus/status/queries.h"
 
-/* Two names of resources, with every byte escaped. */
-#define READ_ARGS_BYTES_MAX (4u * KIB)
-
 static const struct readable {
     const char *verb;
     enum read_subject subject;
@@ -58,9 +55,6 @@ void clients_on_read(struct node *node, const struct client_ref *client,
         reads_refuse(node, &asker, APM_ERR_DENIED,
                      "the signature does not prove that this connection is the actor's",
                      "connect again");
-    else if (message->args.size > READ_ARGS_BYTES_MAX)
-        reads_refuse(node, &asker, APM_ERR_TOO_LARGE, "the arguments are too long",
-                     "send at most 4 KiB");
     else if (!may_ask(node, &asker, readable, message->args))
         reads_refuse(node, &asker, APM_ERR_DENIED, "this actor may not read the namespace",
                      "it needs a capability there");
