@@ -113,7 +113,9 @@ began_ms=$(now_ms)
 submit healed 1
 first_ms=$(($(now_ms) - began_ms))
 note "seed=$seed faults=$(wc -l <"$WORK/faults") height=$height first_commit_ms=$first_ms"
-[[ $(jq .applied "$WORK/acks/healed.json") == 1 ]] || fail "no commit after healing"
+[[ $(jq .applied "$WORK/acks/healed.json") == 1 ]] ||
+    fail "no commit after healing: $(jq -c .bundles "$WORK/acks/healed.json")" \
+        "$(<"$WORK/acks/healed.err")"
 ((first_ms <= heal_max_ms)) || fail "the first commit came $first_ms ms after healing"
 wait_until 60 "all four healthy again" all_healthy
 load_stop mix

@@ -56,6 +56,26 @@ kill -CONT "$database"
 wait "$reader" || fail "$victim: governance list: $(<"$WORK/list")"
 wait_until 20 "$victim healthy again" is_healthy "$victim"
 
+# Nor does it tell a client the height or the actors of genesis: the client waits for a true answer.
+must apm2 key new --output "$WORK/late.pem"
+must apm2 capability grant "late-$$" --grantee "$WORK/late.pem" --right 'lease/*'
+databases=() validators=()
+for node in "${NODES[@]}"; do
+    databases+=("$(service_pid "$node" postgresql)")
+    validators+=("$(service_pid "$node" consensus)")
+done
+at_exit kill -CONT "${databases[@]}"
+kill -STOP "${databases[@]}"
+kill -KILL "${validators[@]}"
+wait_until 20 "n1 is loading" status_has n1 loading true
+apm2 lease issue "late/$$" --holder h --ttl 10s --key "$WORK/late.pem" --timeout 60s \
+    >"$WORK/late" 2>&1 &
+client=$!
+sleep 2
+kill -CONT "${databases[@]}"
+wait "$client" || fail "a request while all nodes load: $(<"$WORK/late")"
+wait_until 30 "all four healthy" all_healthy
+
 assert_agreement
 assert_nothing_lost
 assert_no_double_signature

@@ -1,6 +1,7 @@
 #include "services/cli/submit/account.h"
 
 #include <stdio.h>
+#include <unistd.h>
 
 #include "common/platform/os/clock.h"
 #include "common/platform/service/admin_json.h"
@@ -12,6 +13,7 @@
 #define ASK_TIMEOUT_MS 2000u
 #define QUICK_MS 100u /* in the first round on this host */
 #define POLL_MS 5     /* until it is connected, and then until the answer comes */
+#define LOADING_PAUSE_MS 100u
 
 struct asking {
     const struct submitter_plan *plan;
@@ -20,6 +22,7 @@ struct asking {
     uint32_t n_answers;
     bool has_answered[VALIDATORS_MAX];
     bool is_known;
+    bool is_one_loading; /* in this round */
 };
 
 static void take(struct asking *asking, uint32_t node, const json_t *account)
@@ -72,6 +75,7 @@ static enum apm_err ask_node(struct asking *asking, uint32_t node, uint64_t time
     enum apm_err err = ask_one(&cluster->nodes[node], &question, &account, error);
     if (err == APM_OK)
         take(asking, node, account);
+    asking->is_one_loading |= err == APM_ERR_NOT_CURRENT;
     json_decref(account);
     return err;
 }
@@ -102,10 +106,12 @@ struct talks {
     uint32_t n, n_ended;
 };
 
-static void begin_talks(const struct submitter_plan *plan, struct talks *talks)
+static void begin_talks(const struct asking *asking, struct talks *talks)
 {
+    const struct submitter_plan *plan = asking->plan;
+
     for (uint32_t i = 0; i < plan->cluster->n; i++)
-        if (doubts_is_member(plan, i) &&
+        if (doubts_is_member(plan, i) && !asking->has_answered[i] &&
             apm2_client_new(plan->chain, doubts_place(plan, i), &talks->clients[talks->n], NULL))
             talks->nodes[talks->n++] = i;
 }
@@ -123,6 +129,7 @@ static void talk(struct asking *asking, struct talks *talks, uint32_t i, const c
     json_t *account = admin_args(span_of(reply.detail, strlen(reply.detail)));
     if (account != NULL && strcmp(reply.error, "OK") == 0)
         take(asking, talks->nodes[i], account);
+    asking->is_one_loading |= strcmp(reply.error, apm_err_name(APM_ERR_NOT_CURRENT)) == 0;
     json_decref(account);
 }
 
@@ -133,7 +140,7 @@ static void ask_elsewhere_at_once(struct asking *asking)
     char *args = json_dumps(asking->args, JSON_COMPACT);
     uint64_t end_ms = clock_mono_ms() + ASK_TIMEOUT_MS;
 
-    begin_talks(asking->plan, &talks);
+    begin_talks(asking, &talks);
     while (talks.n_ended < talks.n && !has_quorum(asking) && clock_mono_ms() < end_ms) {
         for (uint32_t i = 0; i < talks.n; i++)
             talk(asking, &talks, i, args);
@@ -155,17 +162,29 @@ static uint32_t first_that_answered(const struct asking *asking)
     return node;
 }
 
-static enum apm_err ask_all(struct asking *asking, struct command_error *error)
+/* Returns whether the answers so far will do. */
+static bool ask_round(struct asking *asking)
 {
     const struct submitter_plan *plan = asking->plan;
 
+    asking->is_one_loading = false;
     if (plan->cluster->nodes[plan->first_node].run_dir[0] != 0)
         ask_here(asking);
     else
         ask_elsewhere_at_once(asking);
-    if (asking->n_answers > 0 && (!plan->is_only_node || asking->has_answered[plan->first_node]))
-        return APM_OK;
-    return ask_node(asking, plan->first_node, ASK_TIMEOUT_MS, error); /* once more, to say why */
+    return asking->n_answers > 0 && (!plan->is_only_node || asking->has_answered[plan->first_node]);
+}
+
+static enum apm_err ask_all(struct asking *asking, struct command_error *error)
+{
+    uint64_t end_ms = clock_mono_ms() + asking->plan->timeout_ms;
+
+    while (!ask_round(asking)) {
+        if (!asking->is_one_loading || clock_mono_ms() >= end_ms) /* once more, to say why */
+            return ask_node(asking, asking->plan->first_node, ASK_TIMEOUT_MS, error);
+        (void)usleep(LOADING_PAUSE_MS * 1000u);
+    }
+    return APM_OK;
 }
 
 enum apm_err account_ask(const struct submitter_plan *plan, struct account *ret_account,

@@ -1,8 +1,8 @@
 /*
- * account - whether a key is an actor's, and the chain's height, by the newest answer of any
- * node.
+ * account - whether a key is an actor's, and the chain's height.
  *
- * Several nodes are asked, because one that was restarted just now may be far behind.
+ * Several nodes are asked, because one may be far behind, or lie. Nodes that are still loading
+ * their blocks tell nothing, and are waited for if no other will do.
  */
 #ifndef APM2_CLI_ACCOUNT_H
 #define APM2_CLI_ACCOUNT_H

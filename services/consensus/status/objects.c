@@ -31,6 +31,8 @@ enum apm_err query_account(void *state, struct span args, struct buf *ret_body)
     struct key actor;
     uint64_t nonce;
 
+    if (query_finds_it_loading(node, ret_body))
+        return APM_ERR_NOT_CURRENT;
     if (!query_key(args, "actor", &actor)) {
         admin_error_body(ret_body, "actor: must be 64 hex digits of an ed25519 key", NULL);
         return APM_ERR_BAD_INPUT;

@@ -57,13 +57,18 @@ bool query_hash(struct span args, const char *name, struct hash *ret_hash)
     return copy_text(args, name, text, 64) && hex_decode(text, sizeof(ret_hash->b), ret_hash->b);
 }
 
-bool query_comes_too_early(const struct node *node, struct span args, struct buf *ret_body)
+bool query_finds_it_loading(const struct node *node, struct buf *ret_body)
 {
-    if (node->phase != NODE_LOADING || !query_flag(args, "loaded"))
+    if (node->phase != NODE_LOADING)
         return false;
     admin_error_body(ret_body, "this node is still loading its blocks",
                      "try again shortly, or ask another node");
     return true;
+}
+
+bool query_comes_too_early(const struct node *node, struct span args, struct buf *ret_body)
+{
+    return query_flag(args, "loaded") && query_finds_it_loading(node, ret_body);
 }
 
 static void read_for(void *state, uint64_t ticket, enum read_subject subject, struct span args)

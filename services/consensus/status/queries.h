@@ -18,8 +18,10 @@ bool query_resource(struct span args, char ret_resource[EVENT_RESOURCE_MAX + 1])
 bool query_key(struct span args, const char *name, struct key *ret_key);
 bool query_hash(struct span args, const char *name, struct hash *ret_hash);
 
-/* Who derives a change from an answer asks with "loaded": while the node still executes its blocks,
- * it knows an old state. True: the body says so, and NOT_CURRENT is the result. */
+/* While the node still executes its blocks, it knows an old state. True: the body says so, and
+ * NOT_CURRENT is the result. */
+bool query_finds_it_loading(const struct node *node, struct buf *ret_body);
+/* The same, only for those who ask with "loaded" because they derive a change from the answer. */
 bool query_comes_too_early(const struct node *node, struct span args, struct buf *ret_body);
 
 /* status.c */
