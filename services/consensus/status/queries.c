@@ -57,6 +57,32 @@ bool query_hash(struct span args, const char *name, struct hash *ret_hash)
     return copy_text(args, name, text, 64) && hex_decode(text, sizeof(ret_hash->b), ret_hash->b);
 }
 
+static bool is_missing_or_fits(const json_t *args, const char *name, size_t bytes_max)
+{
+    const json_t *value = json_object_get(args, name);
+
+    return value == NULL || (json_is_string(value) && json_string_length(value) <= bytes_max);
+}
+
+const char *query_filter_flaw(struct span args)
+{
+    json_t *owned = admin_args(args);
+    const char *flaw = NULL;
+    struct key key;
+
+    if (args.size > 0 && !json_is_object(owned))
+        flaw = "the arguments must be a JSON object, without NUL in any text";
+    else if (!is_missing_or_fits(owned, "resource", EVENT_RESOURCE_MAX))
+        flaw = "resource: must be a text of at most 256 bytes";
+    else if (!is_missing_or_fits(owned, "namespace", ID_BYTES_MAX) ||
+             !is_missing_or_fits(owned, "id", ID_BYTES_MAX))
+        flaw = "namespace and id: must be texts of at most 64 bytes";
+    else if (json_object_get(owned, "key") != NULL && !query_key(args, "key", &key))
+        flaw = "key: must be 64 hex digits of an ed25519 key";
+    json_decref(owned);
+    return flaw;
+}
+
 bool query_finds_it_loading(const struct node *node, struct buf *ret_body)
 {
     if (node->phase != NODE_LOADING)

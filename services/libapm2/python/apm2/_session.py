@@ -36,6 +36,8 @@ def _check(is_good, detail):
 
 
 def _text(value):
+    if value is not None and "\0" in value:  # C would read a shorter name
+        raise Error("BAD_INPUT", f"{value!r} contains NUL")
     return None if value is None else value.encode()
 
 
