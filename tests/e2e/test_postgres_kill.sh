@@ -68,12 +68,17 @@ at_exit kill -CONT "${databases[@]}"
 kill -STOP "${databases[@]}"
 kill -KILL "${validators[@]}"
 wait_until 20 "n1 is loading" status_has n1 loading true
-apm2 lease issue "late/$$" --holder h --ttl 10s --key "$WORK/late.pem" --timeout 60s \
+apm2 lease issue "late/$$" --holder h --ttl 10s --key "$WORK/late.pem" --timeout 40s \
     >"$WORK/late" 2>&1 &
 client=$!
 sleep 2
-kill -CONT "${databases[@]}"
-wait "$client" || fail "a request while all nodes load: $(<"$WORK/late")"
+# Two nodes cannot commit, so the client turns to n3. It must not stay there when n4 returns.
+kill -CONT "${databases[@]:0:2}"
+wait_until 20 "n1 has loaded" status_has n1 loading false
+sleep 4
+kill -CONT "${databases[3]}"
+wait "$client" || fail "a request while nodes load: $(<"$WORK/late")"
+kill -CONT "${databases[2]}"
 wait_until 30 "all four healthy" all_healthy
 
 assert_agreement

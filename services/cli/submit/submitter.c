@@ -30,7 +30,7 @@ struct submitter {
     uint32_t node;   /* index in the cluster */
     struct apm2_panel *panel;
     uint64_t epoch;    /* of the validators that it knows */
-    uint64_t heard_ms; /* the node's last word, or when it was turned to */
+    uint64_t heard_ms; /* the node's last word but BUSY, or when it was turned to */
     uint64_t moved_ms; /* the last batch's end */
     uint64_t shown_ms;
 };
@@ -223,11 +223,16 @@ static bool is_overtaken(const struct submitter *self, const struct batch *batch
            strncmp(reply->detail, "REPLAYED", strlen("REPLAYED")) == 0;
 }
 
+static bool says_busy(const struct apm2_reply *reply)
+{
+    return strcmp(reply->error, "BUSY") == 0;
+}
+
 static void on_refused(struct submitter *self, struct batch *batch, const struct apm2_reply *reply)
 {
     (void)snprintf(batch->detail.error, sizeof(batch->detail.error), "%s", reply->error);
     (void)snprintf(batch->detail.text, sizeof(batch->detail.text), "%s", reply->detail);
-    if (strcmp(reply->error, "BUSY") == 0 || is_overtaken(self, batch, reply))
+    if (says_busy(reply) || is_overtaken(self, batch, reply))
         put_off(self, batch);
     else
         end(self, batch, BATCH_REFUSED);
@@ -272,7 +277,9 @@ static bool is_of(const struct submitter *self, const struct batch *batch,
 
 static void on_reply(struct submitter *self, const struct apm2_reply *reply)
 {
-    self->heard_ms = clock_mono_ms();
+    /* A node that is loading says BUSY for as long as that takes, and another one may serve. */
+    if (!says_busy(reply))
+        self->heard_ms = clock_mono_ms();
     if (reply->request >= self->next_new)
         return;
     struct batch *batch = &self->batches[reply->request];
