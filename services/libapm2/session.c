@@ -124,7 +124,7 @@ void session_turn_on(struct apm2_session *session)
     turn_to(session, next_node(session));
 }
 
-/* The next one that is known to be up, if any: waiting for one that is down may cost a lease. */
+/* Prefers a node that answered lately: waiting for one that is down may cost a lease. */
 static uint32_t next_witness(const struct apm2_session *session)
 {
     uint32_t n = apm2_cluster_n_nodes(session->cluster);

@@ -113,7 +113,7 @@ bool session_submit(struct apm2_session *session, const struct apm2_event *const
         return false;
     call->bundle = bundle;
     bool is_final = session_call(session, call, timeout_ms);
-    call->is_open = !is_final && call->is_sent; /* who refuses it may pass it on all the same */
+    call->is_open = !is_final && call->is_sent; /* a node may refuse it and still pass it on */
     apm2_lease_id(bundle, 0, call->grant);
     free(bundle);
     return is_final;
@@ -124,7 +124,7 @@ bool apm2_session_ask(struct apm2_session *session, const struct apm2_question *
 {
     struct call call = {.verb = question->verb, .args = question->args};
 
-    /* It could never be sent, and the session would blame one node after the other for that. */
+    /* The session could never send it, and would blame one node after the other. */
     if (strlen(call.verb) > ID_BYTES_MAX ||
         (call.args != NULL && strlen(call.args) > READ_ARGS_BYTES_MAX))
         return apm2_fail(ret_detail, APM_ERR_TOO_LARGE,

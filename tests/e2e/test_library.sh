@@ -49,7 +49,7 @@ with apm2.connect(ttl=1.5) as session, apm2.connect() as other, \
     mine = rotating.lease("library/rotating")
     first = session.lease("library/a", holder="one")
     many = [session.lease(f"library/{i}") for i in range(20)]
-    # A name that cannot be one is refused, and not taken for another or for all.
+    # An invalid name is refused. It must not stand for another lease, or for all.
     for call, name in (other.holder, "x" * 300), (other.holder, "x\0y"), (other.lease, "x\0y"):
         try:
             raise SystemExit(f"{name!r} gives {call(name)}")

@@ -2,7 +2,7 @@
  * account - whether a key is an actor's, and the chain's height.
  *
  * Several nodes are asked, because one may be far behind, or lie. Nodes that are still loading
- * their blocks tell nothing, and are waited for if no other will do.
+ * their blocks tell nothing; the command waits for them if no other node answers.
  */
 #ifndef APM2_CLI_ACCOUNT_H
 #define APM2_CLI_ACCOUNT_H

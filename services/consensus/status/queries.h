@@ -18,8 +18,8 @@ bool query_resource(struct span args, char ret_resource[EVENT_RESOURCE_MAX + 1])
 bool query_key(struct span args, const char *name, struct key *ret_key);
 bool query_hash(struct span args, const char *name, struct hash *ret_hash);
 
-/* What is wrong with the arguments that select objects, or NULL. To leave such a one out would
- * answer another question: about all leases, say, instead of one. */
+/* Says what is wrong with the arguments that select objects; NULL: nothing. If the node ignored a
+ * bad one, it would list all leases when it was asked for one. */
 const char *query_filter_flaw(struct span args);
 
 /* While the node still executes its blocks, it knows an old state. True: the body says so, and
