@@ -180,8 +180,15 @@ static enum apm_err ask_all(struct asking *asking, struct command_error *error)
     uint64_t end_ms = clock_mono_ms() + asking->plan->timeout_ms;
 
     while (!ask_round(asking)) {
-        if (!asking->is_one_loading || clock_mono_ms() >= end_ms) /* once more, to say why */
-            return ask_node(asking, asking->plan->first_node, ASK_TIMEOUT_MS, error);
+        /* Once more, to say why. A node that was down a moment ago may be loading now. */
+        struct command_error why = {0};
+        enum apm_err err = ask_node(asking, asking->plan->first_node, ASK_TIMEOUT_MS, &why);
+        if (err == APM_OK)
+            break;
+        if (!asking->is_one_loading || clock_mono_ms() >= end_ms) {
+            *error = why;
+            return err;
+        }
         (void)usleep(LOADING_PAUSE_MS * 1000u);
     }
     return APM_OK;
