@@ -13,6 +13,7 @@
 
 #include "common/pure/base/hash.h"
 #include "common/pure/event/cost.h"
+#include "common/pure/governance/rules.h"
 #include "services/consensus/authority/execute.h"
 
 #define WORLD_EVENTS_MAX 8192u
@@ -24,6 +25,7 @@ struct world {
     size_t arena_size;
     struct execution *execution;
     const struct authority *authority;
+    uint64_t rules; /* their version */
     uint64_t height;
     uint64_t time_ms;
     uint64_t nonces[256];
@@ -174,6 +176,7 @@ static inline struct world *world_of(struct authority_limits limits, uint64_t ti
     worlds = world;
     ck_assert_int_eq(execution_init(arena, size, &genesis, &seed, &world->execution), APM_OK);
     world->authority = execution_authority(world->execution);
+    world->rules = rules_known;
     world->time_ms = 1000000;
     return world;
 }
@@ -239,8 +242,10 @@ static inline void world_event(struct world *world, enum event_type type,
 /* Executes the block put together and starts the next. */
 static inline const struct executed *world_apply(struct world *world)
 {
-    const struct wire_header header = {
-        .height = world->height + 1, .time_ms = world->time_ms, .next_set = world->next_set};
+    const struct wire_header header = {.rules_version = world->rules,
+                                       .height = world->height + 1,
+                                       .time_ms = world->time_ms,
+                                       .next_set = world->next_set};
 
     execution_apply(world->execution, &header, world->bundles, world->n_bundles, &world->executed);
     world->height++;

@@ -6,7 +6,7 @@
 
 /* Those that change more than one entry of the state. */
 static const uint32_t costs[EVENT_NONE] = {
-    [EVENT_LeaseIssued] = 20,         /* may end the expired lease in its way, and another */
+    [EVENT_LeaseIssued] = 20,         /* may end the expired lease in its way, and two others */
     [EVENT_CapabilityGranted] = 25,   /* makes an actor, too */
     [EVENT_CapabilityDelegated] = 25, /* likewise */
     [EVENT_CapabilityRevoked] = 15,

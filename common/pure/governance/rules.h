@@ -9,6 +9,9 @@
 
 #include <stdint.h>
 
+/* Each version after the first is named for what it brings. */
+#define RULES_PROMPT_CLEANUP 2u /* new leases free those that are over (authority/lease.c) */
+
 extern const uint64_t rules_known;
 
 #endif

@@ -213,7 +213,7 @@ enum apm_err authority_init(struct authority *authority, const struct authority_
     authority->parameters = genesis->parameters;
     authority->first_ended = authority->last_ended = SLOT_NONE;
     authority->first_unmarked = authority->first_root = SLOT_NONE;
-    authority->first_dirty = SLOT_NONE;
+    authority->first_dirty = authority->cleanup.first_orphan = SLOT_NONE;
 
     bool is_good =
         authority_add_space(authority, span_of(NAMESPACE_KERNEL, sizeof(NAMESPACE_KERNEL) - 1));

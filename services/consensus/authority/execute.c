@@ -269,7 +269,7 @@ static void do_upkeep(struct run *run)
     nonces_advance(&authority->nonces);
     left -= capability_sweep(authority, run->derived.time_ms, left);
     left -= lease_clean_up(authority, &run->derived, left);
-    lease_sweep(authority, &run->derived, left);
+    (void)lease_sweep(authority, &run->derived, left);
 }
 
 void execution_begin(struct execution *execution, const struct wire_header *header,
@@ -290,6 +290,7 @@ void execution_begin(struct execution *execution, const struct wire_header *head
         .block = {header->height, bundles, n_bundles},
     };
     execution->is_running = true;
+    execution->authority.rules = header->rules_version;
     begin_numbers(run);
     do_upkeep(run);
 }

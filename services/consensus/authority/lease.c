@@ -2,8 +2,10 @@
 
 #include "common/pure/base/hash.h"
 #include "common/pure/event/lease_id.h"
+#include "common/pure/governance/rules.h"
 #include "services/consensus/authority/actor.h"
 #include "services/consensus/authority/capability.h"
+#include "services/consensus/authority/lease_session.h"
 #include "services/consensus/authority/lease_time.h"
 #include "services/consensus/authority/payer.h"
 #include "services/consensus/authority/share.h"
@@ -11,8 +13,9 @@
 #define LEASE_TAG "apm2/lease/1"
 /* In one block, to find leases whose capability or session has ended. */
 #define SLOTS_SEARCHED_MAX 8192u
-/* When a new one needs the room. */
+/* For each new lease. */
 #define SLOTS_SEARCHED_FOR_ONE 64u
+#define FREED_FOR_ONE 2u
 
 static struct span resource_of(const struct lease *lease)
 {
@@ -64,18 +67,15 @@ static void put(struct authority *authority, uint32_t slot)
     authority_put(authority, &authority->lease_table.keys[slot], &writer);
 }
 
-static void leave_session(struct authority *authority, const struct lease *lease)
+static bool frees_promptly(const struct authority *authority)
 {
-    uint32_t session = lease_find_id(authority, &lease->session);
-
-    if (session != SLOT_NONE)
-        authority->leases[session].n_members--;
+    return authority->rules >= RULES_PROMPT_CLEANUP;
 }
 
 static void drop(struct authority *authority, uint32_t slot)
 {
-    leave_session(authority, &authority->leases[slot]);
-    if (authority->leases[slot].n_members > 0)
+    lease_session_leave(authority, slot);
+    if (authority->leases[slot].n_members > 0 && !frees_promptly(authority))
         authority->cleanup.n_left = authority->lease_table.capacity;
     slot_index_remove(&authority->lease_ids, slot);
     authority_remove(authority, &authority->lease_table.keys[slot]);
@@ -123,17 +123,16 @@ static void prefetch_next_to_expire(const struct authority *authority)
     slot_index_prefetch_slot(&authority->lease_ids, slot);
 }
 
-void lease_sweep(struct authority *authority, struct derived *derived, uint32_t max)
+uint32_t lease_sweep(struct authority *authority, struct derived *derived, uint32_t max)
 {
-    uint32_t slot;
+    uint32_t slot, n = 0;
 
-    for (uint32_t n = 0; n < max; n++) {
-        if (!expiry_due(&authority->lease_expiry, derived->time_ms, &slot))
-            return;
+    for (; n < max && expiry_due(&authority->lease_expiry, derived->time_ms, &slot); n++) {
         expiry_remove(&authority->lease_expiry, slot);
         prefetch_next_to_expire(authority);
         expire(authority, derived, slot);
     }
+    return n;
 }
 
 /* Ends the lease if its session is gone. If its payer was released, it ends or goes to its heir.
@@ -169,6 +168,8 @@ static uint32_t clean_up(struct authority *authority, struct derived *derived, u
     struct lease_cleanup *cleanup = &authority->cleanup;
     uint32_t n = 0;
 
+    for (; frees_promptly(authority) && cleanup->first_orphan != SLOT_NONE && n < max; n++)
+        expire(authority, derived, cleanup->first_orphan);
     for (uint32_t i = 0; i < n_slots && cleanup->n_left > 0 && n < max; i++) {
         uint32_t slot = cleanup->next_slot;
         cleanup->next_slot = (slot + 1) % table->capacity;
@@ -185,12 +186,15 @@ uint32_t lease_clean_up(struct authority *authority, struct derived *derived, ui
 }
 
 /* A bounded number of leases ends before the bundles' turn, so some that are over may still take
- * up room. Each new one therefore ends an old one, if there is any. Otherwise whoever makes and
+ * up room. Each new one therefore frees two old ones, if it finds any. Otherwise whoever makes and
  * releases many of them in each block would keep others out. */
 static void make_room(struct authority *authority, struct derived *derived)
 {
-    lease_sweep(authority, derived, 1);
-    if (table_is_full(&authority->lease_table))
+    uint32_t n_freed = lease_sweep(authority, derived, 1);
+
+    if (frees_promptly(authority))
+        (void)clean_up(authority, derived, SLOTS_SEARCHED_FOR_ONE, FREED_FOR_ONE - n_freed);
+    else if (table_is_full(&authority->lease_table))
         (void)clean_up(authority, derived, SLOTS_SEARCHED_FOR_ONE, 1);
 }
 
@@ -235,9 +239,7 @@ static void make(const struct act *act, uint32_t slot, uint32_t payer)
     memcpy(lease->holder, asked->holder.data, asked->holder.size);
     slot_index_insert(&authority->lease_ids, slot);
     share_take(authority, payer);
-    uint32_t session = lease_find_id(authority, &lease->session);
-    if (session != SLOT_NONE)
-        authority->leases[session].n_members++;
+    lease_session_enter(authority, slot);
     expiry_set(&authority->lease_expiry, slot, lease_free_after(authority, lease->expires_at_ms));
     put(authority, slot);
 }

@@ -16,8 +16,8 @@ enum outcome lease_renew(const struct act *act);
 enum outcome lease_release(const struct act *act);
 
 /* Ends the leases that have expired by `derived->time_ms`, at most `max` of them, in the order of
- * (expiry, key). */
-void lease_sweep(struct authority *authority, struct derived *derived, uint32_t max);
+ * (expiry, key). Returns how many. */
+uint32_t lease_sweep(struct authority *authority, struct derived *derived, uint32_t max);
 
 /* Expires leases that ended with their capability or session, or gives them to their heirs: at most
  * `max`; returns how much of that it used. Each call looks at a bounded part of the table. */

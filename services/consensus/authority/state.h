@@ -27,9 +27,10 @@ struct name {
 struct lease {
     struct hash id; /* first: lease_ids finds it here */
     struct key issuer;
-    uint64_t token;      /* the number of the record that granted it, in its namespace */
-    struct hash session; /* the id of the lease that it ends with; zero: none */
-    uint32_t n_members;  /* leases that end with this one */
+    uint64_t token;          /* the number of the record that granted it, in its namespace */
+    struct hash session;     /* the id of the lease that it ends with; zero: none */
+    uint32_t n_members;      /* leases that end with this one */
+    uint32_t next, previous; /* in its ring (lease_session.h) */
     uint32_t space;
     uint32_t payer; /* the capability that it counts for (share.h) */
     uint32_t resource_size, holder_size;
@@ -93,9 +94,10 @@ struct root_parts {
     uint32_t n_untaken; /* of all parts together */
 };
 
-/* The search for leases that ended with their capability or session, a part of the slots in each
- * block. */
+/* Leases that ended with their session are listed. Those that ended with their capability are
+ * searched for, a part of the slots in each block. */
 struct lease_cleanup {
+    uint32_t first_orphan; /* SLOT_NONE: there is none */
     uint32_t next_slot;
     uint32_t n_left; /* slots to look at; 0: nothing to do */
 };
@@ -110,6 +112,7 @@ struct validators;
 
 struct authority {
     struct authority_limits limits;
+    uint64_t rules; /* the version that the present block goes by */
     struct slot_seed seed;
     struct hash schemas[EVENT_NONE];
     struct name spaces[NAMESPACES_MAX];

@@ -92,6 +92,7 @@ END_TEST
 START_TEST(a_session_that_expires_takes_its_leases_along)
 {
     struct world *world = world_new();
+    world->rules = 1; /* by which `b` waits for the next block; test_room.c has the later ones */
     ck_assert_int_eq(do_issue(world, 0, "session", 1000), OUTCOME_APPLIED);
     ck_assert_int_eq(join(world, 0, "a", find(world, "session").id), OUTCOME_APPLIED);
     ck_assert_int_eq(join(world, 0, "b", find(world, "session").id), OUTCOME_APPLIED);

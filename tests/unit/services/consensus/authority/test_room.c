@@ -185,10 +185,92 @@ START_TEST(who_makes_and_releases_leases_keeps_nobody_out)
 }
 END_TEST
 
+/* In the block being put together: actor 2 gets a capability, takes `n` leases, and loses all. */
+static void add_released_leases(struct world *world, uint32_t round, uint32_t n)
+{
+    char id[16], resource[32];
+    (void)snprintf(id, sizeof(id), "t%u", round);
+    union event_payload grant = {
+        .CapabilityGranted = {.capability_id = text(id), .subject = actor_key(2), .leases_max = n}};
+    const union event_payload end = {
+        .CapabilityRevoked = {.capability_id = text(id), .release_leases = 1}};
+
+    add_rights(&grant.CapabilityGranted.rights, "lease/*");
+    (void)world_bundle(world, 0);
+    world_event(world, EVENT_CapabilityGranted, &grant);
+    (void)world_bundle(world, 2);
+    for (uint32_t i = 0; i < n; i++) {
+        (void)snprintf(resource, sizeof(resource), "%u/%u", round, i);
+        union event_payload payload = issue_of(resource, "h", 1000000);
+        world_event(world, EVENT_LeaseIssued, &payload);
+    }
+    (void)world_bundle(world, 0);
+    world_event(world, EVENT_CapabilityRevoked, &end);
+}
+
+/* Clusters with the first rules must execute as they always did. */
+START_TEST(released_leases_do_not_pile_up)
+{
+    struct world *world = world_new();
+    uint32_t most = 0;
+    world->rules = (uint64_t)_i;
+
+    for (uint32_t block = 0; block < 6; block++) {
+        for (uint32_t i = 0; i < 8; i++)
+            add_released_leases(world, 8 * block + i, 999);
+        ck_assert_uint_eq(world_apply(world)->n_rejected, 0);
+        uint32_t n = authority_count(world->authority).leases;
+        most = n > most ? n : most;
+    }
+    ck_assert_msg(world->rules < RULES_PROMPT_CLEANUP ? most > 40000 : most < 4000, "%u", most);
+}
+END_TEST
+
+/* Actor 2 takes a session and three leases with it, and ends the session. Returns the refusals. */
+static uint32_t live_a_session(struct world *world, uint32_t round)
+{
+    uint32_t n_refused = do_issue(world, 2, "session", 1000) != OUTCOME_APPLIED;
+
+    for (uint32_t i = 0; i < 3; i++) {
+        char resource[32];
+        (void)snprintf(resource, sizeof(resource), "%u/%u", round, i);
+        union event_payload payload = issue_of(resource, "h", 1000000);
+        payload.LeaseIssued.session = grant_of(world, "session");
+        n_refused += world_do(world, 2, EVENT_LeaseIssued, &payload) != OUTCOME_APPLIED;
+    }
+    if (round % 2 == 0)
+        ck_assert_int_eq(do_release(world, 2, "session"), OUTCOME_APPLIED);
+    else
+        world->time_ms += 1000;
+    return n_refused;
+}
+
+/* The new rules also find what the old ones have left. */
+START_TEST(the_next_session_has_the_room_of_the_last)
+{
+    struct world *world = world_new();
+    union event_payload grant = {.CapabilityGranted = {.capability_id = text("c"),
+                                                       .subject = actor_key(2),
+                                                       .leases_max = 4}};
+    uint32_t round = 0, n_refused = 0;
+    add_rights(&grant.CapabilityGranted.rights, "lease/*");
+    ck_assert_int_eq(world_do(world, 0, EVENT_CapabilityGranted, &grant), OUTCOME_APPLIED);
+
+    for (world->rules = 1; n_refused == 0; round++) {
+        ck_assert_uint_lt(round, 10);
+        n_refused = live_a_session(world, round);
+    }
+    for (world->rules = RULES_PROMPT_CLEANUP; round < 20; round++)
+        ck_assert_uint_eq(live_a_session(world, round), 0);
+}
+END_TEST
+
 UNIT_MAIN("room", NULL, worlds_end, {
     tcase_add_test(tc, a_delegate_leaves_leases_to_its_root_and_that_to_the_others);
     tcase_add_loop_test(tc, a_delegate_leaves_places_for_capabilities_and_actors, 0, 2);
     tcase_add_test(tc, replacing_keys_makes_no_more_actors_than_were_counted);
     tcase_add_test(tc, ended_capabilities_with_leases_count_for_those_above);
     tcase_add_test(tc, who_makes_and_releases_leases_keeps_nobody_out);
+    tcase_add_loop_test(tc, released_leases_do_not_pile_up, 1, RULES_PROMPT_CLEANUP + 1);
+    tcase_add_test(tc, the_next_session_has_the_room_of_the_last);
 })
