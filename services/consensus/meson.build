@@ -31,7 +31,7 @@ consensus_parts = files(
   'mempool/verify_pool.c', 'mempool/verify_queue.c',
   'peers/author_checks.c', 'peers/body_requests.c', 'peers/check_budget.c', 'peers/kept_aside.c', 'peers/peer_watch.c', 'peers/serve_budget.c',
   'peers/waste.c',
-  'reads/read_line.c', 'reads/read_rounds.c', 'reads/reader_proofs.c',
+  'reads/read_age.c', 'reads/read_line.c', 'reads/read_rounds.c', 'reads/reader_proofs.c',
   'signer/signer.c', 'signer/signer_child.c', 'status/trace.c', 'status/vote_strip.c',
   'store/block_pool.c', 'store/journal.c', 'store/journal_read.c', 'store/lot.c', 'store/store_commit.c', 'store/store_epoch.c', 'store/store_load.c', 'store/store_loop.c',
   'store/store_persist.c', 'store/store_pg.c', 'store/store_read.c',

@@ -11,7 +11,6 @@
 #include "common/pure/base/hash.h"
 #include "common/pure/base/must.h"
 
-#define TIMEOUT_MS 30000u
 #define WATCHES_IN_TTL 4u
 #define ASK_EVERY_MS 250u /* while somebody else holds it */
 /* After a request in vain, doubled each time: many who wait for one lease would all ask at once,
@@ -62,6 +61,7 @@ static void free_held(struct apm2_held *held)
 {
     struct watch *watch = held->watch;
 
+    lease_keeper_leave(held->session, held->keeper);
     session_lock(held->session);
     if (watch->is_asking)
         session_forget(held->session, &watch->call);
@@ -77,17 +77,17 @@ static bool try_take(const struct apm2_wish *wish, const char *holder, struct ap
                      struct call *call)
 {
     struct apm2_session *session = held->session;
+    uint8_t keeper_id[APM2_HASH_BYTES];
     char id[2 * APM2_HASH_BYTES + 1];
 
-    if (!lease_keeper_begin(session, wish->resource, TIMEOUT_MS, &call->why))
+    lease_keeper_leave(session, held->keeper);
+    held->keeper = lease_keeper_join(session, wish->resource, keeper_id, &call->why);
+    if (held->keeper == 0)
         return false;
-    session_lock(session);
-    held->keeper = session->keeper.number;
-    hex_encode(session->keeper.id, APM2_HASH_BYTES, id);
-    session_unlock(session);
+    hex_encode(keeper_id, APM2_HASH_BYTES, id);
     json_t *payload = json_pack("{s:s, s:s, s:I, s:s}", "resource", wish->resource, "holder",
                                 holder, "ttl_ms", (json_int_t)MEMBER_TTL_MS, "session", id);
-    if (!session_apply(session, "LeaseIssued", payload, call, TIMEOUT_MS))
+    if (!session_apply(session, "LeaseIssued", payload, call, LEASE_CALL_TIMEOUT_MS))
         return false;
     /* An answer that comes late may be about a grant that has ended since. */
     if (call->has_lease && memcmp(call->lease.id, call->grant, sizeof(call->grant)) == 0)
@@ -98,20 +98,19 @@ static bool try_take(const struct apm2_wish *wish, const char *holder, struct ap
 /* The session's lease was released by somebody with the same key: the next attempt gets another. */
 static void note_end(struct apm2_held *held)
 {
-    struct lease_keeper *keeper = &held->session->keeper;
-
     session_lock(held->session);
-    if (keeper->number == held->keeper)
-        keeper->number = 0;
+    struct lease_keeper *keeper = lease_keeper_find(held->session, held->keeper);
+    if (keeper != NULL)
+        keeper->is_over = true;
     session_unlock(held->session);
 }
 
 static void note_open(const struct apm2_held *held, const struct call *call)
 {
-    struct lease_keeper *keeper = &held->session->keeper;
+    struct lease_keepers *keepers = &held->session->keepers;
 
     session_lock(held->session);
-    struct open_grant *grant = &keeper->open_grants[keeper->n_open_grants++ % OPEN_GRANTS_MAX];
+    struct open_grant *grant = &keepers->open_grants[keepers->n_open_grants++ % OPEN_GRANTS_MAX];
     grant->keeper = held->keeper;
     memcpy(grant->id, call->grant, sizeof(grant->id));
     session_unlock(held->session);
@@ -121,14 +120,14 @@ static void note_open(const struct apm2_held *held, const struct call *call)
  * once. */
 static bool take_over(const struct apm2_held *held, const struct call *call)
 {
-    struct lease_keeper *keeper = &held->session->keeper;
+    struct lease_keepers *keepers = &held->session->keepers;
     bool is_own = false;
 
     if (!call->has_lease)
         return false;
     session_lock(held->session);
     for (uint32_t i = 0; i < OPEN_GRANTS_MAX && !is_own; i++) {
-        struct open_grant *grant = &keeper->open_grants[i];
+        struct open_grant *grant = &keepers->open_grants[i];
         is_own = grant->keeper != 0 && grant->keeper == held->keeper &&
                  memcmp(grant->id, call->lease.id, sizeof(grant->id)) == 0;
         if (is_own)
@@ -152,7 +151,7 @@ static bool is_taken(struct apm2_session *session, const char *resource)
     json_t *json = json_pack("{s:s, s:b}", "resource", resource, "stale", 1);
     char *args = json_dumps(json, JSON_COMPACT);
     char *answer = NULL;
-    const struct apm2_question question = {"leases", args, TIMEOUT_MS};
+    const struct apm2_question question = {"leases", args, LEASE_CALL_TIMEOUT_MS};
 
     bool is_told = args != NULL && apm2_session_ask(session, &question, &answer, NULL);
     json_t *body = is_told ? answer_read(answer) : NULL;
@@ -200,6 +199,15 @@ static void pause_until(uint64_t end_ms, uint32_t *pause_ms)
     *pause_ms = 2 * *pause_ms < PAUSE_MAX_MS ? 2 * *pause_ms : PAUSE_MAX_MS;
 }
 
+static bool is_resource(const char *name)
+{
+    json_t *text = strlen(name) <= EVENT_RESOURCE_MAX ? json_string(name) : NULL;
+    bool is_utf8 = text != NULL;
+
+    json_decref(text);
+    return is_utf8;
+}
+
 bool apm2_lease_take(struct apm2_session *session, const struct apm2_wish *wish,
                      struct apm2_held **ret_held, struct apm2_error_detail *ret_detail)
 {
@@ -209,6 +217,9 @@ bool apm2_lease_take(struct apm2_session *session, const struct apm2_wish *wish,
 
     if (wish->resource == NULL || wish->resource[0] == 0)
         return apm2_fail(ret_detail, APM_ERR_BAD_INPUT, "the lease's resource has no name");
+    if (!is_resource(wish->resource))
+        return apm2_fail(ret_detail, APM_ERR_BAD_INPUT,
+                         "a resource's name must be UTF-8 of at most 256 bytes");
     name_holder(name);
     struct apm2_held *held = new_held(session, wish->resource);
     for (;;) {
@@ -275,25 +286,24 @@ static bool is_known_lost(const struct apm2_held *held, uint64_t now_ms)
         call->answer = NULL;
     }
     if (watch->is_lost || watch->is_asking ||
-        now_ms < watch->asked_ms + held->session->keeper.ttl_ms / WATCHES_IN_TTL)
+        now_ms < watch->asked_ms + held->session->keepers.ttl_ms / WATCHES_IN_TTL)
         return watch->is_lost;
     if (watch->args == NULL)
         watch->args = question_about(held->resource);
     *call = (struct call){.verb = "leases", .args = watch->args, .is_vital = true};
     watch->is_asking = true;
     watch->asked_ms = now_ms;
-    session_post(held->session, call, TIMEOUT_MS);
+    session_post(held->session, call, LEASE_CALL_TIMEOUT_MS);
     return false;
 }
 
 uint64_t apm2_held_left_ms(const struct apm2_held *held)
 {
-    const struct lease_keeper *keeper = &held->session->keeper;
     uint64_t now_ms = clock_boot_ms();
 
     session_lock(held->session);
-    bool is_kept =
-        keeper->number == held->keeper && now_ms < keeper->ends_ms && !is_known_lost(held, now_ms);
+    const struct lease_keeper *keeper = lease_keeper_find(held->session, held->keeper);
+    bool is_kept = keeper != NULL && now_ms < keeper->ends_ms && !is_known_lost(held, now_ms);
     uint64_t left_ms = is_kept ? keeper->ends_ms - now_ms : 0;
     session_unlock(held->session);
     return left_ms;
@@ -341,7 +351,8 @@ bool apm2_lease_release(struct apm2_held **held, struct apm2_error_detail *ret_d
 
     hex_encode(self->lease.id, APM2_HASH_BYTES, id);
     json_t *payload = json_pack("{s:s, s:s}", "resource", self->resource, "lease_id", id);
-    bool is_free = session_apply(self->session, "LeaseReleased", payload, &call, TIMEOUT_MS);
+    bool is_free =
+        session_apply(self->session, "LeaseReleased", payload, &call, LEASE_CALL_TIMEOUT_MS);
     if (!is_free && strcmp(call.why.error, "LEASE_LOST") != 0)
         late_release_add(self->session, self->resource, self->lease.id, self->keeper);
     free_held(self);

@@ -68,7 +68,7 @@ static bool is_over(struct apm2_session *session, struct late_release *late)
 {
     if (late->bundle != NULL)
         return late->call.is_done && finish(session, late);
-    if (late->keeper != session->keeper.number)
+    if (lease_keeper_find(session, late->keeper) == NULL)
         return true;
     if (clock_mono_ms() >= late->again_ms)
         ask(session, late);

@@ -246,7 +246,7 @@ static void *run(void *arg)
         bool has_read_all = session_receive(session);
         leave_refuser(session);
         leave_faulty(session);
-        lease_keeper_turn(session);
+        lease_keepers_turn(session);
         if (session->epoch != session->cluster->epoch)
             turn_to(session, session->node);
         if (session->panel != NULL)
@@ -322,7 +322,7 @@ void apm2_session_close(struct apm2_session **session)
     if (self == NULL)
         return;
 
-    lease_keeper_end(self);
+    lease_keepers_end(self);
     session_lock(self);
     self->is_closing = true;
     wake(self);
@@ -331,6 +331,7 @@ void apm2_session_close(struct apm2_session **session)
     apm2_panel_close(&self->panel);
     (void)close(self->wake_fd);
     late_releases_drop(self);
+    lease_keepers_drop(self);
     release(self);
     *session = NULL;
 }

@@ -17,6 +17,7 @@
 /* How long a bundle may wait to be ordered. */
 #define SESSION_EXPIRY_HEIGHTS 5000u
 #define OPEN_GRANTS_MAX 256u
+#define LEASE_CALL_TIMEOUT_MS 30000u
 
 /* One question or bundle, sent again until it is answered or its time is over. */
 struct call {
@@ -45,25 +46,34 @@ struct call {
     uint8_t grant[APM2_HASH_BYTES]; /* the lease id that its first event may get then */
 };
 
-/* The lease that all leases of the session end with. The session's thread renews it, so that
- * one event a period keeps any number of them. */
+/* A lease of the session that others end with. The session's thread renews it, so that one event a
+ * period keeps any number of them. It keeps only those whose capabilities all allow it, too: else
+ * the end of one capability would end leases that have nothing to do with it. */
 struct lease_keeper {
-    uint64_t ttl_ms;
-    uint64_t number; /* of the present one; 0: there is none */
-    uint64_t last_number;
-    bool is_beginning;
+    struct lease_keeper *next;
+    uint64_t number;
+    bool is_over;
+    uint32_t n_users; /* leases that the program holds, or is taking */
     char resource[EVENT_RESOURCE_MAX + 1];
     uint8_t id[APM2_HASH_BYTES];
+    /* Until then it may keep every resource that begins with so many bytes of its own name. */
+    size_t scope_bytes;
+    uint64_t scope_until_ms;
     uint64_t ends_ms; /* by clock_boot_ms, which a suspended machine does not stop; earliest */
     uint64_t renew_ms;
     bool is_renewing;
     uint64_t asked_ms; /* for the renewal under way */
     struct call call;
     struct apm2_bundle *bundle;
+};
+
+struct lease_keepers {
+    struct lease_keeper *first; /* the newest */
+    uint64_t ttl_ms;
+    uint64_t last_number;
+    bool is_beginning;
     /* Grants whose outcome did not come in time. They may come later, and are kept then: the next
-     * attempt on the resource takes them over, unless they end with an earlier lease of the
-     * session.
-     */
+     * attempt on the resource takes them over, if it goes to the same keeper. */
     struct open_grant {
         uint64_t keeper; /* 0: taken over */
         uint8_t id[APM2_HASH_BYTES];
@@ -96,7 +106,7 @@ struct apm2_session {
     struct call height_call; /* in the list while `is_asking_height` */
     char height_args[100];
     bool is_asking_height;
-    struct lease_keeper keeper;
+    struct lease_keepers keepers;
     struct late_release *late_releases;
 };
 
@@ -135,7 +145,7 @@ bool session_apply(struct apm2_session *session, const char *type, json_t *paylo
 struct apm2_bundle *session_post_event(struct apm2_session *session, const char *type,
                                        json_t *payload, struct call *call, uint64_t timeout_ms);
 
-/* Locked, as part of lease_keeper_turn: after a long silence the chain may be further than
+/* Locked, as part of lease_keepers_turn: after a long silence the chain may be further than
  * any bundle reaches that is signed by what was heard last. */
 void session_height_turn(struct apm2_session *session);
 
@@ -155,7 +165,7 @@ bool session_receive(struct apm2_session *session);
 /* Not locked. The lease ends with the session's lease of the number `keeper` at the latest. */
 void late_release_add(struct apm2_session *session, const char *resource,
                       const uint8_t id[APM2_HASH_BYTES], uint64_t keeper);
-/* Locked, as part of lease_keeper_turn. */
+/* Locked, as part of lease_keepers_turn. */
 void late_releases_turn(struct apm2_session *session);
 /* Once that thread has ended. */
 void late_releases_drop(struct apm2_session *session);
@@ -167,11 +177,18 @@ void late_releases_drop(struct apm2_session *session);
 uint64_t lease_ends_ms(uint64_t asked_ms, uint64_t ttl_ms, uint64_t expires_ms);
 
 /* Locked, at each turn of the session's thread. */
-void lease_keeper_turn(struct apm2_session *session);
-/* Not locked. Makes sure that there is a lease to end with. */
-bool lease_keeper_begin(struct apm2_session *session, const char *resource, uint64_t timeout_ms,
-                        struct apm2_error_detail *ret_detail);
+void lease_keepers_turn(struct apm2_session *session);
+/* Locked. NULL: it has ended. */
+struct lease_keeper *lease_keeper_find(const struct apm2_session *session, uint64_t number);
+/* Not locked. Finds or takes a lease that one on `resource` can end with, and counts a user of it.
+ * Returns its number; 0: `ret_detail` says why there is none. */
+uint64_t lease_keeper_join(struct apm2_session *session, const char *resource,
+                           uint8_t ret_id[APM2_HASH_BYTES], struct apm2_error_detail *ret_detail);
+/* Not locked. Any number is fine. */
+void lease_keeper_leave(struct apm2_session *session, uint64_t number);
 /* Not locked, before the session closes: ends all its leases. */
-void lease_keeper_end(struct apm2_session *session);
+void lease_keepers_end(struct apm2_session *session);
+/* Once the session's thread has ended. */
+void lease_keepers_drop(struct apm2_session *session);
 
 #endif

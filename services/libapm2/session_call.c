@@ -87,7 +87,7 @@ void session_height_turn(struct apm2_session *session)
         free(call->answer);
         call->answer = NULL;
     }
-    if (session->is_asking_height || session->keeper.number == 0 ||
+    if (session->is_asking_height || session->keepers.first == NULL ||
         now_ms < session->height_ms + HEIGHT_SILENCE_MAX_MS ||
         now_ms < call->since_ms + HEIGHT_PAUSE_MS)
         return;

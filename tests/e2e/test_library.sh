@@ -117,6 +117,37 @@ with apm2.lease("library/b") as lease:
 PYTHON
     fail "Python: $(tail -n 1 "$WORK/out")"
 
+# One session with capabilities of two givers: neither ends what the other allows.
+at_exit rm -f "$WORK/both.pem" "$WORK/giver.pem"
+for name in both giver; do
+    must apm2 key new --output "$WORK/$name.pem"
+done
+must apm2 capability grant "db-$$" --grantee "$WORK/both.pem" --right 'lease/*' \
+    --prefix "db$$/" --leases-max 4
+must apm2 capability grant "giver-$$" --grantee "$WORK/giver.pem" --right '*/*' \
+    --prefix "jobs$$/"
+must apm2 capability grant "jobs-$$" --grantee "$WORK/both.pem" --right 'lease/*' \
+    --key "$WORK/giver.pem"
+APM2_CLUSTER=$DIR APM2_KEY=$WORK/both.pem timeout 60 \
+    python3 - "$$" "$APM2_BIN" "$WORK/giver.pem" >"$WORK/out" 2>&1 <<'PYTHON' ||
+import apm2, subprocess, sys
+
+n, command, giver = sys.argv[1:]
+with apm2.connect() as session:
+    job = session.lease(f"jobs{n}/1")
+    held = [session.lease(f"db{n}/{i}") for i in range(3)]
+    subprocess.run([command, "capability", "revoke", f"jobs-{n}", "--release-leases", "--key", giver],
+                   check=True)
+    assert session.holder(f"jobs{n}/1") is None
+    for lease in held:
+        lease.check()
+# Each next session has the whole share again.
+for round in range(4):
+    with apm2.connect() as session:
+        held = [session.lease(f"db{n}/{round}/{i}") for i in range(3)]
+PYTHON
+    fail "two givers: $(tail -n 1 "$WORK/out")"
+
 cards=()
 for i in 1 2 3 4; do
     apm2 consensus keygen --output "$WORK/posed$i.pem" --address "$E2E_NET.20$i" >/dev/null

@@ -189,6 +189,17 @@ bool authority_find_full_share(const struct authority *authority,
                                const struct authority_question *question,
                                struct capability_view *ret_capability);
 
+/* The longest prefix of the resource among the actor's capabilities that allow the act. Each of
+ * them allows it on every other resource with this prefix, too. */
+struct lease_scope {
+    uint32_t prefix_bytes;
+    bool has_longer; /* another capability of the actor is for only some of those resources */
+};
+
+/* False: no capability allows it. */
+bool authority_find_scope(const struct authority *authority,
+                          const struct authority_question *question, struct lease_scope *ret_scope);
+
 /* All of one namespace, in no particular order: start with *cursor = 0. */
 bool authority_next_lease(const struct authority *authority, struct span space, uint32_t *cursor,
                           struct lease_view *ret_lease);
@@ -220,6 +231,10 @@ bool authority_next_actor(const struct authority *authority, uint32_t *cursor,
 /* Does it hold a live capability in the namespace at that time, whatever for? */
 bool authority_holds_in(const struct authority *authority, const struct key *key, struct span space,
                         uint64_t time_ms);
+
+/* A number that all actors below one delegate have in common, by their oldest capability. A root's
+ * owner has one of its own; UINT32_MAX: the key holds nothing. */
+uint32_t authority_branch_of(const struct authority *authority, const struct key *key);
 
 struct authority_counts {
     uint32_t leases, capabilities, actors, namespaces;

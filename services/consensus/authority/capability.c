@@ -56,6 +56,27 @@ bool capability_allows(const struct authority *authority, const struct capabilit
     return false;
 }
 
+bool capability_find_scope(const struct authority *authority, const struct capability_need *need,
+                           struct lease_scope *ret_scope)
+{
+    const struct capability *all = authority->capabilities;
+    uint32_t first = authority->actors[need->actor].capabilities[need->space];
+    uint32_t longest = SLOT_NONE;
+
+    for (uint32_t at = first; at != SLOT_NONE; at = all[at].next_of_subject) {
+        if ((longest == SLOT_NONE || all[at].prefix_size > all[longest].prefix_size) &&
+            covers(authority, at, need))
+            longest = at;
+    }
+    if (longest == SLOT_NONE)
+        return false;
+    *ret_scope = (struct lease_scope){.prefix_bytes = all[longest].prefix_size};
+    for (uint32_t at = first; at != SLOT_NONE; at = all[at].next_of_subject)
+        ret_scope->has_longer |= all[at].prefix_size > all[longest].prefix_size &&
+                                 starts_with(prefix_of(&all[at]), prefix_of(&all[longest]));
+    return true;
+}
+
 bool capability_has_room_for(const struct authority *authority, uint32_t slot,
                              const struct capability_need *need)
 {

@@ -131,6 +131,15 @@ bool authority_find_full_share(const struct authority *authority,
     return true;
 }
 
+bool authority_find_scope(const struct authority *authority,
+                          const struct authority_question *question, struct lease_scope *ret_scope)
+{
+    const struct capability_need need = need_of(authority, question);
+
+    return need.actor != SLOT_NONE && need.space != SLOT_NONE && need.resource.size > 0 &&
+           capability_find_scope(authority, &need, ret_scope);
+}
+
 bool authority_find_lease(const struct authority *authority, struct span space,
                           struct span resource, struct lease_view *ret_lease)
 {
@@ -256,6 +265,19 @@ bool authority_holds_in(const struct authority *authority, const struct key *key
     while (capability != SLOT_NONE && !capability_is_live(authority, capability, time_ms))
         capability = authority->capabilities[capability].next_of_subject;
     return capability != SLOT_NONE;
+}
+
+uint32_t authority_branch_of(const struct authority *authority, const struct key *key)
+{
+    const struct capability *all = authority->capabilities, *oldest = NULL;
+    uint32_t slot = actor_find(authority, key);
+
+    for (uint32_t space = 0; slot != SLOT_NONE && space < authority->n_spaces; space++) {
+        uint32_t at = authority->actors[slot].capabilities[space];
+        for (; at != SLOT_NONE; at = all[at].next_of_subject)
+            oldest = oldest == NULL || all[at].number < oldest->number ? &all[at] : oldest;
+    }
+    return oldest == NULL ? UINT32_MAX : oldest->branch;
 }
 
 const struct changeable_parameters *authority_parameters(const struct authority *authority)

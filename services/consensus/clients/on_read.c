@@ -6,9 +6,8 @@ static const struct readable {
     enum read_subject subject;
     bool is_in_namespace;
 } readables[] = {
-    {"leases", READ_LEASES, true},
-    {"capabilities", READ_CAPABILITIES, true},
-    {"actors", READ_ACTORS, false},
+    {"leases", READ_LEASES, true},     {"capabilities", READ_CAPABILITIES, true},
+    {"lease_scope", READ_SCOPE, true}, {"actors", READ_ACTORS, false},
     {"event_get", READ_EVENT, false},
 };
 

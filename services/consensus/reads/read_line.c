@@ -4,34 +4,57 @@
 
 #include "common/pure/base/must.h"
 
-static uint64_t next_turn(const struct read_line *line, const struct key *asker)
+/* After the group's last place; within the group, after the asker's last ticket or with the first
+ * that wait. */
+static struct read_place next_place(const struct read_line *line, uint32_t group,
+                                    const struct key *asker)
 {
-    uint64_t last = line->turn;
+    struct read_place next = {.group = group, .turn = line->turn + 1, .ticket.asker = *asker};
+    bool is_first = true;
 
     for (uint32_t i = 0; i < line->n; i++) {
         const struct read_place *place = &line->places[i];
-        if (place->turn > last && key_eq(&place->asker, asker))
-            last = place->turn;
+        if (place->group != group)
+            continue;
+        if (place->turn >= next.turn)
+            next.turn = place->turn + 1;
+        if (is_first)
+            next.ticket.turn = place->ticket.turn;
+        if (key_eq(&place->ticket.asker, asker))
+            next.ticket.turn = place->ticket.turn + 1;
+        is_first = false;
     }
-    return last + 1;
+    return next;
 }
 
-struct read *read_line_put(struct read_line *line, const struct key *asker, struct read *read)
+/* The group's places stay where they are; the ticket in its last one moves forward among them. */
+static void sort_ticket(struct read_line *line, uint32_t at)
 {
-    uint64_t turn = next_turn(line, asker);
-    struct read *out = NULL;
+    const struct read_place last = line->places[at];
+
+    for (uint32_t i = at; i-- > 0;) {
+        if (line->places[i].group != last.group)
+            continue;
+        if (line->places[i].ticket.turn <= last.ticket.turn)
+            break;
+        line->places[at].ticket = line->places[i].ticket;
+        at = i;
+    }
+    line->places[at].ticket = last.ticket;
+}
+
+struct read *read_line_put(struct read_line *line, uint32_t group, const struct key *asker,
+                           struct read *read)
+{
+    struct read_place next = next_place(line, group, asker);
     uint32_t at;
 
-    if (line->n == READS_MAX) {
-        if (line->places[READS_MAX - 1].turn <= turn)
-            return read;
-        out = line->places[--line->n].read;
-    }
-    for (at = line->n; at > 0 && line->places[at - 1].turn > turn; at--)
+    next.ticket.read = read;
+    for (at = line->n++; at > 0 && line->places[at - 1].turn > next.turn; at--)
         line->places[at] = line->places[at - 1];
-    line->places[at] = (struct read_place){*asker, turn, read};
-    line->n++;
-    return out;
+    line->places[at] = next;
+    sort_ticket(line, at);
+    return line->n > READS_MAX ? line->places[--line->n].ticket.read : NULL;
 }
 
 struct read *read_line_take(struct read_line *line, uint32_t place)
@@ -44,5 +67,5 @@ struct read *read_line_take(struct read_line *line, uint32_t place)
             (line->n - place) * sizeof(line->places[0]));
     if (taken.turn > line->turn)
         line->turn = taken.turn;
-    return taken.read;
+    return taken.ticket.read;
 }

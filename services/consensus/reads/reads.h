@@ -6,8 +6,9 @@
  * here. With `"stale": true` in its arguments it waits for its turn only, and the answer says how
  * old it may be. A node that is cut off or behind answers NOT_CURRENT; the client asks another one.
  *
- * Limits: READS_MAX questions wait, and a turn spends about READS_TURN_MS on answers, so that
- * readers cannot hold up consensus. Actors take turns, so that none holds up the others.
+ * Limits: READS_MAX questions wait in each line, and a turn spends about READS_TURN_MS on it, so
+ * that readers cannot hold up consensus. Delegates take turns, each with all actors below it.
+ * Questions about one name have their own line: a lease's holder must not wait behind lists.
  */
 #ifndef APM2_READS_H
 #define APM2_READS_H
@@ -26,16 +27,18 @@ struct asker {
     struct key actor; /* the client's; zero: this node's operators */
 };
 
-enum read_subject { READ_LEASES, READ_CAPABILITIES, READ_ACTORS, READ_EVENT };
+enum read_subject { READ_LEASES, READ_CAPABILITIES, READ_ACTORS, READ_SCOPE, READ_EVENT };
 
 struct reads {
     struct read_rounds rounds;
-    struct read_line from_memory;
+    struct read_line by_name;
+    struct read_line lists;
     struct read_line from_store; /* these also wait for the rows of what was executed */
     uint64_t final_height;       /* was known to be final at `final_ms` */
     uint64_t final_ms;
     uint32_t n_lookups;     /* the store is looking for these */
     uint64_t rest_until_ms; /* until then others have their turn */
+    uint64_t by_name_rest_until_ms;
 };
 
 void reads_start(struct node *node);
@@ -58,8 +61,9 @@ uint64_t reads_now_ms(const struct node *node);
  * namespace to those that hold a capability in it. */
 bool reads_may(const struct node *node, const struct asker *asker, struct span space);
 
-/* An answer was made since then. While somebody writes, all answers together take a quarter of this
- * node's time: else whoever may read could make everybody wait who writes. */
+/* A long answer was made since then. While somebody writes, all long answers together take a
+ * quarter of this node's time at most, and so do those by name: else readers could make all writers
+ * wait. */
 void reads_worked(struct node *node, uint64_t since_ms);
 
 void reads_turn(struct node *node, uint64_t now_ms);

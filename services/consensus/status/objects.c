@@ -250,6 +250,27 @@ enum apm_err query_full_share(void *state, struct span args, struct buf *ret_bod
     return page_done(node, &page, "full_share", ret_body);
 }
 
+enum apm_err query_lease_scope(void *state, struct span args, struct buf *ret_body)
+{
+    const struct node *node = state;
+    char name[ID_BYTES_MAX + 1], resource[EVENT_RESOURCE_MAX + 1];
+    struct authority_question question = {
+        .space = space_of(args, name), .type = EVENT_LeaseIssued, .time_ms = reads_now_ms(node)};
+    struct lease_scope scope;
+
+    if (!query_key(args, "key", &question.actor) || !query_resource(args, resource)) {
+        admin_error_body(ret_body, "key and resource: both must be given", NULL);
+        return APM_ERR_BAD_INPUT;
+    }
+    question.resource = span_of(resource, strlen(resource));
+    json_t *body = json_object();
+    if (authority_find_scope(execution_authority(node->execution), &question, &scope)) {
+        set_u64(body, "prefix_bytes", scope.prefix_bytes);
+        json_object_set_new(body, "has_longer", json_boolean(scope.has_longer));
+    }
+    return admin_body(body, ret_body);
+}
+
 static const char *tier_text(enum actor_tier tier)
 {
     switch (tier) {

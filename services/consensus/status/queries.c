@@ -9,6 +9,15 @@ bool query_flag(struct span args, const char *name)
     return flag;
 }
 
+bool query_has(struct span args, const char *name)
+{
+    json_t *owned = admin_args(args);
+    bool is_there = json_object_get(owned, name) != NULL;
+
+    json_decref(owned);
+    return is_there;
+}
+
 uint64_t query_u64(struct span args, const char *name, uint64_t fallback)
 {
     json_t *owned = admin_args(args);

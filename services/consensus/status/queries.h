@@ -12,6 +12,7 @@
 
 /* Arguments: false, or the fallback, when absent or of another type. */
 bool query_flag(struct span args, const char *name);
+bool query_has(struct span args, const char *name);
 uint64_t query_u64(struct span args, const char *name, uint64_t fallback);
 bool query_text(struct span args, const char *name, char ret_text[ID_BYTES_MAX + 1]);
 bool query_resource(struct span args, char ret_resource[EVENT_RESOURCE_MAX + 1]);
@@ -50,6 +51,8 @@ enum apm_err query_why(void *state, struct span args, struct buf *ret_body);
 enum apm_err query_account(void *state, struct span args, struct buf *ret_body);
 enum apm_err query_leases(void *state, struct span args, struct buf *ret_body);
 enum apm_err query_capabilities(void *state, struct span args, struct buf *ret_body);
+/* On which of its capabilities an actor's lease depends: struct lease_scope of authority.h. */
+enum apm_err query_lease_scope(void *state, struct span args, struct buf *ret_body);
 enum apm_err query_full_share(void *state, struct span args, struct buf *ret_body);
 enum apm_err query_actors(void *state, struct span args, struct buf *ret_body);
 

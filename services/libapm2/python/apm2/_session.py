@@ -120,6 +120,8 @@ class Session:
         key = key or os.environ.get("APM2_KEY")
         if not genesis or not key:
             raise Error("USAGE", "name a genesis file and a key, or set APM2_CLUSTER and APM2_KEY")
+        if os.path.isdir(genesis):  # as the command takes it
+            genesis = os.path.join(os.fsdecode(genesis), "genesis.json")
         _check(
             library.apm2_session_open(
                 os.fsencode(genesis), os.fsencode(key), byref(self._handle), byref(detail)

@@ -14,9 +14,10 @@ static void empty(void)
     line = (struct read_line){.n = 0};
 }
 
+/* Capitals are one group; each other asker has its own. */
 static struct read *put(uint8_t asker, struct read *read)
 {
-    return read_line_put(&line, &(struct key){{asker}}, read);
+    return read_line_put(&line, asker < 'a' ? 0 : asker, &(struct key){{asker}}, read);
 }
 
 /* Puts one read for each letter, which is its asker. */
@@ -65,8 +66,27 @@ START_TEST(who_asks_most_makes_room)
 }
 END_TEST
 
+START_TEST(further_keys_get_a_group_no_further_turns)
+{
+    put_all("AAABBCxx");
+    expect_all("AxBxCABA");
+}
+END_TEST
+
+START_TEST(who_asks_most_in_a_group_makes_room)
+{
+    for (uint32_t i = 0; i < READS_MAX; i++)
+        ck_assert_ptr_null(put('A', &reads[i]));
+
+    ck_assert_ptr_eq(put('B', &reads[READS_MAX]), &reads[READS_MAX - 1]);
+    ck_assert_ptr_eq(read_line_take(&line, 1), &reads[READS_MAX]);
+}
+END_TEST
+
 UNIT_MAIN("read_line", empty, NULL, {
     tcase_add_test(tc, askers_take_turns);
     tcase_add_test(tc, who_asks_one_after_the_other_is_not_preferred);
     tcase_add_test(tc, who_asks_most_makes_room);
+    tcase_add_test(tc, further_keys_get_a_group_no_further_turns);
+    tcase_add_test(tc, who_asks_most_in_a_group_makes_room);
 })
