@@ -300,8 +300,8 @@ APM2_API uint64_t apm2_held_left_ms(const struct apm2_held *held);
 /* Asks the cluster whether it is in force now: for long work, before each step. False with error
  * LEASE_LOST: it is over. With any other error nobody knows. */
 APM2_API bool apm2_lease_check(struct apm2_held *held, struct apm2_error_detail *ret_detail);
-/* Frees the handle in any case. False: others may have to wait, for the ttl at most or until a node
- * can be reached again: the session goes on releasing it. */
+/* Frees the handle in any case, so no other thread may be using it. False: others may have to wait,
+ * for the ttl at most or until a node can be reached again: the session goes on releasing it. */
 APM2_API bool apm2_lease_release(struct apm2_held **held, struct apm2_error_detail *ret_detail);
 
 /* "LEASE_CONFLICT", "the resource is leased to another holder". */

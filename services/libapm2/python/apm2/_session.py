@@ -49,24 +49,40 @@ def _parse(answer):
 
 
 class Lease:
-    """A lease that the session renews until it is released."""
+    """A lease that the session renews until it is released. All threads may use it."""
 
     def __init__(self, session, resource, handle, owns_session):
         self._session = session  # which has to live as long
         self._resource = resource
         self._handle = handle
         self._owns_session = owns_session
+        self._changed = threading.Condition()
+        self._users = []  # threads, once for each call under way
+        self._is_released = False
         self.token = library.apm2_held_token(handle)
+
+    @contextlib.contextmanager
+    def _use(self):
+        thread = threading.get_ident()
+        with self._session._use():
+            with self._changed:
+                if self._is_released:
+                    raise Closed()
+                self._users.append(thread)
+            try:
+                yield self._handle
+            finally:
+                with self._changed:
+                    self._users.remove(thread)
+                    self._changed.notify_all()
 
     @property
     def seconds_left(self):
         """For so long nobody else gets the resource; 0: the lease is lost. Does not wait. That
         somebody else released it shows after a quarter of the session's ttl."""
-        if not self._handle:
-            return 0
         try:
-            with self._session._use():
-                return library.apm2_held_left_ms(self._handle) / 1000
+            with self._use() as handle:
+                return library.apm2_held_left_ms(handle) / 1000
         except Closed:
             return 0
 
@@ -75,21 +91,28 @@ class Lease:
         cluster."""
         detail = Detail(b"LEASE_LOST", f"the lease on {self._resource} was released".encode())
         is_held = False
-        if self._handle:
-            with contextlib.suppress(Closed), self._session._use():
-                is_held = library.apm2_lease_check(self._handle, byref(detail))
+        with contextlib.suppress(Closed), self._use() as handle:
+            is_held = library.apm2_lease_check(handle, byref(detail))
         _check(is_held, detail)
+
+    def _take_from_others(self):
+        """The release frees the handle, so no other thread may be in a call with it."""
+        own = {threading.get_ident()}
+        with self._changed:
+            if self._is_released:
+                raise Closed()
+            self._is_released = True
+            self._changed.wait_for(lambda: own.issuperset(self._users))
 
     def release(self):
         """Others can have the resource at once."""
-        if not self._handle:
-            return
         detail = Detail()
         try:
             with self._session._use():
+                self._take_from_others()
                 is_free = library.apm2_lease_release(byref(self._handle), byref(detail))
         except Closed:
-            return  # the session's end has released it
+            return  # an earlier call has released it, or the session's end
         if self._owns_session:
             self._session.close()
         _check(is_free, detail)
