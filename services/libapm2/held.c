@@ -95,7 +95,7 @@ static bool try_take(const struct apm2_wish *wish, const char *holder, struct ap
     return apm2_fail(&call->why, APM_ERR_LEASE_LOST, "the lease had ended when its grant was told");
 }
 
-/* The session's lease was released by somebody with the same key: the next attempt gets another. */
+/* The session's lease was released by somebody else: the next attempt gets another. */
 static void note_end(struct apm2_held *held)
 {
     session_lock(held->session);
@@ -201,11 +201,11 @@ static void pause_until(uint64_t end_ms, uint32_t *pause_ms)
 
 static bool is_resource(const char *name)
 {
-    json_t *text = strlen(name) <= EVENT_RESOURCE_MAX ? json_string(name) : NULL;
-    bool is_utf8 = text != NULL;
+    size_t size = 0;
 
-    json_decref(text);
-    return is_utf8;
+    while (name[size] > ' ' && name[size] <= '~')
+        size++;
+    return name[size] == 0 && size <= EVENT_RESOURCE_MAX;
 }
 
 bool apm2_lease_take(struct apm2_session *session, const struct apm2_wish *wish,
@@ -218,11 +218,12 @@ bool apm2_lease_take(struct apm2_session *session, const struct apm2_wish *wish,
     if (wish->resource == NULL || wish->resource[0] == 0)
         return apm2_fail(ret_detail, APM_ERR_BAD_INPUT, "the lease's resource has no name");
     if (!is_resource(wish->resource))
-        return apm2_fail(ret_detail, APM_ERR_BAD_INPUT,
-                         "a resource's name must be UTF-8 of at most 256 bytes");
+        return apm2_fail(
+            ret_detail, APM_ERR_BAD_INPUT,
+            "a resource's name must be at most 256 printable ASCII characters, no blanks");
     name_holder(name);
     struct apm2_held *held = new_held(session, wish->resource);
-    for (;;) {
+    for (bool is_first = true;; is_first = false) {
         struct call call = {.verb = NULL};
         if (try_take(wish, wish->holder != NULL ? wish->holder : name, held, &call) ||
             take_over(held, &call)) {
@@ -232,8 +233,11 @@ bool apm2_lease_take(struct apm2_session *session, const struct apm2_wish *wish,
         }
         if (call.is_open)
             note_open(held, &call);
-        if (strcmp(call.why.error, "LEASE_NO_SESSION") == 0)
+        if (strcmp(call.why.error, "LEASE_NO_SESSION") == 0) {
             note_end(held);
+            if (is_first)
+                continue;
+        }
         if (!is_passing(&call) || clock_boot_ms() >= end_ms) {
             free_held(held);
             return apm2_pass_on(ret_detail, &call.why);

@@ -14,11 +14,8 @@
 /* The chain may grow by less than a bundle's expiry in this time. */
 #define RENEW_MAX_MS 20000u
 #define END_TIMEOUT_MS 2000u
-/* For so long a session does not ask whether its actor has got further capabilities. */
-#define SCOPE_AGE_MAX_MS 1000u
-/* Keepers without leases that are renewed all the same, for the next ones. */
-#define IDLE_MAX 4u
 #define SUFFIX_BYTES 8u
+#define PREFIX_BYTES_MAX (EVENT_RESOURCE_MAX - 1u - 2u * SUFFIX_BYTES)
 
 uint64_t lease_ends_ms(uint64_t asked_ms, uint64_t ttl_ms, uint64_t expires_ms)
 {
@@ -93,12 +90,9 @@ static void keep(struct apm2_session *session, struct lease_keeper *keeper, uint
 void lease_keepers_turn(struct apm2_session *session)
 {
     uint64_t now_ms = clock_boot_ms();
-    uint32_t n_idle = 0;
 
     for (struct lease_keeper **at = &session->keepers.first; *at != NULL;) {
         struct lease_keeper *keeper = *at;
-        if (!keeper->is_over && keeper->n_users == 0 && ++n_idle > IDLE_MAX)
-            keeper->is_over = true;
         keep(session, keeper, now_ms);
         if (keeper->is_over && !keeper->is_renewing) {
             *at = keeper->next;
@@ -113,29 +107,19 @@ void lease_keepers_turn(struct apm2_session *session)
 
 /* ---- which one keeps a resource ---- */
 
-/* Every capability that allows the resource allows all names that begin with so many of its bytes.
- */
-struct scope {
-    size_t bytes;
-    bool is_for_all; /* and no further capability allows any of those names */
-};
-
-static struct lease_keeper *find_within(const struct apm2_session *session, const char *resource,
-                                        size_t scope_bytes)
+static struct lease_keeper *find_by_scope(const struct apm2_session *session, const char *resource,
+                                          size_t scope_bytes)
 {
-    uint64_t now_ms = clock_boot_ms();
-
-    for (struct lease_keeper *at = session->keepers.first; at != NULL; at = at->next) {
-        bool is_known = now_ms < at->scope_until_ms && at->scope_bytes < scope_bytes;
-        if (!at->is_over &&
-            strncmp(at->resource, resource, is_known ? at->scope_bytes : scope_bytes) == 0)
+    for (struct lease_keeper *at = session->keepers.first; at != NULL; at = at->next)
+        if (!at->is_over && at->scope_bytes == scope_bytes &&
+            strncmp(at->resource, resource, scope_bytes) == 0)
             return at;
-    }
     return NULL;
 }
 
-/* Not locked. A refusal leaves the scope as it is, which is safe. False: no answer in time. */
-static bool ask_scope(struct apm2_session *session, const char *resource, struct scope *scope,
+/* Not locked. How many bytes of the resource are its capabilities' prefix. After a refusal all
+ * of them, which is safe. False: no answer in time. */
+static bool ask_scope(struct apm2_session *session, const char *resource, size_t *ret_bytes,
                       struct apm2_error_detail *ret_detail)
 {
     char key[2 * APM2_HASH_BYTES + 1];
@@ -150,9 +134,9 @@ static bool ask_scope(struct apm2_session *session, const char *resource, struct
     bool is_told = session_call(session, &call, LEASE_CALL_TIMEOUT_MS);
     json_t *body = is_told ? answer_read(call.answer) : NULL;
     const json_t *bytes = json_object_get(body, "prefix_bytes");
-    if (json_is_integer(bytes) && (size_t)json_integer_value(bytes) <= scope->bytes)
-        *scope = (struct scope){(size_t)json_integer_value(bytes),
-                                json_is_false(json_object_get(body, "has_longer"))};
+    *ret_bytes = strlen(resource);
+    if (json_is_integer(bytes) && (size_t)json_integer_value(bytes) < *ret_bytes)
+        *ret_bytes = (size_t)json_integer_value(bytes);
     json_decref(body);
     free(call.answer);
     free(args);
@@ -169,8 +153,7 @@ void apm2_session_set_ttl(struct apm2_session *session, uint64_t ttl_ms)
     session_unlock(session);
 }
 
-/* An actor that may lease the resource may lease this one, too: rights go by prefix. */
-static struct lease_keeper *new_keeper(const char *resource)
+static struct lease_keeper *new_keeper(const char *resource, size_t scope_bytes)
 {
     struct lease_keeper *keeper = mem_new(1, sizeof(*keeper));
     uint8_t bytes[SUFFIX_BYTES];
@@ -178,18 +161,20 @@ static struct lease_keeper *new_keeper(const char *resource)
 
     randombytes_buf(bytes, sizeof(bytes));
     hex_encode(bytes, sizeof(bytes), text);
-    (void)snprintf(keeper->resource, sizeof(keeper->resource), "%.*s#%s",
-                   (int)(sizeof(keeper->resource) - sizeof(text) - 1), resource, text);
+    size_t kept = scope_bytes < PREFIX_BYTES_MAX ? scope_bytes : PREFIX_BYTES_MAX;
+    memcpy(keeper->resource, resource, kept);
+    (void)snprintf(keeper->resource + kept, sizeof(keeper->resource) - kept, "#%s", text);
+    keeper->scope_bytes = scope_bytes;
     keeper->asked_ms = clock_boot_ms();
     return keeper;
 }
 
 /* Locked, though not all the time. NULL: it was not granted. */
 static struct lease_keeper *begin(struct apm2_session *session, const char *resource,
-                                  struct apm2_error_detail *ret_detail)
+                                  size_t scope_bytes, struct apm2_error_detail *ret_detail)
 {
     struct lease_keepers *keepers = &session->keepers;
-    struct lease_keeper *keeper = new_keeper(resource);
+    struct lease_keeper *keeper = new_keeper(resource, scope_bytes);
     struct call call = {.verb = NULL};
 
     keepers->ttl_ms = keepers->ttl_ms != 0 ? keepers->ttl_ms : TTL_DEFAULT_MS;
@@ -216,55 +201,78 @@ static struct lease_keeper *begin(struct apm2_session *session, const char *reso
     return keeper;
 }
 
+/* Gives one up, and returns the payload that releases it. NULL: there is none left. */
+static json_t *give_up_one(struct apm2_session *session, bool is_idle_only)
+{
+    char id[2 * APM2_HASH_BYTES + 1];
+    json_t *payload = NULL;
+
+    session_lock(session);
+    for (struct lease_keeper *at = session->keepers.first; at != NULL && !payload; at = at->next) {
+        if (at->is_over || (is_idle_only && at->n_users > 0))
+            continue;
+        at->is_over = true;
+        hex_encode(at->id, sizeof(at->id), id);
+        payload = json_pack("{s:s, s:s}", "resource", at->resource, "lease_id", id);
+    }
+    session_unlock(session);
+    return payload;
+}
+
+/* What is not released in time expires. */
+static void give_up(struct apm2_session *session, bool is_idle_only)
+{
+    uint64_t end_ms = clock_mono_ms() + END_TIMEOUT_MS;
+
+    for (uint64_t now_ms = clock_mono_ms(); now_ms < end_ms; now_ms = clock_mono_ms()) {
+        json_t *payload = give_up_one(session, is_idle_only);
+        if (payload == NULL)
+            return;
+        struct call call = {.verb = NULL};
+        (void)session_apply(session, "LeaseReleased", payload, &call, end_ms - now_ms);
+    }
+}
+
 /* Locked. What another thread is beginning may do for this one, too. */
 static struct lease_keeper *await_keeper(struct apm2_session *session, const char *resource,
                                          size_t scope_bytes)
 {
     struct lease_keeper *keeper;
 
-    while ((keeper = find_within(session, resource, scope_bytes)) == NULL &&
+    while ((keeper = find_by_scope(session, resource, scope_bytes)) == NULL &&
            session->keepers.is_beginning)
         session_wait(session);
     return keeper;
 }
 
-/* Locked, though not all the time. */
-static struct lease_keeper *keeper_for(struct apm2_session *session, const char *resource,
-                                       struct apm2_error_detail *ret_detail)
+/* Locked. Returns its number; 0 for NULL. */
+static uint64_t use(struct lease_keeper *keeper, uint8_t ret_id[APM2_HASH_BYTES])
 {
-    struct scope scope = {.bytes = strlen(resource)};
-    struct lease_keeper *keeper = await_keeper(session, resource, scope.bytes);
-
-    if (keeper == NULL && session->keepers.first != NULL) {
-        session_unlock(session);
-        bool is_in_time = ask_scope(session, resource, &scope, ret_detail);
-        session_lock(session);
-        if (!is_in_time)
-            return NULL;
-        keeper = await_keeper(session, resource, scope.bytes);
-    }
     if (keeper == NULL)
-        keeper = begin(session, resource, ret_detail);
-    if (keeper != NULL && scope.is_for_all &&
-        strncmp(keeper->resource, resource, scope.bytes) == 0) {
-        keeper->scope_bytes = scope.bytes;
-        keeper->scope_until_ms = clock_boot_ms() + SCOPE_AGE_MAX_MS;
-    }
-    return keeper;
+        return 0;
+    keeper->n_users++;
+    memcpy(ret_id, keeper->id, sizeof(keeper->id));
+    return keeper->number;
 }
 
 uint64_t lease_keeper_join(struct apm2_session *session, const char *resource,
                            uint8_t ret_id[APM2_HASH_BYTES], struct apm2_error_detail *ret_detail)
 {
-    uint64_t number = 0;
+    size_t scope_bytes;
+    if (!ask_scope(session, resource, &scope_bytes, ret_detail))
+        return 0;
 
     session_lock(session);
-    struct lease_keeper *keeper = keeper_for(session, resource, ret_detail);
-    if (keeper != NULL) {
-        keeper->n_users++;
-        number = keeper->number;
-        memcpy(ret_id, keeper->id, sizeof(keeper->id));
-    }
+    uint64_t number = use(find_by_scope(session, resource, scope_bytes), ret_id);
+    session_unlock(session);
+    give_up(session, true); /* those without leases may take the room that this one needs */
+    if (number != 0)
+        return number;
+
+    session_lock(session);
+    struct lease_keeper *keeper = await_keeper(session, resource, scope_bytes);
+    number =
+        use(keeper != NULL ? keeper : begin(session, resource, scope_bytes, ret_detail), ret_id);
     session_unlock(session);
     return number;
 }
@@ -278,36 +286,9 @@ void lease_keeper_leave(struct apm2_session *session, uint64_t number)
     session_unlock(session);
 }
 
-/* Gives one up, and returns the payload that releases it. NULL: there is none left. */
-static json_t *give_up_one(struct apm2_session *session)
-{
-    char id[2 * APM2_HASH_BYTES + 1];
-    json_t *payload = NULL;
-
-    session_lock(session);
-    for (struct lease_keeper *at = session->keepers.first; at != NULL && !payload; at = at->next) {
-        if (at->is_over)
-            continue;
-        at->is_over = true;
-        hex_encode(at->id, sizeof(at->id), id);
-        payload = json_pack("{s:s, s:s}", "resource", at->resource, "lease_id", id);
-    }
-    session_unlock(session);
-    return payload;
-}
-
-/* What is not released in time expires. */
 void lease_keepers_end(struct apm2_session *session)
 {
-    uint64_t end_ms = clock_mono_ms() + END_TIMEOUT_MS;
-
-    for (uint64_t now_ms = clock_mono_ms(); now_ms < end_ms; now_ms = clock_mono_ms()) {
-        struct call call = {.verb = NULL};
-        json_t *payload = give_up_one(session);
-        if (payload == NULL)
-            return;
-        (void)session_apply(session, "LeaseReleased", payload, &call, end_ms - now_ms);
-    }
+    give_up(session, false);
 }
 
 void lease_keepers_drop(struct apm2_session *session)

@@ -47,7 +47,7 @@ struct call {
 };
 
 /* A lease of the session that others end with. The session's thread renews it, so that one event a
- * period keeps any number of them. It keeps only those whose capabilities all allow it, too: else
+ * period keeps any number of them. It is named after the prefix of their capabilities: else
  * the end of one capability would end leases that have nothing to do with it. */
 struct lease_keeper {
     struct lease_keeper *next;
@@ -56,10 +56,8 @@ struct lease_keeper {
     uint32_t n_users; /* leases that the program holds, or is taking */
     char resource[EVENT_RESOURCE_MAX + 1];
     uint8_t id[APM2_HASH_BYTES];
-    /* Until then it may keep every resource that begins with so many bytes of its own name. */
-    size_t scope_bytes;
-    uint64_t scope_until_ms;
-    uint64_t ends_ms; /* by clock_boot_ms, which a suspended machine does not stop; earliest */
+    size_t scope_bytes; /* of its name: the prefix of the resources that it keeps */
+    uint64_t ends_ms;   /* by clock_boot_ms, which a suspended machine does not stop; earliest */
     uint64_t renew_ms;
     bool is_renewing;
     uint64_t asked_ms; /* for the renewal under way */

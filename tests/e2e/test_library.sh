@@ -130,7 +130,7 @@ must apm2 capability grant "jobs-$$" --grantee "$WORK/both.pem" --right 'lease/*
     --key "$WORK/giver.pem"
 APM2_CLUSTER=$DIR APM2_KEY=$WORK/both.pem timeout 60 \
     python3 - "$$" "$APM2_BIN" "$WORK/giver.pem" >"$WORK/out" 2>&1 <<'PYTHON' ||
-import apm2, subprocess, sys
+import apm2, subprocess, sys, threading
 
 n, command, giver = sys.argv[1:]
 with apm2.connect() as session:
@@ -145,6 +145,21 @@ with apm2.connect() as session:
 for round in range(4):
     with apm2.connect() as session:
         held = [session.lease(f"db{n}/{round}/{i}") for i in range(3)]
+
+def watch(lease):
+    while lease.seconds_left > 0:
+        pass
+
+# Threads share a lease.
+with apm2.connect() as session:
+    for round in range(20):
+        lease = session.lease(f"db{n}/shared")
+        threads = [threading.Thread(target=task, args=[lease])
+                   for task in (watch, apm2.Lease.release, apm2.Lease.release)]
+        for thread in threads:
+            thread.start()
+        for thread in threads:
+            thread.join()
 PYTHON
     fail "two givers: $(tail -n 1 "$WORK/out")"
 

@@ -189,16 +189,11 @@ bool authority_find_full_share(const struct authority *authority,
                                const struct authority_question *question,
                                struct capability_view *ret_capability);
 
-/* The longest prefix of the resource among the actor's capabilities that allow the act. Each of
- * them allows it on every other resource with this prefix, too. */
-struct lease_scope {
-    uint32_t prefix_bytes;
-    bool has_longer; /* another capability of the actor is for only some of those resources */
-};
-
-/* False: no capability allows it. */
+/* The longest prefix among the actor's capabilities that allow the lease, in bytes. Those that
+ * stand below the payer's giver do not count: they add nothing, and anybody can grant one. False:
+ * no capability allows it. */
 bool authority_find_scope(const struct authority *authority,
-                          const struct authority_question *question, struct lease_scope *ret_scope);
+                          const struct authority_question *question, uint32_t *ret_bytes);
 
 /* All of one namespace, in no particular order: start with *cursor = 0. */
 bool authority_next_lease(const struct authority *authority, struct span space, uint32_t *cursor,
@@ -232,8 +227,8 @@ bool authority_next_actor(const struct authority *authority, uint32_t *cursor,
 bool authority_holds_in(const struct authority *authority, const struct key *key, struct span space,
                         uint64_t time_ms);
 
-/* A number that all actors below one delegate have in common, by their oldest capability. A root's
- * owner has one of its own; UINT32_MAX: the key holds nothing. */
+/* A number that all actors below one delegate have in common, by the capability that would pay. A
+ * root's owner has one of its own; UINT32_MAX: the key holds nothing. */
 uint32_t authority_branch_of(const struct authority *authority, const struct key *key);
 
 struct authority_counts {

@@ -56,27 +56,6 @@ bool capability_allows(const struct authority *authority, const struct capabilit
     return false;
 }
 
-bool capability_find_scope(const struct authority *authority, const struct capability_need *need,
-                           struct lease_scope *ret_scope)
-{
-    const struct capability *all = authority->capabilities;
-    uint32_t first = authority->actors[need->actor].capabilities[need->space];
-    uint32_t longest = SLOT_NONE;
-
-    for (uint32_t at = first; at != SLOT_NONE; at = all[at].next_of_subject) {
-        if ((longest == SLOT_NONE || all[at].prefix_size > all[longest].prefix_size) &&
-            covers(authority, at, need))
-            longest = at;
-    }
-    if (longest == SLOT_NONE)
-        return false;
-    *ret_scope = (struct lease_scope){.prefix_bytes = all[longest].prefix_size};
-    for (uint32_t at = first; at != SLOT_NONE; at = all[at].next_of_subject)
-        ret_scope->has_longer |= all[at].prefix_size > all[longest].prefix_size &&
-                                 starts_with(prefix_of(&all[at]), prefix_of(&all[longest]));
-    return true;
-}
-
 bool capability_has_room_for(const struct authority *authority, uint32_t slot,
                              const struct capability_need *need)
 {
@@ -102,6 +81,25 @@ struct capability_payers capability_find_payers(const struct authority *authorit
     if (found.with_room == SLOT_NONE)
         found.full = payer_choose(authority, first, might_pay, need);
     return found;
+}
+
+bool capability_find_scope(const struct authority *authority, const struct capability_need *need,
+                           uint32_t *ret_bytes)
+{
+    const struct capability *all = authority->capabilities;
+    struct capability_payers payers = capability_find_payers(authority, need);
+    uint32_t payer = payers.with_room != SLOT_NONE ? payers.with_room : payers.full;
+    uint32_t at = authority->actors[need->actor].capabilities[need->space];
+    if (payer == SLOT_NONE)
+        return false;
+
+    *ret_bytes = 0;
+    for (; at != SLOT_NONE; at = all[at].next_of_subject) {
+        if (all[at].prefix_size > *ret_bytes && covers(authority, at, need) &&
+            !payer_is_cut_above(all, payer, at))
+            *ret_bytes = all[at].prefix_size;
+    }
+    return true;
 }
 
 /* A time, a time to live, or the earlier of both; 0: neither. */

@@ -49,7 +49,7 @@ struct capability_need {
 bool capability_is_live(const struct authority *authority, uint32_t slot, uint64_t time_ms);
 bool capability_allows(const struct authority *authority, const struct capability_need *need);
 bool capability_find_scope(const struct authority *authority, const struct capability_need *need,
-                           struct lease_scope *ret_scope);
+                           uint32_t *ret_bytes);
 /* Does this one cover the need, and has it room for another lease? */
 bool capability_has_room_for(const struct authority *authority, uint32_t slot,
                              const struct capability_need *need);

@@ -8,8 +8,7 @@
 /* Looking at so many takes about as long as ending one lease. */
 #define CAPABILITIES_PER_LEASE 16u
 
-/* Was `slot` cut from a capability above the parent of `other`, or is it a root itself? */
-static bool is_cut_above(const struct capability *all, uint32_t slot, uint32_t other)
+bool payer_is_cut_above(const struct capability *all, uint32_t slot, uint32_t other)
 {
     if (all[slot].depth >= all[other].depth)
         return false;
@@ -39,7 +38,7 @@ uint32_t payer_choose(const struct authority *authority, uint32_t first, payer_t
 
     uint32_t best = oldest;
     for (uint32_t at = first; at != SLOT_NONE; at = all[at].next_of_subject) {
-        if (goes_before(&all[at], &all[best]) && is_cut_above(all, at, oldest) &&
+        if (goes_before(&all[at], &all[best]) && payer_is_cut_above(all, at, oldest) &&
             test(authority, at, context))
             best = at;
     }

@@ -16,6 +16,9 @@
 
 #include "services/consensus/authority/state.h"
 
+/* Was `slot` cut from a capability above the parent of `other`, or is it a root itself? */
+bool payer_is_cut_above(const struct capability *all, uint32_t slot, uint32_t other);
+
 typedef bool payer_test(const struct authority *authority, uint32_t slot, const void *context);
 
 /* Of the capabilities that pass the test, in an actor's list from `first` on. SLOT_NONE: none. */

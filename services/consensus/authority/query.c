@@ -4,6 +4,7 @@
 #include "services/consensus/authority/capability_tree.h"
 #include "services/consensus/authority/lease.h"
 #include "services/consensus/authority/lease_time.h"
+#include "services/consensus/authority/payer.h"
 #include "services/consensus/authority/share.h"
 
 static struct capability_need need_of(const struct authority *authority,
@@ -132,12 +133,12 @@ bool authority_find_full_share(const struct authority *authority,
 }
 
 bool authority_find_scope(const struct authority *authority,
-                          const struct authority_question *question, struct lease_scope *ret_scope)
+                          const struct authority_question *question, uint32_t *ret_bytes)
 {
     const struct capability_need need = need_of(authority, question);
 
     return need.actor != SLOT_NONE && need.space != SLOT_NONE && need.resource.size > 0 &&
-           capability_find_scope(authority, &need, ret_scope);
+           capability_find_scope(authority, &need, ret_bytes);
 }
 
 bool authority_find_lease(const struct authority *authority, struct span space,
@@ -267,17 +268,23 @@ bool authority_holds_in(const struct authority *authority, const struct key *key
     return capability != SLOT_NONE;
 }
 
+static bool is_live(const struct authority *authority, uint32_t slot, const void *context)
+{
+    (void)context;
+    return capability_state_of(authority, slot) == CAPABILITY_LIVE;
+}
+
 uint32_t authority_branch_of(const struct authority *authority, const struct key *key)
 {
-    const struct capability *all = authority->capabilities, *oldest = NULL;
-    uint32_t slot = actor_find(authority, key);
+    uint32_t actor = actor_find(authority, key);
 
-    for (uint32_t space = 0; slot != SLOT_NONE && space < authority->n_spaces; space++) {
-        uint32_t at = authority->actors[slot].capabilities[space];
-        for (; at != SLOT_NONE; at = all[at].next_of_subject)
-            oldest = oldest == NULL || all[at].number < oldest->number ? &all[at] : oldest;
+    for (uint32_t space = 0; actor != SLOT_NONE && space < authority->n_spaces; space++) {
+        uint32_t first = authority->actors[actor].capabilities[space];
+        uint32_t slot = payer_choose(authority, first, is_live, NULL);
+        if (slot != SLOT_NONE)
+            return authority->capabilities[slot].branch;
     }
-    return oldest == NULL ? UINT32_MAX : oldest->branch;
+    return UINT32_MAX;
 }
 
 const struct changeable_parameters *authority_parameters(const struct authority *authority)

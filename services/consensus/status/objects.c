@@ -256,7 +256,7 @@ enum apm_err query_lease_scope(void *state, struct span args, struct buf *ret_bo
     char name[ID_BYTES_MAX + 1], resource[EVENT_RESOURCE_MAX + 1];
     struct authority_question question = {
         .space = space_of(args, name), .type = EVENT_LeaseIssued, .time_ms = reads_now_ms(node)};
-    struct lease_scope scope;
+    uint32_t bytes;
 
     if (!query_key(args, "key", &question.actor) || !query_resource(args, resource)) {
         admin_error_body(ret_body, "key and resource: both must be given", NULL);
@@ -264,10 +264,8 @@ enum apm_err query_lease_scope(void *state, struct span args, struct buf *ret_bo
     }
     question.resource = span_of(resource, strlen(resource));
     json_t *body = json_object();
-    if (authority_find_scope(execution_authority(node->execution), &question, &scope)) {
-        set_u64(body, "prefix_bytes", scope.prefix_bytes);
-        json_object_set_new(body, "has_longer", json_boolean(scope.has_longer));
-    }
+    if (authority_find_scope(execution_authority(node->execution), &question, &bytes))
+        set_u64(body, "prefix_bytes", bytes);
     return admin_body(body, ret_body);
 }
 

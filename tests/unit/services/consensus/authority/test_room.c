@@ -265,6 +265,46 @@ START_TEST(the_next_session_has_the_room_of_the_last)
 }
 END_TEST
 
+static void grant_under(struct world *world, unsigned int actor, const char *prefix)
+{
+    union event_payload grant = {.CapabilityGranted = {.capability_id = text(prefix),
+                                                       .subject = actor_key(2),
+                                                       .resource_prefix = text(prefix),
+                                                       .leases_max = 1}};
+    add_rights(&grant.CapabilityGranted.rights, "lease/*");
+    ck_assert_int_eq(world_do(world, actor, EVENT_CapabilityGranted, &grant), OUTCOME_APPLIED);
+}
+
+static uint32_t scope_of(const struct world *world, const char *resource)
+{
+    const struct authority_question question = {.space = text("kernel"),
+                                                .actor = actor_key(2),
+                                                .type = EVENT_LeaseIssued,
+                                                .resource = text(resource)};
+    uint32_t bytes;
+
+    return authority_find_scope(world->authority, &question, &bytes) ? bytes : UINT32_MAX;
+}
+
+START_TEST(a_gift_from_below_changes_neither_scope_nor_branch_until_it_pays)
+{
+    struct world *world = world_new();
+    const struct key receiver = actor_key(2), giver = actor_key(3);
+    GRANT(world, 0, "giver", 3);
+    grant_under(world, 3, "t/m/");
+    uint32_t givers = authority_branch_of(world->authority, &giver);
+    ck_assert_uint_eq(authority_branch_of(world->authority, &receiver), givers);
+
+    grant_under(world, 0, "t/");
+    ck_assert_uint_ne(authority_branch_of(world->authority, &receiver), givers);
+    ck_assert_uint_eq(scope_of(world, "t/m/job"), strlen("t/"));
+    ck_assert_uint_eq(scope_of(world, "other"), UINT32_MAX);
+    ck_assert_int_eq(do_issue(world, 2, "t/a", 1000), OUTCOME_APPLIED);
+    ck_assert_uint_eq(scope_of(world, "t/m/job"), strlen("t/m/"));
+    ck_assert_uint_eq(scope_of(world, "t/b"), strlen("t/"));
+}
+END_TEST
+
 UNIT_MAIN("room", NULL, worlds_end, {
     tcase_add_test(tc, a_delegate_leaves_leases_to_its_root_and_that_to_the_others);
     tcase_add_loop_test(tc, a_delegate_leaves_places_for_capabilities_and_actors, 0, 2);
@@ -273,4 +313,5 @@ UNIT_MAIN("room", NULL, worlds_end, {
     tcase_add_test(tc, who_makes_and_releases_leases_keeps_nobody_out);
     tcase_add_loop_test(tc, released_leases_do_not_pile_up, 1, RULES_PROMPT_CLEANUP + 1);
     tcase_add_test(tc, the_next_session_has_the_room_of_the_last);
+    tcase_add_test(tc, a_gift_from_below_changes_neither_scope_nor_branch_until_it_pays);
 })
