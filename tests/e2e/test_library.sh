@@ -136,8 +136,8 @@ n, command, giver = sys.argv[1:]
 with apm2.connect() as session:
     job = session.lease(f"jobs{n}/1")
     held = [session.lease(f"db{n}/{i}") for i in range(3)]
-    subprocess.run([command, "capability", "revoke", f"jobs-{n}", "--release-leases", "--key", giver],
-                   check=True)
+    subprocess.run([command, "capability", "revoke", f"jobs-{n}", "--release-leases",
+                    "--key", giver], check=True)
     assert session.holder(f"jobs{n}/1") is None
     for lease in held:
         lease.check()

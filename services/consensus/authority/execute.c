@@ -247,12 +247,11 @@ static void check_numbers(const struct run *run)
 
 static struct span write_outcomes(const struct run *run)
 {
-    struct execution *execution = run->execution;
-    struct writer writer = writer_of(execution->pages.outcomes, OUTCOMES_BYTES_MAX);
+    struct writer writer = writer_of(run->execution->pages.outcomes, OUTCOMES_BYTES_MAX);
 
     writer_array(&writer, 3);
     writer_u64(&writer, OUTCOMES_VERSION);
-    writer_bin(&writer, span_of(execution->pages.codes, run->n_events));
+    writer_bin(&writer, span_of(run->execution->pages.codes, run->n_events));
     writer_array(&writer, run->derived.n);
     MUST(!writer.overflow && run->derived.size <= writer.capacity - writer.size);
     memcpy(writer.out + writer.size, run->derived.bytes, run->derived.size);
