@@ -56,7 +56,7 @@ struct lease_keeper {
     uint32_t n_users; /* leases that the program holds, or is taking */
     char resource[EVENT_RESOURCE_MAX + 1];
     uint8_t id[APM2_HASH_BYTES];
-    size_t scope_bytes; /* of its name: the prefix of the resources that it keeps */
+    size_t scope_bytes; /* the length of the prefix that its resources share */
     uint64_t ends_ms;   /* by clock_boot_ms, which a suspended machine does not stop; earliest */
     uint64_t renew_ms;
     bool is_renewing;
@@ -182,7 +182,7 @@ struct lease_keeper *lease_keeper_find(const struct apm2_session *session, uint6
  * Returns its number; 0: `ret_detail` says why there is none. */
 uint64_t lease_keeper_join(struct apm2_session *session, const char *resource,
                            uint8_t ret_id[APM2_HASH_BYTES], struct apm2_error_detail *ret_detail);
-/* Not locked. Any number is fine. */
+/* Not locked. Counts one user less. Does nothing if no keeper has this number. */
 void lease_keeper_leave(struct apm2_session *session, uint64_t number);
 /* Not locked, before the session closes: ends all its leases. */
 void lease_keepers_end(struct apm2_session *session);

@@ -51,7 +51,7 @@ enum apm_err query_why(void *state, struct span args, struct buf *ret_body);
 enum apm_err query_account(void *state, struct span args, struct buf *ret_body);
 enum apm_err query_leases(void *state, struct span args, struct buf *ret_body);
 enum apm_err query_capabilities(void *state, struct span args, struct buf *ret_body);
-/* On which of its capabilities an actor's lease depends: see authority_find_scope. */
+/* Tells the prefix that a session names its own lease after: see authority_find_scope. */
 enum apm_err query_lease_scope(void *state, struct span args, struct buf *ret_body);
 enum apm_err query_full_share(void *state, struct span args, struct buf *ret_body);
 enum apm_err query_actors(void *state, struct span args, struct buf *ret_body);
