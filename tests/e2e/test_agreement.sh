@@ -39,5 +39,14 @@ apm2 event submit "$WORK/pages" --bundle 500 >"$WORK/pages.out" || fail "$(cat "
 n_listed=$(apm2 lease list --json |
     jq '[.leases[].resource | select(startswith("page/"))] | unique | length')
 ((n_listed == 2500)) || fail "lease list shows $n_listed of 2500 leases"
+
+# A node without a trace has a row that says why, and the others still have theirs.
+wait_until 10 "all nodes are at one height" is_agreed
+frozen=$(service_pid n1 consensus)
+kill -STOP "$frozen"
+traced=$(apm2 consensus trace --timeout 500ms --json)
+kill -CONT "$frozen"
+jq -e '(.[0].missing | test("n1.*not answered")) and (map(.stages_us // empty) | length == 3)' \
+    <<<"$traced" >/dev/null || fail "consensus trace with n1 frozen: $traced"
 note "events=$events applied=$applied rejected=$rejected height=$(highest)"
 pass

@@ -7,7 +7,8 @@
 #include "services/cli/output/output_json.h"
 #include "services/cli/output/output_text.h"
 
-#define ASK_MS 5000u
+/* For each node, unless --timeout says otherwise. */
+#define ASK_MS 2000u
 
 /* In the order of a block's way (status/trace.h). */
 static const char *const stages[] = {"proposed", "whole",     "voted",   "certified",
@@ -92,50 +93,88 @@ static void print_text(const json_t *answers)
 
     (void)printf("block %llu, %.16s; milliseconds since it appeared, by the clocks of the "
                  "hosts\n",
-                 (unsigned long long)json_u64(json_array_get(answers, 0), "height"),
-                 json_text(json_array_get(answers, 0), "block"));
+                 (unsigned long long)json_u64(first, "height"), json_text(first, "block"));
     table_init(&table, headers, N_ELEMENTS(headers));
     json_array_foreach((json_t *)(uintptr_t)answers, i, answer)
-        add_row(&table, answer, first == NULL ? 0 : began_us(first));
+        add_row(&table, answer, began_us(first));
     table_print(&table);
-    if (first != NULL)
-        print_longest_wait(first);
+    print_longest_wait(first);
+    json_array_foreach((json_t *)(uintptr_t)answers, i,
+                       answer) if (json_object_get(answer, "missing") != NULL)(void)
+        printf("%s\n", json_text(answer, "missing"));
 }
 
-/* The first answer names the block; the other nodes are asked about the same. A node that is away,
- * or remembers it no more, has no row. */
+/* Adds the node's row, or a row that says why there is none. NOT_FOUND: it has no such trace. */
+static enum apm_err ask_node(const struct cluster_node *node, const struct question *question,
+                             json_t *answers, struct command_error *error)
+{
+    json_t *answer = NULL;
+    enum apm_err err = ask_one(node, question, &answer, error);
+
+    if (err == APM_OK && began_us(answer) != 0) {
+        json_array_append_new(answers, answer);
+        return APM_OK;
+    }
+    if (err == APM_OK) {
+        json_decref(answer);
+        err = command_fail(error, APM_ERR_NOT_FOUND,
+                           "%s: has not committed this block yet, or no longer remembers it",
+                           node->name);
+    }
+    json_array_append_new(answers,
+                          json_pack("{s:s,s:s}", "node_id", node->name, "missing", error->message));
+    return err;
+}
+
+static enum apm_err explain_no_trace(struct command_error *error)
+{
+    *error = (struct command_error){0};
+    (void)command_fail(error, APM_ERR_NOT_FOUND,
+                       "this block is not committed yet, or too old: a node remembers only its "
+                       "last blocks since its start");
+    command_hint(error, "apm2 consensus trace shows the newest block");
+    return APM_ERR_NOT_FOUND;
+}
+
+/* Without a height, the first node that knows a block names it for the others. */
+static enum apm_err ask_nodes(const struct question *question, const char *only, json_t *args,
+                              json_t *answers, struct command_error *error)
+{
+    const struct cluster *cluster = question->cluster;
+    bool has_answer = false;
+
+    for (uint32_t i = 0; i < cluster->n; i++) {
+        if (only != NULL && strcmp(only, cluster->nodes[i].name) != 0)
+            continue;
+        *error = (struct command_error){0};
+        enum apm_err err = ask_node(&cluster->nodes[i], question, answers, error);
+        has_answer |= err == APM_ERR_NOT_FOUND;
+        if (err == APM_OK)
+            json_object_set(args, "height", json_object_get(first_of(answers), "height"));
+    }
+    if (first_of(answers) != NULL)
+        return APM_OK;
+    return has_answer ? explain_no_trace(error) : error->err;
+}
+
 static enum apm_err gather(const struct invocation *invocation, uint64_t height, json_t *answers,
                            struct command_error *error)
 {
-    json_t *args = json_pack("{s:I}", "height", (json_int_t)height), *answer = NULL;
+    const char *only = invocation->option[OPTION_node];
     struct cluster cluster;
-    enum apm_err err = ask(invocation, "trace", args, &answer, error);
+    uint64_t timeout_ms = 0;
+    enum apm_err err = parse_timeout(invocation, ASK_MS, &timeout_ms, error);
 
-    json_decref(args);
-    if (err == APM_OK && json_u64(answer, "height") == 0) {
-        json_decref(answer);
-        return command_fail(error, APM_ERR_NOT_FOUND,
-                            "this block is not committed yet, or too old: the node remembers only "
-                            "its last blocks since its start");
-    }
+    if (err == APM_OK)
+        err = cluster_open(invocation, &cluster, error);
     if (err != APM_OK)
         return err;
-    json_array_append_new(answers, answer);
-    if (invocation->option[OPTION_node] != NULL)
-        return APM_OK;
-    err = cluster_open(invocation, &cluster, error);
-    args = json_pack("{s:I}", "height", (json_int_t)json_u64(answer, "height"));
-    for (uint32_t i = 0; err == APM_OK && i < cluster.n; i++) {
-        const struct question question = {"trace", args, ASK_MS, NULL, &cluster};
-        struct command_error away = {0};
-        json_t *other = NULL;
-        if (strcmp(cluster.nodes[i].name, json_text(answer, "node_id")) == 0 ||
-            ask_one(&cluster.nodes[i], &question, &other, &away) != APM_OK)
-            continue;
-        if (json_u64(other, "height") != 0)
-            json_array_append(answers, other);
-        json_decref(other);
-    }
+    if (only != NULL && cluster_index_of(&cluster, only) == cluster.n)
+        return cluster_no_node(&cluster, only, error);
+
+    json_t *args = json_pack("{s:I}", "height", (json_int_t)height);
+    const struct question question = {"trace", args, timeout_ms, NULL, &cluster};
+    err = ask_nodes(&question, only, args, answers, error);
     json_decref(args);
     return err;
 }
@@ -145,8 +184,8 @@ int cmd_consensus_trace(const struct invocation *invocation)
     struct command_error error = {0};
     uint64_t height = 0;
 
-    if (invocation->n_args > 0 &&
-        (!quantity_read(invocation->args[0], no_units, &height) || height == 0))
+    if (invocation->n_args > 0 && (!quantity_read(invocation->args[0], no_units, &height) ||
+                                   height == 0 || height > INT64_MAX))
         return say_usage(invocation, "HEIGHT: \"%s\" is not the number of a block",
                          invocation->args[0]);
     json_t *answers = json_array();
