@@ -4,6 +4,7 @@
 #include <poll.h>
 #include <sodium.h>
 #include <stdlib.h>
+#include <unistd.h>
 #include <sys/mman.h>
 
 #include "common/platform/keys/kernel_schema.h"
@@ -295,11 +296,15 @@ static enum apm_err open_journal(const struct node *node, struct journal **ret_j
     (void)snprintf(path, sizeof(path), "%s/consensus.journal",
                    conf_str(node->env->conf, SETTING_data_dir));
     const struct hash owner = journal_owner(&node->genesis->chain, node->env->node);
+    if (access(path, F_OK) != 0)
+        LOG_INFO("journal_is_new", F_STR("path", path),
+                 F_STR("meaning", "normal at the first start; else the newest blocks come from the "
+                                  "other nodes"));
     enum apm_err err = journal_open(path, &owner, ret_journal, detail);
     if (err == APM_OK && journal_is_damaged(*ret_journal))
         LOG_WARN("journal_damaged", F_STR("path", path),
                  F_STR("meaning", "what it lacks comes from the database and the other nodes; "
-                                  "look after the disk"));
+                                  "check the disk, unless it is another node's file"));
     if (err == APM_OK || err == APM_ERR_FENCED)
         return err;
     LOG_WARN("no_journal", F_STR("detail", detail->text),

@@ -111,6 +111,22 @@ START_TEST(a_write_that_outlasts_the_fence_goes_to_the_database)
 }
 END_TEST
 
+START_TEST(a_write_that_hangs_goes_to_the_database)
+{
+    rig_turn_ms(&rig, 500); /* until the fence is known to be ours */
+    rig_persist_start(&rig, 1, BLOCK_BYTES);
+    store_watch_journal(rig.store, clock_mono_ms() + 2000);
+    ck_assert(!store_has_journal(rig.store));
+    ck_assert(rig_wait_persisted(&rig, 1));
+    for (int i = 0; i < 200; i++) {
+        if (store_has_journal(rig.store) && value("SELECT counter FROM safety") == 1)
+            return;
+        rig_turn_ms(&rig, 100);
+    }
+    ck_abort_msg("the database lacks the write, or the journal did not come back");
+}
+END_TEST
+
 START_TEST(an_overtaken_writer_stops_when_it_hears_of_it)
 {
     rig_turn_ms(&rig, 500); /* until the fence is known to be ours */
@@ -165,6 +181,7 @@ static Suite *suite(void)
     tcase_add_test(tc, much_goes_through);
     tcase_add_test(tc, a_writer_without_database_stops_soon);
     tcase_add_test(tc, a_write_that_outlasts_the_fence_goes_to_the_database);
+    tcase_add_test(tc, a_write_that_hangs_goes_to_the_database);
     tcase_add_test(tc, an_overtaken_writer_stops_when_it_hears_of_it);
     tcase_add_test(tc, who_comes_from_elsewhere_waits);
     suite_add_tcase(store, tc);

@@ -128,8 +128,8 @@ static void judge_lost_block(const struct facts *facts, struct verdict *verdict)
                                "%s lacks the newest certified block, and nobody has brought it for "
                                "%" PRIu64 " s: nothing can be decided without it",
                                facts->validators[facts->self].id, facts->lacking_ms / 1000),
-                    "apm2 consensus validators  # start who is away; if nobody has it: "
-                    "apm2 consensus recover");
+                    "apm2 consensus validators  # start who is away, put back a lost journal; "
+                    "else: apm2 consensus recover");
 }
 
 static void judge_seat(const struct facts *facts, struct verdict *verdict)
@@ -209,7 +209,7 @@ static void judge_journal(const struct facts *facts, struct verdict *verdict)
     if (facts->lacks_journal)
         reason_remedy(reason_add(verdict, LEVEL_DEGRADED,
                                  "%s cannot write its journal, so its votes wait for the database: "
-                                 "make room or mend the disk, then restart it",
+                                 "its log says why",
                                  facts->validators[facts->self].id),
                       facts, REMEDY_LOG);
 }

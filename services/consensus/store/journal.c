@@ -3,6 +3,7 @@
 #include <endian.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <sys/eventfd.h>
 #include <sys/file.h>
@@ -16,6 +17,16 @@
 
 /* ---- the thread ---- */
 
+/* A file that was deleted, moved or cut short still takes writes, but no start would find them. */
+static bool is_in_place(const struct journal *journal)
+{
+    struct stat opened, named;
+
+    return fstat(journal->fd, &opened) == 0 && stat(journal->path, &named) == 0 &&
+           opened.st_dev == named.st_dev && opened.st_ino == named.st_ino &&
+           opened.st_size == (off_t)FILE_BYTES;
+}
+
 static bool write_image(const struct journal *journal)
 {
     size_t done = 0;
@@ -27,7 +38,7 @@ static bool write_image(const struct journal *journal)
             return false;
         done += n > 0 ? (size_t)n : 0;
     }
-    return fdatasync(journal->fd) == 0;
+    return fdatasync(journal->fd) == 0 && is_in_place(journal);
 }
 
 static void finish(struct journal *journal, bool is_written)
@@ -190,8 +201,6 @@ static enum apm_err open_file(struct journal *journal, const char *path)
         return errno == EWOULDBLOCK ? APM_ERR_FENCED : err_of_errno(errno);
     if (fstat(journal->fd, &status) != 0 || fdatasync(journal->fd) != 0)
         return err_of_errno(errno);
-    if (!S_ISREG(status.st_mode))
-        return APM_ERR_NOT_FOUND;
     return status.st_size == (off_t)FILE_BYTES ? APM_OK : mend_size(journal);
 }
 
@@ -216,14 +225,18 @@ struct hash journal_owner(const struct hash *chain, const char *node)
 enum apm_err journal_open(const char *path, const struct hash *owner, struct journal **ret_journal,
                           struct error_detail *ret_detail)
 {
-    struct journal *journal = mem_new(1, sizeof(*journal));
+    struct stat status;
 
+    if (lstat(path, &status) == 0 && !S_ISREG(status.st_mode))
+        return explain(ret_detail, APM_ERR_IO,
+                       "%s is no regular file: remove it; data_dir chooses the journal's disk",
+                       path);
+    struct journal *journal = mem_new(1, sizeof(*journal));
+    (void)snprintf(journal->path, sizeof(journal->path), "%s", path);
     journal->owner = *owner;
     journal->event = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
     enum apm_err err = open_file(journal, path);
     if (err == APM_ERR_NOT_FOUND) {
-        if (journal->fd >= 0)
-            (void)close(journal->fd);
         err = make_file(path);
         err = err == APM_OK ? open_file(journal, path) : err;
     }

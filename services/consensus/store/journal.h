@@ -11,7 +11,8 @@
  * harms no other.
  *
  * A thread writes, one entry at a time, so that a slow disk does not hold up the loop. After a
- * failed write or sync the kernel may have dropped the pages: the journal then takes no more.
+ * failed write or sync the kernel may have dropped the pages: the journal then takes no more. The
+ * same holds once its path no longer leads to it, or somebody has changed its size.
  * Locked while it is open. Not for several threads.
  */
 #ifndef APM2_JOURNAL_H

@@ -2,6 +2,8 @@
 #ifndef APM2_JOURNAL_STATE_H
 #define APM2_JOURNAL_STATE_H
 
+#include <limits.h>
+
 #include "common/platform/os/thread.h"
 #include "services/consensus/store/journal.h"
 
@@ -27,6 +29,7 @@ struct half {
 };
 
 struct journal {
+    char path[PATH_MAX];
     int fd;
     int event;
     struct hash owner;

@@ -69,6 +69,8 @@ void store_attach(struct store *store, struct loop *loop);
 
 /* False: it was not to be had, or a write to it failed. Votes then wait for the database. */
 bool store_has_journal(const struct store *store);
+/* In every turn of the loop. While a write to the journal hangs, the database takes its place. */
+void store_watch_journal(struct store *store, uint64_t now_ms);
 
 /* For readyz: connected, fence held, schema in range. detail says why not. */
 bool store_is_up(const struct store *store);

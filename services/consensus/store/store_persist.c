@@ -199,11 +199,14 @@ bool store_can_persist(const struct store *store)
 
 static bool write_to_journal(struct store *store, const struct store_write *write)
 {
-    const struct persist *persist = &store->persist;
+    struct persist *persist = &store->persist;
 
-    return persist->journal != NULL &&
-           lot_to_journal(&persist->lots[persist->filling], write->n_blocks, write->record.size > 0,
-                          persist->journal);
+    if (persist->journal == NULL ||
+        !lot_to_journal(&persist->lots[persist->filling], write->n_blocks, write->record.size > 0,
+                        persist->journal))
+        return false;
+    persist->journal_ms = clock_mono_ms();
+    return true;
 }
 
 void store_persist(struct store *store, const struct store_write *write, uint64_t token)
@@ -240,10 +243,14 @@ void persist_on_journal(struct store *store)
     enum journal_state state = journal_look(persist->journal);
 
     persist->is_journal_lost = state == JOURNAL_DEAD;
+    if (state != JOURNAL_WRITING) {
+        persist->journal_ms = 0;
+        persist->is_journal_hung = false;
+    }
     if (state == JOURNAL_DEAD) {
-        LOG_ERROR(
-            "journal_lost",
-            F_STR("meaning", "a write to it failed: votes wait for the database from now on"));
+        LOG_ERROR("journal_lost",
+                  F_STR("meaning", "a write to it failed, or it was deleted, moved or cut short: "
+                                   "votes wait for the database until the next start"));
         persist_want(store, persist->n_writes);
     }
     if (state == JOURNAL_WRITTEN && journal_newest(persist->journal) == persist->n_writes)
@@ -253,7 +260,23 @@ void persist_on_journal(struct store *store)
 
 bool store_has_journal(const struct store *store)
 {
-    return store->persist.journal != NULL && !store->persist.is_journal_lost;
+    const struct persist *persist = &store->persist;
+
+    return persist->journal != NULL && !persist->is_journal_lost && !persist->is_journal_hung;
+}
+
+void store_watch_journal(struct store *store, uint64_t now_ms)
+{
+    struct persist *persist = &store->persist;
+
+    if (persist->journal_ms == 0 || persist->is_journal_hung ||
+        now_ms < persist->journal_ms + JOURNAL_HANGS_MS)
+        return;
+    persist->is_journal_hung = true;
+    LOG_WARN(
+        "journal_hangs",
+        F_STR("meaning", "votes wait for the database until the write returns: check the disk"));
+    persist_want(store, persist->n_writes);
 }
 
 void persist_claim(struct store *store)

@@ -66,11 +66,15 @@ enum store_column {
 /* How long a journaled write counts after the fence was last found ours, and how long the next
  * owner waits for that. */
 #define FENCE_MS 3000u
+/* A write to the journal that takes longer hangs. */
+#define JOURNAL_HANGS_MS 1000u
 
 /* The owner's write, and the lots on their way to the database. */
 struct persist {
     struct journal *journal; /* NULL: there is none */
     bool is_journal_lost;    /* it takes no more */
+    bool is_journal_hung;
+    uint64_t journal_ms; /* when its write under way began; 0: there is none */
     bool is_active;
     uint64_t token;
     uint64_t n_writes;   /* numbers them */

@@ -176,6 +176,39 @@ START_TEST(a_file_of_another_size_keeps_what_is_whole)
 }
 END_TEST
 
+START_TEST(a_write_that_no_start_would_find_does_not_count)
+{
+    char aside[128];
+    const struct span part = span_of(bytes, 100);
+    struct pollfd written = {.fd = journal_fd(journal), .events = POLLIN};
+
+    snprintf(aside, sizeof(aside), "%s.aside", path);
+    ck_assert(put(1, 100));
+    if (_i == 0)
+        ck_assert_int_eq(unlink(path), 0);
+    else if (_i == 1)
+        ck_assert_int_eq(rename(path, aside), 0);
+    else
+        ck_assert_int_eq(truncate(path, 0), 0);
+    ck_assert(journal_write(journal, 2, &part, 1));
+    ck_assert_int_eq(poll(&written, 1, 20000), 1);
+    unlink(aside);
+    ck_assert_int_eq(journal_look(journal), JOURNAL_DEAD);
+}
+END_TEST
+
+START_TEST(a_link_in_its_place_is_named)
+{
+    struct error_detail detail;
+    const struct hash chain = chain_of("A");
+
+    journal_close(&journal);
+    ck_assert(unlink(path) == 0 && symlink("elsewhere", path) == 0);
+    ck_assert_int_eq(journal_open(path, &chain, &journal, &detail), APM_ERR_IO);
+    ck_assert_ptr_nonnull(strstr(detail.text, "no regular file"));
+}
+END_TEST
+
 UNIT_MAIN("journal", fixture, cleanup, {
     tcase_add_test(tc, what_the_database_lacks_comes_back);
     tcase_add_test(tc, a_half_is_kept_until_the_database_has_it);
@@ -183,4 +216,6 @@ UNIT_MAIN("journal", fixture, cleanup, {
     tcase_add_test(tc, entries_of_another_chain_do_not_count);
     tcase_add_test(tc, it_is_opened_once);
     tcase_add_test(tc, a_file_of_another_size_keeps_what_is_whole);
+    tcase_add_loop_test(tc, a_write_that_no_start_would_find_does_not_count, 0, 3);
+    tcase_add_test(tc, a_link_in_its_place_is_named);
 })
