@@ -236,11 +236,16 @@ static void explain_wait(const struct node *node, const struct core_waiting *wai
     } else if (!store_is_up(node->store)) {
         say(cause, "database", "the database cannot be written, so this node signs nothing: %s",
             store_detail(node->store));
+    } else if (node_duty(node) == DUTY_NO_SIGNER) {
+        say(cause, "signer", "the signer does not answer, so this node signs nothing");
     } else if (!commit_log_allows_vote(&node->log, height + 1)) {
         say(cause, "database",
             "block %" PRIu64 " is committed, and the database has recorded only up to %" PRIu64
             ": this node votes again when it has more",
             height, node->log.recorded_height);
+    } else if (node->lacking_ms != 0) {
+        cause->since_ms = node->lacking_ms;
+        say(cause, "block", "the newest certified block is missing, and no node has brought it");
     } else if (waiting->timed_out != 0) {
         wait_for_term(node, waiting, now_ms, cause);
     } else if (waiting->has_block) {
@@ -295,8 +300,8 @@ static json_t *busiest_json(const struct node *node)
                      (json_int_t)most.bytes);
 }
 
-/* waiting_for: start, quorum, admission, record, database, term, bundles, votes, commit_votes,
- * leader, execution or nothing. */
+/* waiting_for: start, quorum, admission, record, database, signer, block, term, bundles, votes,
+ * commit_votes, leader, execution or nothing. */
 enum apm_err query_why(void *state, struct span args, struct buf *ret_body)
 {
     const struct node *node = state;
