@@ -310,6 +310,8 @@ uint64_t node_silence_ms(const struct node *node);
 uint64_t node_seen_ms(const struct node *node, uint32_t validator);
 /* Heard from recently. Whether it works is the verdict's matter. */
 bool node_is_heard(const struct node *node, uint32_t validator, uint64_t now_ms);
+/* A heartbeat or a vote of the leader has come since its term began. */
+bool node_is_leader_heard(const struct node *node);
 const char *node_name_of(const struct node *node, uint32_t validator);
 /* Of a set, a bit each: "n1, n2 and n4"; "nobody". */
 void node_names_of(const struct node *node, uint64_t set, char *text, size_t capacity);

@@ -47,5 +47,13 @@ apm2 consensus transfer-leadership --to n9 >"$WORK/unknown" 2>&1
 code=$?
 ((code == 1)) || fail "--to n9: exit $code"
 grep -q "no validator of that name" "$WORK/unknown" || fail "--to n9: $(<"$WORK/unknown")"
+
+# A node that has just frozen is still handed the leadership. That is no success.
+frozen=$(service_pid n4 consensus)
+kill -STOP "$frozen"
+apm2 consensus transfer-leadership --to n4 >"$WORK/frozen" 2>&1
+code=$?
+kill -CONT "$frozen"
+((code != 0)) || fail "--to a frozen n4: $(<"$WORK/frozen")"
 note "gap_ms=$gap took_ms=$took_ms submitter_longest_ms=$(longest_latency_ms)"
 pass

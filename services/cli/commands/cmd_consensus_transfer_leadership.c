@@ -28,6 +28,22 @@ static bool has_moved(const struct transfer *transfer, const json_t *status)
     return to == NULL || strcmp(leader, to) == 0;
 }
 
+/* The old leader can hand off to a node that has just frozen. An older node does not say. */
+static bool is_leader_silent(const json_t *status)
+{
+    return json_is_false(json_object_get(status, "is_leader_heard"));
+}
+
+static enum apm_err explain_silence(const struct transfer *transfer, const json_t *status,
+                                    struct command_error *error)
+{
+    (void)command_fail(error, APM_ERR_TIMED_OUT,
+                       "%s was given the leadership and did not answer; now %s leads", transfer->to,
+                       json_text(status, "leader_id"));
+    command_hint(error, "apm2 consensus validators");
+    return error->err;
+}
+
 static enum apm_err ask_node(const struct invocation *invocation, const char *to,
                              struct command_error *error)
 {
@@ -86,21 +102,26 @@ static enum apm_err await_leader(const struct transfer *transfer, json_t **ret_s
     enum apm_err err =
         parse_timeout(&transfer->invocation, TRANSFER_TIMEOUT_MS, &timeout_ms, error);
     uint64_t deadline_ms = asked_ms + timeout_ms, term = transfer->old_term;
+    bool was_handed = false;
     while (err == APM_OK) {
         json_t *status = NULL;
         uint64_t now_ms = clock_mono_ms();
         err = ask(&transfer->invocation, "status", NULL, &status, error);
-        if (err == APM_OK && has_moved(transfer, status)) {
+        bool is_handed = err == APM_OK && has_moved(transfer, status);
+        if (is_handed && !is_leader_silent(status)) {
             *ret_status = status;
             return APM_OK;
         }
+        if (err == APM_OK && was_handed && !is_handed && transfer->to != NULL)
+            err = explain_silence(transfer, status, error);
+        was_handed = is_handed;
         if (err == APM_OK && json_u64(status, "term") > term && is_going_round(transfer, status)) {
             term = json_u64(status, "term");
             deadline_ms = now_ms + timeout_ms;
         }
         if (err == APM_OK && now_ms > deadline_ms) {
             err = give_up(transfer, status, error);
-        } else if (err == APM_OK && now_ms > asked_ms + ASK_AGAIN_MS) {
+        } else if (err == APM_OK && !is_handed && now_ms > asked_ms + ASK_AGAIN_MS) {
             asked_ms = now_ms;
             err = ask_transfer(transfer, status, error);
         }

@@ -45,6 +45,32 @@ uint64_t probe_deadline(const struct node *node)
 }
 
 /* A bit each, its own included. */
+uint64_t node_seen_ms(const struct node *node, uint32_t validator)
+{
+    uint64_t seen_ms = node->view.peers[validator].seen_ms;
+
+    return seen_ms == 0 && node->epochs.entered_ms != 0 ? node->watch.peers[validator].heard_ms
+                                                        : seen_ms;
+}
+
+bool node_is_heard(const struct node *node, uint32_t validator, uint64_t now_ms)
+{
+    uint64_t seen_ms = node_seen_ms(node, validator);
+
+    return seen_ms != 0 && now_ms < seen_ms + node_silence_ms(node);
+}
+
+bool node_is_leader_heard(const struct node *node)
+{
+    const struct core_view *view = &node->view;
+
+    if (view->leader >= node->members->n)
+        return false;
+    const struct core_peer_view *leader = &view->peers[view->leader];
+    return view->leader == node->self || leader->term >= view->term.term ||
+           term_cmp(rank_term(leader->last_vote), view->term) >= 0;
+}
+
 static uint64_t heard_set(const struct node *node)
 {
     uint64_t now_ms = clock_mono_ms();

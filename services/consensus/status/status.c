@@ -18,21 +18,6 @@ uint64_t node_silence_ms(const struct node *node)
     return 2 * node->core_config.round_timeout_ms;
 }
 
-uint64_t node_seen_ms(const struct node *node, uint32_t validator)
-{
-    uint64_t seen_ms = node->view.peers[validator].seen_ms;
-
-    return seen_ms == 0 && node->epochs.entered_ms != 0 ? node->watch.peers[validator].heard_ms
-                                                        : seen_ms;
-}
-
-bool node_is_heard(const struct node *node, uint32_t validator, uint64_t now_ms)
-{
-    uint64_t seen_ms = node_seen_ms(node, validator);
-
-    return seen_ms != 0 && now_ms < seen_ms + node_silence_ms(node);
-}
-
 static json_t *hash_json(const struct hash *hash)
 {
     struct hash_text text = hash_to_text(hash);
@@ -209,6 +194,7 @@ enum apm_err query_status(void *state, struct span args, struct buf *ret_body)
     json_object_set_new(status, "round", json_integer((json_int_t)node->view.committed.height + 1));
     json_object_set_new(status, "height", json_integer((json_int_t)node->view.committed.height));
     json_object_set_new(status, "leader_id", json_string(node_name_of(node, node->view.leader)));
+    json_object_set_new(status, "is_leader_heard", json_boolean(node_is_leader_heard(node)));
     json_object_set_new(status, "is_leader", json_boolean(node->view.is_leader));
     json_object_set_new(status, "last_committed_hash", hash_json(&node->view.committed.block));
     json_object_set_new(status, "state_root", hash_json(&root));
