@@ -199,14 +199,15 @@ static bool is_no_answer(enum apm_err err)
     return err == APM_ERR_UNREACHABLE || err == APM_ERR_TIMED_OUT || err == APM_ERR_NOT_CURRENT;
 }
 
-/* One node after the other, until one can answer. */
+/* One node after the other from `at` on, until one can answer; `at` is left there. */
 static enum apm_err ask_each(const struct invocation *invocation, const struct question *question,
-                             json_t **ret_body, struct command_error *error)
+                             uint32_t *at, json_t **ret_body, struct command_error *error)
 {
     const struct cluster *cluster = question->cluster;
     enum apm_err err = APM_ERR_UNREACHABLE;
 
-    for (uint32_t i = 0; i < cluster->n; i++) {
+    for (uint32_t i = *at; i < cluster->n; i++) {
+        *at = i;
         /* One that stands still must not keep the others from being asked. */
         struct question next = *question;
         if (i + 1 < cluster->n && next.timeout_ms > NEXT_AFTER_MS)
@@ -241,7 +242,7 @@ static enum apm_err pass_on(const struct invocation *invocation, const struct qu
     if (question->cluster->actor_key[0] == 0 ||
         cluster_others(question->cluster, &others, &theirs) != APM_OK)
         return error->err;
-    enum apm_err err = ask_each(invocation, &same, ret_body, &theirs);
+    enum apm_err err = ask_each(invocation, &same, &(uint32_t){0}, ret_body, &theirs);
     if (is_no_answer(err))
         return error->err;
     *error = theirs;
@@ -250,6 +251,12 @@ static enum apm_err pass_on(const struct invocation *invocation, const struct qu
 
 enum apm_err ask_service(const struct invocation *invocation, const struct request *request,
                          json_t **ret_body, struct command_error *ret_error)
+{
+    return ask_page(invocation, request, &(uint32_t){0}, ret_body, ret_error);
+}
+
+enum apm_err ask_page(const struct invocation *invocation, const struct request *request,
+                      uint32_t *at, json_t **ret_body, struct command_error *ret_error)
 {
     struct cluster cluster;
     uint64_t timeout_ms = 0;
@@ -268,7 +275,7 @@ enum apm_err ask_service(const struct invocation *invocation, const struct reque
             return cluster_no_node(&cluster, name, ret_error);
         return ask_one(&cluster.nodes[i], &question, ret_body, ret_error);
     }
-    err = ask_each(invocation, &question, ret_body, ret_error);
+    err = ask_each(invocation, &question, at, ret_body, ret_error);
     return err == APM_ERR_NOT_CURRENT && cluster.n == 1
                ? pass_on(invocation, &question, ret_body, ret_error)
                : err;

@@ -50,6 +50,12 @@ WARN_UNUSED enum apm_err ask_service(const struct invocation *invocation,
                                      const struct request *request, json_t **ret_body,
                                      struct command_error *ret_error);
 
+/* The same for each page of a list, so that a node that stands still is waited for only once.
+ * `at`: 0 for the first page; then the index of the node that answered, which is asked first. */
+WARN_UNUSED enum apm_err ask_page(const struct invocation *invocation,
+                                  const struct request *request, uint32_t *at, json_t **ret_body,
+                                  struct command_error *ret_error);
+
 /* A whole command: asks, and prints the answer as JSON or by `print_text`. Returns the exit code.
  */
 typedef void answer_printer(const json_t *body);

@@ -92,11 +92,12 @@ static enum apm_err ask_all(const struct invocation *invocation, const struct ob
                             json_t *args, json_t **ret_body, struct command_error *error)
 {
     json_t *all = json_array();
+    uint32_t at = 0;
 
     for (;;) {
         json_t *page = NULL;
         const struct request request = {list->service, list->verb, args};
-        enum apm_err err = ask_service(invocation, &request, &page, error);
+        enum apm_err err = ask_page(invocation, &request, &at, &page, error);
         if (err != APM_OK) {
             json_decref(all);
             return err;

@@ -35,6 +35,7 @@ static enum apm_err ask_all(const struct invocation *invocation, uint64_t limit,
 {
     json_t *all = json_array();
     json_t *page = NULL;
+    uint32_t at = 0;
 
     for (;;) {
         json_t *args =
@@ -42,7 +43,7 @@ static enum apm_err ask_all(const struct invocation *invocation, uint64_t limit,
         const struct request request = {"byzantine-monitor", "evidence_list", args};
         json_decref(page);
         page = NULL;
-        enum apm_err err = ask_service(invocation, &request, &page, error);
+        enum apm_err err = ask_page(invocation, &request, &at, &page, error);
         json_decref(args);
         if (err != APM_OK) {
             json_decref(all);
