@@ -35,8 +35,9 @@ int cmd_consensus_recover(const struct invocation *invocation)
     struct command_error error = {0};
     struct recovery_plan *plan = NULL;
 
-    enum apm_err err =
-        survivors_plan(invocation, reason != NULL ? reason : RECOVERY_REASON, &plan, &error);
+    enum apm_err err = recovery_check_args(invocation, &error);
+    if (err == APM_OK)
+        err = survivors_plan(invocation, reason != NULL ? reason : RECOVERY_REASON, &plan, &error);
     if (err == APM_OK)
         err = recovery_approve_with(invocation, plan, &error);
     if (err == APM_OK)

@@ -225,14 +225,20 @@ static enum apm_err sign_with(const char *file, struct recovery_plan *plan,
     return err == APM_OK ? err : command_fail(error, err, "%s: %s", file, detail.text);
 }
 
-enum apm_err recovery_approve_with(const struct invocation *invocation, struct recovery_plan *plan,
-                                   struct command_error *ret_error)
+enum apm_err recovery_check_args(const struct invocation *invocation,
+                                 struct command_error *ret_error)
 {
-    enum apm_err err = APM_OK;
-
     if (invocation->n_args > 0 && !has_option(invocation, OPTION_approve_with))
         return command_fail(ret_error, APM_ERR_USAGE,
                             "%s: unexpected; T0 keys follow --approve-with", invocation->args[0]);
+    return APM_OK;
+}
+
+enum apm_err recovery_approve_with(const struct invocation *invocation, struct recovery_plan *plan,
+                                   struct command_error *ret_error)
+{
+    enum apm_err err = recovery_check_args(invocation, ret_error);
+
     for (uint32_t i = 0; i < invocation->n_repeats && err == APM_OK; i++)
         if (invocation->repeats[i].option == OPTION_approve_with)
             err = sign_with(invocation->repeats[i].value, plan, ret_error);
