@@ -62,26 +62,37 @@ static void add_row(struct table *table, const json_t *answer, uint64_t from_us)
     table_add(table, cells);
 }
 
-static void print_longest_wait(const json_t *answer)
+struct wait {
+    uint64_t length_us;
+    const char *node, *from, *to;
+};
+
+static void keep_longest_wait(const json_t *answer, struct wait *longest)
 {
-    uint64_t longest_us = 0, last_us = began_us(answer);
-    const char *from = NULL, *longest_from = NULL, *longest_to = NULL;
+    uint64_t last_us = began_us(answer);
+    const char *from = NULL;
 
     for (size_t i = 0; i < N_ELEMENTS(stages); i++) {
         uint64_t at_us = stage_us(answer, i);
         if (at_us < last_us)
             continue;
-        if (at_us - last_us > longest_us) {
-            longest_us = at_us - last_us;
-            longest_from = from;
-            longest_to = stages[i];
-        }
+        if (at_us - last_us > longest->length_us)
+            *longest =
+                (struct wait){at_us - last_us, json_text(answer, "node_id"), from, stages[i]};
         last_us = at_us;
         from = stages[i];
     }
-    if (longest_us > 0)
-        (void)printf("longest on %s: %.1f ms from %s to %s\n", json_text(answer, "node_id"),
-                     (double)longest_us / 1e3, longest_from, longest_to);
+}
+
+static void print_longest_wait(const json_t *answers)
+{
+    struct wait longest = {0};
+
+    for (size_t i = 0; i < json_array_size(answers); i++)
+        keep_longest_wait(json_array_get(answers, i), &longest);
+    if (longest.length_us > 0)
+        (void)printf("longest on %s: %.1f ms from %s to %s\n", longest.node,
+                     (double)longest.length_us / 1e3, longest.from, longest.to);
 }
 
 static void print_text(const json_t *answers)
@@ -98,7 +109,7 @@ static void print_text(const json_t *answers)
     json_array_foreach((json_t *)(uintptr_t)answers, i, answer)
         add_row(&table, answer, began_us(first));
     table_print(&table);
-    print_longest_wait(first);
+    print_longest_wait(answers);
     json_array_foreach((json_t *)(uintptr_t)answers, i,
                        answer) if (json_object_get(answer, "missing") != NULL)(void)
         printf("%s\n", json_text(answer, "missing"));
@@ -132,7 +143,7 @@ static enum apm_err explain_no_trace(struct command_error *error)
     (void)command_fail(error, APM_ERR_NOT_FOUND,
                        "this block is not committed yet, or too old: a node remembers only its "
                        "last blocks since its start");
-    command_hint(error, "apm2 consensus trace shows the newest block");
+    command_hint(error, "apm2 consensus trace  # the newest block");
     return APM_ERR_NOT_FOUND;
 }
 
