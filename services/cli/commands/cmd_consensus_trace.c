@@ -110,9 +110,11 @@ static void print_text(const json_t *answers)
         add_row(&table, answer, began_us(first));
     table_print(&table);
     print_longest_wait(answers);
-    json_array_foreach((json_t *)(uintptr_t)answers, i,
-                       answer) if (json_object_get(answer, "missing") != NULL)(void)
-        printf("%s\n", json_text(answer, "missing"));
+    for (i = 0; i < json_array_size(answers); i++) {
+        const char *why = json_text(json_array_get(answers, i), "missing");
+        if (why[0] != 0)
+            (void)printf("%s\n", why);
+    }
 }
 
 /* Adds the node's row, or a row that says why there is none. NOT_FOUND: it has no such trace. */

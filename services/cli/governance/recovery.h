@@ -34,7 +34,7 @@ WARN_UNUSED enum apm_err recovery_write(const struct recovery_plan *plan, const 
 /* DENIED: no T0 key. Signing twice changes nothing. */
 WARN_UNUSED enum apm_err recovery_sign(struct recovery_plan *plan, const struct sign_pair *pair,
                                        struct error_detail *ret_detail);
-/* USAGE: keys are named without --approve-with. For who would first wait for the cluster. */
+/* USAGE: keys are named without --approve-with. Call it before a long wait. */
 WARN_UNUSED enum apm_err recovery_check_args(const struct invocation *invocation,
                                              struct command_error *ret_error);
 /* With the keys of --approve-with and those that follow it. */

@@ -69,7 +69,7 @@ void store_attach(struct store *store, struct loop *loop);
 
 /* False: it was not to be had, or a write to it failed. Votes then wait for the database. */
 bool store_has_journal(const struct store *store);
-/* In every turn of the loop. While a write to the journal hangs, the database takes its place. */
+/* Call it in every turn of the loop. The database takes over while a journal write hangs. */
 void store_watch_journal(struct store *store, uint64_t now_ms);
 
 /* For readyz: connected, fence held, schema in range. detail says why not. */
