@@ -294,6 +294,13 @@ submit() {
         echo "$name: exit $code: $(<"$WORK/acks/$name.err")" >>"$WORK/submit-errors"
 }
 
+# Like submit, where nothing stands in the way: every bundle must become final.
+must_submit() {
+    submit "$@"
+    jq -es '.[0].bundles | length > 0 and all(.state == "final")' "$WORK/acks/$1.json" \
+        >/dev/null 2>&1 || fail "$1: not all became final: $(head -n 2 "$WORK/acks/$1.err")"
+}
+
 load_stop() {
     local name
     for name in "$@"; do

@@ -104,7 +104,7 @@ arrived "another node's backup" taken "ledger.db of n1: taken in up to block"
 
 wait_until 30 "$node is healthy" is_healthy $node
 status_has $node observing false || fail "$node only observes"
-submit after 100
+must_submit after 100
 assert_agreement
 apm2 --node $node ledger verify-chain >"$WORK/verify" || fail "restored: $(<"$WORK/verify")"
 
@@ -199,12 +199,26 @@ wait_until 60 "$node is healthy" is_healthy $node
 
 # ---- all databases are lost: one backup has everything, its last block included ----
 
-# The leader stops last: its handoff would make blocks that the backup lacks.
-assert_agreement
-last=$(leader)
-apm2 --node n1 ledger export "$backup" >"$WORK/export" 2>&1 || fail "export: $(<"$WORK/export")"
-for each in $(printf '%s\n' "${NODES[@]}" | grep -vx "$last") "$last"; do
-    apm2 --node "$each" service stop consensus >/dev/null || fail "$each: consensus does not stop"
+# Fails if a change of leader made a block meanwhile: no node may go on without a certified block.
+stop_and_back_up() {
+    local last each height
+    assert_agreement
+    last=$(leader) # stops last, so that nobody is left to hand off to
+    for each in $(printf '%s\n' "${NODES[@]}" | grep -vx "$last") "$last"; do
+        must apm2 --node "$each" service stop consensus
+    done
+    must apm2 --node n1 ledger export "$backup" --json
+    height=$(jq .height "$WORK/said")
+    for each in "${NODES[@]}"; do
+        (($(query "$each" "SELECT max(height) FROM block") == height)) || return 1
+    done
+}
+
+for try in 1 2 3 4; do
+    stop_and_back_up && break
+    ((try < 4)) || fail "the nodes never stop at the same block"
+    must apm2 dev restart
+    must_submit "try$try" 1
 done
 must apm2 --node n1 ledger verify-chain
 grep -q "^not checked: whether blocks are missing" "$WORK/said" || fail "stopped: $(<"$WORK/said")"
@@ -214,7 +228,7 @@ for each in "${NODES[@]}"; do
     cp "$backup" "$DIR/$each/data/ledger.db"
 done
 apm2 dev restart >"$WORK/restart" 2>&1 || fail "dev restart: $(<"$WORK/restart")"
-submit again 50
+must_submit again 50
 assert_agreement
 assert_nothing_lost
 assert_no_double_signature

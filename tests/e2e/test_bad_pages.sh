@@ -30,7 +30,7 @@ flip() { # RELATION...
 
 is_back() { # AFTER
     wait_until 40 "n2 works after $1" all_healthy
-    submit "$1" 400 --bundle 200
+    must_submit "$1" 400 --bundle 200
     assert_agreement
     must apm2 --node n2 ledger verify-chain
 }
