@@ -67,13 +67,17 @@ at_exit rm -f "$WORK/actor.pem"
 apm2 capability grant "lease-$$" --grantee "$WORK/actor.pem" --right 'lease/*' >/dev/null
 touch "$WORK/rotated"
 (trap - EXIT; exec "$APM2_BIN" --cluster "$DIR" lease hold lease/rotated --key "$WORK/actor.pem" \
-    --ttl 4s -- sh -c "echo >'$WORK/rotated'; sleep 5" 2>"$WORK/hold-rotated") &
+    --ttl 30s -- sh -c "echo >'$WORK/rotated'; until [ -e '$WORK/renewed' ]; do sleep 0.1; done" \
+    2>"$WORK/hold-rotated") &
 rotated=$!
+at_exit kill "$rotated"
 wait_until 20 "the lease of the key" test -s "$WORK/rotated"
 apm2 key rotate --key "$WORK/actor.pem" --output "$WORK/new.pem" >/dev/null 2>&1 ||
     fail "the key is not replaced"
 grep -q 'BEGIN ENCRYPTED' "$WORK/new.pem" || fail "the new key is plain, and the old one was not"
 mv "$WORK/new.pem" "$WORK/actor.pem"
+expiry() { apm2 lease get lease/rotated --json | jq -e ".leases[0].expires_ms"; }
+by_the_old_key=$(expiry) || fail "the lease of the replaced key is gone: $(<"$WORK/hold-rotated")"
 
 # ---- two hosts, one paused ----
 
@@ -87,7 +91,7 @@ done
 END
 chmod +x "$WORK/writer"
 hold_on() {
-    exec "$APM2_BIN" --cluster "$DIR" --node "$1" lease hold lease/shared --wait --ttl 2s \
+    exec "$APM2_BIN" --cluster "$DIR" --node "$1" lease hold lease/shared --wait --ttl 4s \
         --holder "$1" -- "$WORK/writer" 2>>"$WORK/hold-$1"
 }
 # All that belongs to a holder, as when its host is paused.
@@ -129,6 +133,13 @@ code=$?
 sort -nc "$WORK/shared/log" || fail "an old holder wrote after a newer one"
 apm2 lease get lease/shared >/dev/null 2>&1 && fail "the lease was not released"
 
+# ---- meanwhile, the new key has renewed the lease of the old one ----
+
+is_renewed() { (($(expiry) > by_the_old_key)); }
+wait_until 30 "a renewal by the new key" is_renewed
+touch "$WORK/renewed"
+wait "$rotated" || fail "a key that was replaced: exit $?: $(<"$WORK/hold-rotated")"
+
 # ---- nobody hears of the release ----
 
 mapfile -t paused < <(for node in "${NODES[@]}"; do service_pid "$node" consensus; done)
@@ -139,6 +150,5 @@ kill -CONT "${paused[@]}"
 grep -q "unheard is perhaps not released" "$WORK/unheard" ||
     fail "a release that failed: $(<"$WORK/unheard")"
 
-wait "$rotated" || fail "a key that was replaced: exit $?: $(<"$WORK/hold-rotated")"
 assert_agreement
 pass
