@@ -6,17 +6,21 @@ fuzz_targets = [
   [platform_dep, ['fuzz_event_json.c', 'fuzz_card.c', 'fuzz_genesis.c', 'fuzz_slot_file.c',
     'fuzz_key_file.c', 'fuzz_settings.c']],
 ]
-fuzz_frame = files('fuzz.c', 'heap.c', 'form.c')
+# Compiled once for all targets: form.c expands every message, and is the slowest file of the tree.
+fuzz_frame = static_library('fuzz_frame', 'fuzz.c', 'heap.c', 'form.c',
+  get_option('fuzz') ? 'engine.c' : 'replay.c',
+  c_args: get_option('fuzz') ? ['-DAPM2_FUZZ_CLANG'] : [],
+  include_directories: root_inc, dependencies: pure_dep)
 foreach group : fuzz_targets
   foreach file : group[1]
     target = file.split('.')[0]
     name = target.substring(5)
     if get_option('fuzz')
-      executable(target, fuzz_frame, file, 'engine.c', c_args: ['-DAPM2_FUZZ_CLANG'],
-        include_directories: root_inc, dependencies: group[0], link_args: ['-fsanitize=fuzzer'])
+      executable(target, file, link_whole: fuzz_frame, include_directories: root_inc,
+        dependencies: group[0], link_args: ['-fsanitize=fuzzer'])
     else
       test(target,
-        executable('replay_' + name, fuzz_frame, file, 'replay.c', include_directories: root_inc,
+        executable('replay_' + name, file, link_whole: fuzz_frame, include_directories: root_inc,
           dependencies: group[0]),
         args: [meson.current_source_dir() / 'corpus' / name], suite: 'unit', timeout: 60)
     endif
