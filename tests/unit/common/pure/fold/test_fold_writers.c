@@ -118,9 +118,11 @@ START_TEST(what_was_replaced_never_comes_back)
             continue;
         ck_assert_uint_eq(fold_settle(versions, n), 1);
         const struct write *winner = versions[0].record;
+        uint32_t n_later = 0;
         for (uint32_t i = 0; i < WRITES; i++)
-            ck_assert(&writes[i] == winner || feed_hlc_ms(writes[i].hlc) > now_ms ||
-                      !is_followed_by(winner, &writes[i]));
+            n_later += &writes[i] != winner && feed_hlc_ms(writes[i].hlc) <= now_ms &&
+                       is_followed_by(winner, &writes[i]);
+        ck_assert_uint_eq(n_later, 0);
     }
 }
 END_TEST
