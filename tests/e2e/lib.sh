@@ -294,7 +294,7 @@ submit() {
         echo "$name: exit $code: $(<"$WORK/acks/$name.err")" >>"$WORK/submit-errors"
 }
 
-# Like submit, where nothing stands in the way: every bundle must become final.
+# Like submit, but the test fails unless every bundle becomes final.
 must_submit() {
     submit "$@"
     jq -es '.[0].bundles | length > 0 and all(.state == "final")' "$WORK/acks/$1.json" \

@@ -199,7 +199,8 @@ wait_until 60 "$node is healthy" is_healthy $node
 
 # ---- all databases are lost: one backup has everything, its last block included ----
 
-# Fails if a change of leader made a block meanwhile: no node may go on without a certified block.
+# Fails if a node holds a block that the backup lacks, as after a change of leader. The nodes would
+# refuse to go on without that block.
 stop_and_back_up() {
     local last each height
     assert_agreement
