@@ -24,7 +24,8 @@ static enum apm_err go_on(const struct invocation *invocation, const struct reco
     }
     enum apm_err err = confirm(invocation,
                                "validators that are left out can never return with their old keys, "
-                               "and what only they have committed is lost",
+                               "and blocks that no survivor has committed are lost, even if "
+                               "their events were acknowledged",
                                error);
     return err == APM_OK ? survivors_recover(invocation, plan, error) : err;
 }

@@ -139,9 +139,15 @@ static enum apm_err ask_node(const struct cluster_node *node, const struct quest
     return err;
 }
 
-static enum apm_err explain_no_trace(struct command_error *error)
+static enum apm_err explain_no_trace(bool has_height, struct command_error *error)
 {
     *error = (struct command_error){0};
+    if (!has_height) {
+        (void)command_fail(error, APM_ERR_NOT_FOUND,
+                           "no node that answered has committed a block since its start");
+        command_hint(error, "apm2 lease issue probe --holder me --ttl 1s  # makes a block");
+        return APM_ERR_NOT_FOUND;
+    }
     (void)command_fail(error, APM_ERR_NOT_FOUND,
                        "this block is not committed yet, or too old: a node remembers only its "
                        "last blocks since its start");
@@ -167,7 +173,7 @@ static enum apm_err ask_nodes(const struct question *question, const char *only,
     }
     if (first_of(answers) != NULL)
         return APM_OK;
-    return has_answer ? explain_no_trace(error) : error->err;
+    return has_answer ? explain_no_trace(json_u64(args, "height") != 0, error) : error->err;
 }
 
 static enum apm_err gather(const struct invocation *invocation, uint64_t height, json_t *answers,

@@ -369,7 +369,7 @@ enum apm_err query_transfer(void *state, struct span args, struct buf *ret_body)
     if (query_text(args, "to", id)) {
         input.transfer_to = find_validator(node, id);
         if (input.transfer_to == VALIDATOR_NONE) {
-            admin_error_body(ret_body, "no validator of that name",
+            admin_error_body(ret_body, "--to: there is no validator of that name",
                              "apm2 consensus validators lists them");
             return APM_ERR_NOT_FOUND;
         }
