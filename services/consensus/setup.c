@@ -300,6 +300,9 @@ static enum apm_err open_journal(const struct node *node, struct journal **ret_j
         LOG_INFO("journal_is_new", F_STR("path", path),
                  F_STR("meaning", "normal at the first start; else the newest blocks come from the "
                                   "other nodes"));
+    else
+        LOG_INFO("journal_opening", F_STR("path", path),
+                 F_STR("meaning", "if no line follows, its disk does not answer"));
     enum apm_err err = journal_open(path, &owner, ret_journal, detail);
     if (err == APM_OK && journal_is_damaged(*ret_journal))
         LOG_WARN("journal_damaged", F_STR("path", path),

@@ -27,6 +27,16 @@ static bool is_in_place(const struct journal *journal)
            opened.st_size == (off_t)FILE_BYTES;
 }
 
+/* Nor would it if an older copy was written over the file, which keeps its inode and size. */
+static bool holds_previous(const struct journal *journal)
+{
+    struct entry_head head;
+
+    return journal->previous_at < 0 ||
+           (pread(journal->fd, &head, sizeof(head), journal->previous_at) == sizeof(head) &&
+            hash_eq(&head.checksum, &journal->previous));
+}
+
 static bool write_image(const struct journal *journal)
 {
     size_t done = 0;
@@ -38,7 +48,7 @@ static bool write_image(const struct journal *journal)
             return false;
         done += n > 0 ? (size_t)n : 0;
     }
-    return fdatasync(journal->fd) == 0 && is_in_place(journal);
+    return fdatasync(journal->fd) == 0 && is_in_place(journal) && holds_previous(journal);
 }
 
 static void finish(struct journal *journal, bool is_written)
@@ -65,6 +75,7 @@ static void *thread_main(void *argument)
         bool is_written = write_image(journal);
         MUST(pthread_mutex_lock(&journal->lock) == 0);
         journal->previous = head->checksum;
+        journal->previous_at = journal->image_at;
         finish(journal, is_written);
     }
     MUST(pthread_mutex_unlock(&journal->lock) == 0);
@@ -252,6 +263,12 @@ enum apm_err journal_open(const char *path, const struct hash *owner, struct jou
         release(journal);
         return explain(ret_detail, err, "%s: %s", path,
                        err == APM_ERR_FENCED ? "another process has it open" : apm_err_text(err));
+    }
+    /* What could not be read may be the only copy of a block, and readable at the next start. */
+    if (journal->has_unread_part) {
+        MUST(pthread_mutex_lock(&journal->lock) == 0);
+        finish(journal, false);
+        MUST(pthread_mutex_unlock(&journal->lock) == 0);
     }
     *ret_journal = journal;
     return APM_OK;

@@ -12,7 +12,8 @@
  *
  * A thread writes, one entry at a time, so that a slow disk does not hold up the loop. After a
  * failed write or sync the kernel may have dropped the pages: the journal then takes no more. The
- * same holds once its path no longer leads to it, or somebody has changed its size.
+ * same holds once its path no longer leads to it, somebody has changed its size or written over
+ * it, or a part could not be read when it was opened.
  * Locked while it is open. Not for several threads.
  */
 #ifndef APM2_JOURNAL_H

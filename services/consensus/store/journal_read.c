@@ -62,13 +62,14 @@ static void scan_half(struct journal *journal, uint32_t half)
             (head.number > found->newest && hash_eq(&head.previous, &previous)))) {
         previous = head.checksum;
         found->newest = head.number;
-        found->end += journal_whole_pages(sizeof(head) + head.size);
         if (head.number > journal->newest) {
             journal->newest = head.number;
             journal->settled = head.settled;
             journal->previous = head.checksum;
+            journal->previous_at = (off_t)((size_t)half * JOURNAL_HALF_BYTES + found->end);
             journal->current = half;
         }
+        found->end += journal_whole_pages(sizeof(head) + head.size);
     }
 }
 
@@ -121,14 +122,25 @@ struct hash journal_identity(const struct journal *journal)
 /* ---- is it as it was written? ---- */
 
 /* Not through a mapping: there, a sector that cannot be read ends the process. */
-static void read_file(struct journal *journal)
+static bool read_part(struct journal *journal, size_t at, size_t size)
 {
-    for (size_t at = 0; at < FILE_BYTES; at += PIECE_BYTES)
-        if (pread(journal->fd, journal->copy + at, PIECE_BYTES, (off_t)at) != (ssize_t)PIECE_BYTES)
-            journal->is_damaged = true;
+    return pread(journal->fd, journal->copy + at, size, (off_t)at) == (ssize_t)size;
 }
 
-/* A write that was cut off leaves nothing newer behind it. */
+/* A piece that fails is read again page by page: the error may pass, or concern one sector only. */
+static void read_file(struct journal *journal)
+{
+    for (size_t at = 0; at < FILE_BYTES; at += PIECE_BYTES) {
+        if (read_part(journal, at, PIECE_BYTES))
+            continue;
+        for (size_t page = at; page < at + PIECE_BYTES; page += PAGE_BYTES)
+            if (!read_part(journal, page, PAGE_BYTES))
+                journal->has_unread_part = true;
+    }
+}
+
+/* A write that was cut off leaves nothing newer behind it. What is found here is not replayed: no
+ * chain of checksums leads to it, so it may be a client's bytes inside an older entry. */
 static bool has_newer_behind(const struct journal *journal, uint32_t half)
 {
     struct entry_head head;
@@ -152,6 +164,7 @@ static bool has_bytes(const struct journal *journal, uint32_t half)
 void journal_scan(struct journal *journal)
 {
     journal->copy = mem_new(1, FILE_BYTES);
+    journal->previous_at = -1;
     read_file(journal);
     for (uint32_t half = 0; half < HALVES; half++)
         scan_half(journal, half);
@@ -162,5 +175,5 @@ void journal_scan(struct journal *journal)
 
 bool journal_is_damaged(const struct journal *journal)
 {
-    return journal->is_damaged;
+    return journal->is_damaged || journal->has_unread_part;
 }

@@ -34,6 +34,7 @@ struct journal {
     int event;
     struct hash owner;
     struct hash previous; /* checksum of the newest entry */
+    off_t previous_at;    /* where that entry begins; -1: there is none */
     uint64_t newest;
     uint64_t settled;
     struct half halves[HALVES];
@@ -43,6 +44,7 @@ struct journal {
     uint32_t n_read; /* halves */
     size_t read_at;
     bool is_damaged;
+    bool has_unread_part;
 
     uint8_t *image; /* of the entry under way; the thread's while it writes */
     size_t image_size;

@@ -249,8 +249,8 @@ void persist_on_journal(struct store *store)
     }
     if (state == JOURNAL_DEAD) {
         LOG_ERROR("journal_lost",
-                  F_STR("meaning", "a write to it failed, or it was deleted, moved or cut short: "
-                                   "votes wait for the database until the next start"));
+                  F_STR("meaning", "a read or write failed, or it was deleted, moved, cut short or "
+                                   "overwritten: votes wait for the database until a restart"));
         persist_want(store, persist->n_writes);
     }
     if (state == JOURNAL_WRITTEN && journal_newest(persist->journal) == persist->n_writes)

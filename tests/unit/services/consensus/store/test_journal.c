@@ -2,9 +2,11 @@
 #include "tests/support/damage.h"
 #include "tests/support/unit.h"
 
+#include <errno.h>
 #include <fcntl.h>
 #include <poll.h>
 #include <sys/stat.h>
+#include <sys/uio.h>
 #include <unistd.h>
 
 #include "common/pure/base/hash.h"
@@ -16,6 +18,20 @@ static char directory[64];
 static char path[96];
 static struct journal *journal;
 static uint8_t bytes[JOURNAL_HALF_BYTES];
+
+/* So many more reads of the file's second page fail. */
+static uint32_t n_bad_reads;
+
+ssize_t failing_pread(int fd, void *into, size_t size, off_t at) __asm__("pread64");
+ssize_t failing_pread(int fd, void *into, size_t size, off_t at)
+{
+    if (n_bad_reads > 0 && at <= 4096 && at + (off_t)size > 4096) {
+        n_bad_reads--;
+        errno = EIO;
+        return -1;
+    }
+    return preadv(fd, &(struct iovec){into, size}, 1, at);
+}
 
 static struct hash chain_of(const char *name)
 {
@@ -135,6 +151,26 @@ START_TEST(what_stands_behind_a_damaged_entry_does_not_count)
 }
 END_TEST
 
+START_TEST(what_cannot_be_read_is_not_written_over)
+{
+    ck_assert(put(1, 100) && put(2, 100) && put(3, 100));
+    n_bad_reads = 1;
+    reopen();
+    ck_assert_uint_eq(n_bad_reads, 0);
+    ck_assert(!journal_is_damaged(journal));
+    expect(1, 3);
+
+    n_bad_reads = 2;
+    reopen();
+    ck_assert(journal_is_damaged(journal));
+    expect(1, 1);
+    ck_assert(!put(2, 99));
+    ck_assert_int_eq(journal_look(journal), JOURNAL_DEAD);
+    reopen();
+    expect(1, 3);
+}
+END_TEST
+
 START_TEST(entries_of_another_chain_do_not_count)
 {
     ck_assert(put(1, 100));
@@ -188,8 +224,10 @@ START_TEST(a_write_that_no_start_would_find_does_not_count)
         ck_assert_int_eq(unlink(path), 0);
     else if (_i == 1)
         ck_assert_int_eq(rename(path, aside), 0);
-    else
+    else if (_i == 2)
         ck_assert_int_eq(truncate(path, 0), 0);
+    else /* as `cp` of a copy from before the first entry does */
+        ck_assert(truncate(path, 0) == 0 && truncate(path, 2 * (off_t)JOURNAL_HALF_BYTES) == 0);
     ck_assert(journal_write(journal, 2, &part, 1));
     ck_assert_int_eq(poll(&written, 1, 20000), 1);
     unlink(aside);
@@ -213,9 +251,10 @@ UNIT_MAIN("journal", fixture, cleanup, {
     tcase_add_test(tc, what_the_database_lacks_comes_back);
     tcase_add_test(tc, a_half_is_kept_until_the_database_has_it);
     tcase_add_test(tc, what_stands_behind_a_damaged_entry_does_not_count);
+    tcase_add_test(tc, what_cannot_be_read_is_not_written_over);
     tcase_add_test(tc, entries_of_another_chain_do_not_count);
     tcase_add_test(tc, it_is_opened_once);
     tcase_add_test(tc, a_file_of_another_size_keeps_what_is_whole);
-    tcase_add_loop_test(tc, a_write_that_no_start_would_find_does_not_count, 0, 3);
+    tcase_add_loop_test(tc, a_write_that_no_start_would_find_does_not_count, 0, 4);
     tcase_add_test(tc, a_link_in_its_place_is_named);
 })
