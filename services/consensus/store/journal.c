@@ -27,7 +27,7 @@ static bool is_in_place(const struct journal *journal)
            opened.st_size == (off_t)FILE_BYTES;
 }
 
-/* Nor would it if an older copy was written over the file, which keeps its inode and size. */
+/* An older copy written over the file keeps its inode and size, but lacks the entry before. */
 static bool holds_previous(const struct journal *journal)
 {
     struct entry_head head;
