@@ -41,6 +41,9 @@ static bool write_image(const struct journal *journal)
 {
     size_t done = 0;
 
+    /* The file may now be a copy that an operator put back, and a write would damage it. */
+    if (!holds_previous(journal))
+        return false;
     while (done < journal->image_size) {
         ssize_t n = pwrite(journal->fd, journal->image + done, journal->image_size - done,
                            journal->image_at + (off_t)done);

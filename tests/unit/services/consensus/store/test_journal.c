@@ -171,6 +171,30 @@ START_TEST(what_cannot_be_read_is_not_written_over)
 }
 END_TEST
 
+START_TEST(a_copy_that_is_put_back_under_a_running_node_stays_whole)
+{
+    static uint8_t copy[3 * 4096];
+    const struct span part = span_of("new", 3);
+    int fd = open(path, O_RDWR);
+
+    ck_assert(put(1, 100) && put(2, 100) && put(3, 100));
+    ck_assert_int_eq(pread(fd, copy, sizeof(copy), 0), sizeof(copy));
+    ck_assert_int_eq(ftruncate(fd, 0), 0);
+    reopen();
+    ck_assert(put(1, 99));
+
+    ck_assert_int_eq(pwrite(fd, copy, sizeof(copy), 0), sizeof(copy));
+    close(fd);
+    struct pollfd written = {.fd = journal_fd(journal), .events = POLLIN};
+    ck_assert(journal_write(journal, 2, &part, 1));
+    ck_assert_int_eq(poll(&written, 1, 20000), 1);
+    ck_assert_int_eq(journal_look(journal), JOURNAL_DEAD);
+    reopen();
+    ck_assert(!journal_is_damaged(journal));
+    expect(1, 3);
+}
+END_TEST
+
 START_TEST(entries_of_another_chain_do_not_count)
 {
     ck_assert(put(1, 100));
@@ -252,6 +276,7 @@ UNIT_MAIN("journal", fixture, cleanup, {
     tcase_add_test(tc, a_half_is_kept_until_the_database_has_it);
     tcase_add_test(tc, what_stands_behind_a_damaged_entry_does_not_count);
     tcase_add_test(tc, what_cannot_be_read_is_not_written_over);
+    tcase_add_test(tc, a_copy_that_is_put_back_under_a_running_node_stays_whole);
     tcase_add_test(tc, entries_of_another_chain_do_not_count);
     tcase_add_test(tc, it_is_opened_once);
     tcase_add_test(tc, a_file_of_another_size_keeps_what_is_whole);
