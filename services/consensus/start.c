@@ -25,6 +25,22 @@ static void fail_load(struct node *node, uint64_t height, const char *why)
     node_fail(node, APM_ERR_CORRUPT);
 }
 
+/* The ledger is intact, so nothing here may advise a repair. */
+static void refuse_newer_rules(struct node *node, uint64_t height, uint64_t rules)
+{
+    char text[200];
+
+    node->is_load_failed = true;
+    (void)snprintf(text, sizeof(text),
+                   "this program is too old: it knows the rules up to version %llu, and the ledger "
+                   "follows version %llu",
+                   (unsigned long long)rules_known, (unsigned long long)rules);
+    LOG_ERROR("program_too_old", F_U64("height", height), F_STR("why", text),
+              F_STR("next", "install the newer version of APM2 again; the stored data is intact"));
+    service_status(text);
+    node_fail(node, APM_ERR_PROGRAM_TOO_OLD);
+}
+
 static void on_safety(void *context, const struct store_safety *safety)
 {
     struct node *node = context;
@@ -107,7 +123,7 @@ static void on_committed(void *context, const struct store_committed *row)
     else if (!decode_block(node, &row->block, &proposal))
         fail_load(node, height, "the block's bytes do not match its id");
     else if (proposal.header.rules_version > rules_known)
-        fail_load(node, height, "the block follows rules that only a newer program knows");
+        refuse_newer_rules(node, height, proposal.header.rules_version);
     else if (!replay(node, row, &proposal.header))
         fail_load(node, height, "executing it again gives a different state root");
     if (node->is_load_failed)
