@@ -65,7 +65,9 @@ static void begin_first(struct node *node)
     log->running.views = mem_new(entry->n_bundles + 1, sizeof(*log->running.views));
     log->running.bytes = reopen_bodies(entry, log->running.views);
     log->running.spent_us = 0;
-    execution_begin(node->execution, &entry->header, log->running.views, entry->n_bundles);
+    const struct replica_block block =
+        replica_host_block(&entry->header, log->running.views, entry->n_bundles);
+    replica_begin(node->replica, &block);
 }
 
 static void note_executed(struct node *node, const struct executed *executed)
@@ -80,21 +82,6 @@ static void note_executed(struct node *node, const struct executed *executed)
     metric_add(metrics, METRIC_events_total, LABEL_rejected, executed->n_rejected);
 }
 
-struct mempool_size commit_charge(struct node *node, const struct wire_header *header,
-                                  const struct bundle_view *bundles, uint32_t n_bundles,
-                                  const struct executed *executed)
-{
-    int64_t age_ms = (int64_t)clock_wall_ms() - (int64_t)header->time_ms;
-    const struct mempool_charge charge = {
-        .bundles = bundles,
-        .n_bundles = n_bundles,
-        .codes = executed->codes,
-        .at_ms = (int64_t)clock_mono_ms() - (age_ms > 0 ? age_ms : 0),
-    };
-
-    return mempool_charge(node->mempool, &charge);
-}
-
 /* A bundle is waste only if this node refused it on arrival and execution confirms that. A node
  * that lags refuses good bundles, and execution may reject a bundle that every node took. */
 static bool is_waste(const struct node *node, const struct body *body, const struct key *signer,
@@ -105,20 +92,18 @@ static bool is_waste(const struct node *node, const struct body *body, const str
     if (!body->was_refused)
         return false;
     /* The code does not tell: with a used nonce it is REPLAYED, also for an unknown key. */
-    bool is_actor = authority_find_actor(execution_authority(node->execution), signer, &actor) &&
-                    !actor.is_rotated;
+    bool is_actor =
+        authority_find_actor(replica_authority(node->replica), signer, &actor) && !actor.is_rotated;
     return (!is_actor && code != OUTCOME_APPLIED) ||
-           mempool_refuses_signer(node->mempool, signer, clock_mono_ms());
+           debts_exceed(replica_debts(node->replica), signer, DEBT_LIMIT_PEER, clock_mono_ms());
 }
 
-static struct wasted charge_signers(struct node *node, const struct commit_entry *entry,
-                                    const struct executed *executed)
+static struct wasted find_waste(struct node *node, const struct commit_entry *entry,
+                                const struct applied *applied)
 {
     const struct bundle_view *bundles = node->log.running.views;
-    struct mempool_size repeats =
-        commit_charge(node, &entry->header, bundles, entry->n_bundles, executed);
-    struct wasted wasted = {repeats.bundles, repeats.bytes};
-    const uint8_t *code = executed->codes.data;
+    struct wasted wasted = {applied->repeats.bundles, applied->repeats.bytes};
+    const uint8_t *code = applied->executed->codes.data;
 
     for (uint32_t i = 0; i < entry->n_bundles; code += bundles[i++].events.n) {
         if (!is_waste(node, entry->bodies[i], &bundles[i].body.actor, *code))
@@ -142,8 +127,9 @@ static void charge_leader(struct node *node, const struct wire_header *header,
     peer_forged(node, author);
 }
 
-static void end_first(struct node *node, const struct executed *executed)
+static void end_first(struct node *node, const struct applied *applied)
 {
+    const struct executed *executed = applied->executed;
     struct commit_log *log = &node->log;
     struct commit_entry entry = log->running.entry;
     const struct wire_header header = entry.header;
@@ -151,7 +137,7 @@ static void end_first(struct node *node, const struct executed *executed)
     recovery_take_up(node);
     roster_refresh(node);
     note_executed(node, executed);
-    struct wasted wasted = charge_signers(node, &entry, executed);
+    struct wasted wasted = find_waste(node, &entry, applied);
     tell_clients(node, &entry, log->running.views, executed);
     MUST(log->n_rows < COMMIT_LOG_MAX);
     executed_row_init(&log->rows[log->n_rows++], &entry, log->running.views, executed);
@@ -173,8 +159,8 @@ void commit_execute_some(struct node *node)
 
     if (log->running.views == NULL)
         begin_first(node);
-    const struct executed *executed = execution_go_on(node->execution, EXECUTE_EVENTS);
+    const struct applied *applied = replica_go_on(node->replica, EXECUTE_EVENTS);
     log->running.spent_us += clock_mono_us() - start_us;
-    if (executed != NULL)
-        end_first(node, executed);
+    if (applied != NULL)
+        end_first(node, applied);
 }

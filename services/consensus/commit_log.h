@@ -172,11 +172,6 @@ void commit_turn(struct node *node, uint64_t now_ms);
 /* A part of the oldest block: while commit_can_execute. */
 void commit_execute_some(struct node *node);
 bool commit_can_execute(const struct commit_log *log);
-/* What a block adds to the ledger is owed by its signers, whenever it is executed. Returns the
- * repeats, which no signer owes. */
-struct mempool_size commit_charge(struct node *node, const struct wire_header *header,
-                                  const struct bundle_view *bundles, uint32_t n_bundles,
-                                  const struct executed *executed);
 void commit_on_rows(struct node *node, uint64_t height);
 uint64_t commit_deadline(const struct node *node);
 

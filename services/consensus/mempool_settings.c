@@ -31,7 +31,6 @@ struct mempool_limits mempool_settings(const struct node *node)
     set_parts(node, &limits);
     limits.actor_bundles_max = (uint32_t)conf_u64(conf, SETTING_quota_per_actor);
     limits.actor_bytes_max = part_of(limits.bytes_max, 8);
-    limits.actor_ledger_bytes = conf_bytes(conf, SETTING_ledger_per_actor);
     limits.expiry_heights_max = node->genesis->parameters.bundle_expiry_heights_max;
     return limits;
 }

@@ -22,24 +22,30 @@ consensus_authority = static_library('consensus_authority', authority_sources,
   include_directories: root_inc, dependencies: pure_dep)
 authority_dep = declare_dependency(link_with: consensus_authority, dependencies: pure_dep)
 
+consensus_replica = static_library('consensus_replica',
+  'replica/charged.c', 'replica/debts.c', 'replica/former_cards.c', 'replica/replica.c',
+  include_directories: root_inc, dependencies: [authority_dep, platform_dep])
+replica_dep = declare_dependency(link_with: consensus_replica,
+  dependencies: [authority_dep, platform_dep])
+
 # Parts of the node that do not know the node: tests link them alone.
 consensus_parts = files(
   'clients/outcome_leases.c', 'clients/past_line.c', 'clients/waiters.c', 'evidence/report_queue.c', 'evidence/reporter.c', 'evidence/signed_history.c',
   'epochs/invitations.c', 'executed_row.c', 'mempool/body.c', 'mempool/mempool.c', 'mempool/mempool_age.c',
-  'mempool/mempool_block.c', 'mempool/mempool_charged.c', 'mempool/mempool_debt.c', 'mempool/mempool_entry.c',
+  'mempool/mempool_block.c', 'mempool/mempool_entry.c',
   'mempool/mempool_pick.c', 'mempool/mempool_room.c', 'mempool/mempool_share.c',
   'mempool/verify_pool.c', 'mempool/verify_queue.c',
   'peers/author_checks.c', 'peers/body_requests.c', 'peers/check_budget.c', 'peers/kept_aside.c', 'peers/peer_watch.c', 'peers/serve_budget.c',
   'peers/waste.c',
   'reads/read_age.c', 'reads/read_line.c', 'reads/read_rounds.c', 'reads/reader_proofs.c',
-  'signer/signer.c', 'signer/signer_child.c', 'status/trace.c', 'status/vote_strip.c',
+  'replica/replica_host.c', 'signer/signer.c', 'signer/signer_child.c', 'status/trace.c', 'status/vote_strip.c',
   'store/block_pool.c', 'store/journal.c', 'store/journal_read.c', 'store/lot.c', 'store/store_commit.c', 'store/store_epoch.c', 'store/store_load.c', 'store/store_loop.c',
   'store/store_persist.c', 'store/store_pg.c', 'store/store_read.c',
 )
 consensus_node = static_library('consensus_node', consensus_parts,
-  include_directories: root_inc, dependencies: [core_dep, authority_dep, platform_dep])
+  include_directories: root_inc, dependencies: [core_dep, replica_dep])
 node_dep = declare_dependency(link_with: consensus_node,
-  dependencies: [core_dep, authority_dep, platform_dep])
+  dependencies: [core_dep, replica_dep])
 
 apm2_consensus = executable('apm2-consensus',
   'act.c', 'commit_execute.c', 'commit_log.c', 'main.c', 'mempool_settings.c', 'node.c', 'persist.c',
@@ -47,7 +53,7 @@ apm2_consensus = executable('apm2-consensus',
   'clients/clients.c', 'clients/on_query.c', 'clients/on_read.c',
   'clients/overload.c', 'clients/past_outcome.c',
   'clients/recent_outcome.c', 'clients/replies.c', 'evidence/misbehaviour.c',
-  'epochs/change.c', 'epochs/earlier.c', 'epochs/inviting.c', 'epochs/joining.c', 'epochs/newest.c', 'epochs/next_keys.c',
+  'epochs/change.c', 'epochs/inviting.c', 'epochs/joining.c', 'epochs/newest.c', 'epochs/next_keys.c',
   'epochs/proofs.c', 'epochs/recovery.c', 'epochs/roster.c', 'epochs/visiting.c', 'statements.c',
   'peers/dissemination.c', 'peers/dissemination_answer.c',
   'peers/ignored.c', 'peers/offer.c', 'peers/on_block_request.c',

@@ -22,7 +22,6 @@
 #include "common/pure/base/hash.h"
 #include "common/pure/governance/rules.h"
 #include "common/pure/health/verdict.h"
-#include "services/consensus/authority/execute.h"
 #include "services/consensus/clients/clients.h"
 #include "services/consensus/clients/past_line.h"
 #include "services/consensus/clients/waiters.h"
@@ -47,6 +46,7 @@
 #include "services/consensus/persist.h"
 #include "services/consensus/reads/reader_proofs.h"
 #include "services/consensus/reads/reads.h"
+#include "services/consensus/replica/replica_host.h"
 #include "services/consensus/signer/signer.h"
 #include "services/consensus/statements.h"
 #include "services/consensus/status/trace.h"
@@ -104,9 +104,8 @@ struct node {
     struct verify_pool *verify_pool;
     struct author_checks *author_checks;
     struct mempool *mempool;
-    void *arena;
-    size_t arena_size;
-    struct execution *execution;
+    struct replica_host replica_host;
+    struct replica *replica; /* the host's */
 
     struct core *core;
     struct core_config core_config;

@@ -5,7 +5,6 @@
 #include <sodium.h>
 #include <stdlib.h>
 #include <unistd.h>
-#include <sys/mman.h>
 
 #include "common/platform/keys/kernel_schema.h"
 #include "common/platform/keys/keygen.h"
@@ -137,74 +136,13 @@ static struct slot_seed random_seed(void)
     return seed;
 }
 
-static void list_cards(const struct genesis *genesis, struct span cards[VALIDATORS_MAX],
-                       uint8_t (*ret_bytes)[CARD_BYTES_MAX])
-{
-    for (uint32_t i = 0; i < genesis->n_validators; i++)
-        cards[i] = span_of(ret_bytes[i], card_to_record(&genesis->cards[i], ret_bytes[i]));
-}
-
-static enum apm_err make_execution(struct node *node, struct error_detail *detail)
-{
-    const struct genesis *genesis = node->genesis;
-    uint8_t(*card_bytes)[CARD_BYTES_MAX] = mem_new(VALIDATORS_MAX, sizeof(*card_bytes));
-    struct span cards[VALIDATORS_MAX];
-    struct authority_grant *grants = mem_new(genesis->n_actors + 1, sizeof(*grants));
-    struct authority_schema *schemas = mem_new(genesis->n_schemas + 1, sizeof(*schemas));
-    struct authority_genesis start = {
-        .limits = {.leases = (uint32_t)genesis->parameters.leases_max,
-                   .capabilities = (uint32_t)genesis->parameters.capabilities_max,
-                   .actors = (uint32_t)genesis->parameters.actors_max,
-                   .expiry_heights_max = (uint32_t)genesis->parameters.bundle_expiry_heights_max},
-        .time_ahead_max_ms = genesis->parameters.time_ahead_max_ms,
-        .grants = grants,
-        .n_grants = genesis->n_actors,
-        .schemas = schemas,
-        .n_schemas = genesis->n_schemas,
-        .cards = cards,
-        .n_cards = genesis->n_validators,
-        .t0 = &genesis->set.t0,
-#define AS_IN_GENESIS(name, lowest, highest) .name = genesis->parameters.name,
-        .parameters = {CHANGEABLE_PARAMETERS(AS_IN_GENESIS).rules_version = genesis->rules_version},
-#undef AS_IN_GENESIS
-    };
-
-    list_cards(genesis, cards, card_bytes);
-    for (uint32_t i = 0; i < genesis->n_actors; i++) {
-        const struct genesis_actor *actor = &genesis->actors[i];
-        grants[i] = (struct authority_grant){log_text(actor->capability), actor->key,
-                                             log_text(actor->space), actor->allowed};
-    }
-    for (uint32_t i = 0; i < genesis->n_schemas; i++)
-        schemas[i] = (struct authority_schema){log_text(genesis->schemas[i].type),
-                                               genesis->schemas[i].digest};
-    node->arena_size = execution_size(&start.limits);
-    node->arena = mmap(NULL, node->arena_size, PROT_READ | PROT_WRITE,
-                       MAP_PRIVATE | MAP_ANONYMOUS | MAP_NORESERVE, -1, 0);
-    enum apm_err err;
-    if (node->arena == MAP_FAILED) {
-        node->arena = NULL;
-        err = explain(detail, APM_ERR_FAILED, "cannot reserve %zu bytes of address space",
-                      node->arena_size);
-    } else {
-        struct slot_seed seed = random_seed();
-        err = execution_init(node->arena, node->arena_size, &start, &seed, &node->execution);
-        if (err != APM_OK)
-            (void)explain(detail, err, "genesis: its grants or schemas do not fit its limits");
-    }
-    free(card_bytes);
-    free(grants);
-    free(schemas);
-    return err;
-}
-
 static void configure_core(struct node *node)
 {
     const struct conf *conf = node->env->conf;
 
     node->core_config.set = node->genesis->set;
     node->core_config.rules_known = rules_known;
-    node->core_config.genesis_root = execution_state_root(node->execution);
+    node->core_config.genesis_root = replica_state_root(node->replica);
     node->core_config.round_timeout_ms = conf_ms(conf, SETTING_round_timeout);
     node->core_config.heartbeat_ms = conf_ms(conf, SETTING_heartbeat);
     node->core_config.stall_timeout_ms = conf_ms(conf, SETTING_stall_timeout);
@@ -226,6 +164,7 @@ void node_configure(struct node *node)
     configure_core(node);
     if (node->phase != NODE_LOADING)
         core_configure(node->core, &node->core_config);
+    replica_set_ledger_share(node->replica, conf_bytes(node->env->conf, SETTING_ledger_per_actor));
     node_share_mempool(node);
 }
 
@@ -241,7 +180,7 @@ static void make_memory(struct node *node)
     node->staged = mem_new(RANGE_BLOCKS_MAX, sizeof(*node->staged));
     struct mempool_limits limits = mempool_settings(node);
     struct slot_seed seed = random_seed();
-    node->mempool = mempool_new(&limits, &seed);
+    node->mempool = mempool_new(&limits, replica_debts(node->replica), &seed);
     node->waiters = waiters_new(WAITERS_MAX, &seed);
     outbox_init(&node->outbox);
     reads_start(node);
@@ -322,7 +261,9 @@ enum apm_err node_start(void *state, struct service_env *env)
     struct error_detail detail = {""};
 
     node->env = env;
-    enum apm_err err = make_execution(node, &detail);
+    enum apm_err err = replica_host_open(&node->replica_host, node->genesis,
+                                         conf_bytes(conf, SETTING_ledger_per_actor), &detail);
+    node->replica = node->replica_host.replica;
     if (err == APM_OK)
         err = open_network(node, &detail);
     struct verify_pool_config pool = {

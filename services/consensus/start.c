@@ -74,33 +74,6 @@ static bool decode_block(const struct node *node, const struct store_block *bloc
            hash_eq(&ret_proposal->id, &block->id);
 }
 
-/* Replays a committed block and compares the result with what was recorded. */
-static bool replay(struct node *node, const struct store_committed *row,
-                   const struct wire_header *header)
-{
-    struct bundle_view *views = mem_new(row->block.bundles.n + 1, sizeof(*views));
-    struct executed executed;
-    size_t cursor = 0;
-    struct span bytes;
-    bool is_good = true;
-
-    for (uint32_t i = 0; is_good && blobs_next(&row->block.bundles, &cursor, &bytes); i++)
-        is_good = bundle_parse(bytes, &node->genesis->chain, &views[i]) == BUNDLE_OK;
-    if (is_good) {
-        execution_apply(node->execution, header, views, row->block.bundles.n, &executed);
-        earlier_look(node);
-        is_good = hash_eq(&executed.state_root, &row->state_root);
-        recovery_take_up(node);
-    }
-    if (is_good) {
-        commit_charge(node, header, views, row->block.bundles.n, &executed);
-        metric_add(node->env->metrics, METRIC_events_total, LABEL_applied, executed.n_applied);
-        metric_add(node->env->metrics, METRIC_events_total, LABEL_rejected, executed.n_rejected);
-    }
-    free(views);
-    return is_good;
-}
-
 static void keep(struct span bytes, uint8_t **ret_kept, size_t *ret_size)
 {
     free(*ret_kept);
@@ -118,17 +91,18 @@ static void on_committed(void *context, const struct store_committed *row)
 
     if (node->is_load_failed)
         return;
-    if (height != execution_height(node->execution) + 1)
+    if (height != replica_height(node->replica) + 1)
         fail_load(node, height, "there is a gap in the committed heights");
     else if (!decode_block(node, &row->block, &proposal))
         fail_load(node, height, "the block's bytes do not match its id");
     else if (proposal.header.rules_version > rules_known)
         refuse_newer_rules(node, height, proposal.header.rules_version);
-    else if (!replay(node, row, &proposal.header))
+    else if (!replica_host_replay(&node->replica_host, &proposal.header, &row->block.bundles,
+                                  &row->state_root))
         fail_load(node, height, "executing it again gives a different state root");
     if (node->is_load_failed)
         return;
-    metric_add(node->env->metrics, METRIC_proposals_total, LABEL_committed, 1);
+    recovery_take_up(node);
     node->loaded_tip = (struct tip){
         .rank = proposal.header.rank,
         .block = proposal.id,
@@ -332,6 +306,18 @@ static struct epoch_proof *find_epoch(struct node *node, const struct safety_rec
     return proof;
 }
 
+/* The counters count from genesis; rates count from now. */
+static void begin_metrics(struct node *node)
+{
+    struct metrics *metrics = node->env->metrics;
+    struct replica_counts counts = replica_count(node->replica);
+
+    metric_add(metrics, METRIC_proposals_total, LABEL_committed, counts.n_blocks);
+    metric_add(metrics, METRIC_events_total, LABEL_applied, counts.n_applied);
+    metric_add(metrics, METRIC_events_total, LABEL_rejected, counts.n_rejected);
+    metrics_begin(metrics);
+}
+
 static void on_loaded(void *context)
 {
     struct node *node = context;
@@ -346,16 +332,16 @@ static void on_loaded(void *context)
     node->log.recorded_height = node->loaded_tip.height;
     node->persister.counter = record->counter;
     node->persister.record = *record;
-    struct executed_root executed = {execution_height(node->execution),
-                                     execution_state_root(node->execution)};
+    struct executed_root executed = {replica_height(node->replica),
+                                     replica_state_root(node->replica)};
     randombytes_buf(&node->core_config.nonce, sizeof(node->core_config.nonce));
     struct epoch_proof *epoch = find_epoch(node, record);
     node->core_config.self = self_at_genesis(node, &record->instance);
     node->core_config.epoch_proof = epoch;
     /* An earlier proof than this one may have changed them. */
-    node->core_config.set.t0 = *authority_t0(execution_authority(node->execution));
+    node->core_config.set.t0 = *authority_t0(replica_authority(node->replica));
     node->core_config.set.rules =
-        authority_parameters(execution_authority(node->execution))->rules_version;
+        authority_parameters(replica_authority(node->replica))->rules_version;
     core_init(node->core, &node->core_config, record, &node->loaded_tip, &executed);
     node->core_config.epoch_proof = NULL;
     roster_enter(node, epoch);
@@ -363,7 +349,7 @@ static void on_loaded(void *context)
     restore_roots(node);
     free(record);
     node->phase = NODE_RUNNING;
-    metrics_begin(node->env->metrics);
+    begin_metrics(node);
     peer_watch_start(&node->watch, clock_mono_ms());
     LOG_INFO("loaded", F_U64("height", node->loaded_tip.height),
              F_HASH("state_root", &executed.root), F_U64("counter", node->persister.counter));
@@ -386,7 +372,6 @@ void start_load(struct node *node)
         .loaded = on_loaded,
     };
 
-    earlier_look(node); /* those of genesis */
     node->loaded_tip = (struct tip){
         .rank = {node->genesis->set.epoch, 0, 0},
         .block = node->genesis->set.root,

@@ -45,6 +45,12 @@ struct world {
 
 static struct world *worlds;
 
+/* For a test that keeps a twin of the next world: it is shown the genesis and each block. */
+static struct {
+    void (*genesis)(const struct authority_genesis *genesis);
+    void (*block)(const struct world *world, const struct wire_header *header);
+} world_watcher;
+
 static inline void worlds_end(void)
 {
     while (worlds != NULL) {
@@ -176,6 +182,8 @@ static inline struct world *world_of(struct authority_limits limits, uint64_t ti
     worlds = world;
     ck_assert_int_eq(execution_init(arena, size, &genesis, &seed, &world->execution), APM_OK);
     world->authority = execution_authority(world->execution);
+    if (world_watcher.genesis != NULL)
+        world_watcher.genesis(&genesis);
     world->rules = rules_known;
     world->time_ms = 1000000;
     return world;
@@ -248,6 +256,8 @@ static inline const struct executed *world_apply(struct world *world)
                                        .next_set = world->next_set};
 
     execution_apply(world->execution, &header, world->bundles, world->n_bundles, &world->executed);
+    if (world_watcher.block != NULL)
+        world_watcher.block(world, &header);
     world->height++;
     world->last_block = header_id(&header);
     world->next_set = (struct hash){{0}};

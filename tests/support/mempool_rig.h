@@ -10,7 +10,10 @@
 
 #define BODY_BYTES 100u
 
+#define LEDGER_BYTES_PER_HOUR 3600u /* one a second */
+
 static struct mempool *pool;
+static struct debts *debts;
 
 static const struct mempool_limits small = {
     .bundles_max = 8,
@@ -23,18 +26,19 @@ static const struct mempool_limits small = {
     .actor_bytes_max = 900,
     .offered_bundles_max = 5,
     .offered_bytes_max = 1000,
-    .actor_ledger_bytes = 3600, /* one a second */
     .expiry_heights_max = BUNDLE_EXPIRY_HEIGHTS_MAX,
 };
 
 static inline void mempool_fixture(void)
 {
-    pool = mempool_new(&small, &(struct slot_seed){{42}});
+    debts = debts_init(calloc(1, debts_size()), &(struct slot_seed){{42}}, LEDGER_BYTES_PER_HOUR);
+    pool = mempool_new(&small, debts, &(struct slot_seed){{42}});
 }
 
 static inline void mempool_cleanup(void)
 {
     mempool_destroy(&pool);
+    free(debts);
 }
 
 static inline struct hash id_of(uint32_t number)

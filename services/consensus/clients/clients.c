@@ -197,8 +197,8 @@ static bool is_settled_early(struct node *node, struct waiter *waiter, struct sp
         committed(node, waiter, ret_bundle);
         return true;
     }
-    bool is_actor = authority_find_actor(execution_authority_now(node->execution),
-                                         &ret_bundle->body.actor, &actor);
+    bool is_actor =
+        authority_find_actor(replica_authority_now(node->replica), &ret_bundle->body.actor, &actor);
     return (!is_actor || bundle_has_many_approvals(ret_bundle)) &&
            is_refused_now(node, waiter, ret_bundle, NULL);
 }
@@ -262,13 +262,13 @@ static void on_submit(struct node *node, const struct client_ref *from, const st
 
 enum outcome clients_judge(const struct node *node, const struct wire_bundle_body *body)
 {
-    const struct authority *authority = execution_authority_now(node->execution);
+    const struct authority *authority = replica_authority_now(node->replica);
     return authority_judge(authority, body, node->view.committed.height + 1);
 }
 
 struct authority_refusal clients_admit(const struct node *node, const struct bundle_view *bundle)
 {
-    return authority_admit(execution_authority_now(node->execution), bundle,
+    return authority_admit(replica_authority_now(node->replica), bundle,
                            node->view.committed.height + 1);
 }
 

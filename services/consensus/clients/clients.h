@@ -9,6 +9,7 @@
 #ifndef APM2_CLIENTS_H
 #define APM2_CLIENTS_H
 
+#include "common/pure/event/outcome.h"
 #include "common/pure/wire/wire.h"
 #include "services/consensus/clients/waiters.h"
 #include "services/consensus/mempool/mempool.h"

@@ -46,7 +46,7 @@ void clients_on_read(struct node *node, const struct client_ref *client,
     }
     asker.client.request = message->request;
     /* Who is no actor costs no check of a signature. */
-    if (!authority_find_actor(execution_authority(node->execution), &message->actor, &actor) ||
+    if (!authority_find_actor(replica_authority(node->replica), &message->actor, &actor) ||
         actor.is_rotated)
         reads_refuse(node, &asker, APM_ERR_DENIED, "only actors of this cluster may read",
                      "name an actor's key with --key");

@@ -190,7 +190,7 @@ static bool find_first(struct past_outcome *past)
         return false;
     struct bundle_view asked = bundle_reopen(body_span(past->body), &past->bundle);
     past->is_repeat = true;
-    past->height = authority_used_at(execution_authority(past->node->execution), &asked.body.actor,
+    past->height = authority_used_at(replica_authority(past->node->replica), &asked.body.actor,
                                      asked.body.nonce);
     return past->height != 0;
 }

@@ -72,7 +72,7 @@ void clients_send_earlier_outcome(struct node *node, const struct client_ref *cl
     struct wire_outcome message = *outcome;
     struct outcome_leases leases;
 
-    outcome_leases_init(&leases, execution_authority(node->execution), bundle);
+    outcome_leases_init(&leases, replica_authority(node->replica), bundle);
     message.leases = leases.blobs;
     send_outcome(node, client, &message);
     outcome_leases_release(&leases);
@@ -165,7 +165,7 @@ void clients_outcome(struct node *node, const struct wire_outcome *outcome,
 
     while (waiters_claim(node->waiters, &outcome->bundle, &waiter)) {
         if (bundle != NULL && leases.items == NULL) {
-            outcome_leases_init(&leases, execution_authority(node->execution), bundle);
+            outcome_leases_init(&leases, replica_authority(node->replica), bundle);
             message.leases = leases.blobs;
         }
         tell(node, &waiter.client, &message);

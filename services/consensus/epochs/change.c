@@ -13,7 +13,7 @@ static enum outcome judge(const struct node *node, const struct hash *bundle, ui
     if (body == NULL)
         return OUTCOME_NOT_ALONE;
     struct bundle_view view = bundle_reopen(body_span(body), bundle);
-    return authority_judge_change(execution_authority(node->execution), &view,
+    return authority_judge_change(replica_authority(node->replica), &view,
                                   node->view.committed.height + 1, time_ms, ret_next);
 }
 
@@ -62,7 +62,7 @@ void change_wanted(struct node *node, const struct hash *block)
 /* The state is that before the block, or, once it is committed, the one that it made. */
 static bool may_judge(const struct node *node)
 {
-    return execution_height(node->execution) == node->view.committed.height;
+    return replica_height(node->replica) == node->view.committed.height;
 }
 
 static void answer(struct node *node, const struct hash *id)
@@ -74,7 +74,7 @@ static void answer(struct node *node, const struct hash *id)
     input.config.block = *id;
     input.config.next = &next;
     if (hash_eq(id, &node->view.committed.block)) {
-        authority_members(execution_authority(node->execution), &next);
+        authority_members(replica_authority(node->replica), &next);
         input.config.is_accepted = true;
     } else if (block == NULL || !hash_eq(&block->header.parent, &node->view.committed.block)) {
         return; /* it is gone, or waits for its parent: the core asks again */

@@ -52,15 +52,6 @@ struct inviter {
     uint64_t put_ms;                  /* not before */
 };
 
-struct earlier_cards {
-    uint64_t version; /* of the state's cards */
-    uint32_t n;       /* ever */
-    struct card_history {
-        struct card now, before; /* no id: it had none */
-    } list[VALIDATORS_MAX];
-    struct feed_keys feed_keys;
-};
-
 /* With a peer that is not heard. */
 struct visit {
     struct client_connection *line; /* NULL: none */
@@ -75,13 +66,11 @@ struct visit {
 struct epochs {
     struct kept_proof *proofs; /* by epoch, about 3 KiB each */
     uint32_t n_proofs;
-    uint64_t recovered;        /* the newest epoch by T0 that the executed state has */
     uint64_t other_recovery;   /* an epoch of which T0 signed another one, too; 0: none */
     uint64_t refused_height;   /* the tip when a proven epoch did not stand on it; 0: never */
     uint64_t refused_ms;       /* when that was */
     struct succession *newest; /* that is proven; this node may have to catch up with it */
     struct visit visit;
-    struct earlier_cards earlier;
 
     struct members members;           /* of the epoch in force */
     uint64_t entered_ms;              /* 0: it was in force at the start */
@@ -180,13 +169,6 @@ const struct card *newest_card(const struct node *node, uint32_t place);
 bool newest_read(struct node *node, const json_t *news);
 /* A visitor's own card, in hex: it may have moved. False: it is forged. */
 bool newest_hear_card(struct node *node, const json_t *hex);
-
-/* ---- earlier.c ---- */
-
-/* After each executed block, also at a start. */
-void earlier_look(struct node *node);
-/* The card that the same validator had before; NULL: none. */
-const struct card *earlier_card(const struct node *node, const struct card *card);
 
 /* ---- visiting.c; its queries stand in queries.h ---- */
 

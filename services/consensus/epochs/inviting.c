@@ -169,7 +169,7 @@ static union event_payload wish_of(const struct invitation *invitation,
 /* Has T0 approved the card, and does the node take part by now? */
 static const char *progress_of(const struct node *node, const struct card *card)
 {
-    const struct authority *authority = execution_authority(node->execution);
+    const struct authority *authority = replica_authority(node->replica);
     struct card_view view;
     struct verdict verdict;
     uint32_t cursor = 0;
@@ -197,7 +197,7 @@ static enum apm_err take_card(struct node *node, struct invitation *invitation,
     bool is_new = !invitation->is_spent;
 
     if (is_new) {
-        enum outcome outcome = authority_judge_card(execution_authority(node->execution),
+        enum outcome outcome = authority_judge_card(replica_authority(node->replica),
                                                     span_of(record, card_to_record(card, record)));
         if (outcome != OUTCOME_APPLIED)
             return refuse(
@@ -269,7 +269,7 @@ enum apm_err query_judge_card(void *state, struct span args, struct buf *ret_bod
     if (err != APM_OK)
         return refuse(ret_body, err, detail.text, NULL);
     const struct span bytes = span_of(record, card_to_record(&card, record));
-    enum outcome outcome = authority_judge_card(execution_authority(node->execution), bytes);
+    enum outcome outcome = authority_judge_card(replica_authority(node->replica), bytes);
     return admin_body(json_pack("{s:i}", "outcome", (int)outcome), ret_body);
 }
 

@@ -11,7 +11,7 @@
 
 bool joining_is_candidate(const struct node *node)
 {
-    const struct authority *authority = execution_authority(node->execution);
+    const struct authority *authority = replica_authority(node->replica);
     struct card_view view;
     uint32_t cursor = 0;
 
@@ -33,7 +33,7 @@ static void make_draft(const struct node *node, struct joining *ret_joining)
     const struct epochs *epochs = &node->epochs;
     const struct event_head head = {
         EVENT_EpochChanged,
-        authority_schema_of(execution_authority(node->execution), EVENT_EpochChanged),
+        authority_schema_of(replica_authority(node->replica), EVENT_EpochChanged),
         epochs->joined_wall_ms, 0};
     const union event_payload payload = {
         .EpochChanged = {.id = span_of(epochs->self.id, strlen(epochs->self.id)),

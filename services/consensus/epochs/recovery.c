@@ -14,8 +14,7 @@ static void take_up(struct node *node, const struct kept_proof *kept)
     struct epoch_proof *proof = mem_new(1, sizeof(*proof));
 
     MUST(epoch_proof_decode(span_of(kept->bytes, kept->size), proof) == CERT_OK);
-    execution_recover(node->execution, &proof->next);
-    node->epochs.recovered = kept->epoch;
+    replica_recover(node->replica, kept->epoch, &proof->next);
     free(proof);
 }
 
@@ -24,11 +23,12 @@ static void take_up(struct node *node, const struct kept_proof *kept)
 void recovery_take_up(struct node *node)
 {
     const struct epochs *epochs = &node->epochs;
-    uint64_t height = execution_height(node->execution);
+    uint64_t height = replica_height(node->replica);
 
     for (uint32_t i = 0; i < epochs->n_proofs; i++) {
         const struct kept_proof *kept = &epochs->proofs[i];
-        if (kept->is_recovery && kept->height == height && kept->epoch > epochs->recovered)
+        if (kept->is_recovery && kept->height == height &&
+            kept->epoch > replica_recovered_epoch(node->replica))
             take_up(node, kept);
     }
 }

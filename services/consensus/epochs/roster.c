@@ -33,7 +33,7 @@ static void take_newer(const struct card *card, const struct member *member, str
  * first, because its keys are the approved ones. */
 static void find_card(const struct node *node, const struct member *member, struct card *ret_card)
 {
-    const struct authority *authority = execution_authority(node->execution);
+    const struct authority *authority = replica_authority(node->replica);
     struct card_view view;
     struct card card;
     uint32_t cursor = 0;
@@ -66,7 +66,7 @@ static void add_guest(const struct node *node, const struct card *card, struct m
 
 static void add_guests(const struct node *node, struct membership *members)
 {
-    const struct authority *authority = execution_authority(node->execution);
+    const struct authority *authority = replica_authority(node->replica);
     uint32_t at = SELF_AS_GUEST, cursor = 0;
     struct card_view view;
     struct card card;
@@ -184,11 +184,11 @@ static uint32_t find_self(const struct node *node, const struct membership *memb
 
 static void list_spaces(const struct node *node, struct membership *members)
 {
-    const struct ledger *ledger = execution_ledger(node->execution);
+    const struct ledger *ledger = replica_ledger(node->replica);
 
     for (uint32_t i = 0; i < ledger->n; i++) {
         struct made_space *space = &members->spaces[members->n_spaces];
-        if (authority_has_wall_clock(execution_authority(node->execution),
+        if (authority_has_wall_clock(replica_authority(node->replica),
                                      log_text(ledger->heads[i].space)))
             memcpy(members->wall_clocks[members->n_wall_clocks++], ledger->heads[i].space,
                    sizeof(ledger->heads[i].space));
@@ -210,7 +210,7 @@ bool roster_rebuild(struct node *node)
     *before = *node->members;
     members->n = list->n;
     members->set = *core_set(node->core);
-    members->ever = node->epochs.earlier.feed_keys;
+    members->ever = replica_former_cards(node->replica)->feed_keys;
     members->recovered_height = recovery != NULL ? recovery->height : 0;
     for (uint32_t i = 0; i < list->n; i++)
         find_card(node, &list->list[i], &members->cards[i]);
@@ -282,16 +282,15 @@ void roster_enter(struct node *node, const struct epoch_proof *proof)
     /* before others read who the validators are, and begin anew, too */
     next_keys_look(node, &epochs->members);
     epochs->entered_ms = node->phase == NODE_LOADING ? 0 : clock_mono_ms();
-    epochs->cards_version = authority_cards_version(execution_authority(node->execution));
+    epochs->cards_version = authority_cards_version(replica_authority(node->replica));
     (void)roster_rebuild(node);
     start_over(node);
 }
 
 void roster_refresh(struct node *node)
 {
-    uint64_t version = authority_cards_version(execution_authority(node->execution));
+    uint64_t version = authority_cards_version(replica_authority(node->replica));
 
-    earlier_look(node);
     if (version == node->epochs.cards_version)
         return;
     node->epochs.cards_version = version;
@@ -389,7 +388,7 @@ bool roster_start(struct node *node, struct error_detail *ret_detail)
 
 struct hash roster_instance(const struct node *node)
 {
-    const struct authority *authority = execution_authority(node->execution);
+    const struct authority *authority = replica_authority(node->replica);
     struct card_view view;
     uint32_t cursor = 0;
 

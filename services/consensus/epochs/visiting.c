@@ -213,7 +213,8 @@ static const struct card *choose_card(const struct node *node)
 {
     const struct visit *visit = &node->epochs.visit;
     const struct card *card = newest_card(node, visit->place);
-    const struct card *earlier = visit->round % 2 != 0 ? earlier_card(node, card) : NULL;
+    const struct card *earlier =
+        visit->round % 2 != 0 ? former_cards_find(replica_former_cards(node->replica), card) : NULL;
 
     return earlier != NULL ? earlier : card;
 }

@@ -20,12 +20,12 @@ struct mempool_limits mempool_limits_default(void)
         .offered_bundles_max = 2 * BLOCK_BUNDLES_MAX,
         .offered_bytes_max = BLOCK_BYTES_MAX,
         .small_bytes_max = 2 * KIB,
-        .actor_ledger_bytes = 1024ull * MIB,
         .expiry_heights_max = BUNDLE_EXPIRY_HEIGHTS_MAX,
     };
 }
 
-struct mempool *mempool_new(const struct mempool_limits *limits, const struct slot_seed *seed)
+struct mempool *mempool_new(const struct mempool_limits *limits, const struct debts *debts,
+                            const struct slot_seed *seed)
 {
     MUST(limits->bundles_max > 0 && limits->bundles_max <= MEMPOOL_BUNDLES_MAX);
     MUST(limits->bytes_max <= MEMPOOL_BYTES_MAX);
@@ -53,7 +53,7 @@ struct mempool *mempool_new(const struct mempool_limits *limits, const struct sl
     slot_index_init(&pool->index, &index);
     mempool_shares_init(&pool->origins, live_max, seed);
     mempool_shares_init(&pool->actors, live_max, seed);
-    mempool_charged_init(&pool->charged, seed);
+    pool->debts = debts;
     pool->turns = mem_new(live_max, sizeof(*pool->turns));
 
     pool->live = pool->committed = (struct list){SLOT_NONE, SLOT_NONE};
@@ -85,7 +85,6 @@ void mempool_destroy(struct mempool **pool)
         body_unref(&it->entries[at].body);
     mempool_shares_release(&it->origins);
     mempool_shares_release(&it->actors);
-    mempool_charged_release(&it->charged);
     free(it->index.config.links);
     free(it->listed);
     free(it->turns);
@@ -214,6 +213,21 @@ bool mempool_take_repeat(struct mempool *pool, const struct hash *id, uint32_t v
     return is_due;
 }
 
+static bool has_ledger_share(const struct mempool *pool, const struct mempool_item *item)
+{
+    enum debt_limit limit = item->is_from_peer ? DEBT_LIMIT_PEER : DEBT_LIMIT_CLIENT;
+
+    return item->is_config || !debts_exceed(pool->debts, &item->actor, limit, item->received_ms);
+}
+
+bool mempool_is_overdrawn(const struct mempool *pool, const struct hash *id, uint64_t now_ms)
+{
+    struct mempool_item item;
+
+    return mempool_look(pool, id, &item) &&
+           debts_exceed(pool->debts, &item.actor, DEBT_LIMIT_WAITING, now_ms);
+}
+
 enum mempool_verdict mempool_add(struct mempool *pool, const struct mempool_item *item)
 {
     enum mempool_verdict verdict = mempool_seen(pool, &item->id);
@@ -229,7 +243,7 @@ enum mempool_verdict mempool_add(struct mempool *pool, const struct mempool_item
                                                    pool->limits.expiry_heights_max)))
         return MEMPOOL_EXPIRY_TOO_FAR;
     if (slot == SLOT_NONE) {
-        if (!mempool_has_ledger_share(pool, item))
+        if (!has_ledger_share(pool, item))
             return MEMPOOL_BUSY_LEDGER;
         verdict = mempool_judge_room(pool, item);
         if (verdict != MEMPOOL_ADDED)

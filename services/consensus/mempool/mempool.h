@@ -29,6 +29,7 @@
 #include "common/pure/event/bundle.h"
 #include "services/consensus/mempool/body.h"
 #include "services/consensus/mempool/mempool_share.h"
+#include "services/consensus/replica/debts.h"
 
 struct mempool;
 
@@ -47,7 +48,6 @@ struct mempool_limits {
     uint32_t offered_bundles_max; /* at a time (mempool_resend) */
     uint64_t offered_bytes_max;
     uint64_t small_bytes_max;    /* an actor's only bundle fits a full part, if no larger */
-    uint64_t actor_ledger_bytes; /* committed ones, an hour: never 0 */
     uint64_t expiry_heights_max; /* of genesis: ..BUNDLE_EXPIRY_HEIGHTS_MAX */
 };
 
@@ -55,7 +55,9 @@ struct mempool_limits {
  * eighth, no validator more than a quarter. */
 struct mempool_limits mempool_limits_default(void);
 
-struct mempool *mempool_new(const struct mempool_limits *limits, const struct slot_seed *seed);
+/* Borrows `debts`, by which it refuses signers that have used up their share of the ledger. */
+struct mempool *mempool_new(const struct mempool_limits *limits, const struct debts *debts,
+                            const struct slot_seed *seed);
 /* New shares of clients, validators and actors (SIGHUP). What waits already stays; the
  * totals, by which memory was taken, and the chain's limit do not change. */
 void mempool_set_shares(struct mempool *pool, const struct mempool_limits *limits);
@@ -113,20 +115,6 @@ bool mempool_drop(struct mempool *pool, const struct hash *id);
 /* Has its signer used up its share of the ledger, so that other validators may refuse the bundle?
  * Then no leader owes it a place. */
 bool mempool_is_overdrawn(const struct mempool *pool, const struct hash *id, uint64_t now_ms);
-
-/* Does the signer owe so much that this node would not take its bundles from a validator? */
-bool mempool_refuses_signer(const struct mempool *pool, const struct key *signer, uint64_t now_ms);
-
-/* A block is executed, which was made at `at_ms`: monotonic, so below 0 if that was before this
- * host started. Its signers owe the ledger what it adds, also under the key that they rotate
- * to. `codes` as in struct executed. Returns what nobody owes, because it was ordered before. */
-struct mempool_charge {
-    const struct bundle_view *bundles;
-    uint32_t n_bundles;
-    struct span codes;
-    int64_t at_ms;
-};
-struct mempool_size mempool_charge(struct mempool *pool, const struct mempool_charge *charge);
 
 /* Validators known to have the bundle, as bits; all of them when it does not wait here. */
 uint64_t mempool_holders(const struct mempool *pool, const struct hash *id);

@@ -5,7 +5,6 @@
 #define APM2_MEMPOOL_STATE_H
 
 #include "services/consensus/mempool/mempool.h"
-#include "services/consensus/mempool/mempool_charged.h"
 #include "services/consensus/mempool/mempool_share.h"
 
 /* Expiry heights wrap around a wheel: wider than any expiry is ahead. */
@@ -73,15 +72,6 @@ struct mempool_turn {
     struct mempool_load load;
 };
 
-/* Signers that owe the ledger something at a time. */
-#define MEMPOOL_DEBTORS_MAX 1024u
-
-struct mempool_debt {
-    struct key actor;
-    struct key former; /* its key before, which blocks under way may still name; else `actor` */
-    int64_t paid_us;   /* when nothing is owed any more */
-};
-
 struct mempool {
     struct mempool_limits limits;
     uint32_t committed_max; /* ids remembered */
@@ -92,9 +82,7 @@ struct mempool {
     struct mempool_shares actors;
     struct mempool_share clients; /* all of them together */
     struct mempool_share offered; /* what has been offered at least once */
-    struct mempool_debt debts[MEMPOOL_DEBTORS_MAX];
-    uint32_t n_debts;
-    struct mempool_charged charged;
+    const struct debts *debts;
     struct mempool_turn *turns; /* by the actor's slot in `actors` */
     uint32_t n_picks;
     uint32_t n_blocks;
@@ -145,9 +133,6 @@ void mempool_settle(struct mempool *pool, uint32_t slot);
 
 /* Is there room for a LIVE entry that came beyond the limits? */
 bool mempool_may_stay(const struct mempool *pool, const struct mempool_entry *entry);
-
-/* May its signer add more to the ledger? */
-bool mempool_has_ledger_share(const struct mempool *pool, const struct mempool_item *item);
 
 /* The block's number, MEMPOOL_BLOCKS_MAX if it is not marked. */
 uint32_t mempool_block_find(const struct mempool *pool, const struct hash *block);

@@ -31,9 +31,9 @@ static void admit(struct node *node, const struct verify_job *job)
 
     /* What a block lists is for that block's voters to judge, whatever we think of it now. */
     if (mempool_is_wanted(node->mempool, &job->id))
-        job->body->was_refused =
-            clients_judge(node, &job->bundle.body) != OUTCOME_APPLIED ||
-            mempool_refuses_signer(node->mempool, &job->actor, clock_mono_ms());
+        job->body->was_refused = clients_judge(node, &job->bundle.body) != OUTCOME_APPLIED ||
+                                 debts_exceed(replica_debts(node->replica), &job->actor,
+                                              DEBT_LIMIT_PEER, clock_mono_ms());
     else
         refusal = clients_admit(node, &job->bundle);
     if (refusal.code == OUTCOME_APPLIED) {

@@ -202,7 +202,7 @@ static void on_row(void *context, const struct store_committed *row)
     struct bundle_view *views = mem_new(bundles->n + 1, sizeof(*views));
     at.block = (struct ledger_block){lookup->height, views, bundles->n};
     if (parse_bundles(lookup, bundles, views) &&
-        records_begin(&at.records, execution_ledger(lookup->node->execution), &at.block,
+        records_begin(&at.records, replica_ledger(lookup->node->replica), &at.block,
                       row->outcomes) == RECORDS_OK)
         answer_from(lookup, &at);
     free(views);

@@ -37,7 +37,7 @@ enum apm_err query_account(void *state, struct span args, struct buf *ret_body)
         admin_error_body(ret_body, "actor: must be 64 hex digits of an ed25519 key", NULL);
         return APM_ERR_BAD_INPUT;
     }
-    bool is_known = authority_find_actor(execution_authority(node->execution), &actor, &found);
+    bool is_known = authority_find_actor(replica_authority(node->replica), &actor, &found);
     /* For a client that cannot draw a random number itself. This one is unused, and so
      * are those that follow it. Numbers in JSON are exact up to 53 bits. */
     randombytes_buf(&nonce, sizeof(nonce));
@@ -147,7 +147,7 @@ static void add_lease(struct page *page, const struct lease_view *lease)
 enum apm_err query_leases(void *state, struct span args, struct buf *ret_body)
 {
     const struct node *node = state;
-    const struct authority *authority = execution_authority(node->execution);
+    const struct authority *authority = replica_authority(node->replica);
     char name[ID_BYTES_MAX + 1], resource[EVENT_RESOURCE_MAX + 1];
     struct span space = space_of(args, name);
     struct page page = page_begin(node, args);
@@ -209,7 +209,7 @@ static void add_capability(struct page *page, const struct capability_view *capa
 enum apm_err query_capabilities(void *state, struct span args, struct buf *ret_body)
 {
     const struct node *node = state;
-    const struct authority *authority = execution_authority(node->execution);
+    const struct authority *authority = replica_authority(node->replica);
     char name[ID_BYTES_MAX + 1], id[ID_BYTES_MAX + 1];
     struct span space = space_of(args, name);
     struct page page = page_begin(node, args);
@@ -245,7 +245,7 @@ enum apm_err query_full_share(void *state, struct span args, struct buf *ret_bod
         .type = is_lease ? EVENT_LeaseIssued : EVENT_CapabilityGranted,
         .resource = span_of(resource, strlen(resource)),
     };
-    if (authority_find_full_share(execution_authority(node->execution), &question, &capability))
+    if (authority_find_full_share(replica_authority(node->replica), &question, &capability))
         add_capability(&page, &capability);
     return page_done(node, &page, "full_share", ret_body);
 }
@@ -264,7 +264,7 @@ enum apm_err query_lease_scope(void *state, struct span args, struct buf *ret_bo
     }
     question.resource = span_of(resource, strlen(resource));
     json_t *body = json_object();
-    if (authority_find_scope(execution_authority(node->execution), &question, &bytes))
+    if (authority_find_scope(replica_authority(node->replica), &question, &bytes))
         set_u64(body, "prefix_bytes", bytes);
     return admin_body(body, ret_body);
 }
@@ -300,7 +300,7 @@ static json_t *actor_json(const struct actor_view *actor)
 enum apm_err query_actors(void *state, struct span args, struct buf *ret_body)
 {
     const struct node *node = state;
-    const struct authority *authority = execution_authority(node->execution);
+    const struct authority *authority = replica_authority(node->replica);
     struct page page = page_begin(node, args);
     struct actor_view actor;
     struct key key;

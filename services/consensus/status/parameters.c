@@ -24,7 +24,7 @@ static json_t *used_json(const struct authority *authority)
 enum apm_err query_parameters(void *state, struct span args, struct buf *ret_body)
 {
     const struct node *node = state;
-    const struct authority *authority = execution_authority(node->execution);
+    const struct authority *authority = replica_authority(node->replica);
     const struct changeable_parameters *now = authority_parameters(authority);
 
     if (query_comes_too_early(node, args, ret_body))

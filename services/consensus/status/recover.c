@@ -47,7 +47,7 @@ static enum apm_err check_place(const struct node *node, const struct epoch_proo
 {
     const struct tip *tip = &node->view.committed;
     const struct recovery *recovery = &proof->recovery;
-    const struct hash root = execution_state_root(node->execution);
+    const struct hash root = replica_state_root(node->replica);
     char text[160];
 
     if (recovery->height < tip->height) {
@@ -62,12 +62,12 @@ static enum apm_err check_place(const struct node *node, const struct epoch_proo
     if (!hash_eq(&recovery->block, &tip->block))
         return refuse(ret_body, APM_ERR_REJECTED, "this node has committed another block there",
                       NULL);
-    if (execution_height(node->execution) != tip->height)
+    if (replica_height(node->replica) != tip->height)
         return refuse(ret_body, APM_ERR_BUSY, "the last block is not executed yet", "try again");
     if (!hash_eq(&recovery->state_root, &root))
         return refuse(ret_body, APM_ERR_REJECTED,
                       "the recovery names another state than that block has", NULL);
-    if (!authority_knows(execution_authority(node->execution), &proof->next))
+    if (!authority_knows(replica_authority(node->replica), &proof->next))
         return refuse(ret_body, APM_ERR_REJECTED,
                       "the recovery names somebody who is no validator now: others join afterwards",
                       "apm2 consensus add-validator");

@@ -181,7 +181,7 @@ enum apm_err query_status(void *state, struct span args, struct buf *ret_body)
     const struct node *node = state;
     uint32_t n = node->members->n;
     struct verdict verdict;
-    struct hash root = execution_state_root(node->execution);
+    struct hash root = replica_state_root(node->replica);
     json_t *status = json_object();
 
     node_judge(node, &verdict);
@@ -261,7 +261,7 @@ static json_t *t0_json(const struct t0_set *t0)
 /* T0 has approved them, and they have yet to come. */
 static json_t *candidates_json(const struct node *node)
 {
-    const struct authority *authority = execution_authority(node->execution);
+    const struct authority *authority = replica_authority(node->replica);
     json_t *list = json_array();
     struct card_view view;
     struct card card;
@@ -293,17 +293,17 @@ enum apm_err query_validators(void *state, struct span args, struct buf *ret_bod
     json_t *body = json_pack("{s:o,s:o,s:i,s:i,s:o}", "validators", list, "candidates",
                              candidates_json(node), "total", (int)node->members->n, "active",
                              (int)verdict.n_working, "t0", t0_json(&core_set(node->core)->t0));
-    json_object_set_new(body, "parameter_changes",
-                        json_integer((json_int_t)authority_parameter_changes(
-                            execution_authority(node->execution))));
+    json_object_set_new(
+        body, "parameter_changes",
+        json_integer((json_int_t)authority_parameter_changes(replica_authority(node->replica))));
     return admin_body(body, ret_body);
 }
 
 enum apm_err query_namespaces(void *state, struct span args, struct buf *ret_body)
 {
     const struct node *node = state;
-    const struct ledger *ledger = execution_ledger(node->execution);
-    const struct authority *authority = execution_authority(node->execution);
+    const struct ledger *ledger = replica_ledger(node->replica);
+    const struct authority *authority = replica_authority(node->replica);
 
     if (query_comes_too_early(node, args, ret_body))
         return APM_ERR_NOT_CURRENT;

@@ -329,7 +329,7 @@ START_TEST(a_long_run_matches_a_model)
     limits.client_bundles_max = limits.actor_bundles_max = limits.bundles_max;
     limits.client_bytes_max = limits.bytes_max;
     mempool_destroy(&pool);
-    pool = mempool_new(&limits, &(struct slot_seed){{(uint8_t)_i}});
+    pool = mempool_new(&limits, debts, &(struct slot_seed){{(uint8_t)_i}});
 
     uint32_t state = (uint32_t)_i;
     for (uint32_t round = 0; round < 100000; round++) {

@@ -4,7 +4,7 @@
 #include "tests/support/unit.h"
 
 #include "common/pure/event/outcome.h"
-#include "services/consensus/mempool/mempool_charged.h"
+#include "services/consensus/replica/charged.h"
 #include "tests/support/mempool_rig.h"
 
 #define HOUR_MS 3600000u
@@ -28,11 +28,11 @@ static void execute(const struct mempool_item *item, int64_t at_ms)
     static const uint8_t codes[] = {OUTCOME_REPLAYED, OUTCOME_APPLIED};
     struct bundle_view bundles[2] = {{.bytes = {.size = 100 * PUT_BYTES}, .events = {.n = 1}},
                                      {.bytes = {.size = PUT_BYTES}, .events = {.n = 1}}};
-    const struct mempool_charge charge = {bundles, 2, span_of(codes, 2), at_ms};
+    const struct debts_block charge = {bundles, 2, span_of(codes, 2), at_ms};
 
     bundles[0].body.actor = key_of(REPEATED);
     bundles[1].body.actor = item->actor;
-    struct mempool_size repeats = mempool_charge(pool, &charge);
+    struct debts_repeats repeats = debts_charge(debts, &charge);
     ck_assert_uint_eq(repeats.bundles, 1);
     ck_assert_uint_eq(repeats.bytes, bundles[0].bytes.size);
 }
@@ -111,7 +111,7 @@ static void execute_one(uint32_t actor, struct hash id, uint8_t code)
                                        .body = {.actor = key_of(actor), .nonce = 77},
                                        .events = {.n = 1}};
 
-    mempool_charge(pool, &(struct mempool_charge){&bundle, 1, span_of(&code, 1), 1000});
+    debts_charge(debts, &(struct debts_block){&bundle, 1, span_of(&code, 1), 1000});
 }
 
 START_TEST(different_bundles_with_one_nonce_are_charged_once_each)
@@ -129,7 +129,7 @@ START_TEST(a_forgotten_bundle_is_not_charged_again)
 {
     execute_one(1, id_of(0), OUTCOME_APPLIED);
     execute_one(1, id_of(1), OUTCOME_REPLAYED);
-    for (n_items = 2; n_items < 2 * MEMPOOL_CHARGED_MAX; n_items++) {
+    for (n_items = 2; n_items < 2 * CHARGED_MAX; n_items++) {
         execute_one(2, id_of(n_items), OUTCOME_APPLIED);
         execute_one(1, id_of(0), OUTCOME_REPLAYED);
         execute_one(1, id_of(1), OUTCOME_REPLAYED);
@@ -166,7 +166,7 @@ static void rotate(uint32_t signer, uint32_t old, uint32_t new, uint8_t code)
     const struct bundle_view bundle = {.bytes = {.size = PUT_BYTES},
                                        .body = {.actor = key_of(signer)},
                                        .events = {.items = events, .n = 3}};
-    mempool_charge(pool, &(struct mempool_charge){&bundle, 1, span_of(codes, 3), 1000});
+    debts_charge(debts, &(struct debts_block){&bundle, 1, span_of(codes, 3), 1000});
 }
 
 START_TEST(the_debt_follows_an_actor_to_its_next_keys)
@@ -221,11 +221,9 @@ END_TEST
 /* More of them than are remembered. */
 START_TEST(keys_that_take_turns_are_refused_in_the_end)
 {
-    struct mempool_limits limits = small;
     uint32_t n_added = 0;
 
-    limits.actor_ledger_bytes = PUT_BYTES / 2;
-    mempool_set_shares(pool, &limits);
+    debts_set_share(debts, PUT_BYTES / 2);
     for (uint32_t round = 0; round < 9; round++) {
         n_added = 0;
         for (uint32_t actor = 0; actor < 1100; actor++)

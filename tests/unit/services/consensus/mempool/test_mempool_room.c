@@ -18,7 +18,6 @@ static const struct mempool_limits limits = {
     .actor_bundles_max = 64,
     .actor_bytes_max = 2000,
     .small_bytes_max = SMALL_BYTES,
-    .actor_ledger_bytes = 3600,
     .expiry_heights_max = BUNDLE_EXPIRY_HEIGHTS_MAX,
 };
 
@@ -26,14 +25,16 @@ static struct mempool *pools[N_NODES];
 
 static void fixture(void)
 {
+    debts = debts_init(calloc(1, debts_size()), &(struct slot_seed){{42}}, LEDGER_BYTES_PER_HOUR);
     for (uint32_t i = 0; i < N_NODES; i++)
-        pools[i] = mempool_new(&limits, &(struct slot_seed){{42}});
+        pools[i] = mempool_new(&limits, debts, &(struct slot_seed){{42}});
 }
 
 static void cleanup(void)
 {
     for (uint32_t i = 0; i < N_NODES; i++)
         mempool_destroy(&pools[i]);
+    free(debts);
 }
 
 static enum mempool_verdict submit(uint32_t node, uint32_t number, uint32_t actor, uint32_t size)

@@ -1,0 +1,112 @@
+#include "services/consensus/replica/replica_host.h"
+
+#include <sodium.h>
+#include <stdlib.h>
+#include <sys/mman.h>
+
+#include "common/platform/os/clock.h"
+#include "common/platform/os/log.h"
+#include "common/platform/os/mem.h"
+
+static void list_cards(const struct genesis *genesis, struct span cards[VALIDATORS_MAX],
+                       uint8_t (*ret_bytes)[CARD_BYTES_MAX])
+{
+    for (uint32_t i = 0; i < genesis->n_validators; i++)
+        cards[i] = span_of(ret_bytes[i], card_to_record(&genesis->cards[i], ret_bytes[i]));
+}
+
+static enum apm_err map_and_init(struct replica_host *host, const struct replica_config *config,
+                                 struct error_detail *ret_detail)
+{
+    size_t size = replica_size(&config->genesis->limits);
+    void *arena = mmap(NULL, size, PROT_READ | PROT_WRITE,
+                       MAP_PRIVATE | MAP_ANONYMOUS | MAP_NORESERVE, -1, 0);
+
+    if (arena == MAP_FAILED)
+        return explain(ret_detail, APM_ERR_FAILED, "cannot reserve %zu bytes of address space",
+                       size);
+    host->arena = arena;
+    host->arena_size = size;
+    enum apm_err err = replica_init(arena, config, &host->replica);
+    if (err != APM_OK)
+        return explain(ret_detail, err, "genesis: its grants or schemas do not fit its limits");
+    return APM_OK;
+}
+
+enum apm_err replica_host_open(struct replica_host *host, const struct genesis *genesis,
+                               uint64_t ledger_per_actor, struct error_detail *ret_detail)
+{
+    uint8_t(*card_bytes)[CARD_BYTES_MAX] = mem_new(VALIDATORS_MAX, sizeof(*card_bytes));
+    struct span cards[VALIDATORS_MAX];
+    struct authority_grant *grants = mem_new(genesis->n_actors + 1, sizeof(*grants));
+    struct authority_schema *schemas = mem_new(genesis->n_schemas + 1, sizeof(*schemas));
+    struct authority_genesis start = {
+        .limits = {.leases = (uint32_t)genesis->parameters.leases_max,
+                   .capabilities = (uint32_t)genesis->parameters.capabilities_max,
+                   .actors = (uint32_t)genesis->parameters.actors_max,
+                   .expiry_heights_max = (uint32_t)genesis->parameters.bundle_expiry_heights_max},
+        .time_ahead_max_ms = genesis->parameters.time_ahead_max_ms,
+        .grants = grants,
+        .n_grants = genesis->n_actors,
+        .schemas = schemas,
+        .n_schemas = genesis->n_schemas,
+        .cards = cards,
+        .n_cards = genesis->n_validators,
+        .t0 = &genesis->set.t0,
+#define AS_IN_GENESIS(name, lowest, highest) .name = genesis->parameters.name,
+        .parameters = {CHANGEABLE_PARAMETERS(AS_IN_GENESIS).rules_version = genesis->rules_version},
+#undef AS_IN_GENESIS
+    };
+
+    list_cards(genesis, cards, card_bytes);
+    for (uint32_t i = 0; i < genesis->n_actors; i++) {
+        const struct genesis_actor *actor = &genesis->actors[i];
+        grants[i] = (struct authority_grant){log_text(actor->capability), actor->key,
+                                             log_text(actor->space), actor->allowed};
+    }
+    for (uint32_t i = 0; i < genesis->n_schemas; i++)
+        schemas[i] = (struct authority_schema){log_text(genesis->schemas[i].type),
+                                               genesis->schemas[i].digest};
+    struct replica_config config = {.genesis = &start, .ledger_per_actor = ledger_per_actor};
+    randombytes_buf(&config.seed, sizeof(config.seed));
+    host->chain = genesis->chain;
+    enum apm_err err = map_and_init(host, &config, ret_detail);
+    free(card_bytes);
+    free(grants);
+    free(schemas);
+    return err;
+}
+
+void replica_host_close(struct replica_host *host)
+{
+    if (host->arena != NULL)
+        (void)munmap(host->arena, host->arena_size);
+    *host = (struct replica_host){.replica = NULL};
+}
+
+struct replica_block replica_host_block(const struct wire_header *header,
+                                        const struct bundle_view *bundles, uint32_t n_bundles)
+{
+    int64_t age_ms = (int64_t)clock_wall_ms() - (int64_t)header->time_ms;
+
+    return (struct replica_block){header, bundles, n_bundles,
+                                  (int64_t)clock_mono_ms() - (age_ms > 0 ? age_ms : 0)};
+}
+
+bool replica_host_replay(struct replica_host *host, const struct wire_header *header,
+                         const struct blobs *bundles, const struct hash *state_root)
+{
+    struct bundle_view *views = mem_new(bundles->n + 1, sizeof(*views));
+    size_t cursor = 0;
+    struct span bytes;
+    bool is_good = true;
+
+    for (uint32_t i = 0; is_good && blobs_next(bundles, &cursor, &bytes); i++)
+        is_good = bundle_parse(bytes, &host->chain, &views[i]) == BUNDLE_OK;
+    if (is_good) {
+        const struct replica_block block = replica_host_block(header, views, bundles->n);
+        is_good = hash_eq(&replica_apply(host->replica, &block)->executed->state_root, state_root);
+    }
+    free(views);
+    return is_good;
+}
