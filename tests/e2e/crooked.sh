@@ -1,21 +1,18 @@
 # shellcheck shell=bash
-# For tests in which a real validator lies (crooked.c), or runs another program.
+# For tests in which a real validator lies (crooked.c), or runs another program. They start the
+# cluster themselves, so their rows in tests.txt say `own`.
 
-# start_with_liar NODE: a cluster of its own, in place of the common one. The liar needs its module
-# from the start, and its keys may sign what no honest validator can explain.
+# start_with_liar NODE: starts the cluster. The liar needs its module from the start.
 start_with_liar() {
     local built
     built=$(dirname "$APM2_BIN")/../../tests/e2e
-    apm2 dev down >"$WORK/down" 2>&1 || fail "dev down: $(tail -n 1 "$WORK/down")"
-    DIR=$WORK/c
-    at_exit "$APM2_BIN" dev down --dir "$DIR"
     cp "$built/libcrooked.so" "$E2E_DIR/" || fail "libcrooked.so is not built"
     LD_PRELOAD=$E2E_DIR/libcrooked.so CROOKED_NODE=$DIR/$1 \
         "$APM2_BIN" dev up --dir "$DIR" --net "$E2E_NET" >"$WORK/up" 2>&1 ||
         fail "dev up: $(tail -n 1 "$WORK/up")"
 }
 
-# start_with_programs OF_N4 OF_OTHERS: a cluster of its own, whose nodes run these programs of the
+# start_with_programs OF_N4 OF_OTHERS: starts the cluster, whose nodes run these programs of the
 # build as their apm2-consensus. The test can replace n4's, which is $WORK/bin/of_n4.
 start_with_programs() {
     local build bin=$WORK/bin
@@ -34,10 +31,7 @@ exec "$bin/of_others" "\$@"
 EOF
     chmod 755 "$bin/apm2-consensus"
 
-    apm2 dev down >"$WORK/down" 2>&1 || fail "dev down: $(tail -n 1 "$WORK/down")"
-    DIR=$WORK/c
     APM2_BIN=$bin/apm2
-    at_exit "$APM2_BIN" dev down --dir "$DIR"
     "$APM2_BIN" dev up --dir "$DIR" --net "$E2E_NET" >"$WORK/up" 2>&1 ||
         fail "dev up: $(tail -n 1 "$WORK/up")"
 }

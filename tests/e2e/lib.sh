@@ -2,9 +2,9 @@
 # What every end-to-end test begins with: . "$(dirname "$0")/lib.sh"
 #
 # A test drives the cluster in $E2E_DIR as an operator would, through `apm2`, signals and
-# plain network tools, and ends with `pass` or `fail REASON`. It leaves the cluster up and
-# healthy; tests/e2e/run sees to it that it begins so. PostgreSQL is only read, except
-# where a test says that it plays a failing disk.
+# plain network tools, and ends with `pass` or `fail REASON`. The cluster is new, belongs to this
+# test alone, and is removed afterwards. PostgreSQL is only read, except where a test says that it
+# plays a failing disk.
 
 set -u
 
@@ -13,12 +13,10 @@ set -u
 E2E_HERE=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
 E2E_NAME=$(basename "$0" .sh)
 E2E_NAME=${E2E_NAME#test_}
-E2E_STARTED_S=$SECONDS
 DIR=$E2E_DIR/c
-WORK=$E2E_DIR/work/$E2E_NAME
+WORK=$E2E_DIR/work
 NODES=(n1 n2 n3 n4)
 
-rm -rf "$WORK"
 mkdir -p "$WORK"
 
 # ---- the end of a test ----
@@ -46,7 +44,7 @@ trap e2e_end EXIT
 
 pass() {
     e2e_is_decided=true
-    echo "ok $E2E_NAME $((SECONDS - E2E_STARTED_S))"
+    echo "ok $E2E_NAME"
     exit 0
 }
 
@@ -156,7 +154,7 @@ wait_until() {
 }
 
 # Everybody works, as this node sees it. The verdict also remembers the last minutes, in which
-# earlier tests may have replaced many leaders.
+# the test may have replaced many leaders.
 is_healthy() {
     # Compared here: without any input, jq 1.6 exits 0 even with -e.
     [[ $(apm2 --node "$1" --timeout 3s consensus status --json 2>/dev/null |

@@ -134,7 +134,6 @@ wait_until 5 "the height in the metrics" has_metrics
 # A quota of a handful: the node says busy, the command waits and gets everything through.
 n1_pid=$(service_pid n1 consensus)
 cp "$DIR/n1/apm2.yaml" n1.yaml
-at_exit cp "$WORK/n1.yaml" "$DIR/n1/apm2.yaml"
 busy_of() {
     apm2 --node n1 consensus metrics --json | jq '.busy_total.actor_quota'
 }
@@ -216,7 +215,6 @@ own -e "s|^genesis:.*|genesis: \"$WORK/genesis.json\"|" \
     -e "s|^key_file:.*|key_file: \"$WORK/keys2/n4.pem\"|" \
     -e "s|^database:.*|database: \"host=$DIR/n4/pgsock user=apm2 dbname=other\"|" >other_chain.yaml
 query_as_admin n4 'CREATE DATABASE other OWNER apm2' || fail "CREATE DATABASE"
-at_exit query_as_admin n4 'DROP DATABASE IF EXISTS other WITH (FORCE)'
 row 78 'migrat' serve other_chain.yaml
 row 0 '' apm2 db migrate --config other_chain.yaml
 row 0 '' apm2 db migrate --config other_chain.yaml
@@ -274,7 +272,6 @@ give_back() {
     cat "$WORK/hba.before" >"$hba"
     kill -HUP "$postgres"
 }
-at_exit give_back
 echo 'local all all reject' >"$hba"
 query_as_admin n3 "SELECT pg_reload_conf(); SELECT pg_sleep(0.5);
     SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE usename = 'apm2'" >/dev/null ||

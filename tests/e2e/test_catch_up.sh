@@ -72,7 +72,7 @@ lie() {
 # come_back: $line is what its anti-entropy says of having caught up.
 come_back() {
     began_ms=$(now_ms)
-    before=$(wc -l <"$log") # what earlier tests did to others is none of this
+    before=$(wc -l <"$log") # only what it logs from now on counts
     apm2 dev restart "$away" >"$WORK/restart" 2>&1 ||
         fail "dev restart $away: $(tail -n 1 "$WORK/restart")"
     wait_until 120 "$away at height $target" has_caught_up "$away"
@@ -130,7 +130,6 @@ missed=$(missed_votes "$away" "$witness")
 
 APM2_LIMIT_S=30 apm2 --node "$liar" service stop anti-entropy >"$WORK/liar" 2>&1 ||
     fail "service stop: $(<"$WORK/liar")"
-at_exit apm2 --node "$liar" service start anti-entropy
 lie forge
 come_back
 note "$line"

@@ -124,7 +124,6 @@ fi
 misfortune="another user's cluster"
 as=(setpriv --reuid=65534 --regid=65534 --clear-groups env "HOME=$WORK")
 chown -R 65534 .
-chmod 711 "$E2E_DIR/work"
 n_denied=0
 for words in "${commands[@]}"; do
     rm_new

@@ -26,14 +26,9 @@ umount "$WORK/try"
 
 # ---- the disk of a database ----
 
-back_to_disk() {
+unmount_database() {
     apm2 dev down "$victim"
-    if mountpoint -q "$pg"; then
-        rm -rf "$WORK/pg.saved"
-        cp -a "$pg" "$WORK/pg.saved"
-        umount "$pg" && rm -rf "$pg" && mv "$WORK/pg.saved" "$pg"
-    fi
-    apm2 dev restart "$victim"
+    umount "$pg"
 }
 
 is_full() {
@@ -56,7 +51,7 @@ apm2 dev down "$victim" >/dev/null 2>&1 || fail "dev down $victim: exit $?"
 used_kib=$(du -sk "$pg" | cut -f1)
 mv "$pg" "$WORK/pg.before"
 mkdir "$pg"
-at_exit back_to_disk
+at_exit unmount_database
 mount -t tmpfs -o "size=$((used_kib + 40960))k,mode=700" apm2-e2e "$pg" || fail "mount"
 chown --reference="$WORK/pg.before" "$pg"
 cp -a "$WORK/pg.before/." "$pg/"

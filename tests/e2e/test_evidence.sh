@@ -1,7 +1,6 @@
 #!/usr/bin/env bash
 # A validator that breaks the rules, one run for each fault: each ends as the right evidence
-# on every honest node, and nobody honest is accused. A cluster of its own: the liar's keys
-# have signed what no honest validator can explain.
+# on every honest node, and nobody honest is accused.
 # shellcheck disable=SC2317 # functions are called by wait_until
 . "$(dirname "$0")/lib.sh"
 
@@ -9,13 +8,6 @@ hostile=${E2E_HOSTILE:-$(dirname "$APM2_BIN")/../../tests/e2e/hostile}
 [[ -x $hostile ]] || fail "$hostile is not built"
 liar=n4
 HONEST=(n1 n2 n3)
-DIR=$WORK/c
-net=${E2E_NET%.*}.$((${E2E_NET##*.} + 1))
-
-# Spawned by this test: ended by it.
-at_exit "$APM2_BIN" dev down --dir "$DIR"
-"$APM2_BIN" dev up --dir "$DIR" --net "$net" >"$WORK/up" 2>&1 ||
-    fail "dev up: $(tail -n 1 "$WORK/up")"
 
 evidence() {
     apm2 --node "$1" consensus byzantine-evidence list --fault-type "$2" | jq -c "$3"
@@ -128,12 +120,12 @@ assert_sighted() {
 }
 
 unacknowledged() {
-    curl -s "http://$net.${1#n}:9474/metrics" |
+    curl -s "http://$E2E_NET.${1#n}:9474/metrics" |
         awk '/^apm2_byzantine_evidence_unacknowledged/ { n += $2 } END { print n + 0 }'
 }
 
 counted() {
-    curl -s "http://$net.${1#n}:9474/metrics" |
+    curl -s "http://$E2E_NET.${1#n}:9474/metrics" |
         awk -v fault="fault_type=\"$2\"" \
             '/^apm2_byzantine_evidence_total/ && index($0, fault) { print $2 }'
 }

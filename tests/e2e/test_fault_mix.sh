@@ -11,7 +11,7 @@ mix_s=${FAULT_MIX_S:-12}
 heal_max_ms=10000
 seed=${E2E_SEED:-$RANDOM}
 RANDOM=$seed
-page=$E2E_DIR/trouble # tests/e2e/run has loaded trouble.c into the nodes
+page=$E2E_DIR/trouble # tests/e2e/with-cluster has loaded trouble.c into the nodes
 table=apm2_${E2E_NET//./_}
 
 # ---- faults ----

@@ -8,6 +8,7 @@
 . "$(dirname "$0")/validators.sh"
 
 hostile=${E2E_HOSTILE:-$(dirname "$APM2_BIN")/../../tests/e2e/hostile}
+# The cluster at $E2E_NET only serves as a foreign one, which a client must not accept.
 DIR=$WORK/c
 net=${E2E_NET%.*}.$((${E2E_NET##*.} + 1))
 t0=(--approve-with "$DIR"/t0/t0-{1,2,3}.pem)
@@ -78,7 +79,6 @@ client() {
     timeout -k 5 60 "$APM2_BIN" --cluster "$WORK/client/genesis.json" "$@"
 }
 
-at_exit "$APM2_BIN" dev down --dir "$DIR"
 must "$APM2_BIN" dev up --dir "$DIR" --net "$net"
 for node in "${NODES[@]}"; do observe "$node" first; done
 

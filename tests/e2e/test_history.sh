@@ -20,7 +20,6 @@ end=$((SECONDS + seconds))
 # ---- tables ----
 
 export PGHOST=$DIR/n1/pgsock PGUSER=postgres HISTORY_DB=history
-at_exit psql -Xqc "DROP DATABASE history WITH (FORCE)" postgres
 {
     psql -Xqc "CREATE DATABASE history" postgres
     psql -Xq -v ON_ERROR_STOP=1 -f "$source/deploy/fences/postgresql.sql" history
@@ -59,17 +58,16 @@ echo 7200000 >"$clock"
 moved=$(WRONG_CLOCK=$clock LD_PRELOAD=$built/tests/e2e/libwrong_clock.so date +%s)
 ((moved > $(date +%s) + 7000)) || fail "the clock does not move"
 echo 0 >"$clock"
-give_back_n4() {
+end_n4() {
     touch "$WORK/stop-n4"
     kill "$(<"$WORK/n4.pid")"
     kill -CONT "$(<"$WORK/n4.pid")" # a test that fails may leave it stopped
     wait "$n4"
-    apm2 --node n4 service start consensus
 }
 apm2 --node n4 service stop consensus >"$WORK/out" 2>&1 || fail "n4: $(<"$WORK/out")"
 consensus_of_n4 &
 n4=$!
-at_exit give_back_n4
+at_exit end_n4
 wait_until 20 "n4 with a clock of its own" is_healthy n4
 
 # Of one that runs: one that is being restarted has the pid 0, which would mean this test itself.

@@ -55,7 +55,6 @@ diff_with 64 n2 --namespace nowhere
 # ---- behind, and ahead ----
 
 apm2 --node n4 service stop consensus >"$WORK/stop" 2>&1 || fail "service stop: $(<"$WORK/stop")"
-at_exit apm2 --node n4 service start consensus
 submit meanwhile 50
 diff_with 0 n4
 is '.result == "behind" and .peer.height < .own.height and .height == .peer.height'
@@ -106,7 +105,6 @@ query n3 "INSERT INTO block SELECT * FROM kept ON CONFLICT DO NOTHING; DROP TABL
 # ---- silent ----
 
 apm2 --node n4 service stop anti-entropy >"$WORK/stop" 2>&1 || fail "service stop: $(<"$WORK/stop")"
-at_exit apm2 --node n4 service start anti-entropy
 diff_with 69 n4
 grep -q 'n4 cannot be compared' "$WORK/diff.err" || fail "unclear: $(<"$WORK/diff.err")"
 handshake 69 n4 unreachable

@@ -11,9 +11,7 @@ if [[ -z ${E2E_HAS_OWN_NAMES:-} ]]; then
     E2E_HAS_OWN_NAMES=1 exec unshare -m "$0"
 fi
 
-other_net=${E2E_NET%.*}.$((${E2E_NET##*.} + 1))
 domain=apm2.test
-DIR=$WORK/c
 
 # hosts NUMBER NAME...: who is known. In place: the file is mounted.
 hosts() {
@@ -26,12 +24,12 @@ deaf_name_server() {
 import socket, sys, time
 deaf = socket.socket(socket.AF_INET, socket.SOCK_DGRAM)
 deaf.bind((sys.argv[1], 53))
-time.sleep(600)' "$other_net.53"
+time.sleep(600)' "$E2E_NET.53"
 }
 
-others=("$other_net.1" n1 "$other_net.2" n2 "$other_net.3" n3)
-hosts "${others[@]}" "$other_net.4" n4
-echo "nameserver $other_net.53" >"$WORK/resolv.conf"
+others=("$E2E_NET.1" n1 "$E2E_NET.2" n2 "$E2E_NET.3" n3)
+hosts "${others[@]}" "$E2E_NET.4" n4
+echo "nameserver $E2E_NET.53" >"$WORK/resolv.conf"
 echo "hosts: files dns" >"$WORK/nsswitch.conf"
 for file in hosts resolv.conf nsswitch.conf; do
     [[ -e /etc/$file ]] || skip "NOT TESTED: this host has no /etc/$file"
@@ -41,7 +39,7 @@ deaf_name_server &
 at_exit kill $!
 
 at_exit "$APM2_BIN" dev down --dir "$DIR"
-"$APM2_BIN" dev up --dir "$DIR" --net "$other_net" --domain "$domain" >"$WORK/up" 2>&1 ||
+"$APM2_BIN" dev up --dir "$DIR" --net "$E2E_NET" --domain "$domain" >"$WORK/up" 2>&1 ||
     fail "dev up: $(tail -n 1 "$WORK/up")"
 
 # ---- one is gone, and so is its name ----
@@ -59,8 +57,8 @@ note "longest_gap_ms=$gap_ms, without n4 and its name"
 
 # ---- it comes back somewhere else ----
 
-sed -i "s/$other_net\.4/$other_net.5/" "$DIR/n4/apm2.yaml"
-hosts "${others[@]}" "$other_net.5" n4
+sed -i "s/$E2E_NET\.4/$E2E_NET.5/" "$DIR/n4/apm2.yaml"
+hosts "${others[@]}" "$E2E_NET.5" n4
 apm2 dev up --dir "$DIR" >"$WORK/up" 2>&1 || fail "n4 at another address: $(tail -n 1 "$WORK/up")"
 submit after 20 --node n4
 assert_agreement

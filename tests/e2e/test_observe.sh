@@ -160,7 +160,6 @@ shows() { # KEY VALUE: on all nodes
 }
 echo 8000 >"$clock"
 apm2 --node n2 service stop anti-entropy >"$WORK/out" 2>&1 || fail "n2: $(<"$WORK/out")"
-at_exit apm2 --node n2 service start anti-entropy
 WRONG_CLOCK=$clock LD_PRELOAD=$built/tests/e2e/libwrong_clock.so \
     "$built/services/anti-entropy/apm2-anti-entropy" --config "$DIR/n2/apm2.yaml" \
     >"$WORK/n2.log" 2>&1 &
@@ -277,8 +276,6 @@ reload() {
     { cat "$WORK/$1.yaml" && echo "$2"; } >"$DIR/$1/apm2.yaml"
     kill -HUP "$(service_pid "$1" anti-entropy)" || fail "kill -HUP"
 }
-at_exit cp "$WORK/n4.yaml" "$DIR/n4/apm2.yaml"
-at_exit cp "$WORK/n1.yaml" "$DIR/n1/apm2.yaml"
 reload n4 'author_share: 1MiB'
 large=$(head -c 50000 /dev/zero | tr '\0' x)
 n_large=0
@@ -318,7 +315,6 @@ wait_until 20 "n4's record on n1, which has room again" has n1 Beyond
 liar=n4
 apm2 --node "$liar" service stop anti-entropy >"$WORK/liar" 2>&1 ||
     fail "service stop: $(<"$WORK/liar")"
-at_exit apm2 --node "$liar" service start anti-entropy
 "${APM2_BIN%/services/cli/apm2}/tests/e2e/false_peer" "$DIR/genesis.json" \
     "$DIR/$liar/keys/$liar.pem" withhold 2>"$WORK/false_peer" &
 false_pid=$!

@@ -6,12 +6,10 @@
 . "$(dirname "$0")/lib.sh"
 . "$(dirname "$0")/validators.sh"
 
-DIR=$WORK/c
-net=${E2E_NET%.*}.$((${E2E_NET##*.} + 1))
 t0=(--approve-with "$DIR"/t0/t0-{1,2,3}.pem)
 
 up() {
-    must "$APM2_BIN" dev up --dir "$DIR" --net "$net"
+    must "$APM2_BIN" dev up --dir "$DIR" --net "$E2E_NET"
 }
 
 restore() {
@@ -34,8 +32,6 @@ repair() {
 }
 
 at_exit rm -rf "$WORK/old"
-at_exit "$APM2_BIN" dev down --dir "$DIR"
-up
 submit first 3
 must apm2 dev down
 cp -a "$DIR" "$WORK/old"

@@ -48,8 +48,5 @@ done
 stop n1
 lease n2 afterwards || fail "$(<"$WORK/lease")"
 ! grep validators_learned "$DIR"/n{2,3,4}/log/consensus.log || fail "n1 was believed"
-
-# What is left is no cluster for other tests.
 stop
-rm -rf "${DIR:?}"
 pass

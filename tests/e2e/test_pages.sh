@@ -25,7 +25,7 @@ done
 says_healthy() {
     apm2 consensus status >"$WORK/status"
 }
-wait_until 90 "no word of what earlier tests did" says_healthy
+wait_until 90 "consensus status exits 0" says_healthy
 line=$(sed -nE 's/^(\.\/scripts\/run) .*/\1/p' "$readme")
 (cd "$(dirname "$readme")" && APM2_CLUSTER=$DIR exec env --default-signal=INT "$line") \
     >"$WORK/run" 2>&1 &

@@ -149,8 +149,6 @@ apm2 dev down n2 >"$WORK/down" 2>&1 || fail "dev down: $(<"$WORK/down")"
 kill_service n1 consensus >/dev/null || fail "n1 does not run"
 wait_until 30 "n1 says so after a restart" says_two n1
 
-# What is left is no cluster for other tests.
-wait
+wait # for the restarts above
 apm2 dev down >"$WORK/down" 2>&1 || fail "dev down: $(<"$WORK/down")"
-rm -rf "${DIR:?}"
 pass

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # A schedule of the simulator, done to real nodes: two changes of the validators, a kill, and one
 # that hears nobody. It ends in the same epoch with the same validators and the same committed
-# requests. The set that is left is not that of other tests.
+# requests.
 # shellcheck disable=SC2317 # functions are called by wait_until
 . "$(dirname "$0")/lib.sh"
 . "$(dirname "$0")/validators.sh"

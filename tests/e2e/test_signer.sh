@@ -21,14 +21,12 @@ decide() {
 }
 
 mkdir -p "${settings%/*}"
-at_exit rm -f "$settings"
 echo "signer: $program" >"$settings"
 restart_n4
 wait_until 20 "all work, n4 with the second signer" all_healthy
 signs_with "$program" || fail "n4 does not run $program"
 
 apm2 --node n3 service stop consensus >"$WORK/stop" 2>&1 || fail "$(<"$WORK/stop")"
-at_exit apm2 --node n3 service start consensus
 decide with_its_votes
 apm2 consensus transfer-leadership --to n4 >"$WORK/transfer" 2>&1 || fail "$(<"$WORK/transfer")"
 wait_until 10 "n4 leads" status_has n4 leader_id n4

@@ -13,16 +13,13 @@ apm2d=$(dirname "$APM2_BIN")/../apm2d/apm2d
 said=$WORK/said
 out=$WORK/apm2d.log
 
-# Whatever becomes of the test, the cluster's own apm2d has the node again.
-give_back() {
+end_apm2d() {
     [[ ! -s $WORK/pid ]] || kill -9 "$(<"$WORK/pid")"
-    sleep 0.5
-    apm2 service start --node "$node"
 }
 
 "$E2E_HERE/notified.py" "$WORK/notify" >>"$said" &
 at_exit kill $!
-at_exit give_back
+at_exit end_apm2d
 wait_until 5 "a notify socket" test -S "$WORK/notify"
 
 start() {
