@@ -17,7 +17,7 @@ static const struct service consensus = {
     .reload = node_reload,
     .child_exited = node_child_exited,
     .health = node_health,
-    .client = node_client,
+    .client = client_frames_on_admin,
 };
 
 int main(int argc, char **argv)

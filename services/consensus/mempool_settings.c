@@ -13,7 +13,7 @@ static uint64_t part_of(uint64_t bytes, uint32_t n)
 /* An eighth of the mempool belongs to no validator: it is left for small bundles. */
 static void set_parts(const struct node *node, struct mempool_limits *limits)
 {
-    uint32_t n = node->members->n < PARTS_MAX ? node->members->n : PARTS_MAX;
+    uint32_t n = node->roster.members->n < PARTS_MAX ? node->roster.members->n : PARTS_MAX;
 
     limits->part_bundles_max = (limits->bundles_max - limits->bundles_max / 8 + n - 1) / n;
     limits->part_bytes_max = part_of(limits->bytes_max - limits->bytes_max / 8, n);
@@ -31,7 +31,7 @@ struct mempool_limits mempool_settings(const struct node *node)
     set_parts(node, &limits);
     limits.actor_bundles_max = (uint32_t)conf_u64(conf, SETTING_quota_per_actor);
     limits.actor_bytes_max = part_of(limits.bytes_max, 8);
-    limits.expiry_heights_max = node->genesis->parameters.bundle_expiry_heights_max;
+    limits.expiry_heights_max = node->roster.genesis->parameters.bundle_expiry_heights_max;
     return limits;
 }
 

@@ -12,21 +12,23 @@
 #include "common/platform/os/clock.h"
 #include "common/platform/os/log.h"
 #include "common/platform/os/mem.h"
-#include "common/platform/os/supervisor.h"
+#include "common/pure/governance/rules.h"
 #include "services/consensus/store/journal.h"
-
-#define QUEUE_INPUTS_MAX 512u
 
 /* ---- what the store tells ---- */
 
 static void on_persisted(void *context, uint64_t token)
 {
-    persist_on_stored(context, token);
+    struct node *node = context;
+
+    persist_on_stored(&node->persister, token);
 }
 
 static void on_rows(void *context, uint64_t height)
 {
-    commit_on_rows(context, height);
+    struct node *node = context;
+
+    commit_on_rows(&node->committer, height);
 }
 
 static void on_store_failed(void *context, enum apm_err err, const char *detail)
@@ -34,7 +36,7 @@ static void on_store_failed(void *context, enum apm_err err, const char *detail)
     struct node *node = context;
 
     LOG_ERROR("database", F_ERR(err), F_STR("detail", detail));
-    node_fail(node, err);
+    service_fail(node->env, err);
 }
 
 /* ---- start ---- */
@@ -58,7 +60,6 @@ enum apm_err node_prefork(void *state, struct service_env *env)
     char safety_path[1100];
 
     node->env = env;
-    node->host = supervisor_host();
     enum apm_err err = genesis_read(conf_str(env->conf, SETTING_genesis), &node->genesis, &detail);
     if (err == APM_OK)
         err = kernel_schema_check(node->genesis, &detail);
@@ -76,7 +77,8 @@ enum apm_err node_prefork(void *state, struct service_env *env)
     err = signer_start(&config, &node->signer, node->hello, &detail);
     if (err != APM_OK)
         return say(err, &detail);
-    return roster_start(node, &detail) ? APM_OK : say(APM_ERR_CONFIG, &detail);
+    const struct roster_config roster = {node->genesis, node->hello->key, key_file, env->run_dir};
+    return roster_open(&node->roster, &roster, &detail) ? APM_OK : say(APM_ERR_CONFIG, &detail);
 }
 
 static enum apm_err read_curve(const struct node *node, struct curve_pair *ret_pair,
@@ -107,7 +109,7 @@ static enum apm_err open_network(struct node *node, struct error_detail *detail)
         .address = conf_listen(conf),
         .port = (uint16_t)conf_u64(conf, SETTING_port),
         .peers = peers,
-        .n_peers = roster_peers(node, peers),
+        .n_peers = seating_peers(&node->epochs, peers),
     };
     struct client_listener_config listener = {
         .context = node->env->zmq,
@@ -118,9 +120,9 @@ static enum apm_err open_network(struct node *node, struct error_detail *detail)
         .port = (uint16_t)conf_u64(conf, SETTING_client_port),
     };
     if (err == APM_OK)
-        err = bus_new(&bus, &node->bus, detail);
+        err = peers_start(&node->peers, &bus, detail);
     if (err == APM_OK)
-        err = client_listener_new(&listener, &node->listener, detail);
+        err = clients_start(&node->clients, &listener, detail);
     curve_pair_wipe(&pair);
     curve_pair_wipe(&bus.curve);
     curve_pair_wipe(&listener.curve);
@@ -139,16 +141,18 @@ static struct slot_seed random_seed(void)
 static void configure_core(struct node *node)
 {
     const struct conf *conf = node->env->conf;
+    struct core_config config = node->driver.config;
 
-    node->core_config.set = node->genesis->set;
-    node->core_config.rules_known = rules_known;
-    node->core_config.genesis_root = replica_state_root(node->replica);
-    node->core_config.round_timeout_ms = conf_ms(conf, SETTING_round_timeout);
-    node->core_config.heartbeat_ms = conf_ms(conf, SETTING_heartbeat);
-    node->core_config.stall_timeout_ms = conf_ms(conf, SETTING_stall_timeout);
-    node->core_config.backoff_max_ms = conf_ms(conf, SETTING_backoff_max);
-    node->core_config.time_ahead_max_ms = node->genesis->parameters.time_ahead_max_ms;
-    node->core_config.time_behind_max_ms = node->genesis->parameters.time_behind_max_ms;
+    config.set = node->roster.genesis->set;
+    config.rules_known = rules_known;
+    config.genesis_root = replica_state_root(node->replica);
+    config.round_timeout_ms = conf_ms(conf, SETTING_round_timeout);
+    config.heartbeat_ms = conf_ms(conf, SETTING_heartbeat);
+    config.stall_timeout_ms = conf_ms(conf, SETTING_stall_timeout);
+    config.backoff_max_ms = conf_ms(conf, SETTING_backoff_max);
+    config.time_ahead_max_ms = node->roster.genesis->parameters.time_ahead_max_ms;
+    config.time_behind_max_ms = node->roster.genesis->parameters.time_behind_max_ms;
+    driver_configure(&node->driver, &config);
 }
 
 static uint64_t random_u64(void)
@@ -162,38 +166,30 @@ static uint64_t random_u64(void)
 void node_configure(struct node *node)
 {
     configure_core(node);
-    if (node->phase != NODE_LOADING)
-        core_configure(node->core, &node->core_config);
     replica_set_ledger_share(node->replica, conf_bytes(node->env->conf, SETTING_ledger_per_actor));
     node_share_mempool(node);
 }
 
-static void make_memory(struct node *node)
+static void start_parts(struct node *node)
 {
-    node->core = mem_new(1, core_size());
-    node->actions = mem_new(1, sizeof(*node->actions));
-    node->queue = mem_new(QUEUE_INPUTS_MAX, sizeof(*node->queue));
-    node->frame = mem_new(1, FRAME_BYTES_MAX);
-    node->spans = mem_new(SPANS_MAX, sizeof(*node->spans));
-    commit_log_init(&node->log);
-    node->large_questions = bucket_full(LARGE_QUESTIONS_BYTES_PER_S, 0);
-    node->staged = mem_new(RANGE_BLOCKS_MAX, sizeof(*node->staged));
     struct mempool_limits limits = mempool_settings(node);
     struct slot_seed seed = random_seed();
+
     node->mempool = mempool_new(&limits, replica_debts(node->replica), &seed);
-    node->waiters = waiters_new(WAITERS_MAX, &seed);
-    outbox_init(&node->outbox);
-    reads_start(node);
-    node->proofs.seed = seed;
-    node->proofs.chain = node->genesis->chain;
+    parts_connect(node);
+    seating_start(&node->epochs);
+    node->large_questions = bucket_full(LARGE_QUESTIONS_BYTES_PER_S, 0);
+    commit_log_init(&node->log);
+    outbox_start(&node->outbox);
+    reads_start(&node->reads);
 }
 
 /* Only clients that lost track of all validators need it, so the node runs without it, too. */
 static void greet(struct node *node)
 {
-    const struct card *card = &node->epochs.self;
-    const struct greeting greeting = {node->genesis->chain, card->services[CARD_CONSENSUS].curve,
-                                      card->client_port};
+    const struct card *card = &node->roster.card;
+    const struct greeting greeting = {node->roster.genesis->chain,
+                                      card->services[CARD_CONSENSUS].curve, card->client_port};
     uint64_t port = conf_u64(node->env->conf, SETTING_greeting_port);
     struct endpoint at;
 
@@ -209,21 +205,13 @@ static void attach(struct node *node)
 {
     struct loop *loop = node->env->loop;
 
-    bus_attach(node->bus, loop, (struct loop_fn){peer_on_bus, node});
-    client_listener_attach(node->listener, loop, (struct loop_fn){clients_on_message, node});
-    loop_add_fd(loop, signer_fd(node->signer), POLLIN, (struct loop_fn){persist_on_signer, node});
+    bus_attach(node->peers.bus, loop, (struct loop_fn){peer_frames_on_bus, node});
+    client_listener_attach(node->clients.listener, loop,
+                           (struct loop_fn){client_frames_on_listener, node});
+    loop_add_fd(loop, signer_fd(node->signer), POLLIN,
+                (struct loop_fn){persist_on_signer, &node->persister});
     loop_add_fd(loop, verify_pool_fd(node->verify_pool), POLLIN,
-                (struct loop_fn){clients_on_verified, node});
-}
-
-void node_name_validators(struct node *node)
-{
-    const char *names[VALIDATORS_MAX];
-
-    for (uint32_t i = 0; i < node->members->n; i++)
-        names[i] = node->members->cards[i].id;
-    metrics_name_series(node->env->metrics, names, node->members->n);
-    metric_set(node->env->metrics, METRIC_quorum_size, quorum_size(node->members->n));
+                (struct loop_fn){client_frames_on_verified, node});
 }
 
 /* Without one the node works as well, though its votes wait for the database. */
@@ -234,7 +222,7 @@ static enum apm_err open_journal(const struct node *node, struct journal **ret_j
 
     (void)snprintf(path, sizeof(path), "%s/consensus.journal",
                    conf_str(node->env->conf, SETTING_data_dir));
-    const struct hash owner = journal_owner(&node->genesis->chain, node->env->node);
+    const struct hash owner = journal_owner(&node->roster.genesis->chain, node->env->node);
     if (access(path, F_OK) != 0)
         LOG_INFO("journal_is_new", F_STR("path", path),
                  F_STR("meaning", "normal at the first start; else the newest blocks come from the "
@@ -261,49 +249,51 @@ enum apm_err node_start(void *state, struct service_env *env)
     struct error_detail detail = {""};
 
     node->env = env;
-    enum apm_err err = replica_host_open(&node->replica_host, node->genesis,
+    enum apm_err err = replica_host_open(&node->replica_host, node->roster.genesis,
                                          conf_bytes(conf, SETTING_ledger_per_actor), &detail);
     node->replica = node->replica_host.replica;
-    if (err == APM_OK)
-        err = open_network(node, &detail);
+    if (err != APM_OK)
+        return say(err, &detail);
     struct verify_pool_config pool = {
-        .chain = node->genesis->chain,
-        .limits = genesis_bundle_limits(node->genesis),
+        .chain = node->roster.genesis->chain,
+        .limits = genesis_bundle_limits(node->roster.genesis),
         .n_threads = (uint32_t)conf_u64(conf, SETTING_verify_threads),
         .jobs_max = MEMPOOL_BUNDLES_MAX,
         .bytes_max = MEMPOOL_BYTES_MAX / 2,
         .seed = random_seed(),
     };
+    err = verify_pool_start(&pool, &node->verify_pool);
+    start_parts(node);
     if (err == APM_OK)
-        err = verify_pool_start(&pool, &node->verify_pool);
+        err = open_network(node, &detail);
     if (err == APM_OK)
-        err = author_checks_start(&node->author_checks);
+        err = verify_start(&node->verifier);
     struct journal *journal = NULL;
     if (err == APM_OK)
-        err = misbehaviour_start(node);
+        err = misbehaviour_start(&node->misbehaviour, env);
     if (err == APM_OK)
         err = open_journal(node, &journal, &detail);
     if (err != APM_OK)
         return say(err, &detail);
-    make_memory(node);
+    driver_start(&node->driver, &(struct driver_events){node, act_on_input, act_on_actions});
     configure_core(node);
-    node_name_validators(node);
     struct store_config store = {
         .conninfo = conf_str(conf, SETTING_database),
         .node = env->node,
-        .chain = node->genesis->chain,
+        .chain = node->roster.genesis->chain,
         .timeout_ms = 10000,
         .seed = random_u64(),
         .journal = journal,
     };
     struct store_events events = {node, on_persisted, on_rows, on_store_failed};
     node->store = store_new(&store, &events);
-    node->was_db_up = true;
-    node->db_grace_ms = clock_mono_ms() + 2000;
+    parts_connect_store(node);
+    status_start(&node->status);
+    gauges_name_validators(&node->status);
     store_attach(node->store, env->loop);
     attach(node);
     greet(node);
-    inviting_start(node);
+    inviting_start(&node->inviter);
     start_load(node);
     return APM_OK;
 }

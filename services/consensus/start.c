@@ -10,19 +10,20 @@
 #include "common/platform/os/log.h"
 #include "common/platform/os/mem.h"
 #include "common/pure/base/must.h"
+#include "common/pure/governance/rules.h"
 
 /* How long the signer may take to repair its file at a start. */
 #define REPAIR_TIMEOUT_MS 10000
 
 static void fail_load(struct node *node, uint64_t height, const char *why)
 {
-    if (node->is_load_failed)
+    if (node->loaded.is_failed)
         return;
-    node->is_load_failed = true;
+    node->loaded.is_failed = true;
     LOG_ERROR("stored_data_corrupt", F_U64("height", height), F_STR("why", why),
               F_STR("next", "apm2 ledger repair"));
     service_status("its stored ledger is damaged: apm2 ledger repair");
-    node_fail(node, APM_ERR_CORRUPT);
+    service_fail(node->env, APM_ERR_CORRUPT);
 }
 
 /* The ledger is intact, so nothing here may advise a repair. */
@@ -30,7 +31,7 @@ static void refuse_newer_rules(struct node *node, uint64_t height, uint64_t rule
 {
     char text[200];
 
-    node->is_load_failed = true;
+    node->loaded.is_failed = true;
     (void)snprintf(text, sizeof(text),
                    "this program is too old: it knows the rules up to version %llu, and the ledger "
                    "follows version %llu",
@@ -38,7 +39,7 @@ static void refuse_newer_rules(struct node *node, uint64_t height, uint64_t rule
     LOG_ERROR("program_too_old", F_U64("height", height), F_STR("why", text),
               F_STR("next", "install the newer version of APM2 again; the stored data is intact"));
     service_status(text);
-    node_fail(node, APM_ERR_PROGRAM_TOO_OLD);
+    service_fail(node->env, APM_ERR_PROGRAM_TOO_OLD);
 }
 
 static void on_safety(void *context, const struct store_safety *safety)
@@ -49,7 +50,7 @@ static void on_safety(void *context, const struct store_safety *safety)
         return;
     struct safety_record *record = mem_new(1, sizeof(*record));
     if (safety_decode(safety->record, record)) {
-        node->loaded_record = record;
+        node->loaded.record = record;
         return;
     }
     free(record);
@@ -60,7 +61,7 @@ static void on_epoch(void *context, uint64_t epoch, struct span proof)
 {
     struct node *node = context;
 
-    if (!epochs_load(node, epoch, proof))
+    if (!epochs_load(&node->epochs, epoch, proof))
         fail_load(node, 0, "the proof of an epoch does not follow from those before");
 }
 
@@ -70,7 +71,7 @@ static bool decode_block(const struct node *node, const struct store_block *bloc
     struct wire_proposal message;
 
     return wire_decode_as(WIRE_proposal, block->proposal, &message) == WIRE_OK &&
-           verify_proposal_form(node, &message, ret_proposal) &&
+           verify_proposal_form(&node->verifier, &message, ret_proposal) &&
            hash_eq(&ret_proposal->id, &block->id);
 }
 
@@ -89,7 +90,7 @@ static void on_committed(void *context, const struct store_committed *row)
     struct proposal proposal;
     uint64_t height = row->block.height;
 
-    if (node->is_load_failed)
+    if (node->loaded.is_failed)
         return;
     if (height != replica_height(node->replica) + 1)
         fail_load(node, height, "there is a gap in the committed heights");
@@ -100,10 +101,10 @@ static void on_committed(void *context, const struct store_committed *row)
     else if (!replica_host_replay(&node->replica_host, &proposal.header, &row->block.bundles,
                                   &row->state_root))
         fail_load(node, height, "executing it again gives a different state root");
-    if (node->is_load_failed)
+    if (node->loaded.is_failed)
         return;
-    recovery_take_up(node);
-    node->loaded_tip = (struct tip){
+    recovery_take_up(&node->epochs);
+    node->loaded.tip = (struct tip){
         .rank = proposal.header.rank,
         .block = proposal.id,
         .height = height,
@@ -112,12 +113,12 @@ static void on_committed(void *context, const struct store_committed *row)
         .handoff = proposal.header.handoff,
         .next_set = proposal.header.next_set,
     };
-    node->loaded_roots[height % EXECUTED_ROOTS] = row->state_root;
+    node->loaded.roots[height % EXECUTED_ROOTS] = row->state_root;
     bool is_config = !hash_is_zero(&proposal.header.next_set);
-    keep(is_config ? row->block.proposal : span_of(NULL, 0), &node->loaded_config,
-         &node->loaded_config_size);
+    keep(is_config ? row->block.proposal : span_of(NULL, 0), &node->loaded.config,
+         &node->loaded.config_size);
     if (row->proof.size > 0)
-        keep(row->proof, &node->loaded_proof, &node->loaded_proof_size);
+        keep(row->proof, &node->loaded.proof, &node->loaded.proof_size);
 }
 
 static void keep_bodies(struct node *node, const struct store_block *block)
@@ -127,13 +128,13 @@ static void keep_bodies(struct node *node, const struct store_block *block)
 
     while (blobs_next(&block->bundles, &cursor, &bytes)) {
         struct bundle_view view;
-        if (bundle_parse(bytes, &node->genesis->chain, &view) != BUNDLE_OK)
+        if (bundle_parse(bytes, &node->roster.genesis->chain, &view) != BUNDLE_OK)
             continue; /* the block waits for correct bytes from a peer */
         struct body *body = body_new(bytes);
         struct mempool_item item = {
             .id = view.id,
             .body = body,
-            .origin = node->members->cards[node->self].key,
+            .origin = node->roster.members->cards[node->roster.self].key,
             .is_from_peer = true,
             .actor = view.body.actor,
             .nonce = view.body.nonce,
@@ -152,7 +153,7 @@ static void on_uncommitted(void *context, const struct store_block *stored)
     struct node *node = context;
     struct proposal proposal;
 
-    if (node->is_load_failed || stored->height <= node->loaded_tip.height ||
+    if (node->loaded.is_failed || stored->height <= node->loaded.tip.height ||
         !decode_block(node, stored, &proposal))
         return;
     struct pooled_block *block = block_pool_add(&node->pool, &proposal.id, &proposal.header,
@@ -161,7 +162,7 @@ static void on_uncommitted(void *context, const struct store_block *stored)
         return; /* more than the window holds: peers have what matters */
     block->is_stored = true;
     /* Expiry heights are judged from here on, not from the height of an empty chain. */
-    (void)mempool_expire(node->mempool, node->loaded_tip.height, NULL, 0);
+    (void)mempool_expire(node->mempool, node->loaded.tip.height, NULL, 0);
     if (mempool_mark(node->mempool, &block->id, (const struct hash *)block->ids.data,
                      block->n_bundles))
         keep_bodies(node, stored);
@@ -191,27 +192,30 @@ static bool repair_file(struct node *node, const struct safety_record *record)
 /* DURABILITY 2: the file's record, the database's, or neither. */
 static bool choose_record(struct node *node, struct safety_record *ret_record)
 {
-    const struct hash instance = roster_instance(node);
+    const struct hash instance = seating_instance(&node->epochs);
     /* A record of the key before is none of the new one. */
     bool is_same =
-        node->loaded_record != NULL && hash_eq(&node->loaded_record->instance, &instance);
+        node->loaded.record != NULL && hash_eq(&node->loaded.record->instance, &instance);
     struct safety_found found = {
         .file_state = node->hello->file_state,
         .is_newest_torn = node->hello->is_newest_torn,
         .file = node->hello->file_state == SAFETY_FILE_GOOD ? &node->hello->record : NULL,
-        .store = is_same ? node->loaded_record : NULL,
+        .store = is_same ? node->loaded.record : NULL,
         .instance = instance,
     };
 
-    switch (safety_reconcile(&found, ret_record, &node->start_reason)) {
+    enum safety_start_reason reason = SAFETY_REASON_INTACT;
+    enum safety_start start = safety_reconcile(&found, ret_record, &reason);
+
+    status_note_start(&node->status, reason);
+    switch (start) {
     case SAFETY_START_FILE:
         return true;
     case SAFETY_START_REPAIR:
-        LOG_WARN("safety_file_repaired",
-                 F_STR("reason", safety_start_reason_text(node->start_reason)));
+        LOG_WARN("safety_file_repaired", F_STR("reason", safety_start_reason_text(reason)));
         return repair_file(node, ret_record);
     case SAFETY_START_OBSERVE:
-        LOG_ERROR("observing", F_STR("reason", safety_start_reason_text(node->start_reason)),
+        LOG_ERROR("observing", F_STR("reason", safety_start_reason_text(reason)),
                   F_STR("detail", node->hello->detail.text), F_STR("next", "apm2 doctor"));
         return true;
     }
@@ -224,17 +228,17 @@ static void feed_proof(struct node *node)
 {
     struct commit_proof proof;
 
-    if (node->loaded_proof == NULL ||
-        commit_proof_decode(span_of(node->loaded_proof, node->loaded_proof_size), &proof) !=
+    if (node->loaded.proof == NULL ||
+        commit_proof_decode(span_of(node->loaded.proof, node->loaded.proof_size), &proof) !=
             CERT_OK ||
-        commit_proof_verify(core_set(node->core), &proof) != CERT_OK)
+        commit_proof_verify(core_set(node->driver.core), &proof) != CERT_OK)
         return;
     struct input input = {.kind = proof.is_child_qc ? INPUT_QC : INPUT_CC, .from = VALIDATOR_NONE};
     if (proof.is_child_qc)
         input.qc = &proof.qc;
     else
         input.cc = &proof.cc;
-    act_input(node, &input);
+    driver_input(&node->driver, &input);
 }
 
 static void feed_block(struct node *node, struct span bytes)
@@ -244,40 +248,40 @@ static void feed_block(struct node *node, struct span bytes)
     struct input input = {.kind = INPUT_PROPOSAL, .from = VALIDATOR_NONE, .proposal = &proposal};
 
     if (wire_decode_as(WIRE_proposal, bytes, &message) == WIRE_OK &&
-        verify_proposal_form(node, &message, &proposal))
-        act_input(node, &input);
+        verify_proposal_form(&node->verifier, &message, &proposal))
+        driver_input(&node->driver, &input);
 }
 
 static void feed_blocks(struct node *node)
 {
-    if (node->loaded_config_size > 0)
-        feed_block(node, span_of(node->loaded_config, node->loaded_config_size));
+    if (node->loaded.config_size > 0)
+        feed_block(node, span_of(node->loaded.config, node->loaded.config_size));
     for (uint32_t i = 0; i < POOLED_BLOCKS_MAX; i++) {
         struct pooled_block *block = &node->pool.blocks[i];
         struct hash id = block->id;
         if (!block->is_used)
             continue;
         feed_block(node, span_of(block->proposal, block->proposal_size));
-        if (!core_has_block(node->core, &id))
-            payload_forget(node, &id);
+        if (!core_has_block(node->driver.core, &id))
+            payload_forget(&node->payloads, &id);
     }
 }
 
 static void restore_roots(struct node *node)
 {
-    uint64_t tip = node->loaded_tip.height;
+    uint64_t tip = node->loaded.tip.height;
 
     for (uint64_t back = 0; back < EXECUTED_ROOTS && back < tip; back++)
-        core_restore_root(node->core, tip - back,
-                          &node->loaded_roots[(tip - back) % EXECUTED_ROOTS]);
+        core_restore_root(node->driver.core, tip - back,
+                          &node->loaded.roots[(tip - back) % EXECUTED_ROOTS]);
 }
 
 /* In epoch 1: by the key, unless its record is another one now. */
 static uint32_t self_at_genesis(const struct node *node, const struct hash *instance)
 {
-    uint32_t at = genesis_index_of(node->genesis, &node->hello->key);
-    bool is_there =
-        at < node->genesis->n_validators && hash_eq(&node->genesis->cards[at].instance, instance);
+    uint32_t at = genesis_index_of(node->roster.genesis, &node->hello->key);
+    bool is_there = at < node->roster.genesis->n_validators &&
+                    hash_eq(&node->roster.genesis->cards[at].instance, instance);
 
     return is_there ? at : VALIDATOR_NONE;
 }
@@ -295,9 +299,9 @@ static struct epoch_proof *find_epoch(struct node *node, const struct safety_rec
 {
     if (record->proof.kind != EPOCH_PROOF_NONE)
         epochs_keep(&node->epochs, &record->proof, false);
-    recovery_take_up(node);
-    const struct kept_proof *kept = epochs_at(&node->epochs, node->loaded_tip.height);
-    while (kept != NULL && (kept->rules > rules_known || !is_on_chain(kept, &node->loaded_tip)))
+    recovery_take_up(&node->epochs);
+    const struct kept_proof *kept = epochs_at(&node->epochs, node->loaded.tip.height);
+    while (kept != NULL && (kept->rules > rules_known || !is_on_chain(kept, &node->loaded.tip)))
         kept = kept == node->epochs.proofs ? NULL : kept - 1;
     if (kept == NULL)
         return NULL;
@@ -323,40 +327,41 @@ static void on_loaded(void *context)
     struct node *node = context;
     struct safety_record *record = mem_new(1, sizeof(*record));
 
-    if (node->is_load_failed || !choose_record(node, record)) {
-        if (!node->is_load_failed)
-            node_fail(node, APM_ERR_IO);
+    if (node->loaded.is_failed || !choose_record(node, record)) {
+        if (!node->loaded.is_failed)
+            service_fail(node->env, APM_ERR_IO);
         free(record);
         return;
     }
-    node->log.recorded_height = node->loaded_tip.height;
-    node->persister.counter = record->counter;
-    node->persister.record = *record;
+    commit_start(&node->committer, node->loaded.tip.height);
+    persist_start(&node->persister, record);
+    struct core_config config = node->driver.config;
     struct executed_root executed = {replica_height(node->replica),
                                      replica_state_root(node->replica)};
-    randombytes_buf(&node->core_config.nonce, sizeof(node->core_config.nonce));
+    randombytes_buf(&config.nonce, sizeof(config.nonce));
     struct epoch_proof *epoch = find_epoch(node, record);
-    node->core_config.self = self_at_genesis(node, &record->instance);
-    node->core_config.epoch_proof = epoch;
+    config.self = self_at_genesis(node, &record->instance);
+    config.epoch_proof = epoch;
     /* An earlier proof than this one may have changed them. */
-    node->core_config.set.t0 = *authority_t0(replica_authority(node->replica));
-    node->core_config.set.rules =
-        authority_parameters(replica_authority(node->replica))->rules_version;
-    core_init(node->core, &node->core_config, record, &node->loaded_tip, &executed);
-    node->core_config.epoch_proof = NULL;
-    roster_enter(node, epoch);
+    config.set.t0 = *authority_t0(replica_authority(node->replica));
+    config.set.rules = authority_parameters(replica_authority(node->replica))->rules_version;
+    core_init(node->driver.core, &config, record, &node->loaded.tip, &executed);
+    config.epoch_proof = NULL;
+    driver_configure(&node->driver, &config);
+    seating_enter(&node->epochs, epoch);
+    node_begin_epoch(node);
     free(epoch);
     restore_roots(node);
     free(record);
-    node->phase = NODE_RUNNING;
+    driver_run(&node->driver);
     begin_metrics(node);
-    peer_watch_start(&node->watch, clock_mono_ms());
-    LOG_INFO("loaded", F_U64("height", node->loaded_tip.height),
+    peers_begin_watch(&node->peers);
+    LOG_INFO("loaded", F_U64("height", node->loaded.tip.height),
              F_HASH("state_root", &executed.root), F_U64("counter", node->persister.counter));
-    act_tick(node);
-    epochs_give_next(node);
-    recovery_recall(node);
-    ignored_load(node);
+    driver_tick(&node->driver);
+    epochs_give_next(&node->epochs);
+    recovery_recall(&node->epochs);
+    ignored_load(&node->ignored);
     feed_proof(node);
     feed_blocks(node);
 }
@@ -372,10 +377,10 @@ void start_load(struct node *node)
         .loaded = on_loaded,
     };
 
-    node->loaded_tip = (struct tip){
-        .rank = {node->genesis->set.epoch, 0, 0},
-        .block = node->genesis->set.root,
-        .time_ms = node->genesis->created_ms,
+    node->loaded.tip = (struct tip){
+        .rank = {node->roster.genesis->set.epoch, 0, 0},
+        .block = node->roster.genesis->set.root,
+        .time_ms = node->roster.genesis->created_ms,
         .author = VALIDATOR_NONE,
     };
     store_load(node->store, &loader);

@@ -3,14 +3,17 @@
 #include <sodium.h>
 
 #include "common/platform/os/clock.h"
-#include "services/consensus/node.h"
+#include "services/consensus/payload/payload.h"
 
 #define JUNK_EVENTS 15u
 #define EXPIRY_HEIGHTS 100u
 
-void real_build(struct node *node, const struct action *action) __asm__("__real_payload_build");
-void false_build(struct node *node, const struct action *action) __asm__("__wrap_payload_build");
-bool false_drop(struct node *node, const struct hash *id) __asm__("__wrap_node_drop_if_useless");
+void real_build(struct payloads *payloads,
+                const struct action *action) __asm__("__real_payload_build");
+void false_build(struct payloads *payloads,
+                 const struct action *action) __asm__("__wrap_payload_build");
+bool false_drop(struct clients *clients,
+                const struct hash *id) __asm__("__wrap_clients_drop_if_useless");
 
 static struct span junk_event(void)
 {
@@ -26,41 +29,42 @@ static struct span junk_event(void)
     return span_of(bytes, wire_encode(WIRE_event, &event, bytes, sizeof(bytes)));
 }
 
-static void add_junk(struct node *node, uint64_t height)
+static void add_junk(struct payloads *payloads, uint64_t height)
 {
     static uint8_t bytes[BUNDLE_BYTES_MAX];
     uint8_t secret[crypto_sign_SECRETKEYBYTES];
     struct span events[JUNK_EVENTS];
-    struct bundle_draft draft = {.chain = node->genesis->chain,
+    struct bundle_draft draft = {.chain = payloads->roster->genesis->chain,
                                  .space = span_of("kernel", 6),
                                  .nonce = height / 2, /* a new one and a used one in turn */
                                  .expiry_height = height + EXPIRY_HEIGHTS,
                                  .events = events,
                                  .n_events = JUNK_EVENTS};
-    struct mempool_item item = {.origin = node->members->cards[node->self].key,
+    struct mempool_item item = {.origin =
+                                    payloads->roster->members->cards[payloads->roster->self].key,
                                 .expiry_height = draft.expiry_height,
                                 .received_ms = clock_mono_ms()};
 
     for (uint32_t i = 0; i < JUNK_EVENTS; i++)
         events[i] = junk_event();
-    (void)crypto_sign_seed_keypair(draft.actor.b, secret, node->genesis->chain.b);
+    (void)crypto_sign_seed_keypair(draft.actor.b, secret, payloads->roster->genesis->chain.b);
     item.actor = draft.actor;
     item.body =
         body_new(span_of(bytes, bundle_sign(&draft, secret, bytes, sizeof(bytes), &item.id)));
-    if (mempool_add(node->mempool, &item) == MEMPOOL_ADDED)
-        disseminate(node, &item.id);
+    if (mempool_add(payloads->mempool, &item) == MEMPOOL_ADDED)
+        outbox_put(payloads->clients->outbox, &item.id);
     body_unref(&item.body);
 }
 
-void false_build(struct node *node, const struct action *action)
+void false_build(struct payloads *payloads, const struct action *action)
 {
-    add_junk(node, action->build.height);
-    real_build(node, action);
+    add_junk(payloads, action->build.height);
+    real_build(payloads, action);
 }
 
-bool false_drop(struct node *node, const struct hash *id)
+bool false_drop(struct clients *clients, const struct hash *id)
 {
-    (void)node;
+    (void)clients;
     (void)id;
     return false;
 }

@@ -1,7 +1,7 @@
 /* The outcome of a bundle that was committed before: a client asks again after a lost answer and
  * must learn the same thing. It sends the same bytes, or another bundle with the same nonce and the
  * same events, which is the same request. */
-#include "services/consensus/node.h"
+#include "services/consensus/clients/clients.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -14,7 +14,7 @@
 #define OPERATORS_CONNECTION UINT64_MAX
 
 struct past_outcome {
-    struct node *node;
+    struct clients *clients;
     struct client_ref client;
     struct hash bundle;
     struct body *body; /* as sent now; NULL: not at hand */
@@ -27,24 +27,24 @@ struct past_outcome {
 
 static void release(struct past_outcome *past)
 {
-    past_line_remove(&past->node->past_line, past);
+    past_line_remove(&past->clients->past_line, past);
     body_unref(&past->body);
     free(past);
 }
 
-static void start_waiting(struct node *node);
+static void start_waiting(struct clients *clients);
 
 static void finish(struct past_outcome *past)
 {
-    struct node *node = past->node;
+    struct clients *clients = past->clients;
 
     release(past);
-    start_waiting(node);
+    start_waiting(clients);
 }
 
 static void tell(struct past_outcome *past, enum apm_err err, const char *detail)
 {
-    clients_reply(past->node, &past->client, &past->bundle, err, detail);
+    clients_reply(past->clients, &past->client, &past->bundle, err, detail);
     past->is_told = true;
 }
 
@@ -95,10 +95,10 @@ static bool find(struct past_outcome *past, const struct store_committed *row,
     if (!outcomes_parse(row->outcomes, &outcomes))
         return false;
     for (uint64_t i = 0; blobs_next(&row->block.bundles, &cursor, &bytes); i++) {
-        if (bundle_skim(bytes, &past->node->genesis->chain, &view) != BUNDLE_OK)
+        if (bundle_skim(bytes, &past->clients->roster->genesis->chain, &view) != BUNDLE_OK)
             return false;
         if (is_meant(past, i, &view)) {
-            if (bundle_parse(bytes, &past->node->genesis->chain, &view) != BUNDLE_OK ||
+            if (bundle_parse(bytes, &past->clients->roster->genesis->chain, &view) != BUNDLE_OK ||
                 before + view.events.n > outcomes.codes.size)
                 return false;
             past->index = i;
@@ -113,7 +113,7 @@ static bool find(struct past_outcome *past, const struct store_committed *row,
 
 static void refuse_replayed(struct past_outcome *past)
 {
-    metric_add(past->node->env->metrics, METRIC_client_refused_total, LABEL_replayed, 1);
+    metric_add(past->clients->env->metrics, METRIC_client_refused_total, LABEL_replayed, 1);
     tell(past, APM_ERR_REJECTED, "REPLAYED: the nonce was used for other events");
 }
 
@@ -125,11 +125,11 @@ static void refuse_unknown(struct past_outcome *past)
 
     if (past->body != NULL)
         asked = bundle_reopen(body_span(past->body), &past->bundle);
-    if (past->body == NULL || !clients_has_expired(past->node, &asked)) {
+    if (past->body == NULL || !clients_has_expired(past->clients, &asked)) {
         refuse_replayed(past);
         return;
     }
-    metric_add(past->node->env->metrics, METRIC_client_refused_total, LABEL_expired, 1);
+    metric_add(past->clients->env->metrics, METRIC_client_refused_total, LABEL_expired, 1);
     (void)snprintf(detail, sizeof(detail), "%s: %s", outcome_name(OUTCOME_EXPIRED),
                    outcome_text(OUTCOME_EXPIRED));
     tell(past, APM_ERR_REJECTED, detail);
@@ -159,7 +159,7 @@ static void on_row(void *context, const struct store_committed *row)
         .codes = codes,
     };
     tell(past, APM_OK, "");
-    clients_send_earlier_outcome(past->node, &past->client, &outcome, &bundle);
+    clients_send_earlier_outcome(past->clients, &past->client, &outcome, &bundle);
 }
 
 static void on_rows_done(void *context, enum apm_err err)
@@ -180,7 +180,7 @@ static bool read_block(struct past_outcome *past)
     struct store_range range = {.from_height = past->height, .max_blocks = 1, .max_bytes = 1};
     struct store_reader reader = {.context = past, .row = on_row, .done = on_rows_done};
 
-    return store_read_range(past->node->store, &range, &reader) == APM_OK;
+    return store_read_range(past->clients->store, &range, &reader) == APM_OK;
 }
 
 /* Is there another bundle that used the nonce, and that is remembered? */
@@ -190,14 +190,14 @@ static bool find_first(struct past_outcome *past)
         return false;
     struct bundle_view asked = bundle_reopen(body_span(past->body), &past->bundle);
     past->is_repeat = true;
-    past->height = authority_used_at(replica_authority(past->node->replica), &asked.body.actor,
+    past->height = authority_used_at(replica_authority(past->clients->replica), &asked.body.actor,
                                      asked.body.nonce);
     return past->height != 0;
 }
 
 static bool is_on_its_way(const struct past_outcome *past)
 {
-    return mempool_seen(past->node->mempool, &past->bundle) == MEMPOOL_COMMITTED;
+    return mempool_seen(past->clients->mempool, &past->bundle) == MEMPOOL_COMMITTED;
 }
 
 static void on_found(void *context, enum apm_err err, uint64_t height, uint64_t index)
@@ -220,43 +220,43 @@ static void on_found(void *context, enum apm_err err, uint64_t height, uint64_t 
     finish(past);
 }
 
-static void start_waiting(struct node *node)
+static void start_waiting(struct clients *clients)
 {
     struct past_outcome *past;
 
-    while ((past = past_line_start(&node->past_line)) != NULL) {
+    while ((past = past_line_start(&clients->past_line)) != NULL) {
         struct store_finder finder = {.context = past, .found = on_found};
         past->is_recent = is_on_its_way(past);
-        if (store_find_bundle(node->store, &past->bundle, &finder) == APM_OK)
+        if (store_find_bundle(clients->store, &past->bundle, &finder) == APM_OK)
             continue;
         tell(past, APM_ERR_BUSY, "the database is busy");
         release(past);
     }
 }
 
-void past_outcome_answer(struct node *node, const struct client_ref *client,
+void past_outcome_answer(struct clients *clients, const struct client_ref *client,
                          const struct bundle_view *bundle, struct body *body)
 {
     struct past_outcome *past = mem_new(1, sizeof(*past));
     uint64_t connection =
         client->kind == CLIENT_DOOR ? client->route.connection : OPERATORS_CONNECTION;
 
-    if (!past_line_put(&node->past_line, connection, bundle->bytes.size, past)) {
+    if (!past_line_put(&clients->past_line, connection, bundle->bytes.size, past)) {
         free(past);
-        clients_reply(node, client, &bundle->id, APM_ERR_BUSY,
+        clients_reply(clients, client, &bundle->id, APM_ERR_BUSY,
                       "too many outcomes of committed bundles are being looked up");
         return;
     }
-    *past = (struct past_outcome){.node = node,
+    *past = (struct past_outcome){.clients = clients,
                                   .client = *client,
                                   .bundle = bundle->id,
                                   .body = body != NULL ? body_ref(body) : NULL};
-    start_waiting(node);
+    start_waiting(clients);
 }
 
-void past_outcome_stop(struct node *node)
+void past_outcome_stop(struct clients *clients)
 {
-    const struct past_line *line = &node->past_line;
+    const struct past_line *line = &clients->past_line;
 
     for (uint32_t n = line->n; n > 0; n--)
         release(line->places[n - 1].past);

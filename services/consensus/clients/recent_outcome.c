@@ -1,6 +1,6 @@
 /* The outcome of a bundle whose block is committed, and not in the database yet. Every careful
  * client asks for one: it has just heard the outcome from another node, and wants it confirmed. */
-#include "services/consensus/node.h"
+#include "services/consensus/clients/clients.h"
 
 /* One question searches so many blocks. A node that is further behind does not vote either. */
 #define RECENT_BLOCKS_MAX UNRECORDED_BLOCKS_MAX
@@ -15,20 +15,20 @@ static bool find_executed(const struct commit_log *log, const struct hash *bundl
     return false;
 }
 
-bool recent_outcome_answer(struct node *node, struct waiter *waiter,
+bool recent_outcome_answer(struct clients *clients, struct waiter *waiter,
                            const struct bundle_view *bundle)
 {
     struct wire_outcome outcome;
 
-    if (find_executed(&node->log, &bundle->id, &outcome)) {
+    if (find_executed(clients->log, &bundle->id, &outcome)) {
         const struct bundle_view whole = bundle_reopen(bundle->bytes, &bundle->id);
-        clients_reply(node, &waiter->client, &bundle->id, APM_OK, "");
-        clients_send_earlier_outcome(node, &waiter->client, &outcome, &whole);
-        waiters_give_back(node->waiters, waiter);
+        clients_reply(clients, &waiter->client, &bundle->id, APM_OK, "");
+        clients_send_earlier_outcome(clients, &waiter->client, &outcome, &whole);
+        waiters_give_back(clients->waiters, waiter);
         return true;
     }
-    if (!commit_log_will_execute(&node->log, &bundle->id, RECENT_BLOCKS_MAX))
+    if (!commit_log_will_execute(clients->log, &bundle->id, RECENT_BLOCKS_MAX))
         return false;
-    clients_wait_again(node, waiter, &bundle->id);
+    clients_wait_again(clients, waiter, &bundle->id);
     return true;
 }

@@ -1,36 +1,56 @@
 /* Replies to clients about their bundles. */
-#include "services/consensus/node.h"
+#include "services/consensus/clients/clients.h"
 
 #include <stdio.h>
 
 #include "common/platform/os/clock.h"
+#include "common/pure/base/must.h"
 #include "common/pure/event/outcome.h"
 #include "services/consensus/clients/outcome_leases.h"
 
-static void count_drop(struct node *node)
+static void count_drop(struct clients *clients)
 {
-    metric_add(node->env->metrics, METRIC_notification_drops_total, LABEL_none, 1);
-    metric_add(node->env->metrics, METRIC_apm2_notification_drops_total, LABEL_none, 1);
+    metric_add(clients->env->metrics, METRIC_notification_drops_total, LABEL_none, 1);
+    metric_add(clients->env->metrics, METRIC_apm2_notification_drops_total, LABEL_none, 1);
 }
 
-void clients_send(struct node *node, const struct client_ref *client, struct span frame)
+void clients_send(struct clients *clients, const struct client_ref *client, struct span frame)
 {
     switch (client->kind) {
     case CLIENT_NONE:
         break;
     case CLIENT_DOOR:
-        if (client_listener_send(node->listener, &client->route, frame) == APM_ERR_BUSY)
-            count_drop(node);
+        if (client_listener_send(clients->listener, &client->route, frame) == APM_ERR_BUSY)
+            count_drop(clients);
         break;
     case CLIENT_ADMIN:
-        if (!admin_send(node->env->admin, span_of(client->route.bytes, client->route.size), frame))
-            count_drop(node);
+        if (!admin_send(clients->env->admin, span_of(client->route.bytes, client->route.size),
+                        frame))
+            count_drop(clients);
         break;
     }
 }
 
-void clients_reply(struct node *node, const struct client_ref *client, const struct hash *bundle,
-                   enum apm_err err, const char *detail)
+static void send_message(struct clients *clients, const struct client_ref *client, enum wire_id id,
+                         const void *message)
+{
+    size_t size = wire_encode(id, message, clients->frame, FRAME_BYTES_MAX);
+
+    MUST(size > 0);
+    clients_send(clients, client, span_of(clients->frame, size));
+}
+
+void clients_answer(struct clients *clients, const struct client_ref *client, enum apm_err err,
+                    struct span body)
+{
+    const char *name = apm_err_name(err);
+    const struct wire_answer answer = {client->request, span_of(name, strlen(name)), body};
+
+    send_message(clients, client, WIRE_answer, &answer);
+}
+
+void clients_reply(struct clients *clients, const struct client_ref *client,
+                   const struct hash *bundle, enum apm_err err, const char *detail)
 {
     const char *name = apm_err_name(err);
     struct wire_submit_reply reply = {
@@ -40,47 +60,47 @@ void clients_reply(struct node *node, const struct client_ref *client, const str
         .detail = span_of(detail, strnlen(detail, 256)),
     };
 
-    clients_send(node, client, act_encode(node, WIRE_submit_reply, &reply));
+    send_message(clients, client, WIRE_submit_reply, &reply);
 }
 
-void clients_wait_again(struct node *node, struct waiter *waiter, const struct hash *bundle)
+void clients_wait_again(struct clients *clients, struct waiter *waiter, const struct hash *bundle)
 {
     const struct client_ref client = waiter->client;
 
-    if (waiters_hang_again(node->waiters, waiter, bundle)) {
-        clients_reply(node, &client, bundle, APM_OK, "");
+    if (waiters_hang_again(clients->waiters, waiter, bundle)) {
+        clients_reply(clients, &client, bundle, APM_OK, "");
         return;
     }
-    metric_add(node->env->metrics, METRIC_busy_total, LABEL_mempool_full, 1);
-    clients_reply(node, &client, bundle, APM_ERR_BUSY,
+    metric_add(clients->env->metrics, METRIC_busy_total, LABEL_mempool_full, 1);
+    clients_reply(clients, &client, bundle, APM_ERR_BUSY,
                   "the node has this bundle, but too many clients are waiting");
 }
 
-static void send_outcome(struct node *node, const struct client_ref *client,
+static void send_outcome(struct clients *clients, const struct client_ref *client,
                          const struct wire_outcome *outcome)
 {
     struct wire_outcome message = *outcome;
 
     message.request = client->request;
-    clients_send(node, client, act_encode(node, WIRE_outcome, &message));
+    send_message(clients, client, WIRE_outcome, &message);
 }
 
-void clients_send_earlier_outcome(struct node *node, const struct client_ref *client,
+void clients_send_earlier_outcome(struct clients *clients, const struct client_ref *client,
                                   const struct wire_outcome *outcome,
                                   const struct bundle_view *bundle)
 {
     struct wire_outcome message = *outcome;
     struct outcome_leases leases;
 
-    outcome_leases_init(&leases, replica_authority(node->replica), bundle);
+    outcome_leases_init(&leases, replica_authority(clients->replica), bundle);
     message.leases = leases.blobs;
-    send_outcome(node, client, &message);
+    send_outcome(clients, client, &message);
     outcome_leases_release(&leases);
 }
 
-bool clients_has_expired(const struct node *node, const struct bundle_view *bundle)
+bool clients_has_expired(const struct clients *clients, const struct bundle_view *bundle)
 {
-    return bundle->body.expiry_height <= node->view.committed.height;
+    return bundle->body.expiry_height <= clients->driver->view.committed.height;
 }
 
 bool clients_is_repeat(const struct wire_outcome *outcome)
@@ -122,55 +142,75 @@ enum metric_label clients_refusal_label(enum outcome code)
     return LABEL_other;
 }
 
-void clients_spent(struct node *node, const struct hash *bundle, enum outcome code)
+void clients_spent(struct clients *clients, const struct hash *bundle, enum outcome code)
 {
     struct waiter waiter;
     char detail[256];
 
     (void)snprintf(detail, sizeof(detail), "%s: %s", outcome_name((uint8_t)code),
                    outcome_text((uint8_t)code));
-    while (waiters_claim(node->waiters, bundle, &waiter)) {
+    while (waiters_claim(clients->waiters, bundle, &waiter)) {
         /* Only its bytes tell whether it repeats the same request, and they are gone. */
         if (code == OUTCOME_REPLAYED)
-            clients_reply(node, &waiter.client, bundle, APM_ERR_BUSY,
+            clients_reply(clients, &waiter.client, bundle, APM_ERR_BUSY,
                           "its nonce was used meanwhile: send it again to learn the outcome");
         else
-            clients_reply(node, &waiter.client, bundle, APM_ERR_REJECTED, detail);
+            clients_reply(clients, &waiter.client, bundle, APM_ERR_REJECTED, detail);
     }
 }
 
-void clients_put_off(struct node *node, const struct hash *bundle, enum mempool_verdict why)
+void clients_put_off(struct clients *clients, const struct hash *bundle, enum mempool_verdict why)
 {
     struct waiter waiter;
 
-    while (waiters_claim(node->waiters, bundle, &waiter))
-        clients_reply(node, &waiter.client, bundle, APM_ERR_BUSY, mempool_verdict_text(why));
+    while (waiters_claim(clients->waiters, bundle, &waiter))
+        clients_reply(clients, &waiter.client, bundle, APM_ERR_BUSY, mempool_verdict_text(why));
 }
 
-static void tell(struct node *node, const struct client_ref *client,
+static void tell(struct clients *clients, const struct client_ref *client,
                  const struct wire_outcome *outcome)
 {
     if (clients_is_repeat(outcome))
-        past_outcome_answer(node, client, &(struct bundle_view){.id = outcome->bundle}, NULL);
+        past_outcome_answer(clients, client, &(struct bundle_view){.id = outcome->bundle}, NULL);
     else
-        send_outcome(node, client, outcome);
+        send_outcome(clients, client, outcome);
 }
 
-void clients_outcome(struct node *node, const struct wire_outcome *outcome,
+void clients_outcome(struct clients *clients, const struct wire_outcome *outcome,
                      const struct bundle_view *bundle)
 {
     struct wire_outcome message = *outcome;
     struct outcome_leases leases = {0};
     struct waiter waiter;
 
-    while (waiters_claim(node->waiters, &outcome->bundle, &waiter)) {
+    while (waiters_claim(clients->waiters, &outcome->bundle, &waiter)) {
         if (bundle != NULL && leases.items == NULL) {
-            outcome_leases_init(&leases, replica_authority(node->replica), bundle);
+            outcome_leases_init(&leases, replica_authority(clients->replica), bundle);
             message.leases = leases.blobs;
         }
-        tell(node, &waiter.client, &message);
-        metric_observe(node->env->metrics, METRIC_finality,
+        tell(clients, &waiter.client, &message);
+        metric_observe(clients->env->metrics, METRIC_finality,
                        (double)(clock_mono_us() - waiter.arrived_us) / 1e6);
     }
     outcome_leases_release(&leases);
+}
+
+void clients_tell_block(struct clients *clients, const struct commit_running *block)
+{
+    const struct commit_entry *entry = &block->entry;
+    const struct bundle_view *bundles = block->views;
+    const struct executed *executed = block->applied->executed;
+    size_t code = 0;
+
+    for (uint32_t i = 0; i < entry->n_bundles; i++) {
+        struct wire_outcome outcome = {
+            .bundle = bundles[i].id,
+            .height = entry->height,
+            .index = i,
+            .block = entry->id,
+            .codes = span_of(executed->codes.data + code, bundles[i].events.n),
+        };
+        clients_outcome(clients, &outcome, &bundles[i]);
+        code += bundles[i].events.n;
+    }
 }

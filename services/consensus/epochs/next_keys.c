@@ -1,9 +1,10 @@
 /* Another key, or another safety record, begins with the epoch that names it. */
+#include "services/consensus/epochs/epochs.h"
+
 #include <signal.h>
 
 #include "common/platform/keys/keygen.h"
 #include "common/platform/os/log.h"
-#include "services/consensus/node.h"
 
 static bool is_validator(const struct members *members, const struct card *card)
 {
@@ -13,9 +14,9 @@ static bool is_validator(const struct members *members, const struct card *card)
     return false;
 }
 
-void next_keys_look(const struct node *node, const struct members *members)
+void next_keys_look(const struct epochs *epochs, const struct members *members)
 {
-    const char *key_file = conf_str(node->env->conf, SETTING_key_file);
+    const char *key_file = conf_str(epochs->env->conf, SETTING_key_file);
     struct error_detail detail = {""};
     struct card next;
     enum apm_err err = keygen_next_card(key_file, &next, &detail);

@@ -1,9 +1,11 @@
+#include "services/consensus/epochs/epochs.h"
+
 #include <stdlib.h>
 
 #include "common/platform/os/clock.h"
 #include "common/platform/os/mem.h"
 #include "common/pure/base/must.h"
-#include "services/consensus/node.h"
+#include "common/pure/governance/rules.h"
 
 void epochs_release(struct epochs *epochs)
 {
@@ -72,7 +74,7 @@ void epochs_keep(struct epochs *epochs, const struct epoch_proof *proof, bool is
         .height = epoch_proof_height(proof),
         .is_recovery = proof->kind == EPOCH_PROOF_RECOVERY,
         .rules = proof->next.rules,
-        .has_self = has_key(&proof->next, &epochs->self.key),
+        .has_self = has_key(&proof->next, &epochs->roster->card.key),
         .is_stored = is_stored,
     };
     if (kept.is_recovery)
@@ -94,9 +96,8 @@ void epochs_hear(struct epochs *epochs, const struct epoch_proof *proof)
         epochs_keep(epochs, proof, false);
 }
 
-bool epochs_load(struct node *node, uint64_t epoch, struct span bytes)
+bool epochs_load(struct epochs *epochs, uint64_t epoch, struct span bytes)
 {
-    struct epochs *epochs = &node->epochs;
     struct epoch_proof *proof = mem_new(1, sizeof(*proof));
     bool is_proof = epoch_proof_decode(bytes, proof) == CERT_OK &&
                     proof->kind != EPOCH_PROOF_NONE && epoch_proof_epoch(proof) == epoch;
@@ -105,7 +106,7 @@ bool epochs_load(struct node *node, uint64_t epoch, struct span bytes)
 
     if (verdict == CERT_OK)
         epochs_keep(epochs, proof, true);
-    recovery_take_up(node); /* before any block, if it is about genesis */
+    recovery_take_up(epochs); /* before any block, if it is about genesis */
     free(proof);
     /* What stands behind a gap is of no use, and peers have it. */
     return verdict == CERT_OK || verdict == CERT_WRONG_EPOCH;
@@ -120,95 +121,87 @@ static bool is_next_to_store(const struct epochs *epochs, uint32_t i)
            follows(proof, before == NULL ? 1 : before->epoch);
 }
 
-bool epochs_may_store(const struct node *node, uint64_t height)
+bool epochs_may_store(const struct epochs *epochs, uint64_t height)
 {
-    const struct epochs *epochs = &node->epochs;
-
     for (uint32_t i = epochs->n_proofs; i > 0; i--)
         if (epochs->proofs[i - 1].height < height)
-            return epochs->proofs[i - 1].is_stored && store_can_put_epoch(node->store);
+            return epochs->proofs[i - 1].is_stored && store_can_put_epoch(epochs->store);
     return true;
 }
 
 /* Guests hear of a new epoch, too: one of them may have left with the last. */
-void epochs_send(struct node *node, uint32_t to, uint64_t after)
+void epochs_send(struct epochs *epochs, uint32_t to, uint64_t after)
 {
-    const struct kept_proof *proof = epochs_after(&node->epochs, after);
+    const struct kept_proof *proof = epochs_after(epochs, after);
 
     if (proof == NULL)
         return;
     struct wire_certificate message = {.kind = CERTIFICATE_EPOCH,
                                        .body = span_of(proof->bytes, proof->size)};
-    act_send_message(node, to, WIRE_certificate, &message);
-    for (uint32_t i = node->members->n; to == TO_ALL && i < VALIDATORS_MAX; i++)
-        if (i != node->self && node->members->cards[i].id[0] != 0)
-            act_send_message(node, i, WIRE_certificate, &message);
+    peers_send(epochs->peers, to, WIRE_certificate, &message);
+    for (uint32_t i = epochs->roster->members->n; to == TO_ALL && i < VALIDATORS_MAX; i++)
+        if (i != epochs->roster->self && epochs->roster->members->cards[i].id[0] != 0)
+            peers_send(epochs->peers, i, WIRE_certificate, &message);
 }
 
-void epochs_turn(struct node *node)
+void epochs_turn(struct epochs *epochs)
 {
-    struct epochs *epochs = &node->epochs;
-
-    for (uint32_t i = 0; i < epochs->n_proofs && store_can_put_epoch(node->store); i++) {
+    for (uint32_t i = 0; i < epochs->n_proofs && store_can_put_epoch(epochs->store); i++) {
         struct kept_proof *proof = &epochs->proofs[i];
         if (!is_next_to_store(epochs, i))
             continue;
         proof->is_stored = true;
-        store_put_epoch(node->store, proof->epoch, span_of(proof->bytes, proof->size));
+        store_put_epoch(epochs->store, proof->epoch, span_of(proof->bytes, proof->size));
     }
 }
 
-uint64_t epochs_unknown_rules(const struct node *node)
+uint64_t epochs_unknown_rules(const struct epochs *epochs)
 {
-    const struct kept_proof *next = epochs_after(&node->epochs, core_set(node->core)->epoch);
+    const struct kept_proof *next = epochs_after(epochs, core_set(epochs->driver->core)->epoch);
 
-    return next != NULL && next->rules > rules_known && next->height <= node->view.committed.height
+    return next != NULL && next->rules > rules_known &&
+                   next->height <= epochs->driver->view.committed.height
                ? next->rules
                : 0;
 }
 
-uint64_t epochs_removed_height(const struct node *node)
+uint64_t epochs_removed_height(const struct epochs *epochs)
 {
-    const struct epochs *epochs = &node->epochs;
     uint32_t i = epochs->n_proofs;
 
     while (i > 0 && !epochs->proofs[i - 1].has_self)
         i--;
-    bool was_there =
-        i > 0 || genesis_index_of(node->genesis, &epochs->self.key) < node->genesis->n_validators;
+    bool was_there = i > 0 || genesis_index_of(epochs->roster->genesis, &epochs->roster->card.key) <
+                                  epochs->roster->genesis->n_validators;
     return was_there && i < epochs->n_proofs ? epochs->proofs[i].height : 0;
 }
 
-bool epochs_is_on_dead_branch(const struct node *node)
+bool epochs_is_on_dead_branch(const struct epochs *epochs)
 {
-    uint64_t refused = node->epochs.refused_height, now_ms = clock_mono_ms();
+    uint64_t refused = epochs->refused_height, now_ms = clock_mono_ms();
     uint32_t n_working = 0;
 
-    for (uint32_t i = 0; i < node->members->n; i++)
-        n_working += now_ms < node->watch.peers[i].worked_ms + node_idle_ms(node);
-    return refused != 0 && refused == node->view.committed.height &&
-           n_working < quorum_size(node->members->n);
+    for (uint32_t i = 0; i < epochs->roster->members->n; i++)
+        n_working +=
+            now_ms < epochs->peers->watch.peers[i].worked_ms + peers_idle_ms(epochs->peers);
+    return refused != 0 && refused == epochs->driver->view.committed.height &&
+           n_working < quorum_size(epochs->roster->members->n);
 }
 
-void epochs_give_next(struct node *node)
+void epochs_give_next(struct epochs *epochs)
 {
-    const struct kept_proof *next = epochs_after(&node->epochs, core_set(node->core)->epoch);
+    const struct kept_proof *next = epochs_after(epochs, core_set(epochs->driver->core)->epoch);
     struct epoch_proof *proof = mem_new(1, sizeof(*proof));
     struct input input = {.kind = INPUT_EPOCH_PROOF, .from = VALIDATOR_NONE, .epoch_proof = proof};
 
     if (next != NULL && epoch_proof_decode(span_of(next->bytes, next->size), proof) == CERT_OK)
-        act_input(node, &input);
+        driver_input(epochs->driver, &input);
     free(proof);
 }
 
-void epochs_enter(struct node *node)
+void epochs_enter(struct epochs *epochs, const struct epoch_proof *proof)
 {
-    for (uint32_t i = 0; i < node->actions->n; i++) {
-        const struct action *action = &node->actions->list[i];
-        if (action->kind != ACTION_EPOCH)
-            continue;
-        epochs_keep(&node->epochs, action->epoch, false);
-        recovery_take_up(node);
-        roster_enter(node, action->epoch);
-    }
+    epochs_keep(epochs, proof, false);
+    recovery_take_up(epochs);
+    seating_enter(epochs, proof);
 }

@@ -10,12 +10,14 @@
  * peer that is heard is visited now and then, too, and tells all cards that it has. Among them may
  * be this node's own, signed elsewhere with the same key.
  */
+#include "services/consensus/epochs/epochs.h"
+
 #include <stdlib.h>
 
 #include "common/platform/json/json_field.h"
 #include "common/platform/json/json_read.h"
 #include "common/platform/os/clock.h"
-#include "services/consensus/status/queries.h"
+#include "services/consensus/query/query.h"
 
 #define SILENT_MS 3000u
 #define VISIT_MS 2000u
@@ -35,38 +37,36 @@ enum { ASKED = 1, TOLD = 2 }; /* numbers of requests */
 /* ---- the host ---- */
 
 /* Two that T0 recovered in different ways are in the same epoch, and have no proof to learn. */
-static void add_recovery(const struct node *node, json_t *message)
+static void add_recovery(const struct epochs *epochs, json_t *message)
 {
-    json_t *recovery = recovery_json(node);
+    json_t *recovery = recovery_json(epochs);
 
     if (recovery != NULL)
         json_object_set_new(message, "recovery", recovery);
 }
 
 /* False: the visitor's card is forged. */
-static bool hear_question(struct node *node, struct span args, uint64_t *ret_after)
+static bool hear_question(struct epochs *epochs, struct span args, uint64_t *ret_after)
 {
     json_t *question = admin_args(args);
-    bool is_good = newest_hear_card(node, json_object_get(question, "card"));
+    bool is_good = newest_hear_card(epochs, json_object_get(question, "card"));
 
     if (!json_field_u64(question, "after", INT64_MAX, ret_after))
         *ret_after = 0;
-    recovery_compare(node, json_object_get(question, "recovery"));
+    recovery_compare(epochs, json_object_get(question, "recovery"));
     json_decref(question);
     return is_good;
 }
 
-enum apm_err query_epochs(void *state, struct span args, struct buf *ret_body)
+enum apm_err query_epochs(struct epochs *epochs, struct span args, struct buf *ret_body)
 {
-    struct node *node = state;
-    const struct epochs *epochs = &node->epochs;
     uint64_t after = 0;
 
-    if (!hear_question(node, args, &after)) {
+    if (!hear_question(epochs, args, &after)) {
         admin_error_body(ret_body, "this card is not signed by the key that it names", NULL);
         return APM_ERR_REJECTED;
     }
-    uint64_t newest = newest_epoch(node), last = after;
+    uint64_t newest = newest_epoch(epochs), last = after;
     json_t *proofs = json_array(), *cards = NULL, *answer = NULL;
     for (uint32_t i = 0; i < epochs->n_proofs; i++) {
         const struct kept_proof *kept = &epochs->proofs[i];
@@ -79,23 +79,22 @@ enum apm_err query_epochs(void *state, struct span args, struct buf *ret_body)
         last >= newest ? succession_cards_json(epochs->newest, 0, VALIDATORS_MAX) : json_array();
     answer =
         json_pack("{s:I, s:o, s:o}", "epoch", (json_int_t)newest, "proofs", proofs, "cards", cards);
-    add_recovery(node, answer);
+    add_recovery(epochs, answer);
     return admin_body(answer, ret_body);
 }
 
-enum apm_err query_learn(void *state, struct span args, struct buf *ret_body)
+enum apm_err query_learn(struct epochs *epochs, struct span args, struct buf *ret_body)
 {
-    struct node *node = state;
 
-    if (node->phase != NODE_RUNNING) {
+    if (epochs->driver->phase != NODE_RUNNING) {
         admin_error_body(ret_body, "this node is not running consensus yet", "try again");
         return APM_ERR_BUSY;
     }
     json_t *news = admin_args(args);
-    bool is_good = newest_read(node, news);
+    bool is_good = newest_read(epochs, news);
     json_decref(news);
     if (is_good)
-        return admin_body(json_pack("{s:I}", "epoch", (json_int_t)newest_epoch(node)), ret_body);
+        return admin_body(json_pack("{s:I}", "epoch", (json_int_t)newest_epoch(epochs)), ret_body);
     admin_error_body(ret_body, "these proofs or cards do not follow from this node's genesis",
                      "name the genesis file of its own cluster");
     return APM_ERR_REJECTED;
@@ -103,14 +102,15 @@ enum apm_err query_learn(void *state, struct span args, struct buf *ret_body)
 
 /* ---- the visitor ---- */
 
-static bool send(struct node *node, uint64_t request, const char *verb, json_t *args)
+static bool send(struct epochs *epochs, uint64_t request, const char *verb, json_t *args)
 {
-    struct visit *visit = &node->epochs.visit;
+    struct visit *visit = &epochs->visit;
     char *text = json_dumps(args, JSON_COMPACT);
     struct wire_query query = {.request = request,
                                .verb = span_of(verb, strlen(verb)),
                                .args = span_of(text, strlen(text))};
-    enum apm_err err = client_connection_send(visit->line, act_encode(node, WIRE_query, &query));
+    enum apm_err err =
+        client_connection_send(visit->line, peers_encode(epochs->peers, WIRE_query, &query));
 
     free(text);
     json_decref(args);
@@ -121,21 +121,20 @@ static bool send(struct node *node, uint64_t request, const char *verb, json_t *
     return err == APM_OK;
 }
 
-static bool ask(struct node *node)
+static bool ask(struct epochs *epochs)
 {
     uint8_t card[CARD_BYTES_MAX];
-    size_t size = card_to_record(&node->epochs.self, card);
-    json_t *question = json_pack("{s:I, s:o}", "after", (json_int_t)newest_epoch(node), "card",
+    size_t size = card_to_record(&epochs->roster->card, card);
+    json_t *question = json_pack("{s:I, s:o}", "after", (json_int_t)newest_epoch(epochs), "card",
                                  succession_proof_json(span_of(card, size)));
 
-    add_recovery(node, question);
-    return send(node, ASKED, "epochs", question);
+    add_recovery(epochs, question);
+    return send(epochs, ASKED, "epochs", question);
 }
 
 /* One after the other: the connection keeps their order. */
-static void tell(struct node *node, uint64_t after)
+static void tell(struct epochs *epochs, uint64_t after)
 {
-    const struct epochs *epochs = &node->epochs;
     uint32_t n = 0;
 
     for (uint32_t i = 0; i < epochs->n_proofs && n < PROOFS_TOLD_MAX; i++) {
@@ -143,13 +142,13 @@ static void tell(struct node *node, uint64_t after)
         if (kept->epoch <= after)
             continue;
         json_t *proof = succession_proof_json(span_of(kept->bytes, kept->size));
-        if (!send(node, TOLD, "learn", json_pack("{s:[o]}", "proofs", proof)))
+        if (!send(epochs, TOLD, "learn", json_pack("{s:[o]}", "proofs", proof)))
             return;
         n++;
     }
     for (uint32_t i = 0; i < epochs->newest->members.n; i += CARDS_TOLD) {
         json_t *cards = succession_cards_json(epochs->newest, i, CARDS_TOLD);
-        if (!send(node, TOLD, "learn", json_pack("{s:o}", "cards", cards)))
+        if (!send(epochs, TOLD, "learn", json_pack("{s:o}", "cards", cards)))
             return;
     }
 }
@@ -174,92 +173,93 @@ static bool take_if_owed(struct visit *visit, const struct wire_answer *answer)
 }
 
 /* Returns whether there is nothing more to say. */
-static bool take_answer(struct node *node, struct span frame)
+static bool take_answer(struct epochs *epochs, struct span frame)
 {
     struct wire_message message;
-    uint64_t theirs = 0, before = newest_epoch(node);
+    uint64_t theirs = 0, before = newest_epoch(epochs);
 
     if (wire_decode(frame, &message) != WIRE_OK || message.id != WIRE_answer ||
-        !take_if_owed(&node->epochs.visit, &message.answer) ||
-        !json_has_few_values(message.answer.body))
+        !take_if_owed(&epochs->visit, &message.answer) || !json_has_few_values(message.answer.body))
         return true;
     json_t *news = admin_args(message.answer.body);
     bool is_epoch = json_field_u64(news, "epoch", INT64_MAX, &theirs);
-    recovery_compare(node, json_object_get(news, "recovery"));
-    bool is_good = is_epoch && newest_read(node, news);
+    recovery_compare(epochs, json_object_get(news, "recovery"));
+    bool is_good = is_epoch && newest_read(epochs, news);
     json_decref(news);
-    uint64_t mine = newest_epoch(node);
+    uint64_t mine = newest_epoch(epochs);
     if (is_good && theirs == mine && message.answer.request == TOLD)
-        bus_dial_again(node->bus, node->epochs.visit.place);
+        bus_dial_again(epochs->peers->bus, epochs->visit.place);
     if (!is_good || theirs == mine)
         return true;
     if (message.answer.request != ASKED)
         return false;
     if (theirs < mine)
-        tell(node, theirs);
+        tell(epochs, theirs);
     else
-        node->epochs.visit.is_asked = mine == before; /* there is more */
+        epochs->visit.is_asked = mine == before; /* there is more */
     return false;
 }
 
-static bool is_silent(const struct node *node, uint32_t place, uint64_t now_ms)
+static bool is_silent(const struct epochs *epochs, uint32_t place, uint64_t now_ms)
 {
-    return place != node->self && newest_card(node, place) != NULL &&
-           now_ms >= bus_counters(node->bus, place).heard_ms + SILENT_MS;
+    return place != epochs->roster->self && newest_card(epochs, place) != NULL &&
+           now_ms >= bus_counters(epochs->peers->bus, place).heard_ms + SILENT_MS;
 }
 
 /* Its own key may have been replaced while it was away: it can't know that. */
-static const struct card *choose_card(const struct node *node)
+static const struct card *choose_card(const struct epochs *epochs)
 {
-    const struct visit *visit = &node->epochs.visit;
-    const struct card *card = newest_card(node, visit->place);
+    const struct visit *visit = &epochs->visit;
+    const struct card *card = newest_card(epochs, visit->place);
     const struct card *earlier =
-        visit->round % 2 != 0 ? former_cards_find(replica_former_cards(node->replica), card) : NULL;
+        visit->round % 2 != 0 ? former_cards_find(replica_former_cards(epochs->replica), card)
+                              : NULL;
 
     return earlier != NULL ? earlier : card;
 }
 
-static bool is_anybody_silent(const struct node *node, uint64_t now_ms)
+static bool is_anybody_silent(const struct epochs *epochs, uint64_t now_ms)
 {
     for (uint32_t i = 0; i < VALIDATORS_MAX; i++)
-        if (is_silent(node, i, now_ms))
+        if (is_silent(epochs, i, now_ms))
             return true;
     return false;
 }
 
 /* Somebody who is heard, another one each time. */
-static bool is_informant(const struct node *node, uint32_t place)
+static bool is_informant(const struct epochs *epochs, uint32_t place)
 {
-    uint32_t round = node->epochs.visit.round;
+    uint32_t round = epochs->visit.round;
 
-    return round % INFORMANT_ROUNDS == 0 && place != node->self && place < node->members->n &&
-           place == round / INFORMANT_ROUNDS % node->members->n;
+    return round % INFORMANT_ROUNDS == 0 && place != epochs->roster->self &&
+           place < epochs->roster->members->n &&
+           place == round / INFORMANT_ROUNDS % epochs->roster->members->n;
 }
 
-static void begin(struct node *node, uint64_t now_ms)
+static void begin(struct epochs *epochs, uint64_t now_ms)
 {
-    struct visit *visit = &node->epochs.visit;
+    struct visit *visit = &epochs->visit;
 
     visit->next_ms = now_ms + PAUSE_MS;
-    if (!is_anybody_silent(node, now_ms))
+    if (!is_anybody_silent(epochs, now_ms))
         return;
     do {
         visit->place = (visit->place + 1) % VALIDATORS_MAX;
         visit->round += visit->place == 0;
-    } while (!is_silent(node, visit->place, now_ms) && !is_informant(node, visit->place));
-    const struct card *card = choose_card(node);
+    } while (!is_silent(epochs, visit->place, now_ms) && !is_informant(epochs, visit->place));
+    const struct card *card = choose_card(epochs);
     const struct client_target target = {card->address, card->client_port,
                                          &card->services[CARD_CONSENSUS].curve, CLIENT_QUEUE_FEW};
-    if (client_connection_new(node->env->zmq, &target, &visit->line) != APM_OK)
+    if (client_connection_new(epochs->env->zmq, &target, &visit->line) != APM_OK)
         return;
     visit->is_asked = visit->awaits_epochs = false;
     visit->n_receipts = 0;
     visit->next_ms = now_ms + VISIT_MS;
 }
 
-void visiting_turn(struct node *node, uint64_t now_ms)
+void visiting_turn(struct epochs *epochs, uint64_t now_ms)
 {
-    struct visit *visit = &node->epochs.visit;
+    struct visit *visit = &epochs->visit;
     bool is_over = now_ms >= visit->next_ms;
     zmq_msg_t frame;
 
@@ -267,27 +267,27 @@ void visiting_turn(struct node *node, uint64_t now_ms)
         if (visit->next_ms == 0)
             visit->next_ms = now_ms + SILENT_MS; /* all have just started, perhaps */
         else if (is_over)
-            begin(node, now_ms);
+            begin(epochs, now_ms);
         return;
     }
     if (!visit->is_asked)
-        visit->is_asked = ask(node);
+        visit->is_asked = ask(epochs);
     while (!is_over && client_connection_receive(visit->line, &frame)) {
-        is_over = take_answer(node, span_of(zmq_msg_data(&frame), zmq_msg_size(&frame)));
+        is_over = take_answer(epochs, span_of(zmq_msg_data(&frame), zmq_msg_size(&frame)));
         zmq_msg_close(&frame);
     }
     if (is_over)
         end(visit, now_ms);
 }
 
-uint64_t visiting_deadline(const struct node *node)
+uint64_t visiting_deadline(const struct epochs *epochs)
 {
-    const struct visit *visit = &node->epochs.visit;
+    const struct visit *visit = &epochs->visit;
 
     return visit->line != NULL ? clock_mono_ms() + POLL_MS : visit->next_ms;
 }
 
-void visiting_stop(struct node *node)
+void visiting_stop(struct epochs *epochs)
 {
-    client_connection_destroy(&node->epochs.visit.line);
+    client_connection_destroy(&epochs->visit.line);
 }

@@ -13,7 +13,7 @@
 struct body {
     uint32_t refs;
     uint32_t size;
-    bool was_refused; /* this node has it only because a block lists it (peers/waste.h) */
+    bool was_refused; /* this node has it only because a block lists it (commit/waste.h) */
     uint8_t data[];
 };
 

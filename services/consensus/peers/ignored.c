@@ -3,7 +3,7 @@
 #include "common/platform/os/clock.h"
 #include "common/platform/os/file.h"
 #include "common/platform/os/log.h"
-#include "services/consensus/status/queries.h"
+#include "services/consensus/query/query.h"
 
 #define PATH_BYTES 1100u
 #define FILE_BYTES_MAX (4u * KIB)
@@ -14,27 +14,27 @@ static uint64_t bit(uint32_t validator)
 }
 
 /* VALIDATOR_NONE: no other validator has this record. */
-static uint32_t place_of(const struct node *node, const struct hash *instance)
+static uint32_t place_of(const struct ignored *ignored, const struct hash *instance)
 {
-    for (uint32_t i = 0; i < node->members->n; i++)
-        if (i != node->self && hash_eq(&node->members->cards[i].instance, instance))
+    for (uint32_t i = 0; i < ignored->roster->members->n; i++)
+        if (i != ignored->roster->self &&
+            hash_eq(&ignored->roster->members->cards[i].instance, instance))
             return i;
     return VALIDATOR_NONE;
 }
 
 /* ---- the list ---- */
 
-static bool path_of(const struct node *node, char path[PATH_BYTES])
+static bool path_of(const struct ignored *ignored, char path[PATH_BYTES])
 {
     int size =
-        snprintf(path, PATH_BYTES, "%s/ignored", conf_str(node->env->conf, SETTING_data_dir));
+        snprintf(path, PATH_BYTES, "%s/ignored", conf_str(ignored->env->conf, SETTING_data_dir));
 
     return size > 0 && (size_t)size < PATH_BYTES;
 }
 
-static enum apm_err save(const struct node *node)
+static enum apm_err save(const struct ignored *ignored)
 {
-    const struct ignored *ignored = &node->ignored;
     uint8_t bytes[FILE_BYTES_MAX];
     struct writer writer = writer_of(bytes, sizeof(bytes));
     char path[PATH_BYTES];
@@ -43,17 +43,16 @@ static enum apm_err save(const struct node *node)
         writer_bin(&writer, hash_span(&ignored->list[i].instance));
         writer_u64(&writer, ignored->list[i].until_ms);
     }
-    return path_of(node, path) ? file_replace(path, span_of(bytes, writer.size))
-                               : APM_ERR_TOO_LARGE;
+    return path_of(ignored, path) ? file_replace(path, span_of(bytes, writer.size))
+                                  : APM_ERR_TOO_LARGE;
 }
 
-void ignored_load(struct node *node)
+void ignored_load(struct ignored *ignored)
 {
-    struct ignored *ignored = &node->ignored;
     char path[PATH_BYTES];
     struct buf bytes;
 
-    if (!path_of(node, path) || file_read(path, FILE_BYTES_MAX, &bytes) != APM_OK)
+    if (!path_of(ignored, path) || file_read(path, FILE_BYTES_MAX, &bytes) != APM_OK)
         return;
     struct reader reader = reader_of(buf_span(&bytes));
     for (; ignored->n < VALIDATORS_MAX; ignored->n++) {
@@ -67,96 +66,96 @@ void ignored_load(struct node *node)
 }
 
 /* Those that are no validators any more leave the list, too, so there is always room. */
-static void take_out(struct node *node, const struct hash *instance)
+static void take_out(struct ignored *ignored, const struct hash *instance)
 {
-    struct ignored *ignored = &node->ignored;
     uint32_t n = 0;
 
     for (uint32_t i = 0; i < ignored->n; i++)
         if (!hash_eq(&ignored->list[i].instance, instance) &&
-            place_of(node, &ignored->list[i].instance) != VALIDATOR_NONE)
+            place_of(ignored, &ignored->list[i].instance) != VALIDATOR_NONE)
             ignored->list[n++] = ignored->list[i];
     ignored->n = n;
 }
 
 /* {"instance", "until_ms"}; without a time, the validator is heard again. */
-enum apm_err query_ignore(void *state, struct span args, struct buf *ret_body)
+enum apm_err query_ignore(struct ignored *ignored, struct span args, struct buf *ret_body)
 {
-    struct node *node = state;
-    struct ignored *ignored = &node->ignored;
     uint64_t until_ms = query_u64(args, "until_ms", 0);
     struct hash instance;
 
-    if (node->phase != NODE_RUNNING || !query_hash(args, "instance", &instance) ||
-        place_of(node, &instance) == VALIDATOR_NONE) {
+    if (ignored->driver->phase != NODE_RUNNING || !query_hash(args, "instance", &instance) ||
+        place_of(ignored, &instance) == VALIDATOR_NONE) {
         admin_error_body(ret_body, "no other validator has this safety record", NULL);
         return APM_ERR_NOT_FOUND;
     }
-    take_out(node, &instance);
+    take_out(ignored, &instance);
     if (until_ms != 0 && ignored->n < VALIDATORS_MAX) {
         ignored->list[ignored->n].instance = instance;
         ignored->list[ignored->n++].until_ms = until_ms;
     }
-    enum apm_err err = save(node);
+    enum apm_err err = save(ignored);
     if (err != APM_OK)
         LOG_WARN("ignored_not_kept", F_ERR(err));
-    return admin_body(json_pack("{s:s}", "node_id", node_name_of(node, node->self)), ret_body);
+    return admin_body(
+        json_pack("{s:s}", "node_id", roster_name_of(ignored->roster, ignored->roster->self)),
+        ret_body);
 }
 
 /* ---- who is ignored now ---- */
 
-static uint64_t find_listed(const struct node *node)
+static uint64_t find_listed(const struct ignored *ignored)
 {
-    const struct ignored *ignored = &node->ignored;
     uint64_t listed = 0;
 
     for (uint32_t i = 0; i < ignored->n; i++) {
-        uint32_t place = place_of(node, &ignored->list[i].instance);
+        uint32_t place = place_of(ignored, &ignored->list[i].instance);
         if (place != VALIDATOR_NONE && clock_wall_ms() < ignored->list[i].until_ms)
             listed |= bit(place);
     }
     return listed;
 }
 
-static bool can_do_without(const struct node *node, uint64_t listed, uint64_t now_ms)
+static bool can_do_without(const struct ignored *ignored, uint64_t listed, uint64_t now_ms)
 {
-    uint64_t patience_ms = 2 * node->core_config.stall_timeout_ms;
-    bool is_stalled = (node->was_pending || node->was_config_pending) &&
-                      now_ms > node->pending_oldest_ms + patience_ms;
+    uint64_t patience_ms = 2 * ignored->driver->config.stall_timeout_ms;
+    bool is_stalled = (ignored->driver->pending.any || ignored->driver->pending.any_config) &&
+                      now_ms > ignored->driver->pending.oldest_ms + patience_ms;
     uint32_t n_working = 0;
 
-    for (uint32_t i = 0; i < node->members->n; i++)
-        n_working += (listed & bit(i)) == 0 &&
-                     (i == node->self || node_is_heard(node, i, now_ms)) &&
-                     now_ms < node->watch.peers[i].worked_ms + node_idle_ms(node);
-    return !is_stalled && n_working >= quorum_size(node->members->n);
+    for (uint32_t i = 0; i < ignored->roster->members->n; i++)
+        n_working +=
+            (listed & bit(i)) == 0 &&
+            (i == ignored->roster->self || peers_is_heard(ignored->peers, i, now_ms)) &&
+            now_ms < ignored->peers->watch.peers[i].worked_ms + peers_idle_ms(ignored->peers);
+    return !is_stalled && n_working >= quorum_size(ignored->roster->members->n);
 }
 
 /* This node would get no block from it, so it asks for another leader. */
-static void ask_for_handoff(struct node *node)
+static void ask_for_handoff(struct ignored *ignored)
 {
     struct input input = {
         .kind = INPUT_OPERATOR_TRANSFER, .from = VALIDATOR_NONE, .transfer_to = VALIDATOR_NONE};
 
-    if (term_cmp(node->ignored.asked_for, node->view.term) == 0)
+    if (term_cmp(ignored->asked_for, ignored->driver->view.term) == 0)
         return;
-    node->ignored.asked_for = node->view.term;
-    act_input(node, &input);
+    ignored->asked_for = ignored->driver->view.term;
+    driver_input(ignored->driver, &input);
 }
 
-void ignored_turn(struct node *node, uint64_t now_ms)
+void ignored_turn(struct ignored *ignored, uint64_t now_ms)
 {
-    uint64_t listed = find_listed(node);
-    uint64_t now = listed != 0 && can_do_without(node, listed, now_ms) ? listed : 0;
+    uint64_t listed = find_listed(ignored);
+    uint64_t now = listed != 0 && can_do_without(ignored, listed, now_ms) ? listed : 0;
     char names[200];
 
-    if (now != node->ignored.now) {
-        node_names_of(node, now, names, sizeof(names));
+    if (now != ignored->now) {
+        roster_names_of(ignored->roster, now, names, sizeof(names));
         LOG_WARN("ignoring", F_STR("validators", names));
     }
-    node->ignored.now = now;
-    if (node->view.leader < VALIDATORS_MAX && (now & bit(node->view.leader)) != 0)
-        ask_for_handoff(node);
+    ignored->now = now;
+    if (ignored->driver->view.leader < VALIDATORS_MAX &&
+        (now & bit(ignored->driver->view.leader)) != 0)
+        ask_for_handoff(ignored);
 }
 
 bool ignored_drops(const struct ignored *ignored, uint32_t from, enum wire_id id)

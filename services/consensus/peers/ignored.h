@@ -10,11 +10,19 @@
 #ifndef APM2_IGNORED_H
 #define APM2_IGNORED_H
 
+#include "common/platform/service/service.h"
 #include "common/pure/wire/wire.h"
-
-struct node;
+#include "services/consensus/driver/driver.h"
+#include "services/consensus/peers/peers.h"
+#include "services/consensus/roster/roster.h"
 
 struct ignored {
+    /* Borrowed. */
+    const struct service_env *env;
+    const struct roster *roster;
+    struct driver *driver;
+    const struct peers *peers;
+
     struct {
         struct hash instance; /* of the validator's safety record, as the removal names it */
         uint64_t until_ms;    /* by the wall clock */
@@ -25,8 +33,9 @@ struct ignored {
 };
 
 /* At a start. A file that cannot be read is an empty list. */
-void ignored_load(struct node *node);
-void ignored_turn(struct node *node, uint64_t now_ms);
+void ignored_load(struct ignored *ignored);
+void ignored_turn(struct ignored *ignored, uint64_t now_ms);
+enum apm_err query_ignore(struct ignored *ignored, struct span args, struct buf *ret_body);
 bool ignored_drops(const struct ignored *ignored, uint32_t from, enum wire_id id);
 
 #endif

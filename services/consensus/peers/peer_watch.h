@@ -33,6 +33,7 @@ struct watched_peer {
     uint64_t worked_ms; /* when it came; 0: never */
     uint64_t voted_ms;  /* its last vote */
     uint64_t n_unvoted; /* blocks committed since then, while it seemed to work */
+    uint64_t n_missed;  /* settled blocks without a vote of its own */
 
     uint64_t said_probe; /* in its last heartbeat */
     uint64_t back_ms;    /* when it last said a lower number than before */

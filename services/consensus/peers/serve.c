@@ -1,5 +1,5 @@
 /* Serving others: committed ranges and single blocks, from the store. */
-#include "services/consensus/node.h"
+#include "services/consensus/peers/serve.h"
 
 #include <stdlib.h>
 
@@ -13,38 +13,38 @@
 #define IDLE_MS 1000u
 
 /* Only as fast as the peer takes the answers: while its queue is full, nothing is read for it. */
-static bool may_serve(const struct node *node, uint32_t to)
+static bool may_serve(const struct server *server, uint32_t to)
 {
-    return node->n_serving[to] < SERVING_MAX &&
-           bus_bulk_room(node->bus, to) >= BUS_BULK_BYTES_MAX / 2;
+    return server->n_serving[to] < SERVING_MAX &&
+           bus_bulk_room(server->peers->bus, to) >= BUS_BULK_BYTES_MAX / 2;
 }
 
-static void charge(struct node *node, uint32_t to, struct serve_cost cost)
+static void charge(struct server *server, uint32_t to, struct serve_cost cost)
 {
     uint64_t now_ms = clock_mono_ms();
 
-    cost.is_idle =
-        mempool_size(node->mempool).bundles == 0 && now_ms >= node->committed_ms + IDLE_MS;
-    serve_budget_charge(&node->served, to, &cost, now_ms);
+    cost.is_idle = mempool_size(server->mempool).bundles == 0 &&
+                   now_ms >= server->driver->committed_ms + IDLE_MS;
+    serve_budget_charge(&server->peers->served, to, &cost, now_ms);
 }
 
 /* All that was read counts, whether it is sent or not. */
-static void charge_row(struct node *node, uint32_t to, const struct store_committed *row)
+static void charge_row(struct server *server, uint32_t to, const struct store_committed *row)
 {
     size_t bytes = row->block.proposal.size + row->block.bundles.raw.size + row->proof.size +
                    row->outcomes.size;
 
-    charge(node, to, (struct serve_cost){.n_blocks = 1, .bytes = bytes});
+    charge(server, to, (struct serve_cost){.n_blocks = 1, .bytes = bytes});
 }
 
-static void end_read(struct node *node, uint32_t to)
+static void end_read(struct server *server, uint32_t to)
 {
-    charge(node, to, (struct serve_cost){.n_reads = 1});
-    node->n_serving[to]--;
+    charge(server, to, (struct serve_cost){.n_reads = 1});
+    server->n_serving[to]--;
 }
 
 struct serving {
-    struct node *node;
+    struct server *server;
     uint32_t to;
     struct range_answer answer;
 };
@@ -54,28 +54,30 @@ static void add_row(void *context, const struct store_committed *row)
     struct serving *serving = context;
     const struct wire_sync_block block = {row->block.proposal, row->block.bundles};
 
-    charge_row(serving->node, serving->to, row);
+    charge_row(serving->server, serving->to, row);
     range_answer_add(&serving->answer, &block, row->proof);
 }
 
 static void send_range(void *context, enum apm_err err)
 {
     struct serving *serving = context;
-    struct node *node = serving->node;
-    struct wire_range range = range_answer_message(&serving->answer, node->view.executed_height);
+    struct server *server = serving->server;
+    struct wire_range range =
+        range_answer_message(&serving->answer, server->driver->view.executed_height);
 
     if (err == APM_OK || err == APM_ERR_NOT_FOUND)
-        (void)bus_send_bulk(node->bus, UINT64_C(1) << serving->to,
-                            act_encode(node, WIRE_range, &range));
-    end_read(node, serving->to);
+        (void)bus_send_bulk(server->peers->bus, UINT64_C(1) << serving->to,
+                            peers_encode(server->peers, WIRE_range, &range));
+    end_read(server, serving->to);
     range_answer_release(&serving->answer);
     free(serving);
 }
 
-void sync_serve(struct node *node, uint32_t to, const struct wire_range_request *request,
-                bool is_outline)
+void serve_range(struct server *server, uint32_t to, const struct wire_range_request *request,
+                 bool is_outline)
 {
-    if (!may_serve(node, to) || !serve_budget_allows_range(&node->served, to, clock_mono_ms()))
+    if (!may_serve(server, to) ||
+        !serve_budget_allows_range(&server->peers->served, to, clock_mono_ms()))
         return; /* the asker turns to another */
     struct serving *serving = mem_new(1, sizeof(*serving));
     struct store_reader reader = {.context = serving, .row = add_row, .done = send_range};
@@ -86,18 +88,18 @@ void sync_serve(struct node *node, uint32_t to, const struct wire_range_request 
         .is_outline = is_outline,
     };
 
-    serving->node = node;
+    serving->server = server;
     serving->to = to;
     serving->answer.is_outline = is_outline;
     if (request->max_blocks == 0 || range.from_height == 0 ||
-        store_read_range(node->store, &range, &reader) != APM_OK)
+        store_read_range(server->store, &range, &reader) != APM_OK)
         free(serving);
     else
-        node->n_serving[to]++;
+        server->n_serving[to]++;
 }
 
 struct one_block {
-    struct node *node;
+    struct server *server;
     uint32_t to;
 };
 
@@ -105,8 +107,8 @@ static void send_row(void *context, const struct store_committed *row)
 {
     struct one_block *one = context;
 
-    charge_row(one->node, one->to, row);
-    (void)bus_send(one->node->bus, one->to, row->block.proposal);
+    charge_row(one->server, one->to, row);
+    (void)bus_send(one->server->peers->bus, one->to, row->block.proposal);
 }
 
 static void send_done(void *context, enum apm_err err)
@@ -114,30 +116,30 @@ static void send_done(void *context, enum apm_err err)
     struct one_block *one = context;
 
     (void)err;
-    end_read(one->node, one->to);
+    end_read(one->server, one->to);
     free(one);
 }
 
-void sync_serve_block(struct node *node, uint32_t to, const struct hash *id)
+void serve_block(struct server *server, uint32_t to, const struct hash *id)
 {
-    if (!serve_budget_allows_block(&node->served, to, clock_mono_ms()))
+    if (!serve_budget_allows_block(&server->peers->served, to, clock_mono_ms()))
         return;
-    const struct pooled_block *block = block_pool_find(&node->pool, id);
+    const struct pooled_block *block = block_pool_find(server->pool, id);
     struct span proposal = block != NULL ? span_of(block->proposal, block->proposal_size)
-                                         : store_new_proposal(node->store, id);
+                                         : store_new_proposal(server->store, id);
 
     if (proposal.size > 0) {
-        charge(node, to, (struct serve_cost){.n_blocks = 1, .bytes = proposal.size});
-        (void)bus_send(node->bus, to, proposal);
+        charge(server, to, (struct serve_cost){.n_blocks = 1, .bytes = proposal.size});
+        (void)bus_send(server->peers->bus, to, proposal);
         return;
     }
-    if (!may_serve(node, to))
+    if (!may_serve(server, to))
         return;
     struct one_block *one = mem_new(1, sizeof(*one));
     struct store_reader reader = {.context = one, .row = send_row, .done = send_done};
-    *one = (struct one_block){node, to};
-    if (store_read_block(node->store, id, &reader) != APM_OK)
+    *one = (struct one_block){server, to};
+    if (store_read_block(server->store, id, &reader) != APM_OK)
         free(one);
     else
-        node->n_serving[to]++;
+        server->n_serving[to]++;
 }

@@ -14,11 +14,19 @@
 #define APM2_READS_H
 
 #include "common/platform/os/buf.h"
+#include "common/platform/service/service.h"
+#include "services/consensus/clients/clients.h"
 #include "services/consensus/clients/waiters.h"
+#include "services/consensus/commit/commit_log.h"
+#include "services/consensus/driver/driver.h"
+#include "services/consensus/mempool/mempool.h"
+#include "services/consensus/peers/peers.h"
 #include "services/consensus/reads/read_line.h"
 #include "services/consensus/reads/read_rounds.h"
-
-struct node;
+#include "services/consensus/reads/reader_proofs.h"
+#include "services/consensus/replica/replica.h"
+#include "services/consensus/roster/roster.h"
+#include "services/consensus/store/store.h"
 
 /* Who asked: over the local socket by a ticket, over the client port by a route. */
 struct asker {
@@ -30,6 +38,17 @@ struct asker {
 enum read_subject { READ_LEASES, READ_CAPABILITIES, READ_ACTORS, READ_SCOPE, READ_EVENT };
 
 struct reads {
+    /* Borrowed. */
+    const struct service_env *env;
+    const struct roster *roster;
+    const struct driver *driver;
+    const struct replica *replica;
+    const struct mempool *mempool;
+    struct store *store;
+    const struct commit_log *log;
+    struct peers *peers;
+    struct clients *clients;
+
     struct read_rounds rounds;
     struct read_line by_name;
     struct read_line lists;
@@ -39,42 +58,61 @@ struct reads {
     uint32_t n_lookups;     /* the store is looking for these */
     uint64_t rest_until_ms; /* until then others have their turn */
     uint64_t by_name_rest_until_ms;
+    struct reader_proofs proofs;
 };
 
-void reads_start(struct node *node);
+void reads_start(struct reads *reads);
 /* Now the validators of another epoch are asked (READ 4). */
-void reads_enter_epoch(struct node *node);
-void reads_release(struct reads *reads);
+void reads_enter_epoch(struct reads *reads);
+void reads_stop(struct reads *reads);
 
-void reads_ask(struct node *node, const struct asker *asker, enum read_subject subject,
+void reads_ask(struct reads *reads, const struct asker *asker, enum read_subject subject,
                struct span args);
 /* The answer to one of them, or a refusal in words. */
-void reads_answer(struct node *node, const struct asker *asker, enum apm_err err, struct span body);
-void reads_refuse(struct node *node, const struct asker *asker, enum apm_err err,
+void reads_answer(struct reads *reads, const struct asker *asker, enum apm_err err,
+                  struct span body);
+void reads_refuse(struct reads *reads, const struct asker *asker, enum apm_err err,
                   const char *message, const char *hint);
 
 /* What depends on time is judged by the clock, for on an idle cluster no block comes to end a lease
  * or a capability; and not by this node's clock alone, which may be wrong. */
-uint64_t reads_now_ms(const struct node *node);
+uint64_t reads_now_ms(const struct reads *reads);
 
 /* The node's operators read everything, and every actor every namespace, unless genesis keeps a
  * namespace to those that hold a capability in it. */
-bool reads_may(const struct node *node, const struct asker *asker, struct span space);
+bool reads_may(const struct reads *reads, const struct asker *asker, struct span space);
 
 /* A long answer was made since then. While somebody writes, all long answers together take a
  * quarter of this node's time at most, and so do those by name: else readers could make all writers
  * wait. */
-void reads_worked(struct node *node, uint64_t since_ms);
+void reads_worked(struct reads *reads, uint64_t since_ms);
 
-void reads_turn(struct node *node, uint64_t now_ms);
-uint64_t reads_deadline(const struct node *node);
+void reads_turn(struct reads *reads, uint64_t now_ms);
+uint64_t reads_deadline(const struct reads *reads);
 
 /* A validator answered the round's question; its certificate has been observed. */
-void reads_heard(struct node *node, uint32_t from, uint64_t round);
+void reads_heard(struct reads *reads, uint32_t from, uint64_t round);
 /* What this node says about the chain's height counts towards a quorum (READ 2). */
-bool reads_may_vouch(const struct node *node);
+bool reads_may_vouch(const struct reads *reads);
 
 /* How old an answer may be that is given without asking others. */
-uint64_t reads_age_ms(const struct node *node);
+uint64_t reads_age_ms(const struct reads *reads);
+
+/* actor_reads.c: a question of an actor on another host. `connection` is the connection's CURVE
+ * key. False: the verb is not a read, and nothing was answered. */
+bool reads_ask_as_actor(struct reads *reads, const struct client_ref *client,
+                        const struct key *connection, const struct wire_read *message);
+
+/* objects.c: the state as it is executed here, whether that is current or not. */
+enum apm_err query_account(const struct reads *reads, struct span args, struct buf *ret_body);
+enum apm_err query_leases(const struct reads *reads, struct span args, struct buf *ret_body);
+enum apm_err query_capabilities(const struct reads *reads, struct span args, struct buf *ret_body);
+enum apm_err query_full_share(const struct reads *reads, struct span args, struct buf *ret_body);
+enum apm_err query_actors(const struct reads *reads, struct span args, struct buf *ret_body);
+/* Tells the prefix that a session names its own lease after: see authority_find_scope. */
+enum apm_err query_lease_scope(const struct reads *reads, struct span args, struct buf *ret_body);
+
+/* lookup.c: the outcome of a bundle, or a record. */
+void lookup_begin(struct reads *reads, const struct asker *asker, struct span args);
 
 #endif

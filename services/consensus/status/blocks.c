@@ -1,39 +1,40 @@
 /* When a block reached each stage here: `consensus trace` puts the nodes' answers side by side. */
-#include "services/consensus/status/queries.h"
+#include "services/consensus/status/status.h"
 
 #include "common/platform/os/clock.h"
+#include "services/consensus/query/query.h"
 
-void blocks_saw_input(struct node *node, const struct input *input)
+void blocks_saw_input(struct status *status, const struct input *input)
 {
     if (input->kind == INPUT_PROPOSAL)
-        trace_note(&node->trace, &input->proposal->id, TRACE_proposed, clock_mono_us());
+        trace_note(&status->trace, &input->proposal->id, TRACE_proposed, clock_mono_us());
     else if (input->kind == INPUT_PAYLOAD && input->payload.is_valid)
-        trace_note(&node->trace, &input->payload.block, TRACE_whole, clock_mono_us());
+        trace_note(&status->trace, &input->payload.block, TRACE_whole, clock_mono_us());
     else if (input->kind == INPUT_EXECUTED)
-        trace_executed(&node->trace, input->executed.height, clock_mono_us());
+        trace_executed(&status->trace, input->executed.height, clock_mono_us());
 }
 
-void blocks_saw_action(struct node *node, const struct action *action)
+void blocks_saw_action(struct status *status, const struct action *action)
 {
     uint64_t now_us = clock_mono_us();
 
     if (action->kind == ACTION_COMMIT)
-        trace_committed(&node->trace, &action->commit.block, action->commit.height, now_us);
+        trace_committed(&status->trace, &action->commit.block, action->commit.height, now_us);
     else if (action->kind == ACTION_NOTE && action->note.kind == NOTE_PROPOSED)
-        trace_note(&node->trace, &action->note.block, TRACE_proposed, now_us);
+        trace_note(&status->trace, &action->note.block, TRACE_proposed, now_us);
     else if (action->kind == ACTION_SEND && action->send.kind == SEND_VOTE)
-        trace_note(&node->trace, &action->send.vote.block, TRACE_voted, now_us);
+        trace_note(&status->trace, &action->send.vote.block, TRACE_voted, now_us);
     else if (action->kind == ACTION_SEND && action->send.kind == SEND_COMMIT_VOTE)
-        trace_note(&node->trace, &action->send.commit_vote.block, TRACE_promised, now_us);
+        trace_note(&status->trace, &action->send.commit_vote.block, TRACE_promised, now_us);
 }
 
-void blocks_saw_certificate(struct node *node)
+void blocks_saw_certificate(struct status *status)
 {
-    const struct hash *block = &core_high_qc(node->core)->block;
+    const struct hash *block = &core_high_qc(status->driver->core)->block;
 
-    if (!hash_eq(block, &node->traced_qc)) {
-        node->traced_qc = *block;
-        trace_note(&node->trace, block, TRACE_certified, clock_mono_us());
+    if (!hash_eq(block, &status->traced_qc)) {
+        status->traced_qc = *block;
+        trace_note(&status->trace, block, TRACE_certified, clock_mono_us());
     }
 }
 
@@ -56,17 +57,18 @@ static json_t *stages_json(const struct traced_block *block)
 }
 
 /* "height": 0 if the block is not remembered. */
-enum apm_err query_trace(void *state, struct span args, struct buf *ret_body)
+enum apm_err query_trace(const struct status *status, struct span args, struct buf *ret_body)
 {
-    const struct node *node = state;
-    const struct traced_block *block = trace_find(&node->trace, query_u64(args, "height", 0));
+    const struct traced_block *block = trace_find(&status->trace, query_u64(args, "height", 0));
 
     if (block == NULL)
-        return admin_body(
-            json_pack("{s:s,s:i}", "node_id", node_name_of(node, node->self), "height", 0),
-            ret_body);
-    return admin_body(json_pack("{s:s,s:I,s:s,s:o}", "node_id", node_name_of(node, node->self),
-                                "height", (json_int_t)block->height, "block",
-                                hash_to_text(&block->id).text, "stages_us", stages_json(block)),
+        return admin_body(json_pack("{s:s,s:i}", "node_id",
+                                    roster_name_of(status->roster, status->roster->self), "height",
+                                    0),
+                          ret_body);
+    return admin_body(json_pack("{s:s,s:I,s:s,s:o}", "node_id",
+                                roster_name_of(status->roster, status->roster->self), "height",
+                                (json_int_t)block->height, "block", hash_to_text(&block->id).text,
+                                "stages_us", stages_json(block)),
                       ret_body);
 }

@@ -1,8 +1,16 @@
 /* What this node knows of itself and the others, for common/pure/health, which judges it. */
-#include "services/consensus/status/queries.h"
+#include "services/consensus/status/status.h"
 
 #include "common/platform/os/clock.h"
 #include "common/platform/os/disk_room.h"
+#include "common/platform/os/log.h"
+#include "common/platform/os/supervisor.h"
+#include "services/consensus/query/query.h"
+
+/* A write that takes longer means that its other end is stuck. */
+#define STUCK_MS 2000u
+/* For this long, a start waits for its database without logging it. */
+#define DATABASE_GRACE_MS 2000u
 
 #define MINUTE_S 60u
 #define PATH_BYTES 1100u
@@ -29,10 +37,9 @@ static uint64_t number(const json_t *object, const char *name)
 }
 
 /* {"services": [{"name", "up", "ready", "detail"}], "evidence", "conflicts"} */
-enum apm_err query_siblings(void *state, struct span args, struct buf *ret_body)
+enum apm_err query_siblings(struct status *status, struct span args, struct buf *ret_body)
 {
-    struct node *node = state;
-    struct sibling_report *report = &node->siblings;
+    struct sibling_report *report = &status->siblings;
     json_t *body = admin_args(args), *row = NULL;
     size_t i = 0;
 
@@ -54,9 +61,9 @@ enum apm_err query_siblings(void *state, struct span args, struct buf *ret_body)
 }
 
 /* An exporter that was never there is no trouble: not every node needs one. */
-static void add_siblings(const struct node *node, uint64_t now_ms, struct facts *facts)
+static void add_siblings(const struct status *status, uint64_t now_ms, struct facts *facts)
 {
-    const struct sibling_report *report = &node->siblings;
+    const struct sibling_report *report = &status->siblings;
 
     if (report->heard_ms == 0)
         return;
@@ -75,6 +82,74 @@ static void add_siblings(const struct node *node, uint64_t now_ms, struct facts 
     }
 }
 
+/* ---- this node ---- */
+
+void status_start(struct status *status)
+{
+    status->host = supervisor_host();
+    status->was_db_up = true;
+    status->db_grace_ms = clock_mono_ms() + DATABASE_GRACE_MS;
+}
+
+void status_note_start(struct status *status, enum safety_start_reason reason)
+{
+    status->start_reason = reason;
+}
+
+/* Logged once when the database goes away and once when it is back. Status has the details. */
+static void watch_database(struct status *status, uint64_t now_ms)
+{
+    bool is_up = store_is_up(status->store);
+
+    if (is_up == status->was_db_up || now_ms < status->db_grace_ms)
+        return;
+    status->was_db_up = is_up;
+    if (is_up)
+        LOG_INFO("database_up", F_STR("detail", store_detail(status->store)));
+    else
+        LOG_WARN("database_down", F_STR("detail", store_detail(status->store)));
+}
+
+static void watch_high_block(struct status *status, uint64_t now_ms)
+{
+    const struct core_view *view = &status->driver->view;
+
+    if (!view->lacks_high_block || peers_tip_height(status->peers) > view->committed.height)
+        status->lacking_ms = 0;
+    else if (status->lacking_ms == 0)
+        status->lacking_ms = now_ms;
+}
+
+void status_turn(struct status *status, uint64_t now_ms)
+{
+    watch_database(status, now_ms);
+    watch_high_block(status, now_ms);
+}
+
+enum duty status_duty(const struct status *status)
+{
+    const struct persister *persister = status->persister;
+    bool is_stuck = persister->n_flight > 0 &&
+                    clock_mono_us() > persister->started_us + UINT64_C(1000) * STUCK_MS;
+
+    if (epochs_unknown_rules(status->epochs) != 0)
+        return DUTY_LACKS_RULES;
+    if (status->driver->view.is_observing)
+        return DUTY_OBSERVES;
+    if (!store_is_up(status->store) || (is_stuck && persister->is_signed))
+        return DUTY_NO_DATABASE;
+    if (is_stuck)
+        return DUTY_NO_SIGNER;
+    if ((uint32_t)__builtin_popcountll(peers_heard_set(status->peers)) <
+        quorum_size(status->roster->members->n))
+        return DUTY_HEARS_FEW;
+    if (!status->driver->view.is_admitted)
+        return DUTY_STARTS;
+    return peers_tip_height(status->peers) <= status->driver->view.executed_height + CHAIN_WINDOW
+               ? DUTY_WORKS
+               : DUTY_CATCHES_UP;
+}
+
 /* ---- the validators ---- */
 
 static uint64_t age(uint64_t then_ms, uint64_t now_ms)
@@ -82,43 +157,43 @@ static uint64_t age(uint64_t then_ms, uint64_t now_ms)
     return then_ms == 0 ? AGE_NEVER : now_ms > then_ms ? now_ms - then_ms : 0;
 }
 
-static void describe_validator(const struct node *node, uint32_t i, uint64_t now_ms,
+static void describe_validator(const struct status *status, uint32_t i, uint64_t now_ms,
                                struct validator_facts *validator)
 {
-    const struct card *card = &node->members->cards[i];
-    const struct watched_peer *peer = &node->watch.peers[i];
-    bool is_self = i == node->self;
+    const struct card *card = &status->roster->members->cards[i];
+    const struct watched_peer *peer = &status->peers->watch.peers[i];
+    bool is_self = i == status->roster->self;
 
     *validator = (struct validator_facts){
         .id = card->id,
         .host = card->address,
         .port = card->services[CARD_CONSENSUS].port,
-        .heard_age_ms = is_self ? 0 : age(node_seen_ms(node, i), now_ms),
+        .heard_age_ms = is_self ? 0 : age(peers_seen_ms(status->peers, i), now_ms),
         .work_age_ms = age(peer->worked_ms, now_ms),
         .vote_age_ms = age(peer->voted_ms, now_ms),
         .n_unvoted = peer->n_unvoted,
-        .duty = is_self ? node_duty(node) : (enum duty)peer->duty,
+        .duty = is_self ? status_duty(status) : (enum duty)peer->duty,
         .hears = peer->hears,
-        .is_ignored = (node->ignored.now >> i & 1) != 0,
-        .is_double = !is_self && peer_watch_is_double(&node->watch, i, now_ms),
+        .is_ignored = (status->ignored->now >> i & 1) != 0,
+        .is_double = !is_self && peer_watch_is_double(&status->peers->watch, i, now_ms),
         .is_clock_known = peer->is_clock_known,
         .clock_ahead_ms = peer->clock_offset_ms,
     };
 }
 
 /* A record may be intact and yet older than what its peers hold of it: a restored machine. */
-const char *node_why_observing(const struct node *node)
+const char *status_why_observing(const struct status *status)
 {
-    bool was_found_at_start = node->start_reason != SAFETY_REASON_INTACT &&
-                              node->start_reason != SAFETY_REASON_FILE_BEHIND &&
-                              node->start_reason != SAFETY_REASON_FILE_TORN;
+    bool was_found_at_start = status->start_reason != SAFETY_REASON_INTACT &&
+                              status->start_reason != SAFETY_REASON_FILE_BEHIND &&
+                              status->start_reason != SAFETY_REASON_FILE_TORN;
 
-    return was_found_at_start ? safety_start_reason_text(node->start_reason)
+    return was_found_at_start ? safety_start_reason_text(status->start_reason)
                               : "peers hold newer signatures of it than its own records: was it "
                                 "restored from a backup?";
 }
 
-const char *node_last_replaced(const struct node *node, char *text, size_t capacity)
+const char *status_last_replaced(const struct status *status, char *text, size_t capacity)
 {
     static const char *const why[REASON_END] = {
         [REASON_LEADER_SILENT] = "it was silent",
@@ -130,10 +205,10 @@ const char *node_last_replaced(const struct node *node, char *text, size_t capac
         [REASON_BODY_LOST] = "it did not hand out what it had proposed",
         [REASON_BAD_TIME] = "its last block had become too old",
     };
-    const char *reason = why[node->replaced.reason];
+    const char *reason = why[status->replaced.reason];
 
-    const char *leader = node_name_of(node, node->replaced.leader);
-    if (node->replaced.at_ms == 0 || leader[0] == 0) /* or it is no validator any more */
+    const char *leader = roster_name_of(status->roster, status->replaced.leader);
+    if (status->replaced.at_ms == 0 || leader[0] == 0) /* or it is no validator any more */
         return NULL;
     (void)snprintf(text, capacity, "%s%s%s", leader, reason == NULL ? "" : ", because ",
                    reason == NULL ? "" : reason);
@@ -141,10 +216,10 @@ const char *node_last_replaced(const struct node *node, char *text, size_t capac
 }
 
 /* In the newest epoch that is proven here: it may be long after the one in force. */
-static bool is_other_key_registered(const struct node *node)
+static bool is_other_key_registered(const struct status *status)
 {
-    const struct members *list = &node->epochs.newest->list;
-    const struct member self = member_of_card(&node->epochs.self);
+    const struct members *list = &status->epochs->newest->list;
+    const struct member self = member_of_card(&status->roster->card);
 
     for (uint32_t i = 0; i < list->n; i++)
         if (hash_eq(&list->list[i].card, &self.card))
@@ -152,44 +227,45 @@ static bool is_other_key_registered(const struct node *node)
     return false;
 }
 
-static bool is_let_in(const struct node *node)
+static bool is_let_in(const struct status *status)
 {
     uint64_t now_ms = clock_mono_ms();
 
-    for (uint32_t i = 0; i < node->members->n; i++)
-        if (i != node->self && node_is_heard(node, i, now_ms))
+    for (uint32_t i = 0; i < status->roster->members->n; i++)
+        if (i != status->roster->self && peers_is_heard(status->peers, i, now_ms))
             return true;
     return false;
 }
 
 /* Who comes back with its old name and a new key finds its old key in genesis, until it has caught
  * up. The others let it in, which they do with nobody who has a wrong key. */
-enum seat node_seat(const struct node *node)
+enum seat status_seat(const struct status *status)
 {
-    bool is_removed = epochs_removed_height(node) != 0;
+    bool is_removed = epochs_removed_height(status->epochs) != 0;
 
-    if (node->self < node->members->n && !is_removed)
+    if (status->roster->self < status->roster->members->n && !is_removed)
         return SEAT_VALIDATOR;
-    if (is_other_key_registered(node) && (is_removed || !is_let_in(node)))
+    if (is_other_key_registered(status) && (is_removed || !is_let_in(status)))
         return SEAT_OTHER_KEY;
-    if (joining_is_candidate(node))
+    if (joining_is_candidate(status->epochs))
         return SEAT_CANDIDATE;
     return is_removed ? SEAT_REMOVED : SEAT_NONE;
 }
 
 /* A later card with this node's key was signed on another machine, or before a restore. */
-static const char *find_elsewhere(const struct node *node)
+static const char *find_elsewhere(const struct status *status)
 {
-    const struct card *held = &node->members->cards[node->self], *self = &node->epochs.self;
+    const struct card *held = &status->roster->members->cards[status->roster->self],
+                      *self = &status->roster->card;
 
     return card_is_later(held, self) && !card_is_at(held, self) ? held->address : NULL;
 }
 
-static const char *find_moved_to(const struct node *node)
+static const char *find_moved_to(const struct status *status)
 {
-    const char *address = conf_str(node->env->conf, SETTING_address);
+    const char *address = conf_str(status->env->conf, SETTING_address);
 
-    return card_address_eq(address, node->epochs.self.address) ? NULL : address;
+    return card_address_eq(address, status->roster->card.address) ? NULL : address;
 }
 
 /* ---- the last minutes ---- */
@@ -203,9 +279,9 @@ static double mean_s(const struct metrics *metrics, enum metric metric)
     return summary.count < TIMES_LEAST ? 0 : summary.sum / (double)summary.count;
 }
 
-static void add_history(const struct node *node, struct facts *facts)
+static void add_history(const struct status *status, struct facts *facts)
 {
-    const struct metrics *metrics = node->env->metrics;
+    const struct metrics *metrics = status->env->metrics;
     struct metric_summary latency;
 
     metric_summarise(metrics, METRIC_finalization_latency, 5 * MINUTE_S, &latency);
@@ -223,20 +299,20 @@ static void add_history(const struct node *node, struct facts *facts)
         metric_growth(metrics, METRIC_leader_elections_total, LABEL_crash, MINUTE_S);
 }
 
-static uint64_t chain_ahead_ms(const struct node *node)
+static uint64_t chain_ahead_ms(const struct status *status)
 {
-    uint64_t chain_ms = node->view.committed.time_ms, wall_ms = clock_wall_ms();
+    uint64_t chain_ms = status->driver->view.committed.time_ms, wall_ms = clock_wall_ms();
 
     return chain_ms > wall_ms ? chain_ms - wall_ms : 0;
 }
 
 /* The first directory that the node writes to on a full disk; false: there is room everywhere. */
-static bool find_full_disk(const struct node *node, char *ret_dir, size_t capacity)
+static bool find_full_disk(const struct status *status, char *ret_dir, size_t capacity)
 {
     struct disk_room room;
-    const char *data_dir = conf_str(node->env->conf, SETTING_data_dir);
+    const char *data_dir = conf_str(status->env->conf, SETTING_data_dir);
 
-    (void)snprintf(ret_dir, capacity, "%s", conf_str(node->env->conf, SETTING_key_file));
+    (void)snprintf(ret_dir, capacity, "%s", conf_str(status->env->conf, SETTING_key_file));
     if (strrchr(ret_dir, '/') != NULL)
         *strrchr(ret_dir, '/') = 0;
     if (disk_room_of(ret_dir, &room) && disk_is_full(&room))
@@ -245,73 +321,73 @@ static bool find_full_disk(const struct node *node, char *ret_dir, size_t capaci
     return disk_room_of(ret_dir, &room) && disk_is_full(&room);
 }
 
-void node_judge(const struct node *node, struct verdict *ret_verdict)
+void status_judge(const struct status *status, struct verdict *ret_verdict)
 {
     char full_disk[PATH_BYTES], replaced[REPLACED_BYTES];
     uint64_t now_ms = clock_mono_ms();
-    struct mempool_size size = mempool_size(node->mempool);
+    struct mempool_size size = mempool_size(status->mempool);
     struct facts facts = {
-        .host = node->host,
+        .host = status->host,
         .is_consensus_up = true,
-        .is_loading = node->phase == NODE_LOADING,
-        .n = node->members->n,
-        .self = node->self,
-        .seat = node_seat(node),
-        .removed_height = epochs_removed_height(node),
-        .elsewhere = find_elsewhere(node),
-        .moved_to = find_moved_to(node),
-        .silence_ms = node_silence_ms(node),
-        .idle_ms = node_idle_ms(node),
-        .observing = node->view.is_observing ? node_why_observing(node) : NULL,
-        .database = store_is_up(node->store) ? NULL : store_detail(node->store),
-        .lacks_journal = !store_has_journal(node->store),
-        .full_disk = find_full_disk(node, full_disk, sizeof(full_disk)) ? full_disk : NULL,
-        .other_recovery = recovery_is_disputed(&node->epochs) ? node->epochs.other_recovery : 0,
-        .has_rival = recovery_has_rival(node),
-        .is_on_dead_branch = epochs_is_on_dead_branch(node),
-        .last_replaced = node_last_replaced(node, replaced, sizeof(replaced)),
-        .height = node->view.executed_height,
-        .tip_height = node_tip_height(node),
+        .is_loading = status->driver->phase == NODE_LOADING,
+        .n = status->roster->members->n,
+        .self = status->roster->self,
+        .seat = status_seat(status),
+        .removed_height = epochs_removed_height(status->epochs),
+        .elsewhere = find_elsewhere(status),
+        .moved_to = find_moved_to(status),
+        .silence_ms = peers_silence_ms(status->peers),
+        .idle_ms = peers_idle_ms(status->peers),
+        .observing = status->driver->view.is_observing ? status_why_observing(status) : NULL,
+        .database = store_is_up(status->store) ? NULL : store_detail(status->store),
+        .lacks_journal = !store_has_journal(status->store),
+        .full_disk = find_full_disk(status, full_disk, sizeof(full_disk)) ? full_disk : NULL,
+        .other_recovery = recovery_is_disputed(status->epochs) ? status->epochs->other_recovery : 0,
+        .has_rival = recovery_has_rival(status->epochs),
+        .is_on_dead_branch = epochs_is_on_dead_branch(status->epochs),
+        .last_replaced = status_last_replaced(status, replaced, sizeof(replaced)),
+        .height = status->driver->view.executed_height,
+        .tip_height = peers_tip_height(status->peers),
         .n_waiting = size.bundles,
         .waiting_ms = size.oldest_ms == 0 ? 0 : age(size.oldest_ms, now_ms),
-        .lacking_ms = node->lacking_ms == 0 ? 0 : age(node->lacking_ms, now_ms),
-        .committed_ms = age(node->committed_ms, now_ms),
-        .stall_ms = node->core_config.stall_timeout_ms,
-        .chain_ahead_ms = chain_ahead_ms(node),
+        .lacking_ms = status->lacking_ms == 0 ? 0 : age(status->lacking_ms, now_ms),
+        .committed_ms = age(status->driver->committed_ms, now_ms),
+        .stall_ms = status->driver->config.stall_timeout_ms,
+        .chain_ahead_ms = chain_ahead_ms(status),
     };
 
     for (uint32_t i = 0; i < facts.n; i++)
-        describe_validator(node, i, now_ms, &facts.validators[i]);
-    if (node->self >= facts.n)
-        describe_validator(node, node->self, now_ms, &facts.validators[node->self]);
-    add_history(node, &facts);
-    add_siblings(node, now_ms, &facts);
+        describe_validator(status, i, now_ms, &facts.validators[i]);
+    if (status->roster->self >= facts.n)
+        describe_validator(status, status->roster->self, now_ms,
+                           &facts.validators[status->roster->self]);
+    add_history(status, &facts);
+    add_siblings(status, now_ms, &facts);
     verdict_reach(&facts, ret_verdict);
 }
 
 /* ---- /readyz ---- */
 
 /* Can this node be relied on? Never a reason to restart it. */
-void node_health(void *state, struct health *health)
+void status_health(const struct status *status, struct health *health)
 {
-    const struct node *node = state;
-    uint64_t tip = node_tip_height(node);
-    uint64_t height = node->view.executed_height;
+    uint64_t tip = peers_tip_height(status->peers);
+    uint64_t height = status->driver->view.executed_height;
     struct verdict verdict;
 
-    node_judge(node, &verdict);
-    bool works = verdict.working & (UINT64_C(1) << node->self);
-    health_add(health, "loaded", node->phase != NODE_LOADING, "%s",
-               node->phase == NODE_LOADING ? "replaying stored blocks" : "replayed");
-    health_add(health, "database", store_is_up(node->store), "%s", store_detail(node->store));
+    status_judge(status, &verdict);
+    bool works = verdict.working & (UINT64_C(1) << status->roster->self);
+    health_add(health, "loaded", status->driver->phase != NODE_LOADING, "%s",
+               status->driver->phase == NODE_LOADING ? "replaying stored blocks" : "replayed");
+    health_add(health, "database", store_is_up(status->store), "%s", store_detail(status->store));
     health_add(health, "quorum", verdict.n_working >= verdict.quorum && verdict.quorum > 0,
-               "%u of %u validators work, %u are needed", verdict.n_working, node->members->n,
-               quorum_size(node->members->n));
+               "%u of %u validators work, %u are needed", verdict.n_working,
+               status->roster->members->n, quorum_size(status->roster->members->n));
     health_add(health, "caught_up", tip <= height + CHAIN_WINDOW, "height %llu of %llu",
                (unsigned long long)height, (unsigned long long)tip);
     health_add(health, "signing", works, "%s",
-               node->self >= node->members->n ? "it is no validator"
-               : node->view.is_observing      ? node_why_observing(node)
-               : works                        ? "signs and stores"
-                                              : "has signed nothing for some seconds");
+               status->roster->self >= status->roster->members->n ? "it is no validator"
+               : status->driver->view.is_observing                ? status_why_observing(status)
+               : works                                            ? "signs and stores"
+                       : "has signed nothing for some seconds");
 }

@@ -1,22 +1,12 @@
 /* Operators' queries to a validator: status, validators, metrics and leadership. All are answered
  * from memory, without a quorum and without the database. */
-#include "services/consensus/status/queries.h"
+#include "services/consensus/status/status.h"
 
 #include "common/platform/json/json_field.h"
 #include "common/platform/os/clock.h"
 #include "common/platform/os/log.h"
-
-const char *node_name_of(const struct node *node, uint32_t validator)
-{
-    return validator < VALIDATORS_MAX ? node->members->cards[validator].id : "";
-}
-
-/* Every validator sends something twice per round_timeout (TIMER 1). After this long a silence
- * it counts as away. */
-uint64_t node_silence_ms(const struct node *node)
-{
-    return 2 * node->core_config.round_timeout_ms;
-}
+#include "common/pure/governance/rules.h"
+#include "services/consensus/query/query.h"
 
 static json_t *hash_json(const struct hash *hash)
 {
@@ -69,18 +59,19 @@ static json_t *wall_json(uint64_t mono_ms, uint64_t now_ms)
     return json_integer(mono_ms == 0 ? 0 : (json_int_t)(clock_wall_ms() - (now_ms - mono_ms)));
 }
 
-static json_t *peer_json(const struct node *node, const struct verdict *verdict, uint32_t i,
+static json_t *peer_json(const struct status *status, const struct verdict *verdict, uint32_t i,
                          uint64_t now_ms)
 {
-    const struct watched_peer *peer = &node->watch.peers[i];
+    const struct watched_peer *peer = &status->peers->watch.peers[i];
     json_t *json = json_object();
 
-    json_object_set_new(json, "id", json_string(node_name_of(node, i)));
+    json_object_set_new(json, "id", json_string(roster_name_of(status->roster, i)));
     json_object_set_new(json, "active", json_boolean(works(verdict, i)));
-    json_object_set_new(json, "last_seen_ms", wall_json(node->view.peers[i].seen_ms, now_ms));
+    json_object_set_new(json, "last_seen_ms",
+                        wall_json(status->driver->view.peers[i].seen_ms, now_ms));
     json_object_set_new(json, "rejoined_ms", wall_json(peer->rejoined_ms, now_ms));
     json_object_set_new(json, "height",
-                        json_integer((json_int_t)node->view.peers[i].committed_height));
+                        json_integer((json_int_t)status->driver->view.peers[i].committed_height));
     json_object_set_new(json, "rtt_ms",
                         peer->is_measured ? json_integer((json_int_t)peer->rtt_ms) : json_null());
     json_object_set_new(json, "clock_offset_ms",
@@ -88,87 +79,93 @@ static json_t *peer_json(const struct node *node, const struct verdict *verdict,
     return json;
 }
 
-static json_t *peers_json(const struct node *node, const struct verdict *verdict)
+static json_t *peers_json(const struct status *status, const struct verdict *verdict)
 {
     uint64_t now_ms = clock_mono_ms();
     json_t *list = json_array();
 
-    for (uint32_t i = 0; i < node->members->n; i++)
-        if (i != node->self)
-            json_array_append_new(list, peer_json(node, verdict, i, now_ms));
+    for (uint32_t i = 0; i < status->roster->members->n; i++)
+        if (i != status->roster->self)
+            json_array_append_new(list, peer_json(status, verdict, i, now_ms));
     return list;
 }
 
 /* From then on T0 answers for the chain, not the validators of before: everybody shall know. */
-static void add_recovery(const struct node *node, json_t *status)
+static void add_recovery(const struct status *status, json_t *body)
 {
-    const struct kept_proof *recovery = recovery_last(&node->epochs);
+    const struct kept_proof *recovery = recovery_last(status->epochs);
 
     if (recovery == NULL)
         return;
-    json_object_set_new(status, "recovered_height", json_integer((json_int_t)recovery->height));
-    json_object_set_new(status, "recovered_epoch", json_integer((json_int_t)recovery->epoch));
-    json_object_set_new(status, "recovered_set", hash_json(&recovery->recovered_set));
+    json_object_set_new(body, "recovered_height", json_integer((json_int_t)recovery->height));
+    json_object_set_new(body, "recovered_epoch", json_integer((json_int_t)recovery->epoch));
+    json_object_set_new(body, "recovered_set", hash_json(&recovery->recovered_set));
 }
 
 /* In force, and which validators' programs keep the next version from being. */
-static void add_rules(const struct node *node, json_t *status)
+static void add_rules(const struct status *status, json_t *body)
 {
-    uint64_t in_force = core_set(node->core)->rules, next = rules_known;
+    uint64_t in_force = core_set(status->driver->core)->rules, next = rules_known;
     json_t *lacking = json_array();
 
-    for (uint32_t i = 0; i < node->members->n; i++)
-        if (i != node->self && node->watch.peers[i].rules > next)
-            next = node->watch.peers[i].rules;
-    for (uint32_t i = 0; i < node->members->n && next > in_force; i++)
-        if ((i == node->self ? rules_known : node->watch.peers[i].rules) < next)
-            json_array_append_new(lacking, json_string(node_name_of(node, i)));
-    json_object_set_new(status, "rules_version", json_integer((json_int_t)in_force));
+    for (uint32_t i = 0; i < status->roster->members->n; i++)
+        if (i != status->roster->self && status->peers->watch.peers[i].rules > next)
+            next = status->peers->watch.peers[i].rules;
+    for (uint32_t i = 0; i < status->roster->members->n && next > in_force; i++)
+        if ((i == status->roster->self ? rules_known : status->peers->watch.peers[i].rules) < next)
+            json_array_append_new(lacking, json_string(roster_name_of(status->roster, i)));
+    json_object_set_new(body, "rules_version", json_integer((json_int_t)in_force));
     if (next > in_force)
-        json_object_set_new(status, "rules_next", json_integer((json_int_t)next));
-    json_object_set_new(status, "rules_next_unknown_to", lacking);
+        json_object_set_new(body, "rules_next", json_integer((json_int_t)next));
+    json_object_set_new(body, "rules_next_unknown_to", lacking);
 }
 
-static void add_verbose(const struct node *node, const struct verdict *verdict, json_t *status)
+static void add_verbose(const struct status *status, const struct verdict *verdict, json_t *body)
 {
-    struct mempool_size size = mempool_size(node->mempool);
+    struct mempool_size size = mempool_size(status->mempool);
     /* Certified, and not committed: a quorum cannot go on without it, wherever it is. */
-    bool has_open_block = rank_cmp(node->view.high_qc, node->view.committed.rank) > 0 &&
-                          !hash_eq(&node->view.high_block, &node->view.committed.block);
+    bool has_open_block =
+        rank_cmp(status->driver->view.high_qc, status->driver->view.committed.rank) > 0 &&
+        !hash_eq(&status->driver->view.high_block, &status->driver->view.committed.block);
 
-    json_object_set_new(status, "high_qc", rank_json(node->view.high_qc));
-    json_object_set_new(status, "high_qc_round", json_integer((json_int_t)node->view.high_qc.term));
-    json_object_set_new(status, "locked_qc_round",
-                        json_integer((json_int_t)node->view.high_qc.term));
-    json_object_set_new(status, "has_open_block", json_boolean(has_open_block));
-    json_object_set_new(status, "committed_blocks",
-                        json_integer((json_int_t)node->view.committed.height));
-    json_object_set_new(status, "committed_rank", rank_json(node->view.committed.rank));
-    json_object_set_new(status, "timed_out_term",
-                        json_integer((json_int_t)node->view.timed_out.term));
-    json_object_set_new(status, "checkpoint_height",
-                        json_integer((json_int_t)node->view.checkpoint_height));
-    json_object_set_new(status, "observing", json_boolean(node->view.is_observing));
-    json_object_set_new(status, "observing_because",
-                        json_string(node->view.is_observing ? node_why_observing(node) : ""));
-    json_object_set_new(status, "admitted", json_boolean(node->view.is_admitted));
-    json_object_set_new(status, "dead_branch", json_boolean(epochs_is_on_dead_branch(node)));
-    json_object_set_new(status, "loading", json_boolean(node->phase == NODE_LOADING));
-    json_object_set_new(status, "catching_up", json_boolean(node->sync.is_active));
-    json_object_set_new(status, "mempool_bytes", json_integer((json_int_t)size.bytes));
-    json_object_set_new(status, "commit_backlog", json_integer(node->log.n));
-    json_object_set_new(status, "waiting_clients", json_integer(waiters_count(node->waiters)));
-    json_object_set_new(status, "database", json_string(store_detail(node->store)));
-    json_object_set_new(status, "safety_counter",
-                        json_integer((json_int_t)node->persister.counter));
-    json_object_set_new(status, "signer_pid", json_integer(signer_pid(node->signer)));
+    json_object_set_new(body, "high_qc", rank_json(status->driver->view.high_qc));
+    json_object_set_new(body, "high_qc_round",
+                        json_integer((json_int_t)status->driver->view.high_qc.term));
+    json_object_set_new(body, "locked_qc_round",
+                        json_integer((json_int_t)status->driver->view.high_qc.term));
+    json_object_set_new(body, "has_open_block", json_boolean(has_open_block));
+    json_object_set_new(body, "committed_blocks",
+                        json_integer((json_int_t)status->driver->view.committed.height));
+    json_object_set_new(body, "committed_rank", rank_json(status->driver->view.committed.rank));
+    json_object_set_new(body, "timed_out_term",
+                        json_integer((json_int_t)status->driver->view.timed_out.term));
+    json_object_set_new(body, "checkpoint_height",
+                        json_integer((json_int_t)status->driver->view.checkpoint_height));
+    json_object_set_new(body, "observing", json_boolean(status->driver->view.is_observing));
     json_object_set_new(
-        status, "timeouts",
-        json_pack("{s:I,s:I,s:I,s:I}", "heartbeat_ms", (json_int_t)node->core_config.heartbeat_ms,
-                  "round_timeout_ms", (json_int_t)node->core_config.round_timeout_ms,
-                  "stall_timeout_ms", (json_int_t)node->core_config.stall_timeout_ms,
-                  "backoff_max_ms", (json_int_t)node->core_config.backoff_max_ms));
-    json_object_set_new(status, "peers", peers_json(node, verdict));
+        body, "observing_because",
+        json_string(status->driver->view.is_observing ? status_why_observing(status) : ""));
+    json_object_set_new(body, "admitted", json_boolean(status->driver->view.is_admitted));
+    json_object_set_new(body, "dead_branch",
+                        json_boolean(epochs_is_on_dead_branch(status->epochs)));
+    json_object_set_new(body, "loading", json_boolean(status->driver->phase == NODE_LOADING));
+    json_object_set_new(body, "catching_up", json_boolean(status->sync->is_active));
+    json_object_set_new(body, "mempool_bytes", json_integer((json_int_t)size.bytes));
+    json_object_set_new(body, "commit_backlog", json_integer(status->log->n));
+    json_object_set_new(body, "waiting_clients",
+                        json_integer(waiters_count(status->clients->waiters)));
+    json_object_set_new(body, "database", json_string(store_detail(status->store)));
+    json_object_set_new(body, "safety_counter",
+                        json_integer((json_int_t)status->persister->counter));
+    json_object_set_new(body, "signer_pid", json_integer(signer_pid(status->signer)));
+    json_object_set_new(
+        body, "timeouts",
+        json_pack("{s:I,s:I,s:I,s:I}", "heartbeat_ms",
+                  (json_int_t)status->driver->config.heartbeat_ms, "round_timeout_ms",
+                  (json_int_t)status->driver->config.round_timeout_ms, "stall_timeout_ms",
+                  (json_int_t)status->driver->config.stall_timeout_ms, "backoff_max_ms",
+                  (json_int_t)status->driver->config.backoff_max_ms));
+    json_object_set_new(body, "peers", peers_json(status, verdict));
 }
 
 static const char *const seats[] = {
@@ -176,42 +173,47 @@ static const char *const seats[] = {
     [SEAT_REMOVED] = "removed",     [SEAT_NONE] = "none",
 };
 
-enum apm_err query_status(void *state, struct span args, struct buf *ret_body)
+enum apm_err query_status(const struct status *status, struct span args, struct buf *ret_body)
 {
-    const struct node *node = state;
-    uint32_t n = node->members->n;
+    uint32_t n = status->roster->members->n;
     struct verdict verdict;
-    struct hash root = replica_state_root(node->replica);
-    json_t *status = json_object();
+    struct hash root = replica_state_root(status->replica);
+    json_t *body = json_object();
 
-    node_judge(node, &verdict);
-    json_object_set_new(status, "node_id", json_string(node_name_of(node, node->self)));
-    json_object_set_new(status, "chain_id", hash_json(&node->genesis->chain));
-    json_object_set_new(status, "seat", json_string(seats[node_seat(node)]));
-    json_object_set_new(status, "health", json_string(health_word(verdict.level)));
-    json_object_set_new(status, "epoch", json_integer((json_int_t)node->view.term.epoch));
-    json_object_set_new(status, "term", json_integer((json_int_t)node->view.term.term));
-    json_object_set_new(status, "round", json_integer((json_int_t)node->view.committed.height + 1));
-    json_object_set_new(status, "height", json_integer((json_int_t)node->view.committed.height));
-    json_object_set_new(status, "leader_id", json_string(node_name_of(node, node->view.leader)));
-    json_object_set_new(status, "is_leader_heard", json_boolean(node_is_leader_heard(node)));
-    json_object_set_new(status, "is_leader", json_boolean(node->view.is_leader));
-    json_object_set_new(status, "last_committed_hash", hash_json(&node->view.committed.block));
-    json_object_set_new(status, "state_root", hash_json(&root));
-    json_object_set_new(status, "executed_height",
-                        json_integer((json_int_t)node->view.executed_height));
-    json_object_set_new(status, "unproven_blocks", json_integer(commit_log_n_unproven(&node->log)));
-    json_object_set_new(status, "pending", json_integer(mempool_size(node->mempool).bundles));
-    json_object_set_new(status, "validator_count", json_integer(n));
-    json_object_set_new(status, "active_validators", json_integer(verdict.n_working));
-    json_object_set_new(status, "quorum_threshold", json_integer(quorum_size(n)));
-    json_object_set_new(status, "quorum_met", json_boolean(verdict.n_working >= quorum_size(n)));
-    json_object_set_new(status, "reasons", reasons_json(&verdict));
-    add_recovery(node, status);
-    add_rules(node, status);
+    status_judge(status, &verdict);
+    json_object_set_new(body, "node_id",
+                        json_string(roster_name_of(status->roster, status->roster->self)));
+    json_object_set_new(body, "chain_id", hash_json(&status->roster->genesis->chain));
+    json_object_set_new(body, "seat", json_string(seats[status_seat(status)]));
+    json_object_set_new(body, "health", json_string(health_word(verdict.level)));
+    json_object_set_new(body, "epoch", json_integer((json_int_t)status->driver->view.term.epoch));
+    json_object_set_new(body, "term", json_integer((json_int_t)status->driver->view.term.term));
+    json_object_set_new(body, "round",
+                        json_integer((json_int_t)status->driver->view.committed.height + 1));
+    json_object_set_new(body, "height",
+                        json_integer((json_int_t)status->driver->view.committed.height));
+    json_object_set_new(body, "leader_id",
+                        json_string(roster_name_of(status->roster, status->driver->view.leader)));
+    json_object_set_new(body, "is_leader_heard",
+                        json_boolean(peers_is_leader_heard(status->peers)));
+    json_object_set_new(body, "is_leader", json_boolean(status->driver->view.is_leader));
+    json_object_set_new(body, "last_committed_hash",
+                        hash_json(&status->driver->view.committed.block));
+    json_object_set_new(body, "state_root", hash_json(&root));
+    json_object_set_new(body, "executed_height",
+                        json_integer((json_int_t)status->driver->view.executed_height));
+    json_object_set_new(body, "unproven_blocks", json_integer(commit_log_n_unproven(status->log)));
+    json_object_set_new(body, "pending", json_integer(mempool_size(status->mempool).bundles));
+    json_object_set_new(body, "validator_count", json_integer(n));
+    json_object_set_new(body, "active_validators", json_integer(verdict.n_working));
+    json_object_set_new(body, "quorum_threshold", json_integer(quorum_size(n)));
+    json_object_set_new(body, "quorum_met", json_boolean(verdict.n_working >= quorum_size(n)));
+    json_object_set_new(body, "reasons", reasons_json(&verdict));
+    add_recovery(status, body);
+    add_rules(status, body);
     if (query_flag(args, "verbose"))
-        add_verbose(node, &verdict, status);
-    return admin_body(status, ret_body);
+        add_verbose(status, &verdict, body);
+    return admin_body(body, ret_body);
 }
 
 static json_t *card_json(const struct card *card, const char *role)
@@ -227,25 +229,26 @@ static json_t *card_json(const struct card *card, const char *role)
                      "instance", hash_json(&card->instance));
 }
 
-static json_t *validator_json(const struct node *node, const struct verdict *verdict, uint32_t i,
-                              uint64_t now_ms)
+static json_t *validator_json(const struct status *status, const struct verdict *verdict,
+                              uint32_t i, uint64_t now_ms)
 {
-    const struct card *card = &node->members->cards[i];
-    bool is_self = i == node->self;
-    const struct core_peer_view *peer = &node->view.peers[i];
-    uint64_t height = is_self ? node->view.committed.height : peer->committed_height;
-    json_t *json = card_json(card, i == node->view.leader ? "leader" : "follower");
+    const struct card *card = &status->roster->members->cards[i];
+    bool is_self = i == status->roster->self;
+    const struct core_peer_view *peer = &status->driver->view.peers[i];
+    uint64_t height = is_self ? status->driver->view.committed.height : peer->committed_height;
+    json_t *json = card_json(card, i == status->driver->view.leader ? "leader" : "follower");
 
     json_object_set_new(json, "index", json_integer(i));
     json_object_set_new(json, "active", json_boolean(works(verdict, i)));
     json_object_set_new(json, "height", json_integer((json_int_t)height));
-    json_object_set_new(json, "missed_votes", json_integer((json_int_t)node->n_missed[i]));
+    json_object_set_new(json, "missed_votes",
+                        json_integer((json_int_t)status->peers->watch.peers[i].n_missed));
     json_object_set_new(json, "last_seen_ms", wall_json(is_self ? now_ms : peer->seen_ms, now_ms));
     /* By its name: this node may still have the key that was replaced. */
-    json_object_set_new(json, "self", json_boolean(strcmp(card->id, node->epochs.self.id) == 0));
+    json_object_set_new(json, "self", json_boolean(strcmp(card->id, status->roster->card.id) == 0));
     json_object_set_new(json, "client_port", json_integer(card->client_port));
     json_object_set_new(json, "has_voted", json_boolean(is_self || peer->has_voted));
-    json_object_set_new(json, "newcomer", json_boolean(i + 1 == node->epochs.members.newcomer));
+    json_object_set_new(json, "newcomer", json_boolean(i + 1 == status->epochs->members.newcomer));
     return json;
 }
 
@@ -259,9 +262,9 @@ static json_t *t0_json(const struct t0_set *t0)
 }
 
 /* T0 has approved them, and they have yet to come. */
-static json_t *candidates_json(const struct node *node)
+static json_t *candidates_json(const struct status *status)
 {
-    const struct authority *authority = replica_authority(node->replica);
+    const struct authority *authority = replica_authority(status->replica);
     json_t *list = json_array();
     struct card_view view;
     struct card card;
@@ -278,34 +281,33 @@ static json_t *candidates_json(const struct node *node)
     return list;
 }
 
-enum apm_err query_validators(void *state, struct span args, struct buf *ret_body)
+enum apm_err query_validators(const struct status *status, struct span args, struct buf *ret_body)
 {
-    const struct node *node = state;
     uint64_t now_ms = clock_mono_ms();
     struct verdict verdict;
 
-    if (query_comes_too_early(node, args, ret_body))
+    if (query_comes_too_early(status->driver, args, ret_body))
         return APM_ERR_NOT_CURRENT;
     json_t *list = json_array();
-    node_judge(node, &verdict);
-    for (uint32_t i = 0; i < node->members->n; i++)
-        json_array_append_new(list, validator_json(node, &verdict, i, now_ms));
-    json_t *body = json_pack("{s:o,s:o,s:i,s:i,s:o}", "validators", list, "candidates",
-                             candidates_json(node), "total", (int)node->members->n, "active",
-                             (int)verdict.n_working, "t0", t0_json(&core_set(node->core)->t0));
+    status_judge(status, &verdict);
+    for (uint32_t i = 0; i < status->roster->members->n; i++)
+        json_array_append_new(list, validator_json(status, &verdict, i, now_ms));
+    json_t *body =
+        json_pack("{s:o,s:o,s:i,s:i,s:o}", "validators", list, "candidates",
+                  candidates_json(status), "total", (int)status->roster->members->n, "active",
+                  (int)verdict.n_working, "t0", t0_json(&core_set(status->driver->core)->t0));
     json_object_set_new(
         body, "parameter_changes",
-        json_integer((json_int_t)authority_parameter_changes(replica_authority(node->replica))));
+        json_integer((json_int_t)authority_parameter_changes(replica_authority(status->replica))));
     return admin_body(body, ret_body);
 }
 
-enum apm_err query_namespaces(void *state, struct span args, struct buf *ret_body)
+enum apm_err query_namespaces(const struct status *status, struct span args, struct buf *ret_body)
 {
-    const struct node *node = state;
-    const struct ledger *ledger = replica_ledger(node->replica);
-    const struct authority *authority = replica_authority(node->replica);
+    const struct ledger *ledger = replica_ledger(status->replica);
+    const struct authority *authority = replica_authority(status->replica);
 
-    if (query_comes_too_early(node, args, ret_body))
+    if (query_comes_too_early(status->driver, args, ret_body))
         return APM_ERR_NOT_CURRENT;
     json_t *list = json_array();
     for (uint32_t i = 0; i < ledger->n; i++) {
@@ -319,30 +321,31 @@ enum apm_err query_namespaces(void *state, struct span args, struct buf *ret_bod
     return admin_body(json_pack("{s:o}", "namespaces", list), ret_body);
 }
 
-static uint32_t find_validator(const struct node *node, const char *id)
+static uint32_t find_validator(const struct status *status, const char *id)
 {
-    for (uint32_t i = 0; i < node->members->n; i++)
-        if (strcmp(node->members->cards[i].id, id) == 0)
+    for (uint32_t i = 0; i < status->roster->members->n; i++)
+        if (strcmp(status->roster->members->cards[i].id, id) == 0)
             return i;
     return VALIDATOR_NONE;
 }
 
 /* The leader would wait in vain for a validator that does not work, and refuse one that led a
  * moment ago (TIMER 7): say so now, not after a timeout. */
-static enum apm_err refuse_successor(const struct node *node, uint32_t to, struct buf *ret_body)
+static enum apm_err refuse_successor(const struct status *status, uint32_t to, struct buf *ret_body)
 {
-    const char *id = node_name_of(node, to), *leader = node_name_of(node, node->view.leader);
-    uint64_t now_ms = clock_mono_ms(), until_ms = node->view.peers[to].rests_until_ms;
+    const char *id = roster_name_of(status->roster, to),
+               *leader = roster_name_of(status->roster, status->driver->view.leader);
+    uint64_t now_ms = clock_mono_ms(), until_ms = status->driver->view.peers[to].rests_until_ms;
     struct verdict verdict;
     char text[200], next[160];
 
-    node_judge(node, &verdict);
+    status_judge(status, &verdict);
     if (!works(&verdict, to)) {
         (void)snprintf(text, sizeof(text), "%s cannot lead now: it does not work", id);
         admin_error_body(ret_body, text, "apm2 consensus status says why");
         return APM_ERR_UNHEALTHY;
     }
-    if (node->view.is_leader || to == node->view.leader || now_ms >= until_ms)
+    if (status->driver->view.is_leader || to == status->driver->view.leader || now_ms >= until_ms)
         return APM_OK;
     (void)snprintf(
         text, sizeof(text),
@@ -355,32 +358,32 @@ static enum apm_err refuse_successor(const struct node *node, uint32_t to, struc
     return APM_ERR_BUSY;
 }
 
-enum apm_err query_transfer(void *state, struct span args, struct buf *ret_body)
+enum apm_err query_transfer(struct status *status, struct span args, struct buf *ret_body)
 {
-    struct node *node = state;
     char id[ID_BYTES_MAX + 1];
     struct input input = {.kind = INPUT_OPERATOR_TRANSFER, .from = VALIDATOR_NONE};
 
     input.transfer_to = VALIDATOR_NONE;
-    if (node->phase != NODE_RUNNING) {
+    if (status->driver->phase != NODE_RUNNING) {
         admin_error_body(ret_body, "this node is not running consensus yet", NULL);
         return APM_ERR_BUSY;
     }
     if (query_text(args, "to", id)) {
-        input.transfer_to = find_validator(node, id);
+        input.transfer_to = find_validator(status, id);
         if (input.transfer_to == VALIDATOR_NONE) {
             admin_error_body(ret_body, "--to: there is no validator of that name",
                              "apm2 consensus validators lists them");
             return APM_ERR_NOT_FOUND;
         }
-        enum apm_err err = refuse_successor(node, input.transfer_to, ret_body);
+        enum apm_err err = refuse_successor(status, input.transfer_to, ret_body);
         if (err != APM_OK)
             return err;
     }
     LOG_INFO("transfer_asked", F_STR("by", "operator"),
-             F_STR("to", node_name_of(node, input.transfer_to)));
-    json_t *body = json_pack("{s:s,s:I}", "leader_id", node_name_of(node, node->view.leader),
-                             "term", (json_int_t)node->view.term.term);
-    act_input(node, &input);
+             F_STR("to", roster_name_of(status->roster, input.transfer_to)));
+    json_t *body = json_pack("{s:s,s:I}", "leader_id",
+                             roster_name_of(status->roster, status->driver->view.leader), "term",
+                             (json_int_t)status->driver->view.term.term);
+    driver_input(status->driver, &input);
     return admin_body(body, ret_body);
 }

@@ -3,10 +3,12 @@
 #include "tests/support/unit.h"
 
 #include "common/platform/os/clock.h"
-#include "services/consensus/node.h"
+#include "services/consensus/peers/serve.h"
 
 static const uint8_t proposal[256u * KIB];
-static struct node server;
+static struct driver driver;
+static struct peers connections;
+static struct server server;
 static struct store_reader reading; /* `done` is NULL while nothing is read */
 static uint64_t time_ms, served_bytes;
 static uint32_t n_waiting;
@@ -41,9 +43,9 @@ uint64_t bus_send_bulk(struct bus *bus, uint64_t peers, struct span body)
     return 0;
 }
 
-struct span act_encode(struct node *node, enum wire_id id, const void *message)
+struct span peers_encode(struct peers *peers, enum wire_id id, const void *message)
 {
-    (void)node, (void)id, (void)message;
+    (void)peers, (void)id, (void)message;
     return span_of(NULL, 0);
 }
 
@@ -77,12 +79,12 @@ enum apm_err store_read_range(struct store *store, const struct store_range *ran
 
 static void ask_range(void)
 {
-    sync_serve(&server, 1, &(struct wire_range_request){.from_height = 1, .max_blocks = 1}, false);
+    serve_range(&server, 1, &(struct wire_range_request){.from_height = 1, .max_blocks = 1}, false);
 }
 
 static void ask_block(void)
 {
-    sync_serve_block(&server, 1, &(struct hash){{1}});
+    serve_block(&server, 1, &(struct hash){{1}});
 }
 
 static const struct row {
@@ -107,7 +109,9 @@ START_TEST(ten_seconds_of_requests)
     const struct store_committed stored = {.block.proposal = {proposal, KIB},
                                            .outcomes = {proposal, sizeof(proposal) - KIB}};
 
-    server = (struct node){.committed_ms = row->committed_ms};
+    driver = (struct driver){.committed_ms = row->committed_ms};
+    connections = (struct peers){.bus = NULL};
+    server = (struct server){.driver = &driver, .peers = &connections};
     is_in_memory = row->is_in_memory;
     n_waiting = row->n_waiting;
     served_bytes = 0;

@@ -1,0 +1,17 @@
+#include "services/consensus/commit/waste.h"
+
+#include "common/pure/base/bucket.h"
+#include "common/pure/base/must.h"
+
+#define HOUR_US UINT64_C(3600000000)
+
+bool waste_charge(struct waste *waste, uint32_t author, const struct wasted *wasted,
+                  uint64_t time_ms)
+{
+    MUST(author < VALIDATORS_MAX);
+    uint64_t *paid_us = &waste->paid_us[author];
+    uint64_t bytes = wasted->bytes + (uint64_t)wasted->n_bundles * WASTE_BUNDLE_BYTES;
+
+    *paid_us = bucket_paid_at_us(*paid_us, bytes * HOUR_US / WASTE_BYTES_MAX, time_ms * 1000);
+    return bytes > 0 && *paid_us > time_ms * 1000 + HOUR_US;
+}

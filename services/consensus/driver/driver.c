@@ -1,0 +1,104 @@
+#include "services/consensus/driver/driver.h"
+
+#include <stdlib.h>
+
+#include "common/platform/os/clock.h"
+#include "common/platform/os/mem.h"
+#include "common/pure/base/must.h"
+
+/* The actions of a step cause at most a few more inputs (BUILT, PAYLOAD). */
+#define QUEUE_MAX 512u
+
+void driver_start(struct driver *driver, const struct driver_events *events)
+{
+    driver->events = *events;
+    driver->core = mem_new(1, core_size());
+    driver->actions = mem_new(1, sizeof(*driver->actions));
+    driver->queue = mem_new(QUEUE_MAX, sizeof(*driver->queue));
+}
+
+void driver_stop(struct driver *driver)
+{
+    free(driver->core);
+    free(driver->actions);
+    free(driver->queue);
+    driver->core = NULL;
+}
+
+void driver_configure(struct driver *driver, const struct core_config *config)
+{
+    driver->config = *config;
+    if (driver->phase != NODE_LOADING)
+        core_configure(driver->core, config);
+}
+
+void driver_run(struct driver *driver)
+{
+    driver->phase = NODE_RUNNING;
+}
+
+void driver_drain(struct driver *driver)
+{
+    struct input input = {.kind = INPUT_DRAIN, .from = VALIDATOR_NONE};
+
+    driver->phase = NODE_DRAINING;
+    driver_input(driver, &input);
+}
+
+static void step(struct driver *driver, struct input *input)
+{
+    input->now_ms = clock_mono_ms();
+    input->wall_ms = clock_wall_ms();
+    driver->events.taking(driver->events.context, input);
+    core_step(driver->core, input, driver->actions);
+    for (uint32_t i = 0; i < driver->actions->n; i++)
+        if (driver->actions->list[i].kind == ACTION_COMMIT)
+            driver->committed_ms = input->now_ms;
+    driver->events.decided(driver->events.context, driver->actions);
+}
+
+void driver_input(struct driver *driver, struct input *input)
+{
+    if (input->from >= driver->roster->members->n && input->from < VALIDATORS_MAX)
+        input->from = OUTSIDER(input->from);
+    if (driver->is_stepping) {
+        /* Caused by an action of the running step: it is handled afterwards, in order. */
+        MUST(driver->n_queue < QUEUE_MAX);
+        driver->queue[driver->n_queue++] = *input;
+        return;
+    }
+    driver->is_stepping = true;
+    step(driver, input);
+    for (uint32_t i = 0; i < driver->n_queue; i++) {
+        struct input next = driver->queue[i];
+        step(driver, &next);
+    }
+    driver->n_queue = 0;
+    driver->is_stepping = false;
+    core_snapshot(driver->core, &driver->view);
+}
+
+void driver_tick(struct driver *driver)
+{
+    struct input tick = {.kind = INPUT_TICK, .from = VALIDATOR_NONE};
+
+    driver_input(driver, &tick);
+}
+
+void driver_tell_pending(struct driver *driver, const struct driver_pending *pending)
+{
+    const struct driver_pending *told = &driver->pending;
+    bool waits = pending->any || pending->any_config;
+    bool is_same = pending->any == told->any && pending->any_config == told->any_config &&
+                   (!waits || pending->oldest_ms == told->oldest_ms);
+    struct input input = {.kind = INPUT_PENDING, .from = VALIDATOR_NONE};
+
+    if (is_same && !(waits && driver->view.is_leader))
+        return;
+    driver->pending = *pending;
+    input.pending.any = pending->any;
+    input.pending.any_config = pending->any_config;
+    input.pending.oldest_ms = pending->oldest_ms;
+    input.pending.n_full = pending->n_full;
+    driver_input(driver, &input);
+}

@@ -1,0 +1,182 @@
+/* Frames from clients, and the questions that anybody may ask. The loop that votes answers those,
+ * so each has to be cheap. */
+#include "services/consensus/node.h"
+
+#include "common/platform/json/json_read.h"
+#include "common/platform/os/clock.h"
+#include "services/consensus/query/query.h"
+
+/* Taken per turn before others get theirs: so many frames, for no longer than this. */
+#define CLIENT_LISTENER_BUDGET 256u
+#define CLIENT_LISTENER_TURN_MS 5u
+#define VERIFIED_BUDGET 512u
+
+/* Only proofs of epochs with many validators are larger. */
+#define SMALL_ARGS_BYTES_MAX (8u * KIB)
+
+/* The rest is for the node's own operators. */
+static const struct open_query {
+    const char *verb;
+    enum apm_err (*answer)(void *state, struct span args, struct buf *ret_body);
+    bool takes_proofs; /* and answers REJECTED to a forged one */
+} open_queries[] = {
+    {"account", answer_account, false}, {"epochs", answer_epochs, true},
+    {"invited", answer_invited, false}, {"join", answer_join, false},
+    {"learn", answer_learn, true},
+};
+
+static const struct open_query *find_open(struct span verb)
+{
+    for (size_t i = 0; i < N_ELEMENTS(open_queries); i++)
+        if (span_eq(verb, span_of(open_queries[i].verb, strlen(open_queries[i].verb))))
+            return &open_queries[i];
+    return NULL;
+}
+
+static enum apm_err admit(struct node *node, const struct open_query *row, struct span args,
+                          struct buf *ret_body)
+{
+    bool is_large = args.size > SMALL_ARGS_BYTES_MAX;
+
+    if (is_large && row->takes_proofs &&
+        !bucket_take(&node->large_questions, args.size, clock_mono_us())) {
+        admin_error_body(ret_body, "too many large questions arrive", "try again");
+        return APM_ERR_BUSY;
+    }
+    if ((is_large && !row->takes_proofs) || !json_has_few_values(args)) {
+        admin_error_body(ret_body, "the arguments are too long, or too many", NULL);
+        return APM_ERR_TOO_LARGE;
+    }
+    return APM_OK;
+}
+
+/* A stranger's forgery costs one check: no other proof over its connection is looked at. */
+static enum apm_err answer_open(struct node *node, const struct client_ref *client,
+                                const struct wire_query *query, struct buf *ret_body)
+{
+    const struct open_query *row = find_open(query->verb);
+
+    if (row == NULL) {
+        admin_error_body(
+            ret_body, "this question is answered only on the node's host, or to an actor's key",
+            "type it on the node's host, or name an actor's key with --key if it takes one");
+        return APM_ERR_DENIED;
+    }
+    bool may_forge = row->takes_proofs && client->kind == CLIENT_DOOR;
+    if (may_forge && client_listener_blamed(node->clients.listener, &client->route))
+        return APM_ERR_DENIED;
+    enum apm_err err = admit(node, row, query->args, ret_body);
+    if (err == APM_OK)
+        err = row->answer(node, query->args, ret_body);
+    if (err == APM_ERR_REJECTED && may_forge) {
+        client_listener_blame(node->clients.listener, &client->route);
+        metric_add(node->env->metrics, METRIC_peer_refused_total, LABEL_stranger, 1);
+    }
+    return err;
+}
+
+static void on_query(struct node *node, const struct client_ref *client,
+                     const struct wire_query *query)
+{
+    struct client_ref asker = *client;
+    struct buf body;
+
+    asker.request = query->request;
+    buf_init(&body, JSON_BYTES_MAX);
+    enum apm_err err = answer_open(node, client, query, &body);
+    clients_answer(&node->clients, &asker, err, buf_span(&body));
+    buf_release(&body);
+}
+
+static void on_read(struct node *node, const struct client_ref *client, const struct key *origin,
+                    const struct wire_read *read)
+{
+    if (!reads_ask_as_actor(&node->reads, client, origin, read))
+        on_query(node, client, &(struct wire_query){read->request, read->verb, read->args});
+}
+
+static void refuse_frame(struct node *node, const struct client_ref *client)
+{
+    metric_add(node->env->metrics, METRIC_client_refused_total, LABEL_malformed, 1);
+    if (client->kind == CLIENT_DOOR)
+        client_listener_blame(node->clients.listener, &client->route);
+}
+
+static void on_frame(struct node *node, const struct client_ref *client, const struct key *origin,
+                     struct span frame)
+{
+    struct wire_message message;
+
+    if (wire_decode(frame, &message) != WIRE_OK)
+        refuse_frame(node, client);
+    else if (message.id == WIRE_submit)
+        clients_submit(&node->clients, client, origin, &message.submit);
+    else if (message.id == WIRE_query)
+        on_query(node, client, &message.query);
+    else if (message.id == WIRE_read)
+        on_read(node, client, origin, &message.read);
+    else
+        refuse_frame(node, client);
+}
+
+bool client_frames_on_listener(void *arg, short revents)
+{
+    struct node *node = arg;
+    struct client_listener_message message;
+    uint64_t until_ms = clock_mono_ms() + CLIENT_LISTENER_TURN_MS;
+
+    (void)revents;
+    for (uint32_t i = 0; i < CLIENT_LISTENER_BUDGET && clock_mono_ms() < until_ms; i++) {
+        switch (client_listener_receive(node->clients.listener, &message)) {
+        case CLIENT_LISTENER_NOTHING:
+            return false;
+        case CLIENT_LISTENER_REFUSED:
+            metric_add(node->env->metrics, METRIC_client_refused_total, LABEL_malformed, 1);
+            break;
+        case CLIENT_LISTENER_MESSAGE: {
+            struct client_ref client = {.kind = CLIENT_DOOR, .route = message.route};
+            struct key origin;
+            memcpy(origin.b, message.origin.b, sizeof(origin.b));
+            on_frame(node, &client, &origin, message.body);
+            client_listener_message_release(&message);
+            break;
+        }
+        }
+    }
+    return true;
+}
+
+void client_frames_on_admin(void *state, struct span from, struct span frame)
+{
+    struct node *node = state;
+    struct client_ref client = {.kind = CLIENT_ADMIN};
+
+    if (from.size > CLIENT_LISTENER_ROUTE_BYTES_MAX)
+        return;
+    client.route.size = (uint8_t)from.size;
+    memcpy(client.route.bytes, from.data, from.size);
+    if (!offer_on_frame(&node->sync, &client, frame))
+        on_frame(node, &client, &node->roster.members->cards[node->roster.self].key, frame);
+}
+
+bool client_frames_on_verified(void *arg, short revents)
+{
+    struct node *node = arg;
+    struct verify_job jobs[64];
+    size_t total = 0;
+    size_t n;
+
+    (void)revents;
+    do {
+        n = verify_pool_drain(node->verify_pool, jobs, N_ELEMENTS(jobs));
+        for (size_t i = 0; i < n; i++) {
+            if (jobs[i].from == VERIFY_VALIDATOR)
+                passed_on_verified(&node->payloads, &jobs[i]);
+            else
+                clients_take(&node->clients, &jobs[i]);
+            body_unref(&jobs[i].body);
+        }
+        total += n;
+    } while (n == N_ELEMENTS(jobs) && total < VERIFIED_BUDGET);
+    return n == N_ELEMENTS(jobs);
+}

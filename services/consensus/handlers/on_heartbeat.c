@@ -1,0 +1,16 @@
+/* heartbeat: the leader's pulse, a validator's sign of life, or the answer to ours. */
+#include "services/consensus/node.h"
+
+void on_heartbeat(struct node *node, uint32_t from, const struct wire_heartbeat *message,
+                  struct span frame)
+{
+    struct input input = {.kind = INPUT_HEARTBEAT, .from = from, .heartbeat = *message};
+
+    (void)frame;
+    probe_received(&node->peers, from, message);
+    if (from >= node->roster.members->n)
+        seating_guest_heard(&node->epochs, from, message->epoch);
+    driver_input(&node->driver, &input);
+    if (message->reply == HEARTBEAT_PRESENCE) /* the core answers the leader */
+        probe_answer(&node->peers, from, status_duty(&node->status));
+}

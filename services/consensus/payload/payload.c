@@ -1,0 +1,375 @@
+/* Payloads: are a proposed block's bodies here, may they stand in it; and ours to propose. */
+#include "services/consensus/payload/payload.h"
+
+#include "common/platform/os/clock.h"
+#include "common/pure/base/must.h"
+
+/* Bodies usually overtake the proposal or follow at once: ask only for what stays away. While
+ * bodies keep coming, those of the block may be among the next, but not for ever. */
+#define ASK_AFTER_MS 20u
+#define ASK_AGAIN_MS 100u
+#define ASK_PATIENCE_MS 200u
+/* Between two questions for one block. If offers counted, their sender could prolong it. */
+#define ASK_PAUSE_MS 200u
+#define ASK_DOUBLINGS_MAX 4u
+
+static uint64_t lower(uint64_t a, uint64_t b)
+{
+    return a < b ? a : b;
+}
+
+static struct hash id_at(struct span ids, uint32_t i)
+{
+    struct hash id;
+
+    memcpy(&id, ids.data + i * sizeof(id), sizeof(id));
+    return id;
+}
+
+/* ---- what may stand in a block (VOTE 4) ---- */
+
+/* A function of the block and genesis alone, so that all honest voters agree whatever each
+ * remembers. A bundle that an earlier block holds is legal: execution makes it a repeat.
+ * Bodies were checked when they came in (form, chain, signature); what is left depends on
+ * the block: its height, its size, and that it lists no bundle twice. */
+static bool is_legal(const struct payloads *payloads, const struct pooled_block *block)
+{
+    const struct genesis_parameters *parameters = &payloads->roster->genesis->parameters;
+    bool is_config = !hash_is_zero(&block->header.next_set);
+    uint64_t bytes = 0, cost = 0;
+    uint32_t n_config = 0;
+
+    for (uint32_t i = 0; i < block->n_bundles; i++) {
+        struct hash id = id_at(block->ids, i);
+        struct mempool_item item;
+        if (!mempool_look(payloads->mempool, &id, &item) ||
+            !bundle_may_stand_at(item.expiry_height, block->header.height,
+                                 parameters->bundle_expiry_heights_max))
+            return false;
+        bytes += item.body->size;
+        cost += item.cost;
+        n_config += item.is_config;
+    }
+    if (n_config != is_config || (is_config && block->n_bundles != 1))
+        return false; /* PROPOSE 5 */
+    return bytes <= parameters->block_bytes_max && cost <= parameters->block_cost_max &&
+           block->n_bundles <= parameters->block_bundles_max &&
+           block->n_bundles == mempool_n_listed(payloads->mempool, &block->id);
+}
+
+/* A leader that fills its blocks this far serves as it can, however much still waits. By what
+ * genesis allows, not by a node's own settings, so that all judge alike. */
+#define FULL_SHARE 8u
+
+/* How many blocks of that size the bundles fill: by number, by bytes, and by what they cost. */
+static uint64_t n_full(const struct payloads *payloads, const struct mempool_size *size)
+{
+    const struct genesis_parameters *parameters = &payloads->roster->genesis->parameters;
+    const uint64_t counts[] = {
+        (uint64_t)size->bundles * FULL_SHARE / parameters->block_bundles_max,
+        size->bytes * FULL_SHARE / parameters->block_bytes_max,
+        size->cost * FULL_SHARE / parameters->block_cost_max,
+    };
+    uint64_t most = 0;
+
+    for (size_t i = 0; i < N_ELEMENTS(counts); i++)
+        most = counts[i] > most ? counts[i] : most;
+    return most;
+}
+
+static struct mempool_size size_of(const struct payloads *payloads, const struct hash *ids,
+                                   uint32_t n)
+{
+    struct mempool_size size = {.bundles = n};
+
+    for (uint32_t i = 0; i < n; i++) {
+        struct mempool_item item;
+        if (!mempool_look(payloads->mempool, &ids[i], &item))
+            continue;
+        size.bytes += item.body->size;
+        size.cost += item.cost;
+    }
+    return size;
+}
+
+static bool is_full(const struct payloads *payloads, const struct hash *ids, uint32_t n)
+{
+    struct mempool_size size = size_of(payloads, ids, n);
+
+    return n_full(payloads, &size) > 0;
+}
+
+/* So many full blocks hold all that waits. */
+static uint32_t blocks_to_hold_all(const struct payloads *payloads)
+{
+    struct mempool_size size = mempool_size(payloads->mempool);
+
+    return (uint32_t)n_full(payloads, &size) + 1;
+}
+
+static void report(struct payloads *payloads, struct pooled_block *block, bool is_valid)
+{
+    struct input input = {.kind = INPUT_PAYLOAD, .from = VALIDATOR_NONE};
+
+    block->is_payload_wanted = false;
+    input.payload.block = block->id;
+    input.payload.is_valid = is_valid;
+    input.payload.is_full =
+        is_valid && is_full(payloads, (const struct hash *)block->ids.data, block->n_bundles);
+    driver_input(payloads->driver, &input);
+}
+
+/* The core votes as soon as it hears that the bodies are here, so DURABILITY 9 holds that back. */
+static void report_whole(struct payloads *payloads, struct pooled_block *block, uint64_t now_ms)
+{
+    if (commit_log_allows_vote(payloads->log, block->header.height))
+        report(payloads, block, is_legal(payloads, block));
+    else
+        block->ask_ms = now_ms + ASK_AGAIN_MS;
+}
+
+static void hurry(struct payloads *payloads, const struct pooled_block *block)
+{
+    struct hash ids[BLOCK_BUNDLES_MAX];
+    uint32_t n = mempool_missing(payloads->mempool, &block->id, ids, N_ELEMENTS(ids));
+
+    verify_pool_hurry(payloads->verify_pool, span_of(ids, n * sizeof(*ids)), NULL);
+}
+
+void payload_wanted(struct payloads *payloads, const struct hash *id)
+{
+    struct pooled_block *block = block_pool_find(payloads->pool, id);
+
+    if (block == NULL)
+        return;
+    block->is_payload_wanted = true;
+    block->wanted_ms = clock_mono_ms();
+    block->ask_ms = block->wanted_ms + ASK_AFTER_MS;
+    /* Every pooled block can be marked (payload.h). */
+    MUST(mempool_mark(payloads->mempool, &block->id, (const struct hash *)block->ids.data,
+                      block->n_bundles));
+    if (mempool_n_missing(payloads->mempool, &block->id) == 0)
+        report_whole(payloads, block, block->wanted_ms);
+    else
+        hurry(payloads, block);
+}
+
+/* ---- fetching what is missing ---- */
+
+static void ask(struct payloads *payloads, uint32_t to, const struct hash *ids, uint32_t n)
+{
+    struct wire_bundle_request request = {.ids = span_of(ids, n * sizeof(*ids))};
+    struct span frame = peers_encode(payloads->peers, WIRE_bundle_request, &request);
+
+    (void)bus_send(payloads->peers->bus, to, frame); /* asked again if it is lost */
+}
+
+/* The body is neither here nor being checked. */
+static bool lacks(const struct payloads *payloads, const struct hash *id)
+{
+    return mempool_seen(payloads->mempool, id) == MEMPOOL_ADDED &&
+           !verify_pool_has(payloads->verify_pool, id);
+}
+
+void payload_on_offer(struct payloads *payloads, uint32_t from, struct span ids)
+{
+    struct hash wanted[BLOCK_BUNDLES_MAX];
+    const struct offerer offerer = {from, payloads->roster->members->n};
+    uint64_t now_ms = clock_mono_ms();
+    uint32_t n = 0;
+
+    for (uint32_t i = 0; i < ids.size / sizeof(struct hash); i++) {
+        struct hash id = id_at(ids, i);
+        mempool_note_holder(payloads->mempool, &id, from);
+        if (lacks(payloads, &id) && body_requests_take(&payloads->requests, &id, &offerer, now_ms))
+            wanted[n++] = id;
+    }
+    verify_pool_hurry(payloads->verify_pool, ids, &payloads->roster->members->cards[from].key);
+    if (n > 0)
+        ask(payloads, from, wanted, n);
+}
+
+void payload_on_sent(struct payloads *payloads, uint32_t from, struct span ids)
+{
+    struct hash lost[BLOCK_BUNDLES_MAX];
+    uint32_t n = 0;
+
+    for (uint32_t i = 0; i < ids.size / sizeof(struct hash); i++) {
+        lost[n] = id_at(ids, i);
+        n += lacks(payloads, &lost[n]);
+    }
+    const struct wire_bundles_lost message = {span_of(lost, n * sizeof(struct hash))};
+    if (n > 0)
+        peers_send(payloads->peers, from, WIRE_bundles_lost, &message);
+}
+
+/* The proposer first, then one validator after the other. */
+static uint32_t whom_to_ask(const struct payloads *payloads, const struct pooled_block *block)
+{
+    uint32_t n = payloads->roster->members->n;
+    uint32_t base = block->from < n ? block->from : (uint32_t)block->header.author;
+    uint32_t peer = (base + block->n_asks) % n;
+
+    return peer == payloads->roster->self ? (peer + 1) % n : peer;
+}
+
+static void ask_for_bodies(struct payloads *payloads, struct pooled_block *block, uint64_t now_ms)
+{
+    static const uint32_t max = BLOCK_BUNDLES_MAX;
+    struct hash ids[BLOCK_BUNDLES_MAX];
+    uint32_t n_missing = mempool_missing(payloads->mempool, &block->id, ids, max);
+    uint32_t n = 0;
+
+    for (uint32_t i = 0; i < n_missing; i++) {
+        if (lacks(payloads, &ids[i]))
+            ids[n++] = ids[i];
+    }
+    block->ask_ms = now_ms + ASK_AGAIN_MS;
+    if (n == 0)
+        return;
+    ask(payloads, whom_to_ask(payloads, block), ids, n);
+    block->ask_ms = now_ms + (ASK_PAUSE_MS << lower(block->n_asks, ASK_DOUBLINGS_MAX));
+    block->n_asks++;
+}
+
+static bool are_bodies_coming(const struct payloads *payloads, const struct pooled_block *block,
+                              uint64_t now_ms)
+{
+    return now_ms < payloads->bodies_ms + ASK_AFTER_MS &&
+           now_ms < block->wanted_ms + ASK_PATIENCE_MS;
+}
+
+void payload_turn(struct payloads *payloads, uint64_t now_ms)
+{
+    for (uint32_t i = 0; i < POOLED_BLOCKS_MAX; i++) {
+        struct pooled_block *block = &payloads->pool->blocks[i];
+        if (!block->is_used || !block->is_payload_wanted)
+            continue;
+        if (mempool_n_missing(payloads->mempool, &block->id) == 0)
+            report_whole(payloads, block, now_ms);
+        else if (now_ms < block->ask_ms)
+            continue;
+        else if (are_bodies_coming(payloads, block, now_ms))
+            block->ask_ms = now_ms + ASK_AFTER_MS;
+        else
+            ask_for_bodies(payloads, block, now_ms);
+    }
+}
+
+uint64_t payload_deadline(const struct payloads *payloads)
+{
+    uint64_t due = CLOCK_NEVER;
+
+    for (uint32_t i = 0; i < POOLED_BLOCKS_MAX; i++)
+        if (payloads->pool->blocks[i].is_used && payloads->pool->blocks[i].is_payload_wanted &&
+            payloads->pool->blocks[i].ask_ms < due)
+            due = payloads->pool->blocks[i].ask_ms;
+    return due;
+}
+
+/* ---- our own ---- */
+
+/* What has become useless while it waited would be held against us (waste.h). */
+static void pick(struct payloads *payloads, const struct mempool_chain *chain,
+                 const struct mempool_budget *budget)
+{
+    uint32_t n_dropped;
+
+    do {
+        payloads->n_built = mempool_pick(payloads->mempool, chain, budget, payloads->built_ids);
+        n_dropped = 0;
+        for (uint32_t i = 0; i < payloads->n_built; i++)
+            n_dropped += clients_drop_if_useless(payloads->clients, &payloads->built_ids[i]);
+    } while (n_dropped > 0);
+}
+
+void payload_build(struct payloads *payloads, const struct action *action)
+{
+    const struct genesis_parameters *parameters = &payloads->roster->genesis->parameters;
+    const struct conf *conf = payloads->env->conf;
+    uint64_t now_ms = clock_mono_ms();
+    uint64_t rtt_ms = peer_watch_quorum_ms(&payloads->peers->watch, payloads->roster->members->n,
+                                           payloads->roster->self);
+    struct hash blocks[POOLED_BLOCKS_MAX];
+    struct mempool_chain chain = {
+        blocks, block_pool_chain(payloads->pool, &action->build.parent, blocks, POOLED_BLOCKS_MAX)};
+    struct mempool_budget budget = {
+        .bundles_max =
+            (uint32_t)lower(conf_u64(conf, SETTING_block_bundles), parameters->block_bundles_max),
+        .bytes_max = lower(conf_bytes(conf, SETTING_block_bytes), parameters->block_bytes_max),
+        .cost_max =
+            lower(block_size_next(&payloads->built, rtt_ms, now_ms), parameters->block_cost_max),
+        .height = action->build.height,
+    };
+    struct input input = {.kind = INPUT_BUILT, .from = VALIDATOR_NONE};
+
+    if (change_build(payloads, action))
+        return;
+    payloads->n_built = 0;
+    if (!action->build.must_be_empty)
+        pick(payloads, &chain, &budget);
+    struct mempool_size size = size_of(payloads, payloads->built_ids, payloads->n_built);
+    payloads->built = (struct block_size){size.cost, now_ms};
+    input.built.parent = action->build.parent;
+    input.built.payload_root = merkle_root_of_hashes(payloads->built_ids, payloads->n_built);
+    input.built.is_empty = payloads->n_built == 0;
+    input.built.is_full = n_full(payloads, &size) > 0;
+    driver_input(payloads->driver, &input);
+}
+
+struct span payload_built(const struct payloads *payloads)
+{
+    return span_of(payloads->built_ids, payloads->n_built * sizeof(struct hash));
+}
+
+void payload_forget(struct payloads *payloads, const struct hash *block)
+{
+    struct pooled_block *pooled = block_pool_find(payloads->pool, block);
+
+    mempool_unmark(payloads->mempool, block);
+    if (pooled != NULL)
+        pooled_block_release(pooled);
+}
+
+/* ---- what waits for a block ---- */
+
+/* A change of the validators that would be rejected never enters a block (PROPOSE 5). Before the
+ * newest blocks are executed, nobody can tell. */
+static bool drop_if_unfit(struct payloads *payloads, const struct hash *id)
+{
+    struct members next = {.n = 0};
+
+    if (replica_height(payloads->replica) != payloads->driver->view.committed.height)
+        return false;
+    enum outcome code = change_judge(payloads, id, &next);
+    if (code == OUTCOME_APPLIED || !mempool_drop(payloads->mempool, id))
+        return false;
+    clients_spent(payloads->clients, id, code);
+    return true;
+}
+
+/* Tells the core what waits in the mempool, if that has changed. */
+void payload_report_pending(struct payloads *payloads)
+{
+    struct hash blocks[POOLED_BLOCKS_MAX];
+    struct mempool_chain chain = {blocks, block_pool_chain(payloads->pool,
+                                                           &payloads->driver->view.high_block,
+                                                           blocks, POOLED_BLOCKS_MAX)};
+    struct mempool_pending pending;
+
+    /* Looked at only once it has waited for half the stall time: most never do. */
+    do
+        mempool_look_pending(payloads->mempool, &chain, &pending);
+    while (
+        (pending.resent_ms != 0 && clients_drop_if_useless(payloads->clients, &pending.oldest)) ||
+        (pending.has_config && drop_if_unfit(payloads, &pending.config)));
+    /* Its block stands on a committed one. Under load there would never be a gap for it, so nothing
+     * else is proposed before. */
+    const struct driver_pending told = {
+        .any = pending.any && !pending.has_config,
+        .any_config = pending.has_config,
+        .oldest_ms = pending.has_config ? pending.config_ms : pending.oldest_ms,
+        .n_full = blocks_to_hold_all(payloads),
+    };
+    driver_tell_pending(payloads->driver, &told);
+}

@@ -1,9 +1,0 @@
-/* bundle_request: a validator lacks bodies that a block lists or that were offered to it. */
-#include "services/consensus/node.h"
-
-void on_bundle_request(struct node *node, uint32_t from, const struct wire_bundle_request *message,
-                       struct span frame)
-{
-    (void)frame;
-    disseminate_answer(node, from, message->ids, false);
-}

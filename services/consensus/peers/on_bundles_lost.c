@@ -1,9 +1,0 @@
-/* bundles_lost: a validator has read all that we sent it, and still lacks these bodies. */
-#include "services/consensus/node.h"
-
-void on_bundles_lost(struct node *node, uint32_t from, const struct wire_bundles_lost *message,
-                     struct span frame)
-{
-    (void)frame;
-    disseminate_answer(node, from, message->ids, true);
-}

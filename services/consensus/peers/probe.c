@@ -1,0 +1,166 @@
+/* PROBE 1: every few seconds a validator writes its safety record anew and signs a probe with it,
+ * so that the others see that its disk, its database and its signer still work where nothing is
+ * being decided. Heartbeats carry the probe. */
+#include "services/consensus/peers/peers.h"
+
+#include "common/platform/os/clock.h"
+#include "common/pure/governance/rules.h"
+
+#define PROBE_PERIOD_MS 2000u
+/* Answers beyond those that the protocol needs, so that everybody can measure everybody. */
+#define ANSWER_PERIOD_MS 2000u
+
+static uint64_t period_ms(const struct peers *peers)
+{
+    uint64_t slow_ms = 2 * peers->driver->config.round_timeout_ms;
+
+    return slow_ms > PROBE_PERIOD_MS ? slow_ms : PROBE_PERIOD_MS;
+}
+
+uint64_t peers_idle_ms(const struct peers *peers)
+{
+    return 3 * period_ms(peers);
+}
+
+/* ---- our own ---- */
+
+static bool may_probe(const struct peers *peers)
+{
+    return peers->driver->phase == NODE_RUNNING && peers->driver->view.is_admitted &&
+           !peers->driver->view.is_observing && peers->driver->view.self != VALIDATOR_NONE &&
+           !peers->prober.is_under_way;
+}
+
+bool probe_is_due(const struct peers *peers, uint64_t now_ms)
+{
+    return may_probe(peers) &&
+           (peers->prober.asked_ms == 0 || now_ms >= peers->prober.asked_ms + period_ms(peers));
+}
+
+void probe_asked(struct peers *peers, uint64_t now_ms, bool is_under_way)
+{
+    peers->prober.asked_ms = now_ms;
+    peers->prober.is_under_way = is_under_way;
+}
+
+uint64_t probe_deadline(const struct peers *peers)
+{
+    return may_probe(peers) ? peers->prober.asked_ms + period_ms(peers) : CLOCK_NEVER;
+}
+
+uint64_t probe_ask(struct peers *peers)
+{
+    peers->prober.hears = peers_heard_set(peers);
+    return peers->prober.hears;
+}
+
+void probe_written(struct peers *peers, uint64_t number, const struct sig *signature)
+{
+    struct prober *prober = &peers->prober;
+    struct watched_peer *self = &peers->watch.peers[peers->roster->self];
+
+    prober->is_under_way = false;
+    prober->number = number;
+    prober->said_hears = prober->hears;
+    prober->signature = *signature;
+    self->worked_ms = clock_mono_ms();
+    self->hears = prober->hears;
+}
+
+/* ---- heartbeats ---- */
+
+void probe_send_heartbeat(struct peers *peers, uint32_t to, const struct wire_heartbeat *heartbeat,
+                          enum duty duty)
+{
+    const struct prober *prober = &peers->prober;
+    struct wire_heartbeat *beat = &peers->beat;
+
+    *beat = *heartbeat;
+    beat->stamp_ms = clock_mono_ms();
+    if (beat->reply == HEARTBEAT_ANSWER)
+        beat->stamp_ms = to < VALIDATORS_MAX ? peers->watch.peers[to].stamp_ms : 0;
+    beat->duty = duty;
+    beat->rules = rules_known;
+    beat->probe = prober->number;
+    beat->hears = prober->said_hears;
+    beat->signature = prober->signature;
+    peers_send(peers, to, WIRE_heartbeat, beat);
+}
+
+void probe_answer(struct peers *peers, uint32_t to, enum duty duty)
+{
+    struct watched_peer *peer = &peers->watch.peers[to];
+    struct wire_heartbeat beat = peers->beat;
+    uint64_t now_ms = clock_mono_ms();
+
+    if (peer->answered_ms != 0 && now_ms < peer->answered_ms + ANSWER_PERIOD_MS)
+        return;
+    peer->answered_ms = now_ms;
+    if (beat.epoch == 0)
+        return; /* none was sent yet */
+    beat.reply = HEARTBEAT_ANSWER;
+    beat.sent_ms = clock_wall_ms();
+    probe_send_heartbeat(peers, to, &beat, duty);
+}
+
+static bool is_genuine(const struct peers *peers, uint32_t from,
+                       const struct wire_heartbeat *heartbeat)
+{
+    const struct validator_set *set = core_set(peers->driver->core);
+    uint8_t statement[STATEMENT_BYTES_MAX];
+    size_t size = statement_probe(&set->chain, heartbeat->probe, heartbeat->hears, statement);
+
+    return from < set->n &&
+           set->check(&set->keys[from], span_of(statement, size), &heartbeat->signature);
+}
+
+/* Only a higher number than ever before counts, so that nobody lives on an old probe. */
+static void take_probe(struct peers *peers, uint32_t from, const struct wire_heartbeat *heartbeat)
+{
+    struct watched_peer *peer = &peers->watch.peers[from];
+
+    if (heartbeat->probe <= peer->probe ||
+        !check_budget_allows(&peers->checks, from, clock_mono_ms()))
+        return;
+    peers_checked(peers, from);
+    if (!is_genuine(peers, from, heartbeat)) {
+        peers_refuse(peers, from, LABEL_bad_signature, "probe");
+        return;
+    }
+    peer->probe = heartbeat->probe;
+    peer->hears = heartbeat->hears;
+    peer->worked_ms = clock_mono_ms();
+}
+
+static void measure(struct peers *peers, uint32_t from, const struct wire_heartbeat *message)
+{
+    const struct answer_times times = {.stamp_ms = message->stamp_ms,
+                                       .now_ms = clock_mono_ms(),
+                                       .sent_ms = message->sent_ms,
+                                       .wall_ms = clock_wall_ms()};
+    const struct watched_peer *peer = &peers->watch.peers[from];
+
+    if (from >= peers->roster->members->n)
+        return;
+    peer_watch_measure(&peers->watch, from, &times);
+    if (peer->is_measured)
+        metric_set_at(peers->metrics, METRIC_peer_rtt, from, (double)peer->rtt_ms / 1e3);
+    if (peer->is_clock_known)
+        metric_set_at(peers->metrics, METRIC_clock_offset, from,
+                      (double)peer->clock_offset_ms / 1e3);
+}
+
+void probe_received(struct peers *peers, uint32_t from, const struct wire_heartbeat *heartbeat)
+{
+    if (heartbeat->reply == HEARTBEAT_ANSWER)
+        measure(peers, from, heartbeat);
+    else
+        peers->watch.peers[from].stamp_ms = heartbeat->stamp_ms;
+    if (from >= peers->roster->members->n)
+        return;
+    peers->watch.peers[from].duty = heartbeat->duty;
+    peers->watch.peers[from].rules = heartbeat->rules;
+    peer_watch_probe(&peers->watch, from, heartbeat->probe, clock_mono_ms());
+    if (heartbeat->epoch == core_set(peers->driver->core)->epoch)
+        take_probe(peers, from, heartbeat);
+}

@@ -1,0 +1,61 @@
+/* Reads of clients elsewhere: for actors, who prove their key once per connection. */
+#include "services/consensus/reads/reads.h"
+#include "services/consensus/query/query.h"
+
+static const struct readable {
+    const char *verb;
+    enum read_subject subject;
+    bool is_in_namespace;
+} readables[] = {
+    {"leases", READ_LEASES, true},     {"capabilities", READ_CAPABILITIES, true},
+    {"lease_scope", READ_SCOPE, true}, {"actors", READ_ACTORS, false},
+    {"event_get", READ_EVENT, false},
+};
+
+static const struct readable *find_readable(struct span verb)
+{
+    for (size_t i = 0; i < N_ELEMENTS(readables); i++)
+        if (span_eq(verb, span_of(readables[i].verb, strlen(readables[i].verb))))
+            return &readables[i];
+    return NULL;
+}
+
+/* The namespace of a bundle is known only when it is found: lookup.c asks again. */
+static bool may_ask(const struct reads *reads, const struct asker *asker,
+                    const struct readable *readable, struct span args)
+{
+    char space[ID_BYTES_MAX + 1];
+
+    if (!readable->is_in_namespace)
+        return true;
+    if (!query_text(args, "namespace", space))
+        memcpy(space, NAMESPACE_KERNEL, sizeof(NAMESPACE_KERNEL));
+    return reads_may(reads, asker, span_of(space, strlen(space)));
+}
+
+bool reads_ask_as_actor(struct reads *reads, const struct client_ref *client,
+                        const struct key *connection, const struct wire_read *message)
+{
+    struct asker asker = {.client = *client, .actor = message->actor};
+    const struct readable *readable = find_readable(message->verb);
+    struct actor_view actor;
+
+    if (readable == NULL)
+        return false;
+    asker.client.request = message->request;
+    /* Reject unknown keys before verifying the signature, which is expensive. */
+    if (!authority_find_actor(replica_authority(reads->replica), &message->actor, &actor) ||
+        actor.is_rotated)
+        reads_refuse(reads, &asker, APM_ERR_DENIED, "only actors of this cluster may read",
+                     "name an actor's key with --key");
+    else if (!reader_proofs_check(&reads->proofs, connection, &message->actor, &message->proof))
+        reads_refuse(reads, &asker, APM_ERR_DENIED,
+                     "the signature does not prove that this connection is the actor's",
+                     "connect again");
+    else if (!may_ask(reads, &asker, readable, message->args))
+        reads_refuse(reads, &asker, APM_ERR_DENIED, "this actor may not read the namespace",
+                     "it needs a capability there");
+    else
+        reads_ask(reads, &asker, readable->subject, message->args);
+    return true;
+}

@@ -1,0 +1,84 @@
+/* The gauges of the node's state, and its status line. */
+#include "services/consensus/status/status.h"
+
+#include "common/platform/os/clock.h"
+
+#define GAUGES_PERIOD_MS 1000u
+
+/* What `systemctl status` and `service list` show. If it is not ready, they show why
+ * (service_health_say). */
+static void show_status(const struct status *status, const struct verdict *verdict)
+{
+    bool works = status->roster->self >= status->roster->members->n ||
+                 (verdict->working >> status->roster->self & 1) != 0;
+    char text[160];
+
+    if (!works || verdict->n_working < verdict->quorum || !store_is_up(status->store))
+        return;
+    (void)snprintf(text, sizeof(text), "height %llu; term %llu; leader %s",
+                   (unsigned long long)status->driver->view.committed.height,
+                   (unsigned long long)status->driver->view.term.term,
+                   roster_name_of(status->roster, status->driver->view.leader));
+    service_status(text);
+}
+
+/* As the state stands: a gauge is no reason to execute a block to its end. */
+static void set_table_gauges(struct status *status)
+{
+    struct metrics *metrics = status->env->metrics;
+    struct authority_counts counts = authority_count(replica_authority_now(status->replica));
+
+    metric_set_for(metrics, METRIC_table_entries, LABEL_leases, counts.leases);
+    metric_set_for(metrics, METRIC_table_entries, LABEL_capabilities, counts.capabilities);
+    metric_set_for(metrics, METRIC_table_entries, LABEL_actors, counts.actor_places);
+    metric_set_for(metrics, METRIC_table_entries_max, LABEL_leases, counts.limits.leases);
+    metric_set_for(metrics, METRIC_table_entries_max, LABEL_capabilities,
+                   counts.limits.capabilities);
+    metric_set_for(metrics, METRIC_table_entries_max, LABEL_actors, counts.limits.actors);
+}
+
+static void set_gauges(struct status *status, uint64_t now_ms)
+{
+    struct metrics *metrics = status->env->metrics;
+    struct mempool_size size = mempool_size(status->mempool);
+    struct verdict verdict;
+
+    status_judge(status, &verdict);
+    metric_set(metrics, METRIC_validators_active, verdict.n_working);
+    metric_set(metrics, METRIC_round_current, (double)status->driver->view.term.term);
+    metric_set(metrics, METRIC_epoch_current, (double)status->driver->view.term.epoch);
+    metric_set(metrics, METRIC_height, (double)status->driver->view.committed.height);
+    metric_set(metrics, METRIC_executed_height, (double)status->driver->view.executed_height);
+    metric_set(metrics, METRIC_is_leader, status->driver->view.is_leader);
+    metric_set(metrics, METRIC_mempool_bundles, size.bundles);
+    metric_set(metrics, METRIC_mempool_bytes, (double)size.bytes);
+    metric_set(metrics, METRIC_pending_transactions, size.bundles);
+    metric_set(metrics, METRIC_pg_up, store_is_up(status->store));
+    set_table_gauges(status);
+    show_status(status, &verdict);
+    status->gauges_ms = now_ms;
+}
+
+/* Gauges may lag, but not for ever: a change is published even if nothing else happens. */
+bool gauges_turn(struct status *status, uint64_t now_ms)
+{
+    status->are_gauges_stale = now_ms < status->gauges_ms + GAUGES_PERIOD_MS;
+    if (!status->are_gauges_stale)
+        set_gauges(status, now_ms);
+    return !status->are_gauges_stale;
+}
+
+uint64_t gauges_deadline(const struct status *status)
+{
+    return status->are_gauges_stale ? status->gauges_ms + GAUGES_PERIOD_MS : CLOCK_NEVER;
+}
+
+void gauges_name_validators(struct status *status)
+{
+    const char *names[VALIDATORS_MAX];
+
+    for (uint32_t i = 0; i < status->roster->members->n; i++)
+        names[i] = status->roster->members->cards[i].id;
+    metrics_name_series(status->env->metrics, names, status->roster->members->n);
+    metric_set(status->env->metrics, METRIC_quorum_size, quorum_size(status->roster->members->n));
+}

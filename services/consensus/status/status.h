@@ -1,0 +1,143 @@
+/*
+ * status - what operators see of this validator: its health, the answers to their queries, gauges,
+ * and the log lines for the core's notes.
+ *
+ * It reads most other parts and keeps only what no decision of the protocol depends on. Every query
+ * is answered from memory, without a quorum and without the database.
+ */
+#ifndef APM2_CONSENSUS_STATUS_H
+#define APM2_CONSENSUS_STATUS_H
+
+#include "common/platform/service/service.h"
+#include "common/pure/health/verdict.h"
+#include "services/consensus/catchup/sync.h"
+#include "services/consensus/clients/clients.h"
+#include "services/consensus/commit/commit_log.h"
+#include "services/consensus/commit/persist.h"
+#include "services/consensus/core/safety_start.h"
+#include "services/consensus/driver/driver.h"
+#include "services/consensus/epochs/epochs.h"
+#include "services/consensus/mempool/mempool.h"
+#include "services/consensus/peers/ignored.h"
+#include "services/consensus/peers/peers.h"
+#include "services/consensus/replica/replica.h"
+#include "services/consensus/roster/roster.h"
+#include "services/consensus/signer/signer.h"
+#include "services/consensus/status/trace.h"
+#include "services/consensus/status/vote_strip.h"
+#include "services/consensus/store/block_pool.h"
+#include "services/consensus/store/store.h"
+
+/* What the metrics exporter, which asks all services of this node, says about the others. */
+struct sibling_report {
+    uint64_t heard_ms; /* 0: never */
+    uint64_t n_evidence, n_conflicts;
+    uint32_t n;
+    struct sibling_state {
+        char name[32];
+        bool is_up, is_ready;
+        char detail[REASON_BYTES];
+    } services[SERVICES_MAX];
+};
+
+struct status {
+    /* Borrowed. */
+    const struct service_env *env;
+    const struct roster *roster;
+    struct driver *driver;
+    const struct replica *replica;
+    const struct mempool *mempool;
+    struct block_pool *pool;
+    const struct store *store;
+    const struct signer *signer;
+    const struct commit_log *log;
+    struct peers *peers;
+    const struct ignored *ignored;
+    const struct persister *persister;
+    const struct clients *clients;
+    const struct epochs *epochs;
+    const struct syncer *sync;
+
+    enum host_kind host; /* how the node is run */
+    enum safety_start_reason start_reason;
+    struct sibling_report siblings;
+    /* Since when the newest certified block is missing, while no peer has committed more; 0: it is
+     * not. */
+    uint64_t lacking_ms;
+    bool was_db_up;
+    uint64_t db_grace_ms; /* until then the start waits for its database without logging it */
+
+    enum note_reason timeout_reason; /* of the last timeout: why a term ended */
+    struct {
+        uint64_t at_ms; /* 0: nobody yet */
+        uint32_t leader;
+        enum note_reason reason;
+    } replaced; /* by the last timeout */
+
+    struct vote_strip strip;
+    struct trace trace;
+    struct hash traced_qc; /* the newest that the trace has */
+    uint64_t gauges_ms;    /* when the gauges were last set */
+    bool are_gauges_stale; /* something may have changed since */
+};
+
+/* ---- health.c: what this node knows, and the verdict on it ---- */
+
+void status_start(struct status *status);
+/* What the start found when it compared safety file and database. */
+void status_note_start(struct status *status, enum safety_start_reason reason);
+void status_turn(struct status *status, uint64_t now_ms);
+/* What this node says of itself in its heartbeats. */
+enum duty status_duty(const struct status *status);
+enum seat status_seat(const struct status *status);
+void status_judge(const struct status *status, struct verdict *ret_verdict);
+void status_health(const struct status *status, struct health *health);
+/* Only while it observes. */
+const char *status_why_observing(const struct status *status);
+#define REPLACED_BYTES 128u
+/* "n3, because it was silent": whom the last timeout replaced; NULL: nobody yet. */
+const char *status_last_replaced(const struct status *status, char *text, size_t capacity);
+
+/* ---- gauges.c ---- */
+
+/* Returns whether it has set the gauges, which it does once a second at most. */
+bool gauges_turn(struct status *status, uint64_t now_ms);
+uint64_t gauges_deadline(const struct status *status);
+/* For the metrics of single validators, again in each epoch. */
+void gauges_name_validators(struct status *status);
+
+/* ---- notes.c: actions of the core that only inform ---- */
+
+void notes_take(struct status *status, const struct action *action);
+void notes_accuse(struct status *status, const struct action *action);
+void notes_forgotten(struct status *status, const struct hash *block);
+
+/* ---- votes.c: who votes, and who does not ---- */
+
+/* A verified vote or commit vote, our own included. */
+void votes_saw(struct status *status, struct rank rank, uint64_t voter);
+/* `proof` is NULL for a block that was committed as an ancestor. */
+void votes_committed(struct status *status, const struct wire_header *header,
+                     const struct commit_proof *proof);
+void votes_enter_epoch(struct status *status);
+
+/* ---- blocks.c: when each block reached each stage ---- */
+
+void blocks_saw_input(struct status *status, const struct input *input);
+void blocks_saw_action(struct status *status, const struct action *action);
+/* After each step of the core. */
+void blocks_saw_certificate(struct status *status);
+
+/* ---- queries ---- */
+
+enum apm_err query_status(const struct status *status, struct span args, struct buf *ret_body);
+enum apm_err query_validators(const struct status *status, struct span args, struct buf *ret_body);
+enum apm_err query_namespaces(const struct status *status, struct span args, struct buf *ret_body);
+enum apm_err query_parameters(const struct status *status, struct span args, struct buf *ret_body);
+enum apm_err query_votes(const struct status *status, struct span args, struct buf *ret_body);
+enum apm_err query_trace(const struct status *status, struct span args, struct buf *ret_body);
+enum apm_err query_why(const struct status *status, struct span args, struct buf *ret_body);
+enum apm_err query_siblings(struct status *status, struct span args, struct buf *ret_body);
+enum apm_err query_transfer(struct status *status, struct span args, struct buf *ret_body);
+
+#endif
