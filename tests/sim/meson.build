@@ -8,7 +8,7 @@ sim_sources = files(
   'plans/plan_strikes.c', 'plans/plan_text.c', 'plans/report.c', 'plans/scenario.c',
   'plans/schedule.c', 'plans/shrink.c', 'plans/transcript.c', 'plans/twins.c',
   'plans/twins_shrink.c', 'plans/wan.c', 'world/act.c', 'world/member.c', 'world/meter.c',
-  'world/net.c', 'world/node.c', 'world/pool.c', 'world/replica.c', 'world/roster.c',
+  'world/net.c', 'world/node.c', 'world/pool.c', 'world/host.c', 'world/roster.c',
   'world/serve.c', 'world/shipped.c', 'world/sign.c', 'world/store.c',
   'world/store_backup.c', 'world/store_start.c', 'world/world.c',
 )

@@ -1,5 +1,5 @@
 /* What may be certified at all: VOTE 3 and VOTE 6, written down a second time. At least one honest
- * replica voted for every certified block. */
+ * host voted for every certified block. */
 #include "tests/sim/world/world.h"
 
 #include <inttypes.h>

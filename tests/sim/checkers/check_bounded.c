@@ -1,4 +1,4 @@
-/* What waits at a replica, and what it says to others, stays within bounds that do not depend on
+/* What waits at a host, and what it says to others, stays within bounds that do not depend on
  * how long things go wrong. */
 #include "tests/sim/world/world.h"
 
@@ -25,27 +25,27 @@
 /* Of a core, a second, on account of one that hears nothing; twice what is seen. */
 #define DEAF_MESSAGES_MAX 5u
 
-bool check_fits(struct world *world, const struct replica *replica, const char *what,
-                uint32_t n_max, uint32_t n)
+bool check_fits(struct world *world, const struct host *host, const char *what, uint32_t n_max,
+                uint32_t n)
 {
     world->stats->checks[CHECK_BOUNDED]++;
     if (n <= n_max)
         return true;
-    check_fail(world, CHECK_BOUNDED, "r%u: %u %s", replica->index, n, what);
+    check_fail(world, CHECK_BOUNDED, "r%u: %u %s", host->index, n, what);
     return false;
 }
 
-void check_sends(struct world *world, const struct replica *replica)
+void check_sends(struct world *world, const struct host *host)
 {
-    struct sending *sending = &world->checkers.sending[replica->index];
+    struct sending *sending = &world->checkers.sending[host->index];
     uint64_t window = world->now_ms / WINDOW_MS + 1;
 
     if (sending->window != window)
         *sending = (struct sending){window, 0};
     sending->n++;
-    if (!world_is_faulty(world, replica->key))
-        (void)check_fits(world, replica, "messages within a moment",
-                         SENDS_MAX * world->n_validators, sending->n);
+    if (!world_is_faulty(world, host->key))
+        (void)check_fits(world, host, "messages within a moment", SENDS_MAX * world->n_validators,
+                         sending->n);
 }
 
 /* All but heartbeats. */
@@ -61,7 +61,7 @@ static uint64_t count_others(const uint64_t counts[MESSAGES_END])
 /* The bundles are left out in both: the simulator hands them out itself. */
 void check_recovery(struct world *world, const struct meter *meter, uint32_t n_blocks)
 {
-    uint64_t n_pairs = (uint64_t)world->n_replicas * world->n_replicas;
+    uint64_t n_pairs = (uint64_t)world->n_hosts * world->n_hosts;
     uint64_t seconds = (world->now_ms - world->healed_ms) / 1000 + 1;
     uint64_t messages_max =
         n_pairs * (MESSAGES_PER_BLOCK_MAX * n_blocks + MESSAGES_PER_S_MAX * seconds);
@@ -75,7 +75,7 @@ void check_recovery(struct world *world, const struct meter *meter, uint32_t n_b
         check_fail(world, CHECK_COST,
                    "%" PRIu64 " messages with %" PRIu64 " bytes among %" PRIu32 " for %" PRIu32
                    " blocks, within %" PRIu64 " s of healing",
-                   messages, bytes, world->n_replicas, n_blocks, seconds);
+                   messages, bytes, world->n_hosts, n_blocks, seconds);
 }
 
 void check_deaf(struct world *world, const struct meter *meter, uint64_t ms)
@@ -83,16 +83,16 @@ void check_deaf(struct world *world, const struct meter *meter, uint64_t ms)
     uint64_t others = count_others(meter->messages) - meter->messages[MESSAGE_BUNDLES];
 
     world->stats->checks[CHECK_COST]++;
-    if (others * 1000 > DEAF_MESSAGES_MAX * world->n_replicas * ms)
+    if (others * 1000 > DEAF_MESSAGES_MAX * world->n_hosts * ms)
         check_fail(world, CHECK_COST,
                    "%" PRIu64 " messages other than heartbeats among %" PRIu32 " in %" PRIu64
                    " ms, because one hears nothing",
-                   others, world->n_replicas, ms);
+                   others, world->n_hosts, ms);
 }
 
 void check_cost(struct world *world, const struct meter *meter, uint64_t ms)
 {
-    uint64_t n_pairs = (uint64_t)world->n_replicas * world->n_replicas;
+    uint64_t n_pairs = (uint64_t)world->n_hosts * world->n_hosts;
     uint64_t beats = meter->messages[MESSAGE_HEARTBEAT];
     uint64_t others = count_others(meter->messages);
 
@@ -101,5 +101,5 @@ void check_cost(struct world *world, const struct meter *meter, uint64_t ms)
         check_fail(world, CHECK_COST,
                    "%" PRIu64 " heartbeats and %" PRIu64 " other messages among %" PRIu32
                    " for one request in %" PRIu64 " ms",
-                   beats, others, world->n_replicas, ms);
+                   beats, others, world->n_hosts, ms);
 }

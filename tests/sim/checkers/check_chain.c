@@ -1,4 +1,4 @@
-/* What replicas commit, execute and owe. */
+/* What hosts commit, execute and owe. */
 #include "tests/sim/world/member.h"
 #include "tests/sim/world/world.h"
 
@@ -58,52 +58,51 @@ static void check_first(struct world *world, uint32_t index)
         check_fail(world, CHECK_STATE, "height %" PRIu64 " cites a wrong state", header->height);
 }
 
-void check_commit(struct world *world, const struct replica *replica, uint32_t block,
+void check_commit(struct world *world, const struct host *host, uint32_t block,
                   const struct commit_proof *proof)
 {
     const struct wire_header *header = header_of(world, block);
     uint64_t height = header->height;
     uint32_t *committed = &world->checkers.committed[height];
 
-    if (world_is_faulty(world, replica->key))
+    if (world_is_faulty(world, host->key))
         return;
     world->stats->checks[CHECK_LINKED]++;
-    if (height != header_of(world, replica->committed)->height + 1 || height >= HEIGHTS_MAX ||
-        world->pool.blocks[block].parent != replica->committed) {
+    if (height != header_of(world, host->committed)->height + 1 || height >= HEIGHTS_MAX ||
+        world->pool.blocks[block].parent != host->committed) {
         check_fail(world, CHECK_LINKED, "r%u commits height %" PRIu64 " on something else",
-                   replica->index, height);
+                   host->index, height);
         return;
     }
     world->stats->checks[CHECK_PROOF]++;
     if (proof != NULL && !proves(world, proof, block))
         check_fail(world, CHECK_PROOF, "r%u commits height %" PRIu64 " without a proof",
-                   replica->index, height);
+                   host->index, height);
     world->stats->checks[CHECK_AGREEMENT]++;
     if (height > world->checkers.height)
         check_first(world, block);
     else if (*committed != block)
         check_fail(world, CHECK_AGREEMENT, "fork: r%u commits another block at height %" PRIu64,
-                   replica->index, height);
+                   host->index, height);
 }
 
-void check_acknowledged(struct world *world, const struct replica *replica, uint32_t block)
+void check_acknowledged(struct world *world, const struct host *host, uint32_t block)
 {
     uint64_t height = header_of(world, block)->height;
 
-    if (!world_is_faulty(world, replica->key) && height > world->checkers.acknowledged)
+    if (!world_is_faulty(world, host->key) && height > world->checkers.acknowledged)
         world->checkers.acknowledged = height;
 }
 
-void check_checkpoint(struct world *world, const struct replica *replica,
-                      const struct action *action)
+void check_checkpoint(struct world *world, const struct host *host, const struct action *action)
 {
     uint32_t block = pool_find_block(&world->pool, &action->checkpoint.block);
 
     world->stats->checks[CHECK_STATE]++;
-    if (!world_is_faulty(world, replica->key) &&
+    if (!world_is_faulty(world, host->key) &&
         (block == NO_BLOCK || header_of(world, block)->height != action->checkpoint.height ||
          !hash_eq(&world->pool.blocks[block].state, &action->checkpoint.root)))
-        check_fail(world, CHECK_STATE, "r%u: a checkpoint of another state", replica->index);
+        check_fail(world, CHECK_STATE, "r%u: a checkpoint of another state", host->index);
 }
 
 /* Every change that can be made is made, and T0's word has come through. */
@@ -119,28 +118,28 @@ bool check_is_done(const struct world *world)
 {
     if (world->roster->n_changes + world->roster->n_recoveries > 0 && !check_changes_done(world))
         return false;
-    for (uint32_t i = 0; i < world->n_replicas; i++) {
-        const struct replica *replica = &world->replicas[i];
-        if (world_is_faulty(world, replica->key) || replica->is_gone)
+    for (uint32_t i = 0; i < world->n_hosts; i++) {
+        const struct host *host = &world->hosts[i];
+        if (world_is_faulty(world, host->key) || host->is_gone)
             continue;
-        if (!replica->is_up || epoch_of(replica) != world->roster->newest ||
-            replica->executed != replica->committed ||
-            (world->submitted & ~replica->committed_requests) != 0 ||
-            header_of(world, replica->committed)->height != world->checkers.height)
+        if (!host->is_up || epoch_of(host) != world->roster->newest ||
+            host->executed != host->committed ||
+            (world->submitted & ~host->committed_requests) != 0 ||
+            header_of(world, host->committed)->height != world->checkers.height)
             return false;
     }
     return true;
 }
 
-/* Requests that a correct replica has not seen committed. */
+/* Requests that a correct host has not seen committed. */
 static uint64_t unserved(const struct world *world)
 {
     uint64_t waiting = 0;
 
-    for (uint32_t i = 0; i < world->n_replicas; i++) {
-        const struct replica *replica = &world->replicas[i];
-        if (!world_is_faulty(world, replica->key) && !replica->is_gone && replica->is_up)
-            waiting |= world->submitted & ~replica->committed_requests;
+    for (uint32_t i = 0; i < world->n_hosts; i++) {
+        const struct host *host = &world->hosts[i];
+        if (!world_is_faulty(world, host->key) && !host->is_gone && host->is_up)
+            waiting |= world->submitted & ~host->committed_requests;
     }
     return waiting;
 }
@@ -149,11 +148,11 @@ uint64_t check_mute_terms(const struct world *world)
 {
     uint64_t most = 0;
 
-    for (uint32_t i = 0; i < world->n_replicas; i++) {
-        const struct replica *replica = &world->replicas[i];
+    for (uint32_t i = 0; i < world->n_hosts; i++) {
+        const struct host *host = &world->hosts[i];
         struct term in = world->checkers.term[i];
-        struct term left = world->checkers.timed_out[replica->key];
-        if (replica->is_up && !world_is_faulty(world, replica->key) && left.epoch == in.epoch &&
+        struct term left = world->checkers.timed_out[host->key];
+        if (host->is_up && !world_is_faulty(world, host->key) && left.epoch == in.epoch &&
             left.term >= in.term + most)
             most = left.term - in.term + 1;
     }
@@ -179,15 +178,15 @@ void check_served(struct world *world)
 
 void check_end(struct world *world)
 {
-    for (uint32_t i = 0; i < world->n_replicas; i++) {
-        const struct replica *replica = &world->replicas[i];
-        if (world_is_faulty(world, replica->key) || replica->is_gone)
+    for (uint32_t i = 0; i < world->n_hosts; i++) {
+        const struct host *host = &world->hosts[i];
+        if (world_is_faulty(world, host->key) || host->is_gone)
             continue;
         world->stats->checks[CHECK_NOTHING_LOST]++;
-        uint64_t height = header_of(world, replica->executed)->height;
+        uint64_t height = header_of(world, host->executed)->height;
         if (height < world->checkers.acknowledged)
             check_fail(world, CHECK_NOTHING_LOST,
-                       "r%u ends at height %" PRIu64 " of %" PRIu64 " acknowledged", replica->index,
+                       "r%u ends at height %" PRIu64 " of %" PRIu64 " acknowledged", host->index,
                        height, world->checkers.acknowledged);
     }
 }

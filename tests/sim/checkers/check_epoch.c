@@ -86,7 +86,7 @@ static void learn_epoch(struct world *world, const struct epoch_proof *proof)
         world->roster->newest = number;
 }
 
-void check_epoch_proof(struct world *world, const struct replica *replica,
+void check_epoch_proof(struct world *world, const struct host *host,
                        const struct epoch_proof *proof)
 {
     uint64_t number = epoch_proof_epoch(proof);
@@ -95,7 +95,7 @@ void check_epoch_proof(struct world *world, const struct replica *replica,
 
     world->stats->checks[CHECK_EPOCH_PROOF]++;
     if (fault != NULL || number >= EPOCHS_MAX) {
-        check_fail(world, CHECK_EPOCH_PROOF, "r%u: proof of epoch %" PRIu64 ": %s", replica->index,
+        check_fail(world, CHECK_EPOCH_PROOF, "r%u: proof of epoch %" PRIu64 ": %s", host->index,
                    number, fault != NULL ? fault : "too many epochs");
         return;
     }
@@ -112,23 +112,23 @@ void check_epoch_proof(struct world *world, const struct replica *replica,
         check_fail(world, CHECK_ONE_SET, "epoch %" PRIu64 " has two sets", number);
 }
 
-void check_pinned(struct world *world, const struct replica *replica, uint64_t epoch)
+void check_pinned(struct world *world, const struct host *host, uint64_t epoch)
 {
     const struct sim_epoch *known = epoch_at(world, epoch);
-    uint32_t at = index_of(world, epoch, replica->key);
+    uint32_t at = index_of(world, epoch, host->key);
 
     world->stats->checks[CHECK_PINNED]++;
     if (known == NULL || at == VALIDATOR_NONE) {
         check_fail(world, CHECK_PINNED, "r%u signs in epoch %" PRIu64 ", whose set it is not of",
-                   replica->index, epoch);
+                   host->index, epoch);
         return;
     }
     const struct member *member = &known->members.list[at];
-    if (!key_eq(&member->key, &replica->store.signer.key) ||
-        !hash_eq(&member->instance, &replica->store.signer.instance))
+    if (!key_eq(&member->key, &host->store.signer.key) ||
+        !hash_eq(&member->instance, &host->store.signer.instance))
         check_fail(world, CHECK_PINNED,
                    "r%u signs in epoch %" PRIu64 " with a key or record that is not pinned",
-                   replica->index, epoch);
+                   host->index, epoch);
 }
 
 void check_config(struct world *world, uint32_t block)

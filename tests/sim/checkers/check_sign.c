@@ -55,7 +55,7 @@ void checkers_reset(struct world *world)
     map_clear(&checkers->signatures);
     map_clear(&checkers->qcs);
     map_clear(&checkers->heard);
-    for (uint32_t i = 0; i < world->n_replicas; i++) {
+    for (uint32_t i = 0; i < world->n_hosts; i++) {
         checkers->sending[i].window = 0;
         memset(checkers->newest[0][i], 0, sizeof(checkers->newest[0][i]));
         memset(checkers->newest[1][i], 0, sizeof(checkers->newest[1][i]));
@@ -129,39 +129,38 @@ static struct said said_by(const struct intent *intent)
 }
 
 /* DURABILITY 1: a certified block is on the disks of the honest among its voters. */
-static void check_stored(struct world *world, const struct replica *replica,
-                         const struct wire_vote *vote)
+static void check_stored(struct world *world, const struct host *host, const struct wire_vote *vote)
 {
     uint32_t block = pool_find_block(&world->pool, &vote->block);
 
     world->stats->checks[CHECK_BODY_STORED]++;
-    if (block == NO_BLOCK || !block_set_has(&replica->store.blocks, block) ||
-        (world->pool.blocks[block].requests & ~replica->store.bodies) != 0)
+    if (block == NO_BLOCK || !block_set_has(&host->store.blocks, block) ||
+        (world->pool.blocks[block].requests & ~host->store.bodies) != 0)
         check_fail(world, CHECK_BODY_STORED, "r%u votes for a block it has not stored",
-                   replica->index);
+                   host->index);
 }
 
-void check_signed(struct world *world, const struct replica *replica, const struct intent *intent)
+void check_signed(struct world *world, const struct host *host, const struct intent *intent)
 {
     struct checkers *checkers = &world->checkers;
     struct said said = said_by(intent);
-    struct term *timed_out = &checkers->timed_out[replica->key];
+    struct term *timed_out = &checkers->timed_out[host->key];
     bool is_new;
 
-    transcript_signed(world, replica->index, intent);
-    if (world_is_faulty(world, replica->key))
+    transcript_signed(world, host->index, intent);
+    if (world_is_faulty(world, host->key))
         return;
-    uint64_t key = fake_mix(fake_mix(said.about, replica->key), (uint64_t)intent->kind);
+    uint64_t key = fake_mix(fake_mix(said.about, host->key), (uint64_t)intent->kind);
     uint32_t before = map_put(&checkers->signatures, key, said.what, &is_new);
     world->stats->checks[CHECK_ONE_SIGNATURE]++;
     if (before != said.what)
         check_fail(world, CHECK_ONE_SIGNATURE,
-                   "r%u signed two statements of kind %d for term %" PRIu64, replica->index,
+                   "r%u signed two statements of kind %d for term %" PRIu64, host->index,
                    (int)intent->kind, said.term.term);
-    check_pinned(world, replica,
-                 intent->kind == INTENT_CHECKPOINT ? replica->store.signer.epoch : said.term.epoch);
+    check_pinned(world, host,
+                 intent->kind == INTENT_CHECKPOINT ? host->store.signer.epoch : said.term.epoch);
     if (intent->kind == INTENT_VOTE)
-        check_stored(world, replica, &intent->vote);
+        check_stored(world, host, &intent->vote);
     if (said.term.term == 0)
         return;
     world->stats->checks[CHECK_TIMED_OUT]++;
@@ -170,38 +169,38 @@ void check_signed(struct world *world, const struct replica *replica, const stru
     else if (!said.is_timeout && is_new && term_cmp(said.term, *timed_out) <= 0)
         check_fail(world, CHECK_TIMED_OUT,
                    "r%u signed kind %d in term %" PRIu64 " after timing out of %" PRIu64,
-                   replica->index, (int)intent->kind, said.term.term, timed_out->term);
+                   host->index, (int)intent->kind, said.term.term, timed_out->term);
 }
 
-void check_booted(struct world *world, const struct replica *replica)
+void check_booted(struct world *world, const struct host *host)
 {
-    world->checkers.term[replica->index] = (struct term){0, 0};
+    world->checkers.term[host->index] = (struct term){0, 0};
 }
 
-void check_admitted(struct world *world, const struct replica *replica)
+void check_admitted(struct world *world, const struct host *host)
 {
-    const struct validator_set *set = core_set(replica->core);
+    const struct validator_set *set = core_set(host->core);
     uint32_t n = 1;
 
     world->stats->checks[CHECK_ADMITTED]++;
     for (uint32_t i = 0; i < set->n; i++) {
         uint32_t node = node_at(world, set->epoch, i);
-        n += node != replica->key && (replica->answered >> node % 64 & 1) != 0;
+        n += node != host->key && (host->answered >> node % 64 & 1) != 0;
     }
-    if (index_of(world, set->epoch, replica->key) != VALIDATOR_NONE &&
+    if (index_of(world, set->epoch, host->key) != VALIDATOR_NONE &&
         3 * (set->n - n) >= set->n) /* more than f are missing */
         check_fail(world, CHECK_ADMITTED,
                    "r%u may sign although only %u of %u have said what it signed before",
-                   replica->index, n - 1, set->n);
+                   host->index, n - 1, set->n);
 }
 
-void check_term(struct world *world, const struct replica *replica, struct term term)
+void check_term(struct world *world, const struct host *host, struct term term)
 {
-    struct term *last = &world->checkers.term[replica->index];
+    struct term *last = &world->checkers.term[host->index];
 
     world->stats->checks[CHECK_TERM_RISES]++;
     if (term_cmp(term, *last) <= 0)
         check_fail(world, CHECK_TERM_RISES, "r%u entered term %" PRIu64 " after %" PRIu64,
-                   replica->index, term.term, last->term);
+                   host->index, term.term, last->term);
     *last = term;
 }

@@ -16,7 +16,7 @@ struct action;
 struct message;
 struct meter;
 struct world;
-struct replica;
+struct host;
 
 enum check {
     CHECK_AGREEMENT,     /* one block at a height */
@@ -75,20 +75,20 @@ struct checkers {
     struct heard_newest {
         uint64_t boot, epoch, about;
         uint32_t what;
-    } newest[2][NET_REPLICAS_MAX][VALIDATORS_MAX]; /* timeout, checkpoint: by whom, of whom */
+    } newest[2][NET_HOSTS_MAX][VALIDATORS_MAX]; /* timeout, checkpoint: by whom, of whom */
     struct heard_votes {
         uint64_t boot;
         struct rank ranks[HEARD_VOTES];
-    } votes[2][NET_REPLICAS_MAX][VALIDATORS_MAX]; /* commit votes second: by whom, of whom */
+    } votes[2][NET_HOSTS_MAX][VALIDATORS_MAX]; /* commit votes second: by whom, of whom */
     struct sending {
         uint64_t window;
         uint32_t n;
-    } sending[NET_REPLICAS_MAX];
+    } sending[NET_HOSTS_MAX];
     bool must_accuse; /* the step under way has to */
     uint32_t must_accuse_key;
     uint32_t must_accuse_block; /* NO_BLOCK, or only if the core still holds it */
     struct term timed_out[VALIDATORS_MAX];
-    struct term term[NET_REPLICAS_MAX]; /* of each replica's run */
+    struct term term[NET_HOSTS_MAX]; /* of each host's run */
 
     uint32_t n_committed, n_certified, n_tcs;
     struct checked_cert {
@@ -107,28 +107,28 @@ void check_fail(struct world *world, enum check what, const char *format, ...)
     __attribute__((format(printf, 3, 4)));
 
 /* check_sign.c */
-void check_signed(struct world *world, const struct replica *replica, const struct intent *intent);
-void check_accused(struct world *world, const struct replica *replica, const struct action *action);
+void check_signed(struct world *world, const struct host *host, const struct intent *intent);
+void check_accused(struct world *world, const struct host *host, const struct action *action);
 /* check_bounded.c: of what waits there are n; false: too many. A core sends a message. */
-bool check_fits(struct world *world, const struct replica *replica, const char *what,
-                uint32_t n_max, uint32_t n);
-void check_sends(struct world *world, const struct replica *replica);
+bool check_fits(struct world *world, const struct host *host, const char *what, uint32_t n_max,
+                uint32_t n);
+void check_sends(struct world *world, const struct host *host);
 /* One request came within so many milliseconds, and this was sent. */
 void check_cost(struct world *world, const struct meter *meter, uint64_t ms);
 /* Since healing this was sent, and so many blocks were made. */
 void check_recovery(struct world *world, const struct meter *meter, uint32_t n_blocks);
-/* Nothing came, one replica hears nothing, and this was sent. */
+/* Nothing came, one host hears nothing, and this was sent. */
 void check_deaf(struct world *world, const struct meter *meter, uint64_t ms);
 
 /* check_accuse.c: around the step that a message goes into. */
-void check_hears(struct world *world, const struct replica *replica, const struct message *message);
-void check_heard(struct world *world, const struct replica *replica, const struct message *message,
+void check_hears(struct world *world, const struct host *host, const struct message *message);
+void check_heard(struct world *world, const struct host *host, const struct message *message,
                  uint32_t boot);
-/* A new run of the replica begins. */
-void check_booted(struct world *world, const struct replica *replica);
+/* A new run of the host begins. */
+void check_booted(struct world *world, const struct host *host);
 /* It may sign from now on. */
-void check_admitted(struct world *world, const struct replica *replica);
-void check_term(struct world *world, const struct replica *replica, struct term term);
+void check_admitted(struct world *world, const struct host *host);
+void check_term(struct world *world, const struct host *host, struct term term);
 
 /* check_cert.c: a certificate turned up, once each. */
 void check_qc(struct world *world, const struct qc *qc);
@@ -138,21 +138,20 @@ void check_entry(struct world *world, const struct entry *entry);
 bool independent_qc(const struct world *world, const struct qc *qc);
 bool independent_cc(const struct world *world, const struct cc *cc);
 
-/* check_epoch.c: a replica enters by this proof; signs in that epoch; a block has a QC. */
-void check_epoch_proof(struct world *world, const struct replica *replica,
+/* check_epoch.c: a host enters by this proof; signs in that epoch; a block has a QC. */
+void check_epoch_proof(struct world *world, const struct host *host,
                        const struct epoch_proof *proof);
-void check_pinned(struct world *world, const struct replica *replica, uint64_t epoch);
+void check_pinned(struct world *world, const struct host *host, uint64_t epoch);
 void check_config(struct world *world, uint32_t block);
 
 /* check_block.c: a block has a QC. */
 void check_certified(struct world *world, uint32_t block);
 
 /* check_chain.c */
-void check_commit(struct world *world, const struct replica *replica, uint32_t block,
+void check_commit(struct world *world, const struct host *host, uint32_t block,
                   const struct commit_proof *proof);
-void check_acknowledged(struct world *world, const struct replica *replica, uint32_t block);
-void check_checkpoint(struct world *world, const struct replica *replica,
-                      const struct action *action);
+void check_acknowledged(struct world *world, const struct host *host, uint32_t block);
+void check_checkpoint(struct world *world, const struct host *host, const struct action *action);
 /* After healing, when nothing is due any more. */
 void check_end(struct world *world);
 

@@ -1,9 +1,9 @@
-/* Proposals that no honest replica would make. */
+/* Proposals that no honest host would make. */
 #include "common/pure/base/must.h"
 #include "tests/sim/faults/liar.h"
 #include "tests/sim/world/world.h"
 
-/* Room that the pool keeps for what honest replicas make. */
+/* Room that the pool keeps for what honest hosts make. */
 #define ROOM_MIN (BLOCKS_MAX / 4)
 
 /* Requests that only liars know of; clients have the lower ones and the last. */
@@ -42,7 +42,7 @@ static const struct entry *pick_entry(struct world *world)
 }
 
 /* What the chain allows on that certificate, by whoever forges it. */
-static void build_on(struct world *world, const struct replica *liar, struct forgery *forgery,
+static void build_on(struct world *world, const struct host *liar, struct forgery *forgery,
                      const struct qc *qc)
 {
     const struct pool *pool = &world->pool;
@@ -62,14 +62,14 @@ static void build_on(struct world *world, const struct replica *liar, struct for
     forgery->header.time_ms = now_ms > above->time_ms ? now_ms : above->time_ms + 1;
 }
 
-static void begin(const struct world *world, const struct replica *liar, struct forgery *forgery)
+static void begin(const struct world *world, const struct host *liar, struct forgery *forgery)
 {
     *forgery = (struct forgery){
         .header = {.rules_version = 1, .chain = world->set.chain, .author = liar->key}};
 }
 
 /* The next block of a term, whoever leads it. */
-static bool forge_next(struct world *world, const struct replica *liar, struct forgery *forgery)
+static bool forge_next(struct world *world, const struct host *liar, struct forgery *forgery)
 {
     const struct qc *qc = pick_qc(world, 3);
 
@@ -82,7 +82,7 @@ static bool forge_next(struct world *world, const struct replica *liar, struct f
 }
 
 /* The first block of the term that a certificate opens. */
-static bool forge_first(struct world *world, const struct replica *liar, struct forgery *forgery)
+static bool forge_first(struct world *world, const struct host *liar, struct forgery *forgery)
 {
     const struct entry *entry = pick_entry(world);
 
@@ -98,12 +98,12 @@ static bool forge_first(struct world *world, const struct replica *liar, struct 
 }
 
 /* The first block of today's term, on a handoff to the liar that belongs to an old one. */
-static bool forge_jump(struct world *world, const struct replica *liar, struct forgery *forgery)
+static bool forge_jump(struct world *world, const struct host *liar, struct forgery *forgery)
 {
     const struct pool *pool = &world->pool;
     uint64_t term = 0;
 
-    for (uint32_t i = 0; i < world->n_replicas; i++)
+    for (uint32_t i = 0; i < world->n_hosts; i++)
         if (world->checkers.term[i].term > term)
             term = world->checkers.term[i].term;
     for (uint32_t i = pool->n_qcs; i > 0; i--) {
@@ -200,7 +200,7 @@ static const struct qc *pick_stale(struct world *world, const struct forgery *fo
 }
 
 /* False: there is nothing to change. */
-static bool change(struct world *world, const struct replica *liar, enum lie lie,
+static bool change(struct world *world, const struct host *liar, enum lie lie,
                    struct forgery *forgery)
 {
     const struct qc *qc = pick_stale(world, forgery);
@@ -273,7 +273,7 @@ static bool change(struct world *world, const struct replica *liar, enum lie lie
     return false;
 }
 
-static uint32_t publish(struct world *world, struct replica *liar, struct forgery *forgery)
+static uint32_t publish(struct world *world, struct host *liar, struct forgery *forgery)
 {
     struct proposal *proposal = &world->forged;
     uint8_t statement[STATEMENT_BYTES_MAX];
@@ -292,15 +292,14 @@ static uint32_t publish(struct world *world, struct replica *liar, struct forger
     uint32_t index = pool_add_block(&world->pool, proposal, forgery->requests);
     size_t size = statement_proposal(&world->set.chain, &proposal->id, statement);
     struct pool_block *block = &world->pool.blocks[index];
-    block->signature = replica_sign(world, liar, span_of(statement, size));
+    block->signature = host_sign(world, liar, span_of(statement, size));
     block->is_signed = true;
     block_set_add(&liar->held, index);
     node_learn_requests(world, liar, forgery->requests);
     return index;
 }
 
-void forge(struct world *world, struct replica *liar, enum lie lie, uint32_t own,
-           uint32_t *ret_block)
+void forge(struct world *world, struct host *liar, enum lie lie, uint32_t own, uint32_t *ret_block)
 {
     struct forgery forgery;
     bool is_begun = true;

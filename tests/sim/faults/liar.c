@@ -29,7 +29,7 @@ const char *lie_name(enum lie lie)
     return names[lie];
 }
 
-static bool tells(const struct replica *liar, enum lie lie)
+static bool tells(const struct host *liar, enum lie lie)
 {
     return (liar->lies >> lie & 1) != 0;
 }
@@ -45,7 +45,7 @@ uint32_t liar_draw(struct rng *rng)
 }
 
 /* Of its own chance, so that it is the same liar in whatever company. */
-static void draw_habits(const struct world *world, struct replica *liar)
+static void draw_habits(const struct world *world, struct host *liar)
 {
     struct rng rng = {.state = world->seed ^ UINT64_C(0x11a5) ^ liar->key};
 
@@ -58,7 +58,7 @@ static void draw_habits(const struct world *world, struct replica *liar)
         liar->ahead.term = rng_between(&rng, 1, 4);
 }
 
-void liar_born(struct world *world, struct replica *liar, uint32_t lies)
+void liar_born(struct world *world, struct host *liar, uint32_t lies)
 {
     liar->lies = lies;
     for (int lie = 0; lie < LIES_END; lie++)
@@ -72,7 +72,7 @@ void liar_born(struct world *world, struct replica *liar, uint32_t lies)
                   liar->ahead.term, liar->ahead.seq);
 }
 
-static void send_to(struct world *world, const struct replica *liar, uint64_t audience,
+static void send_to(struct world *world, const struct host *liar, uint64_t audience,
                     const struct message *message)
 {
     world->net.audience = audience;
@@ -80,13 +80,13 @@ static void send_to(struct world *world, const struct replica *liar, uint64_t au
     world->net.audience = UINT64_MAX;
 }
 
-static struct sig sign(const struct world *world, const struct replica *liar,
-                       const uint8_t *statement, size_t size)
+static struct sig sign(const struct world *world, const struct host *liar, const uint8_t *statement,
+                       size_t size)
 {
-    return replica_sign(world, liar, span_of(statement, size));
+    return host_sign(world, liar, span_of(statement, size));
 }
 
-static void vote_for(struct world *world, const struct replica *liar, uint32_t index,
+static void vote_for(struct world *world, const struct host *liar, uint32_t index,
                      uint64_t audience)
 {
     uint8_t statement[STATEMENT_BYTES_MAX];
@@ -110,7 +110,7 @@ static void vote_for(struct world *world, const struct replica *liar, uint32_t i
     send_to(world, liar, audience, &commit);
 }
 
-static void vote_for_any(struct world *world, const struct replica *liar)
+static void vote_for_any(struct world *world, const struct host *liar)
 {
     uint32_t n = world->pool.n_blocks;
     uint32_t block = n - 1 - rng_below(&world->rng, n < 6 ? n : 6);
@@ -120,7 +120,7 @@ static void vote_for_any(struct world *world, const struct replica *liar)
                  rng_chance(&world->rng, 500) ? UINT64_MAX : rng_next(&world->rng));
 }
 
-static void time_out_of_any(struct world *world, const struct replica *liar)
+static void time_out_of_any(struct world *world, const struct host *liar)
 {
     uint8_t statement[STATEMENT_BYTES_MAX];
     struct message message = {.kind = MESSAGE_TIMEOUT};
@@ -158,7 +158,7 @@ static const struct entry *entry_of(const struct world *world, struct term term)
 
 /* RENEW: all sign again what the leader signs first. Here that is an old block, perhaps one below
  * what somebody has seen committed. */
-static void renew_any(struct world *world, const struct replica *liar)
+static void renew_any(struct world *world, const struct host *liar)
 {
     struct message entry = {.kind = MESSAGE_ENTRY};
     struct message vote = {.kind = MESSAGE_VOTE};
@@ -183,7 +183,7 @@ static void renew_any(struct world *world, const struct replica *liar)
 
 /* A leader that proposes nothing is there all the same, even when its own core has given the term
  * up. */
-static void beat(struct world *world, const struct replica *liar)
+static void beat(struct world *world, const struct host *liar)
 {
     struct message message = {.kind = MESSAGE_HEARTBEAT};
     struct core_view view;
@@ -199,7 +199,7 @@ static void beat(struct world *world, const struct replica *liar)
         send_to(world, liar, UINT64_MAX, &message);
 }
 
-static void ask_for_lead(struct world *world, const struct replica *liar)
+static void ask_for_lead(struct world *world, const struct host *liar)
 {
     struct message message = {.kind = MESSAGE_TRANSFER};
 
@@ -210,7 +210,7 @@ static void ask_for_lead(struct world *world, const struct replica *liar)
 }
 
 /* Its newest blocks under a proof that belongs to another. */
-static void offer_range(struct world *world, const struct replica *liar)
+static void offer_range(struct world *world, const struct host *liar)
 {
     const struct pool *pool = &world->pool;
     struct message message = {.kind = MESSAGE_RANGE};
@@ -230,11 +230,11 @@ static void offer_range(struct world *world, const struct replica *liar)
 static void support(struct world *world, uint32_t block, uint64_t audience)
 {
     for (uint32_t i = 0; i < world->n_validators; i++)
-        if ((world->liar_keys >> i & 1) != 0 && world->replicas[i].is_up)
-            vote_for(world, &world->replicas[i], block, audience);
+        if ((world->liar_keys >> i & 1) != 0 && world->hosts[i].is_up)
+            vote_for(world, &world->hosts[i], block, audience);
 }
 
-static void tell_proposal(struct world *world, struct replica *liar, enum lie lie, uint32_t own)
+static void tell_proposal(struct world *world, struct host *liar, enum lie lie, uint32_t own)
 {
     uint64_t audience = rng_chance(&world->rng, 500) ? UINT64_MAX : rng_next(&world->rng);
     uint32_t block;
@@ -252,14 +252,14 @@ static void tell_proposal(struct world *world, struct replica *liar, enum lie li
     if (lie == LIE_BODY && rng_chance(&world->rng, 500)) {
         struct message body = {.kind = MESSAGE_BUNDLES};
         body.requests = world->pool.blocks[block].requests;
-        send_to(world, liar, UINT64_C(1) << rng_below(&world->rng, world->n_replicas), &body);
+        send_to(world, liar, UINT64_C(1) << rng_below(&world->rng, world->n_hosts), &body);
     }
     send_to(world, liar, audience, &message);
     support(world, block, audience);
 }
 
 /* Instead of what its core proposes. */
-static void tell_censored(struct world *world, struct replica *liar, uint32_t own)
+static void tell_censored(struct world *world, struct host *liar, uint32_t own)
 {
     struct message message = {.kind = MESSAGE_PROPOSAL};
 
@@ -274,7 +274,7 @@ static void tell_censored(struct world *world, struct replica *liar, uint32_t ow
     liar->audience = 0;
 }
 
-static void tell(struct world *world, struct replica *liar, enum lie lie, uint32_t own)
+static void tell(struct world *world, struct host *liar, enum lie lie, uint32_t own)
 {
     switch (lie) {
     case LIE_MUTE:
@@ -324,7 +324,7 @@ static void tell(struct world *world, struct replica *liar, enum lie lie, uint32
     world->stats->lies[lie]++;
 }
 
-static enum lie pick_lie(struct world *world, const struct replica *liar)
+static enum lie pick_lie(struct world *world, const struct host *liar)
 {
     uint32_t skip = rng_below(&world->rng, (uint32_t)__builtin_popcount(liar->lies));
     uint32_t left = liar->lies;
@@ -334,7 +334,7 @@ static enum lie pick_lie(struct world *world, const struct replica *liar)
     return (enum lie)__builtin_ctz(left);
 }
 
-bool liar_is_active(const struct world *world, const struct replica *liar)
+bool liar_is_active(const struct world *world, const struct host *liar)
 {
     return liar->is_up && !world->checkers.has_failed && liar->lies != 0 &&
            (!world->is_healed || world_has(world, FAULT_ENDLESS_LIES));
@@ -343,14 +343,14 @@ bool liar_is_active(const struct world *world, const struct replica *liar)
 void liar_strike(struct world *world)
 {
     for (uint32_t i = 0; i < world->n_validators; i++) {
-        struct replica *liar = &world->replicas[i];
+        struct host *liar = &world->hosts[i];
         if ((world->liar_keys >> i & 1) != 0 && liar_is_active(world, liar))
             tell(world, liar, pick_lie(world, liar), NO_BLOCK);
     }
 }
 
 /* Hands its term to itself, and lets that one pass in silence. */
-static void prepare_jump(struct world *world, struct replica *liar, uint32_t own)
+static void prepare_jump(struct world *world, struct host *liar, uint32_t own)
 {
     if (world->pool.blocks[own].proposal.entry.kind == ENTRY_HANDOFF)
         liar->audience = 0;
@@ -358,7 +358,7 @@ static void prepare_jump(struct world *world, struct replica *liar, uint32_t own
         tell(world, liar, LIE_HANDOFF, own);
 }
 
-void liar_proposes(struct world *world, struct replica *liar, uint32_t block)
+void liar_proposes(struct world *world, struct host *liar, uint32_t block)
 {
     liar->audience = UINT64_MAX;
     if (tells(liar, LIE_CENSOR) && !world->checkers.has_failed)
@@ -369,7 +369,7 @@ void liar_proposes(struct world *world, struct replica *liar, uint32_t block)
         tell(world, liar, pick_lie(world, liar), block);
 }
 
-void liar_enters(struct world *world, struct replica *liar)
+void liar_enters(struct world *world, struct host *liar)
 {
     if (!liar_is_active(world, liar))
         return;

@@ -1,5 +1,5 @@
 /*
- * liar - replicas that break the protocol on purpose, with a core of the shipped kind
+ * liar - hosts that break the protocol on purpose, with a core of the shipped kind
  * underneath that knows nothing of it.
  *
  * A liar has a few of the lies below, by chance, for the whole run. It lets messages of its
@@ -13,7 +13,7 @@
 #include "tests/sim/world/rng.h"
 
 struct world;
-struct replica;
+struct host;
 
 enum lie {
     /* of its core's messages */
@@ -54,24 +54,24 @@ const char *lie_name(enum lie lie);
 uint32_t liar_draw(struct rng *rng);
 
 /* It has these, and tells them now and then. */
-void liar_born(struct world *world, struct replica *liar, uint32_t lies);
+void liar_born(struct world *world, struct host *liar, uint32_t lies);
 void liar_strike(struct world *world);
 
 /* Its core is about to sign this proposal, or has entered a term. */
-void liar_proposes(struct world *world, struct replica *liar, uint32_t block);
-void liar_enters(struct world *world, struct replica *liar);
+void liar_proposes(struct world *world, struct host *liar, uint32_t block);
+void liar_enters(struct world *world, struct host *liar);
 
-/* Does the message reach the replica, and how much later than it should? */
+/* Does the message reach the host, and how much later than it should? */
 bool liar_passes(struct world *world, const struct message *message, uint32_t to);
 uint64_t liar_delay_ms(struct world *world, const struct message *message);
 
 /* It still tells lies: nothing has healed, or its lies have no end. */
-bool liar_is_active(const struct world *world, const struct replica *liar);
+bool liar_is_active(const struct world *world, const struct host *liar);
 
 /* mutate.c: perhaps changes a field of what its core sends, and signs that. */
-void liar_mutates(struct world *world, const struct replica *liar, struct message *message);
+void liar_mutates(struct world *world, const struct host *liar, struct message *message);
 /* It heard a vote or a commit vote: it sends one of its own, of a rank that is still to come. */
-void liar_votes_ahead(struct world *world, const struct replica *liar, const struct message *heard);
+void liar_votes_ahead(struct world *world, const struct host *liar, const struct message *heard);
 /* The number, or any other; near ones are more likely. */
 uint64_t liar_moves(struct rng *rng, uint64_t number);
 
@@ -82,7 +82,6 @@ static inline bool liar_tells(uint32_t lies, enum lie lie)
 
 /* forge.c: makes one proposal of that kind, beside `own` if there is one (NO_BLOCK),
  * and sends it. ret_block: NO_BLOCK if there was nothing to lie about. */
-void forge(struct world *world, struct replica *liar, enum lie lie, uint32_t own,
-           uint32_t *ret_block);
+void forge(struct world *world, struct host *liar, enum lie lie, uint32_t own, uint32_t *ret_block);
 
 #endif

@@ -33,13 +33,13 @@ static struct hash any_block(struct world *world)
     return pool->blocks[pool->n_blocks - 1 - rng_below(&world->rng, n)].proposal.id;
 }
 
-static struct sig sign(const struct world *world, const struct replica *liar,
-                       const uint8_t *statement, size_t size)
+static struct sig sign(const struct world *world, const struct host *liar, const uint8_t *statement,
+                       size_t size)
 {
-    return replica_sign(world, liar, span_of(statement, size));
+    return host_sign(world, liar, span_of(statement, size));
 }
 
-static void sign_vote(const struct world *world, const struct replica *liar, struct wire_vote *vote)
+static void sign_vote(const struct world *world, const struct host *liar, struct wire_vote *vote)
 {
     uint8_t statement[STATEMENT_BYTES_MAX];
     size_t size = statement_vote(&world->set.chain, vote, statement);
@@ -47,7 +47,7 @@ static void sign_vote(const struct world *world, const struct replica *liar, str
     vote->signature = sign(world, liar, statement, size);
 }
 
-static void sign_commit_vote(const struct world *world, const struct replica *liar,
+static void sign_commit_vote(const struct world *world, const struct host *liar,
                              struct wire_commit_vote *vote)
 {
     uint8_t statement[STATEMENT_BYTES_MAX];
@@ -56,7 +56,7 @@ static void sign_commit_vote(const struct world *world, const struct replica *li
     vote->signature = sign(world, liar, statement, size);
 }
 
-static void change_vote(struct world *world, const struct replica *liar, struct wire_vote *vote)
+static void change_vote(struct world *world, const struct host *liar, struct wire_vote *vote)
 {
     struct rng *rng = &world->rng;
 
@@ -77,7 +77,7 @@ static void change_vote(struct world *world, const struct replica *liar, struct 
     sign_vote(world, liar, vote);
 }
 
-static void change_commit_vote(struct world *world, const struct replica *liar,
+static void change_commit_vote(struct world *world, const struct host *liar,
                                struct wire_commit_vote *vote)
 {
     if (rng_chance(&world->rng, 500))
@@ -87,7 +87,7 @@ static void change_commit_vote(struct world *world, const struct replica *liar,
     sign_commit_vote(world, liar, vote);
 }
 
-static void change_timeout(struct world *world, const struct replica *liar, struct message *message)
+static void change_timeout(struct world *world, const struct host *liar, struct message *message)
 {
     uint8_t statement[STATEMENT_BYTES_MAX];
     struct wire_timeout *timeout = &message->timeout.timeout;
@@ -102,7 +102,7 @@ static void change_timeout(struct world *world, const struct replica *liar, stru
     timeout->signature = sign(world, liar, statement, size);
 }
 
-static void change_checkpoint(struct world *world, const struct replica *liar,
+static void change_checkpoint(struct world *world, const struct host *liar,
                               struct wire_checkpoint *checkpoint)
 {
     uint8_t statement[STATEMENT_BYTES_MAX];
@@ -144,7 +144,7 @@ static void change_heartbeat(struct world *world, struct wire_heartbeat *beat)
     }
 }
 
-static struct rank rank_ahead(const struct replica *liar, struct rank rank)
+static struct rank rank_ahead(const struct host *liar, struct rank rank)
 {
     rank.term += liar->ahead.term;
     rank.seq += liar->ahead.seq;
@@ -153,7 +153,7 @@ static struct rank rank_ahead(const struct replica *liar, struct rank rank)
 
 /* A vote and commit votes, each for a rank further ahead: together they are there before and after
  * the honest ones. */
-void liar_votes_ahead(struct world *world, const struct replica *liar, const struct message *heard)
+void liar_votes_ahead(struct world *world, const struct host *liar, const struct message *heard)
 {
     struct message vote = {.kind = MESSAGE_VOTE};
     struct message commit = {.kind = MESSAGE_COMMIT_VOTE};
@@ -162,7 +162,7 @@ void liar_votes_ahead(struct world *world, const struct replica *liar, const str
 
     /* Liars that answered one another would never end. */
     if ((heard->kind != MESSAGE_VOTE && !is_commit) || !liar_is_active(world, liar) ||
-        voter == VALIDATOR_NONE || world_is_faulty(world, world->replicas[heard->from].key))
+        voter == VALIDATOR_NONE || world_is_faulty(world, world->hosts[heard->from].key))
         return;
     vote.vote.rank = is_commit ? heard->commit_vote.rank : heard->vote.rank;
     vote.vote.block = commit.commit_vote.block =
@@ -182,7 +182,7 @@ void liar_votes_ahead(struct world *world, const struct replica *liar, const str
     world->net.audience = UINT64_MAX;
 }
 
-void liar_mutates(struct world *world, const struct replica *liar, struct message *message)
+void liar_mutates(struct world *world, const struct host *liar, struct message *message)
 {
     if (!liar_is_active(world, liar) || !rng_chance(&world->rng, CHANGE_PER_MILLE))
         return;

@@ -34,30 +34,30 @@ static void end_rules(struct world *world, const struct strike *strike)
     net_release(world);
 }
 
-static bool is_in(uint64_t set, uint32_t replica)
+static bool is_in(uint64_t set, uint32_t host)
 {
-    return (set >> replica % 64 & 1) != 0;
+    return (set >> host % 64 & 1) != 0;
 }
 
 static void split(struct world *world, const struct strike *strike)
 {
-    for (uint32_t i = 0; i < world->n_replicas; i++)
-        for (uint32_t j = 0; j < world->n_replicas; j++)
+    for (uint32_t i = 0; i < world->n_hosts; i++)
+        for (uint32_t j = 0; j < world->n_hosts; j++)
             world->net.is_cut[i][j] = is_in(strike->from, i) != is_in(strike->from, j);
 }
 
 static void cut_or_join(struct world *world, const struct strike *strike)
 {
-    for (uint32_t i = 0; i < world->n_replicas; i++)
-        for (uint32_t j = 0; j < world->n_replicas; j++)
+    for (uint32_t i = 0; i < world->n_hosts; i++)
+        for (uint32_t j = 0; j < world->n_hosts; j++)
             if (is_in(strike->from, i) && is_in(strike->to, j))
                 world->net.is_cut[i][j] = strike->kind == STRIKE_CUT;
 }
 
 static void slow_down(struct world *world, const struct strike *strike)
 {
-    for (uint32_t i = 0; i < world->n_replicas; i++)
-        for (uint32_t j = 0; j < world->n_replicas; j++)
+    for (uint32_t i = 0; i < world->n_hosts; i++)
+        for (uint32_t j = 0; j < world->n_hosts; j++)
             if (is_in(strike->from, i) && is_in(strike->to, j))
                 world->net.slow_ms[i][j] = strike->n;
 }
@@ -70,66 +70,66 @@ static void mend(struct world *world, const struct strike *strike)
 
 /* ---- nodes ---- */
 
-static struct replica *next_up(struct world *world, uint32_t first)
+static struct host *next_up(struct world *world, uint32_t first)
 {
-    for (uint32_t i = 0; i < world->n_replicas; i++) {
-        struct replica *replica = &world->replicas[(first + i) % world->n_replicas];
-        if (replica->is_up)
-            return replica;
+    for (uint32_t i = 0; i < world->n_hosts; i++) {
+        struct host *host = &world->hosts[(first + i) % world->n_hosts];
+        if (host->is_up)
+            return host;
     }
     return NULL;
 }
 
 static void crash(struct world *world, const struct strike *strike)
 {
-    struct replica *replica = next_up(world, strike->who);
+    struct host *host = next_up(world, strike->who);
 
-    if (replica == NULL)
+    if (host == NULL)
         return;
     if (strike->n == 0)
-        replica_crash(world, replica, 50);
+        host_crash(world, host, 50);
     else
-        replica->doom = strike->n;
+        host->doom = strike->n;
 }
 
 static void switch_off(struct world *world, const struct strike *strike)
 {
-    struct replica *replica = &world->replicas[strike->who];
+    struct host *host = &world->hosts[strike->who];
 
-    if (replica->is_up)
-        replica_switch_off(world, replica);
+    if (host->is_up)
+        host_switch_off(world, host);
 }
 
 static void switch_on(struct world *world, const struct strike *strike)
 {
-    replica_switch_on(world, &world->replicas[strike->who]);
+    host_switch_on(world, &world->hosts[strike->who]);
 }
 
 static void cut_power(struct world *world, const struct strike *strike)
 {
     (void)strike;
-    for (uint32_t i = 0; i < world->n_replicas; i++)
-        if (world->replicas[i].is_up || world->replicas[i].store.is_repairing)
-            replica_crash(world, &world->replicas[i], rng_between(&world->rng, 5, 400));
+    for (uint32_t i = 0; i < world->n_hosts; i++)
+        if (world->hosts[i].is_up || world->hosts[i].store.is_repairing)
+            host_crash(world, &world->hosts[i], rng_between(&world->rng, 5, 400));
 }
 
 static void pause(struct world *world, const struct strike *strike)
 {
-    world->replicas[strike->who].paused_until_ms = world->now_ms + strike->n;
+    world->hosts[strike->who].paused_until_ms = world->now_ms + strike->n;
 }
 
 static void set_clock(struct world *world, const struct strike *strike)
 {
     int64_t by_ms = (int64_t)strike->n;
 
-    world->replicas[strike->who].skew_ms = strike->kind == STRIKE_AHEAD ? by_ms : -by_ms;
+    world->hosts[strike->who].skew_ms = strike->kind == STRIKE_AHEAD ? by_ms : -by_ms;
 }
 
 /* ---- disks ---- */
 
 static void change_room(struct world *world, const struct strike *strike)
 {
-    struct store *store = &world->replicas[strike->who].store;
+    struct store *store = &world->hosts[strike->who].store;
 
     store->is_file_full = strike->kind == STRIKE_FILL_FILE;
     store->is_store_full = strike->kind == STRIKE_FILL_STORE;
@@ -137,25 +137,25 @@ static void change_room(struct world *world, const struct strike *strike)
 
 static void fail_sync(struct world *world, const struct strike *strike)
 {
-    world->replicas[strike->who].store.fails_sync = true;
+    world->hosts[strike->who].store.fails_sync = true;
 }
 
 static void back_up(struct world *world, const struct strike *strike)
 {
-    store_backup(&world->replicas[strike->who]);
+    store_backup(&world->hosts[strike->who]);
 }
 
 static void slow_disks(struct world *world, const struct strike *strike)
 {
-    for (uint32_t i = 0; i < world->n_replicas; i++)
+    for (uint32_t i = 0; i < world->n_hosts; i++)
         if (is_in(strike->from, i))
-            world->replicas[i].store.sync_ms = strike->n;
+            world->hosts[i].store.sync_ms = strike->n;
 }
 
 /* Only who may have lost its memory that way is set back: the others are promised more. */
 static bool may_restore(const struct world *world, const struct strike *strike)
 {
-    uint32_t key = world->replicas[strike->who].key;
+    uint32_t key = world->hosts[strike->who].key;
 
     if (strike->kind == STRIKE_RESTORE_MACHINE)
         return world_is_faulty(world, key);
@@ -164,24 +164,23 @@ static bool may_restore(const struct world *world, const struct strike *strike)
 
 static void restore(struct world *world, const struct strike *strike)
 {
-    struct replica *replica = &world->replicas[strike->who];
+    struct host *host = &world->hosts[strike->who];
 
-    if (!may_restore(world, strike) || !replica->is_up)
+    if (!may_restore(world, strike) || !host->is_up)
         return;
-    replica_crash(world, replica, rng_between(&world->rng, 20, 300));
-    store_restore(replica, strike->kind != STRIKE_RESTORE_STORE,
-                  strike->kind != STRIKE_RESTORE_FILE);
+    host_crash(world, host, rng_between(&world->rng, 20, 300));
+    store_restore(host, strike->kind != STRIKE_RESTORE_STORE, strike->kind != STRIKE_RESTORE_FILE);
 }
 
 static void clone(struct world *world, const struct strike *strike)
 {
-    struct replica *copy = &world->replicas[strike->who];
+    struct host *copy = &world->hosts[strike->who];
 
     if (strike->who < world->n_validators || copy->boot > 0 || copy->is_up)
         return;
-    store_clone(copy, &world->replicas[copy->key]);
+    store_clone(copy, &world->hosts[copy->key]);
     copy->boot++;
-    replica_restart(world, copy, false);
+    host_restart(world, copy, false);
 }
 
 /* ---- clients, operators and liars ---- */
@@ -194,17 +193,17 @@ static void submit(struct world *world, const struct strike *strike)
 static void transfer(struct world *world, const struct strike *strike)
 {
     struct input input = {.kind = INPUT_OPERATOR_TRANSFER, .from = VALIDATOR_NONE};
-    struct replica *replica = next_up(world, strike->who);
+    struct host *host = next_up(world, strike->who);
 
-    if (replica == NULL)
+    if (host == NULL)
         return;
     input.transfer_to = strike->n < world->n_validators ? strike->n : VALIDATOR_NONE;
-    replica_input(world, replica, &input);
+    host_input(world, host, &input);
 }
 
 static void starve_or_feed(struct world *world, const struct strike *strike)
 {
-    world->replicas[strike->who].is_starved = strike->kind == STRIKE_STARVE;
+    world->hosts[strike->who].is_starved = strike->kind == STRIKE_STARVE;
 }
 
 static void lie(struct world *world, const struct strike *strike)
@@ -256,7 +255,7 @@ void strike_do(struct world *world, const struct strike *strike)
         [STRIKE_RECOVER_BELOW] = member_recover_below,
     };
 
-    MUST(strike->kind < STRIKES_END && strike->who < world->n_replicas);
+    MUST(strike->kind < STRIKES_END && strike->who < world->n_hosts);
     if (strike->fault != FAULTS_END)
         world->stats->faults[strike->fault]++;
     deeds[strike->kind](world, strike);

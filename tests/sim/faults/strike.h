@@ -15,7 +15,7 @@
 struct world;
 
 enum strike_kind {
-    STRIKE_SUBMIT,     /* request n to who, or to the next correct replica */
+    STRIKE_SUBMIT,     /* request n to who, or to the next correct host */
     STRIKE_TRANSFER,   /* the operator of who asks for validator n as leader, or for any */
     STRIKE_CRASH,      /* who, or the next that is up; after n actions, 0 = now */
     STRIKE_POWER,      /* everybody at once */
@@ -61,9 +61,9 @@ struct strike {
     enum strike_kind kind;
     enum fault fault; /* the class it is counted in, FAULTS_END = none */
     enum message_kind message;
-    uint32_t who; /* replica */
+    uint32_t who; /* host */
     uint32_t n;
-    uint64_t from, to; /* replicas, a bit each */
+    uint64_t from, to; /* hosts, a bit each */
     uint64_t term, seq;
 };
 
@@ -73,11 +73,11 @@ void strike_do(struct world *world, const struct strike *strike);
 /* strike_text.c: the words of a script's line; the first names the strike. NULL, or how such a
  * line has to look. */
 const char *strike_read(char *const *words, int n_words, struct strike *ret_strike);
-void strike_print(FILE *file, const struct strike *strike, uint32_t n_replicas);
+void strike_print(FILE *file, const struct strike *strike, uint32_t n_hosts);
 
-/* "1,3" or "*": replicas, a bit each. */
-bool replica_set_read(const char *text, uint64_t *ret_set);
-void replica_set_print(FILE *file, uint64_t set, uint32_t n_replicas);
+/* "1,3" or "*": hosts, a bit each. */
+bool host_set_read(const char *text, uint64_t *ret_set);
+void host_set_print(FILE *file, uint64_t set, uint32_t n_hosts);
 bool number_read(const char *text, uint64_t *ret_number);
 
 #endif

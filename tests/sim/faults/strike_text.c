@@ -12,11 +12,11 @@
 /* What an argument is. */
 enum argument {
     ARGUMENT_NONE,
-    ARGUMENT_WHO,       /* replica */
+    ARGUMENT_WHO,       /* host */
     ARGUMENT_NUMBER,    /* of messages, actions, milliseconds; a request */
     ARGUMENT_VALIDATOR, /* or "any" */
     ARGUMENT_MESSAGE,   /* kind, or "any" */
-    ARGUMENT_FROM,      /* replicas */
+    ARGUMENT_FROM,      /* hosts */
     ARGUMENT_TO,
     ARGUMENT_TERM,
     ARGUMENT_SEQ,
@@ -32,38 +32,35 @@ static const struct form {
     } options[OPTIONS_MAX];
 } forms[] = {
     [STRIKE_SUBMIT] = {"submit",
-                       "submit REQUEST to REPLICA",
+                       "submit REQUEST to HOST",
                        ARGUMENT_NUMBER,
                        {{"to", ARGUMENT_WHO, true}}},
     [STRIKE_TRANSFER] = {"transfer",
-                         "transfer at REPLICA to VALIDATOR|any",
+                         "transfer at HOST to VALIDATOR|any",
                          ARGUMENT_NONE,
                          {{"at", ARGUMENT_WHO, true}, {"to", ARGUMENT_VALIDATOR, true}}},
     [STRIKE_CRASH] = {"crash",
-                      "crash REPLICA [after ACTIONS]",
+                      "crash HOST [after ACTIONS]",
                       ARGUMENT_WHO,
                       {{"after", ARGUMENT_NUMBER, false}}},
-    [STRIKE_PAUSE] = {"pause",
-                      "pause REPLICA for MS",
-                      ARGUMENT_WHO,
-                      {{"for", ARGUMENT_NUMBER, true}}},
+    [STRIKE_PAUSE] = {"pause", "pause HOST for MS", ARGUMENT_WHO, {{"for", ARGUMENT_NUMBER, true}}},
     [STRIKE_AHEAD] = {"clock",
-                      "clock REPLICA ahead|behind MS",
+                      "clock HOST ahead|behind MS",
                       ARGUMENT_WHO,
                       {{"ahead", ARGUMENT_NUMBER, true}}},
     [STRIKE_BEHIND] = {"clock",
-                       "clock REPLICA ahead|behind MS",
+                       "clock HOST ahead|behind MS",
                        ARGUMENT_WHO,
                        {{"behind", ARGUMENT_NUMBER, true}}},
-    [STRIKE_FILL_FILE] = {"fill-file", "fill-file REPLICA", ARGUMENT_WHO, {{0}}},
-    [STRIKE_FILL_STORE] = {"fill-store", "fill-store REPLICA", ARGUMENT_WHO, {{0}}},
-    [STRIKE_MAKE_ROOM] = {"make-room", "make-room REPLICA", ARGUMENT_WHO, {{0}}},
-    [STRIKE_FAIL_SYNC] = {"fail-sync", "fail-sync REPLICA", ARGUMENT_WHO, {{0}}},
-    [STRIKE_BACKUP] = {"backup", "backup REPLICA", ARGUMENT_WHO, {{0}}},
-    [STRIKE_RESTORE_STORE] = {"restore-store", "restore-store REPLICA", ARGUMENT_WHO, {{0}}},
-    [STRIKE_RESTORE_FILE] = {"restore-file", "restore-file REPLICA", ARGUMENT_WHO, {{0}}},
-    [STRIKE_RESTORE_MACHINE] = {"restore-machine", "restore-machine REPLICA", ARGUMENT_WHO, {{0}}},
-    [STRIKE_CLONE] = {"clone", "clone REPLICA", ARGUMENT_WHO, {{0}}},
+    [STRIKE_FILL_FILE] = {"fill-file", "fill-file HOST", ARGUMENT_WHO, {{0}}},
+    [STRIKE_FILL_STORE] = {"fill-store", "fill-store HOST", ARGUMENT_WHO, {{0}}},
+    [STRIKE_MAKE_ROOM] = {"make-room", "make-room HOST", ARGUMENT_WHO, {{0}}},
+    [STRIKE_FAIL_SYNC] = {"fail-sync", "fail-sync HOST", ARGUMENT_WHO, {{0}}},
+    [STRIKE_BACKUP] = {"backup", "backup HOST", ARGUMENT_WHO, {{0}}},
+    [STRIKE_RESTORE_STORE] = {"restore-store", "restore-store HOST", ARGUMENT_WHO, {{0}}},
+    [STRIKE_RESTORE_FILE] = {"restore-file", "restore-file HOST", ARGUMENT_WHO, {{0}}},
+    [STRIKE_RESTORE_MACHINE] = {"restore-machine", "restore-machine HOST", ARGUMENT_WHO, {{0}}},
+    [STRIKE_CLONE] = {"clone", "clone HOST", ARGUMENT_WHO, {{0}}},
     [STRIKE_POWER] = {"power-cut", "power-cut", ARGUMENT_NONE, {{0}}},
     [STRIKE_DROP] = {"drop",
                      "drop KIND|any [term T] [seq S] [from SET] [to SET]",
@@ -89,22 +86,22 @@ static const struct form {
                      ARGUMENT_FROM,
                      {{"to", ARGUMENT_TO, true}, {"by", ARGUMENT_NUMBER, true}}},
     [STRIKE_MEND] = {"mend", "mend", ARGUMENT_NONE, {{0}}},
-    [STRIKE_STARVE] = {"starve", "starve REPLICA", ARGUMENT_WHO, {{0}}},
-    [STRIKE_FEED] = {"feed", "feed REPLICA", ARGUMENT_WHO, {{0}}},
+    [STRIKE_STARVE] = {"starve", "starve HOST", ARGUMENT_WHO, {{0}}},
+    [STRIKE_FEED] = {"feed", "feed HOST", ARGUMENT_WHO, {{0}}},
     [STRIKE_SLOW_DISK] = {"slow-disk",
                           "slow-disk SET by MS",
                           ARGUMENT_FROM,
                           {{"by", ARGUMENT_NUMBER, true}}},
-    [STRIKE_SWITCH_OFF] = {"switch-off", "switch-off REPLICA", ARGUMENT_WHO, {{0}}},
-    [STRIKE_SWITCH_ON] = {"switch-on", "switch-on REPLICA", ARGUMENT_WHO, {{0}}},
+    [STRIKE_SWITCH_OFF] = {"switch-off", "switch-off HOST", ARGUMENT_WHO, {{0}}},
+    [STRIKE_SWITCH_ON] = {"switch-on", "switch-on HOST", ARGUMENT_WHO, {{0}}},
     [STRIKE_LIE] = {"lie", "lie", ARGUMENT_NONE, {{0}}},
-    [STRIKE_ADD] = {"add", "add REPLICA", ARGUMENT_WHO, {{0}}},
-    [STRIKE_REMOVE] = {"remove", "remove REPLICA", ARGUMENT_WHO, {{0}}},
-    [STRIKE_REKEY] = {"rekey", "rekey REPLICA", ARGUMENT_WHO, {{0}}},
-    [STRIKE_REINSTATE] = {"reinstate", "reinstate REPLICA", ARGUMENT_WHO, {{0}}},
-    [STRIKE_LOSE] = {"lose-file", "lose-file REPLICA", ARGUMENT_WHO, {{0}}},
+    [STRIKE_ADD] = {"add", "add HOST", ARGUMENT_WHO, {{0}}},
+    [STRIKE_REMOVE] = {"remove", "remove HOST", ARGUMENT_WHO, {{0}}},
+    [STRIKE_REKEY] = {"rekey", "rekey HOST", ARGUMENT_WHO, {{0}}},
+    [STRIKE_REINSTATE] = {"reinstate", "reinstate HOST", ARGUMENT_WHO, {{0}}},
+    [STRIKE_LOSE] = {"lose-file", "lose-file HOST", ARGUMENT_WHO, {{0}}},
     [STRIKE_RECOVER] = {"recover", "recover SET", ARGUMENT_FROM, {{0}}},
-    [STRIKE_RECOVER_BELOW] = {"recover-below", "recover-below REPLICA", ARGUMENT_WHO, {{0}}},
+    [STRIKE_RECOVER_BELOW] = {"recover-below", "recover-below HOST", ARGUMENT_WHO, {{0}}},
 };
 
 bool number_read(const char *text, uint64_t *ret_number)
@@ -119,7 +116,7 @@ bool number_read(const char *text, uint64_t *ret_number)
     return true;
 }
 
-bool replica_set_read(const char *text, uint64_t *ret_set)
+bool host_set_read(const char *text, uint64_t *ret_set)
 {
     uint64_t set = 0;
 
@@ -129,35 +126,35 @@ bool replica_set_read(const char *text, uint64_t *ret_set)
     }
     for (const char *at = text; *at != '\0'; at += at[0] == ',') {
         char *end;
-        unsigned long replica = strtoul(at, &end, 10);
-        if (end == at || replica >= 64 || (*end != ',' && *end != '\0'))
+        unsigned long host = strtoul(at, &end, 10);
+        if (end == at || host >= 64 || (*end != ',' && *end != '\0'))
             return false;
-        set |= UINT64_C(1) << replica;
+        set |= UINT64_C(1) << host;
         at = end;
     }
     *ret_set = set;
     return true;
 }
 
-static uint64_t all_of(uint32_t n_replicas)
+static uint64_t all_of(uint32_t n_hosts)
 {
-    return n_replicas >= 64 ? UINT64_MAX : (UINT64_C(1) << n_replicas) - 1;
+    return n_hosts >= 64 ? UINT64_MAX : (UINT64_C(1) << n_hosts) - 1;
 }
 
-static bool is_everybody(uint64_t set, uint32_t n_replicas)
+static bool is_everybody(uint64_t set, uint32_t n_hosts)
 {
-    return (set & all_of(n_replicas)) == all_of(n_replicas);
+    return (set & all_of(n_hosts)) == all_of(n_hosts);
 }
 
-void replica_set_print(FILE *file, uint64_t set, uint32_t n_replicas)
+void host_set_print(FILE *file, uint64_t set, uint32_t n_hosts)
 {
     const char *comma = "";
 
-    if (is_everybody(set, n_replicas) || (set & all_of(n_replicas)) == 0) {
-        (void)fputs(is_everybody(set, n_replicas) ? "*" : "none", file);
+    if (is_everybody(set, n_hosts) || (set & all_of(n_hosts)) == 0) {
+        (void)fputs(is_everybody(set, n_hosts) ? "*" : "none", file);
         return;
     }
-    for (uint32_t i = 0; i < n_replicas && i < 64; i++) {
+    for (uint32_t i = 0; i < n_hosts && i < 64; i++) {
         if ((set >> i & 1) == 0)
             continue;
         (void)fprintf(file, "%s%" PRIu32, comma, i);
@@ -200,9 +197,9 @@ static bool read_argument(const char *text, enum argument argument, struct strik
     case ARGUMENT_MESSAGE:
         return read_message(text, &strike->message);
     case ARGUMENT_FROM:
-        return replica_set_read(text, &strike->from);
+        return host_set_read(text, &strike->from);
     case ARGUMENT_TO:
-        return replica_set_read(text, &strike->to);
+        return host_set_read(text, &strike->to);
     case ARGUMENT_TERM:
         return number_read(text, &strike->term);
     case ARGUMENT_SEQ:
@@ -261,7 +258,7 @@ const char *strike_read(char *const *words, int n_words, struct strike *ret_stri
 }
 
 /* Is it what it would be if it were left out? */
-static bool is_default(const struct strike *strike, enum argument argument, uint32_t n_replicas)
+static bool is_default(const struct strike *strike, enum argument argument, uint32_t n_hosts)
 {
     switch (argument) {
     case ARGUMENT_NONE:
@@ -269,9 +266,9 @@ static bool is_default(const struct strike *strike, enum argument argument, uint
     case ARGUMENT_NUMBER:
         return strike->n == 0;
     case ARGUMENT_FROM:
-        return is_everybody(strike->from, n_replicas);
+        return is_everybody(strike->from, n_hosts);
     case ARGUMENT_TO:
-        return is_everybody(strike->to, n_replicas);
+        return is_everybody(strike->to, n_hosts);
     case ARGUMENT_TERM:
         return strike->term == 0;
     case ARGUMENT_SEQ:
@@ -285,7 +282,7 @@ static bool is_default(const struct strike *strike, enum argument argument, uint
 }
 
 static void print_argument(FILE *file, const struct strike *strike, enum argument argument,
-                           uint32_t n_replicas)
+                           uint32_t n_hosts)
 {
     (void)fputc(' ', file);
     switch (argument) {
@@ -307,10 +304,10 @@ static void print_argument(FILE *file, const struct strike *strike, enum argumen
         (void)fputs(message_name(strike->message), file);
         break;
     case ARGUMENT_FROM:
-        replica_set_print(file, strike->from, n_replicas);
+        host_set_print(file, strike->from, n_hosts);
         break;
     case ARGUMENT_TO:
-        replica_set_print(file, strike->to, n_replicas);
+        host_set_print(file, strike->to, n_hosts);
         break;
     case ARGUMENT_TERM:
         (void)fprintf(file, "%" PRIu64, strike->term);
@@ -321,18 +318,18 @@ static void print_argument(FILE *file, const struct strike *strike, enum argumen
     }
 }
 
-void strike_print(FILE *file, const struct strike *strike, uint32_t n_replicas)
+void strike_print(FILE *file, const struct strike *strike, uint32_t n_hosts)
 {
     const struct form *form = &forms[strike->kind];
 
     (void)fputs(form->name, file);
     if (form->first != ARGUMENT_NONE)
-        print_argument(file, strike, form->first, n_replicas);
+        print_argument(file, strike, form->first, n_hosts);
     for (int i = 0; i < OPTIONS_MAX && form->options[i].word != NULL; i++) {
         enum argument argument = form->options[i].argument;
-        if (!form->options[i].is_needed && is_default(strike, argument, n_replicas))
+        if (!form->options[i].is_needed && is_default(strike, argument, n_hosts))
             continue;
         (void)fprintf(file, " %s", form->options[i].word);
-        print_argument(file, strike, argument, n_replicas);
+        print_argument(file, strike, argument, n_hosts);
     }
 }

@@ -8,15 +8,15 @@
 /* Votes ahead come at any time while the honest ones do. */
 #define AHEAD_SPREAD_MS 15u
 
-static bool is_own(const struct world *world, const struct replica *liar, uint32_t block)
+static bool is_own(const struct world *world, const struct host *liar, uint32_t block)
 {
     const struct wire_header *header = &world->pool.blocks[block].proposal.header;
 
     return header->author == index_of(world, header->rank.epoch, liar->key);
 }
 
-/* The lie that keeps the message from the replica, LIES_END if none does. */
-static enum lie withheld_by(const struct world *world, const struct replica *liar,
+/* The lie that keeps the message from the host, LIES_END if none does. */
+static enum lie withheld_by(const struct world *world, const struct host *liar,
                             const struct message *message, uint32_t to)
 {
     bool is_friend = (liar->friends >> to % 64 & 1) != 0;
@@ -67,7 +67,7 @@ static enum lie withheld_by(const struct world *world, const struct replica *lia
 
 bool liar_passes(struct world *world, const struct message *message, uint32_t to)
 {
-    const struct replica *liar = &world->replicas[message->from];
+    const struct host *liar = &world->hosts[message->from];
 
     /* What it forged has been addressed already. */
     if (world->net.audience != UINT64_MAX)
@@ -85,7 +85,7 @@ bool liar_passes(struct world *world, const struct message *message, uint32_t to
 
 uint64_t liar_delay_ms(struct world *world, const struct message *message)
 {
-    struct replica *liar = &world->replicas[message->from];
+    struct host *liar = &world->hosts[message->from];
 
     if (message->kind == MESSAGE_COMMIT_VOTE && liar_tells(liar->lies, LIE_AHEAD))
         return rng_below(&world->rng, AHEAD_SPREAD_MS);

@@ -22,11 +22,11 @@ static uint64_t highest_term(const struct world *world)
     struct core_view view;
     uint64_t highest = 0;
 
-    for (uint32_t i = 0; i < world->n_replicas; i++) {
-        const struct replica *replica = &world->replicas[i];
-        if (!replica->is_up || world_is_faulty(world, replica->key))
+    for (uint32_t i = 0; i < world->n_hosts; i++) {
+        const struct host *host = &world->hosts[i];
+        if (!host->is_up || world_is_faulty(world, host->key))
             continue;
-        core_snapshot(replica->core, &view);
+        core_snapshot(host->core, &view);
         highest = view.term.term > highest ? view.term.term : highest;
     }
     return highest;
@@ -46,8 +46,8 @@ static uint32_t honest_blocks(const struct world *world)
 
 static bool has_liars(const struct world *world)
 {
-    for (uint32_t i = 0; i < world->n_replicas; i++)
-        if (world->replicas[i].is_up && world->replicas[i].lies != 0)
+    for (uint32_t i = 0; i < world->n_hosts; i++)
+        if (world->hosts[i].is_up && world->hosts[i].lies != 0)
             return true;
     return false;
 }
@@ -79,13 +79,13 @@ static void watch_standing(struct world *world)
                n_blocks, n_terms, window_ms);
 }
 
-/* Every other replica stops executing: it takes part in everything but checkpoints. */
+/* Every other host stops executing: it takes part in everything but checkpoints. */
 static void stop_executing(struct world *world, bool is_stuck)
 {
-    for (uint32_t i = 1; i < world->n_replicas; i += 2) {
-        world->replicas[i].is_stuck = is_stuck;
-        if (!is_stuck && world->replicas[i].is_up)
-            node_execute(world, &world->replicas[i]);
+    for (uint32_t i = 1; i < world->n_hosts; i += 2) {
+        world->hosts[i].is_stuck = is_stuck;
+        if (!is_stuck && world->hosts[i].is_up)
+            node_execute(world, &world->hosts[i]);
     }
 }
 
@@ -107,13 +107,13 @@ static void watch_costs(struct world *world)
         check_cost(world, &meter, COST_MS);
 }
 
-/* One replica talks and hears nothing: it is told again what it lacks, but less and less often. */
+/* One host talks and hears nothing: it is told again what it lacks, but less and less often. */
 static void watch_deaf(struct world *world)
 {
     uint32_t deaf = (uint32_t)(world->seed % world->n_validators);
     struct meter meter = {{0}, {0}};
 
-    for (uint32_t i = 0; i < world->n_replicas; i++)
+    for (uint32_t i = 0; i < world->n_hosts; i++)
         world->net.is_cut[i][deaf] = true;
     schedule_submit(world, COST_REQUEST + 1, deaf + 1);
     schedule_run_for(world, DEAF_MS / 2);

@@ -9,7 +9,7 @@ void plan_init(struct plan *plan)
     plan->n_validators = 4;
 }
 
-uint32_t plan_n_replicas(const struct plan *plan)
+uint32_t plan_n_hosts(const struct plan *plan)
 {
     return plan->n_validators + (uint32_t)__builtin_popcountll(plan->twin_keys) + plan->n_joiners;
 }
@@ -39,13 +39,12 @@ static void set_levels(struct world *world, const struct plan *plan)
     if (world_has(world, FAULT_DELAY))
         net->delay_max_ms = plan->level[FAULT_DELAY];
     net->is_ordered = !world_has(world, FAULT_REORDER);
-    for (uint32_t i = 0; world_has(world, FAULT_SKEW) && i < world->n_replicas; i++)
-        world->replicas[i].skew_ms =
+    for (uint32_t i = 0; world_has(world, FAULT_SKEW) && i < world->n_hosts; i++)
+        world->hosts[i].skew_ms =
             (int64_t)rng_below(&world->rng, 2 * SKEW_MAX_MS) - (int64_t)SKEW_MAX_MS;
-    for (uint32_t i = 0; world_has(world, FAULT_DRIFT) && i < world->n_replicas; i++)
-        world->replicas[i].drift_ppm =
-            (int64_t)rng_below(&world->rng, 2 * plan->level[FAULT_DRIFT]) -
-            (int64_t)plan->level[FAULT_DRIFT];
+    for (uint32_t i = 0; world_has(world, FAULT_DRIFT) && i < world->n_hosts; i++)
+        world->hosts[i].drift_ppm = (int64_t)rng_below(&world->rng, 2 * plan->level[FAULT_DRIFT]) -
+                                    (int64_t)plan->level[FAULT_DRIFT];
 }
 
 void plan_begin(struct world *world, const struct plan *plan)

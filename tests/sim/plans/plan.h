@@ -45,7 +45,7 @@ static inline bool plan_is_lasting(uint64_t seed)
     return seed % PLAN_LASTING_EVERY == 0;
 }
 
-uint32_t plan_n_replicas(const struct plan *plan);
+uint32_t plan_n_hosts(const struct plan *plan);
 /* Keys that are made while it runs are fake ones. */
 bool plan_changes_sets(const struct plan *plan);
 

@@ -80,7 +80,7 @@ static void draw_faulty(struct draw *draw)
     for (uint64_t left = plan->liar_keys; left != 0; left &= left - 1)
         plan->lies[__builtin_ctzll(left)] = liar_draw(&draw->rng);
     plan->twin_keys |= plan->clone_keys;
-    draw->n_replicas = plan_n_replicas(plan);
+    draw->n_hosts = plan_n_hosts(plan);
 }
 
 /* Classes that strike nobody. */

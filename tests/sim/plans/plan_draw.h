@@ -10,7 +10,7 @@
 struct draw {
     struct plan *plan;
     struct rng rng;
-    uint32_t n_replicas;
+    uint32_t n_hosts;
     uint64_t faults_on;
     bool is_lasting; /* pauses between strikes, and so what they do, are many times longer */
     uint64_t at_ms;

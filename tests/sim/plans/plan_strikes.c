@@ -17,14 +17,14 @@ static void add(struct draw *draw, struct strike strike)
     plan->n_strikes++;
 }
 
-static uint32_t any_replica(struct draw *draw)
+static uint32_t any_host(struct draw *draw)
 {
-    return rng_below(&draw->rng, draw->n_replicas);
+    return rng_below(&draw->rng, draw->n_hosts);
 }
 
 static uint64_t any_set(struct draw *draw)
 {
-    return rng_next(&draw->rng) & ((UINT64_C(1) << (draw->n_replicas & 63)) - 1);
+    return rng_next(&draw->rng) & ((UINT64_C(1) << (draw->n_hosts & 63)) - 1);
 }
 
 static uint64_t often_all(struct draw *draw)
@@ -91,8 +91,8 @@ static void cut_one_way(struct draw *draw)
 {
     struct strike strike = {.fault = FAULT_ONE_WAY, .kind = STRIKE_CUT};
 
-    strike.from = UINT64_C(1) << any_replica(draw);
-    strike.to = UINT64_C(1) << any_replica(draw);
+    strike.from = UINT64_C(1) << any_host(draw);
+    strike.to = UINT64_C(1) << any_host(draw);
     if (rng_chance(&draw->rng, 200)) {
         strike.from = any_set(draw);
         strike.to = ~strike.from;
@@ -154,7 +154,7 @@ static void slow_disks(struct draw *draw)
 
 static void switch_off_or_on(struct draw *draw)
 {
-    struct strike strike = {.fault = FAULT_ABSENCE, .who = any_replica(draw)};
+    struct strike strike = {.fault = FAULT_ABSENCE, .who = any_host(draw)};
 
     draw->absent ^= UINT64_C(1) << strike.who % 64;
     strike.kind = (draw->absent >> strike.who % 64 & 1) != 0 ? STRIKE_SWITCH_OFF : STRIKE_SWITCH_ON;
@@ -165,7 +165,7 @@ static void crash(struct draw *draw)
 {
     struct strike strike = {.fault = FAULTS_END, .kind = STRIKE_CRASH};
 
-    strike.who = any_replica(draw);
+    strike.who = any_host(draw);
     strike.n = 1 + rng_below(&draw->rng, 12);
     add(draw, strike);
 }
@@ -179,14 +179,14 @@ static void stand_still(struct draw *draw)
 {
     struct strike strike = {.fault = FAULT_PAUSE, .kind = STRIKE_PAUSE};
 
-    strike.who = any_replica(draw);
+    strike.who = any_host(draw);
     strike.n = (uint32_t)rng_between(&draw->rng, 20, 2500);
     add(draw, strike);
 }
 
 static void step_clock(struct draw *draw)
 {
-    struct strike strike = {.fault = FAULT_STEP, .who = any_replica(draw)};
+    struct strike strike = {.fault = FAULT_STEP, .who = any_host(draw)};
 
     strike.kind = rng_chance(&draw->rng, 500) ? STRIKE_AHEAD : STRIKE_BEHIND;
     strike.n = (uint32_t)rng_between(&draw->rng, 0, SKEW_MAX_MS);
@@ -195,7 +195,7 @@ static void step_clock(struct draw *draw)
 
 static void fill_up(struct draw *draw)
 {
-    struct strike strike = {.fault = FAULT_FULL, .who = any_replica(draw)};
+    struct strike strike = {.fault = FAULT_FULL, .who = any_host(draw)};
 
     strike.kind = rng_chance(&draw->rng, 500) ? STRIKE_FILL_FILE : STRIKE_FILL_STORE;
     add(draw, strike);
@@ -211,7 +211,7 @@ static void fail_sync(struct draw *draw)
 {
     struct strike strike = {.fault = FAULT_SYNC, .kind = STRIKE_FAIL_SYNC};
 
-    strike.who = any_replica(draw);
+    strike.who = any_host(draw);
     add(draw, strike);
 }
 
@@ -253,8 +253,8 @@ static void clone(struct draw *draw)
 {
     struct strike strike = {.fault = FAULT_CLONE, .kind = STRIKE_CLONE};
 
-    strike.who = draw->plan->n_validators +
-                 rng_below(&draw->rng, draw->n_replicas - draw->plan->n_validators);
+    strike.who =
+        draw->plan->n_validators + rng_below(&draw->rng, draw->n_hosts - draw->plan->n_validators);
     add(draw, strike);
 }
 
@@ -262,7 +262,7 @@ static void transfer(struct draw *draw)
 {
     struct strike strike = {.fault = FAULT_TRANSFER, .kind = STRIKE_TRANSFER};
 
-    strike.who = any_replica(draw);
+    strike.who = any_host(draw);
     strike.n = rng_below(&draw->rng, draw->plan->n_validators + 1);
     if (strike.n == draw->plan->n_validators)
         strike.n = VALIDATOR_NONE;
@@ -271,7 +271,7 @@ static void transfer(struct draw *draw)
 
 static void starve(struct draw *draw)
 {
-    struct strike strike = {.fault = FAULT_VICTIM, .who = any_replica(draw)};
+    struct strike strike = {.fault = FAULT_VICTIM, .who = any_host(draw)};
 
     draw->starved ^= UINT64_C(1) << strike.who % 64;
     strike.kind = (draw->starved >> strike.who % 64 & 1) != 0 ? STRIKE_STARVE : STRIKE_FEED;
@@ -283,10 +283,10 @@ static void lie(struct draw *draw)
     add(draw, (struct strike){.fault = FAULT_LIAR, .kind = STRIKE_LIE});
 }
 
-/* The last replicas. */
+/* The last hosts. */
 static uint32_t any_joiner(struct draw *draw)
 {
-    return draw->n_replicas - 1 - rng_below(&draw->rng, draw->plan->n_joiners);
+    return draw->n_hosts - 1 - rng_below(&draw->rng, draw->plan->n_joiners);
 }
 
 static void change_members(struct draw *draw)
@@ -295,7 +295,7 @@ static void change_members(struct draw *draw)
     struct strike strike = {.fault = FAULT_MEMBERS};
 
     strike.kind = kinds[rng_below(&draw->rng, N_ELEMENTS(kinds))];
-    strike.who = strike.kind == STRIKE_ADD ? any_joiner(draw) : any_replica(draw);
+    strike.who = strike.kind == STRIKE_ADD ? any_joiner(draw) : any_host(draw);
     add(draw, strike);
 }
 
@@ -305,7 +305,7 @@ static void lose_file(struct draw *draw)
     struct strike strike = {.fault = FAULT_LOST_FILE, .kind = STRIKE_LOSE};
     uint64_t start_ms = draw->at_ms;
 
-    strike.who = any_replica(draw);
+    strike.who = any_host(draw);
     add(draw, strike);
     strike.fault = FAULTS_END;
     strike.kind = STRIKE_REINSTATE;
@@ -323,7 +323,7 @@ static void recover(struct draw *draw)
     struct strike strike = {.fault = FAULT_RECOVERY, .kind = STRIKE_RECOVER};
 
     strike.from = often_all(draw);
-    strike.who = any_replica(draw);
+    strike.who = any_host(draw);
     if (rng_chance(&draw->rng, 300))
         strike.kind = STRIKE_RECOVER_BELOW;
     add(draw, strike);

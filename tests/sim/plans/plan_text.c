@@ -69,12 +69,12 @@ static const char *read_set(char *const *words, int n_words, struct plan *plan)
 {
     uint64_t keys;
 
-    if (n_words != 2 || !replica_set_read(words[1], &keys) ||
+    if (n_words != 2 || !host_set_read(words[1], &keys) ||
         (plan->n_validators < 64 && keys >> plan->n_validators != 0))
         return "twins|clones|machines|files VALIDATOR,...";
     *set_of(plan, words[0]) |= keys;
     plan->twin_keys |= plan->clone_keys;
-    return __builtin_popcountll(plan->twin_keys) <= (int)(REPLICAS_MAX - VALIDATORS_MAX)
+    return __builtin_popcountll(plan->twin_keys) <= (int)(HOSTS_MAX - VALIDATORS_MAX)
                ? NULL
                : "twins and clones: two at most";
 }
@@ -184,7 +184,7 @@ static void print_set(FILE *file, const struct plan *plan, const char *indent, c
     if (keys == 0)
         return;
     (void)fprintf(file, "%s%s ", indent, word);
-    replica_set_print(file, keys, plan->n_validators);
+    host_set_print(file, keys, plan->n_validators);
     (void)fputc('\n', file);
 }
 
@@ -221,7 +221,7 @@ void plan_print(FILE *file, const struct plan *plan, const char *indent)
             (void)fprintf(file, "%srun %" PRIu64 "\n", indent, strike->at_ms - now_ms);
         now_ms = strike->at_ms;
         (void)fputs(indent, file);
-        strike_print(file, strike, plan_n_replicas(plan));
+        strike_print(file, strike, plan_n_hosts(plan));
         (void)fputc('\n', file);
     }
     if (plan->end_ms > now_ms)

@@ -47,12 +47,12 @@ enum fact {
 static bool holds(const struct world *world, uint32_t index, enum fact fact,
                   const uint64_t *numbers)
 {
-    const struct replica *replica = &world->replicas[index];
+    const struct host *host = &world->hosts[index];
     struct core_view view;
 
-    if (!replica->is_up)
+    if (!host->is_up)
         return false;
-    core_snapshot(replica->core, &view);
+    core_snapshot(host->core, &view);
     switch (fact) {
     case FACT_QC:
         return rank_cmp(view.high_qc, (struct rank){view.term.epoch, numbers[0], numbers[1]}) >= 0;
@@ -97,7 +97,7 @@ static bool read_fact(struct script *script, enum fact *ret_fact, uint64_t numbe
     if (script->n_words == at)
         return true;
     return script->n_words == at + 2 && strcmp(script->words[at], "at") == 0 &&
-           replica_set_read(script->words[at + 1], ret_set);
+           host_set_read(script->words[at + 1], ret_set);
 }
 
 /* How many of the set it holds for; ret_n: of how many. */
@@ -107,7 +107,7 @@ static uint32_t count_holding(const struct world *world, uint64_t set, enum fact
     uint32_t n_holding = 0;
 
     *ret_n = 0;
-    for (uint32_t i = 0; i < world->n_replicas; i++) {
+    for (uint32_t i = 0; i < world->n_hosts; i++) {
         if ((set >> i & 1) == 0)
             continue;
         n_holding += holds(world, i, fact, numbers);
@@ -175,8 +175,8 @@ static bool do_strike(struct script *script)
 
     if (fault != NULL)
         return complain(script, fault);
-    if (strike.who >= script->world->n_replicas)
-        return complain(script, "there is no such replica");
+    if (strike.who >= script->world->n_hosts)
+        return complain(script, "there is no such host");
     if (strike.kind == STRIKE_SUBMIT && strike.n >= MALFORMED_REQUEST)
         return complain(script, "requests are 0 to 59");
     strike_do(script->world, &strike);

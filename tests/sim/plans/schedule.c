@@ -16,12 +16,12 @@
 #define LASTING_MS 30000u
 
 /* Nobody promises anything for what a faulty node was given. */
-static struct replica *pick_correct(struct world *world, uint32_t first)
+static struct host *pick_correct(struct world *world, uint32_t first)
 {
     for (uint32_t i = 0; i < world->n_validators; i++) {
-        struct replica *replica = &world->replicas[(first + i) % world->n_validators];
-        if (replica->is_up && !world_is_faulty(world, replica->key))
-            return replica;
+        struct host *host = &world->hosts[(first + i) % world->n_validators];
+        if (host->is_up && !world_is_faulty(world, host->key))
+            return host;
     }
     return NULL;
 }
@@ -30,10 +30,10 @@ static struct replica *pick_correct(struct world *world, uint32_t first)
 void schedule_submit(struct world *world, uint32_t request, uint32_t index)
 {
     struct message message = {.kind = MESSAGE_BUNDLES, .requests = UINT64_C(1) << request};
-    struct replica *replica = pick_correct(world, index);
+    struct host *host = pick_correct(world, index);
 
-    if (replica == NULL) {
-        struct event again = {.kind = EVENT_SUBMIT, .arg = request, .replica = (uint16_t)index};
+    if (host == NULL) {
+        struct event again = {.kind = EVENT_SUBMIT, .arg = request, .host = (uint16_t)index};
         world_schedule(world, 100, again);
         return;
     }
@@ -41,17 +41,17 @@ void schedule_submit(struct world *world, uint32_t request, uint32_t index)
     if ((message.requests & ~world->submitted) != 0)
         world->submitted_ms[request] = world->now_ms;
     world->submitted |= message.requests & ~world->roster->change_requests;
-    node_learn_requests(world, replica, message.requests);
-    if (!replica->is_starved)
-        net_send(world, replica->index, TO_ALL, &message);
-    node_look_pending(world, replica);
+    node_learn_requests(world, host, message.requests);
+    if (!host->is_starved)
+        net_send(world, host->index, TO_ALL, &message);
+    node_look_pending(world, host);
 }
 
 static void submit_later(struct world *world, uint32_t request, uint64_t delay_ms)
 {
     struct event event = {.kind = EVENT_SUBMIT, .arg = request};
 
-    event.replica = (uint16_t)rng_below(&world->rng, world->n_validators);
+    event.host = (uint16_t)rng_below(&world->rng, world->n_validators);
     world_schedule(world, delay_ms, event);
 }
 
@@ -90,10 +90,10 @@ static void resubmit(struct world *world)
 {
     uint64_t known = 0;
 
-    for (uint32_t i = 0; i < world->n_replicas; i++) {
-        const struct replica *replica = &world->replicas[i];
-        if (!world_is_faulty(world, replica->key) && !replica->is_gone)
-            known |= replica->is_up ? replica->known : replica->store.bodies;
+    for (uint32_t i = 0; i < world->n_hosts; i++) {
+        const struct host *host = &world->hosts[i];
+        if (!world_is_faulty(world, host->key) && !host->is_gone)
+            known |= host->is_up ? host->known : host->store.bodies;
     }
     for (uint64_t left = (world->submitted | world->roster->change_requests) & ~known; left != 0;
          left &= left - 1)
@@ -105,24 +105,24 @@ static void heal(struct world *world)
     world->is_healed = true;
     world->healed_ms = world->served_from_ms = world->all_sign_from_ms = world->now_ms;
     net_heal(world);
-    for (uint32_t i = 0; i < world->n_replicas; i++) {
-        struct replica *replica = &world->replicas[i];
-        replica->doom = 0;
-        replica->paused_until_ms = 0;
-        replica->store.is_file_full = replica->store.is_store_full = false;
-        replica->store.fails_sync = false;
-        replica->is_starved = false;
+    for (uint32_t i = 0; i < world->n_hosts; i++) {
+        struct host *host = &world->hosts[i];
+        host->doom = 0;
+        host->paused_until_ms = 0;
+        host->store.is_file_full = host->store.is_store_full = false;
+        host->store.fails_sync = false;
+        host->is_starved = false;
         /* Unless their lies are endless, liars tell nothing new, but every other one goes on
          * keeping things to itself. */
-        replica->audience = UINT64_MAX;
+        host->audience = UINT64_MAX;
         if (!world_has(world, FAULT_ENDLESS_LIES) && rng_chance(&world->rng, 500))
-            replica->lies = 0;
-        replica->store.sync_ms = 0;
-        replica_switch_on(world, replica);
+            host->lies = 0;
+        host->store.sync_ms = 0;
+        host_switch_on(world, host);
         /* The second copy of a twin is switched off in half of the runs. */
-        if (i >= world->n_validators && replica->key < world->n_validators && replica->is_up &&
+        if (i >= world->n_validators && host->key < world->n_validators && host->is_up &&
             rng_chance(&world->rng, 500))
-            replica_crash(world, replica, 10 * PROGRESS_MS);
+            host_crash(world, host, 10 * PROGRESS_MS);
     }
     resubmit(world);
     /* Every other run ends without anything new that would push an old tail along. */

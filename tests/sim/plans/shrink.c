@@ -115,7 +115,7 @@ static bool quiet_down(struct shrink *shrink)
     return is_better;
 }
 
-/* Replica `gone` is in none of the sets; those above it move down. */
+/* Host `gone` is in none of the sets; those above it move down. */
 static uint64_t without(uint64_t set, uint32_t gone)
 {
     uint64_t below = (UINT64_C(1) << gone) - 1;
@@ -128,7 +128,7 @@ static void renumber(struct plan *plan, uint32_t gone)
     for (uint32_t i = 0; i < plan->n_strikes; i++) {
         struct strike *strike = &plan->strikes[i];
         strike->who -= strike->who > gone ? 1 : 0;
-        strike->who %= plan_n_replicas(plan);
+        strike->who %= plan_n_hosts(plan);
         strike->from = without(strike->from, gone);
         strike->to = without(strike->to, gone);
         if (strike->kind == STRIKE_TRANSFER && strike->n != VALIDATOR_NONE && strike->n > gone)

@@ -15,7 +15,7 @@
 /* More than one block holds. */
 #define TERM_REQUESTS (SIM_PAYLOAD_MAX + 1)
 
-#define SPLITS (1u << (TWINS_REPLICAS - 1))
+#define SPLITS (1u << (TWINS_HOSTS - 1))
 #define TERM_CHOICES (TWINS_VALIDATORS * SPLITS)
 _Static_assert((TERM_CHOICES & (TERM_CHOICES - 1)) == 0, "twins_ith strides over a power of two");
 
@@ -28,7 +28,7 @@ uint64_t twins_count(uint32_t n_terms)
     return n;
 }
 
-/* Two halves are told apart by where replica 0 is, so that no split comes twice. */
+/* Two halves are told apart by where host 0 is, so that no split comes twice. */
 static struct twins_term term_at(uint64_t choice)
 {
     return (struct twins_term){
@@ -74,10 +74,10 @@ void twins_say(const struct twins *twins)
 {
     for (uint32_t i = 0; i < twins->n_terms; i++) {
         const struct twins_term *term = &twins->terms[i];
-        char sides[2][TWINS_REPLICAS + 1] = {"", ""};
+        char sides[2][TWINS_HOSTS + 1] = {"", ""};
         uint32_t n[2] = {0, 0};
 
-        for (uint32_t r = 0; r < TWINS_REPLICAS; r++) {
+        for (uint32_t r = 0; r < TWINS_HOSTS; r++) {
             uint32_t side = term->far_side >> r & 1;
             sides[side][n[side]++] = (char)('0' + r);
         }
@@ -95,15 +95,15 @@ static void split(struct world *world, uint32_t far_side)
 {
     if (far_side != 0)
         world->stats->faults[FAULT_PARTITION]++;
-    for (uint32_t i = 0; i < TWINS_REPLICAS; i++)
-        for (uint32_t j = 0; j < TWINS_REPLICAS; j++)
+    for (uint32_t i = 0; i < TWINS_HOSTS; i++)
+        for (uint32_t j = 0; j < TWINS_HOSTS; j++)
             world->net.is_cut[i][j] = (far_side >> i & 1) != (far_side >> j & 1);
 }
 
 /* The last term before the next one that the schedule gives to this leader. */
-static uint64_t term_before(const struct world *world, uint32_t replica, uint32_t leader)
+static uint64_t term_before(const struct world *world, uint32_t host, uint32_t leader)
 {
-    uint64_t term = world->checkers.term[replica].term;
+    uint64_t term = world->checkers.term[host].term;
 
     while (scheduled_leader(&world->set, term + 1) != leader)
         term++;
@@ -117,13 +117,13 @@ static void change_leader(struct world *world, const struct twins_term *next)
     uint64_t slept_ms = next->is_handed_on ? 0 : world->config.round_timeout_ms;
 
     world->stats->faults[FAULT_TRANSFER]++;
-    for (uint32_t i = 0; i < world->n_replicas; i++)
-        world->replicas[i].clock_ms += slept_ms;
-    for (uint32_t i = 0; i < world->n_replicas && !world->checkers.has_failed; i++) {
+    for (uint32_t i = 0; i < world->n_hosts; i++)
+        world->hosts[i].clock_ms += slept_ms;
+    for (uint32_t i = 0; i < world->n_hosts && !world->checkers.has_failed; i++) {
         struct input input = {.kind = INPUT_OPERATOR_TRANSFER, .from = VALIDATOR_NONE};
         input.transfer_to = next->leader;
         input.transfer_past = term_before(world, i, next->leader);
-        replica_input(world, &world->replicas[i], &input);
+        host_input(world, &world->hosts[i], &input);
     }
 }
 
@@ -133,9 +133,9 @@ static void submit(struct world *world, uint32_t term)
     uint64_t requests = ((UINT64_C(1) << TERM_REQUESTS) - 1) << term * TERM_REQUESTS;
 
     world->submitted |= requests;
-    for (uint32_t i = 0; i < world->n_replicas && !world->checkers.has_failed; i++) {
-        node_learn_requests(world, &world->replicas[i], requests);
-        node_look_pending(world, &world->replicas[i]);
+    for (uint32_t i = 0; i < world->n_hosts && !world->checkers.has_failed; i++) {
+        node_learn_requests(world, &world->hosts[i], requests);
+        node_look_pending(world, &world->hosts[i]);
     }
 }
 
@@ -164,10 +164,10 @@ bool twins_run(struct world *world, const struct twins *twins, uint64_t seed)
                                 .round_timeout_ms = ROUND_TIMEOUT_MS};
 
     world_reset(world, &setup);
-    MUST(world->n_replicas == TWINS_REPLICAS);
+    MUST(world->n_hosts == TWINS_HOSTS);
     world->stats->faults[FAULT_TWIN]++;
     /* The copies' clocks differ, and so do the blocks that they make of the same requests. */
-    world->replicas[TWINS_REPLICAS - 1].skew_ms = 1;
+    world->hosts[TWINS_HOSTS - 1].skew_ms = 1;
     world_run_until(world, ADMISSION_MS);
     for (uint32_t i = 0; i < twins->n_terms && !world->checkers.has_failed; i++)
         run_term(world, twins, i);

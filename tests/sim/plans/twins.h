@@ -12,12 +12,12 @@
 #include "tests/sim/world/world.h"
 
 #define TWINS_VALIDATORS 4u
-#define TWINS_REPLICAS 5u /* the last one is the second copy of validator 0 */
+#define TWINS_HOSTS 5u /* the last one is the second copy of validator 0 */
 #define TWINS_TERMS_MAX 4u
 
 struct twins_term {
     uint32_t leader;       /* validator; both copies, if it is the one that has two */
-    uint32_t far_side;     /* a bit per replica that is cut off from replica 0; 0 = all whole */
+    uint32_t far_side;     /* a bit per host that is cut off from host 0; 0 = all whole */
     uint32_t cut_after_ms; /* of the term: until then all links are whole */
     uint32_t length_ms;
     bool is_handed_on; /* by the leader before, when asked; else its term times out */

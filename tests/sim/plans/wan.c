@@ -27,9 +27,9 @@ static double delays(uint64_t sum_ms)
     return (double)sum_ms / COMMITS / ONE_WAY_MS;
 }
 
-static uint64_t height_of(const struct world *world, uint32_t replica)
+static uint64_t height_of(const struct world *world, uint32_t host)
 {
-    return world->pool.blocks[world->replicas[replica].committed].proposal.header.height;
+    return world->pool.blocks[world->hosts[host].committed].proposal.header.height;
 }
 
 static uint32_t count_at(const struct world *world, uint64_t height)

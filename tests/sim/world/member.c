@@ -11,11 +11,11 @@
 #define BRING_MS 200u
 #define GONE_MS 10000000u
 
-static struct replica *replica_of(struct world *world, uint32_t node)
+static struct host *host_of(struct world *world, uint32_t node)
 {
-    for (uint32_t i = 0; i < world->n_replicas; i++)
-        if (world->replicas[i].key == node)
-            return &world->replicas[i];
+    for (uint32_t i = 0; i < world->n_hosts; i++)
+        if (world->hosts[i].key == node)
+            return &world->hosts[i];
     return NULL;
 }
 
@@ -27,10 +27,10 @@ static const struct sim_epoch *newest_epoch(const struct world *world)
 /* Does the set pin a record that its node has lost? */
 static bool is_record_lost(const struct world *world, const struct member *member)
 {
-    for (uint32_t i = 0; i < world->n_replicas; i++) {
-        const struct replica *replica = &world->replicas[i];
-        if (replica->key == member->card.b[0] && replica->store.has_lost_file &&
-            hash_eq(&replica->store.lost_instance, &member->instance))
+    for (uint32_t i = 0; i < world->n_hosts; i++) {
+        const struct host *host = &world->hosts[i];
+        if (host->key == member->card.b[0] && host->store.has_lost_file &&
+            hash_eq(&host->store.lost_instance, &member->instance))
             return true;
     }
     return false;
@@ -38,8 +38,8 @@ static bool is_record_lost(const struct world *world, const struct member *membe
 
 static bool has_left(const struct world *world, uint32_t node)
 {
-    for (uint32_t i = 0; i < world->n_replicas; i++)
-        if (world->replicas[i].key == node && world->replicas[i].is_gone)
+    for (uint32_t i = 0; i < world->n_hosts; i++)
+        if (world->hosts[i].key == node && world->hosts[i].is_gone)
             return true;
     return false;
 }
@@ -71,18 +71,18 @@ static struct identity keygen(struct world *world, uint32_t node)
 {
     struct identity identity = {{{0}}, {{0}}};
 
-    for (uint32_t i = 0; i < world->n_replicas; i++) {
-        struct replica *replica = &world->replicas[i];
-        if (replica->key != node)
+    for (uint32_t i = 0; i < world->n_hosts; i++) {
+        struct host *host = &world->hosts[i];
+        if (host->key != node)
             continue;
-        identity = identity_of(node, ++replica->store.generation);
-        replica->store.has_spare = true;
-        replica->store.spare = identity;
-        if (!replica->is_up)
+        identity = identity_of(node, ++host->store.generation);
+        host->store.has_spare = true;
+        host->store.spare = identity;
+        if (!host->is_up)
             continue;
         struct input input = {.kind = INPUT_IDENTITY, .from = VALIDATOR_NONE};
         input.identity = identity;
-        replica_input(world, replica, &input);
+        host_input(world, host, &input);
     }
     return identity;
 }
@@ -115,9 +115,9 @@ static bool is_going_over(const struct world *world, uint32_t node)
 {
     const struct members *members = &newest_epoch(world)->members;
 
-    for (uint32_t i = 0; i < world->n_replicas; i++) {
-        const struct store *store = &world->replicas[i].store;
-        bool is_meant = node == VALIDATOR_NONE || world->replicas[i].key == node;
+    for (uint32_t i = 0; i < world->n_hosts; i++) {
+        const struct store *store = &world->hosts[i].store;
+        bool is_meant = node == VALIDATOR_NONE || world->hosts[i].key == node;
         if (is_meant && store->has_spare &&
             members_pin(members, &store->spare.key, &store->spare.instance) < members->n)
             return true;
@@ -126,20 +126,20 @@ static bool is_going_over(const struct world *world, uint32_t node)
 }
 
 /* The joiner is its own record's; everybody else gets a new one. */
-static bool make_member(struct world *world, struct change *change, const struct replica *replica)
+static bool make_member(struct world *world, struct change *change, const struct host *host)
 {
     struct core_view view;
 
     if (change->kind == CHANGE_REMOVE)
         return true;
     if (change->kind != CHANGE_ADD) {
-        change->member = member_of(change->node, replica->store.generation + 1);
+        change->member = member_of(change->node, host->store.generation + 1);
         return true;
     }
-    if (!replica->is_up)
+    if (!host->is_up)
         return false;
-    core_snapshot(replica->core, &view);
-    change->member = member_of(change->node, replica->store.generation);
+    core_snapshot(host->core, &view);
+    change->member = member_of(change->node, host->store.generation);
     struct caught_up *caught_up = &change->caught_up;
     caught_up->height = view.committed.height;
     caught_up->block = view.committed.block;
@@ -147,7 +147,7 @@ static bool make_member(struct world *world, struct change *change, const struct
     uint8_t statement[STATEMENT_BYTES_MAX];
     size_t size = statement_caught_up(&world->set.chain, caught_up, statement);
     caught_up->signature = fake_sign(&change->member.key, span_of(statement, size));
-    return view.is_caught_up && !replica->store.has_lost_file;
+    return view.is_caught_up && !host->store.has_lost_file;
 }
 
 void member_change(struct world *world, const struct strike *strike)
@@ -159,13 +159,13 @@ void member_change(struct world *world, const struct strike *strike)
         [STRIKE_REINSTATE - STRIKE_ADD] = CHANGE_REINSTATE,
     };
     struct change change = {.kind = kinds[strike->kind - STRIKE_ADD]};
-    const struct replica *replica = &world->replicas[strike->who];
+    const struct host *host = &world->hosts[strike->who];
 
-    change.node = replica->key;
-    bool is_lost = replica->store.has_lost_file;
-    if (world->roster->n_changes == CHANGES_MAX || member_is_changing(world) || replica->is_gone ||
+    change.node = host->key;
+    bool is_lost = host->store.has_lost_file;
+    if (world->roster->n_changes == CHANGES_MAX || member_is_changing(world) || host->is_gone ||
         is_lost != (change.kind == CHANGE_REINSTATE) || is_going_over(world, change.node) ||
-        !make_member(world, &change, replica) || !may_change(world, &change))
+        !make_member(world, &change, host) || !may_change(world, &change))
         return;
     if (change.kind == CHANGE_REKEY || change.kind == CHANGE_REINSTATE)
         (void)keygen(world, change.node);
@@ -173,67 +173,67 @@ void member_change(struct world *world, const struct strike *strike)
     submit_change(world, &change);
 }
 
-void member_execute_config(struct world *world, struct replica *replica, uint32_t block)
+void member_execute_config(struct world *world, struct host *host, uint32_t block)
 {
     const struct pool_block *pooled = &world->pool.blocks[block];
     const struct change *change = change_in(world, pooled->requests);
     struct input input = {.kind = INPUT_CONFIG, .from = VALIDATOR_NONE};
 
-    if ((pooled->requests & ~replica->known) != 0)
+    if ((pooled->requests & ~host->known) != 0)
         return; /* its body is on the way; the core asks again */
     input.config.block = pooled->proposal.id;
     input.config.next = &world->roster->built;
     input.config.is_accepted =
         change != NULL &&
         change_apply(world, change, pooled->proposal.header.rank.epoch, &world->roster->built);
-    replica_input(world, replica, &input);
+    host_input(world, host, &input);
 }
 
 /* ---- lost records ---- */
 
-static void lose_file(struct world *world, struct replica *replica, uint64_t downtime_ms)
+static void lose_file(struct world *world, struct host *host, uint64_t downtime_ms)
 {
-    replica->store.has_lost_file = true;
-    replica->store.lost_instance = replica->store.file.instance;
-    world_say(world, replica->index, "loses its safety file");
-    if (replica->is_up)
-        replica_crash(world, replica, downtime_ms);
+    host->store.has_lost_file = true;
+    host->store.lost_instance = host->store.file.instance;
+    world_say(world, host->index, "loses its safety file");
+    if (host->is_up)
+        host_crash(world, host, downtime_ms);
 }
 
 void member_lose_file(struct world *world, const struct strike *strike)
 {
-    struct replica *replica = &world->replicas[strike->who];
+    struct host *host = &world->hosts[strike->who];
     const struct members *members = &newest_epoch(world)->members;
 
-    if (!replica->is_up || world_is_faulty(world, replica->key) || replica->store.has_lost_file ||
-        index_of(world, world->roster->newest, replica->key) == VALIDATOR_NONE ||
+    if (!host->is_up || world_is_faulty(world, host->key) || host->store.has_lost_file ||
+        index_of(world, world->roster->newest, host->key) == VALIDATOR_NONE ||
         member_is_changing(world) || count_impaired(world, members) >= faulty_max(members->n))
         return;
-    lose_file(world, replica, rng_between(&world->rng, 10, 800));
+    lose_file(world, host, rng_between(&world->rng, 10, 800));
 }
 
 /* Clients' requests that no other correct node has. */
-static uint64_t known_here_only(const struct world *world, const struct replica *replica)
+static uint64_t known_here_only(const struct world *world, const struct host *host)
 {
     uint64_t elsewhere = 0;
 
-    for (uint32_t i = 0; i < world->n_replicas; i++) {
-        const struct replica *other = &world->replicas[i];
-        if (other != replica && other->is_up && !world_is_faulty(world, other->key))
+    for (uint32_t i = 0; i < world->n_hosts; i++) {
+        const struct host *other = &world->hosts[i];
+        if (other != host && other->is_up && !world_is_faulty(world, other->key))
             elsewhere |= other->known;
     }
-    return replica->known & ~elsewhere;
+    return host->known & ~elsewhere;
 }
 
-void member_released(struct world *world, struct replica *replica)
+void member_released(struct world *world, struct host *host)
 {
-    if (world_is_faulty(world, replica->key) || replica->key >= world->n_validators ||
-        index_of(world, epoch_of(replica), replica->key) != VALIDATOR_NONE ||
-        known_here_only(world, replica) != 0 || !rng_chance(&world->rng, 500))
+    if (world_is_faulty(world, host->key) || host->key >= world->n_validators ||
+        index_of(world, epoch_of(host), host->key) != VALIDATOR_NONE ||
+        known_here_only(world, host) != 0 || !rng_chance(&world->rng, 500))
         return;
-    world_say(world, replica->index, "is switched off");
-    replica->is_gone = true;
-    replica_crash(world, replica, GONE_MS);
+    world_say(world, host->index, "is switched off");
+    host->is_gone = true;
+    host_crash(world, host, GONE_MS);
 }
 
 /* ---- T0 ---- */
@@ -245,14 +245,14 @@ static bool is_all_at_hand(const struct world *world)
     uint32_t tip = checkers->committed[checkers->height];
     bool is_held = false;
 
-    for (uint32_t i = 0; i < world->n_replicas; i++) {
-        const struct replica *replica = &world->replicas[i];
-        if (replica->is_gone)
+    for (uint32_t i = 0; i < world->n_hosts; i++) {
+        const struct host *host = &world->hosts[i];
+        if (host->is_gone)
             continue;
-        if (!replica->is_up ||
-            world->pool.blocks[replica->committed].proposal.header.height > checkers->height)
+        if (!host->is_up ||
+            world->pool.blocks[host->committed].proposal.header.height > checkers->height)
             return false; /* what liars alone have seen committed may turn up, too */
-        is_held |= replica->store.tip == tip && !world_is_faulty(world, replica->key);
+        is_held |= host->store.tip == tip && !world_is_faulty(world, host->key);
     }
     for (uint32_t i = 0; i < checkers->n_committed; i++)
         if (world->pool.blocks[checkers->with_cc[i].block].proposal.header.height >
@@ -312,14 +312,14 @@ static uint64_t choose_victims(const struct world *world, uint64_t named)
 
 static void stop_all(struct world *world, uint64_t victims)
 {
-    for (uint32_t i = 0; i < world->n_replicas; i++) {
-        struct replica *replica = &world->replicas[i];
-        if (!replica->is_up)
+    for (uint32_t i = 0; i < world->n_hosts; i++) {
+        struct host *host = &world->hosts[i];
+        if (!host->is_up)
             continue;
-        if ((victims >> replica->key & 1) != 0 && !replica->store.has_lost_file)
-            lose_file(world, replica, STILL_MS);
+        if ((victims >> host->key & 1) != 0 && !host->store.has_lost_file)
+            lose_file(world, host, STILL_MS);
         else
-            replica_crash(world, replica, STILL_MS);
+            host_crash(world, host, STILL_MS);
     }
 }
 
@@ -339,10 +339,10 @@ void member_recover(struct world *world, const struct strike *strike)
     proof->recovery.epoch = roster->newest + 2 + rng_below(&world->rng, 2);
     for (uint32_t i = 0; i < proof->next.n; i++) {
         uint32_t node = proof->next.list[i].card.b[0];
-        struct replica *replica = replica_of(world, node);
+        struct host *host = host_of(world, node);
         if (is_record_lost(world, &proof->next.list[i])) {
             (void)keygen(world, node);
-            proof->next.list[i] = member_of(node, replica->store.generation);
+            proof->next.list[i] = member_of(node, host->store.generation);
         }
     }
     sign_recovery(world, proof);
@@ -352,28 +352,27 @@ void member_recover(struct world *world, const struct strike *strike)
     world_schedule(world, STILL_MS + BRING_MS, (struct event){.kind = EVENT_RECOVER});
 }
 
-static void give_proof(struct world *world, struct replica *replica,
-                       const struct epoch_proof *proof)
+static void give_proof(struct world *world, struct host *host, const struct epoch_proof *proof)
 {
     struct input input = {.kind = INPUT_EPOCH_PROOF, .from = VALIDATOR_NONE};
 
     input.epoch_proof = proof;
-    if (epoch_proof_verify(core_set(replica->core), proof) == CERT_OK)
-        replica_input(world, replica, &input);
+    if (epoch_proof_verify(core_set(host->core), proof) == CERT_OK)
+        host_input(world, host, &input);
 }
 
 void member_bring_recovery(struct world *world)
 {
     const struct epoch_proof *proof = &world->roster->recovery;
-    uint32_t first = rng_below(&world->rng, world->n_replicas);
+    uint32_t first = rng_below(&world->rng, world->n_hosts);
     bool is_missing = false;
 
-    for (uint32_t i = 0; i < world->n_replicas; i++) {
-        struct replica *replica = &world->replicas[(first + i) % world->n_replicas];
-        if (replica->is_gone || (replica->is_up && epoch_of(replica) >= proof->recovery.epoch))
+    for (uint32_t i = 0; i < world->n_hosts; i++) {
+        struct host *host = &world->hosts[(first + i) % world->n_hosts];
+        if (host->is_gone || (host->is_up && epoch_of(host) >= proof->recovery.epoch))
             continue;
-        if (replica->is_up && !is_missing)
-            give_proof(world, replica, proof);
+        if (host->is_up && !is_missing)
+            give_proof(world, host, proof);
         is_missing = true;
     }
     if (is_missing)
@@ -382,18 +381,18 @@ void member_bring_recovery(struct world *world)
 
 void member_recover_below(struct world *world, const struct strike *strike)
 {
-    struct replica *replica = &world->replicas[strike->who];
+    struct host *host = &world->hosts[strike->who];
     const struct pool *pool = &world->pool;
     struct epoch_proof *proof = &world->stale_recovery;
 
-    if (!replica->is_up || world_is_faulty(world, replica->key))
+    if (!host->is_up || world_is_faulty(world, host->key))
         return;
-    uint64_t height = pool->blocks[replica->committed].proposal.header.height;
+    uint64_t height = pool->blocks[host->committed].proposal.header.height;
     if (height < 2)
         return;
-    uint32_t below = ancestor_at(pool, replica->committed, height - 1);
+    uint32_t below = ancestor_at(pool, host->committed, height - 1);
     begin_proof(world, proof, below);
     proof->recovery.epoch = EPOCHS_MAX - 1;
     sign_recovery(world, proof);
-    give_proof(world, replica, proof);
+    give_proof(world, host, proof);
 }

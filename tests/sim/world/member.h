@@ -12,7 +12,7 @@
 
 #include "tests/sim/faults/strike.h"
 
-struct replica;
+struct host;
 
 /* The change of a set: ADD (a joiner), REMOVE, REKEY or REINSTATE node `who`. */
 void member_change(struct world *world, const struct strike *strike);
@@ -27,9 +27,9 @@ void member_recover_below(struct world *world, const struct strike *strike);
 /* EVENT_RECOVER: T0's word is brought to one more node. */
 void member_bring_recovery(struct world *world);
 /* EVENT_CONFIG: what executing the config block says. */
-void member_execute_config(struct world *world, struct replica *replica, uint32_t block);
+void member_execute_config(struct world *world, struct host *host, uint32_t block);
 /* Its core says that the epoch is settled: who is not of it may be switched off. */
-void member_released(struct world *world, struct replica *replica);
+void member_released(struct world *world, struct host *host);
 
 /* Is a change on its way that will commit if nothing is wrong? */
 bool member_is_changing(const struct world *world);

@@ -16,7 +16,7 @@ struct meter {
     uint64_t bytes[MESSAGES_END];
 };
 
-/* One message to so many replicas, whether it arrives or not. */
+/* One message to so many hosts, whether it arrives or not. */
 void meter_count(struct meter *meter, const struct world *world, const struct message *message,
                  uint32_t n_receivers);
 

@@ -161,7 +161,7 @@ static void put_on_link(struct world *world, uint32_t to, uint32_t index)
     message->n_deliveries++;
     delay_ms += liar_delay_ms(world, message);
     world_schedule(world, delay_ms,
-                   (struct event){.kind = EVENT_DELIVER, .replica = (uint16_t)to, .arg = index});
+                   (struct event){.kind = EVENT_DELIVER, .host = (uint16_t)to, .arg = index});
 }
 
 void net_release(struct world *world)
@@ -185,9 +185,9 @@ void net_mend(struct world *world)
 {
     struct net *net = &world->net;
 
-    for (uint32_t i = 0; i < world->n_replicas; i++) {
-        memset(net->is_cut[i], 0, world->n_replicas * sizeof(net->is_cut[i][0]));
-        memset(net->slow_ms[i], 0, world->n_replicas * sizeof(net->slow_ms[i][0]));
+    for (uint32_t i = 0; i < world->n_hosts; i++) {
+        memset(net->is_cut[i], 0, world->n_hosts * sizeof(net->is_cut[i][0]));
+        memset(net->slow_ms[i], 0, world->n_hosts * sizeof(net->slow_ms[i][0]));
     }
 }
 
@@ -209,15 +209,15 @@ void net_reset(struct world *world)
     world->net.n_messages = world->net.free_list = 0;
     world->net.n_rules = world->net.n_held = 0;
     world->net.audience = UINT64_MAX;
-    for (uint32_t i = 0; i < world->n_replicas; i++)
-        memset(world->net.last_ms[i], 0, world->n_replicas * sizeof(world->net.last_ms[i][0]));
+    for (uint32_t i = 0; i < world->n_hosts; i++)
+        memset(world->net.last_ms[i], 0, world->n_hosts * sizeof(world->net.last_ms[i][0]));
     net_heal(world);
 }
 
 void net_send(struct world *world, uint32_t from, uint32_t to, const struct message *message)
 {
     struct net *net = &world->net;
-    uint32_t own_key = world->replicas[from].key;
+    uint32_t own_key = world->hosts[from].key;
     uint32_t n_sent = 0;
 
     if (message->kind == MESSAGE_PROPOSAL && !world->pool.blocks[message->block].is_signed)
@@ -227,8 +227,8 @@ void net_send(struct world *world, uint32_t from, uint32_t to, const struct mess
     net->messages[index].from = from;
     net->messages[index].n_deliveries = 0;
     net->messages[index].is_checked = false;
-    for (uint32_t i = 0; i < world->n_replicas; i++) {
-        uint32_t key = world->replicas[i].key;
+    for (uint32_t i = 0; i < world->n_hosts; i++) {
+        uint32_t key = world->hosts[i].key;
         if (key == own_key || (to != TO_ALL && key != to))
             continue;
         if (to == TO_ALL && message->to_epoch != 0 &&
@@ -262,25 +262,25 @@ static uint64_t epoch_spoken_of(const struct world *world, const struct message 
 }
 
 /* What another epoch's validators signed cannot be checked: the core hears just that. */
-static bool is_of_epoch(struct world *world, struct replica *replica, const struct message *message)
+static bool is_of_epoch(struct world *world, struct host *host, const struct message *message)
 {
     uint64_t epoch = epoch_spoken_of(world, message);
     struct input input = {.kind = INPUT_OTHER_EPOCH};
 
-    if (epoch == 0 || epoch == epoch_of(replica))
+    if (epoch == 0 || epoch == epoch_of(host))
         return true;
-    input.from = peer_number(world, replica, world->replicas[message->from].key);
+    input.from = peer_number(world, host, world->hosts[message->from].key);
     input.epoch = epoch;
-    replica_input(world, replica, &input);
+    host_input(world, host, &input);
     return false;
 }
 
 /* Certificates were verified when they went into the pool. */
-static bool is_good(struct world *world, const struct replica *replica,
-                    const struct message *message, uint32_t from)
+static bool is_good(struct world *world, const struct host *host, const struct message *message,
+                    uint32_t from)
 {
-    const struct validator_set *set = core_set(replica->core);
-    uint32_t self = index_of(world, set->epoch, replica->key);
+    const struct validator_set *set = core_set(host->core);
+    uint32_t self = index_of(world, set->epoch, host->key);
 
     switch (message->kind) {
     case MESSAGE_PROPOSAL:
@@ -325,12 +325,12 @@ static bool is_good(struct world *world, const struct replica *replica,
 }
 
 /* What speaks of a receiver goes to that one only, so that the verdict is the same for all. */
-static bool is_let_in(struct world *world, const struct replica *replica, struct message *message,
+static bool is_let_in(struct world *world, const struct host *host, struct message *message,
                       uint32_t from)
 {
     if (!message->is_checked) {
         message->is_checked = true;
-        message->is_good = is_good(world, replica, message, from);
+        message->is_good = is_good(world, host, message, from);
     }
     return message->is_good;
 }
@@ -338,17 +338,17 @@ static bool is_let_in(struct world *world, const struct replica *replica, struct
 void net_deliver(struct world *world, uint32_t to, uint32_t index)
 {
     struct message *message = &world->net.messages[index];
-    struct replica *replica = &world->replicas[to];
+    struct host *host = &world->hosts[to];
 
     world->stats->messages++;
-    if (replica->is_up && is_of_epoch(world, replica, message) &&
-        is_let_in(world, replica, message,
-                  peer_number(world, replica, world->replicas[message->from].key))) {
+    if (host->is_up && is_of_epoch(world, host, message) &&
+        is_let_in(world, host, message,
+                  peer_number(world, host, world->hosts[message->from].key))) {
         struct rank rank = rank_of(world, message);
         world_trace(world, to, message_name(message->kind), fake_mix(message->from, rank.seq));
         world_say(world, to, "< %s of r%" PRIu32 " %" PRIu64 ".%" PRIu64,
                   message_name(message->kind), message->from, rank.term, rank.seq);
-        node_on_message(world, replica, message);
+        node_on_message(world, host, message);
     }
     message->n_deliveries--;
     message_release(&world->net, index);

@@ -1,5 +1,5 @@
 /*
- * net - messages between replicas: loss, delay, reorder, duplication, cut links.
+ * net - messages between hosts: loss, delay, reorder, duplication, cut links.
  *
  * A message is one struct, shared by all its deliveries. Its certificates are
  * pointers into the pool. What is delivered went through the door's checks.
@@ -11,7 +11,7 @@
 
 struct world;
 
-#define NET_REPLICAS_MAX (VALIDATORS_MAX + 2u + 3u)
+#define NET_HOSTS_MAX (VALIDATORS_MAX + 2u + 3u)
 #define MESSAGES_MAX (1u << 15)
 #define NET_RULES_MAX 32u
 #define HELD_MAX 4096u
@@ -47,7 +47,7 @@ struct message {
     bool is_checked, is_good; /* by the door: the bytes are the same for all */
     uint32_t next_free;
     uint64_t to_epoch; /* TO_ALL means the members of that epoch; 0 = everybody */
-    uint32_t from;     /* replica, which tells twins apart; receivers see its key */
+    uint32_t from;     /* host, which tells twins apart; receivers see its key */
     union {
         uint32_t block; /* PROPOSAL, BLOCK_REQUEST */
         struct wire_vote vote;
@@ -88,7 +88,7 @@ struct message {
 struct net_rule {
     bool is_hold;
     enum message_kind kind; /* MESSAGES_END: any */
-    uint64_t from, to;      /* replicas, a bit each */
+    uint64_t from, to;      /* hosts, a bit each */
     uint64_t term, seq;     /* of what it speaks of; 0 = any */
 };
 
@@ -101,16 +101,16 @@ struct net {
     uint32_t loss_per_mille, duplicate_per_mille;
     uint32_t delay_min_ms, delay_max_ms;
     bool is_ordered;   /* per link */
-    uint64_t audience; /* replicas that what is sent now is for; UINT64_MAX = all */
+    uint64_t audience; /* hosts that what is sent now is for; UINT64_MAX = all */
     uint32_t n_rules;
     struct net_rule rules[NET_RULES_MAX];
     uint32_t n_held;
     struct held {
         uint32_t to, message;
     } held[HELD_MAX];
-    bool is_cut[NET_REPLICAS_MAX][NET_REPLICAS_MAX];      /* from, to */
-    uint32_t slow_ms[NET_REPLICAS_MAX][NET_REPLICAS_MAX]; /* more than other links take */
-    uint64_t last_ms[NET_REPLICAS_MAX][NET_REPLICAS_MAX];
+    bool is_cut[NET_HOSTS_MAX][NET_HOSTS_MAX];      /* from, to */
+    uint32_t slow_ms[NET_HOSTS_MAX][NET_HOSTS_MAX]; /* more than other links take */
+    uint64_t last_ms[NET_HOSTS_MAX][NET_HOSTS_MAX];
 };
 
 void net_new(struct net *net);
@@ -129,7 +129,7 @@ void net_heal(struct world *world);
 /* To node `to` (both copies of a twin), or TO_ALL but the sender's key. */
 void net_send(struct world *world, uint32_t from, uint32_t to, const struct message *message);
 
-/* Through the door and into the replica. */
-void net_deliver(struct world *world, uint32_t replica, uint32_t message);
+/* Through the door and into the host. */
+void net_deliver(struct world *world, uint32_t host, uint32_t message);
 
 #endif

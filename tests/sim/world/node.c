@@ -15,19 +15,17 @@ static uint64_t height_of(struct world *world, uint32_t index)
     return block_at(world, index)->proposal.header.height;
 }
 
-static struct event event_of(const struct replica *replica, enum event_kind kind, uint32_t arg)
+static struct event event_of(const struct host *host, enum event_kind kind, uint32_t arg)
 {
-    return (struct event){.kind = (uint16_t)kind,
-                          .replica = (uint16_t)replica->index,
-                          .boot = replica->boot,
-                          .arg = arg};
+    return (struct event){
+        .kind = (uint16_t)kind, .host = (uint16_t)host->index, .boot = host->boot, .arg = arg};
 }
 
 /* Requests that uncommitted ancestors of a block to be built on `parent` hold. */
-static uint64_t requests_above_committed(struct world *world, const struct replica *replica,
+static uint64_t requests_above_committed(struct world *world, const struct host *host,
                                          uint32_t parent)
 {
-    uint64_t height = height_of(world, replica->committed);
+    uint64_t height = height_of(world, host->committed);
     uint64_t requests = 0;
 
     for (; parent != NO_BLOCK && height_of(world, parent) > height;
@@ -36,21 +34,21 @@ static uint64_t requests_above_committed(struct world *world, const struct repli
     return requests;
 }
 
-static uint64_t waiting_requests(struct world *world, const struct replica *replica)
+static uint64_t waiting_requests(struct world *world, const struct host *host)
 {
-    uint64_t waiting = replica->known & ~(UINT64_C(1) << MALFORMED_REQUEST) &
-                       ~replica->committed_requests &
-                       ~requests_above_committed(world, replica, replica->head);
+    uint64_t waiting = host->known & ~(UINT64_C(1) << MALFORMED_REQUEST) &
+                       ~host->committed_requests &
+                       ~requests_above_committed(world, host, host->head);
 
-    return waiting & ~unfit_changes(world, epoch_of(replica), waiting);
+    return waiting & ~unfit_changes(world, epoch_of(host), waiting);
 }
 
-static uint64_t oldest_of(const struct replica *replica, uint64_t requests)
+static uint64_t oldest_of(const struct host *host, uint64_t requests)
 {
     uint64_t oldest_ms = UINT64_MAX;
 
     for (; requests != 0; requests &= requests - 1) {
-        uint64_t arrived_ms = replica->arrived_ms[__builtin_ctzll(requests)];
+        uint64_t arrived_ms = host->arrived_ms[__builtin_ctzll(requests)];
         if (arrived_ms < oldest_ms)
             oldest_ms = arrived_ms;
     }
@@ -59,14 +57,14 @@ static uint64_t oldest_of(const struct replica *replica, uint64_t requests)
 
 /* At half of stall_timeout the body goes to everybody, whoever was given it, and again
  * after each further half: what is sent may be lost. */
-static void resend_old(struct world *world, struct replica *replica, uint64_t waiting)
+static void resend_old(struct world *world, struct host *host, uint64_t waiting)
 {
-    uint64_t now_ms = replica_now_ms(world, replica);
+    uint64_t now_ms = host_now_ms(world, host);
     uint64_t next_ms = UINT64_MAX;
     uint64_t requests = 0;
 
     for (uint64_t left = waiting; left != 0; left &= left - 1) {
-        uint64_t *resend_ms = &replica->resend_ms[__builtin_ctzll(left)];
+        uint64_t *resend_ms = &host->resend_ms[__builtin_ctzll(left)];
         if (*resend_ms <= now_ms) {
             *resend_ms = now_ms + world->config.stall_timeout_ms / 2;
             requests |= left & -left;
@@ -74,57 +72,56 @@ static void resend_old(struct world *world, struct replica *replica, uint64_t wa
         if (*resend_ms < next_ms)
             next_ms = *resend_ms;
     }
-    replica->looked.resend_ms = next_ms;
+    host->looked.resend_ms = next_ms;
     if (requests == 0)
         return;
     struct message message = {.kind = MESSAGE_BUNDLES, .requests = requests};
-    net_send(world, replica->index, TO_ALL, &message);
+    net_send(world, host->index, TO_ALL, &message);
 }
 
 /* Asked after every event; most leave the mempool and the chain above it as they were. */
-static bool must_look(const struct world *world, const struct replica *replica)
+static bool must_look(const struct world *world, const struct host *host)
 {
-    return replica->looked.known != replica->known ||
-           replica->looked.committed_requests != replica->committed_requests ||
-           replica->looked.head != replica->head ||
-           replica->looked.committed != replica->committed ||
-           replica->looked.resend_ms <= replica_now_ms(world, replica);
+    return host->looked.known != host->known ||
+           host->looked.committed_requests != host->committed_requests ||
+           host->looked.head != host->head || host->looked.committed != host->committed ||
+           host->looked.resend_ms <= host_now_ms(world, host);
 }
 
-static void note_looked(struct replica *replica)
+static void note_looked(struct host *host)
 {
-    replica->looked.known = replica->known;
-    replica->looked.committed_requests = replica->committed_requests;
-    replica->looked.head = replica->head;
-    replica->looked.committed = replica->committed;
+    host->looked.known = host->known;
+    host->looked.committed_requests = host->committed_requests;
+    host->looked.head = host->head;
+    host->looked.committed = host->committed;
 }
 
-void node_look_pending(struct world *world, struct replica *replica)
+void node_look_pending(struct world *world, struct host *host)
 {
-    if (!must_look(world, replica))
+    if (!must_look(world, host))
         return;
-    note_looked(replica);
+    note_looked(host);
     struct input input = {.kind = INPUT_PENDING, .from = VALIDATOR_NONE};
-    uint64_t waiting = waiting_requests(world, replica);
+    uint64_t waiting = waiting_requests(world, host);
     bool any_config = (waiting & world->roster->change_requests) != 0;
     bool any = (waiting & ~world->roster->change_requests) != 0;
-    uint64_t oldest_ms = waiting != 0 ? oldest_of(replica, waiting) : 0;
+    uint64_t oldest_ms = waiting != 0 ? oldest_of(host, waiting) : 0;
 
-    resend_old(world, replica, waiting);
-    if (any == replica->pending.any && any_config == replica->pending.any_config &&
-        oldest_ms == replica->pending.oldest_ms)
+    resend_old(world, host, waiting);
+    if (any == host->pending.any && any_config == host->pending.any_config &&
+        oldest_ms == host->pending.oldest_ms)
         return;
-    replica->pending.any = input.pending.any = any;
-    replica->pending.any_config = input.pending.any_config = any_config;
-    replica->pending.oldest_ms = input.pending.oldest_ms = oldest_ms;
+    host->pending.any = input.pending.any = any;
+    host->pending.any_config = input.pending.any_config = any_config;
+    host->pending.oldest_ms = input.pending.oldest_ms = oldest_ms;
     input.pending.n_full = (uint32_t)__builtin_popcountll(waiting) / SIM_PAYLOAD_MAX + 1;
-    replica_input(world, replica, &input);
+    host_input(world, host, &input);
 }
 
 /* A change that would be accepted now, 0 = there is none. */
-static uint64_t choose_change(struct world *world, const struct replica *replica, uint64_t left)
+static uint64_t choose_change(struct world *world, const struct host *host, uint64_t left)
 {
-    left &= world->roster->change_requests & ~unfit_changes(world, epoch_of(replica), left);
+    left &= world->roster->change_requests & ~unfit_changes(world, epoch_of(host), left);
     return left & -left;
 }
 
@@ -133,165 +130,162 @@ static bool is_full(uint64_t requests)
     return __builtin_popcountll(requests) >= SIM_PAYLOAD_MAX;
 }
 
-static uint64_t first_to_arrive(const struct replica *replica, uint64_t requests)
+static uint64_t first_to_arrive(const struct host *host, uint64_t requests)
 {
     uint32_t first = (uint32_t)__builtin_ctzll(requests);
 
     for (; requests != 0; requests &= requests - 1) {
         uint32_t other = (uint32_t)__builtin_ctzll(requests);
-        if (replica->arrived_ms[other] < replica->arrived_ms[first])
+        if (host->arrived_ms[other] < host->arrived_ms[first])
             first = other;
     }
     return UINT64_C(1) << first;
 }
 
-static uint64_t choose_requests(const struct world *world, const struct replica *replica,
-                                uint64_t left)
+static uint64_t choose_requests(const struct world *world, const struct host *host, uint64_t left)
 {
-    uint32_t n_max = liar_tells(replica->lies, LIE_CRUMBS) ? 1 : SIM_PAYLOAD_MAX;
+    uint32_t n_max = liar_tells(host->lies, LIE_CRUMBS) ? 1 : SIM_PAYLOAD_MAX;
     uint64_t choice = 0;
 
     left &= ~world->roster->change_requests & ~(UINT64_C(1) << MALFORMED_REQUEST);
     for (uint32_t n = 0; n < n_max && left != 0; n++) {
-        uint64_t first = first_to_arrive(replica, left);
+        uint64_t first = first_to_arrive(host, left);
         choice |= first;
         left &= ~first;
     }
     return choice;
 }
 
-static void built(struct world *world, struct replica *replica, uint32_t arg)
+static void built(struct world *world, struct host *host, uint32_t arg)
 {
     struct input input = {.kind = INPUT_BUILT, .from = VALIDATOR_NONE};
     uint32_t parent = arg & ~(EVENT_ARG_EMPTY | EVENT_ARG_CONFIG);
-    uint64_t left = replica->known & ~replica->committed_requests &
-                    ~requests_above_committed(world, replica, parent);
+    uint64_t left =
+        host->known & ~host->committed_requests & ~requests_above_committed(world, host, parent);
     uint64_t choice = 0;
 
     if ((arg & EVENT_ARG_CONFIG) != 0)
-        choice = choose_change(world, replica, left);
+        choice = choose_change(world, host, left);
     if (choice != 0) {
         input.built.next = &world->roster->built;
         bool is_made =
-            change_apply(world, change_in(world, choice), epoch_of(replica), &world->roster->built);
+            change_apply(world, change_in(world, choice), epoch_of(host), &world->roster->built);
         MUST(is_made);
     } else if ((arg & EVENT_ARG_EMPTY) == 0) {
-        choice = choose_requests(world, replica, left);
+        choice = choose_requests(world, host, left);
     }
     input.built.parent = block_at(world, parent)->proposal.id;
     input.built.payload_root = payload_root_of(choice);
     input.built.is_empty = choice == 0;
     input.built.is_full = is_full(choice);
-    replica_input(world, replica, &input);
+    host_input(world, host, &input);
 }
 
-static uint64_t unexecuted_bodies(struct world *world, const struct replica *replica)
+static uint64_t unexecuted_bodies(struct world *world, const struct host *host)
 {
     uint64_t requests = 0;
 
-    for (uint32_t at = replica->committed; at != replica->executed;
-         at = block_at(world, at)->parent)
+    for (uint32_t at = host->committed; at != host->executed; at = block_at(world, at)->parent)
         requests |= block_at(world, at)->requests;
     return requests;
 }
 
-static uint64_t missing_bodies(struct world *world, const struct replica *replica)
+static uint64_t missing_bodies(struct world *world, const struct host *host)
 {
-    uint64_t requests = unexecuted_bodies(world, replica);
+    uint64_t requests = unexecuted_bodies(world, host);
 
-    for (uint32_t i = 0; i < replica->n_waiting; i++)
-        requests |= block_at(world, replica->waiting[i])->requests;
-    return requests & ~replica->known;
+    for (uint32_t i = 0; i < host->n_waiting; i++)
+        requests |= block_at(world, host->waiting[i])->requests;
+    return requests & ~host->known;
 }
 
-static void fetch_soon(struct world *world, struct replica *replica)
+static void fetch_soon(struct world *world, struct host *host)
 {
-    if (replica->is_fetching || missing_bodies(world, replica) == 0)
+    if (host->is_fetching || missing_bodies(world, host) == 0)
         return;
-    replica->is_fetching = true;
-    world_schedule(world, 5, event_of(replica, EVENT_FETCH, 0));
+    host->is_fetching = true;
+    world_schedule(world, 5, event_of(host, EVENT_FETCH, 0));
 }
 
-static void fetch(struct world *world, struct replica *replica)
+static void fetch(struct world *world, struct host *host)
 {
     struct message message = {.kind = MESSAGE_BUNDLE_REQUEST};
     uint32_t n_nodes = world->n_validators + world->n_joiners;
     uint32_t step = 1 + rng_below(&world->rng, n_nodes - 1);
 
-    message.requests = missing_bodies(world, replica);
-    replica->is_fetching = message.requests != 0;
-    if (!replica->is_fetching)
+    message.requests = missing_bodies(world, host);
+    host->is_fetching = message.requests != 0;
+    if (!host->is_fetching)
         return;
-    net_send(world, replica->index, (replica->key + step) % n_nodes, &message);
-    world_schedule(world, FETCH_MS, event_of(replica, EVENT_FETCH, 0));
+    net_send(world, host->index, (host->key + step) % n_nodes, &message);
+    world_schedule(world, FETCH_MS, event_of(host, EVENT_FETCH, 0));
 }
 
-void node_execute(struct world *world, struct replica *replica)
+void node_execute(struct world *world, struct host *host)
 {
     uint32_t slowest = world_has(world, FAULT_SLOW_EXECUTION) && !world->is_healed ? 120 : 4;
 
-    if (replica->is_executing || replica->is_stuck || replica->executed == replica->committed)
+    if (host->is_executing || host->is_stuck || host->executed == host->committed)
         return;
-    uint64_t height = height_of(world, replica->executed) + 1;
-    uint32_t next = ancestor_at(&world->pool, replica->committed, height);
+    uint64_t height = height_of(world, host->executed) + 1;
+    uint32_t next = ancestor_at(&world->pool, host->committed, height);
     MUST(next != NO_BLOCK);
-    if ((block_at(world, next)->requests & ~replica->known) != 0) {
-        fetch_soon(world, replica);
+    if ((block_at(world, next)->requests & ~host->known) != 0) {
+        fetch_soon(world, host);
         return;
     }
-    replica->is_executing = true;
+    host->is_executing = true;
     world_schedule(world, rng_between(&world->rng, 0, slowest),
-                   event_of(replica, EVENT_EXECUTED, next));
+                   event_of(host, EVENT_EXECUTED, next));
 }
 
-static void executed(struct world *world, struct replica *replica, uint32_t block)
+static void executed(struct world *world, struct host *host, uint32_t block)
 {
     struct input input = {.kind = INPUT_EXECUTED, .from = VALIDATOR_NONE};
-    uint32_t boot = replica->boot;
+    uint32_t boot = host->boot;
 
-    replica->is_executing = false;
-    replica->executed = block;
-    store_note_tip(world, replica, block);
+    host->is_executing = false;
+    host->executed = block;
+    store_note_tip(world, host, block);
     input.executed.height = height_of(world, block);
     input.executed.root = block_at(world, block)->state;
-    replica_input(world, replica, &input);
-    if (replica->boot == boot)
-        node_execute(world, replica);
+    host_input(world, host, &input);
+    if (host->boot == boot)
+        node_execute(world, host);
 }
 
 /* Blocks whose bundles have all come go to be checked. */
-static void look_at_waiting(struct world *world, struct replica *replica)
+static void look_at_waiting(struct world *world, struct host *host)
 {
     uint32_t n = 0;
 
-    for (uint32_t i = 0; i < replica->n_waiting; i++) {
-        uint32_t block = replica->waiting[i];
-        if ((block_at(world, block)->requests & ~replica->known) != 0)
-            replica->waiting[n++] = block;
+    for (uint32_t i = 0; i < host->n_waiting; i++) {
+        uint32_t block = host->waiting[i];
+        if ((block_at(world, block)->requests & ~host->known) != 0)
+            host->waiting[n++] = block;
         else
-            world_schedule(world, rng_below(&world->rng, 3),
-                           event_of(replica, EVENT_PAYLOAD, block));
+            world_schedule(world, rng_below(&world->rng, 3), event_of(host, EVENT_PAYLOAD, block));
     }
-    replica->n_waiting = n;
-    fetch_soon(world, replica);
+    host->n_waiting = n;
+    fetch_soon(world, host);
 }
 
-void node_need_payload(struct world *world, struct replica *replica, uint32_t block)
+void node_need_payload(struct world *world, struct host *host, uint32_t block)
 {
     MUST(block != NO_BLOCK);
-    for (uint32_t i = 0; i < replica->n_waiting; i++)
-        if (replica->waiting[i] == block)
+    for (uint32_t i = 0; i < host->n_waiting; i++)
+        if (host->waiting[i] == block)
             return;
-    if (!check_fits(world, replica, "blocks waiting for their bundles", WAITING_MAX,
-                    replica->n_waiting + 1))
+    if (!check_fits(world, host, "blocks waiting for their bundles", WAITING_MAX,
+                    host->n_waiting + 1))
         return;
-    replica->waiting[replica->n_waiting++] = block;
-    look_at_waiting(world, replica);
+    host->waiting[host->n_waiting++] = block;
+    look_at_waiting(world, host);
 }
 
 /* VOTE 4: by what the block holds alone, never by what this node remembers. A request that an
  * ancestor holds takes no effect a second time, but voters do not look for it. */
-static void payload_checked(struct world *world, struct replica *replica, uint32_t index)
+static void payload_checked(struct world *world, struct host *host, uint32_t index)
 {
     struct input input = {.kind = INPUT_PAYLOAD, .from = VALIDATOR_NONE};
     const struct pool_block *block = block_at(world, index);
@@ -301,64 +295,64 @@ static void payload_checked(struct world *world, struct replica *replica, uint32
                         hash_is_zero(&block->proposal.header.next_set);
     input.payload.is_valid = (block->requests >> MALFORMED_REQUEST & 1) == 0 && !is_misplaced;
     input.payload.is_full = is_full(block->requests);
-    replica_input(world, replica, &input);
+    host_input(world, host, &input);
 }
 
-void node_note_arrival(const struct world *world, struct replica *replica, uint32_t request)
+void node_note_arrival(const struct world *world, struct host *host, uint32_t request)
 {
-    replica->arrived_ms[request] = replica_now_ms(world, replica);
-    replica->resend_ms[request] = replica->arrived_ms[request] + world->config.stall_timeout_ms / 2;
+    host->arrived_ms[request] = host_now_ms(world, host);
+    host->resend_ms[request] = host->arrived_ms[request] + world->config.stall_timeout_ms / 2;
 }
 
-void node_learn_requests(struct world *world, struct replica *replica, uint64_t requests)
+void node_learn_requests(struct world *world, struct host *host, uint64_t requests)
 {
-    uint64_t fresh = requests & ~replica->known;
+    uint64_t fresh = requests & ~host->known;
 
     if (fresh == 0)
         return;
-    replica->known |= fresh;
+    host->known |= fresh;
     for (uint64_t left = fresh; left != 0; left &= left - 1)
-        node_note_arrival(world, replica, (uint32_t)__builtin_ctzll(left));
-    look_at_waiting(world, replica);
-    node_execute(world, replica);
+        node_note_arrival(world, host, (uint32_t)__builtin_ctzll(left));
+    look_at_waiting(world, host);
+    node_execute(world, host);
 }
 
-void node_committed(struct world *world, struct replica *replica, uint32_t block)
+void node_committed(struct world *world, struct host *host, uint32_t block)
 {
-    replica->committed = block;
-    replica->committed_requests |= block_at(world, block)->requests;
-    block_set_add(&replica->held, block);
-    node_execute(world, replica);
+    host->committed = block;
+    host->committed_requests |= block_at(world, block)->requests;
+    block_set_add(&host->held, block);
+    node_execute(world, host);
 }
 
-void node_on_event(struct world *world, struct replica *replica, const struct event *event)
+void node_on_event(struct world *world, struct host *host, const struct event *event)
 {
     struct input tick = {.kind = INPUT_TICK, .from = VALIDATOR_NONE};
 
     switch ((enum event_kind)event->kind) {
     case EVENT_TICK:
-        if (event->at_ms != replica->tick_ms)
+        if (event->at_ms != host->tick_ms)
             return;
-        replica->tick_ms = UINT64_MAX;
-        replica_input(world, replica, &tick);
+        host->tick_ms = UINT64_MAX;
+        host_input(world, host, &tick);
         break;
     case EVENT_BUILT:
-        built(world, replica, event->arg);
+        built(world, host, event->arg);
         break;
     case EVENT_PAYLOAD:
-        payload_checked(world, replica, event->arg);
+        payload_checked(world, host, event->arg);
         break;
     case EVENT_EXECUTED:
-        executed(world, replica, event->arg);
+        executed(world, host, event->arg);
         break;
     case EVENT_FETCH:
-        fetch(world, replica);
+        fetch(world, host);
         break;
     case EVENT_EPOCH:
-        replica_give_proof(world, replica);
+        host_give_proof(world, host);
         break;
     case EVENT_CONFIG:
-        member_execute_config(world, replica, event->arg);
+        member_execute_config(world, host, event->arg);
         break;
     case EVENT_DELIVER:
     case EVENT_FILE:

@@ -86,23 +86,23 @@ uint32_t node_at(const struct world *world, uint64_t epoch, uint32_t index)
     return index < members->n ? members->list[index].card.b[0] : VALIDATOR_NONE;
 }
 
-uint64_t epoch_of(const struct replica *replica)
+uint64_t epoch_of(const struct host *host)
 {
-    return core_set(replica->core)->epoch;
+    return core_set(host->core)->epoch;
 }
 
-uint32_t peer_number(const struct world *world, const struct replica *replica, uint32_t node)
+uint32_t peer_number(const struct world *world, const struct host *host, uint32_t node)
 {
-    uint32_t index = index_of(world, epoch_of(replica), node);
+    uint32_t index = index_of(world, epoch_of(host), node);
 
     return index != VALIDATOR_NONE ? index : OUTSIDER(node);
 }
 
-uint32_t peer_node(const struct world *world, const struct replica *replica, uint32_t number)
+uint32_t peer_node(const struct world *world, const struct host *host, uint32_t number)
 {
     if (number >= OUTSIDER(0) && number < OUTSIDER(OUTSIDERS_MAX))
         return number - OUTSIDER(0);
-    return node_at(world, epoch_of(replica), number);
+    return node_at(world, epoch_of(host), number);
 }
 
 const struct change *change_in(const struct world *world, uint64_t requests)

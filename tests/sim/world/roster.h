@@ -1,9 +1,9 @@
 /*
  * roster - who is a validator in which epoch, and the changes that operators ask for.
  *
- * A node has a number that stays (`key` of its replicas), whatever its keys: its place in
+ * A node has a number that stays (`key` of its hosts), whatever its keys: its place in
  * epoch 1, and above that the joiners. Sets are known from the first epoch proof that a
- * replica entered by, once the checkers took it (check_epoch.c). A change is a request like
+ * host entered by, once the checkers took it (check_epoch.c). A change is a request like
  * any other, but alone in its block, and executing it makes the next set.
  */
 #ifndef APM2_SIM_ROSTER_H
@@ -12,7 +12,7 @@
 #include "services/consensus/core/core.h"
 
 struct world;
-struct replica;
+struct host;
 
 #define EPOCHS_MAX 64u
 #define JOINERS_MAX 3u
@@ -67,11 +67,11 @@ uint32_t index_of(const struct world *world, uint64_t epoch, uint32_t node);
 /* VALIDATOR_NONE: no such index. */
 uint32_t node_at(const struct world *world, uint64_t epoch, uint32_t index);
 
-/* The epoch that a running replica's core is in. */
-uint64_t epoch_of(const struct replica *replica);
-/* How a replica's core calls another node, and the other way round. */
-uint32_t peer_number(const struct world *world, const struct replica *replica, uint32_t node);
-uint32_t peer_node(const struct world *world, const struct replica *replica, uint32_t number);
+/* The epoch that a running host's core is in. */
+uint64_t epoch_of(const struct host *host);
+/* How a host's core calls another node, and the other way round. */
+uint32_t peer_number(const struct world *world, const struct host *host, uint32_t node);
+uint32_t peer_node(const struct world *world, const struct host *host, uint32_t number);
 
 /* The change that the requests of a block are, alone; NULL: they are none. */
 const struct change *change_in(const struct world *world, uint64_t requests);

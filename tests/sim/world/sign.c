@@ -17,15 +17,14 @@ void sign_init(struct world *world, bool is_real, struct validator_set *set)
     }
 }
 
-struct sig replica_sign(const struct world *world, const struct replica *replica,
-                        struct span statement)
+struct sig host_sign(const struct world *world, const struct host *host, struct span statement)
 {
     struct sig sig;
 
     if (!world->is_real)
-        return fake_sign(&replica->store.signer.key, statement);
+        return fake_sign(&host->store.signer.key, statement);
     MUST(crypto_sign_detached(sig.b, NULL, statement.data, statement.size,
-                              world->secrets[replica->key]) == 0);
+                              world->secrets[host->key]) == 0);
     return sig;
 }
 

@@ -35,15 +35,15 @@ void store_born_record(const struct world *world, const struct identity *identit
     ret_record->epoch = is_of_genesis ? 1 : 0;
 }
 
-void store_born(struct world *world, struct replica *replica)
+void store_born(struct world *world, struct host *host)
 {
-    struct store *store = &replica->store;
-    struct identity identity = identity_of(replica->key, 0);
+    struct store *store = &host->store;
+    struct identity identity = identity_of(host->key, 0);
     struct safety_record record;
 
-    if (replica->key < world->n_validators)
-        identity.key = world->set.keys[replica->key];
-    store_born_record(world, &identity, replica->key < world->n_validators, &record);
+    if (host->key < world->n_validators)
+        identity.key = world->set.keys[host->key];
+    store_born_record(world, &identity, host->key < world->n_validators, &record);
     store->epochs = 1u << 1;
     store->generation = 0;
     store->has_spare = store->has_lost_file = false;
@@ -61,10 +61,10 @@ void store_born(struct world *world, struct replica *replica)
 }
 
 /* The epoch that the record enters pins the other key: the signer goes over to its file. */
-static void change_identity(struct world *world, struct replica *replica,
+static void change_identity(struct world *world, struct host *host,
                             const struct safety_record *record)
 {
-    struct store *store = &replica->store;
+    struct store *store = &host->store;
 
     if (hash_eq(&record->instance, &store->signer.instance) || !store->has_spare)
         return;
@@ -74,7 +74,7 @@ static void change_identity(struct world *world, struct replica *replica,
 }
 
 /* The signer judges by its own record; counters number writes, not persists. */
-static bool signer_approves(struct world *world, struct replica *replica, struct batch *batch)
+static bool signer_approves(struct world *world, struct host *host, struct batch *batch)
 {
     struct safety_step step = {.proposed = &batch->record, .intents = world->intents};
     uint32_t refused = 0;
@@ -82,16 +82,16 @@ static bool signer_approves(struct world *world, struct replica *replica, struct
     for (uint32_t i = 0; i < batch->n_persists; i++)
         for (uint32_t j = 0; j < batch->persists[i].n_intents; j++)
             world->intents[step.n_intents++] = batch->persists[i].intents[j];
-    change_identity(world, replica, &batch->record);
-    batch->record.counter = replica->store.signer.counter + 1;
-    enum safety_verdict verdict = safety_step(&replica->store.signer, &step, &refused);
+    change_identity(world, host, &batch->record);
+    batch->record.counter = host->store.signer.counter + 1;
+    enum safety_verdict verdict = safety_step(&host->store.signer, &step, &refused);
     world->stats->checks[CHECK_SIGNER]++;
     if (verdict != SAFETY_OK) {
-        check_fail(world, CHECK_SIGNER, "r%u: signer refuses intent %u of %u: %s", replica->index,
+        check_fail(world, CHECK_SIGNER, "r%u: signer refuses intent %u of %u: %s", host->index,
                    refused, step.n_intents, safety_verdict_text(verdict));
         return false;
     }
-    copy_record(&batch->file_record, &replica->store.signer);
+    copy_record(&batch->file_record, &host->store.signer);
     return true;
 }
 
@@ -119,11 +119,11 @@ static void split_write(struct world *world, struct batch *first, struct batch *
     world->stats->faults[FAULT_SPLIT_WRITE]++;
 }
 
-static void start_write(struct world *world, struct replica *replica)
+static void start_write(struct world *world, struct host *host)
 {
-    struct store *store = &replica->store;
+    struct store *store = &host->store;
     struct batch *batch = store->gathering;
-    struct event event = {.replica = (uint16_t)replica->index, .boot = replica->boot};
+    struct event event = {.host = (uint16_t)host->index, .boot = host->boot};
 
     if (store->flying != NULL || batch_is_empty(batch))
         return;
@@ -133,7 +133,7 @@ static void start_write(struct world *world, struct replica *replica)
     split_write(world, batch, store->gathering);
     batch->is_file_done = batch->n_persists == 0;
     if (!batch->is_file_done) {
-        if (!signer_approves(world, replica, batch))
+        if (!signer_approves(world, host, batch))
             return;
         event.kind = EVENT_FILE;
         world_schedule(world, write_ms(world, store), event);
@@ -142,12 +142,12 @@ static void start_write(struct world *world, struct replica *replica)
     world_schedule(world, write_ms(world, store), event);
 }
 
-void store_persist(struct world *world, struct replica *replica, const struct action *action)
+void store_persist(struct world *world, struct host *host, const struct action *action)
 {
-    struct batch *batch = replica->store.gathering;
+    struct batch *batch = host->store.gathering;
     uint32_t i = batch->n_persists;
 
-    if (!check_fits(world, replica, "writes waiting for a disk", BATCH_PERSISTS_MAX, i + 1))
+    if (!check_fits(world, host, "writes waiting for a disk", BATCH_PERSISTS_MAX, i + 1))
         return;
     batch->n_persists++;
     batch->persists[i].token = action->persist.token;
@@ -160,19 +160,19 @@ void store_persist(struct world *world, struct replica *replica, const struct ac
         batch->persists[i].block = pool_find_block(&world->pool, &action->persist.block);
         MUST(batch->persists[i].block != NO_BLOCK);
     }
-    start_write(world, replica);
+    start_write(world, host);
 }
 
-void store_note_epoch(struct world *world, struct replica *replica, uint64_t epoch)
+void store_note_epoch(struct world *world, struct host *host, uint64_t epoch)
 {
-    replica->store.gathering->epochs |= UINT64_C(1) << epoch;
-    start_write(world, replica);
+    host->store.gathering->epochs |= UINT64_C(1) << epoch;
+    start_write(world, host);
 }
 
-void store_note_tip(struct world *world, struct replica *replica, uint32_t block)
+void store_note_tip(struct world *world, struct host *host, uint32_t block)
 {
-    replica->store.gathering->tip = block;
-    start_write(world, replica);
+    host->store.gathering->tip = block;
+    start_write(world, host);
 }
 
 static void land_in_file(struct store *store, const struct batch *batch)
@@ -187,9 +187,9 @@ static void land_in_file(struct store *store, const struct batch *batch)
     }
 }
 
-static void land_in_store(struct world *world, struct replica *replica, const struct batch *batch)
+static void land_in_store(struct world *world, struct host *host, const struct batch *batch)
 {
-    struct store *store = &replica->store;
+    struct store *store = &host->store;
 
     if (batch->n_persists > 0)
         copy_record(&store->record, &batch->record);
@@ -198,25 +198,25 @@ static void land_in_store(struct world *world, struct replica *replica, const st
         if (block == NO_BLOCK)
             continue;
         block_set_add(&store->blocks, block);
-        store->bodies |= world->pool.blocks[block].requests & replica->known;
+        store->bodies |= world->pool.blocks[block].requests & host->known;
     }
     store->epochs |= batch->epochs;
     if (batch->tip == NO_BLOCK)
         return;
     for (uint32_t at = batch->tip; at != store->tip; at = world->pool.blocks[at].parent) {
         block_set_add(&store->blocks, at);
-        store->bodies |= world->pool.blocks[at].requests & replica->known;
-        if (block_set_has(&replica->proven, at))
+        store->bodies |= world->pool.blocks[at].requests & host->known;
+        if (block_set_has(&host->proven, at))
             block_set_add(&store->proofs, at);
     }
     store->tip = batch->tip;
 }
 
-static struct sig sign(struct world *world, struct replica *replica, const struct intent *intent)
+static struct sig sign(struct world *world, struct host *host, const struct intent *intent)
 {
     uint8_t statement[STATEMENT_BYTES_MAX];
     size_t size = intent_statement(&world->set.chain, intent, statement);
-    struct sig sig = replica_sign(world, replica, span_of(statement, size));
+    struct sig sig = host_sign(world, host, span_of(statement, size));
 
     if (intent->kind == INTENT_PROPOSAL) {
         uint32_t block = pool_find_block(&world->pool, &intent->proposal.block);
@@ -224,52 +224,51 @@ static struct sig sign(struct world *world, struct replica *replica, const struc
         world->pool.blocks[block].signature = sig;
         world->pool.blocks[block].is_signed = true;
     }
-    check_signed(world, replica, intent);
+    check_signed(world, host, intent);
     return sig;
 }
 
 /* A new proposal leaves once its record is durable in both. Its block is stored afterwards, and
  * only then the core hears of it. Liars have ways of their own. */
-static void propose(struct world *world, struct replica *replica, const struct batch *batch)
+static void propose(struct world *world, struct host *host, const struct batch *batch)
 {
     struct message message = {.kind = MESSAGE_PROPOSAL, .to_epoch = batch->record.epoch};
 
-    if (!world_has(world, FAULT_SLOW_BLOCK) || (world->liar_keys >> replica->key & 1) != 0)
+    if (!world_has(world, FAULT_SLOW_BLOCK) || (world->liar_keys >> host->key & 1) != 0)
         return;
     for (uint32_t i = 0; i < batch->n_persists; i++)
         for (uint32_t j = 0; j < batch->persists[i].n_intents; j++) {
             const struct intent *intent = &batch->persists[i].intents[j];
             if (intent->kind != INTENT_PROPOSAL)
                 continue;
-            copy_record(&replica->store.record, &batch->record);
+            copy_record(&host->store.record, &batch->record);
             world->stats->faults[FAULT_SLOW_BLOCK]++;
-            (void)sign(world, replica, intent);
+            (void)sign(world, host, intent);
             message.block = pool_find_block(&world->pool, &intent->proposal.block);
-            net_send(world, replica->index, TO_ALL, &message);
+            net_send(world, host->index, TO_ALL, &message);
         }
 }
 
 /* Tells the core of each persist, in order; any of them may be its end. */
-static void complete_persists(struct world *world, struct replica *replica,
-                              const struct batch *batch)
+static void complete_persists(struct world *world, struct host *host, const struct batch *batch)
 {
-    uint32_t boot = replica->boot;
+    uint32_t boot = host->boot;
 
-    for (uint32_t i = 0; i < batch->n_persists && replica->boot == boot; i++) {
+    for (uint32_t i = 0; i < batch->n_persists && host->boot == boot; i++) {
         struct input input = {.kind = INPUT_PERSISTED, .from = VALIDATOR_NONE};
         input.persisted.token = batch->persists[i].token;
         input.persisted.n_sigs = batch->persists[i].n_intents;
         for (uint32_t j = 0; j < batch->persists[i].n_intents; j++)
-            input.persisted.sigs[j] = sign(world, replica, &batch->persists[i].intents[j]);
-        replica_input(world, replica, &input);
+            input.persisted.sigs[j] = sign(world, host, &batch->persists[i].intents[j]);
+        host_input(world, host, &input);
     }
 }
 
 /* A crash between the two halves of a write; more often in the first one of a life, for
  * two such crashes in a row are what the repair of the file is for. */
-static bool is_cut_off(struct world *world, const struct replica *replica)
+static bool is_cut_off(struct world *world, const struct host *host)
 {
-    bool is_first = replica->boot > 0 && replica->n_writes == 0;
+    bool is_first = host->boot > 0 && host->n_writes == 0;
 
     return world_has(world, FAULT_CRASH) && !world->is_healed &&
            rng_chance(&world->rng, is_first ? 200 : 15);
@@ -277,9 +276,9 @@ static bool is_cut_off(struct world *world, const struct replica *replica)
 
 /* The signer child cannot write its file, or does not know what a failed sync left in it:
  * it ends, and the node with it. True: so it was. */
-static bool has_file_failed(struct world *world, struct replica *replica)
+static bool has_file_failed(struct world *world, struct host *host)
 {
-    struct store *store = &replica->store;
+    struct store *store = &host->store;
 
     if (!store->is_file_full && !store->fails_sync)
         return false;
@@ -289,54 +288,53 @@ static bool has_file_failed(struct world *world, struct replica *replica)
         store->is_torn = true;
     store->fails_sync = false;
     store->flying->is_file_done = true; /* nothing more may happen to it */
-    replica_crash(world, replica, rng_between(&world->rng, 50, 400));
+    host_crash(world, host, rng_between(&world->rng, 50, 400));
     return true;
 }
 
 /* The database refuses: the node asks again and again. */
-static void try_store_again(struct world *world, const struct replica *replica)
+static void try_store_again(struct world *world, const struct host *host)
 {
-    struct event event = {
-        .kind = EVENT_STORE, .replica = (uint16_t)replica->index, .boot = replica->boot};
+    struct event event = {.kind = EVENT_STORE, .host = (uint16_t)host->index, .boot = host->boot};
 
     world_schedule(world, 50, event);
 }
 
-void store_completed(struct world *world, struct replica *replica, bool is_file)
+void store_completed(struct world *world, struct host *host, bool is_file)
 {
-    struct store *store = &replica->store;
+    struct store *store = &host->store;
     struct batch *batch = store->flying;
-    uint32_t boot = replica->boot;
+    uint32_t boot = host->boot;
 
     MUST(batch != NULL);
-    if (is_file && has_file_failed(world, replica))
+    if (is_file && has_file_failed(world, host))
         return;
     if (!is_file && store->is_store_full) {
-        try_store_again(world, replica);
+        try_store_again(world, host);
         return;
     }
     if (is_file) {
         land_in_file(store, batch);
         batch->is_file_done = true;
     } else {
-        land_in_store(world, replica, batch);
+        land_in_store(world, host, batch);
         batch->is_store_done = true;
         if (batch->tip != NO_BLOCK)
-            check_acknowledged(world, replica, batch->tip);
+            check_acknowledged(world, host, batch->tip);
     }
     if (is_file && !batch->is_store_done && !store->is_store_full)
-        propose(world, replica, batch);
+        propose(world, host, batch);
     if (!batch->is_file_done || !batch->is_store_done) {
-        if (is_cut_off(world, replica))
-            replica_crash(world, replica, rng_between(&world->rng, 5, 300));
+        if (is_cut_off(world, host))
+            host_crash(world, host, rng_between(&world->rng, 5, 300));
         return;
     }
-    replica->n_writes++;
-    complete_persists(world, replica, batch);
-    if (replica->boot != boot)
+    host->n_writes++;
+    complete_persists(world, host, batch);
+    if (host->boot != boot)
         return;
     store->flying = NULL;
-    start_write(world, replica);
+    start_write(world, host);
 }
 
 /* A disk that said "synced" too early. Of the file alone, and of one write, which is what the
@@ -352,13 +350,13 @@ static void lose_synced(struct world *world, struct store *store)
     copy_record(&store->file, &store->file_before);
 }
 
-void store_crash(struct world *world, struct replica *replica)
+void store_crash(struct world *world, struct host *host)
 {
-    struct store *store = &replica->store;
+    struct store *store = &host->store;
     const struct batch *batch = store->flying;
 
     if (store->is_repairing && rng_chance(&world->rng, 500))
-        store_repaired(replica);
+        store_repaired(host);
     if (batch != NULL && !batch->is_file_done) {
         if (rng_chance(&world->rng, 400)) {
             land_in_file(store, batch);
@@ -369,7 +367,7 @@ void store_crash(struct world *world, struct replica *replica)
     }
     if (batch != NULL && !batch->is_store_done && !store->is_store_full &&
         rng_chance(&world->rng, 500))
-        land_in_store(world, replica, batch);
+        land_in_store(world, host, batch);
     forget_writes(store);
     lose_synced(world, store);
 }

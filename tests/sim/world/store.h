@@ -1,5 +1,5 @@
 /*
- * store - what survives a crash of one replica: the signer's safety file, and the
+ * store - what survives a crash of one host: the signer's safety file, and the
  * node's database.
  *
  * Both are written in parallel, one write in flight, what comes meanwhile merged
@@ -15,7 +15,7 @@
 
 struct action;
 struct world;
-struct replica;
+struct host;
 
 #define BATCH_PERSISTS_MAX 24u
 
@@ -94,28 +94,28 @@ struct store {
 void store_born_record(const struct world *world, const struct identity *identity,
                        bool is_of_genesis, struct safety_record *ret_record);
 /* A whole store, as keygen leaves it. */
-void store_born(struct world *world, struct replica *replica);
+void store_born(struct world *world, struct host *host);
 
 /* Queue for the next write, and start it if none is under way. */
-void store_persist(struct world *world, struct replica *replica, const struct action *action);
-void store_note_epoch(struct world *world, struct replica *replica, uint64_t epoch);
-void store_note_tip(struct world *world, struct replica *replica, uint32_t block);
+void store_persist(struct world *world, struct host *host, const struct action *action);
+void store_note_epoch(struct world *world, struct host *host, uint64_t epoch);
+void store_note_tip(struct world *world, struct host *host, uint32_t block);
 
 /* EVENT_FILE, EVENT_STORE. */
-void store_completed(struct world *world, struct replica *replica, bool is_file);
+void store_completed(struct world *world, struct host *host, bool is_file);
 
-/* The next start finds what the last backup held, if there is one. The replica is down. */
-void store_backup(struct replica *replica);
-void store_restore(struct replica *replica, bool is_file_restored, bool is_store_restored);
+/* The next start finds what the last backup held, if there is one. The host is down. */
+void store_backup(struct host *host);
+void store_restore(struct host *host, bool is_file_restored, bool is_store_restored);
 /* What the disks of `from` hold, for a second copy of it. */
-void store_clone(struct replica *replica, const struct replica *from);
+void store_clone(struct host *host, const struct host *from);
 
 /* The power is gone. */
-void store_crash(struct world *world, struct replica *replica);
+void store_crash(struct world *world, struct host *host);
 
 /* What to start with, by the shipped rules: it is the signer's record then. REPAIR:
  * nothing may be written before store_repaired. */
-enum safety_start store_reconcile(const struct world *world, struct replica *replica);
-void store_repaired(struct replica *replica);
+enum safety_start store_reconcile(const struct world *world, struct host *host);
+void store_repaired(struct host *host);
 
 #endif

@@ -2,9 +2,9 @@
 #include "tests/sim/world/store.h"
 #include "tests/sim/world/world.h"
 
-void store_backup(struct replica *replica)
+void store_backup(struct host *host)
 {
-    struct store *store = &replica->store;
+    struct store *store = &host->store;
     struct backup *backup = &store->backup;
 
     backup->is_taken = true;
@@ -17,9 +17,9 @@ void store_backup(struct replica *replica)
     backup->epochs = store->epochs;
 }
 
-void store_restore(struct replica *replica, bool is_file_restored, bool is_store_restored)
+void store_restore(struct host *host, bool is_file_restored, bool is_store_restored)
 {
-    struct store *store = &replica->store;
+    struct store *store = &host->store;
     const struct backup *backup = &store->backup;
 
     if (is_file_restored && backup->is_taken) {
@@ -37,9 +37,9 @@ void store_restore(struct replica *replica, bool is_file_restored, bool is_store
     store->epochs = backup->epochs;
 }
 
-void store_clone(struct replica *replica, const struct replica *from)
+void store_clone(struct host *host, const struct host *from)
 {
-    struct store *store = &replica->store;
+    struct store *store = &host->store;
 
     copy_record(&store->file, &from->store.file);
     copy_record(&store->file_before, &from->store.file_before);

@@ -18,9 +18,9 @@ static uint64_t newest_epoch(const struct store *store)
     return store->record.epoch > epoch ? store->record.epoch : epoch;
 }
 
-enum safety_start store_reconcile(const struct world *world, struct replica *replica)
+enum safety_start store_reconcile(const struct world *world, struct host *host)
 {
-    struct store *store = &replica->store;
+    struct store *store = &host->store;
     struct safety_record born;
     const struct identity current = {store->file.key, store->file.instance};
     bool is_lost = store->has_lost_file && hash_eq(&store->lost_instance, &current.instance);
@@ -50,9 +50,9 @@ enum safety_start store_reconcile(const struct world *world, struct replica *rep
     return start;
 }
 
-void store_repaired(struct replica *replica)
+void store_repaired(struct host *host)
 {
-    struct store *store = &replica->store;
+    struct store *store = &host->store;
 
     if (!store->is_repairing)
         return;

@@ -67,7 +67,7 @@ struct world *world_new(struct stats *stats)
 
     world->stats = stats;
     world->events = array_new(EVENTS_MAX, sizeof(*world->events));
-    world->replicas = array_new(REPLICAS_MAX, sizeof(*world->replicas));
+    world->hosts = array_new(HOSTS_MAX, sizeof(*world->hosts));
     world->actions = array_new(1, sizeof(*world->actions));
     world->roster = array_new(1, sizeof(*world->roster));
     pool_new(&world->pool);
@@ -79,12 +79,12 @@ void world_destroy(struct world **world)
 {
     struct world *old = *world;
 
-    for (uint32_t i = 0; i < REPLICAS_MAX; i++)
-        free(old->replicas[i].core);
+    for (uint32_t i = 0; i < HOSTS_MAX; i++)
+        free(old->hosts[i].core);
     pool_destroy(&old->pool);
     net_destroy(&old->net);
     free(old->events);
-    free(old->replicas);
+    free(old->hosts);
     free(old->actions);
     free(old->roster);
     free(old);
@@ -132,14 +132,14 @@ static struct event take_next(struct world *world)
     return next;
 }
 
-void world_trace(struct world *world, uint32_t replica, const char *what, uint64_t value)
+void world_trace(struct world *world, uint32_t host, const char *what, uint64_t value)
 {
     uint64_t word = fake_digest(value, span_of(what, strlen(what)));
 
-    world->hash = fake_mix(world->hash, fake_mix(world->now_ms << 8 | replica, word));
+    world->hash = fake_mix(world->hash, fake_mix(world->now_ms << 8 | host, word));
 }
 
-void world_print(const struct world *world, uint32_t replica, const char *format, ...)
+void world_print(const struct world *world, uint32_t host, const char *format, ...)
 {
     char text[512];
 
@@ -147,7 +147,7 @@ void world_print(const struct world *world, uint32_t replica, const char *format
     va_start(args, format);
     (void)vsnprintf(text, sizeof(text), format, args);
     va_end(args);
-    printf("%8" PRIu64 " r%" PRIu32 " %s\n", world->now_ms, replica, text);
+    printf("%8" PRIu64 " r%" PRIu32 " %s\n", world->now_ms, host, text);
 }
 
 static struct validator_set make_set(struct world *world, const struct world_setup *setup)
@@ -166,21 +166,21 @@ static struct validator_set make_set(struct world *world, const struct world_set
 
 static void born(struct world *world, uint32_t index, uint32_t key)
 {
-    struct replica *replica = &world->replicas[index];
+    struct host *host = &world->hosts[index];
 
-    if (replica->core == NULL)
-        replica->core = array_new(1, core_size());
-    replica->index = index;
-    replica->key = key;
-    replica->boot = 0;
-    replica->doom = 0;
-    replica->skew_ms = replica->drift_ppm = 0;
-    replica->paused_until_ms = 0;
-    replica->lies = 0;
-    replica->audience = replica->friends = UINT64_MAX;
-    replica->is_up = replica->is_starved = replica->is_gone = replica->is_off = false;
-    replica->is_stuck = false;
-    store_born(world, replica);
+    if (host->core == NULL)
+        host->core = array_new(1, core_size());
+    host->index = index;
+    host->key = key;
+    host->boot = 0;
+    host->doom = 0;
+    host->skew_ms = host->drift_ppm = 0;
+    host->paused_until_ms = 0;
+    host->lies = 0;
+    host->audience = host->friends = UINT64_MAX;
+    host->is_up = host->is_starved = host->is_gone = host->is_off = false;
+    host->is_stuck = false;
+    store_born(world, host);
 }
 
 void world_reset(struct world *world, const struct world_setup *setup)
@@ -215,11 +215,11 @@ void world_reset(struct world *world, const struct world_setup *setup)
     roster_reset(world);
     world->config.set = world->set;
     pool_reset(&world->pool, world->roster, &world->genesis_state);
-    world->n_replicas = setup->n_validators;
+    world->n_hosts = setup->n_validators;
     for (uint64_t left = setup->twin_keys; left != 0; left &= left - 1)
-        world->n_replicas++;
-    world->n_replicas += setup->n_joiners;
-    MUST(world->n_replicas <= REPLICAS_MAX);
+        world->n_hosts++;
+    world->n_hosts += setup->n_joiners;
+    MUST(world->n_hosts <= HOSTS_MAX);
     net_reset(world);
     checkers_reset(world);
     for (uint32_t i = 0; i < world->n_validators; i++)
@@ -230,42 +230,41 @@ void world_reset(struct world *world, const struct world_setup *setup)
     for (uint32_t i = 0; i < world->n_joiners; i++)
         born(world, next++, world->n_validators + i);
     for (uint64_t left = setup->liar_keys; left != 0; left &= left - 1)
-        liar_born(world, &world->replicas[__builtin_ctzll(left)],
-                  setup->lies[__builtin_ctzll(left)]);
-    for (uint32_t i = 0; i < world->n_replicas; i++)
-        if (i < world->n_validators || (setup->clone_keys >> world->replicas[i].key & 1) == 0)
-            replica_boot(world, &world->replicas[i]);
+        liar_born(world, &world->hosts[__builtin_ctzll(left)], setup->lies[__builtin_ctzll(left)]);
+    for (uint32_t i = 0; i < world->n_hosts; i++)
+        if (i < world->n_validators || (setup->clone_keys >> world->hosts[i].key & 1) == 0)
+            host_boot(world, &world->hosts[i]);
 }
 
 static void handle(struct world *world, const struct event *event)
 {
-    struct replica *replica = &world->replicas[event->replica];
-    bool is_its_life = event->boot == replica->boot;
+    struct host *host = &world->hosts[event->host];
+    bool is_its_life = event->boot == host->boot;
 
-    if (world->now_ms < replica->paused_until_ms && event->kind != EVENT_SUBMIT) {
-        if (event->kind == EVENT_TICK && event->at_ms == replica->tick_ms)
-            replica->tick_ms = replica->paused_until_ms; /* it is still the one that is due */
-        world_schedule(world, replica->paused_until_ms - world->now_ms, *event);
+    if (world->now_ms < host->paused_until_ms && event->kind != EVENT_SUBMIT) {
+        if (event->kind == EVENT_TICK && event->at_ms == host->tick_ms)
+            host->tick_ms = host->paused_until_ms; /* it is still the one that is due */
+        world_schedule(world, host->paused_until_ms - world->now_ms, *event);
         return;
     }
     switch ((enum event_kind)event->kind) {
     case EVENT_DELIVER:
-        net_deliver(world, event->replica, event->arg);
+        net_deliver(world, event->host, event->arg);
         break;
     case EVENT_RECOVER:
         member_bring_recovery(world);
         return;
     case EVENT_SUBMIT:
-        schedule_submit(world, event->arg, event->replica);
+        schedule_submit(world, event->arg, event->host);
         return;
     case EVENT_RESTART:
         if (is_its_life)
-            replica_restart(world, replica, event->arg != 0);
+            host_restart(world, host, event->arg != 0);
         break;
     case EVENT_FILE:
     case EVENT_STORE:
-        if (is_its_life && replica->is_up)
-            store_completed(world, replica, event->kind == EVENT_FILE);
+        if (is_its_life && host->is_up)
+            store_completed(world, host, event->kind == EVENT_FILE);
         break;
     case EVENT_TICK:
     case EVENT_BUILT:
@@ -274,12 +273,12 @@ static void handle(struct world *world, const struct event *event)
     case EVENT_CONFIG:
     case EVENT_EPOCH:
     case EVENT_FETCH:
-        if (is_its_life && replica->is_up)
-            node_on_event(world, replica, event);
+        if (is_its_life && host->is_up)
+            node_on_event(world, host, event);
         break;
     }
-    if (replica->is_up)
-        node_look_pending(world, replica);
+    if (host->is_up)
+        node_look_pending(world, host);
 }
 
 void world_run_until(struct world *world, uint64_t until_ms)

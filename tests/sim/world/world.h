@@ -1,5 +1,5 @@
 /*
- * world - one run: replicas, network, disks, time and chance, in one thread.
+ * world - one run: hosts, network, disks, time and chance, in one thread.
  *
  * Everything that happens is an event in one queue, ordered by virtual time and
  * then by when it was put there; every choice comes from one seed. Equal seeds
@@ -18,13 +18,13 @@
 #include "tests/sim/world/meter.h"
 #include "tests/sim/world/net.h"
 #include "tests/sim/world/pool.h"
-#include "tests/sim/world/replica.h"
+#include "tests/sim/world/host.h"
 #include "tests/sim/world/rng.h"
 #include "tests/sim/world/roster.h"
 #include "tests/sim/world/sign.h"
 
 /* Validators, the second copies of those that have a twin, and joiners. */
-#define REPLICAS_MAX NET_REPLICAS_MAX
+#define HOSTS_MAX NET_HOSTS_MAX
 #define EVENTS_MAX (1u << 17)
 
 /* Of the wall clocks, in Unix milliseconds. */
@@ -43,7 +43,7 @@ enum event_kind {
     EVENT_EPOCH,    /* entered: is the next one's proof at hand? */
     EVENT_CONFIG,   /* arg: config block to be executed */
     EVENT_RECOVER,  /* T0's word is brought to one more node */
-    EVENT_SUBMIT,   /* arg: request; replica: whom the client asks */
+    EVENT_SUBMIT,   /* arg: request; host: whom the client asks */
 };
 
 /* The payload must be empty. */
@@ -55,8 +55,8 @@ struct event {
     uint64_t at_ms;
     uint32_t order;
     uint32_t arg;
-    uint32_t boot; /* of the replica; its earlier lives' events are void */
-    uint16_t replica;
+    uint32_t boot; /* of the host; its earlier lives' events are void */
+    uint16_t host;
     uint16_t kind;
 };
 
@@ -68,7 +68,7 @@ struct stats {
     uint64_t messages;
     uint64_t commits; /* heights, over all runs */
     uint64_t terms;
-    uint64_t epochs;             /* entered, by each replica */
+    uint64_t epochs;             /* entered, by each host */
     uint64_t faults[FAULTS_END]; /* times injected */
     uint64_t lies[LIES_END];     /* each time told */
     uint64_t checks[CHECKS_END]; /* times looked at */
@@ -87,12 +87,12 @@ struct world {
     uint64_t hash;         /* of everything that happened */
     uint32_t n_validators; /* of epoch 1 */
     uint32_t n_joiners;
-    uint32_t n_replicas;
+    uint32_t n_hosts;
     uint64_t twin_keys;    /* a bit per validator that exists twice */
     uint64_t liar_keys;    /* and one per validator that lies */
     uint64_t machine_keys; /* whose machine may be set back as a whole: faulty */
     uint64_t file_keys;    /* whose safety file may: it observes then, and counts in f, too */
-    uint64_t submitted;    /* requests some replica was given */
+    uint64_t submitted;    /* requests some host was given */
     uint64_t submitted_ms[REQUESTS_MAX];
     uint64_t faults_on; /* classes of this run, a bit each */
     bool is_healed;     /* no more faults: progress is due */
@@ -112,7 +112,7 @@ struct world {
     struct stats *stats;
     struct event *events; /* a binary heap */
     uint32_t n_events;
-    struct replica *replicas;
+    struct host *hosts;
     struct pool pool;
     struct net net;
     struct checkers checkers;
@@ -150,11 +150,11 @@ void world_run_until(struct world *world, uint64_t until_ms);
 /* An event `delay_ms` from now. */
 void world_schedule(struct world *world, uint64_t delay_ms, struct event event);
 
-/* schedule.c: a client submits a request to a replica. */
-void schedule_submit(struct world *world, uint32_t request, uint32_t replica);
+/* schedule.c: a client submits a request to a host. */
+void schedule_submit(struct world *world, uint32_t request, uint32_t host);
 
 /* Folds what happened into the trace hash. */
-void world_trace(struct world *world, uint32_t replica, const char *what, uint64_t value);
+void world_trace(struct world *world, uint32_t host, const char *what, uint64_t value);
 
 /* For readers of a trace only. */
 #define world_say(world, ...)                                                                      \
@@ -162,7 +162,7 @@ void world_trace(struct world *world, uint32_t replica, const char *what, uint64
         if ((world)->is_tracing)                                                                   \
             world_print((world), __VA_ARGS__);                                                     \
     } while (0)
-void world_print(const struct world *world, uint32_t replica, const char *format, ...)
+void world_print(const struct world *world, uint32_t host, const char *format, ...)
     __attribute__((format(printf, 3, 4)));
 
 static inline bool world_is_faulty(const struct world *world, uint32_t key)

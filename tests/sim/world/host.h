@@ -1,10 +1,10 @@
 /*
- * replica - one node around the shipped core: it executes actions against the
+ * host - one node around the shipped core: it executes actions against the
  * world's fakes and does by itself what a node does beside the core (mempool,
  * bundles, execution, answers to those who lag).
  */
-#ifndef APM2_SIM_REPLICA_H
-#define APM2_SIM_REPLICA_H
+#ifndef APM2_SIM_HOST_H
+#define APM2_SIM_HOST_H
 
 #include "tests/sim/world/store.h"
 
@@ -19,7 +19,7 @@ struct event;
 /* Requests one block holds at most. */
 #define SIM_PAYLOAD_MAX 4
 
-struct replica {
+struct host {
     uint32_t index; /* in the world */
     uint32_t key;   /* validator */
     bool is_up;
@@ -35,7 +35,7 @@ struct replica {
     int64_t drift_ppm; /* of the monotonic clock */
     uint64_t paused_until_ms;
     uint32_t lies;      /* a bit per enum lie; of a liar */
-    uint64_t friends;   /* replicas that a liar is open with */
+    uint64_t friends;   /* hosts that a liar is open with */
     uint64_t audience;  /* who gets its newest proposal */
     struct rank ahead;  /* how far ahead of what it hears its votes are */
     uint32_t n_hurried; /* blocks that it will still make as fast as it can */
@@ -72,37 +72,37 @@ struct replica {
 };
 
 /* The first start, and every later one (EVENT_RESTART). */
-void replica_boot(struct world *world, struct replica *replica);
-void replica_restart(struct world *world, struct replica *replica, bool is_decided);
+void host_boot(struct world *world, struct host *host);
+void host_restart(struct world *world, struct host *host, bool is_decided);
 
 /* The next epoch's proof, where the store has it already. */
-void replica_give_proof(struct world *world, struct replica *replica);
+void host_give_proof(struct world *world, struct host *host);
 
 /* Ends this life; it comes back after `downtime_ms`. */
-void replica_crash(struct world *world, struct replica *replica, uint64_t downtime_ms);
+void host_crash(struct world *world, struct host *host, uint64_t downtime_ms);
 
-/* Ends this life, until replica_switch_on or healing begins the next. */
-void replica_switch_off(struct world *world, struct replica *replica);
-void replica_switch_on(struct world *world, struct replica *replica);
+/* Ends this life, until host_switch_on or healing begins the next. */
+void host_switch_off(struct world *world, struct host *host);
+void host_switch_on(struct world *world, struct host *host);
 
-uint64_t replica_now_ms(const struct world *world, const struct replica *replica);
+uint64_t host_now_ms(const struct world *world, const struct host *host);
 
 /* One step of the core, and its actions. Fills in the time. */
-void replica_input(struct world *world, struct replica *replica, struct input *input);
+void host_input(struct world *world, struct host *host, struct input *input);
 
-/* act.c: one action; may be the replica's last. */
-void replica_act(struct world *world, struct replica *replica, const struct action *action);
+/* act.c: one action; may be the host's last. */
+void host_act(struct world *world, struct host *host, const struct action *action);
 
 /* node.c, serve.c: what a node does beside its core. */
-void node_on_event(struct world *world, struct replica *replica, const struct event *event);
-void node_on_message(struct world *world, struct replica *replica, const struct message *message);
-void node_note_arrival(const struct world *world, struct replica *replica, uint32_t request);
-void node_learn_requests(struct world *world, struct replica *replica, uint64_t requests);
-void node_need_payload(struct world *world, struct replica *replica, uint32_t block);
-void node_committed(struct world *world, struct replica *replica, uint32_t block);
-void node_look_pending(struct world *world, struct replica *replica);
+void node_on_event(struct world *world, struct host *host, const struct event *event);
+void node_on_message(struct world *world, struct host *host, const struct message *message);
+void node_note_arrival(const struct world *world, struct host *host, uint32_t request);
+void node_learn_requests(struct world *world, struct host *host, uint64_t requests);
+void node_need_payload(struct world *world, struct host *host, uint32_t block);
+void node_committed(struct world *world, struct host *host, uint32_t block);
+void node_look_pending(struct world *world, struct host *host);
 /* Goes on with the next committed block. */
-void node_execute(struct world *world, struct replica *replica);
+void node_execute(struct world *world, struct host *host);
 
 const char *note_name(enum note_kind kind);
 
