@@ -4,13 +4,12 @@ sim_sources = files(
   'checkers/check_cert.c', 'checkers/check_chain.c', 'checkers/check_epoch.c',
   'checkers/check_sign.c', 'faults/forge.c', 'faults/liar.c', 'faults/mutate.c',
   'faults/strike.c', 'faults/strike_text.c', 'faults/withhold.c', 'plans/idle.c', 'plans/plan.c',
-  'plans/plan_draw.c',
-  'plans/plan_strikes.c', 'plans/plan_text.c', 'plans/report.c', 'plans/scenario.c',
+  'plans/plan_draw.c', 'plans/plan_text.c', 'plans/report.c', 'plans/scenario.c',
   'plans/schedule.c', 'plans/shrink.c', 'plans/transcript.c', 'plans/twins.c',
   'plans/twins_shrink.c', 'plans/wan.c', 'world/act.c', 'world/member.c', 'world/meter.c',
   'world/net.c', 'world/node.c', 'world/pool.c', 'world/host.c', 'world/roster.c',
   'world/serve.c', 'world/shipped.c', 'world/sign.c', 'world/store.c',
-  'world/store_backup.c', 'world/store_start.c', 'world/world.c',
+  'world/world.c',
 )
 sim = executable('sim', sim_sources, include_directories: root_inc, dependencies: core_dep)
 test('sim', sim, args: ['--seeds', '500'], suite: 'sim', timeout: 120)

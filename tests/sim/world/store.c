@@ -371,3 +371,119 @@ void store_crash(struct world *world, struct host *host)
     forget_writes(store);
     lose_synced(world, store);
 }
+
+/* ---- disks that are set back, or copied ---- */
+
+void store_backup(struct host *host)
+{
+    struct store *store = &host->store;
+    struct backup *backup = &store->backup;
+
+    backup->is_taken = true;
+    copy_record(&backup->file, &store->file);
+    copy_record(&backup->record, &store->record);
+    backup->blocks = store->blocks;
+    backup->proofs = store->proofs;
+    backup->bodies = store->bodies;
+    backup->tip = store->tip;
+    backup->epochs = store->epochs;
+}
+
+void store_restore(struct host *host, bool is_file_restored, bool is_store_restored)
+{
+    struct store *store = &host->store;
+    const struct backup *backup = &store->backup;
+
+    if (is_file_restored && backup->is_taken) {
+        copy_record(&store->file, &backup->file);
+        copy_record(&store->file_before, &backup->file);
+        store->is_torn = false;
+    }
+    if (!is_store_restored || !backup->is_taken)
+        return;
+    copy_record(&store->record, &backup->record);
+    store->blocks = backup->blocks;
+    store->proofs = backup->proofs;
+    store->bodies = backup->bodies;
+    store->tip = backup->tip;
+    store->epochs = backup->epochs;
+}
+
+void store_clone(struct host *host, const struct host *from)
+{
+    struct store *store = &host->store;
+
+    copy_record(&store->file, &from->store.file);
+    copy_record(&store->file_before, &from->store.file_before);
+    copy_record(&store->record, &from->store.record);
+    store->epochs = from->store.epochs;
+    store->is_torn = from->store.is_torn;
+    store->blocks = from->store.blocks;
+    store->proofs = from->store.proofs;
+    store->bodies = from->store.bodies;
+    store->tip = from->store.tip;
+}
+
+/* ---- what a start makes of the disk ---- */
+
+static bool is_pinned_in(const struct world *world, uint64_t epoch, const struct identity *who)
+{
+    const struct members *members = &world->roster->epochs[epoch].members;
+
+    return members_pin(members, &who->key, &who->instance) < members->n;
+}
+
+/* Proofs outlive what they were stored with: the newest there is says whose turn it is. */
+static uint64_t newest_epoch(const struct store *store)
+{
+    uint64_t epoch = 63 - (uint64_t)__builtin_clzll(store->epochs);
+
+    epoch = store->file.epoch > epoch ? store->file.epoch : epoch;
+    return store->record.epoch > epoch ? store->record.epoch : epoch;
+}
+
+enum safety_start store_reconcile(const struct world *world, struct host *host)
+{
+    struct store *store = &host->store;
+    struct safety_record born;
+    const struct identity current = {store->file.key, store->file.instance};
+    bool is_lost = store->has_lost_file && hash_eq(&store->lost_instance, &current.instance);
+    bool is_spare = store->has_spare && is_pinned_in(world, newest_epoch(store), &store->spare);
+    struct safety_found found = {.file_state = SAFETY_FILE_GOOD,
+                                 .is_newest_torn = store->is_torn,
+                                 .file = &store->file,
+                                 .store = &store->record,
+                                 .instance = current.instance};
+    enum safety_start_reason reason;
+
+    if (is_spare) {
+        store_born_record(world, &store->spare, false, &born);
+        found.instance = store->spare.instance;
+        found.file = &born;
+        found.is_newest_torn = false;
+    } else if (is_lost) {
+        found.file_state = SAFETY_FILE_MISSING;
+        found.file = NULL;
+    }
+    /* A record of the key before is none of the new one. */
+    if (!hash_eq(&store->record.instance, &found.instance))
+        found.store = NULL;
+    enum safety_start start = safety_reconcile(&found, &store->signer, &reason);
+
+    store->is_repairing = start == SAFETY_START_REPAIR;
+    return start;
+}
+
+void store_repaired(struct host *host)
+{
+    struct store *store = &host->store;
+
+    if (!store->is_repairing)
+        return;
+    copy_record(&store->file_before, &store->file);
+    copy_record(&store->file, &store->signer);
+    store->is_repairing = false;
+    store->is_torn = false;
+    if (store->has_spare && hash_eq(&store->file.instance, &store->spare.instance))
+        store->has_spare = store->has_lost_file = false;
+}
