@@ -1,17 +1,18 @@
-# The simulator: the shipped core and signer rules, and nothing of the node around them.
+# The simulator: the shipped core, signer rules and replica, and nothing of the node around them.
 sim_sources = files(
   'sim.c', 'checkers/check_accuse.c', 'checkers/check_block.c', 'checkers/check_bounded.c',
   'checkers/check_cert.c', 'checkers/check_chain.c', 'checkers/check_epoch.c',
-  'checkers/check_sign.c', 'faults/forge.c', 'faults/liar.c', 'faults/mutate.c',
-  'faults/strike.c', 'faults/strike_text.c', 'faults/withhold.c', 'plans/idle.c', 'plans/plan.c',
-  'plans/plan_draw.c', 'plans/plan_text.c', 'plans/report.c', 'plans/scenario.c',
-  'plans/schedule.c', 'plans/shrink.c', 'plans/transcript.c', 'plans/twins.c',
-  'plans/twins_shrink.c', 'plans/wan.c', 'world/act.c', 'world/member.c', 'world/meter.c',
-  'world/net.c', 'world/node.c', 'world/pool.c', 'world/host.c', 'world/roster.c',
-  'world/serve.c', 'world/shipped.c', 'world/sign.c', 'world/store.c',
-  'world/world.c',
+  'checkers/check_lease.c', 'checkers/check_sign.c', 'faults/forge.c', 'faults/liar.c',
+  'faults/mutate.c', 'faults/strike.c', 'faults/strike_text.c', 'faults/withhold.c',
+  'plans/idle.c', 'plans/plan.c', 'plans/plan_draw.c', 'plans/plan_text.c', 'plans/report.c',
+  'plans/scenario.c', 'plans/schedule.c', 'plans/shrink.c', 'plans/transcript.c', 'plans/twins.c',
+  'plans/twins_shrink.c', 'plans/wan.c', 'world/act.c', 'world/clients.c', 'world/executor.c',
+  'world/host.c', 'world/member.c', 'world/meter.c', 'world/net.c', 'world/node.c',
+  'world/pool.c', 'world/roster.c', 'world/serve.c', 'world/shipped.c', 'world/sign.c',
+  'world/sparse.c', 'world/store.c', 'world/world.c',
 )
-sim = executable('sim', sim_sources, include_directories: root_inc, dependencies: core_dep)
+sim = executable('sim', sim_sources, include_directories: root_inc,
+  dependencies: [core_dep, replica_dep])
 test('sim', sim, args: ['--seeds', '500'], suite: 'sim', timeout: 120)
 test('sim real', sim, args: ['--real', '--seeds', '10'], suite: 'sim', timeout: 120)
 test('sim wan', sim, args: ['--wan', '--validators', '16'], suite: 'sim', timeout: 120)

@@ -1,5 +1,5 @@
 /*
- * sim: runs the consensus core against every fault we can think of, by seed.
+ * sim: runs the consensus core and the replica against every fault we can think of, by seed.
  *
  *   sim [--seeds N] [--seed S] [--minutes M] [--validators N] [--real] [--trace] [SCENARIO...]
  *   sim --lasting [...]              only the seeds with minutes of trouble

@@ -53,7 +53,7 @@ static void check_first(struct world *world, uint32_t index)
     checkers->requests |= block->requests;
     uint32_t cited = ancestor_at(&world->pool, index, header->prev_height);
     world->stats->checks[CHECK_STATE]++;
-    if (cited == NO_BLOCK || cited == index ||
+    if (cited == NO_BLOCK || cited == index || !world->pool.blocks[cited].is_executed ||
         !hash_eq(&world->pool.blocks[cited].state, &header->prev_root))
         check_fail(world, CHECK_STATE, "height %" PRIu64 " cites a wrong state", header->height);
 }
@@ -101,6 +101,7 @@ void check_checkpoint(struct world *world, const struct host *host, const struct
     world->stats->checks[CHECK_STATE]++;
     if (!world_is_faulty(world, host->key) &&
         (block == NO_BLOCK || header_of(world, block)->height != action->checkpoint.height ||
+         !world->pool.blocks[block].is_executed ||
          !hash_eq(&world->pool.blocks[block].state, &action->checkpoint.root)))
         check_fail(world, CHECK_STATE, "r%u: a checkpoint of another state", host->index);
 }

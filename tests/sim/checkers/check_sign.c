@@ -41,6 +41,10 @@ const char *check_name(enum check check)
         [CHECK_ONE_SET] = "one set per epoch",
         [CHECK_PINNED] = "who signs is pinned in its epoch",
         [CHECK_CONFIG] = "config blocks make the set they name",
+        [CHECK_ONE_HOLDER] = "a resource has one holder at a time",
+        [CHECK_TOKENS] = "fencing tokens only grow",
+        [CHECK_OUTCOME] = "lease events get the right outcome",
+        [CHECK_SAME_RESULT] = "all hosts get the same results",
     };
     return names[check];
 }
@@ -62,6 +66,7 @@ void checkers_reset(struct world *world)
         memset(checkers->votes[0][i], 0, sizeof(checkers->votes[0][i]));
         memset(checkers->votes[1][i], 0, sizeof(checkers->votes[1][i]));
     }
+    checkers->leases = (struct checked_leases){.block = 0};
     checkers->must_accuse = false;
     for (uint32_t i = 0; i < VALIDATORS_MAX; i++)
         checkers->timed_out[i] = (struct term){0, 0};

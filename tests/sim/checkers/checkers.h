@@ -8,6 +8,7 @@
 #ifndef APM2_SIM_CHECKERS_H
 #define APM2_SIM_CHECKERS_H
 
+#include "tests/sim/checkers/check_lease.h"
 #include "tests/sim/world/map.h"
 #include "tests/sim/world/net.h"
 #include "tests/sim/world/pool.h"
@@ -51,6 +52,10 @@ enum check {
     CHECK_ONE_SET,       /* one V_e per epoch */
     CHECK_PINNED,        /* nobody signs outside its epoch */
     CHECK_CONFIG,        /* VOTE 7, for certified blocks */
+    CHECK_ONE_HOLDER,    /* a resource has at most one holder at a time */
+    CHECK_TOKENS,        /* a later grant of a resource has a higher fencing token */
+    CHECK_OUTCOME,       /* each lease event gets the outcome that is due */
+    CHECK_SAME_RESULT,   /* of a block: on all hosts, whole or in parts, and in a replay */
     CHECKS_END,
 };
 
@@ -89,6 +94,8 @@ struct checkers {
     uint32_t must_accuse_block; /* NO_BLOCK, or only if the core still holds it */
     struct term timed_out[VALIDATORS_MAX];
     struct term term[NET_HOSTS_MAX]; /* of each host's run */
+
+    struct checked_leases leases;
 
     uint32_t n_committed, n_certified, n_tcs;
     struct checked_cert {

@@ -51,6 +51,7 @@ void plan_begin(struct world *world, const struct plan *plan)
 {
     struct world_setup setup = {
         .seed = plan->seed,
+        .clients_seed = plan->clients_seed,
         .n_validators = plan->n_validators,
         .n_joiners = plan->n_joiners,
         .twin_keys = plan->twin_keys,

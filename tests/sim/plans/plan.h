@@ -16,6 +16,7 @@
 
 struct plan {
     uint64_t seed;
+    uint64_t clients_seed;    /* other lease events in the same schedule */
     bool has_real_signatures; /* of one set only */
     uint32_t n_validators, n_joiners;
     uint32_t first_leader;

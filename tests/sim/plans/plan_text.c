@@ -25,6 +25,11 @@ static const char *read_seed(char *const *words, int n_words, struct plan *plan)
     return n_words == 2 && number_read(words[1], &plan->seed) ? NULL : "seed NUMBER";
 }
 
+static const char *read_clients(char *const *words, int n_words, struct plan *plan)
+{
+    return n_words == 2 && number_read(words[1], &plan->clients_seed) ? NULL : "clients NUMBER";
+}
+
 static const char *read_validators(char *const *words, int n_words, struct plan *plan)
 {
     uint64_t n;
@@ -123,17 +128,10 @@ static const struct {
     const char *word;
     const char *(*read)(char *const *words, int n_words, struct plan *plan);
 } setups[] = {
-    {"seed", read_seed},
-    {"validators", read_validators},
-    {"leader", read_leader},
-    {"joiners", read_joiners},
-    {"twins", read_set},
-    {"clones", read_set},
-    {"machines", read_set},
-    {"files", read_set},
-    {"liar", read_liar},
-    {"with", read_with},
-    {"signatures", read_signatures},
+    {"seed", read_seed},     {"clients", read_clients}, {"validators", read_validators},
+    {"leader", read_leader}, {"joiners", read_joiners}, {"twins", read_set},
+    {"clones", read_set},    {"machines", read_set},    {"files", read_set},
+    {"liar", read_liar},     {"with", read_with},       {"signatures", read_signatures},
 };
 
 bool plan_is_setup(const char *word)
@@ -191,6 +189,8 @@ static void print_set(FILE *file, const struct plan *plan, const char *indent, c
 static void print_setup(FILE *file, const struct plan *plan, const char *indent)
 {
     (void)fprintf(file, "%sseed %" PRIu64 "\n", indent, plan->seed);
+    if (plan->clients_seed != 0)
+        (void)fprintf(file, "%sclients %" PRIu64 "\n", indent, plan->clients_seed);
     if (plan->has_real_signatures)
         (void)fprintf(file, "%ssignatures ed25519\n", indent);
     (void)fprintf(file, "%svalidators %" PRIu32 "\n", indent, plan->n_validators);

@@ -108,6 +108,8 @@ static void add(struct stats *sum, const struct stats *stats)
         sum->faults[i] += stats->faults[i];
     for (int i = 0; i < LIES_END; i++)
         sum->lies[i] += stats->lies[i];
+    for (int i = 0; i < LEASE_COUNTS_END; i++)
+        sum->leases[i] += stats->leases[i];
     for (int i = 0; i < CHECKS_END; i++)
         sum->checks[i] += stats->checks[i];
 }
@@ -137,6 +139,9 @@ void report_all(const struct report *report)
     printf("lies told\n");
     for (int i = 0; i < LIES_END; i++)
         printf("  %-16s %12" PRIu64 "\n", lie_name((enum lie)i), sum.lies[i]);
+    printf("leases executed\n");
+    for (int i = 0; i < LEASE_COUNTS_END; i++)
+        printf("  %-38s %12" PRIu64 "\n", lease_count_name((enum lease_count)i), sum.leases[i]);
     printf("invariants checked\n");
     for (int i = 0; i < CHECKS_END; i++)
         printf("  %-38s %12" PRIu64 "\n", check_name((enum check)i), sum.checks[i]);

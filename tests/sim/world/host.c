@@ -96,12 +96,10 @@ static void restore_blocks(struct world *world, struct host *host)
 /* State roots that the replay of the stored blocks went through. */
 static void restore_roots(struct world *world, struct host *host)
 {
-    const struct pool *pool = &world->pool;
-    uint32_t at = host->store.tip;
+    uint64_t height = world->pool.blocks[host->store.tip].proposal.header.height;
 
-    for (uint32_t n = 0; at != NO_BLOCK && n < EXECUTED_ROOTS; n++, at = pool->blocks[at].parent)
-        core_restore_root(host->core, pool->blocks[at].proposal.header.height,
-                          &pool->blocks[at].state);
+    for (uint32_t n = 0; n <= height && n < EXECUTED_ROOTS; n++)
+        core_restore_root(host->core, height - n, executor_root(world, host, height - n));
 }
 
 /* Why the tip is committed, if the store knows. */
@@ -168,9 +166,7 @@ static void give_spare(struct world *world, struct host *host)
 static void start(struct world *world, struct host *host)
 {
     struct core_config config = world->config;
-    const struct pool_block *tip = &world->pool.blocks[host->store.tip];
     struct tip committed = tip_of(&world->pool, host->store.tip);
-    struct executed_root executed = {tip->proposal.header.height, tip->state};
     struct input tick = {.kind = INPUT_TICK, .from = VALIDATOR_NONE};
     uint32_t boot = host->boot;
 
@@ -184,6 +180,9 @@ static void start(struct world *world, struct host *host)
     config.epoch_proof = proof_of_tip(world, host);
     config.nonce = host->nonce = rng_next(&world->rng);
     host->answered = 0;
+    executor_start(world, host);
+    struct executed_root executed = {committed.height,
+                                     *executor_root(world, host, committed.height)};
     core_init(host->core, &config, &host->store.signer, &committed, &executed);
     restore_roots(world, host);
     host_input(world, host, &tick);

@@ -1,7 +1,7 @@
 /*
- * host - one node around the shipped core: it executes actions against the
- * world's fakes and does by itself what a node does beside the core (mempool,
- * bundles, execution, answers to those who lag).
+ * host - one node around the shipped core and replica: it carries out actions against the
+ * world's fakes and does by itself what a node does beside the two (mempool,
+ * bundles, answers to those who lag).
  */
 #ifndef APM2_SIM_HOST_H
 #define APM2_SIM_HOST_H

@@ -15,7 +15,7 @@ static uint64_t height_of(struct world *world, uint32_t index)
     return block_at(world, index)->proposal.header.height;
 }
 
-static struct event event_of(const struct host *host, enum event_kind kind, uint32_t arg)
+static struct event event_of(const struct host *host, enum world_event_kind kind, uint32_t arg)
 {
     return (struct event){
         .kind = (uint16_t)kind, .host = (uint16_t)host->index, .boot = host->boot, .arg = arg};
@@ -235,6 +235,7 @@ void node_execute(struct world *world, struct host *host)
         return;
     }
     host->is_executing = true;
+    executor_begin(world, host, next);
     world_schedule(world, rng_between(&world->rng, 0, slowest),
                    event_of(host, EVENT_EXECUTED, next));
 }
@@ -244,11 +245,12 @@ static void executed(struct world *world, struct host *host, uint32_t block)
     struct input input = {.kind = INPUT_EXECUTED, .from = VALIDATOR_NONE};
     uint32_t boot = host->boot;
 
+    executor_finish(world, host);
     host->is_executing = false;
     host->executed = block;
     store_note_tip(world, host, block);
     input.executed.height = height_of(world, block);
-    input.executed.root = block_at(world, block)->state;
+    input.executed.root = *executor_root(world, host, input.executed.height);
     host_input(world, host, &input);
     if (host->boot == boot)
         node_execute(world, host);
@@ -329,7 +331,7 @@ void node_on_event(struct world *world, struct host *host, const struct event *e
 {
     struct input tick = {.kind = INPUT_TICK, .from = VALIDATOR_NONE};
 
-    switch ((enum event_kind)event->kind) {
+    switch ((enum world_event_kind)event->kind) {
     case EVENT_TICK:
         if (event->at_ms != host->tick_ms)
             return;

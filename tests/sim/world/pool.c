@@ -102,19 +102,6 @@ struct hash payload_root_of(uint64_t requests)
     return root;
 }
 
-/* State is a hash chain of committed ids: whoever committed the same has the same. */
-static struct hash state_after(const struct hash *state, const struct hash *block)
-{
-    struct hash next;
-
-    for (size_t at = 0; at < sizeof(next.b); at += 8) {
-        uint64_t word = fake_digest(at, span_of(state->b, sizeof(state->b)));
-        word = fake_digest(word, span_of(block->b, sizeof(block->b)));
-        memcpy(next.b + at, &word, sizeof(word));
-    }
-    return next;
-}
-
 static uint64_t block_digest(const struct hash *id)
 {
     return digest_of(id->b, sizeof(id->b), 1);
@@ -145,7 +132,7 @@ void pool_reset(struct pool *pool, const struct roster *roster, const struct has
     root->requests = 0;
     root->state = *genesis_state;
     root->has_proof = false;
-    root->is_checked = root->is_good = true;
+    root->is_checked = root->is_good = root->is_executed = true;
     (void)map_put(&pool->map, block_digest(&set->root), 0, &is_new);
 }
 
@@ -168,11 +155,10 @@ uint32_t pool_add_block(struct pool *pool, const struct proposal *proposal, uint
     block->proposal.is_payload_empty = proposal->is_payload_empty;
     copy_qc(&block->proposal.justify, &proposal->justify);
     copy_entry(&block->proposal.entry, &proposal->entry);
-    block->is_signed = block->is_checked = block->has_proof = false;
+    block->is_signed = block->is_checked = block->has_proof = block->is_executed = false;
     block->requests = requests;
     block->parent = pool_find_block(pool, &proposal->header.parent);
     MUST(block->parent != NO_BLOCK);
-    block->state = state_after(&pool->blocks[block->parent].state, &proposal->id);
     return index;
 }
 

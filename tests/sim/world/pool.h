@@ -31,7 +31,9 @@ struct pool_block {
     bool is_checked, is_good; /* by the door */
     uint32_t parent;          /* NO_BLOCK for the root, or if it is unknown */
     uint64_t requests;
+    bool is_executed;  /* by any host; the first one's result is kept for comparison: */
     struct hash state; /* root after executing it */
+    uint64_t result_digest;
     bool has_proof;
     struct commit_proof proof;
 };

@@ -70,6 +70,7 @@ struct world *world_new(struct stats *stats)
     world->hosts = array_new(HOSTS_MAX, sizeof(*world->hosts));
     world->actions = array_new(1, sizeof(*world->actions));
     world->roster = array_new(1, sizeof(*world->roster));
+    world->executors = executors_new();
     pool_new(&world->pool);
     net_new(&world->net);
     return world;
@@ -81,6 +82,7 @@ void world_destroy(struct world **world)
 
     for (uint32_t i = 0; i < HOSTS_MAX; i++)
         free(old->hosts[i].core);
+    executors_destroy(old->executors);
     pool_destroy(&old->pool);
     net_destroy(&old->net);
     free(old->events);
@@ -202,19 +204,18 @@ void world_reset(struct world *world, const struct world_setup *setup)
     world->is_healed = false;
     world->healed_ms = 0;
     world->set = make_set(world, setup);
-    world->genesis_state = payload_root_of(setup->seed);
+    roster_reset(world);
+    clients_reset(&world->clients, fake_mix(setup->seed, setup->clients_seed));
     world->config = (struct core_config){
         .set = world->set,
-        .genesis_root = world->genesis_state,
+        .genesis_root = executors_reset(world),
         .round_timeout_ms =
             setup->round_timeout_ms != 0 ? setup->round_timeout_ms : shipped_ms("round_timeout"),
         .heartbeat_ms = shipped_ms("heartbeat"),
         .stall_timeout_ms = shipped_ms("stall_timeout"),
         .backoff_max_ms = shipped_ms("backoff_max"),
     };
-    roster_reset(world);
-    world->config.set = world->set;
-    pool_reset(&world->pool, world->roster, &world->genesis_state);
+    pool_reset(&world->pool, world->roster, &world->config.genesis_root);
     world->n_hosts = setup->n_validators;
     for (uint64_t left = setup->twin_keys; left != 0; left &= left - 1)
         world->n_hosts++;
@@ -247,7 +248,7 @@ static void handle(struct world *world, const struct event *event)
         world_schedule(world, host->paused_until_ms - world->now_ms, *event);
         return;
     }
-    switch ((enum event_kind)event->kind) {
+    switch ((enum world_event_kind)event->kind) {
     case EVENT_DELIVER:
         net_deliver(world, event->host, event->arg);
         break;

@@ -15,6 +15,8 @@
 #include "tests/sim/faults/liar.h"
 #include "tests/sim/faults/strike.h"
 #include "tests/sim/plans/transcript.h"
+#include "tests/sim/world/clients.h"
+#include "tests/sim/world/executor.h"
 #include "tests/sim/world/meter.h"
 #include "tests/sim/world/net.h"
 #include "tests/sim/world/pool.h"
@@ -30,7 +32,7 @@
 /* Of the wall clocks, in Unix milliseconds. */
 #define WALL_START_MS UINT64_C(1800000000000)
 
-enum event_kind {
+enum world_event_kind {
     EVENT_DELIVER,  /* arg: message */
     EVENT_TICK,     /* of the core */
     EVENT_FILE,     /* the safety file's write is durable */
@@ -72,8 +74,9 @@ struct stats {
     uint64_t faults[FAULTS_END]; /* times injected */
     uint64_t lies[LIES_END];     /* each time told */
     uint64_t checks[CHECKS_END]; /* times looked at */
-    uint64_t progress_max_ms;    /* slowest last commit after healing */
-    uint64_t served_max_ms;      /* longest that a request waited then */
+    uint64_t leases[LEASE_COUNTS_END];
+    uint64_t progress_max_ms; /* slowest last commit after healing */
+    uint64_t served_max_ms;   /* longest that a request waited then */
     uint32_t n_flushes_max;
     uint64_t hash; /* of all traces */
 };
@@ -100,8 +103,8 @@ struct world {
     uint64_t served_from_ms;   /* from then on no request may wait for long */
     uint64_t all_sign_from_ms; /* nobody honest has been mute since */
     struct validator_set set;
-    struct hash genesis_state;
     struct core_config config;
+    struct clients clients;
 
     bool is_real; /* its signatures */
     uint8_t secrets[VALIDATORS_MAX][64];
@@ -117,6 +120,7 @@ struct world {
     struct net net;
     struct checkers checkers;
     struct roster *roster;
+    struct executors *executors;
     struct epoch_proof stale_recovery;                       /* being given */
     struct actions *actions;                                 /* of the running step */
     struct intent intents[BATCH_PERSISTS_MAX * INTENTS_MAX]; /* of the write being judged */
@@ -131,6 +135,7 @@ void world_destroy(struct world **world);
 
 struct world_setup {
     uint64_t seed;
+    uint64_t clients_seed; /* changes only what the requests hold */
     uint32_t n_validators;
     uint32_t n_joiners;
     uint64_t twin_keys, liar_keys, machine_keys, file_keys;

@@ -1,0 +1,299 @@
+#include "tests/sim/checkers/check_lease.h"
+
+#include "common/pure/event/outcome.h"
+#include "common/pure/ledger/records.h"
+#include "tests/sim/world/world.h"
+#include "tests/support/fake_sig.h"
+
+#include <inttypes.h>
+
+const char *lease_count_name(enum lease_count count)
+{
+#define LEASE_COUNT_TEXT(name, text) text,
+    static const char *const names[] = {LEASE_COUNTS(LEASE_COUNT_TEXT)};
+
+    return names[count];
+}
+
+/* One pass through the outcomes of a block. */
+struct walk {
+    struct world *world;
+    struct checked_leases *leases;
+    uint64_t height, time_ms;
+    struct outcomes_view outcomes;
+    size_t derived_cursor;
+    uint32_t n_events; /* judged so far */
+    uint32_t n_repeats;
+};
+
+static void object(const struct walk *walk, enum check what, uint32_t resource, const char *why)
+{
+    check_fail(walk->world, what, "height %" PRIu64 ", resource %" PRIu32 ": %s", walk->height,
+               resource, why);
+}
+
+static void count(const struct walk *walk, enum lease_count what)
+{
+    walk->world->stats->leases[what]++;
+}
+
+/* The holder may still act on it, so nobody else may have the resource. */
+static bool is_in_force(const struct walk *walk, const struct checked_lease *lease)
+{
+    return lease->is_held && walk->time_ms < lease->expires_ms + walk->world->clients.grace_ms;
+}
+
+/* ---- derived facts ---- */
+
+static void judge_expiry(struct walk *walk, const struct hash *grant)
+{
+    for (uint32_t i = 0; i < N_RESOURCES; i++) {
+        struct checked_lease *lease = &walk->leases->resources[i];
+        if (!lease->is_held || !hash_eq(&lease->grant, grant))
+            continue;
+        if (is_in_force(walk, lease))
+            object(walk, CHECK_ONE_HOLDER, i, "a lease is ended before its time");
+        lease->is_held = false;
+        count(walk, LEASE_EXPIRIES);
+        return;
+    }
+    check_fail(walk->world, CHECK_OUTCOME, "height %" PRIu64 ": a lease expires that is not held",
+               walk->height);
+}
+
+/* Those that stand behind at most `n_events` of the block's events. */
+static void judge_derived(struct walk *walk, uint64_t n_events)
+{
+    struct outcomes_derived derived;
+    size_t cursor = walk->derived_cursor;
+
+    while (outcomes_next(&walk->outcomes, &cursor, &derived) && derived.after <= n_events) {
+        struct wire_event event;
+        union event_payload payload;
+        walk->derived_cursor = cursor;
+        if (wire_decode_as(WIRE_event, derived.event, &event) == WIRE_OK &&
+            event_type_of(event.type) == EVENT_LeaseExpired &&
+            event_payload_decode(EVENT_LeaseExpired, event.payload, &payload).verdict == PAYLOAD_OK)
+            judge_expiry(walk, &payload.LeaseExpired.lease_id);
+    }
+}
+
+/* ---- clients' events ---- */
+
+static enum outcome due_outcome(const struct walk *walk, const struct lease_call *call,
+                                uint32_t client)
+{
+    const struct checked_lease *lease = &walk->leases->resources[call->resource];
+
+    if (call->type == EVENT_LeaseIssued)
+        return is_in_force(walk, lease) ? OUTCOME_LEASE_CONFLICT : OUTCOME_APPLIED;
+    if (!is_in_force(walk, lease) || !hash_eq(&lease->grant, &call->grant))
+        return OUTCOME_LEASE_LOST;
+    return client == lease->client ? OUTCOME_APPLIED : OUTCOME_LEASE_NOT_HOLDER;
+}
+
+static void apply(struct walk *walk, const struct lease_call *call, uint32_t client)
+{
+    struct checked_lease *lease = &walk->leases->resources[call->resource];
+    uint64_t end_ms = walk->time_ms + call->ttl_ms;
+
+    if (call->type == EVENT_LeaseIssued) {
+        lease->is_held = true;
+        lease->client = client;
+        lease->grant_before = lease->grant;
+        lease->grant = call->grant;
+        lease->expires_ms = end_ms;
+        count(walk, LEASE_GRANTS);
+    } else if (call->type == EVENT_LeaseRenewed) {
+        lease->expires_ms = end_ms > lease->expires_ms ? end_ms : lease->expires_ms;
+        count(walk, LEASE_RENEWALS);
+    } else {
+        lease->is_held = false;
+        count(walk, LEASE_RELEASES);
+    }
+}
+
+static void expect(const struct walk *walk, enum outcome code, enum outcome due)
+{
+    walk->world->stats->checks[CHECK_OUTCOME]++;
+    if (code != due)
+        check_fail(walk->world, CHECK_OUTCOME,
+                   "height %" PRIu64 ", event %" PRIu32 ": outcome %d, expected %d", walk->height,
+                   walk->n_events, (int)code, (int)due);
+}
+
+static void judge_call(struct walk *walk, const struct lease_call *call, uint32_t client,
+                       enum outcome code)
+{
+    enum outcome due = due_outcome(walk, call, client);
+
+    walk->world->stats->checks[CHECK_ONE_HOLDER]++;
+    if (code == OUTCOME_APPLIED && due == OUTCOME_LEASE_CONFLICT)
+        object(walk, CHECK_ONE_HOLDER, call->resource, "granted while another lease is in force");
+    expect(walk, code, due);
+    if (code == OUTCOME_APPLIED)
+        apply(walk, call, client);
+    else if (code == OUTCOME_LEASE_CONFLICT)
+        count(walk, LEASE_CONFLICTS);
+    else
+        count(walk, code == OUTCOME_LEASE_LOST ? LEASE_LOST : LEASE_NOT_HOLDER);
+}
+
+static void judge_request(struct walk *walk, const struct request *request)
+{
+    const struct wire_bundle_body *body = &request->bundle.body;
+    uint64_t bit = UINT64_C(1) << (request - walk->world->clients.requests);
+    bool is_repeat = (walk->leases->requests & bit) != 0;
+    bool has_expired = walk->height > body->expiry_height;
+
+    walk->leases->requests |= bit;
+    walk->n_repeats += is_repeat && !has_expired;
+    if (is_repeat)
+        count(walk, LEASE_REPEATS);
+    for (uint32_t i = 0; i < request->n_calls; i++, walk->n_events++) {
+        enum outcome code = (enum outcome)walk->outcomes.codes.data[walk->n_events];
+        /* An event's own derived facts stand behind it, but happen before it takes effect. */
+        judge_derived(walk, walk->n_events + 1);
+        if (has_expired || is_repeat)
+            expect(walk, code, has_expired ? OUTCOME_EXPIRED : OUTCOME_REPLAYED);
+        else
+            judge_call(walk, &request->calls[i], request->client, code);
+    }
+}
+
+/* ---- queries ---- */
+
+/* Tokens are not among the outcomes: clients get them from a query. */
+static void judge_shown(struct walk *walk, uint32_t resource, const struct shown_lease *shown)
+{
+    struct checked_lease *lease = &walk->leases->resources[resource];
+
+    if (shown->is_held != lease->is_held ||
+        (shown->is_held &&
+         (!hash_eq(&shown->grant, &lease->grant) || shown->expires_ms != lease->expires_ms)))
+        object(walk, CHECK_OUTCOME, resource, "a query shows another lease than the outcomes");
+    if (!shown->is_held)
+        return;
+    if (!is_in_force(walk, lease))
+        object(walk, CHECK_OUTCOME, resource, "a lease is over, and its expiry is not recorded");
+    walk->world->stats->checks[CHECK_TOKENS]++;
+    bool is_same = hash_eq(&shown->grant, &lease->token_grant);
+    if (is_same && shown->token != lease->token)
+        object(walk, CHECK_TOKENS, resource, "the token of a lease has changed");
+    if (!is_same && !hash_is_zero(&lease->token_grant) && shown->token <= lease->token)
+        object(walk, CHECK_TOKENS, resource, "a later grant has no higher token");
+    lease->token = shown->token;
+    lease->token_grant = shown->grant;
+}
+
+/* ---- blocks ---- */
+
+static void judge_block(struct world *world, const struct block_result *result)
+{
+    const struct wire_header *header = &world->pool.blocks[result->block].proposal.header;
+    struct checked_leases *leases = &world->checkers.leases;
+    struct walk walk = {
+        .world = world, .leases = leases, .height = header->height, .time_ms = header->time_ms};
+    size_t n_events = 0;
+
+    for (uint32_t i = 0; i < result->n_requests; i++)
+        n_events += result->requests[i]->n_calls;
+    if (result->height != walk.height || !outcomes_parse(result->outcomes, &walk.outcomes) ||
+        walk.outcomes.codes.size != n_events) {
+        check_fail(world, CHECK_OUTCOME, "height %" PRIu64 ": the outcomes do not fit the block",
+                   walk.height);
+        return;
+    }
+    judge_derived(&walk, 0);
+    for (uint32_t i = 0; i < result->n_requests; i++)
+        judge_request(&walk, result->requests[i]);
+    for (uint32_t i = 0; i < N_RESOURCES; i++)
+        judge_shown(&walk, i, &result->shown[i]);
+    leases->block = result->block;
+    leases->n_events += n_events;
+    if (result->n_blocks != walk.height || result->n_events != leases->n_events ||
+        result->n_repeats != walk.n_repeats)
+        check_fail(world, CHECK_OUTCOME,
+                   "height %" PRIu64 ": the replica miscounts blocks, events or repeated bundles",
+                   walk.height);
+}
+
+static uint64_t digest_shown(uint64_t digest, const struct shown_lease shown[N_RESOURCES])
+{
+    for (uint32_t i = 0; i < N_RESOURCES; i++) {
+        digest = fake_digest(digest, span_of(shown[i].grant.b, sizeof(shown[i].grant.b)));
+        digest = fake_mix(fake_mix(digest, shown[i].token), shown[i].expires_ms);
+    }
+    return digest;
+}
+
+static uint64_t digest_result(const struct block_result *result)
+{
+    uint64_t digest = fake_digest(result->height, result->outcomes);
+
+    digest = fake_mix(fake_mix(digest, result->n_blocks), result->n_events);
+    return digest_shown(fake_mix(digest, result->n_repeats), result->shown);
+}
+
+void check_executed(struct world *world, const struct host *host, const struct block_result *result)
+{
+    struct pool_block *block = &world->pool.blocks[result->block];
+    uint64_t digest = digest_result(result);
+
+    if (block->is_executed) {
+        world->stats->checks[CHECK_SAME_RESULT]++;
+        if (digest != block->result_digest || !hash_eq(&result->root, &block->state))
+            check_fail(world, CHECK_SAME_RESULT, "r%u gets another result at height %" PRIu64,
+                       host->index, block->proposal.header.height);
+        return;
+    }
+    block->is_executed = true;
+    block->state = result->root;
+    block->result_digest = digest;
+    /* Two executed children of one block are a fork, even if a faulty validator's host made it:
+     * that host runs the shipped core, too, and has seen a proof of the commit. */
+    if (block->parent == world->checkers.leases.block)
+        judge_block(world, result);
+    else
+        check_fail(world, CHECK_AGREEMENT, "fork: r%u executes another block at height %" PRIu64,
+                   host->index, block->proposal.header.height);
+}
+
+void check_read(struct world *world, const struct host *host,
+                const struct shown_lease during[N_RESOURCES],
+                const struct shown_lease after[N_RESOURCES])
+{
+    world->stats->checks[CHECK_SAME_RESULT]++;
+    if (digest_shown(0, during) != digest_shown(0, after))
+        check_fail(world, CHECK_SAME_RESULT, "r%u shows a partly executed block", host->index);
+}
+
+/* ---- recoveries ---- */
+
+static bool has_member(const struct members *members, const struct member *member)
+{
+    for (uint32_t i = 0; i < members->n; i++)
+        if (key_eq(&members->list[i].key, &member->key) &&
+            hash_eq(&members->list[i].instance, &member->instance))
+            return true;
+    return false;
+}
+
+/* Changes of the validators are not executed, so the replica had those of genesis until now. It
+ * keeps those that the recovery names, or all of them if it names none. */
+void check_recovered(struct world *world, const struct host *host, const struct members *next,
+                     const struct members *seated)
+{
+    const struct members *first = &world->roster->epochs[1].members;
+    uint32_t n_named = 0, n_kept = 0;
+
+    world->stats->leases[LEASE_RECOVERIES]++;
+    for (uint32_t i = 0; i < first->n; i++) {
+        bool is_named = has_member(next, &first->list[i]);
+        n_named += is_named;
+        n_kept += is_named && has_member(seated, &first->list[i]);
+    }
+    if (n_kept != n_named || seated->n != (n_named > 0 ? n_named : first->n))
+        check_fail(world, CHECK_ONE_SET, "r%u: its state has other validators than the recovery",
+                   host->index);
+}

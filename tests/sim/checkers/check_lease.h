@@ -1,0 +1,84 @@
+/*
+ * check_lease - what executed blocks do to leases, judged from their results.
+ *
+ * It follows the holder of each resource from what clients asked, the outcomes stored with each
+ * block, and what a query shows. It shares no code with authority/ or replica/.
+ */
+#ifndef APM2_SIM_CHECK_LEASE_H
+#define APM2_SIM_CHECK_LEASE_H
+
+#include "tests/sim/world/clients.h"
+
+struct host;
+struct world;
+
+/* X(NAME, text in the report) */
+#define LEASE_COUNTS(X)                                                                            \
+    X(GRANTS, "grants")                                                                            \
+    X(CONFLICTS, "conflicts")                                                                      \
+    X(RENEWALS, "renewals")                                                                        \
+    X(RELEASES, "releases")                                                                        \
+    X(EXPIRIES, "expiries")                                                                        \
+    X(LOST, "calls for a lease that had ended")                                                    \
+    X(NOT_HOLDER, "calls for a rival's lease")                                                     \
+    X(REPEATS, "bundles that were ordered again")                                                  \
+    X(BLOCKS_IN_PARTS, "blocks executed in parts")                                                 \
+    X(BLOCKS_REPLAYED, "blocks replayed at a start")                                               \
+    X(RECOVERIES, "recoveries taken up")
+
+#define LEASE_COUNT_ENUM(name, text) LEASE_##name,
+enum lease_count { LEASE_COUNTS(LEASE_COUNT_ENUM) LEASE_COUNTS_END };
+
+const char *lease_count_name(enum lease_count count);
+
+/* A query's answer about one resource. */
+struct shown_lease {
+    bool is_held;
+    struct hash grant;
+    uint64_t token, expires_ms;
+};
+
+/* What one host's replica made of a block. */
+struct block_result {
+    uint32_t block;
+    uint32_t n_requests;
+    const struct request *requests[REQUESTS_MAX]; /* in the block's order */
+    uint64_t height;
+    struct span outcomes; /* common/pure/ledger/records.h */
+    struct hash root;
+    uint32_t n_repeats;          /* bundles whose signers were not charged again */
+    uint64_t n_blocks, n_events; /* since genesis */
+    struct shown_lease shown[N_RESOURCES];
+};
+
+/* A resource and its newest grant. */
+struct checked_lease {
+    bool is_held;
+    uint32_t client;
+    struct hash grant, grant_before; /* zero: there was none */
+    uint64_t expires_ms;
+    uint64_t token;          /* the highest that was shown */
+    struct hash token_grant; /* whose it is; zero: none was shown */
+};
+
+/* All zero at genesis. */
+struct checked_leases {
+    uint32_t block;    /* the newest that was judged */
+    uint64_t requests; /* that blocks have held, a bit each */
+    uint64_t n_events;
+    struct checked_lease resources[N_RESOURCES];
+};
+
+/* A host has executed or replayed a block. The first result of a block is judged and kept in the
+ * pool, and every later one has to equal it. */
+void check_executed(struct world *world, const struct host *host,
+                    const struct block_result *result);
+/* What a query showed between two parts of a block, and after the block. */
+void check_read(struct world *world, const struct host *host,
+                const struct shown_lease during[N_RESOURCES],
+                const struct shown_lease after[N_RESOURCES]);
+/* A host's replica took up T0's recovery to `next`, and has these validators now. */
+void check_recovered(struct world *world, const struct host *host, const struct members *next,
+                     const struct members *seated);
+
+#endif

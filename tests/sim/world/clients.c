@@ -1,0 +1,142 @@
+#include "tests/sim/world/clients.h"
+
+#include "common/pure/base/must.h"
+#include "common/pure/event/lease_id.h"
+#include "tests/sim/world/world.h"
+#include "tests/support/fake_sig.h"
+
+/* Few, so that liars repeat bundles both before and after they have expired. */
+#define EXPIRY_HEIGHTS 8u
+
+struct key client_key(uint32_t client)
+{
+    return fake_key(800 + client);
+}
+
+struct span client_name(uint32_t client)
+{
+    static const char *const names[N_CLIENTS] = {"client-0", "client-1", "client-2"};
+
+    return span_of(names[client], strlen(names[client]));
+}
+
+struct span resource_name(uint32_t resource)
+{
+    static const char *const names[N_RESOURCES] = {"lock-0", "lock-1"};
+
+    return span_of(names[resource], strlen(names[resource]));
+}
+
+struct span clients_namespace(void)
+{
+    return span_of(NAMESPACE_KERNEL, strlen(NAMESPACE_KERNEL));
+}
+
+struct hash clients_schema(const struct clients *clients, enum event_type type)
+{
+    struct hash digest = {{1, (uint8_t)type}};
+
+    memcpy(digest.b + 2, &clients->salt, sizeof(clients->salt));
+    return digest;
+}
+
+void clients_reset(struct clients *clients, uint64_t seed)
+{
+    clients->rng.state = seed ^ UINT64_C(0xc11e);
+    clients->grace_ms = rng_chance(&clients->rng, 500) ? 0 : rng_between(&clients->rng, 1, 100);
+    clients->salt = rng_next(&clients->rng);
+    clients->drawn = 0;
+}
+
+/* Blocks are milliseconds apart in some runs, and seconds in others. */
+static uint64_t draw_ttl(struct rng *rng)
+{
+    static const uint32_t longest_ms[] = {20, 300, 5000};
+
+    return rng_between(rng, 1, longest_ms[rng_below(rng, N_ELEMENTS(longest_ms))]);
+}
+
+/* Most renewals and releases come from the holder and name its grant. The others come from a rival,
+ * or name the grant before. */
+static struct lease_call draw_call(struct world *world, struct request *request)
+{
+    struct rng *rng = &world->clients.rng;
+    struct lease_call call = {.type = EVENT_LeaseIssued, .resource = rng_below(rng, N_RESOURCES)};
+    const struct checked_lease *lease = &world->checkers.leases.resources[call.resource];
+
+    call.ttl_ms = draw_ttl(rng);
+    if (hash_is_zero(&lease->grant) || !rng_chance(rng, lease->is_held ? 600 : 150))
+        return call;
+    call.type = rng_chance(rng, 600) ? EVENT_LeaseRenewed : EVENT_LeaseReleased;
+    bool is_stale = !hash_is_zero(&lease->grant_before) && rng_chance(rng, 200);
+    call.grant = is_stale ? lease->grant_before : lease->grant;
+    if (request->n_calls == 0 && rng_chance(rng, 800))
+        request->client = lease->client;
+    return call;
+}
+
+static struct span encode_call(const struct clients *clients, const struct lease_call *call,
+                               uint32_t client, uint8_t out[REQUEST_BYTES_MAX])
+{
+    const struct event_head head = {call->type, clients_schema(clients, call->type), WALL_START_MS,
+                                    0};
+    struct span resource = resource_name(call->resource);
+    union event_payload payload;
+
+    if (call->type == EVENT_LeaseIssued)
+        payload.LeaseIssued = (struct payload_LeaseIssued){
+            .resource = resource, .holder = client_name(client), .ttl_ms = call->ttl_ms};
+    else if (call->type == EVENT_LeaseRenewed)
+        payload.LeaseRenewed = (struct payload_LeaseRenewed){
+            .resource = resource, .lease_id = call->grant, .ttl_ms = call->ttl_ms};
+    else
+        payload.LeaseReleased =
+            (struct payload_LeaseReleased){.resource = resource, .lease_id = call->grant};
+    size_t size = event_encode(&head, &payload, out, REQUEST_BYTES_MAX);
+    MUST(size > 0);
+    return span_of(out, size);
+}
+
+/* It has no valid signature: nodes check that on arrival, and execution does not. */
+static void encode(const struct world *world, struct request *request, uint32_t number,
+                   uint64_t height)
+{
+    uint8_t bytes[REQUEST_EVENTS_MAX][REQUEST_BYTES_MAX];
+    struct span events[REQUEST_EVENTS_MAX];
+    const struct bundle_draft draft = {.chain = world->set.chain,
+                                       .space = clients_namespace(),
+                                       .actor = client_key(request->client),
+                                       .nonce = number,
+                                       .expiry_height = height + EXPIRY_HEIGHTS,
+                                       .events = events,
+                                       .n_events = request->n_calls};
+
+    for (uint32_t i = 0; i < request->n_calls; i++)
+        events[i] = encode_call(&world->clients, &request->calls[i], request->client, bytes[i]);
+    size_t size = bundle_assemble(&draft, &(struct sig){{0}}, request->bytes, REQUEST_BYTES_MAX);
+    enum bundle_verdict verdict =
+        bundle_parse(span_of(request->bytes, size), &draft.chain, &request->bundle);
+    MUST(verdict == BUNDLE_OK);
+    for (uint32_t i = 0; i < request->n_calls; i++)
+        if (request->calls[i].type == EVENT_LeaseIssued)
+            request->calls[i].grant = lease_id(&request->bundle.id, i);
+}
+
+const struct request *clients_request(struct world *world, uint32_t number, uint64_t height)
+{
+    struct clients *clients = &world->clients;
+    struct request *request = &clients->requests[number];
+
+    if ((clients->drawn >> number & 1) != 0)
+        return request;
+    clients->drawn |= UINT64_C(1) << number;
+    request->n_calls = 0;
+    if ((world->roster->change_requests >> number & 1) != 0)
+        return request;
+    request->client = rng_below(&clients->rng, N_CLIENTS);
+    uint32_t n_calls = rng_chance(&clients->rng, 150) ? REQUEST_EVENTS_MAX : 1;
+    for (; request->n_calls < n_calls; request->n_calls++)
+        request->calls[request->n_calls] = draw_call(world, request);
+    encode(world, request, number, height);
+    return request;
+}

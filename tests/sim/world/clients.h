@@ -1,0 +1,57 @@
+/*
+ * clients - what the requests of a run are: bundles of lease events.
+ *
+ * A few clients compete for a few resources. The protocol only passes a request's number around,
+ * so its bundle is drawn when a host first executes it. It can then name the newest grants, as a
+ * client does that has heard of them. From then on it stays the same.
+ */
+#ifndef APM2_SIM_CLIENTS_H
+#define APM2_SIM_CLIENTS_H
+
+#include "common/pure/event/bundle.h"
+#include "tests/sim/world/pool.h"
+#include "tests/sim/world/rng.h"
+
+struct world;
+
+#define N_CLIENTS 3u
+#define N_RESOURCES 2u
+#define REQUEST_EVENTS_MAX 2u
+#define REQUEST_BYTES_MAX 768u
+
+/* One event, as the client meant it. */
+struct lease_call {
+    enum event_type type; /* LeaseIssued, LeaseRenewed or LeaseReleased */
+    uint32_t resource;
+    uint64_t ttl_ms;   /* not of a release */
+    struct hash grant; /* the id that an issue would get, or the one that the others name */
+};
+
+struct request {
+    uint32_t client;
+    uint32_t n_calls; /* 0: it is a change of the validators, which has no bundle */
+    struct lease_call calls[REQUEST_EVENTS_MAX];
+    struct bundle_view bundle;
+    uint8_t bytes[REQUEST_BYTES_MAX];
+};
+
+struct clients {
+    struct rng rng;
+    uint64_t grace_ms; /* between the end of a lease and the next grant: a parameter of genesis */
+    uint64_t salt;     /* in the digests of schemas, so that each run has a genesis of its own */
+    uint64_t drawn;    /* requests, a bit each */
+    struct request requests[REQUESTS_MAX];
+};
+
+void clients_reset(struct clients *clients, uint64_t seed);
+
+/* Draws the request unless it is drawn already. A block at this height holds it. */
+const struct request *clients_request(struct world *world, uint32_t number, uint64_t height);
+
+struct key client_key(uint32_t client);
+struct span client_name(uint32_t client);
+struct span resource_name(uint32_t resource);
+struct span clients_namespace(void);
+struct hash clients_schema(const struct clients *clients, enum event_type type);
+
+#endif
