@@ -235,6 +235,19 @@ static uint64_t digest_result(const struct block_result *result)
     return digest_shown(fake_mix(digest, result->n_repeats), result->shown);
 }
 
+/* Two executed children of one block are a fork, even if a faulty validator's host made it: that
+ * host runs the shipped core, too, and has seen a proof of the commit. */
+bool check_extends_executed(struct world *world, const struct host *host, uint32_t block)
+{
+    const struct pool_block *pooled = &world->pool.blocks[block];
+
+    if (pooled->parent == world->checkers.leases.block)
+        return true;
+    check_fail(world, CHECK_AGREEMENT, "fork: r%u executes another block at height %" PRIu64,
+               host->index, pooled->proposal.header.height);
+    return false;
+}
+
 void check_executed(struct world *world, const struct host *host, const struct block_result *result)
 {
     struct pool_block *block = &world->pool.blocks[result->block];
@@ -250,13 +263,8 @@ void check_executed(struct world *world, const struct host *host, const struct b
     block->is_executed = true;
     block->state = result->root;
     block->result_digest = digest;
-    /* Two executed children of one block are a fork, even if a faulty validator's host made it:
-     * that host runs the shipped core, too, and has seen a proof of the commit. */
-    if (block->parent == world->checkers.leases.block)
+    if (check_extends_executed(world, host, result->block))
         judge_block(world, result);
-    else
-        check_fail(world, CHECK_AGREEMENT, "fork: r%u executes another block at height %" PRIu64,
-                   host->index, block->proposal.header.height);
 }
 
 void check_read(struct world *world, const struct host *host,

@@ -69,6 +69,8 @@ struct checked_leases {
     struct checked_lease resources[N_RESOURCES];
 };
 
+/* A block that no host has executed yet has to follow the newest executed one. */
+bool check_extends_executed(struct world *world, const struct host *host, uint32_t block);
 /* A host has executed or replayed a block. The first result of a block is judged and kept in the
  * pool, and every later one has to equal it. */
 void check_executed(struct world *world, const struct host *host,

@@ -40,7 +40,7 @@ static struct twins_term term_at(uint64_t choice)
 
 struct twins twins_at(uint32_t n_terms, uint64_t number)
 {
-    struct twins twins = {.n_terms = n_terms};
+    struct twins twins = {.n_terms = n_terms, .shares_replica = true};
 
     MUST(n_terms <= TWINS_TERMS_MAX && number < twins_count(n_terms));
     for (uint32_t i = 0; i < n_terms; i++, number /= TERM_CHOICES)
@@ -160,6 +160,7 @@ bool twins_run(struct world *world, const struct twins *twins, uint64_t seed)
     struct world_setup setup = {.seed = seed,
                                 .n_validators = TWINS_VALIDATORS,
                                 .twin_keys = 1,
+                                .shares_replica = twins->shares_replica,
                                 .first_leader = twins->terms[0].leader,
                                 .round_timeout_ms = ROUND_TIMEOUT_MS};
 

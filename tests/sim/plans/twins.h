@@ -24,6 +24,7 @@ struct twins_term {
 };
 
 struct twins {
+    bool shares_replica; /* as in struct world_setup */
     uint32_t n_terms;
     struct twins_term terms[TWINS_TERMS_MAX];
 };

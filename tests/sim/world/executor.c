@@ -28,6 +28,7 @@ struct executor {
 };
 
 struct executors {
+    bool is_shared; /* all hosts use the first one's replica */
     struct rng rng;
     struct authority_genesis genesis;
     struct authority_grant grants[N_CLIENTS];
@@ -54,7 +55,7 @@ void executors_destroy(struct executors *executors)
 
 static struct executor *executor_of(const struct world *world, const struct host *host)
 {
-    return &world->executors->of_host[host->index];
+    return &world->executors->of_host[world->executors->is_shared ? 0 : host->index];
 }
 
 /* ---- genesis ---- */
@@ -120,10 +121,11 @@ static void open_replica(struct executors *all, struct executor *executor)
     executor->is_unused = true;
 }
 
-struct hash executors_reset(struct world *world)
+struct hash executors_reset(struct world *world, bool is_shared)
 {
     struct executors *all = world->executors;
 
+    all->is_shared = is_shared;
     all->rng.state = world->seed ^ UINT64_C(0xe8ec);
     make_genesis(world, all);
     for (uint32_t i = 0; i < HOSTS_MAX; i++)
@@ -209,9 +211,11 @@ static void report(struct world *world, const struct host *host, const struct ap
 void executor_start(struct world *world, const struct host *host)
 {
     struct executor *executor = executor_of(world, host);
-    uint32_t newest_first[BLOCKS_MAX];
+    UNCLEARED uint32_t newest_first[BLOCKS_MAX];
     uint32_t n = 0;
 
+    if (world->executors->is_shared)
+        return;
     if (!executor->is_unused)
         open_replica(world->executors, executor);
     for (uint32_t at = host->store.tip; at != 0; at = world->pool.blocks[at].parent)
@@ -223,9 +227,22 @@ void executor_start(struct world *world, const struct host *host)
     }
 }
 
+static void execute_once(struct world *world, const struct host *host, uint32_t block)
+{
+    if (world->pool.blocks[block].is_executed || !check_extends_executed(world, host, block))
+        return;
+    struct replica_block next = prepare(world, host, block);
+    report(world, host, replica_apply(executor_of(world, host)->replica, &next));
+}
+
 void executor_begin(struct world *world, const struct host *host, uint32_t block)
 {
     struct executor *executor = executor_of(world, host);
+
+    if (world->executors->is_shared) {
+        execute_once(world, host, block);
+        return;
+    }
     struct replica_block next = prepare(world, host, block);
 
     if (!rng_chance(&world->executors->rng, 300)) {
@@ -242,6 +259,8 @@ void executor_finish(struct world *world, const struct host *host)
     struct executor *executor = executor_of(world, host);
     struct rng *rng = &world->executors->rng;
 
+    if (world->executors->is_shared)
+        return;
     /* A read between two parts has to see the whole block. */
     bool is_read = executor->applied == NULL && rng_chance(rng, 300);
     struct shown_lease shown[N_RESOURCES];

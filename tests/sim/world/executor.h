@@ -17,8 +17,9 @@ struct world;
 struct executors *executors_new(void);
 void executors_destroy(struct executors *executors);
 
-/* A new run, once its roster and clients are there. Returns the state root of genesis. */
-struct hash executors_reset(struct world *world);
+/* A new run, once its roster and clients are there. Returns the state root of genesis.
+ * `is_shared`: one replica executes each block once, and all hosts take its roots. */
+struct hash executors_reset(struct world *world, bool is_shared);
 
 /* A start: a new replica, into which the blocks up to the store's tip are replayed. */
 void executor_start(struct world *world, const struct host *host);

@@ -208,7 +208,7 @@ void world_reset(struct world *world, const struct world_setup *setup)
     clients_reset(&world->clients, fake_mix(setup->seed, setup->clients_seed));
     world->config = (struct core_config){
         .set = world->set,
-        .genesis_root = executors_reset(world),
+        .genesis_root = executors_reset(world, setup->shares_replica),
         .round_timeout_ms =
             setup->round_timeout_ms != 0 ? setup->round_timeout_ms : shipped_ms("round_timeout"),
         .heartbeat_ms = shipped_ms("heartbeat"),

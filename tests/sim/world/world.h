@@ -144,6 +144,7 @@ struct world_setup {
     uint32_t first_leader;     /* of term 1 */
     uint64_t round_timeout_ms; /* 0 = the default */
     bool has_real_signatures;
+    bool shares_replica; /* one replica executes each block once, for all hosts */
 };
 
 /* A new run: everybody is up, nothing has happened. */
