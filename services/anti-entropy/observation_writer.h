@@ -59,14 +59,4 @@ void observation_writer_turn(struct anti_entropy *entropy);
 /* The batch is durable: its writers get their answers. */
 void observation_writer_settle(struct anti_entropy *entropy, struct batch *batch);
 
-/* For the batches: into the queue, and out of where *link points. */
-void observation_writer_enqueue(struct observation_writer *writer, struct put *put);
-struct put *observation_writer_unlink(struct observation_writer *writer, struct put **link);
-
-/* observation_batch.c: what waits for this own feed becomes a batch, which first looks up what its
- * observations replace. */
-void observation_batch_start(struct anti_entropy *entropy, struct feed *feed);
-/* Asks again where the database did not answer. */
-void observation_batch_turn(struct anti_entropy *entropy);
-
 #endif

@@ -1,4 +1,4 @@
-byzantine_monitor_parts = static_library('byzantine_monitor_parts', 'store_pg.c', 'store_ops.c',
+byzantine_monitor_parts = static_library('byzantine_monitor_parts', 'store_pg.c',
   include_directories: root_inc, dependencies: platform_dep)
 byzantine_monitor_dep = declare_dependency(link_with: byzantine_monitor_parts,
   dependencies: platform_dep)

@@ -27,7 +27,7 @@ cli_sources = files(
   'output/output_text.c', 'output/top_text.c', 'submit/account.c', 'submit/actor_key.c',
   'submit/capability_payload.c', 'submit/full_share.c', 'submit/full_table.c', 'submit/submit_input.c', 'submit/submit_report.c',
   'submit/doubts.c', 'submit/submit_session.c', 'submit/submitter.c', 'verify/verify_ahead.c', 'verify/verify_block.c',
-  'verify/verify_chain.c', 'verify/verify_keep.c', 'verify/verify_rows.c', 'verify/verify_epoch.c', 'verify/verify_height.c',
+  'verify/verify_chain.c', 'verify/verify_keep.c', 'verify/verify_epoch.c', 'verify/verify_height.c',
   # One per row of line/commands.def.
   'commands/cmd_capability_delegate.c', 'commands/cmd_capability_grant.c',
   'commands/cmd_capability_list.c', 'commands/cmd_capability_revoke.c',

@@ -8,7 +8,23 @@
 #ifndef APM2_CLI_VERIFY_KEEP_H
 #define APM2_CLI_VERIFY_KEEP_H
 
-#include "services/cli/verify/walk.h"
+#include "services/cli/verify/verify_chain.h"
+
+#define ROOTS_KEPT (BUNDLE_EXPIRY_HEIGHTS_MAX + 1u)
+
+/* How far a walk has come: all that the next block is checked against. Bytes without pointers, but
+ * for set.check, so that it can be kept in a file. */
+struct walk_position {
+    struct validator_set set; /* of the next block's epoch */
+    struct ledger ledger;
+    struct hash parent;
+    uint64_t height;               /* of the last block checked */
+    uint64_t unproven_from;        /* first height without a covering proof, 0 = none */
+    struct hash roots[ROOTS_KEPT]; /* state root by height, newest ones */
+    struct hash genesis_root;      /* as the first header that cites it says */
+    bool has_genesis_root;
+    struct verify_totals totals;
+};
 
 struct verify_keep {
     char path[512]; /* "" = there is no place */
