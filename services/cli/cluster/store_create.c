@@ -1,5 +1,4 @@
-/* How a node's roles and database are made. */
-#include "services/cli/cluster/store_pg.h"
+#include "services/cli/cluster/store_create.h"
 
 /* apm2 owns the database and migrates it; the others are what grants name. */
 const char store_bootstrap_sql[] = "CREATE ROLE apm2 LOGIN;\n"

@@ -3,8 +3,8 @@
 
 #include "common/platform/db/migrate.h"
 #include "common/platform/os/clock.h"
-#include "services/cli/backup/ledger_arrival.h"
 #include "services/cli/cluster/node_conf.h"
+#include "services/cli/ledger/ledger_arrival.h"
 #include "services/cli/line/parse_value.h"
 
 #define RETRY_MS 200u

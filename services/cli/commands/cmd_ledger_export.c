@@ -2,10 +2,10 @@
 #include <string.h>
 
 #include "common/platform/keys/keygen.h"
+#include "common/platform/ledger/ledger_export.h"
 #include "common/platform/os/clock.h"
-#include "services/cli/backup/ledger_export.h"
 #include "services/cli/cluster/node_conf.h"
-#include "services/cli/verify/verify_height.h"
+#include "services/cli/ledger/verify_height.h"
 
 #define PROGRESS_BLOCKS 500u
 

@@ -3,18 +3,18 @@
 #include <time.h>
 
 #include "common/platform/db/db.h"
+#include "common/platform/ledger/ledger_import.h"
+#include "common/platform/ledger/ledger_pages.h"
+#include "common/platform/ledger/ledger_withhold.h"
+#include "common/platform/ledger/verify_chain.h"
 #include "common/platform/os/clock.h"
-#include "services/cli/backup/ledger_copies.h"
-#include "services/cli/backup/ledger_import.h"
 #include "services/cli/cluster/ask.h"
 #include "services/cli/cluster/node_conf.h"
 #include "services/cli/cluster/service_verb.h"
-#include "services/cli/cluster/store_files.h"
-#include "services/cli/cluster/store_withhold.h"
+#include "services/cli/ledger/ledger_copies.h"
+#include "services/cli/ledger/verify_height.h"
 #include "services/cli/line/confirm.h"
 #include "services/cli/output/output_text.h"
-#include "services/cli/verify/verify_chain.h"
-#include "services/cli/verify/verify_height.h"
 
 /* The server notices a little later that consensus has gone. */
 #define RELEASE_MS 5000u

@@ -1,14 +1,14 @@
 #include <stdio.h>
 
+#include "common/platform/ledger/ledger_import.h"
+#include "common/platform/ledger/ledger_pages.h"
+#include "common/platform/ledger/verify_keep.h"
 #include "common/platform/os/clock.h"
 #include "common/pure/base/hash.h"
-#include "services/cli/backup/ledger_import.h"
 #include "services/cli/cluster/node_conf.h"
-#include "services/cli/cluster/store_files.h"
 #include "services/cli/lease/lease_text.h"
+#include "services/cli/ledger/verify_height.h"
 #include "services/cli/line/parse_value.h"
-#include "services/cli/verify/verify_height.h"
-#include "services/cli/verify/verify_keep.h"
 
 #define PROGRESS_BLOCKS 500u
 

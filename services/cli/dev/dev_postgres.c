@@ -7,7 +7,7 @@
 #include <unistd.h>
 
 #include "services/cli/cluster/process.h"
-#include "services/cli/cluster/store_pg.h"
+#include "services/cli/cluster/store_create.h"
 
 #define PATH_BYTES (CLUSTER_PATH_MAX + 32u)
 

@@ -2,9 +2,10 @@
 
 #include <unistd.h>
 
+#include "common/platform/db/db_console.h"
 #include "common/platform/db/migrate.h"
 #include "services/cli/cluster/process.h"
-#include "services/cli/cluster/store_pg.h"
+#include "services/cli/cluster/store_create.h"
 
 #define PSQL "/usr/bin/psql"
 #define TIMEOUT_MS 10000u

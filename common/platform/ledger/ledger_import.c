@@ -1,0 +1,386 @@
+#include "common/platform/ledger/ledger_import.h"
+
+#include <stdlib.h>
+
+#include "common/platform/ledger/ledger_pages.h"
+#include "common/platform/ledger/ledger_restore.h"
+#include "common/platform/ledger/verify_chain.h"
+#include "common/platform/os/mem.h"
+#include "common/pure/base/hash.h"
+#include "common/pure/cert/epoch_proof.h"
+#include "common/pure/ledger/ledger.h"
+
+struct import {
+    const struct ledger_import *plan;
+    struct store_restore *restore;
+    struct ledger_import_report report;
+    struct command_error *error;
+    bool is_member;              /* the writer was a validator */
+    bool proven[EXECUTED_ROOTS]; /* has a commit proof, by height: the newest ones */
+    struct validator_set set;    /* of the newest epoch read */
+    uint64_t cited;              /* a quorum signed the state after this height */
+    uint64_t good_epoch;         /* the node's own proof of the next one is damaged; 0: none is */
+};
+
+/* ---- what the database has ---- */
+
+/* CORRUPT with a finding, as verify_chain. */
+static enum apm_err verify(struct import *import, struct store_reader *reader,
+                           struct verify_finding *ret_finding, uint64_t *ret_height)
+{
+    const struct verify_plan plan = {.genesis = import->plan->genesis, .reader = reader};
+    struct verify_totals totals = {0};
+    enum apm_err err = verify_chain(&plan, &totals, ret_finding, import->error);
+    *ret_height = totals.blocks;
+    return err;
+}
+
+/* How far the node's own ledger is intact. Closes the reader. */
+static enum apm_err measure(struct import *import, struct store_reader *reader,
+                            uint64_t *ret_height, bool *ret_is_damaged)
+{
+    struct verify_finding finding = {0};
+    enum apm_err err = verify(import, reader, &finding, ret_height);
+    import->good_epoch = finding.good_epoch;
+    *ret_is_damaged = err == APM_ERR_CORRUPT;
+    if (err == APM_ERR_CORRUPT)
+        err = store_proven_below(reader, finding.height, ret_height, import->error);
+    store_reader_close(&reader);
+    return err;
+}
+
+/* ---- from the file into the database ---- */
+
+static enum apm_err is_malformed(struct import *import, uint64_t height)
+{
+    return command_fail(import->error, APM_ERR_CORRUPT, "block %llu of it is malformed",
+                        (unsigned long long)height);
+}
+
+static enum apm_err put_segments(struct import *import, const struct wire_backup_block *block)
+{
+    struct span bytes;
+    size_t cursor = 0;
+    enum apm_err err = APM_OK;
+    while (err == APM_OK && blobs_next(&block->segments, &cursor, &bytes)) {
+        struct wire_backup_segment segment;
+        if (wire_decode_as(WIRE_backup_segment, bytes, &segment) != WIRE_OK)
+            return is_malformed(import, block->height);
+        const struct store_segment_row row = {
+            .height = block->height,
+            .space = segment.space,
+            .first_seq = segment.first_seq,
+            .n_records = segment.n_records,
+            .chain = segment.chain,
+            .tree_root = segment.tree_root,
+        };
+        err = store_restore_segment(import->restore, &row, import->error);
+    }
+    return err;
+}
+
+static enum apm_err put_block(struct import *import, const struct wire_backup_block *block,
+                              const struct wire_proposal *proposal,
+                              const struct wire_header *header)
+{
+    const struct store_block_row row = {
+        .height = block->height,
+        .block = hash_bytes(proposal->header),
+        .proposal = block->proposal,
+        .parent = header->parent,
+        .rank = header->rank,
+        .n_bundles = block->bundles.n,
+        .bundles = block->bundles.raw,
+        .n_bytes = block->proposal.size + block->bundles.raw.size,
+        .proof = block->proof,
+        .outcomes = block->outcomes,
+        .state_root = state_root_of(&block->authority_root, &block->ledger_root),
+        .authority_root = block->authority_root,
+        .ledger_root = block->ledger_root,
+        .time_ms = header->time_ms,
+    };
+    enum apm_err err = store_restore_block(import->restore, &row, proposal->bundles, import->error);
+    return err == APM_OK ? put_segments(import, block) : err;
+}
+
+static enum apm_err take_block(struct import *import, const struct wire_backup_block *block)
+{
+    struct wire_proposal proposal;
+    struct wire_header header;
+    if (wire_decode_as(WIRE_proposal, block->proposal, &proposal) != WIRE_OK ||
+        wire_decode_as(WIRE_header, proposal.header, &header) != WIRE_OK ||
+        proposal.bundles.size != block->bundles.n * sizeof(struct hash))
+        return is_malformed(import, block->height);
+    import->proven[block->height % EXECUTED_ROOTS] = block->proof.size > 0;
+    import->cited = header.prev_height;
+    return import->restore != NULL ? put_block(import, block, &proposal, &header) : APM_OK;
+}
+
+/* Blocks do not vouch for an epoch that begins above them, and the node could not start with a
+ * proof that does not hold. */
+static enum apm_err take_epoch(struct import *import, const struct wire_backup_epoch *epoch)
+{
+    const struct key *key = &import->report.source.card.key;
+    struct epoch_proof *proof = mem_new(1, sizeof(*proof));
+    struct validator_set next;
+    bool is_good = epoch_proof_decode(epoch->proof, proof) == CERT_OK &&
+                   epoch_proof_verify(&import->set, proof) == CERT_OK &&
+                   epoch_proof_epoch(proof) == epoch->epoch;
+    if (is_good) {
+        epoch_proof_set(&import->set, proof, &next);
+        import->set = next;
+    }
+    for (uint32_t i = 0; is_good && i < next.n; i++)
+        import->is_member = import->is_member || key_eq(&next.keys[i], key);
+    free(proof);
+    if (!is_good)
+        return command_fail(import->error, APM_ERR_CORRUPT, "its proof of epoch %llu does not hold",
+                            (unsigned long long)epoch->epoch);
+    return import->restore != NULL
+               ? store_restore_epoch(import->restore, epoch->epoch, epoch->proof, import->error)
+               : APM_OK;
+}
+
+static enum apm_err take_records(struct import *import, struct ledger_reader *reader)
+{
+    struct wire_message *record = mem_new(1, sizeof(*record));
+    enum apm_err err = APM_OK;
+    while (err == APM_OK && (err = ledger_reader_next(reader, record, import->error)) == APM_OK)
+        err = record->id == WIRE_backup_epoch ? take_epoch(import, &record->backup_epoch)
+                                              : take_block(import, &record->backup_block);
+    free(record);
+    return err == APM_ERR_NOT_FOUND ? APM_OK : err;
+}
+
+/* All of the file; without a database only to see that it is whole. */
+static enum apm_err read_file(struct import *import)
+{
+    const struct genesis *genesis = import->plan->genesis;
+    struct ledger_source *source = &import->report.source;
+    struct ledger_reader *reader = NULL;
+    import->set = genesis->set;
+    enum apm_err err =
+        ledger_reader_open(import->plan->path, &genesis->chain, &reader, import->error);
+    if (err == APM_OK) {
+        *source = *ledger_reader_source(reader);
+        import->is_member = genesis_index_of(genesis, &source->card.key) < genesis->n_validators;
+        err = take_records(import, reader);
+    }
+    import->report.is_cut_short = ledger_reader_is_cut_short(reader);
+    ledger_reader_close(&reader);
+    if (err == APM_OK && !import->is_member)
+        err = command_fail(import->error, APM_ERR_CORRUPT,
+                           "%s, which wrote it, was never a validator", source->card.id);
+    return err;
+}
+
+/* The state after the last blocks rests on the writer's word alone. If it lied, the node could not
+ * start on it: consensus executes these blocks itself. It can hold only so many at a time; then the
+ * first of them may lack a commit proof of its own. */
+static uint64_t usable_height(const struct import *import)
+{
+    uint64_t height = import->cited, tip = import->report.source.height;
+    while (height > 0 && height + CHAIN_WINDOW >= tip && !import->proven[height % EXECUTED_ROOTS])
+        height--;
+    return height + CHAIN_WINDOW >= tip ? height : import->cited;
+}
+
+/* In place of all that the database has. */
+static enum apm_err replace(struct import *import)
+{
+    struct verify_finding finding = {0};
+    uint64_t height = 0;
+    enum apm_err err = store_restore_clear(import->restore, import->error);
+    if (err == APM_OK)
+        err = read_file(import);
+    if (err == APM_OK)
+        err = store_restore_settle(import->restore, import->error);
+    if (err != APM_OK)
+        return err;
+    struct store_reader *reader = store_restore_read(import->restore);
+    err = verify(import, reader, &finding, &height);
+    store_reader_close(&reader);
+    if (err == APM_ERR_CORRUPT && finding.table != NULL)
+        return command_fail(import->error, err, "its block %llu does not hold: %s",
+                            (unsigned long long)finding.height, finding.text);
+    if (err == APM_OK && height != import->report.source.height)
+        return command_fail(import->error, APM_ERR_CORRUPT, "it changed while it was read");
+    return err;
+}
+
+/* What the node has above the file's last block, as far as it is intact: perhaps nobody else has
+ * it. */
+static enum apm_err put_back(struct import *import)
+{
+    const uint64_t top = import->report.source.height;
+    uint64_t height = 0;
+    bool is_damaged = false;
+    enum apm_err err = store_restore_put_back(import->restore, import->error);
+    if (err == APM_OK)
+        err = measure(import, store_restore_read(import->restore), &height, &is_damaged);
+    if (err == APM_OK && height > top)
+        import->report.height = height;
+    return err == APM_OK && is_damaged
+               ? store_restore_cut(import->restore, height > top ? height : top, import->error)
+               : err;
+}
+
+static enum apm_err load(struct import *import)
+{
+    bool has_more = false;
+    enum apm_err err = store_restore_set_aside(import->restore, import->report.source.height,
+                                               &has_more, import->error);
+    if (err == APM_OK)
+        err = replace(import);
+    if (err == APM_OK && has_more)
+        err = put_back(import);
+    if (err != APM_OK || import->report.height > import->report.source.height)
+        return err;
+    import->report.height = import->report.source.height;
+    return store_restore_reopen(import->restore, usable_height(import), import->error);
+}
+
+/* ---- which of the two ---- */
+
+/* Whether the file has something that the node's own ledger lacks. */
+static bool is_of_use(const struct import *import, uint64_t own)
+{
+    return own < import->report.source.height && own <= usable_height(import);
+}
+
+static enum apm_err choose(struct import *import)
+{
+    uint64_t own = 0;
+    bool is_damaged = false;
+    enum apm_err err = measure(import, store_restore_read(import->restore), &own, &is_damaged);
+    if (err != APM_OK)
+        return err;
+    import->report.result = is_of_use(import, own) ? LEDGER_IMPORTED
+                            : is_damaged           ? LEDGER_DAMAGED
+                                                   : LEDGER_KEPT;
+    import->report.height = own;
+    return import->report.result == LEDGER_IMPORTED ? load(import) : APM_OK;
+}
+
+/* What `work` does to the database, it does completely or not at all. */
+static enum apm_err change(struct import *import, enum apm_err (*work)(struct import *import))
+{
+    const struct ledger_import *plan = import->plan;
+    enum apm_err err =
+        store_restore_open(plan->database, &plan->genesis->chain, &import->restore, import->error);
+    if (err == APM_OK)
+        err = work(import);
+    if (err == APM_OK)
+        err = store_restore_commit(import->restore, import->error);
+    store_restore_close(&import->restore);
+    return err;
+}
+
+/* Whether the file is of use: consensus need not stop for one that is not. */
+static enum apm_err compare(struct import *import, bool *ret_is_of_use)
+{
+    struct store_reader *reader = NULL;
+    uint64_t own = 0;
+    bool is_damaged = false;
+    enum apm_err err = store_files_check(import->plan->database, import->error);
+    if (err == APM_OK)
+        err = store_reader_open(import->plan->database, &reader, import->error);
+    if (err == APM_OK)
+        err = measure(import, reader, &own, &is_damaged);
+    *ret_is_of_use = err == APM_OK && is_of_use(import, own);
+    import->report.result = is_damaged ? LEDGER_DAMAGED : LEDGER_KEPT;
+    import->report.height = own;
+    return err;
+}
+
+/* In tables of its own. */
+static enum apm_err try(struct import *import)
+{
+    enum apm_err err = store_restore_try(import->plan->database, &import->restore, import->error);
+    if (err == APM_OK)
+        err = replace(import);
+    store_restore_close(&import->restore);
+    return err;
+}
+
+enum apm_err ledger_check(const struct ledger_import *plan, struct ledger_import_report *ret_report,
+                          struct command_error *ret_error)
+{
+    struct import import = {.plan = plan, .error = ret_error};
+    enum apm_err err = read_file(&import);
+    if (err == APM_OK)
+        err = try(&import);
+    import.report.height = import.report.source.height;
+    *ret_report = import.report;
+    return err;
+}
+
+enum apm_err ledger_import(const struct ledger_import *plan,
+                           struct ledger_import_report *ret_report, struct command_error *ret_error)
+{
+    struct import import = {.plan = plan, .error = ret_error};
+    bool is_wanted = false;
+    enum apm_err err = read_file(&import);
+    if (err == APM_OK)
+        err = compare(&import, &is_wanted);
+    if (err == APM_ERR_DB_DAMAGED &&
+        (err = store_files_salvage(plan->database, ret_error)) == APM_OK)
+        err = compare(&import, &is_wanted);
+    if (err == APM_OK && is_wanted)
+        err = change(&import, choose);
+    /* Consensus is to be stopped for it: not for a file that does not hold. */
+    struct command_error busy = *ret_error;
+    if (err == APM_ERR_BUSY && (err = try(&import)) == APM_OK) {
+        *ret_error = busy;
+        err = APM_ERR_BUSY;
+    }
+    *ret_report = import.report;
+    return err;
+}
+
+/* ---- without a file ---- */
+
+static enum apm_err cut_above(struct import *import, uint64_t height)
+{
+    const struct ledger_import *plan = import->plan;
+    struct store_reader *reader = store_restore_read(import->restore);
+    uint64_t tip = 0;
+    enum apm_err err = store_tip_height(reader, &tip, import->error);
+    store_reader_close(&reader);
+    if (err == APM_OK)
+        err = store_restore_cut(import->restore, height, import->error);
+    return err == APM_OK ? plan->may_cut(plan->context, tip, import->error) : err;
+}
+
+static enum apm_err cut(struct import *import)
+{
+    uint64_t own = 0;
+    bool is_damaged = false;
+    enum apm_err err = measure(import, store_restore_read(import->restore), &own, &is_damaged);
+    import->report.result = is_damaged ? LEDGER_CUT : LEDGER_KEPT;
+    import->report.height = own;
+    if (err != APM_OK || !is_damaged)
+        return err;
+    if (own < import->plan->keep_height)
+        return command_fail(import->error, APM_ERR_CORRUPT,
+                            "more was damaged meanwhile, at height %llu or above: repeat it",
+                            (unsigned long long)own + 1);
+    if (import->good_epoch != 0)
+        err = store_restore_cut_epochs(import->restore, import->good_epoch, import->error);
+    return err == APM_OK ? cut_above(import, own) : err;
+}
+
+static enum apm_err discard(struct import *import)
+{
+    import->report.result = LEDGER_CUT;
+    return store_restore_clear(import->restore, import->error);
+}
+
+enum apm_err ledger_repair(const struct ledger_import *plan,
+                           struct ledger_import_report *ret_report, struct command_error *ret_error)
+{
+    struct import import = {.plan = plan, .error = ret_error};
+    enum apm_err err = change(&import, plan->is_dead_branch ? discard : cut);
+    *ret_report = import.report;
+    return err;
+}

@@ -1,0 +1,63 @@
+/*
+ * ledger_import - takes a ledger from a file into a node's database, if the node's own is damaged
+ * or shorter.
+ *
+ * The file is read twice: first to see that it is whole, then into the database, where all of it is
+ * verified as `ledger verify-chain` does, before anything is final. So whoever wrote it need not be
+ * trusted. The signer's record and the database's safety record stay as they are.
+ */
+#ifndef APM2_LEDGER_IMPORT_H
+#define APM2_LEDGER_IMPORT_H
+
+#include "common/platform/keys/genesis.h"
+#include "common/platform/ledger/ledger_file.h"
+#include "common/platform/ledger/ledger_scan.h"
+
+/* The name under which a node looks for one in its data directory. */
+#define LEDGER_FILE_NAME "ledger.db"
+
+struct ledger_import {
+    const char *path;
+    const struct genesis *genesis;
+    const struct db_console_setup *database;
+    uint64_t keep_height; /* ledger_repair: another node has all blocks above this one */
+    bool is_dead_branch;  /* ledger_repair: all blocks go, intact as they are */
+    /* ledger_repair: asked last, when the newest block is known. An error leaves all as it was. */
+    enum apm_err (*may_cut)(void *context, uint64_t tip, struct command_error *ret_error);
+    void *context;
+};
+
+enum ledger_import_result {
+    LEDGER_IMPORTED,
+    LEDGER_KEPT,    /* the node's own is at least as long, and intact */
+    LEDGER_DAMAGED, /* likewise up to `height`; what comes after it is damaged, and stays */
+    LEDGER_CUT,     /* likewise, and it is gone */
+};
+
+struct ledger_import_report {
+    bool is_cut_short; /* CORRUPT, but perhaps somebody still writes it */
+    enum ledger_import_result result;
+    uint64_t height;             /* that the node has now */
+    struct ledger_source source; /* the file's */
+};
+
+/* CORRUPT, GENESIS: the file is refused. BUSY: the node's consensus is running. Then, and with all
+ * other errors, the database has all rows that could be read before. */
+WARN_UNUSED enum apm_err ledger_import(const struct ledger_import *plan,
+                                       struct ledger_import_report *ret_report,
+                                       struct command_error *ret_error);
+
+/* Whether the file holds, to its last byte: nothing is changed, and consensus may run. The database
+ * only lends room. */
+WARN_UNUSED enum apm_err ledger_check(const struct ledger_import *plan,
+                                      struct ledger_import_report *ret_report,
+                                      struct command_error *ret_error);
+
+/* Without a file: removes what is damaged and all blocks above it, which the node then gets from
+ * the others. `may_cut` makes sure that another node has them. `path` is not used; the result is
+ * KEPT or CUT. */
+WARN_UNUSED enum apm_err ledger_repair(const struct ledger_import *plan,
+                                       struct ledger_import_report *ret_report,
+                                       struct command_error *ret_error);
+
+#endif

@@ -1,0 +1,194 @@
+#include "common/platform/ledger/ledger_file.h"
+
+#include <endian.h>
+#include <errno.h>
+#include <sodium.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <sys/stat.h>
+
+#include "common/platform/ledger/ledger_frame.h"
+#include "common/platform/os/buf.h"
+#include "common/platform/os/mem.h"
+#include "common/pure/base/hash.h"
+
+#define READ_BYTES (1u * MIB)
+
+struct ledger_reader {
+    FILE *file;
+    struct hash chain; /* after the last record */
+    struct hash before;
+    struct ledger_source source;
+    uint64_t height; /* of the last block */
+    struct buf record;
+    bool is_cut_short;
+    bool has_mark;
+};
+
+static enum apm_err is_short(struct ledger_reader *reader, struct command_error *error)
+{
+    reader->is_cut_short = true;
+    unsigned long long height = reader->height, all = reader->source.height;
+    if (all == 0)
+        return command_fail(error, APM_ERR_CORRUPT, "it is cut short at its beginning");
+    return command_fail(error, APM_ERR_CORRUPT, "it is cut short: it ends after block %llu of %llu",
+                        height, all);
+}
+
+static enum apm_err is_changed(const struct ledger_reader *reader, struct command_error *error)
+{
+    if (reader->source.height == 0)
+        return command_fail(error, APM_ERR_CORRUPT, "it was changed at its beginning");
+    return command_fail(error, APM_ERR_CORRUPT, "it was changed after block %llu of %llu",
+                        (unsigned long long)reader->height,
+                        (unsigned long long)reader->source.height);
+}
+
+static enum apm_err get(struct ledger_reader *reader, void *out, size_t size,
+                        struct command_error *error)
+{
+    if (fread(out, 1, size, reader->file) == size)
+        return APM_OK;
+    return ferror(reader->file) ? command_fail(error, APM_ERR_IO, "it cannot be read to its end")
+                                : is_short(reader, error);
+}
+
+/* The next record, whatever it is, and that it follows from those before. */
+static enum apm_err read_record(struct ledger_reader *reader, struct wire_message *ret_record,
+                                struct command_error *error)
+{
+    uint32_t head = 0;
+    struct hash said;
+    enum apm_err err = get(reader, &head, sizeof(head), error);
+    if (err != APM_OK)
+        return err;
+    size_t size = be32toh(head);
+    buf_clear(&reader->record);
+    uint8_t *room = buf_reserve(&reader->record, size);
+    if (room == NULL)
+        return is_changed(reader, error);
+    err = get(reader, room, size, error);
+    if (err == APM_OK)
+        err = get(reader, &said, sizeof(said), error);
+    if (err != APM_OK)
+        return err;
+    reader->before = reader->chain;
+    reader->chain = ledger_frame_chain(&reader->before, span_of(room, size));
+    if (!hash_eq(&reader->chain, &said) || wire_decode(span_of(room, size), ret_record) != WIRE_OK)
+        return is_changed(reader, error);
+    return APM_OK;
+}
+
+/* Damage may hit the mark, too: a quarter of what is there may differ. */
+static bool resembles_mark(const char *bytes, size_t size)
+{
+    size_t n_other = 0;
+    for (size_t i = 0; i < size; i++)
+        n_other += bytes[i] != LEDGER_FILE_MARK[i];
+    return n_other <= size / 4;
+}
+
+static enum apm_err read_head(struct ledger_reader *reader, const struct hash *chain,
+                              struct command_error *error)
+{
+    char mark[LEDGER_FILE_MARK_BYTES];
+    struct wire_message *record = mem_new(1, sizeof(*record));
+    size_t size = fread(mark, 1, sizeof(mark), reader->file);
+    reader->has_mark = !ferror(reader->file) && resembles_mark(mark, size);
+    enum apm_err err =
+        memcmp(mark, LEDGER_FILE_MARK, size) != 0
+            ? command_fail(error, APM_ERR_CORRUPT, "it is none that `apm2 ledger export` wrote")
+        : size < sizeof(mark) ? is_short(reader, error)
+                              : read_record(reader, record, error);
+    const struct wire_backup_head *head = &record->backup_head;
+    if (err == APM_OK &&
+        (record->id != WIRE_backup_head || head->height == 0 ||
+         !card_from_record(head->card, &reader->source.card) || !card_verify(&reader->source.card)))
+        err = is_changed(reader, error);
+    if (err == APM_OK && !hash_eq(&head->chain, chain))
+        err = command_fail(error, APM_ERR_GENESIS, "it is of another cluster, written by its %s",
+                           reader->source.card.id);
+    if (err == APM_OK) {
+        reader->source.height = head->height;
+        reader->source.time_ms = head->time_ms;
+    }
+    free(record);
+    return err;
+}
+
+enum apm_err ledger_reader_open(const char *path, const struct hash *chain,
+                                struct ledger_reader **ret_reader, struct command_error *ret_error)
+{
+    struct ledger_reader *reader = mem_new(1, sizeof(*reader));
+    struct stat info;
+    buf_init(&reader->record, LEDGER_FILE_RECORD_MAX);
+    *ret_reader = reader;
+    errno = 0;
+    /* Nobody writes into a pipe that lies there. */
+    if (stat(path, &info) == 0 && !S_ISREG(info.st_mode))
+        return command_fail(ret_error, APM_ERR_CORRUPT, "it is no file");
+    reader->file = fopen(path, "re");
+    if (reader->file == NULL) {
+        enum apm_err err = err_of_errno(errno);
+        return command_fail(ret_error, err, "%s", apm_err_text(err));
+    }
+    (void)setvbuf(reader->file, NULL, _IOFBF, READ_BYTES);
+    return read_head(reader, chain, ret_error);
+}
+
+const struct ledger_source *ledger_reader_source(const struct ledger_reader *reader)
+{
+    return &reader->source;
+}
+
+static enum apm_err check_end(struct ledger_reader *reader, const struct wire_backup_end *end,
+                              struct command_error *error)
+{
+    uint8_t statement[LEDGER_STATEMENT_BYTES];
+    ledger_frame_statement(&reader->before, statement);
+    if (reader->height != reader->source.height)
+        return is_short(reader, error);
+    if (crypto_sign_verify_detached(end->signature.b, statement, sizeof(statement),
+                                    reader->source.card.feed.b) != 0)
+        return command_fail(error, APM_ERR_CORRUPT, "its signature is not that of %s",
+                            reader->source.card.id);
+    if (fgetc(reader->file) != EOF)
+        return command_fail(error, APM_ERR_CORRUPT, "something follows after its end");
+    return APM_ERR_NOT_FOUND;
+}
+
+enum apm_err ledger_reader_next(struct ledger_reader *reader, struct wire_message *ret_record,
+                                struct command_error *ret_error)
+{
+    enum apm_err err = read_record(reader, ret_record, ret_error);
+    if (err != APM_OK || ret_record->id == WIRE_backup_epoch)
+        return err;
+    if (ret_record->id == WIRE_backup_end)
+        return check_end(reader, &ret_record->backup_end, ret_error);
+    if (ret_record->id != WIRE_backup_block ||
+        ret_record->backup_block.height != reader->height + 1)
+        return is_changed(reader, ret_error);
+    reader->height++;
+    return APM_OK;
+}
+
+bool ledger_reader_is_cut_short(const struct ledger_reader *reader)
+{
+    return reader->is_cut_short;
+}
+
+bool ledger_reader_has_mark(const struct ledger_reader *reader)
+{
+    return reader->has_mark;
+}
+
+void ledger_reader_close(struct ledger_reader **reader)
+{
+    if (*reader == NULL)
+        return;
+    if ((*reader)->file != NULL)
+        (void)fclose((*reader)->file);
+    buf_release(&(*reader)->record);
+    free(*reader);
+    *reader = NULL;
+}

@@ -1,0 +1,120 @@
+/*
+ * store_pg - the command's SQL: what makes a node's database, and the read side of
+ * the versioned views. Blocking: for the command line only.
+ */
+#ifndef APM2_LEDGER_SCAN_H
+#define APM2_LEDGER_SCAN_H
+
+#include "common/platform/db/db_console.h"
+#include "services/cli/line/say.h"
+
+struct store_reader;
+
+/* DB_UNREACHABLE, TIMED_OUT, DB_FAILED with the reason; the same from every function here. */
+WARN_UNUSED enum apm_err store_reader_open(const struct db_console_setup *setup,
+                                           struct store_reader **ret_reader,
+                                           struct command_error *ret_error);
+/* On the caller's connection and in its transaction: one at a time. */
+struct store_reader *store_reader_on(struct db_console *console);
+void store_reader_close(struct store_reader **reader);
+
+/* A row of block_v1. Spans borrow from the reader until the next call. */
+struct store_block_row {
+    uint64_t height;
+    struct hash block;
+    struct span proposal;  /* empty: the body is missing */
+    uint64_t block_height; /* this and the next two: as stored beside the body */
+    struct hash parent;
+    struct rank rank;
+    uint64_t n_bundles;
+    struct span bundles; /* msgpack bins one after the other */
+    uint64_t n_bytes;    /* of proposal and bundles */
+    struct span proof;   /* empty: committed as an ancestor */
+    struct span outcomes;
+    struct hash state_root;
+    struct hash authority_root;
+    struct hash ledger_root;
+    uint64_t time_ms;
+};
+
+/* What stands at this height or below is left out: before segments and places are read. */
+void store_start_after(struct store_reader *reader, uint64_t height);
+
+/* From height 1 upwards, dense or not as stored. NOT_FOUND after the last. */
+WARN_UNUSED enum apm_err store_next_block(struct store_reader *reader,
+                                          struct store_block_row *ret_row,
+                                          struct command_error *ret_error);
+
+/* The i-th row after that one, if it is here already. Borrows until a row is taken that was not. */
+bool store_look_ahead(const struct store_reader *reader, uint32_t i,
+                      struct store_block_row *ret_row);
+
+/* A row of segment_v1. Borrowed likewise. */
+struct store_segment_row {
+    uint64_t height;
+    struct span space;
+    uint64_t first_seq;
+    uint64_t n_records;
+    struct hash chain;
+    struct hash tree_root;
+};
+
+/* All of segment_v1 by height and namespace: the next row, left where it is until
+ * store_take_segment. NOT_FOUND after the last. */
+WARN_UNUSED enum apm_err store_peek_segment(struct store_reader *reader,
+                                            struct store_segment_row *ret_row,
+                                            struct command_error *ret_error);
+void store_take_segment(struct store_reader *reader);
+
+#define STORE_SEGMENTS_MAX 64u
+
+/* A row of bundle_v1. */
+struct store_place {
+    uint64_t height;
+    uint64_t position;
+    struct hash bundle;
+};
+
+/* All of bundle_v1 by height and position, likewise. */
+WARN_UNUSED enum apm_err store_peek_place(struct store_reader *reader,
+                                          struct store_place *ret_place,
+                                          struct command_error *ret_error);
+void store_take_place(struct store_reader *reader);
+
+/* Where bundle_v1 has the bundle; NOT_FOUND. */
+WARN_UNUSED enum apm_err store_find_place(struct store_reader *reader, const struct hash *bundle,
+                                          struct store_place *ret_place,
+                                          struct command_error *ret_error);
+
+/* Those of one height. */
+WARN_UNUSED enum apm_err store_segments(struct store_reader *reader, uint64_t height,
+                                        struct store_segment_row ret_rows[STORE_SEGMENTS_MAX],
+                                        uint32_t *ret_n, struct command_error *ret_error);
+
+/* A height outside 1 to `tip` that segment_v1 or block_v1 has a row of. NOT_FOUND. */
+WARN_UNUSED enum apm_err store_stray_height(struct store_reader *reader, uint64_t tip,
+                                            uint64_t *ret_height, const char **ret_table,
+                                            struct command_error *ret_error);
+
+/* The parent that the block of this height says it has; NOT_FOUND. */
+WARN_UNUSED enum apm_err store_parent_at(struct store_reader *reader, uint64_t height,
+                                         struct hash *ret_parent, struct command_error *ret_error);
+
+/* The newest block below `height` that a commit proof covers; 0: none. */
+WARN_UNUSED enum apm_err store_proven_below(struct store_reader *reader, uint64_t height,
+                                            uint64_t *ret_height, struct command_error *ret_error);
+
+/* Why the first epoch after this one may begin: an epoch_proof record. NOT_FOUND. */
+WARN_UNUSED enum apm_err store_epoch_after(struct store_reader *reader, uint64_t epoch,
+                                           uint8_t ret_proof[EPOCH_PROOF_BYTES_MAX],
+                                           size_t *ret_size, struct command_error *ret_error);
+
+/* The height up to which no block is missing. It reads a row of each. */
+WARN_UNUSED enum apm_err store_whole_height(struct store_reader *reader, uint64_t *ret_height,
+                                            struct command_error *ret_error);
+
+/* The newest height, 0 when there is none. */
+WARN_UNUSED enum apm_err store_tip_height(struct store_reader *reader, uint64_t *ret_height,
+                                          struct command_error *ret_error);
+
+#endif

@@ -1,0 +1,68 @@
+#include "common/platform/ledger/verify_epoch.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+
+#include "common/platform/os/mem.h"
+
+uint64_t verify_epoch_of(const struct store_block_row *row)
+{
+    struct wire_proposal proposal;
+    struct wire_header header;
+
+    return wire_decode_as(WIRE_proposal, row->proposal, &proposal) == WIRE_OK &&
+                   wire_decode_as(WIRE_header, proposal.header, &header) == WIRE_OK
+               ? header.rank.epoch
+               : 0;
+}
+
+static const char *find_fault(const struct epoch_proof *proof, const struct epoch_root *root,
+                              const struct validator_set *set)
+{
+    enum cert_verdict verdict = epoch_proof_verify(set, proof);
+
+    if (verdict != CERT_OK)
+        return cert_verdict_text(verdict);
+    if (root == NULL)
+        return NULL;
+    struct hash named = epoch_proof_root(proof);
+    if (!hash_eq(&named, &root->block) || epoch_proof_height(proof) != root->height)
+        return "its proof names another block";
+    if (proof->kind == EPOCH_PROOF_RECOVERY &&
+        !hash_eq(&proof->recovery.state_root, &root->state_root))
+        return "T0 signed another state than the block has";
+    return NULL;
+}
+
+enum apm_err verify_epoch(struct store_reader *reader, const struct epoch_root *root,
+                          struct validator_set *set, struct epoch_step *ret_step,
+                          struct command_error *ret_error)
+{
+    struct epoch_proof *proof = mem_new(1, sizeof(*proof));
+    uint8_t *bytes = mem_new(1, EPOCH_PROOF_BYTES_MAX);
+    const char *fault = NULL;
+    size_t size = 0;
+    enum apm_err err = store_epoch_after(reader, set->epoch, bytes, &size, ret_error);
+
+    *ret_step = (struct epoch_step){.epoch = set->epoch + 1};
+    if (err == APM_OK && (epoch_proof_decode(span_of(bytes, size), proof) != CERT_OK ||
+                          proof->kind == EPOCH_PROOF_NONE))
+        fault = cert_verdict_text(CERT_MALFORMED);
+    else if (err == APM_OK && root != NULL && epoch_proof_height(proof) > root->height)
+        err = APM_ERR_NOT_FOUND;
+    else if (err == APM_OK)
+        fault = find_fault(proof, root, set);
+    if (fault != NULL) {
+        (void)snprintf(ret_step->fault, sizeof(ret_step->fault), "%s", fault);
+        err = APM_ERR_CORRUPT;
+    } else if (err == APM_OK) {
+        struct validator_set next;
+        epoch_proof_set(set, proof, &next);
+        *set = next;
+        ret_step->epoch = next.epoch;
+        ret_step->is_recovery = proof->kind == EPOCH_PROOF_RECOVERY;
+    }
+    free(bytes);
+    free(proof);
+    return err;
+}

@@ -1,0 +1,135 @@
+#include "services/cli/ledger/ledger_arrival.h"
+
+#include <stdio.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "common/platform/ledger/ledger_import.h"
+#include "common/platform/os/clock.h"
+#include "common/platform/os/new_file.h"
+
+/* Who copies it writes at least this often. */
+#define COPY_PAUSE_S 2u
+/* A copy that stands still for longer has ended, whatever it lacks. */
+#define COPY_PAUSE_MAX_S 20u
+
+static void tell(struct ledger_arrival *arrival, const char *path,
+                 const struct ledger_import_report *report)
+{
+    unsigned long long height = report->height, theirs = report->source.height;
+    const char *id = report->source.card.id;
+    size_t size = sizeof(arrival->text);
+    switch (report->result) {
+    case LEDGER_IMPORTED:
+        (void)snprintf(
+            arrival->text, size,
+            "%s of %s: taken in up to block %llu; the node gets the rest from the others", path, id,
+            height);
+        return;
+    case LEDGER_KEPT:
+        (void)snprintf(
+            arrival->text, size,
+            "%s of %s ends at block %llu: not needed, the node's own ledger is intact up "
+            "to block %llu",
+            path, id, theirs, height);
+        return;
+    case LEDGER_DAMAGED:
+    case LEDGER_CUT:
+        (void)snprintf(arrival->text, size,
+                       "%s of %s ends at block %llu: of no use, the node's own ledger is intact "
+                       "up to block %llu, and damaged after it. Next: apm2 ledger repair",
+                       path, id, theirs, height);
+        return;
+    }
+}
+
+/* Those that another attempt could not cure. */
+static bool is_final(enum apm_err err)
+{
+    return err == APM_ERR_CORRUPT || err == APM_ERR_GENESIS;
+}
+
+static const char *next_step(enum apm_err err)
+{
+    if (err == APM_ERR_DENIED)
+        return "make it readable for the node's user";
+    if (err == APM_ERR_BUSY)
+        return "apm2d stops consensus for a moment; in containers, restart that of consensus";
+    return is_final(err) ? "copy another backup there"
+                         : "it is tried again when the node is restarted";
+}
+
+/* Somebody may still be copying it. */
+static void wait_until_whole(const char *path)
+{
+    struct stat before, info = {.st_size = 0};
+    if (stat(path, &info) != 0 || clock_wall_ms() / 1000 > (uint64_t)info.st_mtime + COPY_PAUSE_S)
+        return;
+    do {
+        before = info;
+        (void)sleep(COPY_PAUSE_S);
+    } while (stat(path, &info) == 0 &&
+             (info.st_size != before.st_size || info.st_mtime != before.st_mtime));
+}
+
+static bool may_still_grow(const char *path)
+{
+    struct stat info;
+    return stat(path, &info) == 0 &&
+           clock_wall_ms() / 1000 <= (uint64_t)info.st_mtime + COPY_PAUSE_MAX_S;
+}
+
+static void put_away(const char *path, const char *suffix)
+{
+    char name[PATH_MAX];
+    int size = snprintf(name, sizeof(name), "%s.%s", path, suffix);
+    /* If it cannot be moved, the next start finds it again, which is harmless. */
+    if (size > 0 && (size_t)size < sizeof(name) && new_file_move(path, name) != APM_OK)
+        return;
+}
+
+static enum apm_err take(const struct conf *conf, const struct db_console_setup *database,
+                         const char *path, struct ledger_import_report *ret_report,
+                         struct command_error *error)
+{
+    struct error_detail detail = {""};
+    struct genesis *genesis = NULL;
+    if (genesis_read(conf_str(conf, SETTING_genesis), &genesis, &detail) != APM_OK)
+        return command_fail(error, APM_ERR_CONFIG, "%s", detail.text);
+    const struct ledger_import plan = {.path = path, .genesis = genesis, .database = database};
+    enum apm_err err = ledger_import(&plan, ret_report, error);
+    genesis_destroy(&genesis);
+    return err;
+}
+
+struct ledger_arrival ledger_arrival_take(const struct conf *conf,
+                                          const struct db_console_setup *database)
+{
+    struct ledger_arrival arrival = {0};
+    struct ledger_import_report report = {0};
+    struct command_error error = {0};
+    char path[PATH_MAX];
+    int size =
+        snprintf(path, sizeof(path), "%s/%s", conf_str(conf, SETTING_data_dir), LEDGER_FILE_NAME);
+    if (size < 0 || (size_t)size >= sizeof(path) || access(path, F_OK) != 0)
+        return arrival;
+    arrival.is_there = true;
+    wait_until_whole(path);
+    enum apm_err err = take(conf, database, path, &report, &error);
+    while (err == APM_ERR_CORRUPT && report.is_cut_short && may_still_grow(path)) {
+        (void)sleep(COPY_PAUSE_S);
+        err = take(conf, database, path, &report, &error);
+    }
+    if (err == APM_OK) {
+        tell(&arrival, path, &report);
+        put_away(path, "taken");
+        return arrival;
+    }
+    arrival.is_waiting = err == APM_ERR_BUSY;
+    (void)snprintf(arrival.text, sizeof(arrival.text),
+                   "%s is %s: %s. The node goes on with what it had. Next: %s", path,
+                   is_final(err) ? "refused" : "not taken in yet", error.message, next_step(err));
+    if (is_final(err))
+        put_away(path, "refused");
+    return arrival;
+}

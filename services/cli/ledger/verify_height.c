@@ -1,0 +1,114 @@
+#include "services/cli/ledger/verify_height.h"
+
+#include <stdio.h>
+#include <time.h>
+
+#include "common/platform/os/clock.h"
+#include "services/cli/cluster/ask.h"
+#include "services/cli/output/output_text.h"
+
+#define ASK_MS 2000u
+/* Consensus stores a block a little after it has executed it. */
+#define STORE_MS 5000u
+#define USUAL_STORE_MS 1000u
+#define PAUSE_MS 100u
+
+struct position {
+    bool is_loading;
+    uint64_t executed_height; /* without the blocks whose rows wait for a proof */
+};
+
+/* All zero: consensus does not answer. */
+static struct position ask_consensus(const struct cluster_node *node)
+{
+    struct command_error ignored = {0};
+    struct position position = {0};
+    json_t *status = NULL, *args = json_pack("{s:b}", "verbose", 1);
+    const struct question question = {.verb = "status", .args = args, .timeout_ms = ASK_MS};
+
+    if (ask_one(node, &question, &status, &ignored) == APM_OK)
+        position = (struct position){json_flag(status, "loading"),
+                                     json_u64(status, "executed_height") -
+                                         json_u64(status, "unproven_blocks")};
+    json_decref(status);
+    json_decref(args);
+    return position;
+}
+
+typedef enum apm_err height_query(struct store_reader *reader, uint64_t *ret_height,
+                                  struct command_error *ret_error);
+
+/* A reader sees one moment only. */
+static enum apm_err read_height(const struct db_console_setup *database, height_query *query,
+                                uint64_t *ret_height, struct command_error *error)
+{
+    struct store_reader *reader = NULL;
+    enum apm_err err = store_reader_open(database, &reader, error);
+
+    if (err == APM_OK)
+        err = query(reader, ret_height, error);
+    store_reader_close(&reader);
+    return err;
+}
+
+enum apm_err verify_height_await(const struct verify_height *plan, uint64_t *ret_height,
+                                 struct command_error *ret_error)
+{
+    const struct timespec pause = {0, PAUSE_MS * 1000000};
+    uint64_t height = 0, before = 0, moved_ms = clock_mono_ms();
+    enum apm_err err;
+
+    while ((err = read_height(plan->database, store_tip_height, &height, ret_error)) == APM_OK &&
+           height < plan->wanted) {
+        if (height > before || ask_consensus(plan->node).is_loading)
+            moved_ms = clock_mono_ms();
+        if (clock_mono_ms() > moved_ms + plan->patience_ms)
+            break;
+        before = height;
+        if (say_has_progress())
+            say_progress("the database has %llu of %llu blocks", (unsigned long long)height,
+                         (unsigned long long)plan->wanted);
+        (void)nanosleep(&pause, NULL);
+    }
+    say_progress_end();
+    if (err == APM_OK)
+        *ret_height = height;
+    return err;
+}
+
+enum apm_err verify_height_await_executed(const struct cluster_node *node,
+                                          const struct db_console_setup *database,
+                                          struct command_error *ret_error)
+{
+    const struct verify_height plan = {node, database, ask_consensus(node).executed_height,
+                                       USUAL_STORE_MS};
+    struct command_error error = {0};
+    uint64_t height = 0;
+
+    if (verify_height_await(&plan, &height, &error) != APM_ERR_TIMED_OUT)
+        return APM_OK;
+    *ret_error = error;
+    return APM_ERR_TIMED_OUT;
+}
+
+enum apm_err verify_height(const struct cluster_node *node, const struct db_console_setup *database,
+                           struct verify_finding *ret_finding, uint64_t *ret_height,
+                           struct command_error *ret_error)
+{
+    const struct verify_height plan = {node, database, ask_consensus(node).executed_height,
+                                       STORE_MS};
+    uint64_t height = 0;
+    enum apm_err err = verify_height_await(&plan, &height, ret_error);
+
+    *ret_height = plan.wanted;
+    /* A block that was stored meanwhile stands above those that were lost. */
+    if (err == APM_OK && height >= plan.wanted && plan.wanted > 0)
+        err = read_height(database, store_whole_height, &height, ret_error);
+    if (err != APM_OK || height >= plan.wanted)
+        return err;
+    *ret_finding = (struct verify_finding){.table = "committed", .height = height + 1};
+    (void)snprintf(ret_finding->text, sizeof(ret_finding->text),
+                   "the block is missing, although consensus has executed %llu blocks",
+                   (unsigned long long)plan.wanted);
+    return APM_ERR_CORRUPT;
+}
