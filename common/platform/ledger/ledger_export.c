@@ -66,8 +66,8 @@ static enum apm_err put_epochs(struct exporter *exporter)
     uint64_t epoch = exporter->plan->genesis->set.epoch;
     size_t size = 0;
     enum apm_err err;
-    while ((err = store_epoch_after(exporter->plan->reader, epoch, bytes, &size,
-                                    exporter->error)) == APM_OK) {
+    while ((err = ledger_scan_epoch_after(exporter->plan->scan, epoch, bytes, &size,
+                                          exporter->error)) == APM_OK) {
         if (epoch_proof_decode(span_of(bytes, size), proof) != CERT_OK ||
             epoch_proof_epoch(proof) <= epoch) {
             err = command_fail(exporter->error, APM_ERR_CORRUPT,
@@ -108,7 +108,7 @@ static void gather_segments(const struct ledger_segments *segments, struct buf *
     }
 }
 
-static enum apm_err put_block(void *context, const struct store_block_row *row,
+static enum apm_err put_block(void *context, const struct ledger_row *row,
                               const struct ledger_segments *segments)
 {
     struct exporter *exporter = context;
@@ -138,7 +138,7 @@ static enum apm_err put_blocks(struct exporter *exporter)
     const struct ledger_export *plan = exporter->plan;
     const struct verify_plan walk = {
         .genesis = plan->genesis,
-        .reader = plan->reader,
+        .scan = plan->scan,
         .progress = plan->progress,
         .take = put_block,
         .context = exporter,
@@ -157,7 +157,7 @@ enum apm_err ledger_export(const struct ledger_export *plan,
 {
     struct exporter exporter = {.plan = plan, .error = ret_error};
     uint8_t card[CARD_BYTES_MAX];
-    enum apm_err err = store_tip_height(plan->reader, &exporter.tip, ret_error);
+    enum apm_err err = ledger_scan_tip_height(plan->scan, &exporter.tip, ret_error);
     if (err == APM_OK && exporter.tip == 0)
         err = command_fail(ret_error, APM_ERR_NOT_FOUND, "the node has no block yet");
     if (err != APM_OK)

@@ -10,8 +10,8 @@
 struct ledger_export {
     const char *path;
     const struct genesis *genesis;
-    struct store_reader *reader; /* its snapshot is the export's point in time */
-    const struct card *card;     /* of the node */
+    struct ledger_scan *scan; /* its snapshot is the export's point in time */
+    const struct card *card;  /* of the node */
     const struct sign_pair *feed_key;
     bool may_replace;                                /* also a backup that has more than this one */
     void (*progress)(uint64_t height, uint64_t tip); /* NULL = none */

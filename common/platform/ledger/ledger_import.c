@@ -12,7 +12,7 @@
 
 struct import {
     const struct ledger_import *plan;
-    struct store_restore *restore;
+    struct ledger_restore *restore;
     struct ledger_import_report report;
     struct command_error *error;
     bool is_member;              /* the writer was a validator */
@@ -25,27 +25,27 @@ struct import {
 /* ---- what the database has ---- */
 
 /* CORRUPT with a finding, as verify_chain. */
-static enum apm_err verify(struct import *import, struct store_reader *reader,
+static enum apm_err verify(struct import *import, struct ledger_scan *scan,
                            struct verify_finding *ret_finding, uint64_t *ret_height)
 {
-    const struct verify_plan plan = {.genesis = import->plan->genesis, .reader = reader};
+    const struct verify_plan plan = {.genesis = import->plan->genesis, .scan = scan};
     struct verify_totals totals = {0};
     enum apm_err err = verify_chain(&plan, &totals, ret_finding, import->error);
     *ret_height = totals.blocks;
     return err;
 }
 
-/* How far the node's own ledger is intact. Closes the reader. */
-static enum apm_err measure(struct import *import, struct store_reader *reader,
-                            uint64_t *ret_height, bool *ret_is_damaged)
+/* How far the node's own ledger is intact. Closes the scan. */
+static enum apm_err measure(struct import *import, struct ledger_scan *scan, uint64_t *ret_height,
+                            bool *ret_is_damaged)
 {
     struct verify_finding finding = {0};
-    enum apm_err err = verify(import, reader, &finding, ret_height);
+    enum apm_err err = verify(import, scan, &finding, ret_height);
     import->good_epoch = finding.good_epoch;
     *ret_is_damaged = err == APM_ERR_CORRUPT;
     if (err == APM_ERR_CORRUPT)
-        err = store_proven_below(reader, finding.height, ret_height, import->error);
-    store_reader_close(&reader);
+        err = ledger_scan_proven_below(scan, finding.height, ret_height, import->error);
+    ledger_scan_close(&scan);
     return err;
 }
 
@@ -66,7 +66,7 @@ static enum apm_err put_segments(struct import *import, const struct wire_backup
         struct wire_backup_segment segment;
         if (wire_decode_as(WIRE_backup_segment, bytes, &segment) != WIRE_OK)
             return is_malformed(import, block->height);
-        const struct store_segment_row row = {
+        const struct ledger_segment_row row = {
             .height = block->height,
             .space = segment.space,
             .first_seq = segment.first_seq,
@@ -74,7 +74,7 @@ static enum apm_err put_segments(struct import *import, const struct wire_backup
             .chain = segment.chain,
             .tree_root = segment.tree_root,
         };
-        err = store_restore_segment(import->restore, &row, import->error);
+        err = ledger_restore_segment(import->restore, &row, import->error);
     }
     return err;
 }
@@ -83,7 +83,7 @@ static enum apm_err put_block(struct import *import, const struct wire_backup_bl
                               const struct wire_proposal *proposal,
                               const struct wire_header *header)
 {
-    const struct store_block_row row = {
+    const struct ledger_row row = {
         .height = block->height,
         .block = hash_bytes(proposal->header),
         .proposal = block->proposal,
@@ -99,7 +99,8 @@ static enum apm_err put_block(struct import *import, const struct wire_backup_bl
         .ledger_root = block->ledger_root,
         .time_ms = header->time_ms,
     };
-    enum apm_err err = store_restore_block(import->restore, &row, proposal->bundles, import->error);
+    enum apm_err err =
+        ledger_restore_block(import->restore, &row, proposal->bundles, import->error);
     return err == APM_OK ? put_segments(import, block) : err;
 }
 
@@ -137,7 +138,7 @@ static enum apm_err take_epoch(struct import *import, const struct wire_backup_e
         return command_fail(import->error, APM_ERR_CORRUPT, "its proof of epoch %llu does not hold",
                             (unsigned long long)epoch->epoch);
     return import->restore != NULL
-               ? store_restore_epoch(import->restore, epoch->epoch, epoch->proof, import->error)
+               ? ledger_restore_epoch(import->restore, epoch->epoch, epoch->proof, import->error)
                : APM_OK;
 }
 
@@ -190,16 +191,16 @@ static enum apm_err replace(struct import *import)
 {
     struct verify_finding finding = {0};
     uint64_t height = 0;
-    enum apm_err err = store_restore_clear(import->restore, import->error);
+    enum apm_err err = ledger_restore_clear(import->restore, import->error);
     if (err == APM_OK)
         err = read_file(import);
     if (err == APM_OK)
-        err = store_restore_settle(import->restore, import->error);
+        err = ledger_restore_settle(import->restore, import->error);
     if (err != APM_OK)
         return err;
-    struct store_reader *reader = store_restore_read(import->restore);
-    err = verify(import, reader, &finding, &height);
-    store_reader_close(&reader);
+    struct ledger_scan *scan = ledger_restore_read(import->restore);
+    err = verify(import, scan, &finding, &height);
+    ledger_scan_close(&scan);
     if (err == APM_ERR_CORRUPT && finding.table != NULL)
         return command_fail(import->error, err, "its block %llu does not hold: %s",
                             (unsigned long long)finding.height, finding.text);
@@ -215,21 +216,21 @@ static enum apm_err put_back(struct import *import)
     const uint64_t top = import->report.source.height;
     uint64_t height = 0;
     bool is_damaged = false;
-    enum apm_err err = store_restore_put_back(import->restore, import->error);
+    enum apm_err err = ledger_restore_put_back(import->restore, import->error);
     if (err == APM_OK)
-        err = measure(import, store_restore_read(import->restore), &height, &is_damaged);
+        err = measure(import, ledger_restore_read(import->restore), &height, &is_damaged);
     if (err == APM_OK && height > top)
         import->report.height = height;
     return err == APM_OK && is_damaged
-               ? store_restore_cut(import->restore, height > top ? height : top, import->error)
+               ? ledger_restore_cut(import->restore, height > top ? height : top, import->error)
                : err;
 }
 
 static enum apm_err load(struct import *import)
 {
     bool has_more = false;
-    enum apm_err err = store_restore_set_aside(import->restore, import->report.source.height,
-                                               &has_more, import->error);
+    enum apm_err err = ledger_restore_set_aside(import->restore, import->report.source.height,
+                                                &has_more, import->error);
     if (err == APM_OK)
         err = replace(import);
     if (err == APM_OK && has_more)
@@ -237,7 +238,7 @@ static enum apm_err load(struct import *import)
     if (err != APM_OK || import->report.height > import->report.source.height)
         return err;
     import->report.height = import->report.source.height;
-    return store_restore_reopen(import->restore, usable_height(import), import->error);
+    return ledger_restore_reopen(import->restore, usable_height(import), import->error);
 }
 
 /* ---- which of the two ---- */
@@ -252,7 +253,7 @@ static enum apm_err choose(struct import *import)
 {
     uint64_t own = 0;
     bool is_damaged = false;
-    enum apm_err err = measure(import, store_restore_read(import->restore), &own, &is_damaged);
+    enum apm_err err = measure(import, ledger_restore_read(import->restore), &own, &is_damaged);
     if (err != APM_OK)
         return err;
     import->report.result = is_of_use(import, own) ? LEDGER_IMPORTED
@@ -267,26 +268,26 @@ static enum apm_err change(struct import *import, enum apm_err (*work)(struct im
 {
     const struct ledger_import *plan = import->plan;
     enum apm_err err =
-        store_restore_open(plan->database, &plan->genesis->chain, &import->restore, import->error);
+        ledger_restore_open(plan->database, &plan->genesis->chain, &import->restore, import->error);
     if (err == APM_OK)
         err = work(import);
     if (err == APM_OK)
-        err = store_restore_commit(import->restore, import->error);
-    store_restore_close(&import->restore);
+        err = ledger_restore_commit(import->restore, import->error);
+    ledger_restore_close(&import->restore);
     return err;
 }
 
 /* Whether the file is of use: consensus need not stop for one that is not. */
 static enum apm_err compare(struct import *import, bool *ret_is_of_use)
 {
-    struct store_reader *reader = NULL;
+    struct ledger_scan *scan = NULL;
     uint64_t own = 0;
     bool is_damaged = false;
-    enum apm_err err = store_files_check(import->plan->database, import->error);
+    enum apm_err err = ledger_pages_check(import->plan->database, import->error);
     if (err == APM_OK)
-        err = store_reader_open(import->plan->database, &reader, import->error);
+        err = ledger_scan_open(import->plan->database, &scan, import->error);
     if (err == APM_OK)
-        err = measure(import, reader, &own, &is_damaged);
+        err = measure(import, scan, &own, &is_damaged);
     *ret_is_of_use = err == APM_OK && is_of_use(import, own);
     import->report.result = is_damaged ? LEDGER_DAMAGED : LEDGER_KEPT;
     import->report.height = own;
@@ -296,10 +297,10 @@ static enum apm_err compare(struct import *import, bool *ret_is_of_use)
 /* In tables of its own. */
 static enum apm_err try(struct import *import)
 {
-    enum apm_err err = store_restore_try(import->plan->database, &import->restore, import->error);
+    enum apm_err err = ledger_restore_try(import->plan->database, &import->restore, import->error);
     if (err == APM_OK)
         err = replace(import);
-    store_restore_close(&import->restore);
+    ledger_restore_close(&import->restore);
     return err;
 }
 
@@ -324,7 +325,7 @@ enum apm_err ledger_import(const struct ledger_import *plan,
     if (err == APM_OK)
         err = compare(&import, &is_wanted);
     if (err == APM_ERR_DB_DAMAGED &&
-        (err = store_files_salvage(plan->database, ret_error)) == APM_OK)
+        (err = ledger_pages_salvage(plan->database, ret_error)) == APM_OK)
         err = compare(&import, &is_wanted);
     if (err == APM_OK && is_wanted)
         err = change(&import, choose);
@@ -343,12 +344,12 @@ enum apm_err ledger_import(const struct ledger_import *plan,
 static enum apm_err cut_above(struct import *import, uint64_t height)
 {
     const struct ledger_import *plan = import->plan;
-    struct store_reader *reader = store_restore_read(import->restore);
+    struct ledger_scan *scan = ledger_restore_read(import->restore);
     uint64_t tip = 0;
-    enum apm_err err = store_tip_height(reader, &tip, import->error);
-    store_reader_close(&reader);
+    enum apm_err err = ledger_scan_tip_height(scan, &tip, import->error);
+    ledger_scan_close(&scan);
     if (err == APM_OK)
-        err = store_restore_cut(import->restore, height, import->error);
+        err = ledger_restore_cut(import->restore, height, import->error);
     return err == APM_OK ? plan->may_cut(plan->context, tip, import->error) : err;
 }
 
@@ -356,7 +357,7 @@ static enum apm_err cut(struct import *import)
 {
     uint64_t own = 0;
     bool is_damaged = false;
-    enum apm_err err = measure(import, store_restore_read(import->restore), &own, &is_damaged);
+    enum apm_err err = measure(import, ledger_restore_read(import->restore), &own, &is_damaged);
     import->report.result = is_damaged ? LEDGER_CUT : LEDGER_KEPT;
     import->report.height = own;
     if (err != APM_OK || !is_damaged)
@@ -366,14 +367,14 @@ static enum apm_err cut(struct import *import)
                             "more was damaged meanwhile, at height %llu or above: repeat it",
                             (unsigned long long)own + 1);
     if (import->good_epoch != 0)
-        err = store_restore_cut_epochs(import->restore, import->good_epoch, import->error);
+        err = ledger_restore_cut_epochs(import->restore, import->good_epoch, import->error);
     return err == APM_OK ? cut_above(import, own) : err;
 }
 
 static enum apm_err discard(struct import *import)
 {
     import->report.result = LEDGER_CUT;
-    return store_restore_clear(import->restore, import->error);
+    return ledger_restore_clear(import->restore, import->error);
 }
 
 enum apm_err ledger_repair(const struct ledger_import *plan,

@@ -137,8 +137,8 @@ static enum apm_err check_none_dropped(const struct db_console_setup *setup,
     return err;
 }
 
-enum apm_err store_files_check(const struct db_console_setup *setup,
-                               struct command_error *ret_error)
+enum apm_err ledger_pages_check(const struct db_console_setup *setup,
+                                struct command_error *ret_error)
 {
     enum apm_err err = each_table(setup, check, ret_error);
 
@@ -160,8 +160,8 @@ static enum apm_err salvage(struct db_console *console, const PGresult *tables, 
     return err;
 }
 
-enum apm_err store_files_salvage(const struct db_console_setup *setup,
-                                 struct command_error *ret_error)
+enum apm_err ledger_pages_salvage(const struct db_console_setup *setup,
+                                  struct command_error *ret_error)
 {
     return each_table(setup, salvage, ret_error);
 }

@@ -1,5 +1,5 @@
 /*
- * store_files - damage below the rows: pages of a node's tables and indexes that PostgreSQL
+ * ledger_pages - damage below the rows: pages of a node's tables and indexes that PostgreSQL
  * cannot read, as after a flipped bit on the disk.
  *
  * The server refuses every statement that meets such a page, DELETE included. Salvaging leaves
@@ -13,13 +13,13 @@
 #include "common/platform/ledger/ledger_scan.h"
 
 /* Reads every table that this user may read, and its indexes. DB_DAMAGED names the table. */
-WARN_UNUSED enum apm_err store_files_check(const struct db_console_setup *setup,
-                                           struct command_error *ret_error);
+WARN_UNUSED enum apm_err ledger_pages_check(const struct db_console_setup *setup,
+                                            struct command_error *ret_error);
 
 /* Makes the indexes of each damaged table anew and, if that is not enough, the table with all rows
  * that can still be read. One transaction a table, which needs room for two more copies of it.
  * DB_DAMAGED: intact rows might be lost, or rows that nothing replaces; that table stays. */
-WARN_UNUSED enum apm_err store_files_salvage(const struct db_console_setup *setup,
-                                             struct command_error *ret_error);
+WARN_UNUSED enum apm_err ledger_pages_salvage(const struct db_console_setup *setup,
+                                              struct command_error *ret_error);
 
 #endif

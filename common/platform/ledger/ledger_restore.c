@@ -71,11 +71,11 @@ static const char epoch_sql[] =
     "INSERT INTO epoch_proof (epoch, proof) VALUES ($1::bigint, $2::bytea)"
     " ON CONFLICT (epoch) DO UPDATE SET proof = excluded.proof";
 
-struct store_restore {
+struct ledger_restore {
     struct db_console *console;
 };
 
-static enum apm_err finish(struct store_restore *restore, PGresult *result,
+static enum apm_err finish(struct ledger_restore *restore, PGresult *result,
                            struct command_error *error)
 {
     ExecStatusType status = PQresultStatus(result);
@@ -89,12 +89,13 @@ static enum apm_err finish(struct store_restore *restore, PGresult *result,
     return err;
 }
 
-static enum apm_err run(struct store_restore *restore, const char *sql, struct command_error *error)
+static enum apm_err run(struct ledger_restore *restore, const char *sql,
+                        struct command_error *error)
 {
     return finish(restore, db_console_run(restore->console, sql), error);
 }
 
-static PGresult *ask(struct store_restore *restore, const char *sql, const struct db_param *params,
+static PGresult *ask(struct ledger_restore *restore, const char *sql, const struct db_param *params,
                      int n)
 {
     uint64_t numbers[PARAMS_MAX];
@@ -117,7 +118,7 @@ static PGresult *ask(struct store_restore *restore, const char *sql, const struc
 
 /* ---- begin and end ---- */
 
-static enum apm_err take(struct store_restore *restore, struct command_error *error)
+static enum apm_err take(struct ledger_restore *restore, struct command_error *error)
 {
     char sql[96];
     (void)snprintf(sql, sizeof(sql), "SELECT pg_try_advisory_xact_lock(%" PRId64 ")",
@@ -131,7 +132,7 @@ static enum apm_err take(struct store_restore *restore, struct command_error *er
     return err == APM_OK ? run(restore, take_sql, error) : err;
 }
 
-static enum apm_err check_chain(struct store_restore *restore, const struct hash *chain,
+static enum apm_err check_chain(struct ledger_restore *restore, const struct hash *chain,
                                 struct command_error *error)
 {
     PGresult *result = ask(restore, chain_sql, NULL, 0);
@@ -146,9 +147,9 @@ static enum apm_err check_chain(struct store_restore *restore, const struct hash
 
 /* Connects, and runs what the transaction begins with. */
 static enum apm_err begin(const struct db_console_setup *setup, const char *sql,
-                          struct store_restore **ret_restore, struct command_error *error)
+                          struct ledger_restore **ret_restore, struct command_error *error)
 {
-    struct store_restore *restore = mem_new(1, sizeof(*restore));
+    struct ledger_restore *restore = mem_new(1, sizeof(*restore));
     struct error_detail why;
     *ret_restore = restore;
     enum apm_err err = db_console_open(setup, &restore->console, &why);
@@ -157,8 +158,9 @@ static enum apm_err begin(const struct db_console_setup *setup, const char *sql,
     return run(restore, sql, error);
 }
 
-enum apm_err store_restore_open(const struct db_console_setup *setup, const struct hash *chain,
-                                struct store_restore **ret_restore, struct command_error *ret_error)
+enum apm_err ledger_restore_open(const struct db_console_setup *setup, const struct hash *chain,
+                                 struct ledger_restore **ret_restore,
+                                 struct command_error *ret_error)
 {
     enum apm_err err = begin(setup, "SET synchronous_commit = on; BEGIN", ret_restore, ret_error);
     if (err == APM_OK)
@@ -166,14 +168,15 @@ enum apm_err store_restore_open(const struct db_console_setup *setup, const stru
     return err == APM_OK ? check_chain(*ret_restore, chain, ret_error) : err;
 }
 
-enum apm_err store_restore_try(const struct db_console_setup *setup,
-                               struct store_restore **ret_restore, struct command_error *ret_error)
+enum apm_err ledger_restore_try(const struct db_console_setup *setup,
+                                struct ledger_restore **ret_restore,
+                                struct command_error *ret_error)
 {
     enum apm_err err = begin(setup, "BEGIN", ret_restore, ret_error);
     return err == APM_OK ? run(*ret_restore, try_sql, ret_error) : err;
 }
 
-void store_restore_close(struct store_restore **restore)
+void ledger_restore_close(struct ledger_restore **restore)
 {
     if (*restore == NULL)
         return;
@@ -182,7 +185,7 @@ void store_restore_close(struct store_restore **restore)
     *restore = NULL;
 }
 
-enum apm_err store_restore_commit(struct store_restore *restore, struct command_error *ret_error)
+enum apm_err ledger_restore_commit(struct ledger_restore *restore, struct command_error *ret_error)
 {
     PGresult *result = db_console_run(restore->console, "COMMIT");
     /* After a failed statement the server answers with success, and another tag. */
@@ -196,13 +199,13 @@ enum apm_err store_restore_commit(struct store_restore *restore, struct command_
 
 /* ---- in between ---- */
 
-struct store_reader *store_restore_read(struct store_restore *restore)
+struct ledger_scan *ledger_restore_read(struct ledger_restore *restore)
 {
-    return store_reader_on(restore->console);
+    return ledger_scan_on(restore->console);
 }
 
 /* Each of them with a height. */
-static enum apm_err run_all(struct store_restore *restore, const char *const *sql, size_t n,
+static enum apm_err run_all(struct ledger_restore *restore, const char *const *sql, size_t n,
                             uint64_t height, struct command_error *error)
 {
     const struct db_param param = db_limit(height);
@@ -212,27 +215,27 @@ static enum apm_err run_all(struct store_restore *restore, const char *const *sq
     return err;
 }
 
-enum apm_err store_restore_cut(struct store_restore *restore, uint64_t height,
-                               struct command_error *ret_error)
+enum apm_err ledger_restore_cut(struct ledger_restore *restore, uint64_t height,
+                                struct command_error *ret_error)
 {
     return run_all(restore, cut_sql, N_ELEMENTS(cut_sql), height, ret_error);
 }
 
-enum apm_err store_restore_cut_epochs(struct store_restore *restore, uint64_t epoch,
-                                      struct command_error *ret_error)
+enum apm_err ledger_restore_cut_epochs(struct ledger_restore *restore, uint64_t epoch,
+                                       struct command_error *ret_error)
 {
     static const char *const sql = "DELETE FROM epoch_proof WHERE epoch > $1::bigint";
     return run_all(restore, &sql, 1, epoch, ret_error);
 }
 
-enum apm_err store_restore_reopen(struct store_restore *restore, uint64_t height,
-                                  struct command_error *ret_error)
+enum apm_err ledger_restore_reopen(struct ledger_restore *restore, uint64_t height,
+                                   struct command_error *ret_error)
 {
     return run_all(restore, cut_sql + 1, N_ELEMENTS(cut_sql) - 1, height, ret_error);
 }
 
-enum apm_err store_restore_set_aside(struct store_restore *restore, uint64_t height, bool *ret_any,
-                                     struct command_error *ret_error)
+enum apm_err ledger_restore_set_aside(struct ledger_restore *restore, uint64_t height,
+                                      bool *ret_any, struct command_error *ret_error)
 {
     enum apm_err err =
         run_all(restore, set_aside_sql, N_ELEMENTS(set_aside_sql), height, ret_error);
@@ -243,7 +246,8 @@ enum apm_err store_restore_set_aside(struct store_restore *restore, uint64_t hei
     return finish(restore, result, ret_error);
 }
 
-enum apm_err store_restore_put_back(struct store_restore *restore, struct command_error *ret_error)
+enum apm_err ledger_restore_put_back(struct ledger_restore *restore,
+                                     struct command_error *ret_error)
 {
     enum apm_err err = APM_OK;
     for (size_t i = 0; i < N_ELEMENTS(put_back_sql) && err == APM_OK; i++)
@@ -251,18 +255,18 @@ enum apm_err store_restore_put_back(struct store_restore *restore, struct comman
     return err;
 }
 
-enum apm_err store_restore_clear(struct store_restore *restore, struct command_error *ret_error)
+enum apm_err ledger_restore_clear(struct ledger_restore *restore, struct command_error *ret_error)
 {
     return run(restore, "TRUNCATE block, committed, segment, bundle_index", ret_error);
 }
 
-enum apm_err store_restore_settle(struct store_restore *restore, struct command_error *ret_error)
+enum apm_err ledger_restore_settle(struct ledger_restore *restore, struct command_error *ret_error)
 {
     return run(restore, "ANALYZE block, committed, segment, bundle_index", ret_error);
 }
 
-enum apm_err store_restore_block(struct store_restore *restore, const struct store_block_row *row,
-                                 struct span ids, struct command_error *ret_error)
+enum apm_err ledger_restore_block(struct ledger_restore *restore, const struct ledger_row *row,
+                                  struct span ids, struct command_error *ret_error)
 {
     const struct db_param params[] = {
         db_hash(&row->block),
@@ -286,9 +290,9 @@ enum apm_err store_restore_block(struct store_restore *restore, const struct sto
     return finish(restore, ask(restore, block_sql, params, N_ELEMENTS(params)), ret_error);
 }
 
-enum apm_err store_restore_segment(struct store_restore *restore,
-                                   const struct store_segment_row *row,
-                                   struct command_error *ret_error)
+enum apm_err ledger_restore_segment(struct ledger_restore *restore,
+                                    const struct ledger_segment_row *row,
+                                    struct command_error *ret_error)
 {
     const struct db_param params[] = {
         db_u64(row->height),    db_text(row->space),  db_u64(row->first_seq),
@@ -297,8 +301,8 @@ enum apm_err store_restore_segment(struct store_restore *restore,
     return finish(restore, ask(restore, segment_sql, params, N_ELEMENTS(params)), ret_error);
 }
 
-enum apm_err store_restore_epoch(struct store_restore *restore, uint64_t epoch, struct span proof,
-                                 struct command_error *ret_error)
+enum apm_err ledger_restore_epoch(struct ledger_restore *restore, uint64_t epoch, struct span proof,
+                                  struct command_error *ret_error)
 {
     const struct db_param params[] = {db_u64(epoch), db_bytes(proof)};
     return finish(restore, ask(restore, epoch_sql, params, N_ELEMENTS(params)), ret_error);

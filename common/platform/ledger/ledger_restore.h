@@ -1,66 +1,66 @@
 /*
- * store_restore - replaces what a node's database has of the ledger, in one transaction.
+ * ledger_restore - replaces what a node's database has of the ledger, in one transaction.
  *
  * Only while the node's consensus is not running, and never the safety record. Without
- * store_restore_commit all stays as it was. Blocking: for the command line only.
+ * ledger_restore_commit all stays as it was. Blocking: for the command line only.
  */
 #ifndef APM2_LEDGER_RESTORE_H
 #define APM2_LEDGER_RESTORE_H
 
 #include "common/platform/ledger/ledger_scan.h"
 
-struct store_restore;
+struct ledger_restore;
 
 /* BUSY: consensus is running. GENESIS: the database is another chain's. */
-WARN_UNUSED enum apm_err store_restore_open(const struct db_console_setup *setup,
-                                            const struct hash *chain,
-                                            struct store_restore **ret_restore,
-                                            struct command_error *ret_error);
+WARN_UNUSED enum apm_err ledger_restore_open(const struct db_console_setup *setup,
+                                             const struct hash *chain,
+                                             struct ledger_restore **ret_restore,
+                                             struct command_error *ret_error);
 /* In tables of its own, which are gone afterwards: to see whether a ledger holds, while consensus
  * runs. It cannot be committed. */
-WARN_UNUSED enum apm_err store_restore_try(const struct db_console_setup *setup,
-                                           struct store_restore **ret_restore,
-                                           struct command_error *ret_error);
+WARN_UNUSED enum apm_err ledger_restore_try(const struct db_console_setup *setup,
+                                            struct ledger_restore **ret_restore,
+                                            struct command_error *ret_error);
 /* What is not committed is undone. */
-void store_restore_close(struct store_restore **restore);
+void ledger_restore_close(struct ledger_restore **restore);
 
 /* Sees what was changed so far; the caller closes it before the next call of another function. */
-struct store_reader *store_restore_read(struct store_restore *restore);
+struct ledger_scan *ledger_restore_read(struct ledger_restore *restore);
 
 /* Removes the proofs of all later epochs. */
-WARN_UNUSED enum apm_err store_restore_cut_epochs(struct store_restore *restore, uint64_t epoch,
-                                                  struct command_error *ret_error);
+WARN_UNUSED enum apm_err ledger_restore_cut_epochs(struct ledger_restore *restore, uint64_t epoch,
+                                                   struct command_error *ret_error);
 /* Removes all blocks above. */
-WARN_UNUSED enum apm_err store_restore_cut(struct store_restore *restore, uint64_t height,
-                                           struct command_error *ret_error);
+WARN_UNUSED enum apm_err ledger_restore_cut(struct ledger_restore *restore, uint64_t height,
+                                            struct command_error *ret_error);
 /* Likewise, but the blocks stay, as ones that are not committed yet: consensus commits them again.
  */
-WARN_UNUSED enum apm_err store_restore_reopen(struct store_restore *restore, uint64_t height,
-                                              struct command_error *ret_error);
-/* Keeps what stands above, until store_restore_put_back; `ret_any`: whether there is something. */
-WARN_UNUSED enum apm_err store_restore_set_aside(struct store_restore *restore, uint64_t height,
-                                                 bool *ret_any, struct command_error *ret_error);
+WARN_UNUSED enum apm_err ledger_restore_reopen(struct ledger_restore *restore, uint64_t height,
+                                               struct command_error *ret_error);
+/* Keeps what stands above, until ledger_restore_put_back; `ret_any`: whether there is something. */
+WARN_UNUSED enum apm_err ledger_restore_set_aside(struct ledger_restore *restore, uint64_t height,
+                                                  bool *ret_any, struct command_error *ret_error);
 /* Where something else stands now, that stays. */
-WARN_UNUSED enum apm_err store_restore_put_back(struct store_restore *restore,
-                                                struct command_error *ret_error);
+WARN_UNUSED enum apm_err ledger_restore_put_back(struct ledger_restore *restore,
+                                                 struct command_error *ret_error);
 /* Removes all blocks; then they are put from height 1 on. */
-WARN_UNUSED enum apm_err store_restore_clear(struct store_restore *restore,
-                                             struct command_error *ret_error);
+WARN_UNUSED enum apm_err ledger_restore_clear(struct ledger_restore *restore,
+                                              struct command_error *ret_error);
 
 /* `ids`: of the block's bundles, one after the other. */
-WARN_UNUSED enum apm_err store_restore_block(struct store_restore *restore,
-                                             const struct store_block_row *row, struct span ids,
-                                             struct command_error *ret_error);
-WARN_UNUSED enum apm_err store_restore_segment(struct store_restore *restore,
-                                               const struct store_segment_row *row,
-                                               struct command_error *ret_error);
+WARN_UNUSED enum apm_err ledger_restore_block(struct ledger_restore *restore,
+                                              const struct ledger_row *row, struct span ids,
+                                              struct command_error *ret_error);
+WARN_UNUSED enum apm_err ledger_restore_segment(struct ledger_restore *restore,
+                                                const struct ledger_segment_row *row,
+                                                struct command_error *ret_error);
 /* In place of another one. */
-WARN_UNUSED enum apm_err store_restore_epoch(struct store_restore *restore, uint64_t epoch,
-                                             struct span proof, struct command_error *ret_error);
+WARN_UNUSED enum apm_err ledger_restore_epoch(struct ledger_restore *restore, uint64_t epoch,
+                                              struct span proof, struct command_error *ret_error);
 /* The server plans what is read afterwards for this many rows. */
-WARN_UNUSED enum apm_err store_restore_settle(struct store_restore *restore,
-                                              struct command_error *ret_error);
-WARN_UNUSED enum apm_err store_restore_commit(struct store_restore *restore,
-                                              struct command_error *ret_error);
+WARN_UNUSED enum apm_err ledger_restore_settle(struct ledger_restore *restore,
+                                               struct command_error *ret_error);
+WARN_UNUSED enum apm_err ledger_restore_commit(struct ledger_restore *restore,
+                                               struct command_error *ret_error);
 
 #endif

@@ -60,7 +60,7 @@ struct stretch {
     uint64_t after; /* the height where it begins; blocks: of the last one taken */
 };
 
-struct store_reader {
+struct ledger_scan {
     struct db_console *console;
     bool is_borrowed;
     PGresult *segments;
@@ -70,11 +70,11 @@ struct store_reader {
 };
 
 /* Why the last statement failed. */
-static enum apm_err refuse(struct store_reader *reader, const PGresult *result,
+static enum apm_err refuse(struct ledger_scan *scan, const PGresult *result,
                            struct command_error *error)
 {
     struct error_detail why;
-    enum apm_err err = db_console_error(reader->console, result, &why);
+    enum apm_err err = db_console_error(scan->console, result, &why);
     (void)command_fail(error, err, "database: %s", why.text);
     if (err != APM_ERR_DB_DAMAGED)
         command_hint(error, err == APM_ERR_DB_FAILED || err == APM_ERR_DENIED
@@ -83,53 +83,53 @@ static enum apm_err refuse(struct store_reader *reader, const PGresult *result,
     return err;
 }
 
-enum apm_err store_reader_open(const struct db_console_setup *setup,
-                               struct store_reader **ret_reader, struct command_error *ret_error)
+enum apm_err ledger_scan_open(const struct db_console_setup *setup, struct ledger_scan **ret_scan,
+                              struct command_error *ret_error)
 {
-    struct store_reader *reader = mem_new(1, sizeof(*reader));
+    struct ledger_scan *scan = mem_new(1, sizeof(*scan));
     struct error_detail why;
-    enum apm_err err = db_console_open(setup, &reader->console, &why);
+    enum apm_err err = db_console_open(setup, &scan->console, &why);
     if (err != APM_OK) {
-        store_reader_close(&reader);
+        ledger_scan_close(&scan);
         (void)command_fail(ret_error, err, "database: %s", why.text);
         command_hint(ret_error, "apm2 doctor looks at the database");
         return err;
     }
     /* One snapshot for all reads: a node may be committing meanwhile. */
     PGresult *begin =
-        db_console_run(reader->console, "BEGIN ISOLATION LEVEL REPEATABLE READ READ ONLY");
+        db_console_run(scan->console, "BEGIN ISOLATION LEVEL REPEATABLE READ READ ONLY");
     if (PQresultStatus(begin) != PGRES_COMMAND_OK)
-        err = refuse(reader, begin, ret_error);
+        err = refuse(scan, begin, ret_error);
     PQclear(begin);
     if (err != APM_OK)
-        store_reader_close(&reader);
+        ledger_scan_close(&scan);
     else
-        *ret_reader = reader;
+        *ret_scan = scan;
     return err;
 }
 
-struct store_reader *store_reader_on(struct db_console *console)
+struct ledger_scan *ledger_scan_on(struct db_console *console)
 {
-    struct store_reader *reader = mem_new(1, sizeof(*reader));
-    reader->console = console;
-    reader->is_borrowed = true;
-    return reader;
+    struct ledger_scan *scan = mem_new(1, sizeof(*scan));
+    scan->console = console;
+    scan->is_borrowed = true;
+    return scan;
 }
 
-void store_reader_close(struct store_reader **reader)
+void ledger_scan_close(struct ledger_scan **scan)
 {
-    if (*reader == NULL)
+    if (*scan == NULL)
         return;
-    PGresult *const rows[] = {(*reader)->blocks.rows, (*reader)->places.rows,
-                              (*reader)->all_segments.rows, (*reader)->segments};
+    PGresult *const rows[] = {(*scan)->blocks.rows, (*scan)->places.rows,
+                              (*scan)->all_segments.rows, (*scan)->segments};
     for (size_t i = 0; i < N_ELEMENTS(rows); i++)
         PQclear(rows[i]);
-    if ((*reader)->console != NULL)
-        PQclear(db_console_run((*reader)->console, "CLOSE ALL")); /* its cursors */
-    if (!(*reader)->is_borrowed)
-        db_console_close(&(*reader)->console);
-    free(*reader);
-    *reader = NULL;
+    if ((*scan)->console != NULL)
+        PQclear(db_console_run((*scan)->console, "CLOSE ALL")); /* its cursors */
+    if (!(*scan)->is_borrowed)
+        db_console_close(&(*scan)->console);
+    free(*scan);
+    *scan = NULL;
 }
 
 static struct span column(const PGresult *result, int row, int at)
@@ -158,18 +158,18 @@ static struct hash column_hash(const PGresult *result, int row, int at)
 }
 
 /* Binary in, binary out. */
-static PGresult *run(struct store_reader *reader, const char *sql, uint64_t parameter)
+static PGresult *run(struct ledger_scan *scan, const char *sql, uint64_t parameter)
 {
     uint64_t wire = htobe64(parameter);
     const char *values[] = {(const char *)&wire};
     const int lengths[] = {sizeof(wire)}, formats[] = {1};
     const struct db_console_call call = {sql, strchr(sql, '$') != NULL, values, lengths, formats};
-    return db_console_call(reader->console, &call);
+    return db_console_call(scan->console, &call);
 }
 
-static struct store_segment_row segment_of(const PGresult *result, int row)
+static struct ledger_segment_row segment_of(const PGresult *result, int row)
 {
-    return (struct store_segment_row){
+    return (struct ledger_segment_row){
         .space = column(result, row, 0),
         .first_seq = column_u64(result, row, 1),
         .n_records = column_u64(result, row, 2),
@@ -179,28 +179,28 @@ static struct store_segment_row segment_of(const PGresult *result, int row)
     };
 }
 
-enum apm_err store_segments(struct store_reader *reader, uint64_t height,
-                            struct store_segment_row ret_rows[STORE_SEGMENTS_MAX], uint32_t *ret_n,
-                            struct command_error *ret_error)
+enum apm_err ledger_scan_segments(struct ledger_scan *scan, uint64_t height,
+                                  struct ledger_segment_row ret_rows[LEDGER_SCAN_SEGMENTS_MAX],
+                                  uint32_t *ret_n, struct command_error *ret_error)
 {
-    PQclear(reader->segments);
-    reader->segments = run(reader, segments_sql, height);
-    if (PQresultStatus(reader->segments) != PGRES_TUPLES_OK)
-        return refuse(reader, reader->segments, ret_error);
-    int n = PQntuples(reader->segments);
-    if (n > (int)STORE_SEGMENTS_MAX)
+    PQclear(scan->segments);
+    scan->segments = run(scan, segments_sql, height);
+    if (PQresultStatus(scan->segments) != PGRES_TUPLES_OK)
+        return refuse(scan, scan->segments, ret_error);
+    int n = PQntuples(scan->segments);
+    if (n > (int)LEDGER_SCAN_SEGMENTS_MAX)
         return command_fail(ret_error, APM_ERR_CORRUPT, "segment_v1: %d namespaces at height %llu",
                             n, (unsigned long long)height);
     for (int i = 0; i < n; i++) {
-        ret_rows[i] = segment_of(reader->segments, i);
+        ret_rows[i] = segment_of(scan->segments, i);
     }
     *ret_n = (uint32_t)n;
     return APM_OK;
 }
 
-static struct store_place place_of(const PGresult *result, int row)
+static struct ledger_place place_of(const PGresult *result, int row)
 {
-    return (struct store_place){
+    return (struct ledger_place){
         .height = column_u64(result, row, 0),
         .position = column_u64(result, row, 1),
         .bundle = column_hash(result, row, 2),
@@ -208,44 +208,43 @@ static struct store_place place_of(const PGresult *result, int row)
 }
 
 /* Whether a question was answered, and with a row. */
-static enum apm_err has_row(struct store_reader *reader, PGresult *result,
-                            struct command_error *error)
+static enum apm_err has_row(struct ledger_scan *scan, PGresult *result, struct command_error *error)
 {
     if (PQresultStatus(result) != PGRES_TUPLES_OK)
-        return refuse(reader, result, error);
+        return refuse(scan, result, error);
     return PQntuples(result) > 0 ? APM_OK : APM_ERR_NOT_FOUND;
 }
 
 /* Its next row, at stretch->next. NOT_FOUND after the last. */
-static enum apm_err peek(struct store_reader *reader, struct stretch *stretch,
+static enum apm_err peek(struct ledger_scan *scan, struct stretch *stretch,
                          const struct stretch_sql *sql, struct command_error *error)
 {
     if (!stretch->is_open && sql->open != NULL) {
-        PGresult *result = run(reader, sql->open, stretch->after);
+        PGresult *result = run(scan, sql->open, stretch->after);
         stretch->is_open = PQresultStatus(result) == PGRES_COMMAND_OK;
-        enum apm_err err = stretch->is_open ? APM_OK : refuse(reader, result, error);
+        enum apm_err err = stretch->is_open ? APM_OK : refuse(scan, result, error);
         PQclear(result);
         if (err != APM_OK)
             return err;
     }
     if (stretch->rows == NULL || stretch->next == PQntuples(stretch->rows)) {
         PQclear(stretch->rows);
-        stretch->rows = run(reader, sql->more, stretch->after);
+        stretch->rows = run(scan, sql->more, stretch->after);
         stretch->next = 0;
     }
-    return has_row(reader, stretch->rows, error);
+    return has_row(scan, stretch->rows, error);
 }
 
-void store_start_after(struct store_reader *reader, uint64_t height)
+void ledger_scan_start_after(struct ledger_scan *scan, uint64_t height)
 {
-    PQclear(reader->blocks.rows);
-    reader->blocks = (struct stretch){.after = height};
-    reader->places.after = reader->all_segments.after = height;
+    PQclear(scan->blocks.rows);
+    scan->blocks = (struct stretch){.after = height};
+    scan->places.after = scan->all_segments.after = height;
 }
 
-static struct store_block_row block_of(const PGresult *rows, int row)
+static struct ledger_row block_of(const PGresult *rows, int row)
 {
-    return (struct store_block_row){
+    return (struct ledger_row){
         .height = column_u64(rows, row, 0),
         .block = column_hash(rows, row, 1),
         .proposal = column(rows, row, 2),
@@ -264,74 +263,73 @@ static struct store_block_row block_of(const PGresult *rows, int row)
     };
 }
 
-enum apm_err store_next_block(struct store_reader *reader, struct store_block_row *ret_row,
-                              struct command_error *ret_error)
+enum apm_err ledger_scan_next_block(struct ledger_scan *scan, struct ledger_row *ret_row,
+                                    struct command_error *ret_error)
 {
-    enum apm_err err = peek(reader, &reader->blocks, &blocks_sql, ret_error);
+    enum apm_err err = peek(scan, &scan->blocks, &blocks_sql, ret_error);
     if (err != APM_OK)
         return err;
-    *ret_row = block_of(reader->blocks.rows, reader->blocks.next++);
-    reader->blocks.after = ret_row->height;
+    *ret_row = block_of(scan->blocks.rows, scan->blocks.next++);
+    scan->blocks.after = ret_row->height;
     return APM_OK;
 }
 
-bool store_look_ahead(const struct store_reader *reader, uint32_t i,
-                      struct store_block_row *ret_row)
+bool ledger_scan_look_ahead(const struct ledger_scan *scan, uint32_t i, struct ledger_row *ret_row)
 {
-    const struct stretch *blocks = &reader->blocks;
+    const struct stretch *blocks = &scan->blocks;
     if (i >= (uint32_t)(PQntuples(blocks->rows) - blocks->next))
         return false;
     *ret_row = block_of(blocks->rows, blocks->next + (int)i);
     return true;
 }
 
-enum apm_err store_peek_place(struct store_reader *reader, struct store_place *ret_place,
-                              struct command_error *ret_error)
+enum apm_err ledger_scan_peek_place(struct ledger_scan *scan, struct ledger_place *ret_place,
+                                    struct command_error *ret_error)
 {
-    enum apm_err err = peek(reader, &reader->places, &places_sql, ret_error);
+    enum apm_err err = peek(scan, &scan->places, &places_sql, ret_error);
     if (err == APM_OK)
-        *ret_place = place_of(reader->places.rows, reader->places.next);
+        *ret_place = place_of(scan->places.rows, scan->places.next);
     return err;
 }
 
-void store_take_place(struct store_reader *reader)
+void ledger_scan_take_place(struct ledger_scan *scan)
 {
-    reader->places.next++;
+    scan->places.next++;
 }
 
-enum apm_err store_peek_segment(struct store_reader *reader, struct store_segment_row *ret_row,
-                                struct command_error *ret_error)
+enum apm_err ledger_scan_peek_segment(struct ledger_scan *scan, struct ledger_segment_row *ret_row,
+                                      struct command_error *ret_error)
 {
-    enum apm_err err = peek(reader, &reader->all_segments, &all_segments_sql, ret_error);
+    enum apm_err err = peek(scan, &scan->all_segments, &all_segments_sql, ret_error);
     if (err == APM_OK)
-        *ret_row = segment_of(reader->all_segments.rows, reader->all_segments.next);
+        *ret_row = segment_of(scan->all_segments.rows, scan->all_segments.next);
     return err;
 }
 
-void store_take_segment(struct store_reader *reader)
+void ledger_scan_take_segment(struct ledger_scan *scan)
 {
-    reader->all_segments.next++;
+    scan->all_segments.next++;
 }
 
-enum apm_err store_find_place(struct store_reader *reader, const struct hash *bundle,
-                              struct store_place *ret_place, struct command_error *ret_error)
+enum apm_err ledger_scan_find_place(struct ledger_scan *scan, const struct hash *bundle,
+                                    struct ledger_place *ret_place, struct command_error *ret_error)
 {
     const char *values[] = {(const char *)bundle->b};
     const int lengths[] = {sizeof(bundle->b)}, formats[] = {1};
     const struct db_console_call call = {find_place_sql, 1, values, lengths, formats};
-    PGresult *result = db_console_call(reader->console, &call);
-    enum apm_err err = has_row(reader, result, ret_error);
+    PGresult *result = db_console_call(scan->console, &call);
+    enum apm_err err = has_row(scan, result, ret_error);
     if (err == APM_OK)
         *ret_place = place_of(result, 0);
     PQclear(result);
     return err;
 }
 
-enum apm_err store_stray_height(struct store_reader *reader, uint64_t tip, uint64_t *ret_height,
-                                const char **ret_table, struct command_error *ret_error)
+enum apm_err ledger_scan_stray_height(struct ledger_scan *scan, uint64_t tip, uint64_t *ret_height,
+                                      const char **ret_table, struct command_error *ret_error)
 {
-    PGresult *result = run(reader, stray_sql, tip);
-    enum apm_err err = has_row(reader, result, ret_error);
+    PGresult *result = run(scan, stray_sql, tip);
+    enum apm_err err = has_row(scan, result, ret_error);
     if (err == APM_OK) {
         *ret_height = column_u64(result, 0, 0);
         *ret_table = column_u64(result, 0, 1) == 0 ? "segment" : "committed";
@@ -340,23 +338,23 @@ enum apm_err store_stray_height(struct store_reader *reader, uint64_t tip, uint6
     return err;
 }
 
-enum apm_err store_parent_at(struct store_reader *reader, uint64_t height, struct hash *ret_parent,
-                             struct command_error *ret_error)
+enum apm_err ledger_scan_parent_at(struct ledger_scan *scan, uint64_t height,
+                                   struct hash *ret_parent, struct command_error *ret_error)
 {
-    PGresult *result = run(reader, parent_sql, height);
-    enum apm_err err = has_row(reader, result, ret_error);
+    PGresult *result = run(scan, parent_sql, height);
+    enum apm_err err = has_row(scan, result, ret_error);
     if (err == APM_OK)
         *ret_parent = column_hash(result, 0, 0);
     PQclear(result);
     return err;
 }
 
-enum apm_err store_epoch_after(struct store_reader *reader, uint64_t epoch,
-                               uint8_t ret_proof[EPOCH_PROOF_BYTES_MAX], size_t *ret_size,
-                               struct command_error *ret_error)
+enum apm_err ledger_scan_epoch_after(struct ledger_scan *scan, uint64_t epoch,
+                                     uint8_t ret_proof[EPOCH_PROOF_BYTES_MAX], size_t *ret_size,
+                                     struct command_error *ret_error)
 {
-    PGresult *result = run(reader, epoch_sql, epoch);
-    enum apm_err err = has_row(reader, result, ret_error);
+    PGresult *result = run(scan, epoch_sql, epoch);
+    enum apm_err err = has_row(scan, result, ret_error);
     struct span proof = err == APM_OK ? column(result, 0, 0) : span_of(NULL, 0);
     if (proof.data != NULL && proof.size <= EPOCH_PROOF_BYTES_MAX) {
         memcpy(ret_proof, proof.data, proof.size);
@@ -367,33 +365,33 @@ enum apm_err store_epoch_after(struct store_reader *reader, uint64_t epoch,
 }
 
 /* The answer is one number. */
-static enum apm_err ask_height(struct store_reader *reader, PGresult *result, uint64_t *ret_height,
+static enum apm_err ask_height(struct ledger_scan *scan, PGresult *result, uint64_t *ret_height,
                                struct command_error *error)
 {
     bool ok = PQresultStatus(result) == PGRES_TUPLES_OK && PQntuples(result) == 1;
     if (ok)
         *ret_height = column_u64(result, 0, 0);
-    enum apm_err err = ok ? APM_OK : refuse(reader, result, error);
+    enum apm_err err = ok ? APM_OK : refuse(scan, result, error);
     PQclear(result);
     return err;
 }
 
-enum apm_err store_tip_height(struct store_reader *reader, uint64_t *ret_height,
-                              struct command_error *ret_error)
+enum apm_err ledger_scan_tip_height(struct ledger_scan *scan, uint64_t *ret_height,
+                                    struct command_error *ret_error)
 {
-    return ask_height(reader, run(reader, tip_sql, 0), ret_height, ret_error);
+    return ask_height(scan, run(scan, tip_sql, 0), ret_height, ret_error);
 }
 
-enum apm_err store_whole_height(struct store_reader *reader, uint64_t *ret_height,
-                                struct command_error *ret_error)
+enum apm_err ledger_scan_whole_height(struct ledger_scan *scan, uint64_t *ret_height,
+                                      struct command_error *ret_error)
 {
     static const char sql[] = "SELECT count(*) FROM (SELECT height, row_number() OVER (ORDER BY"
                               " height) AS place FROM block_v1) AS b WHERE height = place";
-    return ask_height(reader, run(reader, sql, 0), ret_height, ret_error);
+    return ask_height(scan, run(scan, sql, 0), ret_height, ret_error);
 }
 
-enum apm_err store_proven_below(struct store_reader *reader, uint64_t height, uint64_t *ret_height,
-                                struct command_error *ret_error)
+enum apm_err ledger_scan_proven_below(struct ledger_scan *scan, uint64_t height,
+                                      uint64_t *ret_height, struct command_error *ret_error)
 {
-    return ask_height(reader, run(reader, proven_sql, height), ret_height, ret_error);
+    return ask_height(scan, run(scan, proven_sql, height), ret_height, ret_error);
 }

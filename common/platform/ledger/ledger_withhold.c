@@ -28,8 +28,8 @@ static enum apm_err run(struct db_console *console, const char *sql, struct comm
     return err;
 }
 
-enum apm_err store_withhold_open(const struct db_console_setup *setup,
-                                 struct db_console **ret_console, struct command_error *ret_error)
+enum apm_err ledger_withhold_open(const struct db_console_setup *setup,
+                                  struct db_console **ret_console, struct command_error *ret_error)
 {
     struct error_detail why;
     enum apm_err err = db_console_open(setup, ret_console, &why);
@@ -39,7 +39,7 @@ enum apm_err store_withhold_open(const struct db_console_setup *setup,
 }
 
 /* The lock lasts as long as the connection, and a console never connects again. */
-enum apm_err store_withhold_confirm(struct db_console *console, struct command_error *ret_error)
+enum apm_err ledger_withhold_confirm(struct db_console *console, struct command_error *ret_error)
 {
     return run(console, "SELECT 1", ret_error);
 }

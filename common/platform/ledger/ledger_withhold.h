@@ -1,5 +1,5 @@
 /*
- * store_withhold - while this is open, the node's anti-entropy shows no blocks to other nodes.
+ * ledger_withhold - while this is open, the node's anti-entropy shows no blocks to other nodes.
  *
  * A repair opens it before it asks who else has its blocks, and closes it after they are removed.
  * So of two repairs at a time, at most one counts on the copies of the other. It is a lock in the
@@ -12,11 +12,11 @@
 #include "services/cli/line/say.h"
 
 /* BUSY: another repair of this node has it. The caller closes the console, whatever came of it. */
-WARN_UNUSED enum apm_err store_withhold_open(const struct db_console_setup *setup,
-                                             struct db_console **ret_console,
-                                             struct command_error *ret_error);
+WARN_UNUSED enum apm_err ledger_withhold_open(const struct db_console_setup *setup,
+                                              struct db_console **ret_console,
+                                              struct command_error *ret_error);
 /* Whether it has held all the time. */
-WARN_UNUSED enum apm_err store_withhold_confirm(struct db_console *console,
-                                                struct command_error *ret_error);
+WARN_UNUSED enum apm_err ledger_withhold_confirm(struct db_console *console,
+                                                 struct command_error *ret_error);
 
 #endif

@@ -12,25 +12,25 @@
 #define AHEAD_THREADS_MAX 16u
 
 struct block_ahead {
-    struct store_block_row row;
+    struct ledger_row row;
     struct checked_block checked;
     bool holds;
 };
 
 struct verify_ahead {
     const struct genesis *genesis;
-    struct store_reader *reader;
+    struct ledger_scan *scan;
     struct validator_set set; /* that they were checked by */
     uint32_t n;
     atomic_uint next; /* to be checked */
     struct block_ahead blocks[AHEAD_BLOCKS];
 };
 
-struct verify_ahead *verify_ahead_new(const struct genesis *genesis, struct store_reader *reader)
+struct verify_ahead *verify_ahead_new(const struct genesis *genesis, struct ledger_scan *scan)
 {
     struct verify_ahead *ahead = mem_new(1, sizeof(*ahead));
     ahead->genesis = genesis;
-    ahead->reader = reader;
+    ahead->scan = scan;
     return ahead;
 }
 
@@ -81,7 +81,7 @@ static void check_all(struct verify_ahead *ahead)
 }
 
 /* False: the walk has to say what is wrong with it. */
-static bool add(struct verify_ahead *ahead, const struct store_block_row *row)
+static bool add(struct verify_ahead *ahead, const struct ledger_row *row)
 {
     if (row->proposal.size == 0 || row->n_bundles > BLOCK_BUNDLES_MAX)
         return false;
@@ -91,21 +91,21 @@ static bool add(struct verify_ahead *ahead, const struct store_block_row *row)
     return true;
 }
 
-static void prepare(struct verify_ahead *ahead, const struct store_block_row *row,
+static void prepare(struct verify_ahead *ahead, const struct ledger_row *row,
                     const struct validator_set *set)
 {
-    struct store_block_row next = *row;
+    struct ledger_row next = *row;
     uint32_t i = 0;
     forget(ahead);
     ahead->set = *set;
     while (add(ahead, &next) && ahead->n < AHEAD_BLOCKS &&
-           store_look_ahead(ahead->reader, i++, &next) && next.height == row->height + i)
+           ledger_scan_look_ahead(ahead->scan, i++, &next) && next.height == row->height + i)
         ;
     check_all(ahead);
 }
 
 const struct checked_block *verify_ahead_take(struct verify_ahead *ahead,
-                                              const struct store_block_row *row,
+                                              const struct ledger_row *row,
                                               const struct validator_set *set)
 {
     uint64_t at = row->height - ahead->blocks[0].row.height;

@@ -20,7 +20,7 @@ __attribute__((format(printf, 2, 3))) static bool bad(struct block_fault *fault,
     return false;
 }
 
-static bool check_header(const struct genesis *genesis, const struct store_block_row *row,
+static bool check_header(const struct genesis *genesis, const struct ledger_row *row,
                          const struct wire_proposal *proposal, struct checked_block *block,
                          struct block_fault *fault)
 {
@@ -42,7 +42,7 @@ static bool check_header(const struct genesis *genesis, const struct store_block
 }
 
 /* The columns that repeat what header and body say. */
-static bool check_repeated(const struct store_block_row *row, const struct wire_header *header,
+static bool check_repeated(const struct ledger_row *row, const struct wire_header *header,
                            struct block_fault *fault)
 {
     if (row->rank.epoch != header->rank.epoch)
@@ -126,7 +126,7 @@ static bool check_bundle(const struct genesis *genesis, struct span bytes, const
     return true;
 }
 
-static bool check_payload(const struct genesis *genesis, const struct store_block_row *row,
+static bool check_payload(const struct genesis *genesis, const struct ledger_row *row,
                           const struct wire_proposal *proposal, struct checked_block *block,
                           struct block_fault *fault)
 {
@@ -156,7 +156,7 @@ static bool check_payload(const struct genesis *genesis, const struct store_bloc
 }
 
 /* Either a certificate of this block or of its child: both name this block. */
-static bool check_proof(const struct store_block_row *row, struct checked_block *block,
+static bool check_proof(const struct ledger_row *row, struct checked_block *block,
                         struct block_fault *fault)
 {
     block->has_proof = row->proof.size > 0;
@@ -176,7 +176,7 @@ static bool check_proof(const struct store_block_row *row, struct checked_block 
     return ok;
 }
 
-bool verify_block(const struct genesis *genesis, const struct store_block_row *row,
+bool verify_block(const struct genesis *genesis, const struct ledger_row *row,
                   struct checked_block *block, struct block_fault *ret_fault)
 {
     struct wire_proposal proposal;

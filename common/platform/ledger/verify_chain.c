@@ -38,10 +38,10 @@ walk_found(struct walk *walk, const char *table, uint64_t height, const char *fo
  * the replayed records where segment_v1 says nothing. */
 static void walk_locate(struct walk *walk, uint64_t height, struct span space)
 {
-    struct store_segment_row rows[STORE_SEGMENTS_MAX];
+    struct ledger_segment_row rows[LEDGER_SCAN_SEGMENTS_MAX];
     struct command_error ignored = {0};
     uint32_t n = 0, chosen = 0;
-    if (store_segments(walk->plan->reader, height, rows, &n, &ignored) != APM_OK || n == 0) {
+    if (ledger_scan_segments(walk->plan->scan, height, rows, &n, &ignored) != APM_OK || n == 0) {
         const struct ledger_head *kernel = ledger_find(&walk->at.ledger, span_of("kernel", 6));
         (void)snprintf(walk->finding->space, sizeof(walk->finding->space), "kernel");
         walk->finding->seq = kernel != NULL ? kernel->n_records : 0;
@@ -65,7 +65,7 @@ static bool is_left_out(const struct walk *walk, const char *space)
 
 /* `row` is NULL where there is none. */
 static enum apm_err check_segment(struct walk *walk, uint64_t height,
-                                  const struct store_segment_row *row,
+                                  const struct ledger_segment_row *row,
                                   const struct ledger_segment *want)
 {
     const char *what = NULL;
@@ -94,20 +94,20 @@ static enum apm_err check_segment(struct walk *walk, uint64_t height,
 /* segment_v1 has what this block added, and nothing else up to it. */
 static enum apm_err walk_check_segments(struct walk *walk, uint64_t height)
 {
-    struct store_segment_row row;
+    struct ledger_segment_row row;
     enum apm_err err = APM_OK;
     for (uint32_t i = 0; i < walk->segments.n && err == APM_OK; i++) {
         const struct ledger_segment *want = &walk->segments.list[i];
-        err = store_peek_segment(walk->plan->reader, &row, walk->error);
+        err = ledger_scan_peek_segment(walk->plan->scan, &row, walk->error);
         bool is_there = err == APM_OK && row.height == height;
         if (err == APM_OK || err == APM_ERR_NOT_FOUND)
             err = check_segment(walk, height, is_there ? &row : NULL, want);
         if (err == APM_OK)
-            store_take_segment(walk->plan->reader);
+            ledger_scan_take_segment(walk->plan->scan);
         walk->at.totals.records += is_left_out(walk, want->head->space) ? 0 : want->n_records;
     }
     if (err == APM_OK)
-        err = store_peek_segment(walk->plan->reader, &row, walk->error);
+        err = ledger_scan_peek_segment(walk->plan->scan, &row, walk->error);
     if (err == APM_OK && row.height <= height)
         return walk_found(walk, "segment", row.height, "its namespace does not occur in the block");
     return err == APM_ERR_NOT_FOUND ? APM_OK : err;
@@ -116,8 +116,8 @@ static enum apm_err walk_check_segments(struct walk *walk, uint64_t height)
 /* A bundle that two blocks list stands in the index once, where it came first. */
 static enum apm_err check_earlier(struct walk *walk, uint64_t height, const struct hash *bundle)
 {
-    struct store_place place;
-    enum apm_err err = store_find_place(walk->plan->reader, bundle, &place, walk->error);
+    struct ledger_place place;
+    enum apm_err err = ledger_scan_find_place(walk->plan->scan, bundle, &place, walk->error);
     if (err == APM_ERR_NOT_FOUND)
         return walk_found(walk, "bundle_index", height, "bundle %.16s... is missing",
                           hash_to_text(bundle).text);
@@ -131,20 +131,20 @@ static enum apm_err check_earlier(struct walk *walk, uint64_t height, const stru
 static enum apm_err walk_check_index(struct walk *walk, const struct checked_block *block)
 {
     uint64_t height = block->header.height;
-    struct store_place place = {0};
+    struct ledger_place place = {0};
     enum apm_err err = APM_OK;
     for (uint32_t i = 0; i < block->n_bundles && err == APM_OK; i++) {
         const struct hash *id = &block->bundles[i].id;
-        err = store_peek_place(walk->plan->reader, &place, walk->error);
+        err = ledger_scan_peek_place(walk->plan->scan, &place, walk->error);
         bool is_here = err == APM_OK && place.height == height && place.position == i &&
                        hash_eq(&place.bundle, id);
         if (is_here)
-            store_take_place(walk->plan->reader);
+            ledger_scan_take_place(walk->plan->scan);
         else if (err == APM_OK || err == APM_ERR_NOT_FOUND)
             err = check_earlier(walk, height, id);
     }
     if (err == APM_OK)
-        err = store_peek_place(walk->plan->reader, &place, walk->error);
+        err = ledger_scan_peek_place(walk->plan->scan, &place, walk->error);
     if (err == APM_OK && place.height <= height)
         return walk_found(walk, "bundle_index", height, "bundle %.16s... is not at position %llu",
                           hash_to_text(&place.bundle).text, (unsigned long long)place.position);
@@ -153,7 +153,7 @@ static enum apm_err walk_check_index(struct walk *walk, const struct checked_blo
 
 /* ---- one block after the other ---- */
 
-static enum apm_err check_links(struct walk *walk, const struct store_block_row *row,
+static enum apm_err check_links(struct walk *walk, const struct ledger_row *row,
                                 const struct wire_header *header)
 {
     if (!hash_eq(&header->parent, &walk->at.parent))
@@ -183,7 +183,7 @@ static enum apm_err check_cited_state(struct walk *walk, const struct wire_heade
     return APM_OK;
 }
 
-static enum apm_err replay(struct walk *walk, const struct store_block_row *row,
+static enum apm_err replay(struct walk *walk, const struct ledger_row *row,
                            const struct checked_block *checked)
 {
     struct ledger_block block = {
@@ -199,7 +199,7 @@ static enum apm_err replay(struct walk *walk, const struct store_block_row *row,
     return APM_OK;
 }
 
-static enum apm_err check_roots(struct walk *walk, const struct store_block_row *row)
+static enum apm_err check_roots(struct walk *walk, const struct ledger_row *row)
 {
     struct hash ledger = ledger_root(&walk->at.ledger);
     struct hash state = state_root_of(&row->authority_root, &ledger);
@@ -215,7 +215,7 @@ static enum apm_err check_roots(struct walk *walk, const struct store_block_row 
 
 /* Segments and ledger_root both follow from the outcomes. If neither matches, the outcomes are
  * wrong. */
-static enum apm_err check_outcome(struct walk *walk, const struct store_block_row *row)
+static enum apm_err check_outcome(struct walk *walk, const struct ledger_row *row)
 {
     struct hash ledger = ledger_root(&walk->at.ledger);
     enum apm_err err = walk_check_segments(walk, row->height);
@@ -259,7 +259,7 @@ static enum apm_err check_later_proofs(struct walk *walk)
     enum apm_err err = APM_OK;
 
     while (err == APM_OK)
-        err = verify_epoch(walk->plan->reader, NULL, &set, &step, walk->error);
+        err = verify_epoch(walk->plan->scan, NULL, &set, &step, walk->error);
     return err == APM_ERR_CORRUPT ? found_bad_proof(walk, &step) : err;
 }
 
@@ -268,7 +268,7 @@ static enum apm_err enter_epoch(struct walk *walk)
 {
     const struct epoch_root root = {walk->at.height, walk->at.parent, walk->at.totals.state_root};
     struct epoch_step step;
-    enum apm_err err = verify_epoch(walk->plan->reader, &root, &walk->at.set, &step, walk->error);
+    enum apm_err err = verify_epoch(walk->plan->scan, &root, &walk->at.set, &step, walk->error);
 
     if (err == APM_ERR_CORRUPT)
         return found_bad_proof(walk, &step);
@@ -283,7 +283,7 @@ static enum apm_err enter_epoch(struct walk *walk)
 }
 
 /* T0 may begin an epoch on any block: only the next one shows it. */
-static enum apm_err enter_recovery(struct walk *walk, const struct store_block_row *row)
+static enum apm_err enter_recovery(struct walk *walk, const struct ledger_row *row)
 {
     enum apm_err err = APM_OK;
 
@@ -293,10 +293,11 @@ static enum apm_err enter_recovery(struct walk *walk, const struct store_block_r
 }
 
 /* Which of the two ids is wrong: the block above repeats the right one. */
-static enum apm_err no_body(struct walk *walk, const struct store_block_row *row)
+static enum apm_err no_body(struct walk *walk, const struct ledger_row *row)
 {
     struct hash repeated;
-    enum apm_err err = store_parent_at(walk->plan->reader, row->height + 1, &repeated, walk->error);
+    enum apm_err err =
+        ledger_scan_parent_at(walk->plan->scan, row->height + 1, &repeated, walk->error);
     if (err != APM_OK && err != APM_ERR_NOT_FOUND)
         return err;
     bool is_right = err == APM_OK && hash_eq(&repeated, &row->block);
@@ -306,7 +307,7 @@ static enum apm_err no_body(struct walk *walk, const struct store_block_row *row
 }
 
 /* The block by itself. */
-static bool look_at(struct walk *walk, const struct store_block_row *row,
+static bool look_at(struct walk *walk, const struct ledger_row *row,
                     struct checked_block *ret_block, struct block_fault *ret_fault)
 {
     const struct checked_block *ahead = verify_ahead_take(walk->ahead, row, &walk->at.set);
@@ -319,7 +320,7 @@ static bool look_at(struct walk *walk, const struct store_block_row *row,
     return verify_block(walk->plan->genesis, row, ret_block, ret_fault);
 }
 
-static enum apm_err check_block(struct walk *walk, const struct store_block_row *row)
+static enum apm_err check_block(struct walk *walk, const struct ledger_row *row)
 {
     struct checked_block block;
     struct block_fault fault;
@@ -363,7 +364,7 @@ static enum apm_err check_strays(struct walk *walk)
     uint64_t height = 0;
     const char *table = NULL;
     enum apm_err err =
-        store_stray_height(walk->plan->reader, walk->at.height, &height, &table, walk->error);
+        ledger_scan_stray_height(walk->plan->scan, walk->at.height, &height, &table, walk->error);
     if (err == APM_ERR_NOT_FOUND)
         return APM_OK;
     return err != APM_OK ? err : walk_found(walk, table, height, "no block was committed there");
@@ -371,12 +372,12 @@ static enum apm_err check_strays(struct walk *walk)
 
 static enum apm_err check_all(struct walk *walk)
 {
-    struct store_block_row row;
+    struct ledger_row row;
     uint64_t tip = 0;
-    enum apm_err err = store_tip_height(walk->plan->reader, &tip, walk->error);
+    enum apm_err err = ledger_scan_tip_height(walk->plan->scan, &tip, walk->error);
     if (err != APM_OK)
         return err;
-    while ((err = store_next_block(walk->plan->reader, &row, walk->error)) == APM_OK) {
+    while ((err = ledger_scan_next_block(walk->plan->scan, &row, walk->error)) == APM_OK) {
         if (row.height != walk->at.height + 1) {
             walk_locate(walk, walk->at.height + 1, (struct span){0});
             return walk_found(walk, "committed", walk->at.height + 1, "the block is missing");
@@ -425,19 +426,19 @@ static enum apm_err start_at_genesis(struct walk *walk)
 /* Where the last run ended, if its last block still stands there. */
 static bool start_where_it_was(struct walk *walk)
 {
-    struct store_reader *reader = walk->plan->reader;
+    struct ledger_scan *scan = walk->plan->scan;
     struct command_error ignored = {0};
-    struct store_block_row row;
+    struct ledger_row row;
 
     if (walk->plan->keep == NULL || !verify_keep_load(walk->plan->keep, &walk->at) ||
         walk->at.height == 0)
         return false;
     walk->at.set.check = walk->plan->genesis->set.check;
     walk->at.totals.first_height = walk->at.height + 1;
-    store_start_after(reader, walk->at.height - 1);
-    bool is_there = store_next_block(reader, &row, &ignored) == APM_OK &&
+    ledger_scan_start_after(scan, walk->at.height - 1);
+    bool is_there = ledger_scan_next_block(scan, &row, &ignored) == APM_OK &&
                     row.height == walk->at.height && hash_eq(&row.block, &walk->at.parent);
-    store_start_after(reader, is_there ? walk->at.height : 0);
+    ledger_scan_start_after(scan, is_there ? walk->at.height : 0);
     return is_there;
 }
 
@@ -461,7 +462,7 @@ enum apm_err verify_chain(const struct verify_plan *plan, struct verify_totals *
     walk->plan = plan;
     walk->finding = ret_finding;
     walk->error = ret_error;
-    walk->ahead = verify_ahead_new(plan->genesis, plan->reader);
+    walk->ahead = verify_ahead_new(plan->genesis, plan->scan);
     enum apm_err err = start_where_it_was(walk) ? APM_OK : start_at_genesis(walk);
     if (err == APM_OK)
         err = check_all(walk);

@@ -34,13 +34,13 @@ struct verify_keep;
 
 struct verify_plan {
     const struct genesis *genesis;
-    struct store_reader *reader;
+    struct ledger_scan *scan;
     struct verify_keep *keep; /* NULL = from genesis on */
     const char *space;        /* check the records of this namespace only; NULL = of all */
     void (*progress)(uint64_t height, uint64_t tip); /* NULL = none */
     /* Gets each block that holds, and what it added to the ledger; NULL = nobody. An error of it
      * ends the walk. Only the walk's end shows that commit proofs cover the last ones. */
-    enum apm_err (*take)(void *context, const struct store_block_row *row,
+    enum apm_err (*take)(void *context, const struct ledger_row *row,
                          const struct ledger_segments *segments);
     void *context;
 };

@@ -5,7 +5,7 @@
 
 #include "common/platform/os/mem.h"
 
-uint64_t verify_epoch_of(const struct store_block_row *row)
+uint64_t verify_epoch_of(const struct ledger_row *row)
 {
     struct wire_proposal proposal;
     struct wire_header header;
@@ -34,7 +34,7 @@ static const char *find_fault(const struct epoch_proof *proof, const struct epoc
     return NULL;
 }
 
-enum apm_err verify_epoch(struct store_reader *reader, const struct epoch_root *root,
+enum apm_err verify_epoch(struct ledger_scan *scan, const struct epoch_root *root,
                           struct validator_set *set, struct epoch_step *ret_step,
                           struct command_error *ret_error)
 {
@@ -42,7 +42,7 @@ enum apm_err verify_epoch(struct store_reader *reader, const struct epoch_root *
     uint8_t *bytes = mem_new(1, EPOCH_PROOF_BYTES_MAX);
     const char *fault = NULL;
     size_t size = 0;
-    enum apm_err err = store_epoch_after(reader, set->epoch, bytes, &size, ret_error);
+    enum apm_err err = ledger_scan_epoch_after(scan, set->epoch, bytes, &size, ret_error);
 
     *ret_step = (struct epoch_step){.epoch = set->epoch + 1};
     if (err == APM_OK && (epoch_proof_decode(span_of(bytes, size), proof) != CERT_OK ||

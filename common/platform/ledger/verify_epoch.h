@@ -21,11 +21,11 @@ struct epoch_step {
 };
 
 /* Of a block whose bytes are not checked yet; 0: they are malformed. */
-uint64_t verify_epoch_of(const struct store_block_row *row);
+uint64_t verify_epoch_of(const struct ledger_row *row);
 
 /* Takes `set` to the next epoch. NOT_FOUND: none that begins on this block is stored. Without a
  * `root` it may begin on any. */
-WARN_UNUSED enum apm_err verify_epoch(struct store_reader *reader, const struct epoch_root *root,
+WARN_UNUSED enum apm_err verify_epoch(struct ledger_scan *scan, const struct epoch_root *root,
                                       struct validator_set *set, struct epoch_step *ret_step,
                                       struct command_error *ret_error);
 

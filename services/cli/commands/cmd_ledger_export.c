@@ -53,10 +53,10 @@ static enum apm_err write_file(const struct cluster_node *node,
 {
     enum apm_err err = verify_height_await_executed(node, database, error);
     if (err == APM_OK)
-        err = store_reader_open(database, &plan->reader, error);
+        err = ledger_scan_open(database, &plan->scan, error);
     if (err == APM_OK)
         err = ledger_export(plan, ret_totals, error);
-    store_reader_close(&plan->reader);
+    ledger_scan_close(&plan->scan);
     return err;
 }
 

@@ -47,20 +47,20 @@ static void tell(const struct verify_finding *finding)
                   (unsigned long long)finding->height, finding->text);
 }
 
-static enum apm_err walk(const struct ledger_import *plan, struct store_reader *reader,
+static enum apm_err walk(const struct ledger_import *plan, struct ledger_scan *scan,
                          struct damage *ret_damage, struct command_error *error)
 {
     struct verify_totals totals;
     struct verify_finding finding = {0};
-    const struct verify_plan walk = {.genesis = plan->genesis, .reader = reader};
+    const struct verify_plan walk = {.genesis = plan->genesis, .scan = scan};
     enum apm_err err = verify_chain(&walk, &totals, &finding, error);
     if (err != APM_ERR_CORRUPT)
         return err;
     ret_damage->is_there = true;
     if (finding.table != NULL)
         tell(&finding);
-    err = store_proven_below(reader, finding.height, &ret_damage->intact, error);
-    return err == APM_OK ? store_tip_height(reader, &ret_damage->tip, error) : err;
+    err = ledger_scan_proven_below(scan, finding.height, &ret_damage->intact, error);
+    return err == APM_OK ? ledger_scan_tip_height(scan, &ret_damage->tip, error) : err;
 }
 
 /* Nothing has to be removed then: consensus fetches what its database lacks when it starts. */
@@ -81,13 +81,13 @@ static enum apm_err look_at_end(struct job *job, struct command_error *error)
 static enum apm_err look(struct job *job, struct command_error *error)
 {
     const struct ledger_import *plan = &job->plan;
-    struct store_reader *reader = NULL;
-    enum apm_err err = store_files_check(plan->database, error);
+    struct ledger_scan *scan = NULL;
+    enum apm_err err = ledger_pages_check(plan->database, error);
     if (err == APM_OK)
-        err = store_reader_open(plan->database, &reader, error);
+        err = ledger_scan_open(plan->database, &scan, error);
     if (err == APM_OK)
-        err = walk(plan, reader, &job->damage, error);
-    store_reader_close(&reader);
+        err = walk(plan, scan, &job->damage, error);
+    ledger_scan_close(&scan);
     return err == APM_OK && !job->damage.is_there ? look_at_end(job, error) : err;
 }
 
@@ -102,7 +102,7 @@ static enum apm_err salvage(struct job *job, struct command_error *error)
                                "anew, without the rows that cannot be read",
                                error);
     if (err == APM_OK)
-        err = store_files_salvage(job->plan.database, error);
+        err = ledger_pages_salvage(job->plan.database, error);
     return err == APM_OK ? look(job, error) : err;
 }
 
@@ -180,7 +180,7 @@ static enum apm_err may_cut(void *context, uint64_t tip, struct command_error *e
             (void)nanosleep(&pause, NULL);
     }
     *error = (struct command_error){0};
-    return store_withhold_confirm(copies->withheld, error);
+    return ledger_withhold_confirm(copies->withheld, error);
 }
 
 static enum apm_err await_blocks(struct job *job, uint64_t tip, struct command_error *error)
@@ -199,7 +199,7 @@ static enum apm_err await_blocks(struct job *job, uint64_t tip, struct command_e
     return APM_ERR_TIMED_OUT;
 }
 
-/* Nothing is removed that no other node has, and keeps: see store_withhold.h. */
+/* Nothing is removed that no other node has, and keeps: see ledger_withhold.h. */
 static enum apm_err replace(struct job *job, struct command_error *error)
 {
     const struct damage *damage = &job->damage;
@@ -210,7 +210,7 @@ static enum apm_err replace(struct job *job, struct command_error *error)
                                "they have them",
                                error);
     if (err == APM_OK)
-        err = store_withhold_open(job->plan.database, &copies.withheld, error);
+        err = ledger_withhold_open(job->plan.database, &copies.withheld, error);
     if (err == APM_OK)
         err = ledger_copies_check(&job->invocation, damage->intact + 1, damage->tip, error);
     struct ledger_import plan = job->plan;

@@ -129,7 +129,7 @@ int cmd_ledger_verify_chain(const struct invocation *invocation)
     struct genesis *genesis = NULL;
     struct cluster_node node;
     struct db_console_setup setup;
-    struct store_reader *reader = NULL;
+    struct ledger_scan *scan = NULL;
     struct verify_totals totals;
     struct verify_finding finding = {0};
     uint64_t began_ms = clock_mono_ms(), executed = 0;
@@ -140,11 +140,11 @@ int cmd_ledger_verify_chain(const struct invocation *invocation)
     if (err == APM_OK)
         err = choose_database(invocation, conf, &setup, &error);
     if (err == APM_OK && !has_option(invocation, OPTION_new))
-        err = store_files_check(&setup, &error);
+        err = ledger_pages_check(&setup, &error);
     if (err == APM_OK && invocation->option[OPTION_from_db] == NULL)
         err = verify_height_await_executed(&node, &setup, &error);
     if (err == APM_OK)
-        err = store_reader_open(&setup, &reader, &error);
+        err = ledger_scan_open(&setup, &scan, &error);
     if (err == APM_OK) {
         /* A part of the records, or somebody else's database, is checked from the beginning. */
         bool is_whole = invocation->option[OPTION_namespace] == NULL &&
@@ -155,7 +155,7 @@ int cmd_ledger_verify_chain(const struct invocation *invocation)
         struct verify_plan plan = {
             .keep = is_whole ? &keep : NULL,
             .genesis = genesis,
-            .reader = reader,
+            .scan = scan,
             .space = invocation->option[OPTION_namespace],
             .progress = show,
         };
@@ -163,7 +163,7 @@ int cmd_ledger_verify_chain(const struct invocation *invocation)
         if (say_has_progress())
             say_progress("%s", "");
     }
-    store_reader_close(&reader);
+    ledger_scan_close(&scan);
     if (err == APM_OK && invocation->option[OPTION_from_db] == NULL)
         err = verify_height(&node, &setup, &finding, &executed, &error);
     char source[ID_BYTES_MAX + 1] = "--from-db"; /* a connection string may hold a password */

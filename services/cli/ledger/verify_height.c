@@ -35,19 +35,19 @@ static struct position ask_consensus(const struct cluster_node *node)
     return position;
 }
 
-typedef enum apm_err height_query(struct store_reader *reader, uint64_t *ret_height,
+typedef enum apm_err height_query(struct ledger_scan *scan, uint64_t *ret_height,
                                   struct command_error *ret_error);
 
-/* A reader sees one moment only. */
+/* A scan sees one moment only. */
 static enum apm_err read_height(const struct db_console_setup *database, height_query *query,
                                 uint64_t *ret_height, struct command_error *error)
 {
-    struct store_reader *reader = NULL;
-    enum apm_err err = store_reader_open(database, &reader, error);
+    struct ledger_scan *scan = NULL;
+    enum apm_err err = ledger_scan_open(database, &scan, error);
 
     if (err == APM_OK)
-        err = query(reader, ret_height, error);
-    store_reader_close(&reader);
+        err = query(scan, ret_height, error);
+    ledger_scan_close(&scan);
     return err;
 }
 
@@ -58,7 +58,8 @@ enum apm_err verify_height_await(const struct verify_height *plan, uint64_t *ret
     uint64_t height = 0, before = 0, moved_ms = clock_mono_ms();
     enum apm_err err;
 
-    while ((err = read_height(plan->database, store_tip_height, &height, ret_error)) == APM_OK &&
+    while ((err = read_height(plan->database, ledger_scan_tip_height, &height, ret_error)) ==
+               APM_OK &&
            height < plan->wanted) {
         if (height > before || ask_consensus(plan->node).is_loading)
             moved_ms = clock_mono_ms();
@@ -103,7 +104,7 @@ enum apm_err verify_height(const struct cluster_node *node, const struct db_cons
     *ret_height = plan.wanted;
     /* A block that was stored meanwhile stands above those that were lost. */
     if (err == APM_OK && height >= plan.wanted && plan.wanted > 0)
-        err = read_height(database, store_whole_height, &height, ret_error);
+        err = read_height(database, ledger_scan_whole_height, &height, ret_error);
     if (err != APM_OK || height >= plan.wanted)
         return err;
     *ret_finding = (struct verify_finding){.table = "committed", .height = height + 1};

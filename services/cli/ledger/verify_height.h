@@ -18,8 +18,8 @@ struct verify_height {
 WARN_UNUSED enum apm_err verify_height_await(const struct verify_height *plan, uint64_t *ret_height,
                                              struct command_error *ret_error);
 
-/* Waits briefly until the database has the blocks that consensus has executed, so that a reader
- * sees what was just acknowledged. Fails only with TIMED_OUT: the reader reports other faults. */
+/* Waits briefly until the database has the blocks that consensus has executed, so that a scan
+ * sees what was just acknowledged. Fails only with TIMED_OUT: the scan reports other faults. */
 WARN_UNUSED enum apm_err verify_height_await_executed(const struct cluster_node *node,
                                                       const struct db_console_setup *database,
                                                       struct command_error *ret_error);
