@@ -14,7 +14,7 @@ platform_sources = files(
   'net/name_lookup.c', 'net/zap.c', 'net/zmq_hooks.c', 'net/zmtp_filter.c',
   'db/db.c', 'db/db_array.c', 'db/db_connect.c', 'db/db_console.c', 'db/db_pipeline.c', 'db/db_session.c',
   'db/db_watch.c', 'db/migrate.c', 'db/range_answer.c',
-  'ledger/ledger_export.c', 'ledger/ledger_import.c', 'ledger/ledger_pages.c', 'ledger/ledger_reader.c',
+  'ledger/ledger_error.c', 'ledger/ledger_export.c', 'ledger/ledger_import.c', 'ledger/ledger_pages.c', 'ledger/ledger_reader.c',
   'ledger/ledger_restore.c', 'ledger/ledger_scan.c', 'ledger/ledger_withhold.c', 'ledger/ledger_writer.c',
   'ledger/verify_ahead.c', 'ledger/verify_block.c', 'ledger/verify_chain.c', 'ledger/verify_epoch.c',
   'ledger/verify_keep.c',

@@ -20,7 +20,7 @@ cli_sources = files(
   'lease/hold_times.c',
   'lease/keeper.c', 'lease/lease_call.c', 'lease/lease_submit.c', 'lease/lease_text.c',
   'lease/recall.c',
-  'ledger/ledger_arrival.c', 'ledger/ledger_copies.c', 'ledger/verify_height.c',
+  'ledger/ledger_advice.c', 'ledger/ledger_arrival.c', 'ledger/ledger_copies.c', 'ledger/verify_height.c',
   'line/command.c', 'line/command_table.c', 'line/confirm.c', 'line/dispatch.c', 'line/help.c',
   'line/key_file.c', 'line/parse_value.c', 'line/question.c', 'line/say.c', 'line/terminal.c',
   'cluster/list_objects.c', 'output/output_json.c',

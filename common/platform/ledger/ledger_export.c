@@ -17,17 +17,17 @@ struct exporter {
     const struct ledger_export *plan;
     struct ledger_writer *writer;
     uint64_t tip;
-    struct command_error *error;
+    struct ledger_error *error;
 };
 
 /* Up to which block the file at this path is a backup; 0: there is none, or it is damaged.
  * REJECTED: it is something else, which is not ours to replace. */
 static enum apm_err measure(const struct ledger_export *plan, uint64_t *ret_height,
-                            struct command_error *error)
+                            struct ledger_error *error)
 {
     struct ledger_reader *reader = NULL;
     struct wire_message *record = mem_new(1, sizeof(*record));
-    struct command_error ignored = {0};
+    struct ledger_error ignored = {0};
     enum apm_err err = ledger_reader_open(plan->path, &plan->genesis->chain, &reader, &ignored);
     const char *objection = NULL;
     if (err == APM_ERR_GENESIS)
@@ -40,7 +40,7 @@ static enum apm_err measure(const struct ledger_export *plan, uint64_t *ret_heig
     ledger_reader_close(&reader);
     free(record);
     return objection != NULL
-               ? command_fail(error, APM_ERR_REJECTED, "%s stays: %s", plan->path, objection)
+               ? ledger_fail(error, APM_ERR_REJECTED, "%s stays: %s", plan->path, objection)
                : APM_OK;
 }
 
@@ -50,12 +50,12 @@ static enum apm_err spare_better(struct exporter *exporter)
     uint64_t height = 0;
     enum apm_err err = measure(exporter->plan, &height, exporter->error);
     if (err == APM_OK && height > exporter->tip)
-        err = command_fail(exporter->error, APM_ERR_REJECTED,
-                           "%s stays: it goes up to block %llu, and the node only to block %llu",
-                           exporter->plan->path, (unsigned long long)height,
-                           (unsigned long long)exporter->tip);
+        err = ledger_fail(exporter->error, APM_ERR_REJECTED,
+                          "%s stays: it goes up to block %llu, and the node only to block %llu",
+                          exporter->plan->path, (unsigned long long)height,
+                          (unsigned long long)exporter->tip);
     if (err == APM_ERR_REJECTED)
-        command_hint(exporter->error, "name another file, or replace this one with --yes");
+        exporter->error->cause = LEDGER_CAUSE_TARGET_KEPT;
     return err;
 }
 
@@ -70,9 +70,9 @@ static enum apm_err put_epochs(struct exporter *exporter)
                                           exporter->error)) == APM_OK) {
         if (epoch_proof_decode(span_of(bytes, size), proof) != CERT_OK ||
             epoch_proof_epoch(proof) <= epoch) {
-            err = command_fail(exporter->error, APM_ERR_CORRUPT,
-                               "the proof of the epoch after %llu was changed",
-                               (unsigned long long)epoch);
+            err = ledger_fail(exporter->error, APM_ERR_CORRUPT,
+                              "the proof of the epoch after %llu was changed",
+                              (unsigned long long)epoch);
             break;
         }
         epoch = epoch_proof_epoch(proof);
@@ -147,19 +147,19 @@ static enum apm_err put_blocks(struct exporter *exporter)
     struct verify_finding finding;
     enum apm_err err = verify_chain(&walk, &totals, &finding, exporter->error);
     return err == APM_ERR_CORRUPT && finding.table != NULL
-               ? command_fail(exporter->error, err, "the block at height %llu is damaged: %s",
-                              (unsigned long long)finding.height, finding.text)
+               ? ledger_fail(exporter->error, err, "the block at height %llu is damaged: %s",
+                             (unsigned long long)finding.height, finding.text)
                : err;
 }
 
 enum apm_err ledger_export(const struct ledger_export *plan,
-                           struct ledger_export_totals *ret_totals, struct command_error *ret_error)
+                           struct ledger_export_totals *ret_totals, struct ledger_error *ret_error)
 {
     struct exporter exporter = {.plan = plan, .error = ret_error};
     uint8_t card[CARD_BYTES_MAX];
     enum apm_err err = ledger_scan_tip_height(plan->scan, &exporter.tip, ret_error);
     if (err == APM_OK && exporter.tip == 0)
-        err = command_fail(ret_error, APM_ERR_NOT_FOUND, "the node has no block yet");
+        err = ledger_fail(ret_error, APM_ERR_NOT_FOUND, "the node has no block yet");
     if (err != APM_OK)
         return err;
     const struct wire_backup_head head = {

@@ -25,6 +25,6 @@ struct ledger_export_totals {
  * at `path` stays. */
 WARN_UNUSED enum apm_err ledger_export(const struct ledger_export *plan,
                                        struct ledger_export_totals *ret_totals,
-                                       struct command_error *ret_error);
+                                       struct ledger_error *ret_error);
 
 #endif

@@ -13,8 +13,8 @@
 #define APM2_LEDGER_FILE_H
 
 #include "common/platform/keys/card.h"
+#include "common/platform/ledger/ledger_error.h"
 #include "common/pure/wire/wire.h"
-#include "services/cli/line/say.h"
 
 #define LEDGER_FILE_RECORD_MAX (40u * MIB)
 
@@ -26,14 +26,14 @@ struct ledger_writer;
  * at it. */
 WARN_UNUSED enum apm_err ledger_writer_open(const char *path, const struct wire_backup_head *head,
                                             struct ledger_writer **ret_writer,
-                                            struct command_error *ret_error);
+                                            struct ledger_error *ret_error);
 /* `record`: the struct of that id. */
 WARN_UNUSED enum apm_err ledger_writer_put(struct ledger_writer *writer, enum wire_id id,
-                                           const void *record, struct command_error *ret_error);
+                                           const void *record, struct ledger_error *ret_error);
 /* Signs, and makes it durable. `ret_bytes`: its size. */
 WARN_UNUSED enum apm_err ledger_writer_finish(struct ledger_writer *writer,
                                               const struct sign_pair *feed_key, uint64_t *ret_bytes,
-                                              struct command_error *ret_error);
+                                              struct ledger_error *ret_error);
 /* Nothing is left of a file that is not finished. */
 void ledger_writer_close(struct ledger_writer **writer);
 
@@ -50,14 +50,14 @@ struct ledger_reader;
 /* NOT_FOUND, DENIED; CORRUPT: no such file, or damaged; GENESIS: of another cluster. */
 WARN_UNUSED enum apm_err ledger_reader_open(const char *path, const struct hash *chain,
                                             struct ledger_reader **ret_reader,
-                                            struct command_error *ret_error);
+                                            struct ledger_error *ret_error);
 const struct ledger_source *ledger_reader_source(const struct ledger_reader *reader);
 /* The next epoch or block; it borrows from the reader until the next call. Blocks come with heights
  * 1, 2, ... NOT_FOUND: that was all, and it is signed. CORRUPT: says where it was changed or ends.
  */
 WARN_UNUSED enum apm_err ledger_reader_next(struct ledger_reader *reader,
                                             struct wire_message *ret_record,
-                                            struct command_error *ret_error);
+                                            struct ledger_error *ret_error);
 /* Whether the file ended where more was expected. */
 bool ledger_reader_is_cut_short(const struct ledger_reader *reader);
 /* Whether the file begins as a backup does, though it may be cut short, empty or damaged. */

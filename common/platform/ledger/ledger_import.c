@@ -14,7 +14,7 @@ struct import {
     const struct ledger_import *plan;
     struct ledger_restore *restore;
     struct ledger_import_report report;
-    struct command_error *error;
+    struct ledger_error *error;
     bool is_member;              /* the writer was a validator */
     bool proven[EXECUTED_ROOTS]; /* has a commit proof, by height: the newest ones */
     struct validator_set set;    /* of the newest epoch read */
@@ -53,8 +53,8 @@ static enum apm_err measure(struct import *import, struct ledger_scan *scan, uin
 
 static enum apm_err is_malformed(struct import *import, uint64_t height)
 {
-    return command_fail(import->error, APM_ERR_CORRUPT, "block %llu of it is malformed",
-                        (unsigned long long)height);
+    return ledger_fail(import->error, APM_ERR_CORRUPT, "block %llu of it is malformed",
+                       (unsigned long long)height);
 }
 
 static enum apm_err put_segments(struct import *import, const struct wire_backup_block *block)
@@ -135,8 +135,8 @@ static enum apm_err take_epoch(struct import *import, const struct wire_backup_e
         import->is_member = import->is_member || key_eq(&next.keys[i], key);
     free(proof);
     if (!is_good)
-        return command_fail(import->error, APM_ERR_CORRUPT, "its proof of epoch %llu does not hold",
-                            (unsigned long long)epoch->epoch);
+        return ledger_fail(import->error, APM_ERR_CORRUPT, "its proof of epoch %llu does not hold",
+                           (unsigned long long)epoch->epoch);
     return import->restore != NULL
                ? ledger_restore_epoch(import->restore, epoch->epoch, epoch->proof, import->error)
                : APM_OK;
@@ -170,8 +170,8 @@ static enum apm_err read_file(struct import *import)
     import->report.is_cut_short = ledger_reader_is_cut_short(reader);
     ledger_reader_close(&reader);
     if (err == APM_OK && !import->is_member)
-        err = command_fail(import->error, APM_ERR_CORRUPT,
-                           "%s, which wrote it, was never a validator", source->card.id);
+        err = ledger_fail(import->error, APM_ERR_CORRUPT,
+                          "%s, which wrote it, was never a validator", source->card.id);
     return err;
 }
 
@@ -202,10 +202,10 @@ static enum apm_err replace(struct import *import)
     err = verify(import, scan, &finding, &height);
     ledger_scan_close(&scan);
     if (err == APM_ERR_CORRUPT && finding.table != NULL)
-        return command_fail(import->error, err, "its block %llu does not hold: %s",
-                            (unsigned long long)finding.height, finding.text);
+        return ledger_fail(import->error, err, "its block %llu does not hold: %s",
+                           (unsigned long long)finding.height, finding.text);
     if (err == APM_OK && height != import->report.source.height)
-        return command_fail(import->error, APM_ERR_CORRUPT, "it changed while it was read");
+        return ledger_fail(import->error, APM_ERR_CORRUPT, "it changed while it was read");
     return err;
 }
 
@@ -305,7 +305,7 @@ static enum apm_err try(struct import *import)
 }
 
 enum apm_err ledger_check(const struct ledger_import *plan, struct ledger_import_report *ret_report,
-                          struct command_error *ret_error)
+                          struct ledger_error *ret_error)
 {
     struct import import = {.plan = plan, .error = ret_error};
     enum apm_err err = read_file(&import);
@@ -317,7 +317,7 @@ enum apm_err ledger_check(const struct ledger_import *plan, struct ledger_import
 }
 
 enum apm_err ledger_import(const struct ledger_import *plan,
-                           struct ledger_import_report *ret_report, struct command_error *ret_error)
+                           struct ledger_import_report *ret_report, struct ledger_error *ret_error)
 {
     struct import import = {.plan = plan, .error = ret_error};
     bool is_wanted = false;
@@ -330,7 +330,7 @@ enum apm_err ledger_import(const struct ledger_import *plan,
     if (err == APM_OK && is_wanted)
         err = change(&import, choose);
     /* Consensus is to be stopped for it: not for a file that does not hold. */
-    struct command_error busy = *ret_error;
+    struct ledger_error busy = *ret_error;
     if (err == APM_ERR_BUSY && (err = try(&import)) == APM_OK) {
         *ret_error = busy;
         err = APM_ERR_BUSY;
@@ -350,7 +350,10 @@ static enum apm_err cut_above(struct import *import, uint64_t height)
     ledger_scan_close(&scan);
     if (err == APM_OK)
         err = ledger_restore_cut(import->restore, height, import->error);
-    return err == APM_OK ? plan->may_cut(plan->context, tip, import->error) : err;
+    if (err != APM_OK)
+        return err;
+    *import->error = (struct ledger_error){0};
+    return plan->may_cut(plan->context, tip);
 }
 
 static enum apm_err cut(struct import *import)
@@ -363,9 +366,9 @@ static enum apm_err cut(struct import *import)
     if (err != APM_OK || !is_damaged)
         return err;
     if (own < import->plan->keep_height)
-        return command_fail(import->error, APM_ERR_CORRUPT,
-                            "more was damaged meanwhile, at height %llu or above: repeat it",
-                            (unsigned long long)own + 1);
+        return ledger_fail(import->error, APM_ERR_CORRUPT,
+                           "more was damaged meanwhile, at height %llu or above: repeat it",
+                           (unsigned long long)own + 1);
     if (import->good_epoch != 0)
         err = ledger_restore_cut_epochs(import->restore, import->good_epoch, import->error);
     return err == APM_OK ? cut_above(import, own) : err;
@@ -378,7 +381,7 @@ static enum apm_err discard(struct import *import)
 }
 
 enum apm_err ledger_repair(const struct ledger_import *plan,
-                           struct ledger_import_report *ret_report, struct command_error *ret_error)
+                           struct ledger_import_report *ret_report, struct ledger_error *ret_error)
 {
     struct import import = {.plan = plan, .error = ret_error};
     enum apm_err err = change(&import, plan->is_dead_branch ? discard : cut);

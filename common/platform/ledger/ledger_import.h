@@ -22,8 +22,9 @@ struct ledger_import {
     const struct db_console_setup *database;
     uint64_t keep_height; /* ledger_repair: another node has all blocks above this one */
     bool is_dead_branch;  /* ledger_repair: all blocks go, intact as they are */
-    /* ledger_repair: asked last, when the newest block is known. An error leaves all as it was. */
-    enum apm_err (*may_cut)(void *context, uint64_t tip, struct command_error *ret_error);
+    /* ledger_repair: asked last, when the newest block is known. An error leaves all as it was,
+     * and is returned with an empty ledger_error: the caller knows the reason. */
+    enum apm_err (*may_cut)(void *context, uint64_t tip);
     void *context;
 };
 
@@ -45,19 +46,19 @@ struct ledger_import_report {
  * other errors, the database has all rows that could be read before. */
 WARN_UNUSED enum apm_err ledger_import(const struct ledger_import *plan,
                                        struct ledger_import_report *ret_report,
-                                       struct command_error *ret_error);
+                                       struct ledger_error *ret_error);
 
 /* Whether the file holds, to its last byte: nothing is changed, and consensus may run. The database
  * only lends room. */
 WARN_UNUSED enum apm_err ledger_check(const struct ledger_import *plan,
                                       struct ledger_import_report *ret_report,
-                                      struct command_error *ret_error);
+                                      struct ledger_error *ret_error);
 
 /* Without a file: removes what is damaged and all blocks above it, which the node then gets from
  * the others. `may_cut` makes sure that another node has them. `path` is not used; the result is
  * KEPT or CUT. */
 WARN_UNUSED enum apm_err ledger_repair(const struct ledger_import *plan,
                                        struct ledger_import_report *ret_report,
-                                       struct command_error *ret_error);
+                                       struct ledger_error *ret_error);
 
 #endif

@@ -83,7 +83,7 @@ typedef enum apm_err table_work(struct db_console *console, const PGresult *tabl
                                 struct error_detail *why);
 
 static enum apm_err each_table(const struct db_console_setup *setup, table_work *work,
-                               struct command_error *error)
+                               struct ledger_error *error)
 {
     struct db_console_setup patient = *setup;
     struct db_console *console = NULL;
@@ -95,12 +95,12 @@ static enum apm_err each_table(const struct db_console_setup *setup, table_work 
     if (err == APM_OK && PQresultStatus(tables) != PGRES_TUPLES_OK)
         err = db_console_error(console, tables, &why);
     if (err != APM_OK)
-        (void)command_fail(error, err, "database: %s", why.text);
+        (void)ledger_fail(error, err, "database: %s", why.text);
     for (int i = 0; err == APM_OK && i < PQntuples(tables); i++) {
         err = work(console, tables, i, &why);
         if (err != APM_OK)
-            (void)command_fail(error, err, "database, table %s: %s",
-                               PQgetvalue(tables, i, TABLE_NAME), why.text);
+            (void)ledger_fail(error, err, "database, table %s: %s",
+                              PQgetvalue(tables, i, TABLE_NAME), why.text);
     }
     PQclear(tables);
     db_console_close(&console);
@@ -118,7 +118,7 @@ static enum apm_err check(struct db_console *console, const PGresult *tables, in
 
 /* A database that cannot answer this has other troubles, which the caller meets next. */
 static enum apm_err check_none_dropped(const struct db_console_setup *setup,
-                                       struct command_error *error)
+                                       struct ledger_error *error)
 {
     struct db_console *console = NULL;
     struct error_detail ignored;
@@ -128,9 +128,9 @@ static enum apm_err check_none_dropped(const struct db_console_setup *setup,
         return APM_OK;
     PGresult *dropped = db_console_run(console, dropped_sql);
     if (PQntuples(dropped) > 0) {
-        err = command_fail(error, APM_ERR_DB_FAILED, "database: %s was dropped",
-                           PQgetvalue(dropped, 0, 0));
-        command_hint(error, DB_NEW_DATABASE);
+        err = ledger_fail(error, APM_ERR_DB_FAILED, "database: %s was dropped",
+                          PQgetvalue(dropped, 0, 0));
+        error->cause = LEDGER_CAUSE_TABLE_DROPPED;
     }
     PQclear(dropped);
     db_console_close(&console);
@@ -138,7 +138,7 @@ static enum apm_err check_none_dropped(const struct db_console_setup *setup,
 }
 
 enum apm_err ledger_pages_check(const struct db_console_setup *setup,
-                                struct command_error *ret_error)
+                                struct ledger_error *ret_error)
 {
     enum apm_err err = each_table(setup, check, ret_error);
 
@@ -161,7 +161,7 @@ static enum apm_err salvage(struct db_console *console, const PGresult *tables, 
 }
 
 enum apm_err ledger_pages_salvage(const struct db_console_setup *setup,
-                                  struct command_error *ret_error)
+                                  struct ledger_error *ret_error)
 {
     return each_table(setup, salvage, ret_error);
 }

@@ -25,37 +25,37 @@ struct ledger_reader {
     bool has_mark;
 };
 
-static enum apm_err is_short(struct ledger_reader *reader, struct command_error *error)
+static enum apm_err is_short(struct ledger_reader *reader, struct ledger_error *error)
 {
     reader->is_cut_short = true;
     unsigned long long height = reader->height, all = reader->source.height;
     if (all == 0)
-        return command_fail(error, APM_ERR_CORRUPT, "it is cut short at its beginning");
-    return command_fail(error, APM_ERR_CORRUPT, "it is cut short: it ends after block %llu of %llu",
-                        height, all);
+        return ledger_fail(error, APM_ERR_CORRUPT, "it is cut short at its beginning");
+    return ledger_fail(error, APM_ERR_CORRUPT, "it is cut short: it ends after block %llu of %llu",
+                       height, all);
 }
 
-static enum apm_err is_changed(const struct ledger_reader *reader, struct command_error *error)
+static enum apm_err is_changed(const struct ledger_reader *reader, struct ledger_error *error)
 {
     if (reader->source.height == 0)
-        return command_fail(error, APM_ERR_CORRUPT, "it was changed at its beginning");
-    return command_fail(error, APM_ERR_CORRUPT, "it was changed after block %llu of %llu",
-                        (unsigned long long)reader->height,
-                        (unsigned long long)reader->source.height);
+        return ledger_fail(error, APM_ERR_CORRUPT, "it was changed at its beginning");
+    return ledger_fail(error, APM_ERR_CORRUPT, "it was changed after block %llu of %llu",
+                       (unsigned long long)reader->height,
+                       (unsigned long long)reader->source.height);
 }
 
 static enum apm_err get(struct ledger_reader *reader, void *out, size_t size,
-                        struct command_error *error)
+                        struct ledger_error *error)
 {
     if (fread(out, 1, size, reader->file) == size)
         return APM_OK;
-    return ferror(reader->file) ? command_fail(error, APM_ERR_IO, "it cannot be read to its end")
+    return ferror(reader->file) ? ledger_fail(error, APM_ERR_IO, "it cannot be read to its end")
                                 : is_short(reader, error);
 }
 
 /* The next record, whatever it is, and that it follows from those before. */
 static enum apm_err read_record(struct ledger_reader *reader, struct wire_message *ret_record,
-                                struct command_error *error)
+                                struct ledger_error *error)
 {
     uint32_t head = 0;
     struct hash said;
@@ -89,7 +89,7 @@ static bool resembles_mark(const char *bytes, size_t size)
 }
 
 static enum apm_err read_head(struct ledger_reader *reader, const struct hash *chain,
-                              struct command_error *error)
+                              struct ledger_error *error)
 {
     char mark[LEDGER_FILE_MARK_BYTES];
     struct wire_message *record = mem_new(1, sizeof(*record));
@@ -97,7 +97,7 @@ static enum apm_err read_head(struct ledger_reader *reader, const struct hash *c
     reader->has_mark = !ferror(reader->file) && resembles_mark(mark, size);
     enum apm_err err =
         memcmp(mark, LEDGER_FILE_MARK, size) != 0
-            ? command_fail(error, APM_ERR_CORRUPT, "it is none that `apm2 ledger export` wrote")
+            ? ledger_fail(error, APM_ERR_CORRUPT, "it is none that `apm2 ledger export` wrote")
         : size < sizeof(mark) ? is_short(reader, error)
                               : read_record(reader, record, error);
     const struct wire_backup_head *head = &record->backup_head;
@@ -106,8 +106,8 @@ static enum apm_err read_head(struct ledger_reader *reader, const struct hash *c
          !card_from_record(head->card, &reader->source.card) || !card_verify(&reader->source.card)))
         err = is_changed(reader, error);
     if (err == APM_OK && !hash_eq(&head->chain, chain))
-        err = command_fail(error, APM_ERR_GENESIS, "it is of another cluster, written by its %s",
-                           reader->source.card.id);
+        err = ledger_fail(error, APM_ERR_GENESIS, "it is of another cluster, written by its %s",
+                          reader->source.card.id);
     if (err == APM_OK) {
         reader->source.height = head->height;
         reader->source.time_ms = head->time_ms;
@@ -117,7 +117,7 @@ static enum apm_err read_head(struct ledger_reader *reader, const struct hash *c
 }
 
 enum apm_err ledger_reader_open(const char *path, const struct hash *chain,
-                                struct ledger_reader **ret_reader, struct command_error *ret_error)
+                                struct ledger_reader **ret_reader, struct ledger_error *ret_error)
 {
     struct ledger_reader *reader = mem_new(1, sizeof(*reader));
     struct stat info;
@@ -126,11 +126,11 @@ enum apm_err ledger_reader_open(const char *path, const struct hash *chain,
     errno = 0;
     /* Nobody writes into a pipe that lies there. */
     if (stat(path, &info) == 0 && !S_ISREG(info.st_mode))
-        return command_fail(ret_error, APM_ERR_CORRUPT, "it is no file");
+        return ledger_fail(ret_error, APM_ERR_CORRUPT, "it is no file");
     reader->file = fopen(path, "re");
     if (reader->file == NULL) {
         enum apm_err err = err_of_errno(errno);
-        return command_fail(ret_error, err, "%s", apm_err_text(err));
+        return ledger_fail(ret_error, err, "%s", apm_err_text(err));
     }
     (void)setvbuf(reader->file, NULL, _IOFBF, READ_BYTES);
     return read_head(reader, chain, ret_error);
@@ -142,7 +142,7 @@ const struct ledger_source *ledger_reader_source(const struct ledger_reader *rea
 }
 
 static enum apm_err check_end(struct ledger_reader *reader, const struct wire_backup_end *end,
-                              struct command_error *error)
+                              struct ledger_error *error)
 {
     uint8_t statement[LEDGER_STATEMENT_BYTES];
     ledger_frame_statement(&reader->before, statement);
@@ -150,15 +150,15 @@ static enum apm_err check_end(struct ledger_reader *reader, const struct wire_ba
         return is_short(reader, error);
     if (crypto_sign_verify_detached(end->signature.b, statement, sizeof(statement),
                                     reader->source.card.feed.b) != 0)
-        return command_fail(error, APM_ERR_CORRUPT, "its signature is not that of %s",
-                            reader->source.card.id);
+        return ledger_fail(error, APM_ERR_CORRUPT, "its signature is not that of %s",
+                           reader->source.card.id);
     if (fgetc(reader->file) != EOF)
-        return command_fail(error, APM_ERR_CORRUPT, "something follows after its end");
+        return ledger_fail(error, APM_ERR_CORRUPT, "something follows after its end");
     return APM_ERR_NOT_FOUND;
 }
 
 enum apm_err ledger_reader_next(struct ledger_reader *reader, struct wire_message *ret_record,
-                                struct command_error *ret_error)
+                                struct ledger_error *ret_error)
 {
     enum apm_err err = read_record(reader, ret_record, ret_error);
     if (err != APM_OK || ret_record->id == WIRE_backup_epoch)

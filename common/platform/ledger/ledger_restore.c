@@ -76,21 +76,20 @@ struct ledger_restore {
 };
 
 static enum apm_err finish(struct ledger_restore *restore, PGresult *result,
-                           struct command_error *error)
+                           struct ledger_error *error)
 {
     ExecStatusType status = PQresultStatus(result);
     struct error_detail why;
     enum apm_err err = APM_OK;
     if (status != PGRES_COMMAND_OK && status != PGRES_TUPLES_OK) {
         err = db_console_error(restore->console, result, &why);
-        (void)command_fail(error, err, "database: %s", why.text);
+        (void)ledger_fail(error, err, "database: %s", why.text);
     }
     PQclear(result);
     return err;
 }
 
-static enum apm_err run(struct ledger_restore *restore, const char *sql,
-                        struct command_error *error)
+static enum apm_err run(struct ledger_restore *restore, const char *sql, struct ledger_error *error)
 {
     return finish(restore, db_console_run(restore->console, sql), error);
 }
@@ -118,7 +117,7 @@ static PGresult *ask(struct ledger_restore *restore, const char *sql, const stru
 
 /* ---- begin and end ---- */
 
-static enum apm_err take(struct ledger_restore *restore, struct command_error *error)
+static enum apm_err take(struct ledger_restore *restore, struct ledger_error *error)
 {
     char sql[96];
     (void)snprintf(sql, sizeof(sql), "SELECT pg_try_advisory_xact_lock(%" PRId64 ")",
@@ -128,12 +127,12 @@ static enum apm_err take(struct ledger_restore *restore, struct command_error *e
         PQntuples(result) == 1 && strcmp(PQgetvalue(result, 0, 0), "t") != 0; /* NULL: no rows */
     enum apm_err err = finish(restore, result, error);
     if (err == APM_OK && is_busy)
-        return command_fail(error, APM_ERR_BUSY, "the node's consensus is running");
+        return ledger_fail(error, APM_ERR_BUSY, "the node's consensus is running");
     return err == APM_OK ? run(restore, take_sql, error) : err;
 }
 
 static enum apm_err check_chain(struct ledger_restore *restore, const struct hash *chain,
-                                struct command_error *error)
+                                struct ledger_error *error)
 {
     PGresult *result = ask(restore, chain_sql, NULL, 0);
     bool is_other = PQntuples(result) == 1 &&
@@ -141,26 +140,26 @@ static enum apm_err check_chain(struct ledger_restore *restore, const struct has
                              hash_span(chain));
     enum apm_err err = finish(restore, result, error);
     if (err == APM_OK && is_other)
-        return command_fail(error, APM_ERR_GENESIS, "the database holds another chain");
+        return ledger_fail(error, APM_ERR_GENESIS, "the database holds another chain");
     return err;
 }
 
 /* Connects, and runs what the transaction begins with. */
 static enum apm_err begin(const struct db_console_setup *setup, const char *sql,
-                          struct ledger_restore **ret_restore, struct command_error *error)
+                          struct ledger_restore **ret_restore, struct ledger_error *error)
 {
     struct ledger_restore *restore = mem_new(1, sizeof(*restore));
     struct error_detail why;
     *ret_restore = restore;
     enum apm_err err = db_console_open(setup, &restore->console, &why);
     if (err != APM_OK)
-        return command_fail(error, err, "database: %s", why.text);
+        return ledger_fail(error, err, "database: %s", why.text);
     return run(restore, sql, error);
 }
 
 enum apm_err ledger_restore_open(const struct db_console_setup *setup, const struct hash *chain,
                                  struct ledger_restore **ret_restore,
-                                 struct command_error *ret_error)
+                                 struct ledger_error *ret_error)
 {
     enum apm_err err = begin(setup, "SET synchronous_commit = on; BEGIN", ret_restore, ret_error);
     if (err == APM_OK)
@@ -169,8 +168,7 @@ enum apm_err ledger_restore_open(const struct db_console_setup *setup, const str
 }
 
 enum apm_err ledger_restore_try(const struct db_console_setup *setup,
-                                struct ledger_restore **ret_restore,
-                                struct command_error *ret_error)
+                                struct ledger_restore **ret_restore, struct ledger_error *ret_error)
 {
     enum apm_err err = begin(setup, "BEGIN", ret_restore, ret_error);
     return err == APM_OK ? run(*ret_restore, try_sql, ret_error) : err;
@@ -185,7 +183,7 @@ void ledger_restore_close(struct ledger_restore **restore)
     *restore = NULL;
 }
 
-enum apm_err ledger_restore_commit(struct ledger_restore *restore, struct command_error *ret_error)
+enum apm_err ledger_restore_commit(struct ledger_restore *restore, struct ledger_error *ret_error)
 {
     PGresult *result = db_console_run(restore->console, "COMMIT");
     /* After a failed statement the server answers with success, and another tag. */
@@ -193,7 +191,7 @@ enum apm_err ledger_restore_commit(struct ledger_restore *restore, struct comman
         PQresultStatus(result) == PGRES_COMMAND_OK && strcmp(PQcmdStatus(result), "COMMIT") != 0;
     enum apm_err err = finish(restore, result, ret_error);
     return is_undone
-               ? command_fail(ret_error, APM_ERR_DB_FAILED, "database: the server did not commit")
+               ? ledger_fail(ret_error, APM_ERR_DB_FAILED, "database: the server did not commit")
                : err;
 }
 
@@ -206,7 +204,7 @@ struct ledger_scan *ledger_restore_read(struct ledger_restore *restore)
 
 /* Each of them with a height. */
 static enum apm_err run_all(struct ledger_restore *restore, const char *const *sql, size_t n,
-                            uint64_t height, struct command_error *error)
+                            uint64_t height, struct ledger_error *error)
 {
     const struct db_param param = db_limit(height);
     enum apm_err err = APM_OK;
@@ -216,26 +214,26 @@ static enum apm_err run_all(struct ledger_restore *restore, const char *const *s
 }
 
 enum apm_err ledger_restore_cut(struct ledger_restore *restore, uint64_t height,
-                                struct command_error *ret_error)
+                                struct ledger_error *ret_error)
 {
     return run_all(restore, cut_sql, N_ELEMENTS(cut_sql), height, ret_error);
 }
 
 enum apm_err ledger_restore_cut_epochs(struct ledger_restore *restore, uint64_t epoch,
-                                       struct command_error *ret_error)
+                                       struct ledger_error *ret_error)
 {
     static const char *const sql = "DELETE FROM epoch_proof WHERE epoch > $1::bigint";
     return run_all(restore, &sql, 1, epoch, ret_error);
 }
 
 enum apm_err ledger_restore_reopen(struct ledger_restore *restore, uint64_t height,
-                                   struct command_error *ret_error)
+                                   struct ledger_error *ret_error)
 {
     return run_all(restore, cut_sql + 1, N_ELEMENTS(cut_sql) - 1, height, ret_error);
 }
 
 enum apm_err ledger_restore_set_aside(struct ledger_restore *restore, uint64_t height,
-                                      bool *ret_any, struct command_error *ret_error)
+                                      bool *ret_any, struct ledger_error *ret_error)
 {
     enum apm_err err =
         run_all(restore, set_aside_sql, N_ELEMENTS(set_aside_sql), height, ret_error);
@@ -246,8 +244,7 @@ enum apm_err ledger_restore_set_aside(struct ledger_restore *restore, uint64_t h
     return finish(restore, result, ret_error);
 }
 
-enum apm_err ledger_restore_put_back(struct ledger_restore *restore,
-                                     struct command_error *ret_error)
+enum apm_err ledger_restore_put_back(struct ledger_restore *restore, struct ledger_error *ret_error)
 {
     enum apm_err err = APM_OK;
     for (size_t i = 0; i < N_ELEMENTS(put_back_sql) && err == APM_OK; i++)
@@ -255,18 +252,18 @@ enum apm_err ledger_restore_put_back(struct ledger_restore *restore,
     return err;
 }
 
-enum apm_err ledger_restore_clear(struct ledger_restore *restore, struct command_error *ret_error)
+enum apm_err ledger_restore_clear(struct ledger_restore *restore, struct ledger_error *ret_error)
 {
     return run(restore, "TRUNCATE block, committed, segment, bundle_index", ret_error);
 }
 
-enum apm_err ledger_restore_settle(struct ledger_restore *restore, struct command_error *ret_error)
+enum apm_err ledger_restore_settle(struct ledger_restore *restore, struct ledger_error *ret_error)
 {
     return run(restore, "ANALYZE block, committed, segment, bundle_index", ret_error);
 }
 
 enum apm_err ledger_restore_block(struct ledger_restore *restore, const struct ledger_row *row,
-                                  struct span ids, struct command_error *ret_error)
+                                  struct span ids, struct ledger_error *ret_error)
 {
     const struct db_param params[] = {
         db_hash(&row->block),
@@ -292,7 +289,7 @@ enum apm_err ledger_restore_block(struct ledger_restore *restore, const struct l
 
 enum apm_err ledger_restore_segment(struct ledger_restore *restore,
                                     const struct ledger_segment_row *row,
-                                    struct command_error *ret_error)
+                                    struct ledger_error *ret_error)
 {
     const struct db_param params[] = {
         db_u64(row->height),    db_text(row->space),  db_u64(row->first_seq),
@@ -302,7 +299,7 @@ enum apm_err ledger_restore_segment(struct ledger_restore *restore,
 }
 
 enum apm_err ledger_restore_epoch(struct ledger_restore *restore, uint64_t epoch, struct span proof,
-                                  struct command_error *ret_error)
+                                  struct ledger_error *ret_error)
 {
     const struct db_param params[] = {db_u64(epoch), db_bytes(proof)};
     return finish(restore, ask(restore, epoch_sql, params, N_ELEMENTS(params)), ret_error);

@@ -2,7 +2,7 @@
  * ledger_restore - replaces what a node's database has of the ledger, in one transaction.
  *
  * Only while the node's consensus is not running, and never the safety record. Without
- * ledger_restore_commit all stays as it was. Blocking: for the command line only.
+ * ledger_restore_commit all stays as it was. It blocks, so it is not for a service's loop.
  */
 #ifndef APM2_LEDGER_RESTORE_H
 #define APM2_LEDGER_RESTORE_H
@@ -15,12 +15,12 @@ struct ledger_restore;
 WARN_UNUSED enum apm_err ledger_restore_open(const struct db_console_setup *setup,
                                              const struct hash *chain,
                                              struct ledger_restore **ret_restore,
-                                             struct command_error *ret_error);
+                                             struct ledger_error *ret_error);
 /* In tables of its own, which are gone afterwards: to see whether a ledger holds, while consensus
  * runs. It cannot be committed. */
 WARN_UNUSED enum apm_err ledger_restore_try(const struct db_console_setup *setup,
                                             struct ledger_restore **ret_restore,
-                                            struct command_error *ret_error);
+                                            struct ledger_error *ret_error);
 /* What is not committed is undone. */
 void ledger_restore_close(struct ledger_restore **restore);
 
@@ -29,38 +29,38 @@ struct ledger_scan *ledger_restore_read(struct ledger_restore *restore);
 
 /* Removes the proofs of all later epochs. */
 WARN_UNUSED enum apm_err ledger_restore_cut_epochs(struct ledger_restore *restore, uint64_t epoch,
-                                                   struct command_error *ret_error);
+                                                   struct ledger_error *ret_error);
 /* Removes all blocks above. */
 WARN_UNUSED enum apm_err ledger_restore_cut(struct ledger_restore *restore, uint64_t height,
-                                            struct command_error *ret_error);
+                                            struct ledger_error *ret_error);
 /* Likewise, but the blocks stay, as ones that are not committed yet: consensus commits them again.
  */
 WARN_UNUSED enum apm_err ledger_restore_reopen(struct ledger_restore *restore, uint64_t height,
-                                               struct command_error *ret_error);
+                                               struct ledger_error *ret_error);
 /* Keeps what stands above, until ledger_restore_put_back; `ret_any`: whether there is something. */
 WARN_UNUSED enum apm_err ledger_restore_set_aside(struct ledger_restore *restore, uint64_t height,
-                                                  bool *ret_any, struct command_error *ret_error);
+                                                  bool *ret_any, struct ledger_error *ret_error);
 /* Where something else stands now, that stays. */
 WARN_UNUSED enum apm_err ledger_restore_put_back(struct ledger_restore *restore,
-                                                 struct command_error *ret_error);
+                                                 struct ledger_error *ret_error);
 /* Removes all blocks; then they are put from height 1 on. */
 WARN_UNUSED enum apm_err ledger_restore_clear(struct ledger_restore *restore,
-                                              struct command_error *ret_error);
+                                              struct ledger_error *ret_error);
 
 /* `ids`: of the block's bundles, one after the other. */
 WARN_UNUSED enum apm_err ledger_restore_block(struct ledger_restore *restore,
                                               const struct ledger_row *row, struct span ids,
-                                              struct command_error *ret_error);
+                                              struct ledger_error *ret_error);
 WARN_UNUSED enum apm_err ledger_restore_segment(struct ledger_restore *restore,
                                                 const struct ledger_segment_row *row,
-                                                struct command_error *ret_error);
+                                                struct ledger_error *ret_error);
 /* In place of another one. */
 WARN_UNUSED enum apm_err ledger_restore_epoch(struct ledger_restore *restore, uint64_t epoch,
-                                              struct span proof, struct command_error *ret_error);
+                                              struct span proof, struct ledger_error *ret_error);
 /* The server plans what is read afterwards for this many rows. */
 WARN_UNUSED enum apm_err ledger_restore_settle(struct ledger_restore *restore,
-                                               struct command_error *ret_error);
+                                               struct ledger_error *ret_error);
 WARN_UNUSED enum apm_err ledger_restore_commit(struct ledger_restore *restore,
-                                               struct command_error *ret_error);
+                                               struct ledger_error *ret_error);
 
 #endif

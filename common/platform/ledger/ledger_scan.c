@@ -71,28 +71,27 @@ struct ledger_scan {
 
 /* Why the last statement failed. */
 static enum apm_err refuse(struct ledger_scan *scan, const PGresult *result,
-                           struct command_error *error)
+                           struct ledger_error *error)
 {
     struct error_detail why;
     enum apm_err err = db_console_error(scan->console, result, &why);
-    (void)command_fail(error, err, "database: %s", why.text);
+    (void)ledger_fail(error, err, "database: %s", why.text);
     if (err != APM_ERR_DB_DAMAGED)
-        command_hint(error, err == APM_ERR_DB_FAILED || err == APM_ERR_DENIED
-                                ? "apm2 db migrate; if that changes nothing, " DB_NEW_DATABASE
-                                : "apm2 doctor looks at the database");
+        error->cause = err == APM_ERR_DB_FAILED || err == APM_ERR_DENIED ? LEDGER_CAUSE_READ_REFUSED
+                                                                         : LEDGER_CAUSE_NO_ANSWER;
     return err;
 }
 
 enum apm_err ledger_scan_open(const struct db_console_setup *setup, struct ledger_scan **ret_scan,
-                              struct command_error *ret_error)
+                              struct ledger_error *ret_error)
 {
     struct ledger_scan *scan = mem_new(1, sizeof(*scan));
     struct error_detail why;
     enum apm_err err = db_console_open(setup, &scan->console, &why);
     if (err != APM_OK) {
         ledger_scan_close(&scan);
-        (void)command_fail(ret_error, err, "database: %s", why.text);
-        command_hint(ret_error, "apm2 doctor looks at the database");
+        (void)ledger_fail(ret_error, err, "database: %s", why.text);
+        ret_error->cause = LEDGER_CAUSE_NO_ANSWER;
         return err;
     }
     /* One snapshot for all reads: a node may be committing meanwhile. */
@@ -181,7 +180,7 @@ static struct ledger_segment_row segment_of(const PGresult *result, int row)
 
 enum apm_err ledger_scan_segments(struct ledger_scan *scan, uint64_t height,
                                   struct ledger_segment_row ret_rows[LEDGER_SCAN_SEGMENTS_MAX],
-                                  uint32_t *ret_n, struct command_error *ret_error)
+                                  uint32_t *ret_n, struct ledger_error *ret_error)
 {
     PQclear(scan->segments);
     scan->segments = run(scan, segments_sql, height);
@@ -189,8 +188,8 @@ enum apm_err ledger_scan_segments(struct ledger_scan *scan, uint64_t height,
         return refuse(scan, scan->segments, ret_error);
     int n = PQntuples(scan->segments);
     if (n > (int)LEDGER_SCAN_SEGMENTS_MAX)
-        return command_fail(ret_error, APM_ERR_CORRUPT, "segment_v1: %d namespaces at height %llu",
-                            n, (unsigned long long)height);
+        return ledger_fail(ret_error, APM_ERR_CORRUPT, "segment_v1: %d namespaces at height %llu",
+                           n, (unsigned long long)height);
     for (int i = 0; i < n; i++) {
         ret_rows[i] = segment_of(scan->segments, i);
     }
@@ -208,7 +207,7 @@ static struct ledger_place place_of(const PGresult *result, int row)
 }
 
 /* Whether a question was answered, and with a row. */
-static enum apm_err has_row(struct ledger_scan *scan, PGresult *result, struct command_error *error)
+static enum apm_err has_row(struct ledger_scan *scan, PGresult *result, struct ledger_error *error)
 {
     if (PQresultStatus(result) != PGRES_TUPLES_OK)
         return refuse(scan, result, error);
@@ -217,7 +216,7 @@ static enum apm_err has_row(struct ledger_scan *scan, PGresult *result, struct c
 
 /* Its next row, at stretch->next. NOT_FOUND after the last. */
 static enum apm_err peek(struct ledger_scan *scan, struct stretch *stretch,
-                         const struct stretch_sql *sql, struct command_error *error)
+                         const struct stretch_sql *sql, struct ledger_error *error)
 {
     if (!stretch->is_open && sql->open != NULL) {
         PGresult *result = run(scan, sql->open, stretch->after);
@@ -264,7 +263,7 @@ static struct ledger_row block_of(const PGresult *rows, int row)
 }
 
 enum apm_err ledger_scan_next_block(struct ledger_scan *scan, struct ledger_row *ret_row,
-                                    struct command_error *ret_error)
+                                    struct ledger_error *ret_error)
 {
     enum apm_err err = peek(scan, &scan->blocks, &blocks_sql, ret_error);
     if (err != APM_OK)
@@ -284,7 +283,7 @@ bool ledger_scan_look_ahead(const struct ledger_scan *scan, uint32_t i, struct l
 }
 
 enum apm_err ledger_scan_peek_place(struct ledger_scan *scan, struct ledger_place *ret_place,
-                                    struct command_error *ret_error)
+                                    struct ledger_error *ret_error)
 {
     enum apm_err err = peek(scan, &scan->places, &places_sql, ret_error);
     if (err == APM_OK)
@@ -298,7 +297,7 @@ void ledger_scan_take_place(struct ledger_scan *scan)
 }
 
 enum apm_err ledger_scan_peek_segment(struct ledger_scan *scan, struct ledger_segment_row *ret_row,
-                                      struct command_error *ret_error)
+                                      struct ledger_error *ret_error)
 {
     enum apm_err err = peek(scan, &scan->all_segments, &all_segments_sql, ret_error);
     if (err == APM_OK)
@@ -312,7 +311,7 @@ void ledger_scan_take_segment(struct ledger_scan *scan)
 }
 
 enum apm_err ledger_scan_find_place(struct ledger_scan *scan, const struct hash *bundle,
-                                    struct ledger_place *ret_place, struct command_error *ret_error)
+                                    struct ledger_place *ret_place, struct ledger_error *ret_error)
 {
     const char *values[] = {(const char *)bundle->b};
     const int lengths[] = {sizeof(bundle->b)}, formats[] = {1};
@@ -326,7 +325,7 @@ enum apm_err ledger_scan_find_place(struct ledger_scan *scan, const struct hash 
 }
 
 enum apm_err ledger_scan_stray_height(struct ledger_scan *scan, uint64_t tip, uint64_t *ret_height,
-                                      const char **ret_table, struct command_error *ret_error)
+                                      const char **ret_table, struct ledger_error *ret_error)
 {
     PGresult *result = run(scan, stray_sql, tip);
     enum apm_err err = has_row(scan, result, ret_error);
@@ -339,7 +338,7 @@ enum apm_err ledger_scan_stray_height(struct ledger_scan *scan, uint64_t tip, ui
 }
 
 enum apm_err ledger_scan_parent_at(struct ledger_scan *scan, uint64_t height,
-                                   struct hash *ret_parent, struct command_error *ret_error)
+                                   struct hash *ret_parent, struct ledger_error *ret_error)
 {
     PGresult *result = run(scan, parent_sql, height);
     enum apm_err err = has_row(scan, result, ret_error);
@@ -351,7 +350,7 @@ enum apm_err ledger_scan_parent_at(struct ledger_scan *scan, uint64_t height,
 
 enum apm_err ledger_scan_epoch_after(struct ledger_scan *scan, uint64_t epoch,
                                      uint8_t ret_proof[EPOCH_PROOF_BYTES_MAX], size_t *ret_size,
-                                     struct command_error *ret_error)
+                                     struct ledger_error *ret_error)
 {
     PGresult *result = run(scan, epoch_sql, epoch);
     enum apm_err err = has_row(scan, result, ret_error);
@@ -366,7 +365,7 @@ enum apm_err ledger_scan_epoch_after(struct ledger_scan *scan, uint64_t epoch,
 
 /* The answer is one number. */
 static enum apm_err ask_height(struct ledger_scan *scan, PGresult *result, uint64_t *ret_height,
-                               struct command_error *error)
+                               struct ledger_error *error)
 {
     bool ok = PQresultStatus(result) == PGRES_TUPLES_OK && PQntuples(result) == 1;
     if (ok)
@@ -377,13 +376,13 @@ static enum apm_err ask_height(struct ledger_scan *scan, PGresult *result, uint6
 }
 
 enum apm_err ledger_scan_tip_height(struct ledger_scan *scan, uint64_t *ret_height,
-                                    struct command_error *ret_error)
+                                    struct ledger_error *ret_error)
 {
     return ask_height(scan, run(scan, tip_sql, 0), ret_height, ret_error);
 }
 
 enum apm_err ledger_scan_whole_height(struct ledger_scan *scan, uint64_t *ret_height,
-                                      struct command_error *ret_error)
+                                      struct ledger_error *ret_error)
 {
     static const char sql[] = "SELECT count(*) FROM (SELECT height, row_number() OVER (ORDER BY"
                               " height) AS place FROM block_v1) AS b WHERE height = place";
@@ -391,7 +390,7 @@ enum apm_err ledger_scan_whole_height(struct ledger_scan *scan, uint64_t *ret_he
 }
 
 enum apm_err ledger_scan_proven_below(struct ledger_scan *scan, uint64_t height,
-                                      uint64_t *ret_height, struct command_error *ret_error)
+                                      uint64_t *ret_height, struct ledger_error *ret_error)
 {
     return ask_height(scan, run(scan, proven_sql, height), ret_height, ret_error);
 }

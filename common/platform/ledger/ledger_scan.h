@@ -1,19 +1,19 @@
 /*
  * ledger_scan - the command's SQL: what makes a node's database, and the read side of
- * the versioned views. Blocking: for the command line only.
+ * the versioned views. It blocks, so it is not for a service's loop.
  */
 #ifndef APM2_LEDGER_SCAN_H
 #define APM2_LEDGER_SCAN_H
 
 #include "common/platform/db/db_console.h"
-#include "services/cli/line/say.h"
+#include "common/platform/ledger/ledger_error.h"
 
 struct ledger_scan;
 
 /* DB_UNREACHABLE, TIMED_OUT, DB_FAILED with the reason; the same from every function here. */
 WARN_UNUSED enum apm_err ledger_scan_open(const struct db_console_setup *setup,
                                           struct ledger_scan **ret_scan,
-                                          struct command_error *ret_error);
+                                          struct ledger_error *ret_error);
 /* On the caller's connection and in its transaction: one at a time. */
 struct ledger_scan *ledger_scan_on(struct db_console *console);
 void ledger_scan_close(struct ledger_scan **scan);
@@ -43,7 +43,7 @@ void ledger_scan_start_after(struct ledger_scan *scan, uint64_t height);
 /* From height 1 upwards, dense or not as stored. NOT_FOUND after the last. */
 WARN_UNUSED enum apm_err ledger_scan_next_block(struct ledger_scan *scan,
                                                 struct ledger_row *ret_row,
-                                                struct command_error *ret_error);
+                                                struct ledger_error *ret_error);
 
 /* The i-th row after that one, if it is here already. Borrows until a row is taken that was not. */
 bool ledger_scan_look_ahead(const struct ledger_scan *scan, uint32_t i, struct ledger_row *ret_row);
@@ -62,7 +62,7 @@ struct ledger_segment_row {
  * ledger_scan_take_segment. NOT_FOUND after the last. */
 WARN_UNUSED enum apm_err ledger_scan_peek_segment(struct ledger_scan *scan,
                                                   struct ledger_segment_row *ret_row,
-                                                  struct command_error *ret_error);
+                                                  struct ledger_error *ret_error);
 void ledger_scan_take_segment(struct ledger_scan *scan);
 
 #define LEDGER_SCAN_SEGMENTS_MAX 64u
@@ -77,46 +77,46 @@ struct ledger_place {
 /* All of bundle_v1 by height and position, likewise. */
 WARN_UNUSED enum apm_err ledger_scan_peek_place(struct ledger_scan *scan,
                                                 struct ledger_place *ret_place,
-                                                struct command_error *ret_error);
+                                                struct ledger_error *ret_error);
 void ledger_scan_take_place(struct ledger_scan *scan);
 
 /* Where bundle_v1 has the bundle; NOT_FOUND. */
 WARN_UNUSED enum apm_err ledger_scan_find_place(struct ledger_scan *scan, const struct hash *bundle,
                                                 struct ledger_place *ret_place,
-                                                struct command_error *ret_error);
+                                                struct ledger_error *ret_error);
 
 /* Those of one height. */
 WARN_UNUSED enum apm_err
 ledger_scan_segments(struct ledger_scan *scan, uint64_t height,
                      struct ledger_segment_row ret_rows[LEDGER_SCAN_SEGMENTS_MAX], uint32_t *ret_n,
-                     struct command_error *ret_error);
+                     struct ledger_error *ret_error);
 
 /* A height outside 1 to `tip` that segment_v1 or block_v1 has a row of. NOT_FOUND. */
 WARN_UNUSED enum apm_err ledger_scan_stray_height(struct ledger_scan *scan, uint64_t tip,
                                                   uint64_t *ret_height, const char **ret_table,
-                                                  struct command_error *ret_error);
+                                                  struct ledger_error *ret_error);
 
 /* The parent that the block of this height says it has; NOT_FOUND. */
 WARN_UNUSED enum apm_err ledger_scan_parent_at(struct ledger_scan *scan, uint64_t height,
                                                struct hash *ret_parent,
-                                               struct command_error *ret_error);
+                                               struct ledger_error *ret_error);
 
 /* The newest block below `height` that a commit proof covers; 0: none. */
 WARN_UNUSED enum apm_err ledger_scan_proven_below(struct ledger_scan *scan, uint64_t height,
                                                   uint64_t *ret_height,
-                                                  struct command_error *ret_error);
+                                                  struct ledger_error *ret_error);
 
 /* Why the first epoch after this one may begin: an epoch_proof record. NOT_FOUND. */
 WARN_UNUSED enum apm_err ledger_scan_epoch_after(struct ledger_scan *scan, uint64_t epoch,
                                                  uint8_t ret_proof[EPOCH_PROOF_BYTES_MAX],
-                                                 size_t *ret_size, struct command_error *ret_error);
+                                                 size_t *ret_size, struct ledger_error *ret_error);
 
 /* The height up to which no block is missing. It reads a row of each. */
 WARN_UNUSED enum apm_err ledger_scan_whole_height(struct ledger_scan *scan, uint64_t *ret_height,
-                                                  struct command_error *ret_error);
+                                                  struct ledger_error *ret_error);
 
 /* The newest height, 0 when there is none. */
 WARN_UNUSED enum apm_err ledger_scan_tip_height(struct ledger_scan *scan, uint64_t *ret_height,
-                                                struct command_error *ret_error);
+                                                struct ledger_error *ret_error);
 
 #endif

@@ -10,7 +10,7 @@
 static const char take_sql[] =
     "SET lock_timeout = '5s'; SELECT pg_advisory_lock(" DB_REPAIR_LOCK ")";
 
-static enum apm_err run(struct db_console *console, const char *sql, struct command_error *error)
+static enum apm_err run(struct db_console *console, const char *sql, struct ledger_error *error)
 {
     PGresult *result = db_console_run(console, sql);
     const char *state = PQresultErrorField(result, PG_DIAG_SQLSTATE);
@@ -18,28 +18,28 @@ static enum apm_err run(struct db_console *console, const char *sql, struct comm
     enum apm_err err = APM_OK;
 
     if (state != NULL && strcmp(state, LOCK_NOT_AVAILABLE) == 0) {
-        err = command_fail(error, APM_ERR_BUSY, "this node is being repaired already");
-        command_hint(error, "wait until that has ended, then: apm2 ledger verify-chain");
+        err = ledger_fail(error, APM_ERR_BUSY, "this node is being repaired already");
+        error->cause = LEDGER_CAUSE_REPAIR_RUNS;
     } else if (PQresultStatus(result) != PGRES_TUPLES_OK) {
         err = db_console_error(console, result, &why);
-        (void)command_fail(error, err, "database: %s", why.text);
+        (void)ledger_fail(error, err, "database: %s", why.text);
     }
     PQclear(result);
     return err;
 }
 
 enum apm_err ledger_withhold_open(const struct db_console_setup *setup,
-                                  struct db_console **ret_console, struct command_error *ret_error)
+                                  struct db_console **ret_console, struct ledger_error *ret_error)
 {
     struct error_detail why;
     enum apm_err err = db_console_open(setup, ret_console, &why);
 
     return err == APM_OK ? run(*ret_console, take_sql, ret_error)
-                         : command_fail(ret_error, err, "database: %s", why.text);
+                         : ledger_fail(ret_error, err, "database: %s", why.text);
 }
 
 /* The lock lasts as long as the connection, and a console never connects again. */
-enum apm_err ledger_withhold_confirm(struct db_console *console, struct command_error *ret_error)
+enum apm_err ledger_withhold_confirm(struct db_console *console, struct ledger_error *ret_error)
 {
     return run(console, "SELECT 1", ret_error);
 }

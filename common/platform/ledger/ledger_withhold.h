@@ -3,20 +3,20 @@
  *
  * A repair opens it before it asks who else has its blocks, and closes it after they are removed.
  * So of two repairs at a time, at most one counts on the copies of the other. It is a lock in the
- * database, and ends with this process. Blocking: for the command line only.
+ * database, and ends with this process. It blocks, so it is not for a service's loop.
  */
 #ifndef APM2_LEDGER_WITHHOLD_H
 #define APM2_LEDGER_WITHHOLD_H
 
 #include "common/platform/db/db_console.h"
-#include "services/cli/line/say.h"
+#include "common/platform/ledger/ledger_error.h"
 
 /* BUSY: another repair of this node has it. The caller closes the console, whatever came of it. */
 WARN_UNUSED enum apm_err ledger_withhold_open(const struct db_console_setup *setup,
                                               struct db_console **ret_console,
-                                              struct command_error *ret_error);
+                                              struct ledger_error *ret_error);
 /* Whether it has held all the time. */
 WARN_UNUSED enum apm_err ledger_withhold_confirm(struct db_console *console,
-                                                 struct command_error *ret_error);
+                                                 struct ledger_error *ret_error);
 
 #endif

@@ -32,15 +32,15 @@ struct ledger_writer {
 };
 
 static enum apm_err refuse(const struct ledger_writer *writer, int error_number,
-                           struct command_error *error)
+                           struct ledger_error *error)
 {
     enum apm_err err = err_of_errno(error_number);
-    return command_fail(error, err, "%s: %s", writer->path, file_write_err_text(err));
+    return ledger_fail(error, err, "%s: %s", writer->path, file_write_err_text(err));
 }
 
 /* The node may sync to the same disk. It then waits for one small part, and not for the whole file
  * at its end. */
-static enum apm_err write_out(struct ledger_writer *writer, struct command_error *error)
+static enum apm_err write_out(struct ledger_writer *writer, struct ledger_error *error)
 {
     const unsigned and_wait =
         SYNC_FILE_RANGE_WAIT_BEFORE | SYNC_FILE_RANGE_WRITE | SYNC_FILE_RANGE_WAIT_AFTER;
@@ -54,7 +54,7 @@ static enum apm_err write_out(struct ledger_writer *writer, struct command_error
 }
 
 static enum apm_err put_bytes(struct ledger_writer *writer, struct span bytes,
-                              struct command_error *error)
+                              struct ledger_error *error)
 {
     errno = 0;
     if (fwrite(bytes.data, 1, bytes.size, writer->file) != bytes.size)
@@ -64,15 +64,15 @@ static enum apm_err put_bytes(struct ledger_writer *writer, struct span bytes,
 }
 
 enum apm_err ledger_writer_put(struct ledger_writer *writer, enum wire_id id, const void *record,
-                               struct command_error *ret_error)
+                               struct ledger_error *ret_error)
 {
     size_t max = wire_encoded_max(id, record);
     buf_clear(&writer->record);
     uint8_t *out = buf_reserve(&writer->record, max);
     size_t size = out != NULL ? wire_encode(id, record, out, max) : 0;
     if (size == 0)
-        return command_fail(ret_error, APM_ERR_TOO_LARGE, "%s: a record is too large for a backup",
-                            wire_name(id));
+        return ledger_fail(ret_error, APM_ERR_TOO_LARGE, "%s: a record is too large for a backup",
+                           wire_name(id));
     uint32_t head = htobe32((uint32_t)size);
     writer->chain = ledger_frame_chain(&writer->chain, span_of(out, size));
     enum apm_err err = put_bytes(writer, span_of(&head, sizeof(head)), ret_error);
@@ -82,23 +82,23 @@ enum apm_err ledger_writer_put(struct ledger_writer *writer, enum wire_id id, co
 }
 
 /* Readable for all, so that a copy that root made serves the node, which is no root. */
-static enum apm_err create(struct ledger_writer *writer, struct command_error *error)
+static enum apm_err create(struct ledger_writer *writer, struct ledger_error *error)
 {
     int size = snprintf(writer->next, sizeof(writer->next), "%s.next", writer->path);
     if (size < 0 || (size_t)size >= sizeof(writer->next)) {
         writer->next[0] = 0;
-        return command_fail(error, APM_ERR_USAGE, "the file's name is too long");
+        return ledger_fail(error, APM_ERR_USAGE, "the file's name is too long");
     }
     int fd = -1;
     enum apm_err err = draft_file_open(writer->next, 0644, 0, &fd);
     if (err != APM_OK) {
         writer->next[0] = 0;
         if (err == APM_ERR_BUSY) {
-            (void)command_fail(error, err, "%s: another export is writing it", writer->path);
-            command_hint(error, "wait until that has ended, or name another file");
+            (void)ledger_fail(error, err, "%s: another export is writing it", writer->path);
+            error->cause = LEDGER_CAUSE_TARGET_BUSY;
             return err;
         }
-        return command_fail(error, err, "%s: %s", writer->path, file_write_err_text(err));
+        return ledger_fail(error, err, "%s: %s", writer->path, file_write_err_text(err));
     }
     writer->file = fdopen(fd, "w");
     MUST(writer->file != NULL);
@@ -107,16 +107,16 @@ static enum apm_err create(struct ledger_writer *writer, struct command_error *e
 }
 
 enum apm_err ledger_writer_open(const char *path, const struct wire_backup_head *head,
-                                struct ledger_writer **ret_writer, struct command_error *ret_error)
+                                struct ledger_writer **ret_writer, struct ledger_error *ret_error)
 {
     struct ledger_writer *writer = mem_new(1, sizeof(*writer));
     buf_init(&writer->record, LEDGER_FILE_RECORD_MAX);
     *ret_writer = writer;
     enum apm_err err = new_file_target(path, writer->path);
     if (err != APM_OK)
-        return command_fail(ret_error, err, "%s: %s", path,
-                            err == APM_ERR_BAD_INPUT ? "it is no regular file"
-                                                     : file_write_err_text(err));
+        return ledger_fail(ret_error, err, "%s: %s", path,
+                           err == APM_ERR_BAD_INPUT ? "it is no regular file"
+                                                    : file_write_err_text(err));
     err = create(writer, ret_error);
     if (err == APM_OK)
         err = put_bytes(writer, span_of(LEDGER_FILE_MARK, LEDGER_FILE_MARK_BYTES), ret_error);
@@ -124,7 +124,7 @@ enum apm_err ledger_writer_open(const char *path, const struct wire_backup_head 
 }
 
 enum apm_err ledger_writer_finish(struct ledger_writer *writer, const struct sign_pair *feed_key,
-                                  uint64_t *ret_bytes, struct command_error *ret_error)
+                                  uint64_t *ret_bytes, struct ledger_error *ret_error)
 {
     uint8_t statement[LEDGER_STATEMENT_BYTES];
     struct wire_backup_end end;
@@ -138,7 +138,7 @@ enum apm_err ledger_writer_finish(struct ledger_writer *writer, const struct sig
         return refuse(writer, errno, ret_error);
     err = new_file_move(writer->next, writer->path);
     if (err != APM_OK)
-        return command_fail(ret_error, err, "%s: %s", writer->path, file_write_err_text(err));
+        return ledger_fail(ret_error, err, "%s: %s", writer->path, file_write_err_text(err));
     writer->next[0] = 0;
     *ret_bytes = writer->bytes;
     return APM_OK;

@@ -18,7 +18,7 @@ struct walk {
     struct ledger_segments segments;               /* what the block at hand added */
     struct bundle_view bundles[BLOCK_BUNDLES_MAX]; /* of a block that does not hold */
     struct verify_finding *finding;
-    struct command_error *error;
+    struct ledger_error *error;
 };
 
 /* Notes what does not hold, and is CORRUPT. */
@@ -39,7 +39,7 @@ walk_found(struct walk *walk, const char *table, uint64_t height, const char *fo
 static void walk_locate(struct walk *walk, uint64_t height, struct span space)
 {
     struct ledger_segment_row rows[LEDGER_SCAN_SEGMENTS_MAX];
-    struct command_error ignored = {0};
+    struct ledger_error ignored = {0};
     uint32_t n = 0, chosen = 0;
     if (ledger_scan_segments(walk->plan->scan, height, rows, &n, &ignored) != APM_OK || n == 0) {
         const struct ledger_head *kernel = ledger_find(&walk->at.ledger, span_of("kernel", 6));
@@ -420,14 +420,14 @@ static enum apm_err start_at_genesis(struct walk *walk)
     walk->at = (struct walk_position){.set = genesis->set, .parent = genesis->set.root};
     walk->at.totals.first_height = 1;
     return start_ledger(walk) ? APM_OK
-                              : command_fail(walk->error, APM_ERR_GENESIS, "too many namespaces");
+                              : ledger_fail(walk->error, APM_ERR_GENESIS, "too many namespaces");
 }
 
 /* Where the last run ended, if its last block still stands there. */
 static bool start_where_it_was(struct walk *walk)
 {
     struct ledger_scan *scan = walk->plan->scan;
-    struct command_error ignored = {0};
+    struct ledger_error ignored = {0};
     struct ledger_row row;
 
     if (walk->plan->keep == NULL || !verify_keep_load(walk->plan->keep, &walk->at) ||
@@ -449,13 +449,13 @@ static enum apm_err check_space_exists(struct walk *walk)
 
     if (space == NULL || ledger_find(&walk->at.ledger, span_of(space, strlen(space))) != NULL)
         return APM_OK;
-    (void)command_fail(walk->error, APM_ERR_NOT_FOUND, "the ledger has no namespace %s", space);
-    command_hint(walk->error, "apm2 namespace list");
+    (void)ledger_fail(walk->error, APM_ERR_NOT_FOUND, "the ledger has no namespace %s", space);
+    walk->error->cause = LEDGER_CAUSE_NO_NAMESPACE;
     return APM_ERR_NOT_FOUND;
 }
 
 enum apm_err verify_chain(const struct verify_plan *plan, struct verify_totals *ret_totals,
-                          struct verify_finding *ret_finding, struct command_error *ret_error)
+                          struct verify_finding *ret_finding, struct ledger_error *ret_error)
 {
     struct walk *walk = mem_new(1, sizeof(*walk));
     *ret_finding = (struct verify_finding){0};

@@ -49,6 +49,6 @@ struct verify_plan {
 WARN_UNUSED enum apm_err verify_chain(const struct verify_plan *plan,
                                       struct verify_totals *ret_totals,
                                       struct verify_finding *ret_finding,
-                                      struct command_error *ret_error);
+                                      struct ledger_error *ret_error);
 
 #endif

@@ -36,7 +36,7 @@ static const char *find_fault(const struct epoch_proof *proof, const struct epoc
 
 enum apm_err verify_epoch(struct ledger_scan *scan, const struct epoch_root *root,
                           struct validator_set *set, struct epoch_step *ret_step,
-                          struct command_error *ret_error)
+                          struct ledger_error *ret_error)
 {
     struct epoch_proof *proof = mem_new(1, sizeof(*proof));
     uint8_t *bytes = mem_new(1, EPOCH_PROOF_BYTES_MAX);

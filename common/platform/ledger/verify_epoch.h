@@ -27,6 +27,6 @@ uint64_t verify_epoch_of(const struct ledger_row *row);
  * `root` it may begin on any. */
 WARN_UNUSED enum apm_err verify_epoch(struct ledger_scan *scan, const struct epoch_root *root,
                                       struct validator_set *set, struct epoch_step *ret_step,
-                                      struct command_error *ret_error);
+                                      struct ledger_error *ret_error);
 
 #endif

@@ -25,19 +25,11 @@ static struct hash digest_of(const struct kept *kept)
     return hash_bytes(span_of(kept->version, sizeof(*kept) - offsetof(struct kept, version)));
 }
 
-void verify_keep_open(struct verify_keep *keep, const struct hash *chain, const char *node,
-                      bool is_new)
+void verify_keep_open(struct verify_keep *keep, const char *dir, const struct hash *chain,
+                      const char *node, bool is_new)
 {
-    const char *cache = getenv("XDG_CACHE_HOME"), *home = getenv("HOME");
-    char dir[sizeof(keep->path) / 2] = "";
-    int n = -1;
-
     *keep = (struct verify_keep){.is_new = is_new, .saved_ms = clock_mono_ms()};
-    if (cache != NULL && cache[0] == '/')
-        n = snprintf(dir, sizeof(dir), "%s/apm2", cache);
-    else if (home != NULL && home[0] == '/')
-        n = snprintf(dir, sizeof(dir), "%s/.cache/apm2", home);
-    if (n > 0 && (size_t)n < sizeof(dir) && file_make_dirs(dir) == APM_OK)
+    if (dir[0] != 0 && file_make_dirs(dir) == APM_OK)
         (void)snprintf(keep->path, sizeof(keep->path), "%s/verified-%.16s-%s", dir,
                        hash_to_text(chain).text, node);
 }

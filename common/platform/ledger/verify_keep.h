@@ -1,8 +1,8 @@
 /*
- * verify_keep - how far a node's chain was checked, kept between two runs of this user, so that an
+ * verify_keep - how far a node's chain was checked, kept between two runs, so that an
  * interrupted check goes on where it was.
  *
- * A file in $XDG_CACHE_HOME/apm2 (or ~/.cache/apm2) for each chain and node. Without such a place,
+ * One file for each chain and node, in a directory of the caller's choice. Without a directory,
  * or if the file does not fit this program, every check begins at genesis.
  */
 #ifndef APM2_VERIFY_KEEP_H
@@ -26,14 +26,17 @@ struct walk_position {
     struct verify_totals totals;
 };
 
+#define VERIFY_KEEP_DIR_BYTES 256u
+
 struct verify_keep {
-    char path[512]; /* "" = there is no place */
-    bool is_new;    /* --new: only what came since the last check, interrupted or not */
+    char path[2 * VERIFY_KEEP_DIR_BYTES]; /* "" = there is no place */
+    bool is_new; /* check only what came since the last check, interrupted or not */
     uint64_t saved_ms;
 };
 
-void verify_keep_open(struct verify_keep *keep, const struct hash *chain, const char *node,
-                      bool is_new);
+/* Creates `dir`; "" = there is none. */
+void verify_keep_open(struct verify_keep *keep, const char *dir, const struct hash *chain,
+                      const char *node, bool is_new);
 
 /* False: begin at genesis. */
 bool verify_keep_load(const struct verify_keep *keep, struct walk_position *ret_position);

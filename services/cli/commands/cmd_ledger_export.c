@@ -5,6 +5,7 @@
 #include "common/platform/ledger/ledger_export.h"
 #include "common/platform/os/clock.h"
 #include "services/cli/cluster/node_conf.h"
+#include "services/cli/ledger/ledger_advice.h"
 #include "services/cli/ledger/verify_height.h"
 
 #define PROGRESS_BLOCKS 500u
@@ -51,13 +52,14 @@ static enum apm_err write_file(const struct cluster_node *node,
                                const struct db_console_setup *database, struct ledger_export *plan,
                                struct ledger_export_totals *ret_totals, struct command_error *error)
 {
+    struct ledger_error why = {0};
     enum apm_err err = verify_height_await_executed(node, database, error);
     if (err == APM_OK)
-        err = ledger_scan_open(database, &plan->scan, error);
+        err = ledger_scan_open(database, &plan->scan, &why);
     if (err == APM_OK)
-        err = ledger_export(plan, ret_totals, error);
+        err = ledger_export(plan, ret_totals, &why);
     ledger_scan_close(&plan->scan);
-    return err;
+    return ledger_advise(err, &why, error);
 }
 
 int cmd_ledger_export(const struct invocation *invocation)

@@ -11,6 +11,7 @@
 #include "services/cli/cluster/ask.h"
 #include "services/cli/cluster/node_conf.h"
 #include "services/cli/cluster/service_verb.h"
+#include "services/cli/ledger/ledger_advice.h"
 #include "services/cli/ledger/ledger_copies.h"
 #include "services/cli/ledger/verify_height.h"
 #include "services/cli/line/confirm.h"
@@ -48,7 +49,7 @@ static void tell(const struct verify_finding *finding)
 }
 
 static enum apm_err walk(const struct ledger_import *plan, struct ledger_scan *scan,
-                         struct damage *ret_damage, struct command_error *error)
+                         struct damage *ret_damage, struct ledger_error *error)
 {
     struct verify_totals totals;
     struct verify_finding finding = {0};
@@ -82,18 +83,21 @@ static enum apm_err look(struct job *job, struct command_error *error)
 {
     const struct ledger_import *plan = &job->plan;
     struct ledger_scan *scan = NULL;
-    enum apm_err err = ledger_pages_check(plan->database, error);
+    struct ledger_error why = {0};
+    enum apm_err err = ledger_pages_check(plan->database, &why);
     if (err == APM_OK)
-        err = ledger_scan_open(plan->database, &scan, error);
+        err = ledger_scan_open(plan->database, &scan, &why);
     if (err == APM_OK)
-        err = walk(plan, scan, &job->damage, error);
+        err = walk(plan, scan, &job->damage, &why);
     ledger_scan_close(&scan);
+    err = ledger_advise(err, &why, error);
     return err == APM_OK && !job->damage.is_there ? look_at_end(job, error) : err;
 }
 
 /* `error` says what PostgreSQL could not read. Afterwards only rows can be missing. */
 static enum apm_err salvage(struct job *job, struct command_error *error)
 {
+    struct ledger_error why = {0};
     (void)fprintf(stderr, "%s\n", error->message);
     *error = (struct command_error){0};
     job->damage = (struct damage){.was_in_files = true};
@@ -102,7 +106,7 @@ static enum apm_err salvage(struct job *job, struct command_error *error)
                                "anew, without the rows that cannot be read",
                                error);
     if (err == APM_OK)
-        err = ledger_pages_salvage(job->plan.database, error);
+        err = ledger_advise(ledger_pages_salvage(job->plan.database, &why), &why, error);
     return err == APM_OK ? look(job, error) : err;
 }
 
@@ -111,11 +115,12 @@ static enum apm_err repair(const struct ledger_import *plan, uint64_t patience_m
 {
     const struct timespec pause = {0, PAUSE_MS * 1000000};
     uint64_t deadline_ms = clock_mono_ms() + patience_ms;
+    struct ledger_error why = {0};
     enum apm_err err;
-    while ((err = ledger_repair(plan, ret_report, error)) == APM_ERR_BUSY &&
+    while ((err = ledger_repair(plan, ret_report, &why)) == APM_ERR_BUSY &&
            clock_mono_ms() < deadline_ms)
         (void)nanosleep(&pause, NULL);
-    return err;
+    return ledger_advise(err, &why, error);
 }
 
 /* As in containers. */
@@ -162,12 +167,15 @@ struct copies {
     const struct invocation *invocation;
     struct db_console *withheld;
     uint64_t height; /* they have all blocks up to this one */
+    struct command_error *error;
 };
 
 /* Consensus went on until it was stopped, and the others store its last blocks a little later. */
-static enum apm_err may_cut(void *context, uint64_t tip, struct command_error *error)
+static enum apm_err may_cut(void *context, uint64_t tip)
 {
     struct copies *copies = context;
+    struct command_error *error = copies->error;
+    struct ledger_error why = {0};
     const struct timespec pause = {0, PAUSE_MS * 1000000};
     uint64_t deadline_ms = clock_mono_ms() + LAST_COPIES_MS;
     while (copies->height < tip) {
@@ -180,7 +188,7 @@ static enum apm_err may_cut(void *context, uint64_t tip, struct command_error *e
             (void)nanosleep(&pause, NULL);
     }
     *error = (struct command_error){0};
-    return ledger_withhold_confirm(copies->withheld, error);
+    return ledger_advise(ledger_withhold_confirm(copies->withheld, &why), &why, error);
 }
 
 static enum apm_err await_blocks(struct job *job, uint64_t tip, struct command_error *error)
@@ -203,14 +211,16 @@ static enum apm_err await_blocks(struct job *job, uint64_t tip, struct command_e
 static enum apm_err replace(struct job *job, struct command_error *error)
 {
     const struct damage *damage = &job->damage;
-    struct copies copies = {.invocation = &job->invocation, .height = damage->tip};
+    struct copies copies = {.invocation = &job->invocation, .height = damage->tip, .error = error};
+    struct ledger_error why = {0};
     enum apm_err err = confirm(&job->invocation,
                                "this stops the node's consensus for a moment and removes what is "
                                "damaged, and all blocks above it, once other nodes have shown that "
                                "they have them",
                                error);
     if (err == APM_OK)
-        err = ledger_withhold_open(job->plan.database, &copies.withheld, error);
+        err = ledger_advise(ledger_withhold_open(job->plan.database, &copies.withheld, &why), &why,
+                            error);
     if (err == APM_OK)
         err = ledger_copies_check(&job->invocation, damage->intact + 1, damage->tip, error);
     struct ledger_import plan = job->plan;

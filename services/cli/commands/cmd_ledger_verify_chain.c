@@ -1,4 +1,5 @@
 #include <stdio.h>
+#include <stdlib.h>
 
 #include "common/platform/ledger/ledger_import.h"
 #include "common/platform/ledger/ledger_pages.h"
@@ -7,6 +8,7 @@
 #include "common/pure/base/hash.h"
 #include "services/cli/cluster/node_conf.h"
 #include "services/cli/lease/lease_text.h"
+#include "services/cli/ledger/ledger_advice.h"
 #include "services/cli/ledger/verify_height.h"
 #include "services/cli/line/parse_value.h"
 
@@ -84,10 +86,26 @@ static enum apm_err choose_database(const struct invocation *invocation, const s
     return err;
 }
 
+/* In this user's cache: $XDG_CACHE_HOME/apm2, or ~/.cache/apm2. */
+static void open_keep(struct verify_keep *keep, const struct hash *chain, const char *node,
+                      bool is_new)
+{
+    const char *cache = getenv("XDG_CACHE_HOME"), *home = getenv("HOME");
+    char dir[VERIFY_KEEP_DIR_BYTES];
+    int n = -1;
+
+    if (cache != NULL && cache[0] == '/')
+        n = snprintf(dir, sizeof(dir), "%s/apm2", cache);
+    else if (home != NULL && home[0] == '/')
+        n = snprintf(dir, sizeof(dir), "%s/.cache/apm2", home);
+    verify_keep_open(keep, n > 0 && (size_t)n < sizeof(dir) ? dir : "", chain, node, is_new);
+}
+
 /* A backup. */
 static int check_file(const struct invocation *invocation, const char *path)
 {
-    struct command_error error = {0}, fault = {0};
+    struct command_error error = {0};
+    struct ledger_error fault = {0};
     struct conf *conf = NULL;
     struct genesis *genesis = NULL;
     struct db_console_setup setup;
@@ -130,7 +148,8 @@ int cmd_ledger_verify_chain(const struct invocation *invocation)
     struct cluster_node node;
     struct db_console_setup setup;
     struct ledger_scan *scan = NULL;
-    struct verify_totals totals;
+    struct ledger_error why = {0};
+    struct verify_totals totals = {0};
     struct verify_finding finding = {0};
     uint64_t began_ms = clock_mono_ms(), executed = 0;
 
@@ -140,18 +159,18 @@ int cmd_ledger_verify_chain(const struct invocation *invocation)
     if (err == APM_OK)
         err = choose_database(invocation, conf, &setup, &error);
     if (err == APM_OK && !has_option(invocation, OPTION_new))
-        err = ledger_pages_check(&setup, &error);
+        err = ledger_pages_check(&setup, &why);
     if (err == APM_OK && invocation->option[OPTION_from_db] == NULL)
         err = verify_height_await_executed(&node, &setup, &error);
     if (err == APM_OK)
-        err = ledger_scan_open(&setup, &scan, &error);
+        err = ledger_scan_open(&setup, &scan, &why);
     if (err == APM_OK) {
         /* A part of the records, or somebody else's database, is checked from the beginning. */
         bool is_whole = invocation->option[OPTION_namespace] == NULL &&
                         invocation->option[OPTION_from_db] == NULL;
         struct verify_keep keep;
-        verify_keep_open(&keep, &genesis->chain, conf_str(conf, SETTING_node),
-                         has_option(invocation, OPTION_new));
+        open_keep(&keep, &genesis->chain, conf_str(conf, SETTING_node),
+                  has_option(invocation, OPTION_new));
         struct verify_plan plan = {
             .keep = is_whole ? &keep : NULL,
             .genesis = genesis,
@@ -159,11 +178,12 @@ int cmd_ledger_verify_chain(const struct invocation *invocation)
             .space = invocation->option[OPTION_namespace],
             .progress = show,
         };
-        err = verify_chain(&plan, &totals, &finding, &error);
+        err = verify_chain(&plan, &totals, &finding, &why);
         if (say_has_progress())
             say_progress("%s", "");
     }
     ledger_scan_close(&scan);
+    err = ledger_advise(err, &why, &error);
     if (err == APM_OK && invocation->option[OPTION_from_db] == NULL)
         err = verify_height(&node, &setup, &finding, &executed, &error);
     char source[ID_BYTES_MAX + 1] = "--from-db"; /* a connection string may hold a password */

@@ -90,12 +90,12 @@ static void put_away(const char *path, const char *suffix)
 
 static enum apm_err take(const struct conf *conf, const struct db_console_setup *database,
                          const char *path, struct ledger_import_report *ret_report,
-                         struct command_error *error)
+                         struct ledger_error *error)
 {
     struct error_detail detail = {""};
     struct genesis *genesis = NULL;
     if (genesis_read(conf_str(conf, SETTING_genesis), &genesis, &detail) != APM_OK)
-        return command_fail(error, APM_ERR_CONFIG, "%s", detail.text);
+        return ledger_fail(error, APM_ERR_CONFIG, "%s", detail.text);
     const struct ledger_import plan = {.path = path, .genesis = genesis, .database = database};
     enum apm_err err = ledger_import(&plan, ret_report, error);
     genesis_destroy(&genesis);
@@ -107,7 +107,7 @@ struct ledger_arrival ledger_arrival_take(const struct conf *conf,
 {
     struct ledger_arrival arrival = {0};
     struct ledger_import_report report = {0};
-    struct command_error error = {0};
+    struct ledger_error error = {0};
     char path[PATH_MAX];
     int size =
         snprintf(path, sizeof(path), "%s/%s", conf_str(conf, SETTING_data_dir), LEDGER_FILE_NAME);

@@ -5,6 +5,7 @@
 
 #include "common/platform/os/clock.h"
 #include "services/cli/cluster/ask.h"
+#include "services/cli/ledger/ledger_advice.h"
 #include "services/cli/output/output_text.h"
 
 #define ASK_MS 2000u
@@ -36,19 +37,20 @@ static struct position ask_consensus(const struct cluster_node *node)
 }
 
 typedef enum apm_err height_query(struct ledger_scan *scan, uint64_t *ret_height,
-                                  struct command_error *ret_error);
+                                  struct ledger_error *ret_error);
 
 /* A scan sees one moment only. */
 static enum apm_err read_height(const struct db_console_setup *database, height_query *query,
                                 uint64_t *ret_height, struct command_error *error)
 {
     struct ledger_scan *scan = NULL;
-    enum apm_err err = ledger_scan_open(database, &scan, error);
+    struct ledger_error why = {0};
+    enum apm_err err = ledger_scan_open(database, &scan, &why);
 
     if (err == APM_OK)
-        err = query(scan, ret_height, error);
+        err = query(scan, ret_height, &why);
     ledger_scan_close(&scan);
-    return err;
+    return ledger_advise(err, &why, error);
 }
 
 enum apm_err verify_height_await(const struct verify_height *plan, uint64_t *ret_height,

@@ -13,7 +13,7 @@
 static const struct hash chain = {{0xc4, 1}}, other_chain = {{0xc4, 2}};
 static char folder[] = "/tmp/test-ledger-file-XXXXXX";
 static char path[64], next_path[64];
-static struct command_error error;
+static struct ledger_error error;
 
 /* `epoch`: a proof to put before the blocks; empty: none. */
 static void write_file(struct span epoch)

@@ -10,6 +10,7 @@
 #include "common/platform/ledger/verify_keep.h"
 
 static char place[] = "/tmp/apm2-keep.XXXXXX";
+static char dir[sizeof(place) + 8];
 static const struct hash chain = {{7}};
 static struct walk_position position, loaded;
 static struct verify_keep keep;
@@ -17,16 +18,13 @@ static struct verify_keep keep;
 static void setup(void)
 {
     ck_assert_ptr_nonnull(mkdtemp(place));
-    ck_assert_int_eq(setenv("XDG_CACHE_HOME", place, 1), 0);
-    verify_keep_open(&keep, &chain, "n1", false);
+    (void)snprintf(dir, sizeof(dir), "%s/apm2", place);
+    verify_keep_open(&keep, dir, &chain, "n1", false);
     position = (struct walk_position){.height = 41, .parent = {{9}}};
 }
 
 static void teardown(void)
 {
-    char dir[sizeof(place) + 8];
-
-    (void)snprintf(dir, sizeof(dir), "%s/apm2", place);
     (void)unlink(keep.path);
     ck_assert_int_eq(rmdir(dir), 0);
     ck_assert_int_eq(rmdir(place), 0);
