@@ -12,7 +12,7 @@ platform_sources = files(
   'net/client_connection.c', 'net/client_listener.c', 'net/connection_guard.c',
   'net/connection_kernel.c', 'net/connection_rank.c', 'net/dialer.c', 'net/endpoint.c', 'net/greeting.c',
   'net/name_lookup.c', 'net/zap.c', 'net/zmq_hooks.c', 'net/zmtp_filter.c',
-  'db/db.c', 'db/db_array.c', 'db/db_connect.c', 'db/db_console.c', 'db/db_pipeline.c', 'db/db_session.c',
+  'db/db.c', 'db/db_array.c', 'db/db_connect.c', 'db/db_console.c', 'db/db_group.c', 'db/db_pipeline.c', 'db/db_session.c',
   'db/db_watch.c', 'db/migrate.c', 'db/range_answer.c',
   'ledger/ledger_error.c', 'ledger/ledger_export.c', 'ledger/ledger_import.c', 'ledger/ledger_pages.c', 'ledger/ledger_reader.c',
   'ledger/ledger_restore.c', 'ledger/ledger_scan.c', 'ledger/ledger_withhold.c', 'ledger/ledger_writer.c',

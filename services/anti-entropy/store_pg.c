@@ -180,14 +180,6 @@ static const struct db_statement statements[STORE_STATEMENTS] = {
          " block, proposal FROM (VALUES (1)) AS one LEFT JOIN block_v1 ON height = $1::bigint"},
 };
 
-void store_fail(struct store *store, enum apm_err err, const char *detail)
-{
-    if (store->failure != APM_OK)
-        return;
-    store->failure = err;
-    store->events.failed(store->events.context, err, detail);
-}
-
 /* ---- load: on the writer, each time it comes up until it is done ---- */
 
 static void on_chain(void *context, enum apm_err err, const struct db_rows *rows)
@@ -198,7 +190,7 @@ static void on_chain(void *context, enum apm_err err, const struct db_rows *rows
         return; /* consensus names the chain at its first start */
     struct hash chain = db_get_hash(rows, 0, 0);
     if (!hash_eq(&chain, &store->config.chain))
-        store_fail(store, APM_ERR_GENESIS, "the database belongs to another chain");
+        db_group_fail(&store->group, APM_ERR_GENESIS, "the database belongs to another chain");
 }
 
 static bool read_feed(const struct db_rows *rows, uint32_t row, struct stored_feed *ret_feed)
@@ -219,12 +211,12 @@ static void on_feeds(void *context, enum apm_err err, const struct db_rows *rows
     struct store *store = context;
     uint32_t n = err == APM_OK ? db_rows_n(rows) : 0;
 
-    for (uint32_t i = 0; i < n && store->failure == APM_OK; i++) {
+    for (uint32_t i = 0; i < n && store->group.failure == APM_OK; i++) {
         struct stored_feed feed;
         if (read_feed(rows, i, &feed))
             store->events.feed(store->events.context, &feed);
         else
-            store_fail(store, APM_ERR_CORRUPT, "table feed has a malformed row");
+            db_group_fail(&store->group, APM_ERR_CORRUPT, "table feed has a malformed row");
     }
 }
 
@@ -233,7 +225,7 @@ static void on_arrived(void *context, enum apm_err err, const struct db_rows *ro
     struct store *store = context;
 
     store->is_loading = false;
-    if (err != APM_OK || store->failure != APM_OK)
+    if (err != APM_OK || store->group.failure != APM_OK)
         return; /* the next connection begins again */
     store->arrived = db_get_u64(rows, 0, 0);
     store->next_arrival = store->arrived + 1;
@@ -265,11 +257,6 @@ static void on_writer_down(void *context, enum apm_err err)
     store->is_forget_sent = false;
 }
 
-static void on_failed(void *context, enum apm_err err, const char *detail)
-{
-    store_fail(context, err, detail);
-}
-
 /* ---- life ---- */
 
 struct store *store_new(const struct store_config *config, const struct store_events *events)
@@ -279,32 +266,25 @@ struct store *store_new(const struct store_config *config, const struct store_ev
     store->config = *config;
     store->events = *events;
     write_init(store);
-    struct db_setup setup = {
+    const struct db_setup setup = {
         .conninfo = config->conninfo,
         .service = FENCE,
         .node = config->node,
         .statements = statements,
         .n_statements = STORE_STATEMENTS,
         .schema_min = SCHEMA_MIN,
-        .schema_max = DB_SCHEMA_MAX,
-        .fence = FENCE,
-        .plans_once = true,
         .seed = config->seed,
-        .context = store,
-        .on_up = on_writer_up,
-        .on_down = on_writer_down,
-        .on_failed = on_failed,
+        .context = events->context,
+        .on_failed = events->failed,
     };
-    store->writer = db_new(&setup);
-    setup.fence = NULL;
-    setup.plans_once = false; /* The server plans these anew each time, because it has to see the
-                               * filters and ranges. */
-    setup.seed = config->seed + 1;
-    setup.on_up = NULL;
-    setup.on_down = NULL;
-    store->reader = db_new(&setup);
-    db_watch_start(&store->watch_writer, store->writer, config->loop);
-    db_watch_start(&store->watch_reader, store->reader, config->loop);
+    db_group_init(&store->group, &setup);
+    store->writer = db_group_add(&store->group, &(struct db_role){.plans_once = true,
+                                                                  .context = store,
+                                                                  .on_up = on_writer_up,
+                                                                  .on_down = on_writer_down});
+    /* The server plans reads anew each time, because it has to see the filters and ranges. */
+    store->reader = db_group_add(&store->group, &(struct db_role){.plans_once = false});
+    db_group_attach(&store->group, config->loop);
     return store;
 }
 
@@ -312,10 +292,7 @@ void store_destroy(struct store **store)
 {
     if (*store == NULL)
         return;
-    db_watch_stop(&(*store)->watch_writer);
-    db_watch_stop(&(*store)->watch_reader);
-    db_destroy(&(*store)->writer);
-    db_destroy(&(*store)->reader);
+    db_group_release(&(*store)->group);
     write_release(*store);
     free(*store);
     *store = NULL;
@@ -323,13 +300,12 @@ void store_destroy(struct store **store)
 
 bool store_is_up(const struct store *store)
 {
-    return store->failure == APM_OK && store->is_loaded && db_is_up(store->writer) &&
-           db_is_up(store->reader);
+    return store->is_loaded && db_group_is_up(&store->group);
 }
 
 const char *store_detail(const struct store *store)
 {
-    return db_detail(db_is_up(store->writer) ? store->reader : store->writer);
+    return db_group_detail(&store->group);
 }
 
 uint64_t store_arrived(const struct store *store)

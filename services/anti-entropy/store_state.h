@@ -7,7 +7,7 @@
 #ifndef APM2_ANTI_ENTROPY_STORE_STATE_H
 #define APM2_ANTI_ENTROPY_STORE_STATE_H
 
-#include "common/platform/db/db_watch.h"
+#include "common/platform/db/db_group.h"
 #include "services/anti-entropy/store.h"
 
 enum store_statement {
@@ -51,14 +51,12 @@ struct read_slot {
 struct store {
     struct store_config config;
     struct store_events events;
-    enum apm_err failure; /* final */
     bool is_loading;
     bool is_loaded;
 
+    struct db_group group;
     struct db *writer;
     struct db *reader;
-    struct db_watch watch_writer;
-    struct db_watch watch_reader;
 
     struct batch *queue; /* oldest first; the first n_sent of them are in flight */
     struct batch **queue_end;
@@ -82,9 +80,6 @@ struct store_marks {
     uint64_t object, place, replaces, content, name;
 };
 struct store_marks store_marks_of(const struct wire_feed_record *record, struct span bytes);
-
-/* Reports the failure once and stops everything. */
-void store_fail(struct store *store, enum apm_err err, const char *detail);
 
 /* Sends a read, or says why not. `wanted` becomes the slot, which is the call's context. */
 WARN_UNUSED enum apm_err store_start_read(struct store *store, const struct read_slot *wanted,

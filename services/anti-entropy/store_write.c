@@ -210,7 +210,7 @@ static void on_commit(void *context, enum apm_err err, const struct db_rows *row
         return; /* unknown: on_writer_down lets all of it run again */
     store->n_sent = 0;
     if (!store->is_fence_held) {
-        store_fail(store, APM_ERR_FENCED, "another process has taken this node's database");
+        db_group_fail(&store->group, APM_ERR_FENCED, DB_FENCED_TEXT);
         return;
     }
     if (store->is_forget_sent)
@@ -247,7 +247,7 @@ void write_resume(struct store *store)
 {
     bool has_work = store->queue != NULL || store->fork_at != 0 || !hash_is_zero(&store->forgotten);
 
-    if (!has_work || store->n_sent > 0 || store->is_forget_sent || store->failure != APM_OK ||
+    if (!has_work || store->n_sent > 0 || store->is_forget_sent || store->group.failure != APM_OK ||
         !store->is_loaded || !db_is_up(store->writer))
         return;
     struct db_param epoch = db_u64(db_fence_epoch(store->writer));
@@ -269,7 +269,7 @@ void write_resume(struct store *store)
 
 bool store_has_room(const struct store *store)
 {
-    return store->failure == APM_OK && store->queue_bytes < STORE_QUEUE_BYTES_MAX;
+    return store->group.failure == APM_OK && store->queue_bytes < STORE_QUEUE_BYTES_MAX;
 }
 
 bool store_is_idle(const struct store *store)

@@ -4,7 +4,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "common/platform/db/db_watch.h"
+#include "common/platform/db/db_group.h"
 #include "common/platform/os/mem.h"
 
 #define FENCE "apm2-byzantine-monitor"
@@ -39,9 +39,8 @@ struct op {
 };
 
 struct store {
-    struct db *db;
-    struct db_watch watch;
-    enum apm_err failure;
+    struct db_group group;
+    struct db *db; /* its only connection */
     struct store_events events;
     bool is_reading_epochs;
     struct op ops[STORE_OPS_MAX];
@@ -136,14 +135,6 @@ static void on_up(void *context)
     db_flush(store->db);
 }
 
-static void on_failed(void *context, enum apm_err err, const char *detail)
-{
-    struct store *store = context;
-
-    store->failure = err;
-    store->events.failed(store->events.context, err, detail);
-}
-
 struct store *store_new(const struct store_config *config, const struct store_events *events,
                         struct loop *loop)
 {
@@ -157,15 +148,13 @@ struct store *store_new(const struct store_config *config, const struct store_ev
         .statements = statements,
         .n_statements = STORE_STATEMENTS,
         .schema_min = SCHEMA_MIN,
-        .schema_max = DB_SCHEMA_MAX,
-        .fence = FENCE,
         .seed = config->seed,
-        .context = store,
-        .on_up = on_up,
-        .on_failed = on_failed,
+        .context = events->context,
+        .on_failed = events->failed,
     };
-    store->db = db_new(&setup);
-    db_watch_start(&store->watch, store->db, loop);
+    db_group_init(&store->group, &setup);
+    store->db = db_group_add(&store->group, &(struct db_role){.context = store, .on_up = on_up});
+    db_group_attach(&store->group, loop);
     return store;
 }
 
@@ -173,20 +162,19 @@ void store_destroy(struct store **store)
 {
     if (*store == NULL)
         return;
-    db_watch_stop(&(*store)->watch);
-    db_destroy(&(*store)->db);
+    db_group_release(&(*store)->group);
     free(*store);
     *store = NULL;
 }
 
 bool store_is_up(const struct store *store)
 {
-    return store->failure == APM_OK && db_is_up(store->db);
+    return db_group_is_up(&store->group);
 }
 
 const char *store_detail(const struct store *store)
 {
-    return db_detail(store->db);
+    return db_group_detail(&store->group);
 }
 
 /* ---- writes and reads under way, each answered once ---- */

@@ -4,7 +4,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "common/platform/db/db_watch.h"
+#include "common/platform/db/db_group.h"
 #include "common/platform/keys/kernel_schema.h"
 #include "common/platform/os/mem.h"
 
@@ -33,23 +33,11 @@ static const struct db_statement statements[STORE_STATEMENTS] = {
 };
 
 struct store {
-    struct store_config config;
     struct store_events events;
-    struct db *db;
-    struct db_watch watch;
-    enum apm_err failure;
+    struct db_group group;
+    struct db *db;           /* its only connection */
     uint64_t n_new, n_wrong; /* rows written since `up`, and those in their place before */
 };
-
-static void on_failed(void *context, enum apm_err err, const char *detail)
-{
-    struct store *store = context;
-
-    if (store->failure != APM_OK)
-        return;
-    store->failure = err;
-    store->events.failed(store->events.context, err, detail);
-}
 
 static void on_up(void *context)
 {
@@ -73,7 +61,6 @@ struct store *store_new(const struct store_config *config, const struct store_ev
 {
     struct store *store = mem_new(1, sizeof(*store));
 
-    store->config = *config;
     store->events = *events;
     const struct db_setup setup = {
         .conninfo = config->conninfo,
@@ -82,15 +69,13 @@ struct store *store_new(const struct store_config *config, const struct store_ev
         .statements = statements,
         .n_statements = STORE_STATEMENTS,
         .schema_min = SCHEMA_MIN,
-        .schema_max = DB_SCHEMA_MAX,
-        .fence = FENCE,
         .seed = config->seed,
-        .context = store,
-        .on_up = on_up,
-        .on_failed = on_failed,
+        .context = events->context,
+        .on_failed = events->failed,
     };
-    store->db = db_new(&setup);
-    db_watch_start(&store->watch, store->db, loop);
+    db_group_init(&store->group, &setup);
+    store->db = db_group_add(&store->group, &(struct db_role){.context = store, .on_up = on_up});
+    db_group_attach(&store->group, loop);
     return store;
 }
 
@@ -98,20 +83,19 @@ void store_destroy(struct store **store)
 {
     if (*store == NULL)
         return;
-    db_watch_stop(&(*store)->watch);
-    db_destroy(&(*store)->db);
+    db_group_release(&(*store)->group);
     free(*store);
     *store = NULL;
 }
 
 bool store_is_up(const struct store *store)
 {
-    return store->failure == APM_OK && db_is_up(store->db);
+    return db_group_is_up(&store->group);
 }
 
 const char *store_detail(const struct store *store)
 {
-    return db_detail(store->db);
+    return db_group_detail(&store->group);
 }
 
 static void on_clear(void *context, enum apm_err err, const struct db_rows *rows)
@@ -163,9 +147,9 @@ static void on_removed(void *context, enum apm_err err, const struct db_rows *ro
     if (err == APM_ERR_DB_UNREACHABLE)
         return; /* all begins again when it is back */
     if (err != APM_OK || db_rows_changed(rows) == 0) {
-        on_failed(store, APM_ERR_CORRUPT,
-                  "schema_text has a row that does not match its digest and cannot be removed: "
-                  "drop the table, and run `apm2 db migrate`");
+        db_group_fail(&store->group, APM_ERR_CORRUPT,
+                      "schema_text has a row that does not match its digest and cannot be removed: "
+                      "drop the table, and run `apm2 db migrate`");
         return;
     }
     store->n_wrong += db_rows_changed(rows);
@@ -191,7 +175,7 @@ static void fail_unreadable(struct store *store)
     (void)snprintf(detail, sizeof(detail),
                    "schema_text cannot be read (%s); if it was dropped, run `apm2 db migrate`",
                    db_detail(store->db));
-    on_failed(store, APM_ERR_SCHEMA_VERSION, detail);
+    db_group_fail(&store->group, APM_ERR_SCHEMA_VERSION, detail);
 }
 
 static void on_rows(void *context, enum apm_err err, const struct db_rows *rows)
@@ -204,7 +188,7 @@ static void on_rows(void *context, enum apm_err err, const struct db_rows *rows)
         row++;
     if (err == APM_OK && row < db_rows_n(rows))
         remove_row(store, db_get_bytes(rows, row, 0));
-    else if (err == APM_OK && store->failure == APM_OK)
+    else if (err == APM_OK && store->group.failure == APM_OK)
         store->events.checked(store->events.context,
                               &(struct store_found){db_rows_n(rows), store->n_new, store->n_wrong});
     if (err == APM_ERR_DB_FAILED || err == APM_ERR_DB_DAMAGED)

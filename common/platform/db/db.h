@@ -101,6 +101,27 @@ struct db_statement {
     const char *sql; /* with casts: $1::bigint */
 };
 
+/* Statements that a module other than the connection's owner defines. */
+struct db_statements {
+    const struct db_statement *list;
+    uint32_t n;
+};
+#define DB_SHARED_MAX 3u
+
+/* One statement with its parameters, whose bytes are borrowed. With it, a module that owns some SQL
+ * lets its caller choose the connection: db_send, or db_console_query. */
+struct db_query {
+    const struct db_statement *statement;
+    uint32_t n_params;
+    struct db_param params[DB_PARAMS_MAX];
+};
+#define DB_QUERY(statement, ...)                                                                   \
+    ((struct db_query){(statement),                                                                \
+                       sizeof((struct db_param[]){__VA_ARGS__}) / sizeof(struct db_param),         \
+                       {__VA_ARGS__}})
+
+#define DB_FENCED_TEXT "another process has taken this node's database"
+
 /* True while the epoch $1 is the newest of this service. Each writing statement checks it, so
  * that a process that lost the database to another one writes nothing. */
 #define DB_IF_FENCED(service)                                                                      \
@@ -129,7 +150,8 @@ struct db_setup {
     const char *node;
     const struct db_statement *statements;
     uint32_t n_statements;
-    uint64_t schema_min; /* migrations this program can work with */
+    const struct db_statements *shared[DB_SHARED_MAX]; /* prepared as well, for db_send; or NULL */
+    uint64_t schema_min;                               /* migrations this program can work with */
     uint64_t schema_max;
     const char *fence;   /* take this service's fence; NULL = no fence */
     bool plans_once;     /* plan each statement once, without its parameters' values */
@@ -177,6 +199,8 @@ struct db_call {
 /* Only while up. Calls up to the next db_flush, or from
  * db_begin to db_commit, succeed or fail together. */
 void db_run(struct db *db, const struct db_call *call);
+/* The same for a statement of the setup's `shared`. */
+void db_send(struct db *db, const struct db_query *query, db_done *done, void *context);
 void db_flush(struct db *db);
 
 void db_begin(struct db *db);

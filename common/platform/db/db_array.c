@@ -1,4 +1,4 @@
-/* Results and array parameters in PostgreSQL's binary formats. */
+/* Results and parameters in PostgreSQL's binary formats. */
 #include "common/platform/db/db_conn.h"
 
 #include <endian.h>
@@ -46,6 +46,33 @@ struct hash db_get_hash(const struct db_rows *rows, uint32_t row, uint32_t colum
     if (bytes.size == sizeof(hash.b))
         memcpy(hash.b, bytes.data, sizeof(hash.b));
     return hash;
+}
+
+/* ---- parameters ---- */
+
+static void bind_param(struct db_bound *bound, uint32_t i, const struct db_param *param)
+{
+    bound->formats[i] = 1;
+    if (param->type == DB_NULL)
+        return;
+    if (param->type == DB_U64) {
+        bound->numbers[i] = htobe64(param->u64);
+        bound->values[i] = (const char *)&bound->numbers[i];
+        bound->lengths[i] = sizeof(uint64_t);
+        return;
+    }
+    MUST(param->bytes.size <= INT32_MAX);
+    /* NULL would stand for NULL. */
+    bound->values[i] = param->bytes.data == NULL ? "" : (const char *)param->bytes.data;
+    bound->lengths[i] = (int)param->bytes.size;
+}
+
+void db_bind(const struct db_param *params, uint32_t n, struct db_bound *ret_bound)
+{
+    MUST(n <= DB_PARAMS_MAX);
+    *ret_bound = (struct db_bound){.values = {NULL}};
+    for (uint32_t i = 0; i < n; i++)
+        bind_param(ret_bound, i, &params[i]);
 }
 
 /* ---- arrays: dimensions, has-null, element type, count, lower bound; then a

@@ -84,6 +84,17 @@ void db_give_up(struct db *db, enum apm_err err, const char *detail);
 const char *db_reason(const PGresult *result);
 void db_set_up(struct db *db);
 
+/* ---- db_array.c ---- */
+
+/* Parameters as libpq takes them. It points into itself, so it is not copied. */
+struct db_bound {
+    const char *values[DB_PARAMS_MAX];
+    int lengths[DB_PARAMS_MAX];
+    int formats[DB_PARAMS_MAX];
+    uint64_t numbers[DB_PARAMS_MAX]; /* big endian */
+};
+void db_bind(const struct db_param *params, uint32_t n, struct db_bound *ret_bound);
+
 /* ---- db_connect.c ---- */
 
 void db_connect_start(struct db *db);

@@ -7,7 +7,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "common/platform/db/db.h"
+#include "common/platform/db/db_conn.h"
 #include "common/platform/os/clock.h"
 #include "common/platform/os/mem.h"
 #include "common/pure/base/ids.h"
@@ -226,6 +226,50 @@ PGresult *db_console_call(struct db_console *console, const struct db_console_ca
                                                call->values, call->lengths, call->formats, 1))
         return NULL;
     return collect(console);
+}
+
+static enum apm_err judge(const struct db_console *console, const PGresult *result,
+                          struct error_detail *ret_detail)
+{
+    ExecStatusType status = PQresultStatus(result);
+    bool is_done = status == PGRES_COMMAND_OK || status == PGRES_TUPLES_OK;
+    return is_done ? APM_OK : db_console_error(console, result, ret_detail);
+}
+
+enum apm_err db_console_do(struct db_console *console, const char *sql,
+                           struct error_detail *ret_detail)
+{
+    PGresult *result = db_console_run(console, sql);
+    enum apm_err err = judge(console, result, ret_detail);
+    PQclear(result);
+    return err;
+}
+
+enum apm_err db_console_query(struct db_console *console, const struct db_query *query,
+                              struct db_rows **ret_rows, struct error_detail *ret_detail)
+{
+    struct db_bound bound;
+    db_bind(query->params, query->n_params, &bound);
+    const struct db_console_call call = {query->statement->sql, (int)query->n_params, bound.values,
+                                         bound.lengths, bound.formats};
+    PGresult *result = db_console_call(console, &call);
+    enum apm_err err = judge(console, result, ret_detail);
+    if (err != APM_OK || ret_rows == NULL) {
+        PQclear(result);
+        return err;
+    }
+    *ret_rows = mem_new(1, sizeof(**ret_rows));
+    (*ret_rows)->result = result;
+    return APM_OK;
+}
+
+void db_console_free_rows(struct db_rows **rows)
+{
+    if (*rows == NULL)
+        return;
+    PQclear((PGresult *)(uintptr_t)(*rows)->result);
+    free(*rows);
+    *rows = NULL;
 }
 
 bool db_console_is_direct(struct db_console *console)

@@ -13,6 +13,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "common/platform/db/db.h"
 #include "common/platform/os/explain.h"
 
 #define DB_CONSOLE_PATIENCE_MS 60000u
@@ -60,6 +61,16 @@ struct db_console_call {
 
 /* One statement with parameters, its result in binary. */
 PGresult *db_console_call(struct db_console *console, const struct db_console_call *call);
+
+/* Like db_console_run, for statements whose result is not needed. Fails as db_console_error. */
+WARN_UNUSED enum apm_err db_console_do(struct db_console *console, const char *sql,
+                                       struct error_detail *ret_detail);
+/* One statement, which need not be prepared. `ret_rows` may be NULL; otherwise the caller reads
+ * them as those of db.h and frees them. Fails as db_console_error. */
+WARN_UNUSED enum apm_err db_console_query(struct db_console *console, const struct db_query *query,
+                                          struct db_rows **ret_rows,
+                                          struct error_detail *ret_detail);
+void db_console_free_rows(struct db_rows **rows);
 
 /* Why the last one failed: TIMED_OUT, DENIED, DB_DAMAGED, DB_FAILED or DB_UNREACHABLE. */
 enum apm_err db_console_error(const struct db_console *console, const PGresult *result,

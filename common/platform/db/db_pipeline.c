@@ -1,8 +1,6 @@
 /* Statements on their way, and the server's answers in the same order. */
 #include "common/platform/db/db_conn.h"
 
-#include <endian.h>
-
 #include "common/pure/base/must.h"
 
 static struct db_pending *head(struct db *db)
@@ -32,42 +30,28 @@ static void sent(struct db *db, int is_queued)
         db_give_up(db, APM_ERR_DB_UNREACHABLE, PQerrorMessage(db->conn));
 }
 
-struct bound {
-    const char *values[DB_PARAMS_MAX];
-    int lengths[DB_PARAMS_MAX];
-    int formats[DB_PARAMS_MAX];
-    uint64_t numbers[DB_PARAMS_MAX]; /* big endian */
-};
-
-static void bind_param(struct bound *bound, uint32_t i, const struct db_param *param)
+static void send_prepared(struct db *db, const char *name, const struct db_call *call)
 {
-    bound->formats[i] = 1;
-    if (param->type == DB_NULL)
-        return;
-    if (param->type == DB_U64) {
-        bound->numbers[i] = htobe64(param->u64);
-        bound->values[i] = (const char *)&bound->numbers[i];
-        bound->lengths[i] = sizeof(uint64_t);
-        return;
-    }
-    MUST(param->bytes.size <= INT32_MAX);
-    /* NULL would stand for NULL. */
-    bound->values[i] = param->bytes.data == NULL ? "" : (const char *)param->bytes.data;
-    bound->lengths[i] = (int)param->bytes.size;
+    struct db_bound bound;
+
+    MUST(db->state == DB_UP);
+    db_bind(call->params, call->n_params, &bound);
+    db_expect(db, DB_ASKED_STATEMENT, call->done, call->context);
+    sent(db, PQsendQueryPrepared(db->conn, name, (int)call->n_params, bound.values, bound.lengths,
+                                 bound.formats, 1));
 }
 
 void db_run(struct db *db, const struct db_call *call)
 {
-    MUST(db->state == DB_UP && call->statement < db->setup.n_statements);
-    MUST(call->n_params <= DB_PARAMS_MAX);
+    MUST(call->statement < db->setup.n_statements);
+    send_prepared(db, db->setup.statements[call->statement].name, call);
+}
 
-    struct bound bound = {.values = {NULL}};
-    for (uint32_t i = 0; i < call->n_params; i++)
-        bind_param(&bound, i, &call->params[i]);
-    db_expect(db, DB_ASKED_STATEMENT, call->done, call->context);
-    sent(db,
-         PQsendQueryPrepared(db->conn, db->setup.statements[call->statement].name,
-                             (int)call->n_params, bound.values, bound.lengths, bound.formats, 1));
+void db_send(struct db *db, const struct db_query *query, db_done *done, void *context)
+{
+    const struct db_call call = {
+        .n_params = query->n_params, .params = query->params, .done = done, .context = context};
+    send_prepared(db, query->statement->name, &call);
 }
 
 void db_flush(struct db *db)

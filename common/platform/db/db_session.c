@@ -117,7 +117,7 @@ static void on_epoch(struct db *db, const PGresult *result)
         db_give_up(db, APM_ERR_SCHEMA_VERSION,
                    "no fence row for this service: run `apm2 db migrate`");
     else if (db->epoch != 0 && number(result, 0) != db->epoch)
-        db_give_up(db, APM_ERR_FENCED, "another process has taken this node's database");
+        db_give_up(db, APM_ERR_FENCED, DB_FENCED_TEXT);
 }
 
 static void on_lock(struct db *db, const PGresult *result)
@@ -221,6 +221,11 @@ static void ask_rest(struct db *db)
     prepare(db, "commit", "COMMIT");
     for (uint32_t i = 0; i < db->setup.n_statements; i++)
         prepare(db, db->setup.statements[i].name, db->setup.statements[i].sql);
+    for (uint32_t i = 0; i < DB_SHARED_MAX; i++) {
+        const struct db_statements *shared = db->setup.shared[i];
+        for (uint32_t j = 0; shared != NULL && j < shared->n; j++)
+            prepare(db, shared->list[j].name, shared->list[j].sql);
+    }
     db_flush(db);
 }
 

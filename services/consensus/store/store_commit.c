@@ -122,10 +122,10 @@ static void on_commit(void *context, enum apm_err err, const struct db_rows *row
     if (err != APM_OK)
         return; /* commit_resume repeats it */
     if (!commit->is_fence_held) {
-        store_fail(store, APM_ERR_FENCED, "another process has taken this node's database");
+        db_group_fail(&store->group, APM_ERR_FENCED, DB_FENCED_TEXT);
     } else if (commit->n_stored != commit->n_rows) {
-        store_fail(store, APM_ERR_CORRUPT,
-                   "table committed names another block at a height just committed");
+        db_group_fail(&store->group, APM_ERR_CORRUPT,
+                      "table committed names another block at a height just committed");
     } else {
         commit->is_active = false;
         store->events.committed(store->events.context, commit->last_height);

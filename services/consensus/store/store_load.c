@@ -21,8 +21,8 @@ static void go_on(struct store *store, enum load_phase phase)
 static bool is_answered(struct store *store, enum apm_err err)
 {
     if (err == APM_ERR_DB_DAMAGED)
-        store_fail(store, APM_ERR_CORRUPT,
-                   "PostgreSQL cannot read its own files: run `apm2 ledger repair`");
+        db_group_fail(&store->group, APM_ERR_CORRUPT,
+                      "PostgreSQL cannot read its own files: run `apm2 ledger repair`");
     return err == APM_OK;
 }
 
@@ -32,16 +32,17 @@ static void on_chain(void *context, enum apm_err err, const struct db_rows *rows
     if (!is_answered(store, err))
         return;
     if (db_rows_n(rows) != 1) {
-        store_fail(store, APM_ERR_FENCED, "another process has taken this node's database");
+        db_group_fail(&store->group, APM_ERR_FENCED, DB_FENCED_TEXT);
         return;
     }
     struct hash chain = db_get_hash(rows, 0, 0);
     if (hash_eq(&chain, &store->config.chain))
         go_on(store, LOAD_JOURNAL);
     else
-        store_fail(store, APM_ERR_GENESIS,
-                   "the database holds another chain than this genesis: use the genesis it began "
-                   "with, or an empty database");
+        db_group_fail(
+            &store->group, APM_ERR_GENESIS,
+            "the database holds another chain than this genesis: use the genesis it began "
+            "with, or an empty database");
 }
 
 static void ask_chain(struct store *store)
@@ -62,7 +63,8 @@ static void on_safety(void *context, enum apm_err err, const struct db_rows *row
     if (!is_answered(store, err))
         return;
     if (db_rows_n(rows) != 1) {
-        store_fail(store, APM_ERR_CORRUPT, "table safety has no row: restore the database");
+        db_group_fail(&store->group, APM_ERR_CORRUPT,
+                      "table safety has no row: restore the database");
         return;
     }
     struct store_safety safety = {
@@ -115,8 +117,8 @@ static void ask_epochs(struct store *store)
 
 static void missing(struct store *store)
 {
-    store_fail(store, APM_ERR_CORRUPT,
-               "a committed block is missing: run `apm2 ledger verify-chain`");
+    db_group_fail(&store->group, APM_ERR_CORRUPT,
+                  "a committed block is missing: run `apm2 ledger verify-chain`");
 }
 
 /* A gap longer than one query looks like the end of the chain. */
@@ -202,7 +204,7 @@ static void ask_uncommitted(struct store *store)
  * connection, so no query is sent twice. */
 void load_resume(struct store *store)
 {
-    if (store->failure != APM_OK)
+    if (store->group.failure != APM_OK)
         return;
     switch (store->load.phase) {
     case LOAD_CHAIN:

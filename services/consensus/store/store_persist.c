@@ -100,7 +100,7 @@ static void on_commit(void *context, enum apm_err err, const struct db_rows *row
     if (err != APM_OK)
         return; /* unknown: persist_resume finds out */
     if (!persist->is_fence_held)
-        store_fail(store, APM_ERR_FENCED, "another process has taken this node's database");
+        db_group_fail(&store->group, APM_ERR_FENCED, DB_FENCED_TEXT);
     else if (has_new_record && !persist->is_record_set)
         reread(store, true);
     else
@@ -325,7 +325,7 @@ static void fail_refused(struct store *store, uint64_t stored)
                    "the stored safety record is number %" PRIu64 ", not older than ours, %" PRIu64
                    ": another process wrote it",
                    stored, sent_lot(&store->persist)->counter);
-    store_fail(store, APM_ERR_FENCED, detail);
+    db_group_fail(&store->group, APM_ERR_FENCED, detail);
 }
 
 static void on_reread(void *context, enum apm_err err, const struct db_rows *rows)
@@ -334,7 +334,8 @@ static void on_reread(void *context, enum apm_err err, const struct db_rows *row
     if (err != APM_OK)
         return;
     if (db_rows_n(rows) != 1)
-        store_fail(store, APM_ERR_CORRUPT, "table safety has no row: restore the database");
+        db_group_fail(&store->group, APM_ERR_CORRUPT,
+                      "table safety has no row: restore the database");
     else if (is_what_we_wrote(sent_lot(&store->persist), rows))
         settle(store); /* the blocks went in the same transaction */
     else if (store->persist.is_refused)

@@ -117,16 +117,6 @@ static const struct db_statement statements[STORE_STATEMENTS] = {
                            " WHERE first_seq + n_records > $2::bigint"},
 };
 
-void store_fail(struct store *store, enum apm_err err, const char *detail)
-{
-    if (store->failure != APM_OK)
-        return;
-    store->failure = err;
-    store_detach(store);
-    if (store->events.failed != NULL)
-        store->events.failed(store->events.context, err, detail);
-}
-
 /* ---- connections ---- */
 
 static void on_writer_up(void *context)
@@ -153,9 +143,21 @@ static void on_reader_up(void *context)
         load_resume(store);
 }
 
+/* From now on the loop does not watch the store. */
+static void detach(struct store *store)
+{
+    db_group_detach(&store->group);
+    if (store->loop != NULL)
+        loop_remove_fd(store->loop, journal_fd(store->persist.journal));
+    store->loop = NULL;
+}
+
 static void on_failed(void *context, enum apm_err err, const char *detail)
 {
-    store_fail(context, err, detail);
+    struct store *store = context;
+    detach(store);
+    if (store->events.failed != NULL)
+        store->events.failed(store->events.context, err, detail);
 }
 
 struct store *store_new(const struct store_config *config, const struct store_events *events)
@@ -167,94 +169,74 @@ struct store *store_new(const struct store_config *config, const struct store_ev
     commit_init(store);
     buf_init(&store->epoch.proof, EPOCH_PROOF_BYTES_MAX);
 
-    struct db_setup setup = {
+    const struct db_setup setup = {
         .conninfo = config->conninfo,
         .service = FENCE,
         .node = config->node,
         .statements = statements,
         .n_statements = STORE_STATEMENTS,
         .schema_min = SCHEMA_MIN,
-        .schema_max = DB_SCHEMA_MAX,
         .timeout_ms = config->timeout_ms,
         .seed = config->seed,
         .context = store,
         .on_failed = on_failed,
     };
-    setup.fence = FENCE;
-    setup.plans_once = true; /* all of them find their rows by index */
-    setup.on_up = on_writer_up;
-    store->writer = db_new(&setup);
-
-    setup.fence = NULL;
-    setup.seed = config->seed + 1;
-    setup.on_up = on_projector_up;
-    store->projector = db_new(&setup);
-
-    setup.plans_once = false; /* The server plans these anew each time, because it has to see the
-                               * ranges. */
-    setup.seed = config->seed + 2;
-    setup.on_up = on_reader_up;
-    store->reader = db_new(&setup);
+    db_group_init(&store->group, &setup);
+    /* Writes find their rows by index. Reads are planned anew each time, because the server has to
+     * see the ranges. */
+    struct db_role role = {.plans_once = true, .context = store, .on_up = on_writer_up};
+    store->writer = db_group_add(&store->group, &role);
+    role.on_up = on_projector_up;
+    store->projector = db_group_add(&store->group, &role);
+    role = (struct db_role){.plans_once = false, .context = store, .on_up = on_reader_up};
+    store->reader = db_group_add(&store->group, &role);
     return store;
+}
+
+void store_destroy(struct store **store)
+{
+    if (*store == NULL)
+        return;
+    detach(*store);
+    db_group_release(&(*store)->group);
+    persist_release(*store);
+    commit_release(*store);
+    buf_release(&(*store)->epoch.proof);
+    free(*store);
+    *store = NULL;
+}
+
+bool store_is_up(const struct store *store)
+{
+    return db_group_is_up(&store->group);
+}
+
+const char *store_detail(const struct store *store)
+{
+    return db_group_detail(&store->group);
 }
 
 /* ---- polling ---- */
 
-static void poll_one(const struct db *db, struct pollfd *fds, size_t *n)
-{
-    if (db_fd(db) >= 0)
-        fds[(*n)++] = (struct pollfd){.fd = db_fd(db), .events = db_events(db)};
-}
-
 size_t store_poll(const struct store *store, struct pollfd fds[STORE_FDS_MAX])
 {
-    size_t n = 0;
-    if (store->failure != APM_OK)
-        return 0;
-    poll_one(store->writer, fds, &n);
-    poll_one(store->projector, fds, &n);
-    poll_one(store->reader, fds, &n);
-    if (store->persist.journal != NULL)
+    size_t n = db_group_poll(&store->group, fds);
+    if (store->persist.journal != NULL && store->group.failure == APM_OK)
         fds[n++] = (struct pollfd){.fd = journal_fd(store->persist.journal), .events = POLLIN};
     return n;
 }
 
 void store_ready(struct store *store, uint64_t now_ms)
 {
-    struct db *const connections[] = {store->writer, store->projector, store->reader};
-    for (size_t i = 0; i < N_ELEMENTS(connections) && store->failure == APM_OK; i++)
-        db_ready(connections[i], now_ms);
-    if (store->persist.journal != NULL && store->failure == APM_OK)
+    db_group_ready(&store->group, now_ms);
+    if (store->persist.journal != NULL && store->group.failure == APM_OK)
         persist_on_journal(store);
 }
 
 uint64_t store_deadline_ms(const struct store *store)
 {
-    if (store->failure != APM_OK)
-        return UINT64_MAX;
-    uint64_t soonest = db_deadline_ms(store->writer);
-    uint64_t others[] = {db_deadline_ms(store->projector), db_deadline_ms(store->reader)};
-    for (size_t i = 0; i < N_ELEMENTS(others); i++)
-        soonest = others[i] < soonest ? others[i] : soonest;
-    return soonest;
+    return db_group_deadline_ms(&store->group);
 }
-
-bool store_is_up(const struct store *store)
-{
-    return store->failure == APM_OK && db_is_up(store->writer) && db_is_up(store->projector) &&
-           db_is_up(store->reader);
-}
-
-const char *store_detail(const struct store *store)
-{
-    if (!db_is_up(store->writer))
-        return db_detail(store->writer);
-    if (!db_is_up(store->projector))
-        return db_detail(store->projector);
-    return db_detail(store->reader);
-}
-
-/* ---- in a service's loop ---- */
 
 static bool on_journal(void *arg, short revents)
 {
@@ -265,38 +247,10 @@ static bool on_journal(void *arg, short revents)
 
 void store_attach(struct store *store, struct loop *loop)
 {
-    struct db *const connections[STORE_CONNECTIONS] = {store->writer, store->projector,
-                                                       store->reader};
-
-    for (size_t i = 0; i < STORE_CONNECTIONS; i++)
-        db_watch_start(&store->watches[i], connections[i], loop);
+    db_group_attach(&store->group, loop);
     if (store->persist.journal == NULL)
         return;
     store->loop = loop;
     loop_add_fd(loop, journal_fd(store->persist.journal), POLLIN,
                 (struct loop_fn){on_journal, store});
-}
-
-void store_detach(struct store *store)
-{
-    for (size_t i = 0; i < STORE_CONNECTIONS; i++)
-        db_watch_stop(&store->watches[i]);
-    if (store->loop != NULL)
-        loop_remove_fd(store->loop, journal_fd(store->persist.journal));
-    store->loop = NULL;
-}
-
-void store_destroy(struct store **store)
-{
-    if (*store == NULL)
-        return;
-    store_detach(*store);
-    db_destroy(&(*store)->writer);
-    db_destroy(&(*store)->projector);
-    db_destroy(&(*store)->reader);
-    persist_release(*store);
-    commit_release(*store);
-    buf_release(&(*store)->epoch.proof);
-    free(*store);
-    *store = NULL;
 }

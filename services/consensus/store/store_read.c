@@ -65,7 +65,7 @@ static void on_place(void *context, enum apm_err err, const struct db_rows *rows
 
 static enum apm_err take_slot(struct store *store, struct read_slot **ret_slot)
 {
-    if (store->failure != APM_OK || !db_is_up(store->reader))
+    if (store->group.failure != APM_OK || !db_is_up(store->reader))
         return APM_ERR_DB_UNREACHABLE;
     for (uint32_t i = 0; i < STORE_READS_MAX; i++) {
         if (store->reads[i].is_active)

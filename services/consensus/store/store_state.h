@@ -8,12 +8,10 @@
 #ifndef APM2_STORE_STATE_H
 #define APM2_STORE_STATE_H
 
-#include "common/platform/db/db_watch.h"
+#include "common/platform/db/db_group.h"
 #include "common/platform/os/buf.h"
 #include "services/consensus/store/lot.h"
 #include "services/consensus/store/store.h"
-
-#define STORE_CONNECTIONS 3u
 
 /* Indices into the table of statements in store_pg.c. */
 enum store_statement {
@@ -152,10 +150,9 @@ struct load {
 struct store {
     struct store_config config;
     struct store_events events;
-    struct db_watch watches[STORE_CONNECTIONS]; /* all zero unless attached */
-    struct loop *loop;                          /* that watches the journal, or NULL */
-    enum apm_err failure;                       /* final; APM_OK = none */
+    struct loop *loop; /* that watches the journal, or NULL */
 
+    struct db_group group;
     struct db *writer;
     struct db *projector;
     struct db *reader;
@@ -166,11 +163,6 @@ struct store {
     struct read_slot reads[STORE_READS_MAX];
     struct load load;
 };
-
-/* Reports the failure once and stops everything. */
-void store_fail(struct store *store, enum apm_err err, const char *detail);
-/* From now on the loop does not watch it any more. */
-void store_detach(struct store *store);
 
 /* The connections came up; what waits for them goes on. */
 void persist_resume(struct store *store);
