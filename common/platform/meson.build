@@ -16,6 +16,7 @@ platform_sources = files(
   'db/db_watch.c', 'db/migrate.c', 'db/range_answer.c',
   'ledger/ledger_error.c', 'ledger/ledger_export.c', 'ledger/ledger_import.c', 'ledger/ledger_pages.c', 'ledger/ledger_reader.c',
   'ledger/ledger_restore.c', 'ledger/ledger_scan.c', 'ledger/ledger_withhold.c', 'ledger/ledger_writer.c',
+  'ledger/ledger_read.c', 'ledger/ledger_view.c', 'ledger/ledger_write.c',
   'ledger/verify_ahead.c', 'ledger/verify_block.c', 'ledger/verify_chain.c', 'ledger/verify_epoch.c',
   'ledger/verify_keep.c',
   'conf/conf.c', 'conf/conf_print.c', 'conf/conf_value.c', 'conf/conf_yaml.c',

@@ -163,7 +163,7 @@ struct bodies_question {
     uint64_t request;
 };
 
-static bool is_stored(const struct store_bodies *bodies)
+static bool is_stored(const struct ledger_view_bodies *bodies)
 {
     struct wire_proposal proposal;
 
@@ -174,7 +174,7 @@ static bool is_stored(const struct store_bodies *bodies)
     return hash_eq(&id, &bodies->block);
 }
 
-static void on_bodies(void *context, enum apm_err err, const struct store_bodies *bodies)
+static void on_bodies(void *context, enum apm_err err, const struct ledger_view_bodies *bodies)
 {
     const struct bodies_question question = *(struct bodies_question *)context;
     struct ledger_diff *diff = &question.entropy->diff;

@@ -13,7 +13,7 @@ struct ledger_question {
     char space[ID_BYTES_MAX + 1];
     uint64_t request;
     uint64_t proof_height; /* the newest block that may prove; 0: no proof is wanted */
-    struct store_points points;
+    struct ledger_view_points points;
     struct wire_records_query records;
     /* Of the block that proves: */
     uint8_t header[HEADER_BYTES_MAX], certificate[QC_BYTES_MAX];
@@ -62,7 +62,7 @@ static struct span space_of(const struct ledger_question *question)
 static void answer_heads(struct ledger_question *question, struct span proof)
 {
     struct anti_entropy *entropy = question->entropy;
-    const struct store_points *points = &question->points;
+    const struct ledger_view_points *points = &question->points;
     const uint32_t to = question->from;
     const struct wire_ledger_heads heads = {
         .request = question->request,
@@ -81,7 +81,7 @@ static void answer_heads(struct ledger_question *question, struct span proof)
     question_end(question);
 }
 
-static void on_heads(void *context, enum apm_err err, const struct store_heads *heads)
+static void on_heads(void *context, enum apm_err err, const struct ledger_view_heads *heads)
 {
     struct ledger_question *question = context;
     uint8_t bytes[LEDGER_PROOF_BYTES_MAX];
@@ -106,7 +106,8 @@ static void on_heads(void *context, enum apm_err err, const struct store_heads *
 }
 
 /* The height whose state the block cites; 0: none. */
-static uint64_t keep_proof(struct ledger_question *question, const struct store_proven *proven)
+static uint64_t keep_proof(struct ledger_question *question,
+                           const struct ledger_view_proven *proven)
 {
     struct wire_proposal proposal;
     struct wire_header header;
@@ -122,7 +123,7 @@ static uint64_t keep_proof(struct ledger_question *question, const struct store_
     return header.prev_height;
 }
 
-static void on_proven(void *context, enum apm_err err, const struct store_proven *proven)
+static void on_proven(void *context, enum apm_err err, const struct ledger_view_proven *proven)
 {
     struct ledger_question *question = context;
     const struct store_ledger_reader reader = {.context = question, .heads = on_heads};
@@ -139,7 +140,7 @@ static void on_proven(void *context, enum apm_err err, const struct store_proven
         question_fail(question, err);
 }
 
-static void on_points(void *context, enum apm_err err, const struct store_points *points)
+static void on_points(void *context, enum apm_err err, const struct ledger_view_points *points)
 {
     struct ledger_question *question = context;
     const struct store_ledger_reader reader = {.context = question, .proven = on_proven};
@@ -222,7 +223,7 @@ static bool parse_bundles(const struct anti_entropy *entropy, const struct blobs
 }
 
 /* False: the stored bytes do not give records. */
-static bool walk(const struct ledger_question *question, const struct store_block_records *row,
+static bool walk(const struct ledger_question *question, const struct ledger_view_records *row,
                  struct bundle_view *views, struct shown *shown)
 {
     const struct anti_entropy *entropy = question->entropy;
@@ -252,7 +253,7 @@ static void answer_records(const struct ledger_question *question,
         (void)anti_entropy_send(entropy, question->from, WIRE_block_records, records);
 }
 
-static void on_row(void *context, enum apm_err err, const struct store_block_records *row)
+static void on_row(void *context, enum apm_err err, const struct ledger_view_records *row)
 {
     struct ledger_question *question = context;
 

@@ -15,7 +15,7 @@ struct serving_range {
 
 /* All that was read counts, whether it is sent or not. A debt that a full bucket cannot pay would
  * stop the line for ever. */
-static void charge(struct range_line *line, const struct store_block *row)
+static void charge(struct range_line *line, const struct ledger_view_block *row)
 {
     line->owed_bytes +=
         RANGE_BLOCK_BYTES + row->proposal.size + row->bundles.size + row->proof.size;
@@ -23,7 +23,7 @@ static void charge(struct range_line *line, const struct store_block *row)
         line->owed_bytes = RANGE_BYTES_PER_S;
 }
 
-static void add_block(void *context, const struct store_block *row)
+static void add_block(void *context, const struct ledger_view_block *row)
 {
     struct serving_range *serving = context;
     struct range_answer *answer = &serving->answer;

@@ -14,7 +14,7 @@
 #ifndef APM2_ANTI_ENTROPY_STORE_H
 #define APM2_ANTI_ENTROPY_STORE_H
 
-#include "common/platform/db/db.h"
+#include "common/platform/ledger/ledger_view.h"
 #include "common/platform/os/loop.h"
 #include "common/pure/ledger/ledger.h"
 #include "services/anti-entropy/batch.h"
@@ -128,16 +128,9 @@ WARN_UNUSED enum apm_err store_read_chunk(struct store *store, const struct hash
 
 /* ---- committed blocks (block_v1) ---- */
 
-struct store_block {
-    uint64_t height;
-    struct span proposal;
-    uint32_t n_bundles;
-    struct span bundles; /* encoded bins, as in blobs.raw */
-    struct span proof;   /* empty: committed as an ancestor */
-};
 struct store_block_reader {
     void *context;
-    void (*block)(void *context, const struct store_block *block);
+    void (*block)(void *context, const struct ledger_view_block *block);
     void (*done)(void *context, enum apm_err err);
 };
 struct store_range {
@@ -148,46 +141,16 @@ struct store_range {
 WARN_UNUSED enum apm_err store_read_range(struct store *store, const struct store_range *range,
                                           const struct store_block_reader *reader);
 
-/* ---- the ledger (segment_v1, block_v1); nothing is found: zeros and empty ---- */
-
-struct store_points {
-    uint64_t top;  /* the newest height here */
-    uint64_t high; /* of the last point */
-    uint64_t n_records;
-    uint32_t n;
-    struct hash chains[LEDGER_POINTS_MAX];
-};
-/* The newest committed block up to a height that has a proof of its own. */
-struct store_proven {
-    struct span proposal;
-    struct span proof;
-};
-struct store_heads {
-    struct hash authority_root, ledger_root;
-    uint32_t n;
-    struct ledger_position at[NAMESPACES_MAX];
-};
-struct store_block_records {
-    uint64_t first_seq; /* of its records in the namespace */
-    uint64_t n_bundles;
-    struct span bundles; /* encoded bins, as in blobs.raw */
-    struct span outcomes;
-};
-/* Of blocks that were committed here. */
-struct store_bodies {
-    uint64_t missing;  /* the lowest of the heights looked at whose block is not stored; 0: none */
-    struct hash block; /* what was committed at the last of them */
-    struct span proposal; /* what is stored of it */
-};
+/* ---- the ledger (ledger_view.h) ---- */
 
 /* One of them is called, once; its second argument is NULL unless `err` is OK. */
 struct store_ledger_reader {
     void *context;
-    void (*points)(void *context, enum apm_err err, const struct store_points *points);
-    void (*proven)(void *context, enum apm_err err, const struct store_proven *proven);
-    void (*heads)(void *context, enum apm_err err, const struct store_heads *heads);
-    void (*records)(void *context, enum apm_err err, const struct store_block_records *records);
-    void (*bodies)(void *context, enum apm_err err, const struct store_bodies *bodies);
+    void (*points)(void *context, enum apm_err err, const struct ledger_view_points *points);
+    void (*proven)(void *context, enum apm_err err, const struct ledger_view_proven *proven);
+    void (*heads)(void *context, enum apm_err err, const struct ledger_view_heads *heads);
+    void (*records)(void *context, enum apm_err err, const struct ledger_view_records *records);
+    void (*bodies)(void *context, enum apm_err err, const struct ledger_view_bodies *bodies);
 };
 /* As a ledger_query asks: 1..LEDGER_POINTS_MAX points. */
 WARN_UNUSED enum apm_err store_read_points(struct store *store,
@@ -202,8 +165,7 @@ WARN_UNUSED enum apm_err store_read_heads(struct store *store, const struct ledg
 WARN_UNUSED enum apm_err store_read_block_records(struct store *store, struct span space,
                                                   uint64_t height,
                                                   const struct store_ledger_reader *reader);
-/* Are the blocks up to this height stored? STORE_BODIES_LOOKED_AT of them, evenly spaced. */
-#define STORE_BODIES_LOOKED_AT 64u
+/* Are the blocks up to this height stored? */
 WARN_UNUSED enum apm_err store_read_bodies(struct store *store, uint64_t height,
                                            const struct store_ledger_reader *reader);
 

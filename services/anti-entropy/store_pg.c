@@ -1,6 +1,7 @@
-/* The statements, the two connections, and the load. */
+/* The statements about feeds, the two connections, and the load. */
 #include "services/anti-entropy/store_state.h"
 
+#include "common/platform/ledger/ledger_read.h"
 #include "common/platform/os/mem.h"
 #include "common/pure/base/must.h"
 
@@ -9,8 +10,6 @@
 
 #define IF_FENCED DB_IF_FENCED(FENCE)
 #define RECORD_COLUMNS "arrival, feed, seq, held, hlc, record"
-/* How a namespace stands after a block that added to it. */
-#define LAST_SEGMENT "SELECT first_seq + n_records AS n_records, chain, tree_root FROM segment_v1"
 #define TWIN "SELECT kind, arrival, replaces, content, name, place, hlc, hash FROM feed_record"
 /* An author can make any number of twins, and comparing them takes the square of that. So only so
  * many are looked at, of one record and for one write; beyond that, conflicts may go uncounted. */
@@ -39,8 +38,7 @@
     " SELECT seq, record, CASE WHEN seq = last.size THEN last.head END" more                       \
     " FROM stretch, last WHERE seq <= last.size ORDER BY seq"
 
-static const struct db_statement statements[STORE_STATEMENTS] = {
-    [STORE_GET_CHAIN] = {"get_chain", "SELECT chain FROM chain WHERE id = 1"},
+const struct db_statement store_statements[STORE_STATEMENTS] = {
     [STORE_GET_FEEDS] = {"get_feeds",
                          "SELECT namespace, author, incarnation, size, hlc_max, frontier, head,"
                          " coalesce(fork_at, 0), bytes FROM feed ORDER BY feed"},
@@ -132,52 +130,6 @@ static const struct db_statement statements[STORE_STATEMENTS] = {
     [STORE_GET_CHUNK] = {"get_chunk", CHUNK("")},
     [STORE_AUDIT_CHUNK] = {"audit_chunk", CHUNK(", namespace, kind, key, hlc, hash, held, object,"
                                                 " place, replaces, content, name")},
-    /* None during a repair: another repair must not count on blocks that are about to go. */
-    [STORE_GET_RANGE] =
-        {"get_range",
-         "SELECT height, proposal, n_bundles, bundles, proof FROM (SELECT *, sum(n_bytes) OVER w"
-         " AS total, row_number() OVER w AS place FROM (SELECT * FROM block_v1"
-         " WHERE (SELECT pg_try_advisory_xact_lock_shared(" DB_REPAIR_LOCK "))"
-         " AND height >= $1::bigint AND proposal IS NOT NULL ORDER BY height LIMIT $2::bigint)"
-         " AS page WINDOW w AS (ORDER BY height)) AS counted"
-         " WHERE total <= $3::bigint OR place = 1 ORDER BY height"},
-
-    /* Point i of n stands at low + (high - low) * i / n: ledger_compare.c counts on it. */
-    [STORE_GET_LEDGER_POINTS] =
-        {"get_ledger_points",
-         "WITH ends AS (SELECT top, least(top, $3::bigint) AS high FROM (SELECT coalesce((SELECT"
-         " height FROM block_v1 ORDER BY height DESC LIMIT 1), 0) AS top) AS t)"
-         " SELECT top, high, coalesce(n_records, 0), chain"
-         " FROM ends CROSS JOIN generate_series(1, $4::bigint) AS i LEFT JOIN LATERAL "
-         "(" LAST_SEGMENT
-         " WHERE namespace = $1::text AND height <= $2::bigint + (high - $2::bigint) * i"
-         " / $4::bigint ORDER BY height DESC LIMIT 1) AS s ON true ORDER BY i"},
-    [STORE_GET_PROVEN] = {"get_proven",
-                          "SELECT proposal, proof FROM block_v1 WHERE height <= $1::bigint"
-                          " AND proof IS NOT NULL AND proposal IS NOT NULL"
-                          " ORDER BY height DESC LIMIT 1"},
-    [STORE_GET_LEDGER_HEADS] =
-        {"get_ledger_heads",
-         "SELECT coalesce(n_records, 0), chain, tree_root, authority_root, ledger_root"
-         " FROM unnest($1::text[]) WITH ORDINALITY AS names (name, i)"
-         " LEFT JOIN LATERAL (" LAST_SEGMENT " WHERE namespace = name AND height <= $2::bigint"
-         " ORDER BY height DESC LIMIT 1) AS s ON true"
-         " LEFT JOIN (SELECT authority_root, ledger_root FROM block_v1 WHERE height = $2::bigint)"
-         " AS b ON true ORDER BY i"},
-    [STORE_GET_BLOCK_RECORDS] =
-        {"get_block_records",
-         "SELECT coalesce((SELECT first_seq FROM segment_v1 WHERE namespace = $1::text"
-         " AND height = $2::bigint), (SELECT n_records FROM (" LAST_SEGMENT
-         " WHERE namespace = $1::text AND height < $2::bigint ORDER BY height DESC LIMIT 1) AS s),"
-         " 0), n_bundles, bundles, outcomes FROM (VALUES (1)) AS one"
-         " LEFT JOIN block_v1 ON height = $2::bigint"},
-    /* Evenly spaced ones: to look for all would take as long as the ledger is. */
-    [STORE_GET_BODIES] =
-        {"get_bodies",
-         "SELECT coalesce((SELECT min(at) FROM (SELECT $1::bigint * i / $2::bigint AS at"
-         " FROM generate_series(1, $2::bigint) AS i) AS points WHERE at > 0 AND"
-         " (SELECT proposal IS NOT NULL FROM block_v1 WHERE height = at) IS NOT TRUE), 0),"
-         " block, proposal FROM (VALUES (1)) AS one LEFT JOIN block_v1 ON height = $1::bigint"},
 };
 
 /* ---- load: on the writer, each time it comes up until it is done ---- */
@@ -186,10 +138,8 @@ static void on_chain(void *context, enum apm_err err, const struct db_rows *rows
 {
     struct store *store = context;
 
-    if (err != APM_OK || db_rows_n(rows) == 0)
-        return; /* consensus names the chain at its first start */
-    struct hash chain = db_get_hash(rows, 0, 0);
-    if (!hash_eq(&chain, &store->config.chain))
+    /* A new database has none: consensus names the chain at its first start. */
+    if (err == APM_OK && ledger_read_chain_of(rows, &store->config.chain) == APM_ERR_GENESIS)
         db_group_fail(&store->group, APM_ERR_GENESIS, "the database belongs to another chain");
 }
 
@@ -242,7 +192,7 @@ static void on_writer_up(void *context)
         return;
     }
     store->is_loading = true;
-    db_run(store->writer, &(struct db_call){STORE_GET_CHAIN, 0, NULL, on_chain, store});
+    db_send(store->writer, ledger_read_chain(), on_chain, store);
     db_run(store->writer, &(struct db_call){STORE_GET_FEEDS, 0, NULL, on_feeds, store});
     db_run(store->writer, &(struct db_call){STORE_GET_ARRIVED, 0, NULL, on_arrived, store});
     db_flush(store->writer);
@@ -270,8 +220,9 @@ struct store *store_new(const struct store_config *config, const struct store_ev
         .conninfo = config->conninfo,
         .service = FENCE,
         .node = config->node,
-        .statements = statements,
+        .statements = store_statements,
         .n_statements = STORE_STATEMENTS,
+        .shared = {&ledger_chain_statements, &ledger_view_statements},
         .schema_min = SCHEMA_MIN,
         .seed = config->seed,
         .context = events->context,

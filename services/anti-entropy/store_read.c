@@ -1,4 +1,4 @@
-/* Reads records for the local socket, and chunks and blocks for peers. */
+/* Reads records for the local socket, and chunks for peers. */
 #include "services/anti-entropy/store_state.h"
 
 #include "common/pure/base/must.h"
@@ -12,7 +12,7 @@ static struct read_slot *free_slot(struct store *store)
 }
 
 enum apm_err store_start_read(struct store *store, const struct read_slot *wanted,
-                              const struct db_call *call)
+                              struct db_query query, db_done *done)
 {
     struct read_slot *slot = free_slot(store);
 
@@ -22,9 +22,7 @@ enum apm_err store_start_read(struct store *store, const struct read_slot *wante
         return APM_ERR_BUSY;
     *slot = *wanted;
     slot->is_active = true;
-    struct db_call with_slot = *call;
-    with_slot.context = slot;
-    db_run(store->reader, &with_slot);
+    db_send(store->reader, query, done, slot);
     db_flush(store->reader);
     return APM_OK;
 }
@@ -67,29 +65,28 @@ static struct db_param text_of(struct span text)
 enum apm_err store_list(struct store *store, const struct store_filter *filter,
                         const struct store_reader *reader)
 {
-    const struct db_param params[] = {
-        db_u64(filter->after), db_u64(filter->limit), text_of(filter->space),
-        text_of(filter->kind), text_of(filter->key),  db_u64(filter->max_bytes),
-    };
-    const struct db_call call = {STORE_LIST, N_ELEMENTS(params), params, on_records, NULL};
-    return store_start_read(store, &(struct read_slot){.reader = *reader}, &call);
+    const struct db_query query =
+        DB_QUERY(&store_statements[STORE_LIST], db_u64(filter->after), db_u64(filter->limit),
+                 text_of(filter->space), text_of(filter->kind), text_of(filter->key),
+                 db_u64(filter->max_bytes));
+    return store_start_read(store, &(struct read_slot){.reader = *reader}, query, on_records);
 }
 
 enum apm_err store_get(struct store *store, const struct hash *feed, uint64_t seq,
                        const struct store_reader *reader)
 {
-    const struct db_param params[] = {db_hash(feed), db_u64(seq)};
-    const struct db_call call = {STORE_GET, N_ELEMENTS(params), params, on_records, NULL};
-    return store_start_read(store, &(struct read_slot){.reader = *reader}, &call);
+    const struct db_query query =
+        DB_QUERY(&store_statements[STORE_GET], db_hash(feed), db_u64(seq));
+    return store_start_read(store, &(struct read_slot){.reader = *reader}, query, on_records);
 }
 
 enum apm_err store_find_newest(struct store *store, const struct hash *feed,
                                const struct store_filter *filter, const struct store_reader *reader)
 {
-    const struct db_param params[] = {db_hash(feed), text_of(filter->space), text_of(filter->kind),
-                                      text_of(filter->key)};
-    const struct db_call call = {STORE_FIND_NEWEST, N_ELEMENTS(params), params, on_records, NULL};
-    return store_start_read(store, &(struct read_slot){.reader = *reader}, &call);
+    const struct db_query query =
+        DB_QUERY(&store_statements[STORE_FIND_NEWEST], db_hash(feed), text_of(filter->space),
+                 text_of(filter->kind), text_of(filter->key));
+    return store_start_read(store, &(struct read_slot){.reader = *reader}, query, on_records);
 }
 
 static void on_winners(void *context, enum apm_err err, const struct db_rows *rows)
@@ -113,9 +110,10 @@ enum apm_err store_find_winners(struct store *store, const uint64_t *marks, uint
     db_array_init(&array, DB_OF_U64);
     for (uint32_t i = 0; i < n; i++)
         db_array_add_u64(&array, marks[i]);
-    const struct db_param params[] = {db_array_param(&array)};
-    const struct db_call call = {STORE_GET_WINNERS, N_ELEMENTS(params), params, on_winners, NULL};
-    enum apm_err err = store_start_read(store, &(struct read_slot){.winners = *reader}, &call);
+    const struct db_query query =
+        DB_QUERY(&store_statements[STORE_GET_WINNERS], db_array_param(&array));
+    enum apm_err err =
+        store_start_read(store, &(struct read_slot){.winners = *reader}, query, on_winners);
     db_array_release(&array);
     return err;
 }
@@ -189,39 +187,10 @@ static void on_chunk(void *context, enum apm_err err, const struct db_rows *rows
 enum apm_err store_read_chunk(struct store *store, const struct hash *feed, uint64_t from_seq,
                               const struct store_chunk_reader *reader)
 {
-    const struct db_param params[] = {db_hash(feed), db_u64(from_seq), db_u64(CHUNK_RECORDS_MAX),
-                                      db_u64(CHUNK_BYTES_MAX)};
     enum store_statement statement = reader->held != NULL ? STORE_AUDIT_CHUNK : STORE_GET_CHUNK;
-    const struct db_call call = {statement, N_ELEMENTS(params), params, on_chunk, NULL};
+    const struct db_query query =
+        DB_QUERY(&store_statements[statement], db_hash(feed), db_u64(from_seq),
+                 db_u64(CHUNK_RECORDS_MAX), db_u64(CHUNK_BYTES_MAX));
     return store_start_read(store, &(struct read_slot){.chunk = *reader, .from_seq = from_seq},
-                            &call);
-}
-
-/* ---- blocks ---- */
-
-static void on_blocks(void *context, enum apm_err err, const struct db_rows *rows)
-{
-    struct read_slot slot = store_end_read(context);
-    uint32_t n = err == APM_OK ? db_rows_n(rows) : 0;
-
-    for (uint32_t i = 0; i < n; i++) {
-        const struct store_block block = {
-            .height = db_get_u64(rows, i, 0),
-            .proposal = db_get_bytes(rows, i, 1),
-            .n_bundles = (uint32_t)db_get_u64(rows, i, 2),
-            .bundles = db_get_bytes(rows, i, 3),
-            .proof = db_get_bytes(rows, i, 4),
-        };
-        slot.blocks.block(slot.blocks.context, &block);
-    }
-    slot.blocks.done(slot.blocks.context, err);
-}
-
-enum apm_err store_read_range(struct store *store, const struct store_range *range,
-                              const struct store_block_reader *reader)
-{
-    const struct db_param params[] = {db_u64(range->from_height), db_u64(range->max_blocks),
-                                      db_u64(range->max_bytes)};
-    const struct db_call call = {STORE_GET_RANGE, N_ELEMENTS(params), params, on_blocks, NULL};
-    return store_start_read(store, &(struct read_slot){.blocks = *reader}, &call);
+                            query, on_chunk);
 }

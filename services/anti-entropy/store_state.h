@@ -11,7 +11,6 @@
 #include "services/anti-entropy/store.h"
 
 enum store_statement {
-    STORE_GET_CHAIN,
     STORE_GET_FEEDS,
     STORE_GET_ARRIVED,
     STORE_HOLD_FENCE,
@@ -27,14 +26,9 @@ enum store_statement {
     STORE_GET_WINNERS,
     STORE_GET_CHUNK,
     STORE_AUDIT_CHUNK,
-    STORE_GET_RANGE,
-    STORE_GET_LEDGER_POINTS,
-    STORE_GET_PROVEN,
-    STORE_GET_LEDGER_HEADS,
-    STORE_GET_BLOCK_RECORDS,
-    STORE_GET_BODIES,
     STORE_STATEMENTS,
 };
+extern const struct db_statement store_statements[STORE_STATEMENTS];
 
 /* Any read under way; which callback it has says its statement. */
 struct read_slot {
@@ -81,9 +75,9 @@ struct store_marks {
 };
 struct store_marks store_marks_of(const struct wire_feed_record *record, struct span bytes);
 
-/* Sends a read, or says why not. `wanted` becomes the slot, which is the call's context. */
+/* Sends a read, or says why not. `wanted` becomes the slot, which is the context of `done`. */
 WARN_UNUSED enum apm_err store_start_read(struct store *store, const struct read_slot *wanted,
-                                          const struct db_call *call);
+                                          struct db_query query, db_done *done);
 /* What was wanted. The slot is free then, so that the callbacks may ask for more. */
 struct read_slot store_end_read(void *context);
 

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 
 #include "common/platform/db/db_group.h"
+#include "common/platform/ledger/ledger_view.h"
 #include "common/platform/os/mem.h"
 
 #define FENCE "apm2-byzantine-monitor"
@@ -27,7 +28,6 @@ enum store_statement {
     STORE_FIND,
     STORE_NEXT_PROOF,
     STORE_ACKNOWLEDGE,
-    STORE_EPOCHS,
     STORE_STATEMENTS,
 };
 
@@ -86,8 +86,6 @@ static const struct db_statement statements[STORE_STATEMENTS] = {
                            "UPDATE evidence SET ack_reason = CASE WHEN ack_ms = 0 THEN $4::text"
                            " ELSE ack_reason END, ack_ms = CASE WHEN ack_ms = 0 THEN $3::bigint"
                            " ELSE ack_ms END WHERE id = $2::bytea AND " IF_FENCED},
-    [STORE_EPOCHS] = {"epochs",
-                      "SELECT proof FROM epoch_v1 WHERE epoch > $1::bigint ORDER BY epoch"},
 };
 
 /* ---- what the tables say after a (re)connect ---- */
@@ -147,6 +145,7 @@ struct store *store_new(const struct store_config *config, const struct store_ev
         .node = config->node,
         .statements = statements,
         .n_statements = STORE_STATEMENTS,
+        .shared = {&ledger_view_epoch_statements},
         .schema_min = SCHEMA_MIN,
         .seed = config->seed,
         .context = events->context,
@@ -380,17 +379,14 @@ static void on_epochs(void *context, enum apm_err err, const struct db_rows *row
 
     store->is_reading_epochs = false;
     for (uint32_t i = 0; err == APM_OK && i < db_rows_n(rows); i++)
-        store->events.epoch(store->events.context, db_get_bytes(rows, i, 0));
+        store->events.epoch(store->events.context, ledger_view_epoch_of(rows, i));
 }
 
 void store_read_epochs(struct store *store, uint64_t after)
 {
-    const struct db_param params[] = {db_u64(after)};
-
     if (store->is_reading_epochs || !store_is_up(store))
         return;
     store->is_reading_epochs = true;
-    db_run(store->db,
-           &(struct db_call){STORE_EPOCHS, N_ELEMENTS(params), params, on_epochs, store});
+    db_send(store->db, ledger_view_epochs(after), on_epochs, store);
     db_flush(store->db);
 }

@@ -134,9 +134,6 @@ struct db_query {
 /* The advisory lock that a service holds while it is connected. */
 int64_t db_fence_lock(const char *service);
 
-/* The advisory lock "apm2 rep". While a repair holds it, the node shows no blocks to others. */
-#define DB_REPAIR_LOCK "7021791843231360368"
-
 /* What to do about a table that is gone: no migration runs twice. */
 #define DB_NEW_DATABASE "give the node a new database: see \"A damaged ledger\" in the runbook"
 
@@ -199,8 +196,8 @@ struct db_call {
 /* Only while up. Calls up to the next db_flush, or from
  * db_begin to db_commit, succeed or fail together. */
 void db_run(struct db *db, const struct db_call *call);
-/* The same for a statement of the setup's `shared`. */
-void db_send(struct db *db, const struct db_query *query, db_done *done, void *context);
+/* The same for a query; its statement is one of the setup's, its own or shared. */
+void db_send(struct db *db, struct db_query query, db_done *done, void *context);
 void db_flush(struct db *db);
 
 void db_begin(struct db *db);

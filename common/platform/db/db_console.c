@@ -272,6 +272,17 @@ void db_console_free_rows(struct db_rows **rows)
     *rows = NULL;
 }
 
+enum apm_err db_console_commit(struct db_console *console, struct error_detail *ret_detail)
+{
+    PGresult *result = db_console_run(console, "COMMIT");
+    enum apm_err err = judge(console, result, ret_detail);
+    /* After a failed statement the server answers with success, and another tag. */
+    if (err == APM_OK && strcmp(PQcmdStatus(result), "COMMIT") != 0)
+        err = explain(ret_detail, APM_ERR_DB_FAILED, "the server did not commit");
+    PQclear(result);
+    return err;
+}
+
 bool db_console_is_direct(struct db_console *console)
 {
     PGresult *found = db_console_run(console, "SELECT pg_backend_pid()");

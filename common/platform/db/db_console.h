@@ -71,6 +71,9 @@ WARN_UNUSED enum apm_err db_console_query(struct db_console *console, const stru
                                           struct db_rows **ret_rows,
                                           struct error_detail *ret_detail);
 void db_console_free_rows(struct db_rows **rows);
+/* DB_FAILED also if the server rolled the transaction back instead. */
+WARN_UNUSED enum apm_err db_console_commit(struct db_console *console,
+                                           struct error_detail *ret_detail);
 
 /* Why the last one failed: TIMED_OUT, DENIED, DB_DAMAGED, DB_FAILED or DB_UNREACHABLE. */
 enum apm_err db_console_error(const struct db_console *console, const PGresult *result,

@@ -47,11 +47,11 @@ void db_run(struct db *db, const struct db_call *call)
     send_prepared(db, db->setup.statements[call->statement].name, call);
 }
 
-void db_send(struct db *db, const struct db_query *query, db_done *done, void *context)
+void db_send(struct db *db, struct db_query query, db_done *done, void *context)
 {
     const struct db_call call = {
-        .n_params = query->n_params, .params = query->params, .done = done, .context = context};
-    send_prepared(db, query->statement->name, &call);
+        .n_params = query.n_params, .params = query.params, .done = done, .context = context};
+    send_prepared(db, query.statement->name, &call);
 }
 
 void db_flush(struct db *db)

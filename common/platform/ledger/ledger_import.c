@@ -61,8 +61,7 @@ static enum apm_err put_segments(struct import *import, const struct wire_backup
 {
     struct span bytes;
     size_t cursor = 0;
-    enum apm_err err = APM_OK;
-    while (err == APM_OK && blobs_next(&block->segments, &cursor, &bytes)) {
+    while (blobs_next(&block->segments, &cursor, &bytes)) {
         struct wire_backup_segment segment;
         if (wire_decode_as(WIRE_backup_segment, bytes, &segment) != WIRE_OK)
             return is_malformed(import, block->height);
@@ -74,9 +73,9 @@ static enum apm_err put_segments(struct import *import, const struct wire_backup
             .chain = segment.chain,
             .tree_root = segment.tree_root,
         };
-        err = ledger_restore_segment(import->restore, &row, import->error);
+        ledger_restore_segment(import->restore, &row);
     }
-    return err;
+    return APM_OK;
 }
 
 static enum apm_err put_block(struct import *import, const struct wire_backup_block *block,
@@ -91,7 +90,6 @@ static enum apm_err put_block(struct import *import, const struct wire_backup_bl
         .rank = header->rank,
         .n_bundles = block->bundles.n,
         .bundles = block->bundles.raw,
-        .n_bytes = block->proposal.size + block->bundles.raw.size,
         .proof = block->proof,
         .outcomes = block->outcomes,
         .state_root = state_root_of(&block->authority_root, &block->ledger_root),

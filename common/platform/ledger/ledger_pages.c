@@ -67,17 +67,6 @@ static const char salvage_sql[] =
     "  END IF;"
     " END $$";
 
-static enum apm_err run(struct db_console *console, const char *sql, struct error_detail *why)
-{
-    PGresult *result = db_console_run(console, sql);
-    ExecStatusType status = PQresultStatus(result);
-    bool is_done = status == PGRES_COMMAND_OK || status == PGRES_TUPLES_OK;
-    enum apm_err err = is_done ? APM_OK : db_console_error(console, result, why);
-
-    PQclear(result);
-    return err;
-}
-
 /* With this row of tables_sql. */
 typedef enum apm_err table_work(struct db_console *console, const PGresult *tables, int row,
                                 struct error_detail *why);
@@ -110,7 +99,7 @@ static enum apm_err each_table(const struct db_console_setup *setup, table_work 
 static enum apm_err check(struct db_console *console, const PGresult *tables, int row,
                           struct error_detail *why)
 {
-    enum apm_err err = run(console, PQgetvalue(tables, row, TABLE_CHECK), why);
+    enum apm_err err = db_console_do(console, PQgetvalue(tables, row, TABLE_CHECK), why);
 
     /* Somebody else's table may have an index without an order. */
     return err == APM_ERR_DB_FAILED ? APM_OK : err;
@@ -155,7 +144,7 @@ static enum apm_err salvage(struct db_console *console, const PGresult *tables, 
     char *sql =
         mem_printf("%s; CALL pg_temp.salvage(%s, '%s')", salvage_sql,
                    PQgetvalue(tables, row, TABLE_OID), PQgetvalue(tables, row, TABLE_HEALS));
-    err = run(console, sql, why);
+    err = db_console_do(console, sql, why);
     free(sql);
     return err;
 }

@@ -51,13 +51,11 @@ WARN_UNUSED enum apm_err ledger_restore_clear(struct ledger_restore *restore,
 WARN_UNUSED enum apm_err ledger_restore_block(struct ledger_restore *restore,
                                               const struct ledger_row *row, struct span ids,
                                               struct ledger_error *ret_error);
-WARN_UNUSED enum apm_err ledger_restore_segment(struct ledger_restore *restore,
-                                                const struct ledger_segment_row *row,
-                                                struct ledger_error *ret_error);
+void ledger_restore_segment(struct ledger_restore *restore, const struct ledger_segment_row *row);
 /* In place of another one. */
 WARN_UNUSED enum apm_err ledger_restore_epoch(struct ledger_restore *restore, uint64_t epoch,
                                               struct span proof, struct ledger_error *ret_error);
-/* The server plans what is read afterwards for this many rows. */
+/* Follows the last block: writes the rows that still wait, and updates the planner's statistics. */
 WARN_UNUSED enum apm_err ledger_restore_settle(struct ledger_restore *restore,
                                                struct ledger_error *ret_error);
 WARN_UNUSED enum apm_err ledger_restore_commit(struct ledger_restore *restore,

@@ -1,6 +1,5 @@
 #include "common/platform/ledger/ledger_scan.h"
 
-#include <endian.h>
 #include <stdlib.h>
 
 #include "common/platform/db/db.h"
@@ -54,8 +53,8 @@ static const char tip_sql[] =
 
 /* Rows of a whole view, fetched a stretch at a time. */
 struct stretch {
-    PGresult *rows;
-    int next;
+    struct db_rows *rows;
+    uint32_t next;
     bool is_open;   /* the cursor is declared */
     uint64_t after; /* the height where it begins; blocks: of the last one taken */
 };
@@ -63,22 +62,22 @@ struct stretch {
 struct ledger_scan {
     struct db_console *console;
     bool is_borrowed;
-    PGresult *segments;
+    struct db_rows *segments;
     struct stretch blocks; /* what the last one borrows from */
     struct stretch places;
     struct stretch all_segments;
 };
 
-/* Why the last statement failed. */
-static enum apm_err refuse(struct ledger_scan *scan, const PGresult *result,
-                           struct ledger_error *error)
+static enum apm_err explained(enum apm_err err, const struct error_detail *why,
+                              struct ledger_error *error)
 {
-    struct error_detail why;
-    enum apm_err err = db_console_error(scan->console, result, &why);
-    (void)ledger_fail(error, err, "database: %s", why.text);
-    if (err != APM_ERR_DB_DAMAGED)
-        error->cause = err == APM_ERR_DB_FAILED || err == APM_ERR_DENIED ? LEDGER_CAUSE_READ_REFUSED
-                                                                         : LEDGER_CAUSE_NO_ANSWER;
+    if (err == APM_OK)
+        return APM_OK;
+    (void)ledger_fail(error, err, "database: %s", why->text);
+    if (err == APM_ERR_DB_FAILED || err == APM_ERR_DENIED)
+        error->cause = LEDGER_CAUSE_READ_REFUSED;
+    else if (err != APM_ERR_DB_DAMAGED)
+        error->cause = LEDGER_CAUSE_NO_ANSWER;
     return err;
 }
 
@@ -88,23 +87,14 @@ enum apm_err ledger_scan_open(const struct db_console_setup *setup, struct ledge
     struct ledger_scan *scan = mem_new(1, sizeof(*scan));
     struct error_detail why;
     enum apm_err err = db_console_open(setup, &scan->console, &why);
-    if (err != APM_OK) {
-        ledger_scan_close(&scan);
-        (void)ledger_fail(ret_error, err, "database: %s", why.text);
-        ret_error->cause = LEDGER_CAUSE_NO_ANSWER;
-        return err;
-    }
     /* One snapshot for all reads: a node may be committing meanwhile. */
-    PGresult *begin =
-        db_console_run(scan->console, "BEGIN ISOLATION LEVEL REPEATABLE READ READ ONLY");
-    if (PQresultStatus(begin) != PGRES_COMMAND_OK)
-        err = refuse(scan, begin, ret_error);
-    PQclear(begin);
+    if (err == APM_OK)
+        err = db_console_do(scan->console, "BEGIN ISOLATION LEVEL REPEATABLE READ READ ONLY", &why);
     if (err != APM_OK)
         ledger_scan_close(&scan);
     else
         *ret_scan = scan;
-    return err;
+    return explained(err, &why, ret_error);
 }
 
 struct ledger_scan *ledger_scan_on(struct db_console *console)
@@ -119,10 +109,10 @@ void ledger_scan_close(struct ledger_scan **scan)
 {
     if (*scan == NULL)
         return;
-    PGresult *const rows[] = {(*scan)->blocks.rows, (*scan)->places.rows,
-                              (*scan)->all_segments.rows, (*scan)->segments};
-    for (size_t i = 0; i < N_ELEMENTS(rows); i++)
-        PQclear(rows[i]);
+    db_console_free_rows(&(*scan)->blocks.rows);
+    db_console_free_rows(&(*scan)->places.rows);
+    db_console_free_rows(&(*scan)->all_segments.rows);
+    db_console_free_rows(&(*scan)->segments);
     if ((*scan)->console != NULL)
         PQclear(db_console_run((*scan)->console, "CLOSE ALL")); /* its cursors */
     if (!(*scan)->is_borrowed)
@@ -131,50 +121,35 @@ void ledger_scan_close(struct ledger_scan **scan)
     *scan = NULL;
 }
 
-static struct span column(const PGresult *result, int row, int at)
+/* Replaces *rows by the answer. `param` is passed if the statement has one. */
+static enum apm_err ask(struct ledger_scan *scan, const char *sql, struct db_param param,
+                        struct db_rows **rows, struct ledger_error *error)
 {
-    if (PQgetisnull(result, row, at))
-        return (struct span){0};
-    return span_of(PQgetvalue(result, row, at), (size_t)PQgetlength(result, row, at));
+    const struct db_statement statement = {.sql = sql};
+    const struct db_query query = {&statement, strchr(sql, '$') != NULL, {param}};
+    struct error_detail why;
+
+    db_console_free_rows(rows);
+    return explained(db_console_query(scan->console, &query, rows, &why), &why, error);
 }
 
-static uint64_t column_u64(const PGresult *result, int row, int at)
+/* Likewise; NOT_FOUND if the answer has no row. */
+static enum apm_err find(struct ledger_scan *scan, const char *sql, struct db_param param,
+                         struct db_rows **rows, struct ledger_error *error)
 {
-    struct span bytes = column(result, row, at);
-    uint64_t value = 0;
-    if (bytes.size == sizeof(value))
-        memcpy(&value, bytes.data, sizeof(value));
-    return be64toh(value);
+    enum apm_err err = ask(scan, sql, param, rows, error);
+    return err == APM_OK && db_rows_n(*rows) == 0 ? APM_ERR_NOT_FOUND : err;
 }
 
-static struct hash column_hash(const PGresult *result, int row, int at)
-{
-    struct span bytes = column(result, row, at);
-    struct hash hash = {{0}};
-    if (bytes.size == sizeof(hash.b))
-        memcpy(hash.b, bytes.data, sizeof(hash.b));
-    return hash;
-}
-
-/* Binary in, binary out. */
-static PGresult *run(struct ledger_scan *scan, const char *sql, uint64_t parameter)
-{
-    uint64_t wire = htobe64(parameter);
-    const char *values[] = {(const char *)&wire};
-    const int lengths[] = {sizeof(wire)}, formats[] = {1};
-    const struct db_console_call call = {sql, strchr(sql, '$') != NULL, values, lengths, formats};
-    return db_console_call(scan->console, &call);
-}
-
-static struct ledger_segment_row segment_of(const PGresult *result, int row)
+static struct ledger_segment_row segment_of(const struct db_rows *rows, uint32_t row)
 {
     return (struct ledger_segment_row){
-        .space = column(result, row, 0),
-        .first_seq = column_u64(result, row, 1),
-        .n_records = column_u64(result, row, 2),
-        .chain = column_hash(result, row, 3),
-        .tree_root = column_hash(result, row, 4),
-        .height = column_u64(result, row, 5),
+        .space = db_get_bytes(rows, row, 0),
+        .first_seq = db_get_u64(rows, row, 1),
+        .n_records = db_get_u64(rows, row, 2),
+        .chain = db_get_hash(rows, row, 3),
+        .tree_root = db_get_hash(rows, row, 4),
+        .height = db_get_u64(rows, row, 5),
     };
 }
 
@@ -182,36 +157,26 @@ enum apm_err ledger_scan_segments(struct ledger_scan *scan, uint64_t height,
                                   struct ledger_segment_row ret_rows[LEDGER_SCAN_SEGMENTS_MAX],
                                   uint32_t *ret_n, struct ledger_error *ret_error)
 {
-    PQclear(scan->segments);
-    scan->segments = run(scan, segments_sql, height);
-    if (PQresultStatus(scan->segments) != PGRES_TUPLES_OK)
-        return refuse(scan, scan->segments, ret_error);
-    int n = PQntuples(scan->segments);
-    if (n > (int)LEDGER_SCAN_SEGMENTS_MAX)
-        return ledger_fail(ret_error, APM_ERR_CORRUPT, "segment_v1: %d namespaces at height %llu",
+    enum apm_err err = ask(scan, segments_sql, db_u64(height), &scan->segments, ret_error);
+    if (err != APM_OK)
+        return err;
+    uint32_t n = db_rows_n(scan->segments);
+    if (n > LEDGER_SCAN_SEGMENTS_MAX)
+        return ledger_fail(ret_error, APM_ERR_CORRUPT, "segment_v1: %u namespaces at height %llu",
                            n, (unsigned long long)height);
-    for (int i = 0; i < n; i++) {
+    for (uint32_t i = 0; i < n; i++)
         ret_rows[i] = segment_of(scan->segments, i);
-    }
-    *ret_n = (uint32_t)n;
+    *ret_n = n;
     return APM_OK;
 }
 
-static struct ledger_place place_of(const PGresult *result, int row)
+static struct ledger_place place_of(const struct db_rows *rows, uint32_t row)
 {
     return (struct ledger_place){
-        .height = column_u64(result, row, 0),
-        .position = column_u64(result, row, 1),
-        .bundle = column_hash(result, row, 2),
+        .height = db_get_u64(rows, row, 0),
+        .position = db_get_u64(rows, row, 1),
+        .bundle = db_get_hash(rows, row, 2),
     };
-}
-
-/* Whether a question was answered, and with a row. */
-static enum apm_err has_row(struct ledger_scan *scan, PGresult *result, struct ledger_error *error)
-{
-    if (PQresultStatus(result) != PGRES_TUPLES_OK)
-        return refuse(scan, result, error);
-    return PQntuples(result) > 0 ? APM_OK : APM_ERR_NOT_FOUND;
 }
 
 /* Its next row, at stretch->next. NOT_FOUND after the last. */
@@ -219,46 +184,42 @@ static enum apm_err peek(struct ledger_scan *scan, struct stretch *stretch,
                          const struct stretch_sql *sql, struct ledger_error *error)
 {
     if (!stretch->is_open && sql->open != NULL) {
-        PGresult *result = run(scan, sql->open, stretch->after);
-        stretch->is_open = PQresultStatus(result) == PGRES_COMMAND_OK;
-        enum apm_err err = stretch->is_open ? APM_OK : refuse(scan, result, error);
-        PQclear(result);
+        enum apm_err err = ask(scan, sql->open, db_u64(stretch->after), &stretch->rows, error);
         if (err != APM_OK)
             return err;
+        stretch->is_open = true;
     }
-    if (stretch->rows == NULL || stretch->next == PQntuples(stretch->rows)) {
-        PQclear(stretch->rows);
-        stretch->rows = run(scan, sql->more, stretch->after);
-        stretch->next = 0;
-    }
-    return has_row(scan, stretch->rows, error);
+    if (stretch->rows != NULL && stretch->next < db_rows_n(stretch->rows))
+        return APM_OK;
+    stretch->next = 0;
+    return find(scan, sql->more, db_u64(stretch->after), &stretch->rows, error);
 }
 
 void ledger_scan_start_after(struct ledger_scan *scan, uint64_t height)
 {
-    PQclear(scan->blocks.rows);
+    db_console_free_rows(&scan->blocks.rows);
     scan->blocks = (struct stretch){.after = height};
     scan->places.after = scan->all_segments.after = height;
 }
 
-static struct ledger_row block_of(const PGresult *rows, int row)
+static struct ledger_row block_of(const struct db_rows *rows, uint32_t row)
 {
     return (struct ledger_row){
-        .height = column_u64(rows, row, 0),
-        .block = column_hash(rows, row, 1),
-        .proposal = column(rows, row, 2),
-        .n_bundles = column_u64(rows, row, 3),
-        .bundles = column(rows, row, 4),
-        .proof = column(rows, row, 5),
-        .outcomes = column(rows, row, 6),
-        .state_root = column_hash(rows, row, 7),
-        .authority_root = column_hash(rows, row, 8),
-        .ledger_root = column_hash(rows, row, 9),
-        .block_height = column_u64(rows, row, 10),
-        .parent = column_hash(rows, row, 11),
-        .rank = {column_u64(rows, row, 12), column_u64(rows, row, 13), column_u64(rows, row, 14)},
-        .n_bytes = column_u64(rows, row, 15),
-        .time_ms = column_u64(rows, row, 16),
+        .height = db_get_u64(rows, row, 0),
+        .block = db_get_hash(rows, row, 1),
+        .proposal = db_get_bytes(rows, row, 2),
+        .n_bundles = db_get_u64(rows, row, 3),
+        .bundles = db_get_bytes(rows, row, 4),
+        .proof = db_get_bytes(rows, row, 5),
+        .outcomes = db_get_bytes(rows, row, 6),
+        .state_root = db_get_hash(rows, row, 7),
+        .authority_root = db_get_hash(rows, row, 8),
+        .ledger_root = db_get_hash(rows, row, 9),
+        .block_height = db_get_u64(rows, row, 10),
+        .parent = db_get_hash(rows, row, 11),
+        .rank = {db_get_u64(rows, row, 12), db_get_u64(rows, row, 13), db_get_u64(rows, row, 14)},
+        .n_bytes = db_get_u64(rows, row, 15),
+        .time_ms = db_get_u64(rows, row, 16),
     };
 }
 
@@ -276,9 +237,9 @@ enum apm_err ledger_scan_next_block(struct ledger_scan *scan, struct ledger_row 
 bool ledger_scan_look_ahead(const struct ledger_scan *scan, uint32_t i, struct ledger_row *ret_row)
 {
     const struct stretch *blocks = &scan->blocks;
-    if (i >= (uint32_t)(PQntuples(blocks->rows) - blocks->next))
+    if (blocks->rows == NULL || i >= db_rows_n(blocks->rows) - blocks->next)
         return false;
-    *ret_row = block_of(blocks->rows, blocks->next + (int)i);
+    *ret_row = block_of(blocks->rows, blocks->next + i);
     return true;
 }
 
@@ -313,38 +274,35 @@ void ledger_scan_take_segment(struct ledger_scan *scan)
 enum apm_err ledger_scan_find_place(struct ledger_scan *scan, const struct hash *bundle,
                                     struct ledger_place *ret_place, struct ledger_error *ret_error)
 {
-    const char *values[] = {(const char *)bundle->b};
-    const int lengths[] = {sizeof(bundle->b)}, formats[] = {1};
-    const struct db_console_call call = {find_place_sql, 1, values, lengths, formats};
-    PGresult *result = db_console_call(scan->console, &call);
-    enum apm_err err = has_row(scan, result, ret_error);
+    struct db_rows *rows = NULL;
+    enum apm_err err = find(scan, find_place_sql, db_hash(bundle), &rows, ret_error);
     if (err == APM_OK)
-        *ret_place = place_of(result, 0);
-    PQclear(result);
+        *ret_place = place_of(rows, 0);
+    db_console_free_rows(&rows);
     return err;
 }
 
 enum apm_err ledger_scan_stray_height(struct ledger_scan *scan, uint64_t tip, uint64_t *ret_height,
                                       const char **ret_table, struct ledger_error *ret_error)
 {
-    PGresult *result = run(scan, stray_sql, tip);
-    enum apm_err err = has_row(scan, result, ret_error);
+    struct db_rows *rows = NULL;
+    enum apm_err err = find(scan, stray_sql, db_u64(tip), &rows, ret_error);
     if (err == APM_OK) {
-        *ret_height = column_u64(result, 0, 0);
-        *ret_table = column_u64(result, 0, 1) == 0 ? "segment" : "committed";
+        *ret_height = db_get_u64(rows, 0, 0);
+        *ret_table = db_get_u64(rows, 0, 1) == 0 ? "segment" : "committed";
     }
-    PQclear(result);
+    db_console_free_rows(&rows);
     return err;
 }
 
 enum apm_err ledger_scan_parent_at(struct ledger_scan *scan, uint64_t height,
                                    struct hash *ret_parent, struct ledger_error *ret_error)
 {
-    PGresult *result = run(scan, parent_sql, height);
-    enum apm_err err = has_row(scan, result, ret_error);
+    struct db_rows *rows = NULL;
+    enum apm_err err = find(scan, parent_sql, db_u64(height), &rows, ret_error);
     if (err == APM_OK)
-        *ret_parent = column_hash(result, 0, 0);
-    PQclear(result);
+        *ret_parent = db_get_hash(rows, 0, 0);
+    db_console_free_rows(&rows);
     return err;
 }
 
@@ -352,33 +310,33 @@ enum apm_err ledger_scan_epoch_after(struct ledger_scan *scan, uint64_t epoch,
                                      uint8_t ret_proof[EPOCH_PROOF_BYTES_MAX], size_t *ret_size,
                                      struct ledger_error *ret_error)
 {
-    PGresult *result = run(scan, epoch_sql, epoch);
-    enum apm_err err = has_row(scan, result, ret_error);
-    struct span proof = err == APM_OK ? column(result, 0, 0) : span_of(NULL, 0);
+    struct db_rows *rows = NULL;
+    enum apm_err err = find(scan, epoch_sql, db_u64(epoch), &rows, ret_error);
+    struct span proof = err == APM_OK ? db_get_bytes(rows, 0, 0) : span_of(NULL, 0);
     if (proof.data != NULL && proof.size <= EPOCH_PROOF_BYTES_MAX) {
         memcpy(ret_proof, proof.data, proof.size);
         *ret_size = proof.size;
     }
-    PQclear(result);
+    db_console_free_rows(&rows);
     return err;
 }
 
 /* The answer is one number. */
-static enum apm_err ask_height(struct ledger_scan *scan, PGresult *result, uint64_t *ret_height,
-                               struct ledger_error *error)
+static enum apm_err ask_height(struct ledger_scan *scan, const char *sql, uint64_t param,
+                               uint64_t *ret_height, struct ledger_error *error)
 {
-    bool ok = PQresultStatus(result) == PGRES_TUPLES_OK && PQntuples(result) == 1;
-    if (ok)
-        *ret_height = column_u64(result, 0, 0);
-    enum apm_err err = ok ? APM_OK : refuse(scan, result, error);
-    PQclear(result);
+    struct db_rows *rows = NULL;
+    enum apm_err err = ask(scan, sql, db_u64(param), &rows, error);
+    if (err == APM_OK)
+        *ret_height = db_get_u64(rows, 0, 0);
+    db_console_free_rows(&rows);
     return err;
 }
 
 enum apm_err ledger_scan_tip_height(struct ledger_scan *scan, uint64_t *ret_height,
                                     struct ledger_error *ret_error)
 {
-    return ask_height(scan, run(scan, tip_sql, 0), ret_height, ret_error);
+    return ask_height(scan, tip_sql, 0, ret_height, ret_error);
 }
 
 enum apm_err ledger_scan_whole_height(struct ledger_scan *scan, uint64_t *ret_height,
@@ -386,11 +344,11 @@ enum apm_err ledger_scan_whole_height(struct ledger_scan *scan, uint64_t *ret_he
 {
     static const char sql[] = "SELECT count(*) FROM (SELECT height, row_number() OVER (ORDER BY"
                               " height) AS place FROM block_v1) AS b WHERE height = place";
-    return ask_height(scan, run(scan, sql, 0), ret_height, ret_error);
+    return ask_height(scan, sql, 0, ret_height, ret_error);
 }
 
 enum apm_err ledger_scan_proven_below(struct ledger_scan *scan, uint64_t height,
                                       uint64_t *ret_height, struct ledger_error *ret_error)
 {
-    return ask_height(scan, run(scan, proven_sql, height), ret_height, ret_error);
+    return ask_height(scan, proven_sql, height, ret_height, ret_error);
 }

@@ -1,12 +1,15 @@
 /*
- * ledger_scan - the command's SQL: what makes a node's database, and the read side of
- * the versioned views. It blocks, so it is not for a service's loop.
+ * ledger_scan - reads one snapshot of the stored ledger from beginning to end, through the views.
+ *
+ * It blocks, so it is not for a service's loop. The spans of a row borrow from the scan until the
+ * next row of that kind is asked for.
  */
 #ifndef APM2_LEDGER_SCAN_H
 #define APM2_LEDGER_SCAN_H
 
 #include "common/platform/db/db_console.h"
 #include "common/platform/ledger/ledger_error.h"
+#include "common/platform/ledger/ledger_row.h"
 
 struct ledger_scan;
 
@@ -17,25 +20,6 @@ WARN_UNUSED enum apm_err ledger_scan_open(const struct db_console_setup *setup,
 /* On the caller's connection and in its transaction: one at a time. */
 struct ledger_scan *ledger_scan_on(struct db_console *console);
 void ledger_scan_close(struct ledger_scan **scan);
-
-/* A row of block_v1. Spans borrow from the scan until the next call. */
-struct ledger_row {
-    uint64_t height;
-    struct hash block;
-    struct span proposal;  /* empty: the body is missing */
-    uint64_t block_height; /* this and the next two: as stored beside the body */
-    struct hash parent;
-    struct rank rank;
-    uint64_t n_bundles;
-    struct span bundles; /* msgpack bins one after the other */
-    uint64_t n_bytes;    /* of proposal and bundles */
-    struct span proof;   /* empty: committed as an ancestor */
-    struct span outcomes;
-    struct hash state_root;
-    struct hash authority_root;
-    struct hash ledger_root;
-    uint64_t time_ms;
-};
 
 /* What stands at this height or below is left out: before segments and places are read. */
 void ledger_scan_start_after(struct ledger_scan *scan, uint64_t height);
@@ -48,16 +32,6 @@ WARN_UNUSED enum apm_err ledger_scan_next_block(struct ledger_scan *scan,
 /* The i-th row after that one, if it is here already. Borrows until a row is taken that was not. */
 bool ledger_scan_look_ahead(const struct ledger_scan *scan, uint32_t i, struct ledger_row *ret_row);
 
-/* A row of segment_v1. Borrowed likewise. */
-struct ledger_segment_row {
-    uint64_t height;
-    struct span space;
-    uint64_t first_seq;
-    uint64_t n_records;
-    struct hash chain;
-    struct hash tree_root;
-};
-
 /* All of segment_v1 by height and namespace: the next row, left where it is until
  * ledger_scan_take_segment. NOT_FOUND after the last. */
 WARN_UNUSED enum apm_err ledger_scan_peek_segment(struct ledger_scan *scan,
@@ -66,13 +40,6 @@ WARN_UNUSED enum apm_err ledger_scan_peek_segment(struct ledger_scan *scan,
 void ledger_scan_take_segment(struct ledger_scan *scan);
 
 #define LEDGER_SCAN_SEGMENTS_MAX 64u
-
-/* A row of bundle_v1. */
-struct ledger_place {
-    uint64_t height;
-    uint64_t position;
-    struct hash bundle;
-};
 
 /* All of bundle_v1 by height and position, likewise. */
 WARN_UNUSED enum apm_err ledger_scan_peek_place(struct ledger_scan *scan,

@@ -2,13 +2,11 @@
 
 #include <string.h>
 
-#include "common/platform/db/db.h"
-
 #define LOCK_NOT_AVAILABLE "55P03"
 
 /* It waits for ranges that are being read, which takes a moment. */
 static const char take_sql[] =
-    "SET lock_timeout = '5s'; SELECT pg_advisory_lock(" DB_REPAIR_LOCK ")";
+    "SET lock_timeout = '5s'; SELECT pg_advisory_lock(" LEDGER_WITHHOLD_LOCK ")";
 
 static enum apm_err run(struct db_console *console, const char *sql, struct ledger_error *error)
 {

@@ -11,6 +11,9 @@
 #include "common/platform/db/db_console.h"
 #include "common/platform/ledger/ledger_error.h"
 
+/* The advisory lock "apm2 rep". While a repair holds it, the node shows no blocks to others. */
+#define LEDGER_WITHHOLD_LOCK "7021791843231360368"
+
 /* BUSY: another repair of this node has it. The caller closes the console, whatever came of it. */
 WARN_UNUSED enum apm_err ledger_withhold_open(const struct db_console_setup *setup,
                                               struct db_console **ret_console,

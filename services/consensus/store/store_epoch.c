@@ -19,13 +19,9 @@ void epoch_resume(struct store *store)
 
     if (!write->is_active || !db_is_up(store->writer) || db_fence_epoch(store->writer) == 0)
         return;
-    const struct db_param params[] = {
-        db_u64(db_fence_epoch(store->writer)),
-        db_u64(write->epoch),
-        db_bytes(buf_span(&write->proof)),
-    };
-    db_run(store->writer,
-           &(struct db_call){STORE_PUT_EPOCH, N_ELEMENTS(params), params, on_stored, store});
+    uint64_t fence = db_fence_epoch(store->writer);
+    db_send(store->writer, ledger_write_epoch(fence, write->epoch, buf_span(&write->proof)),
+            on_stored, store);
     db_flush(store->writer);
 }
 

@@ -31,12 +31,10 @@ static void on_chain(void *context, enum apm_err err, const struct db_rows *rows
     struct store *store = context;
     if (!is_answered(store, err))
         return;
-    if (db_rows_n(rows) != 1) {
+    err = ledger_read_chain_of(rows, &store->config.chain);
+    if (err == APM_ERR_NOT_FOUND)
         db_group_fail(&store->group, APM_ERR_FENCED, DB_FENCED_TEXT);
-        return;
-    }
-    struct hash chain = db_get_hash(rows, 0, 0);
-    if (hash_eq(&chain, &store->config.chain))
+    else if (err == APM_OK)
         go_on(store, LOAD_JOURNAL);
     else
         db_group_fail(
@@ -47,12 +45,9 @@ static void on_chain(void *context, enum apm_err err, const struct db_rows *rows
 
 static void ask_chain(struct store *store)
 {
-    const struct db_param params[] = {
-        db_u64(db_fence_epoch(store->writer)),
-        db_hash(&store->config.chain),
-    };
-    db_run(store->writer, &(struct db_call){STORE_ADOPT_CHAIN, 2, params, NULL, NULL});
-    db_run(store->writer, &(struct db_call){STORE_GET_CHAIN, 0, NULL, on_chain, store});
+    uint64_t fence = db_fence_epoch(store->writer);
+    db_send(store->writer, ledger_write_chain(fence, &store->config.chain), NULL, NULL);
+    db_send(store->writer, ledger_read_chain(), on_chain, store);
     db_flush(store->writer);
 }
 
@@ -96,10 +91,11 @@ static void on_epochs(void *context, enum apm_err err, const struct db_rows *row
     if (!is_answered(store, err))
         return;
     for (uint32_t i = 0; i < db_rows_n(rows); i++) {
-        uint64_t epoch = db_get_u64(rows, i, 0);
+        uint64_t epoch;
+        struct span proof = ledger_read_epoch_of(rows, i, &epoch);
         load->next_epoch = epoch + 1;
         if (load->loader.epoch != NULL)
-            load->loader.epoch(load->loader.context, epoch, db_get_bytes(rows, i, 1));
+            load->loader.epoch(load->loader.context, epoch, proof);
     }
     if (db_rows_n(rows) == 0)
         load->phase = LOAD_COMMITTED;
@@ -108,8 +104,7 @@ static void on_epochs(void *context, enum apm_err err, const struct db_rows *row
 
 static void ask_epochs(struct store *store)
 {
-    const struct db_param params[] = {db_u64(store->load.next_epoch)};
-    db_run(store->reader, &(struct db_call){STORE_GET_EPOCHS, 1, params, on_epochs, store});
+    db_send(store->reader, ledger_read_epochs(store->load.next_epoch), on_epochs, store);
     db_flush(store->reader);
 }
 
@@ -125,7 +120,7 @@ static void missing(struct store *store)
 static void on_tip(void *context, enum apm_err err, const struct db_rows *rows)
 {
     struct store *store = context;
-    if (err == APM_OK && db_get_u64(rows, 0, 0) >= store->load.next_height)
+    if (err == APM_OK && ledger_read_tip_of(rows) >= store->load.next_height)
         missing(store);
 }
 
@@ -153,12 +148,8 @@ static void on_committed(void *context, enum apm_err err, const struct db_rows *
 
 static void ask_committed(struct store *store)
 {
-    const struct db_param params[] = {
-        db_u64(store->load.next_height),
-        db_u64(store->load.next_height + RANGE_BLOCKS_MAX),
-        db_u64(LOAD_BYTES),
-    };
-    db_run(store->reader, &(struct db_call){STORE_GET_RANGE, 3, params, on_committed, store});
+    db_send(store->reader, ledger_read_range(store->load.next_height, RANGE_BLOCKS_MAX, LOAD_BYTES),
+            on_committed, store);
     db_flush(store->reader);
 }
 
@@ -190,13 +181,10 @@ static void on_uncommitted(void *context, enum apm_err err, const struct db_rows
 static void ask_uncommitted(struct store *store)
 {
     const struct load *load = &store->load;
-    const struct db_param params[] = {
-        db_u64(load->next_height - 1), db_u64(load->after.epoch), db_u64(load->after.term),
-        db_u64(load->after.seq),       db_hash(&load->after_id),
-    };
-    db_run(store->reader, &(struct db_call){STORE_GET_TIP, 0, NULL, on_tip, store});
-    db_run(store->reader,
-           &(struct db_call){STORE_GET_UNCOMMITTED, 5, params, on_uncommitted, store});
+    db_send(store->reader, ledger_read_tip(), on_tip, store);
+    db_send(store->reader,
+            ledger_read_uncommitted(load->next_height - 1, &load->after, &load->after_id),
+            on_uncommitted, store);
     db_flush(store->reader);
 }
 

@@ -132,21 +132,16 @@ static void put_record(struct store *store, const struct lot *lot)
 
 static void put_block(struct store *store, const uint8_t *bytes, const struct kept_block *kept)
 {
-    const struct db_param params[] = {
-        db_u64(db_fence_epoch(store->writer)),
-        db_hash(&kept->id),
-        db_u64(kept->rank.epoch),
-        db_u64(kept->rank.term),
-        db_u64(kept->rank.seq),
-        db_u64(kept->height),
-        db_hash(&kept->parent),
-        db_bytes(span_of(bytes + kept->proposal_at, kept->bundles_at - kept->proposal_at)),
-        db_u64(kept->n_bundles),
-        db_bytes(span_of(bytes + kept->bundles_at, kept->end - kept->bundles_at)),
-        db_u64(kept->end - kept->proposal_at),
+    const struct ledger_row row = {
+        .block = kept->id,
+        .rank = kept->rank,
+        .height = kept->height,
+        .parent = kept->parent,
+        .proposal = span_of(bytes + kept->proposal_at, kept->bundles_at - kept->proposal_at),
+        .n_bundles = kept->n_bundles,
+        .bundles = span_of(bytes + kept->bundles_at, kept->end - kept->bundles_at),
     };
-    db_run(store->writer,
-           &(struct db_call){STORE_PUT_BLOCK, N_ELEMENTS(params), params, NULL, NULL});
+    db_send(store->writer, ledger_write_block(db_fence_epoch(store->writer), &row), NULL, NULL);
 }
 
 static void send(struct store *store)

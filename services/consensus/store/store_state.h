@@ -3,60 +3,27 @@
  *
  * Three connections, so that none waits for another: store_persist.c writes on `writer`,
  * store_commit.c on `projector`, store_read.c and store_load.c read on `reader`.
- * store_pg.c holds the statements and owns the connections.
+ * store_pg.c owns the connections. The SQL for blocks is in common/platform/ledger.
  */
 #ifndef APM2_STORE_STATE_H
 #define APM2_STORE_STATE_H
 
 #include "common/platform/db/db_group.h"
+#include "common/platform/ledger/ledger_read.h"
+#include "common/platform/ledger/ledger_write.h"
 #include "common/platform/os/buf.h"
 #include "services/consensus/store/lot.h"
 #include "services/consensus/store/store.h"
 
 /* Indices into the table of statements in store_pg.c. */
 enum store_statement {
-    STORE_ADOPT_CHAIN,
-    STORE_GET_CHAIN,
     STORE_GET_SAFETY,
     STORE_HOLD_FENCE,
     STORE_SEE_FENCE,
     STORE_WAIT_OUT,
     STORE_CLAIM,
     STORE_SET_SAFETY,
-    STORE_PUT_BLOCK,
-    STORE_PUT_COMMITTED,
-    STORE_PUT_SEGMENTS,
-    STORE_PUT_BUNDLES,
-    STORE_DROP_LOSERS,
-    STORE_PUT_EPOCH,
-    STORE_GET_EPOCHS,
-    STORE_GET_RANGE,
-    STORE_GET_OUTLINE,
-    STORE_GET_TIP,
-    STORE_GET_BLOCK,
-    STORE_GET_UNCOMMITTED,
-    STORE_FIND_BUNDLE,
-    STORE_FIND_RECORD,
     STORE_STATEMENTS,
-};
-
-/* The columns of STORE_GET_RANGE, _OUTLINE, _BLOCK and _UNCOMMITTED, in order. */
-enum store_column {
-    COLUMN_ID,
-    COLUMN_EPOCH,
-    COLUMN_TERM,
-    COLUMN_SEQ,
-    COLUMN_HEIGHT,
-    COLUMN_PARENT,
-    COLUMN_PROPOSAL,
-    COLUMN_N_BUNDLES,
-    COLUMN_BUNDLES,
-    COLUMN_PROOF,
-    COLUMN_OUTCOMES,
-    COLUMN_STATE_ROOT,
-    COLUMN_AUTHORITY_ROOT,
-    COLUMN_LEDGER_ROOT,
-    COLUMN_TIME_MS,
 };
 
 /* ---- writes that the database lacks ---- */
@@ -92,21 +59,17 @@ struct persist {
     bool is_refused; /* by the guard: the row is ours, or we are fenced */
 };
 
-/* ---- the projection in flight, as parameters ---- */
+/* ---- the projection in flight ---- */
 
 struct commit {
     bool is_active;
     bool is_sent; /* on the projector as it is connected now */
     uint64_t first_height;
     uint64_t last_height;
-    uint64_t after; /* the write that brings its blocks into the database */
-    uint32_t n_rows;
+    uint64_t after;     /* the write that brings its blocks into the database */
     bool is_fence_held; /* what the server said so far in this transaction */
     uint64_t n_stored;
-    struct db_array heights, blocks, proofs, outcomes;
-    struct db_array state_roots, authority_roots, ledger_roots, times;
-    struct db_array segment_heights, spaces, first_seqs, n_records, chains, tree_roots;
-    struct db_array bundles, bundle_heights, bundle_positions;
+    struct ledger_batch batch;
 };
 
 /* ---- the epoch's proof in flight ---- */
@@ -180,8 +143,6 @@ void epoch_resume(struct store *store);
 
 void persist_init(struct store *store);
 void persist_release(struct store *store);
-void commit_init(struct store *store);
-void commit_release(struct store *store);
 
 /* Borrows from rows. */
 void store_row(const struct db_rows *rows, uint32_t row, struct store_committed *ret_row);

@@ -86,7 +86,7 @@ static void end_read(uint32_t n_blocks, size_t bytes)
     memmove(reads, reads + 1, --n_reads * sizeof(reader));
     for (uint32_t i = 0; i < n_blocks; i++)
         reader.block(reader.context,
-                     &(struct store_block){.height = 2 + i, .proposal = {proposal, bytes}});
+                     &(struct ledger_view_block){.height = 2 + i, .proposal = {proposal, bytes}});
     reader.done(reader.context, APM_OK);
     turn();
 }

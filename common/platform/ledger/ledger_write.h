@@ -1,0 +1,65 @@
+/*
+ * ledger_write - the statements that add rows to the ledger's tables or remove them.
+ *
+ * Consensus sends these queries through its pipelined connections, and a restore runs the same ones
+ * on a blocking connection. Nothing here does I/O. A query borrows the bytes of its arguments.
+ *
+ * `fence` is the epoch of LEDGER_FENCE that the caller holds. A query with an older one changes
+ * nothing. Each may be repeated: rows that exist already stay.
+ */
+#ifndef APM2_LEDGER_WRITE_H
+#define APM2_LEDGER_WRITE_H
+
+#include "common/platform/db/db.h"
+#include "common/platform/ledger/ledger_row.h"
+
+/* The row of table `fence` that guards the ledger. */
+#define LEDGER_FENCE "apm2-consensus"
+
+extern const struct db_statements ledger_write_statements;
+
+/* Names the chain of a database that has none yet. */
+struct db_query ledger_write_chain(uint64_t fence, const struct hash *chain);
+/* A block's body, committed or not. Uses `block`, `rank`, `height`, `parent`, `proposal`,
+ * `n_bundles` and `bundles` of the row. */
+struct db_query ledger_write_block(uint64_t fence, const struct ledger_row *row);
+/* `proof`: an epoch_proof record. */
+struct db_query ledger_write_epoch(uint64_t fence, uint64_t epoch, struct span proof);
+/* Removes the bodies from height `first` to `last` that were not committed. */
+struct db_query ledger_write_drop_losers(uint64_t fence, uint64_t first, uint64_t last);
+
+/* ---- the results of committed blocks, many at a time ---- */
+
+#define LEDGER_BATCH_COLUMNS 17u
+#define LEDGER_BATCH_QUERIES_MAX 3u
+
+/* Copies what is added. */
+struct ledger_batch {
+    struct db_array columns[LEDGER_BATCH_COLUMNS];
+};
+
+void ledger_batch_init(struct ledger_batch *batch);
+void ledger_batch_release(struct ledger_batch *batch);
+/* Empties it and keeps the memory. */
+void ledger_batch_clear(struct ledger_batch *batch);
+/* Uses `height`, `block`, `proof`, `outcomes`, the roots and `time_ms` of the row. `bundle_ids`:
+ * those of the block in order, 32 bytes each. */
+void ledger_batch_add(struct ledger_batch *batch, const struct ledger_row *row,
+                      struct span bundle_ids);
+void ledger_batch_add_segment(struct ledger_batch *batch, const struct ledger_segment_row *row);
+uint32_t ledger_batch_n_blocks(const struct ledger_batch *batch);
+size_t ledger_batch_bytes(const struct ledger_batch *batch);
+/* Returns the number of queries, which belong in one transaction. The first changes
+ * ledger_batch_n_blocks rows, unless the fence is lost or a height has another block. */
+uint32_t ledger_batch_queries(const struct ledger_batch *batch, uint64_t fence,
+                              struct db_query ret_queries[LEDGER_BATCH_QUERIES_MAX]);
+
+/* ---- for ledger_restore, whose transaction holds the fence ---- */
+
+/* Each is a list of statements to run in order. Those with a parameter take a height or an epoch;
+ * ledger_restore.h says what they do. */
+extern const struct db_statements ledger_write_cut, ledger_write_reopen, ledger_write_clear;
+extern const struct db_statements ledger_write_set_aside, ledger_write_put_back;
+extern const struct db_statements ledger_write_cut_epochs, ledger_write_drop_epoch;
+
+#endif
