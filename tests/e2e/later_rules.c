@@ -1,5 +1,5 @@
-/* Takes the place of common/pure/governance/rules.c in a program that test_rules.sh runs beside the
- * real one. Version 3 says the same as version 2. */
+/* Takes the place of common/pure/governance/rules.c in programs that the tests run beside the
+ * real ones. Version 3 says the same as version 2. */
 #include "common/pure/governance/rules.h"
 
 const uint64_t rules_known = 3;

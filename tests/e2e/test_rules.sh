@@ -82,5 +82,6 @@ submit together 200
 assert_agreement
 assert_nothing_lost
 assert_no_double_signature
-apm2 --node n4 ledger verify-chain >"$WORK/verify" 2>&1 || fail "verify-chain: $(<"$WORK/verify")"
+APM2_BIN=$WORK/bin/apm2-later apm2 --node n4 ledger verify-chain >"$WORK/verify" 2>&1 ||
+    fail "verify-chain: $(<"$WORK/verify")"
 pass

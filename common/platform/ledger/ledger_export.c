@@ -4,6 +4,7 @@
 
 #include "common/platform/ledger/ledger_file.h"
 #include "common/platform/ledger/verify_chain.h"
+#include "common/platform/ledger/verify_epoch.h"
 #include "common/platform/os/buf.h"
 #include "common/platform/os/clock.h"
 #include "common/platform/os/mem.h"
@@ -157,7 +158,10 @@ enum apm_err ledger_export(const struct ledger_export *plan,
 {
     struct exporter exporter = {.plan = plan, .error = ret_error};
     uint8_t card[CARD_BYTES_MAX];
-    enum apm_err err = ledger_scan_tip_height(plan->scan, &exporter.tip, ret_error);
+    /* Before the proofs of epochs are decoded, whose form newer rules may change. */
+    enum apm_err err = verify_rules(plan->genesis, plan->scan, ret_error);
+    if (err == APM_OK)
+        err = ledger_scan_tip_height(plan->scan, &exporter.tip, ret_error);
     if (err == APM_OK && exporter.tip == 0)
         err = ledger_fail(ret_error, APM_ERR_NOT_FOUND, "the node has no block yet");
     if (err != APM_OK)

@@ -21,8 +21,8 @@ struct ledger_export_totals {
     uint64_t height, time_ms, bytes;
 };
 
-/* CORRUPT: the node's own ledger is damaged; REJECTED: a better backup is there. Then what stands
- * at `path` stays. */
+/* CORRUPT: the node's own ledger is damaged; REJECTED: a better backup is there. PROGRAM_TOO_OLD.
+ * Then what stands at `path` stays. */
 WARN_UNUSED enum apm_err ledger_export(const struct ledger_export *plan,
                                        struct ledger_export_totals *ret_totals,
                                        struct ledger_error *ret_error);

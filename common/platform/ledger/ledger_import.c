@@ -5,6 +5,7 @@
 #include "common/platform/ledger/ledger_pages.h"
 #include "common/platform/ledger/ledger_restore.h"
 #include "common/platform/ledger/verify_chain.h"
+#include "common/platform/ledger/verify_epoch.h"
 #include "common/platform/os/mem.h"
 #include "common/pure/base/hash.h"
 #include "common/pure/cert/epoch_proof.h"
@@ -18,6 +19,7 @@ struct import {
     bool is_member;              /* the writer was a validator */
     bool proven[EXECUTED_ROOTS]; /* has a commit proof, by height: the newest ones */
     struct validator_set set;    /* of the newest epoch read */
+    uint64_t rules;              /* the newest that blocks of the file follow */
     uint64_t cited;              /* a quorum signed the state after this height */
     uint64_t good_epoch;         /* the node's own proof of the next one is damaged; 0: none is */
 };
@@ -128,6 +130,8 @@ static enum apm_err take_epoch(struct import *import, const struct wire_backup_e
     if (is_good) {
         epoch_proof_set(&import->set, proof, &next);
         import->set = next;
+        if (epoch_proof_height(proof) < import->report.source.height)
+            import->rules = next.rules;
     }
     for (uint32_t i = 0; is_good && i < next.n; i++)
         import->is_member = import->is_member || key_eq(&next.keys[i], key);
@@ -158,6 +162,7 @@ static enum apm_err read_file(struct import *import)
     struct ledger_source *source = &import->report.source;
     struct ledger_reader *reader = NULL;
     import->set = genesis->set;
+    import->rules = genesis->set.rules;
     enum apm_err err =
         ledger_reader_open(import->plan->path, &genesis->chain, &reader, import->error);
     if (err == APM_OK) {
@@ -167,6 +172,10 @@ static enum apm_err read_file(struct import *import)
     }
     import->report.is_cut_short = ledger_reader_is_cut_short(reader);
     ledger_reader_close(&reader);
+    /* The proofs come first in the file. What follows them may only look damaged to this program.
+     */
+    if (verify_rules_version(import->rules, import->error) != APM_OK)
+        return APM_ERR_PROGRAM_TOO_OLD;
     if (err == APM_OK && !import->is_member)
         err = ledger_fail(import->error, APM_ERR_CORRUPT,
                           "%s, which wrote it, was never a validator", source->card.id);

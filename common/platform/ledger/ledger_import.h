@@ -42,8 +42,9 @@ struct ledger_import_report {
     struct ledger_source source; /* the file's */
 };
 
-/* CORRUPT, GENESIS: the file is refused. BUSY: the node's consensus is running. Then, and with all
- * other errors, the database has all rows that could be read before. */
+/* CORRUPT, GENESIS: the file is refused. PROGRAM_TOO_OLD: the file or the node's own ledger follows
+ * unknown rules. BUSY: the node's consensus is running. Then, and with all other errors, the
+ * database has all rows that could be read before. */
 WARN_UNUSED enum apm_err ledger_import(const struct ledger_import *plan,
                                        struct ledger_import_report *ret_report,
                                        struct ledger_error *ret_error);

@@ -463,7 +463,9 @@ enum apm_err verify_chain(const struct verify_plan *plan, struct verify_totals *
     walk->finding = ret_finding;
     walk->error = ret_error;
     walk->ahead = verify_ahead_new(plan->genesis, plan->scan);
-    enum apm_err err = start_where_it_was(walk) ? APM_OK : start_at_genesis(walk);
+    enum apm_err err = verify_rules(plan->genesis, plan->scan, ret_error);
+    if (err == APM_OK && !start_where_it_was(walk))
+        err = start_at_genesis(walk);
     if (err == APM_OK)
         err = check_all(walk);
     if (err == APM_OK)

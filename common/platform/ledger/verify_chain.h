@@ -45,7 +45,8 @@ struct verify_plan {
     void *context;
 };
 
-/* APM_OK, CORRUPT with a finding, or an error of the database. */
+/* APM_OK, CORRUPT with a finding, PROGRAM_TOO_OLD (see verify_rules), or an error of the database.
+ */
 WARN_UNUSED enum apm_err verify_chain(const struct verify_plan *plan,
                                       struct verify_totals *ret_totals,
                                       struct verify_finding *ret_finding,

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 
 #include "common/platform/os/mem.h"
+#include "common/pure/governance/rules.h"
 
 uint64_t verify_epoch_of(const struct ledger_row *row)
 {
@@ -60,9 +61,49 @@ enum apm_err verify_epoch(struct ledger_scan *scan, const struct epoch_root *roo
         epoch_proof_set(set, proof, &next);
         *set = next;
         ret_step->epoch = next.epoch;
+        ret_step->height = epoch_proof_height(proof);
         ret_step->is_recovery = proof->kind == EPOCH_PROOF_RECOVERY;
     }
     free(bytes);
     free(proof);
+    return err;
+}
+
+enum apm_err verify_rules_version(uint64_t rules, struct ledger_error *ret_error)
+{
+    if (rules <= rules_known)
+        return APM_OK;
+    return ledger_fail(ret_error, APM_ERR_PROGRAM_TOO_OLD,
+                       "this program is too old: it knows the rules up to version %llu, and the "
+                       "ledger follows version %llu",
+                       (unsigned long long)rules_known, (unsigned long long)rules);
+}
+
+enum apm_err verify_rules(const struct genesis *genesis, struct ledger_scan *scan,
+                          struct ledger_error *ret_error)
+{
+    struct validator_set set = genesis->set;
+    struct epoch_step step;
+    uint64_t tip = 0, rules = set.rules;
+    enum apm_err err = ledger_scan_tip_height(scan, &tip, ret_error);
+
+    while (err == APM_OK && (err = verify_epoch(scan, NULL, &set, &step, ret_error)) == APM_OK)
+        if (step.height < tip)
+            rules = set.rules;
+    /* A damaged proof is for verify_chain to report. */
+    if (err != APM_ERR_NOT_FOUND && err != APM_ERR_CORRUPT)
+        return err;
+    return verify_rules_version(rules, ret_error);
+}
+
+enum apm_err verify_rules_at(const struct genesis *genesis, const struct db_console_setup *database,
+                             struct ledger_error *ret_error)
+{
+    struct ledger_scan *scan = NULL;
+    enum apm_err err = ledger_scan_open(database, &scan, ret_error);
+
+    if (err == APM_OK)
+        err = verify_rules(genesis, scan, ret_error);
+    ledger_scan_close(&scan);
     return err;
 }

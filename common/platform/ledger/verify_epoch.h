@@ -1,9 +1,11 @@
 /*
- * verify_epoch - from one validator set to the next, by the proof that a node has stored.
+ * verify_epoch - from one validator set to the next, by the proof that a node has stored, and
+ * whether this program knows the rules of those epochs.
  */
 #ifndef APM2_VERIFY_EPOCH_H
 #define APM2_VERIFY_EPOCH_H
 
+#include "common/platform/keys/genesis.h"
 #include "common/platform/ledger/ledger_scan.h"
 #include "common/pure/cert/epoch_proof.h"
 
@@ -16,6 +18,7 @@ struct epoch_root {
 
 struct epoch_step {
     uint64_t epoch;
+    uint64_t height;  /* of the block that it begins on */
     bool is_recovery; /* T0 began it, not the validators before */
     char fault[128];  /* CORRUPT: why it does not hold */
 };
@@ -28,5 +31,18 @@ uint64_t verify_epoch_of(const struct ledger_row *row);
 WARN_UNUSED enum apm_err verify_epoch(struct ledger_scan *scan, const struct epoch_root *root,
                                       struct validator_set *set, struct epoch_step *ret_step,
                                       struct ledger_error *ret_error);
+
+/* PROGRAM_TOO_OLD: the ledger has blocks under rules that this program does not know (EPOCH 8), so
+ * it cannot judge them. Only proofs that hold count, so damage never looks like newer rules. A
+ * ledger that ends where newer rules begin is fine. Otherwise APM_OK, or an error of the database.
+ */
+WARN_UNUSED enum apm_err verify_rules(const struct genesis *genesis, struct ledger_scan *scan,
+                                      struct ledger_error *ret_error);
+/* The same on a connection of its own. */
+WARN_UNUSED enum apm_err verify_rules_at(const struct genesis *genesis,
+                                         const struct db_console_setup *database,
+                                         struct ledger_error *ret_error);
+/* The same for the newest version that some blocks follow. */
+WARN_UNUSED enum apm_err verify_rules_version(uint64_t rules, struct ledger_error *ret_error);
 
 #endif

@@ -37,9 +37,16 @@ bool service_found_damage(const char *service, const char *last_exit)
            strstr(last_exit, apm_err_text(APM_ERR_CORRUPT)) != NULL;
 }
 
+bool service_is_too_old(const char *last_exit)
+{
+    return strstr(last_exit, apm_err_text(APM_ERR_PROGRAM_TOO_OLD)) != NULL;
+}
+
 struct command_text service_remedy(enum host_kind host, const char *service, const char *node,
                                    const char *last_exit)
 {
+    if (service_is_too_old(last_exit))
+        return (struct command_text){SAY_INSTALL_NEWER};
     return service_found_damage(service, last_exit) ? remedy_ask_here(host, "ledger repair", node)
                                                     : remedy_log_of(host, service, node);
 }

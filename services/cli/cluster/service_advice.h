@@ -12,6 +12,9 @@
  * `last_exit`: as apm2d tells it, or a text that repeats it. */
 bool service_found_damage(const char *service, const char *last_exit);
 
+/* Consensus does not know the rules of its stored blocks. `last_exit`: likewise. */
+bool service_is_too_old(const char *last_exit);
+
 /* What to type about one that does not run, and was not stopped. */
 struct command_text service_remedy(enum host_kind host, const char *service, const char *node,
                                    const char *last_exit);

@@ -7,6 +7,7 @@
 #include "common/platform/ledger/ledger_pages.h"
 #include "common/platform/ledger/ledger_withhold.h"
 #include "common/platform/ledger/verify_chain.h"
+#include "common/platform/ledger/verify_epoch.h"
 #include "common/platform/os/clock.h"
 #include "services/cli/cluster/ask.h"
 #include "services/cli/cluster/node_conf.h"
@@ -259,6 +260,10 @@ static enum apm_err discard(struct job *job, struct command_error *error)
 
 static enum apm_err mend(struct job *job, struct command_error *error)
 {
+    /* Before salvaging or discarding, too. Other failures are met again below. */
+    struct ledger_error why = {0};
+    if (verify_rules_at(job->plan.genesis, job->plan.database, &why) == APM_ERR_PROGRAM_TOO_OLD)
+        return ledger_advise(why.err, &why, error);
     job->plan.is_dead_branch = is_on_dead_branch(&job->invocation);
     if (job->plan.is_dead_branch)
         return discard(job, error);

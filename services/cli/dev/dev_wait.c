@@ -52,6 +52,8 @@ static enum apm_err given_up(const struct cluster_node *node, const json_t *serv
                        text_of(service, "last_exit"), tail);
     if (service_found_damage(text_of(service, "service"), text_of(service, "last_exit")))
         command_hint(error, "apm2 --node %s ledger repair", node->name);
+    else if (service_is_too_old(text_of(service, "last_exit")))
+        command_hint(error, SAY_INSTALL_NEWER);
     else
         command_hint(error, "apm2 dev logs %s; then apm2 dev restart %s", node->name, node->name);
     return APM_ERR_UNHEALTHY;

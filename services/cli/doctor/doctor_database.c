@@ -1,4 +1,4 @@
-/* The node's database: reachable, durable, and of this version's schema. */
+/* The node's database: reachable, durable, and of a schema and rules that this version knows. */
 #include "services/cli/doctor/doctor.h"
 
 #include <stdio.h>
@@ -6,6 +6,7 @@
 
 #include "common/platform/db/db.h"
 #include "common/platform/db/migrate.h"
+#include "common/platform/ledger/verify_epoch.h"
 #include "services/cli/cluster/programs.h"
 
 static void unreachable(struct doctor *doctor, const char *why)
@@ -70,6 +71,17 @@ static void check_server(struct doctor *doctor, struct db_console *console)
     doctor_next(doctor, "apt install postgresql; pg_upgradecluster");
 }
 
+/* A ledger that cannot be read is for `ledger verify-chain` to report. */
+static void check_rules(struct doctor *doctor, const struct db_console_setup *setup)
+{
+    struct ledger_error why = {0};
+    if (doctor->genesis == NULL ||
+        verify_rules_at(doctor->genesis, setup, &why) != APM_ERR_PROGRAM_TOO_OLD)
+        return;
+    doctor_report(doctor, FINDING_BAD, "rules", "%s", why.message);
+    doctor_next(doctor, SAY_INSTALL_NEWER);
+}
+
 void doctor_database(struct doctor *doctor)
 {
     const struct db_console_setup setup = {
@@ -92,4 +104,5 @@ void doctor_database(struct doctor *doctor)
     check_durability(doctor, console);
     check_schema(doctor, console);
     db_console_close(&console);
+    check_rules(doctor, &setup);
 }

@@ -7,6 +7,7 @@
 #include "common/platform/ledger/ledger_import.h"
 #include "common/platform/os/clock.h"
 #include "common/platform/os/new_file.h"
+#include "services/cli/line/say.h"
 
 /* Who copies it writes at least this often. */
 #define COPY_PAUSE_S 2u
@@ -53,6 +54,8 @@ static const char *next_step(enum apm_err err)
 {
     if (err == APM_ERR_DENIED)
         return "make it readable for the node's user";
+    if (err == APM_ERR_PROGRAM_TOO_OLD)
+        return SAY_INSTALL_NEWER;
     if (err == APM_ERR_BUSY)
         return "apm2d stops consensus for a moment; in containers, restart that of consensus";
     return is_final(err) ? "copy another backup there"

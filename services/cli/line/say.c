@@ -79,6 +79,7 @@ static const char *usual_hint(enum apm_err err)
         {APM_ERR_GENESIS, "apm2 help consensus genesis create"},
         {APM_ERR_DENIED, "repeat it as root, or as the user who owns the node's files"},
         {APM_ERR_NO_SPACE, "df -h"},
+        {APM_ERR_PROGRAM_TOO_OLD, SAY_INSTALL_NEWER},
     };
     for (size_t i = 0; i < N_ELEMENTS(hints); i++) {
         if (hints[i].err == err)

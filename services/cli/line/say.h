@@ -10,6 +10,9 @@
 #include "common/pure/base/err.h"
 #include "services/cli/line/command.h"
 
+/* The remedy for PROGRAM_TOO_OLD. */
+#define SAY_INSTALL_NEWER "install the newer version of APM2"
+
 /* What went wrong, and what to type or look at next (NULL = nothing to add). */
 struct command_error {
     enum apm_err err;
