@@ -114,19 +114,35 @@ static enum apm_err ask_all(const struct invocation *invocation, const struct ob
     }
 }
 
-int list_objects(const struct invocation *invocation, const struct object_list *list)
+enum apm_err list_objects_ask(const struct invocation *invocation, const struct object_list *list,
+                              json_t **ret_body, struct command_error *ret_error)
 {
-    struct command_error error = {0};
     const char *space = invocation->option[OPTION_namespace];
     json_t *args = json_pack("{s:s}", "namespace", space != NULL ? space : "kernel");
-    json_t *body = NULL;
     if (list->filter != NULL)
         (void)json_object_set_new(args, list->filter_name, json_string(list->filter));
     if (has_option(invocation, OPTION_stale))
         (void)json_object_set_new(args, "stale", json_true());
-    enum apm_err err = ask_all(invocation, list, args, &body, &error);
+    enum apm_err err = ask_all(invocation, list, args, ret_body, ret_error);
     json_decref(args);
-    if (err != APM_OK)
+    return err;
+}
+
+void list_objects_print(const struct invocation *invocation, const struct object_list *list,
+                        const json_t *body)
+{
+    if (say_is_json(invocation))
+        output_json(body);
+    else
+        print_table(list, json_object_get(body, list->verb));
+    say_age(invocation, body);
+}
+
+int list_objects(const struct invocation *invocation, const struct object_list *list)
+{
+    struct command_error error = {0};
+    json_t *body = NULL;
+    if (list_objects_ask(invocation, list, &body, &error) != APM_OK)
         return say_error(invocation, &error);
 
     const json_t *objects = json_object_get(body, list->verb);
@@ -137,11 +153,7 @@ int list_objects(const struct invocation *invocation, const struct object_list *
                            list->filter);
         return say_error(invocation, &error);
     }
-    if (say_is_json(invocation))
-        output_json(body);
-    else
-        print_table(list, objects);
-    say_age(invocation, body);
+    list_objects_print(invocation, list, body);
     json_decref(body);
     return 0;
 }

@@ -4,7 +4,9 @@
 #ifndef APM2_CLI_LIST_OBJECTS_H
 #define APM2_CLI_LIST_OBJECTS_H
 
-#include "services/cli/line/command.h"
+#include <jansson.h>
+
+#include "services/cli/line/say.h"
 
 struct object_list {
     const char *service;     /* whose; NULL = consensus */
@@ -19,5 +21,13 @@ struct object_list {
 
 /* Asks, prints, returns the exit code. Naming one that is not there is NOT_FOUND. */
 int list_objects(const struct invocation *invocation, const struct object_list *list);
+
+/* The two halves of list_objects, for a command that changes the list in between. The body has the
+ * objects of all pages as its member `list->verb`, and belongs to the caller. */
+WARN_UNUSED enum apm_err list_objects_ask(const struct invocation *invocation,
+                                          const struct object_list *list, json_t **ret_body,
+                                          struct command_error *ret_error);
+void list_objects_print(const struct invocation *invocation, const struct object_list *list,
+                        const json_t *body);
 
 #endif

@@ -70,6 +70,15 @@ static void print_bash(void)
                 stdout);
 }
 
+/* Ends a line of fish with a description, which may contain quotes. */
+static void print_fish_description(const char *text)
+{
+    (void)fputs(" -d '", stdout);
+    for (; *text != 0; text++)
+        (void)printf("%s%c", *text == '\'' || *text == '\\' ? "\\" : "", *text);
+    (void)fputs("'\n", stdout);
+}
+
 static void print_fish(void)
 {
     for (uint32_t i = 0; i < n_commands; i++) {
@@ -77,15 +86,15 @@ static void print_fish(void)
         const char *last = strrchr(command->words, ' ');
         int n_before = last != NULL ? (int)(last - command->words) : 0;
         (void)printf("complete -c apm2 -f -n 'test (string join \" \" (commandline -opc)[2..]) = "
-                     "\"%.*s\"' -a '%s' -d '%s'\n",
-                     n_before, command->words, last != NULL ? last + 1 : command->words,
-                     command->summary);
+                     "\"%.*s\"' -a '%s'",
+                     n_before, command->words, last != NULL ? last + 1 : command->words);
+        print_fish_description(command->summary);
     }
     for (uint32_t i = 0; i < OPTION_END; i++) {
-        char text[OPTION_TEXT_BYTES];
-        help_option_text((enum option)i, text);
-        (void)printf("complete -c apm2 -l '%.*s' -d '%s'\n", (int)strcspn(text + 2, " "), text + 2,
-                     option_table[i].help);
+        char name[OPTION_NAME_BYTES];
+        option_spell((enum option)i, name);
+        (void)printf("complete -c apm2 -l '%s'", name);
+        print_fish_description(option_table[i].help);
     }
     (void)fputs("complete -c apm2 -x -l node -a '(apm2 completion nodes 2>/dev/null)'\n"
                 "complete -c apm2 -x -l to -a '(apm2 completion nodes 2>/dev/null)'\n",

@@ -9,7 +9,7 @@ int cmd_help(const struct invocation *invocation)
         size += (size_t)snprintf(words + size, sizeof(words) - size, "%s%s", i > 0 ? " " : "",
                                  invocation->args[i]);
     if (size == 0)
-        return help_print(stdout, NULL);
+        return help_print_overview(stdout, has_option(invocation, OPTION_all));
 
     const struct command *command = command_find(words);
     if (command != NULL)

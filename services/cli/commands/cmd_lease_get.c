@@ -1,6 +1,7 @@
 #include "services/cli/cluster/list_objects.h"
 
-static const char *const columns[] = {"resource", "holder", "state", "issued_ms", "expires_ms"};
+static const char *const columns[] = {"resource",  "holder",     "state",
+                                      "issued_ms", "expires_ms", "token"};
 
 int cmd_lease_get(const struct invocation *invocation)
 {

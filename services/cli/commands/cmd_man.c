@@ -1,3 +1,5 @@
+#include <ctype.h>
+
 #include "services/cli/line/help.h"
 
 /* Text in roff: a leading dot or quote and every backslash would be commands. */
@@ -13,6 +15,14 @@ static void print_roff(const char *text)
         else
             (void)fputc(*text, stdout);
     }
+}
+
+static void print_section(const char *title)
+{
+    (void)fputs(".SH ", stdout);
+    for (; *title != 0; title++)
+        (void)fputc(toupper((unsigned char)*title), stdout);
+    (void)fputc('\n', stdout);
 }
 
 static void print_options(option_set options)
@@ -36,11 +46,13 @@ int cmd_man(const struct invocation *invocation)
 {
     (void)invocation;
     (void)fputs(".TH APM2 1 \"\" \"apm2 " APM2_VERSION "\"\n"
-                ".SH NAME\napm2 \\- operate and use an APM2 cluster\n"
-                ".SH SYNOPSIS\n.B apm2\n.I COMMAND\n[options]\n.SH COMMANDS\n",
+                ".SH NAME\napm2 \\- use and operate an APM2 cluster\n"
+                ".SH SYNOPSIS\n.B apm2\n.I COMMAND\n[options]\n",
                 stdout);
     for (uint32_t i = 0; i < n_commands; i++) {
         const struct command *command = &command_table[i];
+        if (i == 0 || command_group_title(command) != command_group_title(command - 1))
+            print_section(command_group_title(command));
         (void)fputs(".SS ", stdout);
         print_roff(command->words);
         (void)fputc(' ', stdout);
@@ -54,8 +66,6 @@ int cmd_man(const struct invocation *invocation)
     }
     (void)fputs(".SH OPTIONS\nWith every command:\n", stdout);
     print_options(COMMON_OPTIONS);
-    (void)fputs(".SH EXIT STATUS\n0 ok, 1 error or rejected, 2 unhealthy, 3 perhaps not current, "
-                "4 undecided, 64 usage, 69 unreachable, 75 fenced, 77 denied, 78 configuration.\n",
-                stdout);
+    (void)fputs(".SH EXIT STATUS\n" HELP_EXIT_CODES ".\n", stdout);
     return 0;
 }

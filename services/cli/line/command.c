@@ -3,6 +3,8 @@
 #include <stdarg.h>
 #include <stdio.h>
 
+#include "services/cli/line/suggest.h"
+
 #define WORD_BYTES_MAX 64u
 
 struct parse {
@@ -26,35 +28,6 @@ __attribute__((format(printf, 2, 3))) static enum parse_verdict bad(struct parse
 bool has_option(const struct invocation *invocation, enum option option)
 {
     return invocation->option[option] != NULL;
-}
-
-static uint32_t min3(uint32_t a, uint32_t b, uint32_t c)
-{
-    uint32_t ab = a < b ? a : b;
-    return ab < c ? ab : c;
-}
-
-uint32_t edit_distance(const char *a, const char *b)
-{
-    uint32_t rows[3][WORD_BYTES_MAX + 1];
-    size_t n_a = strlen(a), n_b = strlen(b);
-    if (n_a > WORD_BYTES_MAX || n_b > WORD_BYTES_MAX)
-        return UINT32_MAX;
-
-    for (uint32_t j = 0; j <= n_b; j++)
-        rows[0][j] = j;
-    for (size_t i = 1; i <= n_a; i++) {
-        uint32_t *now = rows[i % 3], *above = rows[(i + 2) % 3], *before = rows[(i + 1) % 3];
-        now[0] = (uint32_t)i;
-        for (size_t j = 1; j <= n_b; j++) {
-            uint32_t cost = a[i - 1] != b[j - 1];
-            now[j] = min3(above[j] + 1, now[j - 1] + 1, above[j - 1] + cost);
-            bool swapped = i > 1 && j > 1 && a[i - 1] == b[j - 2] && a[i - 2] == b[j - 1];
-            if (swapped && before[j - 2] + 1 < now[j])
-                now[j] = before[j - 2] + 1;
-        }
-    }
-    return rows[n_a % 3][n_b];
 }
 
 /* "--t0-key" matches the row t0_key. */
@@ -88,30 +61,43 @@ static enum option option_by_letter(char letter)
     return OPTION_END;
 }
 
-static void spell_option(const char *name, char out[WORD_BYTES_MAX])
+/* How many of the typed words the command's own words take up; 0 = another command. */
+static uint32_t words_matched(const struct parse *parse, const char *words)
 {
-    size_t i = 0;
-    for (; name[i] != 0 && i + 1 < WORD_BYTES_MAX; i++)
-        out[i] = name[i] == '_' ? '-' : name[i];
-    out[i] = 0;
+    uint32_t n = 0;
+    while (*words != 0) {
+        size_t length = strcspn(words, " ");
+        if (n == parse->n_words || strlen(parse->words[n]) != length ||
+            memcmp(parse->words[n], words, length) != 0)
+            return 0;
+        n++;
+        words += length;
+        words += *words == ' ';
+    }
+    return n;
 }
 
-static enum parse_verdict bad_option(struct parse *parse, const char *typed)
+/* The command that the first typed words name; how many words that are, 0 = none. */
+static uint32_t find_command(struct parse *parse)
 {
-    uint32_t best_distance = 3;
-    char best[WORD_BYTES_MAX] = "";
-    for (uint32_t i = 0; i < OPTION_END; i++) {
-        char name[WORD_BYTES_MAX];
-        spell_option(option_table[i].name, name);
-        uint32_t distance = edit_distance(typed + 2, name);
-        if (distance < best_distance) {
-            best_distance = distance;
-            memcpy(best, name, sizeof(best));
+    uint32_t best = 0;
+    for (uint32_t i = 0; i < n_commands; i++) {
+        uint32_t n = words_matched(parse, command_table[i].words);
+        if (n > best) {
+            best = n;
+            parse->invocation->command = &command_table[i];
         }
     }
-    if (best[0] != 0)
-        return bad(parse, "unknown option %s; did you mean --%s?", typed, best);
-    return bad(parse, "unknown option %s", typed);
+    return best;
+}
+
+/* "; did you mean --json?", or nothing. It suggests only options that the command takes, if the
+ * words read so far name a command. */
+static struct suggestion option_meant(struct parse *parse, const char *name, size_t n)
+{
+    bool is_known = find_command(parse) > 0;
+    return suggest_option(
+        name, n, is_known ? parse->invocation->command->options | COMMON_OPTIONS : ~(option_set)0);
 }
 
 static enum parse_verdict give(struct parse *parse, enum option option, const char *value)
@@ -142,8 +128,11 @@ static enum parse_verdict read_option(struct parse *parse, int n, char *const *a
         option = option_by_name(typed + 2, n_name);
     else if (n_name == 1)
         option = option_by_letter(typed[1]);
-    if (option == OPTION_END)
-        return is_long ? bad_option(parse, typed) : bad(parse, "unknown option %s", typed);
+    if (option == OPTION_END) {
+        const char *name = typed + (is_long ? 2 : 1);
+        return bad(parse, "unknown option %s%s", typed,
+                   option_meant(parse, name, strcspn(name, "=")).text);
+    }
 
     if (option_table[option].argument == NULL) {
         if (equals != NULL)
@@ -160,36 +149,6 @@ static enum parse_verdict read_option(struct parse *parse, int n, char *const *a
 
 /* As most programs have it. */
 static const char version_option[] = "--version";
-
-/* How many of the typed words the command's own words take up; 0 = another command. */
-static uint32_t words_matched(const struct parse *parse, const char *words)
-{
-    uint32_t n = 0;
-    while (*words != 0) {
-        size_t length = strcspn(words, " ");
-        if (n == parse->n_words || strlen(parse->words[n]) != length ||
-            memcmp(parse->words[n], words, length) != 0)
-            return 0;
-        n++;
-        words += length;
-        words += *words == ' ';
-    }
-    return n;
-}
-
-/* The command that the first typed words name; how many words that are, 0 = none. */
-static uint32_t find_command(struct parse *parse)
-{
-    uint32_t best = 0;
-    for (uint32_t i = 0; i < n_commands; i++) {
-        uint32_t n = words_matched(parse, command_table[i].words);
-        if (n > best) {
-            best = n;
-            parse->invocation->command = &command_table[i];
-        }
-    }
-    return best;
-}
 
 /* Does the command that was typed run another program, whose words are none of ours? */
 static bool runs_program(struct parse *parse)
@@ -229,14 +188,6 @@ static enum parse_verdict split(struct parse *parse, int n, char *const *argv)
     return PARSE_OK;
 }
 
-static uint32_t count_words(const char *words)
-{
-    uint32_t n = 1;
-    for (; *words != 0; words++)
-        n += *words == ' ';
-    return n;
-}
-
 /* The first n typed words with single spaces. */
 static void join_words(const struct parse *parse, uint32_t n, char out[WORD_BYTES_MAX + 1])
 {
@@ -254,24 +205,11 @@ static void join_words(const struct parse *parse, uint32_t n, char out[WORD_BYTE
 static enum parse_verdict unknown_command(struct parse *parse)
 {
     char typed[WORD_BYTES_MAX + 1];
-    const struct command *best = NULL;
-    uint32_t best_distance = 4; /* farther is no typo */
+    uint32_t n_quoted = 0;
+    struct suggestion meant = suggest_command(parse->words, parse->n_words, &n_quoted);
 
-    for (uint32_t i = 0; i < n_commands; i++) {
-        join_words(parse, count_words(command_table[i].words), typed);
-        uint32_t distance = edit_distance(typed, command_table[i].words);
-        bool is_alike = 2 * distance <= strlen(command_table[i].words);
-        if (is_alike && distance < best_distance) {
-            best_distance = distance;
-            best = &command_table[i];
-        }
-    }
-    join_words(parse, parse->n_words < 2 ? parse->n_words : 2, typed);
-    if (best != NULL) {
-        join_words(parse, count_words(best->words), typed);
-        return bad(parse, "unknown command \"%s\"; did you mean \"%s\"?", typed, best->words);
-    }
-    return bad(parse, "unknown command \"%s\"", typed);
+    join_words(parse, n_quoted, typed);
+    return bad(parse, "unknown command \"%s\"%s", typed, meant.text);
 }
 
 /* Do other words have to follow, as after "consensus" or "dev"? */
@@ -308,9 +246,10 @@ static enum parse_verdict check_options(struct parse *parse)
         if (invocation->option[i] == NULL ||
             ((invocation->command->options | COMMON_OPTIONS) & OPTION_BIT(i)))
             continue;
-        char name[WORD_BYTES_MAX];
-        spell_option(option_table[i].name, name);
-        return bad(parse, "\"%s\" takes no --%s", invocation->command->words, name);
+        char name[OPTION_NAME_BYTES];
+        option_spell((enum option)i, name);
+        struct suggestion meant = option_meant(parse, name, strlen(name));
+        return bad(parse, "\"%s\" takes no --%s%s", invocation->command->words, name, meant.text);
     }
     return PARSE_OK;
 }

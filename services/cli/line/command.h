@@ -79,11 +79,18 @@ bool has_option(const struct invocation *invocation, enum option option);
 /* Options that it does not work without. */
 option_set command_required(const struct command *command);
 
+/* The title of the command's group. A group's commands are adjacent in command_table. */
+const char *command_group_title(const struct command *command);
+
+/* Is it one of the commands that `apm2 help` lists without --all? */
+bool command_is_main(const struct command *command);
+
+/* The option's name as it is typed, without the dashes: "t0-key". */
+#define OPTION_NAME_BYTES 32u
+void option_spell(enum option option, char ret_name[OPTION_NAME_BYTES]);
+
 /* The command of exactly these words, NULL if none. */
 const struct command *command_find(const char *words);
-
-/* Edits between two words (Damerau-Levenshtein, adjacent swaps count once). */
-uint32_t edit_distance(const char *a, const char *b);
 
 /* One per row, in cmd_<name>.c; a missing one does not link. */
 #define COMMAND_PROTOTYPE(name, ...) int cmd_##name(const struct invocation *invocation);

@@ -1,5 +1,7 @@
 #include "services/cli/line/command.h"
 
+#include "common/pure/base/must.h"
+
 #define OPTION_ROW(name, shorthand, argument, help) {#name, shorthand, argument, help},
 const struct option_info option_table[OPTION_END] = {OPTIONS(OPTION_ROW)};
 #undef OPTION_ROW
@@ -26,4 +28,43 @@ option_set command_required(const struct command *command)
             return rows[i].options;
     }
     return 0;
+}
+
+const char *command_group_title(const struct command *command)
+{
+#define ONE_BYTE(...) 0,
+#define GROUP_ROW(X, rows, title) {title, sizeof((char[]){rows(X)})},
+    static const struct {
+        const char *title;
+        size_t n_commands;
+    } groups[] = {COMMAND_GROUPS(GROUP_ROW, ONE_BYTE)};
+#undef GROUP_ROW
+#undef ONE_BYTE
+    size_t index = (size_t)(command - command_table), group = 0;
+
+    for (; group + 1 < N_ELEMENTS(groups) && index >= groups[group].n_commands; group++)
+        index -= groups[group].n_commands;
+    return groups[group].title;
+}
+
+bool command_is_main(const struct command *command)
+{
+#define MAIN_ROW(name) cmd_##name,
+    static int (*const rows[])(const struct invocation *invocation) = {MAIN_COMMANDS(MAIN_ROW)};
+#undef MAIN_ROW
+    for (size_t i = 0; i < N_ELEMENTS(rows); i++) {
+        if (rows[i] == command->run)
+            return true;
+    }
+    return false;
+}
+
+void option_spell(enum option option, char ret_name[OPTION_NAME_BYTES])
+{
+    const char *name = option_table[option].name;
+    size_t size = strlen(name);
+
+    MUST(size < OPTION_NAME_BYTES);
+    for (size_t i = 0; i <= size; i++)
+        ret_name[i] = name[i] == '_' ? '-' : name[i];
 }

@@ -50,14 +50,15 @@ static int run(int argc, char **argv, struct invocation *invocation)
 
     if (verdict == PARSE_GROUP)
         return help_group(invocation, message);
-    if (verdict != PARSE_BAD && has_option(invocation, OPTION_help))
-        return help_print(stdout, invocation->command);
-    if (verdict == PARSE_EMPTY) {
-        (void)help_print(stderr, NULL);
-        return apm_err_exit(APM_ERR_USAGE);
-    }
     if (verdict == PARSE_BAD)
         return say_usage(invocation, "%s", message);
+    bool is_help = has_option(invocation, OPTION_help);
+    if (verdict == PARSE_EMPTY) {
+        (void)help_print_overview(is_help ? stdout : stderr, has_option(invocation, OPTION_all));
+        return is_help ? 0 : apm_err_exit(APM_ERR_USAGE);
+    }
+    if (is_help)
+        return help_print(stdout, invocation->command);
     return run_command(invocation);
 }
 

@@ -6,6 +6,7 @@
 #include "services/cli/line/command.h"
 #include "services/cli/line/help.h"
 #include "services/cli/line/say.h"
+#include "services/cli/line/suggest.h"
 
 static enum parse_verdict parse(const char *line, struct invocation *invocation, char *message)
 {
@@ -70,6 +71,28 @@ static const struct wrong {
     {"consenus status", "unknown command \"consenus status\"; did you mean \"consensus status\"?"},
     {"dve up", "unknown command \"dve up\"; did you mean \"dev up\"?"},
     {"frobnicate", "unknown command \"frobnicate\""},
+    {"leas", "unknown command \"leas\"; did you mean \"lease\"?"},
+    {"lease isue db/a", "unknown command \"lease isue\"; did you mean \"lease issue\"?"},
+    {"lease ls", "unknown command \"lease ls\"; did you mean \"lease list\"?"},
+    {"Lease list", "unknown command \"Lease list\"; did you mean \"lease list\"?"},
+    {"list keys", "unknown command \"list keys\"; did you mean \"key list\"?"},
+    {"lease-list", "unknown command \"lease-list\"; did you mean \"lease list\"?"},
+    {"ledger verify", "unknown command \"ledger verify\"; did you mean \"ledger verify-chain\"?"},
+    {"verify-chain", "unknown command \"verify-chain\"; did you mean \"ledger verify-chain\"?"},
+    {"consensus genesis craete",
+     "unknown command \"consensus genesis craete\"; did you mean \"consensus genesis create\"?"},
+    {"hlep lease", "unknown command \"hlep\"; did you mean \"help\"?"},
+    {"status", "unknown command \"status\"; did you mean \"dev status\", \"consensus status\" or "
+               "\"sync status\"?"},
+    {"lease acquire db/a", "unknown command \"lease acquire\"; \"lease\" is followed by hold, "
+                           "issue, renew, release, list or get"},
+    {"lease list --prefx=a/", "unknown option --prefx=a/; did you mean --prefix?"},
+    {"lease list --pre a/", "unknown option --pre; did you mean --prefix?"},
+    {"lease list -json", "unknown option -json; did you mean --json?"},
+    {"lease issue a --tll 5s", "unknown option --tll; did you mean --ttl?"},
+    {"lease list --tll", "unknown option --tll; did you mean --all?"},
+    {"lease list --frsh", "unknown option --frsh"},
+    {"lease list --nodes n1", "\"lease list\" takes no --nodes; did you mean --node?"},
     {"consensus status --jsno", "unknown option --jsno; did you mean --json?"},
     {"consensus status --frobnicate", "unknown option --frobnicate"},
     {"consensus status -q", "unknown option -q"},
@@ -189,23 +212,103 @@ START_TEST(the_table_is_sound)
 }
 END_TEST
 
-/* The overview, then each command's page. */
+/* The two overviews, then each command's page. */
 static void put_help(FILE *out)
 {
-    ck_assert_int_eq(help_print(out, NULL), 0);
+    ck_assert_int_eq(help_print_overview(out, false), 0);
+    (void)fputs("\n---- apm2 help --all\n", out);
+    ck_assert_int_eq(help_print_overview(out, true), 0);
     for (uint32_t i = 0; i < n_commands; i++) {
         (void)fprintf(out, "\n---- apm2 help %s\n", command_table[i].words);
         ck_assert_int_eq(help_print(out, &command_table[i]), 0);
     }
 }
 
-START_TEST(help_names_every_command_and_option)
+static void put_main_commands(FILE *out)
 {
-    static char text[98304];
+    ck_assert_int_eq(help_print_overview(out, false), 0);
+}
+
+static void put_all_commands(FILE *out)
+{
+    ck_assert_int_eq(help_print_overview(out, true), 0);
+}
+
+/* Valid until the next call. */
+static const char *text_of(void (*put)(FILE *out))
+{
+    static char text[256 * KIB];
     FILE *out = fmemopen(text, sizeof(text), "w");
     ck_assert_ptr_nonnull(out);
-    put_help(out);
+    put(out);
+    ck_assert_int_lt(ftell(out), (long)sizeof(text) - 1);
     (void)fclose(out);
+    return text;
+}
+
+START_TEST(help_fits_80_columns)
+{
+    for (const char *line = text_of(put_help); *line != 0; line = strchr(line, '\n') + 1) {
+        int size = (int)strcspn(line, "\n");
+        ck_assert_msg(size <= 80, "too long: %.*s", size, line);
+    }
+}
+END_TEST
+
+START_TEST(the_overview_is_short_and_begins_with_leases)
+{
+    const char *text = text_of(put_main_commands);
+    uint32_t n_lines = 0;
+
+    for (const char *at = text; *at != 0; at++)
+        n_lines += *at == '\n';
+    ck_assert_uint_le(n_lines, 50);
+    ck_assert_ptr_eq(strstr(text, "\n  "), strstr(text, "\n  lease "));
+    ck_assert_ptr_nonnull(strstr(text, "apm2 help --all"));
+}
+END_TEST
+
+START_TEST(help_all_lists_every_command_under_its_group)
+{
+    const char *text = text_of(put_all_commands);
+
+    for (uint32_t i = 0; i < n_commands; i++) {
+        char row[128];
+        (void)snprintf(row, sizeof(row), "\n  %s  ", command_table[i].words);
+        const char *title = strstr(text, command_group_title(&command_table[i]));
+        const char *at = strstr(text, row);
+        ck_assert_msg(title != NULL && at != NULL && at > title && at < strstr(title, "\n\n"), "%s",
+                      command_table[i].words);
+    }
+    ck_assert_str_eq(command_group_title(command_find("fence run")), "Leases and fences");
+    ck_assert_str_eq(command_group_title(command_find("help")), "About this program");
+}
+END_TEST
+
+/* Swaps two adjacent letters at each place of each command. */
+START_TEST(every_command_is_suggested_for_a_slip_in_it)
+{
+    for (uint32_t i = 0; i < n_commands; i++) {
+        const char *words = command_table[i].words;
+        for (size_t at = 0; words[at + 1] != 0; at++) {
+            char line[64], quoted[64], message[PARSE_MESSAGE_BYTES];
+            struct invocation invocation;
+            if (words[at] == words[at + 1] || words[at] == ' ' || words[at + 1] == ' ')
+                continue;
+            (void)snprintf(line, sizeof(line), "%s", words);
+            line[at] = words[at + 1];
+            line[at + 1] = words[at];
+            (void)snprintf(quoted, sizeof(quoted), "\"%s\"", words);
+            ck_assert_int_eq(parse(line, &invocation, message), PARSE_BAD);
+            ck_assert_msg(strstr(message, quoted) != NULL, "%s", message);
+        }
+    }
+}
+END_TEST
+
+START_TEST(help_names_every_command_and_option)
+{
+    const char *text = text_of(put_help);
     for (uint32_t i = 0; i < n_commands; i++)
         ck_assert_msg(strstr(text, command_table[i].words) != NULL, "%s", command_table[i].words);
     for (uint32_t i = 0; i < OPTION_END; i++) {
@@ -336,6 +439,10 @@ UNIT_MAIN("commands", NULL, NULL, {
     tcase_add_test(tc, too_much_is_refused);
     tcase_add_test(tc, the_table_is_sound);
     tcase_add_test(tc, help_names_every_command_and_option);
+    tcase_add_test(tc, help_fits_80_columns);
+    tcase_add_test(tc, the_overview_is_short_and_begins_with_leases);
+    tcase_add_test(tc, help_all_lists_every_command_under_its_group);
+    tcase_add_test(tc, every_command_is_suggested_for_a_slip_in_it);
     tcase_add_test(tc, help_is_as_released);
     tcase_add_test(tc, a_refusal_knows_its_command);
     tcase_add_loop_test(tc, edits_are_counted, 0, N_ELEMENTS(distances));
