@@ -15,7 +15,7 @@ at_exit umount "$WORK/try"
 
 # ---- a backup that does not fit: the old one stays ----
 
-submit before 100
+must_submit before 1000 # a ledger of more than 64 kB
 echo old >"$WORK/try/ledger.db"
 apm2 --node n1 --yes ledger export "$WORK/try/ledger.db" >"$WORK/export" 2>&1 &&
     fail "it fits into 64 kB"
