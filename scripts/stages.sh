@@ -2,15 +2,19 @@
 # Runs the stages of scripts/test and the parts of scripts/campaign, and counts their tests.
 #
 #   . scripts/stages.sh
-#   stage NAME MINUTES; stage_NAME() { ... }     one for each stage
-#   begin_stages "$@"                            the arguments name stages; none means all
-#   run_stage NAME                               fails if the stage does
-#   end_stages                                   prints a table and "N passed, N failed"
+#   stage NAME MINUTES [waits|fills]     declares a stage; the function stage_NAME does its work
+#   begin_stages "$@"                    the arguments name stages; none means all
+#   run_stages stop|go-on                says what to do after a stage that fails
+#   end_stages                           prints a table and "N passed, N failed"
 #
 # A stage runs in a process of its own, and its output is kept in build/test-logs/NAME.log. Its last
 # line of the form "N passed, N failed" is its count. A stage also fails if it counts no test, is
 # still running after MINUTES, leaves a process behind, or calls a command that is not installed.
 # MINUTES only catches a test that hangs, so it is about ten times the usual duration.
+#
+# Stages run one after another, with one exception. Those marked `waits` leave the cores partly
+# idle, so those marked `fills` run beside them at the lowest priority. Mark a stage `fills` only if
+# it does a fixed amount of work and asserts nothing about time.
 
 root=$(cd "$(dirname "${BASH_SOURCE[0]}")/.." && pwd)
 program=$(realpath "$0")
@@ -19,11 +23,12 @@ logs=$root/build/test-logs
 cd "$root" || exit
 
 all_stages=()
-declare -A minutes_of
+declare -A minutes_of kind_of
 
 stage() {
     all_stages+=("$1")
     minutes_of[$1]=$2
+    kind_of[$1]=${3-}
 }
 
 # ---- for the stages ----
@@ -170,6 +175,45 @@ run_stage() {
     (($(wc -l <"$APM2_STANDSTILLS") > standstills)) || return 1
     echo "$me: $(tail -n 1 "$APM2_STANDSTILLS"): $1 once more"
     try_stage "$1"
+}
+
+# run_in_turn NAME...: fails only to say that the run has to stop.
+run_in_turn() {
+    local name
+    for name in "$@"; do
+        run_stage "$name" || $keeps_going || return 1
+    done
+}
+
+# The stages in `waiting`, and beside them those in `filling`.
+run_side_by_side() {
+    local filler status=0
+    printf '\n%s: in the background, output follows later: %s\n' "$me" "${filling[*]}"
+    {
+        renice -n 19 -p "$BASHPID" >/dev/null
+        run_in_turn "${filling[@]}"
+    } >"$results/background" 2>&1 &
+    filler=$!
+    run_in_turn "${waiting[@]}" || status=1
+    wait "$filler" || status=1
+    cat "$results/background"
+    return "$status"
+}
+
+run_stages() {
+    local name keeps_going=false waiting=() filling=()
+    [[ $1 != go-on ]] || keeps_going=true
+    for name in "${stages[@]}"; do
+        [[ ${kind_of[$name]} != waits ]] || waiting+=("$name")
+        [[ ${kind_of[$name]} != fills ]] || filling+=("$name")
+    done
+    for name in "${stages[@]}"; do
+        if [[ -z ${kind_of[$name]} || -z ${waiting[*]} || -z ${filling[*]} ]]; then
+            run_in_turn "$name" || break
+        elif [[ $name == "${waiting[0]}" ]]; then
+            run_side_by_side || break
+        fi
+    done
 }
 
 # After Ctrl-C this also ends what a stage has started in a session of its own.
