@@ -37,6 +37,8 @@ struct apm2_error_detail {
     char error[32]; /* "UNREACHABLE" */
     char text[320];
 };
+/* Its name before 0.1.0: `struct apm2_why` is the same type. */
+#define apm2_why apm2_error_detail
 
 /* ---- cluster ---- */
 
