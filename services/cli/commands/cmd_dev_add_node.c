@@ -32,6 +32,8 @@ int cmd_dev_add_node(const struct invocation *invocation)
     if (err == APM_OK)
         err = parse_timeout(invocation, CLAIM_TIMEOUT_MS, &timeout_ms, &error);
     if (err == APM_OK)
+        err = dev_check_version(dir, &error);
+    if (err == APM_OK)
         err = dev_claim(dir, timeout_ms, &claim, &error);
     if (err == APM_OK) {
         err = add(dir, &cluster, &error);

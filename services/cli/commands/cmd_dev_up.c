@@ -183,6 +183,8 @@ int cmd_dev_up(const struct invocation *invocation)
     uint64_t began_ms = clock_mono_ms();
 
     enum apm_err err = read_options(invocation, &up, &error);
+    if (err == APM_OK && !has_option(invocation, OPTION_fresh))
+        err = dev_check_version(up.dir, &error);
     if (err == APM_OK)
         err = start_or_join(invocation, &up, &error);
     if (err == APM_OK) {
