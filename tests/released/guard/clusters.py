@@ -1,0 +1,197 @@
+"""The clusters of the guard: one made by `apm2 dev up`, and one restored from a fixture."""
+
+import os
+import shutil
+import signal
+import subprocess
+from pathlib import Path
+
+from harness import PATIENCE_S, Failure, execute, expect, json_documents, wait_until
+
+SPARE_NETS = [f"127.0.{block}" for block in range(210, 220)]
+
+
+def postgres_program(name):
+    return Path(execute(["pg_config", "--bindir"]).stdout.strip()) / name
+
+
+def psql(conninfo):
+    return [postgres_program("psql"), "-qAtX", "-v", "ON_ERROR_STOP=1", conninfo]
+
+
+def dump(conninfo):
+    text = execute([postgres_program("pg_dump"), "--no-owner", "--no-privileges", conninfo]).stdout
+    # These two lines hold a random key, and only recent versions of psql know them.
+    guards = ("\\restrict ", "\\unrestrict ")
+    return "".join(line for line in text.splitlines(True) if not line.startswith(guards))
+
+
+def stop_processes(processes, stop_signal=signal.SIGTERM):
+    for process in processes:
+        process.send_signal(stop_signal)
+    for process in processes:
+        reap(process)
+
+
+def reap(process):
+    try:
+        process.wait(PATIENCE_S)
+    except subprocess.TimeoutExpired:
+        process.kill()
+        process.wait()
+
+
+class Postgres:
+    """One private server on a unix socket, with a database for each node."""
+
+    def __init__(self, work):
+        self.dir = work.dir / "postgres"
+        self.dir.mkdir(0o700)
+        options = {"cwd": self.dir, "env": {"LC_ALL": "C"}}
+        if os.geteuid() == 0:
+            shutil.chown(self.dir, "postgres")
+            options |= {"user": "postgres", "group": "postgres", "extra_groups": []}
+        initdb = [postgres_program("initdb"), "-N", "-A", "trust", "-U", "postgres", "-E", "UTF8"]
+        execute([*initdb, "data"], **options)
+        argv = [postgres_program("postgres"), "-D", "data", "-k", self.dir, "-h", ""]
+        with open(work.dir / "postgres.log", "w") as log:
+            server = subprocess.Popen(argv, stdout=log, stderr=log, **options)
+        work.callback(stop_processes, [server], signal.SIGQUIT)  # immediate shutdown
+        wait_until(lambda: self._administer("CREATE ROLE apm2 LOGIN"))
+
+    def _administer(self, sql):
+        execute(psql(f"host={self.dir} user=postgres dbname=postgres"), input=sql)
+
+    def conninfo(self, name):
+        return f"host={self.dir} user=apm2 dbname={name}"
+
+    def create(self, name, sql=""):
+        self._administer(f"CREATE DATABASE {name} OWNER apm2")
+        execute([*psql(self.conninfo(name)), "--single-transaction", "-f", "-"], input=sql)
+        return self.conninfo(name)
+
+
+class Cluster:
+    """A cluster directory, and the build whose command talks to it."""
+
+    def __init__(self, work, build):
+        self.work = work
+        self.build = build
+        self.dir = work.dir / "cluster"
+        self.genesis = self.dir / "genesis.json"
+        self.operator = self.dir / "operator.pem"
+        self.t0 = [self.dir / f"t0/t0-{i}.pem" for i in (1, 2, 3)]
+        self.env = {
+            "APM2_CLUSTER": str(self.dir),
+            "APM2_PASSPHRASE_FILE": str(self.dir / "passphrase"),
+        }
+
+    def run(self, *args, **options):
+        argv = [self.build.apm2, *args]
+        if "--approve-with" in args:
+            # These commands give each node only 3 s to answer, and then ask to be repeated.
+            done = self.work.run(argv, self.env, **options | {"code": None})
+            if "TIMED_OUT" not in done.stderr:
+                expect(done.returncode == 0, f"{argv[1:]}: exit {done.returncode}\n{done.stderr}")
+                return done
+        return self.work.run(argv, self.env, **options)
+
+    def ask(self, *args, **options):
+        documents = json_documents(self.run("--json", *args, **options).stdout)
+        expect(documents, f"apm2 {' '.join(map(str, args))} printed nothing")
+        return documents[-1]
+
+    def lease(self, resource, *options):
+        return self.ask("lease", "get", resource, *options)["leases"][0]
+
+    def status(self, node):
+        return self.ask("consensus", "status", "--node", node, code=None)
+
+    def wait_for_agreement(self, nodes):
+        """Until all these nodes are active validators with one state. Returns its height.
+
+        Their health is no criterion: it also depends on evidence, and on the machine's load.
+        """
+
+        def agree():
+            states = set()
+            for node in nodes:
+                status = self.status(node)
+                is_well = status.get("seat") == "validator" and status["quorum_met"]
+                expect(is_well and status["active_validators"] == len(nodes), f"{node}: {status}")
+                states.add((status["height"], status["executed_height"], status["state_root"]))
+            expect(len(states) == 1, f"the nodes differ: {states}")
+            return states.pop()[0]
+
+        return wait_until(agree)
+
+    def verify_chain(self, node, height):
+        """The node's database gets to this height, and all of it verifies."""
+
+        def verify():
+            result = self.ask("ledger", "verify-chain", "--node", node)
+            expect(result["ok"] and result["blocks"] >= height, f"{node}: {result}")
+
+        wait_until(verify, 10)
+
+
+class DevCluster(Cluster):
+    """Started by the scenario with `apm2 dev up`."""
+
+    def __init__(self, work, build, nets=SPARE_NETS):
+        super().__init__(work, build)
+        self.net = work.claim(nets)
+        work.callback(self.run, "dev", "down", "--dir", self.dir, code=None)
+
+    def conninfo(self, node):
+        return f"host={self.dir}/{node}/pgsock user=apm2 dbname=apm2"
+
+
+class RestoredCluster(Cluster):
+    """The files and databases of a fixture. Each node has its own apm2d, of any build."""
+
+    def __init__(self, work, build, fixture):
+        super().__init__(work, build)
+        self.nodes = fixture.nodes
+        self.supervisors = {}
+        work.claim([fixture.net])
+        self.postgres = Postgres(work)
+        fixture.unpack(work.dir)
+        for path in (self.dir / "cluster.json", *self.dir.glob("*/apm2.yaml")):
+            text = path.read_text().replace("@DATABASE@", self.postgres.conninfo(path.parent.name))
+            path.write_text(text.replace("@DIR@", str(self.dir)))
+        for node in self.nodes:
+            self.postgres.create(node, (work.dir / f"databases/{node}.sql").read_text())
+        work.callback(self.stop_all)
+
+    def config(self, node):
+        return self.dir / node / "apm2.yaml"
+
+    def start(self, node, build):
+        with open(self.work.dir / f"{node}.log", "a") as log:
+            self.supervisors[node] = subprocess.Popen(
+                [build.program("apm2d", "apm2d"), "--config", self.config(node)],
+                env=self.work.env | {"APM2_PASSPHRASE_FILE": self.env["APM2_PASSPHRASE_FILE"]},
+                cwd=self.work.dir,
+                stdin=subprocess.DEVNULL,
+                stdout=log,
+                stderr=log,
+            )
+
+    def stop(self, node):
+        stop_processes([self.supervisors.pop(node)])
+
+    def stop_all(self):
+        stop_processes(self.supervisors.values())
+        self.supervisors.clear()
+
+    def errors(self, node):
+        lines = (self.work.dir / f"{node}.log").read_text(errors="replace").splitlines()
+        return [line for line in lines if "level=error" in line]
+
+    def wait_for_agreement(self, nodes):
+        try:
+            return super().wait_for_agreement(nodes)
+        except Failure as failure:
+            logged = [line for node in self.supervisors for line in self.errors(node)[:3]]
+            raise Failure("\n".join([str(failure), *logged])) from None

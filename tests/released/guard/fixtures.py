@@ -1,0 +1,61 @@
+"""A fixture: the folder of one version, with an archive of everything that version stored."""
+
+import json
+import tarfile
+from pathlib import Path
+
+from harness import RELEASED
+
+FIXTURES = RELEASED / "fixtures"
+DEVELOPMENT = "7d53c53"
+
+
+class Fixture:
+    def __init__(self, name):
+        self.name = name
+        self.dir = FIXTURES / name
+        self.archive = self.dir / "archive.bin"
+        about = json.loads((self.dir / "about.json").read_text())
+        self.commit = about["commit"]
+        self.net = about["net"]
+        self.nodes = about["nodes"]
+        self.made_s = about["made_s"]
+
+    def unpack(self, into, folders=("cluster", "databases")):
+        """The files belong to the caller, and only the caller can read them."""
+        with tarfile.open(self.archive) as archive:
+            for member in archive:
+                path = into / member.name
+                if Path(member.name).parts[0] not in folders:
+                    continue
+                if member.isdir():
+                    path.mkdir(0o700)
+                else:
+                    path.touch(0o600)
+                    path.write_bytes(archive.extractfile(member).read())
+
+    def interface(self):
+        return set((self.dir / "interface.txt").read_text().splitlines())
+
+
+def releases():
+    """Oldest first."""
+    names = [path.name for path in FIXTURES.glob("*.*.*")]
+    return [Fixture(name) for name in sorted(names, key=version_key)]
+
+
+def version_key(name):
+    return [int(number) for number in name.split(".")]
+
+
+def pack(directory, archive_path):
+    """An xz-compressed tar file without owners and times."""
+
+    def anonymous(member):
+        member.uid = member.gid = member.mtime = 0
+        member.uname = member.gname = ""
+        return member
+
+    with tarfile.open(archive_path, "w:xz") as archive:
+        for path in sorted(directory.iterdir()):
+            archive.add(path, path.name, filter=anonymous)

@@ -1,0 +1,200 @@
+"""What every part of the guard needs: builds, a private directory, processes, and the report."""
+
+import contextlib
+import errno
+import json
+import os
+import shutil
+import signal
+import socket
+import subprocess
+import sys
+import tempfile
+import time
+from dataclasses import dataclass
+from pathlib import Path
+
+RELEASED = Path(__file__).resolve().parent.parent
+ROOT = RELEASED.parent.parent
+PROGRAMS = RELEASED / "programs"
+
+# Generous, because a busy machine must not fail the guard. Nothing waits this long in a good run.
+PATIENCE_S = 60
+BUILD_S = 1800
+
+
+class Failure(Exception):
+    """A check did not hold."""
+
+
+def expect(condition, message):
+    if not condition:
+        raise Failure(message)
+
+
+def wait_until(condition, seconds=PATIENCE_S):
+    """Calls `condition` until it raises no Failure, and returns its result."""
+    deadline = time.monotonic() + seconds
+    while True:
+        try:
+            return condition()
+        except Failure as failure:
+            if time.monotonic() > deadline:
+                raise Failure(f"after {seconds} s: {failure}") from None
+        time.sleep(0.1)
+
+
+def execute(argv, code=0, timeout=2 * PATIENCE_S, **options):
+    """Runs a program to its end. It has to exit with `code`, unless that is None."""
+    argv = [str(word) for word in argv]
+    line = " ".join([Path(argv[0]).name, *argv[1:]])
+    options.setdefault("input", "")
+    try:
+        done = subprocess.run(
+            argv, capture_output=True, text=True, errors="replace", timeout=timeout, **options
+        )
+    except subprocess.TimeoutExpired:
+        raise Failure(f"{line}: no end within {timeout} s") from None
+    except OSError as error:
+        raise Failure(f"{line}: {error}") from None
+    output = (done.stdout + done.stderr)[-3000:].rstrip()
+    expect(code in (None, done.returncode), f"{line}: exit {done.returncode}, not {code}\n{output}")
+    return done
+
+
+def json_documents(text):
+    """The JSON values in `text`, one after the other."""
+    documents = []
+    while text := text.lstrip():
+        try:
+            document, end = json.JSONDecoder().raw_decode(text)
+        except ValueError:
+            raise Failure(f"this is no JSON: {text[:300]}") from None
+        documents.append(document)
+        text = text[end:]
+    return documents
+
+
+@dataclass(frozen=True)
+class Build:
+    """A source tree that is built in its folder build/."""
+
+    source: Path
+
+    def program(self, service, name):
+        return self.source / "build/services" / service / name
+
+    @property
+    def apm2(self):
+        return self.program("cli", "apm2")
+
+    @property
+    def library(self):
+        return self.program("libapm2", "libapm2.so.0")
+
+    @property
+    def include_dir(self):
+        return self.source / "services/libapm2"
+
+    @property
+    def python_dir(self):
+        return self.source / "services/libapm2/python"
+
+    def compile(self):
+        """Builds the programs of a node and the library, unoptimised because that is quickest."""
+        directory = self.source / "build"
+        if not (directory / "build.ninja").exists():
+            # Without optimisation, floor() is a call into libm, which the releases do not link.
+            options = ["-Dbuildtype=debug", "-Dtests=false", "-Dc_link_args=-lm"]
+            execute(["meson", "setup", *options, directory, self.source], timeout=BUILD_S)
+        execute(["ninja", "-C", directory], timeout=BUILD_S)
+
+
+TODAY = Build(ROOT)
+
+
+class Workspace(contextlib.ExitStack):
+    """A temporary directory, and an environment in which apm2 sees nothing of the user's.
+
+    Leaving it stops whatever was started in it. With RELEASED_KEEP=1 the directory stays.
+    """
+
+    def __init__(self):
+        super().__init__()
+        self.dir = Path(tempfile.mkdtemp(prefix="apm2-released-"))
+        self.dir.chmod(0o711)  # under root, PostgreSQL runs as another user
+        if os.environ.get("RELEASED_KEEP"):
+            print(f"files: {self.dir}")
+        else:
+            self.callback(shutil.rmtree, self.dir)
+        self.env = {"PATH": os.environ["PATH"], "HOME": str(self.dir / "user"), "LC_ALL": "C.UTF-8"}
+        self.env["PYTHONDONTWRITEBYTECODE"] = "1"
+
+    def run(self, argv, env=None, **options):
+        return execute(argv, env=self.env | (env or {}), cwd=self.dir, **options)
+
+    def set_clock(self, unix_s):
+        """Programs that are started from now on find the wall clock running from this time."""
+        shim = self.dir / "shifted_clock.so"
+        execute(["cc", "-shared", "-fPIC", "-o", shim, PROGRAMS / "shifted_clock.c"])
+        self.env["LD_PRELOAD"] = str(shim)
+        self.env["SHIFTED_CLOCK_S"] = str(int(unix_s - time.time()))
+
+    def claim(self, nets):
+        """Returns the first of these loopback blocks that no other run of the guard is using."""
+
+        def take_one():
+            for net in nets:
+                lock = socket.socket(socket.AF_UNIX)
+                try:
+                    lock.bind(f"\0apm2-released/{net}")
+                except OSError as error:
+                    lock.close()
+                    if error.errno != errno.EADDRINUSE:
+                        raise
+                else:
+                    self.enter_context(lock)
+                    return net
+            raise Failure(f"another run of the guard is using {', '.join(nets)}")
+
+        return wait_until(take_one, 10 * PATIENCE_S)
+
+
+class Report:
+    """Counts the checks, and prints a line for each."""
+
+    def __init__(self):
+        self.passed = self.failed = 0
+        signal.signal(signal.SIGTERM, lambda *_: sys.exit(143))  # so that workspaces clean up
+
+    @contextlib.contextmanager
+    def check(self, name):
+        """A check whose failure does not keep the next one from running."""
+        with contextlib.suppress(Abandoned), self.step(name):
+            yield
+
+    @contextlib.contextmanager
+    def step(self, name):
+        """A check on which the rest of its part depends."""
+        began = time.monotonic()
+        try:
+            yield
+        except (Failure, LookupError) as failure:  # LookupError: a JSON field is missing
+            self.failed += 1
+            text = str(failure) if isinstance(failure, Failure) else repr(failure)
+            print(f"FAILED {name}\n    " + text.replace("\n", "\n    "), flush=True)
+            raise Abandoned from None
+        self.passed += 1
+        print(f"ok     {name} ({time.monotonic() - began:.1f} s)", flush=True)
+
+    def part(self, function, *args):
+        with contextlib.suppress(Abandoned):
+            function(self, *args)
+
+    def finish(self):
+        print(f"{self.passed} passed, {self.failed} failed")
+        sys.exit(0 if self.passed > 0 and self.failed == 0 else 1)
+
+
+class Abandoned(Exception):
+    """A step failed, and that has been reported."""

@@ -1,0 +1,184 @@
+"""Makes the fixture of a release, with that release's own programs."""
+
+import argparse
+import json
+import os
+import shutil
+import signal
+import subprocess
+import time
+from pathlib import Path
+
+import interface
+import run
+from clusters import DevCluster, dump, psql
+from fixtures import DEVELOPMENT, FIXTURES, Fixture, pack, releases, version_key
+from harness import PROGRAMS, Build, Report, Workspace, execute, expect, wait_until
+from scenario import NODES, Scenario
+from stored import JOURNAL_LEASE, record_answers
+
+DEVELOPMENT_NET = "127.0.209"
+
+
+def make_evidence(cluster):
+    """n4's keys sign two different votes."""
+    hostile = cluster.build.source / "build/tests/e2e/hostile"
+    cluster.work.run([hostile, cluster.genesis, cluster.dir / "n4/keys/n4.pem", "equivocation"])
+    command = ["--node", "n1", "consensus", "byzantine-evidence"]
+
+    def find():
+        rows = cluster.ask(*command, "list", "--fault-type", "equivocation")["evidence"]
+        expect(rows, "n1 has no evidence")
+        return rows
+
+    rows = wait_until(find)
+    cluster.run(*command, "export", rows[0]["id"], "--output", cluster.dir / "evidence.json")
+    # Only on n1, which the scenario expects to be healthy.
+    for row in cluster.ask(*command, "list")["evidence"]:
+        cluster.run(*command, "ack", row["id"], "--reason", "n4 is being replaced")
+
+
+def crash_after_a_grant(cluster):
+    """Leaves an acknowledged grant in the journals, while the databases cannot take its block."""
+    height = cluster.wait_for_agreement(NODES)
+    for node in NODES:
+        cluster.verify_chain(node, height)
+    time.sleep(3)  # the nodes sign a checkpoint, and store their safety records
+    nodes = [row for row in cluster.ask("service", "list")["nodes"] if row["name"] in NODES]
+    services = [service for row in nodes for service in row["services"]]
+    pids = [row["pid"] for row in services if row["service"].endswith("consensus")]
+    expect(len(pids) == len(NODES) and all(pids), f"consensus is not running everywhere: {nodes}")
+    for node in NODES:
+        pipes = {"stdin": subprocess.PIPE, "stdout": subprocess.PIPE, "text": True}
+        session = cluster.work.enter_context(
+            subprocess.Popen(psql(cluster.conninfo(node)), **pipes)
+        )
+        session.stdin.write("BEGIN; LOCK block, committed, safety IN SHARE MODE; SELECT 1;\n")
+        session.stdin.flush()
+        expect(session.stdout.readline() == "1\n", f"the database of {node} cannot be locked")
+    cluster.run("lease", "issue", JOURNAL_LEASE, "--holder", "svc-a", "--ttl", "24h")
+    for pid in pids:
+        os.kill(pid, signal.SIGSTOP)
+    return pids
+
+
+def collect(cluster, nodes, into):
+    """Copies the cluster directory and dumps the databases, without this machine's paths."""
+    transient = ("pg", "pgsock", "run", "log", "*.log", "*.sock", "*.notify", "*.lock")
+    shutil.copytree(cluster.dir, into / "cluster", ignore=shutil.ignore_patterns(*transient))
+    description = json.loads((into / "cluster/cluster.json").read_text())
+    description.pop("postgres_user", None)
+    text = json.dumps(description, indent=2).replace(str(cluster.dir), "@DIR@")
+    (into / "cluster/cluster.json").write_text(text + "\n")
+    for config in into.glob("cluster/*/apm2.yaml"):
+        (config.parent / "run").mkdir()
+        lines = config.read_text().replace(str(cluster.dir), "@DIR@").splitlines(True)
+        lines = ['database: "@DATABASE@"\n' if x.startswith("database:") else x for x in lines]
+        config.write_text("".join(lines))
+    (into / "databases").mkdir()
+    for node in nodes:
+        (into / f"databases/{node}.sql").write_text(dump(cluster.conninfo(node)))
+
+
+def write_fixture(name, build, cluster, nodes, contents):
+    commit = execute(["git", "-C", build.source, "rev-parse", "HEAD"]).stdout.strip()
+    about = {"commit": commit, "net": cluster.net, "nodes": nodes, "made_s": int(time.time())}
+    (FIXTURES / name).mkdir(parents=True)
+    (FIXTURES / name / "about.json").write_text(json.dumps(about, indent=2) + "\n")
+    pack(contents, FIXTURES / name / "archive.bin")
+    return Fixture(name)
+
+
+def expect_no_paths(contents, *paths):
+    for file in (path for path in contents.rglob("*") if path.is_file()):
+        data = file.read_bytes()
+        for path in paths:
+            forms = (str(path).encode(), str(path).encode().hex().encode())
+            expect(not any(form in data for form in forms), f"{file.name} holds the path {path}")
+
+
+def steady_facts(build):
+    """The facts of the scenario that every one of several readings shows."""
+    with Workspace() as work:
+        scenario = Scenario(DevCluster(work, build))
+        scenario.play()
+        played = scenario.facts - scenario.read_facts
+        readings = []
+        for _ in range(3):
+            time.sleep(1)
+            scenario.read()
+            readings.append(scenario.read_facts)
+        return played | set.intersection(*readings)
+
+
+def build_facts(work, build, abi):
+    interface.write_abi(build, abi)
+    facts = interface.table_facts(build) | interface.header_facts(build, abi)
+    facts |= interface.declared_flags(build) | interface.argument_facts(build)
+    return facts | interface.python_facts(work, build)
+
+
+def make_release(report, name, build):
+    earlier = [old for old in releases() if version_key(old.name) < version_key(name)]
+    with Workspace() as work:
+        contents = work.dir / "contents"
+        (contents / "programs").mkdir(parents=True)
+        for path in (PROGRAMS / "client.c", PROGRAMS / "client.py", build.include_dir / "apm2.h"):
+            shutil.copy(path, contents / "programs")
+        with report.step("the build's interface is recorded"):
+            facts = build_facts(work, build, contents / "libapm2.abi")
+        with report.step("the cluster is made"), Workspace() as other:
+            cluster = DevCluster(other, build, [f"127.0.{200 + len(earlier)}"])
+            scenario = Scenario(cluster)
+            scenario.play(lambda: make_evidence(cluster))
+            stopped = crash_after_a_grant(cluster)
+            try:
+                collect(cluster, NODES, contents)
+            finally:
+                for pid in stopped:
+                    os.kill(pid, signal.SIGKILL)
+            expect_no_paths(contents, other.dir, work.dir, build.source)
+            fixture = write_fixture(name, build, cluster, NODES, contents)
+        with report.step("the release's answers are recorded"):
+            answers = record_answers(build, fixture)
+            (contents / "answers.json").write_text(json.dumps(answers, indent=1) + "\n")
+            expect_no_paths(contents, work.dir.parent / "apm2-released-")
+            pack(contents, fixture.archive)
+        with report.step("a second cluster shows which facts are steady"):
+            facts |= scenario.facts & steady_facts(build)
+        facts -= set().union(*(old.interface() for old in earlier))
+        (fixture.dir / "interface.txt").write_text("".join(f"{fact}\n" for fact in sorted(facts)))
+    # The release has to pass its own guard.
+    for part in (run.check_lists, run.check_library, run.check_programs):
+        report.part(part, build, [*earlier, fixture])
+    report.part(run.check_data, build, [fixture])
+
+
+def make_development(report, name, build):
+    with Workspace() as work, report.step("the cluster is made"):
+        cluster = DevCluster(work, build, [DEVELOPMENT_NET])
+        cluster.run("dev", "up", "--dir", cluster.dir, "--net", cluster.net)
+        cluster.run("lease", "issue", "db/primary", "--holder", "svc-a", "--ttl", "1h")
+        cluster.run("observe", "put", "1", "--kind", "note", "--node", "n1")
+        cluster.verify_chain("n1", 1)
+        contents = work.dir / "contents"
+        collect(cluster, ["n1"], contents)
+        expect_no_paths(contents, work.dir, build.source)
+        write_fixture(name, build, cluster, ["n1"], contents)
+
+
+def main():
+    parser = argparse.ArgumentParser(prog="tests/released/make", description=__doc__)
+    parser.add_argument("name", metavar="VERSION", help="as in 0.2.0")
+    parser.add_argument("source", metavar="CHECKOUT", type=Path, help="built with scripts/build")
+    args = parser.parse_args()
+    if (FIXTURES / args.name).exists():
+        parser.error(f"{FIXTURES / args.name} exists, and a released fixture is never made again")
+    report = Report()
+    maker = make_development if args.name == DEVELOPMENT else make_release
+    report.part(maker, args.name, Build(args.source.resolve()))
+    report.finish()
+
+
+if __name__ == "__main__":
+    main()

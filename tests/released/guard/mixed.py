@@ -1,0 +1,157 @@
+"""Runs each release beside today's build: old and new nodes in one cluster, and the old command
+and library against new nodes.
+
+The releases are built from the git history into build/released/. RELEASED_BUILDS names checkouts
+that are built already, as in RELEASED_BUILDS=0.1.0=/path/a:0.1.1=/path/b.
+"""
+
+import argparse
+import os
+import shutil
+from pathlib import Path
+
+from clusters import Cluster, RestoredCluster
+from fixtures import releases
+from harness import ROOT, TODAY, Build, Report, Workspace, execute, expect, wait_until
+from programs import run_c, run_python
+from stored import JOURNAL_LEASE, complete_proposal
+
+# Everything in the fixture that can expire has expired by then.
+LATER_S = 400 * 24 * 3600
+
+
+def build_release(fixture):
+    entries = os.environ.get("RELEASED_BUILDS", "").split(":")
+    ready = dict(entry.split("=", 1) for entry in entries if entry)
+    if fixture.name in ready:
+        return Build(Path(ready[fixture.name]).resolve())
+    source = ROOT / "build/released" / fixture.commit
+    if not source.exists():
+        partial = source.with_suffix(".partial")
+        shutil.rmtree(partial, ignore_errors=True)
+        partial.mkdir(parents=True)
+        execute(["git", "-C", ROOT, "archive", "-o", partial / "source.tar", fixture.commit])
+        execute(["tar", "-xf", "source.tar"], cwd=partial)
+        (partial / "source.tar").unlink()
+        partial.rename(source)
+    Build(source).compile()
+    return Build(source)
+
+
+def lead_and_commit(cluster, node, label):
+    """`node` proposes blocks, and every node executes them to the same state."""
+
+    def lead():
+        if cluster.status(node).get("leader_id") != node:
+            cluster.run("consensus", "transfer-leadership", "--to", node)
+
+    wait_until(lead)
+    resource = f"mixed/{label}/{node}"
+    cluster.run("lease", "issue", resource, "--holder", node, "--ttl", "1h", "--node", node)
+    cluster.run("lease", "renew", resource, "--ttl", "2h")
+    cluster.run("lease", "issue", resource, "--holder", "rival", "--ttl", "1h", code=1)
+    cluster.run("lease", "release", resource)
+    cluster.run("observe", "put", f'"{label}"', "--kind", "note", "--id", label, "--node", node)
+    cluster.wait_for_agreement(cluster.nodes)
+
+    def has_spread():
+        digests = {cluster.ask("sync", "status", "--node", n)["digest"] for n in cluster.nodes}
+        expect(len(digests) == 1, "the nodes have different observations")
+
+    wait_until(has_spread)
+
+
+def replace_node(cluster, node, build):
+    """The others commit meanwhile, so the node has to catch up from them."""
+    cluster.stop(node)
+    cluster.run("lease", "issue", f"mixed/without/{node}", "--holder", "x", "--ttl", "1h")
+    cluster.start(node, build)
+    cluster.wait_for_agreement(cluster.nodes)
+
+
+def use_old_command(old):
+    """As a client on another host, which has only genesis and a key."""
+    client = ["--cluster", old.genesis, "--key", old.operator]
+    grant = old.ask("lease", "issue", "old/a", "--holder", "old", "--ttl", "1h", *client)
+    lease = old.lease("old/a", *client)
+    expect((lease["holder"], lease["token"]) == ("old", grant["token"]), f"lease get: {lease}")
+    listed = [row["resource"] for row in old.ask("lease", "list", *client)["leases"]]
+    expect("old/a" in listed, f"lease list: {listed}")
+    old.run("lease", "renew", "old/a", "--ttl", "2h", *client)
+    old.run("lease", "release", "old/a", *client)
+    held = old.run("lease", "hold", "old/a", *client, "--", "sh", "-c", "echo $APM2_LEASE_TOKEN")
+    expect(int(held.stdout) > grant["token"], f"lease hold got the token {held.stdout}")
+    old.run("capability", "grant", "old", "--grantee", old.dir / "team.pem", "--right", "lease/*")
+    status = old.status("n1")
+    expect(status["quorum_met"] and status["validator_count"] == 4, f"consensus status: {status}")
+
+
+def check_release(report, fixture):
+    name = fixture.name
+    with report.step(f"{name}: is built"):
+        release = build_release(fixture)
+        version = execute([release.apm2, "version"]).stdout
+        expect(name in version.split(), f"{release.apm2} is {version}")
+    with Workspace() as work:
+        with report.step(f"{name}: four old nodes start"):
+            work.set_clock(fixture.made_s + 60)
+            cluster = RestoredCluster(work, TODAY, fixture)
+            fixture.unpack(work.dir, ["programs"])
+            for node in cluster.nodes:
+                cluster.start(node, release)
+            cluster.wait_for_agreement(cluster.nodes)
+            wait_until(lambda: cluster.run("lease", "get", JOURNAL_LEASE))
+        first, second, *_, last = cluster.nodes
+        with report.step(f"{name}: one new node among three old ones"):
+            replace_node(cluster, first, TODAY)
+            lead_and_commit(cluster, first, "one")
+            lead_and_commit(cluster, last, "one")
+        with report.step(f"{name}: two old and two new nodes, so that a quorum needs both"):
+            replace_node(cluster, second, TODAY)
+            lead_and_commit(cluster, second, "two")
+            complete_proposal(cluster)
+            lead_and_commit(cluster, last, "two")
+        with report.step(f"{name}: old and new nodes agree on what has expired a year later"):
+            cluster.stop_all()
+            work.set_clock(fixture.made_s + LATER_S)
+            for node in cluster.nodes:
+                cluster.start(node, TODAY if node in (first, second) else release)
+            cluster.wait_for_agreement(cluster.nodes)
+            take = ["lease", "issue", "db/primary", "--holder", "later", "--ttl", "1h"]
+            wait_until(lambda: cluster.run(*take))
+            height = cluster.wait_for_agreement(cluster.nodes)
+        old = Cluster(work, release)
+        with report.check(f"{name}: the old command verifies an old node's mixed ledger"):
+            old.verify_chain(last, height)
+        with report.step(f"{name}: the remaining nodes are upgraded"):
+            for node in cluster.nodes[2:]:
+                replace_node(cluster, node, TODAY)
+        with report.check(f"{name}: the old command against new nodes"):
+            use_old_command(old)
+        with report.check(f"{name}: the old library against new nodes, from C"):
+            run_c(cluster, work.dir / "programs", work.dir / "programs", release)
+        with report.check(f"{name}: the old library against new nodes, from Python"):
+            run_python(cluster, work.dir / "programs", release)
+        with report.check(f"{name}: the ledger verifies on every node"):
+            height = cluster.wait_for_agreement(cluster.nodes)
+            for node in cluster.nodes:
+                cluster.verify_chain(node, height)
+
+
+def main():
+    known = {fixture.name: fixture for fixture in releases()}
+    parser = argparse.ArgumentParser(prog="tests/released/mixed", description=__doc__)
+    parser.add_argument("names", nargs="*", metavar="VERSION", help=f"{', '.join(known)} (all)")
+    names = parser.parse_args().names or list(known)
+    if unknown := [name for name in names if name not in known]:
+        parser.error(f"no release {unknown[0]}; there are {', '.join(known)}")
+    if not TODAY.apm2.exists():
+        parser.error("apm2 is not built: run scripts/build")
+    report = Report()
+    for name in names:
+        report.part(check_release, known[name])
+    report.finish()
+
+
+if __name__ == "__main__":
+    main()

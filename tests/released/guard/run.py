@@ -1,0 +1,113 @@
+"""Checks that the build in build/ keeps what the releases promised."""
+
+import argparse
+
+import interface
+from clusters import DevCluster
+from development import check_development
+from fixtures import releases
+from harness import TODAY, Report, Workspace, execute, wait_until
+from programs import run_c, run_python
+from scenario import Scenario
+from stored import check_release
+
+# 0.1.0 also exported a replacement for a function of libsodium, which apm2.h never declared.
+NOT_PUBLIC = """
+[suppress_function]
+  name = crypto_box_beforenm
+"""
+
+
+def promised(fixtures, *kinds):
+    facts = set().union(*(fixture.interface() for fixture in fixtures))
+    return {fact for fact in facts if interface.kind_of(fact) in kinds}
+
+
+def check_lists(report, build, fixtures):
+    with Workspace() as work:
+        with report.check("commands and flags"):
+            flags = promised(fixtures, "command", "flag", "arguments")
+            accepted = interface.accepted_flags(work, build, flags)
+            interface.expect_kept(flags, accepted | interface.argument_facts(build))
+        with report.step("the tables in schemas/ are readable"):
+            tables = interface.table_facts(build)
+        for kind in ("error", "outcome", "event", "message", "setting", "migration"):
+            with report.check(f"{kind}s"):
+                interface.expect_kept(promised(fixtures, kind), tables)
+
+
+def check_library(report, build, fixtures):
+    with Workspace() as work:
+        with report.check("Python names and arguments"):
+            interface.expect_kept(promised(fixtures, "python"), interface.python_facts(work, build))
+        abi = work.dir / "today.abi"
+        with report.step("the library has debug information"):
+            interface.write_abi(build, abi)
+        with report.check("C names"):
+            interface.expect_kept(promised(fixtures, "c"), interface.header_facts(build, abi))
+        for fixture in fixtures:
+            with report.check(f"{fixture.name}: abidiff"):
+                fixture.unpack(work.dir, ["libapm2.abi"])
+                options = ["--no-added-syms", "--no-default-suppression", "--leaf-changes-only"]
+                (work.dir / "private").write_text(NOT_PUBLIC)
+                options += ["--suppressions", work.dir / "private"]
+                execute(["abidiff", *options, work.dir / "libapm2.abi", abi])
+
+
+def check_programs(report, build, fixtures):
+    """On a new cluster, which has the newest rules."""
+    with Workspace() as work:
+        with report.step("the scenario plays on a new cluster"):
+            cluster = DevCluster(work, build)
+            scenario = Scenario(cluster)
+            scenario.play()
+
+        def are_kept(facts):
+            if interface.missing(facts, scenario.facts):
+                scenario.read()  # some fields appear only after the exporter's next poll
+            interface.expect_kept(facts, scenario.facts)
+
+        with report.check("exit codes, JSON fields, routes and metrics"):
+            wait_until(lambda: are_kept(promised(fixtures, *interface.LIVE_KINDS)), 30)
+        for fixture in fixtures:
+            folder = work.dir / fixture.name / "programs"
+            folder.parent.mkdir()
+            fixture.unpack(folder.parent, ["programs"])
+            with report.check(f"{fixture.name}: its C program, with its own header"):
+                run_c(cluster, folder, folder, build)
+            with report.check(f"{fixture.name}: its C program, with today's header"):
+                run_c(cluster, folder, build.include_dir, build)
+            with report.check(f"{fixture.name}: its Python program"):
+                run_python(cluster, folder, build)
+
+
+def check_data(report, build, fixtures):
+    for fixture in fixtures:
+        report.part(check_release, build, fixture)
+
+
+PARTS = {
+    "lists": check_lists,
+    "library": check_library,
+    "programs": check_programs,
+    "data": check_data,
+    "development": lambda report, build, _: check_development(report, build),
+}
+
+
+def main():
+    parser = argparse.ArgumentParser(prog="tests/released/run", description=__doc__)
+    parser.add_argument("parts", nargs="*", metavar="PART", help=f"{', '.join(PARTS)} (all)")
+    parts = parser.parse_args().parts or list(PARTS)
+    if unknown := [part for part in parts if part not in PARTS]:
+        parser.error(f"no part {unknown[0]}; there are {', '.join(PARTS)}")
+    if not (TODAY.apm2.exists() and TODAY.library.exists()):
+        parser.error("apm2 and libapm2.so are not built: run scripts/build")
+    report = Report()
+    for part in parts:
+        report.part(PARTS[part], TODAY, releases())
+    report.finish()
+
+
+if __name__ == "__main__":
+    main()

@@ -1,0 +1,230 @@
+"""Opens what a release stored, and compares today's answers with those of the release."""
+
+import json
+import re
+import shutil
+
+from clusters import RestoredCluster
+from harness import Failure, Workspace, expect, wait_until
+
+# Its grant was acknowledged, and is in the journals but in no database.
+JOURNAL_LEASE = "db/only-in-the-journal"
+
+# Fields that describe the running program or are text for people, and not what was stored.
+NOT_STORED = {
+    *("seconds", "read_from", "end_checked", "details", "age_ms", "next"),
+    *("last_seen_ms", "missed_votes", "has_voted", "role", "newcomer"),
+}
+
+
+def differences(old, new, path=""):
+    """What `new` lacks of `old`. It may have more fields and items, and items in another order."""
+    if isinstance(old, dict) and isinstance(new, dict):
+        for key, value in old.items():
+            if key in NOT_STORED:
+                continue
+            if key in new:
+                yield from differences(value, new[key], f"{path}.{key}")
+            else:
+                yield f"{path}.{key} is missing"
+    elif isinstance(old, list) and isinstance(new, list):
+        for i, item in enumerate(old):
+            candidates = [list(differences(item, other, f"{path}[{i}]")) for other in new]
+            yield from min(candidates, key=len, default=[f"{path}[{i}] is missing"])
+    elif old != new or isinstance(old, bool) != isinstance(new, bool):
+        yield f"{path} was {json.dumps(old)[:200]}, and is {json.dumps(new)[:200]}"
+
+
+def without_heights(answer):
+    """A start may commit further empty blocks. Only the height of a record is fixed."""
+    if "seq" not in answer:
+        for part in (answer, *answer.get("validators", [])):
+            part.pop("height", None)
+    return answer
+
+
+class Opening:
+    """Opens a fixture in stages. Each stage returns {question: answer}."""
+
+    def __init__(self, work, build, fixture):
+        # Leases, capabilities and proposals expire, so the fixture is always a minute old.
+        work.set_clock(fixture.made_s + 60)
+        self.cluster = RestoredCluster(work, build, fixture)
+
+    def ask(self, line):
+        """A path in the line is relative to the workspace."""
+        return self.cluster.ask(*line.split())
+
+    def answers(self, lines):
+        return {line: self.ask(line) for line in lines}
+
+    def files(self):
+        evidence = "consensus byzantine-evidence verify cluster/evidence.json"
+        return self.answers(
+            [
+                "consensus genesis verify cluster/genesis.json",
+                f"{evidence} --genesis cluster/genesis.json",
+                "ledger verify-chain cluster/backup.db",
+            ]
+        )
+
+    def databases(self):
+        for node in self.cluster.nodes:
+            self.cluster.run("db", "migrate", "--node", node)
+        return self.answers(f"ledger verify-chain --node {node}" for node in self.cluster.nodes)
+
+    def backup(self):
+        """An empty database takes the backup in."""
+        work = self.cluster.work
+        (work.dir / "empty").mkdir(0o700)
+        shutil.copy(self.cluster.dir / "backup.db", work.dir / "empty/ledger.db")
+        database = self.cluster.postgres.create("empty")
+        settings = {"APM2_DATABASE": database, "APM2_DATA_DIR": str(work.dir / "empty")}
+        work.run(
+            [self.cluster.build.apm2, "db", "migrate", "-c", self.cluster.config("n1")], settings
+        )
+        answer = self.cluster.ask("ledger", "verify-chain", "--node", "n1", "--from-db", database)
+        expect(answer["blocks"] > 0, "the backup was not taken in")
+        answer.pop("read_from")  # a path
+        return {"the restored backup": answer}
+
+    def replay(self, height):
+        """One node alone commits nothing, so its state is that of the stored blocks."""
+        self.cluster.start("n1", self.cluster.build)
+
+        def replayed():
+            status = self.cluster.status("n1")
+            is_done = status.get("executed_height", 0) >= height
+            expect(is_done or self.refusals(), f"n1: {status}")
+            return status
+
+        status = wait_until(replayed)
+        expect(not self.refusals(), "\n".join(self.refusals()))
+        fields = ("chain_id", "epoch", "rules_version", "height", "state_root")
+        return {"the replayed state": {field: status[field] for field in fields}}
+
+    def refusals(self):
+        """The errors in n1's log, once its consensus has exited."""
+        errors = self.cluster.errors("n1")
+        log = (self.cluster.work.dir / "n1.log").read_text(errors="replace")
+        exits = re.findall(r".* event=(?:crash|keeps_failing) .*consensus.*", log)
+        return errors[:3] + exits[:1] if exits else []
+
+    def start_the_others(self):
+        for node in self.cluster.nodes[1:]:
+            self.cluster.start(node, self.cluster.build)
+        self.cluster.wait_for_agreement(self.cluster.nodes)
+        wait_until(lambda: self.cluster.run("lease", "get", JOURNAL_LEASE), 20)
+
+    def questions(self):
+        """Everything that the cluster holds. The fixture keeps these questions with the answers."""
+        lines = [
+            "consensus validators",
+            "consensus byzantine-evidence list",
+            "governance list",
+            "governance parameters",
+            "governance show cluster/proposal.json",
+            "namespace list",
+            "key list",
+            "schema list",
+        ]
+        for space in self.ask("namespace list --node n1")["namespaces"]:
+            where = f"--namespace {space['name']}"
+            reads = ("lease list", "capability list", "observe list", "observe state")
+            lines += [f"{read} {where}" for read in reads]
+            lines += [f"event get {where} --seq {seq}" for seq in range(space["records"])]
+        evidence = self.ask("consensus byzantine-evidence list --node n1")["evidence"]
+        lines += [f"consensus byzantine-evidence show {row['id']}" for row in evidence]
+        return [f"{line} --node n1" for line in lines]
+
+
+def compare(released, answers):
+    found = [
+        f"{question}: {difference}"
+        for question, answer in released.items()
+        for difference in differences(answer, answers[question])
+    ]
+    expect(not found, "\n".join(found[:20]))
+
+
+def commit_with_stored_keys(cluster):
+    lease = ["--holder", "today", "--ttl", "1h"]
+    old = cluster.lease("db/primary")
+    refusal = cluster.run("lease", "issue", "db/primary", *lease, code=1).stderr
+    expect("LEASE_CONFLICT" in refusal, f"a held lease: {refusal}")
+    cluster.run("lease", "release", "db/primary", "--lease-id", old["id"], "--now")
+    new = cluster.ask("lease", "issue", "db/primary", *lease)
+    expect(new["token"] > old["token"], f"the token fell from {old['token']} to {new['token']}")
+    cluster.run("lease", "issue", "team/today", *lease, "--key", cluster.dir / "team.pem")
+    job = ["lease", "issue", "team/job/today", *lease, "--key"]
+    refused = cluster.run(*job, cluster.dir / "job.pem", code=None)
+    expect(refused.returncode != 0, "a key that was rotated away is accepted")
+    cluster.run(*job, cluster.dir / "job-rotated.pem")
+    cluster.run("lease", "issue", "invoice/today", *lease, "--namespace", "payments")
+    cluster.run("observe", "put", "1", "--kind", "note", "--id", "today", "--node", "n2")
+    revoke = ["consensus", "invite", "--id", "n6", "--revoke", "--node", "n1"]
+    cluster.run(*revoke)  # the release's invitation
+    expect(cluster.run(*revoke, code=None).returncode != 0, "an invitation is revoked twice")
+
+
+def complete_proposal(cluster):
+    """The release collected two of its three approvals."""
+    file = cluster.dir / "proposal.json"
+    cluster.run("governance", "sign", file, "--key", cluster.t0[2])
+    cluster.run("governance", "submit", file)
+
+    def is_in_force():
+        names = [space["name"] for space in cluster.ask("namespace", "list")["namespaces"]]
+        expect("audit" in names, f"the namespaces are {names}")
+
+    wait_until(is_in_force)
+
+
+def check_release(report, build, fixture):
+    name = fixture.name
+    with Workspace() as work:
+        with report.step(f"{name}: the fixture is restored"):
+            opening = Opening(work, build, fixture)
+            cluster = opening.cluster
+            fixture.unpack(work.dir, ["answers.json"])
+            released = json.loads((work.dir / "answers.json").read_text())
+        with report.check(f"{name}: genesis, evidence and backup verify"):
+            compare(released["files"], opening.files())
+        with report.check(f"{name}: the backup restores a database"):
+            compare(released["backup"], opening.backup())
+        with report.check(f"{name}: the databases migrate and verify"):
+            compare(released["databases"], opening.databases())
+        with report.step(f"{name}: the ledger replays to the same state root"):
+            height = released["replay"]["the replayed state"]["height"]
+            compare(released["replay"], opening.replay(height))
+        with report.step(f"{name}: all nodes vote, and commit what only the journals had"):
+            opening.start_the_others()
+        with report.check(f"{name}: {len(released['cluster'])} answers are those of the release"):
+            wait_until(
+                lambda: compare(released["cluster"], opening.answers(released["cluster"])), 5
+            )
+        with report.check(f"{name}: the stored keys commit"):
+            commit_with_stored_keys(cluster)
+        with report.check(f"{name}: the stored proposal takes effect"):
+            complete_proposal(cluster)
+        with report.check(f"{name}: old and new blocks verify on every node"):
+            height = cluster.wait_for_agreement(cluster.nodes)
+            for node in cluster.nodes:
+                cluster.verify_chain(node, height)
+
+
+def record_answers(build, fixture):
+    """What the release itself answers when it opens its fixture."""
+    with Workspace() as work:
+        opening = Opening(work, build, fixture)
+        answers = {"files": opening.files(), "backup": opening.backup()}
+        answers["databases"] = opening.databases()
+        height = answers["databases"]["ledger verify-chain --node n1"]["blocks"]
+        answers["replay"] = opening.replay(height)
+        opening.start_the_others()
+        granted = opening.cluster.lease(JOURNAL_LEASE)["token"]
+        stored = max(answer["blocks"] for answer in answers["databases"].values())
+        if opening.ask(f"event get --seq {granted}")["height"] <= stored:
+            raise Failure("a database has the grant that only the journals should have")
+        answers["cluster"] = {q: without_heights(opening.ask(q)) for q in opening.questions()}
+        return answers
