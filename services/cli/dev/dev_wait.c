@@ -25,7 +25,7 @@ struct node_sight {
     uint64_t n_validators, n_active; /* as it sees them */
     uint64_t height;
     uint64_t epoch; /* 0: it does not answer */
-    char word[64];  /* for the progress line */
+    char word[64];  /* its state, for the report when the wait times out */
     char why[160];  /* it is not healthy */
 };
 
@@ -147,17 +147,29 @@ static void leave_out_others(const struct cluster *cluster, struct node_sight *s
     json_decref(body);
 }
 
-static bool are_well(const struct node_sight *sights, uint32_t n)
+static uint64_t count_stopped(const struct node_sight *sights, uint32_t n)
 {
-    uint64_t height = 0, n_stopped = 0;
-    bool has_height = false;
+    uint64_t n_stopped = 0;
     for (uint32_t i = 0; i < n; i++)
         n_stopped += sights[i].is_stopped;
+    return n_stopped;
+}
+
+/* All its services run, and it sees every validator working that was not stopped on purpose. */
+static bool is_ready(const struct node_sight *sight, uint64_t n_stopped)
+{
+    return sight->epoch != 0 && sight->n_active + n_stopped >= sight->n_validators &&
+           sight->are_others_up;
+}
+
+static bool are_well(const struct node_sight *sights, uint32_t n)
+{
+    uint64_t height = 0, n_stopped = count_stopped(sights, n);
+    bool has_height = false;
     for (uint32_t i = 0; i < n; i++) {
         if (!sights[i].is_wanted)
             continue;
-        if (sights[i].epoch == 0 || sights[i].n_active + n_stopped < sights[i].n_validators ||
-            !sights[i].are_others_up || (has_height && sights[i].height != height))
+        if (!is_ready(&sights[i], n_stopped) || (has_height && sights[i].height != height))
             return false;
         height = sights[i].height;
         has_height = true;
@@ -165,18 +177,20 @@ static bool are_well(const struct node_sight *sights, uint32_t n)
     return true;
 }
 
+/* Progress counts nodes and leaves out their health: until a quorum has started, every node is
+ * "critical", which is normal here. */
 static void describe(const struct cluster *cluster, const struct node_sight *sights, char *out,
                      size_t capacity)
 {
-    size_t size = 0;
-    out[0] = 0;
-    for (uint32_t i = 0; i < cluster->n && size < capacity; i++) {
-        if (!sights[i].is_wanted)
-            continue;
-        int n = snprintf(out + size, capacity - size, "%s%s %s", size > 0 ? ", " : "",
-                         cluster->nodes[i].name, sights[i].word);
-        size += n > 0 ? (size_t)n : 0;
+    uint64_t n_stopped = count_stopped(sights, cluster->n);
+    uint32_t n_wanted = 0, n_running = 0, n_ready = 0;
+
+    for (uint32_t i = 0; i < cluster->n; i++) {
+        n_wanted += sights[i].is_wanted;
+        n_running += sights[i].is_wanted && sights[i].epoch != 0;
+        n_ready += sights[i].is_wanted && is_ready(&sights[i], n_stopped);
     }
+    (void)snprintf(out, capacity, "%u of %u nodes running, %u ready", n_running, n_wanted, n_ready);
 }
 
 static enum apm_err give_up(const struct cluster *cluster, const struct node_sight *sights,
@@ -235,7 +249,7 @@ static enum apm_err wait_healthy(const struct cluster *cluster, uint64_t timeout
                                  const sigset_t *interrupt, struct command_error *ret_error)
 {
     struct node_sight sights[VALIDATORS_MAX];
-    char line[480], last[480] = "";
+    char line[64], last[64] = "";
     uint64_t looked_ms = clock_mono_ms(), waited_ms = 0;
     for (;;) {
         enum apm_err err = look(cluster, sights, ret_error);
