@@ -78,6 +78,24 @@ mapfile -t commands < <("$APM2_BIN" completion bash |
     sed -n "/<<'COMMANDS'/,/^COMMANDS/p" | sed '1d;$d')
 ((${#commands[@]} > 60)) || fail "only ${#commands[@]} commands are found"
 
+# The help, the man page and the completion all follow the command table.
+apm2 help --all >all.txt || fail "help --all: exit $?"
+apm2 man >man.txt || fail "man: exit $?"
+for words in "${commands[@]}"; do
+    grep -q "^  $words  " all.txt || fail "help --all lacks $words"
+done
+groups=$(sed -n '/^Options/q; s/^\([A-Z].*\):$/.SH \U\1/p' all.txt)
+[[ $(grep '^\.SH' man.txt | sed '1,2d; /OPTIONS/,$d') == "$groups" ]] ||
+    fail "the sections of the man page are not the groups of the help"
+apm2 completion fish | sed "s/\\\\'//g" | awk -F "'" 'NF % 2 == 0 { exit 1 }' ||
+    fail "the completion for fish has an unbalanced quote"
+for typo in "leas list" "lease lsit" "lease list --prefx a" "help lease lsit"; do
+    code=0
+    # shellcheck disable=SC2086 # several words
+    apm2 $typo 2>said || code=$?
+    [[ $code == 64 && $(<said) == *"did you mean"* ]] || fail "$typo: exit $code: $(<said)"
+done
+
 # run WORDS: the command with its arguments; what it says is in `said`.
 run() {
     local words
