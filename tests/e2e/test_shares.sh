@@ -89,7 +89,8 @@ apm2 lease release shares/tmp/7 --lease-id "$grant" --now >/dev/null ||
 # ---- one revocation gives everything back ----
 
 apm2 lease list >"$WORK/list"
-grep -q '^shares/tmp/.* shares-team  *[0-9][0-9]*$' "$WORK/list" || fail "no lease names its capability"
+grep -q '^shares/tmp/.* shares-team  *[0-9][0-9]*$' "$WORK/list" ||
+    fail "no lease names its capability"
 apm2 capability revoke shares-team | grep -q 'until they expire: 99;' ||
     fail "a revocation does not say that the leases go on"
 apm2 capability revoke shares-team --release-leases >/dev/null || fail "revoke: exit $?"
