@@ -47,7 +47,7 @@ handshake 0 n2 identical
 
 # ---- wrong questions ----
 
-diff_with 64 n9
+diff_with 64 n9..test # the empty label keeps the look-up from reaching a name server
 grep -q "n2 ($E2E_NET.2)" "$WORK/diff.err" || fail "it does not say who there is"
 diff_with 64 n1
 diff_with 64 n2 --namespace nowhere

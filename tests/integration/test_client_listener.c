@@ -126,7 +126,8 @@ END_TEST
 
 START_TEST(a_client_of_a_name_that_is_not_known_may_go)
 {
-    struct client_connection *client = open_client_to("nobody.invalid");
+    /* The empty label makes the resolver fail without asking a name server. */
+    struct client_connection *client = open_client_to("nobody..invalid");
     ck_assert_int_eq(client_connection_send(client, text("lost")), APM_ERR_BUSY);
     client_connection_destroy(&client); /* its look-up may still be under way */
 }
