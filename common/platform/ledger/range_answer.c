@@ -1,4 +1,4 @@
-#include "common/platform/db/range_answer.h"
+#include "common/platform/ledger/range_answer.h"
 
 #include <stdlib.h>
 #include <string.h>

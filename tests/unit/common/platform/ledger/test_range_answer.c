@@ -1,5 +1,5 @@
 /* range_answer: which of a store's blocks are sent, and with which proof. */
-#include "common/platform/db/range_answer.h"
+#include "common/platform/ledger/range_answer.h"
 
 #include "common/pure/cert/cert.h"
 #include "tests/support/unit.h"
