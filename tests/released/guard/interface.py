@@ -97,7 +97,7 @@ def table_facts(build):
 
     types = [row[1] for row in events]
     payloads = expand(build, includes, [f"EVENT_FIELDS_{name}(ROW, _)" for name in types])
-    for name, fields in zip(types, payloads):
+    for name, fields in zip(types, payloads, strict=True):
         for _, kind, field, low, high, *_ in fields:
             facts.add(f"event {name} has {field} {kind} {number(low)}..{number(high)}")
         required = [row[2] for row in fields if row[5] == "REQUIRED"]
