@@ -1,13 +1,13 @@
 # Everything that meets the world.
 platform_sources = files(
   'os/blocking_call.c', 'os/buf.c', 'os/clock.c', 'os/disk_room.c', 'os/draft_file.c', 'os/explain.c', 'os/file.c', 'os/lock.c', 'os/log.c', 'os/loop.c',
-  'os/heap_trim.c', 'os/import_table.c', 'os/mem.c', 'os/new_file.c', 'os/slot_file.c', 'os/supervisor.c', 'os/thread.c',
+  'os/heap_trim.c', 'os/import_table.c', 'os/mem.c', 'os/new_file.c', 'os/slot_file.c', 'os/supervisor.c', 'os/text_file.c', 'os/thread.c',
   'json/canonical_json.c', 'json/event_json.c', 'json/json_field.c', 'json/json_file.c',
-  'json/json_read.c', 'json/msgpack_json.c',
+  'json/json_input.c', 'json/json_read.c', 'json/json_split.c', 'json/msgpack_json.c',
   'keys/card.c', 'keys/card_record.c', 'keys/genesis.c', 'keys/genesis_create.c', 'keys/genesis_parse.c',
   'keys/encrypted_key.c', 'keys/genesis_read.c', 'keys/genesis_unique.c', 'keys/kernel_schema.c',
   'keys/keyfile.c', 'keys/keygen.c', 'keys/membership.c', 'keys/passphrase.c', 'keys/pkcs8.c',
-  'keys/lineage.c', 'keys/private_file.c', 'keys/succession.c',
+  'keys/key_text.c', 'keys/lineage.c', 'keys/pem.c', 'keys/private_file.c', 'keys/succession.c',
   'net/bus.c', 'net/bus_held.c', 'net/bus_line.c', 'net/bus_proof.c', 'net/bus_socket.c',
   'net/client_connection.c', 'net/client_listener.c', 'net/connection_guard.c',
   'net/connection_kernel.c', 'net/connection_rank.c', 'net/dialer.c', 'net/endpoint.c', 'net/greeting.c',

@@ -1,5 +1,5 @@
 /* A card's JSON: what is taken is written the same. */
-#include "common/platform/json/json_read.h"
+#include "common/platform/json/json_input.h"
 #include "common/platform/keys/card.h"
 #include "tests/fuzz/fuzz.h"
 
@@ -20,7 +20,7 @@ static void run(struct span input)
     struct card card = {0};
     struct error_detail detail = {""};
     json_t *json = NULL;
-    if (json_read(input, &json, &detail) != APM_OK)
+    if (json_input_parse(input, 0, &json, &detail) != APM_OK)
         return;
 
     if (card_from_json(json, &card, &detail) == APM_OK)

@@ -1,5 +1,5 @@
 /* A genesis document. */
-#include "common/platform/json/json_read.h"
+#include "common/platform/json/json_input.h"
 #include "common/platform/keys/genesis.h"
 #include "tests/fuzz/fuzz.h"
 
@@ -9,7 +9,7 @@ static void run(struct span input)
     struct error_detail detail = {""};
     struct hash chain;
     json_t *json = NULL;
-    if (json_read(input, &json, &detail) != APM_OK)
+    if (json_input_parse(input, 0, &json, &detail) != APM_OK)
         return;
 
     (void)genesis_signatures_missing(json);

@@ -4,7 +4,7 @@ fuzz_targets = [
     'fuzz_client.c', 'fuzz_payload.c', 'fuzz_outcomes.c', 'fuzz_evidence.c', 'fuzz_feed.c']],
   [core_dep, ['fuzz_safety.c', 'fuzz_intent.c']],
   [platform_dep, ['fuzz_event_json.c', 'fuzz_card.c', 'fuzz_genesis.c', 'fuzz_slot_file.c',
-    'fuzz_key_file.c', 'fuzz_settings.c']],
+    'fuzz_key_file.c', 'fuzz_settings.c', 'fuzz_text.c']],
 ]
 # Compiled once for all targets: form.c expands every message, and is the slowest file of the tree.
 fuzz_frame = static_library('fuzz_frame', 'fuzz.c', 'heap.c', 'form.c',

@@ -313,6 +313,8 @@ static void text_seeds(const char *directory)
              "\"rights\":[\"lease/issue\"],\"expires_at_ms\":1800000000000,\"leases_max\":9}}");
     put_text(&events, "revoked",
              "{\"type\":\"CapabilityRevoked\",\"payload\":{\"capability_id\":\"c1\"}}");
+    put_text(&(struct out){directory, "text"}, "duration", "1h 30.5min");
+    put_text(&(struct out){directory, "text"}, "size", "1.5 GiB");
     put_text(&settings, "nested", "round:\n  timeout: 1s\nport: 9090\nlog_level: info\n");
     put_text(&settings, "flat", "round_timeout: 1500ms # longer\n\"stall-timeout\": '2s'\n");
     put_text(&settings, "list", "a: [1, 2]\nb: &x {c: *x}\n");

@@ -145,6 +145,7 @@ static enum apm_err refuse_unknown(struct reading *reading, const char *name, co
     return APM_ERR_CONFIG;
 }
 
+/* Without a text, the setting has its default again. */
 static enum apm_err put_key(struct reading *reading, const char *key, const char *text,
                             const char *origin)
 {
@@ -154,8 +155,11 @@ static enum apm_err put_key(struct reading *reading, const char *key, const char
         return APM_ERR_CONFIG;
     }
     enum setting setting = find(name);
-    return setting == SETTING_END ? refuse_unknown(reading, name, origin)
-                                  : put(reading, setting, text, origin);
+    if (setting == SETTING_END) {
+        return refuse_unknown(reading, name, origin);
+    }
+    return text != NULL ? put(reading, setting, text, origin)
+                        : put(reading, setting, table[setting].default_text, "default");
 }
 
 static enum apm_err put_line(void *arg, const char *key, const char *text, unsigned line)

@@ -5,6 +5,7 @@
 
 #include <inttypes.h>
 #include <stdlib.h>
+#include <strings.h>
 
 static const struct unit *units_of(const struct conf_setting *setting)
 {
@@ -37,9 +38,9 @@ static const char *form_of(enum conf_type type)
 {
     switch (type) {
     case CONF_duration:
-        return "a duration like 200ms, 1s or 5m";
+        return "a duration like " QUANTITY_DURATION_FORMS;
     case CONF_size:
-        return "a size like 4096B, 512KiB or 64MiB";
+        return "a size like " QUANTITY_SIZE_FORMS;
     case CONF_u64:
     case CONF_bool:
     case CONF_string:
@@ -56,7 +57,9 @@ static bool parse_number(const struct conf_setting *setting, const char *text,
 {
     uint64_t number = 0;
     if (!quantity_read(text, units_of(setting), &number)) {
-        buf_printf(why, "is not %s; ", form_of(setting->type));
+        const char *flaw = quantity_flaw(text, units_of(setting));
+        buf_printf(why, "is not %s%s%s; ", form_of(setting->type), flaw != NULL ? ": " : "",
+                   flaw != NULL ? flaw : "");
         say_range(setting, why);
         return false;
     }
@@ -76,7 +79,7 @@ static bool parse_word(const char *words, const char *text, struct conf_value *r
     const char *word = words;
     for (uint64_t i = 0;; i++) {
         size_t size = strcspn(word, "|");
-        if (size == length && memcmp(word, text, size) == 0) {
+        if (size == length && strncasecmp(word, text, size) == 0) {
             *ret_value = (struct conf_value){.number = i};
             return true;
         }

@@ -1,6 +1,6 @@
 #include "common/platform/conf/conf_yaml.h"
 #include "common/platform/conf/conf.h"
-#include "common/platform/os/file.h"
+#include "common/platform/os/text_file.h"
 
 #include <yaml.h>
 
@@ -36,13 +36,25 @@ static enum apm_err on_key(struct place *place, const yaml_event_t *event)
     return APM_OK;
 }
 
+/* Without quotes or a tag, as YAML 1.2 spells it. An empty value stays an empty text, so that a
+ * template with an unset variable does not silently give the default. */
+static bool is_null(const yaml_event_t *event)
+{
+    const char *value = (const char *)event->data.scalar.value;
+
+    return event->data.scalar.plain_implicit &&
+           (strcmp(value, "~") == 0 || strcmp(value, "null") == 0 || strcmp(value, "Null") == 0 ||
+            strcmp(value, "NULL") == 0);
+}
+
 static enum apm_err on_scalar(struct place *place, const yaml_event_t *event)
 {
     size_t line = event->start_mark.line;
     const char *value = (const char *)event->data.scalar.value;
     if (place->depth == 0) {
         /* An empty document is one empty scalar. */
-        return value[0] == 0 ? APM_OK : refuse(place, line, "expected `key: value` lines");
+        return value[0] == 0 || is_null(event) ? APM_OK
+                                               : refuse(place, line, "expected `key: value` lines");
     }
     if (strlen(value) != event->data.scalar.length) {
         return refuse(place, line, "a value holds a 0 byte");
@@ -51,7 +63,8 @@ static enum apm_err on_scalar(struct place *place, const yaml_event_t *event)
         return on_key(place, event);
     }
     place->has_key = false;
-    return place->sink->put(place->sink->arg, place->path, value, (unsigned)line + 1);
+    return place->sink->put(place->sink->arg, place->path, is_null(event) ? NULL : value,
+                            (unsigned)line + 1);
 }
 
 static enum apm_err on_mapping(struct place *place, const yaml_event_t *event)
@@ -92,6 +105,14 @@ static enum apm_err on_event(struct place *place, const yaml_event_t *event)
     }
 }
 
+/* Text that was copied from a web page has them, and YAML takes them for letters. */
+static void note_no_break_spaces(const struct buf *content, struct buf *message)
+{
+    if (strstr(buf_str(content), "\xc2\xa0") != NULL) {
+        buf_text(message, "; the file has no-break spaces: replace them by plain ones");
+    }
+}
+
 static enum apm_err read_events(yaml_parser_t *parser, struct place *place)
 {
     enum apm_err err = APM_OK;
@@ -110,17 +131,21 @@ static enum apm_err read_events(yaml_parser_t *parser, struct place *place)
 enum apm_err conf_yaml_read(const char *path, const struct conf_sink *sink, struct buf *message)
 {
     struct buf content;
-    enum apm_err err = file_read(path, CONF_FILE_BYTES_MAX, &content);
+    struct error_detail detail = {""};
+    enum apm_err err = text_file_read(path, CONF_FILE_BYTES_MAX, &content, &detail);
     if (err != APM_OK) {
-        buf_printf(message, "%s: %s", path, apm_err_text(err));
-        return err == APM_ERR_TOO_LARGE ? APM_ERR_CONFIG : err;
+        buf_text(message, detail.text);
+        return err == APM_ERR_TOO_LARGE || err == APM_ERR_BAD_INPUT ? APM_ERR_CONFIG : err;
     }
 
     yaml_parser_t parser;
     struct place place = {.file = path, .sink = sink, .message = message};
     if (yaml_parser_initialize(&parser)) {
-        yaml_parser_set_input_string(&parser, content.data, content.size);
+        yaml_parser_set_input_string(&parser, (const uint8_t *)buf_str(&content), content.size);
         err = read_events(&parser, &place);
+        if (err != APM_OK) {
+            note_no_break_spaces(&content, message);
+        }
         yaml_parser_delete(&parser);
     } else {
         err = refuse(&place, 0, "out of memory");

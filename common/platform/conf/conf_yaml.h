@@ -12,6 +12,7 @@
 
 #define CONF_DEPTH_MAX 4u
 
+/* `value` is NULL for YAML's null. */
 struct conf_sink {
     enum apm_err (*put)(void *arg, const char *key, const char *value, unsigned line);
     void *arg;

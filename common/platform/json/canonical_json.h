@@ -25,7 +25,7 @@ WARN_UNUSED enum apm_err canonical_json(const json_t *value, char **ret_text, si
 WARN_UNUSED enum apm_err canonical_json_without(const json_t *object, const char *leave_out,
                                                 char **ret_text, size_t *ret_size);
 
-/* Reads one JSON text of at most size_max bytes from a file: no duplicate keys. */
+/* Reads one JSON text of at most size_max bytes from a file, as json_input.h says. */
 WARN_UNUSED enum apm_err json_read_file(const char *path, size_t size_max, json_t **ret_value,
                                         struct error_detail *ret_detail);
 

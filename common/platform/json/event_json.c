@@ -1,6 +1,6 @@
 #include "common/platform/json/event_json.h"
 
-#include "common/platform/json/json_read.h"
+#include "common/platform/json/json_input.h"
 #include "common/pure/base/hash.h"
 #include "common/pure/base/must.h"
 
@@ -252,7 +252,7 @@ enum apm_err event_json_parse(struct span line, const struct event_json_context 
                        line.size, EVENT_BYTES_MAX);
 
     json_t *json = NULL;
-    enum apm_err err = json_read(line, &json, ret_detail);
+    enum apm_err err = json_input_parse(line, JSON_INPUT_SCALAR, &json, ret_detail);
     if (err != APM_OK)
         return err;
 

@@ -1,5 +1,5 @@
 /*
- * event_json - events as people write them, one JSON object a line, and back.
+ * event_json - events as people write them, each a JSON object, and back.
  *
  * Edge (jansson). Strict: unknown keys, other types, values out of range and
  * duplicate keys are refused with a text that names the field and says what is
@@ -8,7 +8,7 @@
  *   {"type":"LeaseIssued","namespace":"kernel",
  *    "payload":{"resource":"db/primary","holder":"svc-a","ttl_ms":60000}}
  *
- * `namespace` may be left out: kernel. Keys and hashes are lower-case hex.
+ * `namespace` may be left out: kernel. Keys and hashes are hex, in either case.
  */
 #ifndef APM2_EVENT_JSON_H
 #define APM2_EVENT_JSON_H

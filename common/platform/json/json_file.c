@@ -2,47 +2,14 @@
 #include "common/platform/json/canonical_json.h"
 
 #include <limits.h>
-#include <errno.h>
 
-#include "common/platform/json/json_read.h"
+#include "common/platform/json/json_input.h"
 #include "common/platform/os/new_file.h"
-#include "common/pure/base/must.h"
-
-static enum apm_err read_text(const char *path, size_t size_max, char **ret_text, size_t *ret_size)
-{
-    FILE *in = fopen(path, "re");
-    if (in == NULL)
-        return err_of_errno(errno);
-    char *text = malloc(size_max + 1);
-    MUST(text != NULL);
-    errno = 0;
-    size_t size = fread(text, 1, size_max + 1, in);
-    int error = ferror(in) != 0 ? errno : 0;
-    (void)fclose(in);
-    if (error == 0 && size <= size_max) {
-        *ret_text = text;
-        *ret_size = size;
-        return APM_OK;
-    }
-    free(text);
-    return error != 0 ? APM_ERR_IO : APM_ERR_TOO_LARGE;
-}
 
 enum apm_err json_read_file(const char *path, size_t size_max, json_t **ret_value,
                             struct error_detail *ret_detail)
 {
-    char *text = NULL;
-    size_t size = 0;
-    enum apm_err err = read_text(path, size_max, &text, &size);
-    if (err == APM_ERR_TOO_LARGE)
-        return explain(ret_detail, err, "%s: larger than %zu bytes", path, size_max);
-    if (err != APM_OK)
-        return explain(ret_detail, err, "%s: %s", path, apm_err_text(err));
-
-    struct error_detail detail = {""};
-    err = json_read(span_of(text, size), ret_value, &detail);
-    free(text);
-    return err == APM_OK ? APM_OK : explain(ret_detail, err, "%s: %s", path, detail.text);
+    return json_input_file(path, size_max, 0, ret_value, ret_detail);
 }
 
 typedef enum apm_err file_writer(const char *path, struct span bytes, int mode);

@@ -54,13 +54,21 @@ static uint64_t cost_of(struct span text)
     return scale.cost;
 }
 
-enum apm_err json_read(struct span text, json_t **ret_json, struct error_detail *ret_detail)
+enum apm_err json_check_cost(struct span text, struct error_detail *ret_detail)
 {
-    json_error_t error;
-
     if (cost_of(text) > JSON_COST_BASE + (uint64_t)JSON_COST_PER_BYTE * text.size)
         return explain(ret_detail, APM_ERR_TOO_LARGE,
                        "too many JSON values for a text of %zu bytes", text.size);
+    return APM_OK;
+}
+
+enum apm_err json_read(struct span text, json_t **ret_json, struct error_detail *ret_detail)
+{
+    json_error_t error;
+    enum apm_err err = json_check_cost(text, ret_detail);
+
+    if (err != APM_OK)
+        return err;
     json_t *json = json_loadb((const char *)text.data, text.size, JSON_REJECT_DUPLICATES, &error);
     if (json == NULL)
         return explain(ret_detail, APM_ERR_BAD_INPUT, "not JSON: line %d, column %d: %s",

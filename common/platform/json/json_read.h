@@ -17,6 +17,9 @@
 #define JSON_COST_PER_BYTE 7u
 #define JSON_COST_BASE 49152u
 
+/* TOO_LARGE: see above. */
+WARN_UNUSED enum apm_err json_check_cost(struct span text, struct error_detail *ret_detail);
+
 /* A new reference. BAD_INPUT: not JSON, or a member twice; TOO_LARGE: see above. */
 WARN_UNUSED enum apm_err json_read(struct span text, json_t **ret_json,
                                    struct error_detail *ret_detail);

@@ -6,8 +6,6 @@
 #include <openssl/pkcs12.h>
 #include <sodium.h>
 
-#define PEM_BEGIN "-----BEGIN ENCRYPTED PRIVATE KEY-----"
-
 /* One guess costs 16 MiB and, on a processor of today, a tenth of a second or two. More memory
  * than 32 MiB is refused by the programs that read the file. */
 #define SCRYPT_N 16384u
@@ -18,7 +16,7 @@
 
 bool encrypted_key_is(struct span text)
 {
-    return text.size > 0 && memmem(text.data, text.size, PEM_BEGIN, strlen(PEM_BEGIN)) != NULL;
+    return pem_count(text, PEM_ENCRYPTED) > 0;
 }
 
 /* ---- writing ---- */
@@ -99,8 +97,10 @@ static enum encrypted_key_verdict decrypt(const X509_SIG *sealed, struct span pa
 enum encrypted_key_verdict encrypted_key_read(struct span text, struct span passphrase,
                                               struct pkcs8_key *ret_key)
 {
-    BIO *input = BIO_new_mem_buf(text.data, (int)text.size);
-    X509_SIG *sealed = input != NULL ? PEM_read_bio_PKCS8(input, NULL, NULL, NULL) : NULL;
+    uint8_t der[CIPHERTEXT_BYTES_MAX];
+    const uint8_t *at = der;
+    size_t size = pem_decode(text, PEM_ENCRYPTED, der, sizeof(der));
+    X509_SIG *sealed = d2i_X509_SIG(NULL, &at, (long)size);
     EVP_CIPHER_CTX *cipher = EVP_CIPHER_CTX_new();
     enum encrypted_key_verdict verdict = ENCRYPTED_KEY_DAMAGED;
 
@@ -108,7 +108,6 @@ enum encrypted_key_verdict encrypted_key_read(struct span text, struct span pass
         verdict = decrypt(sealed, passphrase, cipher, ret_key);
     EVP_CIPHER_CTX_free(cipher); /* wipes it */
     X509_SIG_free(sealed);
-    (void)BIO_free(input);
     ERR_clear_error();
     return verdict;
 }

@@ -3,6 +3,7 @@
 #include <sodium.h>
 
 #include "common/platform/keys/encrypted_key.h"
+#include "common/platform/keys/key_text.h"
 #include "common/platform/keys/private_file.h"
 #include "common/platform/os/file.h"
 #include "common/platform/os/new_file.h"
@@ -86,27 +87,82 @@ enum apm_err keyfile_write_curve(const char *path, const struct curve_pair *pair
     return write_pem(path, &key, passphrase, ret_detail);
 }
 
+/* A key file in memory, which its owner wipes. */
+struct content {
+    struct private_file file;
+    struct private_text room;
+    struct span text;
+};
+
+static enum apm_err content_read(const char *path, enum private_file_guard guard,
+                                 struct content *content, struct error_detail *ret_detail)
+{
+    enum apm_err err = private_file_read(path, guard, &content->file, ret_detail);
+
+    content->text = private_file_text(&content->file, &content->room);
+    return err;
+}
+
+static enum apm_err refuse(const char *path, const struct content *content,
+                           struct error_detail *ret_detail)
+{
+    if (content->file.size == PRIVATE_FILE_BYTES_MAX)
+        return explain(ret_detail, APM_ERR_KEY_FILE,
+                       "%s: too large for a key file: no usable key is in its first %u bytes", path,
+                       PRIVATE_FILE_BYTES_MAX);
+    return explain(ret_detail, APM_ERR_KEY_FILE, "%s: %s", path, key_text_flaw(content->text));
+}
+
 bool keyfile_is_encrypted(const char *path)
 {
-    struct private_file file;
-    struct error_detail ignored;
-    bool is_encrypted = private_file_read(path, PRIVATE_FILE_CHECKED, &file, &ignored) == APM_OK &&
-                        encrypted_key_is(span_of(file.bytes, file.size));
-    private_file_wipe(&file);
+    struct content content;
+    bool is_encrypted = content_read(path, PRIVATE_FILE_CHECKED, &content, NULL) == APM_OK &&
+                        encrypted_key_is(content.text);
+
+    sodium_memzero(&content, sizeof(content));
     return is_encrypted;
+}
+
+static bool has_outer_blank(const char *line)
+{
+    return strchr(" \t", line[0]) != NULL || strchr(" \t", line[strlen(line) - 1]) != NULL;
+}
+
+/* Tries the passphrase file as text, then byte for byte. False: *ret_reason says what is wrong with
+ * that file. */
+static bool decrypt_with_own(struct span text, enum encrypted_key_verdict *ret_verdict,
+                             struct pkcs8_key *ret_key, struct error_detail *ret_reason)
+{
+    struct passphrase own = {""}, verbatim = {""};
+    bool is_sound = passphrase_read(&own, ret_reason) == APM_OK;
+
+    *ret_verdict = is_sound ? encrypted_key_read(text, passphrase_span(&own), ret_key)
+                            : ENCRYPTED_KEY_WRONG_PASSPHRASE;
+    if (*ret_verdict == ENCRYPTED_KEY_WRONG_PASSPHRASE && passphrase_read_verbatim(&verbatim) &&
+        strcmp(verbatim.text, own.text) != 0)
+        *ret_verdict = encrypted_key_read(text, passphrase_span(&verbatim), ret_key);
+    if (is_sound && has_outer_blank(own.text)) {
+        is_sound = false;
+        (void)explain(ret_reason, APM_ERR_KEY_FILE,
+                      "the passphrase is wrong; its line begins or ends with a blank, which counts "
+                      "as a part of it");
+    }
+    passphrase_wipe(&own);
+    passphrase_wipe(&verbatim);
+    return is_sound || *ret_verdict != ENCRYPTED_KEY_WRONG_PASSPHRASE;
 }
 
 /* `given`: NULL for the program's own. */
 static enum apm_err decrypt(const char *path, struct span text, const struct passphrase *given,
                             struct pkcs8_key *ret_key, struct error_detail *ret_detail)
 {
-    struct passphrase own = {""};
-    struct error_detail reason;
-    if (given == NULL && passphrase_read(&own, &reason) != APM_OK)
+    struct error_detail reason = {""};
+    enum encrypted_key_verdict verdict;
+
+    if (given != NULL)
+        verdict = encrypted_key_read(text, passphrase_span(given), ret_key);
+    else if (!decrypt_with_own(text, &verdict, ret_key, &reason))
         return explain(ret_detail, APM_ERR_KEY_FILE, "%s is encrypted: %s", path, reason.text);
-    enum encrypted_key_verdict verdict =
-        encrypted_key_read(text, passphrase_span(given != NULL ? given : &own), ret_key);
-    passphrase_wipe(&own);
     switch (verdict) {
     case ENCRYPTED_KEY_OK:
         return APM_OK;
@@ -128,26 +184,30 @@ static enum apm_err decrypt(const char *path, struct span text, const struct pas
     return APM_ERR_KEY_FILE;
 }
 
-static enum apm_err decode(const char *path, struct span text, const struct passphrase *passphrase,
-                           struct pkcs8_key *ret_key, struct error_detail *ret_detail)
+static enum apm_err decode(const char *path, const struct content *content,
+                           const struct passphrase *passphrase, struct pkcs8_key *ret_key,
+                           struct error_detail *ret_detail)
 {
-    if (encrypted_key_is(text))
-        return decrypt(path, text, passphrase, ret_key, ret_detail);
-    if (!pkcs8_decode(text, ret_key))
-        return explain(ret_detail, APM_ERR_KEY_FILE,
-                       "%s: not a PKCS#8 PEM key, or damaged; restore it from a backup", path);
-    return APM_OK;
+    if (encrypted_key_is(content->text))
+        return decrypt(path, content->text, passphrase, ret_key, ret_detail);
+    return pkcs8_decode(content->text, ret_key) ? APM_OK : refuse(path, content, ret_detail);
 }
 
 static enum apm_err read_secret(const char *path, const struct passphrase *passphrase,
                                 struct pkcs8_key *key, struct error_detail *ret_detail)
 {
     const enum pkcs8_kind want = key->kind;
-    struct private_file file;
-    enum apm_err err = private_file_read(path, PRIVATE_FILE_CHECKED, &file, ret_detail);
+    struct content content;
+    enum apm_err err = content_read(path, PRIVATE_FILE_CHECKED, &content, ret_detail);
+
+    /* Advice to change the mode or owner would not help with a file that holds no private key. */
     if (err == APM_OK)
-        err = decode(path, span_of(file.bytes, file.size), passphrase, key, ret_detail);
-    private_file_wipe(&file);
+        err = decode(path, &content, passphrase, key, ret_detail);
+    else if (err == APM_ERR_KEY_FILE &&
+             content_read(path, PRIVATE_FILE_GUARDED, &content, NULL) == APM_OK &&
+             !key_text_has_secret(content.text))
+        err = refuse(path, &content, ret_detail);
+    sodium_memzero(&content, sizeof(content));
     if (err == APM_OK && key->kind != want)
         err = explain(ret_detail, APM_ERR_KEY_FILE, "%s: holds an %s key where an %s key belongs",
                       path, pkcs8_kind_name(key->kind), pkcs8_kind_name(want));
@@ -169,6 +229,21 @@ enum apm_err keyfile_read_sign(const char *path, struct sign_pair *ret_pair,
                                struct error_detail *ret_detail)
 {
     return keyfile_open_sign(path, NULL, ret_pair, ret_detail);
+}
+
+enum apm_err keyfile_read_public(const char *path, struct key *ret_key, bool *ret_is_private,
+                                 struct error_detail *ret_detail)
+{
+    struct content content;
+    enum apm_err err = content_read(path, PRIVATE_FILE_UNCHECKED, &content, ret_detail);
+    bool is_private = key_text_has_secret(content.text);
+
+    if (err == APM_OK && !is_private && !key_text_read_public(content.text, ret_key))
+        err = refuse(path, &content, ret_detail);
+    sodium_memzero(&content, sizeof(content));
+    if (err == APM_OK)
+        *ret_is_private = is_private;
+    return err;
 }
 
 enum apm_err keyfile_read_curve(const char *path, struct curve_pair *ret_pair,

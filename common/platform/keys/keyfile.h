@@ -55,7 +55,12 @@ WARN_UNUSED enum apm_err keyfile_read_sign(const char *path, struct sign_pair *r
 WARN_UNUSED enum apm_err keyfile_read_curve(const char *path, struct curve_pair *ret_pair,
                                             struct error_detail *ret_detail);
 
-/* The same with the passphrase of this one file, as somebody typed it. */
+/* A public-key PEM, of any mode and owner. If the file holds a private key instead, this only sets
+ * *ret_is_private, and the caller opens the file as above. */
+WARN_UNUSED enum apm_err keyfile_read_public(const char *path, struct key *ret_key,
+                                             bool *ret_is_private, struct error_detail *ret_detail);
+
+/* keyfile_read_sign with the passphrase of this one file, as somebody typed it. */
 WARN_UNUSED enum apm_err keyfile_open_sign(const char *path, const struct passphrase *passphrase,
                                            struct sign_pair *ret_pair,
                                            struct error_detail *ret_detail);

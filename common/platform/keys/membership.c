@@ -4,6 +4,7 @@
 #include <sys/stat.h>
 
 #include "common/platform/json/json_field.h"
+#include "common/platform/json/json_input.h"
 #include "common/platform/os/file.h"
 #include "common/platform/os/mem.h"
 #include "common/pure/base/hash.h"
@@ -249,14 +250,13 @@ static struct file_stamp stamp_of(const char *path)
 static bool read_file(const char *path, const struct genesis *genesis,
                       struct membership *ret_membership)
 {
-    struct buf text;
+    json_t *json = NULL;
 
-    if (file_read(path, FILE_BYTES_MAX, &text) != APM_OK)
+    if (json_input_file(path, FILE_BYTES_MAX, JSON_INPUT_DENSE | JSON_INPUT_REPEATED, &json,
+                        NULL) != APM_OK)
         return false;
-    json_t *json = json_loadb((const char *)text.data, text.size, 0, NULL);
     bool is_good = from_json(json, genesis, ret_membership);
     json_decref(json);
-    buf_release(&text);
     return is_good;
 }
 

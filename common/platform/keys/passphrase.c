@@ -37,23 +37,39 @@ bool passphrase_is_given(void)
     return find(&source);
 }
 
-static enum apm_err first_line(const char *path, const struct private_file *file,
-                               struct passphrase *ret_passphrase, struct error_detail *ret_detail)
+static struct span first_line(struct span text)
 {
     size_t size = 0;
 
-    while (size < file->size && file->bytes[size] != '\n' && file->bytes[size] != 0)
+    while (size < text.size && text.data[size] != '\n' && text.data[size] != 0)
         size++;
-    if (size == 0 || size > PASSPHRASE_BYTES_MAX)
+    return span_of(text.data, size);
+}
+
+static enum apm_err take_line(const char *path, const struct private_file *file, bool is_verbatim,
+                              struct passphrase *ret_passphrase, struct error_detail *ret_detail)
+{
+    struct private_text room;
+    struct span line =
+        first_line(is_verbatim ? span_of(file->bytes, file->size) : private_file_text(file, &room));
+
+    if (!is_verbatim && line.size > 0 && line.data[line.size - 1] == '\r')
+        line.size--;
+    bool fits = line.size > 0 && line.size <= PASSPHRASE_BYTES_MAX;
+    if (fits) {
+        memcpy(ret_passphrase->text, line.data, line.size);
+        ret_passphrase->text[line.size] = 0;
+    }
+    private_text_wipe(&room);
+    if (!fits)
         return explain(ret_detail, APM_ERR_KEY_FILE,
                        "%s: its first line must be a passphrase of 1 to %u bytes", path,
                        PASSPHRASE_BYTES_MAX);
-    memcpy(ret_passphrase->text, file->bytes, size);
-    ret_passphrase->text[size] = 0;
     return APM_OK;
 }
 
-enum apm_err passphrase_read(struct passphrase *ret_passphrase, struct error_detail *ret_detail)
+static enum apm_err read_given(bool is_verbatim, struct passphrase *ret_passphrase,
+                               struct error_detail *ret_detail)
 {
     struct source source;
     struct private_file file;
@@ -64,9 +80,25 @@ enum apm_err passphrase_read(struct passphrase *ret_passphrase, struct error_det
                        "or give the service the credential " CREDENTIAL);
     enum apm_err err = private_file_read(source.path, source.guard, &file, ret_detail);
     if (err == APM_OK)
-        err = first_line(source.path, &file, ret_passphrase, ret_detail);
+        err = take_line(source.path, &file, is_verbatim, ret_passphrase, ret_detail);
     private_file_wipe(&file);
+    /* The variable may hold the passphrase itself by mistake, so its value is not shown. */
+    if (err == APM_ERR_NOT_FOUND)
+        return explain(
+            ret_detail, APM_ERR_KEY_FILE,
+            "APM2_PASSPHRASE_FILE: cannot open it: no such file; set it to the name of a "
+            "file that holds the passphrase");
     return err == APM_OK ? err : APM_ERR_KEY_FILE;
+}
+
+enum apm_err passphrase_read(struct passphrase *ret_passphrase, struct error_detail *ret_detail)
+{
+    return read_given(false, ret_passphrase, ret_detail);
+}
+
+bool passphrase_read_verbatim(struct passphrase *ret_passphrase)
+{
+    return read_given(true, ret_passphrase, NULL) == APM_OK;
 }
 
 void passphrase_wipe(struct passphrase *passphrase)

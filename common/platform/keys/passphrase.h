@@ -27,6 +27,10 @@ bool passphrase_is_given(void);
 WARN_UNUSED enum apm_err passphrase_read(struct passphrase *ret_passphrase,
                                          struct error_detail *ret_detail);
 
+/* The first line with its byte order mark and CR, which passphrase_read leaves out. Version 0.1
+ * and openssl encrypt keys with these bytes. */
+bool passphrase_read_verbatim(struct passphrase *ret_passphrase);
+
 void passphrase_wipe(struct passphrase *passphrase);
 
 static inline struct span passphrase_span(const struct passphrase *passphrase)

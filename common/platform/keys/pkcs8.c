@@ -2,10 +2,6 @@
 
 #include <sodium.h>
 
-#include "common/pure/base/must.h"
-
-#define PEM_BEGIN "-----BEGIN PRIVATE KEY-----"
-#define PEM_END "-----END PRIVATE KEY-----"
 #define DER_PREFIX_BYTES 16u
 #define DER_OID_LAST 11u /* the only byte in which the two kinds differ */
 
@@ -29,15 +25,11 @@ void pkcs8_der_encode(const struct pkcs8_key *key, uint8_t out[PKCS8_DER_BYTES])
 size_t pkcs8_encode(const struct pkcs8_key *key, char out[PKCS8_PEM_BYTES_MAX])
 {
     uint8_t der[PKCS8_DER_BYTES];
-    char base64[sodium_base64_ENCODED_LEN(PKCS8_DER_BYTES, sodium_base64_VARIANT_ORIGINAL)];
-    pkcs8_der_encode(key, der);
-    sodium_bin2base64(base64, sizeof(base64), der, sizeof(der), sodium_base64_VARIANT_ORIGINAL);
 
-    int size = snprintf(out, PKCS8_PEM_BYTES_MAX, "%s\n%s\n%s\n", PEM_BEGIN, base64, PEM_END);
-    MUST(size > 0 && (unsigned)size < PKCS8_PEM_BYTES_MAX);
+    pkcs8_der_encode(key, der);
+    size_t size = pem_encode(span_of(der, sizeof(der)), PEM_PRIVATE, out);
     sodium_memzero(der, sizeof(der));
-    sodium_memzero(base64, sizeof(base64));
-    return (size_t)size;
+    return size;
 }
 
 bool pkcs8_der_decode(const uint8_t der[PKCS8_DER_BYTES], struct pkcs8_key *ret_key)
@@ -55,46 +47,13 @@ bool pkcs8_der_decode(const uint8_t der[PKCS8_DER_BYTES], struct pkcs8_key *ret_
     return false;
 }
 
-static bool is_blank(struct span text)
-{
-    for (size_t i = 0; i < text.size; i++) {
-        uint8_t c = text.data[i];
-        if (c != ' ' && c != '\t' && c != '\r' && c != '\n')
-            return false;
-    }
-    return true;
-}
-
-/* What stands between the two lines; false unless nothing stands around them. */
-static bool pem_body(struct span text, struct span *ret_body)
-{
-    const uint8_t *end_of_text = text.data + text.size;
-    const uint8_t *begin = memmem(text.data, text.size, PEM_BEGIN, strlen(PEM_BEGIN));
-    if (begin == NULL || !is_blank(span_of(text.data, (size_t)(begin - text.data))))
-        return false;
-    const uint8_t *body = begin + strlen(PEM_BEGIN);
-    const uint8_t *end = memmem(body, (size_t)(end_of_text - body), PEM_END, strlen(PEM_END));
-    if (end == NULL)
-        return false;
-    const uint8_t *after = end + strlen(PEM_END);
-    if (!is_blank(span_of(after, (size_t)(end_of_text - after))))
-        return false;
-    *ret_body = span_of(body, (size_t)(end - body));
-    return true;
-}
-
 bool pkcs8_decode(struct span text, struct pkcs8_key *ret_key)
 {
-    struct span body;
-    if (text.size == 0 || !pem_body(text, &body))
-        return false;
     uint8_t der[PKCS8_DER_BYTES];
-    size_t size = 0;
-    const char *end = NULL;
-    int rc = sodium_base642bin(der, sizeof(der), (const char *)body.data, body.size, " \t\r\n",
-                               &size, &end, sodium_base64_VARIANT_ORIGINAL);
-    bool whole = rc == 0 && size == sizeof(der) && end == (const char *)body.data + body.size;
-    bool ok = whole && pkcs8_der_decode(der, ret_key);
+    bool ok = pem_count(text, PEM_PRIVATE) == 1 &&
+              pem_decode(text, PEM_PRIVATE, der, sizeof(der)) == sizeof(der) &&
+              pkcs8_der_decode(der, ret_key);
+
     sodium_memzero(der, sizeof(der));
     return ok;
 }

@@ -7,11 +7,11 @@
 #ifndef APM2_PKCS8_H
 #define APM2_PKCS8_H
 
-#include "common/pure/base/ids.h"
+#include "common/platform/keys/pem.h"
 
 enum pkcs8_kind { PKCS8_ED25519, PKCS8_X25519 };
 
-#define PKCS8_PEM_BYTES_MAX 192u
+#define PKCS8_PEM_BYTES_MAX PEM_SHORT_BYTES_MAX
 #define PKCS8_DER_BYTES 48u
 
 struct pkcs8_key {
@@ -25,7 +25,7 @@ size_t pkcs8_encode(const struct pkcs8_key *key, char out[PKCS8_PEM_BYTES_MAX]);
 /* "ed25519" */
 const char *pkcs8_kind_name(enum pkcs8_kind kind);
 
-/* False unless the text is one such key and nothing else but white space. */
+/* False unless the text has exactly one plain private key, and it is of these kinds. */
 bool pkcs8_decode(struct span text, struct pkcs8_key *ret_key);
 
 /* What the text has in base64. */

@@ -8,6 +8,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "common/platform/os/file.h"
+
 /* Root uses the keys of a node that runs as another user: in a folder of that user. */
 static bool is_nodes_own(const char *path, uid_t owner)
 {
@@ -24,9 +26,11 @@ static enum apm_err check_access(int fd, const char *path, enum private_file_gua
     struct stat status;
     if (fstat(fd, &status) != 0)
         return explain(ret_detail, APM_ERR_IO, "%s: %s", path, strerror(errno));
+    if (guard == PRIVATE_FILE_UNCHECKED && S_ISFIFO(status.st_mode))
+        return APM_OK;
     if (!S_ISREG(status.st_mode))
         return explain(ret_detail, APM_ERR_KEY_FILE, "%s: not a regular file", path);
-    if (guard == PRIVATE_FILE_GUARDED)
+    if (guard != PRIVATE_FILE_CHECKED)
         return APM_OK;
     /* Root could read it anyway, but any other owner could replace it with one of its own. */
     if (status.st_uid != geteuid() && status.st_uid != 0 && !is_nodes_own(path, status.st_uid))
@@ -62,16 +66,29 @@ enum apm_err private_file_read(const char *path, enum private_file_guard guard,
 {
     ret_file->size = 0;
     /* NONBLOCK: a FIFO in the file's place must not hang the start. */
-    int fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
+    int fd = open(path, O_RDONLY | O_CLOEXEC | (guard == PRIVATE_FILE_UNCHECKED ? 0 : O_NONBLOCK));
     if (fd < 0)
-        return explain(ret_detail, err_of_errno(errno), "%s: cannot open it: %s%s", path,
-                       strerror(errno),
+        return explain(ret_detail, err_of_errno(errno), "%s: cannot open it: %s%s",
+                       file_name_shown(path), strerror(errno),
                        errno == EACCES ? "; it has to belong to who runs this (chown)" : "");
     enum apm_err err = check_access(fd, path, guard, ret_detail);
     if (err == APM_OK)
         err = read_all(fd, path, ret_file, ret_detail);
     close(fd);
     return err;
+}
+
+struct span private_file_text(const struct private_file *file, struct private_text *room)
+{
+    const struct span bytes = span_of(file->bytes, file->size);
+    size_t size = 0;
+
+    return text_decode(bytes, room->bytes, &size) ? span_of(room->bytes, size) : bytes;
+}
+
+void private_text_wipe(struct private_text *text)
+{
+    sodium_memzero(text, sizeof(*text));
 }
 
 void private_file_wipe(struct private_file *file)

@@ -8,18 +8,24 @@
 #define APM2_PRIVATE_FILE_H
 
 #include "common/platform/os/explain.h"
-#include "common/pure/base/ids.h"
+#include "common/pure/base/text.h"
 
-#define PRIVATE_FILE_BYTES_MAX 4096u
+#define PRIVATE_FILE_BYTES_MAX 16384u
 
 struct private_file {
     uint8_t bytes[PRIVATE_FILE_BYTES_MAX];
     size_t size;
 };
 
+/* A file's content after text_decode. It holds the secret too, so its owner wipes it. */
+struct private_text {
+    uint8_t bytes[TEXT_DECODED_BYTES_MAX(PRIVATE_FILE_BYTES_MAX)];
+};
+
 enum private_file_guard {
     PRIVATE_FILE_CHECKED,
     PRIVATE_FILE_GUARDED, /* the service manager keeps others away, by means the mode can't show */
+    PRIVATE_FILE_UNCHECKED, /* to look for a public key: any mode and owner, and a pipe as well */
 };
 
 /* NOT_FOUND, DENIED, or KEY_FILE with the reason and what to type. What is longer is cut. The
@@ -28,5 +34,9 @@ WARN_UNUSED enum apm_err private_file_read(const char *path, enum private_file_g
                                            struct private_file *ret_file,
                                            struct error_detail *ret_detail);
 void private_file_wipe(struct private_file *file);
+
+/* The content as UTF-8, borrowed from `room`; the bytes as they are if they are not text. */
+struct span private_file_text(const struct private_file *file, struct private_text *room);
+void private_text_wipe(struct private_text *text);
 
 #endif

@@ -14,7 +14,7 @@ enum apm_err file_err(int error_number)
     return error_number == EFBIG ? APM_ERR_TOO_LARGE : err_of_errno(error_number);
 }
 
-static enum apm_err read_all(int fd, size_t max, struct buf *content)
+enum apm_err file_read_on(int fd, size_t max, struct buf *content)
 {
     for (;;) {
         /* One byte more than allowed shows a file that is too large, or grew. */
@@ -46,7 +46,7 @@ enum apm_err file_read(const char *path, size_t max, struct buf *ret_content)
     }
     struct buf content;
     buf_init(&content, max + 1);
-    enum apm_err err = read_all(fd, max, &content);
+    enum apm_err err = file_read_on(fd, max, &content);
     close(fd);
     if (err != APM_OK) {
         buf_release(&content);
@@ -153,6 +153,11 @@ enum apm_err file_make_dirs(const char *path)
         err = APM_ERR_IO;
     }
     return err;
+}
+
+const char *file_name_shown(const char *path)
+{
+    return strstr(path, "-----BEGIN") != NULL ? "(a key's text in place of a file name)" : path;
 }
 
 const char *file_write_err_text(enum apm_err err)

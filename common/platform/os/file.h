@@ -12,6 +12,9 @@
  * APM_ERR_NOT_FOUND, DENIED, TOO_LARGE (over `max`), IO. */
 WARN_UNUSED enum apm_err file_read(const char *path, size_t max, struct buf *ret_content);
 
+/* Appends to `content` up to the end of the input, or TOO_LARGE once it has max + 1 bytes. */
+WARN_UNUSED enum apm_err file_read_on(int fd, size_t max, struct buf *content);
+
 /* Writes path.tmp with mode 0600, fsyncs it, renames it over `path` and fsyncs the
  * directory: durable when it returns APM_OK. */
 WARN_UNUSED enum apm_err file_replace(const char *path, struct span content);
@@ -24,6 +27,9 @@ WARN_UNUSED enum apm_err file_make_dirs(const char *path);
 
 /* The error that belongs to an errno. */
 enum apm_err file_err(int error_number);
+
+/* The path for a message, unless it is a key that was pasted where its file name belongs. */
+const char *file_name_shown(const char *path);
 
 /* Why a file could not be written: what was not found is its folder. */
 const char *file_write_err_text(enum apm_err err);

@@ -1,7 +1,8 @@
 /*
- * quantity - numbers with a unit, as people write them: 500ms, 10s, 64MiB.
+ * quantity - numbers with a unit, as people write them: 500ms, 1h30m, 1.5 GiB.
  *
- * Settings and command line options read the same forms.
+ * Settings, command line options and the library read the same forms. A form with two possible
+ * meanings, such as 90, 1M or 64MB, is refused.
  */
 #ifndef APM2_QUANTITY_H
 #define APM2_QUANTITY_H
@@ -14,12 +15,21 @@ struct unit {
     uint64_t factor;
 };
 
-/* Largest first, ended by a NULL name. */
+/* First the units to print in, from the largest down to factor 1; then those that are only read.
+ * Ended by a NULL name. */
 extern const struct unit duration_units[]; /* in milliseconds */
 extern const struct unit size_units[];     /* in bytes */
 extern const struct unit no_units[];       /* a plain number */
 
-/* Decimal digits and exactly one of the units. False: another form, or above 64 bits. */
+/* One or more decimal numbers, each with a unit, larger units first. Blanks may stand around each
+ * part. A size is rounded down to whole bytes. False: another form, or above 64 bits. */
 bool quantity_read(const char *text, const struct unit *units, uint64_t *ret_value);
+
+/* Why quantity_read refuses the text, as in "a number has no unit". NULL: it is accepted, or
+ * there is no more to say than which forms are allowed. */
+const char *quantity_flaw(const char *text, const struct unit *units);
+
+#define QUANTITY_DURATION_FORMS "200ms, 1.5s, 5m or 1h30m"
+#define QUANTITY_SIZE_FORMS "4096B, 512KiB, 64MiB or 1.5GiB"
 
 #endif

@@ -117,6 +117,28 @@ START_TEST(nesting_equals_underscores)
 }
 END_TEST
 
+START_TEST(values_are_read_as_people_type_them)
+{
+    enum apm_err err = read_yaml("\xef\xbb\xbfround_timeout: 1.25 s\r\nmempool_bytes: 1.5 MiB\r\n"
+                                 "log_level: DEBUG\r\n");
+    ck_assert_msg(err == APM_OK, "%s", buf_str(&message));
+    ck_assert_uint_eq(conf_ms(conf, SETTING_round_timeout), 1250);
+    ck_assert_uint_eq(conf_bytes(conf, SETTING_mempool_bytes), 1536u * KIB);
+    ck_assert_uint_eq(conf_word(conf, SETTING_log_level), 0);
+}
+END_TEST
+
+START_TEST(null_means_unset)
+{
+    enum apm_err err = read_yaml("listen: ~\nport: null\ngenesis: NULL\nnode: 'null'\n");
+    ck_assert_msg(err == APM_OK, "%s", buf_str(&message));
+    ck_assert_str_eq(conf_str(conf, SETTING_listen), "");
+    ck_assert_uint_eq(conf_u64(conf, SETTING_port), 9090);
+    ck_assert_str_eq(conf_origin(conf, SETTING_port), "default");
+    ck_assert_str_eq(conf_str(conf, SETTING_node), "null");
+}
+END_TEST
+
 static const struct bad_row {
     const char *yaml;
     const char *want[3]; /* parts of the message */
@@ -124,7 +146,14 @@ static const struct bad_row {
     {"\nround_timeoot: 1s\n", {"apm2.yaml:2", "\"round_timeoot\"", "did you mean round_timeout?"}},
     {"zebra_crossing: 1\n", {"apm2.yaml:1", "unknown setting \"zebra_crossing\"", "config show"}},
     {"round_timeout: 1000\n", {"apm2.yaml:1", "round_timeout: \"1000\"", "50ms to 1m"}},
-    {"round_timeout: 1 s\n", {"apm2.yaml:1", "is not a duration", "like 200ms"}},
+    {"round_timeout: 1 parsec\n", {"apm2.yaml:1", "is not a duration", "like 200ms"}},
+    {"round_timeout: 1m30\n", {"apm2.yaml:1", "has no unit", "1h30m"}},
+    {"port: '~'\n", {"apm2.yaml:1", "is not a whole number", ""}},
+    {"port:\xc2\xa0"
+     "1\n",
+     {"apm2.yaml:1", "no-break spaces", ""}},
+    {"prot: ~\n", {"apm2.yaml:1", "unknown setting", ""}},
+    {"port: 1\n# caf\xe9\n", {"apm2.yaml", "line 2 is not UTF-8", ""}},
     {"round_timeout: 2h\n", {"apm2.yaml:1", "out of range", "50ms to 1m"}},
     {"round_timeout: 99999999999999999999s\n", {"apm2.yaml:1", "is not a duration", ""}},
     {"round_timeout: 9999999999999999999s\n", {"apm2.yaml:1", "is not a duration", ""}},
@@ -272,6 +301,8 @@ UNIT_MAIN("conf", scratch, clean, {
     tcase_add_test(tc, defaults);
     tcase_add_test(tc, later_sources_win);
     tcase_add_test(tc, nesting_equals_underscores);
+    tcase_add_test(tc, values_are_read_as_people_type_them);
+    tcase_add_test(tc, null_means_unset);
     tcase_add_loop_test(tc, bad_files_say_where_what_and_what_is_allowed, 0, N_ELEMENTS(bad_rows));
     tcase_add_test(tc, a_missing_file_is_named);
     tcase_add_test(tc, a_huge_file_is_refused);

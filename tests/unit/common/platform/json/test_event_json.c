@@ -53,6 +53,22 @@ START_TEST(a_line_becomes_an_event)
 }
 END_TEST
 
+START_TEST(spelling_does_not_change_what_is_signed)
+{
+    struct event_draft plain, other;
+    ck_assert_int_eq(
+        parse("{\"type\":\"LeaseRenewed\",\"payload\":{\"resource\":\"r\",\"ttl_ms\":500}}", &plain,
+              NULL),
+        APM_OK);
+    ck_assert_int_eq(
+        parse("\xef\xbb\xbf{\r\n\"payload\": {\"ttl_ms\": 500.0, \"resource\": \"r\"},\r\n"
+              "\"type\": \"LeaseRenewed\"}",
+              &other, NULL),
+        APM_OK);
+    ck_assert(span_eq(span_of(plain.bytes, plain.size), span_of(other.bytes, other.size)));
+}
+END_TEST
+
 #define HEX "00112233445566778899aabbccddeeff00112233445566778899aabbccddeeff"
 #define ZERO "0000000000000000000000000000000000000000000000000000000000000000"
 #define LEASE(fields) "{\"type\":\"LeaseIssued\",\"payload\":{" fields "}}"
@@ -310,6 +326,7 @@ UNIT_MAIN("event_json", NULL, NULL, {
     tcase_add_test(tc, a_line_becomes_an_event);
     tcase_add_loop_test(tc, what_goes_in_comes_out, 0, N_ELEMENTS(rounds));
     tcase_add_loop_test(tc, bad_lines_say_what_is_wrong, 0, N_ELEMENTS(bads));
+    tcase_add_test(tc, spelling_does_not_change_what_is_signed);
     tcase_add_test(tc, a_huge_line_is_too_large);
     tcase_add_test(tc, the_largest_event_fits);
     tcase_add_test(tc, the_largest_change_of_the_validators_fits);

@@ -250,7 +250,7 @@ static const struct change {
     {"an id that is no string", "id", "7", "id"},
     {"a port too high", "client_port", "65536", "client_port"},
     {"no port", "client_port", "0", "client_port"},
-    {"a real port", "client_port", "9096.0", "client_port"},
+    {"a real port", "client_port", "9096.5", "client_port"},
     {"a short key", "key", "\"00ff\"", "key"},
     {"no instance", "instance", NULL, "instance"},
     {"no services", "services", "{}", "consensus"},

@@ -167,7 +167,9 @@ static const struct row {
     {"another algorithm",
      BEGIN "MC4CAQAwBQYDK2VxBCIEINTuctv5E1hK1bbY8fdp+K06/nwoy/HU++CXqI9EdVhC" END,
      APM_ERR_KEY_FILE},
-    {"text before", "hello\n" BEGIN BODY END, APM_ERR_KEY_FILE},
+    {"text around", "hello\n" BEGIN BODY END "regards, caf\xe9\n", APM_OK},
+    {"a byte order mark", "\xef\xbb\xbf" BEGIN BODY END, APM_OK},
+    {"quoted in a mail", "> " BEGIN "> " BODY "\n> -----END PRIVATE KEY-----", APM_OK},
     {"a second key after", BEGIN BODY END BEGIN BODY END, APM_ERR_KEY_FILE},
 };
 
@@ -287,6 +289,8 @@ START_TEST(a_missing_or_wrong_passphrase_is_named)
     refuse("credential apm2.passphrase"); /* the manager gave others */
     give_passphrase("two word");
     refuse("the passphrase is wrong");
+    give_passphrase("two words \n");
+    refuse("ends with a blank");
     give_passphrase("\ntwo words");
     refuse("first line");
     give_passphrase("two words");
@@ -342,6 +346,93 @@ START_TEST(strange_files_are_explained)
 }
 END_TEST
 
+/* ---- as people save them ---- */
+
+/* Runs a shell command in the test's directory. */
+static void shell(const char *line)
+{
+    char command[512];
+    snprintf(command, sizeof(command), "cd %s && umask 077 && %s", directory, line);
+    ck_assert_int_eq(system(command), 0);
+}
+
+#define MAKE(algorithm) "openssl genpkey -quiet -algorithm " algorithm
+
+static const struct {
+    const char *command, *reason;
+} others[] = {
+    {MAKE("ed25519") " | openssl pkey -pubout >k.pem; chmod 644 k.pem", "is a public key, which"},
+    {MAKE("ed448") " | openssl pkey -pubout >k.pem", "not an ed25519 key"},
+    {MAKE("ed448") " >k.pem", "neither an ed25519"},
+    {MAKE("ed25519") " -outform DER >k.pem", "is DER"},
+    {MAKE("ed25519") " | head -c 60 >k.pem", "cut off"},
+    {MAKE("ed25519") " >a; cat a a >k.pem", "several keys"},
+    {"echo '-----BEGIN OPENSSH PRIVATE KEY-----' >k.pem", "OpenSSH"},
+    {"seq 9999 >k.pem", "too large"},
+};
+
+START_TEST(other_content_is_named)
+{
+    shell(others[_i].command);
+    refuse(others[_i].reason);
+}
+END_TEST
+
+START_TEST(a_public_key_is_read_whatever_its_mode)
+{
+    struct key key;
+    uint8_t theirs[32];
+    bool is_private = false;
+    shell(MAKE("ed25519") " >k.pem");
+    openssl_public(theirs, "");
+    ck_assert_int_eq(keyfile_read_public(path, &key, &is_private, &detail), APM_OK);
+    ck_assert(is_private);
+    shell("openssl pkey -in k.pem -pubout -text | iconv -t UTF-16 >p; chmod 666 p; mv p k.pem");
+    ck_assert_msg(keyfile_read_public(path, &key, &is_private, &detail) == APM_OK, "%s",
+                  detail.text);
+    ck_assert(!is_private);
+    ck_assert_mem_eq(key.b, theirs, sizeof(theirs));
+}
+END_TEST
+
+/* The passphrase file as a format of printf(1), and what the key was encrypted with. */
+static const struct {
+    const char *file;
+    struct passphrase used;
+} saved[] = {
+    {"\\357\\273\\277pw\\r\\n", {"pw"}},
+    {"\\377\\376p\\0w\\0\\r\\0\\n\\0", {"pw"}},
+    {"p\\rw \\n", {"p\rw "}},
+    /* Version 0.1 took the bytes as they are. */
+    {"\\357\\273\\277pw\\r\\n", {"\xef\xbb\xbfpw\r"}},
+    {"\\377\\376p\\0w\\0", {"\xff\xfep"}},
+    {"\\r\\n", {"\r"}},
+};
+
+START_TEST(passphrase_files_open_new_and_old_keys)
+{
+    struct sign_pair pair, read;
+    char command[256];
+    sign_pair_new(&pair);
+    ck_assert_int_eq(keyfile_write_sign(path, &pair, &saved[_i].used, &detail), APM_OK);
+    give_passphrase("");
+    snprintf(command, sizeof(command), "printf '%s' >passphrase; sed -i 's/^/  /; s/$/\\r/' k.pem",
+             saved[_i].file);
+    shell(command);
+    ck_assert_msg(keyfile_read_sign(path, &read, &detail) == APM_OK, "%s", detail.text);
+    ck_assert_mem_eq(&pair, &read, sizeof(pair));
+}
+END_TEST
+
+START_TEST(a_passphrase_in_place_of_its_file_is_not_shown)
+{
+    struct passphrase passphrase;
+    ck_assert_int_eq(setenv("APM2_PASSPHRASE_FILE", right.text, 1), 0);
+    ck_assert_int_eq(passphrase_read(&passphrase, &detail), APM_ERR_KEY_FILE);
+    ck_assert_ptr_null(strstr(detail.text, right.text));
+}
+END_TEST
+
 UNIT_MAIN("keyfile", fixture, cleanup, {
     tcase_add_test(tc, openssl_derives_the_same_signing_key);
     tcase_add_test(tc, openssl_derives_the_same_curve_key);
@@ -358,4 +449,8 @@ UNIT_MAIN("keyfile", fixture, cleanup, {
     tcase_add_test(tc, a_missing_or_wrong_passphrase_is_named);
     tcase_add_test(tc, no_wrong_passphrase_gives_a_key);
     tcase_add_loop_test(tc, strange_files_are_explained, 0, (int)N_ELEMENTS(strange));
+    tcase_add_loop_test(tc, other_content_is_named, 0, (int)N_ELEMENTS(others));
+    tcase_add_test(tc, a_public_key_is_read_whatever_its_mode);
+    tcase_add_loop_test(tc, passphrase_files_open_new_and_old_keys, 0, (int)N_ELEMENTS(saved));
+    tcase_add_test(tc, a_passphrase_in_place_of_its_file_is_not_shown);
 })

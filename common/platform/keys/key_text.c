@@ -1,0 +1,103 @@
+#include "common/platform/keys/key_text.h"
+
+#include <openssl/err.h>
+#include <openssl/x509.h>
+#include <sodium.h>
+
+#define DER_BYTES_MAX 8192u
+#define MAKE_ONE "; make an ed25519 key with: apm2 key new --output FILE"
+
+/* SEQUENCE { SEQUENCE { OID 1.3.101.112 }, BIT STRING { 32 bytes } } */
+static const uint8_t public_prefix[] = {0x30, 0x2a, 0x30, 0x05, 0x06, 0x03,
+                                        0x2b, 0x65, 0x70, 0x03, 0x21, 0x00};
+#define PUBLIC_DER_BYTES (sizeof(public_prefix) + sizeof(struct key))
+
+bool key_text_has_secret(struct span text)
+{
+    return pem_count(text, PEM_PRIVATE) + pem_count(text, PEM_ENCRYPTED) > 0;
+}
+
+bool key_text_read_public(struct span text, struct key *ret_key)
+{
+    uint8_t der[PUBLIC_DER_BYTES];
+
+    if (pem_count(text, PEM_PUBLIC) != 1 ||
+        pem_decode(text, PEM_PUBLIC, der, sizeof(der)) != sizeof(der) ||
+        memcmp(der, public_prefix, sizeof(public_prefix)) != 0)
+        return false;
+    memcpy(ret_key->b, der + sizeof(public_prefix), sizeof(ret_key->b));
+    return true;
+}
+
+size_t key_text_write_public(const struct key *key, char out[PEM_SHORT_BYTES_MAX])
+{
+    uint8_t der[PUBLIC_DER_BYTES];
+
+    memcpy(der, public_prefix, sizeof(public_prefix));
+    memcpy(der + sizeof(public_prefix), key->b, sizeof(key->b));
+    return pem_encode(span_of(der, sizeof(der)), PEM_PUBLIC, out);
+}
+
+/* Is the block a well-formed key of any algorithm? */
+static bool is_some_key(struct span text, bool is_private)
+{
+    uint8_t der[DER_BYTES_MAX];
+    const uint8_t *at = der;
+    long size = (long)pem_decode(text, is_private ? PEM_PRIVATE : PEM_PUBLIC, der, sizeof(der));
+    PKCS8_PRIV_KEY_INFO *secret = is_private ? d2i_PKCS8_PRIV_KEY_INFO(NULL, &at, size) : NULL;
+    X509_PUBKEY *public = is_private ? NULL : d2i_X509_PUBKEY(NULL, &at, size);
+    bool is_key = (secret != NULL || public != NULL) && at == der + size;
+
+    PKCS8_PRIV_KEY_INFO_free(secret);
+    X509_PUBKEY_free(public);
+    ERR_clear_error();
+    sodium_memzero(der, sizeof(der));
+    return is_key;
+}
+
+static const char *other_format(struct span text)
+{
+    static const struct {
+        const char *sign, *flaw;
+    } formats[] = {
+        {"BEGIN OPENSSH PRIVATE KEY", "is an OpenSSH key, not PKCS#8 PEM" MAKE_ONE},
+        {"ssh-ed25519 ", "is an OpenSSH key, not PEM" MAKE_ONE},
+        {"ssh-rsa ", "is an OpenSSH key, not PEM" MAKE_ONE},
+        {"BEGIN RSA ", "is an RSA key" MAKE_ONE},
+        {"BEGIN EC ", "is an ECDSA key" MAKE_ONE},
+        {"BEGIN PGP ", "is a PGP key" MAKE_ONE},
+        {"BEGIN CERTIFICATE", "is a certificate, not a key; name the key's own PEM file"},
+    };
+
+    for (size_t i = 0; i < N_ELEMENTS(formats); i++)
+        if (memmem(text.data, text.size, formats[i].sign, strlen(formats[i].sign)) != NULL)
+            return formats[i].flaw;
+    if (text.data[0] == '{')
+        return "is JSON, not a key; name the key's PEM file";
+    if (text.size > 2 && text.data[0] == 0x30 && (text.data[2] == 0x02 || text.data[1] == 0x2a))
+        return "is DER, not PEM; convert it with: openssl pkey -inform DER -in FILE -out NEW";
+    return "not a PKCS#8 PEM key: it has no line -----BEGIN PRIVATE KEY----- or -----BEGIN PUBLIC "
+           "KEY-----";
+}
+
+const char *key_text_flaw(struct span text)
+{
+    const uint32_t n_private = pem_count(text, PEM_PRIVATE), n_public = pem_count(text, PEM_PUBLIC);
+    struct key key;
+
+    if (text.size == 0)
+        return "is empty; restore the key from a backup";
+    if (n_private > 1 || (n_private == 0 && n_public > 1))
+        return "holds several keys; put each into a file of its own";
+    if (n_private == 1)
+        return is_some_key(text, true) ? "neither an ed25519 nor an X25519 key" MAKE_ONE
+                                       : "the key is cut off or damaged; restore it from a backup";
+    if (key_text_read_public(text, &key))
+        return "is a public key, which cannot sign; name the file of the private key";
+    if (n_public == 1)
+        return is_some_key(text, false)
+                   ? "is a public key, but not an ed25519 key" MAKE_ONE
+                   : "the public key is cut off or damaged; its owner prints it again with: apm2 "
+                     "key public FILE";
+    return other_format(text);
+}

@@ -1,0 +1,27 @@
+/*
+ * pem - finds a PEM block in a text and decodes it (RFC 7468), and writes one.
+ *
+ * Text around a block is ignored, and so are line ends, indentation and a mail's '>' inside it.
+ * libcrypto's reader takes neither of the last two, and copies the secret to the heap.
+ */
+#ifndef APM2_PEM_H
+#define APM2_PEM_H
+
+#include "common/pure/base/ids.h"
+
+#define PEM_PRIVATE "PRIVATE KEY"
+#define PEM_ENCRYPTED "ENCRYPTED PRIVATE KEY"
+#define PEM_PUBLIC "PUBLIC KEY"
+
+/* How many blocks with this label begin in the text. */
+uint32_t pem_count(struct span text, const char *label);
+
+/* The bytes of the first block with this label; returns their number. 0: there is no such block,
+ * it has no end, it is not base64, or it does not fit. */
+size_t pem_decode(struct span text, const char *label, uint8_t *out, size_t capacity);
+
+/* For at most 48 bytes, which make one line. Returns the length of the text. */
+#define PEM_SHORT_BYTES_MAX 192u
+size_t pem_encode(struct span bytes, const char *label, char out[PEM_SHORT_BYTES_MAX]);
+
+#endif
