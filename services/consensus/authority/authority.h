@@ -108,6 +108,8 @@ uint64_t authority_parameter_changes(const struct authority *authority);
 /* Are observations there stamped by wall clocks, rather than by hybrid ones? */
 bool authority_has_wall_clock(const struct authority *authority, struct span space);
 
+bool authority_has_space(const struct authority *authority, struct span space);
+
 /* ---- the validators ---- */
 
 /* The set after the newest executed block. */

@@ -297,6 +297,11 @@ uint64_t authority_parameter_changes(const struct authority *authority)
     return authority->n_parameter_changes;
 }
 
+bool authority_has_space(const struct authority *authority, struct span space)
+{
+    return authority_space(authority, space) != SLOT_NONE;
+}
+
 bool authority_has_wall_clock(const struct authority *authority, struct span space)
 {
     uint32_t at = authority_space(authority, space);

@@ -50,18 +50,27 @@ static enum apm_err admit(struct node *node, const struct open_query *row, struc
     return APM_OK;
 }
 
+static enum apm_err refuse_closed(struct span verb, struct buf *ret_body)
+{
+    if (reads_are_for_actors(verb))
+        admin_error_body(ret_body, "from another host, this question needs an actor's key",
+                         "name the key's file with --key or APM2_KEY");
+    else
+        admin_error_body(ret_body,
+                         "this question is answered only on the node's host, whatever key is given",
+                         "type it there; from here, `apm2 lease list` with an actor's key shows "
+                         "whether the cluster works");
+    return APM_ERR_DENIED;
+}
+
 /* A stranger's forgery costs one check: no other proof over its connection is looked at. */
 static enum apm_err answer_open(struct node *node, const struct client_ref *client,
                                 const struct wire_query *query, struct buf *ret_body)
 {
     const struct open_query *row = find_open(query->verb);
 
-    if (row == NULL) {
-        admin_error_body(
-            ret_body, "this question is answered only on the node's host, or to an actor's key",
-            "type it on the node's host, or name an actor's key with --key if it takes one");
-        return APM_ERR_DENIED;
-    }
+    if (row == NULL)
+        return refuse_closed(query->verb, ret_body);
     bool may_forge = row->takes_proofs && client->kind == CLIENT_DOOR;
     if (may_forge && client_listener_blamed(node->clients.listener, &client->route))
         return APM_ERR_DENIED;

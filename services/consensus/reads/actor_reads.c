@@ -20,6 +20,11 @@ static const struct readable *find_readable(struct span verb)
     return NULL;
 }
 
+bool reads_are_for_actors(struct span verb)
+{
+    return find_readable(verb) != NULL;
+}
+
 /* The namespace of a bundle is known only when it is found: lookup.c asks again. */
 static bool may_ask(const struct reads *reads, const struct asker *asker,
                     const struct readable *readable, struct span args)
@@ -54,7 +59,7 @@ bool reads_ask_as_actor(struct reads *reads, const struct client_ref *client,
                      "connect again");
     else if (!may_ask(reads, &asker, readable, message->args))
         reads_refuse(reads, &asker, APM_ERR_DENIED, "this actor may not read the namespace",
-                     "it needs a capability there");
+                     "check the name of the namespace; the actor needs a capability there");
     else
         reads_ask(reads, &asker, readable->subject, message->args);
     return true;

@@ -226,7 +226,10 @@ static void refuse_absent(struct lookup *lookup)
     unsigned long long height = (unsigned long long)reads->driver->view.executed_height;
     char text[200];
 
-    if (lookup->is_record)
+    if (lookup->is_record && !authority_has_space(replica_authority(reads->replica),
+                                                  span_of(lookup->space, strlen(lookup->space))))
+        (void)snprintf(text, sizeof(text), "no namespace \"%s\"", lookup->space);
+    else if (lookup->is_record)
         (void)snprintf(text, sizeof(text), "the namespace has no record with this number yet");
     else if (mempool_seen(reads->mempool, &lookup->bundle) == MEMPOOL_DUPLICATE)
         (void)snprintf(text, sizeof(text), "the bundle waits for a block, at height %llu", height);

@@ -85,6 +85,16 @@ static struct span space_of(struct span args, char text[ID_BYTES_MAX + 1])
     return span_of(text, strlen(text));
 }
 
+/* An empty list would hide a mistyped name. */
+static enum apm_err refuse_space(const char *name, struct buf *ret_body)
+{
+    char message[ID_BYTES_MAX + 32];
+
+    (void)snprintf(message, sizeof(message), "no namespace \"%s\"", name);
+    admin_error_body(ret_body, message, "apm2 namespace list");
+    return APM_ERR_NOT_FOUND;
+}
+
 /* Objects per answer: one that is full names the cursor to go on from as `next`. */
 #define PAGE_OBJECTS_MAX 1000u
 /* Clients choose the texts. In JSON one of their bytes may take six, and the rest of an object less
@@ -149,6 +159,9 @@ enum apm_err query_leases(const struct reads *reads, struct span args, struct bu
     const struct authority *authority = replica_authority(reads->replica);
     char name[ID_BYTES_MAX + 1], resource[EVENT_RESOURCE_MAX + 1];
     struct span space = space_of(args, name);
+
+    if (!authority_has_space(authority, space))
+        return refuse_space(name, ret_body);
     struct page page = page_begin(reads, args);
     struct lease_view lease;
 
@@ -210,6 +223,9 @@ enum apm_err query_capabilities(const struct reads *reads, struct span args, str
     const struct authority *authority = replica_authority(reads->replica);
     char name[ID_BYTES_MAX + 1], id[ID_BYTES_MAX + 1];
     struct span space = space_of(args, name);
+
+    if (!authority_has_space(authority, space))
+        return refuse_space(name, ret_body);
     struct page page = page_begin(reads, args);
     struct capability_view capability;
 

@@ -102,6 +102,8 @@ uint64_t reads_age_ms(const struct reads *reads);
  * key. False: the verb is not a read, and nothing was answered. */
 bool reads_ask_as_actor(struct reads *reads, const struct client_ref *client,
                         const struct key *connection, const struct wire_read *message);
+/* May an actor on another host ask this? */
+bool reads_are_for_actors(struct span verb);
 
 /* objects.c: the state as it is executed here, whether that is current or not. */
 enum apm_err query_account(const struct reads *reads, struct span args, struct buf *ret_body);
