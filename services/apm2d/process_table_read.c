@@ -4,6 +4,8 @@
 #include <signal.h>
 #include <stdio.h>
 
+#include "common/platform/json/json_input.h"
+
 #define SERVICE_GRACE_MS 15000u
 #define POSTGRES_GRACE_MS 20000u
 #define MIGRATE_GRACE_MS 5000u
@@ -118,11 +120,10 @@ static enum apm_err read_dev_node(struct layout *layout, const json_t *entry, co
 
 static enum apm_err read_dev(struct layout *layout, struct error_detail *ret_detail)
 {
-    json_error_t error;
+    json_t *file = NULL;
     const char *path = process_table_keep(layout->table, layout->source->dir, "/cluster.json");
-    json_t *file = json_load_file(path, JSON_REJECT_DUPLICATES, &error);
-    if (file == NULL)
-        return explain(ret_detail, APM_ERR_CONFIG, "%s: %s", path, error.text);
+    if (json_input_file(path, JSON_BYTES_MAX, JSON_INPUT_DENSE, &file, ret_detail) != APM_OK)
+        return APM_ERR_CONFIG;
 
     enum apm_err err = APM_OK;
     const char *user = json_string_value(json_object_get(file, "postgres_user"));

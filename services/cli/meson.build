@@ -1,6 +1,6 @@
 cli_sources = files(
   'cluster/ask.c', 'cluster/ask_diff.c', 'cluster/ask_elsewhere.c', 'cluster/cluster.c', 'cluster/contexts.c', 'cluster/evidence_file.c',
-  'cluster/known_members.c',
+  'cluster/known_members.c', 'cluster/known_namespace.c',
   'cluster/node_conf.c', 'cluster/observation.c', 'cluster/observed_state.c', 'cluster/peer_name.c', 'cluster/process.c', 'cluster/programs.c',
   'cluster/session_key.c', 'cluster/service_advice.c', 'cluster/service_verb.c',
   'cluster/store_create.c', 'cluster/watcher_client.c',
@@ -54,7 +54,8 @@ cli_sources = files(
   'commands/cmd_dev_restart.c', 'commands/cmd_dev_status.c', 'commands/cmd_dev_up.c',
   'commands/cmd_doctor.c', 'commands/cmd_event_get.c', 'commands/cmd_event_submit.c',
   'commands/cmd_fence_run.c', 'commands/cmd_help.c',
-  'commands/cmd_key_list.c', 'commands/cmd_key_new.c', 'commands/cmd_key_rotate.c',
+  'commands/cmd_key_list.c', 'commands/cmd_key_new.c', 'commands/cmd_key_public.c',
+  'commands/cmd_key_rotate.c',
   'commands/cmd_key_show.c', 'commands/cmd_lease_get.c',
   'commands/cmd_lease_hold.c', 'commands/cmd_lease_issue.c',
   'commands/cmd_lease_list.c', 'commands/cmd_lease_release.c', 'commands/cmd_lease_renew.c',

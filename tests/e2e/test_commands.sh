@@ -45,6 +45,7 @@ declare -A arguments=(
     ["namespace create"]="commands-3"
     ["namespace set"]="kernel --clock hlc"
     ["key new"]="--output new.pem"
+    ["key public"]="key.pem"
     ["key show"]="key.pem"
     ["key rotate"]="--output new.pem --key key.pem"
     ["event submit"]="event"

@@ -7,6 +7,7 @@
 #include <unistd.h>
 
 #include "common/platform/conf/conf.h"
+#include "common/platform/json/json_input.h"
 #include "common/platform/os/file.h"
 #include "common/platform/os/supervisor.h"
 #include "common/pure/base/must.h"
@@ -61,10 +62,10 @@ enum apm_err cluster_read(const char *dir, struct cluster *ret_cluster,
     }
     if (access(path, R_OK) != 0)
         return command_fail(ret_error, APM_ERR_DENIED, "%s: %m", path);
-    json_error_t error;
-    json_t *file = json_load_file(path, JSON_REJECT_DUPLICATES, &error);
-    if (file == NULL)
-        return command_fail(ret_error, APM_ERR_CONFIG, "%s:%d: %s", path, error.line, error.text);
+    struct error_detail detail = {""};
+    json_t *file = NULL;
+    if (json_input_file(path, JSON_BYTES_MAX, JSON_INPUT_DENSE, &file, &detail) != APM_OK)
+        return command_fail(ret_error, APM_ERR_CONFIG, "%s", detail.text);
 
     struct cluster cluster = {0};
     bool ok = read_cluster(file, &cluster) && copy_text(cluster.dir, sizeof(cluster.dir), dir);
@@ -237,6 +238,14 @@ static bool is_file(const char *path)
     return stat(path, &status) == 0 && S_ISREG(status.st_mode);
 }
 
+static bool is_development(const char *dir)
+{
+    char path[CLUSTER_PATH_MAX + 16];
+
+    return snprintf(path, sizeof(path), "%s/cluster.json", dir) < (int)sizeof(path) &&
+           is_file(path);
+}
+
 static const char *asked_for(const struct invocation *invocation)
 {
     if (has_option(invocation, OPTION_cluster))
@@ -248,17 +257,44 @@ static const char *asked_for(const struct invocation *invocation)
 static enum apm_err find_dir(const char *asked, char ret_dir[CLUSTER_PATH_MAX],
                              struct command_error *error)
 {
-    if (strchr(asked, '/') != NULL || strcmp(asked, ".") == 0) {
+    bool is_path = strchr(asked, '/') != NULL || strcmp(asked, ".") == 0;
+
+    if (!is_path && contexts_find(asked, ret_dir))
+        return APM_OK;
+    if (is_path || is_file(asked) || is_development(asked)) {
         char *absolute = realpath(asked, NULL);
         bool fits = copy_text(ret_dir, CLUSTER_PATH_MAX, absolute != NULL ? absolute : asked);
         free(absolute);
         return fits ? APM_OK : command_fail(error, APM_ERR_USAGE, "%s: path too long", asked);
     }
-    if (contexts_find(asked, ret_dir))
-        return APM_OK;
+    if (contexts_check(error) != APM_OK)
+        return error->err;
     (void)command_fail(error, APM_ERR_NOT_FOUND, "no cluster named \"%s\" in the contexts file",
                        asked);
     command_hint(error, "name a directory (with a /), or see %s", contexts_path());
+    return APM_ERR_NOT_FOUND;
+}
+
+/* Clients name a cluster by its genesis file, and a development cluster keeps that file in its
+ * directory. */
+static enum apm_err find_dev_dir(const char *asked, char ret_dir[CLUSTER_PATH_MAX],
+                                 struct command_error *error)
+{
+    enum apm_err err = find_dir(asked, ret_dir, error);
+
+    if (err != APM_OK || !is_file(ret_dir))
+        return err;
+    char *slash = strrchr(ret_dir, '/');
+    if (slash != NULL && strcmp(slash, "/genesis.json") == 0) {
+        *slash = 0;
+        if (is_development(ret_dir))
+            return APM_OK;
+    }
+    (void)command_fail(
+        error, APM_ERR_NOT_FOUND,
+        "%s is a file, and not the genesis.json in a development cluster's directory", asked);
+    command_hint(error,
+                 "name the directory with --dir DIR, or leave out --cluster and APM2_CLUSTER");
     return APM_ERR_NOT_FOUND;
 }
 
@@ -283,7 +319,7 @@ enum apm_err cluster_dev_dir(const struct invocation *invocation, char ret_dir[C
     const char *dir = invocation->option[OPTION_dir];
     const char *asked = asked_for(invocation);
     if (dir == NULL && asked != NULL)
-        return find_dir(asked, ret_dir, ret_error);
+        return find_dev_dir(asked, ret_dir, ret_error);
     if (dir == NULL)
         return default_dir(ret_dir, ret_error);
 
@@ -341,6 +377,8 @@ static enum apm_err find_cluster(const struct invocation *invocation, struct clu
         return ret_error->err;
     if (access(CLUSTER_HOST_CONFIG, F_OK) == 0)
         return open_host(ret_cluster, ret_error);
+    if (contexts_check(ret_error) != APM_OK)
+        return ret_error->err;
     (void)command_fail(ret_error, APM_ERR_NOT_FOUND,
                        "no cluster found: looked in %s, %s and " CLUSTER_HOST_CONFIG,
                        contexts_path(), dir);
@@ -358,7 +396,8 @@ enum apm_err cluster_open(const struct invocation *invocation, struct cluster *r
         key = getenv("APM2_KEY");
     if (err == APM_OK && key != NULL &&
         !copy_text(ret_cluster->actor_key, sizeof(ret_cluster->actor_key), key))
-        return command_fail(ret_error, APM_ERR_USAGE, "%s: the key's path is too long", key);
+        return command_fail(ret_error, APM_ERR_USAGE, "%s: the key's path is too long",
+                            file_name_shown(key));
     return err;
 }
 

@@ -4,12 +4,13 @@
  * A development cluster is a directory with cluster.json, written by `apm2 dev up`,
  * which also notes it in the contexts file ($XDG_CONFIG_HOME/apm2/contexts.json):
  * {"current": "dev", "clusters": {"dev": "/var/lib/apm2-dev"}}. Looked for in this
- * order: --cluster, APM2_CLUSTER (a name there, or a path if it has a '/'), the
+ * order: --cluster, APM2_CLUSTER (a name there, or else a path), the
  * current context, the default directory, and this host's /etc/apm2/apm2.yaml. The name
  * "host" always means the last one.
  *
  * The path may also be that of a genesis file. Then all nodes are elsewhere, and are asked over
- * their client ports with the actor's key that --key or APM2_KEY names.
+ * their client ports with the actor's key that --key or APM2_KEY names. For the dev
+ * commands, a development cluster's own genesis file means its directory.
  */
 #ifndef APM2_CLI_CLUSTER_H
 #define APM2_CLI_CLUSTER_H

@@ -4,13 +4,16 @@
 #include <jansson.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <sys/stat.h>
 #include <time.h>
 #include <unistd.h>
 
+#include "common/platform/json/json_input.h"
 #include "common/platform/os/file.h"
 #include "common/platform/os/lock.h"
 #include "common/platform/os/new_file.h"
 
+#define FILE_BYTES_MAX (16u * MIB)
 #define LOCK_PAUSE_NS 20000000L
 #define LOCK_TRIES 250u
 
@@ -36,11 +39,37 @@ static bool file_path(char out[CLUSTER_PATH_MAX + 16])
     return directory(dir) && snprintf(out, CLUSTER_PATH_MAX + 16, "%s/contexts.json", dir) > 0;
 }
 
-static json_t *load(void)
+/* A file that is missing or empty names no clusters: *ret_file is then left as it is. */
+static enum apm_err read_file(json_t **ret_file, struct error_detail *detail)
 {
     char path[CLUSTER_PATH_MAX + 16];
-    json_t *file = file_path(path) ? json_load_file(path, 0, NULL) : NULL;
-    return file;
+    struct stat status;
+
+    if (!file_path(path) || stat(path, &status) != 0 || status.st_size == 0)
+        return APM_OK;
+    return json_input_file(path, FILE_BYTES_MAX, JSON_INPUT_DENSE | JSON_INPUT_REPEATED, ret_file,
+                           detail);
+}
+
+static json_t *load(void)
+{
+    json_t *file = NULL;
+
+    return read_file(&file, NULL) == APM_OK ? file : NULL;
+}
+
+enum apm_err contexts_check(struct command_error *ret_error)
+{
+    struct error_detail detail = {""};
+    json_t *file = NULL;
+    enum apm_err err = read_file(&file, &detail);
+
+    json_decref(file);
+    if (err == APM_OK)
+        return APM_OK;
+    (void)command_fail(ret_error, APM_ERR_NOT_FOUND, "cannot look up the cluster: %s", detail.text);
+    command_hint(ret_error, "correct or remove that file, or name a directory with --cluster");
+    return APM_ERR_NOT_FOUND;
 }
 
 static bool copy_dir(const json_t *dir, char ret_dir[CLUSTER_PATH_MAX])
@@ -131,6 +160,9 @@ static bool lock_file(struct lock *ret_lock)
 static bool write_entry(const char *name, const char *dir, bool make_current)
 {
     char path[CLUSTER_PATH_MAX + 16], target[PATH_MAX];
+    struct command_error unreadable = {0};
+    if (contexts_check(&unreadable) != APM_OK)
+        return false; /* the user's other entries would be lost */
     json_t *file = load_or_begin();
     (void)json_object_set_new(json_object_get(file, "clusters"), name, json_string(dir));
     if (make_current)

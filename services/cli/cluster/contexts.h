@@ -9,6 +9,10 @@
 /* For messages. */
 const char *contexts_path(void);
 
+/* NOT_FOUND with the cause if the file exists but cannot be read. Such a file names no clusters,
+ * and is never overwritten. */
+WARN_UNUSED enum apm_err contexts_check(struct command_error *ret_error);
+
 bool contexts_find(const char *name, char ret_dir[CLUSTER_PATH_MAX]);
 /* Notes the name for a cluster that is about to be made in `dir`. False: it is another living
  * cluster's. True, too, where no contexts file can be written. */

@@ -2,6 +2,7 @@
 
 #include <inttypes.h>
 #include <stdlib.h>
+#include <strings.h>
 
 #include "common/platform/json/json_field.h"
 #include "common/platform/keys/lineage.h"
@@ -94,32 +95,56 @@ static enum evidence_verdict check_record(const json_t *row, const struct lineag
                            &file->evidence);
 }
 
-static bool is_intact(struct span text, const struct lineage *lineage,
+/* Hex digits may be in either case. */
+static bool is_same_hex(const json_t *given, const json_t *expected)
+{
+    return json_is_string(given) &&
+           strcasecmp(json_string_value(given), json_string_value(expected)) == 0;
+}
+
+static bool is_same_member(const char *name, const json_t *given, const json_t *expected)
+{
+    if (strcmp(name, "chain_id") == 0 || strcmp(name, "id") == 0 || strcmp(name, "record") == 0)
+        return is_same_hex(given, expected);
+    if (strcmp(name, "epochs") != 0)
+        return json_equal(given, expected);
+    bool is_same = json_is_array(given) && json_array_size(given) == json_array_size(expected);
+    for (size_t i = 0; is_same && i < json_array_size(expected); i++)
+        is_same = is_same_hex(json_array_get(given, i), json_array_get(expected, i));
+    return is_same;
+}
+
+static bool is_intact(const json_t *given, const struct lineage *lineage,
                       const struct evidence_file *file)
 {
-    json_t *epochs = lineage_proofs(lineage, file->evidence.epoch, 0);
+    json_t *epochs = lineage_proofs(lineage, file->evidence.epoch, 0), *member = NULL;
+    const char *name = NULL;
     struct buf anew;
 
     buf_init(&anew, EVIDENCE_FILE_BYTES_MAX);
     print(file, epochs, &anew);
-    bool is_same = span_eq(buf_span(&anew), text);
+    json_t *expected = json_loadb(buf_str(&anew), anew.size, 0, NULL);
+    bool is_same = expected != NULL && json_object_size(given) == json_object_size(expected);
+    json_object_foreach(expected, name, member)
+    {
+        is_same = is_same && is_same_member(name, json_object_get(given, name), member);
+    }
+    json_decref(expected);
     buf_release(&anew);
     json_decref(epochs);
     return is_same;
 }
 
-enum evidence_verdict evidence_file_check(struct span text, const struct genesis *genesis,
+enum evidence_verdict evidence_file_check(const json_t *json, const struct genesis *genesis,
                                           struct evidence_file *ret_file)
 {
-    json_t *json = json_loadb((const char *)text.data, text.size, JSON_REJECT_DUPLICATES, NULL);
     struct lineage lineage;
 
     lineage_init(&lineage, genesis);
     lineage_read(&lineage, json_object_get(json, "epochs"));
     enum evidence_verdict verdict = check_record(json, &lineage, ret_file);
-    ret_file->is_intact = verdict != EVIDENCE_MALFORMED && is_intact(text, &lineage, ret_file);
+    ret_file->is_intact = verdict != EVIDENCE_MALFORMED && is_intact(json, &lineage, ret_file);
     lineage_release(&lineage);
-    json_decref(json);
     return verdict;
 }
 
@@ -140,7 +165,8 @@ static enum evidence_verdict check_row(const json_t *row, const struct lineage *
         return verdict;
     struct hash id = evidence_id(&file->evidence);
     struct hash_text id_text = hash_to_text(&id);
-    *ret_is_honest = says(row, "id", id_text.text) &&
+    const char *given_id = json_string_value(json_object_get(row, "id"));
+    *ret_is_honest = given_id != NULL && strcasecmp(given_id, id_text.text) == 0 &&
                      says(row, "fault_type", evidence_kind_text(file->evidence.kind)) &&
                      file->validator_id[0] != 0;
     return verdict;

@@ -1,10 +1,10 @@
 /*
  * evidence_file - evidence as a file to hand on: one line of JSON made from the record.
  *
- * Beside the record it holds the proofs that lead from genesis to the record's epoch. Every byte
- * follows from these, so that a reader
- * makes it anew and compares: no changed byte goes unseen. For people and jq it names
- * what the record says.
+ * Beside the record it holds the proofs that lead from genesis to the record's epoch. Every member
+ * follows from these, so a reader makes the file anew and compares the members: a changed, added or
+ * missing one is found, and the layout does not matter. For people and jq it names what the record
+ * says.
  */
 #ifndef APM2_CLI_EVIDENCE_FILE_H
 #define APM2_CLI_EVIDENCE_FILE_H
@@ -30,11 +30,11 @@ struct evidence_file {
     struct wire_evidence evidence; /* borrows from `record` */
     struct evidence_bytes record;
     char validator_id[ID_BYTES_MAX + 1]; /* "": the accused has another id than the file says */
-    bool is_intact;                      /* the file is exactly what its record makes */
+    bool is_intact;                      /* its members are those that its record makes */
 };
 
 /* MALFORMED also when no record is in it. */
-enum evidence_verdict evidence_file_check(struct span text, const struct genesis *genesis,
+enum evidence_verdict evidence_file_check(const json_t *json, const struct genesis *genesis,
                                           struct evidence_file *ret_file);
 
 /* What `byzantine-evidence list` saved: rows, each with its record. */

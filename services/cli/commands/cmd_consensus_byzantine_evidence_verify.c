@@ -1,7 +1,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "common/platform/os/file.h"
+#include "common/platform/json/json_input.h"
 #include "common/platform/os/mem.h"
 #include "services/cli/cluster/evidence_file.h"
 #include "services/cli/cluster/node_conf.h"
@@ -27,8 +27,9 @@ static enum apm_err read_genesis(const struct invocation *invocation, struct gen
     return err;
 }
 
+/* `flaw`: why the file could not be parsed, or NULL. */
 static void print(const struct invocation *invocation, enum evidence_verdict verdict,
-                  const struct evidence_file *file)
+                  const struct evidence_file *file, const char *flaw)
 {
     bool is_record = verdict != EVIDENCE_MALFORMED;
     bool is_valid = verdict == EVIDENCE_PROVEN && file->is_intact;
@@ -38,9 +39,10 @@ static void print(const struct invocation *invocation, enum evidence_verdict ver
     const char *kind = is_record ? evidence_kind_text(file->evidence.kind) : NULL;
 
     if (say_is_json(invocation)) {
-        json_t *json = json_pack("{s:b, s:s, s:b, s:s*, s:s*}", "valid", is_valid, "verdict",
-                                 detail, "attributable", is_valid, "fault_type", kind,
-                                 "validator_id", is_record ? file->validator_id : NULL);
+        json_t *json =
+            json_pack("{s:b, s:s, s:b, s:s*, s:s*, s:s*}", "valid", is_valid, "verdict", detail,
+                      "attributable", is_valid, "fault_type", kind, "validator_id",
+                      is_record ? file->validator_id : NULL, "cause", flaw);
         output_json(json);
         json_decref(json);
     } else if (is_valid) {
@@ -49,7 +51,7 @@ static void print(const struct invocation *invocation, enum evidence_verdict ver
                      (unsigned long long)file->evidence.seq,
                      (unsigned long long)file->evidence.epoch);
     } else {
-        (void)printf("not valid: %s\n", detail);
+        (void)printf("not valid: %s\n", flaw != NULL ? flaw : detail);
     }
 }
 
@@ -76,47 +78,38 @@ static int report_list(const struct invocation *invocation, const struct evidenc
     return is_valid ? 0 : apm_err_exit(APM_ERR_FAILED);
 }
 
-/* A saved list; -1: the file is something else. */
-static int verify_list(const struct invocation *invocation, struct span text,
-                       const struct genesis *genesis)
+/* `json` is NULL for a file that is not JSON. */
+static int verify(const struct invocation *invocation, const json_t *json,
+                  const struct genesis *genesis, const char *flaw)
 {
-    json_t *json = json_loadb((const char *)text.data, text.size, JSON_REJECT_DUPLICATES, NULL);
     struct evidence_list list;
-    int status = -1;
 
     if (evidence_list_check(json, genesis, &list))
-        status = report_list(invocation, &list);
-    json_decref(json);
-    return status;
+        return report_list(invocation, &list);
+    struct evidence_file *file = mem_new(1, sizeof(*file));
+    enum evidence_verdict verdict = evidence_file_check(json, genesis, file);
+    print(invocation, verdict, file, json == NULL ? flaw : NULL);
+    bool is_valid = verdict == EVIDENCE_PROVEN && file->is_intact;
+    free(file);
+    return is_valid ? 0 : apm_err_exit(APM_ERR_FAILED);
 }
 
 int cmd_consensus_byzantine_evidence_verify(const struct invocation *invocation)
 {
     struct command_error error = {0};
+    struct error_detail detail = {""};
     struct genesis *genesis = NULL;
-    struct buf text = {0};
+    json_t *json = NULL;
 
-    enum apm_err err = file_read(invocation->args[0], EVIDENCE_FILE_BYTES_MAX, &text);
-    if (err != APM_OK)
-        (void)command_fail(&error, err, "%s: %s", invocation->args[0], apm_err_text(err));
+    enum apm_err err = json_input_file(invocation->args[0], EVIDENCE_FILE_BYTES_MAX,
+                                       JSON_INPUT_DENSE, &json, &detail);
+    if (err != APM_OK && err != APM_ERR_BAD_INPUT)
+        (void)command_fail(&error, err, "%s", detail.text);
     else
         err = read_genesis(invocation, &genesis, &error);
-    if (err != APM_OK) {
-        buf_release(&text);
-        return say_error(invocation, &error);
-    }
-    int status = verify_list(invocation, buf_span(&text), genesis);
-    if (status >= 0) {
-        buf_release(&text);
-        genesis_destroy(&genesis);
-        return status;
-    }
-    struct evidence_file *file = mem_new(1, sizeof(*file));
-    enum evidence_verdict verdict = evidence_file_check(buf_span(&text), genesis, file);
-    print(invocation, verdict, file);
-    bool is_valid = verdict == EVIDENCE_PROVEN && file->is_intact;
-    free(file);
-    buf_release(&text);
+    int status = err == APM_OK ? verify(invocation, json, genesis, detail.text)
+                               : say_error(invocation, &error);
+    json_decref(json);
     genesis_destroy(&genesis);
-    return is_valid ? 0 : apm_err_exit(APM_ERR_FAILED);
+    return status;
 }

@@ -20,8 +20,9 @@ int cmd_consensus_genesis_verify(const struct invocation *invocation)
     struct command_error error = {0};
 
     enum apm_err err = genesis_report(invocation, path, &error);
-    if (err == APM_OK)
-        err = check(path, &error);
+    if (err != APM_OK)
+        return say_error(invocation, &error);
+    err = check(path, &error);
     if (err == APM_ERR_GENESIS)
         command_hint(&error, "apm2 help consensus genesis sign");
     return err == APM_OK ? 0 : say_error(invocation, &error);

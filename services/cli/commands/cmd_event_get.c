@@ -10,7 +10,10 @@ static enum apm_err make_args(const struct invocation *invocation, json_t **ret_
     const char *space = invocation->option[OPTION_namespace];
     uint64_t seq = 0;
     if (invocation->n_args == 1) {
-        *ret_args = json_pack("{s:s}", "bundle", invocation->args[0]);
+        struct hash_text bundle;
+        if (parse_hash(invocation->args[0], "BUNDLE", &bundle, error) != APM_OK)
+            return error->err;
+        *ret_args = json_pack("{s:s}", "bundle", bundle.text);
         return APM_OK;
     }
     if (!has_option(invocation, OPTION_seq))

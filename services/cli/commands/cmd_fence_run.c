@@ -6,6 +6,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "common/pure/base/quantity.h"
 #include "services/cli/lease/file_fence.h"
 
 #define EXIT_NOT_RUN 126
@@ -14,14 +15,9 @@
 static bool read_token(const struct invocation *invocation, uint64_t *ret_token)
 {
     const char *text = invocation->option[OPTION_token];
-    char *end = NULL;
 
     text = text != NULL ? text : getenv("APM2_LEASE_TOKEN");
-    if (text == NULL || text[0] < '0' || text[0] > '9')
-        return false;
-    errno = 0;
-    *ret_token = strtoull(text, &end, 10);
-    return *end == 0 && errno == 0;
+    return text != NULL && quantity_read(text, no_units, ret_token);
 }
 
 /* The lock is held here and by the program, until all that it started has ended: children that

@@ -2,24 +2,8 @@
 #include "common/pure/base/hash.h"
 #include "common/pure/cert/epoch_proof.h"
 #include "services/cli/governance/decide.h"
-#include "services/cli/line/key_file.h"
 #include "services/cli/line/parse_value.h"
-
-/* A public key in hex, or a PEM file. */
-static enum apm_err read_key(const char *text, struct key *ret_key, struct command_error *error)
-{
-    struct error_detail detail = {""};
-    struct sign_pair pair;
-
-    if (hex_decode(text, sizeof(ret_key->b), ret_key->b))
-        return APM_OK;
-    enum apm_err err = key_file_read(text, &pair, &detail);
-    if (err != APM_OK)
-        return command_fail(error, err, "%s", detail.text);
-    *ret_key = pair.public_key;
-    sign_pair_wipe(&pair);
-    return APM_OK;
-}
+#include "services/cli/submit/actor_key.h"
 
 static enum apm_err read_keys(const struct invocation *invocation, struct t0_set *t0,
                               struct command_error *error)
@@ -31,7 +15,7 @@ static enum apm_err read_keys(const struct invocation *invocation, struct t0_set
             continue;
         if (t0->n == T0_KEYS_MAX)
             return command_fail(error, APM_ERR_USAGE, "at most %u T0 keys", T0_KEYS_MAX);
-        err = read_key(invocation->repeats[i].value, &t0->keys[t0->n++], error);
+        err = actor_key_read(invocation->repeats[i].value, "--t0-key", &t0->keys[t0->n++], error);
     }
     uint64_t threshold = t0->n / 2 + 1;
     if (err == APM_OK)

@@ -58,10 +58,11 @@ static enum apm_err make_new(const char *old, const char *output, struct sign_pa
         err = key_new(output, NULL, NULL, ret_detail);
         return err == APM_OK ? key_file_read(output, ret_new, ret_detail) : err;
     }
-    if (key_file_ask(old, &room) == NULL)
+    const struct passphrase *typed = key_file_ask(old, &room);
+    if (typed == NULL)
         err = passphrase_read(&room, ret_detail);
     if (err == APM_OK)
-        err = keyfile_open_sign(old, &room, &pair, ret_detail);
+        err = keyfile_open_sign(old, typed, &pair, ret_detail);
     if (err == APM_OK) {
         sign_pair_wipe(&pair);
         err = key_new(output, &room, NULL, ret_detail);

@@ -3,6 +3,7 @@
 
 #include "services/cli/cluster/list_objects.h"
 #include "services/cli/lease/lease_selection.h"
+#include "services/cli/line/parse_value.h"
 
 static const char *const columns[] = {"resource",   "holder",     "state", "issued_ms",
                                       "expires_ms", "capability", "token"};
@@ -12,7 +13,7 @@ int cmd_lease_list(const struct invocation *invocation)
     const struct object_list list = {
         .verb = "leases", .columns = columns, .n_columns = N_ELEMENTS(columns)};
     const struct lease_selection selection = {
-        .prefix = invocation->option[OPTION_prefix],
+        .prefix = parse_prefix(invocation),
         .holder = invocation->option[OPTION_holder],
         .hides_sessions = isatty(STDOUT_FILENO) == 1 && !say_is_json(invocation) &&
                           !has_option(invocation, OPTION_all),

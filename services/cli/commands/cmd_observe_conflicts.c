@@ -2,6 +2,7 @@
 
 #include "common/platform/os/clock.h"
 #include "common/platform/os/log.h"
+#include "services/cli/cluster/known_namespace.h"
 #include "services/cli/cluster/observed_state.h"
 #include "services/cli/line/parse_value.h"
 #include "services/cli/output/output_json.h"
@@ -65,6 +66,8 @@ int cmd_observe_conflicts(const struct invocation *invocation)
     enum apm_err err = parse_ms(invocation, OPTION_since, &period_ms, &error);
     if (err == APM_OK)
         err = observed_state_read(invocation, &list, OBSERVED_CLAIMS, &state, &error);
+    if (err == APM_OK && state.n == 0)
+        err = known_namespace_check(invocation, &error);
     if (err == APM_OK) {
         uint64_t now_ms = clock_wall_ms();
         json_t *all = observed_conflicts_json(

@@ -1,21 +1,18 @@
-#include <errno.h>
 #include <stdio.h>
 
-#include "common/pure/base/hash.h"
+#include "common/pure/base/quantity.h"
+#include "common/pure/base/text.h"
 #include "services/cli/cluster/observation.h"
 #include "services/cli/output/output_json.h"
 
 static enum apm_err parse(const struct invocation *invocation, struct wire_observe_get *ret_get,
                           struct command_error *error)
 {
-    char *end = NULL;
-
-    if (!hex_decode(invocation->args[0], sizeof(ret_get->feed), &ret_get->feed))
+    if (!text_hex_read(invocation->args[0], sizeof(ret_get->feed), &ret_get->feed))
         return command_fail(error, APM_ERR_USAGE,
                             "FEED: 64 hex digits expected, as from apm2 observe put");
-    errno = 0;
-    ret_get->seq = strtoull(invocation->args[1], &end, 10);
-    if (errno != 0 || *end != '\0' || ret_get->seq == 0 || ret_get->seq > INT64_MAX)
+    if (!quantity_read(invocation->args[1], no_units, &ret_get->seq) || ret_get->seq == 0 ||
+        ret_get->seq > INT64_MAX)
         return command_fail(error, APM_ERR_USAGE, "SEQ: a whole number from 1 on");
     return APM_OK;
 }

@@ -2,6 +2,7 @@
 #include <time.h>
 
 #include "common/platform/os/log.h"
+#include "services/cli/cluster/known_namespace.h"
 #include "services/cli/cluster/observation.h"
 #include "services/cli/line/parse_value.h"
 #include "services/cli/output/output_json.h"
@@ -115,6 +116,8 @@ int cmd_observe_list(const struct invocation *invocation)
 
     table_init(&listing.table, headers, N_ELEMENTS(headers));
     enum apm_err err = read_bounds(invocation, &list, &error);
+    if (err == APM_OK)
+        err = known_namespace_check(invocation, &error);
     if (err == APM_OK)
         err = observation_each(invocation, &list, &visitor, &error);
     if (err == APM_OK && say_is_json(invocation) && !is_following) {

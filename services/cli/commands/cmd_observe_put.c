@@ -1,12 +1,17 @@
 #include <stdio.h>
 
+#include "common/platform/json/json_input.h"
 #include "common/platform/json/msgpack_json.h"
 #include "common/platform/os/file.h"
 #include "common/platform/os/log.h"
+#include "common/platform/os/text_file.h"
 #include "common/pure/base/hash.h"
 #include "common/pure/base/must.h"
 #include "services/cli/cluster/observation.h"
 #include "services/cli/output/output_json.h"
+
+/* Leaves room for indentation and escapes. */
+#define INPUT_BYTES_MAX (64u * (size_t)OBSERVATION_BYTES_MAX)
 
 /* Values are compared as bytes, so the order of keys must not make a difference. Takes the
  * reference, and returns a new one. */
@@ -22,19 +27,36 @@ static json_t *with_sorted_keys(json_t *json)
     return sorted;
 }
 
+/* "-" is standard input. */
+static enum apm_err read_json(const char *argument, json_t **ret_json, struct command_error *error)
+{
+    struct error_detail detail = {""};
+    struct buf input = {0};
+    struct span text = log_text(argument);
+
+    if (strcmp(argument, "-") == 0) {
+        enum apm_err err = text_file_read_stdin(INPUT_BYTES_MAX, &input, &detail);
+        if (err != APM_OK)
+            return command_fail(error, err, "%s", detail.text);
+        text = buf_span(&input);
+    }
+    enum apm_err err =
+        json_input_parse(text, JSON_INPUT_SCALAR | JSON_INPUT_DENSE, ret_json, &detail);
+    buf_release(&input);
+    if (err != APM_OK) {
+        (void)command_fail(error, err, "the payload is %s", detail.text);
+        command_hint(error, "quote texts: apm2 observe put --kind Note '\"text\"'");
+    }
+    return err;
+}
+
 static enum apm_err read_payload(const char *text, struct buf *ret_bytes,
                                  struct command_error *error)
 {
-    json_error_t place;
-    bool is_input = strcmp(text, "-") == 0;
-    size_t flags = JSON_DECODE_ANY | JSON_REJECT_DUPLICATES;
-    json_t *json = is_input ? json_loadf(stdin, flags, &place) : json_loads(text, flags, &place);
+    json_t *json = NULL;
 
-    if (json == NULL) {
-        (void)command_fail(error, APM_ERR_BAD_INPUT, "the payload is not JSON: %s", place.text);
-        command_hint(error, "quote texts: apm2 observe put --kind Note '\"text\"'");
-        return APM_ERR_BAD_INPUT;
-    }
+    if (read_json(text, &json, error) != APM_OK)
+        return error->err;
     json = with_sorted_keys(json);
     enum apm_err err = msgpack_of_json(json, ret_bytes);
     json_decref(json);

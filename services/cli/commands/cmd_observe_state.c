@@ -2,6 +2,7 @@
 
 #include "common/platform/os/log.h"
 #include "common/pure/base/hash.h"
+#include "services/cli/cluster/known_namespace.h"
 #include "services/cli/cluster/observed_state.h"
 #include "services/cli/output/output_json.h"
 #include "services/cli/output/output_text.h"
@@ -62,6 +63,8 @@ int cmd_observe_state(const struct invocation *invocation)
     };
 
     enum apm_err err = observed_state_read(invocation, &list, OBSERVED_STATE, &state, &error);
+    if (err == APM_OK && state.n == 0)
+        err = known_namespace_check(invocation, &error);
     if (err == APM_OK && state.n == 0 && key[0] != 0)
         err = command_fail(&error, APM_ERR_NOT_FOUND, "nobody has observed %s in namespace %.*s",
                            key, (int)list.space.size, (const char *)list.space.data);

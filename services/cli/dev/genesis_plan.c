@@ -6,8 +6,8 @@
 
 #include "common/platform/keys/kernel_schema.h"
 #include "common/platform/os/clock.h"
-#include "common/pure/base/hash.h"
 #include "common/pure/base/must.h"
+#include "common/pure/base/quantity.h"
 #include "services/cli/line/key_file.h"
 #include "services/cli/line/parse_value.h"
 
@@ -33,14 +33,14 @@ static enum apm_err set_parameter(struct genesis_parameters *parameters, const c
     struct bounds bounds;
     uint64_t *value = find_parameter(parameters, text, &bounds);
     const char *digits = text + strcspn(text, "=");
-    char *end = NULL;
+    uint64_t number = 0;
 
     if (value == NULL)
         return command_fail(error, APM_ERR_USAGE,
                             "--parameter: genesis has no parameter \"%.*s\" (see its file)",
                             (int)(digits - text), text);
-    uint64_t number = *digits == 0 ? 0 : strtoull(digits + 1, &end, 10);
-    if (end == NULL || end == digits + 1 || *end != 0 || number < bounds.min || number > bounds.max)
+    if (*digits == 0 || !quantity_read(digits + 1, no_units, &number) || number < bounds.min ||
+        number > bounds.max)
         return command_fail(error, APM_ERR_USAGE,
                             "--parameter: \"%s\" needs a number from %llu to %llu", text,
                             (unsigned long long)bounds.min, (unsigned long long)bounds.max);
@@ -89,16 +89,7 @@ static void add_operator(struct genesis *plan, const struct key *key)
     actor->n_rights = 1;
 }
 
-/* Without the PEM file, on another machine than the key, the pair has no secret. */
-static enum apm_err read_key(const char *text, struct sign_pair *ret_pair,
-                             struct error_detail *detail)
-{
-    *ret_pair = (struct sign_pair){.public_key = {{0}}};
-    if (hex_decode(text, sizeof(ret_pair->public_key.b), ret_pair->public_key.b))
-        return APM_OK;
-    return key_file_read(text, ret_pair, detail);
-}
-
+/* A key that was given by its public half has no secret. */
 static bool can_sign(const struct sign_pair *pair)
 {
     return !sodium_is_zero(pair->secret, sizeof(pair->secret));
@@ -119,7 +110,7 @@ static enum apm_err fill(struct genesis *plan, const struct genesis_files *files
     }
     plan->n_validators = files->n_cards;
     for (uint32_t i = 0; i < files->n_t0; i++) {
-        enum apm_err err = read_key(files->t0_keys[i], &t0[i], detail);
+        enum apm_err err = key_file_read_any(files->t0_keys[i], &t0[i], detail);
         if (err != APM_OK)
             return err;
         plan->t0[i] = t0[i].public_key;
@@ -127,7 +118,7 @@ static enum apm_err fill(struct genesis *plan, const struct genesis_files *files
     plan->n_t0 = files->n_t0;
 
     struct sign_pair actor;
-    enum apm_err err = read_key(files->actor_key, &actor, detail);
+    enum apm_err err = key_file_read_any(files->actor_key, &actor, detail);
     if (err != APM_OK)
         return err;
     add_operator(plan, &actor.public_key);

@@ -7,6 +7,7 @@
 #include "common/platform/os/log.h"
 #include "common/platform/os/mem.h"
 #include "common/pure/base/hash.h"
+#include "common/pure/base/text.h"
 #include "common/pure/event/outcome.h"
 #include "common/pure/governance/notice.h"
 #include "services/cli/cluster/ask.h"
@@ -324,8 +325,11 @@ enum apm_err board_find(const struct board *board, const char *id, const struct 
         command_hint(ret_error, "apm2 governance list");
         return APM_ERR_USAGE;
     }
-    for (uint32_t i = 0; i < board->n; i++) {
-        if (strncmp(hash_to_text(&board->list[i].proposal->content).text, id, strlen(id)) != 0)
+    struct hash_text digits;
+    const size_t n_digits = text_hex_digits(id, digits.text, sizeof(digits.text));
+    for (uint32_t i = 0; i < board->n && n_digits > 0; i++) {
+        if (strncmp(hash_to_text(&board->list[i].proposal->content).text, digits.text, n_digits) !=
+            0)
             continue;
         if (found != NULL)
             return command_fail(ret_error, APM_ERR_BAD_INPUT,
@@ -333,8 +337,8 @@ enum apm_err board_find(const struct board *board, const char *id, const struct 
         found = &board->list[i];
     }
     if (found == NULL) {
-        (void)command_fail(ret_error, APM_ERR_NOT_FOUND, "%s: this node knows no such proposal",
-                           id);
+        (void)command_fail(ret_error, APM_ERR_NOT_FOUND, "%s: this node knows no such proposal%s",
+                           id, n_digits == 0 ? "; an id consists of hex digits" : "");
         command_hint(ret_error, "apm2 governance list");
         return APM_ERR_NOT_FOUND;
     }

@@ -4,11 +4,13 @@
 
 #include "common/pure/base/hash.h"
 #include "common/pure/base/must.h"
+#include "common/pure/base/text.h"
 #include "common/pure/wire/wire.h"
 
 #define PREFIX "apm2-"
 #define CHECK_BYTES 4u
 #define BYTES_MAX 640u
+#define WRAPPING " \t\r\n" /* what a mail program or a terminal adds to a long line */
 #define VARIANT sodium_base64_VARIANT_URLSAFE_NO_PADDING
 
 _Static_assert(sizeof(PREFIX) + sodium_base64_ENCODED_LEN(BYTES_MAX, VARIANT) <= TOKEN_TEXT_MAX,
@@ -60,13 +62,14 @@ enum apm_err token_read(const char *text, struct token *ret_token, struct comman
     uint8_t bytes[BYTES_MAX];
     size_t size = 0;
 
+    text = text_skip_blanks(text);
     if (strncmp(text, PREFIX, strlen(PREFIX)) != 0)
         return command_fail(ret_error, APM_ERR_USAGE,
                             "--token: an invitation begins with " PREFIX
                             "; `apm2 consensus invite` prints one");
     bool is_base64 =
         sodium_base642bin(bytes, sizeof(bytes), text + strlen(PREFIX),
-                          strlen(text) - strlen(PREFIX), NULL, &size, NULL, VARIANT) == 0 &&
+                          strlen(text) - strlen(PREFIX), WRAPPING, &size, NULL, VARIANT) == 0 &&
         size > CHECK_BYTES;
     const struct span record = span_of(bytes, is_base64 ? size - CHECK_BYTES : 0);
     const struct hash check = hash_bytes(record);

@@ -6,6 +6,7 @@
 
 #include "common/platform/os/file.h"
 #include "common/platform/os/new_file.h"
+#include "common/platform/os/text_file.h"
 
 #define FILE_BYTES_MAX (256u * KIB)
 #define NEW_FILE_MODE 0640
@@ -97,11 +98,12 @@ enum apm_err settings_file_edit(const char *path, const struct settings_line *li
     struct buf old, text;
     struct stat status;
     bool is_there = stat(path, &status) == 0;
-    enum apm_err err = APM_OK;
+    struct error_detail detail = {""};
 
     buf_init(&old, FILE_BYTES_MAX);
-    if (is_there)
-        err = file_read(path, FILE_BYTES_MAX, &old);
+    enum apm_err err = is_there ? text_file_read(path, FILE_BYTES_MAX, &old, &detail) : APM_OK;
+    if (err == APM_ERR_BAD_INPUT)
+        return command_fail(ret_error, APM_ERR_CONFIG, "%s", detail.text);
     buf_init(&text, FILE_BYTES_MAX);
     if (err == APM_OK && !edit(buf_span(&old), lines, n_lines, &text))
         err = APM_ERR_TOO_LARGE;

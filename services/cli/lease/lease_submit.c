@@ -5,6 +5,7 @@
 #include "common/pure/event/outcome.h"
 #include "services/cli/lease/grant_memory.h"
 #include "services/cli/lease/recall.h"
+#include "services/cli/line/parse_value.h"
 
 /* Somebody else's, as it seems, or a running program's: who it is, and how to name the grant. */
 static enum apm_err ask_which(const struct lease_call *call, struct command_error *error)
@@ -30,14 +31,14 @@ static enum apm_err name_grant(struct lease_call *call, const struct grant_place
                                struct command_error *error)
 {
     const char *given = call->invocation->option[OPTION_lease_id];
-    size_t size = given != NULL ? strlen(given) : 0;
+    struct hash_text id;
 
-    if (size > 0 && size < sizeof(call->grant)) {
-        memcpy(call->grant, given, size + 1);
-        return APM_OK;
+    if (given != NULL) {
+        enum apm_err err = parse_hash(given, "--lease-id", &id, error);
+        if (err == APM_OK)
+            memcpy(call->grant, id.text, sizeof(id.text));
+        return err;
     }
-    if (given != NULL)
-        return command_fail(error, APM_ERR_USAGE, "--lease-id has to be 64 hex digits");
     enum grant_match match = grant_recall(place, call->grant);
     if (match == GRANT_FOUND)
         return APM_OK;

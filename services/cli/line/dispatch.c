@@ -4,6 +4,7 @@
 
 #include "common/platform/os/buf.h"
 #include "services/cli/line/help.h"
+#include "services/cli/line/parse_value.h"
 #include "services/cli/line/say.h"
 #include "services/cli/line/terminal.h"
 
@@ -33,6 +34,10 @@ static void list_missing(const struct invocation *invocation, struct buf *ret_te
 
 static int run_command(const struct invocation *invocation)
 {
+    struct command_error error = {0};
+    if (parse_check_names(invocation, &error) != APM_OK)
+        return say_error(invocation, &error);
+
     struct buf missing;
     buf_init(&missing, KIB);
     list_missing(invocation, &missing);
@@ -50,6 +55,8 @@ static int run(int argc, char **argv, struct invocation *invocation)
 
     if (verdict == PARSE_GROUP)
         return help_group(invocation, message);
+    if (verdict == PARSE_BAD && strstr(message, "-----BEGIN") != NULL) /* it may be a secret */
+        return say_usage(invocation, "a key's text was given in place of a file name");
     if (verdict == PARSE_BAD)
         return say_usage(invocation, "%s", message);
     bool is_help = has_option(invocation, OPTION_help);

@@ -5,6 +5,8 @@
 #include <stdio.h>
 #include <unistd.h>
 
+#include "common/pure/base/text.h"
+
 /* Without an echo. False for an empty answer, an interrupt, or two that differ. */
 static bool type(const char *prompt, bool is_twice, struct passphrase *ret_passphrase)
 {
@@ -36,6 +38,29 @@ enum apm_err key_file_read(const char *path, struct sign_pair *ret_pair,
     enum apm_err err = keyfile_open_sign(path, key_file_ask(path, &room), ret_pair, ret_detail);
 
     passphrase_wipe(&room);
+    return err;
+}
+
+enum apm_err key_file_read_any(const char *text, struct sign_pair *ret_pair,
+                               struct error_detail *ret_detail)
+{
+    struct key key = {{0}};
+    char digits[4 * sizeof(key.b) + 1];
+    bool is_private = false;
+    enum apm_err err = APM_OK;
+
+    if (!text_hex_read(text, sizeof(key.b), key.b))
+        err = keyfile_read_public(text, &key, &is_private, ret_detail);
+    size_t n_digits = text_hex_digits(text, digits, sizeof(digits));
+    if (err == APM_ERR_NOT_FOUND && n_digits > 0)
+        return explain(
+            ret_detail, err,
+            "a public key has 64 hex digits, but this has %zu, and no file has this name",
+            n_digits);
+    if (err == APM_OK && is_private)
+        return key_file_read(text, ret_pair, ret_detail);
+    if (err == APM_OK)
+        *ret_pair = (struct sign_pair){.public_key = key};
     return err;
 }
 

@@ -14,6 +14,11 @@
 WARN_UNUSED enum apm_err key_file_read(const char *path, struct sign_pair *ret_pair,
                                        struct error_detail *ret_detail);
 
+/* Where the public half is enough: 64 hex digits, or the file of a public or a private key. Only
+ * with the last is the pair's secret not zero. */
+WARN_UNUSED enum apm_err key_file_read_any(const char *text, struct sign_pair *ret_pair,
+                                           struct error_detail *ret_detail);
+
 /* What was typed for this file, in `room`, which the caller wipes. NULL: nobody was asked. */
 const struct passphrase *key_file_ask(const char *path, struct passphrase *room);
 

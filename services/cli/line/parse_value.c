@@ -1,6 +1,8 @@
 #include "services/cli/line/parse_value.h"
 
 #include "common/pure/base/quantity.h"
+#include "common/pure/base/text.h"
+#include "common/pure/base/utf8.h"
 #include "services/cli/line/help.h"
 
 static enum apm_err bad_value(const struct invocation *invocation, enum option option,
@@ -35,7 +37,83 @@ enum apm_err parse_ms(const struct invocation *invocation, enum option option, u
     const char *text = invocation->option[option];
     if (text == NULL || quantity_read(text, duration_units, ret_ms))
         return APM_OK;
-    return bad_value(invocation, option, "a time like 500ms, 10s or 2m", ret_error);
+    const char *flaw = quantity_flaw(text, duration_units);
+    char want[160];
+    (void)snprintf(want, sizeof(want), "a time like " QUANTITY_DURATION_FORMS "%s%s",
+                   flaw != NULL ? ": " : "", flaw != NULL ? flaw : "");
+    return bad_value(invocation, option, want, ret_error);
+}
+
+enum apm_err parse_hash(const char *text, const char *label, struct hash_text *ret_digits,
+                        struct command_error *ret_error)
+{
+    struct hash hash;
+
+    if (!text_hex_read(text, sizeof(hash.b), hash.b))
+        return command_fail(ret_error, APM_ERR_USAGE, "%s: must be 64 hex digits", label);
+    *ret_digits = hash_to_text(&hash);
+    return APM_OK;
+}
+
+static bool is_utf8(const char *text)
+{
+    return utf8_is_valid(span_of(text, strlen(text)));
+}
+
+static bool is_name_option(enum option option)
+{
+    static const enum option names[] = {OPTION_namespace, OPTION_holder, OPTION_prefix,
+                                        OPTION_right,     OPTION_parent, OPTION_reason,
+                                        OPTION_name};
+
+    for (size_t i = 0; i < N_ELEMENTS(names); i++)
+        if (option == names[i])
+            return true;
+    return false;
+}
+
+static bool begins_with_name(const struct command *command)
+{
+    static const char *const names[] = {"RESOURCE", "ID", "NAME", "TYPE|DIGEST"};
+    const size_t size = strcspn(command->positionals, " ");
+
+    for (size_t i = 0; i < N_ELEMENTS(names); i++)
+        if (size == strlen(names[i]) && memcmp(command->positionals, names[i], size) == 0)
+            return true;
+    return false;
+}
+
+enum apm_err parse_check_names(const struct invocation *invocation, struct command_error *ret_error)
+{
+    static const char advice[] = "is not UTF-8; type it in ASCII, or set the terminal to UTF-8";
+
+    if (invocation->n_args > 0 && begins_with_name(invocation->command) &&
+        !is_utf8(invocation->args[0]))
+        return command_fail(ret_error, APM_ERR_USAGE, "the first argument %s", advice);
+    for (uint32_t i = 0; i < invocation->n_repeats; i++) {
+        const enum option option = invocation->repeats[i].option;
+        if (is_name_option(option) && !is_utf8(invocation->repeats[i].value))
+            return command_fail(ret_error, APM_ERR_USAGE, "--%s %s", option_table[option].name,
+                                advice);
+    }
+    return APM_OK;
+}
+
+const char *parse_prefix(const struct invocation *invocation)
+{
+    const char *prefix = invocation->option[OPTION_prefix];
+    const char *star = prefix != NULL ? strchr(prefix, '*') : NULL;
+
+    if (star == NULL)
+        return prefix;
+    (void)fprintf(stderr,
+                  "apm2: warning: --prefix is not a pattern, so its * matches only a star; ");
+    if (star == prefix)
+        (void)fprintf(stderr, "for all resources, leave --prefix out\n");
+    else
+        (void)fprintf(stderr, "for all names that begin with %.*s, use --prefix %.*s\n",
+                      (int)(star - prefix), prefix, (int)(star - prefix), prefix);
+    return prefix;
 }
 
 enum apm_err parse_timeout(const struct invocation *invocation, uint64_t default_ms,

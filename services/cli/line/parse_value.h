@@ -5,6 +5,7 @@
 #ifndef APM2_CLI_PARSE_VALUE_H
 #define APM2_CLI_PARSE_VALUE_H
 
+#include "common/pure/base/hash.h"
 #include "services/cli/line/say.h"
 
 struct bounds {
@@ -16,9 +17,21 @@ WARN_UNUSED enum apm_err parse_u64(const struct invocation *invocation, enum opt
                                    struct bounds bounds, uint64_t *ret_value,
                                    struct command_error *ret_error);
 
-/* "500ms", "10s", "2m", "1h". */
+/* A duration as common/pure/base/quantity.h reads it: "500ms", "1h30m". */
 WARN_UNUSED enum apm_err parse_ms(const struct invocation *invocation, enum option option,
                                   uint64_t *ret_ms, struct command_error *ret_error);
+
+/* An id of 64 hex digits as typed, in its one spelling. `label` names it in the error. */
+WARN_UNUSED enum apm_err parse_hash(const char *text, const char *label,
+                                    struct hash_text *ret_digits, struct command_error *ret_error);
+
+/* USAGE if a name on the line is not UTF-8. jansson would drop it from a request, so that a
+ * capability would lose its prefix. Paths may be any bytes. */
+WARN_UNUSED enum apm_err parse_check_names(const struct invocation *invocation,
+                                           struct command_error *ret_error);
+
+/* --prefix, or NULL. A star is legal in the name of a resource, so it only draws a warning. */
+const char *parse_prefix(const struct invocation *invocation);
 
 /* --timeout, else `default_ms`; a malformed one is a usage error. */
 WARN_UNUSED enum apm_err parse_timeout(const struct invocation *invocation, uint64_t default_ms,

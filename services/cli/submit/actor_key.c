@@ -9,12 +9,12 @@ enum apm_err actor_key_read(const char *text, const char *label, struct key *ret
     struct sign_pair pair;
     struct error_detail detail = {""};
 
-    if (hex_decode(text, sizeof(ret_key->b), ret_key->b))
-        return APM_OK;
-    enum apm_err err = key_file_read(text, &pair, &detail);
-    if (err != APM_OK)
-        return command_fail(ret_error, err, "%s: not 64 hex digits, and no usable key file: %s",
-                            label, detail.text);
+    enum apm_err err = key_file_read_any(text, &pair, &detail);
+    if (err != APM_OK) {
+        (void)command_fail(ret_error, err, "%s: %s", label, detail.text);
+        command_hint(ret_error, "give 64 hex digits, or the PEM file of a public or private key");
+        return err;
+    }
     *ret_key = pair.public_key;
     sign_pair_wipe(&pair);
     return APM_OK;

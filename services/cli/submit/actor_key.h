@@ -1,5 +1,5 @@
 /*
- * actor_key - an actor's public key as users give it: 64 hex digits, or its PEM file.
+ * actor_key - an actor's public key as users give it: 64 hex digits, or a public or private PEM.
  */
 #ifndef APM2_CLI_ACTOR_KEY_H
 #define APM2_CLI_ACTOR_KEY_H

@@ -50,6 +50,8 @@ enum apm_err capability_payload(const struct invocation *invocation, json_t **re
     if (err != APM_OK)
         return err;
     actor_key_text(&key, grantee);
+    if (ttl_ms == 0 && has_option(invocation, OPTION_ttl))
+        (void)fprintf(stderr, "apm2: note: a --ttl of zero sets no expiry of its own\n");
 
     json_t *payload = json_pack("{s:s, s:s, s:o}", "capability_id", invocation->args[0], "subject",
                                 grantee, "rights", rights_of(invocation));
@@ -57,7 +59,7 @@ enum apm_err capability_payload(const struct invocation *invocation, json_t **re
         (void)json_object_set_new(payload, "ttl_ms", json_integer((json_int_t)ttl_ms));
     if (has_option(invocation, OPTION_prefix))
         (void)json_object_set_new(payload, "resource_prefix",
-                                  json_string(invocation->option[OPTION_prefix]));
+                                  json_string(parse_prefix(invocation)));
     if (leases_max > 0)
         (void)json_object_set_new(payload, "leases_max", json_integer((json_int_t)leases_max));
     if (actors_max > 0)

@@ -1,13 +1,18 @@
 #include "services/cli/submit/submit_input.h"
 
-#include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "common/platform/json/json_input.h"
+#include "common/platform/json/json_split.h"
 #include "common/platform/os/mem.h"
+#include "common/platform/os/text_file.h"
 #include "common/pure/base/must.h"
 
-#define BATCHES_MAX 10000000u
+/* About ten million events. */
+#define INPUT_BYTES_MAX (1024u * (size_t)MIB)
+/* A file with so many bad events is the wrong file: its rest is not looked at. */
+#define BAD_EVENTS_MAX 1000u
 /* Room for body, signature and headers. */
 #define BATCH_BYTES_MAX (BUNDLE_BYTES_MAX - 4u * KIB)
 
@@ -17,8 +22,7 @@ struct reading {
     struct batches batches;
     uint32_t capacity;
     size_t open_bytes; /* of the last batch */
-    uint64_t line;
-    uint64_t n_bad;
+    uint64_t n_events, n_bad;
     char bad[400]; /* the first */
 };
 
@@ -45,68 +49,86 @@ static bool fits(const struct reading *reading, const struct batch *batch,
            strcmp(apm2_event_namespace(batch->events[0].event), apm2_event_namespace(event)) == 0;
 }
 
-static void take_line(struct reading *reading, const char *text, size_t size)
+static void note_bad(struct reading *reading, const struct json_part *part, const char *why)
+{
+    struct error_detail syntax;
+
+    if (reading->n_bad++ > 0)
+        return;
+    /* The library counts lines from the beginning of the event, but people from that of the file.
+     */
+    if (part->text.size <= EVENT_BYTES_MAX && json_input_explain(part->text, part->line, &syntax))
+        why = syntax.text;
+    (void)snprintf(reading->bad, sizeof(reading->bad), "line %llu: %s",
+                   (unsigned long long)part->line, why);
+}
+
+static void take_event(struct reading *reading, const struct json_part *part)
 {
     struct apm2_event *event = NULL;
     struct apm2_error_detail why;
-    if (!apm2_event_new(reading->chain, text, size, &event, &why)) {
-        if (reading->n_bad++ == 0)
-            (void)snprintf(reading->bad, sizeof(reading->bad), "line %llu: %s",
-                           (unsigned long long)reading->line, why.text);
+    if (!apm2_event_new(reading->chain, (const char *)part->text.data, part->text.size, &event,
+                        &why)) {
+        note_bad(reading, part, why.text);
         return;
     }
     uint32_t n = reading->batches.n;
     struct batch *batch = n > 0 ? &reading->batches.list[n - 1] : NULL;
     if (batch == NULL || !fits(reading, batch, event))
         batch = open_batch(reading);
-    batch->events[batch->n_events++] = (struct batch_event){event, reading->line};
+    batch->events[batch->n_events++] = (struct batch_event){event, part->line};
     reading->open_bytes += apm2_event_size(event);
 }
 
-static bool is_blank(const char *text)
+static enum apm_err read_events(struct reading *reading, const char *name, struct span text,
+                                struct command_error *error)
 {
-    return text[strspn(text, " \t\r\n")] == 0;
-}
+    struct json_split split = json_split_begin(text);
+    struct json_part part;
+    bool is_line_by_line = true;
 
-static void read_lines(struct reading *reading, FILE *file)
-{
-    char *text = NULL;
-    size_t capacity = 0;
-    ssize_t size = 0;
-    while ((size = getline(&text, &capacity, file)) >= 0) {
-        reading->line++;
-        while (size > 0 && (text[size - 1] == '\n' || text[size - 1] == '\r'))
-            size--;
-        if (!is_blank(text) && reading->batches.n < BATCHES_MAX)
-            take_line(reading, text, (size_t)size);
+    for (uint64_t last_line = 0; reading->n_bad < BAD_EVENTS_MAX && json_split_next(&split, &part);
+         last_line = split.line) {
+        reading->n_events++;
+        is_line_by_line = is_line_by_line && part.line > last_line && part.line == split.line;
+        take_event(reading, &part);
     }
-    free(text);
+    if (reading->n_bad > 0) {
+        (void)command_fail(error, APM_ERR_BAD_INPUT, "%s, %s", name, reading->bad);
+        command_hint(error, "correct the file: nothing was sent; %llu of %s%llu %s are bad",
+                     (unsigned long long)reading->n_bad,
+                     reading->n_bad == BAD_EVENTS_MAX ? "the first " : "",
+                     (unsigned long long)reading->n_events, is_line_by_line ? "lines" : "events");
+        return APM_ERR_BAD_INPUT;
+    }
+    if (split.flaw != NULL) {
+        (void)command_fail(error, APM_ERR_BAD_INPUT, "%s, line %llu: not JSON: %s", name,
+                           (unsigned long long)split.line, split.flaw);
+        command_hint(error, "correct the file: nothing was sent");
+        return APM_ERR_BAD_INPUT;
+    }
+    return reading->n_events > 0
+               ? APM_OK
+               : command_fail(error, APM_ERR_BAD_INPUT, "%s holds no events", name);
 }
 
 enum apm_err submit_input_read(const char *path, struct apm2_cluster *chain, uint32_t per_bundle,
                                struct batches *ret_batches, struct command_error *ret_error)
 {
     struct reading reading = {.chain = chain, .per_bundle = per_bundle};
-    bool is_stdin = strcmp(path, "-") == 0;
-    FILE *file = is_stdin ? stdin : fopen(path, "re");
-    if (file == NULL)
-        return command_fail(ret_error, errno == ENOENT ? APM_ERR_NOT_FOUND : APM_ERR_IO,
-                            "%s: %m (\"-\" reads standard input)", path);
-    read_lines(&reading, file);
-    bool is_broken = ferror(file) != 0;
-    if (!is_stdin)
-        (void)fclose(file);
+    struct error_detail detail = {""};
+    struct buf text;
+    const bool is_stdin = strcmp(path, "-") == 0;
+    enum apm_err err = is_stdin ? text_file_read_stdin(INPUT_BYTES_MAX, &text, &detail)
+                                : text_file_read(path, INPUT_BYTES_MAX, &text, &detail);
 
-    enum apm_err err = APM_OK;
-    if (is_broken) {
-        err = command_fail(ret_error, APM_ERR_IO, "%s: %m", path);
-    } else if (reading.n_bad > 0) {
-        err = command_fail(ret_error, APM_ERR_BAD_INPUT, "%s, %s", path, reading.bad);
-        command_hint(ret_error, "correct the file: nothing was sent; %llu of %llu lines are bad",
-                     (unsigned long long)reading.n_bad, (unsigned long long)reading.line);
-    } else if (reading.batches.n == 0) {
-        err = command_fail(ret_error, APM_ERR_BAD_INPUT, "%s holds no events", path);
-    }
+    if (err == APM_ERR_NOT_FOUND)
+        return command_fail(ret_error, err,
+                            "%s: No such file or directory (\"-\" reads standard input)", path);
+    if (err != APM_OK)
+        return command_fail(ret_error, err, "%s", detail.text);
+    err = read_events(&reading, is_stdin ? "standard input" : path, buf_span(&text), ret_error);
+    buf_release(&text);
     if (err != APM_OK) {
         batches_release(&reading.batches);
         return err;

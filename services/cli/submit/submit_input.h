@@ -1,13 +1,13 @@
 /*
- * submit_input - event lines read, checked and put together as batches.
+ * submit_input - events read, checked and put together as batches.
  */
 #ifndef APM2_CLI_SUBMIT_INPUT_H
 #define APM2_CLI_SUBMIT_INPUT_H
 
 #include "services/cli/submit/submitter.h"
 
-/* Reads FILE or "-" to its end. Empty lines are skipped. Every line is checked; the
- * error names the first bad one and how many more there are. `per_bundle` events
+/* Reads FILE or "-" to its end. json_split.h says which layouts it takes. Every event is checked;
+ * the error names the first bad one and how many more there are. `per_bundle` events
  * of one namespace, in order, make a batch. */
 WARN_UNUSED enum apm_err submit_input_read(const char *path, struct apm2_cluster *chain,
                                            uint32_t per_bundle, struct batches *ret_batches,

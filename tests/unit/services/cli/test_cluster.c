@@ -114,6 +114,31 @@ START_TEST(a_cluster_is_found_by_name_directory_and_default)
 }
 END_TEST
 
+static void write_contexts(const char *mode, const char *text)
+{
+    char path[256];
+    (void)snprintf(path, sizeof(path), "%s/apm2/contexts.json", getenv("XDG_CONFIG_HOME"));
+    FILE *file = fopen(path, mode);
+    ck_assert(file != NULL && fputs(text, file) >= 0 && fclose(file) == 0);
+}
+
+START_TEST(an_edited_contexts_file_is_read_or_named_and_never_lost)
+{
+    struct cluster one = a_cluster("one"), got;
+    struct invocation invocation = {.option[OPTION_cluster] = "mine"};
+    char found[CLUSTER_PATH_MAX];
+    ck_assert(contexts_note(one.name, one.dir, true));
+
+    write_contexts("w", "\xef\xbb\xbf{\"clusters\": {\"mine\": \"/mine\"}\r\n");
+    ck_assert_int_eq(cluster_open(&invocation, &got, &error), APM_ERR_NOT_FOUND);
+    ck_assert_msg(strstr(error.message, "contexts.json: not JSON") != NULL, "%s", error.message);
+    ck_assert(!contexts_note(one.name, one.dir, true));
+    write_contexts("a", "}");
+    ck_assert(contexts_find("mine", found));
+    ck_assert_str_eq(found, "/mine");
+}
+END_TEST
+
 static void put(const char *name, bool is_dir)
 {
     char path[192];
@@ -230,6 +255,7 @@ UNIT_MAIN("cluster", setup, teardown, {
     tcase_add_test(tc, a_broken_file_is_named);
     tcase_add_test(tc, the_current_context_stays);
     tcase_add_test(tc, a_cluster_is_found_by_name_directory_and_default);
+    tcase_add_test(tc, an_edited_contexts_file_is_read_or_named_and_never_lost);
     tcase_add_test(tc, only_our_own_is_removed);
     tcase_add_test(tc, links_are_not_followed);
     tcase_add_test(tc, a_half_made_cluster_holds_no_data);

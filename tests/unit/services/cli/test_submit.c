@@ -132,7 +132,9 @@ static const struct bad {
     {LEASE("a") LEASE("b") "{\"type\":\"Nonsense\",\"payload\":{}}\n", "line 3"},
     {"{\"type\":\"LeaseIssued\",\"payload\":{\"resource\":\"a\"}}\n", "line 1"},
     {"{\"type\":\"LeaseExpired\",\"payload\":{\"resource\":\"a\"}}\n", "line 1"},
-    {"[]\n", "line 1"},
+    {"[[]]\n", "line 1"},
+    {"[" LEASE("a") "," LEASE("b"), "no closing"},
+    {"[]\n", "no events"},
     {"\n\n", "no events"},
     {"", "no events"},
 };

@@ -35,6 +35,18 @@ START_TEST(it_comes_back_whole)
 }
 END_TEST
 
+START_TEST(wrapped_lines_do_no_harm)
+{
+    char text[TOKEN_TEXT_MAX], wrapped[TOKEN_TEXT_MAX + 8];
+    struct token token;
+
+    token_print(&sample, text);
+    (void)snprintf(wrapped, sizeof(wrapped), " %.70s\r\n  %s\n", text, text + 70);
+    ck_assert_msg(token_read(wrapped, &token, &error) == APM_OK, "%s", error.message);
+    ck_assert_mem_eq(&token.secret, &sample.secret, sizeof(token.secret));
+}
+END_TEST
+
 START_TEST(the_longest_fits)
 {
     char text[TOKEN_TEXT_MAX];
@@ -69,6 +81,7 @@ END_TEST
 
 UNIT_MAIN("token", NULL, NULL, {
     tcase_add_test(tc, it_comes_back_whole);
+    tcase_add_test(tc, wrapped_lines_do_no_harm);
     tcase_add_test(tc, the_longest_fits);
     tcase_add_test(tc, a_part_or_a_slip_is_noticed);
 })
