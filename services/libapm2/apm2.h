@@ -40,6 +40,11 @@ struct apm2_error_detail {
 /* Its name before 0.1.0: `struct apm2_why` is the same type. */
 #define apm2_why apm2_error_detail
 
+/* A duration as the command and the settings take it: "500ms", "1.5s", "1h30m". BAD_INPUT for
+ * another form, such as a number without a unit. */
+APM2_API bool apm2_duration_read(const char *text, uint64_t *ret_ms,
+                                 struct apm2_error_detail *ret_detail);
+
 /* ---- cluster ---- */
 
 struct apm2_cluster;

@@ -5,6 +5,7 @@
 #include "common/platform/os/clock.h"
 #include "common/platform/os/mem.h"
 #include "common/pure/base/hash.h"
+#include "common/pure/base/quantity.h"
 #include "common/pure/event/bundle.h"
 #include "services/libapm2/apm2_internal.h"
 
@@ -63,6 +64,19 @@ const char *apm2_event_namespace(const struct apm2_event *event)
 size_t apm2_event_size(const struct apm2_event *event)
 {
     return event->size + EVENT_OVERHEAD_BYTES;
+}
+
+bool apm2_duration_read(const char *text, uint64_t *ret_ms, struct apm2_error_detail *ret_detail)
+{
+    struct error_detail detail;
+
+    if (quantity_read(text, duration_units, ret_ms))
+        return true;
+    const char *flaw = quantity_flaw(text, duration_units);
+    enum apm_err err = explain(&detail, APM_ERR_BAD_INPUT,
+                               "\"%.64s\" is not a duration like " QUANTITY_DURATION_FORMS "%s%s",
+                               text, flaw != NULL ? ": " : "", flaw != NULL ? flaw : "");
+    return apm2_fail(ret_detail, err, detail.text);
 }
 
 uint64_t apm2_nonce(void)

@@ -24,6 +24,7 @@ class Place(Structure):
 
 # name: (result, arguments)
 _FUNCTIONS = {
+    "apm2_duration_read": (c_bool, [c_char_p, POINTER(c_uint64), POINTER(Detail)]),
     "apm2_session_open": (c_bool, [c_char_p, c_char_p, POINTER(c_void_p), POINTER(Detail)]),
     "apm2_session_close": (None, [POINTER(c_void_p)]),
     "apm2_session_set_ttl": (None, [c_void_p, c_uint64]),

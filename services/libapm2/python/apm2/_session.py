@@ -1,10 +1,12 @@
 import contextlib
 import ctypes
+import datetime
 import json
 import os
 import random
 import threading
 import time
+import warnings
 
 from ._library import Detail, Place, Question, Wish, byref, c_void_p, libc_free, library
 
@@ -13,6 +15,14 @@ TIMEOUT_S = 30
 # each request stands in the ledger.
 PAUSE_S = 0.25
 PAUSE_MAX_S = 4
+
+# What the nodes read of each question. They ignore any other argument.
+_ARGUMENTS = {
+    "leases": ("namespace", "resource", "cursor", "stale"),
+    "capabilities": ("namespace", "id", "cursor", "stale"),
+    "actors": ("key", "cursor", "stale"),
+    "event_get": ("bundle", "namespace", "seq", "stale"),
+}
 
 
 class Error(Exception):
@@ -39,6 +49,28 @@ def _text(value):
     if value is not None and "\0" in value:  # C would read a shorter name
         raise Error("BAD_INPUT", f"{value!r} contains NUL")
     return None if value is None else value.encode()
+
+
+def _seconds(duration: "float | str | datetime.timedelta") -> float:
+    if isinstance(duration, datetime.timedelta):
+        return duration.total_seconds()
+    if not isinstance(duration, str):
+        return duration
+    ms = ctypes.c_uint64()
+    detail = Detail()
+    _check(library.apm2_duration_read(_text(duration), byref(ms), byref(detail)), detail)
+    return ms.value / 1000
+
+
+def _warn_of_unknown(verb: str, args: "dict[str, object]") -> None:
+    """Only a warning, because programs that pass such an argument have to keep working."""
+    known = _ARGUMENTS.get(verb)
+    for name in args:
+        if known is not None and name not in known:
+            warnings.warn(
+                f"ask({verb!r}) ignores the unknown argument {name!r}; it takes {', '.join(known)}",
+                stacklevel=3,
+            )
 
 
 def _parse(answer):
@@ -139,6 +171,7 @@ class Session:
         self._is_closed = False
         self._process = os.getpid()
         detail = Detail()
+        ttl = None if ttl is None else _seconds(ttl)
         genesis = genesis or os.environ.get("APM2_CLUSTER")
         key = key or os.environ.get("APM2_KEY")
         if not genesis or not key:
@@ -183,7 +216,7 @@ class Session:
     def _take(self, resource, holder, wait):
         if not isinstance(resource, str):
             raise TypeError("the resource's name has to be a string")
-        end = time.monotonic() + wait
+        end = time.monotonic() + _seconds(wait)
         wish = Wish(_text(resource), _text(holder), 0)
         pause = PAUSE_S
         while True:
@@ -204,10 +237,12 @@ class Session:
                     is_free = library.apm2_lease_await(handle, _text(resource), 500)
 
     def ask(self, verb, timeout=TIMEOUT_S, **args):
-        """What is current now: "leases", "capabilities", "actors" or "event_get"."""
+        """What is current now: "leases", "capabilities", "actors" or "event_get". An argument
+        that the question does not take is ignored, with a warning."""
+        _warn_of_unknown(verb, args)
         answer = c_void_p()
         detail = Detail()
-        question = Question(_text(verb), _text(json.dumps(args)), int(timeout * 1000))
+        question = Question(_text(verb), _text(json.dumps(args)), int(_seconds(timeout) * 1000))
         with self._use() as handle:
             is_told = library.apm2_session_ask(
                 handle, byref(question), byref(answer), byref(detail)
@@ -242,7 +277,7 @@ class Session:
         event = json.dumps({"type": kind, "payload": payload})
         with self._use() as handle:
             is_applied = library.apm2_session_apply(
-                handle, _text(event), int(timeout * 1000), byref(detail)
+                handle, _text(event), int(_seconds(timeout) * 1000), byref(detail)
             )
         _check(is_applied, detail)
 

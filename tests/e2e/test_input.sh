@@ -1,0 +1,186 @@
+#!/usr/bin/env bash
+# Files as editors and mail programs save them, and values as people type them, through the command
+# and the library. The unit tests of the readers have the forms one by one.
+# shellcheck disable=SC2317 # functions are called by says and wait_until
+. "$(dirname "$0")/lib.sh"
+
+cd "$WORK" || fail "cannot enter $WORK"
+umask 077
+
+# says CODE PATTERN COMMAND...
+says() {
+    local want=$1 pattern=$2 code=0
+    shift 2
+    "$@" >out 2>&1 || code=$?
+    ((code == want)) || fail "exit $code, not $want: $*: $(head -c 300 out)"
+    grep -qE -- "$pattern" out || fail "does not say \"$pattern\": $*: $(head -c 300 out)"
+}
+
+notepad() {
+    printf '\xef\xbb\xbf'
+    sed 's/$/\r/'
+    printf '\r\n'
+}
+
+powershell() {
+    notepad | iconv -f UTF-8 -t UTF-16LE
+}
+
+event() {
+    printf '{"type":"LeaseIssued","payload":{"resource":"in/%s","holder":"h","ttl_ms":%s}}\n' \
+        "$1" "${2-600000}"
+}
+
+# ---- files ----
+
+must apm2 governance set-parameter reads_open=0
+id=$(apm2 governance list --json | jq -r '.proposals[0].id')
+must apm2 governance show "${id^^}" --output proposal.json
+
+for save in notepad powershell; do
+    mkdir "$save"
+    jq -S --tab . "$DIR/genesis.json" | $save >"$save/genesis.json"
+    { echo "Here is the key:" && openssl pkey -in "$DIR/operator.pem" -text; } | $save >"$save/key"
+    { event "$save-1" && event "$save-2"; } | jq -s . | $save >"$save/events"
+    must "$APM2_BIN" --cluster "$save/genesis.json" event submit - --key "$save/key" <"$save/events"
+    must apm2 lease get "in/$save-2"
+
+    jq 'to_entries | reverse | from_entries' proposal.json | $save >"$save/proposal.json"
+    says 0 "${id:0:12}" apm2 governance show "$save/proposal.json"
+    printf 'listen: ~\nround_timeout: 2.5 s\n' | $save >"$save/apm2.yaml"
+    says 0 'round_timeout: +2500ms' apm2 config show --config "$save/apm2.yaml"
+    echo '{"n": 3.0}' | $save >"$save/observation"
+    must apm2 observe put --kind Note - <"$save/observation"
+done
+sed 's/reads_open=0/reads_open=1/' proposal.json >changed.json
+says 64 'was changed' apm2 governance show changed.json
+must apm2 governance withdraw " ${id^^}" --yes
+
+# ---- events ----
+
+{ event pretty | jq . && event point 6.0e5; } >events
+must apm2 event submit events
+says 0 '"ttl_ms": ?600000[,}]?' apm2 lease get in/point --json
+{ event unsent-1 && event unsent-2; } | jq -s . >array
+head -n -1 array >cut-off
+says 64 "no closing ']'" apm2 event submit cut-off
+sed '14s/,$//' array >no-comma
+says 64 'line 10: not JSON: line 15,' apm2 event submit no-comma
+says 1 'no resource' apm2 lease get in/unsent-1
+seq 5000 >numbers
+says 64 '1000 of the first 1000 lines' apm2 event submit numbers
+says 64 'binary data' apm2 event submit /dev/zero
+
+# ---- values ----
+
+must apm2 lease issue in/typed --holder h --ttl '2 min 7.5s'
+lease=$(apm2 lease get in/typed --json | jq -c '.leases[0]')
+[[ $(jq .ttl_ms <<<"$lease") == 127500 ]] || fail "2 min 7.5s became $lease"
+says 64 'like 200ms.*no unit' apm2 lease issue in/bare --holder h --ttl 45
+must apm2 lease release in/typed --lease-id "$(jq -r '.id | ascii_upcase' <<<"$lease")"
+must apm2 lease issue in/typed --holder next --ttl 1m
+
+# ---- public keys ----
+
+must apm2 key new --output team.pem
+apm2 key public team.pem >team.pub || fail "key public: exit $?"
+openssl pkey -in team.pem -pubout | cmp - team.pub || fail "key public differs from openssl"
+chmod 644 team.pub
+says 0 'warning: .* use --prefix team/$' \
+    apm2 capability grant starred --grantee team.pub --right 'lease/*' --prefix 'team/*'
+says 0 "$(apm2 key public team.pem --json | jq -r .public_key)" apm2 key show <(notepad <team.pub)
+says 78 'team.pub: is a public key' apm2 lease issue team/a --holder h --ttl 1m --key team.pub
+says 1 'this has 63' apm2 key show "$(printf '%063d' 1)"
+says 1 'in place of a file name' apm2 lease issue team/a --holder h --ttl 1m --key="$(<team.pem)"
+! grep -qF -- "$(sed -n 2p team.pem)" out || fail "a private key was printed"
+says 64 'in place of a file name' apm2 key public "$(<team.pem)"
+! grep -qF -- "$(sed -n 2p team.pem)" out || fail "a private key was printed as an unknown option"
+
+cards=()
+for node in "${NODES[@]}"; do
+    jq . "$DIR/$node/keys/$node.card.json" | powershell >"$node.card.json"
+    cards+=(--card "$node.card.json")
+done
+must apm2 consensus genesis create --output new.json "${cards[@]}" --t0-key team.pub \
+    --threshold 1 --actor-key team.pub
+says 0 complete apm2 consensus genesis sign new.json --t0-key team.pem
+
+# ---- near misses ----
+
+for words in 'lease list' 'lease get in/typed' 'capability list' 'event get --seq 0' \
+    'observe list' 'observe state' 'observe conflicts'; do
+    read -ra command <<<"$words"
+    says 1 'no namespace "kernal"' apm2 "${command[@]}" --namespace kernal
+done
+says 0 'warning: .* use --prefix in/$' apm2 lease list --prefix 'in/*'
+says 64 'prefix is not UTF-8' \
+    apm2 capability grant latin --grantee team.pub --right 'lease/*' --prefix $'caf\xe9/'
+says 64 'argument is not UTF-8' apm2 lease get $'caf\xe9'
+says 0 consensus env APM2_CLUSTER="$DIR/genesis.json" "$APM2_BIN" dev status
+export APM2_CLUSTER=$WORK/notepad/genesis.json
+says 1 'is a file, and not' "$APM2_BIN" dev status
+says 77 'needs an actor.s key' "$APM2_BIN" lease list
+export APM2_KEY=$WORK/powershell/key
+says 77 'only on the node.s host' "$APM2_BIN" consensus status
+! grep -q -- --key out || fail "consensus status advises --key, which it does not take"
+
+# ---- the library ----
+
+APM2_LIBRARY=$(dirname "$APM2_BIN")/../libapm2/libapm2.so.0 PYTHONDONTWRITEBYTECODE=1 \
+    PYTHONPATH=$E2E_HERE/../../services/libapm2/python timeout 60 python3 - >out 2>&1 <<'PYTHON' ||
+import datetime, warnings
+import apm2
+
+def error_of(call):
+    try:
+        call()
+    except apm2.Error as error:
+        return str(error)
+    return ""
+
+with apm2.connect(ttl="0.5 min") as session:
+    session.apply("LeaseIssued", timeout="1m", resource="in/python", holder="h", ttl_ms=60 * 1e4)
+    with session.lease("in/held", wait=datetime.timedelta(seconds=5)) as lease:
+        assert 10 < lease.seconds_left <= 30, lease.seconds_left
+    with warnings.catch_warnings(record=True) as caught:
+        warnings.simplefilter("always")
+        assert session.ask("leases", resource="in/python")["leases"][0]["ttl_ms"] == 600000
+        assert not caught
+        assert session.ask("leases", colour="red")["leases"]
+    assert len(caught) == 1 and "'colour'" in str(caught[0].message)
+    assert 'no namespace "kernal"' in error_of(lambda: session.ask("leases", namespace="kernal"))
+assert "no unit" in error_of(lambda: apm2.connect(ttl="45"))
+PYTHON
+    fail "Python: $(tail -n 3 out)"
+unset APM2_CLUSTER APM2_KEY
+
+# ---- evidence ----
+
+has_evidence() {
+    apm2 --node n1 consensus byzantine-evidence list --fault-type equivocation >list.json &&
+        (($(jq '.evidence | length' list.json) > 0))
+}
+
+verify() {
+    apm2 consensus byzantine-evidence verify --genesis powershell/genesis.json "$@"
+}
+
+must apm2 dev down n4
+must "${E2E_HOSTILE:-$(dirname "$APM2_BIN")/../../tests/e2e/hostile}" "$DIR/genesis.json" \
+    "$DIR/n4/keys/n4.pem" equivocation
+wait_until 30 "evidence against n4" has_evidence
+must apm2 --node n1 consensus byzantine-evidence export "$(jq -r '.evidence[0].id' list.json)" \
+    --output one.json
+for save in notepad powershell; do
+    jq -S '.record |= ascii_upcase' one.json | $save >saved.json
+    says 0 '^valid: equivocation by n4' verify saved.json
+    jq -c . list.json | $save >saved.json
+    says 0 '^valid' verify saved.json
+done
+for change in '.round += 1' '.validator_id = "n1"' '.note = "x"' 'del(.seq)' '.epochs += ["00"]'; do
+    jq "$change" one.json >changed.json
+    says 1 'tampered with' verify changed.json
+done
+fold -w 998 one.json >wrapped.json
+says 1 'has wrapped its line' verify wrapped.json
+pass
