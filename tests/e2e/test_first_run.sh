@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # scripts/run into a file, and again on the same cluster on a terminal, with a load, until Ctrl-C.
 # Its output is short and clean, a failure is shown in full, and the cluster is left in order.
+# shellcheck disable=SC2317 # functions are called by wait_until
 . "$(dirname "$0")/lib.sh"
 
 root=$(cd "$E2E_HERE/../.." && pwd)
