@@ -46,7 +46,7 @@ PLANTS = [
         "*.[ch]",
         r'"apm2/lease/1"',
         '"apm2/lease/2"',
-        {"data": r"FAILED \S+ the ledger replays to the same state root\n.*(state|root)"},
+        {"data": r"FAILED \S+ the ledger replays .*\n.*(different state root|state_root was)"},
     ),
     Plant(
         "edited-migration",
