@@ -162,7 +162,8 @@ struct typed {
 /* Compares the typed words with those of a command, beginning at its word `at`. */
 static struct guess compare(const struct typed *typed, const char *words, const char *at)
 {
-    struct guess guess = {.cost = typed->cost + (at != words ? COST_WORD_OMITTED : 0)};
+    struct guess guess = {.words = span_of(words, 0),
+                          .cost = typed->cost + (at != words ? COST_WORD_OMITTED : 0)};
 
     for (; *at != 0 && guess.n_typed < typed->n; at = next_word(at)) {
         const char *word = typed->words[guess.n_typed++];
