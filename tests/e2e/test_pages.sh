@@ -32,7 +32,7 @@ line=$(sed -nE 's/^(\.\/scripts\/run) .*/\1/p' "$readme")
 run_pid=$!
 at_exit kill "$run_pid"
 wait_until 120 "$line is ready" grep -q 'until you press Ctrl-C' "$WORK/run"
-(($(grep -c '^http.* healthy$' "$WORK/run") == 4)) || fail "$line: $(tail -n 5 "$WORK/run")"
+grep -q '^All 4 nodes are healthy' "$WORK/run" || fail "$line: $(tail -n 5 "$WORK/run")"
 kill -INT "$run_pid"
 wait "$run_pid" || fail "$line ends with exit $?: $(tail -n 3 "$WORK/run")"
 [[ ! -e $DIR/apm2d.sock ]] || fail "$line leaves a cluster behind"
