@@ -52,7 +52,7 @@ int bus_socket_receive(void *router, zmq_msg_t *route, zmq_msg_t *body);
 /* The monitor's next event and the descriptor that it is about. False: none waits. */
 bool bus_socket_next_event(void *monitor, uint16_t *ret_event, int *ret_fd);
 
-/* A whole one waits; also true if that cannot be told. */
+/* True if a complete message is ready to be received, or if libzmq cannot tell. */
 bool bus_socket_has_message(void *socket);
 
 #endif

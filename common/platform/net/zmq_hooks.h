@@ -2,9 +2,10 @@
  * zmq_hooks - functions that libzmq calls in place of libc's and libsodium's.
  *
  * libzmq 4.3.4 accepts much that we never send, has no option to refuse it, and aborts or leaks on
- * some of it (ARCHITECTURE.md). These functions make such a connection fail like any other that is
- * broken. They restrict only the contexts that are made here: a program that uses libapm2 may have
- * sockets of its own.
+ * some of it (docs/security.md). These functions make such a connection fail like any other that is
+ * broken. The filters apply only to contexts that are made here, because a program that uses
+ * libapm2 may have sockets of its own. One hook applies to all sockets of the process: a CURVE
+ * handshake with a server key of small order fails instead of aborting.
  */
 #ifndef APM2_ZMQ_HOOKS_H
 #define APM2_ZMQ_HOOKS_H

@@ -1,15 +1,15 @@
 /*
  * payer - which of an actor's capabilities pays for a lease or a grant.
  *
- * Pure. Anybody who may grant can give something to any key, and who stands above the payer can end
- * what it paid for. Two rules keep a giver from using that against the receiver.
+ * Pure. Any grantor can give a capability to any key, and the owners of the payer's ancestors can
+ * end the leases that it paid for. Two rules keep a grantor from using that against the receiver.
  *
- * The oldest capability pays, unless another one was cut further above on the same way to the root:
- * nobody stands above that one who does not stand above the oldest, too.
+ * The oldest capability pays, unless another capability's parent is higher up on the oldest one's
+ * path to the root. That capability is safer: all its ancestors are ancestors of the oldest too.
  *
- * Between other capabilities nothing tells a wanted one from an unwanted one. So a lease whose
- * payer is taken away goes on if it has an heir: another capability with which its issuer could
- * take it now, and above which the one who ends it does not stand.
+ * Among other capabilities, nothing distinguishes a wanted one from an unwanted one. So a lease
+ * whose payer is revoked continues if it has an heir: another capability with which its issuer
+ * could take it now, and which does not descend from the revoking actor.
  */
 #ifndef APM2_AUTHORITY_PAYER_H
 #define APM2_AUTHORITY_PAYER_H
