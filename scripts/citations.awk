@@ -150,6 +150,8 @@ FILENAME == "-" {
         is_code = !is_code
     if (/^#/ && !is_code)
         note_heading($0)
+    for (rest = $0; match(rest, /<a id="[^"]+">/); rest = substr(rest, RSTART + RLENGTH))
+        anchors[FILENAME "#" substr(rest, RSTART + 7, RLENGTH - 9)] = 1
     next
 }
 

@@ -1,4 +1,4 @@
-# A cluster on one machine, made by deploy/compose/generate. README.md says how to use it.
+# A cluster on one machine, made by deploy/compose/generate. See docs/containers.md.
 #
 # Each node is a group of containers that share one address (that of n1, n2, ...), one directory
 # for sockets and one for data: its five services and its PostgreSQL.

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# The client library from C and from Python, as its README and its example show: a lease keeps
+# The client library from C and from Python, as the manual and its example show: a lease keeps
 # others out while it is renewed, its successor has a higher token, and a repeat takes effect once.
 # Nobody can pose as a node to it.
 . "$(dirname "$0")/lib.sh"

@@ -23,7 +23,9 @@ from watch import Watch
 
 HERE = pathlib.Path(__file__).resolve().parent
 ROOT = HERE.parents[2]
-GIVEN, OURS = HERE / "given.md", ROOT / "deploy/runbook/README.md"
+GIVEN = HERE / "given.md"
+OURS = [ROOT / f"docs/{name}.md"
+        for name in ("runbook", "backup", "membership", "upgrade", "security")]
 HOLDS_WITHIN_S = 45
 SHOWN_LINES = 12
 LOAD = ("rm -f /run/load.stop; until [ -e /run/load.stop ]; do i=$((i+1)); apm2 --timeout 20s "
@@ -32,14 +34,17 @@ LOAD = ("rm -f /run/load.stop; until [ -e /run/load.stop ]; do i=$((i+1)); apm2 
 FIRST = "AntiEntropyDivergence"
 
 
-def in_order(given, ours):
-    """The sections with their commands: ours stands behind the given one of the same name."""
+def in_order(order):
+    """The sections with their commands: ours stands behind the given one of the same name. Each
+    section builds on those before it in `order`, whichever page it is on."""
+    commands = list(texts.commands_of(GIVEN, "given"))
+    for page in OURS:
+        commands += texts.commands_of(page, page.stem)
     sections = {}
-    names = {command.section for command in given}
-    begins = next(i for i, command in enumerate(ours) if command.section in names)
-    for command in ours[:begins] + given + ours[begins:]:
+    for command in commands:
         sections.setdefault(command.section, []).append(command)
-    return sections
+    place = {name: i for i, name in enumerate(order)}
+    return dict(sorted(sections.items(), key=lambda item: place.get(item[0], -1)))
 
 
 class Typist:
@@ -72,7 +77,7 @@ class Typist:
                            "typed": line, "held": not complaint, "complaint": complaint})
         if command or complaint:
             shown = line.replace("\n", " ")
-            print(f"{'✗' if complaint else '✓'} {where:<10} {host} $ {shown}", flush=True)
+            print(f"{'✗' if complaint else '✓'} {where:<14} {host} $ {shown}", flush=True)
         if complaint:
             print("    " + "\n    ".join([complaint, *output.strip().split("\n")[:SHOWN_LINES]]))
 
@@ -104,8 +109,7 @@ def begin(alert, hosts, watch):
 def run(typist, watch, only):
     hosts, incidents = typist.hosts, {}
     rows, common = expected.read(HERE / "expected.txt")
-    sections = in_order(*(list(texts.commands_of(path, name))
-                          for path, name in ((GIVEN, "given"), (OURS, "ours"))))
+    sections = in_order(rows)
     for name in sorted(sections, key=lambda name: name != FIRST):
         commands, section = sections[name], rows.pop(name, common)
         if only and name not in only:
