@@ -38,7 +38,7 @@ struct connection {
     uint64_t taken_bytes; /* of all it received, what is not held against it */
     uint64_t untaken_bytes;
     uint64_t held_bytes; /* of those, in libzmq when the round began; 0 once a message is taken */
-    uint64_t unfinished_bytes; /* held for a whole round */
+    uint64_t unfinished_bytes; /* still incomplete after every connection had a turn */
     uint64_t heard_bytes;      /* of the messages that were taken since the last check */
     uint64_t heard_ms;         /* when bytes came last, or next to nothing was untaken */
     uint64_t given_bytes;      /* all that libzmq was given for it */

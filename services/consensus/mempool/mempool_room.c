@@ -36,7 +36,7 @@ static enum mempool_verdict judge_part(const struct mempool_limits *limits,
     return usage->is_from_peer ? MEMPOOL_BUSY_ORIGIN : MEMPOOL_BUSY_CLIENTS;
 }
 
-/* Nobody takes more than it leaves to the others, so there is always room for one more of them. */
+/* A sender may use only as much room as stays free, so another sender always finds room. */
 static bool leaves_enough(const struct mempool_limits *limits, const struct usage *usage,
                           const struct mempool_share *share)
 {
