@@ -129,9 +129,10 @@ enum apm_err file_fence_enter(const char *dir, uint64_t token, struct command_er
         err = enter(&fence, token, ret_error);
     } while (err == APM_OK && !is_in_place(&fence));
     if (err == APM_OK && fence.newest > token) {
-        err = command_fail(ret_error, APM_ERR_LEASE_LOST,
-                           "the lease with token %llu is over: %llu has been used in %s",
-                           (unsigned long long)token, (unsigned long long)fence.newest, dir);
+        err = command_fail(
+            ret_error, APM_ERR_LEASE_LOST,
+            "the lease with token %llu is over: the directory \"%s\" has seen the newer token %llu",
+            (unsigned long long)token, dir, (unsigned long long)fence.newest);
         /* Shows that grant. If there is none, the file is wrong. */
         command_hint(ret_error, "apm2 event get --seq %llu", (unsigned long long)fence.newest);
     }
