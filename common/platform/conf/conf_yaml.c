@@ -128,6 +128,15 @@ static enum apm_err read_events(yaml_parser_t *parser, struct place *place)
     return err;
 }
 
+/* libyaml only says that it found a character that cannot start any token. Lines count from 0. */
+static void note_tab(const char *text, size_t line, struct buf *message)
+{
+    for (; line > 0 && *text != 0; text++)
+        line -= *text == '\n';
+    if (text[strcspn(text, "\t\n")] == '\t')
+        buf_text(message, "; this line has a tab, and YAML needs spaces");
+}
+
 enum apm_err conf_yaml_read(const char *path, const struct conf_sink *sink, struct buf *message)
 {
     struct buf content;
@@ -146,6 +155,8 @@ enum apm_err conf_yaml_read(const char *path, const struct conf_sink *sink, stru
         if (err != APM_OK) {
             note_no_break_spaces(&content, message);
         }
+        if (parser.error != YAML_NO_ERROR)
+            note_tab(buf_str(&content), parser.problem_mark.line, message);
         yaml_parser_delete(&parser);
     } else {
         err = refuse(&place, 0, "out of memory");
