@@ -1,4 +1,4 @@
-/* Holds "db/primary" while it works. Build: cc lease.c $(pkg-config --cflags --libs apm2) */
+/* Holds "jobs/report" while it works. Build: cc lease.c $(pkg-config --cflags --libs apm2) */
 #include <apm2.h>
 #include <stdio.h>
 
@@ -7,7 +7,7 @@ int main(int argc, char **argv)
     struct apm2_error_detail why;
     struct apm2_session *session = NULL;
     struct apm2_held *lease = NULL;
-    const struct apm2_wish wish = {.resource = "db/primary", .wait_ms = 60000};
+    const struct apm2_wish wish = {.resource = "jobs/report", .wait_ms = 60000};
 
     if (argc != 3) {
         (void)fprintf(stderr, "usage: lease GENESIS KEY\n");
