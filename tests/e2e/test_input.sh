@@ -65,8 +65,18 @@ says 0 '"ttl_ms": ?600000[,}]?' apm2 lease get in/point --json
 head -n -1 array >cut-off
 says 64 "no closing ']'" apm2 event submit cut-off
 sed '14s/,$//' array >no-comma
-says 64 'line 10: not JSON: line 15,' apm2 event submit no-comma
-says 1 'no resource' apm2 lease get in/unsent-1
+says 64 'no-comma: not JSON: line 15,' apm2 event submit no-comma
+says 1 '"in/unsent-1" is not leased' apm2 lease get in/unsent-1
+for member in type payload; do
+    event curly | jq . | sed "s/\"$member/\xe2\x80\x9c$member/" >quoted
+    says 64 'quoted: not JSON: line [23], .*plain double quotes' apm2 event submit quoted
+    grep -q '1 of 1 events is bad' out || fail "one event counts as several: $(<out)"
+done
+{ echo 'Hello,' && cat "$DIR/genesis.json"; } >mailed.json
+says 78 'remove any text around' apm2 consensus genesis verify mailed.json
+grep -q '^next: get the cluster.s signed genesis' out || fail "wrong next step: $(<out)"
+sed -E 's/"[0-9a-f]{64}"/\U&/' "$DIR/genesis.json" >upper.json
+says 78 'change of case' apm2 consensus genesis verify upper.json
 seq 5000 >numbers
 says 64 '1000 of the first 1000 lines' apm2 event submit numbers
 says 64 'binary data' apm2 event submit /dev/zero
@@ -80,6 +90,11 @@ says 64 'like 200ms.*no unit' apm2 lease issue in/bare --holder h --ttl 45
 must apm2 lease release in/typed --lease-id "$(jq -r '.id | ascii_upcase' <<<"$lease")"
 must apm2 lease issue in/typed --holder next --ttl 1m
 
+says 64 'ttl: a lease must last longer than 0s' apm2 lease issue in/0 --holder h --ttl 0s
+says 64 'ttl: a lease must last 365d or less' apm2 lease renew in/typed --ttl 400d
+says 64 'ttl: a lease must last 365d or less' apm2 lease hold in/0 --ttl 400d -- true
+says 64 '^apm2: "lease issue" also needs --holder' apm2 lease issue in/0 --ttl 1m
+
 # ---- public keys ----
 
 must apm2 key new --output team.pem
@@ -90,6 +105,16 @@ says 0 'warning: .* use --prefix team/$' \
     apm2 capability grant starred --grantee team.pub --right 'lease/*' --prefix 'team/*'
 says 0 "$(apm2 key public team.pem --json | jq -r .public_key)" apm2 key show <(notepad <team.pub)
 says 78 'team.pub: is a public key' apm2 lease issue team/a --holder h --ttl 1m --key team.pub
+! grep -q doctor out || fail "doctor does not look at --key: $(<out)"
+sed 's/^/\xc2\xa0\xc2\xa0/' team.pem >indented.pem
+sed -z 's/\n/\\n/g' team.pem >escaped.pem
+for file in indented.pem escaped.pem; do
+    apm2 key public "$file" | cmp - team.pub || fail "$file is not read"
+done
+iconv -t UTF-32 team.pem >wide.pem
+says 78 '^apm2: wide.pem: is UTF-32' apm2 key public wide.pem
+apm2 key public team.pem --json | jq -r .public_key >team.hex
+says 78 '^apm2: team.hex: holds hex digits' apm2 key show team.hex
 says 1 'this has 63' apm2 key show "$(printf '%063d' 1)"
 says 1 'in place of a file name' apm2 lease issue team/a --holder h --ttl 1m --key="$(<team.pem)"
 ! grep -qF -- "$(sed -n 2p team.pem)" out || fail "a private key was printed"
@@ -112,6 +137,27 @@ for words in 'lease list' 'lease get in/typed' 'capability list' 'event get --se
     read -ra command <<<"$words"
     says 1 'no namespace "kernal"' apm2 "${command[@]}" --namespace kernal
 done
+grep -q 'the cluster has kernel$' out || fail "the namespaces are not listed: $(<out)"
+event far | jq -c '.namespace = "kernal"' >elsewhere
+for words in 'lease issue a --holder h --ttl 1m --namespace kernal' 'event submit elsewhere' \
+    'lease hold a --namespace kernal -- true'; do
+    read -ra command <<<"$words"
+    says 1 'no namespace "kernal"' apm2 "${command[@]}"
+    grep -q '^next: apm2 .*namespace list' out || fail "$words: $(<out)"
+done
+says 77 '^next: apm2 .*capability list' apm2 lease hold in/other --key team.pem -- true
+says 1 '^next: apm2 .*capability list' apm2 event submit events --key team.pem
+APM2_KEY=team.pem says 0 'APM2_KEY is ignored' apm2 lease hold in/other -- true
+APM2_KEY=$DIR/operator.pem says 0 applied apm2 lease issue in/same --holder h --ttl 1m
+! grep -q APM2_KEY out || fail "a note about the key that is used: $(<out)"
+says 0 'did you mean lease/issue\?' apm2 capability grant typo --grantee team.pub --right lease/isue
+must apm2 capability revoke typo
+says 1 'no leases left to release' apm2 capability revoke typo --release-leases
+rules=$(apm2 governance parameters --json | jq .parameters.rules_version)
+says 0 'is in force already' apm2 governance set-parameter "rules_version=$rules"
+must apm2 namespace create second
+id=$(apm2 governance list --json | jq -r '.proposals[] | select(tostring | test("second")).id')
+says 0 'approval has no effect' apm2 governance approve "$id"
 says 0 'warning: .* use --prefix in/$' apm2 lease list --prefix 'in/*'
 says 64 'prefix is not UTF-8' \
     apm2 capability grant latin --grantee team.pub --right 'lease/*' --prefix $'caf\xe9/'
@@ -149,6 +195,7 @@ with apm2.connect(ttl="0.5 min") as session:
         assert session.ask("leases", colour="red")["leases"]
     assert len(caught) == 1 and "'colour'" in str(caught[0].message)
     assert 'no namespace "kernal"' in error_of(lambda: session.ask("leases", namespace="kernal"))
+    assert "DENIED: 'lease' is not a verb" in error_of(lambda: session.ask("lease"))
 assert "no unit" in error_of(lambda: apm2.connect(ttl="45"))
 PYTHON
     fail "Python: $(tail -n 3 out)"

@@ -35,6 +35,19 @@ static bool has(const char *text, const char *part)
     return strstr(text, part) != NULL;
 }
 
+/* Words or a quoting mark before the value, or anything but another value after it. */
+static bool has_text_around(struct span text, const char *error)
+{
+    size_t at = 0;
+
+    while (at + 1 < text.size && text.data[at] <= ' ')
+        at++;
+    const char first = text_lower((char)text.data[at]);
+    return (first >= 'a' && first <= 'z') || has(error, "near '>'") ||
+           (has(error, "end of file expected") && !has(error, "near '{'") &&
+            !has(error, "near '}'") && !has(error, "near ']'") && !has(error, "near ','"));
+}
+
 /* jansson's text ends with the token at which it stopped: "invalid token near '/'". */
 static const char *likely_cause(struct span text, const char *error)
 {
@@ -53,6 +66,8 @@ static const char *likely_cause(struct span text, const char *error)
         return "; remove the comma before the bracket";
     if (has(error, "unexpected newline"))
         return "; a string is not closed, or a mail program or editor has wrapped its line";
+    if (has_text_around(text, error))
+        return "; remove any text around the JSON, such as a mail's greeting or \"> \" quoting";
     return has(error, "end of file") && !has(error, "end of file expected")
                ? "; the text is cut off"
                : "";

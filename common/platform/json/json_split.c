@@ -53,13 +53,15 @@ static size_t nested_size(struct span text)
             break;
         if (c == '"')
             i = string_end(text, i);
-        if (i == text.size || text.data[i] == '\n')
-            return i < text.size ? i + 1 : i;
+        if (i == text.size)
+            return i;
+        /* A string that is not closed ends with its line, and may hide the line's last bracket. */
+        is_new_line = text.data[i] == '\n';
+        depth += is_new_line && (text.data[i - 1] == '{' || text.data[i - 1] == '[');
         depth += c == '{' || c == '[';
         if ((c == '}' || c == ']') && --depth == 0)
             return i + 1;
         last = i;
-        is_new_line = false;
     }
     return last + 1;
 }

@@ -10,9 +10,11 @@ static enum apm_err check_signatures(const json_t *json, const struct genesis *g
     uint32_t missing = genesis_signatures_missing(json);
     if (missing == 0)
         return APM_OK;
-    return explain(ret_detail, APM_ERR_GENESIS,
-                   "genesis: %u of %u T0 signatures are missing or do not match the document",
-                   missing, genesis->t0_threshold);
+    return explain(
+        ret_detail, APM_ERR_GENESIS,
+        "genesis: %u of %u T0 signatures are missing or do not match the document; any edit "
+        "breaks them, even a change of case in hex digits",
+        missing, genesis->t0_threshold);
 }
 
 enum apm_err genesis_from_json(const json_t *json, struct genesis **ret_genesis,

@@ -4,6 +4,8 @@
 #include <openssl/x509.h>
 #include <sodium.h>
 
+#include "common/pure/base/text.h"
+
 #define DER_BYTES_MAX 8192u
 #define MAKE_ONE "; make an ed25519 key with: apm2 key new --output FILE"
 
@@ -55,6 +57,20 @@ static bool is_some_key(struct span text, bool is_private)
     return is_key;
 }
 
+static bool is_hex_key(struct span text)
+{
+    char line[128] = "";
+    struct key key;
+
+    if (text.size >= sizeof(line))
+        return false;
+    memcpy(line, text.data, text.size);
+    bool is_hex = text_hex_read(line, sizeof(key.b), key.b);
+    sodium_memzero(line, sizeof(line));
+    sodium_memzero(&key, sizeof(key));
+    return is_hex;
+}
+
 static const char *other_format(struct span text)
 {
     static const struct {
@@ -72,6 +88,12 @@ static const char *other_format(struct span text)
     for (size_t i = 0; i < N_ELEMENTS(formats); i++)
         if (memmem(text.data, text.size, formats[i].sign, strlen(formats[i].sign)) != NULL)
             return formats[i].flaw;
+    if (text_encoding_of(text) == TEXT_UTF32)
+        return "is UTF-32; save it as UTF-8";
+    /* They are not read as a public key, because they may be a secret that would be published. */
+    if (is_hex_key(text))
+        return "holds hex digits, not PEM; where a public key is enough, type its digits in place "
+               "of the file's name";
     if (text.data[0] == '{')
         return "is JSON, not a key; name the key's PEM file";
     if (text.size > 2 && text.data[0] == 0x30 && (text.data[2] == 0x02 || text.data[1] == 0x2a))

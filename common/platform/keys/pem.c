@@ -6,7 +6,8 @@
 #include "common/pure/base/must.h"
 
 #define LINE_BYTES 48u
-#define IGNORED " \t\r\n>"
+/* More than the base64 of an RSA key of 16,384 bits. */
+#define BASE64_BYTES_MAX 16384u
 
 /* Cuts the text at the next boundary line. False: there is none. */
 static bool cut(struct span *text, const char *word, const char *label, struct span *ret_before)
@@ -33,15 +34,49 @@ uint32_t pem_count(struct span text, const char *label)
     return n;
 }
 
+/* How many bytes at the beginning of the text are layout; 0: none. */
+static size_t layout_size(struct span text)
+{
+    static const char *const layouts[] = {" ", "\t", "\r", "\n", ">", "\xc2\xa0", "\\n", "\\r"};
+
+    for (size_t i = 0; i < N_ELEMENTS(layouts); i++) {
+        const size_t size = strlen(layouts[i]);
+        if (size <= text.size && memcmp(text.data, layouts[i], size) == 0)
+            return size;
+    }
+    return 0;
+}
+
+/* Returns the size of the body without its layout. 0: it does not fit, or it is not ASCII, which
+ * libsodium would take for base64. */
+static size_t strip_layout(struct span body, char out[BASE64_BYTES_MAX])
+{
+    size_t size = 0;
+
+    for (size_t at = 0; at < body.size;) {
+        const size_t skipped = layout_size(span_of(body.data + at, body.size - at));
+        at += skipped;
+        if (skipped > 0)
+            continue;
+        if (size == BASE64_BYTES_MAX || body.data[at] >= 0x80)
+            return 0;
+        out[size++] = (char)body.data[at++];
+    }
+    return size;
+}
+
 size_t pem_decode(struct span text, const char *label, uint8_t *out, size_t capacity)
 {
+    char base64[BASE64_BYTES_MAX];
     struct span body;
     size_t size = 0;
 
     if (!cut(&text, "BEGIN", label, &body) || !cut(&text, "END", label, &body))
         return 0;
-    int rc = sodium_base642bin(out, capacity, (const char *)body.data, body.size, IGNORED, &size,
-                               NULL, sodium_base64_VARIANT_ORIGINAL);
+    const size_t n_digits = strip_layout(body, base64);
+    int rc = sodium_base642bin(out, capacity, base64, n_digits, NULL, &size, NULL,
+                               sodium_base64_VARIANT_ORIGINAL);
+    sodium_memzero(base64, sizeof(base64));
     return rc == 0 ? size : 0;
 }
 

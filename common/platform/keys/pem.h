@@ -1,8 +1,9 @@
 /*
  * pem - finds a PEM block in a text and decodes it (RFC 7468), and writes one.
  *
- * Text around a block is ignored, and so are line ends, indentation and a mail's '>' inside it.
- * libcrypto's reader takes neither of the last two, and copies the secret to the heap.
+ * Text around a block is ignored, and so is the layout inside it: line ends, also written as \n,
+ * indentation, also with no-break spaces, and a mail's '>'. libcrypto's reader takes only plain
+ * line ends, and copies the secret to the heap.
  */
 #ifndef APM2_PEM_H
 #define APM2_PEM_H

@@ -26,8 +26,9 @@ enum apm_err known_namespace_check(const struct invocation *invocation,
         buf_printf(&names, "%s%s", i > 0 ? ", " : "", name);
     }
     if (!is_known) {
-        (void)command_fail(ret_error, APM_ERR_NOT_FOUND, "no namespace \"%s\"; there are %s%s",
-                           space, buf_str(&names), names.overflow ? ", ..." : "");
+        (void)command_fail(ret_error, APM_ERR_NOT_FOUND,
+                           "no namespace \"%s\"; the cluster has %s%s", space, buf_str(&names),
+                           names.overflow ? ", ..." : "");
         command_hint(ret_error, "apm2 namespace list");
     }
     buf_release(&names);

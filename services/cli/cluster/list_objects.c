@@ -149,8 +149,11 @@ int list_objects(const struct invocation *invocation, const struct object_list *
     if (list->filter != NULL && json_array_size(objects) == 0) {
         say_age(invocation, body);
         json_decref(body);
-        (void)command_fail(&error, APM_ERR_NOT_FOUND, "no %s \"%s\"", list->filter_name,
-                           list->filter);
+        if (list->absence != NULL)
+            (void)command_fail(&error, APM_ERR_NOT_FOUND, "\"%s\" %s", list->filter, list->absence);
+        else
+            (void)command_fail(&error, APM_ERR_NOT_FOUND, "no %s \"%s\"", list->filter_name,
+                               list->filter);
         return say_error(invocation, &error);
     }
     list_objects_print(invocation, list, body);

@@ -36,6 +36,18 @@ static enum apm_err sign_here(const struct invocation *invocation, struct propos
     return err == APM_OK ? err : command_fail(error, err, "%s", detail.text);
 }
 
+static void note_if_t0_decides(const struct invocation *invocation, const struct proposal *proposal)
+{
+    const struct support support = proposal_support(proposal);
+
+    if (support.validators_needed > 0 || support_suffices(&support) || say_is_json(invocation))
+        return;
+    (void)fflush(stdout);
+    (void)fprintf(stderr,
+                  "apm2: note: a validator's approval has no effect on this change; T0 keys "
+                  "approve it, with --approve-with PEM\n");
+}
+
 int cmd_governance_approve(const struct invocation *invocation)
 {
     struct command_error error = {0};
@@ -50,10 +62,12 @@ int cmd_governance_approve(const struct invocation *invocation)
                            notice->author);
     if (err == APM_OK && !say_is_json(invocation))
         proposal_report_author(notice);
+    const bool is_by_t0 = has_option(invocation, OPTION_approve_with) || invocation->n_args > 1;
+    if (err == APM_OK && !is_by_t0)
+        note_if_t0_decides(invocation, notice->proposal);
     if (err == APM_OK)
-        err = has_option(invocation, OPTION_approve_with) || invocation->n_args > 1
-                  ? decide_approve_with(invocation, 1, notice->proposal, &error)
-                  : sign_here(invocation, notice->proposal, &error);
+        err = is_by_t0 ? decide_approve_with(invocation, 1, notice->proposal, &error)
+                       : sign_here(invocation, notice->proposal, &error);
     int code =
         err == APM_OK ? decide_go_on(invocation, notice->proposal) : say_error(invocation, &error);
     board_destroy(&board);

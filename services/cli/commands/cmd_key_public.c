@@ -11,7 +11,7 @@ int cmd_key_public(const struct invocation *invocation)
     char pem[PEM_SHORT_BYTES_MAX];
     struct key key;
 
-    if (actor_key_read(invocation->args[0], "FILE", &key, &error) != APM_OK)
+    if (actor_key_read(invocation->args[0], NULL, &key, &error) != APM_OK)
         return say_error(invocation, &error);
     (void)key_text_write_public(&key, pem);
     if (!say_is_json(invocation)) {

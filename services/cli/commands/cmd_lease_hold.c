@@ -39,6 +39,8 @@ int cmd_lease_hold(const struct invocation *invocation)
         return say_error(invocation, &error);
     if (task.ttl_ms < TTL_MIN_MS)
         return say_usage(invocation, "--ttl has to be 1s or longer");
+    if (parse_check_lease_ttl(task.ttl_ms, &error) != APM_OK)
+        return say_error(invocation, &error);
     default_holder(holder);
     if (task.holder == NULL)
         task.holder = holder;

@@ -9,6 +9,7 @@ int cmd_lease_issue(const struct invocation *invocation)
     const char *session = invocation->option[OPTION_session];
     struct hash_text session_id = {""};
     if (parse_ms(invocation, OPTION_ttl, &ttl_ms, &error) != APM_OK ||
+        parse_check_lease_ttl(ttl_ms, &error) != APM_OK ||
         (session != NULL && parse_hash(session, "--session", &session_id, &error) != APM_OK))
         return say_error(invocation, &error);
     json_t *payload = json_pack("{s:s, s:I}", "holder", holder, "ttl_ms", (json_int_t)ttl_ms);

@@ -171,6 +171,20 @@ int decide_propose(const struct invocation *invocation, const char *type, json_t
     return code;
 }
 
+static void note_if_in_force(const json_t *parameters, const char *assignment)
+{
+    const size_t n_name = strcspn(assignment, "=");
+    const json_t *value = json_object_getn(parameters, assignment, n_name);
+    char text[SCALAR_BYTES];
+
+    if (value == NULL || assignment[n_name] == 0)
+        return;
+    scalar_text(value, text);
+    if (strcmp(text, assignment + n_name + 1) == 0)
+        (void)fprintf(stderr, "apm2: note: %s is in force already, so this changes nothing\n",
+                      assignment);
+}
+
 int decide_parameter(const struct invocation *invocation, const char *assignment)
 {
     struct command_error error = {0};
@@ -180,6 +194,8 @@ int decide_parameter(const struct invocation *invocation, const char *assignment
     if (ask_when_loaded(invocation, "parameters", &body, &error) != APM_OK)
         return say_error(invocation, &error);
     json_int_t number = (json_int_t)json_u64(body, "changes") + 1;
+    if (!say_is_json(invocation))
+        note_if_in_force(json_object_get(body, "parameters"), assignment);
     json_decref(body);
     return decide_propose(invocation, "ParameterChanged",
                           json_pack("{s:s, s:I}", "assignment", assignment, "number", number),

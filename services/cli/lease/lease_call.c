@@ -39,14 +39,15 @@ void lease_call_close(struct lease_call *call)
 bool lease_call_reopen(struct lease_call *call)
 {
     struct command_error ignored = {0};
-    struct lease_call new;
+    struct submit_session new;
 
-    if (lease_call_open(call->invocation, &new, &ignored) != APM_OK)
+    if (submit_session_reopen(call->invocation, &new, &ignored) != APM_OK)
         return false;
-    bool is_other = memcmp(apm2_key_public(new.session.plan.key),
-                           apm2_key_public(call->session.plan.key), sizeof(struct key)) != 0;
+    bool is_other = memcmp(apm2_key_public(new.plan.key), apm2_key_public(call->session.plan.key),
+                           sizeof(struct key)) != 0;
     submit_session_close(&call->session);
-    call->session = new.session;
+    call->session = new;
+    call->session.plan.keeps_leases = true;
     call->session.plan.cluster = &call->session.cluster;
     return is_other;
 }

@@ -87,6 +87,6 @@ enum apm_err ledger_copies_check(const struct invocation *invocation, uint64_t f
                        (unsigned long long)search.height + 1, search.faults);
     command_hint(ret_error,
                  "start the other nodes and repair one node after the other, or copy a backup "
-                 "that has this block to $APM2_DATA_DIR/ledger.db");
+                 "that has this block to ledger.db in the data directory");
     return APM_ERR_REJECTED;
 }

@@ -42,7 +42,7 @@ static int run_command(const struct invocation *invocation)
     buf_init(&missing, KIB);
     list_missing(invocation, &missing);
     int exit_code = missing.size == 0 ? invocation->command->run(invocation)
-                                      : say_usage(invocation, "apm2 %s also needs %s",
+                                      : say_usage(invocation, "\"%s\" also needs %s",
                                                   invocation->command->words, buf_str(&missing));
     buf_release(&missing);
     return exit_code;

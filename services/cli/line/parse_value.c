@@ -3,6 +3,7 @@
 #include "common/pure/base/quantity.h"
 #include "common/pure/base/text.h"
 #include "common/pure/base/utf8.h"
+#include "common/pure/event/event.h"
 #include "services/cli/line/help.h"
 
 static enum apm_err bad_value(const struct invocation *invocation, enum option option,
@@ -42,6 +43,16 @@ enum apm_err parse_ms(const struct invocation *invocation, enum option option, u
     (void)snprintf(want, sizeof(want), "a time like " QUANTITY_DURATION_FORMS "%s%s",
                    flaw != NULL ? ": " : "", flaw != NULL ? flaw : "");
     return bad_value(invocation, option, want, ret_error);
+}
+
+enum apm_err parse_check_lease_ttl(uint64_t ttl_ms, struct command_error *ret_error)
+{
+    _Static_assert(EVENT_TTL_MAX_MS == 365ull * 24 * 60 * 60 * 1000, "the message names the limit");
+
+    if (ttl_ms > 0 && ttl_ms <= EVENT_TTL_MAX_MS)
+        return APM_OK;
+    return command_fail(ret_error, APM_ERR_BAD_INPUT, "--ttl: a lease must last %s",
+                        ttl_ms == 0 ? "longer than 0s" : "365d or less");
 }
 
 enum apm_err parse_hash(const char *text, const char *label, struct hash_text *ret_digits,

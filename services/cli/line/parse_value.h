@@ -21,6 +21,9 @@ WARN_UNUSED enum apm_err parse_u64(const struct invocation *invocation, enum opt
 WARN_UNUSED enum apm_err parse_ms(const struct invocation *invocation, enum option option,
                                   uint64_t *ret_ms, struct command_error *ret_error);
 
+/* BAD_INPUT, in the terms of --ttl, for a duration that no lease can have. */
+WARN_UNUSED enum apm_err parse_check_lease_ttl(uint64_t ttl_ms, struct command_error *ret_error);
+
 /* An id of 64 hex digits as typed, in its one spelling. `label` names it in the error. */
 WARN_UNUSED enum apm_err parse_hash(const char *text, const char *label,
                                     struct hash_text *ret_digits, struct command_error *ret_error);

@@ -74,9 +74,9 @@ static const char *usual_hint(enum apm_err err)
         {APM_ERR_DB_FAILED, "apm2 doctor"},
         {APM_ERR_DB_DAMAGED, "apm2 ledger repair"},
         {APM_ERR_CONFIG, "apm2 doctor"},
-        {APM_ERR_KEY_FILE, "apm2 doctor"},
+        {APM_ERR_KEY_FILE, "correct the key file, or name another one"},
         {APM_ERR_SCHEMA_VERSION, "apm2 doctor"},
-        {APM_ERR_GENESIS, "apm2 help consensus genesis create"},
+        {APM_ERR_GENESIS, "get the cluster's signed genesis.json, unchanged, from its operator"},
         {APM_ERR_DENIED, "repeat it as root, or as the user who owns the node's files"},
         {APM_ERR_NO_SPACE, "df -h"},
         {APM_ERR_PROGRAM_TOO_OLD, SAY_INSTALL_NEWER},
@@ -150,12 +150,22 @@ struct next_command say_next(const struct invocation *invocation, const char *co
     return next;
 }
 
+/* Is the mistake in what was typed? A command with --parameter makes the genesis itself. */
+static bool is_about_line(const struct invocation *invocation, enum apm_err err)
+{
+    bool makes_genesis = invocation->command != NULL &&
+                         (invocation->command->options & OPTION_BIT(OPTION_parameter)) != 0;
+
+    return err == APM_ERR_USAGE || err == APM_ERR_BAD_INPUT ||
+           (err == APM_ERR_GENESIS && makes_genesis);
+}
+
 int say_error(const struct invocation *invocation, const struct command_error *error)
 {
     if (error->err == APM_OK)
         return 0;
     struct command_error said = *error;
-    if ((said.err == APM_ERR_USAGE || said.err == APM_ERR_BAD_INPUT) && said.hint[0] == 0)
+    if (is_about_line(invocation, said.err) && said.hint[0] == 0)
         command_hint(&said, "apm2 help%s%s", invocation->command != NULL ? " " : "",
                      invocation->command != NULL ? invocation->command->words : "");
     if (said.hint[0] == 0)

@@ -217,6 +217,23 @@ static struct suggestion list_next_words(struct span group)
     return suggestion;
 }
 
+/* What other tools call our commands. */
+static void consider_synonyms(struct guesses *guesses, const char *typed)
+{
+    static const struct {
+        const char *word, *command;
+    } synonyms[] = {
+        {"lock", "lease hold"},  {"acquire", "lease hold"},   {"unlock", "lease release"},
+        {"locks", "lease list"}, {"backup", "ledger export"}, {"snapshot", "ledger export"},
+    };
+
+    for (size_t i = 0; i < N_ELEMENTS(synonyms); i++) {
+        const char *words = synonyms[i].command;
+        if (strcmp(typed, synonyms[i].word) == 0)
+            consider(guesses, (struct guess){span_of(words, strlen(words)), 0, 1, false});
+    }
+}
+
 struct suggestion suggest_command(const char *const *typed, uint32_t n, uint32_t *ret_n_quoted)
 {
     const struct typed as_typed = {typed, n, 0};
@@ -224,6 +241,7 @@ struct suggestion suggest_command(const char *const *typed, uint32_t n, uint32_t
     struct suggestion suggestion = {""};
     bool is_first_right = false;
 
+    consider_synonyms(&guesses, typed[0]);
     for (uint32_t i = 0; i < n_commands; i++) {
         const char *words = command_table[i].words;
         is_first_right = is_first_right || begins_with_word(words, typed[0], strlen(typed[0]));

@@ -11,8 +11,11 @@ enum apm_err actor_key_read(const char *text, const char *label, struct key *ret
 
     enum apm_err err = key_file_read_any(text, &pair, &detail);
     if (err != APM_OK) {
-        (void)command_fail(ret_error, err, "%s: %s", label, detail.text);
-        command_hint(ret_error, "give 64 hex digits, or the PEM file of a public or private key");
+        (void)command_fail(ret_error, err, "%s%s%s", label != NULL ? label : "",
+                           label != NULL ? ": " : "", detail.text);
+        command_hint(
+            ret_error,
+            "name the PEM file of a public or private key, or type the public key's 64 hex digits");
         return err;
     }
     *ret_key = pair.public_key;

@@ -10,6 +10,7 @@
 #define ACTOR_KEY_TEXT (2 * sizeof(struct key) + 1)
 
 /* `label` names the argument in the error. */
+/* `label` is the option that gave the text; NULL for an argument. */
 WARN_UNUSED enum apm_err actor_key_read(const char *text, const char *label, struct key *ret_key,
                                         struct command_error *ret_error);
 

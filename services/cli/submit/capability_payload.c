@@ -2,7 +2,27 @@
 
 #include "common/pure/event/rights.h"
 #include "services/cli/line/parse_value.h"
+#include "services/cli/line/suggest.h"
 #include "services/cli/submit/actor_key.h"
+
+static struct suggestion suggest_right(const char *name)
+{
+    struct suggestion best = {""};
+    uint32_t best_distance = 3;
+
+    for (uint32_t type = 0; type < EVENT_NONE; type++) {
+        const struct event_info *info = event_info((enum event_type)type);
+        char right[64];
+        (void)snprintf(right, sizeof(right), "%s/%s", info->family,
+                       strchr(name, '*') != NULL && name[0] != '*' ? "*" : info->verb);
+        uint32_t distance = edit_distance(name, right);
+        if (distance > 0 && distance < best_distance) {
+            best_distance = distance;
+            (void)snprintf(best.text, sizeof(best.text), "; did you mean %s?", right);
+        }
+    }
+    return best;
+}
 
 /* A right may be given before its event type exists, so a wrong name is not refused. */
 static void warn_of_unknown(const char *name)
@@ -11,7 +31,8 @@ static void warn_of_unknown(const char *name)
     struct rights rights;
 
     if (rights_parse(&list, &rights) && rights.types == 0)
-        (void)fprintf(stderr, "apm2: note: no event type needs the right %s yet\n", name);
+        (void)fprintf(stderr, "apm2: note: no event type needs the right %s yet%s\n", name,
+                      suggest_right(name).text);
 }
 
 static json_t *rights_of(const struct invocation *invocation)

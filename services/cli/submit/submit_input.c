@@ -23,7 +23,7 @@ struct reading {
     uint32_t capacity;
     size_t open_bytes; /* of the last batch */
     uint64_t n_events, n_bad;
-    char bad[400]; /* the first */
+    char bad[400]; /* the first, as it follows the file's name */
 };
 
 static struct batch *open_batch(struct reading *reading)
@@ -59,8 +59,11 @@ static void note_bad(struct reading *reading, const struct json_part *part, cons
      */
     if (part->text.size <= EVENT_BYTES_MAX && json_input_explain(part->text, part->line, &syntax))
         why = syntax.text;
-    (void)snprintf(reading->bad, sizeof(reading->bad), "line %llu: %s",
-                   (unsigned long long)part->line, why);
+    if (why == syntax.text && strstr(why, ": line ") != NULL)
+        (void)snprintf(reading->bad, sizeof(reading->bad), ": %.390s", why);
+    else
+        (void)snprintf(reading->bad, sizeof(reading->bad), ", line %llu: %s",
+                       (unsigned long long)part->line, why);
 }
 
 static void take_event(struct reading *reading, const struct json_part *part)
@@ -94,11 +97,12 @@ static enum apm_err read_events(struct reading *reading, const char *name, struc
         take_event(reading, &part);
     }
     if (reading->n_bad > 0) {
-        (void)command_fail(error, APM_ERR_BAD_INPUT, "%s, %s", name, reading->bad);
-        command_hint(error, "correct the file: nothing was sent; %llu of %s%llu %s are bad",
+        (void)command_fail(error, APM_ERR_BAD_INPUT, "%s%s", name, reading->bad);
+        command_hint(error, "correct the file: nothing was sent; %llu of %s%llu %s %s bad",
                      (unsigned long long)reading->n_bad,
                      reading->n_bad == BAD_EVENTS_MAX ? "the first " : "",
-                     (unsigned long long)reading->n_events, is_line_by_line ? "lines" : "events");
+                     (unsigned long long)reading->n_events, is_line_by_line ? "lines" : "events",
+                     reading->n_bad == 1 ? "is" : "are");
         return APM_ERR_BAD_INPUT;
     }
     if (split.flaw != NULL) {

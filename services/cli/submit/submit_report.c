@@ -5,6 +5,7 @@
 
 #include "common/platform/os/mem.h"
 #include "common/pure/base/hash.h"
+#include "common/pure/event/outcome.h"
 #include "services/cli/output/output_json.h"
 
 #define FAILURE_LINES_MAX 20u
@@ -60,11 +61,32 @@ static const char *state_text(enum batch_state state)
     return "";
 }
 
+bool batch_has_outcome(const struct batch *batch, uint8_t code)
+{
+    const char *name = apm2_outcome_name(code);
+    const size_t size = strlen(name);
+
+    if (batch->state == BATCH_REFUSED)
+        return strncmp(batch->detail.text, name, size) == 0 && batch->detail.text[size] == ':';
+    return batch->codes != NULL && memchr(batch->codes, code, batch->n_events) != NULL;
+}
+
 /* ---- text ---- */
+
+static void print_event_failure(const struct batch_event *event, uint8_t code)
+{
+    if (code == OUTCOME_UNKNOWN_NAMESPACE)
+        (void)printf("  line %llu: UNKNOWN_NAMESPACE: no namespace \"%s\"\n",
+                     (unsigned long long)event->line, apm2_event_namespace(event->event));
+    else
+        (void)printf("  line %llu: %s\n", (unsigned long long)event->line, apm2_outcome_text(code));
+}
 
 static void print_batch_failure(const struct batch *batch)
 {
-    if (batch->state == BATCH_REFUSED)
+    if (batch_has_outcome(batch, OUTCOME_UNKNOWN_NAMESPACE))
+        print_event_failure(&batch->events[0], OUTCOME_UNKNOWN_NAMESPACE);
+    else if (batch->state == BATCH_REFUSED)
         (void)printf("  line %llu: %s: %s\n", (unsigned long long)batch->events[0].line,
                      batch->detail.error, batch->detail.text);
     else
@@ -92,8 +114,7 @@ void submit_print_failures(const struct batch *batches, uint32_t n, uint32_t max
             if (batch->codes[j] == 0)
                 continue;
             if (max_lines > 0)
-                (void)printf("  line %llu: %s\n", (unsigned long long)batch->events[j].line,
-                             apm2_outcome_text(batch->codes[j]));
+                print_event_failure(&batch->events[j], batch->codes[j]);
             n_more += max_lines == 0;
             max_lines -= max_lines > 0;
         }
@@ -133,6 +154,24 @@ static void print_text(const struct batch *batches, uint32_t n, const struct sub
         return;
     (void)printf("not applied:\n");
     submit_print_failures(batches, n, FAILURE_LINES_MAX);
+}
+
+static bool has_outcome(const struct batch *batches, uint32_t n, uint8_t code)
+{
+    for (uint32_t i = 0; i < n; i++)
+        if (batch_has_outcome(&batches[i], code))
+            return true;
+    return false;
+}
+
+static void say_next_steps(const struct invocation *invocation, const struct batch *batches,
+                           uint32_t n)
+{
+    (void)fflush(stdout);
+    if (has_outcome(batches, n, OUTCOME_UNKNOWN_NAMESPACE))
+        (void)fprintf(stderr, "next: %s\n", say_next(invocation, "apm2 namespace list").text);
+    if (has_outcome(batches, n, OUTCOME_NO_RIGHT))
+        (void)fprintf(stderr, "next: %s\n", say_next(invocation, "apm2 capability list").text);
 }
 
 /* ---- JSON ---- */
@@ -179,10 +218,12 @@ static void print_json(const struct batch *batches, uint32_t n, const struct sub
 int submit_report(const struct invocation *invocation, const struct batch *batches, uint32_t n,
                   const struct submit_totals *totals)
 {
-    if (say_is_json(invocation))
+    if (say_is_json(invocation)) {
         print_json(batches, n, totals);
-    else
+    } else {
         print_text(batches, n, totals);
+        say_next_steps(invocation, batches, n);
+    }
     if (totals->undecided > 0)
         return apm_err_exit(APM_ERR_UNDECIDED);
     uint64_t n_failed = totals->rejected + totals->refused + totals->expired;

@@ -2,6 +2,7 @@
 
 #include <stdio.h>
 #include <stdlib.h>
+#include <sys/stat.h>
 
 #include "common/platform/os/mem.h"
 #include "common/pure/base/hash.h"
@@ -13,6 +14,7 @@
 #include "services/cli/submit/full_share.h"
 #include "services/cli/submit/full_table.h"
 #include "services/cli/submit/submit_input.h"
+#include "services/cli/submit/submit_report.h"
 
 #define SUBMIT_TIMEOUT_MS 30000u
 #define EXPIRY_HEIGHTS 5000u
@@ -68,9 +70,9 @@ static enum apm_err open_chain(struct submit_session *session, const char *key,
     return APM_OK;
 }
 
-enum apm_err submit_session_open(const struct invocation *invocation,
-                                 struct submit_session *ret_session,
-                                 struct command_error *ret_error)
+enum apm_err submit_session_reopen(const struct invocation *invocation,
+                                   struct submit_session *ret_session,
+                                   struct command_error *ret_error)
 {
     *ret_session = (struct submit_session){0};
     ret_session->plan.cluster = &ret_session->cluster;
@@ -97,6 +99,37 @@ enum apm_err submit_session_open(const struct invocation *invocation,
     return err;
 }
 
+static bool is_same_file(const char *a, const char *b)
+{
+    struct stat first, second;
+
+    return stat(a, &first) == 0 && stat(b, &second) == 0 && first.st_dev == second.st_dev &&
+           first.st_ino == second.st_ino;
+}
+
+/* Whoever sets APM2_KEY expects that key's rights, and would get the operator's unawares. */
+static void note_ignored_key(const struct invocation *invocation, const struct cluster *cluster)
+{
+    const char *key = getenv("APM2_KEY");
+
+    if (key == NULL || key[0] == 0 || has_option(invocation, OPTION_key) ||
+        say_is_json(invocation) || is_same_file(key, cluster->actor_key))
+        return;
+    (void)fprintf(stderr, "apm2: note: APM2_KEY is ignored, because this cluster has a default "
+                          "operator; to sign with that key, add --key \"$APM2_KEY\"\n");
+}
+
+enum apm_err submit_session_open(const struct invocation *invocation,
+                                 struct submit_session *ret_session,
+                                 struct command_error *ret_error)
+{
+    enum apm_err err = submit_session_reopen(invocation, ret_session, ret_error);
+
+    if (err == APM_OK)
+        note_ignored_key(invocation, &ret_session->cluster);
+    return err;
+}
+
 void submit_session_close(struct submit_session *session)
 {
     apm2_key_close(&session->plan.key);
@@ -113,9 +146,19 @@ static void name_list(const char *type, char out[64])
         (void)snprintf(out, 64, "consensus validators");
 }
 
-static int report_rejected(const struct invocation *invocation, const char *type,
-                           const struct submit_session *session, uint8_t code)
+static void name_unknown_namespace(const struct batch *batch, struct command_error *error)
 {
+    if (!batch_has_outcome(batch, OUTCOME_UNKNOWN_NAMESPACE))
+        return;
+    (void)command_fail(error, error->err, "UNKNOWN_NAMESPACE: no namespace \"%s\"",
+                       apm2_event_namespace(batch->events[0].event));
+    command_hint(error, "apm2 namespace list");
+}
+
+static int report_rejected(const struct invocation *invocation, const char *type,
+                           const struct submit_session *session, const struct batch *batch)
+{
+    const uint8_t code = batch->codes[0];
     struct command_error error = {0};
     char actor[2 * sizeof(struct key) + 1], list[64];
 
@@ -126,6 +169,11 @@ static int report_rejected(const struct invocation *invocation, const char *type
     if (code == OUTCOME_NO_RIGHT && strcmp(type, "CapabilityRevoked") == 0)
         command_hint(&error, "see with `apm2 capability list` who may revoke; nobody may revoke a "
                              "root, which has no parent");
+    name_unknown_namespace(batch, &error);
+    if ((code == OUTCOME_CAPABILITY_REVOKED || code == OUTCOME_CAPABILITY_EXPIRED) &&
+        has_option(invocation, OPTION_release_leases))
+        command_hint(&error,
+                     "nothing: the capability has ended, and has no leases left to release");
     if (code == OUTCOME_CAPABILITY_EXISTS)
         command_hint(&error, "choose another id; an ended capability keeps its id until its leases "
                              "are gone, which takes some blocks after --release-leases");
@@ -180,10 +228,13 @@ int submit_report_event(const struct invocation *invocation, const char *type,
         hex_encode(batch->bundle->id, APM2_HASH_BYTES, id);
     if (batch->state == BATCH_REFUSED) {
         (void)command_fail_detail(&error, &batch->detail);
+        name_unknown_namespace(batch, &error);
+        if (batch_has_outcome(batch, OUTCOME_NO_RIGHT))
+            command_hint(&error, "apm2 capability list");
         return say_error(invocation, &error);
     }
     if (batch->state == BATCH_FINAL && batch->codes[0] != 0)
-        return report_rejected(invocation, type, session, batch->codes[0]);
+        return report_rejected(invocation, type, session, batch);
     if (batch->state != BATCH_FINAL)
         return report_open(invocation, type, session, batch);
     if (say_is_json(invocation))

@@ -247,6 +247,9 @@ class Session:
             is_told = library.apm2_session_ask(
                 handle, byref(question), byref(answer), byref(detail)
             )
+        if not is_told and detail.error == b"DENIED" and verb not in _ARGUMENTS:
+            verbs = ", ".join(_ARGUMENTS)
+            raise Error("DENIED", f"{verb!r} is not a verb of ask(); the verbs are {verbs}")
         _check(is_told, detail)
         return _parse(answer)
 

@@ -71,6 +71,8 @@ static const struct wrong {
     {"consenus status", "unknown command \"consenus status\"; did you mean \"consensus status\"?"},
     {"dve up", "unknown command \"dve up\"; did you mean \"dev up\"?"},
     {"frobnicate", "unknown command \"frobnicate\""},
+    {"lock x", "unknown command \"lock\"; did you mean \"lease hold\"?"},
+    {"backup", "unknown command \"backup\"; did you mean \"ledger export\"?"},
     {"leas", "unknown command \"leas\"; did you mean \"lease\"?"},
     {"lease isue db/a", "unknown command \"lease isue\"; did you mean \"lease issue\"?"},
     {"lease ls", "unknown command \"lease ls\"; did you mean \"lease list\"?"},

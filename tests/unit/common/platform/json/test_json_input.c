@@ -54,6 +54,9 @@ static const struct {
     {"{\"a\": 1, \"a\": 2}", "duplicate object key near '\"a\"'"},
     {"-----BEGIN PRIVATE KEY-----\nsecret", "PEM"},
     {"secret", "line 1"},
+    {"Hello,\n{}", "text around"},
+    {"> {\n> }", "text around"},
+    {"{}\nRegards", "text around"},
 };
 
 START_TEST(errors_name_the_cause_and_quote_nothing)
@@ -87,6 +90,7 @@ static const struct {
     {"{}\n\xef\xbb\xbf{}", "1<{}>2<{}>"},
     {"{\"a\": 1\n{}", "1<{\"a\": 1>2<{}>"},
     {"{\"a\n{}", "1<{\"a\n>2<{}>"},
+    {"{\na\": {\n\"b\": 1\n}\n}\n{}", "1<{\na\": {\n\"b\": 1\n}\n}>6<{}>"},
     {"some, words\n{}", "1<some, words>2<{}>"},
     {"[1,2]", "1<1>1<2>"},
     {"[{},{}", "1<{}>1<{}>!"},
