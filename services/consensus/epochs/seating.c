@@ -197,7 +197,7 @@ bool seating_rebuild(struct epochs *epochs)
 }
 
 /* With one change an epoch, at most one validator leaves; with a recovery, many. Somebody has to
- * tell them (EPOCH 5). Who stays with another key has not left: its old transport key, which may be
+ * tell them (EPOCH 5). A validator with a new key has not left: its old transport key, which may be
  * stolen, is refused. */
 static void note_who_left(struct epochs *epochs, const struct members *next)
 {

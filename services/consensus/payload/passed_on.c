@@ -23,7 +23,7 @@ static void keep_aside(struct payloads *payloads, struct kept_bundle bundle)
 
 /* ---- judged ---- */
 
-/* Who passed it on, by its number in the epoch in force: checks may outlast the epoch in which the
+/* The sender, by its number in the epoch in force: checks may outlast the epoch in which the
  * bundle came. VALIDATORS_MAX: it is no peer any more. */
 static uint32_t sender_of(const struct payloads *payloads, const struct verify_job *job)
 {

@@ -101,7 +101,7 @@ static void send_bodies(struct outbox *outbox)
 
     while ((peers = pick_peers(outbox, &next)) != 0) {
         struct batch batch = gather(outbox, peers, next);
-        /* Who does not take it now is not connected, and is offered it later. */
+        /* A peer that does not take it now is not connected, and gets an offer later. */
         if (batch.message.bundles.n > 0)
             (void)bus_send_bulk(outbox->peers->bus, batch.peers,
                                 peers_encode(outbox->peers, WIRE_bundles, &batch.message));

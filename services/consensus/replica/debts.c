@@ -85,8 +85,8 @@ static void charge(struct debts *debts, const struct bundle_view *bundle, int64_
 }
 
 /* Did the signer replace its own key? Then that is the last event that was applied: all after it
- * are rejected. Who replaces another's key could as well grant to a new one, and the old key
- * remains an actor: it keeps its debt. */
+ * are rejected. A signer that replaces another's key could as well grant to a new one, and the old
+ * key remains an actor: it keeps its debt. */
 static bool find_next_key(const struct bundle_view *bundle, const uint8_t *codes,
                           struct key *ret_key)
 {

@@ -1,8 +1,8 @@
 /*
- * Who signs two different things for one rank is accused by every honest host that hears both,
- * as long as it keeps the first: the newest votes of each, blocks in its window, the newest timeout
- * and checkpoint of each. What a host was told is written down here;
- * of the core only where it stands is asked.
+ * A key that signs two different things for one rank is accused by every honest host that hears
+ * both, as long as it keeps the first: the newest votes of each, blocks in its window, the newest
+ * timeout and checkpoint of each. What a host was told is written down here; of the core only where
+ * it stands is asked.
  */
 #include "tests/sim/world/world.h"
 #include "tests/support/fake_sig.h"
