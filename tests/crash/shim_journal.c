@@ -41,8 +41,12 @@ ssize_t shim_journal_write(int fd, const void *bytes, size_t size, off_t at)
         shim_die();
     keep(fd, size, at);
     ssize_t n = SHIM_NEXT(pwrite64)(fd, bytes, size, at);
-    if (mode == CRASH_HALFWAY)
+    if (mode == CRASH_HALFWAY) {
+        /* Otherwise the database would save the record during the stall, and hide an early vote. */
+        shim_stop_database();
         tear();
+        stall();
+    }
     if (mode != CRASH_PASS)
         shim_die();
     return n;
