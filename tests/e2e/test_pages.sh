@@ -10,6 +10,11 @@ readme=$E2E_HERE/../../README.md
 awk '/^## / { is_here = /^## Run it/ } /^```/ { n += is_here; next } is_here && n == 3' \
     "$readme" | grep -vE '^apm2 (dev|top)' >"$WORK/page"
 (($(grep -c '^apm2 ' "$WORK/page") > 5)) || fail "README.md has no lines to type"
+says_healthy() {
+    apm2 consensus status >"$WORK/status"
+}
+# The page is typed after scripts/run has reported healthy nodes.
+wait_until 90 "consensus status exits 0" says_healthy
 export -f apm2
 export DIR
 (cd "$WORK" && bash -eo pipefail page >said 2>&1) || fail "README.md: $(tail -n 3 "$WORK/said")"
@@ -22,9 +27,6 @@ done
 ((n == 4)) || fail "$n validators listed"
 
 # The very first, until Ctrl-C. It finds the cluster that runs, and stops it.
-says_healthy() {
-    apm2 consensus status >"$WORK/status"
-}
 wait_until 90 "consensus status exits 0" says_healthy
 line=$(sed -nE 's/^(\.\/scripts\/run) .*/\1/p' "$readme")
 (cd "$(dirname "$readme")" && APM2_CLUSTER=$DIR exec env --default-signal=INT "$line") \
