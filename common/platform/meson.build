@@ -30,6 +30,8 @@ kernel_schemas = files(
   '../../schemas/kernel/CapabilityDelegated.json', '../../schemas/kernel/CapabilityGranted.json',
   '../../schemas/kernel/CapabilityRevoked.json', '../../schemas/kernel/EpochChanged.json',
   '../../schemas/kernel/KeyRotated.json',
+  '../../schemas/kernel/LeaseAbandoned.json', '../../schemas/kernel/LeaseAwaited.json',
+  '../../schemas/kernel/LeaseClaimed.json',
   '../../schemas/kernel/LeaseConflict.json', '../../schemas/kernel/LeaseExpired.json',
   '../../schemas/kernel/LeaseIssued.json', '../../schemas/kernel/LeaseReleased.json',
   '../../schemas/kernel/LeaseRenewed.json', '../../schemas/kernel/NamespaceCreated.json',

@@ -16,14 +16,11 @@
 static bool schema_of(const void *context, enum event_type type, struct hash *ret_digest)
 {
     const struct genesis *genesis = context;
-    const char *name = event_info(type)->name;
-    for (uint32_t i = 0; i < genesis->n_schemas; i++) {
-        if (strcmp(genesis->schemas[i].type, name) == 0) {
-            *ret_digest = genesis->schemas[i].digest;
-            return true;
-        }
-    }
-    return false;
+
+    if (hash_is_zero(&genesis->digests[type]))
+        return false;
+    *ret_digest = genesis->digests[type];
+    return true;
 }
 
 bool apm2_event_new(struct apm2_cluster *cluster, const char *json, size_t n,

@@ -17,12 +17,15 @@ static json_t *entry_json(const struct schema_entry *entry)
 
 static enum apm_err query_schemas(void *state, struct span args, struct buf *ret_body)
 {
-    const struct registry *registry = state;
+    struct registry *registry = state;
     json_t *list = json_array();
 
     (void)args;
-    for (uint32_t i = 0; i < registry->n_entries; i++)
-        (void)json_array_append_new(list, entry_json(&registry->entries[i]));
+    registry_follow_rules(registry);
+    for (uint32_t i = 0; i < registry->n_entries; i++) {
+        if (registry_is_in_force(registry, &registry->entries[i]))
+            (void)json_array_append_new(list, entry_json(&registry->entries[i]));
+    }
     return admin_body(json_pack("{s:o,s:b}", "schemas", list, "stored", registry->is_stored),
                       ret_body);
 }
@@ -36,14 +39,16 @@ static const struct schema_entry *find(const struct registry *registry, const ch
     for (uint32_t i = 0; i < registry->n_entries; i++) {
         const struct schema_entry *entry = &registry->entries[i];
         if (is_digest ? hash_eq(&digest, &entry->digest) : strcmp(name, entry->schema->type) == 0)
-            return entry;
+            return registry_is_in_force(registry, entry) ? entry : NULL;
     }
     return NULL;
 }
 
 static enum apm_err query_schema(void *state, struct span args, struct buf *ret_body)
 {
-    const struct registry *registry = state;
+    struct registry *registry = state;
+
+    registry_follow_rules(registry);
     json_t *json = admin_args(args);
     const char *name = json_string_value(json_object_get(json, "schema"));
     const struct schema_entry *entry = name != NULL ? find(registry, name) : NULL;
@@ -87,10 +92,10 @@ void registry_answer_renewed(struct registry *registry, const struct store_found
     if (registry->asker == 0)
         return;
     buf_init(&body, 512);
-    enum apm_err err =
-        admin_body(json_pack("{s:I,s:I,s:I}", "in_force", (json_int_t)registry->n_entries, "stored",
-                             (json_int_t)found->n_rows, "new", (json_int_t)found->n_new),
-                   &body);
+    enum apm_err err = admin_body(
+        json_pack("{s:I,s:I,s:I}", "in_force", (json_int_t)registry_count_in_force(registry),
+                  "stored", (json_int_t)found->n_rows, "new", (json_int_t)found->n_new),
+        &body);
     admin_answer(registry->env->admin, registry->asker, err, buf_span(&body));
     registry->asker = 0;
     buf_release(&body);

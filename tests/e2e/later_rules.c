@@ -1,5 +1,5 @@
 /* Takes the place of common/pure/governance/rules.c in programs that the tests run beside the
- * real ones. Version 3 says the same as version 2. */
+ * real ones. Version 4 says the same as version 3. */
 #include "common/pure/governance/rules.h"
 
-const uint64_t rules_known = 3;
+const uint64_t rules_known = 4;

@@ -131,14 +131,10 @@ static unsigned int n_roots __attribute__((unused)) = 3;
  * "payments". */
 static inline struct world *world_of(struct authority_limits limits, uint64_t time_ahead_max_ms)
 {
-    static const enum event_type types[] = {
-        EVENT_LeaseIssued,         EVENT_LeaseRenewed,        EVENT_LeaseReleased,
-        EVENT_LeaseExpired,        EVENT_LeaseConflict,       EVENT_CapabilityGranted,
-        EVENT_CapabilityDelegated, EVENT_CapabilityRevoked,   EVENT_KeyRotated,
-        EVENT_ValidatorAdded,      EVENT_ValidatorRemoved,    EVENT_ValidatorReinstated,
-        EVENT_EpochChanged,        EVENT_ValidatorKeyRotated, EVENT_RootSetChanged,
-        EVENT_NamespaceCreated,    EVENT_ParameterChanged,
-    };
+#define WORLD_TYPE(number, name, family, verb) EVENT_##name,
+    static const enum event_type types[] = {EVENTS_IMPLEMENTED(WORLD_TYPE)
+                                                EVENTS_DERIVED(WORLD_TYPE)};
+#undef WORLD_TYPE
     struct authority_schema schemas[N_ELEMENTS(types)];
     for (size_t i = 0; i < N_ELEMENTS(types); i++) {
         schemas[i].type = text(event_info(types[i])->name);

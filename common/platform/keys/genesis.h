@@ -16,6 +16,7 @@
 #include "common/pure/cert/cert.h"
 #include "common/pure/event/bundle.h"
 #include "common/pure/event/rights.h"
+#include "common/pure/governance/rules.h"
 
 #define GENESIS_T0_MAX T0_KEYS_MAX
 #define GENESIS_ACTORS_MAX 1024u
@@ -23,7 +24,7 @@
 #define GENESIS_SCHEMAS_MAX 128u
 #define GENESIS_VALIDATORS_MIN 4u
 #define GENESIS_BYTES_MAX (4u * MIB)
-#define GENESIS_RULES_VERSION 2u
+#define GENESIS_RULES_VERSION RULES_QUEUES /* the default, and the highest */
 
 /* What the chain's outcome depends on. X(name, highest value, default, lowest value): genesis may
  * set lower than limits.h has, never higher. After its expiry a lease keeps others away for another
@@ -87,6 +88,9 @@ struct genesis {
     /* Derived. */
     struct hash chain;
     struct validator_set set; /* epoch 1; check = sig_check_ed25519 */
+    /* By type, the schema digest that its events carry: the one in `schemas`, or for a type of
+     * later rules the one that those rules bring. Zero: none. */
+    struct hash digests[EVENT_NONE];
 };
 
 /* What it allows of a bundle. */

@@ -2,6 +2,7 @@
 #include "common/platform/keys/genesis_parse.h"
 
 #include "common/platform/json/json_field.h"
+#include "common/platform/keys/kernel_schema.h"
 #include "common/pure/base/must.h"
 
 #define GENESIS_FIELDS 8u /* and `signatures` */
@@ -194,6 +195,7 @@ static void derive(struct genesis *genesis)
     set->t0.n = genesis->n_t0;
     set->t0.threshold = genesis->t0_threshold;
     memcpy(set->t0.keys, genesis->t0, genesis->n_t0 * sizeof(genesis->t0[0]));
+    kernel_schema_derive(genesis);
 }
 
 /* No release has the parameter nonce_window. */

@@ -5,6 +5,7 @@
 
 #include "common/platform/json/canonical_json.h"
 #include "common/pure/base/hash.h"
+#include "common/pure/base/must.h"
 
 #define DIGEST_TAG "apm2/schema/1"
 
@@ -32,6 +33,30 @@ enum apm_err kernel_schema_digest(const char *text, struct hash *ret_digest)
     *ret_digest = hash_tagged(DIGEST_TAG, &content, 1);
     free(canonical);
     return APM_OK;
+}
+
+static enum event_type type_named(const char *name)
+{
+    return event_type_of(span_of(name, strlen(name)));
+}
+
+uint64_t kernel_schema_rules(const struct kernel_schema *schema)
+{
+    return event_rules(type_named(schema->type));
+}
+
+void kernel_schema_derive(struct genesis *genesis)
+{
+    for (uint32_t i = 0; i < genesis->n_schemas; i++) {
+        enum event_type type = type_named(genesis->schemas[i].type);
+        if (type != EVENT_NONE)
+            genesis->digests[type] = genesis->schemas[i].digest;
+    }
+    for (uint32_t i = 0; i < n_kernel_schemas; i++) {
+        enum event_type type = type_named(kernel_schemas[i].type);
+        if (event_rules(type) > 1 && hash_is_zero(&genesis->digests[type]))
+            MUST(kernel_schema_digest(kernel_schemas[i].text, &genesis->digests[type]) == APM_OK);
+    }
 }
 
 enum apm_err kernel_schema_check(const struct genesis *genesis, struct error_detail *ret_detail)

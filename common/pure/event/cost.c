@@ -4,7 +4,8 @@
 /* Decoding and hashing; the default covers the first few hundred bytes. */
 #define BYTES_PER_UNIT 256u
 
-/* Those that change more than one entry of the state. */
+/* Those that change more than one entry of the state. Types of later rules keep the default, which
+ * is what they cost as unknown names: a bundle's cost does not depend on the rules in force. */
 static const uint32_t costs[EVENT_NONE] = {
     [EVENT_LeaseIssued] = 20,         /* may end the expired lease in its way, and two others */
     [EVENT_CapabilityGranted] = 25,   /* makes an actor, too */

@@ -18,6 +18,11 @@
 #define COST_OF_END 10u
 #define BLOCK_EXPIRIES_MAX (BLOCK_UPKEEP_MAX / COST_OF_END)
 
+/* After its bundles, a block takes at most so many steps of each kind in the queues for leases:
+ * places that lapse, places that are granted or passed over, and places that are called. A grant
+ * costs as much as a LeaseIssued, and the other steps much less. */
+#define BLOCK_QUEUE_STEPS_MAX 1000u
+
 /* An event record of a type, `bytes` long; EVENT_NONE for an unknown type. */
 uint32_t cost_of_event(enum event_type type, size_t bytes);
 

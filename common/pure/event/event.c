@@ -37,6 +37,25 @@ static const uint8_t name_sizes[EVENT_NONE] = {EVENTS(NAME_SIZE)};
 
 _Static_assert(EVENT_NONE < 64, "a capability's rights are one bit per type in a u64");
 
+uint64_t event_rules(enum event_type type)
+{
+#define OF_RULES_3(number, name, family, verb) [number] = 3,
+    static const uint8_t rules[EVENT_NONE] = {EVENTS_OF_RULES_3(OF_RULES_3)
+                                                  EVENTS_DERIVED_OF_RULES_3(OF_RULES_3)};
+#undef OF_RULES_3
+
+    return type < EVENT_NONE && rules[type] != 0 ? rules[type] : 1;
+}
+
+/* A key that may take a lease could always wait for it, by asking again and again. */
+enum event_type event_right(enum event_type type)
+{
+    bool is_waiting =
+        type == EVENT_LeaseAwaited || type == EVENT_LeaseClaimed || type == EVENT_LeaseAbandoned;
+
+    return is_waiting ? EVENT_LeaseIssued : type;
+}
+
 bool event_changes_set(enum event_type type)
 {
     return type == EVENT_EpochChanged || type == EVENT_ValidatorRemoved ||

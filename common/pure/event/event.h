@@ -102,6 +102,11 @@ size_t event_kind_bytes(enum event_kind kind);
 /* EVENT_NONE for a name that is not in the table. */
 enum event_type event_type_of(struct span name);
 const struct event_info *event_info(enum event_type type);
+/* The version of the rules that brings the type and its schema. Older rules treat the name as
+ * unknown. */
+uint64_t event_rules(enum event_type type);
+/* The type whose family and verb are the right that this one needs: usually itself. */
+enum event_type event_right(enum event_type type);
 /* A config event: one that changes the validators' set and ends the epoch. */
 bool event_changes_set(enum event_type type);
 

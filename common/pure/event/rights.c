@@ -87,7 +87,7 @@ static uint64_t types_of(const struct right *right)
     if (is_star(right->family) && is_star(right->verb))
         return UINT64_MAX;
     for (unsigned int i = 0; i < EVENT_NONE; i++) {
-        const struct event_info *info = event_info((enum event_type)i);
+        const struct event_info *info = event_info(event_right((enum event_type)i));
         bool is_named = half_covers(right->family, span_of(info->family, strlen(info->family))) &&
                         half_covers(right->verb, span_of(info->verb, strlen(info->verb)));
         if (is_named && info->status != EVENT_DERIVED)

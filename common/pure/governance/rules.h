@@ -11,6 +11,7 @@
 
 /* Each version after the first is named for what it brings. */
 #define RULES_PROMPT_CLEANUP 2u /* new leases free those that are over (authority/lease.c) */
+#define RULES_QUEUES 3u         /* waiters get a lease in order (authority/lease_wait.h) */
 
 extern const uint64_t rules_known;
 

@@ -20,7 +20,9 @@
 
 #define OUTCOMES_VERSION 1u
 
-/* Sizes that no block's outcomes exceed: an event record has at least 46 bytes. */
+/* Sizes that no block's outcomes exceed. An event record has at least 46 bytes, and a derived one
+ * less than 700. The bundles derive at most three records for 20 units of cost, and the upkeep and
+ * the queues 4,000 in all (cost.h). */
 #define BLOCK_EVENTS_MAX (BLOCK_BYTES_MAX / 46u)
 #define OUTCOMES_BYTES_MAX (32u * MIB)
 

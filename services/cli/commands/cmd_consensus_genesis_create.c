@@ -39,7 +39,7 @@ int cmd_consensus_genesis_create(const struct invocation *invocation)
 {
     struct command_error error = {0};
     const char *name = invocation->option[OPTION_name];
-    struct genesis_parameters parameters;
+    struct genesis_choices parameters;
     struct genesis_files files = {
         .parameters = &parameters,
         .name = name != NULL ? name : "apm2",

@@ -13,13 +13,14 @@
 #include "common/platform/keys/genesis.h"
 #include "services/cli/cluster/cluster.h"
 #include "services/cli/cluster/programs.h"
+#include "services/cli/dev/genesis_plan.h"
 
 struct dev_plan {
     const char *dir;
     const char *net;    /* "127.0.10" */
     const char *domain; /* of the names on the cards; NULL: they have the numbers */
     uint32_t n_nodes;
-    struct genesis_parameters parameters;
+    struct genesis_choices parameters;
 };
 
 WARN_UNUSED enum apm_err dev_create(const struct dev_plan *plan, const struct programs *programs,

@@ -6,13 +6,14 @@
 
 #include "common/platform/keys/kernel_schema.h"
 #include "common/platform/os/clock.h"
+#include "common/platform/os/log.h"
 #include "common/pure/base/must.h"
 #include "common/pure/base/quantity.h"
 #include "services/cli/line/key_file.h"
 #include "services/cli/line/parse_value.h"
 
 /* What --parameter is named; NULL: nothing is. */
-static uint64_t *find_parameter(struct genesis_parameters *parameters, const char *text,
+static uint64_t *find_parameter(struct genesis_choices *choices, const char *text,
                                 struct bounds *ret_bounds)
 {
     size_t n = strcspn(text, "=");
@@ -20,14 +21,15 @@ static uint64_t *find_parameter(struct genesis_parameters *parameters, const cha
 #define FIND(name, highest, fallback, lowest)                                                      \
     if (n == strlen(#name) && memcmp(text, #name, n) == 0) {                                       \
         *ret_bounds = (struct bounds){lowest, highest};                                            \
-        return &parameters->name;                                                                  \
+        return &choices->parameters.name;                                                          \
     }
     GENESIS_PARAMETERS(FIND)
 #undef FIND
-    return NULL;
+    *ret_bounds = (struct bounds){1, GENESIS_RULES_VERSION};
+    return span_eq(span_of(text, n), log_text("rules_version")) ? &choices->rules_version : NULL;
 }
 
-static enum apm_err set_parameter(struct genesis_parameters *parameters, const char *text,
+static enum apm_err set_parameter(struct genesis_choices *parameters, const char *text,
                                   struct command_error *error)
 {
     struct bounds bounds;
@@ -49,11 +51,11 @@ static enum apm_err set_parameter(struct genesis_parameters *parameters, const c
 }
 
 enum apm_err genesis_parameters_read(const struct invocation *invocation,
-                                     struct genesis_parameters *ret_parameters,
+                                     struct genesis_choices *ret_parameters,
                                      struct command_error *ret_error)
 {
 #define DEFAULT(name, highest, fallback, lowest) .name = (fallback),
-    struct genesis_parameters parameters = {GENESIS_PARAMETERS(DEFAULT)};
+    struct genesis_choices parameters = {{GENESIS_PARAMETERS(DEFAULT)}, GENESIS_RULES_VERSION};
 #undef DEFAULT
     enum apm_err err = APM_OK;
 
@@ -65,10 +67,13 @@ enum apm_err genesis_parameters_read(const struct invocation *invocation,
     return err;
 }
 
+/* Only those of its rules: an older program refuses a genesis that names a type it lacks. */
 static enum apm_err add_schemas(struct genesis *plan, struct error_detail *detail)
 {
     MUST(n_kernel_schemas <= GENESIS_SCHEMAS_MAX);
     for (uint32_t i = 0; i < n_kernel_schemas; i++) {
+        if (kernel_schema_rules(&kernel_schemas[i]) > plan->rules_version)
+            continue;
         struct genesis_schema *row = &plan->schemas[plan->n_schemas++];
         (void)snprintf(row->type, sizeof(row->type), "%s", kernel_schemas[i].type);
         enum apm_err err = kernel_schema_digest(kernel_schemas[i].text, &row->digest);
@@ -100,8 +105,10 @@ static enum apm_err fill(struct genesis *plan, const struct genesis_files *files
 {
     (void)snprintf(plan->name, sizeof(plan->name), "%s", files->name);
     plan->created_ms = clock_wall_ms();
-    if (files->parameters != NULL)
-        plan->parameters = *files->parameters;
+    if (files->parameters != NULL) {
+        plan->parameters = files->parameters->parameters;
+        plan->rules_version = files->parameters->rules_version;
+    }
     plan->t0_threshold = files->threshold;
     for (uint32_t i = 0; i < files->n_cards; i++) {
         enum apm_err err = card_read(files->cards[i], &plan->cards[i], detail);

@@ -7,6 +7,12 @@
 #include "common/platform/keys/genesis.h"
 #include "services/cli/line/say.h"
 
+/* What --parameter sets. */
+struct genesis_choices {
+    struct genesis_parameters parameters;
+    uint64_t rules_version;
+};
+
 struct genesis_files {
     const char *name;
     const char *cards[VALIDATORS_MAX];
@@ -17,12 +23,12 @@ struct genesis_files {
     const char
         *actor_key; /* PEM file or public key: gets the root capability in namespace kernel */
     const char *output;
-    const struct genesis_parameters *parameters; /* NULL: the defaults */
+    const struct genesis_choices *parameters; /* NULL: the defaults */
 };
 
 /* The defaults, and what each --parameter says instead. */
 WARN_UNUSED enum apm_err genesis_parameters_read(const struct invocation *invocation,
-                                                 struct genesis_parameters *ret_parameters,
+                                                 struct genesis_choices *ret_parameters,
                                                  struct command_error *ret_error);
 
 /* Creates, signs with every T0 key whose PEM file is here, and writes. Refuses to replace a file.

@@ -11,7 +11,7 @@ static struct suggestion suggest_right(const char *name)
     uint32_t best_distance = 3;
 
     for (uint32_t type = 0; type < EVENT_NONE; type++) {
-        const struct event_info *info = event_info((enum event_type)type);
+        const struct event_info *info = event_info(event_right((enum event_type)type));
         char right[64];
         (void)snprintf(right, sizeof(right), "%s/%s", info->family,
                        strchr(name, '*') != NULL && name[0] != '*' ? "*" : info->verb);

@@ -48,6 +48,9 @@ static struct admit_fault check_type(const struct authority *authority, enum eve
 {
     if (type == EVENT_NONE)
         return fault(OUTCOME_UNKNOWN_TYPE, "", "no such type");
+    if (event_rules(type) > 1 && event_rules(type) > authority_next_rules(authority))
+        return fault(OUTCOME_UNKNOWN_TYPE, "",
+                     "type needs newer rules than those in force; see `apm2 consensus status`");
     if (event_info(type)->status == EVENT_DERIVED)
         return fault(OUTCOME_DERIVED_TYPE, "", "type made by execution only");
     if (event_info(type)->status == EVENT_LATER)

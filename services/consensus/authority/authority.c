@@ -9,6 +9,9 @@
 #define CAPABILITIES_DEFAULT 16384u
 #define ACTORS_DEFAULT 4096u
 
+/* As many waiters as leases, and at least these. */
+#define PLACES_MIN 1024u
+
 /* Limits above these would ask for an unreasonable arena. */
 #define ENTRIES_MAX (4u * MIB)
 
@@ -92,6 +95,25 @@ static void lay_out_lease_ids(struct authority *authority, struct arena *arena)
     slot_index_init(&authority->lease_ids, &config);
 }
 
+static void lay_out_queues(struct authority *authority, struct arena *arena)
+{
+    struct queues *queues = &authority->queues;
+    uint32_t n = authority->limits.leases > PLACES_MIN ? authority->limits.leases : PLACES_MIN;
+
+    queues->first_orphan = queues->first_due = queues->first_called = SLOT_NONE;
+    lay_out_table(authority, &queues->place_table, arena, n);
+    lay_out_expiry(&queues->place_expiry, arena, &queues->place_table);
+    queues->places = arena_take(arena, n, sizeof(*queues->places));
+    queues->in_queue = arena_take(arena, n, sizeof(*queues->in_queue));
+    queues->in_session = arena_take(arena, n, sizeof(*queues->in_session));
+    lay_out_table(authority, &queues->table, arena, n);
+    queues->all = arena_take(arena, n, sizeof(*queues->all));
+    queues->in_due = arena_take(arena, n, sizeof(*queues->in_due));
+    queues->in_called = arena_take(arena, n, sizeof(*queues->in_called));
+    queues->changed = arena_take(arena, n, sizeof(*queues->changed));
+    queues->is_changed = arena_take(arena, n, sizeof(*queues->is_changed));
+}
+
 void authority_lay_out(struct authority *authority, struct arena *arena)
 {
     const struct authority_limits *limits = &authority->limits;
@@ -100,6 +122,7 @@ void authority_lay_out(struct authority *authority, struct arena *arena)
     lay_out_expiry(&authority->lease_expiry, arena, &authority->lease_table);
     authority->leases = arena_take(arena, limits->leases, sizeof(*authority->leases));
     lay_out_lease_ids(authority, arena);
+    lay_out_queues(authority, arena);
 
     lay_out_table(authority, &authority->capability_table, arena, limits->capabilities);
     lay_out_expiry(&authority->capability_expiry, arena, &authority->capability_table);
@@ -192,18 +215,39 @@ static bool add_grant(struct authority *authority, const struct authority_grant 
     return authority_add_space(authority, grant->space) && capability_root(authority, grant);
 }
 
+static void put_schema(struct authority *authority, enum event_type type)
+{
+    const char *name = event_info(type)->name;
+    const struct span part = span_of(name, strlen(name));
+    struct hash key = hash_tagged("apm2/schema-of/1", &part, 1);
+    uint8_t bytes[sizeof(struct hash) + 2];
+    struct writer writer = writer_of(bytes, sizeof(bytes));
+
+    writer_bin(&writer, hash_span(&authority->schemas[type]));
+    authority_put(authority, &key, &writer);
+}
+
+/* Not with the event that changes the rules: programs that do not know the new ones still execute
+ * that block, and must reach the same root. */
+void authority_follow_rules(struct authority *authority, uint64_t rules)
+{
+    for (enum event_type type = 0; rules > authority->rules && type < EVENT_NONE; type++) {
+        uint64_t since = event_rules(type);
+        if (since > 1 && since > authority->rules && since <= rules)
+            put_schema(authority, type);
+    }
+    authority->rules = rules;
+}
+
 static bool add_schema(struct authority *authority, const struct authority_schema *schema)
 {
     enum event_type type = event_type_of(schema->type);
     if (type == EVENT_NONE || !hash_is_zero(&authority->schemas[type]))
         return false;
 
-    struct hash key = hash_tagged("apm2/schema-of/1", &schema->type, 1);
-    uint8_t bytes[sizeof(struct hash) + 2];
-    struct writer writer = writer_of(bytes, sizeof(bytes));
-    writer_bin(&writer, hash_span(&schema->digest));
-    authority_put(authority, &key, &writer);
     authority->schemas[type] = schema->digest;
+    if (event_rules(type) == 1)
+        put_schema(authority, type);
     return true;
 }
 

@@ -36,7 +36,7 @@ struct authority_grant {
     struct rights rights;
 };
 
-/* The schema in force for an event type. */
+/* The schema of an event type. It is in force once the rules of its type are (event_rules). */
 struct authority_schema {
     struct span type;
     struct hash digest;
@@ -159,6 +159,8 @@ struct lease_view {
     uint64_t free_at_ms;    /* others get the resource once block time is here */
     uint64_t ttl_ms;        /* what it, or its session, got the last time */
     uint64_t n_renewals;
+    bool is_provisional; /* granted to a waiter that has not claimed it; ttl_ms is what it asked for
+                          */
 };
 
 enum capability_state { CAPABILITY_LIVE, CAPABILITY_ENDED_REVOKED, CAPABILITY_ENDED_EXPIRED };
@@ -236,6 +238,7 @@ uint32_t authority_branch_of(const struct authority *authority, const struct key
 struct authority_counts {
     uint32_t leases, capabilities, actors, namespaces;
     uint32_t actor_places; /* what counts against limits.actors: live capabilities do, too */
+    uint32_t waiters, waiters_max;
     struct authority_limits limits;
 };
 struct authority_counts authority_count(const struct authority *authority);

@@ -2,11 +2,14 @@
 
 #include "common/pure/base/must.h"
 #include "common/pure/event/cost.h"
+#include "common/pure/governance/rules.h"
 #include "services/consensus/authority/actor.h"
 #include "services/consensus/authority/admit.h"
 #include "services/consensus/authority/capability.h"
 #include "services/consensus/authority/key.h"
 #include "services/consensus/authority/lease.h"
+#include "services/consensus/authority/lease_queue.h"
+#include "services/consensus/authority/lease_wait.h"
 #include "services/consensus/authority/namespace.h"
 #include "services/consensus/authority/parameter.h"
 #include "services/consensus/authority/validator.h"
@@ -29,7 +32,8 @@ struct run {
     bool is_config;
     uint32_t n_events;
     uint32_t n_applied;
-    bool is_recording; /* all are executed, and their records are being appended */
+    uint32_t ends_left; /* of BLOCK_EXPIRIES_MAX */
+    bool is_recording;  /* all are executed, and their records are being appended */
     struct ledger_block block;
     struct replay replay;
 };
@@ -131,19 +135,32 @@ static bool may_act(const struct act *act, const struct admit_event *event)
     return !needs_right(event) || capability_allows(act->authority, &need);
 }
 
-static enum outcome execute_event(struct act *act, struct span bytes)
+/* APPLIED: the event is for its handler to decide. */
+static enum outcome judge_event(const struct act *act, struct span bytes,
+                                struct admit_event *ret_event)
 {
     if (act->actor != SLOT_NONE && actor_is_rotated(act->authority, act->actor))
         return OUTCOME_KEY_ROTATED_AWAY; /* by an event before it in the bundle */
 
-    UNCLEARED struct admit_event event;
-    struct admit_fault fault = admit_event(act->authority, bytes, &event);
+    struct admit_fault fault = admit_event(act->authority, bytes, ret_event);
     if (fault.code != OUTCOME_APPLIED)
         return fault.code;
-    if (!may_act(act, &event))
-        return OUTCOME_NO_RIGHT;
+    return may_act(act, ret_event) ? OUTCOME_APPLIED : OUTCOME_NO_RIGHT;
+}
+
+static enum outcome execute_event(struct run *run, struct act *act, struct span bytes)
+{
+    UNCLEARED struct admit_event event;
+    enum outcome outcome = judge_event(act, bytes, &event);
+
     act->payload = &event.payload;
-    enum outcome outcome = handlers[event.type](act);
+    run->derived.after = run->n_events;
+    if (outcome == OUTCOME_APPLIED && event.type == EVENT_LeaseIssued)
+        lease_clear_way(act);
+    run->derived.after++;
+    act->number = run->derived.next_number[act->space]++;
+    if (outcome == OUTCOME_APPLIED)
+        outcome = handlers[event.type](act);
     act->payload = NULL;
     return outcome;
 }
@@ -161,9 +178,7 @@ static void execute_events(struct run *run, const struct bundle_view *bundle, st
     struct span bytes;
 
     while (blobs_next(&bundle->events, &cursor, &bytes)) {
-        run->derived.after = run->n_events + 1;
-        act->number = run->derived.next_number[act->space]++;
-        note(run, execute_event(act, bytes));
+        note(run, execute_event(run, act, bytes));
         act->position++;
     }
 }
@@ -268,7 +283,19 @@ static void do_upkeep(struct run *run)
     nonces_advance(&authority->nonces);
     left -= capability_sweep(authority, run->derived.time_ms, left);
     left -= lease_clean_up(authority, &run->derived, left);
-    (void)lease_sweep(authority, &run->derived, left);
+    run->ends_left = left - lease_sweep(authority, &run->derived, left);
+}
+
+/* Ends the leases that lost their session or capability in this block, and serves the queues. */
+static void hand_over(struct run *run)
+{
+    struct authority *authority = &run->execution->authority;
+
+    if (authority->rules < RULES_QUEUES)
+        return;
+    run->derived.after = run->n_events;
+    (void)lease_clean_up(authority, &run->derived, run->ends_left);
+    lease_wait_serve(authority, &run->derived);
 }
 
 void execution_begin(struct execution *execution, const struct wire_header *header,
@@ -289,7 +316,9 @@ void execution_begin(struct execution *execution, const struct wire_header *head
         .block = {header->height, bundles, n_bundles},
     };
     execution->is_running = true;
-    execution->authority.rules = header->rules_version;
+    execution->authority.time_ms = header->time_ms;
+    authority_follow_rules(&execution->authority, header->rules_version);
+    lease_queue_forget_changes(&execution->authority);
     begin_numbers(run);
     do_upkeep(run);
 }
@@ -339,8 +368,10 @@ const struct executed *execution_go_on(struct execution *execution, uint32_t n)
         execute_bundle(run, &run->bundles[run->n_executed++]);
     if (run->n_executed < run->n_bundles)
         return NULL;
-    if (!run->is_recording)
+    if (!run->is_recording) {
+        hand_over(run);
         begin_records(run);
+    }
     if (replay_go_on(&run->replay, n))
         return NULL;
     end(run);

@@ -31,4 +31,10 @@ void expiry_remove(struct expiry *expiry, uint32_t slot);
 /* The first slot that has run out by `now_ms`. False: none has. */
 bool expiry_due(const struct expiry *expiry, uint64_t now_ms, uint32_t *ret_slot);
 
+/* When the first slot runs out; UINT64_MAX: there is none. */
+static inline uint64_t expiry_first_ms(const struct expiry *expiry)
+{
+    return expiry->n == 0 ? UINT64_MAX : expiry->heap[0].when_ms;
+}
+
 #endif

@@ -5,6 +5,7 @@
 #include "common/pure/governance/rules.h"
 #include "services/consensus/authority/actor.h"
 #include "services/consensus/authority/capability.h"
+#include "services/consensus/authority/lease_queue.h"
 #include "services/consensus/authority/lease_session.h"
 #include "services/consensus/authority/lease_time.h"
 #include "services/consensus/authority/payer.h"
@@ -32,14 +33,14 @@ static struct derived_space space_of(const struct authority *authority, uint32_t
     return (struct derived_space){space, name_span(&authority->spaces[space])};
 }
 
-static struct hash key_of(const struct authority *authority, uint32_t space, struct span resource)
+struct hash lease_key(const struct authority *authority, uint32_t space, struct span resource)
 {
     return entry_key(LEASE_TAG, name_span(&authority->spaces[space]), resource);
 }
 
 uint32_t lease_find(const struct authority *authority, uint32_t space, struct span resource)
 {
-    struct hash key = key_of(authority, space, resource);
+    struct hash key = lease_key(authority, space, resource);
     return table_find(&authority->lease_table, &key);
 }
 
@@ -64,6 +65,8 @@ static void put(struct authority *authority, uint32_t slot)
     writer_u64(&writer, lease->expires_at_ms);
     writer_u64(&writer, lease->n_renewals);
     writer_str(&writer, name_span(&authority->capabilities[lease->payer].id));
+    if (lease->claim_ttl_ms != 0)
+        writer_u64(&writer, lease->claim_ttl_ms);
     authority_put(authority, &authority->lease_table.keys[slot], &writer);
 }
 
@@ -74,6 +77,11 @@ static bool frees_promptly(const struct authority *authority)
 
 static void drop(struct authority *authority, uint32_t slot)
 {
+    const struct lease *lease = &authority->leases[slot];
+
+    lease_queue_on_end(authority, slot,
+                       lease->claim_ttl_ms != 0 &&
+                           lease_free_after(authority, lease->expires_at_ms) <= authority->time_ms);
     lease_session_leave(authority, slot);
     if (authority->leases[slot].n_members > 0 && !frees_promptly(authority))
         authority->cleanup.n_left = authority->lease_table.capacity;
@@ -147,7 +155,7 @@ static uint32_t settle(struct authority *authority, struct derived *derived, uin
     }
     if (share_find_released(authority, lease->payer) == SLOT_NONE)
         return 0;
-    uint32_t work = 1 + payer_heir_cost(authority, lease);
+    uint32_t work = 1 + payer_search_cost(authority, &lease->issuer);
     uint32_t heir = payer_heir(authority, lease, derived->time_ms);
     if (heir == SLOT_NONE) {
         expire(authority, derived, slot);
@@ -158,6 +166,18 @@ static uint32_t settle(struct authority *authority, struct derived *derived, uin
     lease->payer = heir;
     put(authority, slot);
     return work;
+}
+
+/* Slots that were never used hold nothing, so a table with few leases is searched in one go. */
+static void skip_untouched(struct authority *authority)
+{
+    struct lease_cleanup *cleanup = &authority->cleanup;
+    uint32_t n = authority->lease_table.capacity - cleanup->next_slot;
+
+    if (authority->rules < RULES_QUEUES || cleanup->next_slot < authority->lease_table.n_touched)
+        return;
+    cleanup->n_left -= n < cleanup->n_left ? n : cleanup->n_left;
+    cleanup->next_slot = 0;
 }
 
 /* Settles at most `max` of them, and looks at `n_slots` at most. */
@@ -176,6 +196,7 @@ static uint32_t clean_up(struct authority *authority, struct derived *derived, u
         cleanup->n_left--;
         if (table_is_used(table, slot))
             n += settle(authority, derived, slot);
+        skip_untouched(authority);
     }
     return n < max ? n : max;
 }
@@ -183,6 +204,15 @@ static uint32_t clean_up(struct authority *authority, struct derived *derived, u
 uint32_t lease_clean_up(struct authority *authority, struct derived *derived, uint32_t max)
 {
     return clean_up(authority, derived, SLOTS_SEARCHED_MAX, max);
+}
+
+uint64_t lease_next_end_ms(const struct authority *authority)
+{
+    const struct lease_cleanup *cleanup = &authority->cleanup;
+
+    if (cleanup->first_orphan != SLOT_NONE || cleanup->n_left > 0)
+        return 0;
+    return expiry_first_ms(&authority->lease_expiry);
 }
 
 /* A bounded number of leases ends before the bundles' turn, so some that are over may still take
@@ -216,7 +246,8 @@ static uint64_t end_of(const struct act *act, uint64_t ttl_ms)
     return act->time_ms > UINT64_MAX - ttl_ms ? UINT64_MAX : act->time_ms + ttl_ms;
 }
 
-static void make(const struct act *act, uint32_t slot, uint32_t payer)
+/* `provisional_ms` is 0 for a lease that needs no claim. */
+static void make(const struct act *act, uint32_t slot, uint32_t payer, uint64_t provisional_ms)
 {
     struct authority *authority = act->authority;
     const struct payload_LeaseIssued *asked = &act->payload->LeaseIssued;
@@ -233,7 +264,9 @@ static void make(const struct act *act, uint32_t slot, uint32_t payer)
         .holder_size = (uint32_t)asked->holder.size,
         .issued_at_ms = act->time_ms,
         .renewed_at_ms = act->time_ms,
-        .expires_at_ms = end_of(act, asked->ttl_ms),
+        .expires_at_ms = end_of(act, provisional_ms != 0 ? provisional_ms : asked->ttl_ms),
+        .claim_ttl_ms = provisional_ms != 0 ? asked->ttl_ms : 0,
+        .first_place = SLOT_NONE,
     };
     memcpy(lease->resource, asked->resource.data, asked->resource.size);
     memcpy(lease->holder, asked->holder.data, asked->holder.size);
@@ -275,8 +308,7 @@ static bool is_its_own(const struct act *act, const struct lease *lease)
     return holds_payer(act, lease) || is_issuer_or_holder(act, lease);
 }
 
-/* A session is a live lease of the same signer that belongs to no session itself. */
-static bool is_session(const struct act *act, const struct hash *id)
+bool lease_is_session(const struct act *act, const struct hash *id)
 {
     const struct authority *authority = act->authority;
     uint32_t slot = lease_find_id(authority, id);
@@ -286,13 +318,53 @@ static bool is_session(const struct act *act, const struct hash *id)
            is_its_own(act, &authority->leases[slot]);
 }
 
+/* A slot and a payer for the act's LeaseIssued. */
+static enum outcome find_room(const struct act *act, const struct hash *key, uint32_t *ret_slot,
+                              uint32_t *ret_payer)
+{
+    const struct hash *session = &act->payload->LeaseIssued.session;
+
+    if (!hash_is_zero(session) && !lease_is_session(act, session))
+        return OUTCOME_LEASE_NO_SESSION;
+    make_room(act->authority, act->derived);
+    uint32_t payer = find_payer(act);
+    if (payer == SLOT_NONE)
+        return OUTCOME_LEASE_SHARE_FULL;
+    uint32_t slot = table_add(&act->authority->lease_table, key);
+    if (slot == SLOT_NONE)
+        return OUTCOME_STATE_FULL;
+    *ret_slot = slot;
+    *ret_payer = payer;
+    return OUTCOME_APPLIED;
+}
+
+void lease_clear_way(const struct act *act)
+{
+    struct authority *authority = act->authority;
+
+    if (authority->rules < RULES_QUEUES)
+        return;
+    uint32_t slot = lease_find(authority, act->space, act->payload->LeaseIssued.resource);
+    if (slot != SLOT_NONE && lease_is_over(authority, &authority->leases[slot], act->time_ms))
+        expire(authority, act->derived, slot);
+}
+
+/* A bundle may replace the lease that it has released: the resource was never free for others. A
+ * recall relies on this, because the recalled holder may still be working. */
+static bool would_overtake(const struct act *act, const struct hash *key)
+{
+    const struct queue *queue = lease_queue_find(act->authority, key);
+
+    return queue != NULL && !hash_eq(&queue->released_by, act->bundle);
+}
+
 enum outcome lease_issue(const struct act *act)
 {
     struct authority *authority = act->authority;
     const struct hash id = lease_id(act->bundle, act->position);
 
     slot_index_prefetch_key(&authority->lease_ids, &id);
-    struct hash key = key_of(authority, act->space, act->payload->LeaseIssued.resource);
+    struct hash key = lease_key(authority, act->space, act->payload->LeaseIssued.resource);
     uint32_t slot = table_find(&authority->lease_table, &key);
 
     if (slot != SLOT_NONE) {
@@ -302,18 +374,30 @@ enum outcome lease_issue(const struct act *act)
         }
         expire(authority, act->derived, slot);
     }
-    const struct hash *session = &act->payload->LeaseIssued.session;
-    if (!hash_is_zero(session) && !is_session(act, session))
-        return OUTCOME_LEASE_NO_SESSION;
-    make_room(authority, act->derived);
-    uint32_t payer = find_payer(act);
-    if (payer == SLOT_NONE)
-        return OUTCOME_LEASE_SHARE_FULL;
-    slot = table_add(&authority->lease_table, &key);
-    if (slot == SLOT_NONE)
-        return OUTCOME_STATE_FULL;
-    make(act, slot, payer);
-    return OUTCOME_APPLIED;
+    if (would_overtake(act, &key))
+        return OUTCOME_LEASE_CONFLICT;
+    uint32_t payer;
+    enum outcome outcome = find_room(act, &key, &slot, &payer);
+    if (outcome == OUTCOME_APPLIED)
+        make(act, slot, payer, 0);
+    return outcome;
+}
+
+bool lease_offer(const struct act *act, uint64_t provisional_ms)
+{
+    const struct authority *authority = act->authority;
+    const struct hash key = lease_key(authority, act->space, act->payload->LeaseIssued.resource);
+    const struct event_head head = head_of(authority, EVENT_LeaseIssued, act->derived);
+    const struct derived_space space = space_of(authority, act->space);
+    struct act recorded = *act;
+    uint32_t slot, payer;
+
+    if (find_room(act, &key, &slot, &payer) != OUTCOME_APPLIED)
+        return false;
+    recorded.number = act->derived->next_number[act->space];
+    derived_add(act->derived, &space, &head, act->payload);
+    make(&recorded, slot, payer, provisional_ms);
+    return true;
 }
 
 /* The lease that a renewal or release is about. */
@@ -333,26 +417,67 @@ static enum outcome look_up(const struct act *act, struct span resource, const s
     return OUTCOME_APPLIED;
 }
 
+/* The same for events that only the lease's own actor may send. */
+static enum outcome look_up_own(const struct act *act, struct span resource, const struct hash *id,
+                                uint32_t *ret_slot)
+{
+    enum outcome outcome = look_up(act, resource, id, ret_slot);
+
+    if (outcome == OUTCOME_APPLIED && !is_its_own(act, &act->authority->leases[*ret_slot]))
+        return OUTCOME_LEASE_NOT_HOLDER;
+    return outcome;
+}
+
+static void extend(const struct act *act, uint32_t slot, uint64_t ttl_ms)
+{
+    struct lease *lease = &act->authority->leases[slot];
+
+    lease->renewed_at_ms = act->time_ms;
+    /* A renewal that was delayed must not cut short what a later one promised. */
+    uint64_t end_ms = end_of(act, ttl_ms);
+    if (end_ms > lease->expires_at_ms)
+        lease->expires_at_ms = end_ms;
+    lease->claim_ttl_ms = 0;
+    expiry_set(&act->authority->lease_expiry, slot,
+               lease_free_after(act->authority, lease->expires_at_ms));
+    put(act->authority, slot);
+}
+
 enum outcome lease_renew(const struct act *act)
 {
     const struct payload_LeaseRenewed *asked = &act->payload->LeaseRenewed;
     uint32_t slot;
-    enum outcome outcome = look_up(act, asked->resource, &asked->lease_id, &slot);
+    enum outcome outcome = look_up_own(act, asked->resource, &asked->lease_id, &slot);
     if (outcome != OUTCOME_APPLIED)
         return outcome;
 
-    struct lease *lease = &act->authority->leases[slot];
-    if (!is_its_own(act, lease))
-        return OUTCOME_LEASE_NOT_HOLDER;
-    lease->renewed_at_ms = act->time_ms;
-    /* A renewal that was delayed must not cut short what a later one promised. */
-    uint64_t end_ms = end_of(act, asked->ttl_ms);
-    if (end_ms > lease->expires_at_ms)
-        lease->expires_at_ms = end_ms;
-    lease->n_renewals++;
-    expiry_set(&act->authority->lease_expiry, slot,
-               lease_free_after(act->authority, lease->expires_at_ms));
-    put(act->authority, slot);
+    act->authority->leases[slot].n_renewals++;
+    extend(act, slot, asked->ttl_ms);
+    return OUTCOME_APPLIED;
+}
+
+enum outcome lease_take_up(const struct act *act)
+{
+    const struct payload_LeaseClaimed *asked = &act->payload->LeaseClaimed;
+    uint32_t slot;
+    enum outcome outcome = look_up_own(act, asked->resource, &asked->lease_id, &slot);
+
+    if (outcome == OUTCOME_APPLIED && act->authority->leases[slot].claim_ttl_ms != 0)
+        extend(act, slot, act->authority->leases[slot].claim_ttl_ms);
+    return outcome;
+}
+
+enum outcome lease_decline(const struct act *act)
+{
+    const struct payload_LeaseAbandoned *asked = &act->payload->LeaseAbandoned;
+    uint32_t slot;
+    enum outcome outcome = look_up_own(act, asked->resource, &asked->lease_id, &slot);
+
+    if (outcome != OUTCOME_APPLIED)
+        return outcome;
+    if (act->authority->leases[slot].claim_ttl_ms == 0)
+        return OUTCOME_LEASE_LOST;
+    expire(act->authority, act->derived, slot);
     return OUTCOME_APPLIED;
 }
 
@@ -371,6 +496,9 @@ enum outcome lease_release(const struct act *act)
         (!capability_owns_from(act->authority, act->actor, lease->payer) ||
          payer_heir_against(act->authority, lease, act->actor, act->time_ms) != SLOT_NONE))
         return OUTCOME_LEASE_NOT_HOLDER;
+    struct queue *queue = lease_queue_find(act->authority, &act->authority->lease_table.keys[slot]);
+    if (queue != NULL)
+        queue->released_by = *act->bundle;
     drop(act->authority, slot);
     return OUTCOME_APPLIED;
 }

@@ -15,6 +15,24 @@ enum outcome lease_issue(const struct act *act);
 enum outcome lease_renew(const struct act *act);
 enum outcome lease_release(const struct act *act);
 
+/* Ends the lease that is in the way of the act's LeaseIssued, if it is over. Called before the
+ * event has its record, so that the end stands before the next grant in the ledger. */
+void lease_clear_way(const struct act *act);
+
+/* Grants the act's LeaseIssued to a waiter, with a derived record, for `provisional_ms` unless it
+ * is claimed. The resource is free (MUST). False: the session has ended, or there is no room. */
+bool lease_offer(const struct act *act, uint64_t provisional_ms);
+/* What LeaseClaimed and LeaseAbandoned do to a grant. */
+enum outcome lease_take_up(const struct act *act);
+enum outcome lease_decline(const struct act *act);
+
+/* A session is a live lease of the same signer that belongs to no session itself. */
+bool lease_is_session(const struct act *act, const struct hash *id);
+
+/* The block time from which a lease has to be ended. 0: some are over already; UINT64_MAX: never.
+ */
+uint64_t lease_next_end_ms(const struct authority *authority);
+
 /* Ends the leases that have expired by `derived->time_ms`, at most `max` of them, in the order of
  * (expiry, key). Returns how many. */
 uint32_t lease_sweep(struct authority *authority, struct derived *derived, uint32_t max);
@@ -23,6 +41,7 @@ uint32_t lease_sweep(struct authority *authority, struct derived *derived, uint3
  * `max`; returns how much of that it used. Each call looks at a bounded part of the table. */
 uint32_t lease_clean_up(struct authority *authority, struct derived *derived, uint32_t max);
 
+struct hash lease_key(const struct authority *authority, uint32_t space, struct span resource);
 uint32_t lease_find(const struct authority *authority, uint32_t space, struct span resource);
 /* SLOT_NONE for a zero id, too. */
 uint32_t lease_find_id(const struct authority *authority, const struct hash *id);

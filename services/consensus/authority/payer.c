@@ -99,9 +99,9 @@ bool payer_is_lost(const struct authority *authority, const struct lease *lease,
            payer_heir(authority, lease, time_ms) == SLOT_NONE;
 }
 
-uint32_t payer_heir_cost(const struct authority *authority, const struct lease *lease)
+uint32_t payer_search_cost(const struct authority *authority, const struct key *issuer_key)
 {
-    uint32_t issuer = actor_find_newest(authority, &lease->issuer);
+    uint32_t issuer = actor_find_newest(authority, issuer_key);
 
     return issuer == SLOT_NONE ? 0
                                : authority->actors[issuer].n_capabilities / CAPABILITIES_PER_LEASE;

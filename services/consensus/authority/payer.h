@@ -36,7 +36,8 @@ uint32_t payer_heir(const struct authority *authority, const struct lease *lease
 /* Was its payer released, and is there no heir? */
 bool payer_is_lost(const struct authority *authority, const struct lease *lease, uint64_t time_ms);
 
-/* What the search for an heir costs at most, in leases that could end in the same time. */
-uint32_t payer_heir_cost(const struct authority *authority, const struct lease *lease);
+/* What the search for a payer or an heir costs at most, in leases that could end in the same time.
+ */
+uint32_t payer_search_cost(const struct authority *authority, const struct key *issuer_key);
 
 #endif

@@ -35,7 +35,9 @@ uint64_t authority_used_at(const struct authority *authority, const struct key *
 
 struct hash authority_schema_of(const struct authority *authority, enum event_type type)
 {
-    return type < EVENT_NONE ? authority->schemas[type] : (struct hash){{0}};
+    bool is_known = type < EVENT_NONE && event_rules(type) <= authority_next_rules(authority);
+
+    return is_known ? authority->schemas[type] : (struct hash){{0}};
 }
 
 /* A lease that has a session lives as long as that does. */
@@ -44,6 +46,9 @@ static uint64_t last_ttl(const struct authority *authority, const struct lease *
     uint32_t session = lease_find_id(authority, &lease->session);
     const struct lease *kept = session != SLOT_NONE ? &authority->leases[session] : lease;
 
+    /* A recall keeps the resource for this long, and a claim may be ordered just before it. */
+    if (kept->claim_ttl_ms != 0)
+        return kept->claim_ttl_ms;
     return kept->expires_at_ms - kept->renewed_at_ms;
 }
 
@@ -67,6 +72,7 @@ static struct lease_view view_lease(const struct authority *authority, uint32_t 
         .free_at_ms = lease_free_at(authority, lease),
         .ttl_ms = last_ttl(authority, lease),
         .n_renewals = lease->n_renewals,
+        .is_provisional = lease->claim_ttl_ms != 0,
     };
 }
 
@@ -318,6 +324,8 @@ struct authority_counts authority_count(const struct authority *authority)
         .namespaces = authority->n_spaces,
         .actor_places =
             authority->n_live > authority->n_actors ? authority->n_live : authority->n_actors,
+        .waiters = authority->queues.place_table.n,
+        .waiters_max = authority->queues.place_table.capacity,
         .limits = authority->limits,
     };
 }

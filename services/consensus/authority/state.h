@@ -13,6 +13,7 @@
 #include "services/consensus/authority/derived.h"
 #include "services/consensus/authority/expiry.h"
 #include "services/consensus/authority/nonce.h"
+#include "services/consensus/authority/ring.h"
 #include "services/consensus/authority/table.h"
 
 /* The index of the namespace `kernel`, which every chain has. */
@@ -36,6 +37,8 @@ struct lease {
     uint32_t resource_size, holder_size;
     uint64_t issued_at_ms, renewed_at_ms, expires_at_ms;
     uint64_t n_renewals;
+    uint64_t claim_ttl_ms; /* not 0: the grant is provisional, and a claim extends it to this */
+    uint32_t first_place;  /* of those whose session it is */
     uint8_t resource[EVENT_RESOURCE_MAX];
     uint8_t holder[EVENT_HOLDER_MAX];
 };
@@ -62,10 +65,11 @@ struct capability {
     uint64_t n_made_at_release; /* no capability with a greater number inherits one of them */
     uint32_t actors_max;        /* 0: no limit of its own */
     uint32_t n_below;           /* live capabilities below it: each takes the place of an actor */
-    uint32_t n_kept; /* ended ones below it that are here only because leases count for them */
-    bool is_kept;    /* it is such a one itself, and counts for those above */
-    uint32_t root;   /* above it, or itself */
-    uint32_t branch; /* the one directly below the root, or itself */
+    uint32_t n_kept;    /* ended ones below it that are here only because leases count for them */
+    bool is_kept;       /* it is such a one itself, and counts for those above */
+    uint32_t n_waiters; /* places in queues that count for it (place_share.h) */
+    uint32_t root;      /* above it, or itself */
+    uint32_t branch;    /* the one directly below the root, or itself */
     uint32_t parent, first_child, next_sibling, previous_sibling;
     uint32_t next_of_subject, previous_of_subject;
     uint32_t next_ended; /* of those to be overwritten, or of those with children to be marked */
@@ -102,6 +106,61 @@ struct lease_cleanup {
     uint32_t n_left; /* slots to look at; 0: nothing to do */
 };
 
+/* A capability that a place counts for. The number tells whether the slot still holds it. */
+struct place_charge {
+    uint32_t slot;
+    uint64_t number;
+};
+
+#define PLACE_CHARGES_MAX 3u
+
+/* A waiter. Its id is its key in the table, and follows from `bundle` and `position`. */
+struct place {
+    struct hash bundle;
+    uint64_t position;
+    struct key issuer;
+    struct hash session; /* zero: none */
+    uint64_t ttl_ms;     /* of the lease that it asks for */
+    uint64_t since_ms, expires_at_ms;
+    bool is_called;
+    uint32_t queue;
+    uint32_t n_charges;
+    struct place_charge charges[PLACE_CHARGES_MAX]; /* the root first, the payer last */
+    uint32_t holder_size;
+    uint8_t holder[EVENT_HOLDER_MAX];
+};
+
+/* The waiters for one resource, at least one. It has the same key as the resource's lease. */
+struct queue {
+    uint32_t first, n;
+    bool is_due;
+    uint32_t next_to_call;   /* SLOT_NONE: no call is under way */
+    struct hash released_by; /* the bundle that last released the resource */
+    uint32_t space, resource_size;
+    uint8_t resource[EVENT_RESOURCE_MAX];
+};
+
+struct queues {
+    struct table place_table;
+    struct place *places;
+    struct expiry place_expiry;
+    struct ring_link *in_queue;   /* by place */
+    struct ring_link *in_session; /* by place: with those of its session, or with the orphans */
+    uint32_t first_orphan;        /* places whose session has ended */
+
+    struct table table;
+    struct queue *all;
+    struct ring_link *in_due, *in_called; /* by queue */
+    uint32_t first_due;                   /* their resources may be free */
+    uint32_t first_called;
+
+    /* The places that the present block has called or removed, each once. Not a part of the state.
+     */
+    uint32_t *changed;
+    bool *is_changed; /* by place */
+    uint32_t n_changed;
+};
+
 /* Many are hashed at once: a hash of a few bytes costs as much as one of a hundred. */
 struct changes {
     size_t size;
@@ -112,7 +171,8 @@ struct validators;
 
 struct authority {
     struct authority_limits limits;
-    uint64_t rules; /* the version that the present block goes by */
+    uint64_t rules;   /* the version that the present block goes by */
+    uint64_t time_ms; /* of the present block */
     struct slot_seed seed;
     struct hash schemas[EVENT_NONE];
     struct name spaces[NAMESPACES_MAX];
@@ -125,6 +185,7 @@ struct authority {
     struct lease_cleanup cleanup;
     struct root_parts lease_parts;
     uint64_t time_ahead_max_ms; /* of genesis */
+    struct queues queues;
 
     struct table capability_table;
     struct capability *capabilities;
@@ -177,6 +238,16 @@ bool authority_limits_fill(const struct authority_limits *limits,
 void authority_lay_out(struct authority *authority, struct arena *arena);
 enum apm_err WARN_UNUSED authority_init(struct authority *authority,
                                         const struct authority_genesis *genesis);
+/* A block begins. The first one of a new version enters the schemas that the version brings. */
+void authority_follow_rules(struct authority *authority, uint64_t rules);
+/* The version that events are judged by. After a change of the rules it is the new one, although no
+ * block has followed that yet. */
+static inline uint64_t authority_next_rules(const struct authority *authority)
+{
+    uint64_t decided = authority->parameters.rules_version;
+
+    return decided > authority->rules ? decided : authority->rules;
+}
 /* With all that the block has changed. */
 struct hash authority_root(struct authority *authority);
 

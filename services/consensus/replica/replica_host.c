@@ -15,6 +15,24 @@ static void list_cards(const struct genesis *genesis, struct span cards[VALIDATO
         cards[i] = span_of(ret_bytes[i], card_to_record(&genesis->cards[i], ret_bytes[i]));
 }
 
+/* Those that genesis names, and those that later rules bring. Returns how many. */
+static uint32_t list_schemas(const struct genesis *genesis, struct authority_schema *ret_schemas)
+{
+    uint32_t n = 0;
+
+    for (uint32_t i = 0; i < genesis->n_schemas; i++) {
+        struct span name = log_text(genesis->schemas[i].type);
+        if (event_rules(event_type_of(name)) == 1)
+            ret_schemas[n++] = (struct authority_schema){name, genesis->schemas[i].digest};
+    }
+    for (enum event_type type = 0; type < EVENT_NONE; type++) {
+        if (event_rules(type) > 1)
+            ret_schemas[n++] =
+                (struct authority_schema){log_text(event_info(type)->name), genesis->digests[type]};
+    }
+    return n;
+}
+
 static enum apm_err map_and_init(struct replica_host *host, const struct replica_config *config,
                                  struct error_detail *ret_detail)
 {
@@ -39,7 +57,7 @@ enum apm_err replica_host_open(struct replica_host *host, const struct genesis *
     uint8_t(*card_bytes)[CARD_BYTES_MAX] = mem_new(VALIDATORS_MAX, sizeof(*card_bytes));
     struct span cards[VALIDATORS_MAX];
     struct authority_grant *grants = mem_new(genesis->n_actors + 1, sizeof(*grants));
-    struct authority_schema *schemas = mem_new(genesis->n_schemas + 1, sizeof(*schemas));
+    struct authority_schema *schemas = mem_new(genesis->n_schemas + EVENT_NONE, sizeof(*schemas));
     struct authority_genesis start = {
         .limits = {.leases = (uint32_t)genesis->parameters.leases_max,
                    .capabilities = (uint32_t)genesis->parameters.capabilities_max,
@@ -49,7 +67,7 @@ enum apm_err replica_host_open(struct replica_host *host, const struct genesis *
         .grants = grants,
         .n_grants = genesis->n_actors,
         .schemas = schemas,
-        .n_schemas = genesis->n_schemas,
+        .n_schemas = list_schemas(genesis, schemas),
         .cards = cards,
         .n_cards = genesis->n_validators,
         .t0 = &genesis->set.t0,
@@ -64,9 +82,6 @@ enum apm_err replica_host_open(struct replica_host *host, const struct genesis *
         grants[i] = (struct authority_grant){log_text(actor->capability), actor->key,
                                              log_text(actor->space), actor->allowed};
     }
-    for (uint32_t i = 0; i < genesis->n_schemas; i++)
-        schemas[i] = (struct authority_schema){log_text(genesis->schemas[i].type),
-                                               genesis->schemas[i].digest};
     struct replica_config config = {.genesis = &start, .ledger_per_actor = ledger_per_actor};
     randombytes_buf(&config.seed, sizeof(config.seed));
     host->chain = genesis->chain;

@@ -31,6 +31,8 @@ static void set_table_gauges(struct status *status)
     metric_set_for(metrics, METRIC_table_entries, LABEL_leases, counts.leases);
     metric_set_for(metrics, METRIC_table_entries, LABEL_capabilities, counts.capabilities);
     metric_set_for(metrics, METRIC_table_entries, LABEL_actors, counts.actor_places);
+    metric_set_for(metrics, METRIC_table_entries, LABEL_waiters, counts.waiters);
+    metric_set_for(metrics, METRIC_table_entries_max, LABEL_waiters, counts.waiters_max);
     metric_set_for(metrics, METRIC_table_entries_max, LABEL_leases, counts.limits.leases);
     metric_set_for(metrics, METRIC_table_entries_max, LABEL_capabilities,
                    counts.limits.capabilities);

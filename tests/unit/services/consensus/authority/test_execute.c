@@ -239,12 +239,12 @@ END_TEST
 START_TEST(an_empty_block_changes_nothing_but_the_height)
 {
     struct world *world = world_new();
-    struct hash before = execution_state_root(world->execution);
+    struct hash before = world_apply(world)->state_root; /* it enters the schemas of its rules */
 
     const struct executed *executed = world_apply(world);
     ck_assert(hash_eq(&before, &executed->state_root));
     ck_assert_uint_eq(executed->segments.n, 0);
-    ck_assert_uint_eq(execution_height(world->execution), 1);
+    ck_assert_uint_eq(execution_height(world->execution), 2);
 }
 END_TEST
 

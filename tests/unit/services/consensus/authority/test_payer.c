@@ -166,11 +166,12 @@ static uint64_t shown_end(const struct world *world, const char *resource)
     return lease.expires_at_ms;
 }
 
-/* Without further events no block comes that would free their slots. */
+/* Before rules 3, no block comes that would free their slots unless there are further events. */
 START_TEST(released_leases_are_shown_as_ended_at_once)
 {
     struct world *world = world_with_gift(0);
     struct lease_view session;
+    world->rules = RULES_PROMPT_CLEANUP;
     ck_assert_int_eq(do_issue(world, RIVAL, "session", HOUR_MS), OUTCOME_APPLIED);
     ck_assert(authority_find_lease(world->authority, text("kernel"), text("session"), &session));
     union event_payload member = issue_of("member", "h", HOUR_MS);

@@ -194,6 +194,7 @@ START_TEST(many_leases_are_released_in_slices)
 {
     enum { N_BLOCKS = 5, N = 2000 };
     struct world *world = world_new();
+    world->rules = (uint64_t)_i;
     GRANT(world, 0, "team", 2, 0);
     for (uint32_t i = 0; i < N_BLOCKS * N; i++) {
         char resource[32];
@@ -207,7 +208,8 @@ START_TEST(many_leases_are_released_in_slices)
     }
 
     ck_assert_int_eq(revoke_with_leases(world, 0, "team"), OUTCOME_APPLIED);
-    ck_assert_uint_eq(authority_count(world->authority).leases, N_BLOCKS * N);
+    uint32_t n_at_once = world->rules >= RULES_QUEUES ? BLOCK_EXPIRIES_MAX : 0;
+    ck_assert_uint_eq(authority_count(world->authority).leases, N_BLOCKS * N - n_at_once);
     ck_assert_uint_eq(used_by(world, "root-a"), 0);
     ck_assert_uint_eq(world_apply(world)->n_derived, BLOCK_EXPIRIES_MAX);
     while (world_apply(world)->n_derived > 0)
@@ -379,7 +381,8 @@ UNIT_MAIN("share", NULL, worlds_end, {
     tcase_add_test(tc, a_revocation_releases_what_was_issued_below);
     tcase_add_test(tc, leases_of_an_ended_capability_can_be_released_later);
     tcase_add_test(tc, an_ended_capability_is_kept_while_leases_count_for_it);
-    tcase_add_test(tc, many_leases_are_released_in_slices);
+    tcase_add_loop_test(tc, many_leases_are_released_in_slices, RULES_PROMPT_CLEANUP,
+                        RULES_QUEUES + 1);
     tcase_add_test(tc, an_ended_id_can_be_used_again);
     tcase_add_loop_test(tc, shares_agree_with_a_plain_model, 0, 40);
 })
