@@ -4,6 +4,7 @@
 #include <zmq.h>
 
 #include "common/platform/net/client_listener.h"
+#include "common/platform/net/zmq_hooks.h"
 #include "common/platform/os/clock.h"
 #include "common/platform/os/mem.h"
 #include "common/pure/base/must.h"
@@ -43,9 +44,14 @@ bool apm2_client_new(struct apm2_cluster *cluster, uint32_t node, struct apm2_cl
     struct client_connection *door = NULL;
     const struct client_target target = {card->address, card->client_port,
                                          &card->services[CARD_CONSENSUS].curve, cluster->queue};
-    enum apm_err err = client_connection_new(cluster->zmq, &target, &door);
+    struct error_detail detail = {""};
+    /* Not before the first client: a program may open the cluster and then fork. */
+    enum apm_err err =
+        cluster->zmq == NULL ? zmq_hooks_context_new(1, &cluster->zmq, &detail) : APM_OK;
+    if (err == APM_OK)
+        err = client_connection_new(cluster->zmq, &target, &door);
     if (err != APM_OK)
-        return apm2_fail(ret_detail, err, NULL);
+        return apm2_fail(ret_detail, err, detail.text);
 
     struct apm2_client *client = mem_new(1, sizeof(*client));
     client->cluster = cluster;

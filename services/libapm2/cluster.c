@@ -48,7 +48,9 @@ bool apm2_cluster_open(const char *genesis_path, struct apm2_cluster **ret_clust
     struct genesis *genesis = NULL;
     if (sodium_init() < 0)
         return apm2_fail(ret_detail, APM_ERR_FAILED, "cannot initialise libsodium");
-    enum apm_err err = genesis_read(genesis_path, &genesis, &detail);
+    enum apm_err err = zmq_hooks_check(&detail);
+    if (err == APM_OK)
+        err = genesis_read(genesis_path, &genesis, &detail);
     if (err != APM_OK)
         return apm2_fail(ret_detail, err, detail.text);
 
@@ -58,13 +60,6 @@ bool apm2_cluster_open(const char *genesis_path, struct apm2_cluster **ret_clust
     membership_of_genesis(genesis, &cluster->members);
     cluster_begin(cluster, &cluster->members);
     follow_beside(cluster, genesis_path);
-    cluster->zmq = zmq_hooks_context_new();
-    if (cluster->zmq == NULL) {
-        apm2_cluster_close(&cluster);
-        return apm2_fail(ret_detail, APM_ERR_FAILED,
-                         "no ZeroMQ context: out of file descriptors (see: ulimit -n), or "
-                         "libzmq is not a shared library that uses libsodium, as Debian's is");
-    }
     *ret_cluster = cluster;
     return true;
 }

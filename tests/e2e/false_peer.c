@@ -212,8 +212,9 @@ static void answer(struct liar *liar, const struct bus_message *frame)
 static enum apm_err open_bus(struct liar *liar, const char *key_file, struct error_detail *detail)
 {
     struct bus_peer *peers = mem_new(VALIDATORS_MAX, sizeof(*peers));
-    struct bus_config config = {
-        .context = zmq_hooks_context_new(), .service = "anti-entropy", .peers = peers};
+    struct bus_config config = {.service = "anti-entropy", .peers = peers};
+    if (zmq_hooks_context_new(1, &config.context, detail) != APM_OK)
+        return APM_ERR_FAILED;
     char path[1100];
     bool is_named = keygen_sibling(key_file, "anti-entropy.pem", path, sizeof(path));
     enum apm_err err =

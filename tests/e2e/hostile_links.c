@@ -42,7 +42,8 @@ void take_keys(struct hostile *hostile, char *genesis_file, const char *key_file
     hostile->self = membership_index_of(hostile->members, &hostile->pair.public_key);
     if (hostile->self >= hostile->members->n)
         die("not a validator's key");
-    hostile->zmq = zmq_hooks_context_new();
+    if (zmq_hooks_context_new(1, &hostile->zmq, NULL) != APM_OK)
+        die("ZeroMQ does not start");
 }
 
 void connect_all(struct hostile *hostile, const char *key_file)

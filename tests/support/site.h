@@ -40,7 +40,7 @@ static inline const char *address_of(unsigned i)
 static inline void two_sites(void)
 {
     for (unsigned i = 0; i < 2; i++) {
-        sites[i].context = zmq_hooks_context_new();
+        ck_assert_int_eq(zmq_hooks_context_new(1, &sites[i].context, NULL), APM_OK);
         ck_assert_int_eq(zap_new(sites[i].context, &sites[i].zap), APM_OK);
         curve_pair_new(&sites[i].pair);
     }

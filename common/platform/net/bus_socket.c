@@ -14,7 +14,6 @@
 #define KEEPALIVE_COUNT 3
 #define CURVE_OVERHEAD_BYTES 33 /* command name, nonce, MAC, flags: MAXMSGSIZE counts them */
 #define UNACKNOWLEDGED_MS 10000 /* TCP_USER_TIMEOUT */
-#define ZERO_COPY_RECV 10       /* libzmq names it only among its drafts; 4.3.4 has it */
 #define RECONNECT_MS 100
 #define RECONNECT_MAX_MS 1000
 
@@ -38,8 +37,6 @@ void bus_socket_set_apart(void *context, void *socket)
 void *bus_socket_new(void *context, int type, const struct bus_socket_bounds *bounds)
 {
     MUST(zmq_hooks_hold_for(context));
-    /* Otherwise each message, however small, can keep a buffer of 8 KiB. */
-    MUST(zmq_ctx_set(context, ZERO_COPY_RECV, 0) == 0);
     void *socket = zmq_socket(context, type);
     if (socket == NULL)
         return NULL;

@@ -1,41 +1,121 @@
 #include "common/platform/net/zmq_hooks.h"
 
+#include <dlfcn.h>
 #include <errno.h>
+#include <semaphore.h>
 #include <sodium.h>
-#include <sys/prctl.h>
+#include <stdatomic.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
 #include <zmq.h>
 
+#include "common/platform/net/zmq_probe.h"
 #include "common/platform/net/zmtp_filter.h"
+#include "common/platform/os/descriptors.h"
 #include "common/platform/os/import_table.h"
+#include "common/platform/os/mem.h"
+#include "common/platform/os/thread.h"
 #include "common/pure/base/must.h"
 
 /* The kernel's default limit. A connection with a higher descriptor is refused. Only the pages that
  * are used take memory. */
 #define DESCRIPTORS_MAX 1048576
-/* libzmq names a context's threads after a number of our choice. */
-#define THREAD_PREFIX 2762
-#define THREAD_NAME "2762/ZMQbg/"
-#define THREAD_NAME_BYTES 16
 /* In an opened INITIATE they stand behind the client's key and its vouch (ZeroMQ RFC 26). */
 #define PROPERTIES_AT (crypto_box_ZEROBYTES + 32 + 96)
 #define DEALER_TYPE "\013Socket-Type\0\0\0\006DEALER"
+#define ZERO_COPY_RECV 10 /* libzmq names it only among its drafts; 4.3.4 has it */
+/* A context has a mailbox, and so has the socket that starts it. Each thread has a mailbox and a
+ * poller. */
+#define START_DESCRIPTORS(n_threads) (2u + 2u * (n_threads))
 
-static _Thread_local char thread_name[THREAD_NAME_BYTES];
+enum hook { HOOK_THREAD, HOOK_RECV, HOOK_SHARE_KEY, HOOK_COMMAND, HOOK_MESSAGE, HOOK_END };
 
-static bool is_our_thread(void)
+/* ---- which threads are ours ---- */
+
+static _Thread_local bool is_our_thread;
+/* Only in the threads of the probe's context: a bit for each hook that libzmq has called. */
+static _Thread_local atomic_uint *probed_hooks;
+
+/* A thread that waits for libzmq to give it work. It frees this itself. */
+struct spare_thread {
+    pthread_t id;
+    sem_t is_assigned;
+    void *(*run)(void *); /* NULL: it is not needed */
+    void *argument;
+    atomic_uint *probed_hooks;
+};
+
+struct spare_threads {
+    struct spare_thread *threads[ZMQ_HOOKS_THREADS_MAX + 1];
+    unsigned n;
+};
+
+/* Only while this thread starts a context. */
+static _Thread_local struct spare_threads *spares;
+
+static void note_call(enum hook hook)
 {
-    if (thread_name[0] == 0)
-        (void)prctl(PR_GET_NAME, thread_name);
-    return memcmp(thread_name, THREAD_NAME, sizeof(THREAD_NAME) - 1) == 0;
+    if (probed_hooks != NULL)
+        atomic_fetch_or(probed_hooks, 1u << hook);
+}
+
+static void *run_spare(void *argument)
+{
+    struct spare_thread *spare = argument;
+
+    while (sem_wait(&spare->is_assigned) != 0)
+        MUST(errno == EINTR);
+    void *(*run)(void *) = spare->run;
+    argument = spare->argument;
+    is_our_thread = true;
+    probed_hooks = spare->probed_hooks;
+    (void)sem_destroy(&spare->is_assigned);
+    free(spare);
+    note_call(HOOK_THREAD);
+    return run != NULL ? run(argument) : NULL;
+}
+
+static bool add_spare(struct spare_threads *threads, atomic_uint *probed)
+{
+    struct spare_thread *spare = mem_new(1, sizeof(*spare));
+
+    spare->probed_hooks = probed;
+    MUST(sem_init(&spare->is_assigned, 0, 0) == 0);
+    if (!thread_start(&spare->id, run_spare, spare)) {
+        free(spare);
+        return false;
+    }
+    threads->threads[threads->n++] = spare;
+    return true;
+}
+
+static pthread_t assign_spare(struct spare_threads *threads, void *(*run)(void *), void *argument)
+{
+    struct spare_thread *spare = threads->threads[--threads->n];
+    pthread_t id = spare->id;
+
+    spare->run = run;
+    spare->argument = argument;
+    MUST(sem_post(&spare->is_assigned) == 0);
+    return id;
+}
+
+/* Our contexts get threads that we have started beforehand. That marks them for the filters, and
+ * libzmq cannot fail to start one, upon which it would abort. */
+static int create_thread(pthread_t *ret_id, const pthread_attr_t *attributes, void *(*run)(void *),
+                         void *argument)
+{
+    if (spares == NULL || spares->n == 0)
+        return pthread_create(ret_id, attributes, run, argument);
+    *ret_id = assign_spare(spares, run, argument);
+    return 0;
 }
 
 /* ---- what stands outside the encryption ---- */
 
 struct stream {
-    ino_t inode; /* tells a new connection from the last one with this descriptor */
-    bool is_local;
+    ino_t inode;   /* tells a new connection from the last one with this descriptor */
+    bool is_local; /* not filtered; the probe's connection does not count as local */
     struct zmtp_filter filter;
 };
 
@@ -58,7 +138,9 @@ static bool allows(int fd, struct span bytes)
         return false;
     struct stream *stream = &streams[fd];
     if (stream->inode != status.st_ino)
-        *stream = (struct stream){.inode = status.st_ino, .is_local = is_local(fd)};
+        *stream = (struct stream){.inode = status.st_ino,
+                                  .is_local = probed_hooks == NULL && is_local(fd)};
+    note_call(HOOK_RECV);
     return stream->is_local || zmtp_filter_allows(&stream->filter, bytes);
 }
 
@@ -66,7 +148,7 @@ static ssize_t filtered_recv(int fd, void *bytes, size_t size, int flags)
 {
     ssize_t n = recv(fd, bytes, size, flags);
 
-    if (n <= 0 || !is_our_thread() || allows(fd, span_of(bytes, (size_t)n)))
+    if (n <= 0 || !is_our_thread || allows(fd, span_of(bytes, (size_t)n)))
         return n;
     errno = ECONNRESET;
     return -1;
@@ -80,6 +162,7 @@ static ssize_t filtered_recv(int fd, void *bytes, size_t size, int flags)
 static int share_key(unsigned char *shared, const unsigned char *public_key,
                      const unsigned char *secret)
 {
+    note_call(HOOK_SHARE_KEY);
     if (crypto_box_beforenm(shared, public_key, secret) != 0)
         randombytes_buf(shared, crypto_box_BEFORENMBYTES);
     return 0;
@@ -106,8 +189,9 @@ static int open_command(unsigned char *plain, const unsigned char *box, unsigned
 
     if (crypto_box_open(plain, box, size, nonce, public_key, secret) != 0)
         return -1;
-    if (!is_our_thread() || memcmp(nonce, initiate, sizeof(initiate) - 1) != 0)
+    if (!is_our_thread || memcmp(nonce, initiate, sizeof(initiate) - 1) != 0)
         return 0;
+    note_call(HOOK_COMMAND);
     return size > PROPERTIES_AT && is_plain_dealer(plain + PROPERTIES_AT, size - PROPERTIES_AT)
                ? 0
                : -1;
@@ -117,36 +201,198 @@ static int open_command(unsigned char *plain, const unsigned char *box, unsigned
 static int open_message(unsigned char *plain, const unsigned char *box, unsigned long long size,
                         const unsigned char *nonce, const unsigned char *shared)
 {
+    note_call(HOOK_MESSAGE);
     if (crypto_box_open_easy_afternm(plain, box, size, nonce, shared) != 0)
         return -1;
-    return !is_our_thread() || (size > crypto_box_MACBYTES && plain[0] == 0) ? 0 : -1;
+    return !is_our_thread || (size > crypto_box_MACBYTES && plain[0] == 0) ? 0 : -1;
 }
 
 /* ---- setting them ---- */
 
-static bool are_hooks_set;
+static const struct {
+    const char *name;
+    void *replacement;
+} hooks[HOOK_END] = {
+    [HOOK_THREAD] = {"pthread_create", (void *)create_thread},
+    [HOOK_RECV] = {"recv", (void *)filtered_recv},
+    [HOOK_SHARE_KEY] = {"crypto_box_beforenm", (void *)share_key},
+    [HOOK_COMMAND] = {"crypto_box_open", (void *)open_command},
+    [HOOK_MESSAGE] = {"crypto_box_open_easy_afternm", (void *)open_message},
+};
+
+static enum import_result imports[HOOK_END];
+static atomic_bool is_proved;
+
+/* A text that lies in libzmq. A function's address may be a stub in the program instead. */
+static const void *inside_libzmq(void)
+{
+    return zmq_strerror(ETERM);
+}
+
+/* Otherwise it shares its import table with other code, perhaps with these hooks. */
+static bool is_libzmq_shared(void)
+{
+    return strncmp(import_table_soname(inside_libzmq()), "libzmq", strlen("libzmq")) == 0;
+}
 
 __attribute__((constructor)) static void set_hooks(void)
 {
-    /* A text that lies in libzmq. A function's address may be a stub in the program instead. */
-    const void *libzmq = zmq_strerror(ETERM);
-
-    are_hooks_set =
-        import_table_replace(libzmq, "crypto_box_beforenm", (void *)share_key) &&
-        import_table_replace(libzmq, "crypto_box_open", (void *)open_command) &&
-        import_table_replace(libzmq, "crypto_box_open_easy_afternm", (void *)open_message) &&
-        import_table_replace(libzmq, "recv", (void *)filtered_recv);
+    if (!is_libzmq_shared())
+        return;
+    for (enum hook hook = 0; hook < HOOK_END; hook++)
+        imports[hook] =
+            import_table_replace(inside_libzmq(), hooks[hook].name, hooks[hook].replacement);
 }
 
-void *zmq_hooks_context_new(void)
+static enum apm_err refuse(struct error_detail *ret_detail, const char *cause, const char *name)
 {
-    void *context = are_hooks_set ? zmq_ctx_new() : NULL;
+    Dl_info library = {.dli_fname = NULL};
+    bool is_named = dladdr(inside_libzmq(), &library) != 0 && library.dli_fname != NULL;
 
-    MUST(context == NULL || zmq_ctx_set(context, ZMQ_THREAD_NAME_PREFIX, THREAD_PREFIX) == 0);
-    return context;
+    return explain(ret_detail, APM_ERR_ZMQ_UNSUPPORTED,
+                   "libzmq %s%s; use a shared libzmq 4.3 built with libsodium, such as Debian's "
+                   "or conda-forge's, in place of %s",
+                   cause, name, is_named ? library.dli_fname : "this one");
 }
 
+/* ---- contexts ---- */
+
+static void end_context(void *context)
+{
+    while (zmq_ctx_term(context) != 0)
+        MUST(errno == EINTR);
+}
+
+static enum apm_err lack_descriptors(struct error_detail *ret_detail)
+{
+    return explain(ret_detail, APM_ERR_NO_DESCRIPTORS,
+                   "too few file descriptors are free to start ZeroMQ; close some, or raise the "
+                   "limit (ulimit -n)");
+}
+
+/* libzmq starts its threads with a context's first socket. */
+static enum apm_err start_context(void *context, struct spare_threads *threads,
+                                  struct error_detail *ret_detail)
+{
+    /* With zero copy each message, however small, can keep a buffer of 8 KiB. */
+    if (zmq_ctx_set(context, ZMQ_IO_THREADS, (int)threads->n - 1) != 0 ||
+        zmq_ctx_set(context, ZERO_COPY_RECV, 0) != 0)
+        return refuse(ret_detail, "is too old: it lacks ", "ZMQ_ZERO_COPY_RECV");
+    spares = threads;
+    void *first = zmq_socket(context, ZMQ_PAIR);
+    spares = NULL;
+    if (first == NULL)
+        return lack_descriptors(ret_detail);
+    (void)zmq_close(first);
+    return threads->n == 0 ? APM_OK
+                           : refuse(ret_detail, "bypasses our hook for ", hooks[HOOK_THREAD].name);
+}
+
+static enum apm_err new_context(unsigned n_io_threads, atomic_uint *probed, void **ret_context,
+                                struct error_detail *ret_detail)
+{
+    unsigned n_threads = n_io_threads + 1; /* one more closes the sockets */
+    struct spare_threads threads = {.n = 0};
+    void *context = NULL;
+    enum apm_err err = APM_OK;
+
+    while (threads.n < n_threads && err == APM_OK) {
+        if (!add_spare(&threads, probed))
+            err = explain(ret_detail, APM_ERR_NO_DESCRIPTORS,
+                          "no thread can be started for ZeroMQ; raise the limit on processes "
+                          "(ulimit -u, or the container's) or on memory (ulimit -v)");
+    }
+    if (err == APM_OK) {
+        context = descriptors_are_free(START_DESCRIPTORS(n_threads)) ? zmq_ctx_new() : NULL;
+        err = context != NULL ? start_context(context, &threads, ret_detail)
+                              : lack_descriptors(ret_detail);
+    }
+    while (threads.n > 0)
+        MUST(pthread_join(assign_spare(&threads, NULL, NULL), NULL) == 0);
+    if (err == APM_OK)
+        *ret_context = context;
+    else if (context != NULL)
+        end_context(context);
+    return err;
+}
+
+/* ---- the proof ---- */
+
+static enum apm_err check_imports(struct error_detail *ret_detail)
+{
+    if (!is_libzmq_shared())
+        return refuse(ret_detail, "is linked statically, so its input cannot be filtered", "");
+    if (!zmq_has("curve"))
+        return refuse(ret_detail, "was built without CURVE encryption", "");
+    for (enum hook hook = 0; hook < HOOK_END; hook++) {
+        if (imports[hook] == IMPORT_MISSING)
+            return refuse(ret_detail, "cannot be filtered, because it does not import ",
+                          hooks[hook].name);
+        if (imports[hook] == IMPORT_PROTECTED)
+            return explain(ret_detail, APM_ERR_ZMQ_UNSUPPORTED,
+                           "libzmq cannot be filtered, because the system does not allow its "
+                           "import table to be changed; allow mprotect for this process");
+    }
+    return APM_OK;
+}
+
+static enum apm_err judge(enum zmq_probe_result result, unsigned called,
+                          struct error_detail *ret_detail)
+{
+    switch (result) {
+    case ZMQ_PROBE_NO_DESCRIPTORS:
+        return lack_descriptors(ret_detail);
+    case ZMQ_PROBE_NO_SOCKET:
+        return explain(ret_detail, APM_ERR_ZMQ_UNSUPPORTED,
+                       "the filter for libzmq cannot be tested, because no Unix socket can be "
+                       "opened; allow AF_UNIX for this process");
+    case ZMQ_PROBE_BROKEN:
+        return refuse(ret_detail, "cannot complete an encrypted connection to itself", "");
+    case ZMQ_PROBE_ACCEPTED:
+    case ZMQ_PROBE_REFUSED:
+        break;
+    }
+    for (enum hook hook = 0; hook < HOOK_END; hook++) {
+        if ((called & 1u << hook) == 0)
+            return refuse(ret_detail, "bypasses our hook for ", hooks[hook].name);
+    }
+    return result == ZMQ_PROBE_REFUSED
+               ? APM_OK
+               : refuse(ret_detail, "accepts a message that our filter refuses", "");
+}
+
+/* It takes no lock, which a fork could inherit. Threads that come at once each run the probe. */
+enum apm_err zmq_hooks_check(struct error_detail *ret_detail)
+{
+    atomic_uint called = 0;
+    void *context = NULL;
+
+    if (atomic_load(&is_proved))
+        return APM_OK;
+    enum apm_err err = check_imports(ret_detail);
+    if (err == APM_OK)
+        err = new_context(1, &called, &context, ret_detail);
+    if (err != APM_OK)
+        return err;
+    enum zmq_probe_result result = zmq_probe(context);
+    end_context(context);
+    err = judge(result, atomic_load(&called), ret_detail);
+    if (err == APM_OK)
+        atomic_store(&is_proved, true);
+    return err;
+}
+
+enum apm_err zmq_hooks_context_new(unsigned n_io_threads, void **ret_context,
+                                   struct error_detail *ret_detail)
+{
+    MUST(n_io_threads >= 1 && n_io_threads <= ZMQ_HOOKS_THREADS_MAX);
+    enum apm_err err = zmq_hooks_check(ret_detail);
+
+    return err == APM_OK ? new_context(n_io_threads, NULL, ret_context, ret_detail) : err;
+}
+
+/* No other context of ours has zero copy turned off. */
 bool zmq_hooks_hold_for(void *context)
 {
-    return zmq_ctx_get(context, ZMQ_THREAD_NAME_PREFIX) == THREAD_PREFIX;
+    return zmq_ctx_get(context, ZERO_COPY_RECV) == 0;
 }

@@ -7,10 +7,19 @@
 #ifndef APM2_IMPORT_TABLE_H
 #define APM2_IMPORT_TABLE_H
 
-#include <stdbool.h>
+/* `library` is always any address inside it. */
 
-/* `library` is any address inside it. The replacement must stay loaded for good. One thread at a
- * time. False: the library does not import `name` through its PLT, or cannot be changed. */
-bool import_table_replace(const void *library, const char *name, void *replacement);
+/* As in "libzmq.so.5". Empty for a program, and for a library without such a name. */
+const char *import_table_soname(const void *library);
+
+enum import_result {
+    IMPORT_REPLACED,
+    IMPORT_MISSING,   /* the library imports nothing of this name */
+    IMPORT_PROTECTED, /* the system does not allow the table to be changed */
+};
+
+/* Changes every entry for `name`. The replacement must stay loaded for good. One thread at a
+ * time. */
+enum import_result import_table_replace(const void *library, const char *name, void *replacement);
 
 #endif

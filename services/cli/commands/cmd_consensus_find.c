@@ -53,11 +53,14 @@ static enum apm_err learn(const struct token *host, struct succession *newest,
     for (uint64_t before = 0; is_good && newest->members.set.epoch > before;) {
         before = newest->members.set.epoch;
         json_t *args = json_pack("{s:I}", "after", (json_int_t)before), *answer = NULL;
-        enum apm_err err = ask_host(host, "epochs", args, &answer);
+        struct error_detail local = {""};
+        enum apm_err err = ask_host(host, "epochs", args, &answer, &local);
         is_good = json_field_u64(answer, "epoch", INT64_MAX, &theirs) &&
                   succession_read(newest, answer, NULL, NULL);
         json_decref(args);
         json_decref(answer);
+        if (local.text[0] != 0)
+            return command_fail(error, err, "%s", local.text);
         if (err != APM_OK)
             return command_fail(error, err, "%s port %u: %s", host->address, host->client_port,
                                 apm_err_text(err));

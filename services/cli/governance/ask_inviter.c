@@ -67,17 +67,21 @@ static enum apm_err ask_over(void *zmq, const struct token *token, struct span f
 }
 
 enum apm_err ask_host(const struct token *token, const char *verb, const json_t *args,
-                      json_t **ret_body)
+                      json_t **ret_body, struct error_detail *ret_detail)
 {
+    void *zmq = NULL;
+    enum apm_err err = zmq_hooks_context_new(1, &zmq, ret_detail);
+
+    if (err != APM_OK)
+        return err;
     char *text = json_dumps(args, JSON_COMPACT);
     const struct wire_query query = {REQUEST, log_text(verb), log_text(text)};
     size_t max = wire_encoded_max(WIRE_query, &query);
     uint8_t *bytes = mem_new(max, 1);
     size_t size = wire_encode(WIRE_query, &query, bytes, max);
-    void *zmq = zmq_hooks_context_new();
 
-    MUST(size > 0 && zmq != NULL);
-    enum apm_err err = ask_over(zmq, token, span_of(bytes, size), ret_body);
+    MUST(size > 0);
+    err = ask_over(zmq, token, span_of(bytes, size), ret_body);
     zmq_ctx_term(zmq);
     free(bytes);
     free(text);
@@ -89,11 +93,14 @@ enum apm_err ask_inviter(const struct token *token, const char *verb, json_t *ar
 {
     char who[CARD_ADDRESS_MAX + 16];
     json_t *body = NULL;
+    struct error_detail local = {""};
 
     (void)snprintf(who, sizeof(who), "%s port %u", token->address, token->client_port);
     MUST(json_object_set_new(args, "secret", json_of_hex(token->secret.b, 32)) == 0);
-    enum apm_err err = ask_host(token, verb, args, &body);
+    enum apm_err err = ask_host(token, verb, args, &body, &local);
     json_decref(args);
+    if (local.text[0] != 0)
+        return command_fail(ret_error, err, "%s", local.text);
     if (err != APM_ERR_UNREACHABLE)
         return ask_take(who, err, body, ret_body, ret_error);
     (void)command_fail(ret_error, err, "%s, which gave the invitation, does not answer", who);

@@ -120,12 +120,15 @@ static enum apm_err tell(const struct move *move, const struct token *other,
                          struct command_error *error)
 {
     json_t *args = json_pack("{s:o}", "card", new_card_json(&move->card)), *answer = NULL;
-    enum apm_err err = ask_host(other, "epochs", args, &answer);
+    struct error_detail local = {""};
+    enum apm_err err = ask_host(other, "epochs", args, &answer, &local);
 
     json_decref(args);
     json_decref(answer);
     if (err == APM_OK)
         return err;
+    if (local.text[0] != 0)
+        return command_fail(error, err, "%s", local.text);
     (void)command_fail(error, err, "%s does not answer at %s", other->id, other->address);
     command_hint(error, "type this again once it runs there");
     return err;

@@ -1,0 +1,139 @@
+/* Check runs each test in a new process, so each begins with the hooks set and not yet proved. */
+#include "tests/support/unit.h"
+
+#include <dirent.h>
+#include <pthread.h>
+#include <sodium.h>
+#include <sys/resource.h>
+#include <sys/socket.h>
+#include <zmq.h>
+
+#include "common/platform/net/zmq_hooks.h"
+#include "common/platform/net/zmq_probe.h"
+#include "common/platform/os/import_table.h"
+#include "common/pure/base/ids.h"
+
+static struct error_detail detail;
+
+static void replace(const char *name, void *function)
+{
+    ck_assert_int_eq(import_table_replace(zmq_strerror(ETERM), name, function), IMPORT_REPLACED);
+}
+
+static unsigned count_descriptors(void)
+{
+    DIR *dir = opendir("/proc/self/fd");
+    unsigned n = 0;
+
+    ck_assert_ptr_nonnull(dir);
+    while (readdir(dir) != NULL)
+        n++;
+    closedir(dir);
+    return n;
+}
+
+START_TEST(the_proof_leaves_no_descriptor_behind)
+{
+    unsigned before = count_descriptors();
+
+    ck_assert_msg(zmq_hooks_check(&detail) == APM_OK, "%s", detail.text);
+    ck_assert_uint_eq(count_descriptors(), before);
+}
+END_TEST
+
+START_TEST(a_context_of_the_program_is_not_filtered)
+{
+    void *ours = NULL, *theirs = zmq_ctx_new();
+
+    ck_assert_int_eq(zmq_hooks_context_new(2, &ours, &detail), APM_OK);
+    ck_assert_int_eq(zmq_probe(theirs), ZMQ_PROBE_ACCEPTED);
+    ck_assert_int_eq(zmq_probe(ours), ZMQ_PROBE_REFUSED);
+    ck_assert(zmq_hooks_hold_for(ours) && !zmq_hooks_hold_for(theirs));
+    zmq_ctx_term(ours);
+    zmq_ctx_term(theirs);
+}
+END_TEST
+
+static int name_nothing(void)
+{
+    return -1;
+}
+
+START_TEST(threads_without_names_are_filtered)
+{
+    void *context = NULL;
+
+    replace("pthread_setname_np", (void *)name_nothing);
+    ck_assert_int_eq(zmq_hooks_context_new(1, &context, &detail), APM_OK);
+    ck_assert_int_eq(zmq_probe(context), ZMQ_PROBE_REFUSED);
+    zmq_ctx_term(context);
+}
+END_TEST
+
+static const struct {
+    const char *name;
+    void *function;
+} originals[] = {
+    {"pthread_create", (void *)pthread_create},
+    {"recv", (void *)recv},
+    {"crypto_box_beforenm", (void *)crypto_box_beforenm},
+    {"crypto_box_open", (void *)crypto_box_open},
+    {"crypto_box_open_easy_afternm", (void *)crypto_box_open_easy_afternm},
+};
+
+START_TEST(a_hook_that_libzmq_bypasses_is_named)
+{
+    char cause[64];
+    void *context = NULL;
+
+    replace(originals[_i].name, originals[_i].function);
+    ck_assert_int_eq(zmq_hooks_context_new(1, &context, &detail), APM_ERR_ZMQ_UNSUPPORTED);
+    (void)snprintf(cause, sizeof(cause), "bypasses our hook for %s;", originals[_i].name);
+    ck_assert_msg(strstr(detail.text, cause) && strstr(detail.text, "libzmq.so"), "%s",
+                  detail.text);
+    ck_assert_ptr_null(context);
+}
+END_TEST
+
+START_TEST(any_limit_on_descriptors_gives_an_error_or_a_context)
+{
+    struct rlimit before, limit;
+    void *context = NULL;
+    enum apm_err err = APM_ERR_NO_DESCRIPTORS;
+
+    ck_assert_int_eq(getrlimit(RLIMIT_NOFILE, &before), 0);
+    limit = (struct rlimit){.rlim_cur = 3, .rlim_max = before.rlim_max};
+    for (; err == APM_ERR_NO_DESCRIPTORS && limit.rlim_cur < 100; limit.rlim_cur++) {
+        (void)setrlimit(RLIMIT_NOFILE, &limit);
+        err = zmq_hooks_context_new(2, &context, &detail);
+    }
+    (void)setrlimit(RLIMIT_NOFILE, &before);
+    ck_assert_int_eq(err, APM_OK);
+    ck_assert_ptr_nonnull(strstr(detail.text, "ulimit -n"));
+    zmq_ctx_term(context);
+}
+END_TEST
+
+START_TEST(a_thread_that_cannot_be_started_is_an_error)
+{
+    pthread_attr_t huge;
+
+    ck_assert_int_eq(pthread_attr_init(&huge), 0);
+    ck_assert_int_eq(pthread_attr_setstacksize(&huge, (size_t)1 << 60), 0);
+    ck_assert_int_eq(pthread_setattr_default_np(&huge), 0);
+    ck_assert_int_eq(zmq_hooks_check(&detail), APM_ERR_NO_DESCRIPTORS);
+    ck_assert_ptr_nonnull(strstr(detail.text, "no thread"));
+    ck_assert_int_eq(pthread_attr_setstacksize(&huge, (size_t)1 << 23), 0);
+    ck_assert_int_eq(pthread_setattr_default_np(&huge), 0);
+    ck_assert_int_eq(zmq_hooks_check(&detail), APM_OK);
+}
+END_TEST
+
+UNIT_MAIN("zmq_hooks", NULL, NULL, {
+    tcase_add_test(tc, the_proof_leaves_no_descriptor_behind);
+    tcase_add_test(tc, a_context_of_the_program_is_not_filtered);
+    tcase_add_test(tc, threads_without_names_are_filtered);
+    tcase_add_loop_test(tc, a_hook_that_libzmq_bypasses_is_named, 0, N_ELEMENTS(originals));
+    tcase_add_test(tc, any_limit_on_descriptors_gives_an_error_or_a_context);
+    tcase_add_test(tc, a_thread_that_cannot_be_started_is_an_error);
+})
