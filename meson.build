@@ -31,20 +31,41 @@ add_project_link_arguments(cc.get_supported_link_arguments([
     '-Wl,-z,relro', '-Wl,-z,now', '-Wl,-z,noexecstack', '-Wl,--as-needed',
   ]), language: 'c')
 
+root_inc = include_directories('.')
+
+# pip builds the client library alone (pyproject.toml). It names all missing packages at once.
+is_python_package = get_option('python_package')
+if is_python_package
+  missing = []
+  foreach name, package : {'libsodium': 'libsodium-dev', 'libcrypto': 'libssl-dev',
+      'libzmq': 'libzmq3-dev', 'jansson': 'libjansson-dev', 'msgpack': 'libmsgpack-dev'}
+    if not dependency(name, required: false).found()
+      missing += package
+    endif
+  endforeach
+  if missing.length() > 0
+    error('building apm2 needs system packages that pkg-config does not find. On Debian, type: '
+      + 'apt install pkg-config ' + ' '.join(missing))
+  endif
+endif
+
 sodium = dependency('libsodium')
 crypto = dependency('libcrypto') # encrypted key files
 zmq = dependency('libzmq')
 msgpack = dependency('msgpack')
+jansson = dependency('jansson')
+threads = dependency('threads')
+if is_python_package
+  subdir('common')
+  subdir('services/libapm2')
+  subdir_done()
+endif
 pq = dependency('libpq')
 yaml = dependency('yaml-0.1')
-jansson = dependency('jansson')
 microhttpd = dependency('libmicrohttpd')
 systemd = dependency('libsystemd')
-threads = dependency('threads')
 check = dependency('check', required: get_option('tests'))
 czmq = dependency('libczmq', required: get_option('tests'))
-
-root_inc = include_directories('.')
 
 subdir('common')
 subdir('services')

@@ -12,6 +12,9 @@ platform_sources = files(
   'net/client_connection.c', 'net/client_listener.c', 'net/connection_guard.c',
   'net/connection_kernel.c', 'net/connection_rank.c', 'net/dialer.c', 'net/endpoint.c', 'net/greeting.c',
   'net/name_lookup.c', 'net/zap.c', 'net/zmq_hooks.c', 'net/zmq_probe.c', 'net/zmtp_filter.c',
+)
+# What the client library does not use.
+node_platform_sources = files(
   'db/db.c', 'db/db_array.c', 'db/db_connect.c', 'db/db_console.c', 'db/db_group.c', 'db/db_pipeline.c', 'db/db_session.c',
   'db/db_watch.c', 'db/migrate.c',
   'ledger/ledger_error.c', 'ledger/ledger_export.c', 'ledger/ledger_import.c', 'ledger/ledger_pages.c', 'ledger/ledger_reader.c',
@@ -44,6 +47,14 @@ kernel_schemas_c = custom_target('kernel_schemas',
   input: ['../../schemas/kernel/embed.sh', kernel_schemas],
   output: 'kernel_schemas.c',
   command: ['sh', '@INPUT0@', '@OUTPUT@', kernel_schemas])
+if is_python_package
+  client_deps = [sodium, crypto, zmq, jansson, threads]
+  client_platform = static_library('client_platform', platform_sources, kernel_schemas_c,
+    include_directories: root_inc, dependencies: client_deps)
+  platform_dep = declare_dependency(link_with: [client_platform, common_pure],
+    include_directories: root_inc, dependencies: client_deps)
+  subdir_done()
+endif
 migrations = custom_target('migrations',
   output: 'migrations.c',
   input: ['../../schemas/sql/grants.sql', '../../schemas/sql/0001_consensus.sql',
@@ -54,7 +65,8 @@ migrations = custom_target('migrations',
     '../../schemas/sql/0009_compression.sql', '../../schemas/sql/0010_statistics.sql'],
   command: [find_program('../../schemas/sql/embed.sh'), '@OUTPUT@', '@INPUT@'])
 platform_deps = [sodium, crypto, zmq, pq, yaml, jansson, microhttpd, systemd, threads]
-common_platform = static_library('common_platform', platform_sources, kernel_schemas_c, migrations,
+common_platform = static_library('common_platform', platform_sources, node_platform_sources,
+  kernel_schemas_c, migrations,
   c_args: ['-DAPM2_VERSION="' + meson.project_version() + '"'],
   include_directories: root_inc, dependencies: platform_deps, link_with: common_pure)
 platform_dep = declare_dependency(link_with: [common_platform, common_pure],

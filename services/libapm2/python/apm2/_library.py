@@ -47,7 +47,8 @@ _FUNCTIONS = {
 
 
 def _load():
-    path = os.environ.get("APM2_LIBRARY") or ctypes.util.find_library("apm2") or "libapm2.so.0"
+    own = os.path.join(os.path.dirname(os.path.abspath(__file__)), "libapm2.so")  # from pip
+    path = os.environ.get("APM2_LIBRARY") or (own if os.path.exists(own) else "libapm2.so.0")
     library = ctypes.CDLL(path)
     for name, (result, arguments) in _FUNCTIONS.items():
         function = getattr(library, name)

@@ -1,0 +1,24 @@
+#!/usr/bin/env bash
+# Both ways of pip work in a conda environment with the oldest Python that the package supports. The
+# environment has its own libzmq, which calls its imports through GLOB_DAT entries. A library that
+# is built from the sources gets that one, and the wheel keeps its own.
+. "$(dirname "$0")/lib.sh"
+. "$(dirname "$0")/pip.sh"
+
+command -v micromamba >/dev/null || skip "micromamba is not installed"
+cd "$WORK" || exit
+must micromamba create --yes --prefix "$WORK/conda" --channel conda-forge python=3.10 pip zeromq
+python=$WORK/conda/bin/python
+site=$WORK/conda/lib/python3.10/site-packages
+
+make_wheel
+pip_install "$python" --no-index "$wheel"
+run_example "$python" 'import ctypes; ctypes.CDLL("libzmq.so.5")'
+loaded_from libzmq "$site/apm2.libs"
+
+must "$python" -m pip uninstall --yes apm2
+make_repository
+pip_install "$python" "git+file://$repository"
+run_example "$python"
+loaded_from libzmq "$WORK/conda/lib"
+pass
