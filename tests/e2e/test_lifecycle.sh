@@ -31,7 +31,7 @@ sleep 2
 submit three 50 --node n1
 [[ ! -s $WORK/submit-errors ]] || fail "with three of four: $(<"$WORK/submit-errors")"
 apm2 dev restart n2 >"$WORK/restart" 2>&1 || fail "dev restart n2: $(tail -n 1 "$WORK/restart")"
-wait_until 20 "n2 healthy after dev restart n2" is_healthy n2
+is_healthy n2 || fail "n2 is not healthy after dev restart n2"
 assert_agreement
 
 # Once a wrong setting is corrected, a restart works at the first attempt.
@@ -63,10 +63,25 @@ apm2 consensus status >"$WORK/status" 2>&1
 seconds_of apm2 dev up --dir "$DIR" --net "$E2E_NET" >"$WORK/up" 2>&1 ||
     fail "second start: $(tail -n 1 "$WORK/up")"
 ((took_s <= 20)) || fail "second start took $took_s s"
-wait_until 10 "all four healthy after the second start" all_healthy
+for node in "${NODES[@]}"; do
+    [[ $(field "$node" 'ready_services | length') == 3 ]] ||
+        fail "dev up returned before the services of $node were ready: $(reasons "$node")"
+    must apm2 --node "$node" consensus status
+done
 assert_agreement
 [[ $(query n1 "SELECT count(*) FROM block_v1 WHERE block = '\\x$hash'") == 1 ]] ||
     fail "the block committed before the stop is gone"
 assert_nothing_lost
 note "second_start_s=$took_s down_s=$down_s restart_s=$restart_s"
+
+# --fresh deletes what clients have written beside genesis, but never a file of the user's.
+must apm2 dev down
+cp "$DIR/n1/run/validators.json" "$DIR/validators.json" || fail "n1 has no validators.json"
+touch "$DIR/validators.json.tmp" "$DIR/thesis"
+fresh() { apm2 dev up --dir "$DIR" --net "$E2E_NET" --fresh --yes >"$WORK/up" 2>&1; }
+fresh && fail "dev up --fresh deleted a file of the user's"
+grep -q 'holds "thesis"' "$WORK/up" || fail "dev up --fresh says: $(<"$WORK/up")"
+rm "$DIR/thesis"
+APM2_POSTGRES_BIN=$E2E_POSTGRES_BIN fresh || fail "dev up --fresh: $(<"$WORK/up")"
+[[ ! -e $DIR/validators.json ]] || fail "the new cluster has the old one's validators.json"
 pass

@@ -13,8 +13,6 @@ awk '/^## / { is_here = /^## Run it/ } /^```/ { n += is_here; next } is_here && 
 says_healthy() {
     apm2 consensus status >"$WORK/status"
 }
-# The page is typed after scripts/run has reported healthy nodes.
-wait_until 90 "consensus status exits 0" says_healthy
 export -f apm2
 export DIR
 (cd "$WORK" && bash -eo pipefail page >said 2>&1) || fail "README.md: $(tail -n 3 "$WORK/said")"

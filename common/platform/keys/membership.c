@@ -10,7 +10,6 @@
 #include "common/pure/base/hash.h"
 #include "common/pure/base/must.h"
 
-#define FILE_NAME "validators.json"
 #define FILE_BYTES_MAX (256u * KIB)
 #define LOOK_MS 1000u
 
@@ -41,7 +40,7 @@ uint32_t membership_index_of(const struct membership *membership, const struct k
 
 static bool path_of(const char *run_dir, char *path, size_t capacity)
 {
-    int size = snprintf(path, capacity, "%s/" FILE_NAME, run_dir);
+    int size = snprintf(path, capacity, "%s/" MEMBERSHIP_FILE, run_dir);
 
     return size > 0 && (size_t)size < capacity;
 }

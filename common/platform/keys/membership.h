@@ -18,6 +18,8 @@
 #include "common/pure/feed/feed.h"
 #include "common/pure/ledger/ledger.h"
 
+#define MEMBERSHIP_FILE "validators.json"
+
 struct made_space {
     char name[ID_BYTES_MAX + 1];
     uint64_t height; /* of the block that made it */

@@ -3,6 +3,7 @@
 #include "services/cli/cluster/watcher_client.h"
 #include "services/cli/dev/dev_claim.h"
 #include "services/cli/dev/dev_create.h"
+#include "services/cli/dev/dev_wait.h"
 #include "services/cli/line/parse_value.h"
 
 #define CLAIM_TIMEOUT_MS 60000u
@@ -39,6 +40,8 @@ int cmd_dev_add_node(const struct invocation *invocation)
         err = add(dir, &cluster, &error);
         lock_release(&claim);
     }
+    if (err == APM_OK && watcher_is_running(dir))
+        err = dev_wait_started(&cluster, cluster.n - 1, timeout_ms, &error);
     if (err != APM_OK)
         return say_error(invocation, &error);
 

@@ -8,6 +8,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "common/platform/keys/membership.h"
+
 #define OPEN_DIRS_MAX 16
 
 static int remove_one(const char *path, const struct stat *info, int kind, struct FTW *where)
@@ -34,15 +36,24 @@ static bool is_node_name(const char *name)
     return name[0] == 'n' && n >= 2 && n <= 3 && strspn(name + 1, "0123456789") == n - 1;
 }
 
+/* An interrupted write leaves NAME.tmp, and a rotated log is NAME.1. */
+static bool is_form_of(const char *name, const char *base)
+{
+    size_t n = strlen(base);
+
+    return strncmp(name, base, n) == 0 &&
+           (name[n] == 0 || strcmp(name + n, ".tmp") == 0 || strcmp(name + n, ".1") == 0);
+}
+
+/* Written by `dev up`, by the supervisor, or by clients beside the genesis file. */
 static bool is_ours(const char *name)
 {
     static const char *const names[] = {
-        "cluster.json", "cluster.json.tmp", "genesis.json", "operator.pem",
-        "t0",           CLUSTER_MARK,       "apm2d.lock",   "apm2d.sock",
-        "apm2d.notify", "apm2d.log",        "apm2d.log.1",
+        "cluster.json", "genesis.json", "operator.pem", "t0",        CLUSTER_MARK,
+        "apm2d.lock",   "apm2d.sock",   "apm2d.notify", "apm2d.log", MEMBERSHIP_FILE,
     };
     for (size_t i = 0; i < N_ELEMENTS(names); i++) {
-        if (strcmp(name, names[i]) == 0)
+        if (is_form_of(name, names[i]))
             return true;
     }
     return is_node_name(name);
@@ -109,7 +120,7 @@ enum apm_err dev_remove(const char *dir, struct command_error *ret_error)
         err = command_fail(ret_error, APM_ERR_USAGE,
                            "%s holds \"%s\", which is no part of a development cluster", dir,
                            stranger);
-        command_hint(ret_error, "name an empty or new directory with --dir");
+        command_hint(ret_error, "move it elsewhere, or name an empty or new directory with --dir");
     } else {
         err = remove_all(open_dir, dir, ret_error);
     }

@@ -6,6 +6,7 @@
 #include <time.h>
 
 #include "common/platform/os/clock.h"
+#include "common/platform/service/program.h"
 #include "services/cli/cluster/ask.h"
 #include "services/cli/cluster/process.h"
 #include "services/cli/cluster/service_advice.h"
@@ -16,12 +17,15 @@
 /* What one look and its pause count as waiting. A machine that was suspended in between has not let
  * the nodes run, either. */
 #define LOOK_MS_MAX 5000u
+/* Evidence or a slow minute spoils the verdict for longer than a start should wait. */
+#define VERDICT_PATIENCE_MS 3000u
 
 struct node_sight {
     bool is_wanted;
     bool is_stopped;                 /* somebody did that on purpose: nobody waits for it */
     bool is_up;                      /* its validator */
     bool are_others_up;              /* its other services, but those somebody stopped */
+    bool is_healthy;                 /* the verdict of `consensus status` */
     uint64_t n_validators, n_active; /* as it sees them */
     uint64_t height;
     uint64_t epoch; /* 0: it does not answer */
@@ -90,8 +94,41 @@ static enum apm_err look_at_processes(const struct cluster_node *node, const jso
     return APM_OK;
 }
 
+static bool has_text(const json_t *list, const char *text)
+{
+    for (size_t i = 0; i < json_array_size(list); i++) {
+        const char *item = json_string_value(json_array_get(list, i));
+        if (item != NULL && strcmp(item, text) == 0)
+            return true;
+    }
+    return false;
+}
+
+/* The verdict learns of the other services from the exporter, a second or two late. Until then it
+ * may be "healthy" only to turn "degraded". Consensus of 0.1 does not say what it has learned. */
+static bool are_services_judged(const json_t *entry, const json_t *status)
+{
+    const json_t *ready = json_object_get(status, "ready_services"), *service = NULL;
+    bool has_exporter = false, are_ready = true;
+    size_t i = 0;
+
+    json_array_foreach(json_object_get(entry, "services"), i, service)
+    {
+        const char *name = text_of(service, "service");
+        if (strcmp(text_of(service, "state"), "up") != 0)
+            continue;
+        enum node_service which = node_service_find(name);
+        if (which == NODE_SERVICE_METRICS_EXPORTER)
+            has_exporter = true;
+        else if (which != NODE_SERVICE_CONSENSUS && which != NODE_SERVICE_END)
+            are_ready = are_ready && has_text(ready, name);
+    }
+    return are_ready || !has_exporter || ready == NULL;
+}
+
 /* What it says itself. */
-static void look_at_health(const struct cluster_node *node, struct node_sight *sight)
+static void look_at_health(const struct cluster_node *node, const json_t *entry,
+                           struct node_sight *sight)
 {
     const struct question question = {.verb = "status", .timeout_ms = STATUS_TIMEOUT_MS};
     struct command_error ignored = {0};
@@ -99,7 +136,8 @@ static void look_at_health(const struct cluster_node *node, struct node_sight *s
     if (!sight->is_up || ask_one(node, &question, &status, &ignored) != APM_OK)
         return;
     const char *health = text_of(status, "health");
-    /* Evidence or a slow minute must not keep a start waiting. */
+    sight->is_healthy = strcmp(health, "healthy") == 0;
+    sight->are_others_up = sight->are_others_up && are_services_judged(entry, status);
     sight->n_active = (uint64_t)json_integer_value(json_object_get(status, "active_validators"));
     sight->n_validators = (uint64_t)json_integer_value(json_object_get(status, "validator_count"));
     sight->height = (uint64_t)json_integer_value(json_object_get(status, "height"));
@@ -177,6 +215,15 @@ static bool are_well(const struct node_sight *sights, uint32_t n)
     return true;
 }
 
+/* With a validator that was stopped on purpose, no verdict can be "healthy". */
+static bool is_verdict_final(const struct node_sight *sights, uint32_t n)
+{
+    for (uint32_t i = 0; i < n; i++)
+        if (sights[i].is_wanted && !sights[i].is_healthy)
+            return count_stopped(sights, n) > 0;
+    return true;
+}
+
 /* Progress counts nodes and leaves out their health: until a quorum has started, every node is
  * "critical", which is normal here. */
 static void describe(const struct cluster *cluster, const struct node_sight *sights, char *out,
@@ -223,7 +270,7 @@ static enum apm_err look(const struct cluster *cluster, struct node_sight *sight
     for (uint32_t i = 0; err == APM_OK && i < cluster->n; i++) {
         err = look_at_processes(&cluster->nodes[i], json_array_get(nodes, i), &sights[i], error);
         if (err == APM_OK)
-            look_at_health(&cluster->nodes[i], &sights[i]);
+            look_at_health(&cluster->nodes[i], json_array_get(nodes, i), &sights[i]);
     }
     if (err == APM_OK)
         leave_out_others(cluster, sights);
@@ -250,7 +297,7 @@ static enum apm_err wait_healthy(const struct cluster *cluster, uint64_t timeout
 {
     struct node_sight sights[VALIDATORS_MAX];
     char line[64], last[64] = "";
-    uint64_t looked_ms = clock_mono_ms(), waited_ms = 0;
+    uint64_t looked_ms = clock_mono_ms(), waited_ms = 0, well_ms = CLOCK_NEVER;
     for (;;) {
         enum apm_err err = look(cluster, sights, ret_error);
         if (err != APM_OK)
@@ -259,7 +306,11 @@ static enum apm_err wait_healthy(const struct cluster *cluster, uint64_t timeout
         if (strcmp(line, last) != 0)
             say_progress("%s", line);
         memcpy(last, line, sizeof(last));
-        if (are_well(sights, cluster->n)) {
+        bool is_well = are_well(sights, cluster->n);
+        well_ms = is_well && waited_ms < well_ms ? waited_ms : well_ms;
+        if (is_well &&
+            (is_verdict_final(sights, cluster->n) || waited_ms >= well_ms + VERDICT_PATIENCE_MS ||
+             waited_ms + VERDICT_PATIENCE_MS > timeout_ms)) {
             say_progress_end();
             return APM_OK;
         }
@@ -285,6 +336,29 @@ enum apm_err dev_wait_healthy(const struct cluster *cluster, uint64_t timeout_ms
     enum apm_err err = wait_healthy(cluster, timeout_ms, &interrupt, ret_error);
     (void)sigprocmask(SIG_SETMASK, &before, NULL);
     return err;
+}
+
+enum apm_err dev_wait_started(const struct cluster *cluster, uint32_t index, uint64_t timeout_ms,
+                              struct command_error *ret_error)
+{
+    struct node_sight sights[VALIDATORS_MAX] = {0}, *sight = &sights[index];
+    uint64_t deadline_ms = clock_mono_ms() + timeout_ms;
+
+    for (;;) {
+        json_t *state = NULL;
+        enum apm_err err = watcher_ask(cluster->dir, "status", NULL, &state, ret_error);
+        const json_t *entry = json_array_get(json_object_get(state, "nodes"), index);
+        if (err == APM_OK)
+            err = look_at_processes(&cluster->nodes[index], entry, sight, ret_error);
+        if (err == APM_OK)
+            look_at_health(&cluster->nodes[index], entry, sight);
+        json_decref(state);
+        if (err != APM_OK || (sight->epoch != 0 && sight->are_others_up))
+            return err;
+        if (clock_mono_ms() > deadline_ms)
+            return give_up(cluster, sights, timeout_ms, ret_error);
+        pause_a_little();
+    }
 }
 
 static bool is_named(const struct invocation *names, const char *name)

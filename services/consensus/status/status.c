@@ -35,6 +35,17 @@ static json_t *quoted_json(const char *text)
     return json_string(ascii);
 }
 
+/* Those of the node's other services that the verdict knows to be ready. */
+static json_t *ready_services_json(const struct sibling_report *report)
+{
+    json_t *names = json_array();
+
+    for (uint32_t i = 0; i < report->n; i++)
+        if (report->services[i].is_up && report->services[i].is_ready)
+            json_array_append_new(names, quoted_json(report->services[i].name));
+    return names;
+}
+
 static json_t *reasons_json(const struct verdict *verdict)
 {
     json_t *reasons = json_array();
@@ -209,6 +220,7 @@ enum apm_err query_status(const struct status *status, struct span args, struct 
     json_object_set_new(body, "quorum_threshold", json_integer(quorum_size(n)));
     json_object_set_new(body, "quorum_met", json_boolean(verdict.n_working >= quorum_size(n)));
     json_object_set_new(body, "reasons", reasons_json(&verdict));
+    json_object_set_new(body, "ready_services", ready_services_json(&status->siblings));
     add_recovery(status, body);
     add_rules(status, body);
     if (query_flag(args, "verbose"))
