@@ -1,301 +1,266 @@
 #include "services/cli/lease/hold.h"
 
 #include <errno.h>
-#include <poll.h>
-#include <signal.h>
+#include <fcntl.h>
 #include <stdio.h>
+#include <sys/prctl.h>
 #include <sys/signalfd.h>
-#include <sys/socket.h>
-#include <sys/timerfd.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
 #include "common/platform/os/clock.h"
-#include "common/pure/base/must.h"
-#include "services/cli/lease/command_group.h"
+#include "services/cli/lease/keeper.h"
 
-/* What processes that the command left behind get between TERM and KILL. */
-#define REST_GRACE_MS 5000u
-/* For the keeper's attempts to release the lease. */
-#define RELEASE_MS 4500
+/* For the keeper's attempts to release the lease. It goes on alone after that. */
+#define RELEASE_MS 4500u
+/* How often in a ttl the wrapper shows that it runs. */
+#define SIGNS_PER_TTL 10u
 
-struct hold {
-    const struct keeper_task *task;
-    char *const *argv;
-    int signals, timer, keeper;
-    pid_t keeper_pid;
-    struct command_group group; /* leader 0: not started */
-    struct hold_times times;
-    uint64_t rest_ms; /* when what is left of the group is killed; 0: the leader runs */
-    bool is_told;     /* TERM was sent because of the lease */
-    bool is_lost;
-    bool is_over;
-    int exit_code;
+struct wrapper {
+    struct job_watch watch;
+    int fatal_signal; /* it arrived when there was no command to pass it to */
+    bool has_said_cause, has_said_loss, has_said_survivor;
 };
 
-/* ---- the command ---- */
+/* ---- signals ---- */
 
-/* Once the leader has been reaped, another process may get its id. */
-static void answer(const struct hold *hold)
+static bool is_stop(int number)
 {
-    const struct keeper_order order = {.group = hold->rest_ms == 0 ? hold->group.leader : 0};
-
-    (void)send(hold->keeper, &order, sizeof(order), MSG_NOSIGNAL);
+    return number == SIGTSTP || number == SIGTTIN || number == SIGTTOU;
 }
 
-static void set_number(const char *name, uint64_t value)
+static bool is_fatal(int number)
 {
-    char text[24];
-
-    (void)snprintf(text, sizeof(text), "%llu", (unsigned long long)value);
-    (void)setenv(name, text, 1);
+    return !is_stop(number) && number != SIGCONT && number != SIGWINCH && number != SIGURG;
 }
 
-static void start(struct hold *hold, const struct keeper_word *word)
+static sigset_t set_of(int number)
 {
-    const struct invocation *invocation = hold->task->invocation;
-    const char *space = invocation->option[OPTION_namespace];
-
-    (void)setenv("APM2_LEASE_NAMESPACE", space != NULL ? space : NAMESPACE_KERNEL, 1);
-    (void)setenv("APM2_LEASE_RESOURCE", invocation->args[0], 1);
-    (void)setenv("APM2_LEASE_HOLDER", hold->task->holder, 1);
-    (void)setenv("APM2_LEASE_ID", word->lease_id, 1);
-    set_number("APM2_LEASE_TOKEN", word->token);
-    set_number("APM2_LEASE_EXPIRES_MS", word->expires_ms);
-    if (!command_group_start(&hold->group, hold->argv)) {
-        (void)fprintf(stderr, "apm2: cannot start %s\n", hold->argv[0]);
-        hold->is_over = true;
-        hold->exit_code = apm_err_exit(APM_ERR_FAILED);
-        return;
-    }
-    hold->group.watcher = hold->keeper_pid;
-    answer(hold);
-}
-
-/* The leader has ended. What it left behind must not outlive the lease. */
-static void end_rest(struct hold *hold)
-{
-    const struct keeper_order none = {.group = 0};
-
-    (void)send(hold->keeper, &none, sizeof(none), MSG_NOSIGNAL);
-    if (!command_group_reap(&hold->group)) {
-        hold->is_over = true;
-        return;
-    }
-    command_group_signal(&hold->group, hold->is_lost ? SIGKILL : SIGTERM);
-    hold->rest_ms = clock_boot_ms() + REST_GRACE_MS;
-}
-
-static void on_child(struct hold *hold)
-{
-    if (hold->group.leader == 0)
-        return;
-    command_group_follow_stop(&hold->group);
-    if (!command_group_has_ended(&hold->group))
-        (void)command_group_reap(&hold->group);
-    else if (hold->rest_ms == 0)
-        end_rest(hold);
-    else
-        hold->is_over = !command_group_reap(&hold->group);
-    /* Who is killed may leave children behind. */
-    if (hold->is_lost && !hold->is_over)
-        command_group_signal(&hold->group, SIGKILL);
-}
-
-/* ---- what happens ---- */
-
-static void on_signal(struct hold *hold)
-{
-    struct signalfd_siginfo info;
-
-    if (read(hold->signals, &info, sizeof(info)) != sizeof(info))
-        return;
-    int number = (int)info.ssi_signo;
-    if (number == SIGCHLD) {
-        on_child(hold);
-    } else if (hold->group.leader != 0) {
-        command_group_signal(&hold->group, number);
-    } else {
-        hold->is_over = true; /* still waiting for the lease */
-        hold->exit_code = 128 + number;
-    }
-}
-
-static void ask_to_end(struct hold *hold, const char *reason)
-{
-    if (hold->is_told || hold->is_over)
-        return;
-    (void)fprintf(stderr, "apm2: the lease on %s %s: ending %s\n", hold->task->invocation->args[0],
-                  reason, hold->argv[0]);
-    hold->is_told = true;
-    command_group_signal(&hold->group, SIGTERM);
-    command_group_signal(&hold->group, SIGCONT);
-}
-
-static void lose(struct hold *hold)
-{
-    if (!hold->is_lost)
-        (void)fprintf(stderr, "apm2: the lease on %s is lost: %s %s\n",
-                      hold->task->invocation->args[0], hold->argv[0],
-                      command_group_has_ended(&hold->group) ? "has ended" : "was killed");
-    hold->is_lost = true;
-    if (!hold->is_over)
-        command_group_signal(&hold->group, SIGKILL);
-}
-
-static void refuse_to_start(struct hold *hold)
-{
-    (void)fprintf(stderr,
-                  "apm2: the lease on %s was granted, but is nearly over by this machine's clock: "
-                  "is the clock right?\n",
-                  hold->task->invocation->args[0]);
-    hold->is_over = true;
-    hold->exit_code = apm_err_exit(APM_ERR_LEASE_LOST);
-}
-
-static void take(struct hold *hold, const struct keeper_word *word)
-{
-    if (hold->is_over && word->event != KEEPER_LOST)
-        return; /* too late to start anything */
-    switch (word->event) {
-    case KEEPER_GRANTED:
-        hold->times = word->times;
-        if (clock_boot_ms() < word->times.term_ms)
-            start(hold, word);
-        else
-            refuse_to_start(hold);
-        return;
-    case KEEPER_RENEWED:
-        hold->times = word->times;
-        answer(hold);
-        return;
-    case KEEPER_RECALLED:
-        ask_to_end(hold, "was released by another command");
-        return;
-    case KEEPER_LOST:
-        lose(hold);
-        return;
-    case KEEPER_REFUSED:
-        hold->is_over = hold->group.leader == 0;
-        hold->exit_code = word->exit_code;
-        return;
-    }
-}
-
-static void on_words(struct hold *hold)
-{
-    struct keeper_word word;
-    ssize_t size;
-
-    while ((size = recv(hold->keeper, &word, sizeof(word), MSG_DONTWAIT)) == sizeof(word))
-        take(hold, &word);
-    if (size >= 0) {
-        /* The keeper is gone; the command may go on until the lease nears its end. */
-        (void)close(hold->keeper);
-        hold->keeper = -1;
-    }
-}
-
-static void on_time(struct hold *hold)
-{
-    uint64_t now_ms = clock_boot_ms();
-    uint64_t expirations;
-
-    (void)!read(hold->timer, &expirations, sizeof(expirations));
-    if (hold->group.leader == 0)
-        return;
-    if (now_ms >= hold->times.kill_ms)
-        lose(hold);
-    else if (hold->rest_ms != 0 && now_ms >= hold->rest_ms)
-        command_group_signal(&hold->group, SIGKILL);
-    else if (now_ms >= hold->times.term_ms)
-        ask_to_end(hold, "cannot be renewed");
-}
-
-static uint64_t next_ms(const struct hold *hold)
-{
-    uint64_t next_ms = hold->is_told ? hold->times.kill_ms : hold->times.term_ms;
-
-    if (hold->is_lost)
-        next_ms = clock_boot_ms() + 100; /* KILL again: a member may have been forked meanwhile */
-    return hold->rest_ms != 0 && hold->rest_ms < next_ms ? hold->rest_ms : next_ms;
-}
-
-/* The clock that goes on while the machine is suspended: poll's own does not. */
-static void set_timer(const struct hold *hold)
-{
-    uint64_t at_ms = hold->group.leader != 0 ? next_ms(hold) : 0;
-    const struct itimerspec when = {
-        .it_value = {(time_t)(at_ms / 1000), (long)(at_ms % 1000) * 1000000}};
-
-    (void)timerfd_settime(hold->timer, TFD_TIMER_ABSTIME, &when, NULL);
-}
-
-static void watch(struct hold *hold)
-{
-    while (!hold->is_over) {
-        struct pollfd items[] = {{.fd = hold->keeper, .events = POLLIN},
-                                 {.fd = hold->timer, .events = POLLIN},
-                                 {.fd = hold->signals, .events = POLLIN}};
-        set_timer(hold);
-        if (poll(items, N_ELEMENTS(items), -1) < 0 && errno != EINTR)
-            return;
-        /* First what the keeper said while this process was stopped: the times may be old. */
-        if (items[0].revents != 0)
-            on_words(hold);
-        if (items[1].revents != 0)
-            on_time(hold);
-        if (items[2].revents != 0)
-            on_signal(hold);
-    }
-}
-
-static int open_signals(void)
-{
-    static const int watched[] = {SIGCHLD, SIGTERM, SIGINT,  SIGHUP,
-                                  SIGQUIT, SIGUSR1, SIGUSR2, SIGWINCH};
     sigset_t set;
 
     (void)sigemptyset(&set);
-    for (size_t i = 0; i < N_ELEMENTS(watched); i++)
-        (void)sigaddset(&set, watched[i]);
+    (void)sigaddset(&set, number);
+    return set;
+}
+
+/* Lets a pending signal have its default effect. */
+static void admit(int number)
+{
+    const sigset_t set = set_of(number);
+
+    (void)signal(number, SIG_DFL);
+    (void)sigprocmask(SIG_UNBLOCK, &set, NULL);
     (void)sigprocmask(SIG_BLOCK, &set, NULL);
-    return signalfd(-1, &set, SFD_NONBLOCK | SFD_CLOEXEC);
 }
 
-/* The keeper releases the lease; if that takes long, without this process. */
-static void dismiss(const struct hold *hold)
+/* Returns in process 1, which its own signals do not kill. */
+static int die_of(int number)
 {
-    const struct keeper_order over = {.is_over = true};
-    struct pollfd end = {.fd = hold->keeper};
+    (void)prctl(PR_SET_DUMPABLE, 0); /* a core dump would replace the command's */
+    (void)raise(number);
+    admit(number);
+    return 128 + number;
+}
 
-    if (send(hold->keeper, &over, sizeof(over), MSG_NOSIGNAL) == sizeof(over) &&
-        poll(&end, 1, RELEASE_MS) == 0)
+/* Without a command to pass them to, signals act as on any process. */
+static void obey_signals(struct wrapper *wrapper)
+{
+    const struct job_watch *watch = &wrapper->watch;
+
+    for (int number = 1; number < NSIG; number++) {
+        if (sigismember(&watch->heard, number) != 1 || !inherited_heeds(&watch->inherited, number))
+            continue;
+        if (is_fatal(number))
+            wrapper->fatal_signal = number;
+        if (is_stop(number) && raise(number) == 0)
+            admit(number);
+    }
+}
+
+/* The signal is raised before the look at the command, because a later SIGCONT then cancels it. */
+static void follow_stop(struct hold_board *board)
+{
+    int number = atomic_exchange(&board->stop_signal, 0);
+
+    if (number == 0)
         return;
-    (void)waitpid(hold->keeper_pid, NULL, 0);
+    const sigset_t set = set_of(number);
+    (void)raise(number);
+    if (process_tree_is_stopped(board->leader))
+        admit(number);
+    else
+        (void)sigtimedwait(&set, NULL, &(struct timespec){0});
 }
 
-int hold(const struct keeper_task *task, char *const *argv)
-{
-    struct hold hold = {
-        .task = task,
-        .argv = argv,
-        .signals = open_signals(),
-        .timer = timerfd_create(CLOCK_BOOTTIME, TFD_NONBLOCK | TFD_CLOEXEC),
-    };
-    MUST(hold.signals >= 0 && hold.timer >= 0);
+/* ---- messages ---- */
 
-    hold.keeper_pid = keeper_start(task, &hold.keeper);
-    if (hold.keeper_pid < 0) {
-        (void)fprintf(stderr, "apm2: cannot fork\n");
-        return apm_err_exit(APM_ERR_FAILED);
+static bool is_first(bool *has_said)
+{
+    bool is_new = !*has_said;
+
+    *has_said = true;
+    return is_new;
+}
+
+static void report(struct wrapper *wrapper)
+{
+    static const char *const causes[] = {
+        [CAUSE_UNRENEWED] = "cannot be renewed",
+        [CAUSE_RECALLED] = "was released by another command",
+        [CAUSE_STOPPED] = "is lost, because lease hold was stopped for longer than --ttl",
+    };
+    const struct hold_board *board = wrapper->watch.board;
+    const struct invocation *invocation = wrapper->watch.task->invocation;
+    const char *resource = invocation->args[0], *command = invocation->program[0];
+
+    if (board->cause != CAUSE_NONE && is_first(&wrapper->has_said_cause))
+        (void)fprintf(stderr, "apm2: the lease on %s %s: ending %s\n", resource,
+                      causes[board->cause], command);
+    if (board->is_lost && is_first(&wrapper->has_said_loss)) {
+        int status = board->status;
+        bool has_exited = status != STATUS_NONE && WIFEXITED(status);
+        (void)fprintf(stderr, "apm2: the lease on %s is lost: %s %s\n", resource, command,
+                      has_exited ? "has ended" : "was killed");
     }
-    watch(&hold);
-    on_words(&hold); /* the command may have ended because the lease was lost a moment ago */
-    if (hold.group.leader != 0) {
-        command_group_end(&hold.group);
-        hold.exit_code = hold.group.exit_code;
+    if (board->survivor != 0 && is_first(&wrapper->has_said_survivor))
+        (void)fprintf(stderr,
+                      "apm2: process %ld of %s belongs to another user and cannot be killed; %s\n",
+                      (long)board->survivor, command,
+                      board->is_lost ? "it runs without the lease"
+                                     : "the lease is not released until it has ended");
+}
+
+static int say_not_started(const struct hold_task *task, int why)
+{
+    struct command_error error;
+
+    (void)command_fail(&error, APM_ERR_FAILED, "cannot start %s: %s", task->invocation->program[0],
+                       why != 0 ? strerrordesc_np(why) : "a process of lease hold was killed");
+    if (why != 0)
+        command_hint(&error, "check the limits on processes and open files: ulimit -a");
+    return say_error(task->invocation, &error);
+}
+
+/* ---- the course of things ---- */
+
+static void before_job(struct wrapper *wrapper)
+{
+    struct job_watch *watch = &wrapper->watch;
+    struct hold_board *board = watch->board;
+
+    obey_signals(wrapper);
+    if (wrapper->fatal_signal != 0 || job_watch_is_gone(watch, ROLE_KEEPER))
+        hold_board_call_off(board);
+    (void)hold_board_move(board, PHASE_WITHDRAWN, PHASE_WAITING);
+    board->started_ms = board->seen_ms = clock_boot_ms();
+    if (board->started_ms < board->term_ms)
+        (void)hold_board_move(board, PHASE_OFFERED, PHASE_RUNNING);
+}
+
+static void wake_keeper(const struct job_watch *watch)
+{
+    if (!job_watch_is_gone(watch, ROLE_KEEPER))
+        (void)kill(watch->board->pids[ROLE_KEEPER], SIGCONT);
+}
+
+static void during_job(struct wrapper *wrapper)
+{
+    struct hold_board *board = wrapper->watch.board;
+
+    board->seen_ms = clock_boot_ms();
+    follow_stop(board);
+    report(wrapper);
+    if (board->is_lost)
+        wake_keeper(&wrapper->watch); /* it may have processes to reap */
+    /* The user need not wait for a survivor, because the keeper does. */
+    if (board->survivor != 0 && board->status != STATUS_NONE)
+        obey_signals(wrapper);
+}
+
+static void await_release(struct job_watch *watch)
+{
+    uint64_t until_ms = clock_boot_ms() + RELEASE_MS;
+
+    wake_keeper(watch);
+    while (!(job_watch_is_gone(watch, ROLE_KEEPER) && job_watch_is_gone(watch, ROLE_GUARD)) &&
+           !watch->board->is_settled && clock_boot_ms() < until_ms)
+        job_watch_turn(watch, -1, until_ms);
+}
+
+static int conclude(const struct wrapper *wrapper)
+{
+    const struct hold_board *board = wrapper->watch.board;
+    int status = board->status;
+
+    if (wrapper->fatal_signal != 0)
+        return die_of(wrapper->fatal_signal);
+    if (board->is_lost || board->cause != CAUSE_NONE)
+        return apm_err_exit(APM_ERR_LEASE_LOST);
+    if (board->refusal != STATUS_NONE)
+        return board->refusal;
+    if (board->leader == 0)
+        return say_not_started(wrapper->watch.task, board->start_errno);
+    if (status == STATUS_NONE) /* the guard was killed as it reaped the command */
+        return die_of(SIGKILL);
+    return WIFEXITED(status) ? WEXITSTATUS(status) : die_of(WTERMSIG(status));
+}
+
+/* False, with errno: the system has no room. */
+static bool start_keeper(struct job_watch *watch, struct kept_lease *lease)
+{
+    sigset_t all;
+    int lifeline[2];
+
+    (void)sigfillset(&all);
+    watch->signals = signalfd(-1, &all, SFD_NONBLOCK | SFD_CLOEXEC);
+    watch->board = hold_board_new();
+    if (watch->signals < 0 || watch->board == NULL || pipe2(lifeline, O_CLOEXEC) != 0 ||
+        !job_watch_begin(watch, ROLE_WRAPPER))
+        return false;
+    (void)fflush(NULL);
+    pid_t pid = fork();
+    if (pid == 0) {
+        (void)close(lifeline[1]);
+        watch->lifeline = lifeline[0];
+        keeper_run(watch, lease);
     }
-    dismiss(&hold);
-    return hold.is_lost || hold.is_told ? apm_err_exit(APM_ERR_LEASE_LOST) : hold.exit_code;
+    if (pid < 0)
+        return false;
+    (void)close(lifeline[0]);
+    watch->board->pids[ROLE_KEEPER] = pid;
+    return true;
+}
+
+int hold(const struct hold_task *task)
+{
+    struct wrapper wrapper = {.watch = {.task = task, .lifeline = -1}};
+    struct job_watch *watch = &wrapper.watch;
+    struct command_error error = {0};
+    struct kept_lease *lease = NULL;
+
+    /* First, because it may ask for a passphrase on the terminal. */
+    if (kept_lease_open(task, &lease, &error) != APM_OK)
+        return say_error(task->invocation, &error);
+    inherited_set_aside(&watch->inherited);
+    bool is_started = start_keeper(watch, lease);
+    int why = errno;
+    kept_lease_close(lease);
+    if (!is_started)
+        return say_not_started(task, why);
+    inherited_drop_descriptors();
+
+    while (watch->board->phase != PHASE_OVER && wrapper.fatal_signal == 0) {
+        bool is_running = watch->board->phase == PHASE_RUNNING;
+        job_watch_turn(watch, -1,
+                       is_running ? clock_boot_ms() + task->ttl_ms / SIGNS_PER_TTL : CLOCK_NEVER);
+        if (is_running)
+            during_job(&wrapper);
+        else
+            before_job(&wrapper);
+    }
+    report(&wrapper);
+    if (watch->board->phase == PHASE_OVER)
+        await_release(watch);
+    pid_list_release(&watch->strangers);
+    return conclude(&wrapper);
 }

@@ -3,6 +3,8 @@
 /* Longest time that a command gets between TERM and KILL, and that is kept after KILL. */
 #define GRACE_MAX_MS 10000u
 #define RESERVE_MAX_MS 2000u
+/* Between TERM and KILL for what is left of an abandoned job. */
+#define REST_GRACE_MS 5000u
 
 static uint64_t min(uint64_t a, uint64_t b)
 {
@@ -14,6 +16,11 @@ static uint64_t minus(uint64_t a, uint64_t b)
     return a > b ? a - b : 0;
 }
 
+static uint64_t grace_ms(uint64_t ttl_ms)
+{
+    return min(ttl_ms / 5, GRACE_MAX_MS);
+}
+
 struct hold_times hold_times_of(const struct lease_answer *answer)
 {
     uint64_t left_ms = minus(answer->expires_ms, answer->wall_ms);
@@ -22,7 +29,37 @@ struct hold_times hold_times_of(const struct lease_answer *answer)
 
     return (struct hold_times){
         .renew_ms = answer->asked_ms + answer->ttl_ms / 3,
-        .term_ms = minus(kill_ms, min(answer->ttl_ms / 5, GRACE_MAX_MS)),
+        .term_ms = minus(kill_ms, grace_ms(answer->ttl_ms)),
         .kill_ms = kill_ms,
     };
+}
+
+struct job_verdict hold_times_judge(const struct job_facts *facts)
+{
+    uint64_t now_ms = facts->now_ms;
+    /* A stopped job must not keep the lease for ever. */
+    uint64_t stopped_ms = facts->is_abandoned ? UINT64_MAX : facts->seen_ms + facts->ttl_ms;
+    struct job_verdict verdict = {
+        .cause = facts->cause,
+        .is_lost = facts->is_lost || now_ms >= facts->kill_ms,
+        .end_ms = facts->end_ms,
+        .next_ms = UINT64_MAX,
+    };
+
+    if (verdict.cause == CAUSE_NONE && !verdict.is_lost && now_ms >= facts->term_ms)
+        verdict.cause = CAUSE_UNRENEWED;
+    if (verdict.cause == CAUSE_NONE && now_ms >= stopped_ms)
+        verdict.cause = CAUSE_STOPPED;
+    if (now_ms >= stopped_ms)
+        verdict.end_ms = min(verdict.end_ms, stopped_ms + grace_ms(facts->ttl_ms));
+    if (facts->is_abandoned)
+        verdict.end_ms = min(verdict.end_ms, now_ms + REST_GRACE_MS);
+    verdict.kills = verdict.is_lost || now_ms >= verdict.end_ms;
+    verdict.terms = !verdict.kills && (verdict.cause != CAUSE_NONE || facts->is_abandoned);
+
+    const uint64_t times[] = {facts->term_ms, facts->kill_ms, stopped_ms, verdict.end_ms};
+    for (uint32_t i = 0; i < sizeof(times) / sizeof(times[0]); i++)
+        if (times[i] > now_ms)
+            verdict.next_ms = min(verdict.next_ms, times[i]);
+    return verdict;
 }

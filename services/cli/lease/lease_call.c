@@ -226,13 +226,26 @@ static int refuse_lost(const struct lease_call *call)
     return say_error(call->invocation, &error);
 }
 
+/* The renewal did not fail, but its caller holds nothing now and must not be told to go on. */
+static int refuse_late_renewal(const struct lease_call *call)
+{
+    struct command_error error = {0};
+
+    (void)command_fail(
+        &error, APM_ERR_REJECTED,
+        "LEASE_LOST: this lease on %s was renewed at height %llu, but has ended since",
+        call->resource, (unsigned long long)lease_call_batch(call)->height);
+    command_hint(&error, "apm2 lease issue %s --holder NAME --ttl TIME", call->resource);
+    return say_error(call->invocation, &error);
+}
+
 int lease_call_report(const struct lease_call *call)
 {
     const struct batch *batch = lease_call_batch(call);
     const struct apm2_lease *lease = batch->lease;
 
     if (lease_call_is_over(call))
-        return refuse_lost(call);
+        return call->type == EVENT_LeaseRenewed ? refuse_late_renewal(call) : refuse_lost(call);
     if (batch->state == BATCH_FINAL) {
         if (batch->codes[0] == OUTCOME_APPLIED && lease != NULL && is_ours(call, lease))
             return report_grant(call);

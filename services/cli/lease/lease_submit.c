@@ -2,10 +2,12 @@
 
 #include <stdio.h>
 
+#include "common/platform/os/mem.h"
 #include "common/pure/event/outcome.h"
 #include "services/cli/lease/grant_memory.h"
 #include "services/cli/lease/recall.h"
 #include "services/cli/line/parse_value.h"
+#include "services/cli/output/output_text.h"
 
 /* Somebody else's, as it seems, or a running program's: who it is, and how to name the grant. */
 static enum apm_err ask_which(const struct lease_call *call, struct command_error *error)
@@ -27,6 +29,45 @@ static enum apm_err ask_which(const struct lease_call *call, struct command_erro
     return error->err;
 }
 
+static bool is_meant(const struct lease_call *call, const json_t *lease, uint64_t token)
+{
+    const char *holder = call->invocation->option[OPTION_holder];
+
+    return (holder == NULL || strcmp(holder, json_text(lease, "holder")) == 0) &&
+           (!has_option(call->invocation, OPTION_token) || token == json_u64(lease, "token")) &&
+           (call->grant[0] == 0 || strcmp(call->grant, json_text(lease, "id")) == 0);
+}
+
+/* --holder and --token. The event carries the id that was found, so a lease that changes hands in
+ * between is safe, too. */
+static enum apm_err find_grant(struct lease_call *call, struct command_error *error)
+{
+    json_t *lease = NULL;
+    uint64_t token = 0;
+    enum apm_err err =
+        parse_u64(call->invocation, OPTION_token, (struct bounds){0, INT64_MAX}, &token, error);
+    if (err == APM_OK)
+        err = lease_call_look(call, &lease, error);
+    if (err != APM_OK)
+        return err;
+
+    if (lease == NULL)
+        err = command_fail(error, APM_ERR_REJECTED, "LEASE_LOST: %s is leased to nobody",
+                           call->resource);
+    else if (!is_meant(call, lease, token))
+        err = command_fail(error, APM_ERR_REJECTED,
+                           "LEASE_LOST: %s is leased to %s with token %llu, which is not the grant "
+                           "that you named",
+                           call->resource, json_text(lease, "holder"),
+                           (unsigned long long)json_u64(lease, "token"));
+    else
+        (void)snprintf(call->grant, sizeof(call->grant), "%s", json_text(lease, "id"));
+    if (err != APM_OK)
+        command_hint(error, "apm2 lease issue %s --holder NAME --ttl TIME", call->resource);
+    json_decref(lease);
+    return err;
+}
+
 static enum apm_err name_grant(struct lease_call *call, const struct grant_place *place,
                                struct command_error *error)
 {
@@ -34,11 +75,14 @@ static enum apm_err name_grant(struct lease_call *call, const struct grant_place
     struct hash_text id;
 
     if (given != NULL) {
-        enum apm_err err = parse_hash(given, "--lease-id", &id, error);
-        if (err == APM_OK)
-            memcpy(call->grant, id.text, sizeof(id.text));
-        return err;
+        if (parse_hash(given, "--lease-id", &id, error) != APM_OK)
+            return error->err;
+        memcpy(call->grant, id.text, sizeof(id.text));
     }
+    if (has_option(call->invocation, OPTION_holder) || has_option(call->invocation, OPTION_token))
+        return find_grant(call, error);
+    if (given != NULL)
+        return APM_OK;
     enum grant_match match = grant_recall(place, call->grant);
     if (match == GRANT_FOUND)
         return APM_OK;
@@ -47,7 +91,7 @@ static enum apm_err name_grant(struct lease_call *call, const struct grant_place
     (void)command_fail(error, APM_ERR_REJECTED,
                        "LEASE_LOST: \"%s\" was leased to one holder and then to another by "
                        "commands of this user: the first lease has ended; if the present one is "
-                       "meant, name it with --lease-id",
+                       "meant, name it with --holder, --token or --lease-id",
                        call->resource);
     command_hint(error, "apm2 lease get %s --json", call->resource);
     return error->err;
@@ -96,12 +140,41 @@ static int recall(struct lease_call *call, const struct grant_place *place)
     return recall_report(call);
 }
 
+/* A late outcome may come without the lease, which does not mean that there is none. */
+static enum apm_err complete_outcome(struct lease_call *call, struct command_error *error)
+{
+    struct batch *batch = &call->batches.list[0];
+    json_t *found = NULL;
+
+    if (!lease_call_is_applied(call) || call->type == EVENT_LeaseReleased || batch->lease != NULL)
+        return APM_OK;
+    if (lease_call_look(call, &found, error) != APM_OK) {
+        (void)command_fail(error, APM_ERR_UNDECIDED,
+                           "%s was applied at height %llu, but no node says how long the lease %s "
+                           "lasts",
+                           event_info(call->type)->name, (unsigned long long)batch->height,
+                           call->grant);
+        command_hint(error, "apm2 lease get %s", call->resource);
+        return error->err;
+    }
+    struct apm2_lease lease = {.token = json_u64(found, "token"),
+                               .expires_ms = json_u64(found, "expires_ms")};
+    (void)snprintf(lease.holder, sizeof(lease.holder), "%s", json_text(found, "holder"));
+    if (hex_decode(json_text(found, "id"), sizeof(lease.id), lease.id)) {
+        batch->lease = mem_new(1, sizeof(lease));
+        *batch->lease = lease;
+    }
+    json_decref(found);
+    return APM_OK;
+}
+
 static int submit(struct lease_call *call, const struct grant_place *place, enum event_type type,
                   json_t *payload)
 {
     struct command_error error = {0};
 
-    if (lease_call_submit(call, type, json_incref(payload), &error) != APM_OK)
+    if (lease_call_submit(call, type, json_incref(payload), &error) != APM_OK ||
+        complete_outcome(call, &error) != APM_OK)
         return say_error(call->invocation, &error);
     if (type == EVENT_LeaseIssued)
         remember(call, place);

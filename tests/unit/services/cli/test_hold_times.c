@@ -40,6 +40,57 @@ START_TEST(the_command_has_ended_before_the_lease_can)
 }
 END_TEST
 
+#define NEVER UINT64_MAX
+/* A ttl of 30 s, and a lease that reaches its TERM at 100 s. */
+#define AT(now, seen, end)                                                                         \
+    .now_ms = (now), .ttl_ms = 30000, .term_ms = 100000, .kill_ms = 106000, .seen_ms = (seen),     \
+    .end_ms = (end)
+
+static const struct verdict_row {
+    const char *label;
+    struct job_facts facts;
+    struct job_verdict verdict;
+} verdicts[] = {
+    {"all is well", {AT(80000, 79000, NEVER)}, {CAUSE_NONE, false, false, false, NEVER, 100000}},
+    {"not renewed",
+     {AT(100000, 99000, NEVER)},
+     {CAUSE_UNRENEWED, false, true, false, NEVER, 106000}},
+    {"woken after the lease",
+     {AT(106000, 99000, NEVER)},
+     {CAUSE_NONE, true, false, true, NEVER, 129000}},
+    {"lost early",
+     {AT(80000, 79000, NEVER), .is_lost = true},
+     {CAUSE_NONE, true, false, true, NEVER, 100000}},
+    {"stopped briefly", {AT(39999, 10000, NEVER)}, {CAUSE_NONE, false, false, false, NEVER, 40000}},
+    {"stopped for a ttl",
+     {AT(40000, 10000, NEVER)},
+     {CAUSE_STOPPED, false, true, false, 46000, 46000}},
+    {"continued too late",
+     {AT(46000, 45000, 46000), .cause = CAUSE_STOPPED},
+     {CAUSE_STOPPED, false, false, true, 46000, 75000}},
+    {"a dead wrapper is not a stopped one",
+     {AT(50000, 10000, NEVER), .is_abandoned = true},
+     {CAUSE_NONE, false, true, false, 55000, 55000}},
+    {"the grace is not given twice",
+     {AT(55000, 10000, 55000), .is_abandoned = true},
+     {CAUSE_NONE, false, false, true, 55000, 100000}},
+};
+
+START_TEST(every_watcher_reaches_this_verdict)
+{
+    const struct verdict_row *row = &verdicts[_i];
+    const struct job_verdict got = hold_times_judge(&row->facts), *want = &row->verdict;
+
+    ck_assert_msg(got.cause == want->cause && got.is_lost == want->is_lost &&
+                      got.terms == want->terms && got.kills == want->kills,
+                  "%s: cause %d, lost %d, TERM %d, KILL %d", row->label, (int)got.cause,
+                  got.is_lost, got.terms, got.kills);
+    ck_assert_uint_eq(got.end_ms, want->end_ms);
+    ck_assert_uint_eq(got.next_ms, want->next_ms);
+}
+END_TEST
+
 UNIT_MAIN("hold_times", NULL, NULL, {
     tcase_add_loop_test(tc, the_command_has_ended_before_the_lease_can, 0, N_ELEMENTS(rows));
+    tcase_add_loop_test(tc, every_watcher_reaches_this_verdict, 0, N_ELEMENTS(verdicts));
 })

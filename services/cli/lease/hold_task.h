@@ -1,0 +1,20 @@
+/*
+ * hold_task - what `lease hold` was asked to do.
+ */
+#ifndef APM2_CLI_HOLD_TASK_H
+#define APM2_CLI_HOLD_TASK_H
+
+#include "services/cli/line/command.h"
+
+struct hold_task {
+    const struct invocation *invocation; /* with the resource, and the job's command */
+    const char *holder;
+    uint64_t ttl_ms;
+    bool waits; /* until the resource is free */
+    uint64_t wait_max_ms;
+    uint64_t at_least_ms; /* the lease stays for this long after the job's start */
+    bool has_conflict_exit_code;
+    int conflict_exit_code;
+};
+
+#endif

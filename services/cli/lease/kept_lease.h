@@ -1,0 +1,63 @@
+/*
+ * kept_lease - the lease of `lease hold`: takes it, waits for it, renews it and gives it back.
+ *
+ * It knows nothing of processes. The work goes on in the background: the caller polls a descriptor
+ * and reads the news. Refusals and failed renewals are explained on stderr.
+ */
+#ifndef APM2_CLI_KEPT_LEASE_H
+#define APM2_CLI_KEPT_LEASE_H
+
+#include "services/cli/lease/hold_task.h"
+#include "services/cli/lease/hold_times.h"
+#include "services/cli/lease/lease_call.h"
+
+struct kept_lease;
+
+enum lease_event {
+    LEASE_BUSY,    /* another holder has the resource, and the wait goes on */
+    LEASE_REFUSED, /* there will be no lease */
+    LEASE_GRANTED,
+    LEASE_RENEWED,
+    LEASE_RECALLED, /* no more renewals; others get the resource when it is given back */
+    LEASE_LOST,     /* others may have the resource */
+};
+
+struct lease_grant {
+    char id[GRANT_ID_BYTES];
+    uint64_t token;
+    uint64_t expires_ms; /* by the cluster's clock */
+};
+
+struct lease_news {
+    enum lease_event event;
+    int exit_code;                     /* REFUSED */
+    struct hold_times times;           /* GRANTED, RENEWED */
+    struct lease_grant grant;          /* GRANTED; BUSY: the other holder's expiry */
+    char holder[EVENT_HOLDER_MAX + 1]; /* BUSY */
+};
+
+/* Reads the cluster and the key. Until kept_lease_take, the process may fork. */
+WARN_UNUSED enum apm_err kept_lease_open(const struct hold_task *task,
+                                         struct kept_lease **ret_lease,
+                                         struct command_error *ret_error);
+/* Only when the lease is neither asked for nor held. */
+void kept_lease_close(struct kept_lease *lease);
+
+/* Asks for the lease, for up to `wait_ms` if it is taken, and then keeps renewing it. */
+void kept_lease_take(struct kept_lease *lease, uint64_t wait_ms);
+
+/* Readable when there is news; -1 unless the lease is asked for or held. */
+int kept_lease_fd(const struct kept_lease *lease);
+
+/* False: there is none. */
+bool kept_lease_next(struct kept_lease *lease, struct lease_news *ret_news);
+
+/* Releases the lease, or takes the request back. Blocks for a few seconds at most. Afterwards the
+ * lease can be taken again. */
+void kept_lease_give_back(struct kept_lease *lease);
+
+/* Extends the lease to `left_ms` from now, and leaves it to expire. The process has to exit next.
+ * False: the extension is not confirmed, and the renewals go on. */
+bool kept_lease_leave(struct kept_lease *lease, uint64_t left_ms);
+
+#endif

@@ -1,0 +1,118 @@
+#include "services/cli/lease/process_tree.h"
+
+#include <dirent.h>
+#include <fcntl.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "common/platform/os/mem.h"
+
+#define PATH_BYTES 64u
+
+void pid_list_add(struct pid_list *list, pid_t pid)
+{
+    if (list->n == list->capacity) {
+        list->capacity = 2 * list->capacity + 16;
+        list->pids = mem_resize(list->pids, list->capacity * sizeof(*list->pids));
+    }
+    list->pids[list->n++] = pid;
+}
+
+bool pid_list_has(const struct pid_list *list, pid_t pid)
+{
+    for (size_t i = 0; i < list->n; i++)
+        if (list->pids[i] == pid)
+            return true;
+    return false;
+}
+
+void pid_list_remove(struct pid_list *list, pid_t pid)
+{
+    for (size_t i = list->n; i > 0; i--)
+        if (list->pids[i - 1] == pid)
+            list->pids[i - 1] = list->pids[--list->n];
+}
+
+void pid_list_release(struct pid_list *list)
+{
+    free(list->pids);
+    *list = (struct pid_list){0};
+}
+
+static pid_t pid_of(const char *digits)
+{
+    return (pid_t)strtol(digits, NULL, 10);
+}
+
+/* The /proc of another pid namespace has other numbers for the same processes. */
+static bool is_proc_ours(void)
+{
+    char self[PATH_BYTES] = "";
+
+    return readlink("/proc/self", self, sizeof(self) - 1) > 0 && pid_of(self) == getpid();
+}
+
+struct process_state {
+    char letter; /* 0: there is no such process */
+    pid_t parent;
+};
+
+static struct process_state state_of(pid_t pid)
+{
+    char path[PATH_BYTES], text[256] = "";
+
+    (void)snprintf(path, sizeof(path), "/proc/%ld/stat", (long)pid);
+    int fd = open(path, O_RDONLY | O_CLOEXEC);
+    if (fd >= 0) {
+        (void)!read(fd, text, sizeof(text) - 1);
+        (void)close(fd);
+    }
+    /* "PID (NAME) STATE PARENT ...", and the name may contain anything. */
+    const char *end = strrchr(text, ')');
+    if (end == NULL || strlen(end) < sizeof(") S 1"))
+        return (struct process_state){0};
+    return (struct process_state){end[2], pid_of(end + 3)};
+}
+
+bool process_tree_is_stopped(pid_t pid)
+{
+    return state_of(pid).letter == 'T';
+}
+
+static void add_children_of_thread(pid_t parent, pid_t thread, struct pid_list *list)
+{
+    char path[PATH_BYTES], *word = NULL;
+    size_t capacity = 0;
+
+    (void)snprintf(path, sizeof(path), "/proc/%ld/task/%ld/children", (long)parent, (long)thread);
+    FILE *file = fopen(path, "re");
+    if (file == NULL)
+        return;
+    while (getdelim(&word, &capacity, ' ', file) > 0)
+        if (pid_of(word) > 0)
+            pid_list_add(list, pid_of(word));
+    free(word);
+    (void)fclose(file);
+}
+
+void process_tree_add_children(pid_t parent, struct pid_list *list)
+{
+    char threads[PATH_BYTES];
+    /* A kernel without CONFIG_PROC_CHILDREN leaves only the slow way: to look at every process. */
+    bool has_lists = access("/proc/thread-self/children", R_OK) == 0;
+
+    (void)snprintf(threads, sizeof(threads), "/proc/%ld/task", (long)parent);
+    DIR *dir = is_proc_ours() ? opendir(has_lists ? threads : "/proc") : NULL;
+    if (dir == NULL)
+        return;
+    for (struct dirent *entry = readdir(dir); entry != NULL; entry = readdir(dir)) {
+        pid_t id = pid_of(entry->d_name);
+        if (id > 0 && has_lists)
+            add_children_of_thread(parent, id, list);
+        else if (id > 0 && state_of(id).parent == parent)
+            pid_list_add(list, id);
+    }
+    (void)closedir(dir);
+}
