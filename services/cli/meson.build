@@ -22,7 +22,7 @@ cli_sources = files(
   'lease/recall.c',
   'ledger/ledger_advice.c', 'ledger/ledger_arrival.c', 'ledger/ledger_copies.c', 'ledger/verify_height.c',
   'line/command.c', 'line/command_table.c', 'line/confirm.c', 'line/dispatch.c', 'line/help.c',
-  'line/key_file.c', 'line/parse_value.c', 'line/question.c', 'line/say.c', 'line/suggest.c', 'line/terminal.c',
+  'line/key_file.c', 'line/parse_value.c', 'line/question.c', 'line/say.c', 'line/successor_key.c', 'line/suggest.c', 'line/terminal.c',
   'cluster/list_objects.c', 'output/output_json.c',
   'output/output_text.c', 'output/top_text.c', 'submit/account.c', 'submit/actor_key.c',
   'submit/capability_payload.c', 'submit/full_share.c', 'submit/full_table.c', 'submit/submit_input.c', 'submit/submit_report.c',

@@ -1,5 +1,6 @@
 #include "common/platform/keys/keyfile.h"
 
+#include <limits.h>
 #include <sodium.h>
 
 #include "common/platform/keys/encrypted_key.h"
@@ -113,14 +114,50 @@ static enum apm_err refuse(const char *path, const struct content *content,
     return explain(ret_detail, APM_ERR_KEY_FILE, "%s: %s", path, key_text_flaw(content->text));
 }
 
-bool keyfile_is_encrypted(const char *path)
+enum keyfile_protection keyfile_protection_of(const char *path)
 {
     struct content content;
-    bool is_encrypted = content_read(path, PRIVATE_FILE_CHECKED, &content, NULL) == APM_OK &&
-                        encrypted_key_is(content.text);
+    enum keyfile_protection protection = KEYFILE_UNKNOWN;
 
+    if (content_read(path, PRIVATE_FILE_GUARDED, &content, NULL) == APM_OK &&
+        key_text_has_secret(content.text))
+        protection = encrypted_key_is(content.text) ? KEYFILE_ENCRYPTED : KEYFILE_PLAIN;
     sodium_memzero(&content, sizeof(content));
-    return is_encrypted;
+    return protection;
+}
+
+static enum apm_err replace_encrypted(const char *path, const struct pkcs8_key *key,
+                                      const struct passphrase *passphrase,
+                                      struct error_detail *ret_detail)
+{
+    char pem[ENCRYPTED_PEM_BYTES_MAX], target[PATH_MAX];
+    size_t size = encode(key, passphrase, pem);
+
+    if (size == 0)
+        return explain(ret_detail, APM_ERR_FAILED, "%s: libcrypto can't encrypt the key", path);
+    enum apm_err err = new_file_target(path, target);
+    if (err == APM_OK)
+        err = new_file_replace(target, span_of(pem, size), 0600);
+    if (err != APM_OK)
+        return explain(ret_detail, err, "%s: cannot write the encrypted key: %s", path,
+                       file_write_err_text(err));
+    return APM_OK;
+}
+
+enum apm_err keyfile_encrypt(const char *path, const struct passphrase *passphrase,
+                             struct error_detail *ret_detail)
+{
+    struct content content;
+    struct pkcs8_key key;
+    enum apm_err err = content_read(path, PRIVATE_FILE_CHECKED, &content, ret_detail);
+
+    if (err == APM_OK && !encrypted_key_is(content.text))
+        err = pkcs8_decode(content.text, &key)
+                  ? replace_encrypted(path, &key, passphrase, ret_detail)
+                  : refuse(path, &content, ret_detail);
+    sodium_memzero(&content, sizeof(content));
+    sodium_memzero(&key, sizeof(key));
+    return err;
 }
 
 static bool has_outer_blank(const char *line)
@@ -249,8 +286,14 @@ enum apm_err keyfile_read_public(const char *path, struct key *ret_key, bool *re
 enum apm_err keyfile_read_curve(const char *path, struct curve_pair *ret_pair,
                                 struct error_detail *ret_detail)
 {
+    return keyfile_open_curve(path, NULL, ret_pair, ret_detail);
+}
+
+enum apm_err keyfile_open_curve(const char *path, const struct passphrase *passphrase,
+                                struct curve_pair *ret_pair, struct error_detail *ret_detail)
+{
     struct pkcs8_key key = {.kind = PKCS8_X25519};
-    enum apm_err err = read_secret(path, NULL, &key, ret_detail);
+    enum apm_err err = read_secret(path, passphrase, &key, ret_detail);
     if (err == APM_OK)
         curve_pair_of_secret(key.secret, ret_pair);
     sodium_memzero(&key, sizeof(key));

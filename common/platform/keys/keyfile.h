@@ -60,11 +60,29 @@ WARN_UNUSED enum apm_err keyfile_read_curve(const char *path, struct curve_pair 
 WARN_UNUSED enum apm_err keyfile_read_public(const char *path, struct key *ret_key,
                                              bool *ret_is_private, struct error_detail *ret_detail);
 
-/* keyfile_read_sign with the passphrase of this one file, as somebody typed it. */
+/* The two readers above, with a passphrase that somebody typed. NULL: the program's own. */
 WARN_UNUSED enum apm_err keyfile_open_sign(const char *path, const struct passphrase *passphrase,
                                            struct sign_pair *ret_pair,
                                            struct error_detail *ret_detail);
-/* False also for one that can't be read. */
-bool keyfile_is_encrypted(const char *path);
+WARN_UNUSED enum apm_err keyfile_open_curve(const char *path, const struct passphrase *passphrase,
+                                            struct curve_pair *ret_pair,
+                                            struct error_detail *ret_detail);
+
+enum keyfile_protection {
+    KEYFILE_UNKNOWN, /* the file cannot be read, or holds no private key */
+    KEYFILE_PLAIN,
+    KEYFILE_ENCRYPTED,
+};
+/* Judges the content alone, whatever the file's mode and owner are. */
+enum keyfile_protection keyfile_protection_of(const char *path);
+
+static inline bool keyfile_is_encrypted(const char *path)
+{
+    return keyfile_protection_of(path) == KEYFILE_ENCRYPTED;
+}
+
+/* Replaces a plain key file atomically with an encrypted one. An encrypted file stays as it is. */
+WARN_UNUSED enum apm_err keyfile_encrypt(const char *path, const struct passphrase *passphrase,
+                                         struct error_detail *ret_detail);
 
 #endif

@@ -166,16 +166,17 @@ enum apm_err keygen_write(const char *output, const struct keygen_options *optio
     return err;
 }
 
-static enum apm_err read_birth(const char *key_file, struct birth *birth,
-                               struct error_detail *ret_detail)
+static enum apm_err read_birth(const char *key_file, const struct passphrase *typed,
+                               struct birth *birth, struct error_detail *ret_detail)
 {
     if (!name_files(key_file, birth))
         return explain(ret_detail, APM_ERR_BAD_INPUT, "%s: must end in .pem", key_file);
-    enum apm_err err = keyfile_read_sign(birth->paths[PART_KEY], &birth->sign, ret_detail);
+    enum apm_err err = keyfile_open_sign(birth->paths[PART_KEY], typed, &birth->sign, ret_detail);
     if (err == APM_OK)
-        err = keyfile_read_sign(birth->paths[PART_FEED], &birth->feed, ret_detail);
+        err = keyfile_open_sign(birth->paths[PART_FEED], typed, &birth->feed, ret_detail);
     for (unsigned i = 0; i < CARD_SERVICES_N && err == APM_OK; i++)
-        err = keyfile_read_curve(birth->paths[PART_CURVE + i], &birth->curves[i], ret_detail);
+        err =
+            keyfile_open_curve(birth->paths[PART_CURVE + i], typed, &birth->curves[i], ret_detail);
     if (err == APM_OK)
         err = card_read(birth->paths[PART_CARD], &birth->card, ret_detail);
     if (err == APM_OK && !key_eq(&birth->card.key, &birth->sign.public_key))
@@ -184,10 +185,46 @@ static enum apm_err read_birth(const char *key_file, struct birth *birth,
     return err;
 }
 
-/* What is written of keys that were encrypted is so, too. */
+/* The first private key with this protection; PART_SAFETY: there is none. */
+static unsigned find_key(const struct birth *birth, enum keyfile_protection protection)
+{
+    unsigned part = 0;
+
+    while (part < PART_SAFETY && keyfile_protection_of(birth->paths[part]) != protection)
+        part++;
+    return part;
+}
+
+bool keygen_find(const char *key_file, enum keyfile_protection protection, char ret_path[PATH_MAX])
+{
+    struct birth *birth = calloc(1, sizeof(*birth));
+    MUST(birth != NULL);
+    unsigned part = name_files(key_file, birth) ? find_key(birth, protection) : PART_SAFETY;
+
+    if (part < PART_SAFETY)
+        memcpy(ret_path, birth->paths[part], PATH_MAX);
+    free(birth);
+    return part < PART_SAFETY;
+}
+
+enum apm_err keygen_encrypt(const char *key_file, const struct passphrase *passphrase,
+                            struct error_detail *ret_detail)
+{
+    struct birth *birth = calloc(1, sizeof(*birth));
+    MUST(birth != NULL);
+    enum apm_err err = read_birth(key_file, passphrase, birth, ret_detail);
+
+    for (unsigned part = 0; part < PART_SAFETY && err == APM_OK; part++)
+        err = keyfile_encrypt(birth->paths[part], passphrase, ret_detail);
+    sodium_memzero(birth, sizeof(*birth));
+    free(birth);
+    return err;
+}
+
+/* If any of the keys was encrypted, all copies are. */
 static enum apm_err keep_encrypted(struct birth *birth, struct error_detail *ret_detail)
 {
-    if (!keyfile_is_encrypted(birth->paths[PART_KEY]))
+    if (find_key(birth, KEYFILE_ENCRYPTED) == PART_SAFETY)
         return APM_OK;
     birth->passphrase = &birth->own;
     return passphrase_read(&birth->own, ret_detail);
@@ -198,7 +235,7 @@ enum apm_err keygen_renew(const char *key_file, const char *output, struct card 
 {
     struct birth *birth = calloc(1, sizeof(*birth));
     MUST(birth != NULL);
-    enum apm_err err = read_birth(key_file, birth, ret_detail);
+    enum apm_err err = read_birth(key_file, NULL, birth, ret_detail);
     if (err == APM_OK)
         err = keep_encrypted(birth, ret_detail);
     if (err == APM_OK && !name_files(output, birth))
@@ -248,14 +285,15 @@ static enum apm_err copy(const char *from, const char *to, int mode,
     return err == APM_OK ? err : explain(ret_detail, err, "%s: %s", to, file_write_err_text(err));
 }
 
-enum apm_err keygen_stage(const char *from, const char *key_file, struct error_detail *ret_detail)
+enum apm_err keygen_stage(const char *from, const struct passphrase *typed, const char *key_file,
+                          struct error_detail *ret_detail)
 {
     struct succession *files = calloc(1, sizeof(*files));
     struct birth *given = calloc(1, sizeof(*given));
     MUST(files != NULL && given != NULL);
     enum apm_err err = name_succession(key_file, files, ret_detail);
     if (err == APM_OK)
-        err = read_birth(from, given, ret_detail);
+        err = read_birth(from, typed, given, ret_detail);
     if (err == APM_OK) /* others that waited are nobody's from here on */
         new_file_undo(files->next.paths[PART_CARD]);
     for (unsigned part = 0; part < PARTS && err == APM_OK; part++)

@@ -8,6 +8,8 @@
 #ifndef APM2_KEYGEN_H
 #define APM2_KEYGEN_H
 
+#include <limits.h>
+
 #include "common/platform/keys/card.h"
 
 struct keygen_options {
@@ -27,12 +29,20 @@ WARN_UNUSED enum apm_err keygen_write(const char *output, const struct keygen_op
 WARN_UNUSED enum apm_err keygen_renew(const char *key_file, const char *output,
                                       struct card *ret_card, struct error_detail *ret_detail);
 
+/* Finds one of a node's private keys that has this protection. */
+bool keygen_find(const char *key_file, enum keyfile_protection protection, char ret_path[PATH_MAX]);
+
+/* Encrypts those of a node's private keys that are plain, in place. May be repeated. */
+WARN_UNUSED enum apm_err keygen_encrypt(const char *key_file, const struct passphrase *passphrase,
+                                        struct error_detail *ret_detail);
+
 /* The *next* files of a node lie beside its own, as in n1.next.pem. They wait there until a change
  * of the validators that makes them the node's own is in force.
  *
- * Copies the files of `from` there, in place of others that waited. */
-WARN_UNUSED enum apm_err keygen_stage(const char *from, const char *key_file,
-                                      struct error_detail *ret_detail);
+ * Copies the files of `from` there, in place of others that waited. `typed` opens them to
+ * check them; NULL: the program's own passphrase does. */
+WARN_UNUSED enum apm_err keygen_stage(const char *from, const struct passphrase *typed,
+                                      const char *key_file, struct error_detail *ret_detail);
 
 /* The next files take the place of the node's own. They are moved: an empty safety record can't
  * replace the one that it became. After an interruption it has to be repeated. */

@@ -3,6 +3,7 @@
 #include "common/pure/cert/epoch_proof.h"
 #include "services/cli/governance/decide.h"
 #include "services/cli/line/parse_value.h"
+#include "services/cli/line/successor_key.h"
 #include "services/cli/submit/actor_key.h"
 
 static enum apm_err read_keys(const struct invocation *invocation, struct t0_set *t0,
@@ -24,6 +25,47 @@ static enum apm_err read_keys(const struct invocation *invocation, struct t0_set
     return err;
 }
 
+static bool is_encrypted_old_key(const struct invocation *invocation, const char *file)
+{
+    return !has_value(invocation, OPTION_t0_key, file) && keyfile_is_encrypted(file);
+}
+
+/* One of the approving keys that is replaced, and encrypted. NULL: there is none. */
+static const char *find_encrypted(const struct invocation *invocation)
+{
+    for (uint32_t i = 0; i < invocation->n_repeats; i++)
+        if (invocation->repeats[i].option == OPTION_approve_with &&
+            is_encrypted_old_key(invocation, invocation->repeats[i].value))
+            return invocation->repeats[i].value;
+    for (uint32_t i = 0; i < invocation->n_args; i++)
+        if (is_encrypted_old_key(invocation, invocation->args[i]))
+            return invocation->args[i];
+    return NULL;
+}
+
+/* Each T0 key has a holder and a passphrase of its own, so a new key cannot inherit one. */
+static enum apm_err check_protection(const struct invocation *invocation,
+                                     struct command_error *error)
+{
+    const char *old = has_option(invocation, OPTION_plain) ? NULL : find_encrypted(invocation);
+
+    for (uint32_t i = 0; i < invocation->n_repeats; i++) {
+        const char *file = invocation->repeats[i].value;
+        if (invocation->repeats[i].option != OPTION_t0_key)
+            continue;
+        if (old != NULL && keyfile_protection_of(file) == KEYFILE_PLAIN) {
+            (void)command_fail(error, APM_ERR_USAGE,
+                               "the old T0 key %s is encrypted, but the new key %s is not", old,
+                               file);
+            command_hint(error, "create the new keys with `apm2 key new --encrypt`, or add "
+                                "--plain to use unencrypted keys");
+            return APM_ERR_USAGE;
+        }
+        successor_key_warn(invocation, file, "T0 key");
+    }
+    return APM_OK;
+}
+
 static json_t *payload_of(const struct t0_set *next, const struct t0_set *in_force)
 {
     const struct hash replaces = t0_digest(in_force);
@@ -43,6 +85,8 @@ int cmd_governance_replace_t0(const struct invocation *invocation)
     bool is_made;
 
     enum apm_err err = read_keys(invocation, &next, &error);
+    if (err == APM_OK)
+        err = check_protection(invocation, &error);
     if (err == APM_OK)
         err = board_open(invocation, &board, &error);
     if (err == APM_OK)

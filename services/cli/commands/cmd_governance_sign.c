@@ -2,10 +2,12 @@
 #include "common/platform/os/clock.h"
 #include "services/cli/governance/proposal_report.h"
 #include "services/cli/governance/recovery.h"
-#include "services/cli/line/key_file.h"
+#include "services/cli/line/successor_key.h"
 
-static enum apm_err sign(struct proposal *proposal, const char *file, struct command_error *error)
+static enum apm_err sign(const struct invocation *invocation, struct proposal *proposal,
+                         struct command_error *error)
 {
+    const char *file = invocation->option[OPTION_key];
     struct error_detail detail = {""};
     struct sign_pair pair;
     enum apm_err err = key_file_read(file, &pair, &detail);
@@ -19,6 +21,8 @@ static enum apm_err sign(struct proposal *proposal, const char *file, struct com
         command_hint(error, "`apm2 governance show FILE` says what it is about");
         return err;
     }
+    if (proposal_brings_t0_key(proposal, &pair.public_key))
+        successor_key_warn(invocation, file, "T0 key");
     if (is_known)
         (void)fprintf(stderr, "%s has signed this before: nothing changes\n", file);
     return APM_OK;
@@ -48,7 +52,7 @@ int cmd_governance_sign(const struct invocation *invocation)
     if (err != APM_OK)
         (void)command_fail(&error, err, "%s", detail.text);
     if (err == APM_OK)
-        err = sign(proposal, invocation->option[OPTION_key], &error);
+        err = sign(invocation, proposal, &error);
     if (err == APM_OK)
         err = replace(path, proposal, &error);
     if (err == APM_OK)

@@ -1,11 +1,9 @@
 #include <sodium.h>
 #include <stdio.h>
 #include <stdlib.h>
-#include <unistd.h>
 
-#include "common/platform/keys/keygen.h"
 #include "common/pure/event/rotation.h"
-#include "services/cli/line/key_file.h"
+#include "services/cli/line/successor_key.h"
 #include "services/cli/submit/actor_key.h"
 #include "services/cli/submit/submit_session.h"
 
@@ -46,46 +44,15 @@ static enum apm_err read_old(const struct invocation *invocation, struct change 
                           actor != NULL ? "--actor" : "--key", &change->rotation.old_key, error);
 }
 
-/* Under the passphrase of the old one, if that is encrypted. */
-static enum apm_err make_new(const char *old, const char *output, struct sign_pair *ret_new,
-                             struct error_detail *ret_detail)
-{
-    struct passphrase room = {""};
-    struct sign_pair pair;
-    enum apm_err err = APM_OK;
-
-    if (!keyfile_is_encrypted(old)) {
-        err = key_new(output, NULL, NULL, ret_detail);
-        return err == APM_OK ? key_file_read(output, ret_new, ret_detail) : err;
-    }
-    const struct passphrase *typed = key_file_ask(old, &room);
-    if (typed == NULL)
-        err = passphrase_read(&room, ret_detail);
-    if (err == APM_OK)
-        err = keyfile_open_sign(old, typed, &pair, ret_detail);
-    if (err == APM_OK) {
-        sign_pair_wipe(&pair);
-        err = key_new(output, &room, NULL, ret_detail);
-    }
-    if (err == APM_OK)
-        err = keyfile_open_sign(output, &room, ret_new, ret_detail);
-    passphrase_wipe(&room);
-    return err;
-}
-
 /* A file that is there already is the new key of an earlier try. */
 static enum apm_err read_new(const struct invocation *invocation, const char *output,
                              struct change *change, struct command_error *error)
 {
     const char *old = change->is_own ? change->signer : invocation->option[OPTION_actor];
-    struct error_detail detail = {""};
-    enum apm_err err = access(output, F_OK) == 0 ? key_file_read(output, &change->new, &detail)
-                                                 : make_new(old, output, &change->new, &detail);
+    enum apm_err err = successor_key_of_actor(invocation, old, output, &change->new, error);
 
-    if (err != APM_OK)
-        return command_fail(error, err, "%s", detail.text);
     change->rotation.new_key = change->new.public_key;
-    return APM_OK;
+    return err;
 }
 
 static json_t *payload_of(const struct change *change)

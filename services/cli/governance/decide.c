@@ -11,8 +11,8 @@
 #include "services/cli/governance/removal.h"
 #include "services/cli/governance/replacement.h"
 #include "services/cli/governance/validator_rows.h"
-#include "services/cli/line/key_file.h"
 #include "services/cli/line/parse_value.h"
+#include "services/cli/line/successor_key.h"
 #include "services/cli/output/output_text.h"
 #include "services/cli/submit/submit_session.h"
 
@@ -27,8 +27,8 @@
 #define BRING_MS 10000u
 
 /* --approve-with takes one file; a shell's pattern gives the others as arguments. */
-static enum apm_err sign_with(const char *file, struct proposal *proposal,
-                              struct command_error *error)
+static enum apm_err sign_with(const struct invocation *invocation, const char *file,
+                              struct proposal *proposal, struct command_error *error)
 {
     struct error_detail detail = {""};
     struct sign_pair pair;
@@ -37,6 +37,10 @@ static enum apm_err sign_with(const char *file, struct proposal *proposal,
         return command_fail(error, err, "%s", detail.text);
     err = proposal_sign(proposal, &pair, clock_wall_ms(), &detail);
     sign_pair_wipe(&pair);
+    /* `governance replace-t0` has warned of the files that --t0-key names. */
+    if (err == APM_OK && proposal_brings_t0_key(proposal, &pair.public_key) &&
+        !has_value(invocation, OPTION_t0_key, file))
+        successor_key_warn(invocation, file, "T0 key");
     if (err == APM_OK)
         return APM_OK;
     (void)command_fail(error, err, "%s: %s", file, detail.text);
@@ -56,9 +60,9 @@ enum apm_err decide_approve_with(const struct invocation *invocation, uint32_t f
                             invocation->args[first]);
     for (uint32_t i = 0; i < invocation->n_repeats && err == APM_OK; i++)
         if (invocation->repeats[i].option == OPTION_approve_with)
-            err = sign_with(invocation->repeats[i].value, proposal, ret_error);
+            err = sign_with(invocation, invocation->repeats[i].value, proposal, ret_error);
     for (uint32_t i = first; i < invocation->n_args && err == APM_OK; i++)
-        err = sign_with(invocation->args[i], proposal, ret_error);
+        err = sign_with(invocation, invocation->args[i], proposal, ret_error);
     return err;
 }
 

@@ -77,6 +77,8 @@ bool proposal_read_t0(const json_t *json, struct t0_set *ret_t0);
 struct support proposal_support(const struct proposal *proposal);
 /* The version of the rules that it puts in force; 0: it is about something else. */
 uint64_t proposal_rules(const struct proposal *proposal);
+/* Does it make this key a T0 key, which it is not now? */
+bool proposal_brings_t0_key(const struct proposal *proposal, const struct key *key);
 bool proposal_is_signed_by(const struct proposal *proposal, const struct key *key);
 
 #endif

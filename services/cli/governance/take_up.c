@@ -8,6 +8,7 @@
 #include "services/cli/cluster/watcher_client.h"
 #include "services/cli/governance/board.h"
 #include "services/cli/governance/new_card.h"
+#include "services/cli/line/successor_key.h"
 #include "services/cli/output/output_text.h"
 
 #define LOOK_MS 1000u
@@ -87,16 +88,15 @@ static enum apm_err replace_files(const struct invocation *given, const char *id
     const char *own = conf_str(conf, SETTING_key_file);
     if (key_file != NULL && !is_now)
         err = refuse_second(given, key_file, own, error);
-    if (err != APM_OK) {
-        conf_destroy(&conf);
-        return err;
-    }
-    if (key_file != NULL && !is_used_already(key_file, own))
-        err = keygen_stage(key_file, own, &detail);
-    if (err == APM_OK && is_now)
+    if (err == APM_OK && key_file != NULL && !is_used_already(key_file, own))
+        err = successor_key_stage(given, key_file, own, error);
+    if (err == APM_OK && is_now) {
         err = keygen_take_up(own, &detail);
+        if (err != APM_OK)
+            (void)command_fail(error, err, "%s", detail.text);
+    }
     conf_destroy(&conf);
-    return err == APM_OK ? err : command_fail(error, err, "%s", detail.text);
+    return err;
 }
 
 enum apm_err take_up_restart(const struct cluster *cluster, const char *id,

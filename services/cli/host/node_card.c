@@ -24,6 +24,11 @@ static enum apm_err make_keys(const struct invocation *invocation, const struct 
         return err;
     err = keygen_write(conf_str(conf, SETTING_key_file), &options, NULL, &detail);
     passphrase_wipe(&room);
+    /* A host that has a passphrase has probably had encrypted keys before. */
+    if (err == APM_OK && options.passphrase == NULL && passphrase_is_given())
+        (void)fprintf(stderr,
+                      "warning: the new keys are not encrypted, although a passphrase is given. To "
+                      "encrypt them, move them away and repeat the command with --encrypt\n");
     return err == APM_OK ? err : command_fail(error, err, "%s", detail.text);
 }
 

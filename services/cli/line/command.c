@@ -25,6 +25,15 @@ __attribute__((format(printf, 2, 3))) static enum parse_verdict bad(struct parse
     return PARSE_BAD;
 }
 
+bool has_value(const struct invocation *invocation, enum option option, const char *value)
+{
+    for (uint32_t i = 0; i < invocation->n_repeats; i++)
+        if (invocation->repeats[i].option == option &&
+            strcmp(invocation->repeats[i].value, value) == 0)
+            return true;
+    return false;
+}
+
 bool has_option(const struct invocation *invocation, enum option option)
 {
     return invocation->option[option] != NULL;

@@ -75,6 +75,8 @@ enum parse_verdict command_parse(int n, char *const *argv, struct invocation *re
                                  char ret_message[PARSE_MESSAGE_BYTES]);
 
 bool has_option(const struct invocation *invocation, enum option option);
+/* Is this one of the values that were given for the option? */
+bool has_value(const struct invocation *invocation, enum option option, const char *value);
 
 /* Options that it does not work without. */
 option_set command_required(const struct command *command);
