@@ -104,15 +104,18 @@ struct feed *anti_entropy_own_feed(struct anti_entropy *entropy, struct span spa
     return feed;
 }
 
-bool anti_entropy_is_share_full(const struct anti_entropy *entropy, struct span author,
-                                struct span space, uint64_t more_bytes)
+bool anti_entropy_is_share_full(const struct anti_entropy *entropy, uint32_t validator,
+                                enum feed_share share)
 {
-    uint64_t used = feeds_share_used(&entropy->exchange.feeds, author, space);
+    const struct span author = log_text(anti_entropy_name_of(entropy, validator));
 
-    return used + more_bytes > conf_bytes(entropy->env->conf, SETTING_author_share);
+    return feeds_share_used(&entropy->exchange.feeds, author, share) + OBSERVATION_BYTES_MAX >
+           feed_share_bytes(share, conf_bytes(entropy->env->conf, SETTING_author_share));
 }
 
 /* ---- turns ---- */
+
+#define SHARES_PERIOD_MS 1000u
 
 static void watch_database(struct anti_entropy *entropy)
 {
@@ -126,6 +129,19 @@ static void watch_database(struct anti_entropy *entropy)
         LOG_INFO("database_up");
     else
         LOG_WARN("database_down", F_STR("detail", store_detail(entropy->store)));
+}
+
+static void watch_shares(struct anti_entropy *entropy, uint64_t now_ms)
+{
+    uint32_t n_full = 0;
+
+    if (now_ms < entropy->shares_ms + SHARES_PERIOD_MS)
+        return;
+    entropy->shares_ms = now_ms;
+    for (uint32_t i = 0; i < entropy->members.members.n; i++)
+        for (enum feed_share share = 0; share < SHARE_END; share++)
+            n_full += anti_entropy_is_share_full(entropy, i, share);
+    metric_set(entropy->env->metrics, METRIC_shares_full, n_full);
 }
 
 void anti_entropy_turn(void *state, uint64_t now_ms)
@@ -145,6 +161,7 @@ void anti_entropy_turn(void *state, uint64_t now_ms)
     ledger_diff_turn(entropy, now_ms);
     ledger_copy_turn(entropy, now_ms);
     feed_audit_turn(entropy, now_ms);
+    watch_shares(entropy, now_ms);
 }
 
 uint64_t anti_entropy_deadline_ms(void *state)

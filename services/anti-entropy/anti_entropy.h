@@ -56,6 +56,7 @@ struct anti_entropy {
     struct ledger_diff diff;
     struct ledger_copy copy;
     struct feed_audit audit;
+    uint64_t shares_ms; /* when the full shares were last counted */
     struct anti_entropy_counts {
         uint64_t records_in, records_out;
         uint64_t bytes_in, bytes_out; /* of records and blocks */
@@ -97,9 +98,9 @@ void anti_entropy_count_conflicts(struct anti_entropy *entropy, const struct bat
 
 /* The feed that this node writes in a namespace, made if it has none. NULL: too many. */
 struct feed *anti_entropy_own_feed(struct anti_entropy *entropy, struct span space);
-/* Would `more_bytes` in this namespace exceed what is kept of the author? */
-bool anti_entropy_is_share_full(const struct anti_entropy *entropy, struct span author,
-                                struct span space, uint64_t more_bytes);
+/* Is this share of a validator too full for an observation of the largest size? */
+bool anti_entropy_is_share_full(const struct anti_entropy *entropy, uint32_t validator,
+                                enum feed_share share);
 
 /* local_api.c: messages from the local socket. */
 void door_client(void *state, struct span from, struct span frame);

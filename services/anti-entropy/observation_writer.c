@@ -8,6 +8,7 @@
 #include "common/platform/os/mem.h"
 #include "common/pure/base/must.h"
 #include "common/pure/fold/fold.h"
+#include "common/pure/governance/notice.h"
 
 void observation_writer_init(struct observation_writer *writer)
 {
@@ -77,8 +78,10 @@ static void enqueue(struct observation_writer *writer, struct put *put)
     put->next = NULL;
     *writer->queue_end = put;
     writer->queue_end = &put->next;
+    struct observation_load *load = &writer->loads[feed_share_of(put->what.space)];
+    load->n++;
+    load->bytes += put->size;
     writer->n++;
-    writer->bytes += put->size;
 }
 
 /* Takes out the observation that *link points to. */
@@ -89,8 +92,10 @@ static struct put *dequeue(struct observation_writer *writer, struct put **link)
     *link = put->next;
     if (writer->queue_end == &put->next)
         writer->queue_end = link;
+    struct observation_load *load = &writer->loads[feed_share_of(put->what.space)];
+    load->n--;
+    load->bytes -= put->size;
     writer->n--;
-    writer->bytes -= put->size;
     put->next = NULL;
     return put;
 }
@@ -198,12 +203,16 @@ static const char *fault_of(const struct wire_observe_put *put)
         return "key: letters, digits and . _ - : / only, at most 128";
     if (!fold_takes(put->kind, put->payload))
         return "payload: a counter takes whole numbers from 0 on, up to 9223372036854775807";
+    if (feed_share_of(put->space) == SHARE_GOVERNANCE &&
+        !span_eq(put->kind, log_text(NOTICE_PROPOSED)) &&
+        !span_eq(put->kind, log_text(NOTICE_WITHDRAWN)))
+        return "namespace: " FEEDS_GOVERNANCE " is reserved for proposals and approvals";
     return put->payload.size == 0 ? "payload: is empty" : NULL;
 }
 
 static bool is_namespace(const struct anti_entropy *entropy, struct span space)
 {
-    return span_eq(space, log_text(FEEDS_EVIDENCE)) || ledger_find(entropy->ledgers, space) != NULL;
+    return feed_share_of(space) != SHARE_TELEMETRY || ledger_find(entropy->ledgers, space) != NULL;
 }
 
 static bool has_left(const struct anti_entropy *entropy)
@@ -214,6 +223,32 @@ static bool has_left(const struct anti_entropy *entropy)
         if (key_eq(&members->ever.list[i].key, &entropy->feed_key.public_key))
             return true;
     return false;
+}
+
+/* The other nodes would not fetch what is beyond the share. The monitor writes evidence with
+ * `once`, which `apm2 observe put` never sets: other writers get half of that share. */
+static bool fits_share(const struct anti_entropy *entropy, const struct wire_observe_put *what)
+{
+    const enum feed_share share = feed_share_of(what->space);
+    const struct span self = log_text(anti_entropy_name_of(entropy, entropy->self));
+    uint64_t max = feed_share_bytes(share, conf_bytes(entropy->env->conf, SETTING_author_share));
+
+    if (share == SHARE_EVIDENCE && what->once == 0)
+        max /= 2;
+    return feeds_share_used(&entropy->exchange.feeds, self, share) +
+               entropy->writer.loads[share].bytes + what->payload.size <=
+           max;
+}
+
+static void refuse_full(struct anti_entropy *entropy, const struct asker *asker,
+                        enum feed_share share)
+{
+    char detail[128];
+
+    (void)snprintf(detail, sizeof(detail),
+                   "this node's share for %s is full: raise author_share on every node",
+                   share == SHARE_GOVERNANCE ? "governance" : "observations");
+    refuse(entropy, asker, APM_ERR_REJECTED, detail);
 }
 
 void observation_writer_take(struct anti_entropy *entropy, const struct asker *asker,
@@ -240,16 +275,13 @@ void observation_writer_take(struct anti_entropy *entropy, const struct asker *a
         refuse(entropy, asker, APM_ERR_DB_UNREACHABLE, "this node's database does not answer");
         return;
     }
-    struct span self = log_text(anti_entropy_name_of(entropy, entropy->self));
-    /* The other nodes would not fetch what is beyond it. */
-    if (anti_entropy_is_share_full(entropy, self, what->space,
-                                   writer->bytes + what->payload.size)) {
-        refuse(entropy, asker, APM_ERR_REJECTED,
-               "this node's share for observations is full: raise author_share on every node");
+    if (!fits_share(entropy, what)) {
+        refuse_full(entropy, asker, feed_share_of(what->space));
         return;
     }
-    bool is_full = writer->n >= OBSERVATION_WRITER_MAX ||
-                   writer->bytes + what->payload.size > OBSERVATION_WRITER_BYTES_MAX;
+    const struct observation_load *load = &writer->loads[feed_share_of(what->space)];
+    bool is_full = load->n >= OBSERVATION_WRITER_MAX ||
+                   load->bytes + what->payload.size > OBSERVATION_WRITER_BYTES_MAX;
     bool is_twice = what->once != 0 && is_under_way(entropy, what);
     struct put *put = is_full || is_twice ? NULL : put_new(asker, what);
     if (put == NULL || (what->once != 0 && look_up(entropy, put) != APM_OK)) {

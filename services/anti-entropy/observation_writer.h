@@ -3,12 +3,13 @@
  *
  * An observation waits in the queue, is joined with others of its namespace into one batch
  * under one signed head, and is answered when the batch is durable. One batch of a feed is
- * under way at a time, so that whatever arrives meanwhile shares the next. Limits:
- * OBSERVATION_WRITER_MAX, OBSERVATION_WRITER_BYTES_MAX; beyond them the answer is BUSY.
+ * under way at a time, so that whatever arrives meanwhile shares the next. Limits for each
+ * share: OBSERVATION_WRITER_MAX, OBSERVATION_WRITER_BYTES_MAX; beyond them the answer is BUSY.
  */
 #ifndef APM2_OBSERVATION_WRITER_H
 #define APM2_OBSERVATION_WRITER_H
 
+#include "common/pure/feed/feed_share.h"
 #include "common/pure/wire/wire.h"
 
 #define OBSERVATION_WRITER_MAX 8192u
@@ -43,7 +44,10 @@ struct observation_writer {
     struct put *queue; /* oldest first */
     struct put **queue_end;
     uint32_t n;
-    size_t bytes;
+    struct observation_load {
+        uint32_t n;
+        size_t bytes;
+    } loads[SHARE_END]; /* what waits for each share */
     uint32_t n_looking; /* batches that look for what they replace */
     uint32_t n_unasked; /* of these, the database was not asked yet */
 };

@@ -57,6 +57,23 @@ static const char *author_beyond_share(const struct feeds *feeds)
     return "";
 }
 
+static void put_full_shares(const struct anti_entropy *entropy, struct buf *body)
+{
+    uint32_t n = 0;
+
+    buf_text(body, ",\"full_shares\":[");
+    for (uint32_t i = 0; i < entropy->members.members.n; i++) {
+        for (enum feed_share share = 0; share < SHARE_END; share++) {
+            if (!anti_entropy_is_share_full(entropy, i, share))
+                continue;
+            buf_text(body, n++ > 0 ? ",{\"author\":" : "{\"author\":");
+            buf_json_string(body, log_text(anti_entropy_name_of(entropy, i)));
+            buf_printf(body, ",\"share\":\"%s\"}", feed_share_name(share));
+        }
+    }
+    buf_char(body, ']');
+}
+
 static void put_forked(const struct feeds *feeds, struct buf *body)
 {
     uint32_t n = 0;
@@ -112,6 +129,7 @@ static enum apm_err query_status(void *state, struct span args, struct buf *ret_
     put_forked(&entropy->exchange.feeds, ret_body);
     buf_text(ret_body, ",\"share_full\":");
     buf_json_string(ret_body, log_text(author_beyond_share(&entropy->exchange.feeds)));
+    put_full_shares(entropy, ret_body);
     buf_text(ret_body, ",\"catch_up\":");
     put_catch_up(&entropy->fetcher.run, ret_body);
     buf_char(ret_body, '}');

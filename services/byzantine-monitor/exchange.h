@@ -16,9 +16,10 @@
 
 #include "common/platform/service/observation_client.h"
 #include "common/pure/evidence/signed_message.h"
+#include "common/pure/feed/feed_share.h"
 #include "services/byzantine-monitor/store.h"
 
-#define EXCHANGE_SPACE "evidence"
+#define EXCHANGE_SPACE FEEDS_EVIDENCE
 #define EXCHANGE_PROOF "EvidencePublished"
 #define EXCHANGE_LOST "SignedMessageLost"
 

@@ -81,6 +81,9 @@ static char *siblings_json(const struct exporter *exporter)
     json_t *report = json_pack("{s:o,s:I,s:I}", "services", services, "evidence",
                                (json_int_t)metric_value(monitor, METRIC_evidence_unacknowledged),
                                "conflicts", (json_int_t)hour.conflicts);
+    json_object_set_new(report, "full_shares",
+                        json_integer((json_int_t)metric_value(
+                            exporter->polls[SIBLING_ANTI_ENTROPY].mirror, METRIC_shares_full)));
     char *text = json_dumps(report, JSON_COMPACT);
     json_decref(report);
     return text;

@@ -301,6 +301,19 @@ static void judge_slowness(const struct facts *facts, struct verdict *verdict)
 
 /* ---- the rest of the node ---- */
 
+static void judge_shares(const struct facts *facts, struct verdict *verdict)
+{
+    uint64_t n = facts->n_full_shares;
+
+    if (n > 0)
+        reason_ask(reason_add(verdict, LEVEL_DEGRADED,
+                              "%" PRIu64 " share%s for observations %s full on %s: raise the "
+                              "setting author_share on every node",
+                              n, n == 1 ? "" : "s", n == 1 ? "is" : "are",
+                              facts->validators[facts->self].id),
+                   facts, "sync status");
+}
+
 static void judge_evidence(const struct facts *facts, struct verdict *verdict)
 {
     uint64_t n = facts->n_evidence;
@@ -360,6 +373,7 @@ void verdict_reach(const struct facts *facts, struct verdict *ret_verdict)
             judge_cluster(facts, &verdict);
     }
     judge_evidence(facts, &verdict);
+    judge_shares(facts, &verdict);
     judge_services(facts, &verdict);
     judge_latency(facts, &verdict);
     judge_elections(facts, &verdict);

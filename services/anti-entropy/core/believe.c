@@ -127,8 +127,9 @@ enum strike_reason believe_head(struct exchange *exchange, struct span bytes,
 bool believe_is_share_full(struct exchange *exchange, struct feed *feed)
 {
     struct feed_name name = feed_name_of(feed);
-    bool is_beyond =
-        feeds_share_used(&exchange->feeds, name.author, name.space) >= exchange->input->share_max;
+    enum feed_share share = feed_share_of(name.space);
+    bool is_beyond = feeds_share_used(&exchange->feeds, name.author, share) >=
+                     feed_share_bytes(share, exchange->input->share_max);
 
     if (is_beyond && !feed->is_beyond_share && exchange_has_room(exchange)) {
         exchange_do(exchange, EXCHANGE_DO_REFUSE, 0)->feed = feed;

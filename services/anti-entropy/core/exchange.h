@@ -47,7 +47,7 @@ struct exchange_input {
     uint64_t now_ms;    /* monotonic */
     bool is_store_up;   /* it answers */
     bool has_room;      /* it takes another chunk */
-    uint64_t share_max; /* bytes that are kept of one author */
+    uint64_t share_max; /* the setting author_share */
     uint32_t from;      /* the peer */
     union {
         const struct wire_digest *digest;

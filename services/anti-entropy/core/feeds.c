@@ -134,19 +134,14 @@ struct feed *feeds_load(struct feeds *feeds, const struct stored_feed *stored, s
     return feed;
 }
 
-static bool is_evidence(struct span space)
-{
-    return span_eq(space, span_of(FEEDS_EVIDENCE, sizeof(FEEDS_EVIDENCE) - 1));
-}
-
-uint64_t feeds_share_used(const struct feeds *feeds, struct span author, struct span space)
+uint64_t feeds_share_used(const struct feeds *feeds, struct span author, enum feed_share share)
 {
     uint64_t bytes = 0;
 
     for (uint32_t i = 0; i < feeds->n; i++) {
         const struct feed *feed = feeds->by_id[i];
         struct feed_name name = feed_name_of(feed);
-        if (span_eq(name.author, author) && is_evidence(name.space) == is_evidence(space))
+        if (span_eq(name.author, author) && feed_share_of(name.space) == share)
             bytes += feed->bytes;
     }
     return bytes;

@@ -10,15 +10,13 @@
 #define APM2_ANTI_ENTROPY_FEEDS_H
 
 #include "common/pure/feed/feed.h"
+#include "common/pure/feed/feed_share.h"
 
 #define FEEDS_MAX 4096u
 #define FEEDS_PER_AUTHOR_MAX 256u
 /* With more than these an author begins no new feed in the place of another: the other half is for
  * namespaces. */
 #define FEEDS_RENEWED_MAX (FEEDS_PER_AUTHOR_MAX / 2)
-
-/* The namespace in which nodes publish proofs of misbehaviour. */
-#define FEEDS_EVIDENCE "evidence"
 
 struct batch;
 
@@ -82,9 +80,8 @@ uint32_t feeds_of(const struct feeds *feeds, struct span author);
 /* That of a new feed: the given one, or above those that its author has in the namespace. */
 uint64_t feeds_next_incarnation(const struct feeds *feeds, const struct feed_name *name);
 
-/* What the author of such a feed takes up of its share. Evidence has a share of its own, so that
- * an author who has filled the other one can still publish evidence. */
-uint64_t feeds_share_used(const struct feeds *feeds, struct span author, struct span space);
+/* What an author's feeds take up of one of its shares. */
+uint64_t feeds_share_used(const struct feeds *feeds, struct span author, enum feed_share share);
 
 /* What records take up of their author's share: their bytes, and the rows and index entries around
  * them and around their head, which are the larger part if records are small. */

@@ -7,6 +7,7 @@
 #include "common/platform/os/text_file.h"
 #include "common/pure/base/hash.h"
 #include "common/pure/base/must.h"
+#include "common/pure/feed/feed_share.h"
 #include "services/cli/cluster/observation.h"
 #include "services/cli/output/output_json.h"
 
@@ -102,6 +103,10 @@ int cmd_observe_put(const struct invocation *invocation)
         .key = option_text(invocation, OPTION_id, ""),
         .payload = buf_span(&payload),
     };
+    if (err == APM_OK && feed_share_of(put.space) == SHARE_GOVERNANCE)
+        err = command_fail(&error, APM_ERR_USAGE,
+                           "--namespace: " FEEDS_GOVERNANCE " is reserved for proposals and "
+                           "approvals; choose another namespace");
     if (err == APM_OK)
         err = observation_put(invocation, &put, &place, &error);
     if (err == APM_OK)

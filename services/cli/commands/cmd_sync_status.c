@@ -25,6 +25,14 @@ static void print_peers(const json_t *peers)
     table_print(&table);
 }
 
+static void print_full_shares(const json_t *shares)
+{
+    for (size_t i = 0; i < json_array_size(shares); i++)
+        print_field("full", "the %s share of %s: raise author_share on every node",
+                    json_text(json_array_get(shares, i), "share"),
+                    json_text(json_array_get(shares, i), "author"));
+}
+
 static void print_forked(const json_t *body)
 {
     const json_t *forked = json_object_get(body, "forked");
@@ -57,6 +65,7 @@ static void print_text(const json_t *body)
                     json_flag(body, "healing") ? "; one waits until a peer has all of it"
                                                : ", fetched again from peers");
     print_forked(body);
+    print_full_shares(json_object_get(body, "full_shares"));
     if (json_text(body, "share_full")[0] != 0)
         print_field("share_full", "no more observations of %s are fetched: raise author_share",
                     json_text(body, "share_full"));

@@ -9,6 +9,7 @@
 #include "common/pure/base/hash.h"
 #include "common/pure/base/text.h"
 #include "common/pure/event/outcome.h"
+#include "common/pure/feed/feed_share.h"
 #include "common/pure/governance/notice.h"
 #include "services/cli/cluster/ask.h"
 #include "services/cli/cluster/observation.h"
@@ -127,17 +128,33 @@ struct notice *board_notice(struct board *board, const struct hash *content)
 
 typedef void record_taker(struct board *board, const json_t *record, uint64_t now_ms);
 
+static uint64_t cursor_at(const json_t *records, size_t i)
+{
+    return i < json_array_size(records) ? json_u64(json_array_get(records, i), "cursor")
+                                        : UINT64_MAX;
+}
+
+/* Takes the records of both namespaces (notice.h) in their order of arrival. */
 static enum apm_err read_kind(const struct invocation *invocation, struct board *board,
                               const char *kind, record_taker *take, struct command_error *error)
 {
     struct wire_observe_list list = {
         .limit = RECORDS_MAX, .space = log_text(NAMESPACE_KERNEL), .kind = log_text(kind)};
-    json_t *all = json_array();
-    enum apm_err err = observation_list(invocation, &list, all, error);
+    struct wire_observe_list reserved_list = list;
+    json_t *copies = json_array(), *reserved = json_array();
 
-    for (size_t i = 0; i < json_array_size(all) && err == APM_OK; i++)
-        take(board, json_array_get(all, i), clock_wall_ms());
-    json_decref(all);
+    reserved_list.space = log_text(FEEDS_GOVERNANCE);
+    enum apm_err err = observation_list(invocation, &list, copies, error);
+    if (err == APM_OK)
+        err = observation_list(invocation, &reserved_list, reserved, error);
+    const size_t n = json_array_size(copies) + json_array_size(reserved);
+    for (size_t i = 0, k = 0; i + k < n && err == APM_OK;) {
+        bool is_copy = cursor_at(copies, i) < cursor_at(reserved, k);
+        take(board, is_copy ? json_array_get(copies, i++) : json_array_get(reserved, k++),
+             clock_wall_ms());
+    }
+    json_decref(copies);
+    json_decref(reserved);
     return err;
 }
 
@@ -346,8 +363,30 @@ enum apm_err board_find(const struct board *board, const char *id, const struct 
     return APM_OK;
 }
 
+/* One of the two records is enough: a service of version 0.1 refuses the reserved namespace, and a
+ * full telemetry share the copy. */
+static enum apm_err put_twice(const struct invocation *invocation,
+                              struct wire_observe_put observation, struct board_places *ret_places,
+                              struct command_error *error)
+{
+    struct command_error of_reserved = {0}, of_copy = {0};
+    struct board_places places = {0};
+
+    observation.space = log_text(FEEDS_GOVERNANCE);
+    enum apm_err err = observation_put(invocation, &observation, &places.reserved, &of_reserved);
+    observation.space = log_text(NAMESPACE_KERNEL);
+    bool has_answered = err == APM_OK || err == APM_ERR_NOT_FOUND || err == APM_ERR_REJECTED;
+    if (has_answered && observation_put(invocation, &observation, &places.copy, &of_copy) == APM_OK)
+        err = APM_OK;
+    if (err == APM_OK)
+        *ret_places = places;
+    else
+        *error = err == APM_ERR_NOT_FOUND ? of_copy : of_reserved;
+    return err == APM_OK ? err : error->err;
+}
+
 static enum apm_err put(const struct invocation *invocation, const struct proposal *proposal,
-                        bool is_withdrawal, struct observation_place *ret_place,
+                        bool is_withdrawal, struct board_places *ret_places,
                         struct command_error *error)
 {
     const struct hash_text id = hash_to_text(&proposal->content);
@@ -358,27 +397,26 @@ static enum apm_err put(const struct invocation *invocation, const struct propos
     enum apm_err err = msgpack_of_json(payload, &bytes);
     json_decref(payload);
     const struct wire_observe_put observation = {
-        .space = log_text(NAMESPACE_KERNEL),
         .kind = log_text(is_withdrawal ? NOTICE_WITHDRAWN : NOTICE_PROPOSED),
         .key = log_text(id.text),
         .payload = buf_span(&bytes),
     };
     err = err != APM_OK ? command_fail(error, err, "the proposal is too large")
-                        : observation_put(invocation, &observation, ret_place, error);
+                        : put_twice(invocation, observation, ret_places, error);
     buf_release(&bytes);
     return err;
 }
 
 enum apm_err board_post(const struct invocation *invocation, const struct proposal *proposal,
-                        struct observation_place *ret_place, struct command_error *ret_error)
+                        struct board_places *ret_places, struct command_error *ret_error)
 {
-    return put(invocation, proposal, false, ret_place, ret_error);
+    return put(invocation, proposal, false, ret_places, ret_error);
 }
 
 enum apm_err board_withdraw(const struct invocation *invocation, const struct proposal *proposal,
                             struct command_error *ret_error)
 {
-    struct observation_place ignored;
+    struct board_places ignored;
 
     return put(invocation, proposal, true, &ignored, ret_error);
 }

@@ -1,7 +1,7 @@
 /*
  * board - the proposals that all nodes know.
  *
- * They are observations of the kernel namespace: each node publishes what its operators propose and
+ * They are observations (governance/notice.h): each node publishes what its operators propose and
  * approve, and the others fetch it. What was signed at several places is put together here, and
  * judged by the T0 keys and validators that are in force now, whatever a copy says of them.
  */
@@ -32,8 +32,7 @@ struct board {
     uint32_t n;
     struct notice {
         struct proposal *proposal;
-        uint8_t refusal;  /* its event would have this outcome; APPLIED: none is known */
-        struct hash feed; /* of the node that proposed it */
+        uint8_t refusal; /* its event would have this outcome; APPLIED: none is known */
         char author[ID_BYTES_MAX + 1];
         bool is_shared;    /* another node has published it, too, with its approval */
         bool is_withdrawn; /* by its author, while it was nobody else's */
@@ -88,10 +87,15 @@ WARN_UNUSED enum apm_err board_find(const struct board *board, const char *id,
                                     const struct notice **ret_notice,
                                     struct command_error *ret_error);
 
+/* Where the two records of a notice were written. seq 0: that record was refused. */
+struct board_places {
+    struct observation_place reserved, copy;
+};
+
 /* Makes the proposal with all its approvals known to all nodes. */
 WARN_UNUSED enum apm_err board_post(const struct invocation *invocation,
                                     const struct proposal *proposal,
-                                    struct observation_place *ret_place,
+                                    struct board_places *ret_places,
                                     struct command_error *ret_error);
 /* Counts only for the node that proposed it, and until another has approved it. */
 WARN_UNUSED enum apm_err board_withdraw(const struct invocation *invocation,

@@ -306,10 +306,15 @@ static void warn_of_candidates(const struct invocation *invocation)
     json_decref(rows);
 }
 
+static bool is_place(const struct observation_place *a, const struct observation_place *b)
+{
+    return a->seq == b->seq && hash_eq(&a->feed, &b->feed);
+}
+
 /* What the nodes know by now, together with the proposal's approvals. */
 static enum proposal_state look_again(const struct invocation *invocation,
-                                      struct proposal *proposal,
-                                      const struct observation_place *mine, bool *ret_is_last)
+                                      struct proposal *proposal, const struct board_places *mine,
+                                      bool *ret_is_last)
 {
     struct command_error ignored = {0};
     struct board *board = NULL;
@@ -324,7 +329,8 @@ static enum proposal_state look_again(const struct invocation *invocation,
         state = board_state(board, notice);
         if (state == PROPOSAL_WITHDRAWN || state == PROPOSAL_EXPIRED)
             state = PROPOSAL_OPEN;
-        *ret_is_last = notice->last.seq == mine->seq && hash_eq(&notice->last.feed, &mine->feed);
+        *ret_is_last =
+            is_place(&notice->last, &mine->reserved) || is_place(&notice->last, &mine->copy);
     }
     board_destroy(&board);
     return state;
@@ -333,7 +339,7 @@ static enum proposal_state look_again(const struct invocation *invocation,
 /* Others may approve at the same moment, and each of them sees too few. Whoever was the last to
  * publish brings the change to the cluster, and the rest see it happen. */
 static enum proposal_state meet(const struct invocation *invocation, struct proposal *proposal,
-                                const struct observation_place *mine)
+                                const struct board_places *mine)
 {
     const struct timespec pause = {0, PAUSE_NS};
     uint64_t began_ms = clock_mono_ms();
@@ -365,20 +371,20 @@ int decide_go_on(const struct invocation *invocation, struct proposal *proposal)
 {
     struct command_error error = {0};
     struct support support = proposal_support(proposal);
-    struct observation_place place;
+    struct board_places places;
     enum proposal_state state = support_suffices(&support) ? PROPOSAL_APPROVED : PROPOSAL_OPEN;
 
     if (state == PROPOSAL_OPEN && check_room(invocation, proposal, &error) != APM_OK)
         return say_error(invocation, &error);
     if (check_before_posting(invocation, proposal, &error) != APM_OK ||
-        board_post(invocation, proposal, &place, &error) != APM_OK)
+        board_post(invocation, proposal, &places, &error) != APM_OK)
         return say_error(invocation, &error);
     if (proposal->event.type == EVENT_RootSetChanged)
         warn_of_candidates(invocation);
     if (state == PROPOSAL_OPEN)
         removal_ignore(invocation, proposal);
     if (state == PROPOSAL_OPEN && proposal->approvals.n > 0)
-        state = meet(invocation, proposal, &place);
+        state = meet(invocation, proposal, &places);
     if (state != PROPOSAL_APPROVED)
         return report_rest(invocation, proposal, state);
     if (!has_actor_key(invocation)) {

@@ -5,7 +5,7 @@
 #include "services/cli/output/output_text.h"
 
 #define MEMORY_MS 604800000u /* a week */
-#define WITHDRAWAL_NAME_BYTES (2 * sizeof(struct hash_text))
+#define WITHDRAWAL_NAME_BYTES (sizeof(struct hash_text) + ID_BYTES_MAX)
 
 static void remove_notice(struct board *board, uint32_t at)
 {
@@ -54,11 +54,10 @@ static void make_room(struct board *board, const char *author, uint64_t now_ms)
 }
 
 /* Only the node that proposed it can withdraw it. */
-static void name_withdrawal(const struct hash *content, const struct hash *feed,
+static void name_withdrawal(const struct hash *content, const char *author,
                             char out[WITHDRAWAL_NAME_BYTES])
 {
-    (void)snprintf(out, WITHDRAWAL_NAME_BYTES, "%s%s", hash_to_text(content).text,
-                   hash_to_text(feed).text);
+    (void)snprintf(out, WITHDRAWAL_NAME_BYTES, "%s%s", hash_to_text(content).text, author);
 }
 
 /* With the approvals of those who have a say now. */
@@ -70,11 +69,10 @@ static struct notice *add_notice(struct board *board, const struct proposal *cop
     char name[WITHDRAWAL_NAME_BYTES];
 
     if (!notices_have_room(board, json_text(record, "author"), now_ms) ||
-        !json_field_hex(record, "feed", sizeof(notice.feed), notice.feed.b) ||
         proposal_again(copy, &board->electors, &notice.proposal, &ignored) != APM_OK)
         return NULL;
     (void)snprintf(notice.author, sizeof(notice.author), "%s", json_text(record, "author"));
-    name_withdrawal(&copy->content, &notice.feed, name);
+    name_withdrawal(&copy->content, notice.author, name);
     notice.is_withdrawn = json_flag(board->withdrawals, name);
     make_room(board, notice.author, now_ms);
     board->list[board->n] = notice;
@@ -140,15 +138,14 @@ void notices_take_proposal(struct board *board, const json_t *record, uint64_t n
 
 void notices_take_withdrawal(struct board *board, const json_t *record, uint64_t now_ms)
 {
-    struct hash content, feed;
+    struct hash content;
     char name[WITHDRAWAL_NAME_BYTES];
 
     (void)now_ms;
-    if (!json_field_hex(record, "id", sizeof(content), content.b) ||
-        !json_field_hex(record, "feed", sizeof(feed), feed.b))
+    if (!json_field_hex(record, "id", sizeof(content), content.b))
         return;
     if (board->withdrawals == NULL)
         board->withdrawals = json_object();
-    name_withdrawal(&content, &feed, name);
+    name_withdrawal(&content, json_text(record, "author"), name);
     (void)json_object_set_new(board->withdrawals, name, json_true());
 }

@@ -11,6 +11,7 @@
 #include "common/platform/service/observation_client.h"
 #include "common/pure/base/must.h"
 #include "common/pure/event/approval.h"
+#include "common/pure/feed/feed_share.h"
 #include "common/pure/governance/notice.h"
 #include "services/consensus/query/query.h"
 
@@ -305,13 +306,15 @@ static void post(struct inviter *inviter, const struct invitation *invitation)
     MUST(err == APM_OK);
     json_decref(json);
     const struct hash_text key = hash_to_text(&id);
-    const struct observation observation = {
+    struct observation observation = {
         .space = log_text(NAMESPACE_KERNEL),
         .kind = log_text(NOTICE_PROPOSED),
         .key = log_text(key.text),
         .payload = buf_span(&bytes),
         .once = true,
     };
+    (void)observation_client_put(inviter->board, &observation); /* the copy (notice.h) */
+    observation.space = log_text(FEEDS_GOVERNANCE);
     inviter->putting = invitation->digest;
     inviter->put = observation_client_put(inviter->board, &observation);
     buf_release(&bytes);

@@ -46,6 +46,7 @@ enum apm_err query_siblings(struct status *status, struct span args, struct buf 
     *report = (struct sibling_report){.heard_ms = clock_mono_ms(),
                                       .n_evidence = number(body, "evidence"),
                                       .n_conflicts = number(body, "conflicts")};
+    report->n_full_shares = number(body, "full_shares");
     json_array_foreach(json_object_get(body, "services"), i, row)
     {
         if (report->n == SERVICES_MAX)
@@ -71,6 +72,7 @@ static void add_siblings(const struct status *status, uint64_t now_ms, struct fa
         facts->services[facts->n_services++] = (struct service_facts){.name = "metrics-exporter"};
         return;
     }
+    facts->n_full_shares = report->n_full_shares;
     facts->n_evidence = report->n_evidence;
     facts->n_conflicts = report->n_conflicts;
     for (uint32_t i = 0; i < report->n; i++) {

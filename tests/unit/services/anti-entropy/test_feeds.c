@@ -21,7 +21,7 @@ static void add(const char *space, const char *author, uint64_t incarnation, uin
 
 static uint64_t used(const char *author, const char *space)
 {
-    return feeds_share_used(&feeds, text(author), text(space));
+    return feeds_share_used(&feeds, text(author), feed_share_of(text(space)));
 }
 
 START_TEST(all_feeds_of_an_author_count_for_its_share)
@@ -47,6 +47,19 @@ START_TEST(evidence_has_a_share_of_its_own)
 }
 END_TEST
 
+START_TEST(governance_has_a_small_share_of_its_own)
+{
+    add("kernel", "n1", 1, 100);
+    add(FEEDS_EVIDENCE, "n1", 1, 5);
+    add(FEEDS_GOVERNANCE, "n1", 1, 7);
+    ck_assert_uint_eq(used("n1", FEEDS_GOVERNANCE), 7);
+    ck_assert_uint_eq(used("n1", FEEDS_EVIDENCE), 5);
+    ck_assert_uint_eq(used("n1", "kernel"), 100);
+    ck_assert_uint_eq(feed_share_bytes(SHARE_GOVERNANCE, MIB), MIB);
+    ck_assert_uint_eq(feed_share_bytes(SHARE_GOVERNANCE, 4096ull * MIB), 256ull * MIB);
+}
+END_TEST
+
 /* One of them was begun while the clock was ahead. */
 START_TEST(a_feed_that_takes_the_place_of_others_has_the_highest_name)
 {
@@ -66,4 +79,5 @@ UNIT_MAIN("feeds", NULL, NULL, {
     tcase_add_test(tc, a_feed_that_takes_the_place_of_others_has_the_highest_name);
     tcase_add_test(tc, all_feeds_of_an_author_count_for_its_share);
     tcase_add_test(tc, evidence_has_a_share_of_its_own);
+    tcase_add_test(tc, governance_has_a_small_share_of_its_own);
 })

@@ -256,6 +256,7 @@ static const struct limit {
      "chronyc"},
     {"recoveries", {IS(other_recovery, 4)}, LEVEL_CRITICAL, "epoch 4, so two", "validators"},
     {"evidence", {IS(n_evidence, 1)}, LEVEL_CRITICAL, "1 piece of Byzantine evidence", "list"},
+    {"full share", {IS(n_full_shares, 1)}, LEVEL_DEGRADED, "author_share", "sync status"},
     {"5 elections", {IS(n_elections, 5)}, LEVEL_HEALTHY, NULL, NULL},
     {"6 elections", {IS(n_elections, 6)}, LEVEL_DEGRADED, "6 leaders were replaced", "--verbose"},
     {"11 elections", {IS(n_elections, 11)}, LEVEL_CRITICAL, "11 leaders", "--verbose"},
