@@ -51,7 +51,7 @@ consensus_parts = files(
   'commit/commit_log.c', 'commit/committer.c', 'commit/executed_row.c', 'commit/persist.c',
   'commit/waste.c',
   'clients/clients.c', 'clients/outcome_leases.c', 'clients/overload.c', 'clients/past_line.c',
-  'clients/past_outcome.c', 'clients/recent_outcome.c', 'clients/replies.c', 'clients/waiters.c',
+  'clients/past_outcome.c', 'clients/quorum_guard.c', 'clients/recent_outcome.c', 'clients/replies.c', 'clients/waiters.c',
   'payload/body_requests.c', 'payload/change.c', 'payload/kept_aside.c', 'payload/passed_on.c',
   'payload/payload.c',
   'reads/actor_reads.c', 'reads/lookup.c', 'reads/objects.c', 'reads/read_age.c',

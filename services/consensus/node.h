@@ -132,6 +132,7 @@ CONSENSUS_MESSAGES(NODE_HANDLER)
 /* X(verb, part): answer_<verb>() passes the query to query_<verb>() of that part. */
 #define NODE_ANSWERS(X)                                                                            \
     X(ignore, ignored)                                                                             \
+    X(force, clients)                                                                              \
     X(account, reads)                                                                              \
     X(full_share, reads)                                                                           \
     X(epochs, epochs)                                                                              \

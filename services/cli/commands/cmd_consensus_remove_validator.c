@@ -10,7 +10,8 @@ static enum apm_err check_rest(const struct invocation *invocation, const json_t
                                const char *id, struct command_error *error)
 {
     uint32_t n = (uint32_t)json_array_size(rows), left = n - 1;
-    enum apm_err err = removal_check(rows, id, error);
+    enum apm_err err = has_option(invocation, OPTION_force) ? removal_check_size(rows, id, error)
+                                                            : removal_check(rows, id, error);
 
     if (err != APM_OK)
         return err;

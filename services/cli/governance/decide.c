@@ -236,6 +236,8 @@ static void await_turn(const struct invocation *invocation, const struct proposa
 static enum apm_err check_quorum(const struct invocation *invocation,
                                  const struct proposal *proposal, struct command_error *error)
 {
+    if (has_option(invocation, OPTION_force))
+        return APM_OK;
     /* Before the rows: the files move when the change comes into force. */
     bool is_staged = replacement_is_staged(invocation, proposal);
     json_t *rows = NULL;
@@ -252,6 +254,20 @@ static enum apm_err check_in_turn(const struct invocation *invocation,
 {
     await_turn(invocation, proposal);
     return check_quorum(invocation, proposal, error);
+}
+
+/* The node cannot see that a replacement's files wait on this host, so the command vouches for
+ * them. A node of version 0.1 has no guard, and does not know the query. */
+static enum apm_err pass_guard(const struct invocation *invocation, const struct proposal *proposal,
+                               struct command_error *error)
+{
+    struct command_error ignored = {0};
+    const bool is_forced = has_option(invocation, OPTION_force);
+
+    if (!is_forced && !replacement_is_staged(invocation, proposal))
+        return APM_OK;
+    enum apm_err err = removal_force(invocation, proposal, is_forced ? error : &ignored);
+    return is_forced ? err : APM_OK;
 }
 
 /* Approvals that are published cannot be taken back, and any actor can bring them to the cluster.
@@ -395,7 +411,8 @@ int decide_go_on(const struct invocation *invocation, struct proposal *proposal)
                      hash_to_text(&proposal->content).text);
         return say_error(invocation, &error);
     }
-    if (check_in_turn(invocation, proposal, &error) != APM_OK)
+    if (check_in_turn(invocation, proposal, &error) != APM_OK ||
+        pass_guard(invocation, proposal, &error) != APM_OK)
         return say_error(invocation, &error);
     return submit_one_event(invocation, event_info(proposal->event.type)->name,
                             proposal_payload(proposal));

@@ -14,6 +14,7 @@
 
 /* A start takes less, but with a very long ledger. Who needs longer may not come at all. */
 #define START_MS 10000u
+#define FORCE_ASK_MS 2000u
 #define PAUSE_NS 200000000L
 
 /* Without this one. ret_idle: one of the others that do not work; NULL: there is none. */
@@ -44,13 +45,20 @@ static enum apm_err refuse_too_few(uint32_t left, const char *id, struct command
     return APM_ERR_USAGE;
 }
 
+enum apm_err removal_check_size(const json_t *rows, const char *id, struct command_error *ret_error)
+{
+    uint32_t left = (uint32_t)json_array_size(rows) - 1;
+
+    return left < VALIDATORS_LEFT_MIN ? refuse_too_few(left, id, ret_error) : APM_OK;
+}
+
 enum apm_err removal_check(const json_t *rows, const char *id, struct command_error *ret_error)
 {
     uint32_t left = (uint32_t)json_array_size(rows) - 1;
     const char *idle;
 
-    if (left < VALIDATORS_LEFT_MIN)
-        return refuse_too_few(left, id, ret_error);
+    if (removal_check_size(rows, id, ret_error) != APM_OK)
+        return ret_error->err;
     uint32_t working = count_working(rows, id, &idle);
     if (working >= quorum_size(left))
         return APM_OK;
@@ -59,7 +67,8 @@ enum apm_err removal_check(const json_t *rows, const char *id, struct command_er
                        "nothing could be decided any more",
                        id, working, left, quorum_size(left));
     if (idle != NULL)
-        command_hint(ret_error, "first get %s to work, or remove it instead", idle);
+        command_hint(ret_error,
+                     "first get %s to work, or remove it instead; --force skips this check", idle);
     return APM_ERR_USAGE;
 }
 
@@ -102,6 +111,35 @@ enum apm_err removal_check_proposal(const json_t *rows, const struct proposal *p
     const json_t *row =
         validator_rows_with_instance(rows, &proposal->payload.ValidatorRemoved.replaces);
     return row != NULL ? removal_check(rows, json_text(row, "id"), ret_error) : APM_OK;
+}
+
+enum apm_err removal_force(const struct invocation *invocation, const struct proposal *proposal,
+                           struct command_error *ret_error)
+{
+    const char *only = invocation->option[OPTION_node];
+    struct cluster cluster;
+    enum apm_err err = cluster_open(invocation, &cluster, ret_error);
+    if (err != APM_OK)
+        return err;
+
+    json_t *args = json_pack("{s:s}", "content", hash_to_text(&proposal->content).text);
+    const struct question question = {.verb = "force", .args = args, .timeout_ms = FORCE_ASK_MS};
+    uint32_t n_told = 0;
+    for (uint32_t i = 0; i < cluster.n; i++) {
+        const struct cluster_node *node = &cluster.nodes[i];
+        struct command_error ignored = {0};
+        json_t *body = NULL;
+        if (node->run_dir[0] != 0 && (only == NULL || strcmp(only, node->name) == 0))
+            n_told += ask_one(node, &question, &body, &ignored) == APM_OK;
+        json_decref(body);
+    }
+    json_decref(args);
+    if (n_told > 0)
+        return APM_OK;
+    (void)command_fail(ret_error, APM_ERR_UNREACHABLE,
+                       "--force: no node on this host accepted it over its local socket");
+    command_hint(ret_error, "run the command on the host of a validator that works");
+    return APM_ERR_UNREACHABLE;
 }
 
 /* NULL: the node did not take it. */

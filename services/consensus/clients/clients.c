@@ -142,7 +142,21 @@ static void refuse_bad(struct clients *clients, struct waiter *waiter, const str
     finish(clients, waiter, id, APM_ERR_BAD_INPUT, bundle_verdict_text(verdict));
 }
 
-void clients_take(struct clients *clients, const struct verify_job *job)
+/* A bundle that arrives on the local socket is the operator's own. */
+static bool is_guarded(struct clients *clients, struct waiter *waiter,
+                       const struct bundle_view *bundle, uint64_t working)
+{
+    struct error_detail detail;
+    enum apm_err err = waiter->client.kind == CLIENT_DOOR
+                           ? quorum_guard_check(clients, bundle, working, &detail)
+                           : APM_OK;
+
+    if (err != APM_OK)
+        finish(clients, waiter, &bundle->id, err, detail.text);
+    return err != APM_OK;
+}
+
+void clients_take(struct clients *clients, const struct verify_job *job, uint64_t working)
 {
     struct waiter *waiter = waiters_at(clients->waiters, (uint32_t)job->tag);
     const struct hash *id = &job->id;
@@ -160,7 +174,8 @@ void clients_take(struct clients *clients, const struct verify_job *job)
         committed(clients, waiter, &job->bundle);
         return;
     }
-    if (is_refused_now(clients, waiter, &job->bundle, job->body))
+    if (is_refused_now(clients, waiter, &job->bundle, job->body) ||
+        is_guarded(clients, waiter, &job->bundle, working))
         return;
     if (waiter->client.kind == CLIENT_DOOR)
         client_listener_praise(clients->listener, &waiter->client.route, &job->bundle.body.actor);

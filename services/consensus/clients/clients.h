@@ -38,6 +38,8 @@ struct clients {
     struct client_listener *listener;
     struct waiters *waiters;
     struct past_line past_line;
+    struct hash forced; /* the change that the operator exempts from the quorum guard */
+    uint64_t forced_until_ms;
     uint8_t *frame; /* FRAME_BYTES_MAX: messages are encoded here */
 };
 
@@ -47,10 +49,11 @@ WARN_UNUSED enum apm_err clients_start(struct clients *clients,
 /* Call it after the store has ended. All zero is fine too. */
 void clients_stop(struct clients *clients);
 
-/* A client's bundle as it arrives, and when it comes back from the verifier threads. */
+/* A client's bundle as it arrives, and when it comes back from the verifier threads. `working` has
+ * a bit for each validator that works; it matters only for a bundle with is_config. */
 void clients_submit(struct clients *clients, const struct client_ref *from,
                     const struct key *origin, const struct wire_submit *submit);
-void clients_take(struct clients *clients, const struct verify_job *job);
+void clients_take(struct clients *clients, const struct verify_job *job, uint64_t working);
 /* Takes a waiting bundle out, and tells its clients, if its signer or nonce is spent, or its
  * signer's share of the ledger. False: it stays. */
 bool clients_drop_if_useless(struct clients *clients, const struct hash *id);
@@ -99,6 +102,13 @@ void clients_send(struct clients *clients, const struct client_ref *client, stru
  * not. */
 const char *overload_reason(const struct clients *clients, const struct client_ref *client,
                             size_t size);
+
+/* quorum_guard.c: REJECTED if the bundle changes the validators so that too few would work. BUSY
+ * while another such change waits. The query `force` exempts one approved change. */
+WARN_UNUSED enum apm_err quorum_guard_check(const struct clients *clients,
+                                            const struct bundle_view *bundle, uint64_t working,
+                                            struct error_detail *ret_detail);
+enum apm_err query_force(struct clients *clients, struct span args, struct buf *ret_body);
 
 /* recent_outcome.c: answers from memory, now or once the bundle's block is executed, and takes the
  * waiter. False: only the database can tell. */

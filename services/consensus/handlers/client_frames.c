@@ -168,6 +168,21 @@ void client_frames_on_admin(void *state, struct span from, struct span frame)
         on_frame(node, &client, &node->roster.members->cards[node->roster.self].key, frame);
 }
 
+static uint64_t find_working(const struct node *node)
+{
+    struct verdict verdict;
+
+    status_judge(&node->status, &verdict);
+    return verdict.working;
+}
+
+static void take_from_client(struct node *node, const struct verify_job *job)
+{
+    bool may_change_set = job->verdict == BUNDLE_OK && job->bundle.is_config;
+
+    clients_take(&node->clients, job, may_change_set ? find_working(node) : 0);
+}
+
 bool client_frames_on_verified(void *arg, short revents)
 {
     struct node *node = arg;
@@ -182,7 +197,7 @@ bool client_frames_on_verified(void *arg, short revents)
             if (jobs[i].from == VERIFY_VALIDATOR)
                 passed_on_verified(&node->payloads, &jobs[i]);
             else
-                clients_take(&node->clients, &jobs[i]);
+                take_from_client(node, &jobs[i]);
             body_unref(&jobs[i].body);
         }
         total += n;

@@ -62,6 +62,8 @@ const struct admin_query node_queries[] = {
     {"actors", "actors' keys and their state", NULL, read_actors},
     {"approve", "approves a change of the validators with this node's key", NULL, approve},
     {"ignore", "takes no votes from a validator whose removal waits", answer_ignore, NULL},
+    {"force", "lets one change of the validators pass even if it ends the quorum", answer_force,
+     NULL},
     {"invite", "makes or revokes an invitation to become a validator", answer_invite, NULL},
     {"invited", "the cluster's genesis, for a node with an invitation", answer_invited, NULL},
     {"join", "takes the card of a node with an invitation, and says how its request stands",
