@@ -55,6 +55,7 @@ consensus_parts = files(
   'payload/body_requests.c', 'payload/change.c', 'payload/kept_aside.c', 'payload/passed_on.c',
   'payload/payload.c',
   'reads/actor_reads.c', 'reads/lookup.c', 'reads/objects.c', 'reads/read_age.c',
+  'reads/lease_await.c', 'reads/parked.c',
   'reads/read_line.c', 'reads/read_rounds.c', 'reads/reader_proofs.c', 'reads/reads.c',
   'epochs/approve.c', 'epochs/joining.c', 'epochs/newest.c', 'epochs/next_keys.c',
   'epochs/proofs.c', 'epochs/recover.c', 'epochs/recovery.c', 'epochs/seating.c',

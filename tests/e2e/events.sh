@@ -6,12 +6,14 @@
 # apart from those of another. Renewals and releases name no grant, so they apply only if their
 # lease was issued in the same bundle. Leases and capabilities are short, so that neither a long run
 # nor a fast machine fills the authority state. Equal arguments give equal lines.
+#
+#   EVENTS_TTL_MS=N   how long the leases last (default 20000)
 set -eu
 
 n=${1:?usage: events.sh N PREFIX}
 prefix=${2:?usage: events.sh N PREFIX}
 
-awk -v n="$n" -v prefix="$prefix" '
+awk -v n="$n" -v prefix="$prefix" -v ttl="${EVENTS_TTL_MS:-20000}" '
 function emit(type, payload) {
     printf "{\"type\":\"%s\",\"namespace\":\"kernel\",\"payload\":{%s}}\n", type, payload
 }
@@ -19,7 +21,7 @@ function lease(id) {
     return sprintf("\"resource\":\"%s/%d\"", prefix, id)
 }
 function issue(id) {
-    emit("LeaseIssued", sprintf("%s,\"holder\":\"svc-%d\",\"ttl_ms\":20000", lease(id), id % 7))
+    emit("LeaseIssued", sprintf("%s,\"holder\":\"svc-%d\",\"ttl_ms\":%d", lease(id), id % 7, ttl))
 }
 function grantee(id) {
     return sprintf("\"subject\":\"%064x\",\"ttl_ms\":10000", id + 1)
@@ -45,7 +47,7 @@ BEGIN {
         if (kind < 6)
             issue(i)
         else if (kind < 8)
-            emit("LeaseRenewed", lease(i - 6) ",\"ttl_ms\":20000")
+            emit("LeaseRenewed", lease(i - 6) ",\"ttl_ms\":" ttl)
         else if (kind == 8 && int(i / 10) % 2 == 0)
             issue(i - 5)
         else if (kind == 8)

@@ -137,6 +137,15 @@ publish() {
     echo "$2" >"$1.new" && mv -f "$1.new" "$1"
 }
 
+# trouble NODE FIELD NUMBER: 0 = what each sync takes longer, 1 = how far the clock is off, in ms.
+# tests/e2e/with-cluster has loaded trouble.c into the nodes.
+trouble() {
+    local bytes
+    printf -v bytes '%08x' $(($3 & 0xffffffff))
+    printf '%b' "\\x${bytes:6:2}\\x${bytes:4:2}\\x${bytes:2:2}\\x${bytes:0:2}" |
+        dd of="$E2E_DIR/trouble" bs=4 seek=$((${1#n} * 2 + $2)) conv=notrunc status=none
+}
+
 # ---- waiting ----
 
 now_ms() {
@@ -252,6 +261,12 @@ assert_accused_only() {
 }
 
 # ---- load ----
+
+# For a test that compares heights or roots: the leases of its load outlast it, so no block comes by
+# itself to end them.
+outlast_the_test() {
+    export EVENTS_TTL_MS=3600000
+}
 
 # load_start NAME EVENTS [submit option...]: submits EVENTS at a time, over and over, until
 # load_stop. Every answer is kept in $WORK/acks.

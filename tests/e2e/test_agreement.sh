@@ -2,6 +2,8 @@
 # After 10,000 events all four nodes hold one last_committed_hash and one state_root.
 . "$(dirname "$0")/lib.sh"
 
+outlast_the_test
+
 events=10000
 submit single $((events / 2)) --node n2
 submit bundled $((events / 2)) --bundle 50 --node n3

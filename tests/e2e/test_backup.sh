@@ -5,6 +5,8 @@
 # shellcheck disable=SC2317 # functions are called by wait_until
 . "$(dirname "$0")/lib.sh"
 
+outlast_the_test
+
 node=n2
 backup=$WORK/backup/ledger.db
 mkdir -p "${backup%/*}"
@@ -178,7 +180,7 @@ repair_emptied() {
     wait_until 30 "$node is healthy" is_healthy $node
 }
 repair_emptied true
-repair_emptied apm2 --node n1 lease issue above/the/gap --holder h --ttl 5s
+repair_emptied apm2 --node n1 lease issue above/the/gap --holder h --ttl 1h
 
 # ---- a table is gone, which no migration brings back ----
 

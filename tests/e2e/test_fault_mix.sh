@@ -11,18 +11,9 @@ mix_s=${FAULT_MIX_S:-12}
 heal_max_ms=10000
 seed=${E2E_SEED:-$RANDOM}
 RANDOM=$seed
-page=$E2E_DIR/trouble # tests/e2e/with-cluster has loaded trouble.c into the nodes
 table=apm2_${E2E_NET//./_}
 
 # ---- faults ----
-
-# trouble NODE FIELD NUMBER: 0 = what each sync takes longer, 1 = how far the clock is off, in ms.
-trouble() {
-    local bytes
-    printf -v bytes '%08x' $(($3 & 0xffffffff))
-    printf '%b' "\\x${bytes:6:2}\\x${bytes:4:2}\\x${bytes:2:2}\\x${bytes:0:2}" |
-        dd of="$page" bs=4 seek=$((${1#n} * 2 + $2)) conv=notrunc status=none
-}
 
 slow_disk() {
     trouble "$1" 0 $((RANDOM % 1500))

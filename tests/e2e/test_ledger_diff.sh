@@ -5,6 +5,8 @@
 # shellcheck disable=SC2317 # functions are called by wait_until
 . "$(dirname "$0")/lib.sh"
 
+outlast_the_test
+
 submit singles 300
 submit bundles "$(small_or_full 600 1000000)" --bundle "$(small_or_full 20 100)"
 assert_agreement

@@ -6,6 +6,8 @@
 . "$(dirname "$0")/lib.sh"
 . "$(dirname "$0")/validators.sh"
 
+outlast_the_test
+
 t0=(--approve-with "$DIR"/t0/t0-{1,2,3}.pem)
 
 up() {

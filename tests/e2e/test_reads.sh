@@ -21,7 +21,7 @@ for i in {1..6}; do
     done
 done
 
-# No block comes to end this one.
+# A read goes by the clock, also before a block has ended this one.
 apm2 lease issue reads/short --holder h --ttl 1s >/dev/null
 sleep 1.1
 state=$(apm2 lease get reads/short --json 2>/dev/null | jq -r '.leases[0].state')

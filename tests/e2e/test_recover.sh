@@ -7,6 +7,8 @@
 # shellcheck disable=SC2317 # functions are called by wait_until
 . "$(dirname "$0")/lib.sh"
 
+outlast_the_test
+
 old_t0=("$DIR"/t0/t0-{1,2,3}.pem)
 t0=("$WORK"/t0-{1,2,3}.pem)
 lost=(n2 n3 n4)

@@ -3,6 +3,8 @@
 # table and the first bad sequence, exit 1; the byte put back: it succeeds again.
 . "$(dirname "$0")/lib.sh"
 
+outlast_the_test
+
 submit singles 300
 submit bundles 600 --bundle 20
 assert_agreement

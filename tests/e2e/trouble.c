@@ -4,7 +4,7 @@
  * Loaded into every process of a development cluster (LD_PRELOAD). It finds its node in the command
  * line, .../nI/..., and maps the file that TROUBLE names: a pair of 32-bit numbers for each node,
  * first what each sync to disk takes longer, then how far the clock is off, both in milliseconds.
- * The pair before them is for a node that has a host of its own. tests/e2e/test_fault_mix.sh and
+ * The pair before them is for a node that has a host of its own. tests/e2e/lib.sh and
  * tests/accept write them while the cluster runs.
  */
 #include <dlfcn.h>

@@ -57,7 +57,7 @@ static void header_text(const char *column, char out[SCALAR_BYTES])
         *c = *c == '_' ? ' ' : (char)toupper((unsigned char)*c);
 }
 
-static void print_table(const struct object_list *list, const json_t *objects)
+void list_objects_table(const struct object_list *list, const json_t *objects)
 {
     char header_texts[TABLE_COLUMNS_MAX][SCALAR_BYTES], texts[TABLE_COLUMNS_MAX][SCALAR_BYTES];
     const char *headers[TABLE_COLUMNS_MAX], *cells[TABLE_COLUMNS_MAX];
@@ -121,6 +121,8 @@ enum apm_err list_objects_ask(const struct invocation *invocation, const struct 
     json_t *args = json_pack("{s:s}", "namespace", space != NULL ? space : "kernel");
     if (list->filter != NULL)
         (void)json_object_set_new(args, list->filter_name, json_string(list->filter));
+    if (list->flag != NULL)
+        (void)json_object_set_new(args, list->flag, json_true());
     if (has_option(invocation, OPTION_stale))
         (void)json_object_set_new(args, "stale", json_true());
     enum apm_err err = ask_all(invocation, list, args, ret_body, ret_error);
@@ -134,7 +136,9 @@ void list_objects_print(const struct invocation *invocation, const struct object
     if (say_is_json(invocation))
         output_json(body);
     else
-        print_table(list, json_object_get(body, list->verb));
+        list_objects_table(list, json_object_get(body, list->verb));
+    if (!say_is_json(invocation) && list->print_more != NULL)
+        list->print_more(body);
     say_age(invocation, body);
 }
 

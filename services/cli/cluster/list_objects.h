@@ -18,6 +18,8 @@ struct object_list {
     uint32_t n_columns;
     /* The order of the table's rows: for qsort, of two `json_t *`. NULL = as they come. */
     int (*compare)(const void *a, const void *b);
+    const char *flag; /* a further argument of the query, set to true; may be NULL */
+    void (*print_more)(const json_t *body); /* text below the table; may be NULL */
 };
 
 /* Asks, prints, returns the exit code. Naming one that is not there is NOT_FOUND. */
@@ -30,5 +32,7 @@ WARN_UNUSED enum apm_err list_objects_ask(const struct invocation *invocation,
                                           struct command_error *ret_error);
 void list_objects_print(const struct invocation *invocation, const struct object_list *list,
                         const json_t *body);
+/* Only the table, of the columns that `list` names. */
+void list_objects_table(const struct object_list *list, const json_t *objects);
 
 #endif

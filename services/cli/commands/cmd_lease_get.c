@@ -1,7 +1,24 @@
+#include <stdio.h>
+
 #include "services/cli/cluster/list_objects.h"
 
 static const char *const columns[] = {"resource",  "holder",     "state",
                                       "issued_ms", "expires_ms", "token"};
+
+static void print_queue(const json_t *body)
+{
+    static const char *const names[] = {"holder", "since_ms"};
+    const json_t *queue = json_object_get(body, "queue");
+    size_t n = (size_t)json_integer_value(json_object_get(body, "waiters"));
+
+    if (json_array_size(queue) == 0)
+        return;
+    (void)printf("\n%zu waiting, in this order:\n", n);
+    list_objects_table(&(struct object_list){.columns = names, .n_columns = N_ELEMENTS(names)},
+                       queue);
+    if (n > json_array_size(queue))
+        (void)printf("and %zu more\n", n - json_array_size(queue));
+}
 
 int cmd_lease_get(const struct invocation *invocation)
 {
@@ -10,5 +27,7 @@ int cmd_lease_get(const struct invocation *invocation)
                                                           .filter = invocation->args[0],
                                                           .absence = "is not leased",
                                                           .columns = columns,
-                                                          .n_columns = N_ELEMENTS(columns)});
+                                                          .n_columns = N_ELEMENTS(columns),
+                                                          .flag = "queue",
+                                                          .print_more = print_queue});
 }

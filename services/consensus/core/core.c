@@ -203,6 +203,9 @@ static void on_pending(struct core *core, const struct input *input)
         core->idle_handoffs = 0;
     }
     core->pending_oldest_ms = input->pending.oldest_ms;
+    if (!core->due.is_overdue || core->due.height != input->pending.due.height)
+        core->overdue_since_ms = core->now_ms;
+    core->due = input->pending.due;
 }
 
 /* Asks a healthy leader. If it is silent, this node times out. */

@@ -96,8 +96,14 @@ static uint64_t flush_ms(const struct core *core)
     return pacemaker_after_writes_ms(core, due_ms, 2);
 }
 
+/* MODEL 4 */
+static uint64_t block_time_ms(const struct core *core, const struct tip *parent)
+{
+    return core->wall_ms > parent->time_ms ? core->wall_ms : parent->time_ms + 1;
+}
+
 /* PROPOSE 4: is there a reason to propose? An idle chain stands still, unless its last block is
- * not committed yet. */
+ * not committed yet, or a block with the time that we would give it ends a lease. */
 static bool is_due(const struct core *core, const struct plan *plan)
 {
     bool is_flushed = hash_eq(&plan->parent.block, &core->committed.block);
@@ -107,7 +113,7 @@ static bool is_due(const struct core *core, const struct plan *plan)
     if (core->config_pending && may_configure(core, plan))
         return true;
     if (is_flushed && !plan->must_be_empty)
-        return false;
+        return core_due_ms(core) != 0 && block_time_ms(core, &plan->parent) >= core_due_ms(core);
     return plan->rank.seq == 1 || core->now_ms >= flush_ms(core);
 }
 
@@ -155,7 +161,6 @@ void propose_try(struct core *core)
 static struct wire_header make_header(const struct core *core, const struct plan *plan,
                                       const struct hash *payload_root)
 {
-    uint64_t after = plan->parent.time_ms + 1; /* MODEL 4 */
     struct wire_header header = {
         .rules_version = core->config.set.rules,
         .chain = core->config.set.chain,
@@ -167,7 +172,7 @@ static struct wire_header make_header(const struct core *core, const struct plan
         .handoff = core->handoff_to == VALIDATOR_NONE ? 0 : core->handoff_to + 1,
         .payload_root = *payload_root,
         .prev_height = core->executed_height,
-        .time_ms = core->wall_ms > after ? core->wall_ms : after,
+        .time_ms = block_time_ms(core, &plan->parent),
         .author = core->config.self,
     };
     header.prev_root = *commit_root_at(core, core->executed_height);
@@ -247,8 +252,10 @@ void propose_on_built(struct core *core, const struct input *input)
 
 uint64_t propose_deadline(const struct core *core)
 {
-    bool waits = core->leader == core->config.self &&
-                 !hash_eq(&core->record.high_qc.block, &core->committed.block) &&
-                 core->now_ms < flush_ms(core);
-    return waits ? flush_ms(core) : UINT64_MAX;
+    if (core->leader != core->config.self)
+        return UINT64_MAX;
+    if (!hash_eq(&core->record.high_qc.block, &core->committed.block))
+        return core->now_ms < flush_ms(core) ? flush_ms(core) : UINT64_MAX;
+    uint64_t due_ms = core_due_ms(core);
+    return due_ms > core->wall_ms ? core->now_ms + (due_ms - core->wall_ms) : UINT64_MAX;
 }

@@ -85,12 +85,18 @@ void driver_tick(struct driver *driver)
     driver_input(driver, &tick);
 }
 
+static bool is_same_due(const struct due_block *a, const struct due_block *b)
+{
+    return a->height == b->height && a->time_ms == b->time_ms && a->is_overdue == b->is_overdue;
+}
+
 void driver_tell_pending(struct driver *driver, const struct driver_pending *pending)
 {
     const struct driver_pending *told = &driver->pending;
     bool waits = pending->any || pending->any_config;
     bool is_same = pending->any == told->any && pending->any_config == told->any_config &&
-                   (!waits || pending->oldest_ms == told->oldest_ms);
+                   (!waits || pending->oldest_ms == told->oldest_ms) &&
+                   is_same_due(&pending->due, &told->due);
     struct input input = {.kind = INPUT_PENDING, .from = VALIDATOR_NONE};
 
     if (is_same && !(waits && driver->view.is_leader))
@@ -100,5 +106,6 @@ void driver_tell_pending(struct driver *driver, const struct driver_pending *pen
     input.pending.any_config = pending->any_config;
     input.pending.oldest_ms = pending->oldest_ms;
     input.pending.n_full = pending->n_full;
+    input.pending.due = pending->due;
     driver_input(driver, &input);
 }

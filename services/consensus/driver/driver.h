@@ -19,12 +19,13 @@ struct driver_events {
     void (*decided)(void *context, const struct actions *actions);
 };
 
-/* What waits in the mempool for a block. */
+/* What waits for a block. */
 struct driver_pending {
     bool any;
     bool any_config; /* a change of the validators, which needs a block of its own */
     uint64_t oldest_ms;
     uint32_t n_full; /* so many full blocks hold all of it */
+    struct due_block due;
 };
 
 struct driver {

@@ -3,6 +3,7 @@
 
 #include "common/platform/os/clock.h"
 #include "common/pure/base/must.h"
+#include "services/consensus/authority/queue_query.h"
 
 /* Bodies usually overtake the proposal or follow at once: ask only for what stays away. While
  * bodies keep coming, those of the block may be among the next, but not for ever. */
@@ -348,7 +349,22 @@ static bool drop_if_unfit(struct payloads *payloads, const struct hash *id)
     return true;
 }
 
-/* Tells the core what waits in the mempool, if that has changed. */
+static struct due_block find_due(const struct payloads *payloads)
+{
+    /* Asking the replica now would execute the rest of a block in one go. */
+    if (payloads->log->running.views != NULL)
+        return payloads->driver->pending.due;
+
+    uint64_t due_ms = authority_due_ms(replica_authority(payloads->replica));
+    if (due_ms == 0)
+        return (struct due_block){.time_ms = 0};
+    const struct own_clocks now = {clock_mono_ms(), clock_wall_ms()};
+    uint64_t now_ms = peer_watch_time(&payloads->peers->watch, payloads->roster->members->n,
+                                      payloads->roster->self, &now);
+    return (struct due_block){replica_height(payloads->replica), due_ms, now_ms >= due_ms};
+}
+
+/* Tells the core what waits for a block, if that has changed. */
 void payload_report_pending(struct payloads *payloads)
 {
     struct hash blocks[POOLED_BLOCKS_MAX];
@@ -370,6 +386,7 @@ void payload_report_pending(struct payloads *payloads)
         .any_config = pending.has_config,
         .oldest_ms = pending.has_config ? pending.config_ms : pending.oldest_ms,
         .n_full = blocks_to_hold_all(payloads),
+        .due = find_due(payloads),
     };
     driver_tell_pending(payloads->driver, &told);
 }

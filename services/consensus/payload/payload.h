@@ -73,7 +73,7 @@ void payload_forget(struct payloads *payloads, const struct hash *block);
 void payload_build(struct payloads *payloads, const struct action *action);
 /* The bundle ids that the last payload_build picked. */
 struct span payload_built(const struct payloads *payloads);
-/* Tells the core what waits in the mempool. */
+/* Tells the core what waits in the mempool, and when the state needs a block. */
 void payload_report_pending(struct payloads *payloads);
 
 /* ---- passed_on.c ---- */

@@ -9,7 +9,7 @@ static const struct readable {
 } readables[] = {
     {"leases", READ_LEASES, true},     {"capabilities", READ_CAPABILITIES, true},
     {"lease_scope", READ_SCOPE, true}, {"actors", READ_ACTORS, false},
-    {"event_get", READ_EVENT, false},
+    {"event_get", READ_EVENT, false},  {"lease_await", READ_AWAIT, true},
 };
 
 static const struct readable *find_readable(struct span verb)

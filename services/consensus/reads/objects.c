@@ -5,6 +5,7 @@
 
 #include "common/platform/os/clock.h"
 #include "common/platform/os/log.h"
+#include "services/consensus/authority/queue_query.h"
 #include "services/consensus/query/query.h"
 
 static void set_span(json_t *object, const char *name, struct span text)
@@ -74,6 +75,8 @@ static json_t *lease_json(const struct lease_view *lease, uint64_t now_ms)
     }
     if (lease->n_members > 0)
         set_u64(json, "members", lease->n_members);
+    if (lease->is_provisional)
+        json_object_set_new(json, "provisional", json_true());
     return json;
 }
 
@@ -109,6 +112,7 @@ struct page {
     uint32_t cursor;
     bool is_full;
     bool is_stale; /* nobody else was asked */
+    json_t *extra; /* further members of the answer; NULL: none */
     uint64_t now_ms;
 };
 
@@ -139,6 +143,8 @@ static enum apm_err page_done(const struct reads *reads, struct page *page, cons
     json_t *body = json_pack("{s:o,s:I}", name, page->list, "height",
                              (json_int_t)reads->driver->view.executed_height);
 
+    if (page->extra != NULL)
+        (void)json_object_update_new(body, page->extra);
     if (page->is_full)
         set_u64(body, "next", page->cursor);
     if (page->is_stale)
@@ -152,6 +158,26 @@ static void add_lease(struct page *page, const struct lease_view *lease)
     if (lease->free_at_ms > page->now_ms) /* READ 6 */
         page_add(page, lease_json(lease, page->now_ms),
                  lease->resource.size + lease->holder.size + lease->capability.size);
+}
+
+#define WAITERS_SHOWN_MAX 32u
+
+/* Only on request: released clients compare whole answers, and a queue may change with each block.
+ */
+static json_t *queue_json(const struct authority *authority, const struct queue_name *name)
+{
+    struct place_view places[WAITERS_SHOWN_MAX];
+    uint32_t n = authority_list_places(authority, name, places, WAITERS_SHOWN_MAX);
+    json_t *list = json_array();
+
+    for (uint32_t i = 0; i < n && i < WAITERS_SHOWN_MAX; i++) {
+        json_t *place = json_object();
+        set_span(place, "holder", places[i].holder);
+        json_object_set_new(place, "lease_id", json_string(hash_to_text(&places[i].id).text));
+        set_u64(place, "since_ms", places[i].since_ms);
+        json_array_append_new(list, place);
+    }
+    return json_pack("{s:I, s:o}", "waiters", (json_int_t)n, "queue", list);
 }
 
 enum apm_err query_leases(const struct reads *reads, struct span args, struct buf *ret_body)
@@ -168,6 +194,8 @@ enum apm_err query_leases(const struct reads *reads, struct span args, struct bu
     if (query_resource(args, resource)) {
         if (authority_find_lease(authority, space, span_of(resource, strlen(resource)), &lease))
             add_lease(&page, &lease);
+        if (query_flag(args, "queue"))
+            page.extra = queue_json(authority, &(struct queue_name){space, log_text(resource)});
     } else {
         while (page_has_room(&page) && authority_next_lease(authority, space, &page.cursor, &lease))
             add_lease(&page, &lease);

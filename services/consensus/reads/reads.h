@@ -21,6 +21,7 @@
 #include "services/consensus/driver/driver.h"
 #include "services/consensus/mempool/mempool.h"
 #include "services/consensus/peers/peers.h"
+#include "services/consensus/reads/parked.h"
 #include "services/consensus/reads/read_line.h"
 #include "services/consensus/reads/read_rounds.h"
 #include "services/consensus/reads/reader_proofs.h"
@@ -35,7 +36,14 @@ struct asker {
     struct key actor; /* the client's; zero: this node's operators */
 };
 
-enum read_subject { READ_LEASES, READ_CAPABILITIES, READ_ACTORS, READ_SCOPE, READ_EVENT };
+enum read_subject {
+    READ_LEASES,
+    READ_CAPABILITIES,
+    READ_ACTORS,
+    READ_SCOPE,
+    READ_EVENT,
+    READ_AWAIT
+};
 
 struct reads {
     /* Borrowed. */
@@ -59,6 +67,7 @@ struct reads {
     uint64_t rest_until_ms; /* until then others have their turn */
     uint64_t by_name_rest_until_ms;
     struct reader_proofs proofs;
+    struct parked *parked; /* of lease_await, which stands in no line */
 };
 
 void reads_start(struct reads *reads);
@@ -74,7 +83,7 @@ void reads_answer(struct reads *reads, const struct asker *asker, enum apm_err e
 void reads_refuse(struct reads *reads, const struct asker *asker, enum apm_err err,
                   const char *message, const char *hint);
 
-/* What depends on time is judged by the clock, for on an idle cluster no block comes to end a lease
+/* What depends on time is judged by the clock, for a block may come late, or never, to end a lease
  * or a capability; and not by this node's clock alone, which may be wrong. */
 uint64_t reads_now_ms(const struct reads *reads);
 
@@ -113,6 +122,12 @@ enum apm_err query_full_share(const struct reads *reads, struct span args, struc
 enum apm_err query_actors(const struct reads *reads, struct span args, struct buf *ret_body);
 /* Tells the prefix that a session names its own lease after: see authority_find_scope. */
 enum apm_err query_lease_scope(const struct reads *reads, struct span args, struct buf *ret_body);
+
+/* lease_await.c: what has become of a waiter's place. on_block follows each executed block. */
+void lease_await_ask(struct reads *reads, const struct asker *asker, struct span args);
+void lease_await_on_block(struct reads *reads);
+void lease_await_turn(struct reads *reads, uint64_t now_ms);
+void lease_await_stop(struct reads *reads);
 
 /* lookup.c: the outcome of a bundle, or a record. */
 void lookup_begin(struct reads *reads, const struct asker *asker, struct span args);
