@@ -22,7 +22,8 @@ struct walk {
     uint64_t height, time_ms;
     struct outcomes_view outcomes;
     size_t derived_cursor;
-    uint32_t n_events; /* judged so far */
+    const struct request *request; /* being judged */
+    uint32_t n_events;             /* judged so far */
     uint32_t n_repeats;
 };
 
@@ -40,20 +41,55 @@ static void count(const struct walk *walk, enum lease_count what)
 /* The holder may still act on it, so nobody else may have the resource. */
 static bool is_in_force(const struct walk *walk, const struct checked_lease *lease)
 {
-    return lease->is_held && walk->time_ms < lease->expires_ms + walk->world->clients.grace_ms;
+    return lease->is_held && !lease->is_abandoned &&
+           walk->time_ms < lease->expires_ms + walk->world->clients.grace_ms;
+}
+
+static void grant(struct walk *walk, const struct lease_call *call, uint32_t client)
+{
+    struct checked_lease *lease = &walk->leases->resources[call->resource];
+
+    if (lease->is_held && walk->world->clients.has_queues)
+        object(walk, CHECK_QUEUE, call->resource,
+               "granted before the last lease's end is recorded");
+    lease->is_held = true;
+    lease->is_abandoned = false;
+    lease->client = client;
+    lease->grant_before = lease->grant;
+    lease->grant = call->grant;
+    /* No ttl here is longer than a provisional grant may be. */
+    lease->expires_ms = walk->time_ms + call->ttl_ms;
+    lease->claim_ttl_ms = call->type == EVENT_LeaseAwaited ? call->ttl_ms : 0;
+    count(walk, call->type == EVENT_LeaseAwaited ? LEASE_HAND_OVERS : LEASE_GRANTS);
 }
 
 /* ---- derived facts ---- */
 
-static void judge_expiry(struct walk *walk, const struct hash *grant)
+static void judge_hand_over(struct walk *walk, const struct payload_LeaseIssued *issued)
+{
+    uint32_t resource = 0;
+    struct checked_place place;
+
+    while (resource + 1 < N_RESOURCES && !span_eq(issued->resource, resource_name(resource)))
+        resource++;
+    walk->world->stats->checks[CHECK_QUEUE]++;
+    if (!checked_queue_take(&walk->leases->resources[resource].queue, walk->time_ms, &place) ||
+        !span_eq(issued->holder, client_name(place.client)) || issued->ttl_ms != place.call.ttl_ms)
+        object(walk, CHECK_QUEUE, resource, "granted to somebody else than the first waiter");
+    else
+        grant(walk, &place.call, place.client);
+}
+
+static void judge_expiry(struct walk *walk, const struct hash *id)
 {
     for (uint32_t i = 0; i < N_RESOURCES; i++) {
         struct checked_lease *lease = &walk->leases->resources[i];
-        if (!lease->is_held || !hash_eq(&lease->grant, grant))
+        if (!lease->is_held || !hash_eq(&lease->grant, id))
             continue;
         if (is_in_force(walk, lease))
             object(walk, CHECK_ONE_HOLDER, i, "a lease is ended before its time");
         lease->is_held = false;
+        lease->queue.is_called |= lease->claim_ttl_ms != 0 && !lease->is_abandoned;
         count(walk, LEASE_EXPIRIES);
         return;
     }
@@ -71,44 +107,77 @@ static void judge_derived(struct walk *walk, uint64_t n_events)
         struct wire_event event;
         union event_payload payload;
         walk->derived_cursor = cursor;
-        if (wire_decode_as(WIRE_event, derived.event, &event) == WIRE_OK &&
-            event_type_of(event.type) == EVENT_LeaseExpired &&
-            event_payload_decode(EVENT_LeaseExpired, event.payload, &payload).verdict == PAYLOAD_OK)
+        if (wire_decode_as(WIRE_event, derived.event, &event) != WIRE_OK)
+            continue;
+        enum event_type type = event_type_of(event.type);
+        if ((type != EVENT_LeaseExpired && type != EVENT_LeaseIssued) ||
+            event_payload_decode(type, event.payload, &payload).verdict != PAYLOAD_OK)
+            continue;
+        if (type == EVENT_LeaseExpired)
             judge_expiry(walk, &payload.LeaseExpired.lease_id);
+        else
+            judge_hand_over(walk, &payload.LeaseIssued);
     }
 }
 
 /* ---- clients' events ---- */
 
+/* The place that a claim or an abandonment names; NULL: none. */
+static const struct checked_place *place_of(const struct walk *walk, const struct lease_call *call)
+{
+    if (call->type != EVENT_LeaseClaimed && call->type != EVENT_LeaseAbandoned)
+        return NULL;
+    return checked_queue_find(&walk->leases->resources[call->resource].queue, &call->grant);
+}
+
 static enum outcome due_outcome(const struct walk *walk, const struct lease_call *call,
                                 uint32_t client)
 {
     const struct checked_lease *lease = &walk->leases->resources[call->resource];
+    const struct checked_place *place = place_of(walk, call);
 
+    if (call->type == EVENT_LeaseAwaited)
+        return OUTCOME_APPLIED;
+    if (place != NULL)
+        return client == place->client ? OUTCOME_APPLIED : OUTCOME_LEASE_NOT_HOLDER;
     if (call->type == EVENT_LeaseIssued)
-        return is_in_force(walk, lease) ? OUTCOME_LEASE_CONFLICT : OUTCOME_APPLIED;
+        return is_in_force(walk, lease) || checked_queue_bars(&lease->queue, walk->request)
+                   ? OUTCOME_LEASE_CONFLICT
+                   : OUTCOME_APPLIED;
     if (!is_in_force(walk, lease) || !hash_eq(&lease->grant, &call->grant))
         return OUTCOME_LEASE_LOST;
-    return client == lease->client ? OUTCOME_APPLIED : OUTCOME_LEASE_NOT_HOLDER;
+    if (client != lease->client)
+        return OUTCOME_LEASE_NOT_HOLDER;
+    return call->type == EVENT_LeaseAbandoned && lease->claim_ttl_ms == 0 ? OUTCOME_LEASE_LOST
+                                                                          : OUTCOME_APPLIED;
+}
+
+static void extend(struct checked_lease *lease, uint64_t end_ms)
+{
+    lease->expires_ms = end_ms > lease->expires_ms ? end_ms : lease->expires_ms;
+    lease->claim_ttl_ms = 0;
 }
 
 static void apply(struct walk *walk, const struct lease_call *call, uint32_t client)
 {
     struct checked_lease *lease = &walk->leases->resources[call->resource];
-    uint64_t end_ms = walk->time_ms + call->ttl_ms;
 
-    if (call->type == EVENT_LeaseIssued) {
-        lease->is_held = true;
-        lease->client = client;
-        lease->grant_before = lease->grant;
-        lease->grant = call->grant;
-        lease->expires_ms = end_ms;
-        count(walk, LEASE_GRANTS);
+    if (call->type == EVENT_LeaseClaimed || call->type == EVENT_LeaseAbandoned)
+        count(walk, call->type == EVENT_LeaseClaimed ? LEASE_CLAIMS : LEASE_ABANDONED);
+    if (call->type == EVENT_LeaseAwaited || place_of(walk, call) != NULL) {
+        checked_queue_apply(&lease->queue, call, client, walk->time_ms);
+    } else if (call->type == EVENT_LeaseIssued) {
+        grant(walk, call, client);
+    } else if (call->type == EVENT_LeaseClaimed) {
+        extend(lease, lease->claim_ttl_ms != 0 ? walk->time_ms + lease->claim_ttl_ms : 0);
+    } else if (call->type == EVENT_LeaseAbandoned) {
+        lease->is_abandoned = true;
     } else if (call->type == EVENT_LeaseRenewed) {
-        lease->expires_ms = end_ms > lease->expires_ms ? end_ms : lease->expires_ms;
+        extend(lease, walk->time_ms + call->ttl_ms);
         count(walk, LEASE_RENEWALS);
     } else {
         lease->is_held = false;
+        lease->queue.released_by = lease->queue.n > 0 ? walk->request : NULL;
         count(walk, LEASE_RELEASES);
     }
 }
@@ -126,10 +195,13 @@ static void judge_call(struct walk *walk, const struct lease_call *call, uint32_
                        enum outcome code)
 {
     enum outcome due = due_outcome(walk, call, client);
+    bool is_held = is_in_force(walk, &walk->leases->resources[call->resource]);
 
     walk->world->stats->checks[CHECK_ONE_HOLDER]++;
-    if (code == OUTCOME_APPLIED && due == OUTCOME_LEASE_CONFLICT)
+    if (code == OUTCOME_APPLIED && due == OUTCOME_LEASE_CONFLICT && is_held)
         object(walk, CHECK_ONE_HOLDER, call->resource, "granted while another lease is in force");
+    if (code == OUTCOME_APPLIED && due == OUTCOME_LEASE_CONFLICT && !is_held)
+        object(walk, CHECK_QUEUE, call->resource, "granted past those who wait");
     expect(walk, code, due);
     if (code == OUTCOME_APPLIED)
         apply(walk, call, client);
@@ -147,13 +219,14 @@ static void judge_request(struct walk *walk, const struct request *request)
     bool has_expired = walk->height > body->expiry_height;
 
     walk->leases->requests |= bit;
+    walk->request = request;
     walk->n_repeats += is_repeat && !has_expired;
     if (is_repeat)
         count(walk, LEASE_REPEATS);
     for (uint32_t i = 0; i < request->n_calls; i++, walk->n_events++) {
         enum outcome code = (enum outcome)walk->outcomes.codes.data[walk->n_events];
-        /* An event's own derived facts stand behind it, but happen before it takes effect. */
-        judge_derived(walk, walk->n_events + 1);
+        /* Before rules 3, the end of the lease in an event's way stands behind the event. */
+        judge_derived(walk, walk->n_events + !walk->world->clients.has_queues);
         if (has_expired || is_repeat)
             expect(walk, code, has_expired ? OUTCOME_EXPIRED : OUTCOME_REPLAYED);
         else
@@ -172,6 +245,9 @@ static void judge_shown(struct walk *walk, uint32_t resource, const struct shown
         (shown->is_held &&
          (!hash_eq(&shown->grant, &lease->grant) || shown->expires_ms != lease->expires_ms)))
         object(walk, CHECK_OUTCOME, resource, "a query shows another lease than the outcomes");
+    checked_queue_end_block(&lease->queue, walk->time_ms);
+    if (!lease->is_held && lease->queue.n > 0)
+        object(walk, CHECK_QUEUE, resource, "it stays free while somebody waits");
     if (!shown->is_held)
         return;
     if (!is_in_force(walk, lease))
@@ -207,6 +283,7 @@ static void judge_block(struct world *world, const struct block_result *result)
     judge_derived(&walk, 0);
     for (uint32_t i = 0; i < result->n_requests; i++)
         judge_request(&walk, result->requests[i]);
+    judge_derived(&walk, n_events);
     for (uint32_t i = 0; i < N_RESOURCES; i++)
         judge_shown(&walk, i, &result->shown[i]);
     leases->block = result->block;

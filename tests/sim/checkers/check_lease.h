@@ -7,6 +7,7 @@
 #ifndef APM2_SIM_CHECK_LEASE_H
 #define APM2_SIM_CHECK_LEASE_H
 
+#include "tests/sim/checkers/check_queue.h"
 #include "tests/sim/world/clients.h"
 
 struct host;
@@ -19,6 +20,9 @@ struct world;
     X(RENEWALS, "renewals")                                                                        \
     X(RELEASES, "releases")                                                                        \
     X(EXPIRIES, "expiries")                                                                        \
+    X(HAND_OVERS, "grants to waiters")                                                             \
+    X(CLAIMS, "claims")                                                                            \
+    X(ABANDONED, "places and grants given up")                                                     \
     X(LOST, "calls for a lease that had ended")                                                    \
     X(NOT_HOLDER, "calls for a rival's lease")                                                     \
     X(REPEATS, "bundles that were ordered again")                                                  \
@@ -57,6 +61,9 @@ struct checked_lease {
     uint32_t client;
     struct hash grant, grant_before; /* zero: there was none */
     uint64_t expires_ms;
+    uint64_t claim_ttl_ms; /* not 0: granted to a waiter, and not claimed */
+    bool is_abandoned;
+    struct checked_queue queue;
     uint64_t token;          /* the highest that was shown */
     struct hash token_grant; /* whose it is; zero: none was shown */
 };

@@ -43,6 +43,7 @@ const char *check_name(enum check check)
         [CHECK_CONFIG] = "config blocks make the set they name",
         [CHECK_ONE_HOLDER] = "a resource has one holder at a time",
         [CHECK_TOKENS] = "fencing tokens only grow",
+        [CHECK_QUEUE] = "waiters get a lease in order",
         [CHECK_OUTCOME] = "lease events get the right outcome",
         [CHECK_SAME_RESULT] = "all hosts get the same results",
     };

@@ -54,6 +54,7 @@ enum check {
     CHECK_CONFIG,        /* VOTE 7, for certified blocks */
     CHECK_ONE_HOLDER,    /* a resource has at most one holder at a time */
     CHECK_TOKENS,        /* a later grant of a resource has a higher fencing token */
+    CHECK_QUEUE,         /* waiters get a lease in order, as soon as its end is recorded */
     CHECK_OUTCOME,       /* each lease event gets the outcome that is due */
     CHECK_SAME_RESULT,   /* of a block: on all hosts, whole or in parts, and in a replay */
     CHECKS_END,

@@ -40,8 +40,9 @@ struct hash clients_schema(const struct clients *clients, enum event_type type)
     return digest;
 }
 
-void clients_reset(struct clients *clients, uint64_t seed)
+void clients_reset(struct clients *clients, uint64_t seed, bool has_queues)
 {
+    clients->has_queues = has_queues;
     clients->rng.state = seed ^ UINT64_C(0xc11e);
     clients->grace_ms = rng_chance(&clients->rng, 500) ? 0 : rng_between(&clients->rng, 1, 100);
     clients->salt = rng_next(&clients->rng);
@@ -56,6 +57,25 @@ static uint64_t draw_ttl(struct rng *rng)
     return rng_between(rng, 1, longest_ms[rng_below(rng, N_ELEMENTS(longest_ms))]);
 }
 
+/* A new waiter, or one that claims or gives up its place or its grant. */
+static struct lease_call draw_waiting(struct world *world, struct request *request,
+                                      struct lease_call call)
+{
+    struct rng *rng = &world->clients.rng;
+    const struct checked_lease *lease = &world->checkers.leases.resources[call.resource];
+    const struct checked_queue *queue = &lease->queue;
+    uint32_t at = rng_below(rng, queue->n + 1);
+
+    call.type = EVENT_LeaseAwaited;
+    if (hash_is_zero(&lease->grant) || rng_chance(rng, 600))
+        return call;
+    call.type = rng_chance(rng, 650) ? EVENT_LeaseClaimed : EVENT_LeaseAbandoned;
+    call.grant = at < queue->n ? queue->places[at].call.grant : lease->grant;
+    if (request->n_calls == 0 && rng_chance(rng, 900))
+        request->client = at < queue->n ? queue->places[at].client : lease->client;
+    return call;
+}
+
 /* Most renewals and releases come from the holder and name its grant. The others come from a rival,
  * or name the grant before. */
 static struct lease_call draw_call(struct world *world, struct request *request)
@@ -65,6 +85,8 @@ static struct lease_call draw_call(struct world *world, struct request *request)
     const struct checked_lease *lease = &world->checkers.leases.resources[call.resource];
 
     call.ttl_ms = draw_ttl(rng);
+    if (world->clients.has_queues && rng_chance(rng, 550))
+        return draw_waiting(world, request, call);
     if (hash_is_zero(&lease->grant) || !rng_chance(rng, lease->is_held ? 600 : 150))
         return call;
     call.type = rng_chance(rng, 600) ? EVENT_LeaseRenewed : EVENT_LeaseReleased;
@@ -86,6 +108,13 @@ static struct span encode_call(const struct clients *clients, const struct lease
     if (call->type == EVENT_LeaseIssued)
         payload.LeaseIssued = (struct payload_LeaseIssued){
             .resource = resource, .holder = client_name(client), .ttl_ms = call->ttl_ms};
+    else if (call->type == EVENT_LeaseAwaited)
+        payload.LeaseAwaited = (struct payload_LeaseAwaited){
+            .resource = resource, .holder = client_name(client), .ttl_ms = call->ttl_ms};
+    else if (call->type == EVENT_LeaseClaimed)
+        payload.LeaseClaimed = (struct payload_LeaseClaimed){resource, call->grant};
+    else if (call->type == EVENT_LeaseAbandoned)
+        payload.LeaseAbandoned = (struct payload_LeaseAbandoned){resource, call->grant};
     else if (call->type == EVENT_LeaseRenewed)
         payload.LeaseRenewed = (struct payload_LeaseRenewed){
             .resource = resource, .lease_id = call->grant, .ttl_ms = call->ttl_ms};
@@ -118,7 +147,8 @@ static void encode(const struct world *world, struct request *request, uint32_t 
         bundle_parse(span_of(request->bytes, size), &draft.chain, &request->bundle);
     MUST(verdict == BUNDLE_OK);
     for (uint32_t i = 0; i < request->n_calls; i++)
-        if (request->calls[i].type == EVENT_LeaseIssued)
+        if (request->calls[i].type == EVENT_LeaseIssued ||
+            request->calls[i].type == EVENT_LeaseAwaited)
             request->calls[i].grant = lease_id(&request->bundle.id, i);
 }
 

@@ -21,10 +21,11 @@ struct world;
 
 /* One event, as the client meant it. */
 struct lease_call {
-    enum event_type type; /* LeaseIssued, LeaseRenewed or LeaseReleased */
+    enum event_type type; /* of the family lease */
     uint32_t resource;
-    uint64_t ttl_ms;   /* not of a release */
-    struct hash grant; /* the id that an issue would get, or the one that the others name */
+    uint64_t ttl_ms; /* of an issue, a wait or a renewal */
+    struct hash
+        grant; /* the id that an issue or a wait would get, or the one that the others name */
 };
 
 struct request {
@@ -38,12 +39,13 @@ struct request {
 struct clients {
     struct rng rng;
     uint64_t grace_ms; /* between the end of a lease and the next grant: a parameter of genesis */
+    bool has_queues;   /* blocks are executed by rules 3, and clients wait for leases */
     uint64_t salt;     /* in the digests of schemas, so that each run has a genesis of its own */
     uint64_t drawn;    /* requests, a bit each */
     struct request requests[REQUESTS_MAX];
 };
 
-void clients_reset(struct clients *clients, uint64_t seed);
+void clients_reset(struct clients *clients, uint64_t seed, bool has_queues);
 
 /* Draws the request unless it is drawn already. A block at this height holds it. */
 const struct request *clients_request(struct world *world, uint32_t number, uint64_t height);

@@ -1,6 +1,7 @@
 #include "tests/sim/world/executor.h"
 
 #include "common/pure/base/must.h"
+#include "common/pure/governance/rules.h"
 #include "services/consensus/replica/replica.h"
 #include "tests/sim/world/sparse.h"
 #include "tests/sim/world/world.h"
@@ -12,8 +13,9 @@
 static const struct authority_limits limits = {
     .leases = 16, .capabilities = 8, .actors = 8, .expiry_heights_max = 15};
 
-static const enum event_type types[] = {EVENT_LeaseIssued, EVENT_LeaseRenewed, EVENT_LeaseReleased,
-                                        EVENT_LeaseExpired, EVENT_LeaseConflict};
+static const enum event_type types[] = {
+    EVENT_LeaseIssued,   EVENT_LeaseRenewed, EVENT_LeaseReleased, EVENT_LeaseExpired,
+    EVENT_LeaseConflict, EVENT_LeaseAwaited, EVENT_LeaseClaimed,  EVENT_LeaseAbandoned};
 
 struct executor {
     struct sparse arena;
@@ -22,6 +24,7 @@ struct executor {
     struct hash roots[EXECUTED_ROOTS]; /* by height */
 
     /* of the block that has begun */
+    struct wire_header header;
     struct block_result result;
     const struct applied *applied; /* NULL: there is more to do */
     struct bundle_view bundles[REQUESTS_MAX];
@@ -175,7 +178,10 @@ static struct replica_block prepare(struct world *world, const struct host *host
         executor->bundles[result->n_requests] = request->bundle;
         result->requests[result->n_requests++] = request;
     }
-    return (struct replica_block){header, executor->bundles, result->n_requests,
+    executor->header = *header;
+    if (world->clients.has_queues)
+        executor->header.rules_version = RULES_QUEUES;
+    return (struct replica_block){&executor->header, executor->bundles, result->n_requests,
                                   (int64_t)header->time_ms - (int64_t)WALL_START_MS};
 }
 

@@ -205,7 +205,8 @@ void world_reset(struct world *world, const struct world_setup *setup)
     world->healed_ms = 0;
     world->set = make_set(world, setup);
     roster_reset(world);
-    clients_reset(&world->clients, fake_mix(setup->seed, setup->clients_seed));
+    clients_reset(&world->clients, fake_mix(setup->seed, setup->clients_seed),
+                  setup->seed / 16 % 2 == 1);
     world->config = (struct core_config){
         .set = world->set,
         .genesis_root = executors_reset(world, setup->shares_replica),
