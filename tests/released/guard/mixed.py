@@ -6,6 +6,7 @@ that are built already, as in RELEASED_BUILDS=0.1.0=/path/a:0.1.1=/path/b.
 """
 
 import argparse
+import json
 import os
 import shutil
 from pathlib import Path
@@ -81,9 +82,48 @@ def use_old_command(old):
     old.run("lease", "release", "old/a", *client)
     held = old.run("lease", "hold", "old/a", *client, "--", "sh", "-c", "echo $APM2_LEASE_TOKEN")
     expect(int(held.stdout) > grant["token"], f"lease hold got the token {held.stdout}")
-    old.run("capability", "grant", "old", "--grantee", old.dir / "team.pem", "--right", "lease/*")
+    name = f"old-{grant['token']}"
+    old.run("capability", "grant", name, "--grantee", old.dir / "team.pem", "--right", "lease/*")
     status = old.status("n1")
     expect(status["quorum_met"] and status["validator_count"] == 4, f"consensus status: {status}")
+
+
+def move_to_rules_3(cluster):
+    cluster.run("governance", "set-parameter", "rules_version=3")
+    proposals = cluster.ask("governance", "list")["proposals"]
+    (proposal,) = (row["id"] for row in proposals if "rules_version=3" in json.dumps(row))
+    for node in cluster.nodes[:3]:
+        approve = ["governance", "approve", proposal, "--yes", "--node", node]
+        wait_until(lambda approve=approve: cluster.run(*approve))
+    for node in cluster.nodes:
+        wait_until(lambda n=node: expect(cluster.status(n)["rules_version"] == 3, f"rules of {n}"))
+
+
+def meet_a_queue(old, cluster):
+    """The old command's recall keeps a waiter out, and it can itself wait behind a queue."""
+    held = old.ask("lease", "issue", "old/queue", "--holder", "old", "--ttl", "1h")
+    wish = {"resource": "old/queue", "holder": "waiter", "ttl_ms": 3600000}
+    cluster.run("event", "submit", "-", input=json.dumps({"type": "LeaseAwaited", "payload": wish}))
+    elsewhere = old.work.dir / "other-user"
+    recall = [old.build.apm2, "lease", "release", "old/queue", "--lease-id", held["lease_id"]]
+    old.work.run(recall, old.env | {"XDG_STATE_HOME": str(elsewhere)})
+    holder = old.lease("old/queue")["holder"]
+    expect(holder == "recalled:old", f"after a recall the holder is {holder}")
+    old.work.run(recall[:4], old.env | {"XDG_STATE_HOME": str(elsewhere)})
+    holder = old.lease("old/queue")["holder"]
+    expect(holder == "waiter", f"after the release the holder is {holder}")
+    # It gets the lease once the waiter's unclaimed grant has lapsed.
+    old.run("lease", "hold", "old/queue", "--wait", "--", "true")
+
+
+def use_old_programs(report, label, old, cluster):
+    programs = old.work.dir / "programs"
+    with report.check(f"{label}: the old command"):
+        use_old_command(old)
+    with report.check(f"{label}: the old library, from C"):
+        run_c(cluster, programs, programs, old.build)
+    with report.check(f"{label}: the old library, from Python"):
+        run_python(cluster, programs, old.build)
 
 
 def check_release(report, fixture):
@@ -126,12 +166,12 @@ def check_release(report, fixture):
         with report.step(f"{name}: the remaining nodes are upgraded"):
             for node in cluster.nodes[2:]:
                 replace_node(cluster, node, TODAY)
-        with report.check(f"{name}: the old command against new nodes"):
-            use_old_command(old)
-        with report.check(f"{name}: the old library against new nodes, from C"):
-            run_c(cluster, work.dir / "programs", work.dir / "programs", release)
-        with report.check(f"{name}: the old library against new nodes, from Python"):
-            run_python(cluster, work.dir / "programs", release)
+        use_old_programs(report, f"{name} against new nodes", old, cluster)
+        with report.step(f"{name}: the cluster moves to rules 3"):
+            move_to_rules_3(cluster)
+        use_old_programs(report, f"{name} under rules 3", old, cluster)
+        with report.check(f"{name} under rules 3: the old command meets a queue"):
+            meet_a_queue(old, cluster)
         with report.check(f"{name}: the ledger verifies on every node"):
             height = cluster.wait_for_agreement(cluster.nodes)
             for node in cluster.nodes:
