@@ -16,7 +16,7 @@ platform_sources = files(
 # What the client library does not use.
 node_platform_sources = files(
   'db/db.c', 'db/db_array.c', 'db/db_connect.c', 'db/db_console.c', 'db/db_group.c', 'db/db_pipeline.c', 'db/db_session.c',
-  'db/db_watch.c', 'db/migrate.c',
+  'db/conninfo.c', 'db/db_open.c', 'db/db_watch.c', 'db/migrate.c',
   'ledger/ledger_error.c', 'ledger/ledger_export.c', 'ledger/ledger_import.c', 'ledger/ledger_pages.c', 'ledger/ledger_reader.c',
   'ledger/ledger_restore.c', 'ledger/ledger_scan.c', 'ledger/ledger_withhold.c', 'ledger/ledger_writer.c',
   'ledger/ledger_read.c', 'ledger/ledger_view.c', 'ledger/ledger_write.c',

@@ -1,6 +1,15 @@
 -- Who may touch what; run by every `apm2 db migrate` where the roles exist.
 -- apm2_consensus logs in as, or is granted to, the writing service's user;
 -- apm2_read is for everybody else.
+DO $$ BEGIN
+    -- The tables may be in a schema of their owner's, which is closed to others at first.
+    IF NOT has_schema_privilege('public', current_schema(), 'USAGE')
+       AND has_schema_privilege(current_schema(), 'USAGE WITH GRANT OPTION') THEN
+        EXECUTE format('GRANT USAGE ON SCHEMA %I TO apm2_consensus, apm2_anti_entropy,'
+                       ' apm2_byzantine_monitor, apm2_schema_registry, apm2_read',
+                       current_schema());
+    END IF;
+END $$;
 GRANT SELECT ON schema_migration TO apm2_consensus, apm2_anti_entropy, apm2_read;
 GRANT SELECT, UPDATE ON fence, safety TO apm2_consensus;
 GRANT SELECT, INSERT ON chain, segment, bundle_index TO apm2_consensus;

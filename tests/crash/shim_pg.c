@@ -33,9 +33,9 @@ static const char *session_step(const char *sql)
         const char *part;
         const char *name;
     } steps[] = {
-        {"set_config", "settings"},     {"schema_migration", "version"},
-        {"UPDATE fence", "take_fence"}, {"FROM fence", "see_fence"},
-        {"pg_try_advisory", "lock"},
+        {"set_config", "settings"},      {"pg_try_advisory", "lock"},
+        {"schema_migration", "version"}, {"UPDATE fence", "take_fence"},
+        {"FROM fence", "see_fence"},
     };
     for (size_t i = 0; i < N_ELEMENTS(steps); i++)
         if (strstr(sql, steps[i].part) != NULL)

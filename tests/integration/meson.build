@@ -7,6 +7,7 @@ integration_tests = {
   'client_listener': [['../support/raw_curve.c'], [platform_dep]],
   'db': [['../support/pg.c'], [platform_dep]],
   'db_console': [['../support/pg.c'], [platform_dep]],
+  'db_site': [['../support/pg.c'], [platform_dep]],
   'fence': [['../support/pg.c'], [platform_dep]],
   'evidence_store': [['../support/pg.c'], [byzantine_monitor_dep]],
   'store': [['../support/pg.c', '../support/store_rig.c'], [node_dep]],

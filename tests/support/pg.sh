@@ -5,12 +5,13 @@
 #   crash DIR      stops it at once, as a power cut would stop its processes
 #   destroy DIR    stops it and removes DIR
 # Root runs it as the user postgres, whom PostgreSQL insists on.
+# APM2_POSTGRES_BIN selects another version of the server.
 set -eu
 
 verb=$1
 dir=$2
 
-bindir=$(pg_config --bindir)
+bindir=${APM2_POSTGRES_BIN:-$(pg_config --bindir)}
 as_server() {
     if [ "$(id -u)" = 0 ]; then
         (cd / && setpriv --reuid=postgres --regid=postgres --init-groups -- "$@")

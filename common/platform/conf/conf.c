@@ -3,6 +3,7 @@
 #include "common/platform/conf/conf_yaml.h"
 #include "common/platform/os/mem.h"
 #include "common/pure/base/must.h"
+#include "common/pure/base/quote.h"
 
 #include <glob.h>
 #include <libgen.h>
@@ -125,8 +126,8 @@ static enum apm_err put(struct reading *reading, enum setting setting, const cha
         reading->conf->values[setting] = value;
     } else {
         bool is_secret = table[setting].type == CONF_conninfo;
-        buf_printf(reading->message, "%s: %s: \"%.200s\" %s", origin, table[setting].name,
-                   is_secret ? "***" : text, buf_str(&why));
+        buf_printf(reading->message, "%s: %s: \"%s\" %s", origin, table[setting].name,
+                   is_secret ? QUOTE_HIDDEN : quote_typed(text).text, buf_str(&why));
     }
     buf_release(&why);
     return is_sound ? APM_OK : APM_ERR_CONFIG;
@@ -136,7 +137,7 @@ static enum apm_err refuse_unknown(struct reading *reading, const char *name, co
 {
     unsigned apart = 0;
     enum setting near = nearest(name, &apart);
-    buf_printf(reading->message, "%s: unknown setting \"%s\"", origin, name);
+    buf_printf(reading->message, "%s: unknown setting \"%s\"", origin, quote_typed(name).text);
     if (apart <= 1 + strlen(name) / 3) {
         buf_printf(reading->message, "; did you mean %s?", table[near].name);
     } else {
@@ -151,7 +152,8 @@ static enum apm_err put_key(struct reading *reading, const char *key, const char
 {
     char name[NAME_BYTES_MAX + 1] = "";
     if (!spell(key, name)) {
-        buf_printf(reading->message, "%s: unknown setting \"%.80s...\"", origin, key);
+        buf_printf(reading->message, "%s: unknown setting \"%.80s...\"", origin,
+                   quote_typed(key).text);
         return APM_ERR_CONFIG;
     }
     enum setting setting = find(name);
@@ -249,7 +251,7 @@ static enum apm_err read_flags(struct reading *reading, const struct conf_source
 {
     enum apm_err err = APM_OK;
     for (size_t i = 0; err == APM_OK && i < sources->n_flags; i++) {
-        char *origin = mem_printf("--%s", sources->flags[i].key);
+        char *origin = mem_printf("--%s", quote_typed(sources->flags[i].key).text);
         err = put_key(reading, sources->flags[i].key, sources->flags[i].value, origin);
         free(origin);
     }

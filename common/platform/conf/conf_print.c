@@ -1,87 +1,12 @@
 #include "common/platform/conf/conf_value.h"
 
-#include <ctype.h>
-
-static const char password_key[] = "password";
-
-/* Where the value that begins at `at` ends: a quote may hold blanks, a backslash
- * anything. */
-static const char *end_of_value(const char *at)
-{
-    bool is_quoted = *at == '\'';
-    at += is_quoted ? 1 : 0;
-    for (; *at != 0; at++) {
-        bool is_end = is_quoted ? *at == '\'' : isspace((unsigned char)*at) || *at == '&';
-        if (is_end) {
-            return at + (is_quoted ? 1 : 0);
-        }
-        if (*at == '\\' && at[1] != 0) {
-            at++;
-        }
-    }
-    return at;
-}
-
-/* If a password's value begins in `at`, what comes before it; else 0. */
-static size_t password_prefix(const char *at)
-{
-    if (strncasecmp(at, password_key, strlen(password_key)) != 0) {
-        return 0;
-    }
-    const char *after = at + strlen(password_key);
-    after += strspn(after, " \t");
-    if (*after != '=') {
-        return 0;
-    }
-    after++;
-    after += strspn(after, " \t");
-    return (size_t)(after - at);
-}
-
-/* postgresql://user:secret@host: the part between ':' and the last '@' before the path. */
-static bool find_uri_password(const char *text, struct span *ret_password)
-{
-    const char *scheme = strstr(text, "://");
-    if (scheme == NULL) {
-        return false;
-    }
-    const char *start = scheme + 3;
-    size_t authority = strcspn(start, "?#");
-    const char *at_sign = memrchr(start, '@', authority);
-    const char *colon = at_sign == NULL ? NULL : memchr(start, ':', (size_t)(at_sign - start));
-    if (colon == NULL) {
-        return false;
-    }
-    *ret_password = span_of(colon + 1, (size_t)(at_sign - colon - 1));
-    return true;
-}
-
-static void print_conninfo(const char *text, struct buf *ret_text)
-{
-    struct span secret = {0};
-    bool has_secret = find_uri_password(text, &secret);
-    for (const char *at = text; *at != 0;) {
-        size_t prefix = password_prefix(at);
-        if (has_secret && (const uint8_t *)at == secret.data) {
-            buf_text(ret_text, "***");
-            at += secret.size;
-            has_secret = false;
-        } else if (prefix > 0) {
-            buf_append(ret_text, at, prefix);
-            buf_text(ret_text, "***");
-            at = end_of_value(at + prefix);
-        } else {
-            buf_char(ret_text, *at);
-            at++;
-        }
-    }
-}
+#include "common/platform/db/conninfo.h"
 
 static void print_value(const struct conf *conf, enum setting setting, struct buf *ret_text)
 {
     const struct conf_setting *row = conf_setting(setting);
     if (row->type == CONF_conninfo) {
-        print_conninfo(conf->values[setting].text, ret_text);
+        conninfo_print(conf->values[setting].text, ret_text);
     } else {
         conf_value_print(row, &conf->values[setting], ret_text);
     }

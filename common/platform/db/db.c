@@ -5,7 +5,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "common/platform/os/blocking_call.h"
+#include "common/platform/db/db_open.h"
 #include "common/platform/os/mem.h"
 #include "common/pure/base/one_line.h"
 #include "common/pure/base/must.h"
@@ -33,7 +33,7 @@ void db_destroy(struct db **db)
 {
     if (*db == NULL)
         return;
-    db_connect_end(*db);
+    db_open_end(&(*db)->connecting);
     PQfinish((*db)->conn);
     free((*db)->conninfo);
     free((*db)->node);
@@ -70,7 +70,7 @@ uint64_t db_fence_epoch(const struct db *db)
 int db_fd(const struct db *db)
 {
     if (db->connecting != NULL)
-        return blocking_call_fd(db->connecting);
+        return db_open_fd(db->connecting);
     return db->conn == NULL ? -1 : PQsocket(db->conn);
 }
 
@@ -114,8 +114,7 @@ const char *db_reason(const PGresult *result)
     const char *state = PQresultErrorField(result, PG_DIAG_SQLSTATE);
     /* A statement that we prepared is unknown, or one that we did not is known. */
     if (state != NULL && (strcmp(state, "26000") == 0 || strcmp(state, "42P05") == 0))
-        return "a pooler changes the session between transactions; set pool_mode = session there, "
-               "or connect to PostgreSQL itself";
+        return DB_POOLED_TEXT;
     return PQresultErrorMessage(result);
 }
 
@@ -134,7 +133,7 @@ static void drop(struct db *db)
      * tried at the shortest interval for ever. */
     if (db->state == DB_UP && db->now_ms - db->up_since_ms >= BACKOFF_MAX_MS)
         db->backoff_ms = BACKOFF_MIN_MS;
-    db_connect_end(db);
+    db_open_end(&db->connecting);
     PQfinish(db->conn);
     db->conn = NULL;
     db->state = db_is_final(db->error) ? DB_STOPPED : DB_WAITING;

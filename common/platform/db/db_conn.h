@@ -46,8 +46,7 @@ struct db {
     char *conninfo, *node; /* its own: settings are replaced at a reload */
     enum db_state state;
     PGconn *conn;
-    struct blocking_call *connecting; /* CONNECTING */
-    struct db_handshake *handshake;   /* what it works on */
+    struct db_open *connecting; /* CONNECTING */
     bool wants_write;
 
     uint64_t now_ms;       /* of the latest db_ready */
@@ -101,8 +100,6 @@ void db_connect_start(struct db *db);
 /* True: `conn` is there, its server ready for the session's statements. */
 bool db_connect_step(struct db *db);
 uint64_t db_connect_deadline_ms(const struct db *db);
-/* Of an attempt that is not wanted any more, too. */
-void db_connect_end(struct db *db);
 
 /* ---- db_pipeline.c ---- */
 

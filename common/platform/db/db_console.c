@@ -7,7 +7,9 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "common/platform/db/conninfo.h"
 #include "common/platform/db/db_conn.h"
+#include "common/platform/db/db_open.h"
 #include "common/platform/os/clock.h"
 #include "common/platform/os/mem.h"
 #include "common/pure/base/ids.h"
@@ -25,17 +27,17 @@ struct db_console {
 
 /* ---- waiting ---- */
 
-static uint64_t deadline_of(const struct db_console *console)
+static uint64_t deadline_after(const struct db_console_setup *setup, uint64_t timeout_ms)
 {
-    uint64_t deadline_ms = clock_mono_ms() + console->setup.timeout_ms;
-    uint64_t last_ms = console->setup.deadline_ms;
+    uint64_t deadline_ms = clock_mono_ms() + timeout_ms;
+    uint64_t last_ms = setup->deadline_ms;
     return last_ms != 0 && last_ms < deadline_ms ? last_ms : deadline_ms;
 }
 
 /* False when time is up. */
-static bool wait_for(PGconn *conn, short events, uint64_t deadline_ms)
+static bool wait_for(int fd, uint64_t deadline_ms)
 {
-    struct pollfd socket = {.fd = PQsocket(conn), .events = events};
+    struct pollfd socket = {.fd = fd, .events = POLLIN};
     for (;;) {
         uint64_t now_ms = clock_mono_ms();
         int left_ms = now_ms < deadline_ms ? (int)(deadline_ms - now_ms) : 0;
@@ -50,7 +52,7 @@ static bool wait_for(PGconn *conn, short events, uint64_t deadline_ms)
 static bool has_answer(PGconn *conn, uint64_t deadline_ms)
 {
     while (PQisBusy(conn)) {
-        if (!wait_for(conn, POLLIN, deadline_ms))
+        if (!wait_for(PQsocket(conn), deadline_ms))
             return false;
         if (!PQconsumeInput(conn))
             return true; /* the connection is lost: PQgetResult says so */
@@ -70,49 +72,46 @@ static uid_t connect_as(const struct db_console_setup *setup)
     return folder.st_uid;
 }
 
-static PGconn *begin(const struct db_console_setup *setup)
+static enum apm_err await_connection(const struct db_console_setup *setup, PGconn **ret_conn,
+                                     struct error_detail *ret_detail)
 {
-    const char *const keywords[] = {"client_encoding", "dbname", "application_name", NULL};
-    const char *const values[] = {"UTF8", setup->conninfo, setup->program, NULL};
+    /* Silent hosts of a list do not use up the time of the one that answers. A single host has all
+     * of it: our deadline comes before libpq's. */
+    uint64_t n_others = conninfo_n_hosts(setup->conninfo) - 1;
+    uint64_t deadline_ms =
+        deadline_after(setup, setup->timeout_ms + n_others * DB_OPEN_HOST_S * 1000);
+    const struct db_target target = {
+        .conninfo = setup->conninfo,
+        .name = setup->program,
+        .encoding = "UTF8",
+        .host_timeout_s = n_others > 0 ? DB_OPEN_HOST_S : setup->timeout_ms / 1000 + DB_OPEN_HOST_S,
+        .accepts_read_only = !setup->needs_primary,
+    };
+    char detail[DB_DETAIL_MAX] = "the server does not answer the connection attempt";
+    enum apm_err err = APM_ERR_DB_UNREACHABLE;
+
+    struct db_open *open = db_open_start(&target);
+    if (open == NULL)
+        return explain(ret_detail, err, DB_OPEN_NO_THREAD);
+    if (wait_for(db_open_fd(open), deadline_ms))
+        err = db_open_take(open, ret_conn, detail);
+    db_open_end(&open);
+    return err == APM_OK ? APM_OK : explain(ret_detail, err, "%s", detail);
+}
+
+static enum apm_err connect_console(const struct db_console_setup *setup, PGconn **ret_conn,
+                                    struct error_detail *ret_detail)
+{
     uid_t self = geteuid(), other = connect_as(setup);
     /* Under systemd's restrictions not even the change to oneself is allowed. */
     if (other == self)
-        return PQconnectStartParams(keywords, values, 1);
+        return await_connection(setup, ret_conn, ret_detail);
     if (seteuid(other) != 0)
-        return NULL;
-    PGconn *conn = PQconnectStartParams(keywords, values, 1);
+        return explain(ret_detail, APM_ERR_DB_UNREACHABLE,
+                       "cannot connect as the owner of the node's data");
+    enum apm_err err = await_connection(setup, ret_conn, ret_detail);
     MUST(seteuid(self) == 0); /* never go on as somebody else */
-    return conn;
-}
-
-static bool shake_hands(PGconn *conn, uint64_t deadline_ms)
-{
-    PostgresPollingStatusType step = PGRES_POLLING_WRITING;
-    while (PQstatus(conn) != CONNECTION_BAD) {
-        short events = step == PGRES_POLLING_READING ? POLLIN : POLLOUT;
-        if (!wait_for(conn, events, deadline_ms))
-            return false;
-        step = PQconnectPoll(conn);
-        if (step == PGRES_POLLING_OK || step == PGRES_POLLING_FAILED)
-            return true;
-    }
-    return true;
-}
-
-static PGconn *connect_until(const struct db_console_setup *setup, uint64_t deadline_ms,
-                             struct error_detail *ret_detail)
-{
-    PGconn *conn = begin(setup);
-    bool is_answered = conn != NULL && shake_hands(conn, deadline_ms);
-    if (is_answered && PQstatus(conn) == CONNECTION_OK)
-        return conn;
-    const char *text =
-        conn == NULL ? "cannot connect as the owner of the node's data" : PQerrorMessage(conn);
-    if (conn != NULL && !is_answered)
-        text = "the server accepts the connection, but does not answer";
-    (void)explain(ret_detail, APM_ERR_DB_UNREACHABLE, "%.*s", (int)strcspn(text, "\n"), text);
-    PQfinish(conn);
-    return NULL;
+    return err;
 }
 
 enum apm_err db_console_open(const struct db_console_setup *setup, struct db_console **ret_console,
@@ -122,10 +121,10 @@ enum apm_err db_console_open(const struct db_console_setup *setup, struct db_con
     console->setup = *setup;
     if (setup->timeout_ms == 0)
         console->setup.timeout_ms = DB_CONSOLE_PATIENCE_MS;
-    console->conn = connect_until(setup, deadline_of(console), ret_detail);
-    if (console->conn == NULL) {
+    enum apm_err err = connect_console(&console->setup, &console->conn, ret_detail);
+    if (err != APM_OK) {
         free(console);
-        return APM_ERR_DB_UNREACHABLE;
+        return err;
     }
     *ret_console = console;
     return APM_OK;
@@ -176,10 +175,13 @@ static bool find_holders(struct db_console *console, PGconn *other)
 /* True: give up. */
 static bool is_too_late(struct db_console *console)
 {
-    struct error_detail ignored;
+    struct db_console_setup question = console->setup;
+    PGconn *other = NULL;
+
+    question.timeout_ms = QUESTION_MS;
+    question.deadline_ms = 0;
     (void)explain(&console->why, APM_ERR_TIMED_OUT, "the server does not answer");
-    PGconn *other = connect_until(&console->setup, clock_mono_ms() + QUESTION_MS, &ignored);
-    if (other == NULL)
+    if (connect_console(&question, &other, NULL) != APM_OK)
         return true;
     PQclear(PQexec(other, "SET statement_timeout = 2000"));
     bool is_held = find_holders(console, other);
@@ -195,9 +197,10 @@ static bool is_too_late(struct db_console *console)
 /* The last result, as PQexec has it. */
 static PGresult *collect(struct db_console *console)
 {
+    const struct db_console_setup *setup = &console->setup;
     PGresult *last = NULL;
     for (;;) {
-        while (!has_answer(console->conn, deadline_of(console))) {
+        while (!has_answer(console->conn, deadline_after(setup, setup->timeout_ms))) {
             console->is_late = is_too_late(console);
             if (!console->is_late)
                 continue;
@@ -292,6 +295,18 @@ bool db_console_is_direct(struct db_console *console)
     return is_direct;
 }
 
+/* By SQLSTATE. Class 57 is an operator's intervention, and 08 a broken connection. */
+static enum apm_err err_of_state(const char *state)
+{
+    if (state != NULL && strcmp(state, "57014") == 0)
+        return APM_ERR_TIMED_OUT;
+    if (state == NULL || strncmp(state, "57", 2) == 0 || strncmp(state, "08", 2) == 0)
+        return APM_ERR_DB_UNREACHABLE;
+    if (strcmp(state, "42501") == 0)
+        return APM_ERR_DENIED;
+    return db_state_is_damage(state) ? APM_ERR_DB_DAMAGED : APM_ERR_DB_FAILED;
+}
+
 enum apm_err db_console_error(const struct db_console *console, const PGresult *result,
                               struct error_detail *ret_detail)
 {
@@ -299,29 +314,5 @@ enum apm_err db_console_error(const struct db_console *console, const PGresult *
         return explain(ret_detail, APM_ERR_TIMED_OUT, "%s", console->why.text);
     const char *state = PQresultErrorField(result, PG_DIAG_SQLSTATE);
     const char *text = PQerrorMessage(console->conn);
-    enum apm_err err = state == NULL                 ? APM_ERR_DB_UNREACHABLE
-                       : strcmp(state, "42501") == 0 ? APM_ERR_DENIED
-                       : db_state_is_damage(state)   ? APM_ERR_DB_DAMAGED
-                                                     : APM_ERR_DB_FAILED;
-    return explain(ret_detail, err, "%.*s", (int)strcspn(text, "\n"), text);
-}
-
-/* ---- connection strings ---- */
-
-bool db_place_read(const char *conninfo, struct db_place *ret_place)
-{
-    PQconninfoOption *options = PQconninfoParse(conninfo, NULL);
-    const struct {
-        const char *keyword;
-        char *to;
-    } wanted[] = {
-        {"host", ret_place->host}, {"user", ret_place->user}, {"dbname", ret_place->name}};
-
-    *ret_place = (struct db_place){.host = ""};
-    for (PQconninfoOption *option = options; option != NULL && option->keyword != NULL; option++)
-        for (size_t i = 0; i < N_ELEMENTS(wanted); i++)
-            if (strcmp(option->keyword, wanted[i].keyword) == 0 && option->val != NULL)
-                (void)snprintf(wanted[i].to, DB_WORD_BYTES, "%s", option->val);
-    PQconninfoFree(options);
-    return options != NULL && ret_place->user[0] != 0 && ret_place->name[0] != 0;
+    return explain(ret_detail, err_of_state(state), "%.*s", (int)strcspn(text, "\n"), text);
 }

@@ -26,19 +26,12 @@ struct db_console_setup {
     uint64_t timeout_ms;  /* for connecting and for each answer; 0: DB_CONSOLE_PATIENCE_MS */
     uint64_t deadline_ms; /* of everything together (clock.h); 0: none */
     bool is_patient;      /* a statement that the server works on may take longer */
+    bool needs_primary;   /* otherwise a read-only server will do if no host accepts writes */
 };
 
 struct db_console;
 
-/* Whose database a connection string means; "" where it does not say. */
-#define DB_WORD_BYTES 1100u
-struct db_place {
-    char host[DB_WORD_BYTES], user[DB_WORD_BYTES], name[DB_WORD_BYTES];
-};
-/* False: it cannot be read, or names no user or no database. */
-bool db_place_read(const char *conninfo, struct db_place *ret_place);
-
-/* DB_UNREACHABLE with the reason. */
+/* DB_UNREACHABLE with the reason, or CONFIG for a malformed connection string. */
 WARN_UNUSED enum apm_err db_console_open(const struct db_console_setup *setup,
                                          struct db_console **ret_console,
                                          struct error_detail *ret_detail);
@@ -75,7 +68,8 @@ void db_console_free_rows(struct db_rows **rows);
 WARN_UNUSED enum apm_err db_console_commit(struct db_console *console,
                                            struct error_detail *ret_detail);
 
-/* Why the last one failed: TIMED_OUT, DENIED, DB_DAMAGED, DB_FAILED or DB_UNREACHABLE. */
+/* Why the last one failed: TIMED_OUT (also if somebody cancelled it), DENIED, DB_DAMAGED,
+ * DB_UNREACHABLE (also if the server ended the session) or DB_FAILED. */
 enum apm_err db_console_error(const struct db_console *console, const PGresult *result,
                               struct error_detail *ret_detail);
 

@@ -9,6 +9,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "common/platform/db/db_schema.h"
 #include "common/pure/base/hash.h"
 #include "common/pure/base/must.h"
 
@@ -35,8 +36,7 @@ static void ask(struct db *db, enum db_pending_kind kind, const char *sql, const
 void db_session_start(struct db *db)
 {
     ask(db, DB_ASKED_SETTINGS,
-        "SELECT set_config('synchronous_commit', CASE current_setting('synchronous_commit')"
-        " WHEN 'remote_apply' THEN 'remote_apply' ELSE 'on' END, false),"
+        "SELECT current_setting('synchronous_commit'),"
         " current_setting('fsync'), current_setting('full_page_writes'),"
         " set_config('idle_in_transaction_session_timeout', '10s', false),"
         " set_config('client_connection_check_interval', '5s', false),"
@@ -198,7 +198,7 @@ static void ask_lock(struct db *db)
     char text[32];
     (void)snprintf(text, sizeof(text), "%" PRId64, db_fence_lock(db->setup.fence));
     ask(db, DB_ASKED_EPOCH, "SELECT epoch FROM fence WHERE service = $1", db->setup.fence);
-    ask(db, DB_ASKED_LOCK, "SELECT pg_try_advisory_lock($1::bigint)", text);
+    ask(db, DB_ASKED_LOCK, "SELECT pg_try_advisory_lock(" DB_SCHEMA_LOCK("$1::bigint") ")", text);
     db_flush(db);
 }
 

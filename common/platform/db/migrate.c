@@ -6,6 +6,7 @@
 #include <stdlib.h>
 
 #include "common/platform/db/db.h"
+#include "common/platform/db/db_schema.h"
 #include "common/pure/base/hash.h"
 
 /* "apm2 migr": two migrations of one database never run at once. */
@@ -48,24 +49,62 @@ static enum apm_err run(struct migrator *m, const char *what, const char *sql, c
     return err;
 }
 
+/* New tables go into the first schema of the search path. If ours are in a later one, as when the
+ * user got a schema of its own afterwards, a second, empty set would hide them. Tables that we may
+ * not read are another node's. */
+static const char session_sql[] =
+    "SET client_min_messages = warning;"
+    " SELECT set_config('search_path', " DB_SCHEMA_OID "::regnamespace::text, false)"
+    " WHERE has_table_privilege(to_regclass('schema_migration'), 'SELECT')";
+
 static enum apm_err open_database(struct migrator *m, const struct db_console_setup *setup)
 {
+    struct db_console_setup primary = *setup;
     struct error_detail why;
-    if (db_console_open(setup, &m->console, &why) != APM_OK)
-        return fail(m, APM_ERR_DB_UNREACHABLE, "cannot connect", why.text);
-    return run(m, "cannot prepare the session",
-               "SET client_min_messages = warning; SET synchronous_commit = on", NULL);
+
+    primary.needs_primary = true;
+    enum apm_err err = db_console_open(&primary, &m->console, &why);
+    if (err != APM_OK)
+        return fail(m, err, "cannot connect", why.text);
+    return run(m, "cannot prepare the session", session_sql, NULL);
+}
+
+static bool is_true(struct migrator *m, const char *sql)
+{
+    PGresult *result = db_console_run(m->console, sql);
+    bool is_yes = PQresultStatus(result) == PGRES_TUPLES_OK && PQntuples(result) == 1 &&
+                  strcmp(PQgetvalue(result, 0, 0), "t") == 0;
+    PQclear(result);
+    return is_yes;
+}
+
+/* Since PostgreSQL 15, only the database's owner may create tables in `public`. */
+static void advise_own_schema(struct migrator *m)
+{
+    char *detail = m->report->detail;
+    size_t size = strlen(detail);
+
+    if (is_true(m, "SELECT to_regclass('schema_migration') IS NULL"
+                   " AND has_schema_privilege(current_schema(), 'CREATE') IS NOT TRUE"))
+        (void)snprintf(detail + size, sizeof(m->report->detail) - size,
+                       "; let the user own the database, or give it a schema: "
+                       "CREATE SCHEMA AUTHORIZATION name_of_user");
 }
 
 static enum apm_err ensure_table(struct migrator *m)
 {
-    return run(m, "cannot create schema_migration",
-               "BEGIN;" MIGRATE_LOCK ";"
-               "CREATE TABLE IF NOT EXISTS schema_migration ("
-               " version bigint PRIMARY KEY, name text NOT NULL, digest bytea NOT NULL,"
-               " applied_at timestamptz NOT NULL);"
-               "COMMIT",
-               "COMMIT");
+    enum apm_err err = run(m, "cannot create schema_migration",
+                           "BEGIN;" MIGRATE_LOCK ";"
+                           "CREATE TABLE IF NOT EXISTS schema_migration ("
+                           " version bigint PRIMARY KEY, name text NOT NULL, digest bytea NOT NULL,"
+                           " applied_at timestamptz NOT NULL);"
+                           "COMMIT",
+                           "COMMIT");
+    if (err != APM_OK) {
+        PQclear(db_console_run(m->console, "ROLLBACK"));
+        advise_own_schema(m);
+    }
+    return err;
 }
 
 /* ---- one migration, inside its transaction ---- */
@@ -154,15 +193,6 @@ static enum apm_err apply(struct migrator *m, const struct migration *migration,
 
 /* ---- the database's version, roles ---- */
 
-static bool is_true(struct migrator *m, const char *sql)
-{
-    PGresult *result = db_console_run(m->console, sql);
-    bool is_yes = PQresultStatus(result) == PGRES_TUPLES_OK && PQntuples(result) == 1 &&
-                  strcmp(PQgetvalue(result, 0, 0), "t") == 0;
-    PQclear(result);
-    return is_yes;
-}
-
 static enum apm_err check_version(struct migrator *m)
 {
     PGresult *result =
@@ -236,7 +266,6 @@ static enum apm_err grant(struct migrator *m)
 static bool is_up_to_date(struct migrator *m)
 {
     struct migrate_report before = *m->report;
-    PQclear(db_console_run(m->console, "ROLLBACK"));
     if (check_version(m) == APM_OK && m->report->version >= migrations[n_migrations - 1].version) {
         m->report->detail[0] = 0;
         return true;
@@ -265,6 +294,7 @@ static enum apm_err renew_schemas(struct migrator *m)
 static void analyse_catalogues(struct migrator *m)
 {
     PQclear(db_console_run(m->console, "SELECT pg_stat_force_next_flush()"));
+    PQclear(db_console_run(m->console, "SET client_min_messages = error"));
     PQclear(db_console_run(m->console, "ANALYZE pg_attribute, pg_class, pg_depend"));
 }
 

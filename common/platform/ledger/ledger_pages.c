@@ -3,7 +3,10 @@
 #include <stdlib.h>
 
 #include "common/platform/db/db.h"
+#include "common/platform/db/db_schema.h"
 #include "common/platform/os/mem.h"
+
+#define NO_SUCH_OPERATOR "42883"
 
 /* Each table that we may read: its name, statements that read all of it and of its indexes, and
  * whether its service gets missing rows back. record_send reads all of a row, also what is
@@ -18,7 +21,7 @@ static const char tables_sql[] =
     "     FROM generate_series(1, indnkeyatts) k)), ';') FROM pg_index WHERE indrelid = t.oid)),"
     "  relname IN ('block', 'committed', 'segment', 'bundle_index', 'epoch_proof', 'safety',"
     "   'chain', 'schema_text', 'feed_record')"
-    " FROM pg_class t WHERE relkind = 'r' AND relnamespace = current_schema()::regnamespace"
+    " FROM pg_class t WHERE relkind = 'r' AND relnamespace = " DB_SCHEMA_OID
     " AND has_table_privilege(t.oid, 'SELECT') ORDER BY relname";
 
 /* What the migrations up to 0006_epochs made for the ledger, and is gone. */
@@ -99,23 +102,35 @@ static enum apm_err each_table(const struct db_console_setup *setup, table_work 
 static enum apm_err check(struct db_console *console, const PGresult *tables, int row,
                           struct error_detail *why)
 {
-    enum apm_err err = db_console_do(console, PQgetvalue(tables, row, TABLE_CHECK), why);
+    PGresult *result = db_console_run(console, PQgetvalue(tables, row, TABLE_CHECK));
+    const char *state = PQresultErrorField(result, PG_DIAG_SQLSTATE);
+    /* Somebody else's table may have an index without an order. Any other failure, such as a
+     * cancellation or a full disk, leaves pages unread. */
+    bool is_read = PQresultStatus(result) == PGRES_TUPLES_OK ||
+                   (state != NULL && strcmp(state, NO_SUCH_OPERATOR) == 0);
+    enum apm_err err = is_read ? APM_OK : db_console_error(console, result, why);
 
-    /* Somebody else's table may have an index without an order. */
-    return err == APM_ERR_DB_FAILED ? APM_OK : err;
+    PQclear(result);
+    return err;
 }
 
-/* A database that cannot answer this has other troubles, which the caller meets next. */
 static enum apm_err check_none_dropped(const struct db_console_setup *setup,
                                        struct ledger_error *error)
 {
     struct db_console *console = NULL;
-    struct error_detail ignored;
-    enum apm_err err = APM_OK;
+    struct error_detail why;
 
-    if (db_console_open(setup, &console, &ignored) != APM_OK)
-        return APM_OK;
+    enum apm_err err = db_console_open(setup, &console, &why);
+    if (err != APM_OK)
+        return ledger_fail(error, err, "database: %s", why.text);
     PGresult *dropped = db_console_run(console, dropped_sql);
+    if (PQresultStatus(dropped) != PGRES_TUPLES_OK)
+        err = db_console_error(console, dropped, &why);
+    /* A database without our tables has other troubles, which the caller meets next. */
+    if (err == APM_ERR_TIMED_OUT || err == APM_ERR_DB_UNREACHABLE)
+        (void)ledger_fail(error, err, "database: %s", why.text);
+    else
+        err = APM_OK;
     if (PQntuples(dropped) > 0) {
         err = ledger_fail(error, APM_ERR_DB_FAILED, "database: %s was dropped",
                           PQgetvalue(dropped, 0, 0));

@@ -2,6 +2,7 @@
 
 #include <stdlib.h>
 
+#include "common/platform/db/db_schema.h"
 #include "common/platform/ledger/ledger_read.h"
 #include "common/platform/ledger/ledger_write.h"
 #include "common/platform/os/mem.h"
@@ -12,20 +13,22 @@
 
 /* No row: consensus holds the lock. */
 static const struct db_statement lock = {
-    .sql = "SELECT 1 WHERE pg_try_advisory_xact_lock($1::bigint)"};
+    .sql = "SELECT 1 WHERE pg_try_advisory_xact_lock(" DB_SCHEMA_LOCK("$1::bigint") ")"};
 /* The new epoch of the fence keeps out a process that believes the database is still its own. */
 static const struct db_statement take_fence = {
     .sql = "UPDATE fence SET epoch = epoch + 1 WHERE service = '" LEDGER_FENCE "' RETURNING epoch"};
 static const struct db_statement any_set_aside = {.sql = "SELECT 1 FROM own_committed LIMIT 1"};
-/* The same names, in front of the real ones. The views are read first: their text then names
- * whatever table comes first. The trial has a fence of its own, at epoch 0. */
+/* The same names, in front of the real ones, also where the search path puts pg_temp last. The
+ * views are read first: their text then names whatever table comes first.
+ * The trial has a fence of its own, at epoch 0. */
 static const char try_sql[] =
     "DO $$ DECLARE name text; names text[] := '{block_v1,segment_v1,bundle_v1,epoch_v1}';"
     " texts text[]; BEGIN"
     " SELECT array_agg(pg_get_viewdef(v::regclass) ORDER BY i) INTO texts"
     " FROM unnest(names) WITH ORDINALITY AS u (v, i);"
+    " PERFORM set_config('search_path', 'pg_temp,' || current_setting('search_path'), true);"
     " FOREACH name IN ARRAY '{block,committed,segment,bundle_index,epoch_proof}'::text[] LOOP"
-    " EXECUTE format('CREATE TEMP TABLE %I (LIKE public.%I INCLUDING ALL)', name, name);"
+    " EXECUTE format('CREATE TEMP TABLE %I (LIKE %I INCLUDING ALL)', name, name);"
     " END LOOP;"
     " FOR i IN 1 .. array_length(names, 1) LOOP"
     " EXECUTE format('CREATE TEMP VIEW %I AS %s', names[i], texts[i]);"
@@ -116,7 +119,7 @@ enum apm_err ledger_restore_open(const struct db_console_setup *setup, const str
                                  struct ledger_restore **ret_restore,
                                  struct ledger_error *ret_error)
 {
-    enum apm_err err = begin(setup, "SET synchronous_commit = on; BEGIN", ret_restore, ret_error);
+    enum apm_err err = begin(setup, "BEGIN", ret_restore, ret_error);
     if (err == APM_OK)
         err = take(*ret_restore, ret_error);
     return err == APM_OK ? check_chain(*ret_restore, chain, ret_error) : err;

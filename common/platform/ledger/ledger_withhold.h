@@ -9,10 +9,11 @@
 #define APM2_LEDGER_WITHHOLD_H
 
 #include "common/platform/db/db_console.h"
+#include "common/platform/db/db_schema.h"
 #include "common/platform/ledger/ledger_error.h"
 
 /* The advisory lock "apm2 rep". While a repair holds it, the node shows no blocks to others. */
-#define LEDGER_WITHHOLD_LOCK "7021791843231360368"
+#define LEDGER_WITHHOLD_LOCK DB_SCHEMA_LOCK("7021791843231360368")
 
 /* BUSY: another repair of this node has it. The caller closes the console, whatever came of it. */
 WARN_UNUSED enum apm_err ledger_withhold_open(const struct db_console_setup *setup,

@@ -1,7 +1,9 @@
 #include "common/platform/service/service_flags.h"
 #include "common/platform/os/mem.h"
+#include "common/pure/base/quote.h"
 
 #include <stdlib.h>
+#include <strings.h>
 #include <unistd.h>
 
 #define DEFAULT_CONFIG "/etc/apm2/apm2.yaml"
@@ -21,7 +23,7 @@ struct scan {
 
 static enum apm_err refuse(struct scan *scan, const char *argument, const char *why)
 {
-    buf_printf(scan->message, "%s: %s; see --help", argument, why);
+    buf_printf(scan->message, "%s: %s; see --help", quote_typed(argument).text, why);
     return APM_ERR_USAGE;
 }
 
@@ -82,6 +84,18 @@ static enum apm_err read_valued(struct scan *scan, const char *argument)
     return add_flag(scan, argument + 2, value);
 }
 
+/* After an unquoted connection string, any stray word may be a piece of its password. */
+static enum apm_err refuse_word(struct scan *scan, const char *word)
+{
+    const struct conf_sources *sources = &scan->flags->sources;
+    for (size_t i = 0; i < sources->n_flags; i++) {
+        if (strcasecmp(sources->flags[i].key, conf_setting(SETTING_database)->name) == 0) {
+            return refuse(scan, QUOTE_HIDDEN, "not an option; put the connection string in quotes");
+        }
+    }
+    return refuse(scan, word, "not an option");
+}
+
 static enum apm_err read_argument(struct scan *scan)
 {
     static const char config[] = "--config=";
@@ -100,7 +114,7 @@ static enum apm_err read_argument(struct scan *scan)
     }
     bool is_long = strncmp(argument, "--", 2) == 0 && argument[2] != 0;
     if (!is_long && strcmp(argument, "-c") != 0) {
-        return refuse(scan, argument, "not an option");
+        return refuse_word(scan, argument);
     }
     return is_long && strchr(argument, '=') != NULL ? add_pair(scan, argument + 2)
                                                     : read_valued(scan, argument);

@@ -19,18 +19,27 @@ static void unreachable(struct doctor *doctor, const char *why)
         doctor_next(doctor, "%s createdb --owner apm2 apm2", as_admin);
     else if (strstr(why, "not permitted to log in") != NULL)
         doctor_next(doctor, "%s psql -c 'ALTER ROLE apm2 LOGIN'", as_admin);
+    else if (strstr(why, "session is read-only") != NULL)
+        doctor_next(doctor, "name the primary server in `database`, or promote this one");
     else if (strstr(why, "authentication failed") != NULL || strstr(why, "pg_hba.conf") != NULL)
         doctor_next(doctor, "compare user and password in `database` with pg_hba.conf");
     else
         doctor_next(doctor, "%s", cluster_remedy(doctor->node, REMEDY_DATABASE).text);
 }
 
-/* Each of them is "on", or a power cut costs what was promised. */
+/* Each of them is "on", or a power cut costs what was promised. Our sessions switch
+ * synchronous_commit on for themselves. */
 static void check_durability(struct doctor *doctor, struct db_console *console)
 {
     static const char sql[] = "SELECT name FROM pg_settings WHERE setting = 'off' AND name IN "
-                              "('fsync', 'full_page_writes', 'synchronous_commit')";
+                              "('fsync', 'full_page_writes')";
     PGresult *off = db_console_run(console, sql);
+    struct error_detail why;
+    if (PQresultStatus(off) != PGRES_TUPLES_OK) {
+        (void)db_console_error(console, off, &why);
+        doctor_report(doctor, FINDING_BAD, "database", "its settings were not checked: %s",
+                      why.text);
+    }
     for (int i = 0; i < PQntuples(off); i++) {
         const char *name = PQgetvalue(off, i, 0);
         doctor_report(doctor, FINDING_BAD, "database",
@@ -89,10 +98,18 @@ void doctor_database(struct doctor *doctor)
         .program = "apm2-doctor",
         .owned_by = conf_str(doctor->conf, SETTING_data_dir),
         .timeout_ms = DOCTOR_WAIT_MS,
+        .needs_primary = true,
     };
     struct db_console *console = NULL;
     struct error_detail why;
-    if (db_console_open(&setup, &console, &why) != APM_OK) {
+    enum apm_err err = db_console_open(&setup, &console, &why);
+    if (err == APM_ERR_CONFIG) {
+        doctor_report(doctor, FINDING_BAD, "database", "%s", why.text);
+        doctor_next(doctor, "correct `database` in %s",
+                    conf_origin(doctor->conf, SETTING_database));
+        return;
+    }
+    if (err != APM_OK) {
         unreachable(doctor, why.text);
         return;
     }

@@ -2,6 +2,7 @@
 
 #include <unistd.h>
 
+#include "common/platform/db/conninfo.h"
 #include "common/platform/db/db_console.h"
 #include "common/platform/db/migrate.h"
 #include "services/cli/cluster/process.h"
@@ -9,13 +10,31 @@
 
 #define PSQL "/usr/bin/psql"
 #define TIMEOUT_MS 10000u
+#define WORD_BYTES 1100u
+
+/* The parts of a connection string that psql gets. Its arguments are visible to every user. */
+struct place {
+    char host[WORD_BYTES], port[WORD_BYTES], user[WORD_BYTES], name[WORD_BYTES];
+};
+
+/* False unless it names a user and a database behind a socket of this host. */
+static bool read_local_place(const char *conninfo, struct place *ret_place)
+{
+    (void)conninfo_get(conninfo, "port", ret_place->port, WORD_BYTES);
+    return conninfo_get(conninfo, "host", ret_place->host, WORD_BYTES) &&
+           conninfo_get(conninfo, "user", ret_place->user, WORD_BYTES) &&
+           conninfo_get(conninfo, "dbname", ret_place->name, WORD_BYTES) &&
+           ret_place->host[0] == '/';
+}
 
 /* As PostgreSQL's own user, who may do that on its socket. */
-static enum apm_err create(const struct db_place *place, struct command_error *error)
+static enum apm_err create(const struct place *place, struct command_error *error)
 {
-    char user[DB_WORD_BYTES + 8], name[DB_WORD_BYTES + 8], output[512];
-    const char *const argv[] = {PSQL, "-X", "-q",        "-v", "ON_ERROR_STOP=1", "-v", user, "-v",
-                                name, "-h", place->host, "-d", "postgres",        NULL};
+    static const char primary[] = "dbname=postgres target_session_attrs=read-write";
+    char user[WORD_BYTES + 8], name[WORD_BYTES + 8], output[512];
+    const char *const argv[] = {PSQL,        "-X", "-q",    "-v", "ON_ERROR_STOP=1", "-v",
+                                user,        "-v", name,    "-h", place->host,       "-p",
+                                place->port, "-d", primary, NULL};
     const struct process psql = {.argv = argv, .user = "postgres", .input = store_create_sql};
 
     (void)snprintf(user, sizeof(user), "user=%s", place->user);
@@ -40,10 +59,10 @@ enum apm_err host_database_make(const struct conf *conf, struct command_error *r
                                            .timeout_ms = TIMEOUT_MS,
                                            .is_patient = true};
     struct migrate_report done = {.n_applied = 0};
-    struct db_place place;
+    struct place place;
     enum apm_err err = APM_OK;
 
-    if (geteuid() == 0 && db_place_read(setup.conninfo, &place) && place.host[0] == '/')
+    if (geteuid() == 0 && read_local_place(setup.conninfo, &place))
         err = create(&place, ret_error);
     if (err != APM_OK)
         return err;

@@ -3,6 +3,7 @@
 #include <limits.h>
 #include <unistd.h>
 
+#include "common/platform/db/conninfo.h"
 #include "services/cli/cluster/node_conf.h"
 #include "services/cli/host/node_card.h"
 #include "services/cli/host/host_database.h"
@@ -131,8 +132,12 @@ enum apm_err host_setup(const struct invocation *invocation, const char *id, str
 {
     const struct invocation host = host_invocation(invocation);
     struct conf *conf = NULL;
+    const char *db = invocation->option[OPTION_db];
+    struct error_detail flaw;
     struct plan plan;
 
+    if (db != NULL && conninfo_check(db, &flaw) != APM_OK)
+        return command_fail(ret_error, APM_ERR_CONFIG, "--db: %s", flaw.text);
     enum apm_err err = choose(invocation, id, &plan, ret_error);
     if (err == APM_OK)
         err = write_settings(&host, &plan, ret_error);

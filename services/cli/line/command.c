@@ -3,6 +3,7 @@
 #include <stdarg.h>
 #include <stdio.h>
 
+#include "common/pure/base/quote.h"
 #include "services/cli/line/suggest.h"
 
 #define WORD_BYTES_MAX 64u
@@ -37,6 +38,14 @@ bool has_value(const struct invocation *invocation, enum option option, const ch
 bool has_option(const struct invocation *invocation, enum option option)
 {
     return invocation->option[option] != NULL;
+}
+
+/* After an unquoted connection string, any stray word may be a piece of its password. */
+static struct quote quote_stray(const struct parse *parse, const char *word)
+{
+    if (has_option(parse->invocation, OPTION_db) || has_option(parse->invocation, OPTION_from_db))
+        return (struct quote){QUOTE_HIDDEN " (put the connection string in quotes)"};
+    return quote_typed(word);
 }
 
 /* "--t0-key" matches the row t0_key. */
@@ -139,7 +148,8 @@ static enum parse_verdict read_option(struct parse *parse, int n, char *const *a
         option = option_by_letter(typed[1]);
     if (option == OPTION_END) {
         const char *name = typed + (is_long ? 2 : 1);
-        return bad(parse, "unknown option %s%s", typed,
+        return bad(parse, "unknown option %s%s",
+                   (is_long ? quote_typed(typed) : quote_stray(parse, typed)).text,
                    option_meant(parse, name, strcspn(name, "=")).text);
     }
 
@@ -218,7 +228,7 @@ static enum parse_verdict unknown_command(struct parse *parse)
     struct suggestion meant = suggest_command(parse->words, parse->n_words, &n_quoted);
 
     join_words(parse, n_quoted, typed);
-    return bad(parse, "unknown command \"%s\"%s", typed, meant.text);
+    return bad(parse, "unknown command \"%s\"%s", quote_stray(parse, typed).text, meant.text);
 }
 
 /* Do other words have to follow, as after "consensus" or "dev"? */
@@ -278,7 +288,7 @@ static enum parse_verdict take_positionals(struct parse *parse, uint32_t n_words
         return bad(parse, "\"%s\" needs %s", command->words, command->positionals);
     if (invocation->n_args > command->max)
         return bad(parse, "\"%s\" does not take \"%s\"", command->words,
-                   invocation->args[command->max]);
+                   quote_stray(parse, invocation->args[command->max]).text);
     return PARSE_OK;
 }
 

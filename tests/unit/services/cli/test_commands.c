@@ -88,7 +88,10 @@ static const struct wrong {
                "\"sync status\"?"},
     {"lease acquire db/a", "unknown command \"lease acquire\"; \"lease\" is followed by hold, "
                            "issue, renew, release, list or get"},
-    {"lease list --prefx=a/", "unknown option --prefx=a/; did you mean --prefix?"},
+    {"lease list --prefx=a/", "unknown option --prefx=***; did you mean --prefix?"},
+    {"db migrate postgresql://u:secret@h", "\"db migrate\" does not take \"postgresql:***\""},
+    {"db migrate --db password=my secret",
+     "\"db migrate\" does not take \"*** (put the connection string in quotes)\""},
     {"lease list --pre a/", "unknown option --pre; did you mean --prefix?"},
     {"lease list -json", "unknown option -json; did you mean --json?"},
     {"lease issue a --tll 5s", "unknown option --tll; did you mean --ttl?"},

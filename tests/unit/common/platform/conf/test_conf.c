@@ -149,6 +149,8 @@ static const struct bad_row {
     {"round_timeout: 1000\n", {"apm2.yaml:1", "round_timeout: \"1000\"", "50ms to 1m"}},
     {"round_timeout: 1 parsec\n", {"apm2.yaml:1", "is not a duration", "like 200ms"}},
     {"round_timeout: 1m30\n", {"apm2.yaml:1", "has no unit", "1h30m"}},
+    {"port: 1\n  password=x\n", {"apm2.yaml:1", "\"1 password=***\"", ""}},
+    {"database: {postgres://u:x@h: 1}\n", {"apm2.yaml:1", "\"database_postgres:***\"", ""}},
     {"port: '~'\n", {"apm2.yaml:1", "is not a whole number", ""}},
     {"port:\xc2\xa0"
      "1\n",

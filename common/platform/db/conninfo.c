@@ -1,0 +1,309 @@
+#include "common/platform/db/conninfo.h"
+
+#include <ctype.h>
+#include <libpq-fe.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+#include "common/platform/os/mem.h"
+#include "common/pure/base/must.h"
+#include "common/pure/base/quote.h"
+
+#define DIGITS "0123456789"
+#define BLANKS " \t\n\v\f\r"
+/* What joins a password to its name or to its neighbours, in the syntax of any database driver. */
+#define JOINERS "=:;&?"
+
+enum kind { HOSTS, PORTS, NAME, PATH, SWITCHES };
+
+/* The options that we print or that libpq's messages quote, in the order of printing. All others
+ * count as secret, also those of later versions of libpq. */
+static const struct known {
+    const char *keyword;
+    enum kind kind;
+} known[] = {
+    {"service", NAME},
+    {"host", HOSTS},
+    {"hostaddr", HOSTS},
+    {"port", PORTS},
+    {"user", NAME},
+    {"dbname", NAME},
+    {"target_session_attrs", NAME},
+    {"load_balance_hosts", NAME},
+    {"connect_timeout", NAME},
+    {"keepalives", NAME},
+    {"keepalives_idle", NAME},
+    {"keepalives_interval", NAME},
+    {"keepalives_count", NAME},
+    {"tcp_user_timeout", NAME},
+    {"client_encoding", NAME},
+    {"replication", NAME},
+    {"require_auth", NAME},
+    {"requirepeer", NAME},
+    {"channel_binding", NAME},
+    {"gssencmode", NAME},
+    {"krbsrvname", NAME},
+    {"min_protocol_version", NAME},
+    {"max_protocol_version", NAME},
+    {"sslmode", NAME},
+    {"sslcertmode", NAME},
+    {"sslnegotiation", NAME},
+    {"ssl_min_protocol_version", NAME},
+    {"ssl_max_protocol_version", NAME},
+    {"sslcert", PATH},
+    {"sslkey", PATH},
+    {"sslrootcert", PATH},
+    {"sslcrl", PATH},
+    {"sslcrldir", PATH},
+    {"passfile", PATH},
+    {"options", SWITCHES},
+};
+
+/* ---- one value ---- */
+
+enum trust {
+    HARMLESS,
+    DOUBTFUL, /* it may be meant as it is, so it is used, but not shown */
+    FLAWED,
+};
+
+static bool has_any(const char *text, size_t size, const char *characters)
+{
+    return strcspn(text, characters) < size;
+}
+
+/* A socket's directory or abstract name, an IPv6 address with an optional zone, or a host name. */
+static enum trust judge_host(const char *host, size_t size)
+{
+    if (host[0] == '/' || host[0] == '@')
+        return has_any(host, size, JOINERS) ? DOUBTFUL : HARMLESS;
+    size_t n_number = strspn(host, DIGITS "abcdefABCDEF:.");
+    const char *colon = memchr(host, ':', n_number);
+    bool is_ipv6 = colon != NULL && colon != memrchr(host, ':', n_number);
+    size_t from = is_ipv6 ? n_number : 0;
+    return has_any(host + from, size - from, JOINERS "@/") ? FLAWED : HARMLESS;
+}
+
+static enum trust judge_hosts(const char *list)
+{
+    enum trust worst = HARMLESS;
+    while (*list != 0) {
+        size_t size = strcspn(list, ",");
+        enum trust trust = judge_host(list, size);
+        worst = trust > worst ? trust : worst;
+        list += size + (list[size] == ',');
+    }
+    return worst;
+}
+
+/* Each word is a switch such as "-c" or "--name=value", or the argument of a one-letter switch.
+ * The server quotes any other word. */
+static bool are_switches(const char *text)
+{
+    bool takes_argument = false;
+    for (text += strspn(text, BLANKS); *text != 0; text += strspn(text, BLANKS)) {
+        const char *word = text;
+        while (*text != 0 && !isspace((unsigned char)*text))
+            text += text[0] == '\\' && text[1] != 0 ? 2 : 1;
+        if (word[0] != '-' && !takes_argument)
+            return false;
+        takes_argument = word[0] == '-' && text - word == 2;
+    }
+    return true;
+}
+
+static enum trust judge(enum kind kind, const char *value)
+{
+    enum trust by_joiners = strpbrk(value, JOINERS) != NULL ? DOUBTFUL : HARMLESS;
+    switch (kind) {
+    case HOSTS:
+        return judge_hosts(value);
+    case PORTS:
+        return value[strspn(value, DIGITS ", ")] == 0 ? HARMLESS : FLAWED;
+    case NAME:
+        return strchr(value, '=') != NULL || strstr(value, "://") != NULL ? FLAWED : by_joiners;
+    case PATH:
+        return by_joiners;
+    case SWITCHES:
+        return are_switches(value) ? HARMLESS : FLAWED;
+    }
+    MUST(!"a kind of the table");
+    return FLAWED;
+}
+
+/* ---- all options ---- */
+
+static const char *value_of(const PQconninfoOption *options, const char *keyword)
+{
+    for (; options != NULL && options->keyword != NULL; options++)
+        if (strcmp(options->keyword, keyword) == 0)
+            return options->val;
+    return NULL;
+}
+
+static const struct known *row_of(const char *keyword)
+{
+    for (size_t i = 0; i < N_ELEMENTS(known); i++)
+        if (strcmp(known[i].keyword, keyword) == 0)
+            return &known[i];
+    return NULL;
+}
+
+/* The keyword of the first option that deserves this little trust, or NULL. */
+static const char *find_distrusted(const PQconninfoOption *options, enum trust level)
+{
+    for (size_t i = 0; i < N_ELEMENTS(known); i++) {
+        const char *value = value_of(options, known[i].keyword);
+        if (value != NULL && judge(known[i].kind, value) >= level)
+            return known[i].keyword;
+    }
+    return NULL;
+}
+
+/* `options` may set anything on the server, so it is not shown either. */
+static bool may_show(const char *keyword, const char *value)
+{
+    const struct known *row = row_of(keyword);
+    return row != NULL && row->kind != SWITCHES && judge(row->kind, value) == HARMLESS;
+}
+
+/* ---- the text ---- */
+
+/* What follows the scheme, or NULL if libpq does not take the text for a URL. */
+static const char *url_rest(const char *text)
+{
+    static const char *const schemes[] = {"postgresql://", "postgres://"};
+    for (size_t i = 0; i < N_ELEMENTS(schemes); i++)
+        if (strncmp(text, schemes[i], strlen(schemes[i])) == 0)
+            return text + strlen(schemes[i]);
+    return NULL;
+}
+
+static bool is_query(const char *text)
+{
+    char *url = mem_printf("postgresql:///%s", text);
+    PQconninfoOption *options = PQconninfoParse(url, NULL);
+    bool is_parsed = options != NULL;
+    PQconninfoFree(options);
+    free(url);
+    return is_parsed;
+}
+
+/* libpq ends user and password at the first '@', unless a '/' comes before it. The writer meant
+ * something else if another '@' follows before the query, or if that '@' is inside the query. */
+static bool is_ambiguous_url(const char *rest)
+{
+    size_t n_user = strcspn(rest, "@/");
+    bool has_user = rest[n_user] == '@';
+    const char *query = has_user ? memchr(rest, '?', n_user) : NULL;
+    const char *place = has_user ? rest + n_user + 1 : rest;
+    return place[strcspn(place, "@?")] == '@' || (query != NULL && is_query(query));
+}
+
+/* Text without a scheme or an '=' is the name of a database. */
+static PQconninfoOption *parse_name(const char *text)
+{
+    if (strpbrk(text, ":@/'\\" BLANKS) != NULL)
+        return NULL;
+    char *pair = mem_printf("dbname='%s'", text);
+    PQconninfoOption *options = PQconninfoParse(text[0] != 0 ? pair : "", NULL);
+    free(pair);
+    return options;
+}
+
+/* NULL if it has a flaw. libpq's own error is never used: it quotes the text. */
+static PQconninfoOption *parse(const char *text, struct error_detail *ret_detail)
+{
+    static const char url_advice[] = "percent-encode @ / ? & = % and blanks in its password, as in "
+                                     "postgresql://USER:PASS%40WORD@HOST:PORT/NAME";
+    static const char advice[] = "write host=HOST user=USER dbname=NAME password='PASS WORD', with "
+                                 "\\ before ' and \\, or a URL that begins with postgresql://";
+    const char *rest = url_rest(text);
+    bool is_name = rest == NULL && strchr(text, '=') == NULL;
+    PQconninfoOption *options = is_name ? parse_name(text) : PQconninfoParse(text, NULL);
+    const char *flawed = find_distrusted(options, FLAWED);
+
+    if (options == NULL || (rest != NULL && is_ambiguous_url(rest)))
+        (void)explain(ret_detail, APM_ERR_CONFIG, "the connection string is malformed: %s",
+                      rest != NULL ? url_advice : advice);
+    else if (flawed != NULL)
+        (void)explain(ret_detail, APM_ERR_CONFIG,
+                      "the connection string's `%s` is malformed, or empty before the next "
+                      "option: %s",
+                      flawed, rest != NULL ? url_advice : advice);
+    else
+        return options;
+    PQconninfoFree(options);
+    return NULL;
+}
+
+enum apm_err conninfo_check(const char *text, struct error_detail *ret_detail)
+{
+    PQconninfoOption *options = parse(text, ret_detail);
+    enum apm_err err = options != NULL ? APM_OK : APM_ERR_CONFIG;
+    PQconninfoFree(options);
+    return err;
+}
+
+static void print_option(const char *keyword, const char *value, const char **separator,
+                         struct buf *ret_text)
+{
+    if (value == NULL)
+        return;
+    const char *shown = may_show(keyword, value) ? value : QUOTE_HIDDEN;
+    const char *mark = shown[0] == 0 || strpbrk(shown, "'\\" BLANKS) != NULL ? "'" : "";
+    buf_printf(ret_text, "%s%s=%s", *separator, keyword, mark);
+    for (; *shown != 0; shown++)
+        buf_printf(ret_text, "%s%c", *shown == '\'' || *shown == '\\' ? "\\" : "", *shown);
+    buf_text(ret_text, mark);
+    *separator = " ";
+}
+
+void conninfo_print(const char *text, struct buf *ret_text)
+{
+    PQconninfoOption *options = parse(text, NULL);
+    const char *separator = "";
+
+    if (options == NULL) {
+        buf_text(ret_text, QUOTE_HIDDEN " (malformed; see apm2 doctor)");
+        return;
+    }
+    for (size_t i = 0; i < N_ELEMENTS(known); i++)
+        print_option(known[i].keyword, value_of(options, known[i].keyword), &separator, ret_text);
+    for (const PQconninfoOption *option = options; option->keyword != NULL; option++)
+        if (row_of(option->keyword) == NULL)
+            print_option(option->keyword, option->val, &separator, ret_text);
+    PQconninfoFree(options);
+}
+
+bool conninfo_get(const char *text, const char *keyword, char *ret_value, size_t capacity)
+{
+    PQconninfoOption *options = parse(text, NULL);
+    const char *value = value_of(options, keyword);
+    bool is_shown = value != NULL && value[0] != 0 && may_show(keyword, value);
+
+    (void)snprintf(ret_value, capacity, "%s", is_shown ? value : "");
+    PQconninfoFree(options);
+    return is_shown;
+}
+
+uint32_t conninfo_n_hosts(const char *text)
+{
+    PQconninfoOption *options = parse(text, NULL);
+    const char *list = value_of(options, "host");
+    uint32_t n = 1;
+
+    for (list = list != NULL ? list : value_of(options, "hostaddr"); list != NULL && *list != 0;)
+        n += *list++ == ',';
+    PQconninfoFree(options);
+    return n;
+}
+
+const char *conninfo_doubt(struct pg_conn *conn)
+{
+    PQconninfoOption *options = PQconninfo(conn);
+    MUST(options != NULL);
+    const char *keyword = find_distrusted(options, DOUBTFUL);
+    PQconninfoFree(options);
+    return keyword;
+}

@@ -1,0 +1,37 @@
+/*
+ * conninfo - a libpq connection string, and which parts of it may be shown.
+ *
+ * The text itself is never shown, because a typing error can move a password anywhere: libpq reads
+ * `user= password=x` as the user "password=x", and the rest of a URL's password after an '@' as the
+ * host. What is shown is built from the options that libpq has parsed, and only from those that are
+ * known to be harmless. A string in which a password seems misplaced has a *flaw*, and is not used:
+ * connecting would hand pieces of the password to name servers and to the server's log.
+ */
+#ifndef APM2_CONNINFO_H
+#define APM2_CONNINFO_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "common/platform/os/buf.h"
+#include "common/platform/os/explain.h"
+
+/* CONFIG: it has a flaw. The detail says how to correct it, and quotes nothing. */
+WARN_UNUSED enum apm_err conninfo_check(const char *text, struct error_detail *ret_detail);
+
+/* In keyword form, with *** for each value that may be secret. Only *** if it has a flaw. */
+void conninfo_print(const char *text, struct buf *ret_text);
+
+/* Copies an option's value, cut to fit. False and "": it is not given, or may not be shown. */
+bool conninfo_get(const char *text, const char *keyword, char *ret_value, size_t capacity);
+
+/* How many hosts it lists; at least 1. */
+uint32_t conninfo_n_hosts(const char *text);
+
+/* For db_open: the keyword of an option whose value may hold a misplaced password, so that the
+ * messages of libpq and the server, which quote values, must not be shown. NULL: there is none.
+ * This covers what the connection took from PG* variables and service files. */
+struct pg_conn;
+const char *conninfo_doubt(struct pg_conn *conn);
+
+#endif

@@ -1,0 +1,38 @@
+#include "tests/support/unit.h"
+
+#include "common/pure/base/ids.h"
+#include "common/pure/base/quote.h"
+
+static const char *const rows[][2] = {
+    {"", ""},
+    {"db/primary", "db/primary"},
+    {"n2:9090", "n2:9090"},
+    {"--ttl=", "--ttl="},
+    {"password=a=b", "password=***"},
+    {"postgres://u:secret", "postgres:***"},
+    {"u:se=cret@host", "u:***"},
+};
+
+START_TEST(a_quotation_ends_before_a_password)
+{
+    const struct quote quote = quote_typed(rows[_i][0]);
+    ck_assert_str_eq(quote.text, rows[_i][1]);
+}
+END_TEST
+
+START_TEST(long_text_is_cut)
+{
+    char typed[2 * QUOTE_BYTES_MAX] = "";
+    memset(typed, 'a', sizeof(typed) - 1);
+    struct quote quote = quote_typed(typed);
+    ck_assert_uint_eq(strlen(quote.text), QUOTE_BYTES_MAX);
+    typed[QUOTE_BYTES_MAX - 1] = '=';
+    quote = quote_typed(typed);
+    ck_assert_str_eq(quote.text + QUOTE_BYTES_MAX - 1, "=***");
+}
+END_TEST
+
+UNIT_MAIN("quote", NULL, NULL, {
+    tcase_add_loop_test(tc, a_quotation_ends_before_a_password, 0, N_ELEMENTS(rows));
+    tcase_add_test(tc, long_text_is_cut);
+})
