@@ -4,7 +4,7 @@
 
 node: n1                     # this node's name, as on its card
 address: n1.example.net      # host, without port, at which peers and clients reach this node
-listen: 0.0.0.0              # address of this host to listen at; 0.0.0.0: all of them
+listen: "::"                 # address of this host to listen at; "::": all, IPv4 and IPv6
 
 run_dir: /run/apm2           # sockets and locks
 data_dir: /var/lib/apm2      # /etc/profile.d/apm2.sh names it, too

@@ -1,6 +1,7 @@
 #include "common/platform/conf/conf.h"
 #include "common/platform/conf/conf_value.h"
 #include "common/platform/conf/conf_yaml.h"
+#include "common/platform/os/listener.h"
 #include "common/platform/os/mem.h"
 #include "common/pure/base/must.h"
 #include "common/pure/base/quote.h"
@@ -372,7 +373,7 @@ const char *conf_str(const struct conf *conf, enum setting setting)
 const char *conf_listen(const struct conf *conf)
 {
     const char *listen = conf_str(conf, SETTING_listen);
-    return listen[0] != 0 ? listen : conf_str(conf, SETTING_address);
+    return listen[0] != 0 ? listener_address(listen) : conf_str(conf, SETTING_address);
 }
 
 const char *conf_origin(const struct conf *conf, enum setting setting)

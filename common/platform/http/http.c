@@ -2,7 +2,9 @@
 #include "common/platform/http/http_guard.h"
 #include "common/platform/os/clock.h"
 #include "common/platform/os/file.h"
+#include "common/platform/os/listener.h"
 #include "common/platform/os/mem.h"
+#include "common/pure/base/must.h"
 
 #include <arpa/inet.h>
 #include <errno.h>
@@ -14,7 +16,6 @@
 
 #define CONNECTION_BYTES_MAX 8192u
 #define STATUS_TOO_MANY 429u
-#define BACKLOG 64
 
 /* While there are too many requests, how long their connections wait. */
 #define PAUSE_MS 20u
@@ -37,14 +38,15 @@ union address {
 /* The size of the socket address, 0 for a text that is none. */
 static socklen_t parse_address(const struct http_config *config, union address *ret_address)
 {
+    const char *text = listener_address(config->address);
     union address address = {0};
-    if (inet_pton(AF_INET, config->address, &address.v4.sin_addr) == 1) {
+    if (inet_pton(AF_INET, text, &address.v4.sin_addr) == 1) {
         address.v4.sin_family = AF_INET;
         address.v4.sin_port = htons(config->port);
         *ret_address = address;
         return sizeof(address.v4);
     }
-    if (inet_pton(AF_INET6, config->address, &address.v6.sin6_addr) == 1) {
+    if (inet_pton(AF_INET6, text, &address.v6.sin6_addr) == 1) {
         address.v6.sin6_family = AF_INET6;
         address.v6.sin6_port = htons(config->port);
         *ret_address = address;
@@ -61,21 +63,13 @@ static enum apm_err bind_socket(const struct http_config *config, int *ret_fd, u
     if (size == 0) {
         return APM_ERR_CONFIG;
     }
-    int fd = socket(address.any.sa_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
-    if (fd < 0) {
-        return file_err(errno);
+    int fd = -1, why = listener_open(&address.any, size, &fd);
+    if (why != 0) {
+        return why == EADDRINUSE      ? APM_ERR_PORT_IN_USE
+               : why == EADDRNOTAVAIL ? APM_ERR_CONFIG
+                                      : file_err(why);
     }
-    int on = 1;
-    bool is_bound = setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &on, sizeof(on)) == 0 &&
-                    bind(fd, &address.any, size) == 0 && listen(fd, BACKLOG) == 0 &&
-                    getsockname(fd, &address.any, &size) == 0;
-    if (!is_bound) {
-        enum apm_err err = errno == EADDRINUSE      ? APM_ERR_PORT_IN_USE
-                           : errno == EADDRNOTAVAIL ? APM_ERR_CONFIG
-                                                    : file_err(errno);
-        close(fd);
-        return err;
-    }
+    MUST(getsockname(fd, &address.any, &size) == 0);
     *ret_fd = fd;
     *ret_port =
         ntohs(address.any.sa_family == AF_INET ? address.v4.sin_port : address.v6.sin6_port);

@@ -81,7 +81,7 @@ enum apm_err bus_socket_bind(void *socket, const char *address, uint16_t port,
     if (!host_is_number(address) && !name_lookup_wait(address, BIND_LOOKUP_MS, &own))
         return explain(ret_detail, APM_ERR_CONFIG,
                        "%s: this name has no address here; set listen to a number, as in "
-                       "0.0.0.0 for all of this host's",
+                       "\"::\" for all of this host's",
                        address);
     const char *number = own.n > 0 ? own.text[0] : address;
     bus_endpoint(number, port, endpoint);

@@ -8,8 +8,7 @@
 #include <unistd.h>
 
 #include "common/platform/net/name_lookup.h"
-
-#define BACKLOG 64
+#include "common/platform/os/listener.h"
 
 bool endpoint_find(const char *host, uint64_t port, struct endpoint *ret_endpoint)
 {
@@ -39,14 +38,7 @@ static int hand_over(int fd, int why, int *ret_fd)
 
 int endpoint_listen(const struct endpoint *at, int *ret_fd)
 {
-    int fd = socket(at->address.ss_family, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
-    int on = 1;
-    if (fd < 0)
-        return errno;
-    bool is_bound = setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &on, sizeof(on)) == 0 &&
-                    bind(fd, (const struct sockaddr *)&at->address, at->size) == 0 &&
-                    listen(fd, BACKLOG) == 0;
-    return hand_over(fd, is_bound ? 0 : errno, ret_fd);
+    return listener_open((const struct sockaddr *)&at->address, at->size, ret_fd);
 }
 
 int endpoint_open(const struct endpoint *to, int timeout_ms, int *ret_fd)

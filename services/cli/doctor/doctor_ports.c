@@ -7,6 +7,8 @@
 #include <unistd.h>
 
 #include "common/platform/net/endpoint.h"
+#include "common/platform/net/name_lookup.h"
+#include "common/platform/os/listener.h"
 
 /* 0 or errno. */
 static int try_to_bind(const struct endpoint *at)
@@ -45,10 +47,32 @@ static void check_own(struct doctor *doctor)
         if (why == EADDRINUSE)
             doctor_next(doctor, "ss -ltnp 'sport = :%llu'", (unsigned long long)port);
         else
-            doctor_next(doctor, "set listen to an address of this host (ip addr), or to 0.0.0.0");
+            doctor_next(doctor, "set listen to an address of this host (ip addr), or to \"::\"");
     }
     if (n_free == N_ELEMENTS(ports))
         doctor_report(doctor, FINDING_OK, "ports", "%u ports are free at %s", n_free, listen);
+}
+
+static bool has_only_ipv6(const char *host)
+{
+    struct host_numbers numbers;
+    if (host_is_number(host))
+        return strchr(host, ':') != NULL;
+    bool is_so = name_lookup_wait(host, DOCTOR_WAIT_MS, &numbers);
+    for (uint32_t i = 0; is_so && i < numbers.n; i++)
+        is_so = strchr(numbers.text[i], ':') != NULL;
+    return is_so;
+}
+
+/* A warning only, because a load balancer may translate between the two. */
+static void check_family(struct doctor *doctor)
+{
+    const char *address = conf_str(doctor->conf, SETTING_address);
+    if (strcmp(conf_listen(doctor->conf), LISTENER_ALL_IPV4) != 0 || !has_only_ipv6(address))
+        return;
+    doctor_report(doctor, FINDING_WARN, "ports", "%s has only IPv6, but the node listens for IPv4",
+                  address);
+    doctor_next(doctor, "set listen: \"" LISTENER_ALL "\" in %s", doctor->node->config);
 }
 
 void doctor_ports(struct doctor *doctor)
@@ -57,6 +81,7 @@ void doctor_ports(struct doctor *doctor)
     uint32_t n_reached = 0, n_peers = 0;
     if (!doctor->is_running)
         check_own(doctor);
+    check_family(doctor);
     for (uint32_t i = 0; members != NULL && i < members->n; i++) {
         const struct card *card = &members->cards[i];
         uint64_t port = card->services[CARD_CONSENSUS].port;

@@ -1,9 +1,11 @@
 #include "services/cli/host/host_setup.h"
 
+#include <arpa/inet.h>
 #include <limits.h>
 #include <unistd.h>
 
 #include "common/platform/db/conninfo.h"
+#include "common/platform/os/listener.h"
 #include "services/cli/cluster/node_conf.h"
 #include "services/cli/host/node_card.h"
 #include "services/cli/host/host_database.h"
@@ -99,6 +101,16 @@ static const char *unless_set(const struct conf *conf, enum setting setting, con
     return conf_str(conf, setting)[0] == 0 ? value : NULL;
 }
 
+/* NULL keeps the setting. A name may have only IPv6 addresses, which 0.0.0.0 does not hear. */
+static const char *listen_for(const struct conf *conf, const char *address)
+{
+    struct in_addr number;
+    bool is_ipv4 = inet_pton(AF_INET, address, &number) == 1;
+    bool hears_ipv4_only = strcmp(conf_str(conf, SETTING_listen), LISTENER_ALL_IPV4) == 0;
+
+    return strchr(address, ':') != NULL || (hears_ipv4_only && !is_ipv4) ? LISTENER_ALL : NULL;
+}
+
 static enum apm_err write_settings(const struct invocation *invocation, struct plan *plan,
                                    struct command_error *error)
 {
@@ -115,8 +127,7 @@ static enum apm_err write_settings(const struct invocation *invocation, struct p
         const struct settings_line lines[] = {
             {SETTING_node, plan->id},
             {SETTING_address, plan->address},
-            /* This listens to IPv4 as well; 0.0.0.0 would not hear IPv6. */
-            {SETTING_listen, strchr(plan->address, ':') != NULL ? "::" : NULL},
+            {SETTING_listen, listen_for(conf, plan->address)},
             {SETTING_key_file, plan->key_file},
             {SETTING_genesis, unless_set(conf, SETTING_genesis, GENESIS)},
             {SETTING_database, db != NULL ? db : unless_set(conf, SETTING_database, DATABASE)},

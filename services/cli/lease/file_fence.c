@@ -2,10 +2,12 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <linux/magic.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/file.h>
 #include <sys/stat.h>
+#include <sys/vfs.h>
 #include <unistd.h>
 
 #include "common/platform/os/file.h"
@@ -111,6 +113,31 @@ static bool is_in_place(const struct fence *fence)
            locked.st_dev == named.st_dev && locked.st_ino == named.st_ino;
 }
 
+/* Their servers take the lock from a host that is silent for a while, and the host's programs go on
+ * writing when it wakes. Users on a single host are still kept apart, so this is no refusal. */
+static void warn_of_network(const struct fence *fence, const char *dir)
+{
+    static const struct {
+        uint32_t type;
+        const char *name;
+    } shared[] = {
+        {NFS_SUPER_MAGIC, "NFS"},  {SMB_SUPER_MAGIC, "SMB"},     {SMB2_SUPER_MAGIC, "SMB"},
+        {CIFS_SUPER_MAGIC, "SMB"}, {CEPH_SUPER_MAGIC, "CephFS"}, {AFS_FS_MAGIC, "AFS"},
+        {AFS_SUPER_MAGIC, "AFS"},  {V9FS_MAGIC, "9P"},           {FUSE_SUPER_MAGIC, "FUSE"},
+    };
+    struct statfs status;
+
+    if (fstatfs(fence->fd, &status) != 0)
+        return;
+    for (size_t i = 0; i < N_ELEMENTS(shared); i++)
+        if ((uint32_t)status.f_type == shared[i].type)
+            (void)fprintf(stderr,
+                          "warning: \"%s\" is on %s, where the fence does not keep out a former "
+                          "holder on another host. Run all fenced commands on one host, such as "
+                          "the file server.\n",
+                          dir, shared[i].name);
+}
+
 enum apm_err file_fence_enter(const char *dir, uint64_t token, struct command_error *ret_error)
 {
     const char *resource = getenv("APM2_LEASE_RESOURCE");
@@ -136,7 +163,9 @@ enum apm_err file_fence_enter(const char *dir, uint64_t token, struct command_er
         /* Shows that grant. If there is none, the file is wrong. */
         command_hint(ret_error, "apm2 event get --seq %llu", (unsigned long long)fence.newest);
     }
-    if (err != APM_OK)
+    if (err == APM_OK)
+        warn_of_network(&fence, dir);
+    else
         (void)close(fence.fd);
     return err;
 }

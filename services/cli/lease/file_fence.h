@@ -3,7 +3,8 @@
  *
  * The file DIR/.apm2-fence holds the token. Users of one token share the lock; a newer token has to
  * have it alone for a moment. The lock belongs to an open file, which the programs that this
- * process starts inherit.
+ * process starts inherit. It is reliable only among the processes of one host, so a network file
+ * system gets a warning on stderr.
  */
 #ifndef APM2_CLI_FILE_FENCE_H
 #define APM2_CLI_FILE_FENCE_H

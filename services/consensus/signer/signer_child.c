@@ -63,9 +63,10 @@ static bool harden(int socket, pid_t parent)
     if (prctl(PR_SET_DUMPABLE, 0) != 0 || prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) != 0 ||
         setrlimit(RLIMIT_CORE, &none) != 0)
         return false;
-    if (socket > 3 && close_range(3, (unsigned)socket - 1, 0) != 0)
-        return false;
-    return close_range((unsigned)socket + 1, UINT32_MAX, 0) == 0;
+    for (int fd = 3; fd < socket; fd++)
+        (void)close(fd);
+    closefrom(socket + 1); /* unlike close_range, it also works before Linux 5.9 */
+    return true;
 }
 
 /* Everything is open: from here on nothing more can be. Descriptor 0 is taken, so 1 allows as

@@ -5,11 +5,13 @@
 #include "tests/support/unit.h"
 
 #include <dirent.h>
+#include <errno.h>
 #include <fcntl.h>
 #include <sys/prctl.h>
 #include <sys/resource.h>
 #include <sys/wait.h>
 
+#include "tests/support/old_kernel.h"
 #include "tests/support/signer_rig.h"
 
 START_TEST(the_node_learns_of_its_death)
@@ -91,6 +93,9 @@ START_TEST(it_keeps_only_what_it_needs)
     int spare[8];
     for (int i = 0; i < 8; i++)
         spare[i] = open("/dev/null", O_RDONLY);
+    ck_assert_int_eq(dup2(spare[0], 200), 200); /* one above the signer's socket, too */
+    if (_i == 1)
+        old_kernel_refuse(SYS_close_range, 0, ENOSYS);
     start();
     char path[64], text[4096] = {0};
     (void)snprintf(path, sizeof(path), "/proc/%d/status", signer_pid(signer));
@@ -116,5 +121,5 @@ UNIT_MAIN("signer", signer_fixture, signer_cleanup, {
     tcase_add_test(tc, the_node_learns_of_its_death);
     tcase_add_test(tc, it_dies_with_the_node);
     tcase_add_test(tc, requests_queue_and_stay_in_order);
-    tcase_add_test(tc, it_keeps_only_what_it_needs);
+    tcase_add_loop_test(tc, it_keeps_only_what_it_needs, 0, 2);
 })
