@@ -38,8 +38,8 @@ services:
     environment: &n1
       APM2_NODE: n1
       APM2_ADDRESS: n1
-      APM2_LISTEN: 0.0.0.0
-      APM2_HEALTH_ADDRESS: 0.0.0.0 # the status page and /metrics, for the other containers
+      APM2_LISTEN: "::"
+      APM2_HEALTH_ADDRESS: "::" # the status page and /metrics, for the other containers
       APM2_KEY_FILE: /etc/apm2/keys/n1.pem
       APM2_GENESIS: /etc/apm2/cluster/genesis.json
       APM2_DATABASE: host=/run/apm2 user=apm2 dbname=apm2
@@ -141,7 +141,7 @@ services:
     healthcheck: {<<: *health, test: [CMD, http-ok, "9470", /livez]}
   toolbox-n1:
     <<: *limits
-    image: ${APM2_TOOLBOX_IMAGE:-apm2-toolbox}
+    image: ${APM2_TOOLBOX_IMAGE:-apm2-toolbox:n1}
     build: {context: ../.., dockerfile: deploy/image/Dockerfile, target: toolbox}
     profiles: [toolbox]
     command: [bash]
@@ -157,7 +157,6 @@ services:
 
   n2: # holds the address that the others share
     <<: *service
-    build: {context: ../.., dockerfile: deploy/image/Dockerfile, target: node}
     command: [sleep, infinity]
     init: true
     hostname: n2
@@ -165,8 +164,8 @@ services:
     environment: &n2
       APM2_NODE: n2
       APM2_ADDRESS: n2
-      APM2_LISTEN: 0.0.0.0
-      APM2_HEALTH_ADDRESS: 0.0.0.0 # the status page and /metrics, for the other containers
+      APM2_LISTEN: "::"
+      APM2_HEALTH_ADDRESS: "::" # the status page and /metrics, for the other containers
       APM2_KEY_FILE: /etc/apm2/keys/n2.pem
       APM2_GENESIS: /etc/apm2/cluster/genesis.json
       APM2_DATABASE: host=/run/apm2 user=apm2 dbname=apm2
@@ -178,7 +177,6 @@ services:
   n2-postgres:
     <<: *service
     image: ${APM2_POSTGRES_IMAGE:-apm2-postgres}
-    build: {context: ../.., dockerfile: deploy/image/Dockerfile, target: postgres}
     network_mode: none # its socket is in a volume
     volumes: ["n2-run:/run/apm2", "n2-data:/var/lib/apm2"]
     tmpfs: [/tmp]
@@ -267,7 +265,7 @@ services:
     healthcheck: {<<: *health, test: [CMD, http-ok, "9470", /livez]}
   toolbox-n2:
     <<: *limits
-    image: ${APM2_TOOLBOX_IMAGE:-apm2-toolbox}
+    image: ${APM2_TOOLBOX_IMAGE:-apm2-toolbox:n2}
     build: {context: ../.., dockerfile: deploy/image/Dockerfile, target: toolbox}
     profiles: [toolbox]
     command: [bash]
@@ -283,7 +281,6 @@ services:
 
   n3: # holds the address that the others share
     <<: *service
-    build: {context: ../.., dockerfile: deploy/image/Dockerfile, target: node}
     command: [sleep, infinity]
     init: true
     hostname: n3
@@ -291,8 +288,8 @@ services:
     environment: &n3
       APM2_NODE: n3
       APM2_ADDRESS: n3
-      APM2_LISTEN: 0.0.0.0
-      APM2_HEALTH_ADDRESS: 0.0.0.0 # the status page and /metrics, for the other containers
+      APM2_LISTEN: "::"
+      APM2_HEALTH_ADDRESS: "::" # the status page and /metrics, for the other containers
       APM2_KEY_FILE: /etc/apm2/keys/n3.pem
       APM2_GENESIS: /etc/apm2/cluster/genesis.json
       APM2_DATABASE: host=/run/apm2 user=apm2 dbname=apm2
@@ -304,7 +301,6 @@ services:
   n3-postgres:
     <<: *service
     image: ${APM2_POSTGRES_IMAGE:-apm2-postgres}
-    build: {context: ../.., dockerfile: deploy/image/Dockerfile, target: postgres}
     network_mode: none # its socket is in a volume
     volumes: ["n3-run:/run/apm2", "n3-data:/var/lib/apm2"]
     tmpfs: [/tmp]
@@ -393,7 +389,7 @@ services:
     healthcheck: {<<: *health, test: [CMD, http-ok, "9470", /livez]}
   toolbox-n3:
     <<: *limits
-    image: ${APM2_TOOLBOX_IMAGE:-apm2-toolbox}
+    image: ${APM2_TOOLBOX_IMAGE:-apm2-toolbox:n3}
     build: {context: ../.., dockerfile: deploy/image/Dockerfile, target: toolbox}
     profiles: [toolbox]
     command: [bash]
@@ -409,7 +405,6 @@ services:
 
   n4: # holds the address that the others share
     <<: *service
-    build: {context: ../.., dockerfile: deploy/image/Dockerfile, target: node}
     command: [sleep, infinity]
     init: true
     hostname: n4
@@ -417,8 +412,8 @@ services:
     environment: &n4
       APM2_NODE: n4
       APM2_ADDRESS: n4
-      APM2_LISTEN: 0.0.0.0
-      APM2_HEALTH_ADDRESS: 0.0.0.0 # the status page and /metrics, for the other containers
+      APM2_LISTEN: "::"
+      APM2_HEALTH_ADDRESS: "::" # the status page and /metrics, for the other containers
       APM2_KEY_FILE: /etc/apm2/keys/n4.pem
       APM2_GENESIS: /etc/apm2/cluster/genesis.json
       APM2_DATABASE: host=/run/apm2 user=apm2 dbname=apm2
@@ -430,7 +425,6 @@ services:
   n4-postgres:
     <<: *service
     image: ${APM2_POSTGRES_IMAGE:-apm2-postgres}
-    build: {context: ../.., dockerfile: deploy/image/Dockerfile, target: postgres}
     network_mode: none # its socket is in a volume
     volumes: ["n4-run:/run/apm2", "n4-data:/var/lib/apm2"]
     tmpfs: [/tmp]
@@ -519,7 +513,7 @@ services:
     healthcheck: {<<: *health, test: [CMD, http-ok, "9470", /livez]}
   toolbox-n4:
     <<: *limits
-    image: ${APM2_TOOLBOX_IMAGE:-apm2-toolbox}
+    image: ${APM2_TOOLBOX_IMAGE:-apm2-toolbox:n4}
     build: {context: ../.., dockerfile: deploy/image/Dockerfile, target: toolbox}
     profiles: [toolbox]
     command: [bash]

@@ -146,29 +146,29 @@ tests:
           - {labels: '{alertname="ConsensusStalled", cluster="e"}', value: 1}
 
   # n1 has all kinds of trouble, and n4 reports better numbers under its name.
-  - interval: 1m
+  - interval: 30s
     input_series:
-      - {series: 'apm2_consensus_leader_elections_total{cluster="c", instance="n1", node_id="n1", reason="timeout"}', values: '0+80x30'}
-      - {series: 'apm2_consensus_proposals_total{cluster="c", instance="n1", node_id="n1", outcome="committed"}', values: '0+80x30'}
-      - {series: 'apm2_consensus_proposals_total{cluster="c", instance="n1", node_id="n1", outcome="timeout"}', values: '0+20x30'}
+      - {series: 'apm2_consensus_leader_elections_total{cluster="c", instance="n1", node_id="n1", reason="timeout"}', values: '0+40x30'}
+      - {series: 'apm2_consensus_proposals_total{cluster="c", instance="n1", node_id="n1", outcome="committed"}', values: '0+40x30'}
+      - {series: 'apm2_consensus_proposals_total{cluster="c", instance="n1", node_id="n1", outcome="timeout"}', values: '0+10x30'}
       - {series: 'apm2_pg_up{cluster="c", instance="n1", node_id="n1"}', values: '0x30'}
-      - {series: 'apm2_antientropy_conflicts_total{cluster="c", instance="n1", node_id="n1"}', values: '0+200x30'}
-      - {series: 'apm2_consensus_finalization_latency_seconds_bucket{cluster="c", instance="n1", node_id="n1", le="2"}', values: '0+80x30'}
-      - {series: 'apm2_consensus_finalization_latency_seconds_bucket{cluster="c", instance="n1", node_id="n1", le="5"}', values: '0+100x30'}
-      - {series: 'apm2_consensus_finalization_latency_seconds_bucket{cluster="c", instance="n1", node_id="n1", le="+Inf"}', values: '0+100x30'}
-      - {series: 'apm2_consensus_finalization_latency_seconds_count{cluster="c", instance="n1", node_id="n1"}', values: '0+100x30'}
+      - {series: 'apm2_antientropy_conflicts_total{cluster="c", instance="n1", node_id="n1"}', values: '0+100x30'}
+      - {series: 'apm2_consensus_finalization_latency_seconds_bucket{cluster="c", instance="n1", node_id="n1", le="2"}', values: '0+40x30'}
+      - {series: 'apm2_consensus_finalization_latency_seconds_bucket{cluster="c", instance="n1", node_id="n1", le="5"}', values: '0+50x30'}
+      - {series: 'apm2_consensus_finalization_latency_seconds_bucket{cluster="c", instance="n1", node_id="n1", le="+Inf"}', values: '0+50x30'}
+      - {series: 'apm2_consensus_finalization_latency_seconds_count{cluster="c", instance="n1", node_id="n1"}', values: '0+50x30'}
       - {series: 'apm2_clock_offset_seconds{cluster="c", instance="n1", node_id="n1", peer="n2"}', values: '2x30'}
       - {series: 'apm2_clock_offset_seconds{cluster="c", instance="n1", node_id="n1", peer="n3"}', values: '2x30'}
       - {series: 'apm2_clock_offset_seconds{cluster="c", instance="n1", node_id="n1", peer="n4"}', values: '2x30'}
-      - {series: 'apm2_consensus_leader_elections_total{cluster="c", instance="n4", node_id="n1", reason="timeout"}', values: 'NaN NaN NaN NaN'}
-      - {series: 'apm2_consensus_proposals_total{cluster="c", instance="n4", node_id="n1", outcome="committed"}', values: '0+99999x30'}
+      - {series: 'apm2_consensus_leader_elections_total{cluster="c", instance="n4", node_id="n1", reason="timeout"}', values: 'NaN NaN NaN NaN NaN NaN NaN'}
+      - {series: 'apm2_consensus_proposals_total{cluster="c", instance="n4", node_id="n1", outcome="committed"}', values: '0+50000x30'}
       - {series: 'apm2_consensus_proposals_total{cluster="c", instance="n4", node_id="n1", outcome="timeout"}', values: '0x30'}
       - {series: 'apm2_pg_up{cluster="c", instance="n4", node_id="n1"}', values: '-1x30'}
-      - {series: 'apm2_antientropy_conflicts_total{cluster="c", instance="n4", node_id="n1"}', values: 'NaN NaN NaN NaN'}
-      - {series: 'apm2_consensus_finalization_latency_seconds_bucket{cluster="c", instance="n4", node_id="n1", le="2"}', values: '0+99999x30'}
-      - {series: 'apm2_consensus_finalization_latency_seconds_bucket{cluster="c", instance="n4", node_id="n1", le="5"}', values: '0+99999x30'}
-      - {series: 'apm2_consensus_finalization_latency_seconds_bucket{cluster="c", instance="n4", node_id="n1", le="+Inf"}', values: '0+99999x30'}
-      - {series: 'apm2_consensus_finalization_latency_seconds_count{cluster="c", instance="n4", node_id="n1"}', values: '0+99999x30'}
+      - {series: 'apm2_antientropy_conflicts_total{cluster="c", instance="n4", node_id="n1"}', values: 'NaN NaN NaN NaN NaN NaN NaN'}
+      - {series: 'apm2_consensus_finalization_latency_seconds_bucket{cluster="c", instance="n4", node_id="n1", le="2"}', values: '0+50000x30'}
+      - {series: 'apm2_consensus_finalization_latency_seconds_bucket{cluster="c", instance="n4", node_id="n1", le="5"}', values: '0+50000x30'}
+      - {series: 'apm2_consensus_finalization_latency_seconds_bucket{cluster="c", instance="n4", node_id="n1", le="+Inf"}', values: '0+50000x30'}
+      - {series: 'apm2_consensus_finalization_latency_seconds_count{cluster="c", instance="n4", node_id="n1"}', values: '0+50000x30'}
       - {series: 'apm2_clock_offset_seconds{cluster="c", instance="n4", node_id="n1", peer="n2"}', values: '0x30'}
       - {series: 'apm2_clock_offset_seconds{cluster="c", instance="n4", node_id="n1", peer="n3"}', values: '0x30'}
       - {series: 'apm2_clock_offset_seconds{cluster="c", instance="n4", node_id="n1", peer="n4"}', values: '0x30'}

@@ -22,7 +22,8 @@ spec:
   replicas: 1
   serviceName: node
   # By default, a pod that never gets ready (a mistyped image) stays when the mistake is mended. With
-  # Parallel it is replaced; it has to be gone before the next one starts all the same.
+  # Parallel it is replaced; it has to be gone before the next one starts all the same. Early
+  # releases of Kubernetes 1.35 keep it even so: delete the pod there.
   podManagementPolicy: Parallel
   selector: {matchLabels: {app: apm2-node}}
   template:
@@ -51,6 +52,7 @@ spec:
       initContainers:
         - name: postgres # goes on running, and ends after the services
           image: apm2-postgres
+          imagePullPolicy: IfNotPresent # without a tag, the default ignores images on the host
           restartPolicy: Always
           # An hour: who is ended in the midst of a recovery begins it anew.
           startupProbe: {exec: {command: [pg_isready, -q, -h, /run/apm2]}, periodSeconds: 2, failureThreshold: 1800}
@@ -69,11 +71,12 @@ spec:
         # old safety file after the volume is lost, and the validator could contradict itself.
         - name: prepare
           image: apm2
+          imagePullPolicy: IfNotPresent
           command: [prepare-node]
           envFrom: &who [{configMapRef: {name: settings}}]
           env: &settings
-            - {name: APM2_LISTEN, value: 0.0.0.0}
-            - {name: APM2_HEALTH_ADDRESS, value: 0.0.0.0}
+            - {name: APM2_LISTEN, value: "::"} # IPv4 and IPv6
+            - {name: APM2_HEALTH_ADDRESS, value: "::"}
             - {name: APM2_KEY_FILE, value: /var/lib/apm2/$(APM2_NODE).pem}
             - {name: APM2_GENESIS, value: /etc/apm2/cluster/genesis.json}
             - {name: APM2_DATABASE, value: host=/run/apm2 user=apm2 dbname=apm2}
@@ -83,6 +86,7 @@ spec:
           volumeMounts: *mounts
         - name: genesis # waits until the cluster is founded
           image: apm2
+          imagePullPolicy: IfNotPresent
           command: [sh, -c, "until cp /genesis/genesis.json /etc/apm2/cluster/ 2>/dev/null; do sleep 1; done"]
           resources: *small
           securityContext: *limits
@@ -92,6 +96,7 @@ spec:
       containers:
         - name: consensus
           image: apm2
+          imagePullPolicy: IfNotPresent
           command: [start-consensus]
           envFrom: *who
           env: *settings
@@ -106,6 +111,7 @@ spec:
           volumeMounts: *mounts
         - name: anti-entropy
           image: apm2
+          imagePullPolicy: IfNotPresent
           command: [apm2-anti-entropy]
           envFrom: *who
           env: *settings
@@ -115,6 +121,7 @@ spec:
           volumeMounts: *mounts
         - name: schema-registry
           image: apm2
+          imagePullPolicy: IfNotPresent
           command: [apm2-schema-registry]
           envFrom: *who
           env: *settings
@@ -130,6 +137,7 @@ spec:
             - {name: backup, mountPath: /backup}
         - name: byzantine-monitor
           image: apm2
+          imagePullPolicy: IfNotPresent
           command: [apm2-byzantine-monitor]
           envFrom: *who
           env: *settings
@@ -139,6 +147,7 @@ spec:
           volumeMounts: *no_keys
         - name: metrics-exporter
           image: apm2
+          imagePullPolicy: IfNotPresent
           command: [apm2-metrics-exporter]
           envFrom: *who
           env: *settings
@@ -149,6 +158,7 @@ spec:
         # No CronJob: the database is reached by a socket in this pod only.
         - name: backup
           image: apm2
+          imagePullPolicy: IfNotPresent
           command: [keep-backup]
           envFrom: *who
           env: *settings

@@ -4,6 +4,8 @@ kind: Service
 metadata: {name: peers}
 spec:
   type: LoadBalancer
+  # Keeps the addresses of clients, by which the node tells a flooder from the others.
+  externalTrafficPolicy: Local
   publishNotReadyAddresses: true # a validator needs the others to become ready
   selector: {app: apm2-node}
   ports:
