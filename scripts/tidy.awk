@@ -111,6 +111,9 @@ function check_static(text) {
     # Its functions have libc's parameters, so nothing can be handed down to them.
     if (FILENAME == "common/platform/net/zmq_hooks.c")
         return
+    # Sessions that know nothing of one another find their common engine there.
+    if (FILENAME == "services/libapm2/engine_pool.c")
+        return
     if (text ~ /^(typedef|extern|enum |_Static_assert|static_assert)/)
         return
     if (text ~ /^(struct|union) [a-z_0-9]+ *(\{|$)/ || text ~ /^[A-Z_0-9]+\(/)

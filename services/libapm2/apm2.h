@@ -234,20 +234,27 @@ APM2_API void apm2_panel_wait(struct apm2_panel *panel, int timeout_ms);
 
 /* ---- session: a cluster and an actor, whichever node answers ---- */
 
-/* One connection that all threads of a program may share. A thread of its own sends again what
- * is not answered, and turns to another node when one is silent, slow, behind or cut off, or has
- * refused a call. The child of a fork() has no such thread: it must not use or close the session.
- */
+/* All threads of a program may share it. A thread of the library sends again what is not answered,
+ * and turns to another node when one is silent, slow, behind or cut off, or has refused a call.
+ * Sessions of one process with the same genesis and key file share that thread and its connections.
+ * In the child of a fork(), the functions of an inherited session, call or lease fail with FORKED
+ * or do nothing; a new session works. */
 struct apm2_session;
 
 /* `genesis_path` and `key_path` are all that a host needs: copies will do. */
 APM2_API bool apm2_session_open(const char *genesis_path, const char *key_path,
                                 struct apm2_session **ret_session,
                                 struct apm2_error_detail *ret_detail);
-/* Ends the leases that it holds. Release each before: its handle is of no use afterwards. */
+/* Ends its leases, and waits up to 2 s for the cluster to confirm that. Its calls end with the
+ * error CLOSED. Their handles, and those of the leases, stay valid until they are closed or
+ * released. */
 APM2_API void apm2_session_close(struct apm2_session **session);
-/* Begin with this node; others are asked only if it fails. */
+/* Begin with this node; others are asked only if it fails. It applies to all sessions that share
+ * the connections. */
 APM2_API void apm2_session_prefer(struct apm2_session *session, uint32_t node);
+/* The namespace of leases, questions, records and events that name none; "kernel" at first. */
+APM2_API bool apm2_session_set_namespace(struct apm2_session *session, const char *space,
+                                         struct apm2_error_detail *ret_detail);
 
 /* A question as in apm2_client_query; waits for the answer. Free *ret_json with free(). */
 struct apm2_question {
@@ -261,7 +268,7 @@ APM2_API bool apm2_session_ask(struct apm2_session *session, const struct apm2_q
 /* The record of this number in the ledger of the namespace, as in `apm2 event get --seq`; waits for
  * it if it does not exist yet. Asked for one after the other, they show all that happens. */
 struct apm2_place {
-    const char *space; /* NULL: kernel */
+    const char *space; /* NULL: the session's */
     uint64_t seq;      /* from 0; a lease's token is the number of its record */
     uint64_t wait_ms;
 };
@@ -287,8 +294,8 @@ struct apm2_wish {
     const char *holder;   /* a name for others to see; NULL: this host and process */
     uint64_t wait_ms;     /* for the present holder; 0: LEASE_CONFLICT at once */
 };
-/* False with error UNDECIDED: it may still be granted, and is the session's then until that closes.
- * Taking it again gives it to the program. */
+/* Waits as apm2_call_take does. After a failure the program holds nothing: a request that is still
+ * UNDECIDED is taken back. */
 APM2_API bool apm2_lease_take(struct apm2_session *session, const struct apm2_wish *wish,
                               struct apm2_held **ret_held, struct apm2_error_detail *ret_detail);
 
@@ -310,6 +317,72 @@ APM2_API bool apm2_lease_check(struct apm2_held *held, struct apm2_error_detail 
 /* Frees the handle in any case, so no other thread may be using it. False: others may have to wait,
  * for the ttl at most or until a node can be reached again: the session goes on releasing it. */
 APM2_API bool apm2_lease_release(struct apm2_held **held, struct apm2_error_detail *ret_detail);
+
+/* ---- calls: the same without blocking ---- */
+
+#define APM2_FOREVER UINT64_MAX
+
+/* One request under way. Of the functions below, only apm2_call_wait blocks. Those that start a
+ * call fail only for bad input, a closed session (CLOSED) or a forked child (FORKED). Close each
+ * call that was started. */
+struct apm2_call;
+
+APM2_API bool apm2_call_ask(struct apm2_session *session, const struct apm2_question *question,
+                            struct apm2_call **ret_call, struct apm2_error_detail *ret_detail);
+APM2_API bool apm2_call_record(struct apm2_session *session, const struct apm2_place *place,
+                               struct apm2_call **ret_call, struct apm2_error_detail *ret_detail);
+/* An event that was sent cannot be taken back: it may take effect after the call was closed. */
+APM2_API bool apm2_call_apply(struct apm2_session *session, const char *json, uint64_t timeout_ms,
+                              struct apm2_call **ret_call, struct apm2_error_detail *ret_detail);
+
+struct apm2_lease_options {
+    size_t size;       /* sizeof(struct apm2_lease_options): later versions append fields */
+    const char *space; /* NULL: the session's */
+    const char *resource;
+    const char *holder;  /* NULL: this host and process */
+    uint64_t ttl_ms;     /* 0: the session's */
+    uint64_t wait_ms;    /* for other holders, or APM2_FOREVER; 0: LEASE_CONFLICT at once */
+    uint64_t timeout_ms; /* for the whole call; 0: wait_ms and 5 s, or 30 s if wait_ms is 0 */
+    bool is_standalone;  /* it is renewed by itself, and needs no lease of the session */
+};
+/* From version 3 of the rules on, waiters get the lease in the order in which they asked. A wait
+ * outlasts outages, changes of the leader and a rotation of the key. */
+APM2_API bool apm2_call_take(struct apm2_session *session, const struct apm2_lease_options *options,
+                             struct apm2_call **ret_call, struct apm2_error_detail *ret_detail);
+/* As apm2_lease_check. `timeout_ms` 0 means the time that the lease has left. */
+APM2_API bool apm2_call_check(struct apm2_held *held, uint64_t timeout_ms,
+                              struct apm2_call **ret_call, struct apm2_error_detail *ret_detail);
+/* As apm2_lease_release: it frees the handle in any case. `timeout_ms` 0 means 30 s. */
+APM2_API bool apm2_call_release(struct apm2_held **held, uint64_t timeout_ms,
+                                struct apm2_call **ret_call, struct apm2_error_detail *ret_detail);
+/* Ends when the lease is lost (the result is false, with LEASE_LOST) or the program releases it
+ * (true). A release by somebody else shows after a third of the ttl at most. */
+APM2_API bool apm2_call_loss(struct apm2_held *held, struct apm2_call **ret_call,
+                             struct apm2_error_detail *ret_detail);
+
+APM2_API bool apm2_call_is_done(const struct apm2_call *call);
+/* True: it is done. */
+APM2_API bool apm2_call_wait(struct apm2_call *call, uint64_t timeout_ms);
+/* Whether it has succeeded. A call that is not done gives BUSY. */
+APM2_API bool apm2_call_result(const struct apm2_call *call, struct apm2_error_detail *ret_detail);
+/* The answer to a question, or the record; it lives as long as the call. NULL: there is none. */
+APM2_API const char *apm2_call_json(const struct apm2_call *call);
+/* The lease of a take, which is the caller's from now on. NULL: none, or it was collected before.
+ */
+APM2_API struct apm2_held *apm2_call_held(struct apm2_call *call);
+/* For the caller's own use. */
+APM2_API void apm2_call_set_context(struct apm2_call *call, void *context);
+APM2_API void *apm2_call_context(const struct apm2_call *call);
+/* Cancels the call if it is under way, and frees it. A take is taken back: its place in the queue,
+ * a request that may still be ordered, or a lease that apm2_call_held has not collected. A release
+ * goes on in the background. */
+APM2_API void apm2_call_close(struct apm2_call **call);
+
+/* For event loops. It is readable while a call of the session is done, and has been neither
+ * returned by apm2_session_next nor closed. Do not read or close it. -1: no descriptor is free. */
+APM2_API int apm2_session_fd(struct apm2_session *session);
+/* The next call that is done. NULL: there is none. */
+APM2_API struct apm2_call *apm2_session_next(struct apm2_session *session);
 
 /* "LEASE_CONFLICT", "the resource is leased to another holder". */
 APM2_API const char *apm2_outcome_name(uint8_t code);

@@ -4,6 +4,8 @@
 #ifndef APM2_LIBAPM2_APM2_INTERNAL_H
 #define APM2_LIBAPM2_APM2_INTERNAL_H
 
+#include <sys/types.h>
+
 #include "common/platform/json/event_json.h"
 #include "common/platform/keys/succession.h"
 #include "common/platform/net/client_listener.h"
@@ -18,6 +20,7 @@ struct apm2_cluster {
     uint64_t epoch;                  /* of the cards */
     char dir[256];                   /* where they are kept; "": nowhere */
     void *zmq;                       /* context of all clients */
+    pid_t process;                   /* that has opened clients; 0: none has */
     enum client_queue queue;         /* of each client */
     struct hlc hlc;                  /* stamps of the events made here: no two alike, in order */
     bool is_doubted[VALIDATORS_MAX]; /* of the members: see apm2_cluster_doubts */
@@ -30,7 +33,6 @@ struct apm2_leases {
 
 struct apm2_key {
     struct sign_pair pair;
-    struct apm2_key *older; /* that a session had before; closed with this one */
 };
 
 struct apm2_event {
@@ -39,10 +41,17 @@ struct apm2_event {
     uint8_t bytes[]; /* event record */
 };
 
+#define NO_DESCRIPTOR_TEXT "no file descriptor is free; close some, or raise the limit (ulimit -n)"
+
 /* Fills ret_detail (NULL is fine); returns false. */
 bool apm2_fail(struct apm2_error_detail *ret_detail, enum apm_err err, const char *text);
 /* The same with a reason that is here already. */
 bool apm2_pass_on(struct apm2_error_detail *ret_detail, const struct apm2_error_detail *why);
+
+bool apm2_fail_forked(struct apm2_error_detail *ret_detail);
+
+/* Its connections were opened before a fork, and libzmq's threads stayed with the parent. */
+bool cluster_is_inherited(const struct apm2_cluster *cluster);
 
 /* ---- follow.c ---- */
 
@@ -54,8 +63,12 @@ bool cluster_hear(struct apm2_cluster *cluster, struct span answer);
 /* Asks the node now and then who the validators are. */
 void client_follow(struct apm2_client *client);
 
-/* To poll. */
-void *apm2_client_socket(struct apm2_client *client);
+/* What to poll, and what came of it. */
+zmq_pollitem_t client_poll_item(struct apm2_client *client);
+void client_polled(struct apm2_client *client, const zmq_pollitem_t *item);
+
+/* The node cannot help now, but it or another one may soon. */
+bool reply_is_passing(const struct apm2_reply *reply);
 
 /* For so long one connection is read, at most, before others have their turn. */
 #define CLIENT_TURN_MS 2u

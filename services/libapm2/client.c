@@ -1,6 +1,7 @@
 #include <sodium.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <unistd.h>
 #include <zmq.h>
 
 #include "common/platform/net/client_listener.h"
@@ -40,6 +41,9 @@ bool apm2_client_new(struct apm2_cluster *cluster, uint32_t node, struct apm2_cl
 {
     if (node >= cluster->members.n)
         return apm2_fail(ret_detail, APM_ERR_BAD_INPUT, "no such node");
+    if (cluster_is_inherited(cluster))
+        return apm2_fail_forked(ret_detail);
+    cluster->process = getpid();
     const struct card *card = &cluster->members.cards[node];
     struct client_connection *door = NULL;
     const struct client_target target = {card->address, card->client_port,
@@ -50,6 +54,8 @@ bool apm2_client_new(struct apm2_cluster *cluster, uint32_t node, struct apm2_cl
         cluster->zmq == NULL ? zmq_hooks_context_new(1, &cluster->zmq, &detail) : APM_OK;
     if (err == APM_OK)
         err = client_connection_new(cluster->zmq, &target, &door);
+    if (err == APM_ERR_IO) /* libzmq has no socket to give */
+        return apm2_fail(ret_detail, APM_ERR_NO_DESCRIPTORS, NO_DESCRIPTOR_TEXT);
     if (err != APM_OK)
         return apm2_fail(ret_detail, err, detail.text);
 
@@ -74,8 +80,10 @@ void apm2_client_close(struct apm2_client **client)
 {
     if (*client == NULL)
         return;
-    drop_frame(*client);
-    client_connection_destroy(&(*client)->door);
+    if (!cluster_is_inherited((*client)->cluster)) {
+        drop_frame(*client);
+        client_connection_destroy(&(*client)->door);
+    }
     free((*client)->out);
     free((*client)->detail);
     free(*client);
@@ -85,6 +93,8 @@ void apm2_client_close(struct apm2_client **client)
 static bool transmit(struct apm2_client *client, enum wire_id id, const void *message,
                      struct apm2_error_detail *ret_detail)
 {
+    if (cluster_is_inherited(client->cluster))
+        return apm2_fail_forked(ret_detail);
     size_t size = wire_encode(id, message, client->out, CLIENT_LISTENER_FRAME_BYTES_MAX);
     if (size == 0)
         return apm2_fail(ret_detail, APM_ERR_TOO_LARGE, NULL);
@@ -127,11 +137,6 @@ bool apm2_client_submit(struct apm2_client *client, uint64_t request,
                          "request: this number is the library's own");
     client_follow(client);
     return transmit(client, WIRE_submit, &submit, ret_detail);
-}
-
-void *apm2_client_socket(struct apm2_client *client)
-{
-    return client_connection_socket(client->door);
 }
 
 void apm2_client_sign_in(struct apm2_client *client, const struct apm2_key *key)
@@ -182,6 +187,12 @@ void make_printable(char *text)
     for (; *text != 0; text++)
         if ((unsigned char)*text < ' ' || *text == '\x7f')
             *text = '?';
+}
+
+bool reply_is_passing(const struct apm2_reply *reply)
+{
+    return strcmp(reply->error, apm_err_name(APM_ERR_BUSY)) == 0 ||
+           strcmp(reply->error, apm_err_name(APM_ERR_NOT_CURRENT)) == 0;
 }
 
 static void keep_texts(struct apm2_client *client, struct span error, struct span detail,
@@ -289,6 +300,8 @@ bool apm2_client_next(struct apm2_client *client, struct apm2_reply *ret_reply)
 {
     uint64_t until_ms = clock_mono_ms() + CLIENT_TURN_MS;
 
+    if (cluster_is_inherited(client->cluster))
+        return false;
     /* A node may send without end what is no reply. An honest one does so once in a while. */
     for (uint32_t n_dropped = 0; n_dropped < 2 || clock_mono_ms() < until_ms; n_dropped++) {
         struct apm2_reply reply = {0};
@@ -304,27 +317,41 @@ bool apm2_client_next(struct apm2_client *client, struct apm2_reply *ret_reply)
     return false;
 }
 
+zmq_pollitem_t client_poll_item(struct apm2_client *client)
+{
+    return (zmq_pollitem_t){
+        .socket = client_connection_socket(client->door),
+        .events = client->awaits_room ? ZMQ_POLLIN | ZMQ_POLLOUT : ZMQ_POLLIN,
+    };
+}
+
+/* Room is told once: the caller may have nothing to send any more. */
+void client_polled(struct apm2_client *client, const zmq_pollitem_t *item)
+{
+    if ((item->revents & ZMQ_POLLOUT) != 0)
+        client->awaits_room = false;
+}
+
 void apm2_client_wait(struct apm2_client *const *clients, uint32_t n, int timeout_ms)
 {
     zmq_pollitem_t items[VALIDATORS_MAX];
     MUST(n <= VALIDATORS_MAX);
-    for (uint32_t i = 0; i < n; i++)
-        items[i] = (zmq_pollitem_t){
-            .socket = client_connection_socket(clients[i]->door),
-            .events = clients[i]->awaits_room ? ZMQ_POLLIN | ZMQ_POLLOUT : ZMQ_POLLIN,
-        };
+    for (uint32_t i = 0; i < n; i++) {
+        if (cluster_is_inherited(clients[i]->cluster))
+            return;
+        items[i] = client_poll_item(clients[i]);
+    }
     (void)zmq_poll(items, (int)n, timeout_ms);
-    /* Told once: the caller may have nothing to send any more. */
     for (uint32_t i = 0; i < n; i++)
-        if ((items[i].revents & ZMQ_POLLOUT) != 0)
-            clients[i]->awaits_room = false;
+        client_polled(clients[i], &items[i]);
 }
 
 int apm2_client_fd(struct apm2_client *client)
 {
     int fd = -1;
     size_t size = sizeof(fd);
-    if (zmq_getsockopt(client_connection_socket(client->door), ZMQ_FD, &fd, &size) != 0)
+    if (cluster_is_inherited(client->cluster) ||
+        zmq_getsockopt(client_connection_socket(client->door), ZMQ_FD, &fd, &size) != 0)
         return -1;
     return fd;
 }

@@ -1,13 +1,17 @@
 #include <sodium.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <unistd.h>
 #include <zmq.h>
 
 #include "common/platform/net/zmq_hooks.h"
+#include "common/platform/os/descriptors.h"
 #include "common/platform/os/mem.h"
 #include "common/pure/base/must.h"
 #include "common/pure/event/outcome.h"
+#include "services/libapm2/apm2_command.h"
 #include "services/libapm2/apm2_internal.h"
+#include "services/libapm2/retry.h"
 
 bool apm2_fail(struct apm2_error_detail *ret_detail, enum apm_err err, const char *text)
 {
@@ -24,6 +28,25 @@ bool apm2_pass_on(struct apm2_error_detail *ret_detail, const struct apm2_error_
     if (ret_detail != NULL)
         *ret_detail = *why;
     return false;
+}
+
+bool apm2_fail_forked(struct apm2_error_detail *ret_detail)
+{
+    return apm2_fail(ret_detail, APM_ERR_FORKED,
+                     "this object was opened before a fork and belongs to the parent process: "
+                     "open a new one in the child");
+}
+
+bool cluster_is_inherited(const struct apm2_cluster *cluster)
+{
+    return cluster->process != 0 && cluster->process != getpid();
+}
+
+static bool fail_to_read(struct apm2_error_detail *ret_detail, enum apm_err err, const char *text)
+{
+    if (!descriptors_are_free(1))
+        return apm2_fail(ret_detail, APM_ERR_NO_DESCRIPTORS, NO_DESCRIPTOR_TEXT);
+    return apm2_fail(ret_detail, err, text);
 }
 
 /* On a host without a node, validators.json beside genesis tells who came later: a copy of a
@@ -52,7 +75,7 @@ bool apm2_cluster_open(const char *genesis_path, struct apm2_cluster **ret_clust
     if (err == APM_OK)
         err = genesis_read(genesis_path, &genesis, &detail);
     if (err != APM_OK)
-        return apm2_fail(ret_detail, err, detail.text);
+        return fail_to_read(ret_detail, err, detail.text);
 
     struct apm2_cluster *cluster = mem_new(1, sizeof(*cluster));
     cluster->genesis = genesis;
@@ -81,7 +104,7 @@ void apm2_cluster_close(struct apm2_cluster **cluster)
         return;
     genesis_destroy(&(*cluster)->genesis);
     free((*cluster)->newest);
-    if ((*cluster)->zmq != NULL)
+    if ((*cluster)->zmq != NULL && !cluster_is_inherited(*cluster))
         (void)zmq_ctx_term((*cluster)->zmq);
     free(*cluster);
     *cluster = NULL;
@@ -95,6 +118,18 @@ const uint8_t *apm2_cluster_chain(const struct apm2_cluster *cluster)
 uint32_t apm2_cluster_n_nodes(const struct apm2_cluster *cluster)
 {
     return cluster->members.n;
+}
+
+struct apm2_limits apm2_cluster_limits(const struct apm2_cluster *cluster)
+{
+    const struct genesis_parameters *parameters = &cluster->genesis->parameters;
+
+    return (struct apm2_limits){
+        .expiry_heights = retry_expiry_heights(parameters->bundle_expiry_heights_max),
+        .expiry_heights_max = parameters->bundle_expiry_heights_max,
+        .bundle_bytes_max = parameters->bundle_bytes_max,
+        .bundle_events_max = parameters->bundle_events_max,
+    };
 }
 
 const char *apm2_cluster_node(const struct apm2_cluster *cluster, uint32_t i)
@@ -141,7 +176,7 @@ bool apm2_key_open(const char *pem_path, const char *passphrase, struct apm2_key
     passphrase_wipe(&given);
     if (err != APM_OK) {
         free(key);
-        return apm2_fail(ret_detail, err, detail.text);
+        return fail_to_read(ret_detail, err, detail.text);
     }
     *ret_key = key;
     return true;
@@ -149,12 +184,11 @@ bool apm2_key_open(const char *pem_path, const char *passphrase, struct apm2_key
 
 void apm2_key_close(struct apm2_key **key)
 {
-    while (*key != NULL) {
-        struct apm2_key *older = (*key)->older;
-        sign_pair_wipe(&(*key)->pair);
-        free(*key);
-        *key = older;
-    }
+    if (*key == NULL)
+        return;
+    sign_pair_wipe(&(*key)->pair);
+    free(*key);
+    *key = NULL;
 }
 
 const uint8_t *apm2_key_public(const struct apm2_key *key)

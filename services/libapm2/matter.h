@@ -1,36 +1,57 @@
 /*
  * matter - something that a panel was asked, until enough of its nodes agree about it.
  *
- * A list, newest first. One thread.
+ * One thread at a time. Times are clock_mono_ms.
  */
 #ifndef APM2_LIBAPM2_MATTER_H
 #define APM2_LIBAPM2_MATTER_H
 
 #include "common/platform/os/clock.h"
+#include "services/libapm2/agenda.h"
 #include "services/libapm2/apm2_internal.h"
+#include "services/libapm2/list.h"
+#include "services/libapm2/number_map.h"
 #include "services/libapm2/opinion.h"
 
 struct matter {
-    struct matter *next;
-    uint64_t request;
+    struct number_entry request;
+    struct list_link link;
+    struct alarm alarm;
+    uint64_t age_rank;          /* a newer matter has a higher one */
     struct apm2_bundle *bundle; /* NULL: a question */
     char *verb, *args;
-    bool is_for_first; /* a question that the first one's word settles */
-    bool is_spread;    /* others are asked, too */
+    bool is_for_one;       /* a question that one node's answer settles */
+    bool confirms_refusal; /* a refusal counts only when enough nodes have refused */
+    uint64_t refusers;     /* one bit for each seat */
+    bool is_spread;        /* others are asked, too */
     uint64_t
         spread_ms; /* when they are if the first does not tell more; CLOCK_NEVER: not for that */
     uint64_t round_ms; /* CLOCK_NEVER: nobody has told anything */
     uint32_t n_rounds;
+    uint32_t n_seats;
     struct opinion *opinions; /* by seat */
     uint64_t *ask_ms;         /* by seat: when to ask. CLOCK_NEVER: it is asked, or not needed */
     uint32_t *n_owed;         /* by seat: answers to a question */
 };
 
-/* Where it hangs in the list; *result is NULL if there is none. */
-struct matter **matter_find(struct matter **list, uint64_t request);
+/* Zeroed: there are none. */
+struct matters {
+    struct list all;
+    struct number_map by_request;
+    struct agenda agenda;
+    uint64_t last_rank;
+};
 
-struct matter *matter_add(struct matter **list, uint32_t n_seats, uint64_t request);
-/* Takes it out. No matter there is fine. */
-void matter_end(struct matter **at);
+/* NULL: there is none. */
+struct matter *matter_find(const struct matters *matters, uint64_t request);
+struct matter *matter_add(struct matters *matters, uint32_t n_seats, uint64_t request);
+/* NULL is fine. */
+void matter_end(struct matters *matters, struct matter *matter);
+void matters_end_all(struct matters *matters);
+
+/* After one of its times has changed. */
+void matter_schedule(struct matters *matters, struct matter *matter);
+/* One whose time has come; schedule it again. NULL: there is none. */
+struct matter *matter_take_due(struct matters *matters, uint64_t now_ms);
 
 #endif

@@ -1,6 +1,7 @@
 /* Several connections that look like one, and are believed only if enough of them agree. */
 #include "services/libapm2/panel.h"
 
+#include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
 
@@ -9,7 +10,10 @@
 #include "common/pure/base/must.h"
 #include "services/libapm2/matter.h"
 
-#define DUE_POLL_MS 5 /* while a node is still to be asked */
+/* Between attempts to ask a node that is not connected: at first, and once it has had time. */
+#define CONNECT_MS 5u
+#define ABSENT_MS 50u
+#define CONNECTING_MS 500u
 #define AGAIN_MS 50u  /* after a refusal */
 #define ROUND_MS 400u /* from the first word, until all are asked, and again; doubled each time */
 #define ROUNDS_SLOWER 4u /* doublings */
@@ -19,18 +23,22 @@
 struct seat {
     char node[ID_BYTES_MAX + 1];
     struct apm2_client *client; /* NULL: was not needed yet */
+    uint64_t opened_ms;
 };
 
 struct apm2_panel {
     struct apm2_cluster *cluster;
     const struct apm2_key *key; /* NULL: not signed in */
-    uint32_t n;                 /* seats; the first is the node that everything is sent to */
-    uint32_t needed;            /* to agree */
+    bool trusts_first;
+    uint64_t epoch;  /* whose validators sit in it */
+    uint32_t n;      /* seats; the first is the node that everything is sent to */
+    uint32_t needed; /* to agree */
     struct seat seats[VALIDATORS_MAX];
     uint32_t speaker; /* the seat that is being read */
     uint64_t speaker_until_ms;
-    struct matter *matters;
-    bool is_first_silent; /* it took a bundle, and only others told what became of it */
+    struct matters matters;
+    uint64_t progress_ms, progress_rank; /* of the newest outcome that the first has told */
+    bool is_first_useless;
 };
 
 /* ---- seats ---- */
@@ -53,6 +61,7 @@ static bool open_seat(struct apm2_panel *panel, struct seat *seat,
     if (!apm2_client_new(panel->cluster, place_of(&panel->cluster->members, seat->node),
                          &seat->client, ret_detail))
         return false;
+    seat->opened_ms = clock_mono_ms();
     if (panel->key != NULL)
         apm2_client_sign_in(seat->client, panel->key);
     return true;
@@ -81,6 +90,26 @@ static void fill_seats(struct apm2_panel *panel, const struct membership *member
     }
 }
 
+static void assign_seats(struct apm2_panel *panel, uint32_t first)
+{
+    memset(panel->seats, 0, sizeof(panel->seats));
+    panel->epoch = panel->cluster->epoch;
+    panel->n = 1;
+    panel->needed = 1;
+    panel->speaker = 0;
+    (void)snprintf(panel->seats[0].node, sizeof(panel->seats[0].node), "%s",
+                   panel->cluster->members.cards[first].id);
+    if (!panel->trusts_first)
+        fill_seats(panel, &panel->cluster->newest->members, panel->seats[0].node);
+}
+
+/* A seat that cannot be opened now is tried again when it is needed. */
+static void open_first_asked(struct apm2_panel *panel)
+{
+    for (uint32_t i = 0; i < n_first_asked(panel); i++)
+        (void)open_seat(panel, &panel->seats[i], NULL);
+}
+
 bool apm2_panel_new(struct apm2_cluster *cluster, uint32_t first, bool trusts_first,
                     struct apm2_panel **ret_panel, struct apm2_error_detail *ret_detail)
 {
@@ -89,20 +118,55 @@ bool apm2_panel_new(struct apm2_cluster *cluster, uint32_t first, bool trusts_fi
 
     struct apm2_panel *panel = mem_new(1, sizeof(*panel));
     panel->cluster = cluster;
-    panel->n = 1;
-    panel->needed = 1;
-    (void)snprintf(panel->seats[0].node, sizeof(panel->seats[0].node), "%s",
-                   cluster->members.cards[first].id);
-    if (!trusts_first)
-        fill_seats(panel, &cluster->newest->members, panel->seats[0].node);
+    panel->trusts_first = trusts_first;
+    assign_seats(panel, first);
     if (!open_seat(panel, &panel->seats[0], ret_detail)) {
         apm2_panel_close(&panel);
         return false;
     }
-    for (uint32_t i = 1; i < n_first_asked(panel); i++)
-        (void)open_seat(panel, &panel->seats[i], NULL); /* tried again when it is needed */
+    open_first_asked(panel);
     *ret_panel = panel;
     return true;
+}
+
+void panel_disconnect(struct apm2_panel *panel)
+{
+    for (uint32_t i = 0; i < panel->n; i++)
+        apm2_client_close(&panel->seats[i].client);
+}
+
+/* Closes the connection if its node has no seat any more. */
+static void move_connection(struct apm2_panel *panel, struct seat *old)
+{
+    for (uint32_t i = 0; i < panel->n; i++) {
+        if (strcmp(panel->seats[i].node, old->node) == 0) {
+            panel->seats[i] = *old;
+            return;
+        }
+    }
+    apm2_client_close(&old->client);
+}
+
+void panel_turn_to(struct apm2_panel *panel, uint32_t first)
+{
+    struct seat old[VALIDATORS_MAX];
+    uint32_t n_old = panel->n;
+
+    matters_end_all(&panel->matters);
+    panel->is_first_useless = false;
+    if (panel->epoch != panel->cluster->epoch)
+        panel_disconnect(panel);
+    apm2_client_close(&panel->seats[0].client);
+    memcpy(old, panel->seats, sizeof(old));
+    assign_seats(panel, first);
+    for (uint32_t i = 0; i < n_old; i++)
+        move_connection(panel, &old[i]);
+    open_first_asked(panel);
+}
+
+struct panel_shape panel_shape(const struct apm2_panel *panel)
+{
+    return (struct panel_shape){panel->n, panel->needed, n_first_asked(panel)};
 }
 
 void panel_sign_in(struct apm2_panel *panel, const struct apm2_key *key)
@@ -117,7 +181,7 @@ void panel_sign_in(struct apm2_panel *panel, const struct apm2_key *key)
 
 void apm2_panel_forget(struct apm2_panel *panel, uint64_t request)
 {
-    matter_end(matter_find(&panel->matters, request));
+    matter_end(&panel->matters, matter_find(&panel->matters, request));
 }
 
 void apm2_panel_close(struct apm2_panel **panel)
@@ -126,17 +190,15 @@ void apm2_panel_close(struct apm2_panel **panel)
     if (self == NULL)
         return;
 
-    while (self->matters != NULL)
-        apm2_panel_forget(self, self->matters->request);
-    for (uint32_t i = 0; i < self->n; i++)
-        apm2_client_close(&self->seats[i].client);
+    matters_end_all(&self->matters);
+    panel_disconnect(self);
     free(self);
     *panel = NULL;
 }
 
 uint32_t apm2_panel_told(struct apm2_panel *panel, uint64_t request)
 {
-    const struct matter *matter = *matter_find(&panel->matters, request);
+    const struct matter *matter = matter_find(&panel->matters, request);
     uint32_t n_told = 0;
 
     for (uint32_t i = 0; matter != NULL && i < panel->n; i++)
@@ -157,49 +219,72 @@ static void spread(const struct apm2_panel *panel, struct matter *matter)
         matter->ask_ms[i] = 0;
 }
 
-bool apm2_panel_submit(struct apm2_panel *panel, uint64_t request, const struct apm2_bundle *bundle,
-                       struct apm2_error_detail *ret_detail)
+static bool send_to(struct apm2_panel *panel, uint32_t i, const struct panel_request *request,
+                    struct apm2_error_detail *ret_detail)
 {
-    if (!apm2_client_submit(panel->seats[0].client, request, bundle, ret_detail))
+    struct seat *seat = &panel->seats[i];
+
+    if (!open_seat(panel, seat, ret_detail))
         return false;
-    if (panel->needed == 1 || *matter_find(&panel->matters, request) != NULL)
-        return true;
-    struct matter *matter = matter_add(&panel->matters, panel->n, request);
-    matter->bundle = mem_new(1, sizeof(*bundle) + bundle->size);
-    memcpy(matter->bundle, bundle, sizeof(*bundle) + bundle->size);
-    return true;
+    if (request->bundle != NULL)
+        return apm2_client_submit(seat->client, request->number, request->bundle, ret_detail);
+    return apm2_client_query(seat->client, request->number, request->verb, request->args,
+                             ret_detail);
 }
 
-bool panel_ask(struct apm2_panel *panel, const struct panel_question *question)
+static struct matter *add_matter(struct apm2_panel *panel, const struct panel_request *request)
 {
-    if (!apm2_client_query(panel->seats[0].client, question->request, question->verb,
-                           question->args, NULL))
+    struct matter *matter = matter_add(&panel->matters, panel->n, request->number);
+    const struct apm2_bundle *bundle = request->bundle;
+
+    if (bundle != NULL) {
+        matter->bundle = mem_new(1, sizeof(*bundle) + bundle->size);
+        memcpy(matter->bundle, bundle, sizeof(*bundle) + bundle->size);
+    } else if (request->is_vital) {
+        matter->verb = mem_strdup(request->verb);
+        matter->args = request->args != NULL ? mem_strdup(request->args) : NULL;
+        spread(panel, matter);
+        matter_schedule(&panel->matters, matter);
+    } else {
+        matter->is_for_one = true;
+    }
+    return matter;
+}
+
+bool panel_send(struct apm2_panel *panel, const struct panel_request *request,
+                struct apm2_error_detail *ret_detail)
+{
+    if (request->seat >= panel->n)
+        return apm2_fail(ret_detail, APM_ERR_BAD_INPUT, "no such node");
+    if (!send_to(panel, request->seat, request, ret_detail))
         return false;
     if (panel->needed == 1)
         return true;
-    struct matter *matter = *matter_find(&panel->matters, question->request);
-    if (matter == NULL) {
-        matter = matter_add(&panel->matters, panel->n, question->request);
-        matter->verb = mem_strdup(question->verb);
-        matter->args = question->args != NULL ? mem_strdup(question->args) : NULL;
-        matter->is_for_first = !question->is_vital;
-        if (question->is_vital)
-            spread(panel, matter);
-    }
-    matter->n_owed[0]++;
+    struct matter *matter = matter_find(&panel->matters, request->number);
+    if (matter == NULL)
+        matter = add_matter(panel, request);
+    matter->confirms_refusal = request->confirms_refusal;
+    matter->n_owed[request->seat] += request->bundle == NULL;
     return true;
+}
+
+bool apm2_panel_submit(struct apm2_panel *panel, uint64_t request, const struct apm2_bundle *bundle,
+                       struct apm2_error_detail *ret_detail)
+{
+    return panel_send(panel, &(struct panel_request){.number = request, .bundle = bundle},
+                      ret_detail);
 }
 
 static void ask_seat(struct apm2_panel *panel, struct matter *matter, uint32_t i, uint64_t now_ms)
 {
-    struct seat *seat = &panel->seats[i];
-    bool is_sent =
-        open_seat(panel, seat, NULL) &&
-        (matter->bundle != NULL
-             ? apm2_client_submit(seat->client, matter->request, matter->bundle, NULL)
-             : apm2_client_query(seat->client, matter->request, matter->verb, matter->args, NULL));
+    const struct panel_request request = {.number = matter->request.number,
+                                          .bundle = matter->bundle,
+                                          .verb = matter->verb,
+                                          .args = matter->args};
+    bool is_sent = send_to(panel, i, &request, NULL);
+    bool is_connecting = now_ms < panel->seats[i].opened_ms + CONNECTING_MS;
 
-    matter->ask_ms[i] = is_sent ? CLOCK_NEVER : now_ms + DUE_POLL_MS;
+    matter->ask_ms[i] = is_sent ? CLOCK_NEVER : now_ms + (is_connecting ? CONNECT_MS : ABSENT_MS);
     matter->n_owed[i] += is_sent && matter->bundle == NULL;
 }
 
@@ -216,18 +301,29 @@ static void begin_round(const struct apm2_panel *panel, struct matter *matter, u
     matter->n_rounds++;
 }
 
+/* While the first node tells the outcomes of older bundles, this one is waiting for its turn. */
+static void spread_unless_in_line(const struct apm2_panel *panel, struct matter *matter,
+                                  uint64_t now_ms)
+{
+    if (panel->progress_rank < matter->age_rank && now_ms < panel->progress_ms + SILENT_MS)
+        matter->spread_ms = panel->progress_ms + SILENT_MS;
+    else
+        spread(panel, matter);
+}
+
 static void ask_due(struct apm2_panel *panel)
 {
-    uint64_t now_ms = panel->matters != NULL ? clock_mono_ms() : 0;
+    uint64_t now_ms = clock_mono_ms();
 
-    for (struct matter *matter = panel->matters; matter != NULL; matter = matter->next) {
-        if (now_ms >= matter->spread_ms)
-            spread(panel, matter);
+    for (struct matter *matter; (matter = matter_take_due(&panel->matters, now_ms)) != NULL;) {
+        if (!matter->is_spread && now_ms >= matter->spread_ms)
+            spread_unless_in_line(panel, matter, now_ms);
         if (now_ms >= matter->round_ms)
             begin_round(panel, matter, now_ms);
         for (uint32_t i = 0; i < panel->n; i++)
             if (now_ms >= matter->ask_ms[i])
                 ask_seat(panel, matter, i, now_ms);
+        matter_schedule(&panel->matters, matter);
     }
 }
 
@@ -246,14 +342,11 @@ static void judge_seats(const struct apm2_panel *panel, const struct matter *mat
     }
 }
 
-/* What was sent later has had to wait, and may be next now. Newer matters stand first. */
-static void put_off_newer(struct apm2_panel *panel, const struct matter *than)
+static void ask_others(const struct apm2_panel *panel, struct matter *matter)
 {
-    uint64_t spread_ms = clock_mono_ms() + SILENT_MS;
-
-    for (struct matter *matter = panel->matters; matter != than; matter = matter->next)
-        if (matter->spread_ms != CLOCK_NEVER)
-            matter->spread_ms = spread_ms;
+    if (matter->round_ms == CLOCK_NEVER)
+        matter->round_ms = clock_mono_ms() + ROUND_MS;
+    spread(panel, matter);
 }
 
 /* True: enough say it now. */
@@ -264,62 +357,84 @@ static bool hear(struct apm2_panel *panel, struct matter *matter, uint32_t seat,
         return false;
     matter->opinions[seat] = *opinion;
     if (!agreement_reached(matter->opinions, panel->n, seat, panel->needed)) {
-        if (matter->round_ms == CLOCK_NEVER)
-            matter->round_ms = clock_mono_ms() + ROUND_MS;
-        spread(panel, matter);
+        ask_others(panel, matter);
         return false;
     }
     judge_seats(panel, matter, seat);
-    panel->is_first_silent = !matter->opinions[0].is_told && clock_mono_ms() >= matter->spread_ms;
-    apm2_panel_forget(panel, matter->request);
+    panel->is_first_useless |=
+        !matter->opinions[0].is_told &&
+        (clock_mono_ms() >= matter->spread_ms || (matter->refusers & 1) != 0);
+    matter_end(&panel->matters, matter);
     return true;
 }
 
-/* A refusal is the word of the node that was asked first; others are asked again. */
-static bool hear_refusal(struct matter *matter, uint32_t seat)
+/* A refusal is the word of the node that was asked first, unless it has to be confirmed. Others
+ * are asked again. */
+static bool hear_refusal(const struct apm2_panel *panel, struct matter *matter, uint32_t seat,
+                         const struct apm2_reply *reply)
 {
+    if (matter->confirms_refusal && !reply_is_passing(reply)) {
+        matter->refusers |= UINT64_C(1) << seat;
+        if ((uint32_t)__builtin_popcountll(matter->refusers) >= panel->needed)
+            return true;
+        ask_others(panel, matter);
+        return false;
+    }
     if (seat == 0 && !matter->opinions[0].is_told)
         return true;
     matter->ask_ms[seat] = clock_mono_ms() + AGAIN_MS;
     return false;
 }
 
-/* True: it is to be told. */
-static bool take(struct apm2_panel *panel, uint32_t seat, const struct apm2_reply *reply)
+static bool hear_reply(struct apm2_panel *panel, struct matter *matter, uint32_t seat,
+                       const struct apm2_reply *reply)
 {
-    struct matter *matter = *matter_find(&panel->matters, reply->request);
-    if (matter == NULL)
-        return panel->needed == 1;
-    if ((reply->kind == APM2_ANSWER) != (matter->bundle == NULL))
-        return false;
-
     struct opinion opinion;
+
     switch (reply->kind) {
     case APM2_ACCEPTED:
         if (seat == 0 && matter->spread_ms == CLOCK_NEVER)
             matter->spread_ms = clock_mono_ms() + SILENT_MS;
         return seat == 0;
     case APM2_REFUSED:
-        return hear_refusal(matter, seat);
+        return hear_refusal(panel, matter, seat, reply);
     case APM2_OUTCOME:
         if (reply->height == 0) /* it expired: nothing has happened */
-            return hear_refusal(matter, seat);
-        if (seat == 0)
-            put_off_newer(panel, matter);
+            return hear_refusal(panel, matter, seat, reply);
+        if (seat == 0) {
+            panel->progress_ms = clock_mono_ms();
+            panel->progress_rank = matter->age_rank;
+        }
         opinion = opinion_of_outcome(reply);
         return hear(panel, matter, seat, &opinion);
     case APM2_ANSWER:
         if (matter->n_owed[seat] == 0) /* parsing them all would keep us from the other seats */
             return false;
         matter->n_owed[seat]--;
-        if (matter->is_for_first)
+        if (matter->is_for_one)
             return true;
         if (strcmp(reply->error, "OK") != 0)
-            return hear_refusal(matter, seat);
+            return hear_refusal(panel, matter, seat, reply);
         opinion = opinion_of_answer(reply);
         return hear(panel, matter, seat, &opinion);
     }
     return false;
+}
+
+/* True: it is to be told. */
+static bool take(struct apm2_panel *panel, uint32_t seat, const struct apm2_reply *reply)
+{
+    struct matter *matter = matter_find(&panel->matters, reply->request);
+    if (matter == NULL)
+        return panel->needed == 1;
+    if ((reply->kind == APM2_ANSWER) != (matter->bundle == NULL))
+        return false;
+
+    bool is_told = hear_reply(panel, matter, seat, reply);
+    matter = matter_find(&panel->matters, reply->request); /* an agreement has ended it */
+    if (matter != NULL)
+        matter_schedule(&panel->matters, matter);
+    return is_told;
 }
 
 /* The seats take turns, so that one that never stops does not drown the others. */
@@ -345,43 +460,51 @@ bool apm2_panel_next(struct apm2_panel *panel, struct apm2_reply *ret_reply)
 
 void panel_follow(struct apm2_panel *panel)
 {
-    client_follow(panel->seats[0].client);
+    if (panel->seats[0].client != NULL)
+        client_follow(panel->seats[0].client);
 }
 
-bool panel_is_first_silent(const struct apm2_panel *panel)
+bool panel_is_first_useless(const struct apm2_panel *panel)
 {
-    return panel->is_first_silent;
+    return panel->is_first_useless;
 }
 
 /* ---- waiting ---- */
 
-uint32_t panel_sockets(const struct apm2_panel *panel, void **ret_sockets)
+uint32_t panel_poll_items(const struct apm2_panel *panel, zmq_pollitem_t *ret_items)
 {
     uint32_t n = 0;
 
     for (uint32_t i = 0; i < panel->n; i++)
         if (panel->seats[i].client != NULL)
-            ret_sockets[n++] = apm2_client_socket(panel->seats[i].client);
+            ret_items[n++] = client_poll_item(panel->seats[i].client);
     return n;
 }
 
-bool panel_is_due(const struct apm2_panel *panel)
+void panel_polled(struct apm2_panel *panel, const zmq_pollitem_t *items)
 {
-    for (const struct matter *matter = panel->matters; matter != NULL; matter = matter->next)
-        for (uint32_t i = 0; i < panel->n; i++)
-            if (matter->ask_ms[i] != CLOCK_NEVER)
-                return true;
-    return false;
+    for (uint32_t i = 0; i < panel->n; i++)
+        if (panel->seats[i].client != NULL)
+            client_polled(panel->seats[i].client, items++);
+}
+
+uint64_t panel_idle_ms(const struct apm2_panel *panel, uint64_t max_ms)
+{
+    uint64_t now_ms = clock_mono_ms(), due_ms = agenda_next_ms(&panel->matters.agenda);
+
+    if (due_ms <= now_ms)
+        return 0;
+    return due_ms - now_ms < max_ms ? due_ms - now_ms : max_ms;
 }
 
 void apm2_panel_wait(struct apm2_panel *panel, int timeout_ms)
 {
     struct apm2_client *clients[VALIDATORS_MAX];
+    uint64_t idle_ms = panel_idle_ms(panel, timeout_ms < 0 ? CLOCK_NEVER : (uint64_t)timeout_ms);
     uint32_t n = 0;
 
     for (uint32_t i = 0; i < panel->n; i++)
         if (panel->seats[i].client != NULL)
             clients[n++] = panel->seats[i].client;
-    apm2_client_wait(clients, n,
-                     timeout_ms > DUE_POLL_MS && panel_is_due(panel) ? DUE_POLL_MS : timeout_ms);
+    apm2_client_wait(clients, n, idle_ms <= INT_MAX ? (int)idle_ms : -1);
 }

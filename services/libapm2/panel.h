@@ -1,34 +1,57 @@
 /*
- * panel - what apm2.h does not tell of a panel: questions, and waiting beside other things.
+ * panel - what apm2.h does not tell of a panel: questions, a change of the first node, and waiting
+ * beside other things.
  *
- * For the session, whose thread alone calls this; only apm2_panel_forget may come from others,
- * under the session's mutex.
+ * For the engine, whose thread alone calls this. Only apm2_panel_forget, apm2_panel_told and
+ * panel_shape may come from other threads, under the engine's mutex.
  */
 #ifndef APM2_LIBAPM2_PANEL_H
 #define APM2_LIBAPM2_PANEL_H
 
 #include "services/libapm2/apm2_internal.h"
 
-struct panel_question {
-    uint64_t request;
+/* A bundle or a question. */
+struct panel_request {
+    uint64_t number;
+    const struct apm2_bundle *bundle; /* NULL: a question */
     const char *verb;
-    const char *args; /* NULL: none */
-    bool is_vital;    /* f + 1 validators have to answer alike; else the first one's word will do */
+    const char *args;      /* NULL: none */
+    bool is_vital;         /* f + 1 validators have to answer alike; else one's answer will do */
+    bool confirms_refusal; /* a lasting refusal counts only when f + 1 validators have refused */
+    uint32_t seat;         /* who gets a question that is not vital; 0 is the first node */
 };
 
+/* False: nothing was sent, because the node is not connected or its queue is full. */
+bool panel_send(struct apm2_panel *panel, const struct panel_request *request,
+                struct apm2_error_detail *ret_detail);
+
+/* Borrows the key. */
 void panel_sign_in(struct apm2_panel *panel, const struct apm2_key *key);
-bool panel_ask(struct apm2_panel *panel, const struct panel_question *question);
+
+/* Makes another node the first, or the same one anew, and forgets all requests. The connection to
+ * the former first is closed. The others stay, unless the validators or their keys have changed. */
+void panel_turn_to(struct apm2_panel *panel, uint32_t first);
+/* Closes all connections. Each is opened again when it is needed. */
+void panel_disconnect(struct apm2_panel *panel);
+
+struct panel_shape {
+    uint32_t n_seats;
+    uint32_t n_needed;      /* to agree: f + 1 */
+    uint32_t n_first_asked; /* 2f + 1 */
+};
+struct panel_shape panel_shape(const struct apm2_panel *panel);
 
 /* The first one takes bundles and does not tell what becomes of them, as when it was removed from
- * the validators: each would cost a long wait before the others are asked. */
-bool panel_is_first_silent(const struct apm2_panel *panel);
-/* Asks now and then who the validators are. If the cluster's epoch has changed, a new panel is
- * needed. */
+ * the validators: each would cost a long wait before the others are asked. Or it has refused what
+ * the others took. */
+bool panel_is_first_useless(const struct apm2_panel *panel);
+/* Asks now and then who the validators are. If the cluster's epoch has changed, turn anew. */
 void panel_follow(struct apm2_panel *panel);
 
-/* To poll; at most VALIDATORS_MAX. */
-uint32_t panel_sockets(const struct apm2_panel *panel, void **ret_sockets);
-/* Somebody has to be asked as soon as its connection stands, or in a moment: come back soon. */
-bool panel_is_due(const struct apm2_panel *panel);
+/* What to poll; at most VALIDATORS_MAX. Pass the polled items to panel_polled. */
+uint32_t panel_poll_items(const struct apm2_panel *panel, zmq_pollitem_t *ret_items);
+void panel_polled(struct apm2_panel *panel, const zmq_pollitem_t *items);
+/* Until a node has to be asked, or `max_ms` if that is less. */
+uint64_t panel_idle_ms(const struct apm2_panel *panel, uint64_t max_ms);
 
 #endif

@@ -1,369 +1,199 @@
-/* Calls of any number of threads over one connection, carried out by a thread of its own. */
 #include "services/libapm2/session.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/eventfd.h>
 #include <unistd.h>
-#include <zmq.h>
 
-#include "common/platform/os/clock.h"
 #include "common/platform/os/mem.h"
-#include "common/platform/os/thread.h"
 #include "common/pure/base/must.h"
+#include "services/libapm2/call.h"
+#include "services/libapm2/held.h"
+#include "services/libapm2/lease_event.h"
+#include "services/libapm2/session_lease.h"
 
-#define SILENCE_MS 1500u /* of a node that owes answers, before another is tried */
-#define PATIENCE_MS                                                                                \
-    6000u              /* with one that talks, but does not settle a call; if urgent, as above     \
-                        */
-#define STAY_MS 500u   /* with one that refuses: the fault may be the caller's, every time */
-#define YIELD_US 1000u /* to callers, who wait for the mutex while replies keep coming */
-#define POLL_MS 100
-#define CONNECT_POLL_MS 5 /* a socket does not tell when it takes messages */
+#define TTL_DEFAULT_MS 10000u
+/* What is not released in this time expires. */
+#define CLOSE_MS 2000u
 
-void session_lock(struct apm2_session *session)
+bool session_enter(struct apm2_session *session, struct apm2_error_detail *ret_detail)
 {
-    MUST(pthread_mutex_lock(&session->mutex) == 0);
+    if (engine_is_inherited(session->engine))
+        return apm2_fail_forked(ret_detail);
+    engine_lock(session->engine);
+    if (!session->is_closed)
+        return true;
+    engine_unlock(session->engine);
+    return apm2_fail(ret_detail, APM_ERR_CLOSED, NULL);
 }
 
-void session_unlock(struct apm2_session *session)
+struct apm2_session *session_ref(struct apm2_session *session)
 {
-    MUST(pthread_mutex_unlock(&session->mutex) == 0);
+    session->n_references++;
+    return session;
 }
 
-void session_wait(struct apm2_session *session)
+void session_unref(struct apm2_session *session)
 {
-    MUST(pthread_cond_wait(&session->changed, &session->mutex) == 0);
-}
-
-void session_tell(struct apm2_session *session)
-{
-    MUST(pthread_cond_broadcast(&session->changed) == 0);
-}
-
-/* ---- calls ---- */
-
-static void note_told(const struct apm2_session *session, struct call *call)
-{
-    uint32_t n_told = session->panel != NULL ? apm2_panel_told(session->panel, call->request) : 0;
-
-    call->n_told = n_told > call->n_told ? n_told : call->n_told;
-}
-
-/* `why` says how. */
-static void end_call(struct apm2_session *session, struct call *call)
-{
-    call->is_done = true;
-    session_tell(session);
-}
-
-void session_end_call(struct apm2_session *session, struct call *call, const char *error,
-                      const char *text)
-{
-    (void)snprintf(call->why.error, sizeof(call->why.error), "%s", error);
-    (void)snprintf(call->why.text, sizeof(call->why.text), "%s", text);
-    end_call(session, call);
-}
-
-static void end_late(struct apm2_session *session, struct call *call)
-{
-    note_told(session, call);
-    if (call->n_told > 0)
-        session_end_call(session, call, apm_err_name(APM_ERR_UNDECIDED),
-                         "too few validators answered to be sure: can this host reach the others?");
-    else if (call->bundle != NULL && call->is_sent)
-        session_end_call(session, call, apm_err_name(APM_ERR_UNDECIDED),
-                         apm_err_text(APM_ERR_UNDECIDED));
-    else if (call->why.error[0] != 0)
-        end_call(session, call);
-    else if (call->is_sent)
-        session_end_call(session, call, "TIMED_OUT", "no node has answered in time");
-    else
-        session_end_call(
-            session, call, "UNREACHABLE",
-            "no node lets this client in: they are down, or all have newer keys than are known "
-            "here. Then type: apm2 --cluster GENESIS consensus find HOST");
-}
-
-static void send_again(struct apm2_session *session)
-{
-    for (struct call *call = session->calls; call != NULL; call = call->next)
-        if (!call->is_done && call->send_ms == 0)
-            call->send_ms = 1;
-}
-
-static void turn_to(struct apm2_session *session, uint32_t node)
-{
-    session->heard_ms = clock_mono_ms();
-    session->was_refused = false;
-    for (struct call *call = session->calls; call != NULL; call = call->next) {
-        note_told(session, call);
-        call->since_ms = session->heard_ms;
-    }
-    apm2_panel_close(&session->panel);
-    session->node = node % apm2_cluster_n_nodes(session->cluster);
-    session->epoch = session->cluster->epoch;
-    if (apm2_panel_new(session->cluster, session->node, false, &session->panel, NULL))
-        panel_sign_in(session->panel, session->key);
-    send_again(session);
-}
-
-/* One that contradicted the others is passed over. */
-static uint32_t next_node(const struct apm2_session *session)
-{
-    uint32_t n = apm2_cluster_n_nodes(session->cluster);
-    uint32_t node = (session->node + 1) % n;
-
-    for (uint32_t i = 1; i < n && apm2_cluster_doubts(session->cluster, node); i++)
-        node = (node + 1) % n;
-    return node;
-}
-
-void session_turn_on(struct apm2_session *session)
-{
-    turn_to(session, next_node(session));
-}
-
-/* Prefers a node that answered lately: waiting for one that is down may cost a lease. */
-static uint32_t next_witness(const struct apm2_session *session)
-{
-    uint32_t n = apm2_cluster_n_nodes(session->cluster);
-
-    for (uint32_t i = 1; i < n; i++) {
-        uint32_t node = (session->node + i) % n;
-        if (session->cluster->is_witness[node] && !apm2_cluster_doubts(session->cluster, node))
-            return node;
-    }
-    return next_node(session);
-}
-
-/* A refusal is one node's word, and so may be the height that caused it. */
-static void leave_refuser(struct apm2_session *session)
-{
-    if (!session->was_refused)
+    if (--session->n_references > 0)
         return;
-    session->was_refused = false;
-    session->height_ms = 0;
-    if (clock_mono_ms() < session->stay_until_ms)
-        return;
-    session->stay_until_ms = clock_mono_ms() + STAY_MS;
-    turn_to(session, next_witness(session));
-}
-
-static void leave_faulty(struct apm2_session *session)
-{
-    uint32_t next = next_node(session);
-    bool is_liar = session->node < apm2_cluster_n_nodes(session->cluster) &&
-                   apm2_cluster_doubts(session->cluster, session->node) &&
-                   !apm2_cluster_doubts(session->cluster, next);
-
-    if (is_liar || (session->panel != NULL && panel_is_first_silent(session->panel)))
-        turn_to(session, next);
-}
-
-void session_read_key(struct apm2_session *session)
-{
-    struct apm2_key *key = NULL;
-
-    if (!apm2_key_read(session->key_path, &key, NULL))
-        return;
-    if (memcmp(apm2_key_public(key), apm2_key_public(session->key), sizeof(struct key)) == 0) {
-        apm2_key_close(&key);
-        return;
-    }
-    key->older = session->key;
-    session->key = key;
-    turn_to(session, session->node); /* signs in anew */
-}
-
-static bool transmit(struct apm2_session *session, const struct call *call)
-{
-    const struct panel_question question = {call->request, call->verb, call->args, call->is_vital};
-
-    if (session->panel == NULL)
-        return false;
-    if (call->bundle != NULL)
-        return apm2_panel_submit(session->panel, call->request, call->bundle, NULL);
-    return panel_ask(session->panel, &question);
-}
-
-enum debt { NOTHING_OWED, ANSWER_OWED, NOT_SENT, OVERDUE }; /* in rising order */
-
-static enum debt debt_for(const struct call *call, uint64_t now_ms)
-{
-    if (call->is_done)
-        return NOTHING_OWED;
-    if (now_ms >= call->since_ms + (call->is_urgent ? SILENCE_MS : PATIENCE_MS))
-        return OVERDUE;
-    return call->send_ms != 0 ? NOT_SENT : ANSWER_OWED;
-}
-
-/* Sends what is due and ends what is late. */
-static enum debt drive(struct apm2_session *session, uint64_t now_ms)
-{
-    enum debt debt = NOTHING_OWED;
-
-    for (struct call *call = session->calls; call != NULL; call = call->next) {
-        if (!call->is_done && now_ms >= call->deadline_ms)
-            end_late(session, call);
-        if (!call->is_done && call->send_ms != 0 && now_ms >= call->send_ms &&
-            transmit(session, call)) {
-            call->send_ms = 0;
-            call->is_sent = true;
-        }
-        if (debt_for(call, now_ms) > debt)
-            debt = debt_for(call, now_ms);
-    }
-    return debt;
-}
-
-/* ---- the thread ---- */
-
-static void rest(const struct apm2_session *session, int timeout_ms)
-{
-    zmq_pollitem_t items[VALIDATORS_MAX + 1] = {{.fd = session->wake_fd, .events = ZMQ_POLLIN}};
-    void *sockets[VALIDATORS_MAX];
-    uint32_t n = session->panel != NULL ? panel_sockets(session->panel, sockets) : 0;
-
-    for (uint32_t i = 0; i < n; i++)
-        items[i + 1] = (zmq_pollitem_t){.socket = sockets[i], .events = ZMQ_POLLIN};
-
-    eventfd_t count;
-    if (zmq_poll(items, (int)n + 1, timeout_ms) > 0)
-        (void)eventfd_read(session->wake_fd, &count); /* nobody may have written to it */
-}
-
-static void *run(void *arg)
-{
-    struct apm2_session *session = arg;
-
-    session_lock(session);
-    while (!session->is_closing) {
-        uint64_t now_ms = clock_mono_ms();
-        if (session->preferred > 0)
-            turn_to(session, session->preferred - 1);
-        session->preferred = 0;
-        bool has_read_all = session_receive(session);
-        leave_refuser(session);
-        leave_faulty(session);
-        lease_keepers_turn(session);
-        if (session->epoch != session->cluster->epoch)
-            turn_to(session, session->node);
-        if (session->panel != NULL)
-            panel_follow(session->panel);
-        enum debt debt = drive(session, now_ms);
-        if (debt == NOTHING_OWED)
-            session->heard_ms = now_ms;
-        else if (debt == OVERDUE || now_ms >= session->heard_ms + SILENCE_MS)
-            session_turn_on(session);
-        bool is_due = debt >= NOT_SENT || (session->panel != NULL && panel_is_due(session->panel));
-        session_unlock(session);
-        if (!has_read_all)
-            (void)usleep(YIELD_US);
-        rest(session, is_due ? CONNECT_POLL_MS : POLL_MS);
-        session_lock(session);
-    }
-    session_unlock(session);
-    return NULL;
+    engine_unref(session->engine);
+    (void)pthread_cond_destroy(&session->released);
+    free(session);
 }
 
 /* ---- life ---- */
 
-static bool begin(struct apm2_session *session, struct apm2_error_detail *ret_detail)
+static struct apm2_session *new_session(struct engine *engine)
 {
-    session->wake_fd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
-    if (session->wake_fd < 0)
-        return apm2_fail(ret_detail, APM_ERR_IO, "no descriptor is left");
-    session->cluster->queue = CLIENT_QUEUE_FEW;
-    turn_to(session, 0);
-    if (thread_start(&session->thread, run, session))
-        return true;
-    apm2_panel_close(&session->panel);
-    (void)close(session->wake_fd);
-    return apm2_fail(ret_detail, APM_ERR_FAILED, "no thread can be started");
-}
+    struct apm2_session *session = mem_new(1, sizeof(*session));
 
-static void release(struct apm2_session *session)
-{
-    apm2_key_close(&session->key);
-    apm2_cluster_close(&session->cluster);
-    (void)pthread_cond_destroy(&session->changed);
-    (void)pthread_mutex_destroy(&session->mutex);
-    free(session->height_call.answer);
-    free(session->key_path);
-    free(session);
+    *session = (struct apm2_session){.engine = engine,
+                                     .n_references = 1,
+                                     .space = NAMESPACE_KERNEL,
+                                     .ttl_ms = TTL_DEFAULT_MS,
+                                     .fd = -1};
+    MUST(pthread_cond_init(&session->released, NULL) == 0);
+    return session;
 }
 
 bool apm2_session_open(const char *genesis_path, const char *key_path,
                        struct apm2_session **ret_session, struct apm2_error_detail *ret_detail)
 {
-    struct apm2_session *session = mem_new(1, sizeof(*session));
+    struct engine *engine = NULL;
 
-    session->key_path = mem_strdup(key_path);
-    MUST(pthread_mutex_init(&session->mutex, NULL) == 0);
-    MUST(pthread_cond_init(&session->changed, NULL) == 0);
-    if (!apm2_cluster_open(genesis_path, &session->cluster, ret_detail) ||
-        !apm2_key_read(key_path, &session->key, ret_detail) || !begin(session, ret_detail)) {
-        release(session);
+    if (!engine_pool_join(genesis_path, key_path, &engine, ret_detail))
         return false;
-    }
-    *ret_session = session;
+    *ret_session = new_session(engine);
     return true;
 }
 
-static void wake(const struct apm2_session *session)
+bool apm2_session_adopt(const struct apm2_setup *setup, struct apm2_session **ret_session,
+                        struct apm2_error_detail *ret_detail)
 {
-    MUST(eventfd_write(session->wake_fd, 1) == 0);
+    struct engine *engine = NULL;
+
+    if (!engine_start(setup, &engine, ret_detail))
+        return false;
+    engine->is_adopted = true;
+    *ret_session = new_session(engine);
+    return true;
+}
+
+static void end_work(struct apm2_session *session)
+{
+    uint64_t until_ms = clock_mono_ms() + CLOSE_MS;
+
+    session->is_closed = true;
+    calls_end_all(session);
+    helds_end_all(session);
+    session_leases_end_all(session);
+    while (session->n_releasing > 0 && engine_wait(session->engine, &session->released, until_ms))
+        continue;
+    if (session->fd >= 0)
+        (void)close(session->fd);
+    session->fd = -1;
 }
 
 void apm2_session_close(struct apm2_session **session)
 {
     struct apm2_session *self = *session;
-    if (self == NULL)
-        return;
 
-    lease_keepers_end(self);
-    session_lock(self);
-    self->is_closing = true;
-    wake(self);
-    session_unlock(self);
-    MUST(pthread_join(self->thread, NULL) == 0);
-    apm2_panel_close(&self->panel);
-    (void)close(self->wake_fd);
-    late_releases_drop(self);
-    lease_keepers_drop(self);
-    release(self);
     *session = NULL;
+    if (self == NULL || !session_enter(self, NULL))
+        return;
+    struct engine *engine = self->engine;
+    end_work(self);
+    engine_unlock(engine);
+    if (engine->is_adopted)
+        engine_stop(engine);
+    else
+        engine_pool_leave(engine);
+    engine_lock(engine);
+    session_unref(self);
+    engine_unlock(engine);
 }
+
+/* ---- settings ---- */
 
 void apm2_session_prefer(struct apm2_session *session, uint32_t node)
 {
-    session_lock(session);
-    session->preferred = node + 1;
-    wake(session);
-    session_unlock(session);
+    if (!session_enter(session, NULL))
+        return;
+    session->engine->preferred = node + 1;
+    engine_unlock(session->engine);
 }
 
-/* ---- for callers ---- */
-
-void session_forget(struct apm2_session *session, const struct call *call)
+void apm2_session_set_ttl(struct apm2_session *session, uint64_t ttl_ms)
 {
-    struct call **at = &session->calls;
-
-    while (*at != call)
-        at = &(*at)->next;
-    *at = call->next;
-    if (session->panel != NULL)
-        apm2_panel_forget(session->panel, call->request);
+    if (!session_enter(session, NULL))
+        return;
+    session->ttl_ms = ttl_ms != 0 ? ttl_ms : TTL_DEFAULT_MS;
+    engine_unlock(session->engine);
 }
 
-void session_post(struct apm2_session *session, struct call *call, uint64_t timeout_ms)
+bool apm2_session_set_namespace(struct apm2_session *session, const char *space,
+                                struct apm2_error_detail *ret_detail)
 {
-    call->request = ++session->last_request;
-    call->since_ms = clock_mono_ms();
-    call->deadline_ms = call->since_ms + timeout_ms;
-    call->send_ms = 1;
-    call->next = session->calls;
-    session->calls = call;
-    wake(session);
+    const struct apm2_lease_options any = {.space = space != NULL ? space : NAMESPACE_KERNEL,
+                                           .resource = "any",
+                                           .holder = "any",
+                                           .ttl_ms = TTL_DEFAULT_MS};
+
+    if (!session_enter(session, ret_detail))
+        return false;
+    bool is_valid = lease_options_check(session->engine, &any, ret_detail);
+    if (is_valid)
+        (void)snprintf(session->space, sizeof(session->space), "%s", any.space);
+    engine_unlock(session->engine);
+    return is_valid;
+}
+
+void apm2_session_actor(struct apm2_session *session, uint8_t ret_key[APM2_HASH_BYTES])
+{
+    engine_lock(session->engine);
+    memcpy(ret_key, apm2_key_public(&session->engine->key.key), APM2_HASH_BYTES);
+    engine_unlock(session->engine);
+}
+
+/* ---- the descriptor ---- */
+
+void session_update_fd(struct apm2_session *session)
+{
+    bool is_readable = session->finished.first != NULL || session->has_news;
+    eventfd_t count;
+
+    if (session->fd < 0 || is_readable == session->is_readable)
+        return;
+    session->is_readable = is_readable;
+    if (is_readable)
+        (void)eventfd_write(session->fd, 1);
+    else
+        (void)eventfd_read(session->fd, &count);
+}
+
+void session_tell_news(struct apm2_session *session)
+{
+    session->has_news = session->engine->is_adopted;
+    session_update_fd(session);
+}
+
+void apm2_session_clear_news(struct apm2_session *session)
+{
+    engine_lock(session->engine);
+    session->has_news = false;
+    session_update_fd(session);
+    engine_unlock(session->engine);
+}
+
+int apm2_session_fd(struct apm2_session *session)
+{
+    if (!session_enter(session, NULL))
+        return -1;
+    if (session->fd < 0)
+        session->fd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
+    session_update_fd(session);
+    int fd = session->fd;
+    engine_unlock(session->engine);
+    return fd;
 }

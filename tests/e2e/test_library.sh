@@ -109,7 +109,7 @@ with apm2.connect(ttl=1.5) as session, apm2.connect() as other, \
     assert waiter.wait(20) == 0
     records = other.lease("library/end").token - waited.token
     in_vain = [r for r in itertools.islice(other.follow(waited.token), records)
-               if r["event"]["type"] == "LeaseConflict"
+               if r["event"]["type"] in ("LeaseConflict", "LeaseAwaited")
                and r["event"]["payload"]["resource"] == "library/waited"]
     assert len(in_vain) == 1, in_vain
 with apm2.lease("library/b") as lease:

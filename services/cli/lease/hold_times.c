@@ -21,17 +21,11 @@ static uint64_t grace_ms(uint64_t ttl_ms)
     return min(ttl_ms / 5, GRACE_MAX_MS);
 }
 
-struct hold_times hold_times_of(const struct lease_answer *answer)
+struct hold_times hold_times_of(uint64_t end_ms, uint64_t span_ms)
 {
-    uint64_t left_ms = minus(answer->expires_ms, answer->wall_ms);
-    uint64_t end_ms = min(answer->answered_ms + left_ms, answer->asked_ms + answer->ttl_ms);
-    uint64_t kill_ms = minus(end_ms, min(answer->ttl_ms / 10, RESERVE_MAX_MS));
+    uint64_t kill_ms = minus(end_ms, min(span_ms / 10, RESERVE_MAX_MS));
 
-    return (struct hold_times){
-        .renew_ms = answer->asked_ms + answer->ttl_ms / 3,
-        .term_ms = minus(kill_ms, grace_ms(answer->ttl_ms)),
-        .kill_ms = kill_ms,
-    };
+    return (struct hold_times){.term_ms = minus(kill_ms, grace_ms(span_ms)), .kill_ms = kill_ms};
 }
 
 struct job_verdict hold_times_judge(const struct job_facts *facts)

@@ -9,24 +9,13 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-/* An answer to a request for a lease, and the clocks around it. */
-struct lease_answer {
-    uint64_t ttl_ms;
-    uint64_t asked_ms;    /* before the request left */
-    uint64_t answered_ms; /* now */
-    uint64_t wall_ms;     /* now, by the wall clock */
-    uint64_t expires_ms;  /* the lease, by the cluster's clock */
-};
-
 struct hold_times {
-    uint64_t renew_ms;
     uint64_t term_ms; /* the command is asked to end */
     uint64_t kill_ms; /* and is made to */
 };
 
-/* The earlier of what the wall clock says and what has passed since the request, so that one wrong
- * clock does no harm. */
-struct hold_times hold_times_of(const struct lease_answer *answer);
+/* For a lease that lasts until `end_ms` at least, and was last granted or renewed for `span_ms`. */
+struct hold_times hold_times_of(uint64_t end_ms, uint64_t span_ms);
 
 /* Why `lease hold` ends a job that would have gone on. */
 enum job_cause { CAUSE_NONE, CAUSE_UNRENEWED, CAUSE_RECALLED, CAUSE_STOPPED };

@@ -67,10 +67,12 @@ static void refuse(struct keeper *keeper, int exit_code)
 static void take(struct keeper *keeper)
 {
     uint64_t now_ms = clock_boot_ms();
+    uint64_t wait_ms = keeper->wait_until_ms > now_ms ? keeper->wait_until_ms - now_ms : 0;
+    int exit_code = 0;
 
-    keeper->is_taking = true;
-    kept_lease_take(keeper->lease,
-                    keeper->wait_until_ms > now_ms ? keeper->wait_until_ms - now_ms : 0);
+    keeper->is_taking = kept_lease_take(keeper->lease, wait_ms, &exit_code);
+    if (!keeper->is_taking)
+        refuse(keeper, exit_code);
 }
 
 static void give_back(struct keeper *keeper)
@@ -168,8 +170,10 @@ static void keep(struct keeper *keeper)
     struct hold_board *board = keeper->watch->board;
 
     while (board->phase != PHASE_OVER) {
-        if (board->phase == PHASE_WAITING && !keeper->is_taking)
+        if (board->phase == PHASE_WAITING && !keeper->is_taking) {
             take(keeper);
+            continue;
+        }
         turn(keeper, board->phase == PHASE_OFFERED ? keeper->offer_until_ms : CLOCK_NEVER);
         if (clock_boot_ms() >= keeper->offer_until_ms)
             (void)withdraw(keeper);

@@ -43,8 +43,9 @@ WARN_UNUSED enum apm_err kept_lease_open(const struct hold_task *task,
 /* Only when the lease is neither asked for nor held. */
 void kept_lease_close(struct kept_lease *lease);
 
-/* Asks for the lease, for up to `wait_ms` if it is taken, and then keeps renewing it. */
-void kept_lease_take(struct kept_lease *lease, uint64_t wait_ms);
+/* Asks for the lease, for up to `wait_ms` if it is taken, and then keeps renewing it. False: it
+ * could not even ask, and has said why. */
+bool kept_lease_take(struct kept_lease *lease, uint64_t wait_ms, int *ret_exit_code);
 
 /* Readable when there is news; -1 unless the lease is asked for or held. */
 int kept_lease_fd(const struct kept_lease *lease);

@@ -26,7 +26,6 @@ enum apm_err lease_call_open(const struct invocation *invocation, struct lease_c
 
     *ret_call = call;
     ret_call->session.plan.cluster = &ret_call->session.cluster; /* it was moved */
-    ret_call->session.plan.keeps_leases = true;
     return APM_OK;
 }
 
@@ -34,22 +33,6 @@ void lease_call_close(struct lease_call *call)
 {
     batches_release(&call->batches);
     submit_session_close(&call->session);
-}
-
-bool lease_call_reopen(struct lease_call *call)
-{
-    struct command_error ignored = {0};
-    struct submit_session new;
-
-    if (submit_session_reopen(call->invocation, &new, &ignored) != APM_OK)
-        return false;
-    bool is_other = memcmp(apm2_key_public(new.plan.key), apm2_key_public(call->session.plan.key),
-                           sizeof(struct key)) != 0;
-    submit_session_close(&call->session);
-    call->session = new;
-    call->session.plan.keeps_leases = true;
-    call->session.plan.cluster = &call->session.cluster;
-    return is_other;
 }
 
 json_t *lease_call_event(const struct lease_call *call, enum event_type type, json_t *payload)
@@ -81,6 +64,17 @@ enum apm_err lease_call_submit(struct lease_call *call, enum event_type type, js
         hex_encode(id, sizeof(id), call->grant);
     }
     return err;
+}
+
+void lease_call_take_receipt(struct lease_call *call, enum event_type type,
+                             const struct apm2_receipt *receipt)
+{
+    batches_release(&call->batches);
+    call->batches = (struct batches){mem_new(1, sizeof(struct batch)), 1};
+    call->batches.list->events = mem_new(1, sizeof(struct batch_event));
+    call->batches.list->n_events = 1;
+    call->type = type;
+    batch_take_receipt(call->batches.list, receipt, &receipt->code);
 }
 
 bool lease_call_is_applied(const struct lease_call *call)

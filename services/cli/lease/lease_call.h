@@ -26,10 +26,6 @@ WARN_UNUSED enum apm_err lease_call_open(const struct invocation *invocation,
                                          struct command_error *ret_error);
 void lease_call_close(struct lease_call *call);
 
-/* Reads cluster and key again, for the key may have been replaced. The grant stays. True: there is
- * another key now. */
-bool lease_call_reopen(struct lease_call *call);
-
 /* Submits one event and waits for what becomes of it. Renewals and releases are about the grant in
  * `call->grant`. Consumes the payload, which need not have resource and lease_id. */
 WARN_UNUSED enum apm_err lease_call_submit(struct lease_call *call, enum event_type type,
@@ -44,6 +40,10 @@ static inline const struct batch *lease_call_batch(const struct lease_call *call
 json_t *lease_call_event(const struct lease_call *call, enum event_type type, json_t *payload);
 WARN_UNUSED enum apm_err lease_call_submit_events(struct lease_call *call, json_t *events,
                                                   struct command_error *ret_error);
+
+/* Makes an event that the engine has submitted the last one, so that it can be reported. */
+void lease_call_take_receipt(struct lease_call *call, enum event_type type,
+                             const struct apm2_receipt *receipt);
 
 /* Was the last event applied? */
 bool lease_call_is_applied(const struct lease_call *call);

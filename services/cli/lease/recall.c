@@ -12,11 +12,10 @@
 #define RECALLED "recalled:"
 #define RECALLED_SIZE (sizeof(RECALLED) - 1)
 
-bool recall_made(const struct lease_call *call, const struct apm2_lease *lease)
+bool recall_made(const uint8_t actor[APM2_HASH_BYTES], const struct apm2_lease *lease)
 {
     return strncmp(lease->holder, RECALLED, RECALLED_SIZE) == 0 &&
-           memcmp(lease->issuer, apm2_key_public(call->session.plan.key), sizeof(lease->issuer)) ==
-               0;
+           memcmp(lease->issuer, actor, sizeof(lease->issuer)) == 0;
 }
 
 /* They would end with it, and others could have them at once. */

@@ -20,7 +20,7 @@ bool recall_is_done(const struct lease_call *call);
 /* Says so; returns the exit code. */
 int recall_report(const struct lease_call *call);
 
-/* Was the lease issued by the call's key to keep the place of one that was recalled? */
-bool recall_made(const struct lease_call *call, const struct apm2_lease *lease);
+/* Was the lease issued by this key to keep the place of one that was recalled? */
+bool recall_made(const uint8_t actor[APM2_HASH_BYTES], const struct apm2_lease *lease);
 
 #endif

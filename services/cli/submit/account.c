@@ -210,7 +210,8 @@ enum apm_err account_ask(const struct submitter_plan *plan, struct account *ret_
         command_hint(ret_error, "apm2 key list");
     }
     if (err == APM_OK)
-        *ret_account = (struct account){believed_height(&asking), first_that_answered(&asking)};
+        *ret_account =
+            (struct account){true, believed_height(&asking), first_that_answered(&asking)};
     json_decref(asking.args);
     return err;
 }

@@ -10,6 +10,7 @@
 #include "services/cli/submit/submitter.h"
 
 struct account {
+    bool is_told; /* false: no node has answered, and the engine has to ask for the height */
     uint64_t height;
     uint32_t node; /* the first that answered, from plan->first_node on */
 };

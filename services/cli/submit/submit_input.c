@@ -14,11 +14,12 @@
 /* A file with so many bad events is the wrong file: its rest is not looked at. */
 #define BAD_EVENTS_MAX 1000u
 /* Room for body, signature and headers. */
-#define BATCH_BYTES_MAX (BUNDLE_BYTES_MAX - 4u * KIB)
+#define BUNDLE_OVERHEAD_BYTES (1u * KIB)
 
 struct reading {
     struct apm2_cluster *chain;
     uint32_t per_bundle;
+    size_t bundle_bytes_max;
     struct batches batches;
     uint32_t capacity;
     size_t open_bytes; /* of the last batch */
@@ -45,7 +46,8 @@ static bool fits(const struct reading *reading, const struct batch *batch,
                  const struct apm2_event *event)
 {
     return batch->n_events < reading->per_bundle &&
-           reading->open_bytes + apm2_event_size(event) <= BATCH_BYTES_MAX &&
+           reading->open_bytes + apm2_event_size(event) + BUNDLE_OVERHEAD_BYTES <=
+               reading->bundle_bytes_max &&
            strcmp(apm2_event_namespace(batch->events[0].event), apm2_event_namespace(event)) == 0;
 }
 
@@ -119,7 +121,13 @@ static enum apm_err read_events(struct reading *reading, const char *name, struc
 enum apm_err submit_input_read(const char *path, struct apm2_cluster *chain, uint32_t per_bundle,
                                struct batches *ret_batches, struct command_error *ret_error)
 {
-    struct reading reading = {.chain = chain, .per_bundle = per_bundle};
+    const struct apm2_limits limits = apm2_cluster_limits(chain);
+    struct reading reading = {
+        .chain = chain,
+        .per_bundle =
+            per_bundle < limits.bundle_events_max ? per_bundle : (uint32_t)limits.bundle_events_max,
+        .bundle_bytes_max = limits.bundle_bytes_max,
+    };
     struct error_detail detail = {""};
     struct buf text;
     const bool is_stdin = strcmp(path, "-") == 0;

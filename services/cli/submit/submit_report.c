@@ -46,9 +46,6 @@ void submit_progress(void *context, const struct batch *batches, uint32_t n_done
 static const char *state_text(enum batch_state state)
 {
     switch (state) {
-    case BATCH_QUEUED:
-    case BATCH_SENT:
-    case BATCH_ACCEPTED:
     case BATCH_UNDECIDED:
         return "undecided";
     case BATCH_FINAL:

@@ -17,14 +17,13 @@
 #include "services/cli/submit/submit_report.h"
 
 #define SUBMIT_TIMEOUT_MS 30000u
-#define EXPIRY_HEIGHTS 5000u
 #define WINDOW_BUNDLES 256u
 #define WINDOW_MAX 4000u /* one of four validators lets about as many of one key's wait */
 
 static enum apm_err read_limits(const struct invocation *invocation, struct submitter_plan *plan,
                                 struct command_error *error)
 {
-    uint64_t expiry = EXPIRY_HEIGHTS, window = WINDOW_BUNDLES;
+    uint64_t expiry = 0, window = WINDOW_BUNDLES;
     enum apm_err err = parse_u64(invocation, OPTION_expiry,
                                  (struct bounds){1, BUNDLE_EXPIRY_HEIGHTS_MAX}, &expiry, error);
     if (err == APM_OK)
@@ -32,6 +31,7 @@ static enum apm_err read_limits(const struct invocation *invocation, struct subm
     if (err == APM_OK)
         err = parse_timeout(invocation, SUBMIT_TIMEOUT_MS, &plan->timeout_ms, error);
     plan->expiry_heights = expiry;
+    plan->has_own_expiry = expiry != 0;
     plan->window = (uint32_t)window;
     return err;
 }
@@ -59,6 +59,22 @@ static void follow_validators(struct submit_session *session)
         apm2_cluster_follow(session->plan.chain, cluster->nodes[first].run_dir);
 }
 
+static enum apm_err fit_expiry(struct submitter_plan *plan, struct command_error *error)
+{
+    const struct apm2_limits limits = apm2_cluster_limits(plan->chain);
+
+    if (!plan->has_own_expiry)
+        plan->expiry_heights = limits.expiry_heights;
+    if (plan->expiry_heights <= limits.expiry_heights_max)
+        return APM_OK;
+    (void)command_fail(error, APM_ERR_USAGE,
+                       "--expiry: this cluster allows at most %llu heights "
+                       "(bundle_expiry_heights_max)",
+                       (unsigned long long)limits.expiry_heights_max);
+    command_hint(error, "give a lower number, or leave --expiry out");
+    return error->err;
+}
+
 static enum apm_err open_chain(struct submit_session *session, const char *key,
                                struct command_error *error)
 {
@@ -67,12 +83,12 @@ static enum apm_err open_chain(struct submit_session *session, const char *key,
         !session_key_read(key, &session->plan.key, &why))
         return command_fail_detail(error, &why);
     follow_validators(session);
-    return APM_OK;
+    return fit_expiry(&session->plan, error);
 }
 
-enum apm_err submit_session_reopen(const struct invocation *invocation,
-                                   struct submit_session *ret_session,
-                                   struct command_error *ret_error)
+static enum apm_err open_quietly(const struct invocation *invocation,
+                                 struct submit_session *ret_session,
+                                 struct command_error *ret_error)
 {
     *ret_session = (struct submit_session){0};
     ret_session->plan.cluster = &ret_session->cluster;
@@ -88,6 +104,7 @@ enum apm_err submit_session_reopen(const struct invocation *invocation,
         return err;
 
     const char *key = invocation->option[OPTION_key];
+    ret_session->plan.key_path = key;
     key = key != NULL ? key : ret_session->cluster.actor_key;
     if (key[0] == 0)
         return command_fail(
@@ -123,7 +140,7 @@ enum apm_err submit_session_open(const struct invocation *invocation,
                                  struct submit_session *ret_session,
                                  struct command_error *ret_error)
 {
-    enum apm_err err = submit_session_reopen(invocation, ret_session, ret_error);
+    enum apm_err err = open_quietly(invocation, ret_session, ret_error);
 
     if (err == APM_OK)
         note_ignored_key(invocation, &ret_session->cluster);
@@ -146,12 +163,16 @@ static void name_list(const char *type, char out[64])
         (void)snprintf(out, 64, "consensus validators");
 }
 
-static void name_unknown_namespace(const struct batch *batch, struct command_error *error)
+static void name_unknown_namespace(const struct invocation *invocation, const struct batch *batch,
+                                   struct command_error *error)
 {
+    const struct apm2_event *event = batch->events[0].event; /* NULL: the engine has made it */
+
     if (!batch_has_outcome(batch, OUTCOME_UNKNOWN_NAMESPACE))
         return;
     (void)command_fail(error, error->err, "UNKNOWN_NAMESPACE: no namespace \"%s\"",
-                       apm2_event_namespace(batch->events[0].event));
+                       event != NULL ? apm2_event_namespace(event)
+                                     : invocation->option[OPTION_namespace]);
     command_hint(error, "apm2 namespace list");
 }
 
@@ -169,7 +190,7 @@ static int report_rejected(const struct invocation *invocation, const char *type
     if (code == OUTCOME_NO_RIGHT && strcmp(type, "CapabilityRevoked") == 0)
         command_hint(&error, "see with `apm2 capability list` who may revoke; nobody may revoke a "
                              "root, which has no parent");
-    name_unknown_namespace(batch, &error);
+    name_unknown_namespace(invocation, batch, &error);
     if ((code == OUTCOME_CAPABILITY_REVOKED || code == OUTCOME_CAPABILITY_EXPIRED) &&
         has_option(invocation, OPTION_release_leases))
         command_hint(&error,
@@ -228,7 +249,7 @@ int submit_report_event(const struct invocation *invocation, const char *type,
         hex_encode(batch->bundle->id, APM2_HASH_BYTES, id);
     if (batch->state == BATCH_REFUSED) {
         (void)command_fail_detail(&error, &batch->detail);
-        name_unknown_namespace(batch, &error);
+        name_unknown_namespace(invocation, batch, &error);
         if (batch_has_outcome(batch, OUTCOME_NO_RIGHT))
             command_hint(&error, "apm2 capability list");
         return say_error(invocation, &error);

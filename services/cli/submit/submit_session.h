@@ -16,10 +16,6 @@ struct submit_session {
 WARN_UNUSED enum apm_err submit_session_open(const struct invocation *invocation,
                                              struct submit_session *ret_session,
                                              struct command_error *ret_error);
-/* The same for a command that has opened one before: it prints no notes. */
-WARN_UNUSED enum apm_err submit_session_reopen(const struct invocation *invocation,
-                                               struct submit_session *ret_session,
-                                               struct command_error *ret_error);
 void submit_session_close(struct submit_session *session);
 
 /* The events of a JSON array, as one bundle through an open session, and what became of it.

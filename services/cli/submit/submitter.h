@@ -1,10 +1,8 @@
 /*
  * submitter - sends events as bundles and follows each to its end.
  *
- * A bounded window of bundles is under way at once. BUSY is answered with a growing
- * pause; a node that falls silent with another one, which gets the same bytes: a
- * bundle takes effect once, however often it is sent. Bundles are signed as they are
- * sent, so that their expiry counts from the height the chain has reached.
+ * A bounded window of bundles is under way at once. The library's engine signs each as it enters
+ * the window, sends it again and turns to other nodes.
  *
  * Nonces are random: what else the key signs, here or elsewhere, now or later, disturbs
  * nothing.
@@ -15,16 +13,13 @@
 #define APM2_CLI_SUBMITTER_H
 
 #include "services/cli/cluster/cluster.h"
-#include "services/libapm2/apm2.h"
+#include "services/libapm2/apm2_command.h"
 
 enum batch_state {
-    BATCH_QUEUED,    /* not sent yet, or to be sent again at next_ms */
-    BATCH_SENT,      /* no answer yet */
-    BATCH_ACCEPTED,  /* outcome to follow */
+    BATCH_UNDECIDED, /* not sent, or the time was over: it may still be ordered */
     BATCH_FINAL,     /* codes */
     BATCH_EXPIRED,   /* never ordered */
     BATCH_REFUSED,   /* at the door: why */
-    BATCH_UNDECIDED, /* the time was over: it may still be ordered */
 };
 
 /* Events signed together. */
@@ -35,11 +30,9 @@ struct batch {
     } * events;
     uint32_t n_events;
     enum batch_state state;
-    struct apm2_bundle *bundle; /* once signed; kept: its bytes may be sent again */
+    struct apm2_bundle *bundle; /* once signed: only its id */
     uint64_t sent_us;           /* the first time */
     uint64_t latency_us;        /* to the outcome */
-    uint64_t next_ms;           /* QUEUED again: not before */
-    uint32_t n_busy;
     uint32_t n_told;        /* UNDECIDED: validators that told an outcome, but too few the same */
     uint64_t expiry_height; /* it takes effect below this one or never */
     uint64_t height;
@@ -57,14 +50,14 @@ struct submitter_plan {
     const struct cluster *cluster;
     struct apm2_cluster *chain;
     struct apm2_key *key;
-    uint32_t first_node; /* index in the cluster */
-    bool is_only_node;   /* --node: do not turn to others */
-    bool trusts_node;    /* its word will do; else f + 1 validators have to tell an outcome */
+    const char *key_path; /* where a rotated key appears; NULL: the cluster's actor_key */
+    uint32_t first_node;  /* index in the cluster */
+    bool is_only_node;    /* --node: do not turn to others */
+    bool trusts_node;     /* its word will do; else f + 1 validators have to tell an outcome */
     uint64_t expiry_heights;
-    uint64_t height; /* the chain's, if known from an earlier run: nobody is asked then; else 0 */
+    bool has_own_expiry; /* --expiry: what expires is not signed again */
     uint32_t window;
     uint64_t timeout_ms;    /* longest time without any progress */
-    bool keeps_leases;      /* the batches get `lease` */
     const char *request_id; /* --request-id: a repeat changes nothing; NULL: none */
     /* Called now and then; may be NULL. */
     void (*progress)(void *context, const struct batch *batches, uint32_t n_done);
@@ -75,6 +68,19 @@ struct submit_totals {
     uint64_t applied, rejected, expired, refused, undecided; /* events */
     uint64_t elapsed_us;
 };
+
+struct account;
+
+/* An engine that submits as the plan says, beginning with what the nodes said of the account. It
+ * has the plan's chain until it is closed. */
+WARN_UNUSED enum apm_err submitter_open(const struct submitter_plan *plan,
+                                        const struct account *account,
+                                        struct apm2_session **ret_session,
+                                        struct command_error *ret_error);
+
+/* Notes what became of the batch. `codes` has one for each event if the receipt is final. */
+void batch_take_receipt(struct batch *batch, const struct apm2_receipt *receipt,
+                        const uint8_t *codes);
 
 /* Returns once every batch has come to its end or nothing has moved for timeout_ms.
  * An error only when it could not begin. */

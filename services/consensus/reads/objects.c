@@ -26,6 +26,11 @@ static void set_u64(json_t *object, const char *name, uint64_t value)
     json_object_set_new(object, name, json_integer((json_int_t)value));
 }
 
+static uint64_t rules_in_force(const struct reads *reads)
+{
+    return authority_parameters(replica_authority(reads->replica))->rules_version;
+}
+
 enum apm_err query_account(const struct reads *reads, struct span args, struct buf *ret_body)
 {
     struct actor_view found;
@@ -47,6 +52,9 @@ enum apm_err query_account(const struct reads *reads, struct span args, struct b
     json_t *body =
         json_pack("{s:b,s:I,s:I,s:s}", "known", is_known, "next_nonce", (json_int_t)nonce, "height",
                   (json_int_t)reads->driver->view.committed.height, "chain_id", chain.text);
+    set_u64(body, "rules_version", rules_in_force(reads));
+    set_u64(body, "bundle_expiry_heights_max",
+            reads->roster->genesis->parameters.bundle_expiry_heights_max);
     return admin_body(body, ret_body);
 }
 
@@ -306,6 +314,14 @@ enum apm_err query_lease_scope(const struct reads *reads, struct span args, stru
     json_t *body = json_object();
     if (authority_find_scope(replica_authority(reads->replica), &question, &bytes))
         set_u64(body, "prefix_bytes", bytes);
+    /* Only on request: clients of 0.1.1 compare whole answers, also those of older nodes. */
+    if (query_flag(args, "terms")) {
+        question.type = EVENT_LeaseRenewed;
+        json_object_set_new(
+            body, "may_renew",
+            json_boolean(authority_may(replica_authority(reads->replica), &question)));
+        set_u64(body, "rules_version", rules_in_force(reads));
+    }
     return admin_body(body, ret_body);
 }
 

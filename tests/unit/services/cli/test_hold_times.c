@@ -1,5 +1,6 @@
 #include "common/pure/base/ids.h"
 #include "services/cli/lease/hold_times.h"
+#include "services/libapm2/lease_term.h"
 #include "tests/support/unit.h"
 
 #define NOW UINT64_C(5000000)
@@ -23,20 +24,21 @@ static const struct row {
 START_TEST(the_command_has_ended_before_the_lease_can)
 {
     const struct row *row = &rows[_i];
-    const struct lease_answer answer = {
-        .ttl_ms = row->ttl_ms,
-        .asked_ms = NOW - 100,
-        .answered_ms = NOW,
-        .wall_ms = (uint64_t)((int64_t)WALL + row->wall_is_ahead_ms),
+    const struct lease_news_times answer = {
+        .span_ms = row->ttl_ms,
+        .latest_ms = NOW - 100 + row->ttl_ms,
         .expires_ms = WALL - 100 + row->ttl_ms,
+        .now_ms = NOW,
+        .wall_ms = (uint64_t)((int64_t)WALL + row->wall_is_ahead_ms),
     };
 
-    struct hold_times times = hold_times_of(&answer);
+    struct lease_term term = lease_term_of(&answer, UINT64_MAX);
+    struct hold_times times = hold_times_of(term.ends_ms, term.span_ms);
     ck_assert_msg((int64_t)(times.term_ms - NOW) == row->term_in_ms, "%s: term in %lld", row->label,
                   (long long)(times.term_ms - NOW));
     ck_assert_msg((int64_t)(times.kill_ms - NOW) == row->kill_in_ms, "%s: kill in %lld", row->label,
                   (long long)(times.kill_ms - NOW));
-    ck_assert_uint_eq(times.renew_ms, answer.asked_ms + row->ttl_ms / 3);
+    ck_assert_uint_eq(term.renew_ms, NOW - 100 + row->ttl_ms / 3);
 }
 END_TEST
 

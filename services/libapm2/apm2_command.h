@@ -1,0 +1,106 @@
+/*
+ * apm2_command - what the `apm2` command needs of the engine beyond apm2.h.
+ *
+ * Not installed, and not exported by the shared library: it may change with every version.
+ */
+#ifndef APM2_LIBAPM2_APM2_COMMAND_H
+#define APM2_LIBAPM2_APM2_COMMAND_H
+
+#include "services/libapm2/apm2.h"
+
+/* What the cluster's genesis allows. */
+struct apm2_limits {
+    uint64_t expiry_heights; /* for how long a bundle is signed, unless the user says otherwise */
+    uint64_t expiry_heights_max;
+    uint64_t bundle_bytes_max, bundle_events_max;
+};
+struct apm2_limits apm2_cluster_limits(const struct apm2_cluster *cluster);
+
+/* ---- a session with an engine of its own ---- */
+
+struct apm2_setup {
+    struct apm2_cluster *cluster; /* borrowed: nobody else may use it until the session is closed */
+    const struct apm2_key *key;   /* copied */
+    const char *key_path;         /* where a rotated key appears; NULL: nowhere */
+    uint32_t first_node;
+    bool is_only_node; /* never turn to another */
+    bool trusts_node;  /* its word will do */
+    bool knows_height;
+    uint64_t height;         /* the chain's */
+    uint64_t expiry_heights; /* 0: as apm2_cluster_limits says, and what expires is signed again */
+};
+bool apm2_session_adopt(const struct apm2_setup *setup, struct apm2_session **ret_session,
+                        struct apm2_error_detail *ret_detail);
+
+/* The public key that signs now. */
+void apm2_session_actor(struct apm2_session *session, uint8_t ret_key[APM2_HASH_BYTES]);
+
+/* ---- bundles ---- */
+
+enum apm2_fate {
+    APM2_FATE_OPEN, /* it may still be ordered, if it was sent */
+    APM2_FATE_FINAL,
+    APM2_FATE_EXPIRED,
+    APM2_FATE_REFUSED,
+};
+
+/* What became of a bundle. */
+struct apm2_receipt {
+    enum apm2_fate fate;
+    bool is_signed;
+    uint8_t bundle[APM2_HASH_BYTES];
+    uint64_t expiry_height;
+    uint64_t sent_us;    /* the first time, by clock_mono_us; 0: never */
+    uint64_t latency_us; /* from then to the outcome */
+    uint32_t n_told;     /* OPEN: validators that told an outcome, but too few the same */
+    uint64_t height;     /* FINAL */
+    uint8_t code;        /* FINAL: the outcome of the first event */
+    bool has_lease;      /* FINAL: the resource of the first event is leased */
+    struct apm2_lease lease;
+    struct apm2_error_detail detail; /* the last refusal, if there was one */
+};
+
+struct apm2_submission {
+    const struct apm2_event *const *events; /* the events are borrowed until the call is closed */
+    uint32_t n_events;
+    uint64_t nonce;
+    bool is_named; /* by a request id: an earlier bundle with this nonce may be the one that counts
+                    */
+};
+/* Has no deadline. Succeeds when the bundle is final, whatever its outcomes are. */
+bool apm2_call_submit(struct apm2_session *session, const struct apm2_submission *submission,
+                      struct apm2_call **ret_call, struct apm2_error_detail *ret_detail);
+
+/* Of the last bundle of a submission, take or release, as far as it has come. */
+void apm2_call_receipt(const struct apm2_call *call, struct apm2_receipt *ret_receipt);
+/* Of a final submission: one outcome for each event. It lives as long as the call. */
+const uint8_t *apm2_call_codes(const struct apm2_call *call);
+
+/* ---- following a lease ---- */
+
+/* The descriptor of an adopted session is also readable after the state of one of its takes or
+ * leases has changed. Call this before you read their states. */
+void apm2_session_clear_news(struct apm2_session *session);
+
+struct apm2_take_state {
+    bool is_blocked;
+    struct apm2_lease blocker; /* only its holder and its expiry */
+    bool lacks_key;            /* the key was rotated, and its file does not hold the new one */
+};
+void apm2_call_take_state(const struct apm2_call *call, struct apm2_take_state *ret_state);
+
+struct apm2_held_state {
+    struct apm2_lease lease;
+    uint64_t ends_ms;    /* at the earliest, by clock_boot_ms */
+    uint64_t span_ms;    /* how long the last grant or renewal was for */
+    uint64_t n_renewals; /* that were applied */
+    bool is_lost;
+    bool is_refused;             /* the last renewal was, and the next one follows */
+    struct apm2_receipt receipt; /* of the last renewal that was decided */
+};
+void apm2_held_state(const struct apm2_held *held, struct apm2_held_state *ret_state);
+
+/* Frees the handle and leaves the lease to expire. */
+void apm2_held_leave(struct apm2_held **held);
+
+#endif

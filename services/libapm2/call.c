@@ -1,0 +1,229 @@
+#include "services/libapm2/call.h"
+
+#include <stdlib.h>
+
+#include "common/platform/os/mem.h"
+#include "common/pure/base/must.h"
+
+/* Keeps what the caller may still ask for, and ends all work. */
+static void stop(struct apm2_call *call)
+{
+    if (call->request != NULL)
+        call->receipt = *request_receipt(call->request);
+    if (call->take != NULL) {
+        call->receipt = *take_receipt(call->take);
+        call->take_state = call->take->shown;
+    }
+    if (call->report.task != NULL) {
+        release_report_close(&call->report);
+        call->receipt = call->report.receipt;
+    }
+    request_free(&call->request);
+    take_free(&call->take);
+    if (call->subject != NULL) {
+        list_remove(&call->on_subject.link);
+        call->subject->n_loss_calls -= call->awaits_loss;
+        held_unref(call->subject);
+        call->subject = NULL;
+    }
+    task_cancel(&call->task);
+    list_remove(&call->link);
+}
+
+void call_end(struct apm2_call *call, const struct apm2_error_detail *why)
+{
+    call->is_done = true;
+    call->has_succeeded = why == NULL;
+    if (why != NULL)
+        call->why = *why;
+    stop(call);
+    if (call->mode == CALL_PUBLIC)
+        list_append(&call->session->finished, &call->link);
+    session_update_fd(call->session);
+    MUST(pthread_cond_broadcast(&call->done) == 0);
+}
+
+void calls_end_all(struct apm2_session *session)
+{
+    struct apm2_error_detail why;
+
+    (void)apm2_fail(&why, APM_ERR_CLOSED, NULL);
+    while (session->calls.first != NULL)
+        call_end(OWNER_OF(session->calls.first, struct apm2_call, link), &why);
+}
+
+static void end_late(struct apm2_call *call)
+{
+    struct apm2_error_detail why;
+
+    if (call->take != NULL) {
+        take_explain(call->take, &why);
+    } else if (call->request != NULL) {
+        request_explain(call->request, &why);
+    } else {
+        release_report_close(&call->report);
+        why = call->report.why;
+    }
+    call_end(call, &why);
+}
+
+static void step(struct task *task, uint64_t now_ms)
+{
+    struct apm2_call *call = OWNER_OF(task, struct apm2_call, task);
+
+    call->step(call, now_ms);
+    if (!call->is_done && now_ms >= call->deadline_ms)
+        end_late(call);
+    else if (!call->is_done)
+        task_at(task, call->deadline_ms);
+}
+
+struct apm2_call *call_new(struct apm2_session *session, enum call_mode mode,
+                           void (*own_step)(struct apm2_call *call, uint64_t now_ms),
+                           uint64_t timeout_ms)
+{
+    struct apm2_call *call = mem_new(1, sizeof(*call));
+
+    call->task = (struct task){.engine = session->engine, .step = step};
+    call->session = session_ref(session);
+    call->mode = mode;
+    call->step = own_step;
+    call->deadline_ms = after_ms(clock_boot_ms(), timeout_ms);
+    MUST(pthread_cond_init(&call->done, NULL) == 0);
+    list_append(&session->calls, &call->link);
+    task_soon(&call->task);
+    return call;
+}
+
+bool call_hand_out(struct apm2_call *call, struct apm2_call **ret_call)
+{
+    if (call != NULL)
+        *ret_call = call;
+    return call != NULL;
+}
+
+/* ---- for programs ---- */
+
+/* False: the call is inherited, and nothing is locked. */
+static bool lock(const struct apm2_call *call)
+{
+    if (engine_is_inherited(call->task.engine))
+        return false;
+    engine_lock(call->task.engine);
+    return true;
+}
+
+bool apm2_call_is_done(const struct apm2_call *call)
+{
+    if (!lock(call))
+        return true;
+    bool is_done = call->is_done;
+    engine_unlock(call->task.engine);
+    return is_done;
+}
+
+bool apm2_call_wait(struct apm2_call *call, uint64_t timeout_ms)
+{
+    uint64_t until_ms = after_ms(clock_mono_ms(), timeout_ms);
+
+    if (!lock(call))
+        return true;
+    while (!call->is_done && timeout_ms > 0 &&
+           engine_wait(call->task.engine, &call->done, until_ms))
+        continue;
+    bool is_done = call->is_done;
+    engine_unlock(call->task.engine);
+    return is_done;
+}
+
+/* The result of a call that is done never changes, so it is read without the lock. */
+bool apm2_call_result(const struct apm2_call *call, struct apm2_error_detail *ret_detail)
+{
+    if (engine_is_inherited(call->task.engine))
+        return apm2_fail_forked(ret_detail);
+    if (!apm2_call_is_done(call))
+        return apm2_fail(ret_detail, APM_ERR_BUSY, "the call is not done yet");
+    return call->has_succeeded || apm2_pass_on(ret_detail, &call->why);
+}
+
+const char *apm2_call_json(const struct apm2_call *call)
+{
+    return apm2_call_result(call, NULL) ? call->json : NULL;
+}
+
+const uint8_t *apm2_call_codes(const struct apm2_call *call)
+{
+    engine_lock(call->task.engine);
+    const uint8_t *codes = call->request != NULL ? call->request->codes : call->codes;
+    engine_unlock(call->task.engine);
+    return codes;
+}
+
+struct apm2_held *apm2_call_held(struct apm2_call *call)
+{
+    if (!lock(call))
+        return NULL;
+    struct apm2_held *held = call->held;
+    call->held = NULL;
+    engine_unlock(call->task.engine);
+    return held;
+}
+
+void apm2_call_receipt(const struct apm2_call *call, struct apm2_receipt *ret_receipt)
+{
+    engine_lock(call->task.engine);
+    if (call->request != NULL)
+        *ret_receipt = *request_receipt(call->request);
+    else
+        *ret_receipt = call->take != NULL ? *take_receipt(call->take) : call->receipt;
+    engine_unlock(call->task.engine);
+}
+
+void apm2_call_take_state(const struct apm2_call *call, struct apm2_take_state *ret_state)
+{
+    engine_lock(call->task.engine);
+    *ret_state = call->take != NULL ? call->take->shown : call->take_state;
+    engine_unlock(call->task.engine);
+}
+
+void apm2_call_set_context(struct apm2_call *call, void *context)
+{
+    call->context = context;
+}
+
+void *apm2_call_context(const struct apm2_call *call)
+{
+    return call->context;
+}
+
+void apm2_call_close(struct apm2_call **call)
+{
+    struct apm2_call *self = *call;
+
+    *call = NULL;
+    if (self == NULL || !lock(self))
+        return;
+    struct engine *engine = self->task.engine;
+    stop(self);
+    held_take_back(&self->held);
+    session_update_fd(self->session);
+    session_unref(self->session);
+    engine_unlock(engine);
+    (void)pthread_cond_destroy(&self->done);
+    free(self->args);
+    free(self->json);
+    free(self->codes);
+    free(self);
+}
+
+struct apm2_call *apm2_session_next(struct apm2_session *session)
+{
+    if (!session_enter(session, NULL))
+        return NULL;
+    struct list_link *first = session->finished.first;
+    if (first != NULL)
+        list_remove(first);
+    session_update_fd(session);
+    engine_unlock(session->engine);
+    return first != NULL ? OWNER_OF(first, struct apm2_call, link) : NULL;
+}

@@ -1,0 +1,75 @@
+/*
+ * call - something that a program has asked for: its deadline, its result, and who waits for it.
+ *
+ * Each kind of call has a step of its own, which runs in the engine's thread. The functions that
+ * start a call return NULL on failure. They lock; the others need the engine's mutex.
+ */
+#ifndef APM2_LIBAPM2_CALL_H
+#define APM2_LIBAPM2_CALL_H
+
+#include "services/libapm2/session.h"
+#include "services/libapm2/take.h"
+
+enum call_mode {
+    CALL_PUBLIC,
+    CALL_BLOCKING, /* the program never sees it, so apm2_session_next does not return it */
+};
+
+struct apm2_call {
+    struct task task;
+    struct apm2_session *session;
+    struct list_link link; /* in the session's `calls`, and then in `finished` */
+    enum call_mode mode;
+    void (*step)(struct apm2_call *call, uint64_t now_ms);
+    uint64_t deadline_ms;
+    void *context;
+
+    /* What it uses while it is under way, depending on its kind. */
+    struct request *request;
+    struct take *take;
+    struct apm2_held *subject;
+    struct task_link on_subject;
+    bool awaits_loss;
+    struct release_report report;
+    char *args;                       /* of a record's question */
+    uint64_t again_ms, wait_until_ms; /* for a record */
+
+    pthread_cond_t done;
+    bool is_done, has_succeeded;
+    struct apm2_error_detail why;
+    char *json;
+    struct apm2_held *held; /* until it is collected */
+    struct apm2_receipt receipt;
+    struct apm2_take_state take_state;
+    uint8_t *codes;
+};
+
+struct apm2_call *call_new(struct apm2_session *session, enum call_mode mode,
+                           void (*step)(struct apm2_call *call, uint64_t now_ms),
+                           uint64_t timeout_ms);
+/* `why` NULL: it has succeeded. */
+void call_end(struct apm2_call *call, const struct apm2_error_detail *why);
+/* With the error CLOSED. */
+void calls_end_all(struct apm2_session *session);
+/* For the public functions that start a call. Needs no lock. */
+bool call_hand_out(struct apm2_call *call, struct apm2_call **ret_call);
+
+/* ---- call_request.c ---- */
+
+struct apm2_call *call_ask(struct apm2_session *session, const struct apm2_question *question,
+                           enum call_mode mode, struct apm2_error_detail *ret_detail);
+struct apm2_call *call_record(struct apm2_session *session, const struct apm2_place *place,
+                              enum call_mode mode, struct apm2_error_detail *ret_detail);
+struct apm2_call *call_apply(struct apm2_session *session, const char *json, uint64_t timeout_ms,
+                             enum call_mode mode, struct apm2_error_detail *ret_detail);
+
+/* ---- call_lease.c ---- */
+
+struct apm2_call *call_take(struct apm2_session *session, const struct apm2_lease_options *options,
+                            enum call_mode mode, struct apm2_error_detail *ret_detail);
+struct apm2_call *call_check(struct apm2_held *held, uint64_t timeout_ms, enum call_mode mode,
+                             struct apm2_error_detail *ret_detail);
+struct apm2_call *call_release(struct apm2_held **held, uint64_t timeout_ms, enum call_mode mode,
+                               struct apm2_error_detail *ret_detail);
+
+#endif

@@ -1,0 +1,125 @@
+/*
+ * request - one question or bundle, sent again and to other nodes until it is settled.
+ *
+ * A request has no deadline. The task that owns it is run when it is done, and frees it then or
+ * whenever it gives up. All functions need the engine's mutex.
+ */
+#ifndef APM2_LIBAPM2_REQUEST_H
+#define APM2_LIBAPM2_REQUEST_H
+
+#include <jansson.h>
+
+#include "common/pure/event/outcome.h"
+#include "services/libapm2/engine.h"
+
+enum request_flag {
+    /* f + 1 validators have to give the same answer to a question, or refuse a request. */
+    REQUEST_CONFIRMED = 1 << 0,
+    /* A lease depends on it: a node gets less time, and a height of any age will do to sign it. */
+    REQUEST_URGENT = 1 << 1,
+    /* One of many bundles: it is never overdue while the node settles others. */
+    REQUEST_BULK = 1 << 2,
+    /* Its nonce stands for a request id, so another bundle's outcome may settle it. */
+    REQUEST_NAMED = 1 << 3,
+    /* A question that is sent once, to one seat of the panel. It fails if that cannot be done, or
+     * when the seats change. */
+    REQUEST_ONCE = 1 << 4,
+    /* Its owner only wants to know what became of it, so it is never signed again. */
+    REQUEST_GIVEN_UP = 1 << 5,
+};
+
+enum request_state {
+    REQUEST_NEW, /* to be signed, or put in line */
+    REQUEST_UNSIGNED,
+    REQUEST_UNSENT,
+    REQUEST_SENT,
+    REQUEST_PAUSED,
+    REQUEST_DONE,
+};
+
+struct request {
+    struct task task;
+    struct task *owner;
+    struct list_link link;
+    struct number_entry entry;
+    unsigned flags;
+    enum request_state state;
+    uint64_t began_ms;    /* before it first left */
+    uint64_t since_ms;    /* the present node has had it */
+    uint64_t resume_ms;   /* PAUSED */
+    uint64_t key_changes; /* the key's n_changes when it was signed or sent */
+    uint32_t n_pauses, n_signatures;
+    bool confirms_refusal;
+
+    char *verb; /* NULL: a bundle */
+    char *args;
+    uint32_t seat;
+
+    const struct apm2_event **events;
+    uint32_t n_events;
+    struct apm2_event *own_event;
+    uint64_t nonce;
+    struct apm2_bundle *bundle;
+
+    /* The result. A question is FINAL when it has an answer. */
+    struct apm2_receipt receipt;
+    char *answer;
+    uint8_t *codes;
+};
+
+/* `args` may be NULL. */
+struct request *request_question(struct task *owner, const char *verb, const char *args,
+                                 unsigned flags);
+/* The same; consumes `args`, which holds only valid text. */
+struct request *request_question_json(struct task *owner, const char *verb, json_t *args,
+                                      unsigned flags);
+struct request *request_bundle(struct task *owner, const struct apm2_submission *submission,
+                               unsigned flags);
+/* Takes the event over. */
+struct request *request_event(struct task *owner, struct apm2_event *event, unsigned flags);
+/* One that is done already, because it could not be made. */
+struct request *request_refused(struct task *owner, const struct apm2_error_detail *why);
+/* NULL is fine. */
+void request_free(struct request **request);
+
+static inline bool request_is_done(const struct request *request)
+{
+    return request != NULL && request->state == REQUEST_DONE;
+}
+
+static inline bool request_was_sent(const struct request *request)
+{
+    return request != NULL && request->receipt.sent_us != 0;
+}
+
+/* It is final, and this is the outcome of its first event. */
+static inline bool request_had(const struct request *request, enum outcome outcome)
+{
+    return request->receipt.fate == APM2_FATE_FINAL && request->receipt.code == outcome;
+}
+
+/* As far as it has come. */
+const struct apm2_receipt *request_receipt(struct request *request);
+/* Why it is not done yet, or has no answer, or was not applied. */
+void request_explain(struct request *request, struct apm2_error_detail *ret_detail);
+/* Like a refusal: the outcome's name and meaning, and who holds the resource (NULL: nobody). */
+void outcome_explain(uint8_t code, const struct apm2_lease *lease,
+                     struct apm2_error_detail *ret_detail);
+
+/* ---- for the engine ---- */
+
+void requests_init(struct engine *engine, const struct apm2_setup *setup);
+/* In its thread. */
+void requests_flush(struct engine *engine);
+void requests_hear(struct engine *engine, const struct apm2_reply *reply);
+/* Before the panel turns to another node. */
+void requests_send_again(struct engine *engine);
+
+/* ---- between request.c and request_reply.c ---- */
+
+void request_end(struct request *request, enum apm2_fate fate);
+void request_pause(struct request *request, uint64_t pause_ms);
+/* The bundle is certain never to take effect. Its events are signed again after the pause. */
+void request_sign_again(struct request *request, uint64_t pause_ms);
+
+#endif

@@ -1,0 +1,168 @@
+/* The way in: what the panel's replies mean for the requests. */
+#include <stdio.h>
+
+#include "common/platform/os/mem.h"
+#include "services/libapm2/opinion.h"
+#include "services/libapm2/request.h"
+#include "services/libapm2/take_rules.h"
+
+#define PAUSE_MIN_MS 20u
+#define PAUSE_MAX_MS 1000u
+#define OVERTAKEN_MAX 3u
+#define SIGNATURES_MAX 5u
+#define SIGN_AGAIN_MS 100u /* times the number of earlier attempts */
+
+/* A refused question is answered with {"message", "hint"}, a refused bundle with text. Errors
+ * about leases come only from outcomes, which several nodes confirm: callers act on them. */
+static void note_refusal(struct request *request, const struct apm2_reply *reply)
+{
+    struct apm2_error_detail *detail = &request->receipt.detail;
+    json_t *body = reply->kind == APM2_ANSWER ? answer_read(reply->detail) : NULL;
+    const char *message = json_string_value(json_object_get(body, "message"));
+    bool is_about_lease = strncmp(reply->error, "LEASE_", strlen("LEASE_")) == 0;
+
+    (void)snprintf(detail->error, sizeof(detail->error), "%s",
+                   is_about_lease ? apm_err_name(APM_ERR_REJECTED) : reply->error);
+    (void)snprintf(detail->text, sizeof(detail->text), "%s",
+                   message != NULL ? message : reply->detail);
+    make_printable(detail->text);
+    json_decref(body);
+}
+
+static bool has_new_key(const struct request *request)
+{
+    struct engine_key *key = &request->task.engine->key;
+
+    engine_key_read_again(key);
+    return key->n_changes != request->key_changes;
+}
+
+/* Would the same events fare better with another key or another expiry? */
+static bool may_sign_again(const struct request *request, bool has_expired)
+{
+    if ((request->flags & (REQUEST_NAMED | REQUEST_GIVEN_UP)) != 0 ||
+        request->n_signatures >= SIGNATURES_MAX)
+        return false;
+    return has_new_key(request) || (has_expired && !request->task.engine->has_fixed_expiry);
+}
+
+static void sign_again(struct request *request)
+{
+    request_sign_again(request, (uint64_t)(request->n_signatures - 1) * SIGN_AGAIN_MS);
+}
+
+/* A refusal is one node's word, and so may be the height that caused it. The node may also have
+ * passed the bundle on, so its events are signed again only once f + 1 validators have refused. */
+static void on_bundle_failed(struct request *request, enum apm2_fate fate)
+{
+    struct engine *engine = request->task.engine;
+    bool has_expired = fate == APM2_FATE_EXPIRED ||
+                       take_refusal_outcome(request->receipt.detail.text) == OUTCOME_EXPIRED;
+
+    /* Bad events among many would otherwise drive the others from node to node. */
+    if ((request->flags & REQUEST_BULK) == 0 || (has_expired && !engine->has_fixed_expiry)) {
+        engine->failover.has_refused = true;
+        engine->height.told_ms = 0;
+    }
+    if (!may_sign_again(request, has_expired)) {
+        request_end(request, fate);
+    } else if (request->confirms_refusal) {
+        sign_again(request);
+    } else {
+        request->confirms_refusal = true;
+        request_pause(request, 0);
+    }
+}
+
+static void on_outcome(struct request *request, const struct apm2_reply *reply)
+{
+    struct engine_height *height = &request->task.engine->height;
+    struct apm2_receipt *receipt = &request->receipt;
+
+    if ((request->flags & REQUEST_NAMED) == 0 &&
+        memcmp(receipt->bundle, reply->bundle, sizeof(reply->bundle)) != 0)
+        return;
+    receipt->latency_us = clock_mono_us() - receipt->sent_us;
+    if (reply->height == 0) {
+        on_bundle_failed(request, APM2_FATE_EXPIRED);
+        return;
+    }
+    if (reply->n_codes != request->n_events)
+        return;
+    if (reply->height > height->agreed)
+        height->newest = height->agreed = reply->height;
+    height->told_ms = clock_boot_ms();
+    if (reply->codes[0] == OUTCOME_KEY_ROTATED_AWAY && may_sign_again(request, false)) {
+        sign_again(request);
+        return;
+    }
+    memcpy(receipt->bundle, reply->bundle, sizeof(reply->bundle));
+    receipt->height = reply->height;
+    receipt->code = reply->codes[0];
+    receipt->has_lease = apm2_reply_lease(reply, 0, &receipt->lease);
+    request->codes = mem_new(1, reply->n_codes);
+    memcpy(request->codes, reply->codes, reply->n_codes);
+    request_end(request, APM2_FATE_FINAL);
+}
+
+static void on_question_refused(struct request *request)
+{
+    bool is_once = (request->flags & REQUEST_ONCE) != 0;
+
+    if (has_new_key(request) && !is_once) {
+        request_pause(request, 0);
+        return;
+    }
+    request->task.engine->failover.has_refused |= request->confirms_refusal;
+    request_end(request, APM2_FATE_REFUSED);
+}
+
+/* The same request of another host was ordered first, a moment ago: soon its outcome is known. */
+static bool is_overtaken(const struct request *request, const struct apm2_reply *reply)
+{
+    return (request->flags & REQUEST_NAMED) != 0 && request->n_pauses < OVERTAKEN_MAX &&
+           strncmp(reply->detail, "REPLAYED", strlen("REPLAYED")) == 0;
+}
+
+static void on_refusal(struct request *request, const struct apm2_reply *reply)
+{
+    note_refusal(request, reply);
+    if ((request->flags & REQUEST_ONCE) == 0 &&
+        (reply_is_passing(reply) || is_overtaken(request, reply))) {
+        request->task.engine->failover.is_failing |=
+            strcmp(reply->error, apm_err_name(APM_ERR_NOT_CURRENT)) == 0;
+        request_pause(request, retry_pause_ms(PAUSE_MIN_MS, request->n_pauses++, PAUSE_MAX_MS));
+    } else if (request->verb != NULL) {
+        on_question_refused(request);
+    } else {
+        on_bundle_failed(request, APM2_FATE_REFUSED);
+    }
+}
+
+void requests_hear(struct engine *engine, const struct apm2_reply *reply)
+{
+    struct number_entry *entry = number_map_find(&engine->requests.by_number, reply->request);
+    struct request *request = entry != NULL ? OWNER_OF(entry, struct request, entry) : NULL;
+
+    if (!request_was_sent(request) || request->state == REQUEST_DONE ||
+        (reply->kind == APM2_ANSWER) != (request->verb != NULL))
+        return;
+    /* A node that is loading says BUSY for as long as that takes, and another one may serve. */
+    if (request->seat == 0 && !reply_is_passing(reply))
+        engine->failover.heard_ms = clock_boot_ms();
+    if (reply->kind == APM2_ACCEPTED)
+        return;
+    bool is_success =
+        reply->kind == APM2_OUTCOME ? reply->height != 0 : !strcmp(reply->error, "OK");
+    /* An outcome settles it even while it waits to be sent again; an old refusal does not. */
+    if (!is_success && request->state != REQUEST_SENT)
+        return;
+    if (reply->kind == APM2_OUTCOME) {
+        on_outcome(request, reply);
+    } else if (is_success) {
+        request->answer = mem_strdup(reply->detail);
+        request_end(request, APM2_FATE_FINAL);
+    } else {
+        on_refusal(request, reply);
+    }
+}

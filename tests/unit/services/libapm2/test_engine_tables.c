@@ -1,0 +1,67 @@
+#include "common/platform/os/clock.h"
+#include "common/pure/base/ids.h"
+#include "services/libapm2/agenda.h"
+#include "services/libapm2/number_map.h"
+#include "tests/support/unit.h"
+
+#define N 500u
+
+START_TEST(alarms_ring_by_time_and_then_in_the_order_of_setting)
+{
+    struct agenda agenda = {.n = 0};
+    struct alarm alarms[N] = {{0}};
+    const struct alarm *last = NULL;
+    uint32_t n_rung = 0;
+
+    for (uint32_t i = 0; i < N; i++)
+        agenda_set(&agenda, &alarms[i], 1000 - i);
+    for (uint32_t i = 0; i < N; i++)
+        agenda_set(&agenda, &alarms[i], i % 5 == 0 ? CLOCK_NEVER : 1 + i * 7919 % 13);
+    ck_assert_ptr_null(agenda_take(&agenda, 0));
+    for (struct alarm *alarm; (alarm = agenda_take(&agenda, 13)) != NULL; last = alarm, n_rung++)
+        ck_assert(last == NULL || last->at_ms < alarm->at_ms ||
+                  (last->at_ms == alarm->at_ms && last < alarm));
+    ck_assert_uint_eq(n_rung, N - N / 5);
+    ck_assert_uint_eq(agenda_next_ms(&agenda), CLOCK_NEVER);
+    agenda_release(&agenda);
+}
+END_TEST
+
+START_TEST(advancing_never_puts_off)
+{
+    struct agenda agenda = {.n = 0};
+    struct alarm alarm = {0};
+
+    agenda_advance(&agenda, &alarm, 50);
+    agenda_advance(&agenda, &alarm, 70);
+    agenda_advance(&agenda, &alarm, CLOCK_NEVER);
+    ck_assert_uint_eq(agenda_next_ms(&agenda), 50);
+    agenda_advance(&agenda, &alarm, 20);
+    ck_assert_ptr_eq(agenda_take(&agenda, 20), &alarm);
+    agenda_release(&agenda);
+}
+END_TEST
+
+START_TEST(numbers_are_found_while_the_map_grows)
+{
+    struct number_map map = {.n = 0};
+    struct number_entry entries[N];
+
+    ck_assert_ptr_null(number_map_find(&map, 0));
+    for (uint32_t i = 0; i < N; i++) {
+        entries[i].number = (uint64_t)i << (i % 3 * 20) | (uint64_t)(i % 3) << 60;
+        number_map_add(&map, &entries[i]);
+    }
+    for (uint32_t i = 0; i < N; i += 2)
+        number_map_remove(&map, &entries[i]);
+    for (uint32_t i = 0; i < N; i++)
+        ck_assert_ptr_eq(number_map_find(&map, entries[i].number), i % 2 ? &entries[i] : NULL);
+    number_map_release(&map);
+}
+END_TEST
+
+UNIT_MAIN("engine_tables", NULL, NULL, {
+    tcase_add_test(tc, alarms_ring_by_time_and_then_in_the_order_of_setting);
+    tcase_add_test(tc, advancing_never_puts_off);
+    tcase_add_test(tc, numbers_are_found_while_the_map_grows);
+})
