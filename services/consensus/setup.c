@@ -214,6 +214,40 @@ static void attach(struct node *node)
                 (struct loop_fn){client_frames_on_verified, node});
 }
 
+static void log_journal(const char *path, const struct journal_report *report,
+                        const struct journal_owner *owner)
+{
+    bool is_same_chain = hash_eq(&report->other.chain, &owner->chain);
+
+    switch (report->finding) {
+    case JOURNAL_INTACT:
+        break;
+    case JOURNAL_DAMAGED:
+        LOG_WARN("journal_damaged", F_STR("path", path),
+                 F_STR("meaning", "its intact entries are used, and the rest comes from the "
+                                  "database and the other nodes; check the disk"));
+        break;
+    case JOURNAL_UNREADABLE:
+        LOG_WARN("journal_unreadable", F_STR("path", path),
+                 F_STR("meaning", "it holds no entry of this node: it is destroyed, no journal, or "
+                                  "another node's journal of version 0.1"));
+        break;
+    case JOURNAL_FOREIGN:
+        LOG_WARN("journal_foreign", F_STR("path", path), F_STR("owner", report->other.node),
+                 F_HASH("chain", &report->other.chain),
+                 F_STR("meaning", is_same_chain ? "it belongs to another node of this cluster"
+                                                : "it belongs to a node of another cluster"));
+        break;
+    }
+    if (report->aside[0] != 0)
+        LOG_WARN("journal_set_aside", F_STR("kept_as", report->aside),
+                 F_STR("meaning", "the file is kept unchanged, and the node writes a new journal"));
+    if (report->barrier.text[0] != 0)
+        LOG_WARN("no_journal", F_STR("path", path), F_STR("detail", report->barrier.text),
+                 F_STR("meaning", "the file stays as it is and its readable entries are used; "
+                                  "votes wait for the database, which takes longer"));
+}
+
 /* Without one the node works as well, though its votes wait for the database. */
 static enum apm_err open_journal(const struct node *node, struct journal **ret_journal,
                                  struct error_detail *detail)
@@ -222,7 +256,7 @@ static enum apm_err open_journal(const struct node *node, struct journal **ret_j
 
     (void)snprintf(path, sizeof(path), "%s/consensus.journal",
                    conf_str(node->env->conf, SETTING_data_dir));
-    const struct hash owner = journal_owner(&node->roster.genesis->chain, node->env->node);
+    const struct journal_owner owner = journal_owner(&node->roster.genesis->chain, node->env->node);
     if (access(path, F_OK) != 0)
         LOG_INFO("journal_is_new", F_STR("path", path),
                  F_STR("meaning", "normal at the first start; else the newest blocks come from the "
@@ -231,10 +265,8 @@ static enum apm_err open_journal(const struct node *node, struct journal **ret_j
         LOG_INFO("journal_opening", F_STR("path", path),
                  F_STR("meaning", "if no line follows, its disk does not answer"));
     enum apm_err err = journal_open(path, &owner, ret_journal, detail);
-    if (err == APM_OK && journal_is_damaged(*ret_journal))
-        LOG_WARN("journal_damaged", F_STR("path", path),
-                 F_STR("meaning", "what it lacks comes from the database and the other nodes; "
-                                  "check the disk, unless it is another node's file"));
+    if (err == APM_OK)
+        log_journal(path, journal_report(*ret_journal), &owner);
     if (err == APM_OK || err == APM_ERR_FENCED)
         return err;
     LOG_WARN("no_journal", F_STR("detail", detail->text),

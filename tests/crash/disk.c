@@ -144,7 +144,7 @@ static struct lot *read_journal(struct world *world, uint32_t node, PGconn *conn
     journal_path(world, node, path, sizeof(path));
     char name[16];
     (void)snprintf(name, sizeof(name), "n%u", node + 1);
-    const struct hash owner = journal_owner(&chain, name);
+    const struct journal_owner owner = journal_owner(&chain, name);
     if (journal_open(path, &owner, &journal, &detail) != APM_OK)
         world_find(world, &world->n_lost, "n%u: %s", node + 1, detail.text);
     while (journal != NULL && !lot_is_full(lot) && journal_next(journal, &number, &entry))

@@ -49,8 +49,9 @@ static void open_store(struct rig *rig, const struct pg *pg, const char *databas
         .chain = hash_bytes(span_of(&chain, 1)),
         .seed = 7,
     };
+    const struct journal_owner owner = journal_owner(&config.chain, config.node);
     if (journal != NULL)
-        MUST(journal_open(journal, &config.chain, &config.journal, &detail) == APM_OK);
+        MUST(journal_open(journal, &owner, &config.journal, &detail) == APM_OK);
     rig->store =
         store_new(&config, &(struct store_events){rig, on_persisted, on_committed, on_failed});
 }

@@ -69,6 +69,8 @@ void store_attach(struct store *store, struct loop *loop);
 
 /* False: it was not to be had, or a write to it failed. Votes then wait for the database. */
 bool store_has_journal(const struct store *store);
+/* No version that needs the journal's old checksum can run on this chain any more. */
+void store_leave_old_journal(struct store *store);
 /* Call it in every turn of the loop. The database takes over while a journal write hangs. */
 void store_watch_journal(struct store *store, uint64_t now_ms);
 

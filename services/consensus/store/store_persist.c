@@ -243,9 +243,8 @@ void persist_on_journal(struct store *store)
         persist->is_journal_hung = false;
     }
     if (state == JOURNAL_DEAD) {
-        LOG_ERROR("journal_lost",
-                  F_STR("meaning", "a read or write failed, or it was deleted, moved, cut short or "
-                                   "overwritten: votes wait for the database until a restart"));
+        LOG_ERROR("journal_lost", F_STR("detail", journal_loss(persist->journal)),
+                  F_STR("meaning", "votes wait for the database until a restart"));
         persist_want(store, persist->n_writes);
     }
     if (state == JOURNAL_WRITTEN && journal_newest(persist->journal) == persist->n_writes)
@@ -258,6 +257,12 @@ bool store_has_journal(const struct store *store)
     const struct persist *persist = &store->persist;
 
     return persist->journal != NULL && !persist->is_journal_lost && !persist->is_journal_hung;
+}
+
+void store_leave_old_journal(struct store *store)
+{
+    if (store->persist.journal != NULL)
+        journal_use_checksum(store->persist.journal, JOURNAL_POLY1305);
 }
 
 void store_watch_journal(struct store *store, uint64_t now_ms)

@@ -185,6 +185,17 @@ class RestoredCluster(Cluster):
         stop_processes(self.supervisors.values())
         self.supervisors.clear()
 
+    def kill_all(self):
+        """As a power cut does: no service gets to finish anything."""
+        services = []
+        for supervisor in self.supervisors.values():
+            supervisor.send_signal(signal.SIGSTOP)
+            services += execute(["ps", "-o", "pid=", "--ppid", str(supervisor.pid)]).stdout.split()
+        for pid in services:
+            os.kill(int(pid), signal.SIGKILL)
+        stop_processes(self.supervisors.values(), signal.SIGKILL)
+        self.supervisors.clear()
+
     def errors(self, node):
         lines = (self.work.dir / f"{node}.log").read_text(errors="replace").splitlines()
         return [line for line in lines if "level=error" in line]

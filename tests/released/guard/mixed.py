@@ -9,9 +9,10 @@ import argparse
 import json
 import os
 import shutil
+import subprocess
 from pathlib import Path
 
-from clusters import Cluster, RestoredCluster
+from clusters import Cluster, RestoredCluster, psql
 from fixtures import releases
 from harness import ROOT, TODAY, Build, Report, Workspace, execute, expect, wait_until
 from programs import run_c, run_python
@@ -68,6 +69,34 @@ def replace_node(cluster, node, build):
     cluster.run("lease", "issue", f"mixed/without/{node}", "--holder", "x", "--ttl", "1h")
     cluster.start(node, build)
     cluster.wait_for_agreement(cluster.nodes)
+
+
+def go_back_after_a_crash(cluster, release):
+    """Today's nodes die while only their journals have a grant, and the release takes over."""
+    resource = "mixed/way-back"
+    locks = []
+    for node in cluster.nodes:
+        pipes = {"stdin": subprocess.PIPE, "stdout": subprocess.PIPE, "text": True}
+        lock = cluster.work.enter_context(
+            subprocess.Popen(psql(cluster.postgres.conninfo(node)), **pipes)
+        )
+        lock.stdin.write("BEGIN; LOCK block IN SHARE MODE; SELECT 1;\n")
+        lock.stdin.flush()
+        expect(lock.stdout.readline() == "1\n", f"the database of {node} cannot be locked")
+        locks.append(lock)
+    grant = cluster.ask("lease", "issue", resource, "--holder", "x", "--ttl", "1h")
+    cluster.kill_all()
+    # The statements that wait for the locks would otherwise still store the block.
+    others = "datname = current_database() AND pid <> pg_backend_pid()"
+    quiet = "SET client_min_messages = error"  # some of them end by themselves
+    end = f"{quiet}; SELECT pg_terminate_backend(pid, 5000) FROM pg_stat_activity WHERE {others};"
+    for lock in locks:
+        lock.communicate(end)
+    for node in cluster.nodes:
+        cluster.start(node, release)
+    cluster.wait_for_agreement(cluster.nodes)
+    lease = wait_until(lambda: cluster.lease(resource))
+    expect(lease["token"] == grant["token"], f"granted {grant}, but there is {lease}")
 
 
 def use_old_command(old):
@@ -176,6 +205,8 @@ def check_release(report, fixture):
             height = cluster.wait_for_agreement(cluster.nodes)
             for node in cluster.nodes:
                 cluster.verify_chain(node, height)
+        with report.check(f"{name}: the release finds a grant that only today's journals have"):
+            go_back_after_a_crash(cluster, release)
 
 
 def main():
