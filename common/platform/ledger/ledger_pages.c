@@ -8,17 +8,42 @@
 
 #define NO_SUCH_OPERATOR "42883"
 
-/* Each table that we may read: its name, statements that read all of it and of its indexes, and
+/* Without page checksums the server believes a damaged index, and the extension amcheck needs a
+ * superuser. So this compares an index with its table, in one snapshot: a walk through the index
+ * must meet every row once, and a search for each key must find exactly the rows that have it.
+ * OFFSET 0 keeps the planner from reading the table through an index. ORDER BY makes it search this
+ * very index, which an equality would not.
+ *
+ * For format(): 1 table, 2 columns, 3 predicate, 4 columns of the group, 5 index, 6 is unique. */
+#define HEAP_SQL "(SELECT ctid, * FROM %1$I OFFSET 0) heap WHERE %3$s"
+#define COMPARE_SQL                                                                                \
+    "DO $do$ BEGIN IF (SELECT sum(hashtid(ctid)) FROM " HEAP_SQL ") IS DISTINCT FROM"              \
+    "  (SELECT sum(hashtid(ctid)) FROM (SELECT ctid FROM %1$I WHERE %3$s ORDER BY %2$s) walked)"   \
+    " OR EXISTS (SELECT FROM (SELECT %2$s, count(*) n_rows_, sum(hashtid(ctid)) digest_"           \
+    "   FROM " HEAP_SQL " AND ROW(%2$s) IS NOT NULL GROUP BY %2$s OFFSET 0) grp"                   \
+    "  WHERE (%6$L AND n_rows_ > 1) OR digest_ IS DISTINCT FROM (SELECT sum(hashtid(ctid))"        \
+    "   FROM (SELECT ctid FROM %1$I WHERE %3$s AND (%2$s) >= (%4$s) AND (%2$s) <= (%4$s)"          \
+    "    ORDER BY %2$s LIMIT n_rows_) hits))"                                                      \
+    " THEN RAISE index_corrupted USING MESSAGE = 'index ' || %5$L || ' does not match its table';" \
+    " END IF; EXCEPTION WHEN undefined_file OR io_error THEN"                                      \
+    "  RAISE index_corrupted USING MESSAGE = 'index ' || %5$L || ': ' || SQLERRM; END $do$"
+
+/* Each table that we may read: its name, statements that read all of it and check its indexes, and
  * whether its service gets missing rows back. record_send reads all of a row, also what is
- * compressed or stored beside it. */
+ * compressed or stored beside it. Only B-trees of plain columns are checked, as all of ours are. */
 enum { TABLE_OID, TABLE_NAME, TABLE_CHECK, TABLE_HEALS };
 static const char tables_sql[] =
     "SET jit = off; SET enable_seqscan = off; SET enable_sort = off;"
-    " SELECT t.oid, relname, format('SELECT count(record_send(r)) FROM %I r; %s', relname,"
-    "  (SELECT string_agg(format('SELECT count(*) FROM (SELECT FROM %I WHERE %s ORDER BY %s) s',"
-    "    relname, coalesce(pg_get_expr(indpred, indrelid), 'true'),"
-    "    (SELECT string_agg(pg_get_indexdef(indexrelid, k, true), ',' ORDER BY k)"
-    "     FROM generate_series(1, indnkeyatts) k)), ';') FROM pg_index WHERE indrelid = t.oid)),"
+    " SET enable_incremental_sort = off; SET enable_bitmapscan = off;"
+    " SELECT t.oid, relname, format('SELECT count(record_send(r)) FROM %I r; %s SELECT', relname,"
+    "  (SELECT string_agg(format($sql$" COMPARE_SQL ";$sql$,"
+    "    relname, keys, coalesce(pg_get_expr(indpred, indrelid), 'true'), group_keys,"
+    "    indexrelid::regclass, indisunique), ' ')"
+    "   FROM pg_index, LATERAL (SELECT string_agg(key, ', ' ORDER BY k) keys,"
+    "     string_agg('grp.' || key, ', ' ORDER BY k) group_keys"
+    "    FROM generate_series(1, indnkeyatts) k, pg_get_indexdef(indexrelid, k, true) key) names"
+    "   WHERE indrelid = t.oid AND indisvalid AND indexprs IS NULL"
+    "    AND strpos(pg_get_indexdef(indexrelid), ' USING btree (' || keys || ')') > 0)),"
     "  relname IN ('block', 'committed', 'segment', 'bundle_index', 'epoch_proof', 'safety',"
     "   'chain', 'schema_text', 'feed_record')"
     " FROM pg_class t WHERE relkind = 'r' AND relnamespace = " DB_SCHEMA_OID
@@ -33,7 +58,8 @@ static const char dropped_sql[] =
 /* Only a new file is rid of a bad page, hence TRUNCATE. A bad page also stops REINDEX, and a
  * damaged TOAST index would then hide intact rows: so a row is given up only if the indexes are new
  * or the server names the TOAST file itself. The safety record is made as in a new database,
- * because the signer's file knows what was signed. */
+ * because the signer's file knows what was signed. A damaged unique index may have let a row in
+ * twice: one copy stays, and verification judges it. */
 static const char salvage_sql[] =
     "CREATE OR REPLACE PROCEDURE pg_temp.salvage(t regclass, heals bool) LANGUAGE plpgsql AS $$"
     " DECLARE places tid[]; place tid; is_indexed bool := false; toast text; BEGIN"
@@ -42,7 +68,9 @@ static const char salvage_sql[] =
     "  BEGIN"
     "   EXECUTE format('REINDEX TABLE %s', t);"
     "   is_indexed := true;"
-    "  EXCEPTION WHEN internal_error THEN IF NOT heals THEN RAISE; END IF; END;"
+    "  EXCEPTION WHEN internal_error OR unique_violation THEN"
+    "   IF NOT heals THEN RAISE data_corrupted USING MESSAGE = SQLERRM; END IF;"
+    "  END;"
     "  BEGIN"
     "   EXECUTE format('SELECT count(record_send(r)) FROM %s r', t);"
     "   IF is_indexed THEN RETURN; END IF;"
@@ -64,7 +92,7 @@ static const char salvage_sql[] =
     "   EXECUTE format('INSERT INTO readable SELECT * FROM %s WHERE ctid = ANY($1)', t)"
     "    USING places;"
     "  END LOOP;"
-    "  EXECUTE format('TRUNCATE %s; INSERT INTO %1$s TABLE readable', t);"
+    "  EXECUTE format('TRUNCATE %s; INSERT INTO %1$s TABLE readable ON CONFLICT DO NOTHING', t);"
     "  IF t = 'safety'::regclass THEN"
     "   INSERT INTO safety VALUES (1, 0, '', '') ON CONFLICT DO NOTHING;"
     "  END IF;"
@@ -104,7 +132,7 @@ static enum apm_err check(struct db_console *console, const PGresult *tables, in
 {
     PGresult *result = db_console_run(console, PQgetvalue(tables, row, TABLE_CHECK));
     const char *state = PQresultErrorField(result, PG_DIAG_SQLSTATE);
-    /* Somebody else's table may have an index without an order. Any other failure, such as a
+    /* Somebody else's table may have a type that cannot be sent. Any other failure, such as a
      * cancellation or a full disk, leaves pages unread. */
     bool is_read = PQresultStatus(result) == PGRES_TUPLES_OK ||
                    (state != NULL && strcmp(state, NO_SUCH_OPERATOR) == 0);

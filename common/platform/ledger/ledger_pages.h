@@ -1,6 +1,6 @@
 /*
  * ledger_pages - damage below the rows: pages of a node's tables and indexes that PostgreSQL
- * cannot read, as after a flipped bit on the disk.
+ * cannot read, as after a flipped bit on the disk, and indexes that it reads but that are wrong.
  *
  * The server refuses every statement that meets such a page, DELETE included. Salvaging leaves
  * rows that are missing instead, which verify-chain names and peers or a backup replace.
@@ -12,7 +12,8 @@
 
 #include "common/platform/ledger/ledger_scan.h"
 
-/* Reads every table that this user may read, and its indexes. DB_DAMAGED names the table. */
+/* Reads every table that this user may read, and compares its indexes with it. DB_DAMAGED names the
+ * table. */
 WARN_UNUSED enum apm_err ledger_pages_check(const struct db_console_setup *setup,
                                             struct ledger_error *ret_error);
 

@@ -50,6 +50,20 @@ static void check_durability(struct doctor *doctor, struct db_console *console)
     PQclear(off);
 }
 
+static void check_page_checksums(struct doctor *doctor, struct db_console *console)
+{
+    PGresult *found = db_console_run(console, "SHOW data_checksums");
+    bool is_off = PQntuples(found) == 1 && strcmp(PQgetvalue(found, 0, 0), "off") == 0;
+    PQclear(found);
+    if (!is_off)
+        return;
+    doctor_report(doctor, FINDING_WARN, "database",
+                  "data_checksums is off: PostgreSQL does not notice damaged pages, and only "
+                  "`ledger verify-chain` finds wrong blocks and indexes");
+    doctor_next(doctor, "stop PostgreSQL, run its pg_checksums --enable -D DATA_DIRECTORY as its "
+                        "user, and start it again");
+}
+
 static void check_schema(struct doctor *doctor, struct db_console *console)
 {
     PGresult *found = db_console_run(console, "SELECT max(version) FROM schema_migration");
@@ -119,6 +133,7 @@ void doctor_database(struct doctor *doctor)
     }
     check_server(doctor, console);
     check_durability(doctor, console);
+    check_page_checksums(doctor, console);
     check_schema(doctor, console);
     db_console_close(&console);
     check_rules(doctor, &setup);
