@@ -71,7 +71,7 @@ size_t family_n_cells(const struct family *family)
 {
     if (family->kind == METRIC_KIND_histogram) {
         MUST(family->n <= METRIC_BUCKETS_MAX);
-        return family->n + 2;
+        return family->n + HISTOGRAM_CELLS;
     }
     return family_is_by_name(family) ? METRIC_SERIES_MAX : family->n;
 }
@@ -132,6 +132,9 @@ struct metrics *metrics_new(const struct metric_owner *owner)
     metrics->n_windowed = metrics->n_cells;
     lay_out(metrics, true);
     metrics->cells = mem_new(metrics->n_cells, sizeof(*metrics->cells));
+    for (enum metric i = 0; i < METRIC_END; i++)
+        if (family_of(i)->kind == METRIC_KIND_histogram)
+            metrics->samples[i] = mem_new(METRIC_SAMPLES, sizeof(*metrics->samples[i]));
     return metrics;
 }
 
@@ -140,6 +143,8 @@ void metrics_destroy(struct metrics **metrics)
     if (*metrics == NULL) {
         return;
     }
+    for (enum metric i = 0; i < METRIC_END; i++)
+        free((*metrics)->samples[i]);
     free((*metrics)->cells);
     free((*metrics)->ring);
     free((*metrics)->origin);
@@ -259,6 +264,15 @@ static void add_double(_Atomic uint64_t *cell, double value)
     }
 }
 
+static void raise_double(_Atomic uint64_t *cell, double value)
+{
+    uint64_t seen = atomic_load_explicit(cell, memory_order_relaxed);
+    while (value > bits_double(seen) &&
+           !atomic_compare_exchange_weak(cell, &seen, double_bits(value))) {
+        /* as in add_double */
+    }
+}
+
 void metric_observe(struct metrics *metrics, enum metric metric, double value)
 {
     const struct family *family = family_of(metric);
@@ -268,8 +282,14 @@ void metric_observe(struct metrics *metrics, enum metric metric, double value)
         i++;
     }
     _Atomic uint64_t *cells = &metrics->cells[metrics->first[metric]];
+    _Atomic uint64_t *more = &cells[family->n];
+    uint64_t place = atomic_fetch_add_explicit(&more[HISTOGRAM_SAMPLED], 1, memory_order_relaxed);
+    atomic_store_explicit(&metrics->samples[metric][place % METRIC_SAMPLES], double_bits(value),
+                          memory_order_relaxed);
+    raise_double(&more[HISTOGRAM_PEAK], value);
+    raise_double(&more[HISTOGRAM_PEAK_EVER], value);
     atomic_fetch_add_explicit(&cells[i], 1, memory_order_relaxed);
-    add_double(&cells[family->n + 1], value);
+    add_double(&more[HISTOGRAM_SUM], value);
 }
 
 uint64_t metric_count(const struct metrics *metrics, enum metric metric, enum metric_label label)

@@ -18,6 +18,7 @@
 #define METRIC_SERIES_MAX VALIDATORS_MAX
 #define METRIC_BUCKETS_MAX 24u
 #define METRIC_WINDOW_S 600u
+#define METRIC_SAMPLES 2048u /* the newest values of each histogram, kept as they are */
 #define METRIC_TEXT_BYTES_MAX (1u * MIB)
 
 #define METRIC_PARTS_MAX 8u
@@ -73,9 +74,10 @@ double metric_value(const struct metrics *metrics, enum metric metric);
 struct metric_summary {
     uint64_t count;
     double sum;
-    double p50; /* interpolated within a bucket; NaN when count is 0 */
+    double p50; /* NaN when count is 0, as are p99 and max */
     double p99;
-    double max; /* upper bound of the highest bucket hit */
+    double max;        /* an observed value */
+    bool is_estimated; /* more than METRIC_SAMPLES: p50 and p99 are interpolated within a bucket */
 };
 
 /* period_s = 0: since the start. Longer than what is remembered: all that is. */

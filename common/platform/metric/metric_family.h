@@ -3,7 +3,7 @@
  *
  * The inner half of metric: only metric*.c includes it. A counter's series is one cell,
  * a gauge's one cell of double bits; a histogram has a cell per bucket (not summed up),
- * one for +Inf and one of double bits for the sum.
+ * one for +Inf, and those of enum histogram_cell.
  */
 #ifndef APM2_METRIC_FAMILY_H
 #define APM2_METRIC_FAMILY_H
@@ -13,6 +13,16 @@
 #include <stdatomic.h>
 
 enum metric_kind { METRIC_KIND_counter, METRIC_KIND_gauge, METRIC_KIND_histogram };
+
+/* Behind the cell of a histogram's last bound. All but the first two hold double bits. */
+enum histogram_cell {
+    HISTOGRAM_INFINITE,
+    HISTOGRAM_SAMPLED, /* how many values went into `samples` */
+    HISTOGRAM_SUM,
+    HISTOGRAM_PEAK, /* since the last snapshot */
+    HISTOGRAM_PEAK_EVER,
+    HISTOGRAM_CELLS,
+};
 
 struct family {
     const char *id;
@@ -49,6 +59,7 @@ struct metrics {
     _Atomic uint64_t *cells;
     size_t first[METRIC_END]; /* each family's first cell */
     size_t n_cells;
+    _Atomic uint64_t *samples[METRIC_END]; /* of a histogram: a ring of METRIC_SAMPLES doubles */
 
     /* The ring of snapshots: what has no series by name, which comes first. */
     size_t n_windowed;
@@ -69,7 +80,6 @@ size_t family_n_series(const struct metrics *metrics, const struct family *famil
 const char *family_series_name(const struct metrics *metrics, const struct family *family,
                                size_t i);
 
-/* Cells of the histogram: its buckets, +Inf, then the sum. */
 size_t family_n_cells(const struct family *family);
 
 const char *metric_label_name(enum metric_label label);

@@ -22,7 +22,7 @@ static void dump_histogram(const struct family *family, const _Atomic uint64_t *
         buf_printf(ret_json, "%s%" PRIu64, i > 0 ? "," : "", (uint64_t)cells[i]);
     }
     buf_text(ret_json, "],\"sum\":");
-    dump_cell(family, cells[family->n + 1], ret_json);
+    dump_cell(family, cells[family->n + HISTOGRAM_SUM], ret_json);
     buf_char(ret_json, '}');
 }
 
@@ -98,7 +98,7 @@ static void load_histogram(const struct family *family, const json_t *value,
     for (size_t i = 0; i <= family->n; i++) {
         ret_cells[i] = is_known ? u64_of(json_array_get(buckets, i)) : 0;
     }
-    ret_cells[family->n + 1] =
+    ret_cells[family->n + HISTOGRAM_SUM] =
         double_bits(is_known ? json_number_value(json_object_get(value, "sum")) : 0);
 }
 

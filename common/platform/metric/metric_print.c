@@ -114,7 +114,7 @@ static void print_histogram(const struct metrics *metrics, enum metric metric,
     }
     print_owner(metrics, family, "_sum", ret_text);
     buf_text(ret_text, "} ");
-    metric_print_number(bits_double(cells[family->n + 1]), ret_text);
+    metric_print_number(bits_double(cells[family->n + HISTOGRAM_SUM]), ret_text);
     buf_char(ret_text, '\n');
     print_owner(metrics, family, "_count", ret_text);
     buf_printf(ret_text, "} %" PRIu64 "\n", so_far);
@@ -186,7 +186,7 @@ static void json_histogram(const struct metrics *metrics, enum metric metric, ui
     json_number("p99", summary.p99, ret_json);
     buf_char(ret_json, ',');
     json_number("max", summary.max, ret_json);
-    buf_char(ret_json, '}');
+    buf_printf(ret_json, ",\"estimated\":%s}", summary.is_estimated ? "true" : "false");
 }
 
 /* A counter over the period, a gauge as it stands; counters by name are totals. */

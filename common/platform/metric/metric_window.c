@@ -4,12 +4,30 @@
 #include "common/pure/base/must.h"
 
 #include <math.h>
+#include <stdlib.h>
 
 #define SNAPSHOT_MS 1000u
 
 static size_t newest(const struct metrics *metrics)
 {
     return (metrics->n_taken - 1) % METRIC_WINDOW_S;
+}
+
+static size_t cell_index(const struct metrics *metrics, enum metric metric,
+                         enum histogram_cell cell)
+{
+    return metrics->first[metric] + family_of(metric)->n + cell;
+}
+
+/* Into `row`, which then has the peak of the second before it. */
+static void move_peaks(struct metrics *metrics, uint64_t *row)
+{
+    for (enum metric i = 0; i < METRIC_END; i++) {
+        if (family_of(i)->kind != METRIC_KIND_histogram)
+            continue;
+        size_t at = cell_index(metrics, i, HISTOGRAM_PEAK);
+        row[at] = atomic_exchange(&metrics->cells[at], 0);
+    }
 }
 
 void metrics_turn(struct metrics *metrics, uint64_t now_ms)
@@ -26,6 +44,7 @@ void metrics_turn(struct metrics *metrics, uint64_t now_ms)
     for (size_t i = 0; i < metrics->n_windowed; i++) {
         metrics->ring[row * metrics->n_windowed + i] = metrics->cells[i];
     }
+    move_peaks(metrics, &metrics->ring[row * metrics->n_windowed]);
     metrics->ring_ms[row] = now_ms;
     metrics->n_taken++;
 }
@@ -38,6 +57,7 @@ void metrics_begin(struct metrics *metrics)
     for (size_t i = 0; i < metrics->n_windowed; i++) {
         metrics->origin[i] = metrics->cells[i];
     }
+    move_peaks(metrics, metrics->origin);
     metrics->n_taken = 0;
 }
 
@@ -112,6 +132,56 @@ double metric_quantile(enum metric metric, const uint64_t counts[METRIC_BUCKETS_
     return total == 0 ? NAN : quantile(family, counts, total, quantile_wanted);
 }
 
+/* Since the snapshot `before`, or over all that is remembered if that is none of the ring. */
+static double peak_since(const struct metrics *metrics, enum metric metric, const uint64_t *before)
+{
+    size_t at = cell_index(metrics, metric, HISTOGRAM_PEAK);
+    double peak = bits_double(metrics->cells[at]);
+
+    for (size_t age = 1; age <= metrics->n_taken && age <= METRIC_WINDOW_S; age++) {
+        const uint64_t *row =
+            &metrics->ring[(metrics->n_taken - age) % METRIC_WINDOW_S * metrics->n_windowed];
+        if (row == before)
+            break;
+        peak = bits_double(row[at]) > peak ? bits_double(row[at]) : peak;
+    }
+    return peak;
+}
+
+static int by_value(const void *a, const void *b)
+{
+    const double *left = a, *right = b;
+
+    return (*left > *right) - (*left < *right);
+}
+
+/* From the newest `count` values, by the nearest rank. */
+static void measure(const struct metrics *metrics, enum metric metric,
+                    struct metric_summary *summary)
+{
+    uint64_t end = metrics->cells[cell_index(metrics, metric, HISTOGRAM_SAMPLED)];
+    size_t n = summary->count;
+    double *sorted = mem_new(n, sizeof(*sorted));
+
+    for (size_t i = 0; i < n; i++)
+        sorted[i] = bits_double(metrics->samples[metric][(end - 1 - i) % METRIC_SAMPLES]);
+    qsort(sorted, n, sizeof(*sorted), by_value);
+    summary->p50 = sorted[(n - 1) / 2];
+    summary->p99 = sorted[(n * 99 - 1) / 100];
+    free(sorted);
+}
+
+static void estimate(const struct family *family, const uint64_t *counts,
+                     struct metric_summary *summary)
+{
+    double p50 = quantile(family, counts, summary->count, 0.50);
+    double p99 = quantile(family, counts, summary->count, 0.99);
+
+    summary->is_estimated = true;
+    summary->p50 = p50 < summary->max ? p50 : summary->max;
+    summary->p99 = p99 < summary->max ? p99 : summary->max;
+}
+
 void metric_summarise(const struct metrics *metrics, enum metric metric, uint32_t period_s,
                       struct metric_summary *ret_summary)
 {
@@ -125,16 +195,17 @@ void metric_summarise(const struct metrics *metrics, enum metric metric, uint32_
     for (size_t i = 0; i <= family->n; i++) {
         counts[i] = metrics->cells[first + i] - (before == NULL ? 0 : before[first + i]);
         summary.count += counts[i];
-        if (counts[i] > 0) {
-            summary.max = i < family->n ? family->buckets[i] : INFINITY;
-        }
     }
-    size_t sum = first + family->n + 1;
+    size_t sum = cell_index(metrics, metric, HISTOGRAM_SUM);
     summary.sum =
         bits_double(metrics->cells[sum]) - (before == NULL ? 0 : bits_double(before[sum]));
     if (summary.count > 0) {
-        summary.p50 = quantile(family, counts, summary.count, 0.50);
-        summary.p99 = quantile(family, counts, summary.count, 0.99);
+        uint64_t ever = metrics->cells[cell_index(metrics, metric, HISTOGRAM_PEAK_EVER)];
+        summary.max = period_s == 0 ? bits_double(ever) : peak_since(metrics, metric, before);
+        if (summary.count <= METRIC_SAMPLES)
+            measure(metrics, metric, &summary);
+        else
+            estimate(family, counts, &summary);
     }
     *ret_summary = summary;
 }

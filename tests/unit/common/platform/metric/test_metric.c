@@ -123,6 +123,40 @@ START_TEST(openmetrics_differs_where_it_must)
 }
 END_TEST
 
+START_TEST(few_values_are_measured)
+{
+    struct metric_summary summary;
+    for (int i = 200; i >= 1; i--)
+        metric_observe(metrics, METRIC_block_bytes, 262144 + i);
+    metric_summarise(metrics, METRIC_block_bytes, 300, &summary);
+    ck_assert(!summary.is_estimated);
+    ck_assert_double_eq(summary.p50, 262144 + 100);
+    ck_assert_double_eq(summary.p99, 262144 + 198);
+    ck_assert_double_eq(summary.max, 262144 + 200);
+}
+END_TEST
+
+/* Two large values, then more small ones than are kept. */
+START_TEST(the_maximum_is_that_of_the_period)
+{
+    struct metric_summary summary;
+    uint64_t now_ms = clock_mono_ms();
+    metric_observe(metrics, METRIC_block_bytes, 9000000);
+    metrics_turn(metrics, now_ms - 9000);
+    metric_observe(metrics, METRIC_block_bytes, 5000);
+    metrics_turn(metrics, now_ms - 3000);
+    for (uint32_t i = 0; i <= METRIC_SAMPLES; i++)
+        metric_observe(metrics, METRIC_block_bytes, 300);
+    metrics_turn(metrics, now_ms);
+    metric_summarise(metrics, METRIC_block_bytes, 3, &summary);
+    ck_assert(summary.is_estimated && summary.max == 300 && summary.p99 == 300);
+    metric_summarise(metrics, METRIC_block_bytes, 9, &summary);
+    ck_assert(summary.max == 5000 || clock_mono_ms() > now_ms + 5000);
+    metric_summarise(metrics, METRIC_block_bytes, 600, &summary);
+    ck_assert_double_eq(summary.max, 9000000);
+}
+END_TEST
+
 START_TEST(quantiles_lie_in_their_bucket)
 {
     struct metric_summary summary;
@@ -130,18 +164,19 @@ START_TEST(quantiles_lie_in_their_bucket)
     ck_assert_uint_eq(summary.count, 0);
     ck_assert(isnan(summary.p50));
 
-    for (int i = 0; i < 980; i++) {
+    for (int i = 0; i < 9800; i++) {
         metric_observe(metrics, METRIC_finality, 0.0035); /* (0.003, 0.004] */
     }
-    for (int i = 0; i < 20; i++) {
-        metric_observe(metrics, METRIC_finality, 0.04); /* (0.03, 0.05] */
+    for (int i = 0; i < 200; i++) {
+        metric_observe(metrics, METRIC_finality, 0.045); /* (0.03, 0.05] */
     }
     metric_summarise(metrics, METRIC_finality, 0, &summary);
-    ck_assert_uint_eq(summary.count, 1000);
+    ck_assert_uint_eq(summary.count, 10000);
+    ck_assert(summary.is_estimated);
     ck_assert_double_eq_tol(summary.p50, 0.003 + 0.001 * 500 / 980, 1e-9);
     ck_assert_double_eq_tol(summary.p99, 0.03 + 0.02 * 10 / 20, 1e-9);
-    ck_assert_double_eq(summary.max, 0.05);
-    ck_assert_double_eq_tol(summary.sum, 980 * 0.0035 + 20 * 0.04, 1e-6);
+    ck_assert_double_eq(summary.max, 0.045);
+    ck_assert_double_eq_tol(summary.sum, 9800 * 0.0035 + 200 * 0.045, 1e-6);
 }
 END_TEST
 
@@ -345,7 +380,7 @@ END_TEST
 START_TEST(json_is_json)
 {
     metric_add(metrics, METRIC_proposals_total, LABEL_timeout, 4);
-    metric_observe(metrics, METRIC_finality, 100); /* beyond the last bound: max is null */
+    metric_observe(metrics, METRIC_finality, 100); /* beyond the last bound */
     metrics_json(metrics, 300, &text);
     json_t *root = json_loads(buf_str(&text), JSON_REJECT_DUPLICATES, NULL);
     ck_assert_msg(root != NULL, "%s", buf_str(&text));
@@ -353,7 +388,8 @@ START_TEST(json_is_json)
     ck_assert_int_eq(json_integer_value(json_object_get(proposals, "timeout")), 4);
     json_t *finality = json_object_get(root, "finality");
     ck_assert_int_eq(json_integer_value(json_object_get(finality, "count")), 1);
-    ck_assert(json_is_null(json_object_get(finality, "max")));
+    ck_assert_double_eq(json_number_value(json_object_get(finality, "max")), 100);
+    ck_assert(json_is_false(json_object_get(finality, "estimated")));
     ck_assert_int_eq(json_integer_value(json_object_get(root, "period_s")), 0);
     json_decref(root);
 }
@@ -383,6 +419,8 @@ UNIT_MAIN("metric", consensus_of_two, NULL, {
     tcase_add_test(tc, a_labelled_gauge_is_read_as_its_sum);
     tcase_add_test(tc, a_bound_belongs_to_its_bucket);
     tcase_add_test(tc, openmetrics_differs_where_it_must);
+    tcase_add_test(tc, few_values_are_measured);
+    tcase_add_test(tc, the_maximum_is_that_of_the_period);
     tcase_add_test(tc, quantiles_lie_in_their_bucket);
     tcase_add_test(tc, windows_forget_what_is_older);
     tcase_add_test(tc, periods_begin_after_the_stored_data);
