@@ -1,6 +1,6 @@
 # Everything that meets the world.
 platform_sources = files(
-  'os/blocking_call.c', 'os/buf.c', 'os/clock.c', 'os/descriptors.c', 'os/disk_room.c', 'os/draft_file.c', 'os/explain.c', 'os/file.c', 'os/lock.c', 'os/log.c', 'os/loop.c',
+  'os/blocking_call.c', 'os/buf.c', 'os/clock.c', 'os/descriptors.c', 'os/disk_room.c', 'os/draft_file.c', 'os/explain.c', 'os/file.c', 'os/file_note.c', 'os/lock.c', 'os/log.c', 'os/loop.c',
   'os/heap_trim.c', 'os/import_table.c', 'os/listener.c', 'os/mem.c', 'os/new_file.c', 'os/slot_file.c', 'os/supervisor.c', 'os/text_file.c', 'os/thread.c',
   'json/canonical_json.c', 'json/event_json.c', 'json/json_field.c', 'json/json_file.c',
   'json/json_input.c', 'json/json_read.c', 'json/json_split.c', 'json/msgpack_json.c',
@@ -21,12 +21,12 @@ node_platform_sources = files(
   'ledger/ledger_restore.c', 'ledger/ledger_scan.c', 'ledger/ledger_withhold.c', 'ledger/ledger_writer.c',
   'ledger/ledger_read.c', 'ledger/ledger_view.c', 'ledger/ledger_write.c',
   'ledger/verify_ahead.c', 'ledger/verify_block.c', 'ledger/verify_chain.c', 'ledger/verify_epoch.c',
-  'ledger/range_answer.c', 'ledger/verify_keep.c',
+  'ledger/ledger_watch.c', 'ledger/range_answer.c', 'ledger/verify_keep.c',
   'conf/conf.c', 'conf/conf_print.c', 'conf/conf_value.c', 'conf/conf_yaml.c',
   'metric/metric.c', 'metric/metric_mirror.c', 'metric/metric_print.c', 'metric/metric_process.c',
   'metric/metric_window.c',
   'http/http.c', 'http/http_guard.c',
-  'service/admin.c', 'service/admin_ask.c', 'service/admin_json.c', 'service/observation_client.c',
+  'service/admin.c', 'service/admin_ask.c', 'service/admin_json.c', 'service/crash_count.c', 'service/observation_client.c',
   'service/program.c', 'service/service.c', 'service/service_flags.c', 'service/service_health.c',
 )
 kernel_schemas = files(

@@ -258,6 +258,25 @@ tests:
           - {labels: 'ALERTS{alertname="Apm2DiskFull", alertstate="firing", cluster="c", node_id="n3", severity="warning"}', value: 1}
           - {labels: 'ALERTS{alertname="Apm2DiskFull", alertstate="firing", cluster="c", node_id="n3", severity="critical"}', value: 1}
 
+  # n1's consensus is restarted once. That of n2 dies again and again, and some scrapes miss it.
+  # Another program on n3 is none of ours.
+  - interval: 15s
+    input_series:
+      - {series: 'process_start_time_seconds{cluster="c", node_id="n1", service="consensus"}', values: '1x8 130x120'}
+      - {series: 'process_start_time_seconds{cluster="c", node_id="n2", service="consensus"}', values: '1 10 stale 40 55 stale 85x120'}
+      - {series: 'process_start_time_seconds{cluster="c", instance="n3"}', values: '1+15x120'}
+    promql_expr_test:
+      - expr: ALERTS{alertname="Apm2CrashLoop"}
+        eval_time: 1m
+        exp_samples: []
+      - expr: ALERTS{alertname="Apm2CrashLoop"}
+        eval_time: 3m
+        exp_samples:
+          - {labels: 'ALERTS{alertname="Apm2CrashLoop", alertstate="firing", cluster="c", node_id="n2", service="consensus", severity="warning"}', value: 1}
+      - expr: ALERTS{alertname="Apm2CrashLoop"}
+        eval_time: 25m
+        exp_samples: []
+
   # The time begins at 0. n1's last backup is a day old then, n2's three days. n3 never had one, so
   # its time is far back, too; n4 makes one in time.
   - interval: 1m

@@ -98,7 +98,7 @@ static bool read_records(struct anti_entropy *entropy, const struct exchange_act
 static void report_fork(struct anti_entropy *entropy, const struct feed *feed)
 {
     store_mark_fork(entropy->store, feed);
-    metric_add(entropy->env->metrics, METRIC_conflicts_total, LABEL_manual_fork, 1);
+    anti_entropy_add_conflicts(entropy, LABEL_manual_fork, 1);
     LOG_WARN("feed_forked", F_STR("author", feed->author), F_STR("namespace", feed->space),
              F_U64("incarnation", feed->incarnation), F_U64("size", feed->durable.fork_at));
 }

@@ -1,8 +1,12 @@
 /* Start, turns, drain and stop of the service, and what all its files use. */
 #include "services/anti-entropy/anti_entropy.h"
 
+#include <stdlib.h>
+
 #include "common/platform/os/clock.h"
+#include "common/platform/os/file_note.h"
 #include "common/platform/os/log.h"
+#include "common/platform/os/mem.h"
 #include "common/pure/base/must.h"
 
 const char *anti_entropy_name_of(const struct anti_entropy *entropy, uint32_t validator)
@@ -66,11 +70,43 @@ void anti_entropy_report_strike(struct anti_entropy *entropy, uint32_t peer,
              F_U64("strikes", entropy->exchange.strikes.peers[peer].total));
 }
 
+static char *conflicts_path(const struct anti_entropy *entropy)
+{
+    return mem_printf("%s/anti-entropy.conflicts", conf_str(entropy->env->conf, SETTING_data_dir));
+}
+
+static void show_conflicts(struct anti_entropy *entropy)
+{
+    metric_set(entropy->env->metrics, METRIC_conflicts_last_hour,
+               (double)hour_tally_sum(&entropy->conflicts, clock_wall_ms()));
+}
+
+void anti_entropy_recall_conflicts(struct anti_entropy *entropy)
+{
+    char *path = conflicts_path(entropy);
+
+    if (!file_note_read(path, &entropy->conflicts, sizeof(entropy->conflicts)))
+        entropy->conflicts = (struct hour_tally){0};
+    free(path);
+    show_conflicts(entropy);
+}
+
+void anti_entropy_add_conflicts(struct anti_entropy *entropy, enum metric_label kind, uint64_t n)
+{
+    char *path = conflicts_path(entropy);
+
+    metric_add(entropy->env->metrics, METRIC_conflicts_total, kind, n);
+    hour_tally_add(&entropy->conflicts, n, clock_wall_ms());
+    file_note_write(path, &entropy->conflicts, sizeof(entropy->conflicts));
+    free(path);
+    show_conflicts(entropy);
+}
+
 void anti_entropy_count_conflicts(struct anti_entropy *entropy, const struct batch *batch)
 {
     for (enum metric_label i = 0; i < LABEL_END; i++)
         if (batch->n_conflicts[i] > 0)
-            metric_add(entropy->env->metrics, METRIC_conflicts_total, i, batch->n_conflicts[i]);
+            anti_entropy_add_conflicts(entropy, i, batch->n_conflicts[i]);
 }
 
 /* Stamps rise within a feed. So when the wall clock was set back, whatever this feed still gets
@@ -151,6 +187,7 @@ void anti_entropy_turn(void *state, uint64_t now_ms)
     if (membership_has_changed(&entropy->members, now_ms))
         anti_entropy_follow(entropy);
     watch_database(entropy);
+    show_conflicts(entropy);
     (void)bus_turn(entropy->bus, now_ms);
     if (!entropy->is_loaded)
         return;

@@ -18,6 +18,7 @@
 #include "services/anti-entropy/block_fetcher.h"
 #include "services/anti-entropy/core/exchange.h"
 #include "services/anti-entropy/feed_audit.h"
+#include "services/anti-entropy/hour_tally.h"
 #include "services/anti-entropy/ledger_copy.h"
 #include "services/anti-entropy/ledger_diff.h"
 #include "services/anti-entropy/observation_writer.h"
@@ -61,6 +62,7 @@ struct anti_entropy {
         uint64_t records_in, records_out;
         uint64_t bytes_in, bytes_out; /* of records and blocks */
     } counts;
+    struct hour_tally conflicts;
     uint8_t *frame; /* FRAME_BYTES_MAX: messages are encoded here */
 };
 
@@ -95,6 +97,9 @@ void anti_entropy_report_strike(struct anti_entropy *entropy, uint32_t peer,
 
 /* A batch is durable: the conflicts that came with it are counted, once. */
 void anti_entropy_count_conflicts(struct anti_entropy *entropy, const struct batch *batch);
+void anti_entropy_add_conflicts(struct anti_entropy *entropy, enum metric_label kind, uint64_t n);
+/* Those of the last hour, which the process before this one counted. */
+void anti_entropy_recall_conflicts(struct anti_entropy *entropy);
 
 /* The feed that this node writes in a namespace, made if it has none. NULL: too many. */
 struct feed *anti_entropy_own_feed(struct anti_entropy *entropy, struct span space);

@@ -219,6 +219,7 @@ enum apm_err anti_entropy_start(void *state, struct service_env *env)
     init_exchange(entropy);
     name_validators(entropy);
     name_ledgers(entropy);
+    anti_entropy_recall_conflicts(entropy);
     open_store(entropy);
     bus_attach(entropy->bus, env->loop, (struct loop_fn){peer_on_bus, entropy});
     return APM_OK;

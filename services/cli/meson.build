@@ -6,7 +6,7 @@ cli_sources = files(
   'cluster/store_create.c', 'cluster/watcher_client.c',
   'dev/dev_claim.c', 'dev/dev_create.c', 'dev/dev_ports.c', 'dev/dev_postgres.c', 'dev/dev_remove.c', 'dev/dev_wait.c',
   'dev/genesis_plan.c', 'dev/genesis_report.c',
-  'doctor/doctor.c', 'doctor/doctor_database.c', 'doctor/doctor_disk.c',
+  'doctor/doctor.c', 'doctor/doctor_backup.c', 'doctor/doctor_database.c', 'doctor/doctor_disk.c',
   'doctor/doctor_host.c', 'doctor/doctor_node.c', 'doctor/doctor_ports.c', 'doctor/doctor_record.c', 'doctor/doctor_observations.c',
   'governance/ask_inviter.c', 'governance/board.c', 'governance/decide.c',
   'governance/move.c', 'governance/new_card.c', 'governance/notices.c', 'governance/proposal.c',

@@ -53,11 +53,14 @@ enum apm_err exporter_start(void *state, struct service_env *env)
 void exporter_turn(void *state, uint64_t now_ms)
 {
     polls_turn(state, now_ms);
+    backup_turn(state);
 }
 
 uint64_t exporter_deadline_ms(void *state)
 {
-    return polls_deadline_ms(state);
+    const struct exporter *exporter = state;
+
+    return ledger_watch_is_reading(&exporter->backup) ? 0 : polls_deadline_ms(exporter);
 }
 
 void exporter_stop(void *state)
@@ -66,6 +69,7 @@ void exporter_stop(void *state)
 
     if (exporter->env != NULL)
         polls_stop(exporter);
+    ledger_watch_release(&exporter->backup);
 }
 
 /* The whole node's readiness, service by service: ?exclude= says which do not matter. */

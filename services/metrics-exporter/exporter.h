@@ -9,6 +9,7 @@
 #ifndef APM2_EXPORTER_H
 #define APM2_EXPORTER_H
 
+#include "common/platform/ledger/ledger_watch.h"
 #include "common/platform/service/service.h"
 #include "services/metrics-exporter/history.h"
 #include "services/metrics-exporter/probe.h"
@@ -37,6 +38,8 @@ struct exporter {
     uint64_t asked_ms;  /* when consensus was last asked for what only the snapshot shows */
     struct snapshot snapshot;
     struct history history;
+    struct hash chain; /* zero until genesis has been read */
+    struct ledger_watch backup;
 };
 
 /* poll.c: the questions. */
@@ -44,6 +47,10 @@ WARN_UNUSED enum apm_err polls_start(struct exporter *exporter);
 void polls_stop(struct exporter *exporter);
 void polls_turn(struct exporter *exporter, uint64_t now_ms);
 uint64_t polls_deadline_ms(const struct exporter *exporter);
+
+/* backup.c: when the backup was made, in seconds since 1970; 0: there is no usable one. */
+double backup_time_s(struct exporter *exporter);
+void backup_turn(struct exporter *exporter);
 
 /* serve.c: the answers. */
 extern const struct http_route exporter_routes[];

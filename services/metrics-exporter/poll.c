@@ -66,7 +66,7 @@ static bool is_missing(const struct exporter *exporter, enum sibling which)
 static char *siblings_json(const struct exporter *exporter)
 {
     const struct metrics *monitor = exporter->polls[SIBLING_BYZANTINE_MONITOR].mirror;
-    struct history_bin hour;
+    const struct metrics *entropy = exporter->polls[SIBLING_ANTI_ENTROPY].mirror;
     json_t *services = json_array();
 
     for (enum sibling i = 0; i < SIBLINGS_ASKED; i++) {
@@ -77,13 +77,12 @@ static char *siblings_json(const struct exporter *exporter)
                                                   sibling_table[i].name, "up", view->is_up, "ready",
                                                   view->is_ready, "detail", view->detail));
     }
-    history_sum(&exporter->history, HISTORY_BINS, &hour);
-    json_t *report = json_pack("{s:o,s:I,s:I}", "services", services, "evidence",
-                               (json_int_t)metric_value(monitor, METRIC_evidence_unacknowledged),
-                               "conflicts", (json_int_t)hour.conflicts);
+    json_t *report =
+        json_pack("{s:o,s:I,s:I}", "services", services, "evidence",
+                  (json_int_t)metric_value(monitor, METRIC_evidence_unacknowledged), "conflicts",
+                  (json_int_t)metric_value(entropy, METRIC_conflicts_last_hour));
     json_object_set_new(report, "full_shares",
-                        json_integer((json_int_t)metric_value(
-                            exporter->polls[SIBLING_ANTI_ENTROPY].mirror, METRIC_shares_full)));
+                        json_integer((json_int_t)metric_value(entropy, METRIC_shares_full)));
     char *text = json_dumps(report, JSON_COMPACT);
     json_decref(report);
     return text;

@@ -2,10 +2,10 @@
 #include "services/metrics-exporter/exporter.h"
 
 #include <stdio.h>
-#include <sys/stat.h>
 
 #include "common/platform/os/clock.h"
 #include "common/platform/os/disk_room.h"
+#include "common/platform/service/crash_count.h"
 #include "services/metrics-exporter/page.h"
 #include "services/metrics-exporter/status_json.h"
 
@@ -35,14 +35,8 @@ void exporter_look(struct exporter *exporter, struct verdict *ret_verdict)
     snapshot->has_schemas = snapshot->services[SIBLING_SCHEMA_REGISTRY].is_up;
     snapshot->n_schemas = (uint64_t)metric_value(registry, METRIC_schema_entries);
     look_at_evidence(exporter, &snapshot->evidence);
+    crash_count_read(exporter->env->run_dir, snapshot->crashes);
     snapshot_judge(snapshot, ret_verdict);
-}
-
-static double backup_time(const char *path)
-{
-    struct stat info;
-
-    return stat(path, &info) == 0 && S_ISREG(info.st_mode) ? (double)info.st_mtime : 0;
 }
 
 /* Its own files, its signer's record and its database may be on different disks. */
@@ -70,15 +64,14 @@ static double disk_free(const struct conf *conf)
 static void answer_metrics(void *arg, const struct http_request *request,
                            struct http_answer *answer)
 {
-    const struct exporter *exporter = arg;
+    struct exporter *exporter = arg;
     const struct metrics *parts[SIBLINGS_N];
     enum metric_format format = metric_format_wanted(request->accept);
 
     for (enum sibling i = 0; i < SIBLINGS_ASKED; i++)
         parts[i] = exporter->polls[i].mirror;
     parts[SIBLING_METRICS_EXPORTER] = exporter->env->metrics;
-    metric_set(exporter->env->metrics, METRIC_backup_time,
-               backup_time(conf_str(exporter->env->conf, SETTING_backup)));
+    metric_set(exporter->env->metrics, METRIC_backup_time, backup_time_s(exporter));
     metric_set(exporter->env->metrics, METRIC_disk_free, disk_free(exporter->env->conf));
     answer->content_type = metric_content_type(format);
     metrics_print_all(parts, SIBLINGS_N, format, &answer->body);

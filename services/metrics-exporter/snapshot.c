@@ -233,5 +233,6 @@ void snapshot_judge(const struct snapshot *snapshot, struct verdict *ret_verdict
                                        .is_up = snapshot->services[i].is_up,
                                        .is_ready = snapshot->services[i].is_ready,
                                        .detail = snapshot->services[i].detail};
+    memcpy(facts.crashes, snapshot->crashes, sizeof(facts.crashes));
     verdict_reach(&facts, ret_verdict);
 }

@@ -90,6 +90,7 @@ struct snapshot {
     char version[32];
     uint64_t taken_ms;
     struct service_view services[SIBLINGS_N];
+    struct crash_facts crashes[SERVICES_MAX];
     struct consensus_view consensus;
     struct evidence_view evidence;
     bool has_schemas;

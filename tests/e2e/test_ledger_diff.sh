@@ -38,7 +38,7 @@ is() {
 
 records=$(query n1 "SELECT sum(n_records) FROM segment_v1 WHERE namespace = 'kernel'")
 # The last one is, to the resolver, a name that leads to n2.
-for peer in n2 "$E2E_NET.2" "$E2E_NET.2:9090" "$E2E_NET.0x2:9090"; do
+for peer in n2 n2:9090 "$E2E_NET.2" "$E2E_NET.2:9090" "$E2E_NET.0x2:9090"; do
     diff_with 0 "$peer" --namespace kernel
     is ".result == \"equal\" and .own.records == $records and .peer.node == \"n2\""
     is '.exchanges == 1 and .bytes <= 1024'

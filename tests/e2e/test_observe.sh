@@ -139,6 +139,13 @@ say n3 SessionProgress "$key" '"after"' # knows both
 wait_until 10 "the last value on all nodes" all_have SessionProgress $((total + 1))
 sleep 2
 one_more_each || fail "a conflict was counted more than once"
+of_the_hour() {
+    [[ $(apm2 --node n1 consensus metrics --json | jq .conflicts_last_hour) == "$1" ]]
+}
+hour=$(apm2 --node n1 consensus metrics --json | jq .conflicts_last_hour)
+((hour > 0)) || fail "the hour has $hour conflicts"
+must apm2 service restart anti-entropy --node n1
+wait_until 10 "the hour's conflicts survive a restart" of_the_hour "$hour"
 for node in "${NODES[@]}"; do
     apm2 --node "$node" observe conflicts --kind SessionProgress --json >"$WORK/conflicts.$node"
     got=$(jq -c '[.conflicts[] | [.id, (.sides[] | .author, .value, .won)]]' \

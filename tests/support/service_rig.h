@@ -212,7 +212,10 @@ static void scratch(void)
 static void sweep(void)
 {
     char *lock = mem_printf("%s/apm2-counter.lock", run_dir);
+    char *crashes = mem_printf("%s/counter.crashes", run_dir);
     unlink(lock);
+    unlink(crashes);
+    free(crashes);
     unlink(file);
     unlink(log_path);
     rmdir(run_dir);

@@ -16,6 +16,7 @@ bool disk_room_of(const char *dir, struct disk_room *ret_room)
     ret_room->free_bytes = (uint64_t)disk.f_bavail * disk.f_frsize;
     /* Some file systems do not count files. */
     ret_room->lacks_files = disk.f_files > 0 && disk.f_favail < FREE_FILES_LEAST;
+    ret_room->is_read_only = (disk.f_flag & ST_RDONLY) != 0;
     return true;
 }
 

@@ -13,7 +13,8 @@
 
 struct disk_room {
     uint64_t free_bytes;
-    bool lacks_files; /* there is room, but for no further file */
+    bool lacks_files;  /* there is room, but for no further file */
+    bool is_read_only; /* as this process sees it */
 };
 
 /* False: `dir` cannot be looked at. */

@@ -23,11 +23,26 @@ enum apm_err err_of_errno(int error)
         return APM_ERR_NOT_FOUND;
     case EACCES:
     case EPERM:
-    case EROFS:
         return APM_ERR_DENIED;
+    case EROFS:
+        return APM_ERR_READ_ONLY;
     case ENOSPC:
-    case EDQUOT:
         return APM_ERR_NO_SPACE;
+    case EDQUOT:
+        return APM_ERR_QUOTA;
+    case EFBIG:
+        return APM_ERR_FILE_LIMIT;
+    case EISDIR:
+        return APM_ERR_IS_DIRECTORY;
+    case ENAMETOOLONG:
+        return APM_ERR_NAME_TOO_LONG;
+    case ELOOP:
+        return APM_ERR_SYMBOLIC_LINK;
+    case EMFILE:
+    case ENFILE:
+        return APM_ERR_NO_DESCRIPTORS;
+    case ENOMEM:
+        return APM_ERR_NO_MEMORY;
     case EADDRINUSE:
         return APM_ERR_PORT_IN_USE;
     default: /* errno is not an enum of ours */

@@ -1,5 +1,6 @@
 #include "common/platform/service/admin.h"
 #include "common/platform/os/clock.h"
+#include "common/platform/os/explain.h"
 #include "common/platform/os/log.h"
 #include "common/platform/os/mem.h"
 #include "common/pure/base/must.h"
@@ -333,7 +334,7 @@ static enum apm_err bind_socket(struct admin *admin)
     int why = errno;
     umask(old);
     if (bound != 0)
-        return why == EACCES ? APM_ERR_DENIED : APM_ERR_PORT_IN_USE;
+        return err_of_errno(why) == APM_ERR_IO ? APM_ERR_PORT_IN_USE : err_of_errno(why);
     return APM_OK;
 }
 

@@ -89,6 +89,7 @@ void service_health_say(struct service_health *health, uint64_t now_ms)
             LOG_INFO("ready_again", F_U64("after_ms", now_ms - health->unready_ms));
             service_status("ready again");
         }
+        health->was_ready = true;
         health->has_said_unready = false;
         health->unready_ms = 0;
     } else if (health->unready_ms == 0) {

@@ -20,6 +20,7 @@ struct service_health {
     void *state;
     uint64_t started_ms; /* clock_mono_ms */
     bool is_draining;
+    bool was_ready; /* ever */
     bool has_said_unready;
     uint64_t unready_ms; /* since when; 0 = ready */
 };

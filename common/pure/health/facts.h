@@ -52,6 +52,12 @@ struct service_facts {
 
 #define SERVICES_MAX 8u
 
+/* Of a service of this node, consensus included. */
+struct crash_facts {
+    const char *service;
+    uint32_t n_in_a_row;
+};
+
 /* What this node is to the cluster. */
 enum seat {
     SEAT_VALIDATOR,
@@ -105,6 +111,7 @@ struct facts {
     uint64_t n_evidence; /* not acknowledged */
     uint32_t n_services;
     struct service_facts services[SERVICES_MAX];
+    struct crash_facts crashes[SERVICES_MAX]; /* unused ones are zero */
 };
 
 #endif

@@ -27,6 +27,9 @@
 /* Others may still bring a block. */
 #define LACKING_MS 10000u
 
+/* Fewer may be an accident, or somebody's test. */
+#define CRASH_LOOP_LEAST 4u
+
 static const char *const words[] = {
     WORD(HEALTHY) = "healthy",
     WORD(DEGRADED) = "degraded",
@@ -325,6 +328,21 @@ static void judge_evidence(const struct facts *facts, struct verdict *verdict)
                    facts, "consensus byzantine-evidence list");
 }
 
+static void judge_crashes(const struct facts *facts, struct verdict *verdict)
+{
+    const char *self = facts->validators[facts->self].id;
+
+    for (uint32_t i = 0; i < SERVICES_MAX; i++) {
+        const struct crash_facts *it = &facts->crashes[i];
+        if (it->n_in_a_row >= CRASH_LOOP_LEAST)
+            reason_type(reason_add(verdict, LEVEL_DEGRADED,
+                                   "the service %s keeps crashing: it was restarted %" PRIu32
+                                   " times in a row",
+                                   it->service, it->n_in_a_row),
+                        remedy_log_of(facts->host, it->service, self).text);
+    }
+}
+
 static void judge_services(const struct facts *facts, struct verdict *verdict)
 {
     for (uint32_t i = 0; i < facts->n_services; i++) {
@@ -374,6 +392,7 @@ void verdict_reach(const struct facts *facts, struct verdict *ret_verdict)
     }
     judge_evidence(facts, &verdict);
     judge_shares(facts, &verdict);
+    judge_crashes(facts, &verdict);
     judge_services(facts, &verdict);
     judge_latency(facts, &verdict);
     judge_elections(facts, &verdict);

@@ -242,6 +242,18 @@ spec:
             description: "The supervisor goes on restarting it and knows why it ended."
             command: apm2 service list
             runbook: apm2servicedown
+        # A service that is back within seconds is never down for long enough.
+        - alert: Apm2CrashLoop
+          expr: |
+            max by (cluster, job, instance, node_id, service) (changes(process_start_time_seconds{
+              node_id!="",
+              service=~"consensus|anti-entropy|schema-registry|byzantine-monitor|metrics-exporter"}[20m])) >= 4
+          labels: {severity: warning}
+          annotations:
+            summary: "{{ $labels.node_id }}: {{ $labels.service }} was restarted {{ $value }} times in 20 minutes"
+            description: "It crashes, or is killed, for example for lack of memory."
+            command: apm2 service list
+            runbook: apm2crashloop
         - alert: Apm2PostgresDown
           expr: min by (cluster, node_id) (apm2_pg_up == 0)
           for: 20s

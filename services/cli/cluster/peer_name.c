@@ -75,6 +75,10 @@ static uint32_t find(const struct membership *members, const char *text)
         if (card_address_eq(members->cards[i].address, address.host) &&
             has_port(&members->cards[i], address.port))
             return i;
+    for (i = 0; i < members->n; i++)
+        if (strcmp(members->cards[i].id, address.host) == 0 &&
+            has_port(&members->cards[i], address.port))
+            return i;
     const struct host_numbers wanted = numbers_of(address.host);
     for (i = 0; i < members->n && wanted.n > 0; i++)
         if (has_port(&members->cards[i], address.port) &&

@@ -67,11 +67,12 @@ static void print_figure(const struct figure *figure, const json_t *value)
     char text[32], p99[32], max[32];
 
     if (json_object_get(value, "p50") != NULL) {
+        const char *about = json_flag(value, "estimated") ? "~" : "";
         value_text(json_object_get(value, "p50"), figure->unit, text);
         value_text(json_object_get(value, "p99"), figure->unit, p99);
         value_text(json_object_get(value, "max"), figure->unit, max);
-        (void)printf("%-*s p50 %s, p99 %s, max %s, of %llu\n", NAME_COLUMNS, figure->name, text,
-                     p99, max, (unsigned long long)json_u64(value, "count"));
+        (void)printf("%-*s p50 %s%s, p99 %s%s, max %s, of %llu\n", NAME_COLUMNS, figure->name,
+                     about, text, about, p99, max, (unsigned long long)json_u64(value, "count"));
         return;
     }
     if (!json_is_object(value)) {
@@ -148,24 +149,6 @@ static void print_text(const json_t *status, const json_t *body, uint64_t wanted
     print_timeouts(status);
 }
 
-/* Their limit is for an hour, so a minute without any says nothing. */
-static void add_conflicts_of_an_hour(const struct invocation *invocation, json_t *body)
-{
-    struct command_error ignored = {0};
-    json_t *args = json_pack("{s:i}", "period_s", 3600), *hour = NULL, *count = NULL;
-    const char *way = NULL;
-    json_int_t n = 0;
-
-    if (ask_service(invocation, &(struct request){"anti-entropy", "metrics", args}, &hour,
-                    &ignored) == APM_OK) {
-        json_object_foreach(json_object_get(hour, "conflicts_total"), way, count) n +=
-            json_integer_value(count);
-        json_object_set_new(body, "conflicts_last_hour", json_integer(n));
-    }
-    json_decref(hour);
-    json_decref(args);
-}
-
 /* Each service counts for itself; one that is away is missing in the answer. */
 static enum apm_err gather(const struct invocation *invocation, uint64_t period_s,
                            json_t **ret_body, struct command_error *error)
@@ -182,8 +165,6 @@ static enum apm_err gather(const struct invocation *invocation, uint64_t period_
             (void)json_object_update_missing(*ret_body, more);
         json_decref(more);
     }
-    if (err == APM_OK)
-        add_conflicts_of_an_hour(invocation, *ret_body);
     json_decref(args);
     return err;
 }

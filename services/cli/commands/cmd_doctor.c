@@ -15,6 +15,7 @@ static void examine(struct doctor *doctor)
     doctor_names(doctor);
     doctor_ports(doctor);
     doctor_database(doctor);
+    doctor_backup(doctor);
     doctor_observations(doctor);
 }
 

@@ -51,6 +51,7 @@ void doctor_record(struct doctor *doctor);   /* may it sign? */
 void doctor_names(struct doctor *doctor);
 void doctor_ports(struct doctor *doctor);
 void doctor_database(struct doctor *doctor);
+void doctor_backup(struct doctor *doctor);
 void doctor_observations(struct doctor *doctor);
 
 #endif

@@ -48,6 +48,16 @@ static void check_room(struct doctor *doctor, struct places *seen, const char *w
         doctor_next(doctor, room.lacks_files ? "df -i '%s'" : "df -h '%s'", dir);
 }
 
+/* Not once for each disk: a directory may be mounted by itself. */
+static void check_writable(struct doctor *doctor, const char *dir)
+{
+    struct disk_room room;
+    if (!disk_room_of(dir, &room) || !room.is_read_only)
+        return;
+    doctor_report(doctor, FINDING_BAD, "disk", "%s is on a read-only file system", dir);
+    doctor_next(doctor, "findmnt -T '%s'; dmesg | tail  # a failing disk turns read-only", dir);
+}
+
 void doctor_disk(struct doctor *doctor)
 {
     const char *data_dir = conf_str(doctor->conf, SETTING_data_dir);
@@ -67,4 +77,8 @@ void doctor_disk(struct doctor *doctor)
     check_room(doctor, &seen, "its sockets", doctor->node->run_dir, SOCKETS_FREE_BYTES_WARN);
     disk_of_database(data_dir, database, sizeof(database));
     check_room(doctor, &seen, "the database", database, FREE_BYTES_WARN);
+    check_writable(doctor, data_dir);
+    if (conf_str(doctor->conf, SETTING_signer)[0] == 0)
+        check_writable(doctor, keys);
+    check_writable(doctor, doctor->node->run_dir);
 }

@@ -78,7 +78,10 @@ static const char *usual_hint(enum apm_err err)
         {APM_ERR_SCHEMA_VERSION, "apm2 doctor"},
         {APM_ERR_GENESIS, "get the cluster's signed genesis.json, unchanged, from its operator"},
         {APM_ERR_DENIED, "repeat it as root, or as the user who owns the node's files"},
+        {APM_ERR_READ_ONLY, "findmnt -O ro; dmesg | tail  # a failing disk turns read-only"},
         {APM_ERR_NO_SPACE, "df -h"},
+        {APM_ERR_QUOTA, "delete files of this user, or raise the user's quota"},
+        {APM_ERR_FILE_LIMIT, "ulimit -f"},
         {APM_ERR_PROGRAM_TOO_OLD, SAY_INSTALL_NEWER},
     };
     for (size_t i = 0; i < N_ELEMENTS(hints); i++) {

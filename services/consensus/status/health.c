@@ -5,6 +5,7 @@
 #include "common/platform/os/disk_room.h"
 #include "common/platform/os/log.h"
 #include "common/platform/os/supervisor.h"
+#include "common/platform/service/crash_count.h"
 #include "services/consensus/query/query.h"
 
 /* A write that takes longer means that its other end is stuck. */
@@ -19,6 +20,7 @@
 
 /* The exporter reports once a second. */
 #define SIBLINGS_STALE_MS 10000u
+#define CRASHES_READ_MS 2000u
 
 /* ---- the other services of this node ---- */
 
@@ -122,10 +124,19 @@ static void watch_high_block(struct status *status, uint64_t now_ms)
         status->lacking_ms = now_ms;
 }
 
+static void watch_crashes(struct status *status, uint64_t now_ms)
+{
+    if (now_ms < status->crashes_due_ms)
+        return;
+    status->crashes_due_ms = now_ms + CRASHES_READ_MS;
+    crash_count_read(status->env->run_dir, status->crashes);
+}
+
 void status_turn(struct status *status, uint64_t now_ms)
 {
     watch_database(status, now_ms);
     watch_high_block(status, now_ms);
+    watch_crashes(status, now_ms);
 }
 
 enum duty status_duty(const struct status *status)
@@ -365,6 +376,7 @@ void status_judge(const struct status *status, struct verdict *ret_verdict)
                            &facts.validators[status->roster->self]);
     add_history(status, &facts);
     add_siblings(status, now_ms, &facts);
+    memcpy(facts.crashes, status->crashes, sizeof(facts.crashes));
     verdict_reach(&facts, ret_verdict);
 }
 

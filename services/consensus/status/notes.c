@@ -31,8 +31,15 @@ void notes_forgotten(struct status *status, const struct hash *id)
 {
     const struct pooled_block *block = block_pool_find(status->pool, id);
 
-    if (block != NULL && !block->is_refused)
-        metric_add(status->env->metrics, METRIC_proposals_total, LABEL_timeout, 1);
+    if (block == NULL || block->is_refused)
+        return;
+    metric_add(status->env->metrics, METRIC_proposals_total, LABEL_timeout, 1);
+    /* The alert counts it with the rejected ones, and the runbook searches the log for that word.
+     */
+    LOG_WARN("proposal_dropped", F_U64("height", block->header.height),
+             F_STR("author", roster_name_of(status->roster, (uint32_t)block->header.author)),
+             F_STR("reason", "timeout"), F_HASH("block", id),
+             F_STR("meaning", "the others rejected it, or no quorum voted for it in time"));
 }
 
 static void note_admitted(const struct status *status, uint64_t answers)

@@ -62,6 +62,8 @@ struct status {
     enum host_kind host; /* how the node is run */
     enum safety_start_reason start_reason;
     struct sibling_report siblings;
+    struct crash_facts crashes[SERVICES_MAX];
+    uint64_t crashes_due_ms; /* when they are read again */
     /* Since when the newest certified block is missing, while no peer has committed more; 0: it is
      * not. */
     uint64_t lacking_ms;

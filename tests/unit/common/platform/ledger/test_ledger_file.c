@@ -4,7 +4,9 @@
 #include <stdio.h>
 #include <unistd.h>
 
+#include "common/platform/ledger/ledger_watch.h"
 #include "common/platform/os/file.h"
+#include "tests/support/damage.h"
 #include "tests/support/unit.h"
 
 #define BLOCKS 3u
@@ -169,6 +171,53 @@ START_TEST(an_epoch_without_a_proof_is_refused)
 }
 END_TEST
 
+/* One record in each slice. */
+static uint64_t watch_to_the_end(struct ledger_watch *watch, const struct hash *of, uint64_t now_ms)
+{
+    ck_assert(ledger_watch_look(watch, path, of, now_ms));
+    while (ledger_watch_is_reading(watch))
+        ledger_watch_read(watch, 0);
+    return watch->made_ms;
+}
+
+START_TEST(a_watch_reads_a_file_once)
+{
+    struct ledger_watch watch = {0};
+    const uint64_t day_ms = 86400000;
+
+    ck_assert(ledger_watch_look(&watch, path, &chain, 1));
+    for (uint32_t i = 0; i < BLOCKS; i++) {
+        ledger_watch_read(&watch, 0);
+        ck_assert(!ledger_watch_look(&watch, path, &chain, 2));
+        ck_assert_uint_eq(watch.made_ms, 0);
+    }
+    ledger_watch_read(&watch, 0);
+    ck_assert_uint_eq(watch.made_ms, 5);
+    ck_assert(!ledger_watch_look(&watch, path, &chain, day_ms));
+
+    damage_byte(path, watch.file.st_size - 150);
+    ck_assert_uint_eq(watch_to_the_end(&watch, &chain, 2 * day_ms), 0);
+    ck_assert_int_eq(watch.error.err, APM_ERR_CORRUPT);
+}
+END_TEST
+
+START_TEST(a_watch_counts_only_a_whole_backup_of_its_chain)
+{
+    struct ledger_watch watch = {0}, other = {0};
+
+    ck_assert_uint_eq(watch_to_the_end(&other, &other_chain, 1), 0);
+    ck_assert_int_eq(other.error.err, APM_ERR_GENESIS);
+    ck_assert_uint_eq(watch_to_the_end(&watch, &chain, 1), 5);
+    ck_assert_int_eq(truncate(path, watch.file.st_size - 1), 0);
+    ck_assert_uint_eq(watch_to_the_end(&watch, &chain, 1), 0);
+    ck_assert_int_eq(unlink(path), 0);
+    ck_assert_uint_eq(watch_to_the_end(&watch, &chain, 1), 0);
+    ck_assert_int_eq(watch.error.err, APM_ERR_NOT_FOUND);
+    write_file(span_of(NULL, 0));
+    ck_assert_uint_eq(watch_to_the_end(&watch, &chain, 1), 5);
+}
+END_TEST
+
 UNIT_MAIN("ledger_file", begin, end, {
     tcase_add_test(tc, it_comes_back_whole);
     tcase_add_test(tc, a_second_writer_is_refused);
@@ -176,4 +225,6 @@ UNIT_MAIN("ledger_file", begin, end, {
     tcase_add_test(tc, every_changed_byte_is_noticed);
     tcase_add_test(tc, every_other_length_is_noticed);
     tcase_add_test(tc, an_epoch_without_a_proof_is_refused);
+    tcase_add_test(tc, a_watch_reads_a_file_once);
+    tcase_add_test(tc, a_watch_counts_only_a_whole_backup_of_its_chain);
 })

@@ -4,6 +4,7 @@
 #include "common/platform/os/new_file.h"
 #include "tests/support/unit.h"
 
+#include <errno.h>
 #include <limits.h>
 #include <signal.h>
 #include <sys/resource.h>
@@ -62,10 +63,24 @@ START_TEST(failures_are_named)
 {
     struct buf content;
     ck_assert_int_eq(file_read(path, 6, &content), APM_ERR_NOT_FOUND);
-    ck_assert_int_eq(file_read(dir, 6, &content), APM_ERR_IO);
+    ck_assert_int_eq(file_read(dir, 6, &content), APM_ERR_IS_DIRECTORY);
     char *nowhere = mem_printf("%s/no/thing", dir);
     ck_assert_int_eq(file_replace(nowhere, text_span("x")), APM_ERR_NOT_FOUND);
     free(nowhere);
+    sweep();
+}
+END_TEST
+
+START_TEST(different_causes_have_different_errors)
+{
+    static const int causes[] = {EIO,   EACCES, EROFS,  ENOSPC, EDQUOT,       EFBIG,
+                                 ELOOP, EISDIR, EMFILE, ENOMEM, ENAMETOOLONG, ENOENT};
+
+    for (size_t i = 0; i < N_ELEMENTS(causes); i++)
+        for (size_t j = 0; j < i; j++)
+            ck_assert_str_ne(apm_err_text(file_err(causes[i])), apm_err_text(file_err(causes[j])));
+    ck_assert_int_eq(apm_err_exit(file_err(EROFS)), apm_err_exit(APM_ERR_DENIED));
+    ck_assert_int_eq(apm_err_exit(file_err(EDQUOT)), apm_err_exit(APM_ERR_NO_SPACE));
     sweep();
 }
 END_TEST
@@ -225,6 +240,7 @@ UNIT_MAIN("file", scratch, NULL, {
     tcase_add_test(tc, what_was_written_is_read);
     tcase_add_test(tc, a_byte_over_the_limit_is_too_large);
     tcase_add_test(tc, failures_are_named);
+    tcase_add_test(tc, different_causes_have_different_errors);
     tcase_add_test(tc, create_never_replaces);
     tcase_add_loop_test(tc, writers_at_the_same_time_take_turns, 0, 2);
     tcase_add_test(tc, a_full_disk_keeps_the_old_content);

@@ -195,7 +195,7 @@ START_TEST(after_a_failed_write_the_file_is_dead)
     ck_assert_int_eq(getrlimit(RLIMIT_FSIZE, &limit), 0);
     struct rlimit tiny = {1, limit.rlim_max};
     ck_assert_int_eq(setrlimit(RLIMIT_FSIZE, &tiny), 0);
-    ck_assert_int_eq(slot_file_write(file, 2, text("two")), APM_ERR_IO);
+    ck_assert_int_eq(slot_file_write(file, 2, text("two")), APM_ERR_FILE_LIMIT);
     ck_assert_int_eq(setrlimit(RLIMIT_FSIZE, &limit), 0);
 
     ck_assert_int_eq(slot_file_write(file, 3, text("three")), APM_ERR_IO);

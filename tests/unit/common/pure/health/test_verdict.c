@@ -146,6 +146,16 @@ static void without_journal(void)
     facts.lacks_journal = true;
 }
 
+static void crashed_thrice(void)
+{
+    facts.crashes[0] = (struct crash_facts){"consensus", 3};
+}
+
+static void crash_loop(void)
+{
+    facts.crashes[1] = (struct crash_facts){"anti-entropy", 4};
+}
+
 static void service_unready(void)
 {
     facts.services[facts.n_services++] =
@@ -198,6 +208,8 @@ static const struct row {
     {"two clocks", own_clock_unheard, LEVEL_HEALTHY, {NULL}, NULL},
     {"no room", no_room, LEVEL_DEGRADED, {"the disk of n1 is full"}, "doctor"},
     {"no journal", without_journal, LEVEL_DEGRADED, {"n1 cannot write its journal"}, "journalctl"},
+    {"a few crashes", crashed_thrice, LEVEL_HEALTHY, {NULL}, NULL},
+    {"crash loop", crash_loop, LEVEL_DEGRADED, {"restarted 4 times"}, "-t apm2-anti-entropy"},
     {"another key", key_replaced, LEVEL_DEGRADED, {"registered another key"}, "rotate-key"},
     {"a service gone", service_gone, LEVEL_DEGRADED, {"anti-entropy does not"}, "service list"},
     {"not ready", service_unready, LEVEL_DEGRADED, {"not ready: database"}, "-t apm2-anti-entropy"},

@@ -1,0 +1,61 @@
+#include "common/platform/service/crash_count.h"
+
+#include <stdlib.h>
+
+#include "common/platform/os/file_note.h"
+#include "common/platform/os/mem.h"
+#include "schemas/services.def"
+
+struct record {
+    uint32_t n_crashes;
+    uint32_t is_running;
+};
+
+static char *path_of(const char *run_dir, const char *service)
+{
+    return mem_printf("%s/%s.crashes", run_dir, service);
+}
+
+static struct record read_record(const char *path)
+{
+    struct record record;
+
+    return file_note_read(path, &record, sizeof(record)) ? record : (struct record){0};
+}
+
+void crash_count_note(const char *run_dir, const char *service, enum run_event event)
+{
+    char *path = path_of(run_dir, service);
+    struct record record = read_record(path);
+
+    switch (event) {
+    case RUN_STARTED:
+        record.n_crashes += record.is_running != 0;
+        break;
+    case RUN_CALM:
+    case RUN_STOPPED:
+        record.n_crashes = 0;
+        break;
+    case RUN_REFUSED:
+        break;
+    }
+    record.is_running = event == RUN_STARTED || event == RUN_CALM;
+    file_note_write(path, &record, sizeof(record));
+    free(path);
+}
+
+#define SERVICE_NAME(NAME, name, purpose) (name),
+
+void crash_count_read(const char *run_dir, struct crash_facts ret_crashes[SERVICES_MAX])
+{
+    static const char *const names[SERVICES_MAX] = {NODE_SERVICES(SERVICE_NAME)};
+
+    for (uint32_t i = 0; i < SERVICES_MAX; i++) {
+        ret_crashes[i] = (struct crash_facts){.service = names[i]};
+        if (names[i] == NULL)
+            continue;
+        char *path = path_of(run_dir, names[i]);
+        ret_crashes[i].n_in_a_row = read_record(path).n_crashes;
+        free(path);
+    }
+}

@@ -1,0 +1,29 @@
+/*
+ * crash_count - how often a service has crashed in a row, in <run_dir>/<name>.crashes.
+ *
+ * The service keeps the file itself, so the count is the same under every supervisor. It marks the
+ * file when it starts, and the next start counts a crash if the mark is still there. The file only
+ * informs: it is not synced, and a failure to write it is ignored.
+ */
+#ifndef APM2_CRASH_COUNT_H
+#define APM2_CRASH_COUNT_H
+
+#include "common/pure/health/facts.h"
+
+/* A service that runs for this long has left its crash loop. */
+#define CRASH_COUNT_CALM_MS (10u * 60u * 1000u)
+
+enum run_event {
+    RUN_STARTED,
+    RUN_CALM,    /* it has run for CRASH_COUNT_CALM_MS: the count begins again */
+    RUN_STOPPED, /* on request: the same */
+    RUN_REFUSED, /* it ends with an error and was never ready, which is no crash */
+};
+
+/* `service` is the short name, as in "consensus". The caller holds the service's lock. */
+void crash_count_note(const char *run_dir, const char *service, enum run_event event);
+
+/* Of all services of the node. A count that is not known is 0. */
+void crash_count_read(const char *run_dir, struct crash_facts ret_crashes[SERVICES_MAX]);
+
+#endif

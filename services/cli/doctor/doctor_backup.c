@@ -1,0 +1,43 @@
+/* The backup that the node's settings name, if there is one. */
+#include "services/cli/doctor/doctor.h"
+
+#include "common/platform/ledger/ledger_watch.h"
+#include "common/platform/os/clock.h"
+
+#define HOUR_MS (UINT64_C(3600) * 1000)
+/* As in the alert Apm2BackupOld. */
+#define OLD_HOURS 48u
+
+static void report_age(struct doctor *doctor, const char *path, uint64_t made_ms, bool is_read)
+{
+    uint64_t now_ms = clock_wall_ms();
+    unsigned long long hours = now_ms > made_ms ? (now_ms - made_ms) / HOUR_MS : 0;
+
+    doctor_report(doctor, hours < OLD_HOURS ? FINDING_OK : FINDING_WARN, "backup",
+                  "%s is %llu h old; %s", path, hours,
+                  is_read ? "it is whole and of this cluster"
+                          : "only its beginning was read: ledger verify-chain checks all of it");
+}
+
+void doctor_backup(struct doctor *doctor)
+{
+    const char *path = conf_str(doctor->conf, SETTING_backup);
+    struct ledger_watch watch = {0};
+
+    if (doctor->genesis == NULL)
+        return;
+    (void)ledger_watch_look(&watch, path, &doctor->genesis->chain, clock_mono_ms());
+    ledger_watch_read(&watch, clock_mono_ms() + DOCTOR_WAIT_MS);
+    if (watch.error.err == APM_ERR_NOT_FOUND)
+        return;
+    bool is_read = !ledger_watch_is_reading(&watch);
+    uint64_t made_ms = is_read ? watch.made_ms : ledger_reader_source(watch.reader)->time_ms;
+    if (watch.error.err != APM_OK)
+        doctor_report(doctor, FINDING_WARN, "backup", "%s is of no use: %s", path,
+                      watch.error.message);
+    else
+        report_age(doctor, path, made_ms, is_read);
+    if (made_ms + OLD_HOURS * HOUR_MS <= clock_wall_ms())
+        doctor_next(doctor, "apm2 ledger export '%s'", path);
+    ledger_watch_release(&watch);
+}

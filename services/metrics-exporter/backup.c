@@ -1,0 +1,53 @@
+/* The age of this host's backup, for which the file has to be read to its end. */
+#include "services/metrics-exporter/exporter.h"
+
+#include "common/platform/keys/genesis.h"
+#include "common/platform/os/clock.h"
+#include "common/platform/os/log.h"
+
+/* The scrape that notices a new file waits this long for the result. The rest of a large file is
+ * read between other work. */
+#define FIRST_SLICE_MS 500u
+#define SLICE_MS 20u
+
+static bool find_chain(struct exporter *exporter)
+{
+    struct genesis *genesis = NULL;
+    struct error_detail detail = {""};
+
+    if (!hash_is_zero(&exporter->chain))
+        return true;
+    if (genesis_read(conf_str(exporter->env->conf, SETTING_genesis), &genesis, &detail) != APM_OK)
+        return false; /* consensus cannot start either, and says why */
+    exporter->chain = genesis->chain;
+    genesis_destroy(&genesis);
+    return true;
+}
+
+static void read_on(struct exporter *exporter, uint64_t slice_ms)
+{
+    struct ledger_watch *backup = &exporter->backup;
+
+    ledger_watch_read(backup, clock_mono_ms() + slice_ms);
+    if (!ledger_watch_is_reading(backup) && backup->error.err != APM_OK &&
+        backup->error.err != APM_ERR_NOT_FOUND)
+        LOG_WARN("backup_unusable", F_STR("path", conf_str(exporter->env->conf, SETTING_backup)),
+                 F_STR("detail", backup->error.message), F_STR("next", "apm2 ledger export"));
+}
+
+double backup_time_s(struct exporter *exporter)
+{
+    const char *path = conf_str(exporter->env->conf, SETTING_backup);
+
+    if (find_chain(exporter) &&
+        ledger_watch_look(&exporter->backup, path, &exporter->chain, clock_mono_ms()))
+        read_on(exporter, FIRST_SLICE_MS);
+    uint64_t made_s = exporter->backup.made_ms / 1000;
+    return (double)made_s;
+}
+
+void backup_turn(struct exporter *exporter)
+{
+    if (ledger_watch_is_reading(&exporter->backup))
+        read_on(exporter, SLICE_MS);
+}
