@@ -101,6 +101,11 @@ static void check_file(struct world *world, uint32_t node)
     struct safety_record *record = mem_new(1, sizeof(*record));
     file_path(world, node, path, sizeof(path));
     enum apm_err err = slot_file_open(path, &file);
+    /* The signer is no child of ours, and holds its lock until the kernel has ended it. */
+    for (uint64_t end_ms = now_ms() + 10000; err == APM_ERR_FENCED && now_ms() < end_ms;) {
+        (void)nanosleep(&(struct timespec){.tv_nsec = 1000000L}, NULL);
+        err = slot_file_open(path, &file);
+    }
     if (err == APM_OK) {
         uint64_t counter;
         struct span bytes;
