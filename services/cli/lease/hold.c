@@ -159,8 +159,10 @@ static void before_job(struct wrapper *wrapper)
 
 static void wake_keeper(const struct job_watch *watch)
 {
-    if (!job_watch_is_gone(watch, ROLE_KEEPER))
-        (void)kill(watch->board->pids[ROLE_KEEPER], SIGCONT);
+    pid_t keeper = watch->board->pids[ROLE_KEEPER];
+
+    if (keeper != 0)
+        (void)kill(keeper, SIGCONT);
 }
 
 static void during_job(struct wrapper *wrapper)
@@ -177,14 +179,19 @@ static void during_job(struct wrapper *wrapper)
         obey_signals(wrapper);
 }
 
-static void await_release(struct job_watch *watch)
+static void await_release(struct wrapper *wrapper)
 {
+    struct job_watch *watch = &wrapper->watch;
     uint64_t until_ms = clock_boot_ms() + RELEASE_MS;
 
     wake_keeper(watch);
     while (!(job_watch_is_gone(watch, ROLE_KEEPER) && job_watch_is_gone(watch, ROLE_GUARD)) &&
-           !watch->board->is_settled && clock_boot_ms() < until_ms)
+           !watch->board->is_settled && clock_boot_ms() < until_ms) {
         job_watch_turn(watch, -1, until_ms);
+        /* A script ends at Ctrl-C only if its current command dies of it. */
+        if (sigismember(&watch->heard, SIGINT) == 1 && inherited_heeds(&watch->inherited, SIGINT))
+            wrapper->fatal_signal = SIGINT;
+    }
 }
 
 static int conclude(const struct wrapper *wrapper)
@@ -260,7 +267,7 @@ int hold(const struct hold_task *task)
     }
     report(&wrapper);
     if (watch->board->phase == PHASE_OVER)
-        await_release(watch);
+        await_release(&wrapper);
     pid_list_release(&watch->strangers);
     return conclude(&wrapper);
 }

@@ -103,6 +103,10 @@ static void on_child(struct job_watch *watch, pid_t pid, int status)
 
     if (has_ended)
         pid_list_remove(&watch->strangers, pid);
+    /* A process of the job may get this id next. */
+    for (uint32_t role = 0; has_ended && role < ROLE_END; role++)
+        if (pid == board->pids[role])
+            board->pids[role] = 0;
     if (pid != board->leader || board->status != STATUS_NONE)
         return;
     if (has_ended)
