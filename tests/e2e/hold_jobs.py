@@ -31,7 +31,7 @@ timeout 600 bash -c "$stay" &
 setsid bash -c "$stay" &
 (setsid bash -c "$stay" &)
 setsid bash -c 'echo >>up; kill -STOP $$; echo >woke; exec sleep 600' &
-hop() { sleep 0.05; setsid bash -c hop & }; export -f hop; hop
+hop() { sleep 0.05; [ -e alive ] && setsid bash -c hop & }; export -f hop; hop
 """
 SUCCESSOR = "flock --nonblock alive true"
 
@@ -130,9 +130,8 @@ def all_watchers_killed(case):
 def forks_faster_than_a_scan(case):
     """One process at a time, each with a new pid and session."""
     (case.dir / "hop.py").write_text(
-        "import os, time\n"
-        "end = time.monotonic() + 100\n"
-        "while time.monotonic() < end and os.fork() == 0:\n"
+        "import os\n"
+        "while os.path.exists('alive') and os.fork() == 0:\n"
         "    os.setsid()\n"
         "os._exit(0)\n"
     )

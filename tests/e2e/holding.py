@@ -100,6 +100,7 @@ class Case:
 
     def end(self):
         """Kills what this case has left, which its mark in the environment identifies."""
+        (self.dir / "alive").unlink(missing_ok=True)  # ends jobs that fork faster than this scan
         mark = f"{MARK}={self.dir}\0".encode()
         for pid in all_pids():
             with contextlib.suppress(OSError):
