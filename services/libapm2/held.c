@@ -41,11 +41,15 @@ uint64_t held_left_ms(const struct apm2_held *held, uint64_t now_ms)
 
 /* ---- renewing ---- */
 
+/* Nodes report the present expiry of the session lease as that of a lease that ends with it. Once
+ * such a lease has its full ttl, only its session lease limits it. */
 static void set_term(struct apm2_held *held, uint64_t span_ms, uint64_t latest_ms)
 {
+    bool follows_session = held->use.lease != NULL && span_ms == held->ttl_ms;
     const struct lease_news_times times = {.span_ms = span_ms,
                                            .latest_ms = latest_ms,
-                                           .expires_ms = held->lease.expires_ms,
+                                           .expires_ms = follows_session ? CLOCK_NEVER
+                                                                         : held->lease.expires_ms,
                                            .now_ms = clock_boot_ms(),
                                            .wall_ms = clock_wall_ms()};
 
@@ -179,9 +183,13 @@ struct apm2_held *held_new(struct apm2_session *session, const struct held_grant
                                .is_provisional = grant->is_provisional,
                                .claimed_ms = grant->claimed_ms,
                                .looked_ms = clock_boot_ms()};
-    set_term(held, grant->span_ms, grant->latest_ms);
-    if (grant->session_lease != NULL)
+    uint64_t span_ms = grant->span_ms;
+    if (grant->session_lease != NULL) {
         session_lease_share(grant->session_lease, &held->task, &held->use);
+        if (span_ms < grant->ttl_ms)
+            span_ms = earlier_ms(span_ms, grant->session_lease->ttl_ms);
+    }
+    set_term(held, span_ms, grant->latest_ms);
     return held;
 }
 

@@ -174,6 +174,22 @@ static void cancel(void)
     apm2_session_close(&session);
 }
 
+/* Leases outlast the ttl of their session, whether they came through the queue or not. */
+static void lasting(void)
+{
+    struct apm2_session *session = open_session(4000);
+    struct apm2_held *leases[] = {take(session, "lasting/0", 0),
+                                  take(session, "lasting/1", PATIENCE_MS)};
+    uint64_t until_ms = clock_mono_ms() + 4500;
+
+    EXPECT(leases[0] != NULL && leases[1] != NULL);
+    while (clock_mono_ms() + apm2_held_left_ms(leases[0]) < until_ms ||
+           clock_mono_ms() + apm2_held_left_ms(leases[1]) < until_ms)
+        EXPECT(apm2_held_left_ms(leases[0]) > 0 && apm2_held_left_ms(leases[1]) > 0 &&
+               usleep(20000) == 0);
+    apm2_session_close(&session);
+}
+
 static void loss(void)
 {
     struct apm2_session *session = open_session(4000), *other = open_session(0);
@@ -331,10 +347,11 @@ int main(int argc, char **argv)
     static const struct {
         const char *name;
         void (*run)(void);
-    } scenarios[] = {
-        {"queue", queue},    {"waiting", waiting}, {"cancel", cancel}, {"loss", loss},
-        {"many", many},      {"forked", forked},   {"outage", outage}, {"descriptors", descriptors},
-        {"standby", standby}};
+    } scenarios[] = {{"queue", queue},     {"waiting", waiting},
+                     {"cancel", cancel},   {"loss", loss},
+                     {"many", many},       {"forked", forked},
+                     {"outage", outage},   {"descriptors", descriptors},
+                     {"standby", standby}, {"lasting", lasting}};
 
     EXPECT(argc >= 4);
     genesis = argv[1];

@@ -13,7 +13,7 @@ scenario() {
         fail "$1: exit $?: $(<"$WORK/out")"
 }
 
-for name in cancel queue loss forked descriptors; do
+for name in cancel queue lasting loss forked descriptors; do
     scenario $name
 done
 
