@@ -38,6 +38,7 @@ kernel_schemas = files(
   '../../schemas/kernel/LeaseConflict.json', '../../schemas/kernel/LeaseExpired.json',
   '../../schemas/kernel/LeaseIssued.json', '../../schemas/kernel/LeaseReleased.json',
   '../../schemas/kernel/LeaseRenewed.json', '../../schemas/kernel/NamespaceCreated.json',
+  '../../schemas/kernel/NamespaceRootReplaced.json',
   '../../schemas/kernel/ParameterChanged.json',
   '../../schemas/kernel/ValidatorAdded.json',
   '../../schemas/kernel/RootSetChanged.json', '../../schemas/kernel/ValidatorKeyRotated.json', '../../schemas/kernel/ValidatorReinstated.json',

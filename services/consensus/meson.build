@@ -10,7 +10,7 @@ consensus_core = static_library('consensus_core', core_sources,
 core_dep = declare_dependency(link_with: consensus_core, dependencies: pure_dep)
 
 authority_sources = files(
-  'authority/authority.c', 'authority/execute.c', 'authority/admit.c', 'authority/query.c',
+  'authority/authority.c', 'authority/execute.c', 'authority/admit.c', 'authority/query.c', 'authority/root.c',
   'authority/actor.c', 'authority/key.c', 'authority/nonce.c', 'authority/capability.c', 'authority/capability_tree.c',
   'authority/lease.c', 'authority/lease_session.c',
   'authority/lease_queue.c', 'authority/lease_wait.c', 'authority/place_share.c',
@@ -52,7 +52,8 @@ consensus_parts = files(
   'commit/commit_log.c', 'commit/committer.c', 'commit/executed_row.c', 'commit/persist.c',
   'commit/waste.c',
   'clients/clients.c', 'clients/outcome_leases.c', 'clients/overload.c', 'clients/past_line.c',
-  'clients/past_outcome.c', 'clients/quorum_guard.c', 'clients/recent_outcome.c', 'clients/replies.c', 'clients/waiters.c',
+  'clients/past_outcome.c', 'clients/quorum_guard.c', 'clients/recent_outcome.c', 'clients/replies.c',
+  'clients/root_change.c', 'clients/waiters.c',
   'payload/body_requests.c', 'payload/change.c', 'payload/kept_aside.c', 'payload/passed_on.c',
   'payload/payload.c',
   'reads/actor_reads.c', 'reads/lookup.c', 'reads/objects.c', 'reads/read_age.c',
@@ -62,7 +63,7 @@ consensus_parts = files(
   'epochs/proofs.c', 'epochs/recover.c', 'epochs/recovery.c', 'epochs/seating.c',
   'epochs/visiting.c',
   'catchup/offer.c', 'catchup/sync.c',
-  'status/blocks.c', 'status/gauges.c', 'status/health.c', 'status/notes.c', 'status/parameters.c',
+  'status/blocks.c', 'status/gauges.c', 'status/health.c', 'status/notes.c', 'status/parameters.c', 'status/roots.c',
   'status/status.c', 'status/trace.c', 'status/vote_strip.c', 'status/votes.c', 'status/why.c',
   'invitations/invitations.c', 'invitations/inviting.c',
 )

@@ -146,6 +146,7 @@ CONSENSUS_MESSAGES(NODE_HANDLER)
     X(status, status)                                                                              \
     X(validators, status)                                                                          \
     X(namespaces, status)                                                                          \
+    X(roots, status)                                                                               \
     X(transfer, status)                                                                            \
     X(invite, inviter)                                                                             \
     X(invited, inviter)                                                                            \

@@ -96,6 +96,7 @@ static void connect_clients(struct node *node, struct clients *clients)
     clients->verify_pool = node->verify_pool;
     clients->log = &node->log;
     clients->outbox = &node->outbox;
+    clients->statements = &node->statements;
 }
 
 static void connect_payloads(struct node *node, struct payloads *payloads)

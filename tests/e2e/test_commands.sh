@@ -43,6 +43,7 @@ declare -A arguments=(
     ["governance submit"]="genesis.json"
     ["governance withdraw"]="0123abcd"
     ["namespace create"]="commands-3"
+    ["namespace replace-root"]="kernel --grantee key.pem --keep-delegations"
     ["namespace set"]="kernel --clock hlc"
     ["key new"]="--output new.pem"
     ["key public"]="key.pem"

@@ -106,12 +106,12 @@ static bool check_certificates(const struct checked_block *block,
     return ok;
 }
 
-static bool check_bundle(const struct genesis *genesis, struct span bytes, const struct hash *id,
+/* fault->bundle is the id that the block lists. */
+static bool check_bundle(const struct genesis *genesis, struct span bytes, uint64_t rules,
                          struct bundle_view *ret_bundle, struct block_fault *fault)
 {
-    fault->bundle = *id;
     enum bundle_verdict verdict = bundle_parse(bytes, &genesis->chain, ret_bundle);
-    if (verdict == BUNDLE_OK && !hash_eq(&ret_bundle->id, id))
+    if (verdict == BUNDLE_OK && !hash_eq(&ret_bundle->id, &fault->bundle))
         return bad(fault, "the bundle is not the one that the block lists");
     struct bundle_limits limits = genesis_bundle_limits(genesis);
     if (verdict == BUNDLE_OK)
@@ -119,7 +119,7 @@ static bool check_bundle(const struct genesis *genesis, struct span bytes, const
     if (verdict == BUNDLE_OK)
         verdict = bundle_verify(ret_bundle, &genesis->chain);
     if (verdict == BUNDLE_OK)
-        verdict = bundle_check_proofs(ret_bundle, &genesis->chain);
+        verdict = bundle_check_proofs_under(ret_bundle, &genesis->chain, rules);
     if (verdict != BUNDLE_OK)
         return bad(fault, "bundle: %s", bundle_verdict_text(verdict));
     fault->bundle = (struct hash){{0}};
@@ -141,8 +141,10 @@ static bool check_payload(const struct genesis *genesis, const struct ledger_row
     bool ok = true;
     for (size_t i = 0; i < n && ok; i++) {
         struct span bytes;
+        fault->bundle = ids[i];
         ok = blobs_next(&blobs, &cursor, &bytes)
-                 ? check_bundle(genesis, bytes, &ids[i], &block->bundles[i], fault)
+                 ? check_bundle(genesis, bytes, block->header.rules_version, &block->bundles[i],
+                                fault)
                  : bad(fault, "the stored bundles are malformed");
     }
     if (ok && cursor != row->bundles.size)

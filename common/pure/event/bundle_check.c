@@ -111,7 +111,15 @@ bool bundle_has_many_approvals(const struct bundle_view *bundle)
            approvals_of(type, &payload)->size > FEW_APPROVALS * APPROVAL_BYTES;
 }
 
-static enum bundle_verdict check_mix(const struct bundle_view *bundle)
+/* Older rules do not know a later type, and ask nothing of it. */
+static enum event_type type_under(uint64_t rules, struct span bytes, struct wire_event *ret_event)
+{
+    enum event_type type = type_of(bytes, ret_event);
+
+    return event_rules(type) <= rules ? type : EVENT_NONE;
+}
+
+static enum bundle_verdict check_mix(const struct bundle_view *bundle, uint64_t rules)
 {
     size_t cursor = 0;
     struct span bytes;
@@ -119,7 +127,7 @@ static enum bundle_verdict check_mix(const struct bundle_view *bundle)
     uint32_t n_rotations = 0;
 
     while (bundle->events.n > 1 && blobs_next(&bundle->events, &cursor, &bytes)) {
-        enum event_type type = type_of(bytes, &event);
+        enum event_type type = type_under(rules, bytes, &event);
         if (must_be_alone(type))
             return BUNDLE_NOT_ALONE;
         if (type == EVENT_KeyRotated && ++n_rotations > BUNDLE_ROTATIONS_MAX)
@@ -130,15 +138,21 @@ static enum bundle_verdict check_mix(const struct bundle_view *bundle)
 
 enum bundle_verdict bundle_check_proofs(const struct bundle_view *bundle, const struct hash *chain)
 {
+    return bundle_check_proofs_under(bundle, chain, UINT64_MAX);
+}
+
+enum bundle_verdict bundle_check_proofs_under(const struct bundle_view *bundle,
+                                              const struct hash *chain, uint64_t rules)
+{
     size_t cursor = 0;
     struct span bytes;
     struct wire_event event;
 
     if (!bundle->has_proofs)
         return BUNDLE_OK;
-    enum bundle_verdict verdict = check_mix(bundle); /* before any signature is looked at */
+    enum bundle_verdict verdict = check_mix(bundle, rules); /* before any signature is looked at */
     while (verdict == BUNDLE_OK && blobs_next(&bundle->events, &cursor, &bytes)) {
-        enum event_type type = type_of(bytes, &event);
+        enum event_type type = type_under(rules, bytes, &event);
         if (event_has_proofs(type))
             verdict = check_event(bundle, type, event.payload, chain);
     }

@@ -61,7 +61,7 @@ bool event_changes_set(enum event_type type)
     return type == EVENT_EpochChanged || type == EVENT_ValidatorRemoved ||
            type == EVENT_ValidatorReinstated || type == EVENT_ValidatorKeyRotated ||
            type == EVENT_RootSetChanged || type == EVENT_NamespaceCreated ||
-           type == EVENT_ParameterChanged;
+           type == EVENT_ParameterChanged || type == EVENT_NamespaceRootReplaced;
 }
 
 enum event_type event_type_of(struct span name)

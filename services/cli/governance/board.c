@@ -80,9 +80,12 @@ static enum apm_err read_spaces(const struct invocation *invocation, struct boar
     enum apm_err err = ask_when_loaded(invocation, "namespaces", &body, error);
     const json_t *rows = json_object_get(body, "namespaces");
 
-    for (size_t i = 0; i < json_array_size(rows) && i < NAMESPACES_MAX; i++)
-        (void)snprintf(board->spaces[board->n_spaces++], sizeof(board->spaces[0]), "%s",
-                       json_text(json_array_get(rows, i), "name"));
+    for (size_t i = 0; i < json_array_size(rows) && i < NAMESPACES_MAX; i++) {
+        const json_t *row = json_array_get(rows, i);
+        (void)snprintf(board->spaces[i], sizeof(board->spaces[i]), "%s", json_text(row, "name"));
+        board->n_root_changes[i] = json_u64(row, "root_changes");
+        board->n_spaces++;
+    }
     json_decref(body);
     return err;
 }
@@ -186,6 +189,14 @@ bool board_has_space(const struct board *board, struct span name)
     return false;
 }
 
+uint64_t board_root_changes(const struct board *board, struct span name)
+{
+    for (uint32_t i = 0; i < board->n_spaces; i++)
+        if (span_eq(log_text(board->spaces[i]), name))
+            return board->n_root_changes[i];
+    return 0;
+}
+
 static bool is_candidate(const struct board *board, const struct hash *instance)
 {
     for (uint32_t i = 0; i < board->n_candidates; i++)
@@ -207,6 +218,9 @@ bool board_is_over(const struct board *board, const struct proposal *proposal)
         return proposal->payload.ParameterChanged.number <= board->n_parameter_changes;
     if (proposal->event.type == EVENT_NamespaceCreated)
         return board_has_space(board, proposal->payload.NamespaceCreated.name);
+    if (proposal->event.type == EVENT_NamespaceRootReplaced)
+        return proposal->payload.NamespaceRootReplaced.number <=
+               board_root_changes(board, proposal->payload.NamespaceRootReplaced.name);
     if (!names_instance(proposal, &instance))
         return true;
     for (uint32_t i = 0; i < board->electors.n_validators; i++)

@@ -28,7 +28,8 @@ struct board {
     uint64_t n_parameter_changes;           /* since genesis */
     uint32_t n_spaces;
     char spaces[NAMESPACES_MAX][ID_BYTES_MAX + 1];
-    json_t *withdrawals; /* a set, for notices.c; NULL: empty */
+    uint64_t n_root_changes[NAMESPACES_MAX]; /* in each of them */
+    json_t *withdrawals;                     /* a set, for notices.c; NULL: empty */
     uint32_t n;
     struct notice {
         struct proposal *proposal;
@@ -52,6 +53,8 @@ void board_destroy(struct board **board);
 /* NULL: nobody has published it. */
 struct notice *board_notice(struct board *board, const struct hash *content);
 bool board_has_space(const struct board *board, struct span name);
+/* How often T0 has replaced a root of the namespace. */
+uint64_t board_root_changes(const struct board *board, struct span name);
 
 /* Has the change been made, or another in its place? It takes no effect any more. */
 bool board_is_over(const struct board *board, const struct proposal *proposal);

@@ -6,6 +6,7 @@
 #include "common/platform/os/clock.h"
 #include "common/pure/base/hash.h"
 #include "services/cli/cluster/ask.h"
+#include "services/cli/governance/new_root.h"
 #include "services/cli/governance/notices.h"
 #include "services/cli/governance/proposal_report.h"
 #include "services/cli/governance/removal.h"
@@ -383,6 +384,18 @@ static int report_rest(const struct invocation *invocation, const struct proposa
     return 0;
 }
 
+/* The only actor's key may be the one that is lost, so a validator signs the bundle. */
+static int bring_root(const struct invocation *invocation, const struct proposal *proposal)
+{
+    struct command_error error = {0};
+
+    await_turn(invocation, proposal);
+    if (new_root_submit(invocation, proposal, &error) != APM_OK ||
+        await(invocation, proposal, &error) != APM_OK)
+        return say_error(invocation, &error);
+    return new_root_report(invocation, proposal);
+}
+
 int decide_go_on(const struct invocation *invocation, struct proposal *proposal)
 {
     struct command_error error = {0};
@@ -403,6 +416,8 @@ int decide_go_on(const struct invocation *invocation, struct proposal *proposal)
         state = meet(invocation, proposal, &places);
     if (state != PROPOSAL_APPROVED)
         return report_rest(invocation, proposal, state);
+    if (proposal->event.type == EVENT_NamespaceRootReplaced)
+        return bring_root(invocation, proposal);
     if (!has_actor_key(invocation)) {
         (void)command_fail(&error, APM_ERR_USAGE,
                            "approved by all who must, but not in force: any actor's key can bring "

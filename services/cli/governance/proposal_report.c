@@ -11,6 +11,21 @@
 #define DAY_MS 86400000u
 #define HOUR_MS 3600000u
 
+static void root_change_text(const struct payload_NamespaceRootReplaced *asked,
+                             char out[CHANGE_TEXT_BYTES])
+{
+    char owner[2 * sizeof(asked->owner) + 1];
+
+    hex_encode(asked->owner.b, sizeof(asked->owner), owner);
+    (void)snprintf(out, CHANGE_TEXT_BYTES,
+                   "give the root \"%.*s\" of namespace %.*s to %s; %s all capabilities below it; "
+                   "%s",
+                   (int)asked->capability_id.size, asked->capability_id.data, (int)asked->name.size,
+                   asked->name.data, owner, asked->keep_delegations != 0 ? "KEEP" : "REVOKE",
+                   asked->release_leases != 0 ? "END all its leases at once"
+                                              : "its leases continue until they expire");
+}
+
 void change_text(const struct proposal *proposal, char out[CHANGE_TEXT_BYTES])
 {
     struct card card;
@@ -34,6 +49,10 @@ void change_text(const struct proposal *proposal, char out[CHANGE_TEXT_BYTES])
         hex_encode(asked->owner.b, sizeof(asked->owner), owner);
         (void)snprintf(out, CHANGE_TEXT_BYTES, "create namespace %.*s, in which %s may do all",
                        (int)asked->name.size, asked->name.data, owner);
+        return;
+    }
+    if (proposal->event.type == EVENT_NamespaceRootReplaced) {
+        root_change_text(&proposal->payload.NamespaceRootReplaced, out);
         return;
     }
     if (err == APM_ERR_NOT_FOUND) {

@@ -1,12 +1,23 @@
 #include "services/consensus/authority/admit.h"
 
 #include "common/pure/governance/electorate.h"
+#include "common/pure/governance/rules.h"
 #include "services/consensus/authority/actor.h"
 #include "services/consensus/authority/validator.h"
 
 /* Every node checks every approval, and anybody can make keys. A few are tolerated: their keys may
  * have been replaced while the others were collected. */
 #define STRAY_APPROVALS_MAX 5u
+
+static bool is_node(const struct authority *authority, const struct key *key)
+{
+    const struct validators *validators = authority->validators;
+
+    for (uint32_t i = 0; i < validators->n && authority_next_rules(authority) >= RULES_QUEUES; i++)
+        if (key_eq(&validators->seats[i].member.key, key))
+            return true;
+    return validators_is_candidate(validators, key);
+}
 
 /* A repeat is told first: it may have replaced its own key, or ended the actor. */
 enum outcome admit_bundle(const struct authority *authority, const struct wire_bundle_body *body,
@@ -17,7 +28,7 @@ enum outcome admit_bundle(const struct authority *authority, const struct wire_b
 
     if (nonce_is_used(&authority->nonces, pair, height))
         return OUTCOME_REPLAYED;
-    if (actor == SLOT_NONE && !validators_is_candidate(authority->validators, &body->actor))
+    if (actor == SLOT_NONE && !is_node(authority, &body->actor))
         return OUTCOME_UNKNOWN_ACTOR;
     if (actor != SLOT_NONE && actor_is_rotated(authority, actor))
         return OUTCOME_KEY_ROTATED_AWAY;
@@ -169,6 +180,8 @@ struct authority_refusal authority_admit(const struct authority *authority,
         struct admit_fault found = admit_event(authority, bytes, &event);
         if (found.code != OUTCOME_APPLIED)
             return (struct authority_refusal){found.code, i, found.field, found.reason};
+        if (actor == SLOT_NONE && !admit_needs_no_actor(event.type))
+            return (struct authority_refusal){OUTCOME_NO_RIGHT, i, "", ""};
     }
     return (struct authority_refusal){OUTCOME_APPLIED, bundle->events.n, "", ""};
 }

@@ -18,6 +18,13 @@ enum outcome admit_bundle(const struct authority *authority, const struct wire_b
 /* Is it the one bundle that may name a namespace that is not there yet? */
 bool admit_makes_space(const struct bundle_view *bundle);
 
+/* What a node may sign, although it is no actor: a candidate asks for its place, and a validator
+ * brings a new root, which may be the only actor there is. */
+static inline bool admit_needs_no_actor(enum event_type type)
+{
+    return type == EVENT_EpochChanged || type == EVENT_NamespaceRootReplaced;
+}
+
 struct admit_event {
     enum event_type type;
     union event_payload payload;

@@ -109,6 +109,8 @@ uint64_t authority_parameter_changes(const struct authority *authority);
 bool authority_has_wall_clock(const struct authority *authority, struct span space);
 
 bool authority_has_space(const struct authority *authority, struct span space);
+/* How often T0 has replaced a root of the namespace. */
+uint64_t authority_root_changes(const struct authority *authority, struct span space);
 
 /* ---- the validators ---- */
 

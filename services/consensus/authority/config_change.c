@@ -3,18 +3,23 @@
 #include "services/consensus/authority/admit.h"
 #include "services/consensus/authority/namespace.h"
 #include "services/consensus/authority/parameter.h"
+#include "services/consensus/authority/root.h"
 #include "services/consensus/authority/validator.h"
 
 /* Most of them change the validators. The others leave the set as it is. */
 static enum outcome judge_kind(const struct authority *authority, const struct bundle_view *bundle,
                                const struct validator_change *change, struct members *ret_next)
 {
-    bool makes_space = change->type == EVENT_NamespaceCreated;
+    enum outcome outcome;
 
-    if (!makes_space && change->type != EVENT_ParameterChanged)
+    if (change->type == EVENT_NamespaceCreated)
+        outcome = namespace_judge(authority, change, bundle->body.space);
+    else if (change->type == EVENT_NamespaceRootReplaced)
+        outcome = root_judge(authority, change, bundle->body.space);
+    else if (change->type == EVENT_ParameterChanged)
+        outcome = parameter_judge(authority, change);
+    else
         return validators_judge(authority->validators, change, ret_next);
-    enum outcome outcome = makes_space ? namespace_judge(authority, change, bundle->body.space)
-                                       : parameter_judge(authority, change);
     if (outcome == OUTCOME_APPLIED) {
         validators_members(authority->validators, ret_next);
         ret_next->t0 = (struct t0_set){.n = 0};

@@ -12,6 +12,7 @@
 #include "services/consensus/authority/lease_wait.h"
 #include "services/consensus/authority/namespace.h"
 #include "services/consensus/authority/parameter.h"
+#include "services/consensus/authority/root.h"
 #include "services/consensus/authority/validator.h"
 
 /* Where a block's results are put together. */
@@ -119,11 +120,10 @@ static bool needs_right(const struct admit_event *event)
     return event->type != EVENT_KeyRotated || !key_is_zero(&event->payload.KeyRotated.old_key);
 }
 
-/* A signer that is no actor can only be a candidate validator, which may ask for its place. */
 static bool may_act(const struct act *act, const struct admit_event *event)
 {
     if (act->actor == SLOT_NONE)
-        return event->type == EVENT_EpochChanged;
+        return admit_needs_no_actor(event->type);
 
     const struct capability_need need = {
         .actor = act->actor,

@@ -9,6 +9,7 @@
 #include "services/consensus/authority/lease_session.h"
 #include "services/consensus/authority/lease_time.h"
 #include "services/consensus/authority/payer.h"
+#include "services/consensus/authority/root.h"
 #include "services/consensus/authority/share.h"
 
 #define LEASE_TAG "apm2/lease/1"
@@ -143,13 +144,15 @@ uint32_t lease_sweep(struct authority *authority, struct derived *derived, uint3
     return n;
 }
 
-/* Ends the lease if its session is gone. If its payer was released, it ends or goes to its heir.
- * Returns the work, in leases that ended. */
+/* Ends the lease if its session is gone, or T0 has ended it. If its payer was released, it ends or
+ * goes to its heir. Returns the work, in leases that ended. */
 static uint32_t settle(struct authority *authority, struct derived *derived, uint32_t slot)
 {
     struct lease *lease = &authority->leases[slot];
 
-    if (!hash_is_zero(&lease->session) && lease_find_id(authority, &lease->session) == SLOT_NONE) {
+    if (root_has_ended(authority, lease) ||
+        (!hash_is_zero(&lease->session) &&
+         lease_find_id(authority, &lease->session) == SLOT_NONE)) {
         expire(authority, derived, slot);
         return 1;
     }
@@ -164,6 +167,7 @@ static uint32_t settle(struct authority *authority, struct derived *derived, uin
     share_give_back(authority, lease->payer);
     share_take(authority, heir);
     lease->payer = heir;
+    lease->era = root_era(authority, heir);
     put(authority, slot);
     return work;
 }
@@ -260,6 +264,7 @@ static void make(const struct act *act, uint32_t slot, uint32_t payer, uint64_t 
         .session = asked->session,
         .space = act->space,
         .payer = payer,
+        .era = root_era(authority, payer),
         .resource_size = (uint32_t)asked->resource.size,
         .holder_size = (uint32_t)asked->holder.size,
         .issued_at_ms = act->time_ms,

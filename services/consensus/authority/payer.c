@@ -3,6 +3,7 @@
 #include "common/pure/base/must.h"
 #include "services/consensus/authority/actor.h"
 #include "services/consensus/authority/capability.h"
+#include "services/consensus/authority/root.h"
 #include "services/consensus/authority/share.h"
 
 /* Looking at so many takes about as long as ending one lease. */
@@ -95,6 +96,8 @@ uint32_t payer_heir(const struct authority *authority, const struct lease *lease
 
 bool payer_is_lost(const struct authority *authority, const struct lease *lease, uint64_t time_ms)
 {
+    if (root_has_ended(authority, lease))
+        return true;
     return share_find_released(authority, lease->payer) != SLOT_NONE &&
            payer_heir(authority, lease, time_ms) == SLOT_NONE;
 }

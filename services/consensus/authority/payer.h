@@ -33,7 +33,7 @@ uint32_t payer_heir_against(const struct authority *authority, const struct leas
  * time counts: a lease that has ended does not come back with a grant. */
 uint32_t payer_heir(const struct authority *authority, const struct lease *lease, uint64_t time_ms);
 
-/* Was its payer released, and is there no heir? */
+/* Has T0 ended the lease, or was its payer released without an heir? */
 bool payer_is_lost(const struct authority *authority, const struct lease *lease, uint64_t time_ms);
 
 /* What the search for a payer or an heir costs at most, in leases that could end in the same time.

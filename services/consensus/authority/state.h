@@ -34,6 +34,7 @@ struct lease {
     uint32_t next, previous; /* in its ring (lease_session.h) */
     uint32_t space;
     uint32_t payer; /* the capability that it counts for (share.h) */
+    uint32_t era;   /* of the payer's root, when the payer took it on */
     uint32_t resource_size, holder_size;
     uint64_t issued_at_ms, renewed_at_ms, expires_at_ms;
     uint64_t n_renewals;
@@ -75,6 +76,7 @@ struct capability {
     uint32_t next_ended; /* of those to be overwritten, or of those with children to be marked */
     uint32_t previous_ended; /* of those to be overwritten */
     bool has_unmarked;       /* it ended, and its children are still to be marked */
+    uint32_t era;            /* of a root: how often T0 has ended all its leases (root.h) */
     uint32_t prefix_size;
     uint8_t prefix[EVENT_RESOURCE_MAX];
 };
@@ -177,6 +179,7 @@ struct authority {
     struct hash schemas[EVENT_NONE];
     struct name spaces[NAMESPACES_MAX];
     uint32_t n_spaces;
+    uint64_t n_root_changes[NAMESPACES_MAX];
 
     struct table lease_table;
     struct lease *leases;

@@ -28,6 +28,8 @@ void clients_stop(struct clients *clients)
     past_outcome_stop(clients);
     client_listener_destroy(&clients->listener);
     waiters_destroy(&clients->waiters);
+    free(clients->root_change);
+    clients->root_change = NULL;
     free(clients->frame);
     clients->frame = NULL;
 }

@@ -21,6 +21,7 @@
 #include "services/consensus/peers/outbox.h"
 #include "services/consensus/replica/replica.h"
 #include "services/consensus/roster/roster.h"
+#include "services/consensus/signer/statements.h"
 #include "services/consensus/store/store.h"
 
 struct clients {
@@ -34,13 +35,15 @@ struct clients {
     struct store *store;
     const struct commit_log *log;
     struct outbox *outbox;
+    struct statements *statements;
 
     struct client_listener *listener;
     struct waiters *waiters;
     struct past_line past_line;
     struct hash forced; /* the change that the operator exempts from the quorum guard */
     uint64_t forced_until_ms;
-    uint8_t *frame; /* FRAME_BYTES_MAX: messages are encoded here */
+    struct root_change *root_change; /* waits for the signer; NULL: none does */
+    uint8_t *frame;                  /* FRAME_BYTES_MAX: messages are encoded here */
 };
 
 WARN_UNUSED enum apm_err clients_start(struct clients *clients,
@@ -109,6 +112,10 @@ WARN_UNUSED enum apm_err quorum_guard_check(const struct clients *clients,
                                             const struct bundle_view *bundle, uint64_t working,
                                             struct error_detail *ret_detail);
 enum apm_err query_force(struct clients *clients, struct span args, struct buf *ret_body);
+
+/* root_change.c: submits an approved NamespaceRootReplaced under the validator's key. Answers the
+ * ticket once the bundle is in the mempool. */
+void root_change_begin(struct clients *clients, uint64_t ticket, struct span args);
 
 /* recent_outcome.c: answers from memory, now or once the bundle's block is executed, and takes the
  * waiter. False: only the database can tell. */

@@ -43,10 +43,18 @@ static void approve(void *state, uint64_t ticket, struct span args)
     approve_begin(&node->epochs, ticket, args);
 }
 
+static void replace_root(void *state, uint64_t ticket, struct span args)
+{
+    struct node *node = state;
+
+    root_change_begin(&node->clients, ticket, args);
+}
+
 const struct admin_query node_queries[] = {
     {"status", "this node's view of consensus", answer_status, NULL},
     {"validators", "the validators and who leads", answer_validators, NULL},
     {"namespaces", "the namespaces, and how much stands in them", answer_namespaces, NULL},
+    {"roots", "the root capabilities of a namespace", answer_roots, NULL},
     {"parameters", "the parameters of genesis as they are now", answer_parameters, NULL},
     {"siblings", "takes what the metrics exporter says of this node's other services",
      answer_siblings, NULL},
@@ -61,6 +69,7 @@ const struct admin_query node_queries[] = {
      answer_full_share, NULL},
     {"actors", "actors' keys and their state", NULL, read_actors},
     {"approve", "approves a change of the validators with this node's key", NULL, approve},
+    {"replace_root", "submits a new root that T0 has approved", NULL, replace_root},
     {"ignore", "takes no votes from a validator whose removal waits", answer_ignore, NULL},
     {"force", "lets one change of the validators pass even if it ends the quorum", answer_force,
      NULL},

@@ -325,10 +325,11 @@ enum apm_err query_namespaces(const struct status *status, struct span args, str
     for (uint32_t i = 0; i < ledger->n; i++) {
         const struct ledger_head *head = &ledger->heads[i];
         bool is_wall = authority_has_wall_clock(authority, log_text(head->space));
-        json_array_append_new(list, json_pack("{s:s,s:I,s:I,s:s}", "name", head->space, "records",
-                                              (json_int_t)head->n_records, "made_at",
-                                              (json_int_t)head->made_at, "clock",
-                                              is_wall ? "wall" : "hlc"));
+        json_array_append_new(
+            list, json_pack("{s:s,s:I,s:I,s:I,s:s}", "name", head->space, "root_changes",
+                            (json_int_t)authority_root_changes(authority, log_text(head->space)),
+                            "records", (json_int_t)head->n_records, "made_at",
+                            (json_int_t)head->made_at, "clock", is_wall ? "wall" : "hlc"));
     }
     return admin_body(json_pack("{s:o}", "namespaces", list), ret_body);
 }

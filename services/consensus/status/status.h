@@ -135,6 +135,7 @@ void blocks_saw_certificate(struct status *status);
 
 enum apm_err query_status(const struct status *status, struct span args, struct buf *ret_body);
 enum apm_err query_validators(const struct status *status, struct span args, struct buf *ret_body);
+enum apm_err query_roots(const struct status *status, struct span args, struct buf *ret_body);
 enum apm_err query_namespaces(const struct status *status, struct span args, struct buf *ret_body);
 enum apm_err query_parameters(const struct status *status, struct span args, struct buf *ret_body);
 enum apm_err query_votes(const struct status *status, struct span args, struct buf *ret_body);

@@ -220,6 +220,38 @@ START_TEST(a_candidate_joins_in_a_bundle_of_its_own)
 }
 END_TEST
 
+/* To them it is an unknown name, so their blocks may hold it in any form. */
+START_TEST(older_rules_ask_nothing_of_a_later_type)
+{
+    static uint8_t bytes[4096], event[1024];
+    static const struct approval forged = {.key = {{1}}};
+    const struct event_head head = {.type = EVENT_NamespaceRootReplaced};
+    const union event_payload payload = {
+        .NamespaceRootReplaced = {.name = span_of("kernel", 6),
+                                  .capability_id = span_of("root", 4),
+                                  .owner = {{2}},
+                                  .number = 1,
+                                  .expires_at_ms = 1,
+                                  .approvals = span_of(&forged, sizeof(forged))}};
+    const struct person sender = person_of(99);
+    size_t size = event_encode(&head, &payload, event, sizeof(event));
+    const struct span events[] = {span_of(event, size), span_of(event, size)};
+    const struct bundle_draft draft = {.chain = chain,
+                                       .actor = sender.key,
+                                       .space = span_of("kernel", 6),
+                                       .expiry_height = 100,
+                                       .events = events,
+                                       .n_events = (uint32_t)_i};
+    struct bundle_view bundle;
+
+    size = bundle_sign(&draft, sender.secret, bytes, sizeof(bytes), NULL);
+    ck_assert_int_eq(bundle_parse(span_of(bytes, size), &chain, &bundle), BUNDLE_OK);
+    ck_assert_int_eq(bundle_check_proofs_under(&bundle, &chain, 2), BUNDLE_OK);
+    ck_assert_int_eq(bundle_check_proofs_under(&bundle, &chain, 3),
+                     _i == 1 ? BUNDLE_BAD_APPROVAL : BUNDLE_NOT_ALONE);
+}
+END_TEST
+
 START_TEST(every_type_with_approvals_needs_them)
 {
     for (enum event_type type = 0; type < EVENT_NONE; type++) {
@@ -234,6 +266,7 @@ END_TEST
 
 UNIT_MAIN("approval", NULL, NULL, {
     tcase_add_test(tc, every_type_with_approvals_needs_them);
+    tcase_add_loop_test(tc, older_rules_ask_nothing_of_a_later_type, 1, 3);
     tcase_add_test(tc, approvals_are_no_part_of_what_is_approved);
     tcase_add_test(tc, every_other_part_is);
     tcase_add_test(tc, a_list_is_sorted_and_holds_each_key_once);

@@ -1,0 +1,141 @@
+#include "services/cli/governance/new_root.h"
+
+#include "common/platform/json/json_field.h"
+#include "common/platform/os/buf.h"
+#include "common/pure/base/hash.h"
+#include "common/pure/base/must.h"
+#include "common/pure/event/approval.h"
+#include "services/cli/cluster/ask.h"
+#include "services/cli/output/output_json.h"
+#include "services/cli/output/output_text.h"
+#include "services/cli/submit/actor_key.h"
+
+#define IDS_BYTES_MAX 200u
+
+enum apm_err new_root_check_rules(const struct invocation *invocation,
+                                  struct command_error *ret_error)
+{
+    const unsigned long long needed = event_rules(EVENT_NamespaceRootReplaced);
+    json_t *body = NULL;
+    enum apm_err err = ask_when_loaded(invocation, "parameters", &body, ret_error);
+    const unsigned long long rules = json_u64(json_object_get(body, "parameters"), "rules_version");
+
+    json_decref(body);
+    if (err != APM_OK || rules >= needed)
+        return err;
+    (void)command_fail(ret_error, APM_ERR_REJECTED,
+                       "replacing a root needs version %llu of the rules, but version %llu is in "
+                       "force. Upgrade the validators, and have them approve the new rules with "
+                       "any actor's key as --key. If no actor's key is left, T0 brings the new "
+                       "rules with `apm2 consensus recover`",
+                       needed, rules);
+    command_hint(ret_error, "apm2 governance set-parameter rules_version=%llu", needed);
+    return APM_ERR_REJECTED;
+}
+
+static enum apm_err refuse_choice(const json_t *rows, const char *space, const char *id,
+                                  struct command_error *error)
+{
+    struct buf ids;
+
+    buf_init(&ids, IDS_BYTES_MAX);
+    for (size_t i = 0; i < json_array_size(rows); i++)
+        buf_printf(&ids, "%s%s", i > 0 ? ", " : "", json_text(json_array_get(rows, i), "id"));
+    if (json_array_size(rows) == 0)
+        (void)command_fail(error, APM_ERR_NOT_FOUND, "namespace %s has no root", space);
+    else if (id != NULL)
+        (void)command_fail(error, APM_ERR_NOT_FOUND,
+                           "--id %s: namespace %s has no such root; it has %s", id, space,
+                           buf_str(&ids));
+    else
+        (void)command_fail(error, APM_ERR_USAGE,
+                           "namespace %s has several roots; choose one with --id: %s", space,
+                           buf_str(&ids));
+    buf_release(&ids);
+    return error->err;
+}
+
+static const json_t *choose(const json_t *rows, const char *id)
+{
+    if (id == NULL)
+        return json_array_size(rows) == 1 ? json_array_get(rows, 0) : NULL;
+    for (size_t i = 0; i < json_array_size(rows); i++)
+        if (strcmp(json_text(json_array_get(rows, i), "id"), id) == 0)
+            return json_array_get(rows, i);
+    return NULL;
+}
+
+enum apm_err new_root_find(const struct invocation *invocation, const char *space, const char *id,
+                           struct root_summary *ret_root, struct command_error *ret_error)
+{
+    json_t *args = json_pack("{s:s}", "namespace", space), *body = NULL;
+    enum apm_err err = ask(invocation, "roots", args, &body, ret_error);
+
+    json_decref(args);
+    if (err != APM_OK)
+        return err;
+    const json_t *rows = json_object_get(body, "roots"), *row = choose(rows, id);
+    struct root_summary root = {.n_delegations = json_u64(row, "delegations"),
+                                .n_leases = json_u64(row, "leases")};
+    if (row == NULL)
+        err = refuse_choice(rows, space, id, ret_error);
+    else if (json_field_text(row, "id", root.id, sizeof(root.id)) &&
+             json_field_hex(row, "owner", sizeof(root.owner), root.owner.b))
+        *ret_root = root;
+    else
+        err = command_fail(ret_error, APM_ERR_FAILED, "the node's list of roots is malformed");
+    json_decref(body);
+    return err;
+}
+
+enum apm_err new_root_submit(const struct invocation *invocation, const struct proposal *proposal,
+                             struct command_error *ret_error)
+{
+    union event_payload payload = proposal->payload;
+    uint8_t bytes[EVENT_ENCODED_MAX];
+    char hex[2 * EVENT_ENCODED_MAX + 1];
+    json_t *body = NULL;
+    enum apm_err err = new_root_check_rules(invocation, ret_error);
+
+    if (err != APM_OK)
+        return err;
+    payload.NamespaceRootReplaced.approvals = approvals_bytes(&proposal->approvals);
+    size_t size = event_payload_encode(EVENT_NamespaceRootReplaced, &payload, bytes, sizeof(bytes));
+    MUST(size > 0);
+    hex_encode(bytes, size, hex);
+    json_t *args = json_pack("{s:s}", "payload", hex);
+    err = ask(invocation, "replace_root", args, &body, ret_error);
+    json_decref(args);
+    json_decref(body);
+    return err;
+}
+
+int new_root_report(const struct invocation *invocation, const struct proposal *proposal)
+{
+    const struct payload_NamespaceRootReplaced *asked = &proposal->payload.NamespaceRootReplaced;
+    char space[ID_BYTES_MAX + 1], id[ID_BYTES_MAX + 1], owner[ACTOR_KEY_TEXT];
+    struct command_error error = {0};
+    struct root_summary root;
+
+    (void)snprintf(space, sizeof(space), "%.*s", (int)asked->name.size, asked->name.data);
+    (void)snprintf(id, sizeof(id), "%.*s", (int)asked->capability_id.size,
+                   asked->capability_id.data);
+    if (new_root_find(invocation, space, id, &root, &error) != APM_OK)
+        return say_error(invocation, &error);
+    actor_key_text(&root.owner, owner);
+    if (!key_eq(&root.owner, &asked->owner)) {
+        (void)command_fail(&error, APM_ERR_REJECTED,
+                           "another change came first: %s holds the root now", owner);
+        return say_error(invocation, &error);
+    }
+    if (!say_is_json(invocation)) {
+        (void)printf("the root \"%s\" of namespace %s now belongs to %s\n", id, space, owner);
+        return 0;
+    }
+    json_t *json =
+        json_pack("{s:s, s:s, s:s, s:s, s:s}", "type", "NamespaceRootReplaced", "outcome",
+                  "APPLIED", "namespace", space, "capability_id", id, "owner", owner);
+    output_json(json);
+    json_decref(json);
+    return 0;
+}

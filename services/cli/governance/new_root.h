@@ -1,0 +1,35 @@
+/*
+ * new_root - T0 gives a namespace's root to another key: what the root is now, and the submission.
+ *
+ * Everything here goes through a node's local socket, so it needs no actor's key.
+ */
+#ifndef APM2_CLI_NEW_ROOT_H
+#define APM2_CLI_NEW_ROOT_H
+
+#include "services/cli/governance/proposal.h"
+#include "services/cli/line/say.h"
+
+struct root_summary {
+    char id[ID_BYTES_MAX + 1];
+    struct key owner;
+    uint64_t n_delegations, n_leases; /* everything below it included */
+};
+
+/* REJECTED, with the way to newer rules, if those in force do not have the event. */
+WARN_UNUSED enum apm_err new_root_check_rules(const struct invocation *invocation,
+                                              struct command_error *ret_error);
+
+/* The root with this id. Without an id, the namespace must have only one. */
+WARN_UNUSED enum apm_err new_root_find(const struct invocation *invocation, const char *space,
+                                       const char *id, struct root_summary *ret_root,
+                                       struct command_error *ret_error);
+
+/* Has a validator submit the approved proposal. */
+WARN_UNUSED enum apm_err new_root_submit(const struct invocation *invocation,
+                                         const struct proposal *proposal,
+                                         struct command_error *ret_error);
+
+/* Once the proposal is over: reports whether its key holds the root. Returns the exit code. */
+int new_root_report(const struct invocation *invocation, const struct proposal *proposal);
+
+#endif

@@ -1,0 +1,39 @@
+/*
+ * root - T0 gives a namespace's root capability to another key.
+ *
+ * Pure. The capability keeps its slot and id and only changes hands. The change therefore needs no
+ * room in the table of capabilities, and does not depend on which key holds the root by then. The
+ * new owner becomes an actor even beyond the limit of genesis, which roots exceed by one each at
+ * most.
+ *
+ * To end a root's leases, T0 begins a new era of that root. Leases of an earlier era are over at
+ * once, and the following blocks remove them.
+ *
+ * The event stands alone in a config block, and ends each direct child of the root there. Its work
+ * is bounded by the limit of actors.
+ */
+#ifndef APM2_AUTHORITY_ROOT_H
+#define APM2_AUTHORITY_ROOT_H
+
+#include "services/consensus/authority/validator.h"
+
+/* Would the event be applied, in a config block of this time, if its bundle is about this
+ * namespace? MUST: it is a NamespaceRootReplaced. */
+enum outcome root_judge(const struct authority *authority, const struct validator_change *change,
+                        struct span space_name);
+
+/* Changes nothing unless it is APPLIED. */
+enum outcome namespace_replace_root(const struct act *act);
+
+/* The present era of the root above this capability. */
+static inline uint32_t root_era(const struct authority *authority, uint32_t slot)
+{
+    return authority->capabilities[authority->capabilities[slot].root].era;
+}
+
+static inline bool root_has_ended(const struct authority *authority, const struct lease *lease)
+{
+    return lease->era != root_era(authority, lease->payer);
+}
+
+#endif
