@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # The tutorial's Python example runs in an empty directory after pip has installed the package into
 # a venv: from the wheel, which brings all its libraries and their licences, and from a git URL. The
-# package works beside pyzmq.
+# package works beside pyzmq, and a type checker sees its types.
 . "$(dirname "$0")/lib.sh"
 . "$(dirname "$0")/pip.sh"
 
@@ -26,6 +26,9 @@ for library in "$site"/apm2.libs/*; do
         fail "no source is named for $library"
 done
 must grep -q GPL "$site"/apm2-*/licenses/bundled/libzmq5.copyright
+
+"$root/scripts/python-tool" mypy --strict --python-executable "$python" \
+    "$E2E_HERE/python/typed_program.py" >out 2>&1 || fail "mypy: $(head -n 3 out)"
 
 # The program's own sockets are not filtered: they send messages of several parts.
 pip_install "$python" --only-binary=:all: pyzmq==27.3.0

@@ -12,8 +12,26 @@ process that was paused can be refused.
 
 A duration (`ttl`, `wait`, `timeout`) is a number of seconds, a `datetime.timedelta`, or a text
 such as "1m30s".
+
+These calls block the calling thread or greenlet. `apm2.aio` has the same calls for asyncio.
 """
 
-from ._session import Error, Lease, Session, connect, lease
+import importlib as _importlib
+import typing as _typing
 
-__all__ = ["Error", "Lease", "Session", "connect", "lease"]
+from ._blocking import Election, Lease, Session, connect, lease
+from ._errors import Error
+from ._values import Duration as Duration
+
+if _typing.TYPE_CHECKING:
+    from . import aio as aio
+else:
+
+    def __getattr__(name):
+        """Imports `aio` only when it is used, because asyncio takes long to import."""
+        if name == "aio":
+            return _importlib.import_module(".aio", __name__)
+        raise AttributeError(f"module {__name__!r} has no attribute {name!r}")
+
+
+__all__ = ["Election", "Error", "Lease", "Session", "connect", "lease"]

@@ -1,17 +1,24 @@
-"""The functions of libapm2 that the package uses. apm2.h explains them."""
+"""The structures and functions of libapm2 that the package uses. apm2.h explains them."""
 
 import ctypes
-import ctypes.util
 import os
-from ctypes import POINTER, Structure, byref, c_bool, c_char, c_char_p, c_uint64, c_void_p
+from ctypes import POINTER, Structure, c_bool, c_char, c_char_p, c_int, c_size_t, c_uint64, c_void_p
+from typing import Any
+
+from ._errors import Closed, Error
+
+FOREVER = 2**64 - 1
 
 
 class Detail(Structure):
     _fields_ = [("error", c_char * 32), ("text", c_char * 320)]
 
-
-class Wish(Structure):
-    _fields_ = [("resource", c_char_p), ("holder", c_char_p), ("wait_ms", c_uint64)]
+    def raise_unless(self, is_good: bool) -> None:
+        if is_good:
+            return
+        if self.error == b"CLOSED":
+            raise Closed()
+        raise Error(self.error.decode(), self.text.decode(errors="replace"))
 
 
 class Question(Structure):
@@ -22,44 +29,67 @@ class Place(Structure):
     _fields_ = [("space", c_char_p), ("seq", c_uint64), ("wait_ms", c_uint64)]
 
 
+class LeaseOptions(Structure):
+    _fields_ = [
+        ("size", c_size_t),
+        ("space", c_char_p),
+        ("resource", c_char_p),
+        ("holder", c_char_p),
+        ("ttl_ms", c_uint64),
+        ("wait_ms", c_uint64),
+        ("timeout_ms", c_uint64),
+        ("is_standalone", c_bool),
+    ]
+
+
+_SLOT = POINTER(c_void_p)
+_RESULTS = [_SLOT, POINTER(Detail)]
+
 # name: (result, arguments)
-_FUNCTIONS = {
+_FUNCTIONS: dict[str, tuple[Any, list[Any]]] = {
     "apm2_duration_read": (c_bool, [c_char_p, POINTER(c_uint64), POINTER(Detail)]),
-    "apm2_session_open": (c_bool, [c_char_p, c_char_p, POINTER(c_void_p), POINTER(Detail)]),
-    "apm2_session_close": (None, [POINTER(c_void_p)]),
+    "apm2_session_open": (c_bool, [c_char_p, c_char_p, *_RESULTS]),
+    "apm2_session_close": (None, [_SLOT]),
     "apm2_session_set_ttl": (None, [c_void_p, c_uint64]),
-    "apm2_session_ask": (
-        c_bool,
-        [c_void_p, POINTER(Question), POINTER(c_void_p), POINTER(Detail)],
-    ),
-    "apm2_session_record": (
-        c_bool,
-        [c_void_p, POINTER(Place), POINTER(c_void_p), POINTER(Detail)],
-    ),
-    "apm2_session_apply": (c_bool, [c_void_p, c_char_p, c_uint64, POINTER(Detail)]),
-    "apm2_lease_take": (c_bool, [c_void_p, POINTER(Wish), POINTER(c_void_p), POINTER(Detail)]),
-    "apm2_lease_await": (c_bool, [c_void_p, c_char_p, c_uint64]),
-    "apm2_lease_check": (c_bool, [c_void_p, POINTER(Detail)]),
-    "apm2_lease_release": (c_bool, [POINTER(c_void_p), POINTER(Detail)]),
+    "apm2_session_fd": (c_int, [c_void_p]),
+    "apm2_session_next": (c_void_p, [c_void_p]),
+    "apm2_call_ask": (c_bool, [c_void_p, POINTER(Question), *_RESULTS]),
+    "apm2_call_record": (c_bool, [c_void_p, POINTER(Place), *_RESULTS]),
+    "apm2_call_apply": (c_bool, [c_void_p, c_char_p, c_uint64, *_RESULTS]),
+    "apm2_call_take": (c_bool, [c_void_p, POINTER(LeaseOptions), *_RESULTS]),
+    "apm2_call_check": (c_bool, [c_void_p, c_uint64, *_RESULTS]),
+    "apm2_call_release": (c_bool, [_SLOT, c_uint64, *_RESULTS]),
+    "apm2_call_loss": (c_bool, [c_void_p, *_RESULTS]),
+    "apm2_call_is_done": (c_bool, [c_void_p]),
+    "apm2_call_wait": (c_bool, [c_void_p, c_uint64]),
+    "apm2_call_result": (c_bool, [c_void_p, POINTER(Detail)]),
+    "apm2_call_json": (c_char_p, [c_void_p]),
+    "apm2_call_held": (c_void_p, [c_void_p]),
+    "apm2_call_close": (None, [_SLOT]),
     "apm2_held_token": (c_uint64, [c_void_p]),
     "apm2_held_left_ms": (c_uint64, [c_void_p]),
 }
 
 
-def _load():
-    own = os.path.join(os.path.dirname(os.path.abspath(__file__)), "libapm2.so")  # from pip
-    path = os.environ.get("APM2_LIBRARY") or (own if os.path.exists(own) else "libapm2.so.0")
-    library = ctypes.CDLL(path)
-    for name, (result, arguments) in _FUNCTIONS.items():
-        function = getattr(library, name)
-        function.restype = result
-        function.argtypes = arguments
-    return library
+def _find() -> str:
+    """pip puts the library into the package; other installations leave it to the system."""
+    own = os.path.join(os.path.dirname(os.path.abspath(__file__)), "libapm2.so")
+    return os.environ.get("APM2_LIBRARY") or (own if os.path.exists(own) else "libapm2.so.0")
+
+
+def _load() -> ctypes.CDLL:
+    try:
+        loaded = ctypes.CDLL(_find())
+        for name, (result, arguments) in _FUNCTIONS.items():
+            function = getattr(loaded, name)
+            function.restype = result
+            function.argtypes = arguments
+    except (OSError, AttributeError) as error:
+        raise OSError(
+            f"libapm2 is missing, or older than this package ({error}): install both from the "
+            "same version, or set APM2_LIBRARY to the library's file"
+        ) from None
+    return loaded
 
 
 library = _load()
-libc_free = ctypes.CDLL(None).free
-libc_free.argtypes = [c_void_p]
-libc_free.restype = None
-
-__all__ = ["Detail", "Place", "Question", "Wish", "byref", "c_void_p", "libc_free", "library"]

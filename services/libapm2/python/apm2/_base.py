@@ -1,0 +1,237 @@
+"""What the blocking classes and those for asyncio share: everything but the waiting."""
+
+from __future__ import annotations
+
+import contextlib
+import ctypes
+import json
+import sys
+import warnings
+from collections.abc import Callable, Iterator
+from typing import Any, Generic, NoReturn, TypeVar
+
+from . import _values
+from ._errors import Closed, Error
+from ._handles import Call, Held, Link
+from ._library import LeaseOptions, Place, Question, library
+from ._values import Duration, Path
+
+# How long a call that has failed waits for its own session to close, before it raises.
+CLOSE_AFTER_FAILURE_S = 1.0
+
+# What the nodes read of each question. They ignore any other argument.
+_ARGUMENTS = {
+    "leases": ("namespace", "resource", "cursor", "stale", "queue"),
+    "capabilities": ("namespace", "id", "cursor", "stale"),
+    "actors": ("key", "cursor", "stale"),
+    "event_get": ("bundle", "namespace", "seq", "stale"),
+}
+_RECORD_WAIT_MS = 1000
+
+
+class _SessionNamespace(str):
+    """A default that stands for the session's namespace."""
+
+
+SESSION_NAMESPACE: str = _SessionNamespace("kernel")
+
+
+def lease_options(
+    resource: str,
+    holder: str | None,
+    namespace: str | None,
+    wait: Duration | None,
+    timeout: Duration | None,
+) -> LeaseOptions:
+    return LeaseOptions(
+        size=ctypes.sizeof(LeaseOptions),
+        space=_values.optional_text(namespace, "namespace"),
+        resource=_values.text(resource, "the resource's name"),
+        holder=_values.optional_text(holder, "holder"),
+        wait_ms=_values.milliseconds(wait, "wait"),
+        timeout_ms=0 if timeout is None else _values.timeout_ms(timeout),
+    )
+
+
+def holder_in(answer: dict[str, Any]) -> str | None:
+    leases = answer["leases"]
+    return str(leases[0]["holder"]) if leases and leases[0]["state"] == "held" else None
+
+
+def is_loss(call: Call) -> bool:
+    """Whether a finished call of apm2_call_loss tells of a loss, and not of an orderly end."""
+    try:
+        call.check()
+    except Error as error:
+        return not isinstance(error, Closed)
+    return False
+
+
+class BaseSession:
+    namespace: str
+    """Where the session's calls act, unless they name another namespace."""
+
+    def __init__(
+        self,
+        genesis: Path | None = None,
+        key: Path | None = None,
+        ttl: Duration | None = None,
+        *,
+        namespace: str | None = None,
+    ) -> None:
+        _values.optional_text(namespace, "namespace")
+        self.namespace = "kernel" if namespace is None else namespace
+        self._link = Link(_values.settings(genesis, key, ttl))
+        self._handle = self._link.pointer
+
+    def _namespace(self, named: str | None) -> str:
+        return self.namespace if named is None or named is SESSION_NAMESPACE else named
+
+    def _start_ask(
+        self, call: Call, verb: str, timeout: Duration | None, args: dict[str, object]
+    ) -> None:
+        known = _ARGUMENTS.get(verb)
+        for name in args:
+            # Only a warning, because programs that pass such an argument have to keep working.
+            if known is not None and name not in known:
+                warnings.warn(
+                    f"ask({verb!r}) ignores the unknown argument {name!r}; "
+                    f"it takes {', '.join(known)}",
+                    stacklevel=3,
+                )
+        if self.namespace != "kernel" and "namespace" in (known or ()) and "bundle" not in args:
+            args = {"namespace": self.namespace, **args}
+        question = Question(
+            _values.text(verb, "verb"), json.dumps(args).encode(), _values.timeout_ms(timeout)
+        )
+        call.start(self._handle, library.apm2_call_ask, question)
+
+    @staticmethod
+    def _answer(call: Call, verb: str) -> dict[str, Any]:
+        try:
+            return call.answer()
+        except Error as error:
+            if error.name != "DENIED" or verb in _ARGUMENTS:
+                raise
+        verbs = ", ".join(_ARGUMENTS)
+        raise Error("DENIED", f"{verb!r} is not a verb of ask(); the verbs are {verbs}")
+
+    def _start_record(self, call: Call, seq: int, namespace: str | None) -> None:
+        place = Place(_values.text(self._namespace(namespace), "namespace"), seq, _RECORD_WAIT_MS)
+        call.start(self._handle, library.apm2_call_record, place)
+
+    @staticmethod
+    def _record(call: Call) -> dict[str, Any] | None:
+        """None: it does not exist yet."""
+        try:
+            return call.answer()
+        except Error as error:
+            if error.name != "NOT_FOUND":
+                raise
+        return None
+
+    def _start_apply(
+        self, call: Call, kind: str, timeout: Duration | None, payload: dict[str, object]
+    ) -> None:
+        event = json.dumps({"type": kind, "namespace": self.namespace, "payload": payload})
+        call.start(
+            self._handle, library.apm2_call_apply, event.encode(), _values.timeout_ms(timeout)
+        )
+
+    def __reduce__(self) -> NoReturn:
+        raise TypeError("a session cannot be copied or pickled; each process opens its own")
+
+
+class BaseLease:
+    resource: str
+    namespace: str
+    token: int
+    """The fencing token. A later holder of the resource has a higher one."""
+
+    _is_handed_over = False
+
+    def __init__(self, held: Held, options: LeaseOptions) -> None:
+        self._held = held
+        self.resource = options.resource.decode()
+        self.namespace = (options.space or b"kernel").decode()
+
+    @property
+    def seconds_left(self) -> float:
+        """For so long nobody else gets the resource; 0: the lease is lost. Does not wait. That
+        somebody else released it shows within a third of the session's ttl."""
+        return self._held.left_ms() / 1000
+
+    def _is_lost(self) -> bool:
+        """Whether it has ended although the program has neither released it nor closed it."""
+        return bool(self._held.pointer) and not self._held.link.is_closed and self.seconds_left == 0
+
+    def _start_take(self, call: Call, options: LeaseOptions) -> None:
+        call.start(self._held.link.pointer, library.apm2_call_take, options)
+
+    def _accept(self, call: Call) -> None:
+        call.hand_over(self._held)
+        self.token = self._held.token()
+
+    @contextlib.contextmanager
+    def _lost_if_closed(self) -> Iterator[None]:
+        try:
+            yield
+        except Closed:
+            is_inherited = self._held.link.is_inherited
+            fate = "belongs to the process that forked this one" if is_inherited else "was released"
+            raise Error("LEASE_LOST", f"the lease on {self.resource} {fate}") from None
+
+    def _start_check(self, call: Call, timeout: Duration | None) -> None:
+        ms = 0 if timeout is None else _values.timeout_ms(timeout)
+        call.start(self._held.pointer, library.apm2_call_check, ms)
+
+    def _start_release(self, call: Call, timeout_ms: int) -> None:
+        call.start(self._held.pointer, library.apm2_call_release, timeout_ms)
+
+    def _start_loss(self, call: Call) -> None:
+        call.start(self._held.pointer, library.apm2_call_loss)
+
+    def __repr__(self) -> str:
+        token = getattr(self, "token", None)
+        return f"<apm2 lease on {self.resource}, token {token}, {self.seconds_left:.1f} s left>"
+
+    def __reduce__(self) -> NoReturn:
+        raise TypeError("a lease cannot be copied or pickled; pass its token instead")
+
+    def __del__(self, is_exiting: Callable[[], bool] = sys.is_finalizing) -> None:
+        if not self._is_handed_over or is_exiting():
+            return
+        if self._held.collect():
+            # Not a ResourceWarning, which Python hides: the program may rely on the lease.
+            warnings.warn(
+                f"the lease on {self.resource} was released because nothing refers to it any "
+                "more; keep the Lease object for as long as you need it, or use `with`",
+                RuntimeWarning,
+                stacklevel=2,
+            )
+
+
+_Session = TypeVar("_Session", bound=BaseSession)
+_Lease = TypeVar("_Lease", bound=BaseLease)
+
+
+class BaseElection(Generic[_Session, _Lease]):
+    def __init__(
+        self,
+        session: _Session,
+        resource: str,
+        holder: str | None = None,
+        *,
+        namespace: str | None = None,
+    ) -> None:
+        self._session = session
+        self._resource = resource
+        self._holder = holder
+        self._namespace = namespace
+        self._lease: _Lease | None = None
+
+    @property
+    def is_leader(self) -> bool:
+        """Whether this candidate leads now. Does not wait."""
+        lease = self._lease
+        return lease is not None and lease.seconds_left > 0

@@ -1,0 +1,267 @@
+"""Sessions, leases and elections for threads and greenlets."""
+
+from __future__ import annotations
+
+import contextlib
+import weakref
+from collections.abc import Callable, Iterator
+from types import TracebackType
+from typing import TYPE_CHECKING, Any, TypeVar
+
+from . import _base, _values
+from ._base import SESSION_NAMESPACE, BaseLease, BaseSession
+from ._errors import Closed, Error
+from ._handles import Call, Held
+from ._library import LeaseOptions
+from ._loss_watch import LossWatch
+from ._values import Duration, Path
+from ._waiting import wait_for
+
+_T = TypeVar("_T")
+
+
+class Lease(BaseLease):
+    """A lease that is renewed until it is released, or until nothing refers to this object. All
+    threads may use it."""
+
+    _on_lost: Callable[[Lease], object]
+
+    @classmethod
+    def _take(
+        cls, held: Held, options: LeaseOptions, on_lost: Callable[[Lease], object] | None
+    ) -> Lease:
+        try:
+            self = cls(held, options)
+            if on_lost is not None and not callable(on_lost):
+                raise TypeError("on_lost has to be a function that takes the lease")
+            with Call(held.link) as call:
+                self._start_take(call, options)
+                wait_for(call)
+                self._accept(call)
+            if on_lost is not None:
+                self._watch(on_lost)
+            self._is_handed_over = True
+            return self
+        except BaseException as error:
+            closing = held.give_up()
+            if isinstance(error, Error):
+                wait_for(closing, _base.CLOSE_AFTER_FAILURE_S)
+            raise
+
+    def _watch(self, on_lost: Callable[[Lease], object]) -> None:
+        # The watch refers neither to the lease nor to the callback, which may refer to the lease.
+        self._on_lost = on_lost
+        reference = weakref.ref(self)
+
+        def tell() -> None:
+            if (lease := reference()) is not None:
+                lease._on_lost(lease)
+
+        call = Call(self._held.link)
+        self._start_loss(call)
+        LossWatch.current().add(call, tell)
+
+    def check(self, timeout: Duration | None = None) -> None:
+        """Raises an Error unless the lease is in force: for long work, before each step. Asks the
+        cluster, by default for as long as the lease is certain to last."""
+        with self._lost_if_closed(), Call(self._held.link) as call:
+            self._start_check(call, timeout)
+            wait_for(call)
+            call.check()
+
+    def wait_lost(self, timeout: Duration | None = None) -> bool:
+        """Sleeps until the lease is lost or released, and returns True. Returns False if it is
+        still held after `timeout`."""
+        limit_s = _values.seconds(timeout, "timeout")
+        with contextlib.suppress(Closed), Call(self._held.link) as call:
+            self._start_loss(call)
+            wait_for(call, limit_s)
+            return call.is_done() or self.seconds_left == 0
+        return True
+
+    def release(self, timeout: Duration | None = 30) -> None:
+        """Others can have the resource at once. If this fails or is interrupted, the release goes
+        on in the background. A second call does nothing."""
+        try:
+            # Closed: an earlier call has released it, or the session's end.
+            with contextlib.suppress(Closed), Call(self._held.link) as call:
+                self._start_release(call, _values.timeout_ms(timeout))
+                wait_for(call)
+                call.check()
+        except Error:
+            wait_for(self._held.give_up(), _base.CLOSE_AFTER_FAILURE_S)
+            raise
+        except BaseException:
+            self._held.give_up()
+            raise
+        wait_for(self._held.give_up())
+
+    def __enter__(self) -> Lease:
+        return self
+
+    def __exit__(
+        self,
+        kind: type[BaseException] | None,
+        error: BaseException | None,
+        trace: TracebackType | None,
+    ) -> None:
+        try:
+            self.release()
+        except Error:
+            if kind is None:  # else the block's own exception says more
+                raise
+        except BaseException:  # it may have come before the first step of release()
+            self._held.give_up()
+            raise
+
+    if not TYPE_CHECKING:
+
+        async def __aenter__(self):
+            self._held.give_up()
+            raise TypeError("this call has blocked the event loop; use apm2.aio with `async with`")
+
+        __aexit__ = __aenter__
+
+
+class Session(BaseSession):
+    """A connection to the cluster as one actor. All threads may use it; for a process that was
+    forked meanwhile it is closed, and the leases stay the parent's."""
+
+    def lease(
+        self,
+        resource: str,
+        holder: str | None = None,
+        wait: Duration | None = 60,
+        *,
+        namespace: str | None = None,
+        on_lost: Callable[[Lease], object] | None = None,
+        timeout: Duration | None = None,
+    ) -> Lease:
+        """Takes the resource. Waits in its queue for `wait`, or without limit if that is None.
+
+        `timeout` limits the whole call, even if the cluster does not answer. If the lease is lost,
+        `on_lost` is called once with it, in a thread of its own.
+        """
+        options = _base.lease_options(resource, holder, self._namespace(namespace), wait, timeout)
+        return Lease._take(Held(self._link), options, on_lost)
+
+    def election(
+        self, resource: str, holder: str | None = None, *, namespace: str | None = None
+    ) -> Election:
+        """An election whose leader holds this resource; `holder` is this candidate's name."""
+        return Election(self, resource, holder, namespace=namespace)
+
+    def ask(self, verb: str, timeout: Duration | None = 30, **args: object) -> dict[str, Any]:
+        """What is current now: "leases", "capabilities", "actors" or "event_get". An argument
+        that the question does not take is ignored, with a warning."""
+        with Call(self._link) as call:
+            self._start_ask(call, verb, timeout, args)
+            wait_for(call)
+            return self._answer(call, verb)
+
+    def follow(
+        self, seq: int = 0, namespace: str | None = SESSION_NAMESPACE
+    ) -> Iterator[dict[str, Any]]:
+        """The records of the ledger from this number on, for ever; waits for those to come."""
+        while True:
+            with Call(self._link) as call:
+                self._start_record(call, seq, namespace)
+                wait_for(call)
+                record = self._record(call)
+            if record is not None:
+                yield record
+                seq += 1
+
+    def holder(self, resource: str, *, namespace: str | None = None) -> str | None:
+        """Who holds it now; None: nobody."""
+        answer = self.ask("leases", resource=resource, namespace=self._namespace(namespace))
+        return _base.holder_in(answer)
+
+    def apply(self, kind: str, timeout: Duration | None = 30, **payload: object) -> None:
+        """Submits one event of this type and waits until it is applied."""
+        with Call(self._link) as call:
+            self._start_apply(call, kind, timeout, payload)
+            wait_for(call)
+            call.check()
+
+    def close(self) -> None:
+        """Releases all leases of the session. Other threads that wait in it get an Error."""
+        wait_for(self._link.close())
+
+    def __enter__(self) -> Session:
+        return self
+
+    def __exit__(self, *_: object) -> None:
+        self.close()
+
+
+class Election(_base.BaseElection[Session, Lease]):
+    """One candidate's part in choosing a leader. Candidates lead in the order in which they ask."""
+
+    def leader(self) -> str | None:
+        """The leader's name, as the cluster tells it; None: nobody leads."""
+        return self._session.holder(self._resource, namespace=self._namespace)
+
+    def campaign(
+        self, wait: Duration | None = None, *, on_lost: Callable[[Lease], object] | None = None
+    ) -> Lease:
+        """Waits until this candidate leads, and returns its lease. If it leads already, it resigns
+        first."""
+        self.resign()
+        self._lease = self._session.lease(
+            self._resource, self._holder, wait, namespace=self._namespace, on_lost=on_lost
+        )
+        return self._lease
+
+    def resign(self) -> None:
+        """Lets the next candidate lead. If the cluster does not answer, that happens later."""
+        lease, self._lease = self._lease, None
+        if lease is not None:
+            with contextlib.suppress(Error):
+                lease.release(timeout=lease.seconds_left)
+
+    def run(self, work: Callable[[Lease], _T]) -> _T:
+        """Calls `work(lease)` as the leader, resigns, and returns the result.
+
+        `work` has to stop when the lease is lost; see Lease.check and Lease.wait_lost. If it then
+        returns or raises an Error, the candidate campaigns and calls it again.
+        """
+        try:
+            while True:
+                lease = self.campaign()
+                try:
+                    result = work(lease)
+                except Error:
+                    if not lease._is_lost():
+                        raise
+                else:
+                    if not lease._is_lost():
+                        return result
+        finally:
+            self.resign()
+
+
+def connect(
+    genesis: Path | None = None,
+    key: Path | None = None,
+    ttl: Duration | None = None,
+    *,
+    namespace: str | None = None,
+) -> Session:
+    """A session. If this process dies, others get its leases after `ttl` seconds (10)."""
+    return Session(genesis, key, ttl, namespace=namespace)
+
+
+def lease(
+    resource: str,
+    holder: str | None = None,
+    wait: Duration | None = 60,
+    ttl: Duration | None = None,
+    *,
+    namespace: str | None = None,
+    on_lost: Callable[[Lease], object] | None = None,
+    timeout: Duration | None = None,
+) -> Lease:
+    """Takes a lease as Session.lease does, in a session that ends with the last such lease."""
+    options = _base.lease_options(resource, holder, namespace, wait, timeout)
+    return Lease._take(Held.in_shared_session(_values.settings(None, None, ttl)), options, on_lost)

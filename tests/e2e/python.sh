@@ -1,0 +1,22 @@
+# shellcheck shell=bash
+# For tests that run modules of python/ against their cluster.
+
+export APM2_BIN APM2_CLUSTER=$DIR APM2_KEY=$DIR/operator.pem PYTHONDONTWRITEBYTECODE=1
+export APM2_LIBRARY=${APM2_BIN%/*}/../libapm2/libapm2.so.0
+export PYTHONPATH=$E2E_HERE/../../services/libapm2/python:$E2E_HERE/python
+
+# run_modules MODULE...: side by side, with Debian's Python, which has gevent.
+run_modules() {
+    local module failed=()
+    local -A pids
+    for module in "$@"; do
+        timeout 600 /usr/bin/python3 -X faulthandler -m unittest -v "$module" \
+            >"$WORK/$module.log" 2>&1 &
+        pids[$module]=$!
+    done
+    for module in "$@"; do
+        wait "${pids[$module]}" || failed+=("$WORK/$module.log")
+    done
+    ((${#failed[@]} == 0)) ||
+        fail "$(grep -hE '^(FAIL|ERROR|Fatal)' "${failed[@]}" | paste -sd ' '): see ${failed[*]}"
+}
