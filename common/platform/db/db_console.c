@@ -17,6 +17,8 @@
 
 /* For the second connection, which asks for whom the first one waits. */
 #define QUESTION_MS 2000u
+/* A server starts a process for each session, which takes longer than an answer. */
+#define CONNECT_MIN_MS 2000u
 
 struct db_console {
     struct db_console_setup setup;
@@ -78,13 +80,13 @@ static enum apm_err await_connection(const struct db_console_setup *setup, PGcon
     /* Silent hosts of a list do not use up the time of the one that answers. A single host has all
      * of it: our deadline comes before libpq's. */
     uint64_t n_others = conninfo_n_hosts(setup->conninfo) - 1;
-    uint64_t deadline_ms =
-        deadline_after(setup, setup->timeout_ms + n_others * DB_OPEN_HOST_S * 1000);
+    uint64_t timeout_ms = setup->timeout_ms > CONNECT_MIN_MS ? setup->timeout_ms : CONNECT_MIN_MS;
+    uint64_t deadline_ms = deadline_after(setup, timeout_ms + n_others * DB_OPEN_HOST_S * 1000);
     const struct db_target target = {
         .conninfo = setup->conninfo,
         .name = setup->program,
         .encoding = "UTF8",
-        .host_timeout_s = n_others > 0 ? DB_OPEN_HOST_S : setup->timeout_ms / 1000 + DB_OPEN_HOST_S,
+        .host_timeout_s = n_others > 0 ? DB_OPEN_HOST_S : timeout_ms / 1000 + DB_OPEN_HOST_S,
         .accepts_read_only = !setup->needs_primary,
     };
     char detail[DB_DETAIL_MAX] = "the server does not answer the connection attempt";
