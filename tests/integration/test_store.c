@@ -178,12 +178,16 @@ START_TEST(a_crashed_server_loses_no_acknowledged_write)
 }
 END_TEST
 
+static bool is_down(const struct rig *seen)
+{
+    return !rig_is_up(seen);
+}
+
 /* The server committed, its answer was lost: the row equals the write. */
 START_TEST(a_write_that_went_through_unseen_is_completed)
 {
     pg_end_sessions(&pg, "apm2-consensus/n1");
-    rig_turn_ms(&rig, 20);
-    ck_assert(!store_is_up(rig.store));
+    ck_assert(rig_turn_until(&rig, is_down));
     rig_persist_start(&rig, 1, 0);
     pg_exec(&pg, DATABASE,
             "UPDATE safety SET counter = 1, record = 'record 1'::bytea,"
