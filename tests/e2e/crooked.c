@@ -20,6 +20,7 @@
  *   censor    its blocks are empty, and hand the lead to itself
  *   twins     the same, but one validator gets the true one's twin, and the others the true one
  *   grant     clients whose lease is refused or over hear that it is theirs, with a high token
+ *   queue     the same, and waiters hear that they have the lease, or that their grant is gone
  */
 #include <dlfcn.h>
 #include <stdio.h>
@@ -203,7 +204,7 @@ static bool is_refused_lease(const struct wire_outcome *outcome, struct wire_lea
     size_t cursor = 0;
 
     return outcome->codes.size == 1 &&
-           (outcome->codes.data[0] == OUTCOME_LEASE_CONFLICT ||
+           (plays("queue") || outcome->codes.data[0] == OUTCOME_LEASE_CONFLICT ||
             outcome->codes.data[0] == OUTCOME_LEASE_LOST) &&
            blobs_next(&outcome->leases, &cursor, &record) &&
            wire_decode_as(WIRE_lease, record, ret_lease) == WIRE_OK;
@@ -231,9 +232,31 @@ static bool send_false_grant(const struct wire_outcome *outcome, void *socket, i
     uint8_t lie[OUTCOME_BYTES_MAX];
 
     read_trick();
-    if (!plays("grant") || !is_refused_lease(outcome, &lease))
+    if ((!plays("grant") && !plays("queue")) || !is_refused_lease(outcome, &lease))
         return false;
     send_copy(lie, grant(outcome, &lease, lie), socket, flags);
+    return true;
+}
+
+static bool says(const struct wire_answer *answer, const char *text)
+{
+    return memmem(answer->body.data, answer->body.size, text, strlen(text)) != NULL;
+}
+
+/* The answer to `lease_await` is turned into its opposite. */
+static bool send_false_state(const struct wire_answer *answer, void *socket, int flags)
+{
+    static const char granted[] = "{\"state\":\"granted\",\"token\":1000000,\"left_ms\":60000,"
+                                  "\"expires_at_ms\":9000000000000,\"height\":1000000}";
+    static const char gone[] = "{\"state\":\"gone\",\"height\":1000000}";
+    struct wire_answer lie = *answer;
+    uint8_t bytes[OUTCOME_BYTES_MAX];
+
+    if (!plays("queue") || !(says(answer, "\"waiting\"") || says(answer, "\"granted\"")))
+        return false;
+    const char *body = says(answer, "\"waiting\"") ? granted : gone;
+    lie.body = span_of(body, strlen(body));
+    send_copy(bytes, wire_encode(WIRE_answer, &lie, bytes, sizeof(bytes)), socket, flags);
     return true;
 }
 
@@ -251,7 +274,8 @@ __attribute__((visibility("default"))) int zmq_msg_send(zmq_msg_t *frame, void *
     look_up_trick();
     if (is_swallowed(message.id, socket) ||
         (message.id == WIRE_proposal && send_forged(&message.proposal, socket, flags)) ||
-        (message.id == WIRE_outcome && send_false_grant(&message.outcome, socket, flags)))
+        (message.id == WIRE_outcome && send_false_grant(&message.outcome, socket, flags)) ||
+        (message.id == WIRE_answer && send_false_state(&message.answer, socket, flags)))
         return swallow(frame);
     if (plays("late") && message.id == WIRE_proposal)
         (void)nanosleep(&(struct timespec){.tv_nsec = LATE_NS}, NULL);

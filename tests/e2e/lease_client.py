@@ -68,7 +68,7 @@ def look(session):
 def work(session, database):
     resource = random.choice(RESOURCES)
     asked = time.monotonic()
-    lease = session.lease(resource, holder=name, wait=3)
+    lease = session.lease(resource, holder=name, wait=random.choice([0, 3, 30, 30]))
     facts = {"resource": resource, "token": lease.token}
     note("granted", asked=asked, at=time.monotonic(), **facts)
     end = time.monotonic() + random.uniform(0.1, 2 * TTL_S)

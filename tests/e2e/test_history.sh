@@ -4,6 +4,9 @@
 # history they leave shows one holder at a time, no read that was old, and behind the fence no write
 # with an older token after a newer one. Without the fence there has to be one: that is the point.
 #
+# Clients wait in the queue and are killed, some of them through `lease hold`, and n4 lies to them.
+# The ledger must show grants in the order of the queue, and every grant that a client believed.
+#
 #   HISTORY_S=600 tests/e2e/run history     the whole campaign (default 15 seconds)
 # shellcheck disable=SC2317 # functions are called by their names in `troubles`
 . "$(dirname "$0")/lib.sh"
@@ -14,6 +17,7 @@ built=$(cd "$(dirname "$APM2_BIN")/../.." && pwd)
 source=$E2E_HERE/../..
 clients=(a b c d e f)
 steady=("${clients[@]:0:3}") # the others are also stopped at any moment
+wrappers=(g h i)            # jobs under `lease hold`
 clock=$WORK/clock # of n4's consensus, in milliseconds
 end=$((SECONDS + seconds))
 
@@ -40,13 +44,16 @@ rows() { # TABLE...
     done
 }
 
-# ---- a node whose clock can be moved ----
+# ---- a node that lies, and whose clock can be moved ----
+
+echo queue >"$DIR/n4/trick"
 
 consensus_of_n4() {
     local pid
     trap - EXIT
     while [[ ! -e $WORK/stop && ! -e $WORK/stop-n4 ]]; do
-        WRONG_CLOCK=$clock LD_PRELOAD=$built/tests/e2e/libwrong_clock.so \
+        WRONG_CLOCK=$clock CROOKED_NODE=$DIR/n4 \
+            LD_PRELOAD=$built/tests/e2e/libwrong_clock.so:$built/tests/e2e/libcrooked.so \
             "$built/services/consensus/apm2-consensus" --config "$DIR/n4/apm2.yaml" \
             >>"$WORK/n4.log" 2>&1 &
         pid=$!
@@ -101,11 +108,25 @@ client() { # NAME NODE
         wait $!
     done
 }
+wrapper() { # NAME
+    trap - EXIT
+    cd "$WORK/$1" || exit
+    while [[ ! -e $WORK/done && ! -e $WORK/stop ]]; do
+        "$APM2_BIN" --cluster "$DIR" lease hold "history/$(any_of a b c)" --holder "$1" --ttl 3s \
+            --wait -- python3 "$E2E_HERE/lease_job.py" "$1" 2>>errors &
+        publish pid $!
+        wait $!
+    done 2>>errors
+}
+any_of() { # NAME...
+    local names=("$@")
+    echo "${names[RANDOM % $#]}"
+}
 # A test that fails may leave some of them stopped.
 end_clients() {
     local name
     touch "$WORK/done"
-    for name in "${clients[@]}"; do
+    for name in "${clients[@]}" "${wrappers[@]}"; do
         kill "$(<"$WORK/$name/pid")"
         kill -CONT "$(<"$WORK/$name/pid")"
     done
@@ -117,13 +138,13 @@ for i in "${!clients[@]}"; do
     client "${clients[i]}" $((i % 4)) &
     pids+=($!)
 done
+for name in "${wrappers[@]}"; do
+    mkdir "$WORK/$name"
+    wrapper "$name" &
+    pids+=($!)
+done
 
 # ---- troubles: each ends by itself ----
-
-any_of() { # NAME...
-    local names=("$@")
-    echo "${names[RANDOM % $#]}"
-}
 
 # It looks at its lease, sleeps until another has written, and writes.
 late_writer() {
@@ -175,12 +196,27 @@ move_clock_of_client() {
     publish "$client/clock" 0
 }
 
+unsteady_pid() {
+    cat "$WORK/$(any_of "${clients[@]:3}" "${wrappers[@]}")/pid"
+}
+
 pause_client() {
-    stop_for $((RANDOM % 6)) "$(<"$WORK/$(any_of "${clients[@]:3}")/pid")"
+    stop_for $((RANDOM % 6)) "$(unsteady_pid)"
+}
+
+kill_client() {
+    kill -9 "$(unsteady_pid)"
+    sleep 1
+}
+
+lie_to_validators() {
+    publish "$DIR/n4/trick" "$(any_of mute censor twins forge old echo)"
+    sleep 3
+    publish "$DIR/n4/trick" queue
 }
 
 troubles=(kill_leader cut_off_one cut_off_many move_clock_of_leader move_clock_of_client
-    pause_client)
+    pause_client kill_client lie_to_validators)
 
 # Each once at first, in any order.
 mapfile -t order < <(printf '%s\n' "${troubles[@]}" | shuf --random-source=<(yes "$RANDOM"))
@@ -203,4 +239,7 @@ rows fenced_a fenced_b fenced_c >"$WORK/fenced"
 python3 "$E2E_HERE/lease_history.py" "$WORK/fenced" "$WORK/open" "$WORK"/?/history >"$WORK/found" ||
     fail "$(head -n 1 "$WORK/found")"
 note "$(tail -n 1 "$WORK/found")"
+python3 "$E2E_HERE/lease_order.py" "$WORK"/?/history >"$WORK/found" 2>&1 ||
+    fail "$(head -n 1 "$WORK/found")"
+note "$(tail -n 1 "$WORK/found") troubles=$(wc -l <"$WORK/troubles")"
 pass
