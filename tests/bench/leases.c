@@ -3,10 +3,11 @@
  *
  *   leases GENESIS KEY [LEASES] [SECONDS]
  *
- * Prints three lines: a current read beside one from memory and a plain round trip; taking a free
- * lease beside a plain event; and the CPU that LEASES (10,000) take which this process keeps alive
- * for SECONDS (30).
+ * Prints four lines: a current read beside one from memory and a plain round trip; taking a free
+ * lease beside a plain event; the descriptors and threads of 1,000 sessions with a lease each; and
+ * the CPU that LEASES (10,000) take which this process keeps alive for SECONDS (30).
  */
+#include <dirent.h>
 #include <pthread.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -21,6 +22,7 @@
 #define ROUNDS 300u
 #define READS 1000u
 #define THREADS 64u
+#define SESSIONS 1000u
 #define TIMEOUT_MS 30000u
 #define TTL_MS 10000u
 #define NAME_BYTES 64u
@@ -141,6 +143,42 @@ static void measure_taking(struct apm2_session *session)
     sample_release(&events);
 }
 
+/* ---- sharing ---- */
+
+static uint32_t count_entries(const char *path)
+{
+    DIR *dir = opendir(path);
+    uint32_t n = 0;
+
+    if (dir == NULL)
+        exit(1);
+    for (const struct dirent *entry = readdir(dir); entry != NULL; entry = readdir(dir))
+        n += entry->d_name[0] != '.';
+    (void)closedir(dir);
+    return n;
+}
+
+static void measure_sharing(const char *genesis, const char *key)
+{
+    static struct apm2_session *sessions[SESSIONS];
+    static struct apm2_held *held[SESSIONS];
+    struct apm2_error_detail why;
+    char name[NAME_BYTES];
+
+    for (uint32_t i = 0; i < SESSIONS; i++) {
+        need(apm2_session_open(genesis, key, &sessions[i], &why), &why);
+        (void)snprintf(name, sizeof(name), "bench/shared/%d/%u", (int)getpid(), i);
+        held[i] = take(sessions[i], name);
+    }
+    /* Listing the descriptors takes one. */
+    (void)printf("%u sessions with a lease each: the process has %u descriptors and %u threads\n",
+                 SESSIONS, count_entries("/proc/self/fd") - 1, count_entries("/proc/self/task"));
+    for (uint32_t i = 0; i < SESSIONS; i++) {
+        (void)apm2_lease_release(&held[i], NULL);
+        apm2_session_close(&sessions[i]);
+    }
+}
+
 /* ---- keeping ---- */
 
 static void *take_some(void *arg)
@@ -212,6 +250,7 @@ int main(int argc, char **argv)
     apm2_session_set_ttl(session, TTL_MS);
     measure_reads(session, argv[1], argv[2]);
     measure_taking(session);
+    measure_sharing(argv[1], argv[2]);
     uint32_t n = argc > 3 ? (uint32_t)strtoul(argv[3], NULL, 10) : 10000;
     uint32_t seconds = argc > 4 ? (uint32_t)strtoul(argv[4], NULL, 10) : 30;
     bool is_kept = measure_keeping(session, n, seconds);

@@ -6,6 +6,13 @@ n4_sql() { psql -h "$dir/c/n4/pgsock" -U postgres -d apm2 -Atqc "$1"; }
 seconds_since() { echo "$(((${EPOCHREALTIME/./} - $1) / 10000))" | sed 's/..$/.&/; s/^\./0./'; }
 
 leases() {
+    local waiters has_etcd=1
+    etcd_begin || has_etcd=
+    for waiters in 2 200; do
+        "$build/tests/bench/handover" "$dir/c/genesis.json" "$dir/c/operator.pem" "$waiters"
+        [[ -z $has_etcd ]] || "$build/tests/bench/etcd_lock" "$net.$(etcd_leader)" "$waiters"
+    done
+    end_servers
     "$build/tests/bench/leases" "$dir/c/genesis.json" "$dir/c/operator.pem" 10000 "$seconds"
 }
 
