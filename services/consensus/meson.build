@@ -14,9 +14,9 @@ authority_sources = files(
   'authority/actor.c', 'authority/key.c', 'authority/nonce.c', 'authority/capability.c', 'authority/capability_tree.c',
   'authority/lease.c', 'authority/lease_session.c',
   'authority/lease_queue.c', 'authority/lease_wait.c', 'authority/place_share.c',
-  'authority/queue_query.c', 'authority/ring.c',
+  'authority/queue_query.c',
   'authority/lease_time.c', 'authority/payer.c', 'authority/share.c',
-  'authority/expiry.c', 'authority/derived.c', 'authority/table.c',
+  'authority/derived.c', 'authority/table.c',
   'authority/config_change.c', 'authority/namespace.c', 'authority/parameter.c',
   'authority/validator.c', 'authority/validator_plan.c',
 )

@@ -11,9 +11,9 @@
 #include "services/consensus/authority/arena.h"
 #include "services/consensus/authority/authority.h"
 #include "services/consensus/authority/derived.h"
-#include "services/consensus/authority/expiry.h"
+#include "common/pure/base/expiry.h"
 #include "services/consensus/authority/nonce.h"
-#include "services/consensus/authority/ring.h"
+#include "common/pure/base/ring.h"
 #include "services/consensus/authority/table.h"
 
 /* The index of the namespace `kernel`, which every chain has. */

@@ -3,7 +3,6 @@
 
 #include "common/platform/os/clock.h"
 #include "common/pure/base/must.h"
-#include "services/consensus/authority/queue_query.h"
 
 /* Bodies usually overtake the proposal or follow at once: ask only for what stays away. While
  * bodies keep coming, those of the block may be among the next, but not for ever. */

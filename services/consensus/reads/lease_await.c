@@ -8,7 +8,6 @@
 #include "common/platform/os/clock.h"
 #include "common/platform/os/log.h"
 #include "common/platform/os/mem.h"
-#include "services/consensus/authority/queue_query.h"
 #include "services/consensus/query/query.h"
 
 #define WAIT_MAX_MS 10000u

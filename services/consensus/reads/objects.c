@@ -5,7 +5,6 @@
 
 #include "common/platform/os/clock.h"
 #include "common/platform/os/log.h"
-#include "services/consensus/authority/queue_query.h"
 #include "services/consensus/query/query.h"
 
 static void set_span(json_t *object, const char *name, struct span text)

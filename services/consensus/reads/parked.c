@@ -4,8 +4,8 @@
 #include <stdlib.h>
 
 #include "common/platform/os/mem.h"
-#include "services/consensus/authority/expiry.h"
-#include "services/consensus/authority/ring.h"
+#include "common/pure/base/expiry.h"
+#include "common/pure/base/ring.h"
 
 /* Actors that share a cell are counted together. Genesis allows no more groups than this. */
 #define CELLS 16384u

@@ -1,6 +1,6 @@
 #include "services/consensus/authority/table.h"
 
-#include "services/consensus/authority/expiry.h"
+#include "common/pure/base/expiry.h"
 #include "tests/support/unit.h"
 
 static uint64_t random_state = 7;

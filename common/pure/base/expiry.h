@@ -1,12 +1,11 @@
 /*
- * expiry - which slot of a table runs out first: a heap by (time, key). What then happens to a
- * lease or a capability is in lease.c and capability.c.
+ * expiry - which slot of a table runs out first: a heap by (time, key).
  *
  * Pure; the memory is the caller's, all zero at init. The key makes the order
  * total, so that equal states expire in equal order whatever their history.
  */
-#ifndef APM2_AUTHORITY_EXPIRY_H
-#define APM2_AUTHORITY_EXPIRY_H
+#ifndef APM2_EXPIRY_H
+#define APM2_EXPIRY_H
 
 #include "common/pure/base/ids.h"
 

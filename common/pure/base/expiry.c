@@ -1,4 +1,4 @@
-#include "services/consensus/authority/expiry.h"
+#include "common/pure/base/expiry.h"
 
 #include <endian.h>
 

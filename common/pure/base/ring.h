@@ -4,8 +4,8 @@
  * Pure. A ring is named by its first slot, which is SLOT_NONE if the ring is empty. Every operation
  * takes constant time.
  */
-#ifndef APM2_AUTHORITY_RING_H
-#define APM2_AUTHORITY_RING_H
+#ifndef APM2_RING_H
+#define APM2_RING_H
 
 #include "common/pure/base/slot_index.h"
 

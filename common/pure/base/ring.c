@@ -1,4 +1,4 @@
-#include "services/consensus/authority/ring.h"
+#include "common/pure/base/ring.h"
 
 void ring_append_all(struct ring_link *links, uint32_t *first, uint32_t other)
 {
