@@ -223,8 +223,11 @@ static void note_executed(struct committer *committer, const struct executed *ex
     struct metrics *metrics = committer->metrics;
 
     metric_observe(metrics, METRIC_execute, (double)log->running.spent_us / 1e6);
-    metric_observe(metrics, METRIC_block_bytes, (double)log->running.bytes);
-    metric_observe(metrics, METRIC_block_bundles, log->running.entry.n_bundles);
+    /* An empty block only carries the time or a certificate, and would hide the payloads' sizes. */
+    if (log->running.entry.n_bundles > 0) {
+        metric_observe(metrics, METRIC_block_bytes, (double)log->running.bytes);
+        metric_observe(metrics, METRIC_block_bundles, log->running.entry.n_bundles);
+    }
     metric_add(metrics, METRIC_events_total, LABEL_applied, executed->n_applied);
     metric_add(metrics, METRIC_events_total, LABEL_rejected, executed->n_rejected);
 }
