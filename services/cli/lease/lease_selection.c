@@ -7,7 +7,7 @@
 
 #define SESSION_ID_DIGITS 16u
 
-/* libapm2 (lease_keeper.c) issues a session's own lease as PREFIX#ID to the holder "session". The
+/* libapm2 (session_lease.c) issues a session's own lease as PREFIX#ID to the holder "session". The
  * number of its members says nothing: it may be 0, and any named lease can have members too. */
 static bool is_session(const json_t *lease)
 {

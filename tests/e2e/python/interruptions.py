@@ -1,5 +1,6 @@
-"""No interruption, and no forgotten object, leaves a lease held for nobody."""
+"""An interrupted call leaves no lease behind, and a call that returned keeps its lease."""
 
+import asyncio
 import gc
 import itertools
 import json
@@ -10,6 +11,7 @@ import threading
 import warnings
 
 import apm2
+import apm2.aio
 from support import Case, command
 
 PACKAGE = os.path.dirname(apm2.__file__)
@@ -21,7 +23,10 @@ class Limit(BaseException):
 
 class Strike:
     """Raises Limit at the n-th place in the package where a signal handler could run: the start of
-    a Python function, or the return of a built-in one. Repeats of a place do not count."""
+    a Python function, or the return of a built-in one. Repeats of a place do not count.
+
+    Python runs no clean-up for an exception at the very start of `__enter__` or `__exit__`, with
+    any context manager. The program has the lease then, which lasts until its session closes."""
 
     def __init__(self, n):
         self.n = n
@@ -30,6 +35,8 @@ class Strike:
 
     def __call__(self, frame, event, _):
         if event not in ("call", "c_return") or not frame.f_code.co_filename.startswith(PACKAGE):
+            return
+        if event == "call" and frame.f_code.co_qualname in ("Lease.__enter__", "Lease.__exit__"):
             return
         callers = itertools.islice(self.stack(frame), 4)
         self.places.add(tuple((caller.f_code, caller.f_lasti) for caller in callers))
@@ -94,18 +101,37 @@ class Interruptions(Case):
             signal.setitimer(signal.ITIMER_REAL, 0.05)
             self.assert_fails("CLOSED", session.lease, self.name, wait=None)
 
-    def test_a_forgotten_lease_is_released_with_a_warning(self):
+    def test_a_lease_without_a_reference_lasts_as_long_as_its_session(self):
+        with apm2.connect() as session:
+            token = session.lease(self.name).token
+            gc.collect()
+            self.other.lease(f"{self.name}/later").release()  # a release would be ordered by now
+            self.assertEqual(session.ask("leases", resource=self.name)["leases"][0]["token"], token)
+        self.until_free()
+
+    def test_a_lease_without_a_reference_or_a_session_object_lasts_too(self):
+        lost = threading.Event()
+        apm2.lease(self.name, ttl=3, on_lost=lambda _: lost.set())
+        gc.collect()
+        self.assert_fails("LEASE_CONFLICT", self.other.lease, self.name, wait=1)
+        held = self.other.ask("leases", resource=self.name)["leases"][0]
+        command("lease", "release", self.name, "--lease-id", held["id"], "--now")
+        self.until(lost.is_set, "the call of on_lost")
+
+    def test_a_forgotten_lease_of_asyncio_is_released_with_a_warning(self):
         class Job:
             def stop(self, lease):
                 pass
 
-        for take in self.other.lease, apm2.lease:
+        async def forget():
             job = Job()
-            job.lease = take(self.name, on_lost=job.stop)
+            job.lease = await apm2.aio.lease(self.name, on_lost=job.stop)
             with self.assertWarnsRegex(RuntimeWarning, "nothing refers to it"):
                 del job
                 gc.collect()
-            self.until_free()
+
+        asyncio.run(forget())
+        self.until_free()
 
     def test_a_lease_keeps_its_forgotten_session(self):
         with apm2.connect().lease(self.name) as lease:

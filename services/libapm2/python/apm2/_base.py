@@ -5,9 +5,8 @@ from __future__ import annotations
 import contextlib
 import ctypes
 import json
-import sys
 import warnings
-from collections.abc import Callable, Iterator
+from collections.abc import Iterator
 from typing import Any, Generic, NoReturn, TypeVar
 
 from . import _values
@@ -148,8 +147,6 @@ class BaseLease:
     token: int
     """The fencing token. A later holder of the resource has a higher one."""
 
-    _is_handed_over = False
-
     def __init__(self, held: Held, options: LeaseOptions) -> None:
         self._held = held
         self.resource = options.resource.decode()
@@ -197,18 +194,6 @@ class BaseLease:
 
     def __reduce__(self) -> NoReturn:
         raise TypeError("a lease cannot be copied or pickled; pass its token instead")
-
-    def __del__(self, is_exiting: Callable[[], bool] = sys.is_finalizing) -> None:
-        if not self._is_handed_over or is_exiting():
-            return
-        if self._held.collect():
-            # Not a ResourceWarning, which Python hides: the program may rely on the lease.
-            warnings.warn(
-                f"the lease on {self.resource} was released because nothing refers to it any "
-                "more; keep the Lease object for as long as you need it, or use `with`",
-                RuntimeWarning,
-                stacklevel=2,
-            )
 
 
 _Session = TypeVar("_Session", bound=BaseSession)

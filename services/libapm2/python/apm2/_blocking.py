@@ -21,8 +21,8 @@ _T = TypeVar("_T")
 
 
 class Lease(BaseLease):
-    """A lease that is renewed until it is released, or until nothing refers to this object. All
-    threads may use it."""
+    """A lease that is renewed until it is released or its session closes, even if the program
+    keeps no reference to it. All threads may use it."""
 
     _on_lost: Callable[[Lease], object]
 
@@ -40,7 +40,7 @@ class Lease(BaseLease):
                 self._accept(call)
             if on_lost is not None:
                 self._watch(on_lost)
-            self._is_handed_over = True
+            held.keep(self)
             return self
         except BaseException as error:
             closing = held.give_up()
@@ -49,7 +49,7 @@ class Lease(BaseLease):
             raise
 
     def _watch(self, on_lost: Callable[[Lease], object]) -> None:
-        # The watch refers neither to the lease nor to the callback, which may refer to the lease.
+        # The watch's thread must not keep the lease alive when the interpreter exits.
         self._on_lost = on_lost
         reference = weakref.ref(self)
 

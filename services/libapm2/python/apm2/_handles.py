@@ -19,6 +19,7 @@ from collections.abc import Callable
 from ctypes import c_void_p
 from typing import Any
 
+from . import _kept
 from ._errors import Closed
 from ._library import Detail, library
 from ._values import Settings
@@ -28,6 +29,10 @@ def _unpatched(name: str) -> Any:
     """A member of `_thread` as it was before gevent replaced it."""
     monkey = sys.modules.get("gevent.monkey")
     return getattr(_thread, name) if monkey is None else monkey.get_original("_thread", name)
+
+
+def _kept_owners() -> dict[object, dict[object, object]]:
+    return {} if _kept.owners is None else _kept.owners
 
 
 def _stamp(path: str) -> object:
@@ -164,6 +169,7 @@ class Link:
         if not self.is_inherited:
             with self.process.lock:
                 self._is_closed = True
+                _kept_owners().pop(self, None)
             self.closing.start()
             self.dispatch()
         return self.closing
@@ -277,6 +283,19 @@ class Held:
         except Closed:
             return 0
 
+    def keep(self, owner: object) -> None:
+        """Keeps `owner` from the garbage collector until the release or the session's end."""
+        with self.link.process.lock:
+            if not self.link.is_closed:
+                _kept_owners().setdefault(self.link, {})[self] = owner
+
+    def _stop_keeping(self) -> None:
+        kept = _kept_owners()
+        of_link = kept.get(self.link, {})
+        of_link.pop(self, None)
+        if not of_link:
+            kept.pop(self.link, None)
+
     def give_up(self) -> Closing | None:
         """Releases the lease in the background, unless that has happened. Returns the end of its
         shared session, if it was the last there."""
@@ -287,6 +306,7 @@ class Held:
             with Call(self.link) as call:
                 if self.pointer:
                     library.apm2_call_release(self.pointer, 0, call.pointer, None)
+            self._stop_keeping()
             if self.link.sharers is None:
                 return None
             self.link.sharers.discard(self)

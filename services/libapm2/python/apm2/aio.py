@@ -13,6 +13,8 @@ import contextlib
 import inspect
 import math
 import os
+import sys
+import warnings
 import weakref
 from collections.abc import AsyncIterator, Awaitable, Callable, Coroutine, Generator
 from types import TracebackType
@@ -62,6 +64,7 @@ class Lease(BaseLease):
     renewed even while the event loop is blocked."""
 
     _on_lost: Callable[[Lease], object]
+    _is_handed_over = False
 
     @classmethod
     async def _take(
@@ -128,6 +131,19 @@ class Lease(BaseLease):
             self._held.give_up()
             raise
         await _wait_for(self._held.give_up())
+
+    # A task that is cancelled as it finishes loses its result, and only this can end that lease.
+    def __del__(self, is_exiting: Callable[[], bool] = sys.is_finalizing) -> None:
+        if not self._is_handed_over or is_exiting():
+            return
+        if self._held.collect():
+            # Not a ResourceWarning, which Python hides: the program may rely on the lease.
+            warnings.warn(
+                f"the lease on {self.resource} was released because nothing refers to it any "
+                "more; keep the Lease object for as long as you need it, or use `with`",
+                RuntimeWarning,
+                stacklevel=2,
+            )
 
     async def __aenter__(self) -> Lease:
         return self
