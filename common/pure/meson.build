@@ -8,7 +8,7 @@ pure_sources = files(
   'event/bundle.c', 'event/bundle_check.c', 'event/cost.c', 'event/event.c', 'event/event_payload.c', 'event/outcome.c', 'event/reader.c', 'event/rights.c',
   'event/approval.c', 'event/lease_id.c', 'event/rotation.c',
   'cert/cert.c', 'cert/cert_codec.c', 'cert/epoch_proof.c', 'cert/epoch_proof_codec.c',
-  'cert/members.c', 'cert/statement.c', 'cert/verify.c',
+  'cert/members.c', 'cert/recovery_expiry.c', 'cert/statement.c', 'cert/verify.c',
   'evidence/evidence.c', 'evidence/signed_message.c',
   'feed/feed.c', 'feed/feed_share.c', 'feed/want.c', 'fold/fold.c',
   'governance/electorate.c', 'governance/headcount.c', 'governance/parameter.c', 'governance/rules.c',

@@ -14,7 +14,7 @@ GRANT SELECT ON schema_migration TO apm2_consensus, apm2_anti_entropy, apm2_read
 GRANT SELECT, UPDATE ON fence, safety TO apm2_consensus;
 GRANT SELECT, INSERT ON chain, segment, bundle_index TO apm2_consensus;
 GRANT SELECT, INSERT, UPDATE ON committed TO apm2_consensus;
-GRANT SELECT, INSERT ON epoch_proof TO apm2_consensus;
+GRANT SELECT, INSERT, DELETE ON epoch_proof TO apm2_consensus;
 GRANT SELECT ON epoch_v1 TO apm2_consensus, apm2_anti_entropy, apm2_byzantine_monitor, apm2_read;
 GRANT SELECT, INSERT, DELETE ON block TO apm2_consensus;
 GRANT SELECT ON schema_migration TO apm2_byzantine_monitor;

@@ -19,6 +19,7 @@ authority_sources = files(
   'authority/derived.c', 'authority/table.c',
   'authority/config_change.c', 'authority/namespace.c', 'authority/parameter.c',
   'authority/validator.c', 'authority/validator_plan.c',
+  'authority/recovered.c', 'authority/token.c',
 )
 consensus_authority = static_library('consensus_authority', authority_sources,
   include_directories: root_inc, dependencies: pure_dep)
@@ -61,6 +62,7 @@ consensus_parts = files(
   'reads/read_line.c', 'reads/read_rounds.c', 'reads/reader_proofs.c', 'reads/reads.c',
   'epochs/approve.c', 'epochs/joining.c', 'epochs/newest.c', 'epochs/next_keys.c',
   'epochs/proofs.c', 'epochs/recover.c', 'epochs/recovery.c', 'epochs/seating.c',
+  'epochs/kept_cards.c', 'epochs/outcasts.c', 'epochs/pause.c', 'epochs/standing.c',
   'epochs/visiting.c',
   'catchup/offer.c', 'catchup/sync.c',
   'status/blocks.c', 'status/gauges.c', 'status/health.c', 'status/notes.c', 'status/parameters.c', 'status/roots.c',

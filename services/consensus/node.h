@@ -137,6 +137,8 @@ CONSENSUS_MESSAGES(NODE_HANDLER)
     X(full_share, reads)                                                                           \
     X(epochs, epochs)                                                                              \
     X(learn, epochs)                                                                               \
+    X(pause, epochs)                                                                               \
+    X(standing, epochs)                                                                            \
     X(recover, epochs)                                                                             \
     X(trace, status)                                                                               \
     X(parameters, status)                                                                          \

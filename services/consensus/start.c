@@ -2,11 +2,14 @@
  * core. */
 #include "services/consensus/node.h"
 
+#include <limits.h>
 #include <poll.h>
 #include <sodium.h>
 #include <stdlib.h>
 
+#include "common/platform/ledger/ledger_import.h"
 #include "common/platform/os/clock.h"
+#include "common/platform/os/file.h"
 #include "common/platform/os/log.h"
 #include "common/platform/os/mem.h"
 #include "common/pure/base/must.h"
@@ -208,6 +211,10 @@ static bool choose_record(struct node *node, struct safety_record *ret_record)
     enum safety_start start = safety_reconcile(&found, ret_record, &reason);
 
     status_note_start(&node->status, reason);
+    if (found.file != NULL)
+        node->epochs.record_instance = found.file->instance;
+    node->epochs.awaits_pin =
+        found.file != NULL && !found.file->observing && !hash_eq(&found.file->instance, &instance);
     switch (start) {
     case SAFETY_START_FILE:
         return true;
@@ -238,6 +245,45 @@ static void feed_proof(struct node *node)
         input.qc = &proof.qc;
     else
         input.cc = &proof.cc;
+    driver_input(&node->driver, &input);
+}
+
+static bool read_backup_proof(const struct node *node, struct commit_proof *ret_proof)
+{
+    char path[PATH_MAX];
+    struct buf bytes;
+
+    (void)snprintf(path, sizeof(path), "%s/" LEDGER_PROOF_NAME,
+                   conf_str(node->env->conf, SETTING_data_dir));
+    if (file_read(path, QC_BYTES_MAX, &bytes) != APM_OK)
+        return false;
+    bool is_good = commit_proof_decode(buf_span(&bytes), ret_proof) == CERT_OK &&
+                   commit_proof_verify(core_set(node->driver.core), ret_proof) == CERT_OK;
+    buf_release(&bytes);
+    return is_good;
+}
+
+/* The last blocks of an imported backup, as a range: the core takes that even while it waits for
+ * the root of an epoch that only the safety record knows. */
+static void feed_backup_end(struct node *node)
+{
+    struct wire_header headers[CHAIN_WINDOW];
+    struct hash newest_first[CHAIN_WINDOW], ids[CHAIN_WINDOW];
+    struct commit_proof proof;
+    struct input input = {.kind = INPUT_RANGE, .from = VALIDATOR_NONE};
+
+    if (!read_backup_proof(node, &proof))
+        return;
+    const struct hash last = commit_proof_block(&proof);
+    uint32_t n = block_pool_chain(&node->pool, &last, newest_first, CHAIN_WINDOW);
+    for (uint32_t i = 0; i < n; i++) {
+        ids[i] = newest_first[n - 1 - i];
+        headers[i] = block_pool_find(&node->pool, &ids[i])->header;
+    }
+    input.range.headers = headers;
+    input.range.ids = ids;
+    input.range.n = n;
+    input.range.proof = &proof;
     driver_input(&node->driver, &input);
 }
 
@@ -292,12 +338,19 @@ static bool is_on_chain(const struct kept_proof *proof, const struct tip *tip)
     return proof->epoch <= tip->rank.epoch || hash_eq(&proof->root, &tip->block);
 }
 
+/* The database has blocks of an earlier epoch where the proof says that a later one had begun. */
+static bool is_of_other_branch(const struct epoch_proof *proof, const struct tip *tip)
+{
+    return epoch_proof_epoch(proof) > tip->rank.epoch && epoch_proof_height(proof) < tip->height;
+}
+
 /* The newest epoch whose root the database has, by rules that this program knows. Later ones follow
  * when the core has come so far.
  * The record has the newest proof, even if the database does not. NULL: epoch 1. */
 static struct epoch_proof *find_epoch(struct node *node, const struct safety_record *record)
 {
-    if (record->proof.kind != EPOCH_PROOF_NONE)
+    if (record->proof.kind != EPOCH_PROOF_NONE &&
+        !is_of_other_branch(&record->proof, &node->loaded.tip))
         epochs_keep(&node->epochs, &record->proof, false);
     recovery_take_up(&node->epochs);
     const struct kept_proof *kept = epochs_at(&node->epochs, node->loaded.tip.height);
@@ -354,6 +407,7 @@ static void on_loaded(void *context)
     restore_roots(node);
     free(record);
     driver_run(&node->driver);
+    pause_read(&node->epochs);
     begin_metrics(node);
     peers_begin_watch(&node->peers);
     LOG_INFO("loaded", F_U64("height", node->loaded.tip.height),
@@ -363,6 +417,7 @@ static void on_loaded(void *context)
     recovery_recall(&node->epochs);
     ignored_load(&node->ignored);
     feed_proof(node);
+    feed_backup_end(node);
     feed_blocks(node);
 }
 

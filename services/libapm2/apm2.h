@@ -269,7 +269,7 @@ APM2_API bool apm2_session_ask(struct apm2_session *session, const struct apm2_q
  * it if it does not exist yet. Asked for one after the other, they show all that happens. */
 struct apm2_place {
     const char *space; /* NULL: the session's */
-    uint64_t seq;      /* from 0; a lease's token is the number of its record */
+    uint64_t seq;      /* from 0; a lease's token names the record that granted it, too */
     uint64_t wait_ms;
 };
 APM2_API bool apm2_session_record(struct apm2_session *session, const struct apm2_place *place,

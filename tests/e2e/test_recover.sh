@@ -33,8 +33,8 @@ grep -q '3 of 3 T0 keys, and 0 of 3 new ones' "$WORK/replace" || fail "$(<"$WORK
     fail "replace-t0: $(<"$WORK/replace")"
 wait_until 10 "the T0 keys are replaced on n1" status_has n1 epoch 2
 
-apm2 consensus recover --approve-with "${t0[@]}" --yes >"$WORK/early" 2>&1 &&
-    fail "a cluster that works was recovered"
+apm2 consensus recover --card "$DIR/n1/keys/n1.card.json" --approve-with "${t0[@]}" --yes \
+    >"$WORK/early" 2>&1 && fail "validators that work were thrown out"
 grep -q 'a quorum of the validators works' "$WORK/early" || fail "early: $(<"$WORK/early")"
 
 # ---- the disks are lost ----
@@ -137,7 +137,7 @@ apm2 --node n2 governance submit "$WORK/other.json" >"$WORK/other" 2>&1 ||
 APM2_LIMIT_S=10 apm2 dev restart n1 >"$WORK/restart" 2>&1 &
 says_two() {
     apm2 --node "$1" consensus status >"$WORK/status.$1" 2>&1
-    [[ $? == 2 ]] && grep -q 'T0 signed two recoveries for epoch 4' "$WORK/status.$1"
+    [[ $? == 2 ]] && grep -q 'T0 signed two recoveries' "$WORK/status.$1"
 }
 for node in n1 n2; do
     wait_until 30 "$node says that there are two clusters" says_two "$node"

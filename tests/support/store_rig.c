@@ -141,7 +141,7 @@ static void load_epoch(void *context, uint64_t epoch, struct span proof)
 
 void rig_put_epoch(struct rig *rig, uint64_t epoch)
 {
-    store_put_epoch(rig->store, epoch, span_of(&epoch, sizeof(epoch)));
+    store_put_epoch(rig->store, epoch - 1, epoch, span_of(&epoch, sizeof(epoch)));
 }
 
 bool rig_has_put_epoch(const struct rig *rig)

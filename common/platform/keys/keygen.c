@@ -348,6 +348,38 @@ enum apm_err keygen_resume(const char *key_file, struct error_detail *ret_detail
     return is_interrupted ? keygen_take_up(key_file, ret_detail) : err;
 }
 
+bool keygen_has_record(const char *key_file, const struct card *card)
+{
+    struct slot_file *file = NULL;
+    struct wire_safety record;
+    struct span bytes;
+    uint64_t counter;
+    bool is_torn;
+    char path[PATH_MAX];
+
+    if (!keygen_sibling(key_file, "safety", path, sizeof(path)))
+        return false;
+    enum apm_err err = slot_file_open(path, &file);
+    if (err != APM_OK)
+        return err != APM_ERR_NOT_FOUND && err != APM_ERR_CORRUPT;
+    slot_file_newest(file, &counter, &bytes, &is_torn);
+    bool is_usable = wire_decode_as(WIRE_safety, bytes, &record) == WIRE_OK &&
+                     record.observing == 0 && hash_eq(&record.instance, &card->instance);
+    slot_file_close(&file);
+    return is_usable;
+}
+
+enum apm_err keygen_renew_in_place(const char *key_file, struct card *ret_card,
+                                   struct error_detail *ret_detail)
+{
+    char next[PATH_MAX];
+
+    if (!keygen_sibling(key_file, "next.pem", next, sizeof(next)))
+        return explain(ret_detail, APM_ERR_BAD_INPUT, "%s: must end in .pem", key_file);
+    enum apm_err err = keygen_renew(key_file, next, ret_card, ret_detail);
+    return err == APM_OK ? keygen_take_up(key_file, ret_detail) : err;
+}
+
 enum apm_err key_new(const char *output, const struct passphrase *passphrase, struct key *ret_key,
                      struct error_detail *ret_detail)
 {

@@ -55,6 +55,14 @@ WARN_UNUSED enum apm_err keygen_next_card(const char *key_file, struct card *ret
 /* Repeats a keygen_take_up that was interrupted. */
 WARN_UNUSED enum apm_err keygen_resume(const char *key_file, struct error_detail *ret_detail);
 
+/* False: the safety record beside the key is missing, damaged, marked as outdated, or not the one
+ * that the card names. A record that cannot be opened for another reason counts as there. */
+bool keygen_has_record(const char *key_file, const struct card *card);
+
+/* keygen_renew and keygen_take_up in one, for a node that does not run. */
+WARN_UNUSED enum apm_err keygen_renew_in_place(const char *key_file, struct card *ret_card,
+                                               struct error_detail *ret_detail);
+
 /* An actor's key: ed25519 only. passphrase and ret_key may be NULL. */
 WARN_UNUSED enum apm_err key_new(const char *output, const struct passphrase *passphrase,
                                  struct key *ret_key, struct error_detail *ret_detail);

@@ -114,6 +114,10 @@ static enum apm_err take_block(struct import *import, const struct wire_backup_b
         return is_malformed(import, block->height);
     import->proven[block->height % EXECUTED_ROOTS] = block->proof.size > 0;
     import->cited = header.prev_height;
+    if (block->proof.size > 0 && block->proof.size <= sizeof(import->report.proof)) {
+        memcpy(import->report.proof, block->proof.data, block->proof.size);
+        import->report.proof_size = block->proof.size;
+    }
     return import->restore != NULL ? put_block(import, block, &proposal, &header) : APM_OK;
 }
 
@@ -309,6 +313,12 @@ static enum apm_err try(struct import *import)
         err = replace(import);
     ledger_restore_close(&import->restore);
     return err;
+}
+
+enum apm_err ledger_read_through(const struct ledger_import *plan, struct ledger_error *ret_error)
+{
+    struct import import = {.plan = plan, .error = ret_error};
+    return read_file(&import);
 }
 
 enum apm_err ledger_check(const struct ledger_import *plan, struct ledger_import_report *ret_report,

@@ -15,6 +15,9 @@
 
 /* The name under which a node looks for one in its data directory. */
 #define LEDGER_FILE_NAME "ledger.db"
+/* Beside it after an import: the commit proof of the file's last block. The import leaves the last
+ * blocks to consensus, which commits them by this proof even if no other node has one. */
+#define LEDGER_PROOF_NAME "ledger.proof"
 
 struct ledger_import {
     const char *path;
@@ -40,6 +43,8 @@ struct ledger_import_report {
     enum ledger_import_result result;
     uint64_t height;             /* that the node has now */
     struct ledger_source source; /* the file's */
+    size_t proof_size;
+    uint8_t proof[QC_BYTES_MAX]; /* the last commit proof in the file */
 };
 
 /* CORRUPT, GENESIS: the file is refused. PROGRAM_TOO_OLD: the file or the node's own ledger follows
@@ -48,6 +53,10 @@ struct ledger_import_report {
 WARN_UNUSED enum apm_err ledger_import(const struct ledger_import *plan,
                                        struct ledger_import_report *ret_report,
                                        struct ledger_error *ret_error);
+
+/* Whether the file is whole, and of this cluster. It needs no database, and verifies no block. */
+WARN_UNUSED enum apm_err ledger_read_through(const struct ledger_import *plan,
+                                             struct ledger_error *ret_error);
 
 /* Whether the file holds, to its last byte: nothing is changed, and consensus may run. The database
  * only lends room. */

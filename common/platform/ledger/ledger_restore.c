@@ -237,9 +237,9 @@ enum apm_err ledger_restore_epoch(struct ledger_restore *restore, uint64_t epoch
                                   struct ledger_error *ret_error)
 {
     enum apm_err err = run_all(restore, &ledger_write_drop_epoch, epoch, ret_error);
-    return err == APM_OK
-               ? ask(restore, ledger_write_epoch(restore->fence, epoch, proof), NULL, ret_error)
-               : err;
+    return err == APM_OK ? ask(restore, ledger_write_epoch(restore->fence, epoch - 1, epoch, proof),
+                               NULL, ret_error)
+                         : err;
 }
 
 enum apm_err ledger_restore_settle(struct ledger_restore *restore, struct ledger_error *ret_error)

@@ -39,7 +39,9 @@ static const struct db_statement statements[] = {
                      " AND NOT EXISTS (SELECT 1 FROM committed c WHERE c.height = b.height"
                      " AND c.block = b.id) AND " IF_FENCED},
 
-    [PUT_EPOCH] = {"put_epoch", "INSERT INTO epoch_proof (epoch, proof)"
+    [PUT_EPOCH] = {"put_epoch", "WITH cut AS (DELETE FROM epoch_proof WHERE epoch > $4::bigint"
+                                " AND epoch < $2::bigint AND " IF_FENCED ")"
+                                " INSERT INTO epoch_proof (epoch, proof)"
                                 " SELECT $2::bigint, $3::bytea WHERE " IF_FENCED
                                 " ON CONFLICT (epoch) DO NOTHING"},
 };
@@ -59,9 +61,11 @@ struct db_query ledger_write_block(uint64_t fence, const struct ledger_row *row)
                     db_u64(row->proposal.size + row->bundles.size));
 }
 
-struct db_query ledger_write_epoch(uint64_t fence, uint64_t epoch, struct span proof)
+struct db_query ledger_write_epoch(uint64_t fence, uint64_t after, uint64_t epoch,
+                                   struct span proof)
 {
-    return DB_QUERY(&statements[PUT_EPOCH], db_u64(fence), db_u64(epoch), db_bytes(proof));
+    return DB_QUERY(&statements[PUT_EPOCH], db_u64(fence), db_u64(epoch), db_bytes(proof),
+                    db_u64(after));
 }
 
 struct db_query ledger_write_drop_losers(uint64_t fence, uint64_t first, uint64_t last)

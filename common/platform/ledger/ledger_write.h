@@ -23,8 +23,9 @@ struct db_query ledger_write_chain(uint64_t fence, const struct hash *chain);
 /* A block's body, committed or not. Uses `block`, `rank`, `height`, `parent`, `proposal`,
  * `n_bundles` and `bundles` of the row. */
 struct db_query ledger_write_block(uint64_t fence, const struct ledger_row *row);
-/* `proof`: an epoch_proof record. */
-struct db_query ledger_write_epoch(uint64_t fence, uint64_t epoch, struct span proof);
+/* `proof`: an epoch_proof record. Removes those between the epoch `after` and this one. */
+struct db_query ledger_write_epoch(uint64_t fence, uint64_t after, uint64_t epoch,
+                                   struct span proof);
 /* Removes the bodies from height `first` to `last` that were not committed. */
 struct db_query ledger_write_drop_losers(uint64_t fence, uint64_t first, uint64_t last);
 

@@ -13,6 +13,9 @@
 #define RULES_PROMPT_CLEANUP 2u /* new leases free those that are over (authority/lease.c) */
 #define RULES_QUEUES 3u         /* waiters get a lease in order (authority/lease_wait.h) */
 
+/* From these rules on a recovery expires, may seat new keys, and raises all tokens (EPOCH 7). */
+#define RULES_RECOVERY 3u
+
 extern const uint64_t rules_known;
 
 #endif

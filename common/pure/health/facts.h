@@ -86,9 +86,11 @@ struct facts {
     bool lacks_journal;    /* this node: its votes wait for the database */
     const char *full_disk; /* this node: a directory that it writes to, where no room is left */
     uint64_t height, tip_height;
-    uint64_t other_recovery; /* T0 signed two for this epoch, and the node follows one; 0: no */
-    bool has_rival;          /* somebody follows a recovery that this cluster has left behind */
-    bool is_on_dead_branch;  /* the cluster went on without this node's last blocks */
+    uint64_t other_recovery;   /* T0 signed two for this epoch, and the node follows one; 0: no */
+    bool has_expired_recovery; /* the node follows one that got no block in time */
+    bool is_paused;            /* by an operator, for a recovery */
+    bool has_rival;            /* somebody follows a recovery that this cluster has left behind */
+    bool is_on_dead_branch;    /* the cluster went on without this node's last blocks */
 
     uint64_t n_waiting;      /* bundles */
     uint64_t waiting_ms;     /* the oldest of them */

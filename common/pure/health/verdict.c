@@ -172,6 +172,24 @@ static void judge_recoveries(const struct facts *facts, struct verdict *verdict)
                    facts, "consensus validators");
 }
 
+static void judge_awaited_recovery(const struct facts *facts, struct verdict *verdict)
+{
+    const char *self = facts->validators[facts->self].id;
+
+    if (facts->has_expired_recovery)
+        reason_ask(reason_add(verdict, LEVEL_CRITICAL,
+                              "%s follows a recovery that expired before its first block: unless "
+                              "another node has that block, T0 has to sign a new one",
+                              self),
+                   facts, "consensus recover");
+    if (facts->is_paused)
+        reason_ask(reason_add(verdict, LEVEL_CRITICAL,
+                              "%s is paused: it proposes nothing until T0 recovers the cluster, or "
+                              "until `apm2 consensus resume`",
+                              self),
+                   facts, "consensus recover");
+}
+
 static void judge_branch(const struct facts *facts, struct verdict *verdict)
 {
     if (facts->is_on_dead_branch)
@@ -385,6 +403,7 @@ void verdict_reach(const struct facts *facts, struct verdict *ret_verdict)
         judge_disk(facts, &verdict);
         judge_journal(facts, &verdict);
         judge_recoveries(facts, &verdict);
+        judge_awaited_recovery(facts, &verdict);
         judge_branch(facts, &verdict);
         judge_seat(facts, &verdict);
         if (facts->is_loading || !judge_outsider(facts, &verdict))

@@ -16,13 +16,15 @@ static enum apm_err make_args(const struct invocation *invocation, json_t **ret_
         *ret_args = json_pack("{s:s}", "bundle", bundle.text);
         return APM_OK;
     }
-    if (!has_option(invocation, OPTION_seq))
-        return command_fail(error, APM_ERR_USAGE, "name a bundle, or a record with --seq");
-    enum apm_err err =
-        parse_u64(invocation, OPTION_seq, (struct bounds){0, INT64_MAX}, &seq, error);
+    bool is_token = has_option(invocation, OPTION_token);
+    if (is_token == has_option(invocation, OPTION_seq))
+        return command_fail(error, APM_ERR_USAGE,
+                            "name a bundle, or a record with --seq or with --token");
+    enum apm_err err = parse_u64(invocation, is_token ? OPTION_token : OPTION_seq,
+                                 (struct bounds){0, INT64_MAX}, &seq, error);
     if (err == APM_OK)
-        *ret_args = json_pack("{s:s, s:I}", "namespace", space != NULL ? space : "kernel", "seq",
-                              (json_int_t)seq);
+        *ret_args = json_pack("{s:s, s:I}", "namespace", space != NULL ? space : "kernel",
+                              is_token ? "token" : "seq", (json_int_t)seq);
     return err;
 }
 

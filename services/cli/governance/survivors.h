@@ -1,15 +1,21 @@
 /*
- * survivors - what is left of a cluster that has lost its quorum, and how it goes on.
+ * survivors - what is left of a cluster after a disaster, and how it goes on.
  */
 #ifndef APM2_CLI_SURVIVORS_H
 #define APM2_CLI_SURVIVORS_H
 
 #include "services/cli/governance/recovery.h"
 
-/* Asks every node that this host reaches. Those validators that work go on, from the highest block
- * that one of them has committed. REJECTED: a quorum works. */
-WARN_UNUSED enum apm_err survivors_plan(const struct invocation *invocation, const char *reason,
+/* The validators of roll_call go on, from the highest block that a node of this host has committed.
+ * REJECTED: the plan would throw out validators that work, or lose blocks that one still has. */
+WARN_UNUSED enum apm_err survivors_plan(const struct invocation *invocation,
                                         struct recovery_plan **ret_plan,
+                                        struct command_error *ret_error);
+
+/* Pauses the nodes of this host for a while, and moves the plan to the block at which they stop.
+ * For a plan that is signed and submitted at once, while the cluster may still be committing. */
+WARN_UNUSED enum apm_err survivors_hold(const struct invocation *invocation,
+                                        struct recovery_plan *plan,
                                         struct command_error *ret_error);
 
 /* For a change that cannot be decided any more: prepares the recovery that has to come first, in a
@@ -18,8 +24,10 @@ WARN_UNUSED enum apm_err survivors_plan(const struct invocation *invocation, con
 WARN_UNUSED enum apm_err survivors_need_quorum(const struct invocation *invocation,
                                                struct command_error *ret_error);
 
-/* Brings a plan with enough signatures to them, and waits until it is in force. REJECTED: a
- * quorum works, or one of them has committed more than the plan knows of. */
+/* ---- survivors_submit.c ---- */
+
+/* Brings a plan with enough signatures to them, and waits until they have committed a block.
+ * REJECTED: as for survivors_plan, or it has expired, or another recovery came first. */
 WARN_UNUSED enum apm_err survivors_recover(const struct invocation *invocation,
                                            const struct recovery_plan *plan,
                                            struct command_error *ret_error);

@@ -4,8 +4,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "common/platform/ledger/ledger_import.h"
 #include "common/platform/os/clock.h"
+#include "common/platform/os/file.h"
 #include "common/platform/os/new_file.h"
 #include "services/cli/line/say.h"
 
@@ -91,6 +91,21 @@ static void put_away(const char *path, const char *suffix)
         return;
 }
 
+enum apm_err ledger_arrival_import(const char *data_dir, const struct ledger_import *plan,
+                                   struct ledger_import_report *ret_report,
+                                   struct ledger_error *ret_error)
+{
+    char path[PATH_MAX];
+    enum apm_err err = ledger_import(plan, ret_report, ret_error);
+
+    if (err != APM_OK || ret_report->result != LEDGER_IMPORTED || ret_report->proof_size == 0)
+        return err;
+    (void)snprintf(path, sizeof(path), "%s/" LEDGER_PROOF_NAME, data_dir);
+    err = new_file_replace(path, span_of(ret_report->proof, ret_report->proof_size), 0644);
+    return err == APM_OK ? err
+                         : ledger_fail(ret_error, err, "%s: %s", path, file_write_err_text(err));
+}
+
 static enum apm_err take(const struct conf *conf, const struct db_console_setup *database,
                          const char *path, struct ledger_import_report *ret_report,
                          struct ledger_error *error)
@@ -100,7 +115,8 @@ static enum apm_err take(const struct conf *conf, const struct db_console_setup 
     if (genesis_read(conf_str(conf, SETTING_genesis), &genesis, &detail) != APM_OK)
         return ledger_fail(error, APM_ERR_CONFIG, "%s", detail.text);
     const struct ledger_import plan = {.path = path, .genesis = genesis, .database = database};
-    enum apm_err err = ledger_import(&plan, ret_report, error);
+    enum apm_err err =
+        ledger_arrival_import(conf_str(conf, SETTING_data_dir), &plan, ret_report, error);
     genesis_destroy(&genesis);
     return err;
 }

@@ -13,6 +13,7 @@
 
 #include "common/platform/conf/conf.h"
 #include "common/platform/db/db_console.h"
+#include "common/platform/ledger/ledger_import.h"
 
 struct ledger_arrival {
     bool is_there;
@@ -22,5 +23,11 @@ struct ledger_arrival {
 
 struct ledger_arrival ledger_arrival_take(const struct conf *conf,
                                           const struct db_console_setup *database);
+
+/* ledger_import, which also leaves LEDGER_PROOF_NAME in the data directory. */
+WARN_UNUSED enum apm_err ledger_arrival_import(const char *data_dir,
+                                               const struct ledger_import *plan,
+                                               struct ledger_import_report *ret_report,
+                                               struct ledger_error *ret_error);
 
 #endif

@@ -2,7 +2,9 @@
 #include "common/pure/base/must.h"
 #include "services/consensus/authority/actor.h"
 #include "services/consensus/authority/capability.h"
+#include "services/consensus/authority/recovered.h"
 #include "services/consensus/authority/share.h"
+#include "services/consensus/authority/token.h"
 #include "services/consensus/authority/validator.h"
 
 #define LEASES_DEFAULT 65536u
@@ -135,6 +137,8 @@ void authority_lay_out(struct authority *authority, struct arena *arena)
 
     lay_out_nonces(authority, arena);
     authority->validators = arena_take(arena, 1, sizeof(*authority->validators));
+    authority->recovered = arena_take(arena, 1, sizeof(*authority->recovered));
+    authority->tokens = arena_take(arena, 1, sizeof(*authority->tokens));
 }
 
 struct hash entry_key(const char *tag, struct span space, struct span name)

@@ -120,14 +120,11 @@ void authority_members(const struct authority *authority, struct members *ret_me
 /* In force after the newest executed block. */
 const struct t0_set *authority_t0(const struct authority *authority);
 
-/* Are all of them validators now? Only such may go on by a recovery (EPOCH 7). */
-bool authority_knows(const struct authority *authority, const struct members *next);
-
 /* Changes with every card that comes or goes. */
 uint64_t authority_cards_version(const struct authority *authority);
 
 struct card_view {
-    struct span card; /* a card record */
+    struct span card; /* a card record; size 0: a recovery seated it without one */
     struct member member;
     bool is_candidate;
     uint64_t expires_at_ms; /* a candidate's: it takes its place before, or never */
@@ -150,6 +147,7 @@ enum outcome authority_judge_change(const struct authority *authority,
 
 struct lease_view {
     struct hash id;
+    uint64_t number;     /* of the record that granted it */
     uint64_t token;      /* a later grant has a higher one */
     struct hash session; /* the lease that this one ends with; zero: none */
     uint32_t n_members;  /* leases that end with this one */
@@ -164,6 +162,16 @@ struct lease_view {
     bool is_provisional; /* granted to a waiter that has not claimed it; ttl_ms is what it asked for
                           */
 };
+
+enum token_origin {
+    TOKEN_OF_RECORD, /* which need not exist yet, nor be a grant */
+    TOKEN_CUT,       /* only history that a recovery has cut can have granted it */
+    TOKEN_FORGOTTEN, /* it is from too many recoveries ago */
+};
+
+/* Which record a token of the namespace stands for. */
+enum token_origin authority_find_token(const struct authority *authority, struct span space,
+                                       uint64_t token, uint64_t *ret_number);
 
 enum capability_state { CAPABILITY_LIVE, CAPABILITY_ENDED_REVOKED, CAPABILITY_ENDED_EXPIRED };
 

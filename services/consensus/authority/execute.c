@@ -12,6 +12,7 @@
 #include "services/consensus/authority/lease_wait.h"
 #include "services/consensus/authority/namespace.h"
 #include "services/consensus/authority/parameter.h"
+#include "services/consensus/authority/recovered.h"
 #include "services/consensus/authority/root.h"
 #include "services/consensus/authority/validator.h"
 
@@ -250,7 +251,7 @@ static void begin_numbers(struct run *run)
             ledger_find(&run->execution->ledger, name_span(&authority->spaces[i]))->n_records;
 }
 
-/* The tokens of leases are numbers in the ledger, given before the records were written. */
+/* Leases got the numbers of their records before these were written. */
 static void check_numbers(const struct run *run)
 {
     const struct authority *authority = &run->execution->authority;
@@ -320,6 +321,7 @@ void execution_begin(struct execution *execution, const struct wire_header *head
     authority_follow_rules(&execution->authority, header->rules_version);
     lease_queue_forget_changes(&execution->authority);
     begin_numbers(run);
+    recovered_begin_block(&execution->authority, &run->derived);
     do_upkeep(run);
 }
 
@@ -398,7 +400,7 @@ void execution_apply(struct execution *execution, const struct wire_header *head
 
 void execution_recover(struct execution *execution, const struct members *next)
 {
-    validators_recover(&execution->authority, next);
+    recovered_take_up(&execution->authority, next);
 }
 
 uint64_t execution_height(struct execution *execution)

@@ -11,6 +11,7 @@
 #include "services/consensus/authority/payer.h"
 #include "services/consensus/authority/root.h"
 #include "services/consensus/authority/share.h"
+#include "services/consensus/authority/token.h"
 
 #define LEASE_TAG "apm2/lease/1"
 /* In one block, to find leases whose capability or session has ended. */
@@ -260,7 +261,8 @@ static void make(const struct act *act, uint32_t slot, uint32_t payer, uint64_t 
     *lease = (struct lease){
         .id = lease_id(act->bundle, act->position),
         .issuer = authority->actors[act->actor].key,
-        .token = act->number,
+        .number = act->number,
+        .token = token_of(authority, act->number),
         .session = asked->session,
         .space = act->space,
         .payer = payer,
@@ -413,7 +415,7 @@ static enum outcome look_up(const struct act *act, struct span resource, const s
     uint32_t slot = lease_find(authority, act->space, resource);
     const struct lease *lease = slot == SLOT_NONE ? NULL : &authority->leases[slot];
 
-    if (hash_is_zero(id) && (lease == NULL || lease->token < act->bundle_number))
+    if (hash_is_zero(id) && (lease == NULL || lease->number < act->bundle_number))
         return OUTCOME_LEASE_UNNAMED;
     if (lease == NULL || (!hash_is_zero(id) && !hash_eq(id, &lease->id)) ||
         lease_is_over(authority, lease, act->time_ms))

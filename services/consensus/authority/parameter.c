@@ -63,6 +63,12 @@ enum outcome parameter_judge(const struct authority *authority,
                                      asked->approvals);
 }
 
+void parameter_set_rules(struct authority *authority, uint64_t rules)
+{
+    authority->parameters.rules_version = rules;
+    put(authority);
+}
+
 enum outcome parameter_change(const struct act *act)
 {
     struct authority *authority = act->authority;

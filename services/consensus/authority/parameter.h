@@ -15,4 +15,7 @@ enum outcome parameter_judge(const struct authority *authority,
 /* Changes nothing unless it is APPLIED. */
 enum outcome parameter_change(const struct act *act);
 
+/* A recovery names the rules of its epoch. */
+void parameter_set_rules(struct authority *authority, uint64_t rules);
+
 #endif

@@ -58,6 +58,7 @@ static struct lease_view view_lease(const struct authority *authority, uint32_t 
 
     return (struct lease_view){
         .id = lease->id,
+        .number = lease->number,
         .token = lease->token,
         .session = lease->session,
         .n_members = lease->n_members,

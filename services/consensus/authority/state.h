@@ -28,7 +28,8 @@ struct name {
 struct lease {
     struct hash id; /* first: lease_ids finds it here */
     struct key issuer;
-    uint64_t token;          /* the number of the record that granted it, in its namespace */
+    uint64_t number;         /* of the record that granted it, in its namespace */
+    uint64_t token;          /* that number plus the offset of that time (token.h) */
     struct hash session;     /* the id of the lease that it ends with; zero: none */
     uint32_t n_members;      /* leases that end with this one */
     uint32_t next, previous; /* in its ring (lease_session.h) */
@@ -169,6 +170,8 @@ struct changes {
     uint8_t bytes[8 * KIB]; /* more than the longest entry */
 };
 
+struct recovered;
+struct tokens;
 struct validators;
 
 struct authority {
@@ -212,6 +215,8 @@ struct authority {
 
     struct nonces nonces;
     struct validators *validators;
+    struct recovered *recovered;
+    struct tokens *tokens;
 
     struct hash root; /* without the changes that are still to be hashed */
     struct changes changes;

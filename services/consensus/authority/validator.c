@@ -4,19 +4,28 @@
 #include "services/consensus/authority/validator_plan.h"
 
 #define SEAT_TAG "apm2/validator/1"
+#define NAMELESS_TAG "apm2/nameless-validator/1"
 #define CANDIDATE_TAG "apm2/candidate/1"
 #define FORMER_TAG "apm2/former-validator/1"
 #define ROOT_SET_TAG "apm2/root-set/1"
 
 /* ---- changes ---- */
 
+static struct hash key_of_seat(const char *tag, const struct seat *seat)
+{
+    return seat->id.size > 0
+               ? entry_key(tag, span_of(NULL, 0), name_span(&seat->id))
+               : entry_key(NAMELESS_TAG, span_of(NULL, 0), hash_span(&seat->member.card));
+}
+
 static void put_seat(struct authority *authority, const char *tag, const struct seat *seat)
 {
     uint8_t bytes[CARD_BYTES_MAX + 32];
     struct writer writer = writer_of(bytes, sizeof(bytes));
-    struct hash key = entry_key(tag, span_of(NULL, 0), name_span(&seat->id));
+    struct hash key = key_of_seat(tag, seat);
 
-    writer_bin(&writer, span_of(seat->card, seat->card_size));
+    writer_bin(&writer, seat_is_bare(seat) ? span_of(&seat->member, sizeof(seat->member))
+                                           : span_of(seat->card, seat->card_size));
     writer_u64(&writer, seat->expires_at_ms);
     authority_put(authority, &key, &writer);
 }
@@ -35,7 +44,7 @@ static void put_t0(struct authority *authority)
 
 static void forget_seat(struct authority *authority, const char *tag, const struct seat *seat)
 {
-    struct hash key = entry_key(tag, span_of(NULL, 0), name_span(&seat->id));
+    struct hash key = key_of_seat(tag, seat);
 
     authority_remove(authority, &key);
 }
@@ -114,7 +123,7 @@ static void take_back(struct authority *authority, uint32_t at, uint64_t time_ms
 static void end_candidacy(struct authority *authority, const struct seat *seat)
 {
     const struct validators *validators = authority->validators;
-    uint32_t at = seat_find(validators->candidates, validators->n_candidates, name_span(&seat->id));
+    uint32_t at = seat_of(validators->candidates, validators->n_candidates, &seat->member.card);
 
     if (at < validators->n_candidates)
         drop_candidate(authority, at);
@@ -205,17 +214,7 @@ static bool stays(const struct members *next, const struct seat *seat)
     return members_pin(next, &seat->member.key, &seat->member.instance) < next->n;
 }
 
-bool authority_knows(const struct authority *authority, const struct members *next)
-{
-    const struct validators *validators = authority->validators;
-    uint32_t n = 0;
-
-    for (uint32_t i = 0; i < validators->n; i++)
-        n += stays(next, &validators->seats[i]);
-    return n > 0 && n == next->n;
-}
-
-void validators_recover(struct authority *authority, const struct members *next)
+void validators_keep_named(struct authority *authority, const struct members *next)
 {
     struct validators *validators = authority->validators;
     uint32_t n = 0;
@@ -233,6 +232,63 @@ void validators_recover(struct authority *authority, const struct members *next)
         drop_seat(authority, i - 1);
     }
     validators->version++;
+}
+
+static bool is_same_member(const struct member *a, const struct member *b)
+{
+    return hash_eq(&a->card, &b->card) && key_eq(&a->key, &b->key) &&
+           hash_eq(&a->instance, &b->instance);
+}
+
+/* A key that goes on with another safety record is not retired. */
+static void unseat_unless_named(struct authority *authority, const struct seat *seat,
+                                const struct members *next)
+{
+    struct former gone = former_of(seat, authority->validators->time_ms);
+
+    for (uint32_t i = 0; i < next->n; i++) {
+        if (is_same_member(&next->list[i], &seat->member))
+            return;
+        if (key_eq(&next->list[i].key, &seat->member.key))
+            gone.key = (struct key){{0}};
+    }
+    retire(authority, gone);
+    forget_seat(authority, SEAT_TAG, seat);
+}
+
+static void seat_member(struct authority *authority, const struct validators *before,
+                        const struct member *member)
+{
+    struct validators *validators = authority->validators;
+    struct seat *seat = &validators->seats[validators->n++];
+    uint32_t at = seat_of(before->seats, before->n, &member->card);
+
+    if (at < before->n && is_same_member(&before->seats[at].member, member)) {
+        *seat = before->seats[at];
+        return;
+    }
+    *seat = (struct seat){.member = *member};
+    if (at < before->n)
+        seat->id = before->seats[at].id;
+    put_seat(authority, SEAT_TAG, seat);
+    end_candidacy(authority, seat);
+}
+
+void validators_seat_named(struct authority *authority, const struct validators *before,
+                           const struct members *next)
+{
+    struct validators *validators = authority->validators;
+
+    for (uint32_t i = 0; i < before->n; i++)
+        unseat_unless_named(authority, &before->seats[i], next);
+    validators->n = 0;
+    for (uint32_t i = 0; i < next->n; i++)
+        seat_member(authority, before, &next->list[i]);
+    validators_keep(validators);
+    if (next->t0.n > 0) {
+        validators->t0 = next->t0;
+        put_t0(authority);
+    }
 }
 
 /* ---- candidates ---- */

@@ -33,7 +33,8 @@ struct former {
     uint64_t retired_at_ms;
 };
 
-/* A card, and what of it counts for the protocol. */
+/* A card, and what of it counts for the protocol. A recovery's proof holds no cards, so the seats
+ * that it makes are *bare*: they have no card, and an id only if a validator had it before. */
 struct seat {
     struct name id;
     struct member member;
@@ -46,7 +47,7 @@ struct validators {
     uint64_t version; /* counts the changes */
     uint32_t n, n_candidates;
     uint64_t n_former;                 /* ever */
-    struct seat seats[VALIDATORS_MAX]; /* in the order of their ids */
+    struct seat seats[VALIDATORS_MAX]; /* in the order of their ids, as far as these are known */
     struct seat candidates[CANDIDATES_MAX];
     struct former former[FORMER_VALIDATORS_MAX]; /* a ring */
     struct t0_set t0;
@@ -78,8 +79,12 @@ void validators_keep(struct validators *validators);
 /* The block is executed. */
 void validators_note_block(struct validators *validators, const struct wire_header *header);
 
-/* T0 recovered the cluster: only those named keep their seats. Nothing happens if none is. */
-void validators_recover(struct authority *authority, const struct members *next);
+/* A recovery that names no rules: only those named keep their seats. Nothing happens if none is. */
+void validators_keep_named(struct authority *authority, const struct members *next);
+/* A recovery by RULES_RECOVERY: those named are the validators, in this order. `before` is a copy
+ * of the state's validators. */
+void validators_seat_named(struct authority *authority, const struct validators *before,
+                           const struct members *next);
 
 /* A candidate may sign the one event that makes it a validator, although it is no actor. */
 bool validators_is_candidate(const struct validators *validators, const struct key *key);

@@ -31,6 +31,9 @@ static struct wire_card card_of(const struct seat *seat)
 /* Two nodes share no key, record or port: others would take one for the other. */
 static bool do_clash(const struct wire_card *a, const struct seat *seat)
 {
+    if (seat_is_bare(seat))
+        return key_eq(&a->key, &seat->member.key) || hash_eq(&a->instance, &seat->member.instance);
+
     const struct wire_card b = card_of(seat);
     bool is_same_place = span_eq(a->address, b.address) && a->consensus_port == b.consensus_port;
 
@@ -64,14 +67,21 @@ bool validators_may_retire(const struct validators *validators, uint64_t time_ms
            time_ms >= oldest->retired_at_ms + APPROVAL_LIFE_MAX_MS;
 }
 
-/* Its place among the seats; n: it has none. */
-uint32_t seat_find(const struct seat *seats, uint32_t n, struct span id)
+uint32_t seat_of(const struct seat *seats, uint32_t n, const struct hash *id_digest)
 {
     uint32_t at = 0;
 
-    while (at < n && !span_eq(name_span(&seats[at].id), id))
+    while (at < n && !hash_eq(&seats[at].member.card, id_digest))
         at++;
     return at;
+}
+
+/* Its place among the seats; n: it has none. */
+uint32_t seat_find(const struct seat *seats, uint32_t n, struct span id)
+{
+    const struct hash digest = card_digest(id);
+
+    return seat_of(seats, n, &digest);
 }
 
 bool seat_comes_before(struct span a, struct span b)

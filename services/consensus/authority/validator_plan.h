@@ -41,6 +41,12 @@ bool validators_may_retire(const struct validators *validators, uint64_t time_ms
 bool seat_read(struct span bytes, struct seat *ret_seat, struct wire_card *ret_card);
 /* Its place; n: it has none. */
 uint32_t seat_find(const struct seat *seats, uint32_t n, struct span id);
+/* The same by the id's card_digest, which a bare seat has too. */
+uint32_t seat_of(const struct seat *seats, uint32_t n, const struct hash *id_digest);
+static inline bool seat_is_bare(const struct seat *seat)
+{
+    return seat->card_size == 0;
+}
 /* Bytewise, as the schedule of leaders counts (MODEL 3). */
 bool seat_comes_before(struct span a, struct span b);
 

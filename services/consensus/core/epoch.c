@@ -3,6 +3,7 @@
 #include "services/consensus/core/core_state.h"
 
 #include "common/pure/base/must.h"
+#include "common/pure/cert/recovery_expiry.h"
 
 /* A joiner has caught up when it is at most so many blocks behind: those are under way. */
 #define CAUGHT_UP_BLOCKS 4u
@@ -27,6 +28,19 @@ bool epoch_has_config(struct core *core, const struct hash *id)
         at = block->header.parent;
     }
     return false;
+}
+
+/* ---- the first block after a recovery (EPOCH 7) ---- */
+
+bool epoch_begins_on(const struct core *core, const struct hash *parent)
+{
+    return core->entered.kind == EPOCH_PROOF_RECOVERY && hash_eq(parent, &core->config.set.root);
+}
+
+bool epoch_is_too_late(const struct core *core, const struct hash *parent)
+{
+    return epoch_begins_on(core, parent) &&
+           core->wall_ms >= recovery_expires_at_ms(&core->entered.recovery);
 }
 
 /* ---- the sets that config blocks make ---- */

@@ -54,6 +54,8 @@ static bool make_plan(struct core *core, struct plan *ret_plan)
     } else if (!hash_eq(&high->block, &core->record.last_proposal_id)) {
         return false; /* our own block is not certified yet */
     }
+    if (epoch_is_too_late(core, &high->block))
+        return false; /* EPOCH 7 */
     if (!chain_parent(core, &high->block, &plan.parent)) {
         if (rank_cmp(high->rank, core->committed.rank) <= 0)
             return false; /* committed past it without its QC: a certificate will come */
@@ -112,6 +114,8 @@ static bool is_due(const struct core *core, const struct plan *plan)
         return true;
     if (core->config_pending && may_configure(core, plan))
         return true;
+    if (epoch_begins_on(core, &plan->parent.block))
+        return true; /* before the recovery expires */
     if (is_flushed && !plan->must_be_empty)
         return core_due_ms(core) != 0 && block_time_ms(core, &plan->parent) >= core_due_ms(core);
     return plan->rank.seq == 1 || core->now_ms >= flush_ms(core);

@@ -85,6 +85,12 @@ void driver_tick(struct driver *driver)
     driver_input(driver, &tick);
 }
 
+bool driver_is_paused(const struct driver *driver)
+{
+    return driver->is_paused ||
+           (driver->held_until_ms != 0 && clock_mono_ms() < driver->held_until_ms);
+}
+
 static bool is_same_due(const struct due_block *a, const struct due_block *b)
 {
     return a->height == b->height && a->time_ms == b->time_ms && a->is_overdue == b->is_overdue;

@@ -38,6 +38,8 @@ struct driver {
     struct core_view view;         /* after the last step */
     struct driver_pending pending; /* as the core was last told */
     uint64_t committed_ms;         /* when a block was last committed; 0: not since the start */
+    bool is_paused;                /* by an operator, for a recovery (epochs/pause.c) */
+    uint64_t held_until_ms;        /* likewise, for a short time */
 
     struct driver_events events;
     struct actions *actions; /* of the running step */
@@ -61,5 +63,7 @@ void driver_input(struct driver *driver, struct input *input);
 void driver_tick(struct driver *driver);
 /* Tells the core if it has changed, and a leader every time. */
 void driver_tell_pending(struct driver *driver, const struct driver_pending *pending);
+
+bool driver_is_paused(const struct driver *driver);
 
 #endif

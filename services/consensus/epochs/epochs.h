@@ -5,7 +5,8 @@
  * cards of the epoch in force into the roster. next_keys.c goes on with another key. visiting.c
  * contacts peers that are not heard, because they may know only old transport keys, and newest.c
  * keeps the proofs and cards that lead them back. joining.c makes a validator of a candidate that
- * has caught up. recovery.c carries out what T0 decides when the quorum is lost.
+ * has caught up. recovery.c carries out what T0 decides when the quorum or history is lost, with
+ * kept_cards.c, outcasts.c, pause.c and standing.c.
  */
 #ifndef APM2_EPOCHS_H
 #define APM2_EPOCHS_H
@@ -31,6 +32,7 @@ struct kept_proof {
     size_t size;
     bool is_recovery;          /* it may skip epochs */
     struct hash recovered_set; /* who goes on, if it is one */
+    uint64_t expires_at_ms;    /* likewise: until when it may get its first block */
     uint64_t rules;            /* from then on; 0: as before */
     bool has_self;             /* this node's key is a validator's in this epoch */
     bool is_stored;
@@ -41,6 +43,9 @@ struct visit {
     struct client_connection *line; /* NULL: none */
     uint32_t place;                 /* whose, or the last one's */
     uint32_t round;                 /* in each second one, by earlier cards */
+    bool is_with_outcast;           /* then `place` says nothing */
+    uint32_t outcast;               /* for outcasts_next */
+    uint64_t outcast_ms;            /* the next one is looked for */
     bool is_asked;
     bool awaits_epochs;  /* the answer to that */
     uint32_t n_receipts; /* that are owed for what was told */
@@ -62,6 +67,7 @@ struct epochs {
     struct kept_proof *proofs; /* by epoch, about 3 KiB each */
     uint32_t n_proofs;
     uint64_t other_recovery;   /* an epoch of which T0 signed another one, too; 0: none */
+    uint64_t superseded_ms;    /* somebody last showed an earlier one, not of this chain */
     uint64_t refused_height;   /* the tip when a proven epoch did not stand on it; 0: never */
     uint64_t refused_ms;       /* when that was */
     struct succession *newest; /* that is proven; this node may have to catch up with it */
@@ -72,6 +78,12 @@ struct epochs {
     uint32_t n_left;
     uint64_t left_heard;    /* those that are in this epoch themselves, a bit each */
     uint64_t cards_version; /* of the state, as the cards show it */
+
+    struct card *kept_cards; /* oldest first */
+    uint32_t n_kept_cards;
+
+    struct hash record_instance; /* of the safety file at the start; zero: there was none */
+    bool awaits_pin; /* the node observes only because the ledger names another instance */
 
     /* This node's last request for its place among the validators. */
     uint64_t joined_ms, joined_wall_ms;
@@ -98,6 +110,7 @@ void epochs_enter(struct epochs *epochs, const struct epoch_proof *proof);
 void epochs_send(struct epochs *epochs, uint32_t to, uint64_t after);
 /* Writes what is not stored yet. */
 void epochs_turn(struct epochs *epochs);
+bool epochs_are_stored(const struct epochs *epochs);
 /* Blocks of an epoch are stored after its proof: without it, nobody could read them. */
 bool epochs_may_store(const struct epochs *epochs, uint64_t height);
 /* The chain goes on from this node's tip by rules that its program does not know: their version. 0:
@@ -138,6 +151,8 @@ void seating_reach(struct epochs *epochs);
 /* Goes on with the keys that wait beside the node's own (keygen.h), if these members have them: the
  * process ends, and is started again by its supervisor. */
 void next_keys_look(const struct epochs *epochs, const struct members *members);
+/* Likewise once the ledger names the safety record for which the node observes. */
+void next_keys_turn(struct epochs *epochs);
 
 /* ---- newest.c ---- */
 
@@ -171,9 +186,13 @@ void visiting_stop(struct epochs *epochs);
 void recovery_take_up(struct epochs *epochs);
 /* The last one that this node followed; NULL: there was none. */
 const struct kept_proof *recovery_last(const struct epochs *epochs);
+/* The last recovery has a committed block, so it is valid for ever. */
+bool recovery_has_begun(const struct epochs *epochs);
+/* It has none, and this node votes for none any more. */
+bool recovery_has_expired(const struct epochs *epochs);
 /* From JSON, in hex. */
 bool recovery_read(const json_t *hex, struct epoch_proof *ret_proof);
-/* As others read it; NULL: this node followed none. */
+/* As others read it; NULL: none has begun. */
 json_t *recovery_json(const struct epochs *epochs);
 /* Somebody shows a proof that this node does not follow. True: T0 signed it in place of the one
  * that this node did follow, so that two clusters may decide. */
@@ -181,14 +200,35 @@ bool recovery_is_other(struct epochs *epochs, const struct epoch_proof *proof);
 void recovery_compare(struct epochs *epochs, const json_t *hex);
 /* What this node was shown before its start. */
 void recovery_recall(struct epochs *epochs);
-/* Does it matter still? */
-bool recovery_is_disputed(const struct epochs *epochs);
+/* The epoch of this node's last recovery, if somebody follows another one; else 0. */
+uint64_t recovery_disputed_epoch(const struct epochs *epochs);
 /* Would following it take back a block that this node has committed? */
 bool recovery_goes_back(const struct epochs *epochs, const struct epoch_proof *proof);
 /* The core has refused such a recovery. */
 void recovery_was_refused(struct epochs *epochs);
 /* Somebody has lately shown such a one, while the validators that this node follows go on. */
 bool recovery_has_rival(const struct epochs *epochs);
+
+/* ---- kept_cards.c ---- */
+
+void kept_cards_load(struct epochs *epochs);
+/* A verified card of a validator that a recovery names. Durable when it returns. */
+void kept_cards_put(struct epochs *epochs, const struct card *card);
+/* NULL: none is kept. */
+const struct card *kept_cards_find(const struct epochs *epochs, const struct member *member);
+
+/* ---- outcasts.c ---- */
+
+/* One after the other, and round again. NULL: nobody is looked for. */
+const struct card *outcasts_next(const struct epochs *epochs, uint32_t *cursor);
+
+/* ---- pause.c, standing.c ---- */
+
+/* Follows the pause file. */
+void pause_read(struct epochs *epochs);
+void pause_end(struct epochs *epochs);
+enum apm_err query_pause(struct epochs *epochs, struct span args, struct buf *ret_body);
+enum apm_err query_standing(const struct epochs *epochs, struct span args, struct buf *ret_body);
 
 /* ---- joining.c ---- */
 

@@ -32,3 +32,15 @@ void next_keys_look(const struct epochs *epochs, const struct members *members)
     LOG_INFO("next_keys_taken_up", F_STR("meaning", "starting anew with this node's next keys"));
     (void)raise(SIGTERM);
 }
+
+void next_keys_turn(struct epochs *epochs)
+{
+    if (!epochs->awaits_pin)
+        return;
+    const struct hash pinned = seating_instance(epochs);
+    if (!hash_eq(&pinned, &epochs->record_instance))
+        return;
+    epochs->awaits_pin = false;
+    LOG_INFO("record_pinned", F_STR("meaning", "starting anew, to sign with this safety record"));
+    (void)raise(SIGTERM);
+}

@@ -5,6 +5,7 @@
 #include "common/platform/os/clock.h"
 #include "common/platform/os/mem.h"
 #include "common/pure/base/must.h"
+#include "common/pure/cert/recovery_expiry.h"
 #include "common/pure/governance/rules.h"
 
 void epochs_release(struct epochs *epochs)
@@ -15,6 +16,7 @@ void epochs_release(struct epochs *epochs)
     epochs->proofs = NULL;
     epochs->n_proofs = 0;
     free(epochs->newest);
+    free(epochs->kept_cards);
 }
 
 /* The place of the first later epoch. */
@@ -66,6 +68,36 @@ static bool has_key(const struct members *members, const struct key *key)
     return false;
 }
 
+/* The earlier epoch began in history that the recovery has cut. A safety record or a former
+ * validator may still have its proof. */
+static bool is_cut_by(const struct kept_proof *earlier, const struct kept_proof *recovery)
+{
+    return recovery->is_recovery && earlier->epoch < recovery->epoch &&
+           earlier->height >= recovery->height && !hash_eq(&earlier->root, &recovery->root);
+}
+
+static bool is_cut(const struct epochs *epochs, const struct kept_proof *proof)
+{
+    for (uint32_t i = 0; i < epochs->n_proofs; i++)
+        if (is_cut_by(proof, &epochs->proofs[i]))
+            return true;
+    return false;
+}
+
+/* The store drops its copies when it writes the recovery. */
+static void drop_cut(struct epochs *epochs, const struct kept_proof *recovery)
+{
+    uint32_t n = 0;
+
+    for (uint32_t i = 0; i < epochs->n_proofs; i++) {
+        if (is_cut_by(&epochs->proofs[i], recovery))
+            free(epochs->proofs[i].bytes);
+        else
+            epochs->proofs[n++] = epochs->proofs[i];
+    }
+    epochs->n_proofs = n;
+}
+
 void epochs_keep(struct epochs *epochs, const struct epoch_proof *proof, bool is_stored)
 {
     struct kept_proof kept = {
@@ -77,12 +109,15 @@ void epochs_keep(struct epochs *epochs, const struct epoch_proof *proof, bool is
         .has_self = has_key(&proof->next, &epochs->roster->card.key),
         .is_stored = is_stored,
     };
-    if (kept.is_recovery)
+    if (kept.is_recovery) {
         kept.recovered_set = proof->recovery.set;
+        kept.expires_at_ms = recovery_expires_at_ms(&proof->recovery);
+    }
     uint32_t at = place_after(epochs, kept.epoch);
 
-    if (at > 0 && epochs->proofs[at - 1].epoch == kept.epoch)
+    if ((at > 0 && epochs->proofs[at - 1].epoch == kept.epoch) || is_cut(epochs, &kept))
         return;
+    drop_cut(epochs, &kept);
     kept.bytes = mem_new(1, EPOCH_PROOF_BYTES_MAX);
     kept.size = epoch_proof_encode(proof, kept.bytes, EPOCH_PROOF_BYTES_MAX);
     MUST(kept.size > 0);
@@ -151,8 +186,17 @@ void epochs_turn(struct epochs *epochs)
         if (!is_next_to_store(epochs, i))
             continue;
         proof->is_stored = true;
-        store_put_epoch(epochs->store, proof->epoch, span_of(proof->bytes, proof->size));
+        store_put_epoch(epochs->store, i > 0 ? proof[-1].epoch : 1, proof->epoch,
+                        span_of(proof->bytes, proof->size));
     }
+}
+
+bool epochs_are_stored(const struct epochs *epochs)
+{
+    for (uint32_t i = 0; i < epochs->n_proofs; i++)
+        if (is_next_to_store(epochs, i))
+            return false;
+    return store_can_put_epoch(epochs->store);
 }
 
 uint64_t epochs_unknown_rules(const struct epochs *epochs)
@@ -203,5 +247,9 @@ void epochs_enter(struct epochs *epochs, const struct epoch_proof *proof)
 {
     epochs_keep(epochs, proof, false);
     recovery_take_up(epochs);
+    /* Not for an old one, which a node passes while it catches up. */
+    if (proof->kind == EPOCH_PROOF_RECOVERY &&
+        clock_wall_ms() < recovery_expires_at_ms(&proof->recovery))
+        pause_end(epochs);
     seating_enter(epochs, proof);
 }

@@ -41,7 +41,27 @@ const struct kept_proof *recovery_last(const struct epochs *epochs)
     return NULL;
 }
 
+bool recovery_has_begun(const struct epochs *epochs)
+{
+    const struct kept_proof *own = recovery_last(epochs);
+
+    return own != NULL && epochs->driver->view.committed.rank.epoch >= own->epoch &&
+           epochs->driver->view.committed.height > own->height;
+}
+
+bool recovery_has_expired(const struct epochs *epochs)
+{
+    const struct kept_proof *own = recovery_last(epochs);
+    const struct core_view *view = &epochs->driver->view;
+
+    return own != NULL && view->term.epoch == own->epoch && view->high_qc.seq == 0 &&
+           !recovery_has_begun(epochs) && clock_wall_ms() >= own->expires_at_ms;
+}
+
 /* ---- another one ---- */
+
+/* A node that follows a rival recovery says so every few seconds. */
+#define RIVAL_MS 60000u
 
 bool recovery_read(const json_t *hex, struct epoch_proof *ret_proof)
 {
@@ -59,7 +79,8 @@ json_t *recovery_json(const struct epochs *epochs)
 {
     const struct kept_proof *own = recovery_last(epochs);
 
-    return own != NULL ? succession_proof_json(span_of(own->bytes, own->size)) : NULL;
+    return recovery_has_begun(epochs) ? succession_proof_json(span_of(own->bytes, own->size))
+                                      : NULL;
 }
 
 static bool is_followed(const struct kept_proof *own, const struct recovery *recovery)
@@ -104,17 +125,32 @@ void recovery_recall(struct epochs *epochs)
     free(proof);
 }
 
-/* By the T0 keys that are in force now: what others signed is worth nothing any more. */
+/* The recovery of this chain that the proof contradicts; NULL: none. The T0 keys in force now have
+ * to have signed it: what others signed is worth nothing any more. */
+static const struct kept_proof *find_contradicted(const struct epochs *epochs,
+                                                  const struct epoch_proof *proof)
+{
+    const struct recovery *other = &proof->recovery;
+    struct validator_set before = *core_set(epochs->driver->core);
+    const struct kept_proof *own = recovery_last(epochs);
+
+    if (proof->kind != EPOCH_PROOF_RECOVERY || own == NULL || other->epoch == 0)
+        return NULL;
+    if (other->epoch <= before.epoch)
+        own = epochs_after(epochs, other->epoch - 1);
+    else if (other->height > own->height || !recovery_goes_back(epochs, proof))
+        return NULL; /* it may build on ours */
+    before.epoch = other->epoch - 1;
+    bool is_contradicted = own != NULL && own->is_recovery && !is_followed(own, other) &&
+                           epoch_proof_verify(&before, proof) == CERT_OK;
+    return is_contradicted ? own : NULL;
+}
+
 bool recovery_is_other(struct epochs *epochs, const struct epoch_proof *proof)
 {
-    struct validator_set before = *core_set(epochs->driver->core);
+    const struct kept_proof *own = find_contradicted(epochs, proof);
 
-    if (proof->kind != EPOCH_PROOF_RECOVERY || proof->recovery.epoch > before.epoch)
-        return false;
-    before.epoch = proof->recovery.epoch - 1;
-    const struct kept_proof *own = epochs_after(epochs, before.epoch);
-    if (own == NULL || !own->is_recovery || is_followed(own, &proof->recovery) ||
-        epoch_proof_verify(&before, proof) != CERT_OK)
+    if (own == NULL || proof->recovery.epoch < own->epoch)
         return false;
     if (epochs->other_recovery < own->epoch) {
         keep_other(epochs, proof);
@@ -127,26 +163,28 @@ bool recovery_is_other(struct epochs *epochs, const struct epoch_proof *proof)
     return true;
 }
 
+/* T0's later word stands, so an earlier recovery is a warning only while somebody follows it. */
 void recovery_compare(struct epochs *epochs, const json_t *hex)
 {
     struct epoch_proof *proof = mem_new(1, sizeof(*proof));
 
-    if (hex != NULL && recovery_read(hex, proof))
-        (void)recovery_is_other(epochs, proof);
+    if (hex != NULL && recovery_read(hex, proof) && !recovery_is_other(epochs, proof) &&
+        find_contradicted(epochs, proof) != NULL)
+        epochs->superseded_ms = clock_mono_ms();
     free(proof);
 }
 
-bool recovery_is_disputed(const struct epochs *epochs)
+uint64_t recovery_disputed_epoch(const struct epochs *epochs)
 {
     const struct kept_proof *own = recovery_last(epochs);
+    bool is_followed_still =
+        epochs->superseded_ms != 0 && clock_mono_ms() < epochs->superseded_ms + RIVAL_MS;
 
-    return own != NULL && own->epoch == epochs->other_recovery;
+    return own != NULL && (own->epoch == epochs->other_recovery || is_followed_still) ? own->epoch
+                                                                                      : 0;
 }
 
 /* ---- one that this chain has left behind ---- */
-
-/* Whoever follows it tells so every few seconds. */
-#define RIVAL_MS 60000u
 
 bool recovery_goes_back(const struct epochs *epochs, const struct epoch_proof *proof)
 {

@@ -25,26 +25,43 @@ static void take_newer(const struct card *card, const struct member *member, str
         *ret_card = *card;
 }
 
-/* The state has it once the block that named the validator is executed here. Until then a node that
- * catches up knows the key alone, unless it is in the newest epoch, too. The state's card comes
- * first, because its keys are the approved ones. */
-static void find_card(const struct epochs *epochs, const struct member *member,
-                      struct card *ret_card)
+/* Returns whether a recovery has seated the member without a card. */
+static bool find_in_state(const struct epochs *epochs, const struct member *member,
+                          struct card *ret_card)
 {
     const struct authority *authority = replica_authority(epochs->replica);
     struct card_view view;
     struct card card;
     uint32_t cursor = 0;
+    bool is_bare = false;
+
+    while (authority_next_card(authority, &cursor, &view)) {
+        if (view.card.size == 0)
+            is_bare |= hash_eq(&view.member.instance, &member->instance);
+        else if (card_from_record(view.card, &card))
+            take_newer(&card, member, ret_card);
+    }
+    return is_bare;
+}
+
+/* The state has it once the block that named the validator is executed here. Until then a node that
+ * catches up knows the key alone, unless it is in the newest epoch, too. The state's card comes
+ * first, because its keys are the approved ones, and then the one that came with a recovery. */
+static void find_card(struct epochs *epochs, const struct member *member, struct card *ret_card)
+{
+    const struct card *kept = kept_cards_find(epochs, member);
 
     *ret_card = (struct card){.key = member->key, .instance = member->instance};
-    while (authority_next_card(authority, &cursor, &view))
-        if (card_from_record(view.card, &card))
-            take_newer(&card, member, ret_card);
+    bool is_bare = find_in_state(epochs, member, ret_card);
+    if (kept != NULL)
+        take_newer(kept, member, ret_card);
     take_newer(&epochs->roster->card, member, ret_card);
     for (uint32_t i = 0; i < VALIDATORS_MAX; i++) {
         take_newer(&epochs->roster->members->cards[i], member, ret_card);
         take_newer(&epochs->newest->members.cards[i], member, ret_card);
     }
+    if (is_bare && ret_card->id[0] != 0)
+        kept_cards_put(epochs, ret_card);
 }
 
 /* ---- guests ---- */
@@ -181,6 +198,8 @@ bool seating_rebuild(struct epochs *epochs)
     members->recovered_height = recovery != NULL ? recovery->height : 0;
     for (uint32_t i = 0; i < list->n; i++)
         find_card(epochs, &list->list[i], &members->cards[i]);
+    for (uint32_t i = 0; i < epochs->n_kept_cards; i++)
+        feed_keys_add(&members->ever, epochs->kept_cards[i].id, &epochs->kept_cards[i].feed);
     add_guests(epochs, members);
     list_spaces(epochs, members);
     roster_replace(epochs->roster, members);
@@ -290,6 +309,7 @@ void seating_start(struct epochs *epochs)
     membership_of_genesis(epochs->roster->genesis, first);
     succession_begin(first, epochs->newest);
     free(first);
+    kept_cards_load(epochs);
 }
 
 struct hash seating_instance(const struct epochs *epochs)

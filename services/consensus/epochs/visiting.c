@@ -23,6 +23,7 @@
 #define VISIT_MS 2000u
 #define PAUSE_MS 1000u
 #define POLL_MS 50u
+#define OUTCAST_PAUSE_MS 4000u
 /* So that each message fits into a query's arguments. */
 #define CARDS_TOLD 16u
 /* In each of so many rounds through the silent ones, one that is heard is asked, too. */
@@ -187,7 +188,8 @@ static bool take_answer(struct epochs *epochs, struct span frame)
     bool is_good = is_epoch && newest_read(epochs, news);
     json_decref(news);
     uint64_t mine = newest_epoch(epochs);
-    if (is_good && theirs == mine && message.answer.request == TOLD)
+    if (is_good && theirs == mine && message.answer.request == TOLD &&
+        !epochs->visit.is_with_outcast)
         bus_dial_again(epochs->peers->bus, epochs->visit.place);
     if (!is_good || theirs == mine)
         return true;
@@ -232,22 +234,39 @@ static bool is_informant(const struct epochs *epochs, uint32_t place)
     uint32_t round = epochs->visit.round;
 
     return round % INFORMANT_ROUNDS == 0 && place != epochs->roster->self &&
-           place < epochs->roster->members->n &&
+           place < epochs->roster->members->n && newest_card(epochs, place) != NULL &&
            place == round / INFORMANT_ROUNDS % epochs->roster->members->n;
+}
+
+/* NULL: nobody needs a visit now. */
+static const struct card *choose_host(struct epochs *epochs, uint64_t now_ms)
+{
+    struct visit *visit = &epochs->visit;
+    const struct card *outcast =
+        now_ms >= visit->outcast_ms ? outcasts_next(epochs, &visit->outcast) : NULL;
+
+    visit->is_with_outcast = outcast != NULL;
+    if (outcast != NULL) {
+        visit->outcast_ms = now_ms + OUTCAST_PAUSE_MS;
+        return outcast;
+    }
+    if (!is_anybody_silent(epochs, now_ms))
+        return NULL;
+    do {
+        visit->place = (visit->place + 1) % VALIDATORS_MAX;
+        visit->round += visit->place == 0;
+    } while (!is_silent(epochs, visit->place, now_ms) && !is_informant(epochs, visit->place));
+    return choose_card(epochs);
 }
 
 static void begin(struct epochs *epochs, uint64_t now_ms)
 {
     struct visit *visit = &epochs->visit;
+    const struct card *card = choose_host(epochs, now_ms);
 
     visit->next_ms = now_ms + PAUSE_MS;
-    if (!is_anybody_silent(epochs, now_ms))
+    if (card == NULL)
         return;
-    do {
-        visit->place = (visit->place + 1) % VALIDATORS_MAX;
-        visit->round += visit->place == 0;
-    } while (!is_silent(epochs, visit->place, now_ms) && !is_informant(epochs, visit->place));
-    const struct card *card = choose_card(epochs);
     const struct client_target target = {card->address, card->client_port,
                                          &card->services[CARD_CONSENSUS].curve, CLIENT_QUEUE_FEW};
     if (client_connection_new(epochs->env->zmq, &target, &visit->line) != APM_OK)

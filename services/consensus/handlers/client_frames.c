@@ -22,7 +22,7 @@ static const struct open_query {
 } open_queries[] = {
     {"account", answer_account, false}, {"epochs", answer_epochs, true},
     {"invited", answer_invited, false}, {"join", answer_join, false},
-    {"learn", answer_learn, true},
+    {"learn", answer_learn, true},      {"standing", answer_standing, false},
 };
 
 static const struct open_query *find_open(struct span verb)

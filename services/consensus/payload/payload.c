@@ -302,11 +302,12 @@ void payload_build(struct payloads *payloads, const struct action *action)
         .height = action->build.height,
     };
     struct input input = {.kind = INPUT_BUILT, .from = VALIDATOR_NONE};
+    bool is_paused = driver_is_paused(payloads->driver);
 
-    if (change_build(payloads, action))
+    if (!is_paused && change_build(payloads, action))
         return;
     payloads->n_built = 0;
-    if (!action->build.must_be_empty)
+    if (!action->build.must_be_empty && !is_paused)
         pick(payloads, &chain, &budget);
     struct mempool_size size = size_of(payloads, payloads->built_ids, payloads->n_built);
     payloads->built = (struct block_size){size.cost, now_ms};
@@ -372,6 +373,10 @@ void payload_report_pending(struct payloads *payloads)
                                                            blocks, POOLED_BLOCKS_MAX)};
     struct mempool_pending pending;
 
+    if (driver_is_paused(payloads->driver)) {
+        driver_tell_pending(payloads->driver, &(struct driver_pending){.any = false});
+        return;
+    }
     /* Looked at only once it has waited for half the stall time: most never do. */
     do
         mempool_look_pending(payloads->mempool, &chain, &pending);

@@ -260,15 +260,42 @@ static void on_found(void *context, enum apm_err err, uint64_t height, uint64_t 
     release(lookup);
 }
 
+/* Until the first recovery a token is its record's number, and programs rely on that: so a `seq`
+ * that no record has may be a token, too. NOT_FOUND is answered here. */
+static enum apm_err resolve_token(struct lookup *lookup, bool is_token)
+{
+    const struct replica *replica = lookup->reads->replica;
+    struct span space = span_of(lookup->space, strlen(lookup->space));
+    const struct ledger_head *head = ledger_find(replica_ledger(replica), space);
+    uint64_t seq = lookup->seq;
+
+    if (head == NULL || (!is_token && seq < head->n_records))
+        return APM_OK;
+    enum token_origin origin = authority_find_token(replica_authority(replica), space, seq, &seq);
+    if (origin == TOKEN_OF_RECORD || !is_token) {
+        lookup->seq = seq;
+        return APM_OK;
+    }
+    refuse(lookup, APM_ERR_NOT_FOUND,
+           origin == TOKEN_CUT
+               ? "no record has this token: if it was granted, a recovery has cut that history"
+               : "this token is from too many recoveries ago: name the record by its number");
+    return APM_ERR_NOT_FOUND;
+}
+
 static enum apm_err find_record(struct lookup *lookup, struct span args,
                                 const struct store_finder *finder)
 {
+    bool is_token = query_has(args, "token");
+
     lookup->is_record = true;
-    lookup->seq = query_u64(args, "seq", UINT64_MAX);
+    lookup->seq = query_u64(args, is_token ? "token" : "seq", UINT64_MAX);
     if (lookup->seq > INT64_MAX || !query_text(args, "namespace", lookup->space))
         return APM_ERR_BAD_INPUT;
     struct span space = span_of(lookup->space, strlen(lookup->space));
-    return store_find_record(lookup->reads->store, space, lookup->seq, finder);
+    enum apm_err err = resolve_token(lookup, is_token);
+    return err == APM_OK ? store_find_record(lookup->reads->store, space, lookup->seq, finder)
+                         : err;
 }
 
 void lookup_begin(struct reads *reads, const struct asker *asker, struct span args)
@@ -285,8 +312,9 @@ void lookup_begin(struct reads *reads, const struct asker *asker, struct span ar
         err = find_record(lookup, args, &finder);
     if (err == APM_OK)
         return;
-    refuse(lookup, err,
-           err == APM_ERR_BAD_INPUT ? "bundle: must be 64 hex digits; or a namespace and a seq"
-                                    : "the database does not answer");
+    if (!lookup->is_answered)
+        refuse(lookup, err,
+               err == APM_ERR_BAD_INPUT ? "bundle: must be 64 hex digits; or a namespace and a seq"
+                                        : "the database does not answer");
     release(lookup);
 }

@@ -76,6 +76,7 @@ static json_t *lease_json(const struct lease_view *lease, uint64_t now_ms)
     set_span(json, "capability", lease->capability);
     json_object_set_new(json, "id", json_string(id.text));
     set_u64(json, "token", lease->token);
+    set_u64(json, "seq", lease->number);
     if (!hash_is_zero(&lease->session)) {
         struct hash_text session = hash_to_text(&lease->session);
         json_object_set_new(json, "session", json_string(session.text));

@@ -44,6 +44,13 @@ static void read_members(struct roster *roster, const char *run_dir)
     free(view);
 }
 
+/* A move, or the same keys with another safety record. */
+static bool supersedes(const struct card *card, const struct card *first)
+{
+    return card_is_move_of(card, first) ||
+           (card_has_keys_of(card, first) && !hash_eq(&card->instance, &first->instance));
+}
+
 bool roster_open(struct roster *roster, const struct roster_config *config,
                  struct error_detail *ret_detail)
 {
@@ -55,7 +62,7 @@ bool roster_open(struct roster *roster, const struct roster_config *config,
     read_members(roster, config->run_dir);
     bool has_card = read_own_card(roster, config->key_file, ret_detail);
     if (at < genesis->n_validators) {
-        if (!has_card || !card_is_move_of(&roster->card, &genesis->cards[at]))
+        if (!has_card || !supersedes(&roster->card, &genesis->cards[at]))
             roster->card = genesis->cards[at];
     } else if (!has_card) {
         return false;

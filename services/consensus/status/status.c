@@ -131,6 +131,18 @@ static void add_rules(const struct status *status, json_t *body)
     json_object_set_new(body, "rules_next_unknown_to", lacking);
 }
 
+/* What a recovery from here would keep. */
+static void add_holdings(const struct status *status, json_t *body)
+{
+    const struct authority_counts counts = authority_count(replica_authority(status->replica));
+
+    json_object_set_new(body, "last_committed_ms",
+                        json_integer((json_int_t)status->driver->view.committed.time_ms));
+    json_object_set_new(body, "leases", json_integer(counts.leases));
+    json_object_set_new(body, "capabilities", json_integer(counts.capabilities));
+    json_object_set_new(body, "namespaces", json_integer(counts.namespaces));
+}
+
 static void add_verbose(const struct status *status, const struct verdict *verdict, json_t *body)
 {
     struct mempool_size size = mempool_size(status->mempool);
@@ -177,6 +189,7 @@ static void add_verbose(const struct status *status, const struct verdict *verdi
                   (json_int_t)status->driver->config.stall_timeout_ms, "backoff_max_ms",
                   (json_int_t)status->driver->config.backoff_max_ms));
     json_object_set_new(body, "peers", peers_json(status, verdict));
+    add_holdings(status, body);
 }
 
 static const char *const seats[] = {
@@ -302,8 +315,14 @@ enum apm_err query_validators(const struct status *status, struct span args, str
         return APM_ERR_NOT_CURRENT;
     json_t *list = json_array();
     status_judge(status, &verdict);
-    for (uint32_t i = 0; i < status->roster->members->n; i++)
-        json_array_append_new(list, validator_json(status, &verdict, i, now_ms));
+    bool with_cards = query_flag(args, "cards");
+    for (uint32_t i = 0; i < status->roster->members->n; i++) {
+        const struct card *card = &status->roster->members->cards[i];
+        json_t *row = validator_json(status, &verdict, i, now_ms);
+        if (with_cards && card->id[0] != 0)
+            json_object_set_new(row, "card", card_to_json(card));
+        json_array_append_new(list, row);
+    }
     json_t *body =
         json_pack("{s:o,s:o,s:i,s:i,s:o}", "validators", list, "candidates",
                   candidates_json(status), "total", (int)status->roster->members->n, "active",

@@ -142,9 +142,10 @@ bool store_can_persist(const struct store *store);
 void store_persist(struct store *store, const struct store_write *write, uint64_t token);
 
 /* Why an epoch may begin: an epoch_proof record. One at a time; it is repeated until it is stored,
- * and nobody waits for it. */
+ * and nobody waits for it. Proofs between the epoch `after` and this one are removed: a recovery
+ * has cut their history. */
 bool store_can_put_epoch(const struct store *store);
-void store_put_epoch(struct store *store, uint64_t epoch, struct span proof);
+void store_put_epoch(struct store *store, uint64_t after, uint64_t epoch, struct span proof);
 
 /* The records one block added to a namespace. */
 struct store_segment {

@@ -76,7 +76,7 @@ struct commit {
 
 struct epoch_write {
     bool is_active;
-    uint64_t epoch;
+    uint64_t after, epoch;
     struct buf proof;
 };
 

@@ -16,6 +16,7 @@ from clusters import Cluster, RestoredCluster, psql
 from fixtures import releases
 from harness import ROOT, TODAY, Build, Report, Workspace, execute, expect, wait_until
 from programs import run_c, run_python
+from recovered import check_recovery
 from stored import JOURNAL_LEASE, complete_proposal
 
 # Everything in the fixture that can expire has expired by then.
@@ -209,6 +210,12 @@ def check_release(report, fixture):
             go_back_after_a_crash(cluster, release)
 
 
+def check_old_client_after_recovery(report, fixture):
+    with report.step(f"{fixture.name}: is built"):
+        release = build_release(fixture)
+    check_recovery(report, TODAY, fixture, release)
+
+
 def main():
     known = {fixture.name: fixture for fixture in releases()}
     parser = argparse.ArgumentParser(prog="tests/released/mixed", description=__doc__)
@@ -221,6 +228,7 @@ def main():
     report = Report()
     for name in names:
         report.part(check_release, known[name])
+        report.part(check_old_client_after_recovery, known[name])
     report.finish()
 
 

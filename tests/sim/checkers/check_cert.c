@@ -192,6 +192,8 @@ static void note_committed(struct world *world, uint32_t block, struct rank rank
     struct checkers *checkers = &world->checkers;
     const struct checked_cert committed = {block, rank};
 
+    if (disaster_has_cut(world, block))
+        return;
     for (uint32_t i = 0; i < checkers->n_committed; i++)
         if (checkers->with_cc[i].block == block && rank_eq(checkers->with_cc[i].rank, rank))
             return;

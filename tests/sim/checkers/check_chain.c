@@ -79,6 +79,8 @@ void check_commit(struct world *world, const struct host *host, uint32_t block,
         check_fail(world, CHECK_PROOF, "r%u commits height %" PRIu64 " without a proof",
                    host->index, height);
     world->stats->checks[CHECK_AGREEMENT]++;
+    if (check_is_cut(world, host, block))
+        return;
     if (height > world->checkers.height)
         check_first(world, block);
     else if (*committed != block)
@@ -90,7 +92,8 @@ void check_acknowledged(struct world *world, const struct host *host, uint32_t b
 {
     uint64_t height = header_of(world, block)->height;
 
-    if (!world_is_faulty(world, host->key) && height > world->checkers.acknowledged)
+    if (!world_is_faulty(world, host->key) && !disaster_has_cut(world, block) &&
+        height > world->checkers.acknowledged)
         world->checkers.acknowledged = height;
 }
 
@@ -111,7 +114,7 @@ static bool check_changes_done(const struct world *world)
 {
     const struct roster *roster = world->roster;
 
-    return !member_is_changing(world) &&
+    return !member_is_changing(world) && world->disaster.phase == DISASTER_OVER &&
            (roster->n_recoveries == 0 || roster->newest >= roster->recovery.recovery.epoch);
 }
 

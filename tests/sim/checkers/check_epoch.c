@@ -93,6 +93,7 @@ void check_epoch_proof(struct world *world, const struct host *host,
     const char *fault = proof->kind == EPOCH_PROOF_COMMIT ? commit_fault(world, proof)
                                                           : recovery_fault(world, proof);
 
+    check_enters(world, host, proof);
     world->stats->checks[CHECK_EPOCH_PROOF]++;
     if (fault != NULL || number >= EPOCHS_MAX) {
         check_fail(world, CHECK_EPOCH_PROOF, "r%u: proof of epoch %" PRIu64 ": %s", host->index,

@@ -258,6 +258,9 @@ static void judge_shown(struct walk *walk, uint32_t resource, const struct shown
         object(walk, CHECK_TOKENS, resource, "the token of a lease has changed");
     if (!is_same && !hash_is_zero(&lease->token_grant) && shown->token <= lease->token)
         object(walk, CHECK_TOKENS, resource, "a later grant has no higher token");
+    if (!is_same && walk->world->disaster.epoch != 0 &&
+        shown->token <= walk->world->checkers.cut_token)
+        object(walk, CHECK_TOKENS, resource, "a grant after a recovery has a token from before");
     lease->token = shown->token;
     lease->token_grant = shown->grant;
 }
@@ -288,6 +291,7 @@ static void judge_block(struct world *world, const struct block_result *result)
         judge_shown(&walk, i, &result->shown[i]);
     leases->block = result->block;
     leases->n_events += n_events;
+    world->checkers.past_leases[walk.height % PAST_LEASES] = *leases;
     if (result->n_blocks != walk.height || result->n_events != leases->n_events ||
         result->n_repeats != walk.n_repeats)
         check_fail(world, CHECK_OUTCOME,
@@ -340,7 +344,8 @@ void check_executed(struct world *world, const struct host *host, const struct b
     block->is_executed = true;
     block->state = result->root;
     block->result_digest = digest;
-    if (check_extends_executed(world, host, result->block))
+    if (!check_is_cut(world, host, result->block) &&
+        check_extends_executed(world, host, result->block))
         judge_block(world, result);
 }
 
@@ -355,30 +360,13 @@ void check_read(struct world *world, const struct host *host,
 
 /* ---- recoveries ---- */
 
-static bool has_member(const struct members *members, const struct member *member)
-{
-    for (uint32_t i = 0; i < members->n; i++)
-        if (key_eq(&members->list[i].key, &member->key) &&
-            hash_eq(&members->list[i].instance, &member->instance))
-            return true;
-    return false;
-}
-
-/* Changes of the validators are not executed, so the replica had those of genesis until now. It
- * keeps those that the recovery names, or all of them if it names none. */
+/* Changes of the validators are not executed, so the replica had those of genesis until now. */
 void check_recovered(struct world *world, const struct host *host, const struct members *next,
                      const struct members *seated)
 {
-    const struct members *first = &world->roster->epochs[1].members;
-    uint32_t n_named = 0, n_kept = 0;
-
     world->stats->leases[LEASE_RECOVERIES]++;
-    for (uint32_t i = 0; i < first->n; i++) {
-        bool is_named = has_member(next, &first->list[i]);
-        n_named += is_named;
-        n_kept += is_named && has_member(seated, &first->list[i]);
-    }
-    if (n_kept != n_named || seated->n != (n_named > 0 ? n_named : first->n))
+    if (seated->n != next->n ||
+        memcmp(seated->list, next->list, next->n * sizeof(next->list[0])) != 0)
         check_fail(world, CHECK_ONE_SET, "r%u: its state has other validators than the recovery",
                    host->index);
 }

@@ -28,7 +28,9 @@ struct world;
     X(REPEATS, "bundles that were ordered again")                                                  \
     X(BLOCKS_IN_PARTS, "blocks executed in parts")                                                 \
     X(BLOCKS_REPLAYED, "blocks replayed at a start")                                               \
-    X(RECOVERIES, "recoveries taken up")
+    X(RECOVERIES, "recoveries taken up")                                                           \
+    X(DISASTERS, "recoveries from a backup")                                                       \
+    X(RETURNS, "old nodes that returned")
 
 #define LEASE_COUNT_ENUM(name, text) LEASE_##name,
 enum lease_count { LEASE_COUNTS(LEASE_COUNT_ENUM) LEASE_COUNTS_END };

@@ -67,7 +67,8 @@ void checkers_reset(struct world *world)
         memset(checkers->votes[0][i], 0, sizeof(checkers->votes[0][i]));
         memset(checkers->votes[1][i], 0, sizeof(checkers->votes[1][i]));
     }
-    checkers->leases = (struct checked_leases){.block = 0};
+    checkers->leases = checkers->past_leases[0] = (struct checked_leases){.block = 0};
+    checkers->cut_token = 0;
     checkers->must_accuse = false;
     for (uint32_t i = 0; i < VALIDATORS_MAX; i++)
         checkers->timed_out[i] = (struct term){0, 0};
@@ -157,6 +158,8 @@ void check_signed(struct world *world, const struct host *host, const struct int
     if (world_is_faulty(world, host->key))
         return;
     uint64_t key = fake_mix(fake_mix(said.about, host->key), (uint64_t)intent->kind);
+    if (world->disaster.epoch != 0 && !host->is_gone)
+        key = fake_mix(key, world->disaster.epoch); /* a new key, at heights that came before */
     uint32_t before = map_put(&checkers->signatures, key, said.what, &is_new);
     world->stats->checks[CHECK_ONE_SIGNATURE]++;
     if (before != said.what)

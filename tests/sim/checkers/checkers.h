@@ -65,6 +65,8 @@ const char *check_name(enum check check);
 /* Votes that a core keeps of each validator. */
 #define HEARD_VOTES 4u
 #define HEIGHTS_MAX 4096u
+/* More than a disaster cuts. */
+#define PAST_LEASES 8u
 
 struct checkers {
     bool has_failed;
@@ -97,6 +99,8 @@ struct checkers {
     struct term term[NET_HOSTS_MAX]; /* of each host's run */
 
     struct checked_leases leases;
+    struct checked_leases past_leases[PAST_LEASES]; /* after the newest blocks, by height */
+    uint64_t cut_token;                             /* the highest that a disaster has seen */
 
     uint32_t n_committed, n_certified, n_tcs;
     struct checked_cert {
@@ -151,6 +155,13 @@ void check_epoch_proof(struct world *world, const struct host *host,
                        const struct epoch_proof *proof);
 void check_pinned(struct world *world, const struct host *host, uint64_t epoch);
 void check_config(struct world *world, uint32_t block);
+
+/* check_cut.c: a disaster goes back to this block. */
+void check_cut(struct world *world, uint32_t root);
+/* A host commits or executes the block: is it a cut one? Only an old machine may. */
+bool check_is_cut(struct world *world, const struct host *host, uint32_t block);
+/* A host enters an epoch by this proof. */
+void check_enters(struct world *world, const struct host *host, const struct epoch_proof *proof);
 
 /* check_block.c: a block has a QC. */
 void check_certified(struct world *world, uint32_t block);

@@ -64,8 +64,9 @@ static void build_on(struct world *world, const struct host *liar, struct forger
 
 static void begin(const struct world *world, const struct host *liar, struct forgery *forgery)
 {
-    *forgery = (struct forgery){
-        .header = {.rules_version = 1, .chain = world->set.chain, .author = liar->key}};
+    *forgery = (struct forgery){.header = {.rules_version = core_set(liar->core)->rules,
+                                           .chain = world->set.chain,
+                                           .author = liar->key}};
 }
 
 /* The next block of a term, whoever leads it. */

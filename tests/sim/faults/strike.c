@@ -252,6 +252,7 @@ void strike_do(struct world *world, const struct strike *strike)
         [STRIKE_REINSTATE] = member_change,
         [STRIKE_LOSE] = member_lose_file,
         [STRIKE_RECOVER] = member_recover,
+        [STRIKE_DISASTER] = disaster_strike,
         [STRIKE_RECOVER_BELOW] = member_recover_below,
     };
 

@@ -52,6 +52,7 @@ enum strike_kind {
     STRIKE_REINSTATE,     /* who, without a record, gets a new one */
     STRIKE_LOSE,          /* who crashes and loses its safety file */
     STRIKE_RECOVER,       /* everybody stops, more than f (from among them) lose their files */
+    STRIKE_DISASTER,      /* all but from are new, from a backup that lacks n blocks: disaster.h */
     STRIKE_RECOVER_BELOW, /* an old word of T0 is given to who */
     STRIKES_END,
 };

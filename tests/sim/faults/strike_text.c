@@ -101,6 +101,10 @@ static const struct form {
     [STRIKE_REINSTATE] = {"reinstate", "reinstate HOST", ARGUMENT_WHO, {{0}}},
     [STRIKE_LOSE] = {"lose-file", "lose-file HOST", ARGUMENT_WHO, {{0}}},
     [STRIKE_RECOVER] = {"recover", "recover SET", ARGUMENT_FROM, {{0}}},
+    [STRIKE_DISASTER] = {"disaster",
+                         "disaster SET loses BLOCKS",
+                         ARGUMENT_FROM,
+                         {{"loses", ARGUMENT_NUMBER, true}}},
     [STRIKE_RECOVER_BELOW] = {"recover-below", "recover-below HOST", ARGUMENT_WHO, {{0}}},
 };
 

@@ -335,7 +335,7 @@ static void lose_file(struct draw *draw)
     draw->at_ms = start_ms;
 }
 
-/* Half of the time everybody's record is lost; or T0's word is an old one. */
+/* Half of the time everybody's record is lost; or T0's word is an old one; or all machines are. */
 static void recover(struct draw *draw)
 {
     struct strike strike = {.fault = FAULT_RECOVERY, .kind = STRIKE_RECOVER};
@@ -344,6 +344,11 @@ static void recover(struct draw *draw)
     strike.who = any_host(draw);
     if (rng_chance(&draw->rng, 300))
         strike.kind = STRIKE_RECOVER_BELOW;
+    if (strike.kind == STRIKE_RECOVER && draw->plan->liar_keys == 0 &&
+        rng_chance(&draw->rng, 600)) {
+        strike.kind = STRIKE_DISASTER;
+        strike.n = rng_below(&draw->rng, DISASTER_CUT_MAX + 1);
+    }
     add(draw, strike);
 }
 
@@ -537,6 +542,16 @@ static bool draw_sets(struct draw *draw)
     return true;
 }
 
+/* A disaster needs a run without faulty validators, which chance alone seldom draws. */
+#define DISASTER_EVERY 31u
+
+static bool call_for_disaster(struct draw *draw)
+{
+    draw->faults_on |= fault_bit(FAULT_RECOVERY);
+    draw->n_hosts = plan_n_hosts(draw->plan);
+    return true;
+}
+
 /* Faults come many times more slowly, and what they began lasts as much longer. Few classes at a
  * time: each alone has to be borne for minutes. */
 static uint32_t draw_lasting(struct draw *draw)
@@ -562,7 +577,10 @@ void plan_draw(struct plan *plan, uint64_t seed, uint32_t n_validators)
     if (rng_chance(rng, 500))
         draw.faults_on &= rng_next(rng);
     bool has_sets = draw_sets(&draw);
-    draw_faulty(&draw);
+    if (seed % DISASTER_EVERY == DISASTER_EVERY - 1)
+        has_sets = call_for_disaster(&draw);
+    else
+        draw_faulty(&draw);
     plan->first_leader = rng_below(rng, plan->n_validators);
     uint32_t n_requests = rng_chance(rng, 60) ? (uint32_t)rng_between(rng, 20, 60)
                                               : (uint32_t)rng_between(rng, 1, 10);

@@ -20,7 +20,7 @@ static struct host *pick_correct(struct world *world, uint32_t first)
 {
     for (uint32_t i = 0; i < world->n_validators; i++) {
         struct host *host = &world->hosts[(first + i) % world->n_validators];
-        if (host->is_up && !world_is_faulty(world, host->key))
+        if (host->is_up && !host->is_gone && !world_is_faulty(world, host->key))
             return host;
     }
     return NULL;

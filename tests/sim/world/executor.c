@@ -179,8 +179,8 @@ static struct replica_block prepare(struct world *world, const struct host *host
         result->requests[result->n_requests++] = request;
     }
     executor->header = *header;
-    if (world->clients.has_queues)
-        executor->header.rules_version = RULES_QUEUES;
+    /* One version for the whole run, whatever a recovery names: the checkers follow one. */
+    executor->header.rules_version = world->clients.has_queues ? RULES_QUEUES : world->set.rules;
     return (struct replica_block){&executor->header, executor->bundles, result->n_requests,
                                   (int64_t)header->time_ms - (int64_t)WALL_START_MS};
 }

@@ -1,6 +1,8 @@
 #include "tests/sim/world/member.h"
 
 #include "common/pure/base/must.h"
+#include "common/pure/cert/recovery_expiry.h"
+#include "common/pure/governance/rules.h"
 #include "tests/sim/world/world.h"
 #include "tests/support/fake_sig.h"
 
@@ -8,6 +10,8 @@
 
 /* No message is under way this long after everybody was stopped. */
 #define STILL_MS 4000u
+/* A recovery is valid for longer than any run lasts. */
+#define VALID_MS 86400000u
 #define BRING_MS 200u
 #define GONE_MS 10000000u
 
@@ -261,14 +265,13 @@ static bool is_all_at_hand(const struct world *world)
     return is_held;
 }
 
-static void sign_recovery(struct world *world, struct epoch_proof *proof)
+void member_sign_recovery(struct world *world, struct epoch_proof *proof)
 {
     uint8_t statement[STATEMENT_BYTES_MAX];
     struct recovery *recovery = &proof->recovery;
 
     recovery->set = members_digest(&proof->next);
-    recovery->reason_size = 4;
-    memcpy(recovery->reason, "lost", 4);
+    recovery_set_reason(recovery, WALL_START_MS + world->now_ms + VALID_MS, span_of("lost", 4));
     size_t size = statement_recovery(&world->set.chain, recovery, statement);
     uint32_t absent = rng_below(&world->rng, world->set.t0.n);
     for (uint32_t i = 0; i < world->set.t0.n; i++) {
@@ -280,13 +283,15 @@ static void sign_recovery(struct world *world, struct epoch_proof *proof)
     }
 }
 
-static void begin_proof(const struct world *world, struct epoch_proof *proof, uint32_t block)
+void member_begin_proof(const struct world *world, struct epoch_proof *proof, uint32_t block)
 {
     const struct pool_block *root = &world->pool.blocks[block];
 
     memset(proof, 0, sizeof(*proof));
     proof->kind = EPOCH_PROOF_RECOVERY;
     proof->next = newest_epoch(world)->members;
+    proof->next.newcomer = 0;
+    proof->next.rules = RULES_RECOVERY;
     proof->recovery.height = root->proposal.header.height;
     proof->recovery.block = root->proposal.id;
     proof->recovery.state_root = root->state;
@@ -333,8 +338,7 @@ void member_recover(struct world *world, const struct strike *strike)
         return;
     uint64_t victims = choose_victims(world, strike->from);
     stop_all(world, victims);
-    begin_proof(world, proof, world->checkers.committed[world->checkers.height]);
-    proof->next.newcomer = 0;
+    member_begin_proof(world, proof, world->checkers.committed[world->checkers.height]);
     /* Above whatever epoch a config block may have opened unseen. */
     proof->recovery.epoch = roster->newest + 2 + rng_below(&world->rng, 2);
     for (uint32_t i = 0; i < proof->next.n; i++) {
@@ -345,7 +349,7 @@ void member_recover(struct world *world, const struct strike *strike)
             proof->next.list[i] = member_of(node, host->store.generation);
         }
     }
-    sign_recovery(world, proof);
+    member_sign_recovery(world, proof);
     roster->n_recoveries++;
     world_say(world, 0, "T0 recovers at height %" PRIu64 " in epoch %" PRIu64,
               proof->recovery.height, proof->recovery.epoch);
@@ -391,8 +395,8 @@ void member_recover_below(struct world *world, const struct strike *strike)
     if (height < 2)
         return;
     uint32_t below = ancestor_at(pool, host->committed, height - 1);
-    begin_proof(world, proof, below);
+    member_begin_proof(world, proof, below);
     proof->recovery.epoch = EPOCHS_MAX - 1;
-    sign_recovery(world, proof);
+    member_sign_recovery(world, proof);
     give_proof(world, host, proof);
 }

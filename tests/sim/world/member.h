@@ -12,6 +12,7 @@
 
 #include "tests/sim/faults/strike.h"
 
+struct epoch_proof;
 struct host;
 
 /* The change of a set: ADD (a joiner), REMOVE, REKEY or REINSTATE node `who`. */
@@ -23,6 +24,10 @@ void member_lose_file(struct world *world, const struct strike *strike);
 void member_recover(struct world *world, const struct strike *strike);
 /* An old certificate of T0, of a block that `who` has long committed past, is given to it. */
 void member_recover_below(struct world *world, const struct strike *strike);
+
+/* A recovery on this block for the newest set, still without epoch and signatures. */
+void member_begin_proof(const struct world *world, struct epoch_proof *proof, uint32_t block);
+void member_sign_recovery(struct world *world, struct epoch_proof *proof);
 
 /* EVENT_RECOVER: T0's word is brought to one more node. */
 void member_bring_recovery(struct world *world);

@@ -225,6 +225,7 @@ void net_send(struct world *world, uint32_t from, uint32_t to, const struct mess
     uint32_t index = message_new(net);
     net->messages[index] = *message;
     net->messages[index].from = from;
+    net->messages[index].sent_ms = world->now_ms;
     net->messages[index].n_deliveries = 0;
     net->messages[index].is_checked = false;
     for (uint32_t i = 0; i < world->n_hosts; i++) {
@@ -341,7 +342,8 @@ void net_deliver(struct world *world, uint32_t to, uint32_t index)
     struct host *host = &world->hosts[to];
 
     world->stats->messages++;
-    if (host->is_up && is_of_epoch(world, host, message) &&
+    if (host->is_up && message->sent_ms >= world->disaster.until_ms &&
+        is_of_epoch(world, host, message) &&
         is_let_in(world, host, message,
                   peer_number(world, host, world->hosts[message->from].key))) {
         struct rank rank = rank_of(world, message);

@@ -48,6 +48,7 @@ struct message {
     uint32_t next_free;
     uint64_t to_epoch; /* TO_ALL means the members of that epoch; 0 = everybody */
     uint32_t from;     /* host, which tells twins apart; receivers see its key */
+    uint64_t sent_ms;
     union {
         uint32_t block; /* PROPOSAL, BLOCK_REQUEST */
         struct wire_vote vote;

@@ -361,6 +361,7 @@ void node_on_event(struct world *world, struct host *host, const struct event *e
     case EVENT_STORE:
     case EVENT_RESTART:
     case EVENT_RECOVER:
+    case EVENT_RETURN:
     case EVENT_SUBMIT:
         MUST(false);
     }

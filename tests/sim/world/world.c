@@ -1,6 +1,7 @@
 #include "tests/sim/world/world.h"
 
 #include "common/pure/base/must.h"
+#include "common/pure/governance/rules.h"
 #include "tests/sim/world/member.h"
 #include "tests/sim/world/shipped.h"
 #include "tests/support/fake_sig.h"
@@ -203,12 +204,14 @@ void world_reset(struct world *world, const struct world_setup *setup)
     world->faults_on = 0;
     world->is_healed = false;
     world->healed_ms = 0;
+    world->disaster = (struct disaster){.epoch = 0};
     world->set = make_set(world, setup);
     roster_reset(world);
     clients_reset(&world->clients, fake_mix(setup->seed, setup->clients_seed),
                   setup->seed / 16 % 2 == 1);
     world->config = (struct core_config){
         .set = world->set,
+        .rules_known = rules_known,
         .genesis_root = executors_reset(world, setup->shares_replica),
         .round_timeout_ms =
             setup->round_timeout_ms != 0 ? setup->round_timeout_ms : shipped_ms("round_timeout"),
@@ -255,6 +258,9 @@ static void handle(struct world *world, const struct event *event)
         break;
     case EVENT_RECOVER:
         member_bring_recovery(world);
+        return;
+    case EVENT_RETURN:
+        disaster_go_on(world);
         return;
     case EVENT_SUBMIT:
         schedule_submit(world, event->arg, event->host);

@@ -16,6 +16,7 @@
 #include "tests/sim/faults/strike.h"
 #include "tests/sim/plans/transcript.h"
 #include "tests/sim/world/clients.h"
+#include "tests/sim/world/disaster.h"
 #include "tests/sim/world/executor.h"
 #include "tests/sim/world/meter.h"
 #include "tests/sim/world/net.h"
@@ -45,6 +46,7 @@ enum world_event_kind {
     EVENT_EPOCH,    /* entered: is the next one's proof at hand? */
     EVENT_CONFIG,   /* arg: config block to be executed */
     EVENT_RECOVER,  /* T0's word is brought to one more node */
+    EVENT_RETURN,   /* of the machines that survived a disaster */
     EVENT_SUBMIT,   /* arg: request; host: whom the client asks */
 };
 
@@ -105,6 +107,7 @@ struct world {
     struct validator_set set;
     struct core_config config;
     struct clients clients;
+    struct disaster disaster;
 
     bool is_real; /* its signatures */
     uint8_t secrets[VALIDATORS_MAX][64];

@@ -141,6 +141,16 @@ static void no_room(void)
     facts.full_disk = "/var/lib/postgresql";
 }
 
+static void paused(void)
+{
+    facts.is_paused = true;
+}
+
+static void after_expired_recovery(void)
+{
+    facts.has_expired_recovery = true;
+}
+
 static void without_journal(void)
 {
     facts.lacks_journal = true;
@@ -207,6 +217,8 @@ static const struct row {
     {"this clock", own_clock_behind, LEVEL_DEGRADED, {"n1 is 3 s behind"}, "# on n1"},
     {"two clocks", own_clock_unheard, LEVEL_HEALTHY, {NULL}, NULL},
     {"no room", no_room, LEVEL_DEGRADED, {"the disk of n1 is full"}, "doctor"},
+    {"paused", paused, LEVEL_CRITICAL, {"n1 is paused"}, "recover"},
+    {"expired", after_expired_recovery, LEVEL_CRITICAL, {"recovery that expired"}, "recover"},
     {"no journal", without_journal, LEVEL_DEGRADED, {"n1 cannot write its journal"}, "journalctl"},
     {"a few crashes", crashed_thrice, LEVEL_HEALTHY, {NULL}, NULL},
     {"crash loop", crash_loop, LEVEL_DEGRADED, {"restarted 4 times"}, "-t apm2-anti-entropy"},

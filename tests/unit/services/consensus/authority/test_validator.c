@@ -340,9 +340,7 @@ START_TEST(after_a_recovery_only_those_named_are_validators)
 
     authority_members(world->authority, &all);
     next.list[0] = all.list[2];
-    ck_assert(authority_knows(world->authority, &next));
     next.list[0].instance.b[0] ^= 1; /* somebody who lost his record */
-    ck_assert(!authority_knows(world->authority, &next));
     execution_recover(world->execution, &next);
     ck_assert_uint_eq(place_of(world, 0, 0), 0); /* nobody would be left */
 

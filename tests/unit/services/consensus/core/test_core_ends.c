@@ -3,6 +3,7 @@
  */
 #include "tests/support/unit.h"
 
+#include "common/pure/cert/recovery_expiry.h"
 #include "tests/support/core_solo_blocks.h"
 
 static struct members next_members(void)
@@ -84,6 +85,62 @@ START_TEST(an_epoch_by_unknown_rules_is_not_entered)
     struct proposal first = solo_first();
     solo_give(&first);
     ck_assert_ptr_null(solo_signed(INTENT_VOTE));
+}
+END_TEST
+
+/* EPOCH 7. */
+enum expiry { IN_TIME, PASSED, MISSING, EXPIRIES_END };
+
+static void enter_recovery(enum expiry expiry, uint32_t leader)
+{
+    struct epoch_proof proof = recovery_on(&solo.config.set.root, 0);
+    uint64_t now_ms = SOLO_WALL_MS + solo.now_ms;
+
+    proof.next.newcomer = (leader + SOLO_N - 1) % SOLO_N + 1;
+    proof.recovery.set = members_digest(&proof.next);
+    if (expiry != MISSING)
+        recovery_set_reason(&proof.recovery, expiry == IN_TIME ? now_ms + 2000 : now_ms,
+                            span_of(NULL, 0));
+    give_proof(&proof);
+    solo_tick(1);
+    ck_assert_uint_eq(solo_look().leader, leader);
+}
+
+static struct proposal first_after_recovery(void)
+{
+    const struct qc root = qc_of_root(core_set(solo.core));
+    struct proposal first = solo_on(&root, (struct rank){2, 1, 1}, 1, 1);
+
+    first.entry.kind = ENTRY_ROOT;
+    return first;
+}
+
+START_TEST(only_a_recovery_in_time_gets_a_vote_for_its_first_block)
+{
+    enter_recovery((enum expiry)_i, 1);
+    struct proposal first = first_after_recovery();
+    solo_give(&first);
+    ck_assert_int_eq(solo_signed(INTENT_VOTE) != NULL, _i == IN_TIME);
+}
+END_TEST
+
+START_TEST(only_a_recovery_in_time_gets_a_proposal)
+{
+    enter_recovery((enum expiry)_i, 0);
+    ck_assert_int_eq(solo.is_asked, _i == IN_TIME);
+}
+END_TEST
+
+START_TEST(a_recovery_that_has_a_block_holds_for_ever)
+{
+    enter_recovery((enum expiry)_i, 1);
+    struct proposal first = first_after_recovery();
+    struct proposal second = solo_child(&first);
+    solo_give(&first);
+    solo_commit(&first);
+    ck_assert_uint_eq(solo_look().committed.height, 1);
+    solo_give(&second);
+    ck_assert_ptr_nonnull(solo_signed(INTENT_VOTE));
 }
 END_TEST
 
@@ -360,6 +417,10 @@ END_TEST
 
 UNIT_MAIN("core_ends", end_fixture, solo_end, {
     tcase_add_test(tc, a_recovery_on_what_is_committed_opens_its_epoch);
+    tcase_add_loop_test(tc, only_a_recovery_in_time_gets_a_vote_for_its_first_block, 0,
+                        EXPIRIES_END);
+    tcase_add_loop_test(tc, only_a_recovery_in_time_gets_a_proposal, 0, EXPIRIES_END);
+    tcase_add_loop_test(tc, a_recovery_that_has_a_block_holds_for_ever, 0, EXPIRIES_END);
     tcase_add_loop_test(tc, a_newcomer_leads_last, 0, SOLO_N);
     tcase_add_test(tc, an_epoch_by_unknown_rules_is_not_entered);
     tcase_add_loop_test(tc, a_recovery_beside_or_below_what_is_committed_is_refused, 0, 2);

@@ -1,0 +1,235 @@
+/* From a host, a backup and genesis to a node that waits for T0's recovery. What is there already
+ * is used, so that an interrupted restore is repeated. */
+#include <limits.h>
+#include <unistd.h>
+
+#include "common/platform/keys/keygen.h"
+#include "common/platform/os/file.h"
+#include "common/platform/os/new_file.h"
+#include "common/platform/service/pause_file.h"
+#include "common/pure/base/hash.h"
+#include "services/cli/cluster/ask.h"
+#include "services/cli/cluster/node_conf.h"
+#include "services/cli/host/host_database.h"
+#include "services/cli/host/host_setup.h"
+#include "services/cli/host/node_card.h"
+#include "services/cli/ledger/ledger_arrival.h"
+#include "services/cli/lease/lease_text.h"
+#include "services/cli/output/output_json.h"
+#include "services/cli/output/output_text.h"
+
+#define ANSWER_MS 2000u
+#define GENESIS_FILE_BYTES_MAX (1u * MIB)
+
+struct restore {
+    struct invocation host;
+    struct genesis *genesis;
+    struct cluster_node node;
+    struct conf *conf; /* NULL: the host has no settings yet */
+    struct card card;
+    struct ledger_import plan;
+    struct ledger_import_report report;
+    struct command_error *error;
+};
+
+/* ---- before anything is changed ---- */
+
+static enum apm_err refuse_backup(struct restore *restore, const struct ledger_error *why)
+{
+    return command_fail(restore->error, why->err, "%s is refused: %s", restore->plan.path,
+                        why->message);
+}
+
+static enum apm_err check_files(struct restore *restore)
+{
+    struct error_detail detail = {""};
+    struct ledger_error why = {0};
+    enum apm_err err =
+        genesis_read(restore->host.option[OPTION_genesis], &restore->genesis, &detail);
+
+    if (err != APM_OK)
+        return command_fail(restore->error, err, "%s", detail.text);
+    restore->plan.genesis = restore->genesis;
+    return ledger_read_through(&restore->plan, &why) == APM_OK ? APM_OK
+                                                               : refuse_backup(restore, &why);
+}
+
+static enum apm_err check_chain(struct restore *restore)
+{
+    const char *path = conf_str(restore->conf, SETTING_genesis);
+    struct genesis *own = NULL;
+
+    if (access(path, F_OK) != 0)
+        return APM_OK;
+    enum apm_err err = node_conf_genesis(restore->conf, &own, restore->error);
+    if (err == APM_OK && !hash_eq(&own->chain, &restore->genesis->chain))
+        err = command_fail(restore->error, APM_ERR_GENESIS,
+                           "this host is a node of another cluster, as %s says", path);
+    genesis_destroy(&own);
+    return err;
+}
+
+static enum apm_err check_stopped(struct restore *restore)
+{
+    const struct question question = {.verb = "status", .timeout_ms = ANSWER_MS};
+    struct command_error ignored = {0};
+    json_t *status = NULL;
+
+    if (ask_one(&restore->node, &question, &status, &ignored) != APM_OK)
+        return APM_OK;
+    json_decref(status);
+    (void)command_fail(restore->error, APM_ERR_BUSY, "%s is running", restore->node.name);
+    command_hint(restore->error, "stop the node first: %s",
+                 restore->node.dir[0] != 0 ? "apm2 dev down" : "systemctl stop apm2d");
+    return APM_ERR_BUSY;
+}
+
+static enum apm_err check_host(struct restore *restore)
+{
+    const char *config = restore->host.option[OPTION_config];
+
+    if (config != NULL && access(config, F_OK) != 0)
+        return APM_OK;
+    enum apm_err err =
+        node_conf_open(&restore->host, &restore->node, &restore->conf, restore->error);
+    if (err == APM_OK)
+        err = check_chain(restore);
+    return err == APM_OK ? check_stopped(restore) : err;
+}
+
+/* ---- the node ---- */
+
+static bool is_set_up(const struct restore *restore)
+{
+    const struct invocation *host = &restore->host;
+
+    return restore->conf != NULL && access(conf_str(restore->conf, SETTING_key_file), F_OK) == 0 &&
+           !has_option(host, OPTION_id) && !has_option(host, OPTION_address) &&
+           !has_option(host, OPTION_db);
+}
+
+static enum apm_err set_up(struct restore *restore)
+{
+    enum apm_err err;
+
+    /* A node of a development cluster always has its settings. */
+    if (is_set_up(restore) || !has_option(&restore->host, OPTION_config)) {
+        err = node_card_have(&restore->host, restore->conf, restore->node.name, &restore->card,
+                             restore->error);
+        return err == APM_OK ? host_database_make(restore->conf, restore->error) : err;
+    }
+    conf_destroy(&restore->conf);
+    err = host_setup(&restore->host, NULL, &restore->card, restore->error);
+    return err == APM_OK
+               ? node_conf_open(&restore->host, &restore->node, &restore->conf, restore->error)
+               : err;
+}
+
+static enum apm_err import(struct restore *restore)
+{
+    const struct ledger_import_report *report = &restore->report;
+    struct ledger_import plan = restore->plan;
+    struct db_console_setup database;
+    struct ledger_error why = {0};
+    enum apm_err err =
+        node_conf_database(&restore->host, restore->conf, "apm2", &database, restore->error);
+
+    if (err != APM_OK)
+        return err;
+    plan.database = &database;
+    if (ledger_arrival_import(conf_str(restore->conf, SETTING_data_dir), &plan, &restore->report,
+                              &why) != APM_OK)
+        return refuse_backup(restore, &why);
+    if (report->result != LEDGER_DAMAGED && report->height <= report->source.height)
+        return APM_OK;
+    (void)command_fail(restore->error, APM_ERR_REJECTED,
+                       "%s is older than the node's own ledger, which stays: the backup ends at "
+                       "block %llu, and the ledger is intact up to block %llu",
+                       plan.path, (unsigned long long)report->source.height,
+                       (unsigned long long)report->height);
+    command_hint(restore->error, "start the node, and restore the others from its `apm2 ledger "
+                                 "export FILE`");
+    return APM_ERR_REJECTED;
+}
+
+/* The recovery names the new record, so the node cannot sign in any earlier epoch with it. */
+static enum apm_err renew_record(struct restore *restore)
+{
+    const char *own = conf_str(restore->conf, SETTING_key_file);
+    struct error_detail detail = {""};
+
+    if (conf_str(restore->conf, SETTING_signer)[0] != 0 || keygen_has_record(own, &restore->card))
+        return APM_OK;
+    enum apm_err err = keygen_renew_in_place(own, &restore->card, &detail);
+    if (err != APM_OK)
+        return command_fail(restore->error, err, "%s", detail.text);
+    (void)fprintf(stderr, "%s had no usable safety record: it has a new one, and a new card\n",
+                  restore->card.id);
+    return APM_OK;
+}
+
+/* Genesis comes last: without it the node cannot start. */
+static enum apm_err finish(struct restore *restore)
+{
+    const char *path = conf_str(restore->conf, SETTING_data_dir);
+    enum apm_err err = pause_file_set(path, true);
+    struct buf bytes;
+
+    if (err == APM_OK && access(conf_str(restore->conf, SETTING_genesis), F_OK) != 0) {
+        path = conf_str(restore->conf, SETTING_genesis);
+        err = file_read(restore->host.option[OPTION_genesis], GENESIS_FILE_BYTES_MAX, &bytes);
+        if (err == APM_OK) {
+            err = new_file_write(path, buf_span(&bytes), 0644);
+            buf_release(&bytes);
+        }
+    }
+    return err == APM_OK
+               ? err
+               : command_fail(restore->error, err, "%s: %s", path, file_write_err_text(err));
+}
+
+static void report(const struct restore *restore)
+{
+    const struct ledger_source *source = &restore->report.source;
+    char card[PATH_MAX] = "", when[LEASE_TIME_BYTES], key[2 * sizeof(struct key) + 1];
+
+    (void)keygen_sibling(conf_str(restore->conf, SETTING_key_file), "card.json", card,
+                         sizeof(card));
+    if (say_is_json(&restore->host)) {
+        json_t *json =
+            json_pack("{s:s, s:s, s:s, s:I}", "id", restore->card.id, "address",
+                      restore->card.address, "card", card, "height", (json_int_t)source->height);
+        output_json(json);
+        json_decref(json);
+        return;
+    }
+    hex_encode(restore->card.key.b, sizeof(struct key), key);
+    lease_time_text(source->time_ms, when);
+    (void)printf("%s is restored to block %llu, from a backup of %s\n"
+                 "its key is %.16s, and its card is %s\n"
+                 "next: start it. It stays paused until T0 recovers the cluster:\n"
+                 "    apm2 consensus recover --output FILE --card CARD...\n",
+                 restore->card.id, (unsigned long long)source->height, when, key, card);
+}
+
+int cmd_node_restore(const struct invocation *invocation)
+{
+    static enum apm_err (*const steps[])(struct restore *) = {
+        check_files, check_host, set_up, import, renew_record, finish,
+    };
+    struct command_error error = {0};
+    struct restore restore = {
+        .host = has_option(invocation, OPTION_node) ? *invocation : host_invocation(invocation),
+        .plan.path = invocation->args[0],
+        .error = &error,
+    };
+    enum apm_err err = APM_OK;
+
+    for (size_t i = 0; i < N_ELEMENTS(steps) && err == APM_OK; i++)
+        err = steps[i](&restore);
+    if (err == APM_OK)
+        report(&restore);
+    conf_destroy(&restore.conf);
+    genesis_destroy(&restore.genesis);
+    return err == APM_OK ? 0 : say_error(invocation, &error);
+}

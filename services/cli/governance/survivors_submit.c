@@ -1,0 +1,194 @@
+#include "services/cli/governance/survivors.h"
+
+#include <stdlib.h>
+#include <time.h>
+
+#include "common/platform/json/json_field.h"
+#include "common/platform/keys/succession.h"
+#include "common/platform/os/clock.h"
+#include "common/platform/os/mem.h"
+#include "common/pure/base/hash.h"
+#include "services/cli/cluster/ask.h"
+#include "services/cli/governance/roll_call.h"
+#include "services/cli/line/parse_value.h"
+#include "services/cli/output/output_text.h"
+
+#define ASK_MS 3000u
+#define PAUSE_NS 200000000L
+#define WAIT_TIMEOUT_MS 120000u
+/* For validators that were started a moment ago. */
+#define READY_MS 10000u
+/* A node that restarts before it has stored the recovery needs it again. */
+#define BRING_AGAIN_MS 3000u
+#define CARDS_PER_QUERY 16u
+
+/* T0 may have signed two for one epoch: who brings the second must not believe that it is done. */
+static bool is_in_force(const struct survey *survey, const struct recovery_plan *plan)
+{
+    struct hash set;
+
+    return json_u64(survey->status, "recovered_epoch") == plan->proof.recovery.epoch &&
+           json_u64(survey->status, "recovered_height") == plan->proof.recovery.height &&
+           json_field_hex(survey->status, "recovered_set", sizeof(set), set.b) &&
+           hash_eq(&set, &plan->proof.recovery.set);
+}
+
+/* `cards`: consumed. With `more` the node only checks the recovery, and keeps the cards. */
+static enum apm_err tell(const struct cluster_node *node, const struct recovery_plan *plan,
+                         json_t *cards, bool more, struct command_error *error)
+{
+    uint8_t *bytes = mem_new(1, EPOCH_PROOF_BYTES_MAX);
+    size_t size = epoch_proof_encode(&plan->proof, bytes, EPOCH_PROOF_BYTES_MAX);
+    json_t *body = NULL, *args = json_pack("{s:o, s:o, s:b}", "proof",
+                                           succession_proof_json(span_of(bytes, size)), "cards",
+                                           cards, "more", more);
+    const struct question question = {.verb = "recover", .args = args, .timeout_ms = ASK_MS};
+    enum apm_err err = ask_one(node, &question, &body, error);
+
+    json_decref(args);
+    json_decref(body);
+    free(bytes);
+    return err;
+}
+
+static enum apm_err bring(const struct cluster_node *node, const struct recovery_plan *plan,
+                          struct command_error *error)
+{
+    enum apm_err err = APM_OK;
+
+    for (uint32_t i = 0; i < plan->proof.next.n && err == APM_OK;) {
+        json_t *cards = json_array();
+        while (i < plan->proof.next.n && json_array_size(cards) < CARDS_PER_QUERY)
+            json_array_append_new(cards, card_to_json(&plan->cards[i++]));
+        err = tell(node, plan, cards, i < plan->proof.next.n, error);
+    }
+    return err;
+}
+
+/* Nodes of other hosts hear of it from these. */
+static void bring_to_all(const struct cluster *cluster, const struct recovery_plan *plan)
+{
+    struct command_error ignored = {0};
+
+    for (uint32_t i = 0; i < plan->proof.next.n; i++) {
+        uint32_t at = cluster_index_of(cluster, plan->cards[i].id);
+        if (at < cluster->n && bring(&cluster->nodes[at], plan, &ignored) != APM_OK)
+            continue; /* it follows already, or is down */
+    }
+}
+
+static enum apm_err await_members(const struct invocation *invocation, const struct roll *roll,
+                                  const struct recovery_plan *plan, struct command_error *error)
+{
+    const struct timespec pause = {0, PAUSE_NS};
+    const uint64_t deadline_ms = clock_mono_ms() + READY_MS;
+    enum apm_err err;
+
+    while ((err = roll_check_members(invocation, roll, plan, error)) == APM_ERR_UNHEALTHY &&
+           clock_mono_ms() < deadline_ms)
+        (void)nanosleep(&pause, NULL);
+    return err;
+}
+
+/* Everything is checked again: those that were lost may be back since T0 signed. */
+static enum apm_err begin(const struct invocation *invocation, const struct roll *roll,
+                          const struct recovery_plan *plan, struct command_error *error)
+{
+    const struct survey *survey = roll->survey;
+    const struct cluster_node *best = &survey->cluster.nodes[survey->best];
+    enum apm_err err =
+        roll_check_recovery(best->name, json_u64(survey->status, "recovered_epoch"), plan, error);
+
+    if (err == APM_OK)
+        err = roll_check_others(invocation, roll, plan, error);
+    if (err == APM_OK)
+        err = tell(best, plan, json_array(), true, error);
+    if (err == APM_OK)
+        err = await_members(invocation, roll, plan, error);
+    return err == APM_OK ? bring(best, plan, error) : err;
+}
+
+static enum apm_err await_block(const struct invocation *invocation, uint64_t timeout_ms,
+                                const struct recovery_plan *plan, struct command_error *error)
+{
+    const struct timespec pause = {0, PAUSE_NS};
+    const uint64_t deadline_ms = clock_mono_ms() + timeout_ms;
+    uint64_t bring_at_ms = 0;
+
+    while (clock_mono_ms() < deadline_ms) {
+        struct survey *survey = NULL;
+        struct command_error ignored = {0};
+        if (survey_begin(invocation, &survey, &ignored) == APM_OK) {
+            bool is_done = is_in_force(survey, plan) &&
+                           json_u64(survey->status, "height") > plan->proof.recovery.height;
+            if (!is_done && clock_mono_ms() >= bring_at_ms) {
+                bring_to_all(&survey->cluster, plan);
+                bring_at_ms = clock_mono_ms() + BRING_AGAIN_MS;
+            }
+            survey_end(survey);
+            if (is_done)
+                return APM_OK;
+        }
+        (void)nanosleep(&pause, NULL);
+    }
+    (void)command_fail(error, APM_ERR_TIMED_OUT,
+                       "the recovery is delivered, but its validators have not committed a block "
+                       "yet. They keep trying until it expires");
+    command_hint(error, "apm2 consensus status");
+    return APM_ERR_TIMED_OUT;
+}
+
+static void report(const struct invocation *invocation, const struct recovery_plan *plan)
+{
+    const struct recovery *recovery = &plan->proof.recovery;
+
+    if (say_is_json(invocation)) {
+        (void)printf("{\"recovered_height\": %llu, \"recovered_epoch\": %llu}\n",
+                     (unsigned long long)recovery->height, (unsigned long long)recovery->epoch);
+        return;
+    }
+    (void)printf("recovered by T0 at height %llu\n"
+                 "new tokens are higher than all earlier ones\n",
+                 (unsigned long long)recovery->height);
+    if (plan->summary.left_out[0] != 0)
+        (void)printf("next, on each client that knows none of these validators:\n"
+                     "    apm2 --cluster GENESIS consensus find %s\n",
+                     plan->cards[0].address);
+    if (plan->proof.next.n < 4)
+        (void)printf("next, for each new validator:\n"
+                     "    apm2 consensus add-validator --id ID --address HOST --key-file PEM\n");
+}
+
+enum apm_err survivors_recover(const struct invocation *invocation,
+                               const struct recovery_plan *plan, struct command_error *ret_error)
+{
+    struct roll *roll = NULL;
+    uint64_t timeout_ms = 0;
+    enum apm_err err = parse_timeout(invocation, WAIT_TIMEOUT_MS, &timeout_ms, ret_error);
+
+    if (err == APM_OK)
+        err = roll_begin(invocation, &roll, ret_error);
+    if (err == APM_OK && !is_in_force(roll->survey, plan))
+        err = begin(invocation, roll, plan, ret_error);
+    roll_end(&roll);
+    if (err == APM_OK)
+        err = await_block(invocation, timeout_ms, plan, ret_error);
+    if (err == APM_OK)
+        report(invocation, plan);
+    return err;
+}
+
+int survivors_submit_file(const struct invocation *invocation, const char *path)
+{
+    struct command_error error = {0};
+    struct error_detail detail = {""};
+    struct recovery_plan *plan = NULL;
+    enum apm_err err = recovery_read(path, &plan, &detail);
+
+    if (err != APM_OK)
+        (void)command_fail(&error, err, "%s", detail.text);
+    else
+        err = survivors_recover(invocation, plan, &error);
+    free(plan);
+    return err == APM_OK ? 0 : say_error(invocation, &error);
+}

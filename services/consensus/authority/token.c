@@ -1,0 +1,48 @@
+#include "services/consensus/authority/token.h"
+
+#include "common/pure/base/hash.h"
+
+#define OFFSET_TAG "apm2/token-offset/1"
+#define US_PER_MS 1000u
+
+void token_raise_offset(struct authority *authority, const struct derived *derived)
+{
+    struct tokens *tokens = authority->tokens;
+    uint64_t time_us = derived->time_ms < TOKEN_OFFSET_MAX / US_PER_MS
+                           ? derived->time_ms * US_PER_MS
+                           : TOKEN_OFFSET_MAX;
+    struct token_era *era = &tokens->eras[tokens->n_eras++ % TOKEN_ERAS_MAX];
+    const struct hash key = hash_tagged(OFFSET_TAG, NULL, 0);
+    uint8_t bytes[16];
+    struct writer writer = writer_of(bytes, sizeof(bytes));
+
+    if (time_us > tokens->offset)
+        tokens->offset = time_us;
+    *era = (struct token_era){.offset = tokens->offset};
+    memcpy(era->first_number, derived->next_number, authority->n_spaces * sizeof(uint64_t));
+    writer_u64(&writer, tokens->offset);
+    authority_put(authority, &key, &writer);
+}
+
+enum token_origin authority_find_token(const struct authority *authority, struct span space,
+                                       uint64_t token, uint64_t *ret_number)
+{
+    const struct tokens *tokens = authority->tokens;
+    uint32_t at = authority_space(authority, space);
+    uint64_t offset = 0, end = UINT64_MAX;
+
+    for (uint64_t i = tokens->n_eras; i > 0 && at != SLOT_NONE; i--) {
+        const struct token_era *era = &tokens->eras[(i - 1) % TOKEN_ERAS_MAX];
+        if (tokens->n_eras - i == TOKEN_ERAS_MAX)
+            return TOKEN_FORGOTTEN;
+        if (token >= era->offset + era->first_number[at]) {
+            offset = era->offset;
+            break;
+        }
+        end = era->first_number[at];
+    }
+    if (token - offset >= end)
+        return TOKEN_CUT;
+    *ret_number = token - offset;
+    return TOKEN_OF_RECORD;
+}

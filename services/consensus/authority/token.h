@@ -1,0 +1,42 @@
+/*
+ * token - fencing tokens: the number of the granting record, plus an offset.
+ *
+ * Pure. A recovery may cut history, and record numbers are then used a second time. Its first block
+ * therefore raises the offset to its own time in microseconds. No cluster writes a record every
+ * microsecond, so the new tokens are above all that the cut history held, including those of
+ * recoveries that were cut with it.
+ */
+#ifndef APM2_AUTHORITY_TOKEN_H
+#define APM2_AUTHORITY_TOKEN_H
+
+#include "services/consensus/authority/state.h"
+
+/* Leaves 2^48 records below 2^53, the largest integer that every JSON reader holds exactly. Block
+ * time reaches it in the year 2246. */
+#define TOKEN_OFFSET_MAX ((UINT64_C(1) << 53) - (UINT64_C(1) << 48))
+
+#define TOKEN_ERAS_MAX 64u
+
+/* The records from one recovery to the next. */
+struct token_era {
+    uint64_t offset;
+    uint64_t first_number[NAMESPACES_MAX];
+};
+
+/* Only the offset is under the state root. The eras serve queries. */
+struct tokens {
+    uint64_t offset;
+    uint64_t n_eras;                       /* ever, without the one that began at genesis */
+    struct token_era eras[TOKEN_ERAS_MAX]; /* a ring */
+};
+
+/* The token of a lease that the record with this number grants now. */
+static inline uint64_t token_of(const struct authority *authority, uint64_t number)
+{
+    return authority->tokens->offset + number;
+}
+
+/* The first block after a recovery begins; `derived` has its time and its first record numbers. */
+void token_raise_offset(struct authority *authority, const struct derived *derived);
+
+#endif
