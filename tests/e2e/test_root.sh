@@ -48,7 +48,8 @@ said 'no such root'
 refused "${replace[@]}" --grantee second.pem
 said 'delegations  1, which are revoked'
 must "${replace[@]}" --grantee second.pem --keep-delegations
-must apm2 --node n1 governance show "$(awk '$1 == "proposal" { print $2 }' said)" --output first.json
+id=$(awk '$1 == "proposal" { print $2 }' said)
+must apm2 --node n1 governance show "$id" --output first.json
 for key in "${t0[@]}"; do
     must apm2 governance sign first.json --key "$key"
     said KEEP
