@@ -60,7 +60,8 @@ is_found_and_cured bundle_index_pkey
 
 # The damaged index has let a row in twice, so that it cannot simply be built again.
 damage bundle_index_pkey 'SELECT bundle FROM bundle_index WHERE height = 1 AND position = 0' 31
-must query n2 'INSERT INTO bundle_index SELECT * FROM bundle_index WHERE height = 1 AND position = 0'
+must query n2 \
+    'INSERT INTO bundle_index SELECT * FROM bundle_index WHERE height = 1 AND position = 0'
 is_found_and_cured bundle_index_pkey
 
 assert_nothing_lost
