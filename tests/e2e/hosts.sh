@@ -118,5 +118,6 @@ refused() {
 token_of() {
     local resource=$1 holder=$2
     shift 2
-    "${@:-apm2}" lease issue "$resource" --holder "$holder" --ttl 1h --timeout 60s --json | jq .token
+    "${@:-apm2}" lease issue "$resource" --holder "$holder" --ttl 1h --timeout 60s --json |
+        jq .token
 }

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # What goes wrong around a disaster is refused, and the data that was there stays: a backup that is
-# cut, older or of another cluster; cards that clash; old validators that still run; too few T0 keys;
-# a recovery that has expired; two at once; and an old node that returns afterwards.
+# cut, older or of another cluster; cards that clash; old validators that still run; too few T0
+# keys; a recovery that has expired; two at once; and an old node that returns afterwards.
 # shellcheck disable=SC2317 # functions are called by wait_until
 . "$(dirname "$0")/lib.sh"
 . "$(dirname "$0")/hosts.sh"

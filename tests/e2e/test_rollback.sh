@@ -1,8 +1,8 @@
 #!/usr/bin/env bash
 # All nodes go back in time and keep their keys: from snapshots, after which the cluster looks
 # healthy; from a backup without the safety files; and from a backup with them, which then know an
-# epoch that the backup lacks. Each time a recovery makes the tokens higher than all before. One node
-# has a signer of another make.
+# epoch that the backup lacks. Each time a recovery makes the tokens higher than all before. One
+# node has a signer of another make.
 # shellcheck disable=SC2317 # functions are called by wait_until
 . "$(dirname "$0")/lib.sh"
 . "$(dirname "$0")/hosts.sh"

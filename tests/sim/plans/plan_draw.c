@@ -542,16 +542,6 @@ static bool draw_sets(struct draw *draw)
     return true;
 }
 
-/* A disaster needs a run without faulty validators, which chance alone seldom draws. */
-#define DISASTER_EVERY 31u
-
-static bool call_for_disaster(struct draw *draw)
-{
-    draw->faults_on |= fault_bit(FAULT_RECOVERY);
-    draw->n_hosts = plan_n_hosts(draw->plan);
-    return true;
-}
-
 /* Faults come many times more slowly, and what they began lasts as much longer. Few classes at a
  * time: each alone has to be borne for minutes. */
 static uint32_t draw_lasting(struct draw *draw)
@@ -577,10 +567,13 @@ void plan_draw(struct plan *plan, uint64_t seed, uint32_t n_validators)
     if (rng_chance(rng, 500))
         draw.faults_on &= rng_next(rng);
     bool has_sets = draw_sets(&draw);
-    if (seed % DISASTER_EVERY == DISASTER_EVERY - 1)
-        has_sets = call_for_disaster(&draw);
-    else
+    if (seed % 31 == 30) { /* a disaster needs a run without faulty validators */
+        has_sets = true;
+        draw.faults_on |= fault_bit(FAULT_RECOVERY);
+        draw.n_hosts = plan_n_hosts(plan);
+    } else {
         draw_faulty(&draw);
+    }
     plan->first_leader = rng_below(rng, plan->n_validators);
     uint32_t n_requests = rng_chance(rng, 60) ? (uint32_t)rng_between(rng, 20, 60)
                                               : (uint32_t)rng_between(rng, 1, 10);
