@@ -12,12 +12,8 @@ largest=$(query n1 'SELECT max(length(bundles)) FROM block')
 must apm2 --node n1 consensus metrics --period 600 --json
 [[ $(jq --argjson real "$largest" '(.block_bytes.max / $real - 1 | fabs) < 0.02 and
     .block_bundles.max == 1 and .block_bundles.p50 == 1' "$WORK/said") == true ]] ||
-<<<<<<< HEAD
     fail "the largest block has $largest bytes:" \
         "$(jq -c '.block_bytes, .block_bundles' "$WORK/said")"
-=======
-    fail "the largest has $largest bytes: $(jq -c '.block_bytes, .block_bundles' "$WORK/said")"
->>>>>>> c89ae99c (e2e: keep two lines within 100 columns)
 
 # ---- backups ----
 
