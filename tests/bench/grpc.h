@@ -9,8 +9,9 @@
 
 #include "common/pure/base/ids.h"
 
-#define GRPC_STREAMS 1024u /* a call must end before this many later ones have begun on its line   \
-                            */
+#define GRPC_STREAMS                                                                               \
+    1024u /* a call must end before this many later ones have begun on its line                    \
+           */
 #define GRPC_FRAME_HEAD 9u
 #define GRPC_FRAME_MAX 16384u /* what each side takes without being asked */
 
