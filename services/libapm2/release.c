@@ -1,5 +1,6 @@
 #include "services/libapm2/release.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 
 #include "common/platform/os/mem.h"
@@ -34,6 +35,19 @@ struct release {
     uint32_t n_failures;
 };
 
+static void explain_attempt(struct release *release, struct apm2_error_detail *ret_detail)
+{
+    char text[EVENT_RESOURCE_MAX + 64];
+
+    if (!request_is_done(release->attempt) || !request_had(release->attempt, OUTCOME_LEASE_LOST)) {
+        request_explain(release->attempt, ret_detail);
+        return;
+    }
+    (void)snprintf(text, sizeof(text), "the lease on %s had ended before its release",
+                   release->name.resource);
+    (void)apm2_fail(ret_detail, APM_ERR_LEASE_LOST, text);
+}
+
 void release_report_close(struct release_report *report)
 {
     struct release *release = report->release;
@@ -42,7 +56,7 @@ void release_report_close(struct release_report *report)
 
     if (release->attempt != NULL) {
         report->receipt = *request_receipt(release->attempt);
-        request_explain(release->attempt, &report->why);
+        explain_attempt(release, &report->why);
     } else {
         (void)apm2_fail(&report->why, APM_ERR_TIMED_OUT, "no node has answered in time");
     }

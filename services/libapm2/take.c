@@ -22,10 +22,6 @@
 /* A place and its grant, at the most. */
 #define PLACE_LIFE_MS 610000u
 
-#define EXPIRED_TEXT                                                                               \
-    "the lease had expired before the answer arrived: take a longer ttl, unless this host's "      \
-    "clock is wrong"
-
 /* Each function of a state returns true if the take has entered a state, the same one or another,
  * and false if it waits. */
 
@@ -97,17 +93,11 @@ static void show_blocker(struct take *take, const char *holder, uint64_t expires
     session_tell_news(take->session);
 }
 
-static void explain_conflict(const struct take *take, struct apm2_error_detail *ret_detail)
-{
-    outcome_explain(OUTCOME_LEASE_CONFLICT, take->shown.is_blocked ? &take->shown.blocker : NULL,
-                    ret_detail);
-}
-
 static bool end_wait(struct take *take)
 {
     take_back(take);
     take->outcome = OUTCOME_LEASE_CONFLICT;
-    explain_conflict(take, &take->why);
+    take_explain_conflict(take, &take->why);
     return enter(take, TAKE_DONE);
 }
 
@@ -144,9 +134,15 @@ static bool go_on(struct take *take, uint64_t now_ms)
     };
     uint64_t resume_ms =
         earlier_ms(now_ms + take_pause_ms(take->n_pauses, apm2_nonce()), take->wait_until_ms);
+    bool has_ended =
+        take->outcome == OUTCOME_LEASE_LOST || take->outcome == OUTCOME_LEASE_NO_SESSION;
 
+    if (has_ended)
+        take_note_early_end(take);
     switch (take_next_move(&facts)) {
     case TAKE_FAIL:
+        if ((has_ended || take->outcome == OUTCOME_LEASE_CONFLICT) && take_is_ttl_to_blame(take))
+            (void)apm2_fail(&take->why, APM_ERR_FAILED, TAKE_EXPIRED_TEXT);
         break;
     case TAKE_RETRY:
         take->n_retries++;
@@ -171,6 +167,7 @@ static bool go_on(struct take *take, uint64_t now_ms)
 static bool lose_grant(struct take *take, enum apm_err err, const char *text, uint64_t now_ms)
 {
     take->outcome = OUTCOME_LEASE_LOST;
+    take->has_outlived_ttl |= err == APM_ERR_FAILED;
     (void)apm2_fail(&take->why, err, text);
     return go_on(take, now_ms);
 }
@@ -323,7 +320,7 @@ static bool on_asking(struct take *take, uint64_t now_ms)
     if (request_had(request, OUTCOME_APPLIED))
         return take->type == EVENT_LeaseAwaited
                    ? watch_place(take, receipt->height, now_ms)
-                   : lose_grant(take, APM_ERR_FAILED, EXPIRED_TEXT, now_ms);
+                   : lose_grant(take, APM_ERR_FAILED, TAKE_EXPIRED_TEXT, now_ms);
     /* Somebody else has released the session's lease. The next attempt gets another. */
     if (take->outcome == OUTCOME_LEASE_NO_SESSION && take->use.lease != NULL)
         session_lease_end(take->use.lease);
@@ -425,6 +422,7 @@ static bool on_queued(struct take *take, uint64_t now_ms)
     if (now_ms >= take->wait_until_ms)
         return end_wait(take);
     if (take->use.lease != NULL && take->use.lease->is_over) {
+        take_note_early_end(take);
         take_back(take);
         return enter(take, TAKE_TERMS);
     }
@@ -476,11 +474,11 @@ static bool on_settling(struct take *take, uint64_t now_ms)
         return false;
     case GRANT_OVER:
         take_back(take);
-        return lose_grant(take, APM_ERR_FAILED, EXPIRED_TEXT, now_ms);
+        return lose_grant(take, APM_ERR_FAILED, TAKE_EXPIRED_TEXT, now_ms);
     case GRANT_CLOCK_WRONG:
         take_back(take);
         take->outcome = OUTCOME_APPLIED;
-        (void)apm2_fail(&take->why, APM_ERR_FAILED, EXPIRED_TEXT);
+        (void)apm2_fail(&take->why, APM_ERR_FAILED, TAKE_EXPIRED_TEXT);
         break;
     }
     return enter(take, TAKE_DONE);
@@ -565,28 +563,6 @@ void take_free(struct take **take)
     task_cancel(&self->task);
     free(self);
     *take = NULL;
-}
-
-/* What it is waiting for, if that is a request. A session lease's take has no session lease. */
-static struct request *pending_request(const struct take *take)
-{
-    if (take->state == TAKE_SESSION && take->use.lease != NULL && take->use.lease->take != NULL)
-        take = take->use.lease->take;
-    return take->state == TAKE_SETTLING ? take->held->renewal : take->request;
-}
-
-void take_explain(struct take *take, struct apm2_error_detail *ret_detail)
-{
-    struct request *request = pending_request(take);
-
-    if (take->state == TAKE_QUEUED || take->state == TAKE_POLLING || take->is_reviewing)
-        explain_conflict(take, ret_detail);
-    else if (take->state == TAKE_PAUSED)
-        *ret_detail = take->why;
-    else if (request != NULL && !request_is_done(request))
-        request_explain(request, ret_detail);
-    else
-        (void)apm2_fail(ret_detail, APM_ERR_TIMED_OUT, "no node has answered in time");
 }
 
 const struct apm2_receipt *take_receipt(struct take *take)

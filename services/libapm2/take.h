@@ -59,6 +59,7 @@ struct take {
     bool is_reviewing;
     bool has_waited;
     bool wants_full_ttl;
+    bool has_outlived_ttl; /* an attempt has failed because it took longer than the ttl */
     uint32_t n_retries, n_pauses;
 
     struct apm2_take_state shown;
@@ -78,5 +79,16 @@ void take_explain(struct take *take, struct apm2_error_detail *ret_detail);
 const struct apm2_receipt *take_receipt(struct take *take);
 /* NULL is fine. */
 void take_free(struct take **take);
+
+/* ---- between take.c and take_explain.c ---- */
+
+#define TAKE_EXPIRED_TEXT                                                                          \
+    "the lease had expired before the answer arrived: take a longer ttl, unless this host's "      \
+    "clock is wrong"
+
+/* Its grant, its place or its session lease has ended before it was done. */
+void take_note_early_end(struct take *take);
+bool take_is_ttl_to_blame(const struct take *take);
+void take_explain_conflict(const struct take *take, struct apm2_error_detail *ret_detail);
 
 #endif

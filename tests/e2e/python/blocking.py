@@ -1,6 +1,7 @@
 """Arguments, errors, loss and elections, with threads."""
 
 import concurrent.futures
+import contextlib
 import copy
 import datetime
 import math
@@ -100,6 +101,47 @@ class Blocking(Case):
         first.resign()
         self.assertEqual(running.result(PATIENCE_S), (True, "second"))
         self.assertIsNone(first.leader())
+
+    def test_a_leader_that_campaigns_keeps_its_lease(self):
+        told = queue.Queue()
+        with apm2.connect(ttl=3) as session:
+            election = session.election(self.name)
+            lease = election.campaign()
+            self.assertIs(election.campaign(on_lost=lambda _: told.put("replaced")), lease)
+            self.assertIs(election.campaign(on_lost=told.put), lease)
+            self.take_away()
+            self.assertIs(told.get(timeout=PATIENCE_S), lease)
+            self.assertGreater(election.campaign().token, lease.token)
+        self.assertTrue(told.empty())
+
+    def test_async_functions_are_refused(self):
+        async def work(lease):
+            pass
+
+        election = self.other.election(self.name)
+        for call in (
+            lambda: self.other.lease(self.name, on_lost=work),
+            lambda: election.campaign(on_lost=work),
+            lambda: election.run(work),
+            lambda: election.run(lambda lease: work(lease)),
+        ):
+            self.assertRaisesRegex(TypeError, "apm2.aio", call)
+        self.until_free()
+
+    def test_the_end_of_a_block_names_its_lost_lease(self):
+        with self.assertRaisesRegex(apm2.Error, f"^LEASE_LOST: .*{self.name}"):
+            with self.other.lease(self.name):
+                self.take_away()
+
+    def test_a_ttl_that_is_too_short_is_no_conflict(self):
+        for ttl in 0.001, 0.01, 0.03:
+            try:
+                lease = apm2.lease(f"{self.name}/{ttl}", ttl=ttl, wait=1)
+            except apm2.Error as error:
+                self.assertIn("longer ttl", error.text)
+            else:  # a fast machine
+                with contextlib.suppress(apm2.Error):
+                    lease.release()
 
     def test_a_deposed_leader_campaigns_again(self):
         tokens = []

@@ -2,6 +2,7 @@
 
 import asyncio
 import functools
+import itertools
 import os
 
 import apm2
@@ -92,6 +93,44 @@ class Asyncio(Case):
                 task.cancel()
                 await asyncio.wait([task])
                 await (await apm2.aio.lease(self.name, wait=20)).release()
+
+    @in_loop
+    async def test_a_cancellation_that_meets_the_grant_leaves_nothing(self):
+        async def limited(request):
+            return await asyncio.wait_for(request, PATIENCE_S)
+
+        async with apm2.aio.connect(ttl=600) as session:
+            for wrap, n_turns in itertools.product((lambda request: request, limited), range(6)):
+                with self.other.lease(self.name, wait=20):
+                    task = asyncio.create_task(wrap(session.lease(self.name, "task", wait=None)))
+                    await asyncio.to_thread(self.until_waiters, 1)
+                # The grant arrives while the loop is blocked.
+                self.until(lambda: self.other.holder(self.name) == "task", "the grant")
+                for _ in range(n_turns):
+                    await asyncio.sleep(0)
+                task.cancel()
+                await asyncio.wait([task])
+                if not task.cancelled():
+                    await task.result().release()
+            self.until_free()
+
+    @in_loop
+    async def test_a_leader_that_campaigns_keeps_its_lease(self):
+        told = asyncio.Queue()
+        async with apm2.aio.connect(ttl=3) as session:
+            election = session.election(self.name)
+            lease = await election.campaign(on_lost=lambda _: told.put("replaced"))
+            self.assertIs(await election.campaign(on_lost=told.put), lease)
+            self.assertIs(await election.campaign(), lease)
+            self.take_away()
+            self.assertIs(await told.get(), lease)
+            self.assertGreater((await election.campaign()).token, lease.token)
+        self.assertTrue(told.empty())
+
+    def test_a_plain_with_points_to_async_with(self):
+        for refused in apm2.aio.lease(self.name), apm2.aio.connect():
+            with self.assertRaisesRegex(TypeError, "async with"), refused:
+                pass
 
     @in_loop
     async def test_a_cancelled_waiter_leaves_the_queue(self):

@@ -118,19 +118,30 @@ class Interruptions(Case):
         command("lease", "release", self.name, "--lease-id", held["id"], "--now")
         self.until(lost.is_set, "the call of on_lost")
 
-    def test_a_forgotten_lease_of_asyncio_is_released_with_a_warning(self):
-        class Job:
-            def stop(self, lease):
-                pass
+    def test_a_lease_of_asyncio_without_a_reference_lasts_as_long_as_its_session(self):
+        names = [f"{self.name}/{way}" for way in ("awaited", "limited", "elected")]
 
         async def forget():
-            job = Job()
-            job.lease = await apm2.aio.lease(self.name, on_lost=job.stop)
-            with self.assertWarnsRegex(RuntimeWarning, "nothing refers to it"):
-                del job
+            async with apm2.aio.connect() as session:
+                await session.lease(names[0], "kept")
+                await asyncio.wait_for(session.lease(names[1], "kept"), 60)
+                await session.election(names[2], "kept").campaign()
                 gc.collect()
+                await session.lease(self.name)  # a release would be ordered by now
+                return [await session.holder(name) for name in names]
 
-        asyncio.run(forget())
+        self.assertEqual(asyncio.run(forget()), ["kept"] * 3)
+        for name in names:
+            self.until_free(name)
+
+    def test_the_exit_releases_a_forgotten_lease_of_asyncio(self):
+        source = """
+            import asyncio, apm2.aio
+            async def main():
+                await apm2.aio.lease(name, ttl=600, on_lost=lambda _: main)
+            asyncio.run(main())
+        """
+        self.assertEqual(self.program(source), "")
         self.until_free()
 
     def test_a_lease_keeps_its_forgotten_session(self):

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import contextlib
+import inspect
 import weakref
 from collections.abc import Callable, Iterator
 from types import TracebackType
@@ -20,11 +21,23 @@ from ._waiting import wait_for
 _T = TypeVar("_T")
 
 
+def _check_function(function: object, name: str) -> None:
+    if not callable(function):
+        raise TypeError(f"{name} has to be a function that takes the lease")
+    if any(map(inspect.iscoroutinefunction, (function, type(function).__call__))):
+        raise _not_awaited(name)
+
+
+def _not_awaited(name: str) -> TypeError:
+    return TypeError(f"{name} is async, and nothing would await it; use apm2.aio, or a plain `def`")
+
+
 class Lease(BaseLease):
     """A lease that is renewed until it is released or its session closes, even if the program
     keeps no reference to it. All threads may use it."""
 
     _on_lost: Callable[[Lease], object]
+    _is_watched = False
 
     @classmethod
     def _take(
@@ -32,8 +45,8 @@ class Lease(BaseLease):
     ) -> Lease:
         try:
             self = cls(held, options)
-            if on_lost is not None and not callable(on_lost):
-                raise TypeError("on_lost has to be a function that takes the lease")
+            if on_lost is not None:
+                _check_function(on_lost, "on_lost")
             with Call(held.link) as call:
                 self._start_take(call, options)
                 wait_for(call)
@@ -49,8 +62,10 @@ class Lease(BaseLease):
             raise
 
     def _watch(self, on_lost: Callable[[Lease], object]) -> None:
-        # The watch's thread must not keep the lease alive when the interpreter exits.
         self._on_lost = on_lost
+        if self._is_watched:
+            return
+        # The watch's thread must not keep the lease alive when the interpreter exits.
         reference = weakref.ref(self)
 
         def tell() -> None:
@@ -60,6 +75,7 @@ class Lease(BaseLease):
         call = Call(self._held.link)
         self._start_loss(call)
         LossWatch.current().add(call, tell)
+        self._is_watched = True
 
     def check(self, timeout: Duration | None = None) -> None:
         """Raises an Error unless the lease is in force: for long work, before each step. Asks the
@@ -81,7 +97,8 @@ class Lease(BaseLease):
 
     def release(self, timeout: Duration | None = 30) -> None:
         """Others can have the resource at once. If this fails or is interrupted, the release goes
-        on in the background. A second call does nothing."""
+        on in the background. A second call does nothing. Raises LEASE_LOST if the lease had ended
+        already."""
         try:
             # Closed: an earlier call has released it, or the session's end.
             with contextlib.suppress(Closed), Call(self._held.link) as call:
@@ -205,8 +222,16 @@ class Election(_base.BaseElection[Session, Lease]):
     def campaign(
         self, wait: Duration | None = None, *, on_lost: Callable[[Lease], object] | None = None
     ) -> Lease:
-        """Waits until this candidate leads, and returns its lease. If it leads already, it resigns
-        first."""
+        """Waits until this candidate leads, and returns its lease. A leader gets the lease that it
+        has, and an `on_lost` replaces the earlier one."""
+        if on_lost is not None:
+            _check_function(on_lost, "on_lost")
+        lease = self._lease
+        if lease is not None and lease.seconds_left > 0:
+            if on_lost is not None:
+                lease._watch(on_lost)
+            if lease.seconds_left > 0:  # else the earlier on_lost may have got the news
+                return lease
         self.resign()
         self._lease = self._session.lease(
             self._resource, self._holder, wait, namespace=self._namespace, on_lost=on_lost
@@ -226,6 +251,7 @@ class Election(_base.BaseElection[Session, Lease]):
         `work` has to stop when the lease is lost; see Lease.check and Lease.wait_lost. If it then
         returns or raises an Error, the candidate campaigns and calls it again.
         """
+        _check_function(work, "work")
         try:
             while True:
                 lease = self.campaign()
@@ -235,6 +261,9 @@ class Election(_base.BaseElection[Session, Lease]):
                     if not lease._is_lost():
                         raise
                 else:
+                    if inspect.iscoroutine(result):
+                        result.close()
+                        raise _not_awaited("work")
                     if not lease._is_lost():
                         return result
         finally:

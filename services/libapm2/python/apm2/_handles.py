@@ -111,7 +111,6 @@ class Link:
     """One session of the library. Its calls and leases keep it alive."""
 
     _is_complete = False  # the constructor has got far enough for the finalizer
-    is_collected = False  # only the finalizer has closed it
 
     def __init__(self, settings: Settings) -> None:
         self.process = Process.current()
@@ -182,7 +181,6 @@ class Link:
     ) -> None:
         if not self._is_complete or self.process.pid != getpid() or not self.pointer:
             return
-        self.is_collected = not self._is_closed
         self._is_closed = True
         if not is_exiting():
             self.closing.start()
@@ -249,8 +247,6 @@ class Call:
 class Held:
     """One lease of the library. It is empty before the grant and after the release."""
 
-    _was_in_force = False
-
     def __init__(self, link: Link) -> None:
         self.link = link
         self.pointer = c_void_p()
@@ -312,14 +308,6 @@ class Held:
             self.link.sharers.discard(self)
             return None if self.link.sharers else self.link.close()
 
-    def collect(self) -> bool:
-        """For finalizers, which run in any order within a cycle. Gives the lease up, and returns
-        whether it was in force until the garbage collector came."""
-        if self.pointer:
-            self._was_in_force = self.link.is_collected or self.left_ms() > 0
-            self.give_up()
-        return self._was_in_force
-
     def __del__(self, is_exiting: Callable[[], bool] = sys.is_finalizing) -> None:
-        if not is_exiting() and hasattr(self, "pointer"):
-            self.collect()
+        if not is_exiting() and getattr(self, "pointer", None):
+            self.give_up()

@@ -13,12 +13,10 @@ import contextlib
 import inspect
 import math
 import os
-import sys
-import warnings
 import weakref
 from collections.abc import AsyncIterator, Awaitable, Callable, Coroutine, Generator
 from types import TracebackType
-from typing import Any, TypeVar
+from typing import TYPE_CHECKING, Any, TypeVar
 
 from . import _base, _values, _waiting
 from ._base import BaseLease, BaseSession
@@ -59,12 +57,32 @@ async def _wait_for(pending: Call | Closing | None, limit_s: float = math.inf) -
             event.clear()
 
 
-class Lease(BaseLease):
-    """A lease that is renewed until it is released, or until nothing refers to this object. It is
-    renewed even while the event loop is blocked."""
+def _check_on_lost(on_lost: object) -> None:
+    if on_lost is not None and not callable(on_lost):
+        raise TypeError("on_lost has to be a function that takes the lease")
+
+
+class _AsyncOnly:
+    """Answers a plain `with`. Type checkers do not see the methods, and so still refuse it."""
+
+    def _abandon(self) -> None:
+        """Gives back what the refused block would have given back at its end."""
+
+    if not TYPE_CHECKING:
+
+        def __enter__(self, *_):
+            self._abandon()
+            raise TypeError("the objects of apm2.aio need `async with`, not `with`")
+
+        __exit__ = __enter__
+
+
+class Lease(BaseLease, _AsyncOnly):
+    """A lease that is renewed until it is released or its session closes, even if the program
+    keeps no reference to it or the event loop is blocked."""
 
     _on_lost: Callable[[Lease], object]
-    _is_handed_over = False
+    _loss_watch: asyncio.Task[None] | None = None
 
     @classmethod
     async def _take(
@@ -76,15 +94,15 @@ class Lease(BaseLease):
         held = new_held()
         try:
             self = cls(held, options)
-            if on_lost is not None and not callable(on_lost):
-                raise TypeError("on_lost has to be a function that takes the lease")
+            _check_on_lost(on_lost)
             with Call(held.link) as call:
                 self._start_take(call, options)
                 await _wait_for(call)
                 self._accept(call)
             if on_lost is not None:
                 self._watch(on_lost)
-            self._is_handed_over = True
+            # Nothing is awaited between here and the caller, so no cancellation loses the lease.
+            held.keep(self)
             return self
         except BaseException as error:
             closing = held.give_up()
@@ -93,11 +111,13 @@ class Lease(BaseLease):
             raise
 
     def _watch(self, on_lost: Callable[[Lease], object]) -> None:
-        # The task refers neither to the lease nor to the callback, which may refer to the lease.
         self._on_lost = on_lost
+        if self._loss_watch is not None and not self._loss_watch.done():
+            return
+        # The task must not keep the lease alive when the interpreter exits.
         call = Call(self._held.link)
         self._start_loss(call)
-        task = asyncio.create_task(_tell_of_loss(call, weakref.ref(self)))
+        task = self._loss_watch = asyncio.create_task(_tell_of_loss(call, weakref.ref(self)))
         _loss_watches.add(task)
         task.add_done_callback(_loss_watches.discard)
 
@@ -132,18 +152,8 @@ class Lease(BaseLease):
             raise
         await _wait_for(self._held.give_up())
 
-    # A task that is cancelled as it finishes loses its result, and only this can end that lease.
-    def __del__(self, is_exiting: Callable[[], bool] = sys.is_finalizing) -> None:
-        if not self._is_handed_over or is_exiting():
-            return
-        if self._held.collect():
-            # Not a ResourceWarning, which Python hides: the program may rely on the lease.
-            warnings.warn(
-                f"the lease on {self.resource} was released because nothing refers to it any "
-                "more; keep the Lease object for as long as you need it, or use `with`",
-                RuntimeWarning,
-                stacklevel=2,
-            )
+    def _abandon(self) -> None:
+        self._held.give_up()
 
     async def __aenter__(self) -> Lease:
         return self
@@ -172,7 +182,7 @@ async def _tell_of_loss(call: Call, reference: weakref.ref[Lease]) -> None:
         await result
 
 
-class LeaseRequest(Coroutine[Any, Any, Lease]):
+class LeaseRequest(Coroutine[Any, Any, Lease], _AsyncOnly):
     """A coroutine that takes a lease. With `async with`, the end of the block releases it."""
 
     _lease: Lease
@@ -192,6 +202,9 @@ class LeaseRequest(Coroutine[Any, Any, Lease]):
     def close(self) -> None:
         self._taking.close()
 
+    def _abandon(self) -> None:
+        self.close()
+
     async def __aenter__(self) -> Lease:
         self._lease = await self._taking
         return self._lease
@@ -205,7 +218,7 @@ class LeaseRequest(Coroutine[Any, Any, Lease]):
         await self._lease.__aexit__(kind, error, trace)
 
 
-class Session(BaseSession):
+class Session(BaseSession, _AsyncOnly):
     """A connection to the cluster as one actor. It is not tied to one event loop."""
 
     def lease(
@@ -288,6 +301,12 @@ class Election(_base.BaseElection[Session, Lease]):
         """See apm2.Election.campaign."""
 
         async def take() -> Lease:
+            _check_on_lost(on_lost)
+            lease = self._lease
+            if lease is not None and lease.seconds_left > 0:
+                if on_lost is not None:
+                    lease._watch(on_lost)
+                return lease
             await self.resign()
             self._lease = await self._session.lease(
                 self._resource, self._holder, wait, namespace=self._namespace, on_lost=on_lost
