@@ -274,6 +274,38 @@ def at_least_beyond_the_ttl(case):
     assert began_ms + 599_000 < case.lease()["expires_ms"] < time.time() * 1000 + 601_000
 
 
+def at_least_needs_a_start(case):
+    hold = case.command("", "--at-least=10m")[:-3]
+    for program, code in (("/nowhere", 127), ("/", 126)):
+        assert subprocess.run([*hold, program], capture_output=True).returncode == code
+        assert case.lease() is None
+
+
+def recall_is_cut_short(case):
+    def remainder():
+        assert case.run("exit 1", TTL, "--at-least=10m", "--holder=cron") == (1, "")
+        return case.lease()
+
+    def follow_hint(*options):
+        hint = json.loads(case.apm2("release", *options, "--now").stderr)["hint"]
+        assert case.apm2("release", *hint.partition(case.resource)[2].split()).returncode == 0
+        assert case.lease() is None
+
+    remainder()
+    follow_hint()
+    for option, field in (("--token", "token"), ("--lease-id", "id")):
+        named = f"{option}={remainder()[field]}"
+        assert case.apm2("release", named).returncode == 0
+        assert case.lease()["holder"] == "recalled:cron"
+        follow_hint(named)
+    remainder()
+    assert case.apm2("release", "--holder=cron").returncode == 0
+    assert case.apm2("release", "--holder=cron").returncode == 1
+    assert case.apm2("release", "--holder=other", "--now").returncode == 1
+    assert case.apm2("release", "--holder=cron", "--now").returncode == 0
+    assert case.lease() is None
+
+
 def at_least_within_the_ttl(case):
     began = time.monotonic()
     assert case.run("true", "--ttl=1h", "--at-least=8s") == (0, "")
@@ -307,5 +339,7 @@ main(
         waiter_outlives_harmless_signals,
         waiter_dies_of_others,
         at_least_beyond_the_ttl,
+        at_least_needs_a_start,
+        recall_is_cut_short,
     ]
 )

@@ -41,7 +41,13 @@ wait_until 60 "two requests wait for a quorum" are_both_sent
 kill "$ended"
 wait "$ended"
 (($? == 143)) || fail "the waiter that got TERM: $(<"$WORK/ended.err")"
-sleep 7 # longer than the ttl
+names_quorum() {
+    apm2 lease get outage/early --json 2>"$WORK/get"
+    (($? == 69)) && grep -q 'no quorum' "$WORK/get"
+}
+began=$SECONDS
+wait_until 60 "a read names the missing quorum" names_quorum
+while ((SECONDS - began < 8)); do sleep 0.5; done # longer than the ttl
 must apm2 dev restart n3 n4
 
 takes_over late "$late"

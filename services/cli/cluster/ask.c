@@ -13,8 +13,9 @@
 #include "services/cli/output/output_text.h"
 
 #define ASK_TIMEOUT_MS 5000u
-/* Where several may answer, the next is asked after this long. */
-#define NEXT_AFTER_MS 2000u
+/* Where several may answer, the next is asked after this long. A node needs 2 s to find that it
+ * reaches no quorum, and has to be heard saying so. */
+#define NEXT_AFTER_MS 2500u
 /* A service that begins anew is there again after this long. */
 #define ANEW_MS 5000u
 #define PAUSE_NS 100000000L
@@ -199,11 +200,22 @@ static bool is_no_answer(enum apm_err err)
     return err == APM_ERR_UNREACHABLE || err == APM_ERR_TIMED_OUT || err == APM_ERR_NOT_CURRENT;
 }
 
+/* The last node's silence decides the exit code, but a node that runs knows more of the cause. */
+static void add_cause(const struct command_error *of_running, struct command_error *error)
+{
+    const struct command_error last = *error;
+
+    (void)command_fail(error, last.err, "%s; %s", of_running->message, last.message);
+    if (last.hint[0] != 0)
+        command_hint(error, "%s", last.hint);
+}
+
 /* One node after the other from `at` on, until one can answer; `at` is left there. */
 static enum apm_err ask_each(const struct invocation *invocation, const struct question *question,
                              uint32_t *at, json_t **ret_body, struct command_error *error)
 {
     const struct cluster *cluster = question->cluster;
+    struct command_error not_current = {0};
     enum apm_err err = APM_ERR_UNREACHABLE;
 
     for (uint32_t i = *at; i < cluster->n; i++) {
@@ -215,16 +227,20 @@ static enum apm_err ask_each(const struct invocation *invocation, const struct q
         err = ask_one(&cluster->nodes[i], &next, ret_body, error);
         if (!is_no_answer(err))
             break;
+        if (err == APM_ERR_NOT_CURRENT)
+            not_current = *error;
         if (i + 1 == cluster->n || say_is_json(invocation))
             continue;
-        if (err == APM_ERR_UNREACHABLE && cluster->nodes[i].run_dir[0] == 0)
+        if (err == APM_ERR_NOT_CURRENT ||
+            (err == APM_ERR_UNREACHABLE && cluster->nodes[i].run_dir[0] == 0))
             (void)fprintf(stderr, "apm2: %s, asking %s\n", error->message,
                           cluster->nodes[i + 1].name);
         else
-            (void)fprintf(stderr, "apm2: %s %s, asking %s\n", cluster->nodes[i].name,
-                          err == APM_ERR_NOT_CURRENT ? "is behind or cut off" : "does not answer",
+            (void)fprintf(stderr, "apm2: %s does not answer, asking %s\n", cluster->nodes[i].name,
                           cluster->nodes[i + 1].name);
     }
+    if (err == APM_ERR_UNREACHABLE && not_current.err != APM_OK)
+        add_cause(&not_current, error);
     if (err == APM_OK)
         *error = (struct command_error){0}; /* of those that were asked in vain */
     return err;

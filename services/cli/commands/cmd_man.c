@@ -12,6 +12,8 @@ static void print_roff(const char *text)
             (void)fputs("\\-", stdout);
         else if (*text == '\\')
             (void)fputs("\\e", stdout);
+        else if (text[0] == '\n' && text[1] == '\n')
+            (void)fputs("\n.PP", stdout);
         else
             (void)fputc(*text, stdout);
     }

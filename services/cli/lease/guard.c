@@ -71,6 +71,7 @@ _Noreturn static void run_command(const struct guard *guard)
     inherited_restore(&guard->watch->inherited);
     (void)execvp(guard->argv[0], guard->argv);
     int why = errno;
+    board->has_exec_failed = true;
     (void)dprintf(STDERR_FILENO, "apm2: cannot run %s: %s\n", guard->argv[0], strerrordesc_np(why));
     _exit(why == ENOENT ? EXIT_NOT_FOUND : EXIT_NOT_RUN);
 }

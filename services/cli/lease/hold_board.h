@@ -45,6 +45,7 @@ struct hold_board {
     _Atomic pid_t leader;    /* the command's own process */
     _Atomic int stop_signal; /* that stopped the leader; the wrapper resets it */
     _Atomic int start_errno;
+    _Atomic bool has_exec_failed;
 
     /* From any watcher. */
     _Atomic int status;           /* of the leader, as from waitpid, or STATUS_NONE */

@@ -198,7 +198,7 @@ static void keep_at_least(struct keeper *keeper)
     uint64_t until_ms = board->started_ms + keeper->watch->task->at_least_ms;
     uint64_t now_ms = clock_boot_ms();
 
-    if (board->leader == 0 || !keeper->is_renewing || now_ms >= until_ms)
+    if (board->leader == 0 || board->has_exec_failed || !keeper->is_renewing || now_ms >= until_ms)
         return;
     if (until_ms > board->kill_ms && kept_lease_leave(keeper->lease, until_ms - now_ms)) {
         keeper->is_taking = false;

@@ -347,11 +347,12 @@ static void release(struct kept_lease *lease)
         (void)apm2_call_release(&attempt->held, RELEASE_MS, &call, NULL);
     if (await(call).fate == APM2_FATE_FINAL)
         return; /* or it had ended */
-    lease_time_text(attempt->held_state.lease.expires_ms, until);
-    (void)fprintf(stderr,
-                  "apm2: the lease on %s is perhaps not released: no node has said so; it ends by "
-                  "itself at %s\n",
-                  lease->call.resource, until);
+    uint64_t expires_ms = attempt->held_state.lease.expires_ms;
+    lease_time_text(expires_ms, until);
+    (void)fprintf(
+        stderr, "apm2: the lease on %s is perhaps not released: no node has said so; it %s at %s\n",
+        lease->call.resource, expires_ms > clock_wall_ms() ? "ends by itself" : "was due to end",
+        until);
 }
 
 /* Closing the session takes back a request, and releases a lease whose time has run out here: a

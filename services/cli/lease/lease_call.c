@@ -8,6 +8,7 @@
 #include "common/pure/event/outcome.h"
 #include "services/cli/cluster/ask.h"
 #include "services/cli/lease/lease_text.h"
+#include "services/cli/lease/recall.h"
 #include "services/cli/output/output_json.h"
 #include "services/cli/submit/submit_input.h"
 
@@ -204,7 +205,7 @@ static int refuse_lost(const struct lease_call *call)
 {
     const struct apm2_lease *lease = lease_call_batch(call)->lease;
     struct command_error error = {0};
-    char until[LEASE_TIME_BYTES];
+    char until[LEASE_TIME_BYTES], id[GRANT_ID_BYTES];
 
     if (lease == NULL || is_ours(call, lease)) {
         (void)command_fail(&error, APM_ERR_REJECTED,
@@ -217,6 +218,10 @@ static int refuse_lost(const struct lease_call *call)
                            call->resource, lease->holder, until);
     }
     command_hint(&error, "apm2 lease issue %s --holder NAME --ttl TIME", call->resource);
+    if (lease != NULL && call->type == EVENT_LeaseReleased) {
+        hex_encode(lease->id, sizeof(lease->id), id);
+        recall_hint(call, lease->holder, id, &error);
+    }
     return say_error(call->invocation, &error);
 }
 

@@ -22,25 +22,35 @@ static enum apm_err ask_which(const struct lease_call *call, struct command_erro
                        "no command of this user was granted \"%s\" with this key: %s has it; say "
                        "with --lease-id that this grant is meant",
                        call->resource, json_string_value(json_object_get(lease, "holder")));
-    command_hint(error, "apm2 %s %s --lease-id %s%s", call->invocation->command->words,
+    command_hint(error, "apm2 %s %s --lease-id %s%s%s", call->invocation->command->words,
                  call->resource, json_string_value(json_object_get(lease, "id")),
-                 call->invocation->option[OPTION_ttl] != NULL ? " --ttl TIME" : "");
+                 call->invocation->option[OPTION_ttl] != NULL ? " --ttl TIME" : "",
+                 has_option(call->invocation, OPTION_now) ? " --now" : "");
     json_decref(lease);
     return error->err;
 }
 
+/* With --now, a holder's name also means the lease that keeps its place after a recall. A token or
+ * an id cannot: that lease does not say which grant it has replaced. */
+static bool is_holder_meant(const struct invocation *invocation, const char *holder)
+{
+    const char *named = invocation->option[OPTION_holder];
+
+    return named == NULL || strcmp(named, holder) == 0 ||
+           (has_option(invocation, OPTION_now) && recall_is_of(holder, named));
+}
+
 static bool is_meant(const struct lease_call *call, const json_t *lease, uint64_t token)
 {
-    const char *holder = call->invocation->option[OPTION_holder];
-
-    return (holder == NULL || strcmp(holder, json_text(lease, "holder")) == 0) &&
+    return is_holder_meant(call->invocation, json_text(lease, "holder")) &&
            (!has_option(call->invocation, OPTION_token) || token == json_u64(lease, "token")) &&
            (call->grant[0] == 0 || strcmp(call->grant, json_text(lease, "id")) == 0);
 }
 
 /* --holder and --token. The event carries the id that was found, so a lease that changes hands in
  * between is safe, too. */
-static enum apm_err find_grant(struct lease_call *call, struct command_error *error)
+static enum apm_err find_grant(struct lease_call *call, enum event_type type,
+                               struct command_error *error)
 {
     json_t *lease = NULL;
     uint64_t token = 0;
@@ -64,12 +74,14 @@ static enum apm_err find_grant(struct lease_call *call, struct command_error *er
         (void)snprintf(call->grant, sizeof(call->grant), "%s", json_text(lease, "id"));
     if (err != APM_OK)
         command_hint(error, "apm2 lease issue %s --holder NAME --ttl TIME", call->resource);
+    if (err != APM_OK && lease != NULL && type == EVENT_LeaseReleased)
+        recall_hint(call, json_text(lease, "holder"), json_text(lease, "id"), error);
     json_decref(lease);
     return err;
 }
 
-static enum apm_err name_grant(struct lease_call *call, const struct grant_place *place,
-                               struct command_error *error)
+static enum apm_err name_grant(struct lease_call *call, enum event_type type,
+                               const struct grant_place *place, struct command_error *error)
 {
     const char *given = call->invocation->option[OPTION_lease_id];
     struct hash_text id;
@@ -80,7 +92,7 @@ static enum apm_err name_grant(struct lease_call *call, const struct grant_place
         memcpy(call->grant, id.text, sizeof(id.text));
     }
     if (has_option(call->invocation, OPTION_holder) || has_option(call->invocation, OPTION_token))
-        return find_grant(call, error);
+        return find_grant(call, type, error);
     if (given != NULL)
         return APM_OK;
     enum grant_match match = grant_recall(place, call->grant);
@@ -196,7 +208,7 @@ int lease_submit(const struct invocation *invocation, enum event_type type, json
         return say_error(invocation, &error);
     }
     struct grant_place place = grant_place_of(&call);
-    if (type != EVENT_LeaseIssued && name_grant(&call, &place, &error) != APM_OK)
+    if (type != EVENT_LeaseIssued && name_grant(&call, type, &place, &error) != APM_OK)
         code = say_error(invocation, &error);
     else if (type == EVENT_LeaseReleased && may_be_in_use(&call, &place))
         code = recall(&call, &place);

@@ -18,6 +18,42 @@ bool recall_made(const uint8_t actor[APM2_HASH_BYTES], const struct apm2_lease *
            memcmp(lease->issuer, actor, sizeof(lease->issuer)) == 0;
 }
 
+static void name_place_keeper(const char *recalled, char ret_name[EVENT_HOLDER_MAX + 1])
+{
+    (void)snprintf(ret_name, EVENT_HOLDER_MAX + 1, RECALLED "%s", recalled);
+}
+
+bool recall_is_of(const char *holder, const char *recalled)
+{
+    char name[EVENT_HOLDER_MAX + 1];
+
+    name_place_keeper(recalled, name);
+    return strcmp(holder, name) == 0;
+}
+
+struct release_command {
+    char text[EVENT_RESOURCE_MAX + ID_BYTES_MAX + GRANT_ID_BYTES + 64];
+};
+
+static struct release_command release_now_text(const struct lease_call *call, const char *id)
+{
+    const char *space = call->invocation->option[OPTION_namespace];
+    struct release_command command;
+
+    (void)snprintf(command.text, sizeof(command.text),
+                   "apm2 lease release %s%s%s --lease-id %s --now", call->resource,
+                   space != NULL ? " --namespace " : "", space != NULL ? space : "", id);
+    return command;
+}
+
+void recall_hint(const struct lease_call *call, const char *holder, const char *id,
+                 struct command_error *error)
+{
+    if (strncmp(holder, RECALLED, RECALLED_SIZE) == 0)
+        command_hint(error, "if %s has stopped: %s", holder + RECALLED_SIZE,
+                     release_now_text(call, id).text);
+}
+
 /* They would end with it, and others could have them at once. */
 static enum apm_err refuse_session(const struct lease_call *call, json_int_t n_members,
                                    struct command_error *error)
@@ -36,8 +72,7 @@ static enum apm_err replace(struct lease_call *call, const json_t *lease,
 {
     char name[EVENT_HOLDER_MAX + 1];
 
-    (void)snprintf(name, sizeof(name), RECALLED "%s",
-                   json_string_value(json_object_get(lease, "holder")));
+    name_place_keeper(json_string_value(json_object_get(lease, "holder")), name);
     json_t *release = json_pack("{s:s}", "lease_id", call->grant);
     json_t *issue =
         json_pack("{s:s, s:O}", "holder", name, "ttl_ms", json_object_get(lease, "ttl_ms"));
@@ -120,7 +155,8 @@ int recall_report(const struct lease_call *call)
     lease_time_text(free_ms != UINT64_MAX ? free_ms : batch->lease->expires_ms, when);
     (void)printf("LeaseReleased applied at height %llu, bundle %s\n"
                  "Others can have %s from %s: by then its holder has noticed and stopped.\n"
-                 "If you know that it has stopped already: apm2 lease release %s\n",
-                 (unsigned long long)batch->height, bundle, call->resource, when, call->resource);
+                 "If you know that it has stopped already: %s\n",
+                 (unsigned long long)batch->height, bundle, call->resource, when,
+                 release_now_text(call, call->grant).text);
     return 0;
 }

@@ -3,8 +3,8 @@
  *
  * Its holder finds out when it renews the lease the next time. Until the lease could have ended,
  * nobody else must get the resource. So one bundle releases the lease and issues another in its
- * place, which lasts as long and is not renewed. `lease hold` releases that one, too, as soon as
- * its command has ended.
+ * place, which is not renewed. It lasts a whole ttl, not only the remainder, because a renewal may
+ * be ordered just before the bundle. `lease hold` releases it as soon as its command has ended.
  */
 #ifndef APM2_CLI_RECALL_H
 #define APM2_CLI_RECALL_H
@@ -19,6 +19,14 @@ bool recall_is_done(const struct lease_call *call);
 
 /* Says so; returns the exit code. */
 int recall_report(const struct lease_call *call);
+
+/* Is `holder` the name under which a lease of `recalled` is kept after its recall? */
+bool recall_is_of(const char *holder, const char *recalled);
+
+/* For a release that has met the lease `id` of `holder` instead of its own grant. If that lease
+ * keeps the place of a recalled one, the hint becomes the command that ends it. */
+void recall_hint(const struct lease_call *call, const char *holder, const char *id,
+                 struct command_error *error);
 
 /* Was the lease issued by this key to keep the place of one that was recalled? */
 bool recall_made(const uint8_t actor[APM2_HASH_BYTES], const struct apm2_lease *lease);

@@ -52,9 +52,13 @@ static void print_paragraph(FILE *out, const char *label, size_t indent, const c
     struct paragraph paragraph = paragraph_begin(out, label, indent);
 
     while (*text != 0) {
-        size_t size = strcspn(text, " ");
+        size_t size = strcspn(text, " \n");
         paragraph_add(&paragraph, text, size);
         text += size;
+        for (; *text == '\n'; text++) {
+            (void)fputc('\n', out);
+            paragraph = paragraph_begin(out, "", indent);
+        }
         text += *text == ' ';
     }
     (void)fputc('\n', out);
