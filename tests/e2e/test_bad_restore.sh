@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # What goes wrong around a disaster is refused, and the data that was there stays: a backup that is
 # cut, older or of another cluster; cards that clash; old validators that still run; too few T0
-# keys; a recovery that has expired; two at once; and an old node that returns afterwards.
+# keys; a recovery that has expired; two at once; and old nodes that return afterwards.
 # shellcheck disable=SC2317 # functions are called by wait_until
 . "$(dirname "$0")/lib.sh"
 . "$(dirname "$0")/hosts.sh"
@@ -39,9 +39,14 @@ refused 'another cluster' on n1 node restore ledger.db --genesis other.json --id
 must restore_host n1 ledger.db
 must restore_host n1 ledger.db
 must restore_host n2 older.db # it gets the rest from n1
+must on n2 consensus resume
+grep -q 'resuming is no recovery' "$WORK/said" || fail "resume does not warn: $(<"$WORK/said")"
+must restore_host n2 older.db
 start_host n1
-start_host n2
+APM2_PASSPHRASE_FILE='' start_host n2
 wait_until 30 "n1 has all of the backup" host_has n1 height "$height"
+refused 'n1 was restored from a backup' on n1 consensus status
+! grep -E 'resume|rotate-key|nc -zv' "$WORK/refused" || fail "a restored node gives wrong advice"
 refused 'is running' restore_host n1 older.db
 stop_host n1
 refused 'older than the node' restore_host n1 older.db
@@ -90,17 +95,36 @@ must on n2 governance submit first.json
 new=$(token_of db/primary b on n2)
 ((new > old)) || fail "the token went from $old to $new"
 
+# ---- keys that the node could not open ----
+
+must apm2 consensus keygen --encrypt --output locked.pem
+refused 'have no passphrase' on n2 consensus rotate-key --key-file locked.pem
+[[ -z $(find "$(home_of n2)/keys" -name '*.next.*') ]] || fail "a refused key waits on the node"
+
 # ---- an old node returns, with blocks that the recovery has cut ----
 
 must apm2 service start --node n4
-knows_of_recovery() {
-    reasons n4 | grep -q 'recover'
+says() {
+    [[ $(reasons "$1") == *"$2"* ]]
 }
-wait_until 60 "n4 says that the cluster was recovered without it" knows_of_recovery
+wait_until 60 "n4 says that the cluster was recovered without it" says n4 'n4 was left out'
+refused 'nothing was removed' apm2 --node n4 ledger repair --yes
+must apm2 --node n4 ledger export lost.db
 apm2 --node n4 lease issue other --holder c --ttl 1h --timeout 2s >said 2>&1 && fail "n4 grants"
-status_has n4 height "$old_height" || fail "n4 has lost blocks"
+(($(field n4 height) >= old_height)) || fail "n4 has lost blocks" # stopping may have added one
 must apm2 --node n4 ledger verify-chain
 (($(token_of afterwards b on n1) > new)) || fail "no higher token after n4 has returned"
 [[ $(on n1 lease get db/primary --json | jq '.leases[0].token') == "$new" ]] ||
     fail "the cut history is back"
+
+# ---- a quorum of the old nodes returns ----
+
+warns_of_old_nodes() {
+    [[ $(on n1 consensus status) == *'left out are running'* ]]
+}
+warns_of_old_nodes && fail "one old node is taken for a quorum"
+must apm2 service start --node n2
+must apm2 service start --node n3
+wait_until 60 "n4 says that the old nodes must stop" says n4 'recovered this cluster elsewhere'
+wait_until 60 "the recovered cluster warns of the old one" warns_of_old_nodes
 pass

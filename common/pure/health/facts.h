@@ -91,6 +91,10 @@ struct facts {
     bool is_paused;            /* by an operator, for a recovery */
     bool has_rival;            /* somebody follows a recovery that this cluster has left behind */
     bool is_on_dead_branch;    /* the cluster went on without this node's last blocks */
+    bool is_restored;          /* it is paused since `node restore` */
+    bool is_left_out;          /* by that recovery; with has_rival, all its peers are too */
+    uint64_t left_out_height;  /* the recovery's */
+    bool have_outcasts_quorum; /* those that this cluster's recovery left out say so */
 
     uint64_t n_waiting;      /* bundles */
     uint64_t waiting_ms;     /* the oldest of them */

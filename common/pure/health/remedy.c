@@ -14,6 +14,8 @@ static const char *const commands[REMEDY_END][KINDS] = {
                       "# start the containers of NODE"},
     [REMEDY_RESTART] = {"systemctl restart apm2d  # on NODE", "apm2 dev restart NODE",
                         "# restart the containers of NODE"},
+    [REMEDY_STOP] = {"systemctl disable --now apm2d  # on NODE", "apm2 dev down NODE",
+                     "# stop the containers of NODE"},
     [REMEDY_LOG] = {"journalctl -u apm2d -n 100  # on NODE", "apm2 dev logs NODE",
                     "# read the logs of the containers of NODE"},
     [REMEDY_LOG_REFUSED] = {"journalctl -u apm2d | grep -i \"rejected\\|invalid\"  # on NODE",

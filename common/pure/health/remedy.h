@@ -20,6 +20,7 @@ enum remedy {
     REMEDY_LOOK, /* do its processes run? */
     REMEDY_START,
     REMEDY_RESTART,
+    REMEDY_STOP,
     REMEDY_LOG,
     REMEDY_LOG_REFUSED, /* the lines about proposals that were refused */
     REMEDY_LOG_LATE,    /* the lines about leaders that were too slow */

@@ -146,7 +146,7 @@ static void judge_seat(const struct facts *facts, struct verdict *verdict)
                               self, facts->elsewhere),
                    facts, "consensus change-address");
 
-    if (facts->seat == SEAT_OTHER_KEY)
+    if (facts->seat == SEAT_OTHER_KEY && !facts->is_restored)
         reason_ask(reason_add(verdict, LEVEL_DEGRADED,
                               "%s cannot vote: the cluster has registered another key for it. If "
                               "that is lost, another validator has to propose the new card",
@@ -164,7 +164,19 @@ static void judge_recoveries(const struct facts *facts, struct verdict *verdict)
                               "list of the one that stays",
                               facts->other_recovery),
                    facts, "consensus validators");
-    if (facts->has_rival)
+    if (facts->have_outcasts_quorum)
+        reason_type(reason_add(verdict, LEVEL_DEGRADED,
+                               "validators that the recovery left out are running, and say that "
+                               "they have a quorum: they can grant leases too, so stop them"),
+                    "# stop the nodes on the hosts from before the recovery");
+    if (facts->has_rival && facts->is_left_out)
+        reason_remedy(reason_add(verdict, LEVEL_CRITICAL,
+                                 "T0 has recovered this cluster elsewhere, at height %" PRIu64
+                                 " and without these validators, so two clusters grant leases: "
+                                 "stop all %u of them, and keep their data",
+                                 facts->left_out_height, facts->n),
+                      facts, REMEDY_STOP);
+    else if (facts->has_rival)
         reason_ask(reason_add(verdict, LEVEL_CRITICAL,
                               "somebody follows a recovery that T0 signed before this cluster went "
                               "on, so two clusters may decide: stop the validator that does not "
@@ -182,7 +194,13 @@ static void judge_awaited_recovery(const struct facts *facts, struct verdict *ve
                               "another node has that block, T0 has to sign a new one",
                               self),
                    facts, "consensus recover");
-    if (facts->is_paused)
+    if (facts->is_restored)
+        reason_ask(reason_add(verdict, LEVEL_CRITICAL,
+                              "%s was restored from a backup, and is paused until T0 recovers the "
+                              "cluster",
+                              self),
+                   facts, "consensus recover --output FILE --card CARD...");
+    else if (facts->is_paused)
         reason_ask(reason_add(verdict, LEVEL_CRITICAL,
                               "%s is paused: it proposes nothing until T0 recovers the cluster, or "
                               "until `apm2 consensus resume`",
@@ -192,7 +210,14 @@ static void judge_awaited_recovery(const struct facts *facts, struct verdict *ve
 
 static void judge_branch(const struct facts *facts, struct verdict *verdict)
 {
-    if (facts->is_on_dead_branch)
+    if (facts->is_on_dead_branch && facts->is_left_out)
+        reason_ask(reason_add(verdict, LEVEL_CRITICAL,
+                              "%s was left out when T0 recovered the cluster at height %" PRIu64
+                              ". Its later blocks may be the only copy: export its ledger, then "
+                              "join again with new keys",
+                              facts->validators[facts->self].id, facts->left_out_height),
+                   facts, "ledger export FILE");
+    else if (facts->is_on_dead_branch)
         reason_ask(reason_add(verdict, LEVEL_CRITICAL,
                               "the cluster went on without the last blocks of %s: its ledger is "
                               "from before a recovery, or from a false backup",

@@ -221,6 +221,10 @@ bool judge_outsider(const struct facts *facts, struct verdict *verdict)
 {
     const char *self = facts->validators[facts->self].id;
 
+    /* A recovery is the cause or the cure, and has its own reason. */
+    if ((facts->is_left_out && facts->is_on_dead_branch) ||
+        (facts->is_restored && facts->seat != SEAT_VALIDATOR))
+        return true;
     if (facts->seat == SEAT_REMOVED) {
         reason_type(reason_add(verdict, LEVEL_DEGRADED,
                                "%s was removed at height %" PRIu64

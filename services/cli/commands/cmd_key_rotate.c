@@ -1,6 +1,7 @@
 #include <sodium.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <unistd.h>
 
 #include "common/pure/event/rotation.h"
 #include "services/cli/line/successor_key.h"
@@ -102,6 +103,7 @@ int cmd_key_rotate(const struct invocation *invocation)
         return say_usage(invocation, "--output FILE.pem is needed: where the new key is, or will "
                                      "be made");
 
+    bool was_there = access(output, F_OK) == 0;
     enum apm_err err = cluster_open(invocation, &change.cluster, &error);
     if (err == APM_OK)
         err = read_chain(&change, &error);
@@ -119,6 +121,11 @@ int cmd_key_rotate(const struct invocation *invocation)
         (void)fprintf(stderr, "the cluster's operator signs with %s from now on\n", output);
     else if (code == 0)
         (void)fprintf(stderr, "from now on: --key %s\n", output);
+    else if (was_there)
+        (void)fprintf(stderr,
+                      "if an earlier run has replaced the key by %s, the rotation is done: use "
+                      "--key %s. Otherwise repeat the command to continue\n",
+                      output, output);
     else
         (void)fprintf(stderr, "the new key is saved in %s: repeat the command to continue\n",
                       output);

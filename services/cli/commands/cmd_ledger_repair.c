@@ -237,16 +237,25 @@ static enum apm_err replace(struct job *job, struct command_error *error)
 }
 
 /* Such a ledger verifies: only consensus knows that the cluster has another one. */
-static bool is_on_dead_branch(const struct invocation *invocation)
+static enum apm_err look_at_branch(struct job *job, struct command_error *error)
 {
     struct command_error ignored = {0};
     json_t *status = NULL, *args = json_pack("{s:b}", "verbose", 1);
-    bool is_dead = ask(invocation, "status", args, &status, &ignored) == APM_OK &&
-                   json_flag(status, "dead_branch");
+    bool has_answered = ask(&job->invocation, "status", args, &status, &ignored) == APM_OK;
+    bool is_left_out = has_answered && json_flag(status, "left_out");
 
+    job->plan.is_dead_branch = has_answered && json_flag(status, "dead_branch");
     json_decref(status);
     json_decref(args);
-    return is_dead;
+    if (!is_left_out)
+        return APM_OK;
+    (void)command_fail(error, APM_ERR_REJECTED,
+                       "nothing was removed: T0 recovered the cluster without %s, so it cannot "
+                       "fetch another ledger, and its own may be the only copy of the lost blocks",
+                       job->node.name);
+    command_hint(error, "save them with `apm2 ledger export FILE`, then join again with new keys: "
+                        "apm2 help node join");
+    return APM_ERR_REJECTED;
 }
 
 static enum apm_err discard(struct job *job, struct command_error *error)
@@ -264,10 +273,12 @@ static enum apm_err mend(struct job *job, struct command_error *error)
     struct ledger_error why = {0};
     if (verify_rules_at(job->plan.genesis, job->plan.database, &why) == APM_ERR_PROGRAM_TOO_OLD)
         return ledger_advise(why.err, &why, error);
-    job->plan.is_dead_branch = is_on_dead_branch(&job->invocation);
+    enum apm_err err = look_at_branch(job, error);
+    if (err != APM_OK)
+        return err;
     if (job->plan.is_dead_branch)
         return discard(job, error);
-    enum apm_err err = look(job, error);
+    err = look(job, error);
     if (err == APM_ERR_DB_DAMAGED)
         err = salvage(job, error);
     if (err == APM_OK && job->damage.is_there)

@@ -172,7 +172,7 @@ static enum apm_err renew_record(struct restore *restore)
 static enum apm_err finish(struct restore *restore)
 {
     const char *path = conf_str(restore->conf, SETTING_data_dir);
-    enum apm_err err = pause_file_set(path, true);
+    enum apm_err err = pause_file_set_restored(path);
     struct buf bytes;
 
     if (err == APM_OK && access(conf_str(restore->conf, SETTING_genesis), F_OK) != 0) {

@@ -1,5 +1,7 @@
 #include "services/cli/governance/take_up.h"
 
+#include <limits.h>
+
 #include "common/platform/keys/keygen.h"
 #include "common/pure/base/hash.h"
 #include "services/cli/cluster/ask.h"
@@ -74,6 +76,41 @@ static enum apm_err refuse_second(const struct invocation *invocation, const cha
     return err;
 }
 
+/* Without a passphrase the node would stop as soon as encrypted keys are in force. The invocation
+ * names the node. */
+static enum apm_err check_passphrase(const struct invocation *invocation, const char *key_file,
+                                     const char *own, struct command_error *error)
+{
+    const char *id = invocation->option[OPTION_node];
+    struct command_error ignored = {0};
+    char found[PATH_MAX];
+    bool was_encrypted = keygen_find(own, KEYFILE_ENCRYPTED, found);
+    bool inherits = was_encrypted && !has_option(invocation, OPTION_plain);
+
+    if (!inherits && !keygen_find(key_file, KEYFILE_ENCRYPTED, found))
+        return APM_OK;
+    json_t *status = NULL, *args = json_pack("{s:b}", "verbose", 1);
+    bool has_none = ask(invocation, "status", args, &status, &ignored) == APM_OK &&
+                    json_is_false(json_object_get(status, "has_passphrase"));
+    json_decref(status);
+    json_decref(args);
+    if (has_none) {
+        (void)command_fail(error, APM_ERR_REJECTED,
+                           "the services of %s have no passphrase, so it would stop when its "
+                           "encrypted keys take effect",
+                           id);
+        command_hint(error, "put the passphrase into /etc/credstore/apm2.passphrase, or set "
+                            "APM2_PASSPHRASE_FILE for the services; restart them, and repeat this");
+        return APM_ERR_REJECTED;
+    }
+    if (!was_encrypted)
+        (void)fprintf(stderr,
+                      "warning: the new keys are encrypted. %s stops when they take effect, unless "
+                      "its services have the same passphrase\n",
+                      id);
+    return APM_OK;
+}
+
 static enum apm_err replace_files(const struct invocation *given, const char *id,
                                   const char *key_file, bool is_now, struct command_error *error)
 {
@@ -88,7 +125,10 @@ static enum apm_err replace_files(const struct invocation *given, const char *id
     const char *own = conf_str(conf, SETTING_key_file);
     if (key_file != NULL && !is_now)
         err = refuse_second(given, key_file, own, error);
-    if (err == APM_OK && key_file != NULL && !is_used_already(key_file, own))
+    bool is_new = key_file != NULL && !is_used_already(key_file, own);
+    if (err == APM_OK && is_new)
+        err = check_passphrase(&invocation, key_file, own, error);
+    if (err == APM_OK && is_new)
         err = successor_key_stage(given, key_file, own, error);
     if (err == APM_OK && is_now) {
         err = keygen_take_up(own, &detail);

@@ -13,9 +13,9 @@ enum apm_err actor_key_read(const char *text, const char *label, struct key *ret
     if (err != APM_OK) {
         (void)command_fail(ret_error, err, "%s%s%s", label != NULL ? label : "",
                            label != NULL ? ": " : "", detail.text);
-        command_hint(
-            ret_error,
-            "name the PEM file of a public or private key, or type the public key's 64 hex digits");
+        if (!keyfile_is_encrypted(text)) /* else the text says what the passphrase lacks */
+            command_hint(ret_error, "name the PEM file of a public or private key, or type the "
+                                    "public key's 64 hex digits");
         return err;
     }
     *ret_key = pair.public_key;

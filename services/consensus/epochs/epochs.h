@@ -52,6 +52,14 @@ struct visit {
     uint64_t next_ms;    /* the next one begins, or this one ends */
 };
 
+/* The latest recovery that this node refused, because its own chain has gone past it. */
+struct refused_recovery {
+    uint64_t epoch; /* 0: there was none */
+    uint64_t height;
+    bool omits_self; /* this node is a validator of its own chain, but not of the recovery */
+    bool omits_all;  /* so are all its peers */
+};
+
 struct epochs {
     /* Borrowed. */
     const struct service_env *env;
@@ -72,6 +80,9 @@ struct epochs {
     uint64_t refused_ms;       /* when that was */
     struct succession *newest; /* that is proven; this node may have to catch up with it */
     struct visit visit;
+    struct refused_recovery refused;
+    uint64_t outcasts_worked_ms; /* one of them last said that they have a quorum; 0: never */
+    bool is_restored;            /* the pause is that of `apm2 node restore` */
 
     struct members members;           /* of the epoch in force */
     struct card left[VALIDATORS_MAX]; /* who went with the last epoch, until they know */
@@ -98,6 +109,7 @@ void epochs_keep(struct epochs *epochs, const struct epoch_proof *proof, bool is
 /* From somebody else, and verified. T0's word is kept only once the core follows it: it may be
  * about another chain than ours. */
 void epochs_hear(struct epochs *epochs, const struct epoch_proof *proof);
+bool epochs_proof_has_key(const struct epoch_proof *proof, const struct key *key);
 /* Of the epoch that follows on this one; NULL: not here. */
 const struct kept_proof *epochs_after(const struct epochs *epochs, uint64_t epoch);
 /* The newest whose root is not above the height; NULL: epoch 1. */
@@ -208,6 +220,10 @@ bool recovery_goes_back(const struct epochs *epochs, const struct epoch_proof *p
 void recovery_was_refused(struct epochs *epochs);
 /* Somebody has lately shown such a one, while the validators that this node follows go on. */
 bool recovery_has_rival(const struct epochs *epochs);
+/* Of a verified proof: if it is such a recovery, remembers whom it leaves out. */
+void recovery_note_omitted(struct epochs *epochs, const struct epoch_proof *proof);
+/* The cluster goes on without this node, whose ledger may be the only copy of what was cut. */
+bool recovery_has_left_out(const struct epochs *epochs);
 
 /* ---- kept_cards.c ---- */
 
@@ -221,6 +237,8 @@ const struct card *kept_cards_find(const struct epochs *epochs, const struct mem
 
 /* One after the other, and round again. NULL: nobody is looked for. */
 const struct card *outcasts_next(const struct epochs *epochs, uint32_t *cursor);
+/* One of them has lately said that they go on as a cluster of their own. */
+bool outcasts_have_quorum(const struct epochs *epochs);
 
 /* ---- pause.c, standing.c ---- */
 

@@ -115,8 +115,10 @@ bool newest_read(struct epochs *epochs, const json_t *news)
     bool is_good = goes_back ? epoch_proof_verify(core_set(epochs->driver->core), proof) == CERT_OK
                              : learn(epochs, news);
 
-    if (goes_back && is_good)
+    if (goes_back && is_good) {
+        recovery_note_omitted(epochs, proof);
         driver_input(epochs->driver, &input);
+    }
     free(proof);
     return is_good;
 }

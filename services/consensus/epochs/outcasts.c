@@ -7,6 +7,8 @@
 
 /* By then its address may belong to somebody else. */
 #define SEARCH_MS (30 * UINT64_C(86400000))
+/* Longer than it takes to visit them all. */
+#define QUORUM_MEMORY_MS 60000u
 
 static bool is_outcast(const struct epochs *epochs, const struct card *card)
 {
@@ -37,4 +39,10 @@ const struct card *outcasts_next(const struct epochs *epochs, uint32_t *cursor)
             return card;
     }
     return NULL;
+}
+
+bool outcasts_have_quorum(const struct epochs *epochs)
+{
+    return epochs->outcasts_worked_ms != 0 &&
+           clock_mono_ms() < epochs->outcasts_worked_ms + QUORUM_MEMORY_MS;
 }

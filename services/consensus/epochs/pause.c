@@ -14,11 +14,13 @@
 
 void pause_read(struct epochs *epochs)
 {
-    bool is_paused = pause_file_exists(conf_str(epochs->env->conf, SETTING_data_dir));
+    const char *data_dir = conf_str(epochs->env->conf, SETTING_data_dir);
+    bool is_paused = pause_file_exists(data_dir);
 
     if (is_paused != epochs->driver->is_paused)
         LOG_WARN(is_paused ? "paused" : "resumed", F_STR("by", "operator"));
     epochs->driver->is_paused = is_paused;
+    epochs->is_restored = pause_file_is_of_restore(data_dir);
 }
 
 void pause_end(struct epochs *epochs)
@@ -29,7 +31,7 @@ void pause_end(struct epochs *epochs)
     if (err != APM_OK)
         LOG_ERROR("pause_file_not_removed", F_ERR(err), F_STR("folder", data_dir),
                   F_STR("next", "apm2 consensus resume"));
-    epochs->driver->is_paused = false;
+    epochs->driver->is_paused = epochs->is_restored = false;
     epochs->driver->held_until_ms = 0;
 }
 

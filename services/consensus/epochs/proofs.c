@@ -60,10 +60,10 @@ static void insert(struct epochs *epochs, const struct kept_proof *proof)
     epochs->n_proofs++;
 }
 
-static bool has_key(const struct members *members, const struct key *key)
+bool epochs_proof_has_key(const struct epoch_proof *proof, const struct key *key)
 {
-    for (uint32_t i = 0; i < members->n; i++)
-        if (key_eq(&members->list[i].key, key))
+    for (uint32_t i = 0; i < proof->next.n; i++)
+        if (key_eq(&proof->next.list[i].key, key))
             return true;
     return false;
 }
@@ -106,7 +106,7 @@ void epochs_keep(struct epochs *epochs, const struct epoch_proof *proof, bool is
         .height = epoch_proof_height(proof),
         .is_recovery = proof->kind == EPOCH_PROOF_RECOVERY,
         .rules = proof->next.rules,
-        .has_self = has_key(&proof->next, &epochs->roster->card.key),
+        .has_self = epochs_proof_has_key(proof, &epochs->roster->card.key),
         .is_stored = is_stored,
     };
     if (kept.is_recovery) {
@@ -129,6 +129,8 @@ void epochs_hear(struct epochs *epochs, const struct epoch_proof *proof)
 {
     if (proof->kind == EPOCH_PROOF_COMMIT)
         epochs_keep(epochs, proof, false);
+    else
+        recovery_note_omitted(epochs, proof);
 }
 
 bool epochs_load(struct epochs *epochs, uint64_t epoch, struct span bytes)

@@ -204,6 +204,34 @@ bool recovery_has_rival(const struct epochs *epochs)
            !epochs_is_on_dead_branch(epochs);
 }
 
+void recovery_note_omitted(struct epochs *epochs, const struct epoch_proof *proof)
+{
+    const struct roster *roster = epochs->roster;
+
+    if (proof->kind != EPOCH_PROOF_RECOVERY || !recovery_goes_back(epochs, proof) ||
+        proof->recovery.epoch < epochs->refused.epoch)
+        return;
+    /* A node that joined after the recovery, and then imported a backup of the cut history, is in
+     * neither set. */
+    bool omits_self =
+        roster->self < roster->members->n && !epochs_proof_has_key(proof, &roster->card.key);
+    bool omits_all = omits_self;
+    for (uint32_t i = 0; i < epochs->members.n; i++)
+        omits_all = omits_all && !epochs_proof_has_key(proof, &epochs->members.list[i].key);
+    epochs->refused = (struct refused_recovery){.epoch = proof->recovery.epoch,
+                                                .height = proof->recovery.height,
+                                                .omits_self = omits_self,
+                                                .omits_all = omits_all};
+}
+
+/* If a quorum works here and the recovery names one of its validators, that one has split off. */
+bool recovery_has_left_out(const struct epochs *epochs)
+{
+    return recovery_has_rival(epochs)
+               ? epochs->refused.omits_all
+               : epochs->refused.omits_self && epochs_is_on_dead_branch(epochs);
+}
+
 void recovery_was_refused(struct epochs *epochs)
 {
     if (epochs->refused_height != epochs->driver->view.committed.height)

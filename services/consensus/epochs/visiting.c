@@ -95,7 +95,9 @@ enum apm_err query_learn(struct epochs *epochs, struct span args, struct buf *re
     bool is_good = newest_read(epochs, news);
     json_decref(news);
     if (is_good)
-        return admin_body(json_pack("{s:I}", "epoch", (json_int_t)newest_epoch(epochs)), ret_body);
+        return admin_body(json_pack("{s:I, s:b}", "epoch", (json_int_t)newest_epoch(epochs),
+                                    "goes_on", recovery_has_rival(epochs)),
+                          ret_body);
     admin_error_body(ret_body, "these proofs or cards do not follow from this node's genesis",
                      "name the genesis file of its own cluster");
     return APM_ERR_REJECTED;
@@ -185,6 +187,8 @@ static bool take_answer(struct epochs *epochs, struct span frame)
     json_t *news = admin_args(message.answer.body);
     bool is_epoch = json_field_u64(news, "epoch", INT64_MAX, &theirs);
     recovery_compare(epochs, json_object_get(news, "recovery"));
+    if (epochs->visit.is_with_outcast && json_is_true(json_object_get(news, "goes_on")))
+        epochs->outcasts_worked_ms = clock_mono_ms();
     bool is_good = is_epoch && newest_read(epochs, news);
     json_decref(news);
     uint64_t mine = newest_epoch(epochs);

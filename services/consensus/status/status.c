@@ -3,6 +3,7 @@
 #include "services/consensus/status/status.h"
 
 #include "common/platform/json/json_field.h"
+#include "common/platform/keys/passphrase.h"
 #include "common/platform/os/clock.h"
 #include "common/platform/os/log.h"
 #include "common/pure/governance/rules.h"
@@ -171,6 +172,8 @@ static void add_verbose(const struct status *status, const struct verdict *verdi
     json_object_set_new(body, "admitted", json_boolean(status->driver->view.is_admitted));
     json_object_set_new(body, "dead_branch",
                         json_boolean(epochs_is_on_dead_branch(status->epochs)));
+    json_object_set_new(body, "left_out", json_boolean(recovery_has_left_out(status->epochs)));
+    json_object_set_new(body, "has_passphrase", json_boolean(passphrase_is_given()));
     json_object_set_new(body, "loading", json_boolean(status->driver->phase == NODE_LOADING));
     json_object_set_new(body, "catching_up", json_boolean(status->sync->is_active));
     json_object_set_new(body, "mempool_bytes", json_integer((json_int_t)size.bytes));

@@ -72,6 +72,29 @@ static void with_rival(void)
     facts.has_rival = true;
 }
 
+static void left_out(void)
+{
+    for (uint32_t i = 1; i < facts.n; i++)
+        facts.validators[i].heard_age_ms = AGE_NEVER;
+    facts.is_on_dead_branch = facts.is_left_out = true;
+}
+
+static void all_left_out(void)
+{
+    facts.has_rival = facts.is_left_out = true;
+}
+
+static void with_outcasts(void)
+{
+    facts.have_outcasts_quorum = true;
+}
+
+static void restored(void)
+{
+    leave(SEAT_OTHER_KEY);
+    facts.is_paused = facts.is_restored = true;
+}
+
 /* Its votes are not missed. */
 static void to_be_removed(void)
 {
@@ -93,6 +116,10 @@ static const struct row {
     {"elsewhere", taken_for_another, LEVEL_DEGRADED, "n1 at 10.0.0.66", "change-address"},
     {"two machines", twice_there, LEVEL_DEGRADED, "two machines use the key of n3", "rotate"},
     {"a rival", with_rival, LEVEL_CRITICAL, "somebody follows a recovery", "validators"},
+    {"left out", left_out, LEVEL_CRITICAL, "n1 was left out", "ledger export"},
+    {"all left out", all_left_out, LEVEL_CRITICAL, "recovered this cluster elsewhere", "n1"},
+    {"outcasts", with_outcasts, LEVEL_DEGRADED, "the recovery left out are running", "stop"},
+    {"restored", restored, LEVEL_CRITICAL, "n5 was restored from a backup", "recover"},
     {"ignored", to_be_removed, LEVEL_DEGRADED, "votes from n4, whose removal", "governance list"},
 };
 
