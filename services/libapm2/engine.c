@@ -283,6 +283,7 @@ void engine_stop(struct engine *engine)
     engine_lock(engine);
     engine->is_stopping = true;
     engine_unlock(engine);
+    /* NOLINTNEXTLINE(clang-analyzer-unix.Malloc): the caller's reference keeps the engine. */
     MUST(pthread_join(engine->thread, NULL) == 0);
     engine_lock(engine);
     releases_drop(engine);
