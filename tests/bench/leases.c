@@ -4,7 +4,7 @@
  *   leases GENESIS KEY [LEASES] [SECONDS]
  *
  * Prints four lines: a current read beside one from memory and a plain round trip; taking a free
- * lease beside a plain event; the descriptors and threads of 1,000 sessions with a lease each; and
+ * lease beside a plain event; the descriptors and threads of 1,000 leases in 100 sessions; and
  * the CPU that LEASES (10,000) take which this process keeps alive for SECONDS (30).
  */
 #include <dirent.h>
@@ -22,7 +22,8 @@
 #define ROUNDS 300u
 #define READS 1000u
 #define THREADS 64u
-#define SESSIONS 1000u
+#define SESSIONS 100u
+#define SHARED_LEASES 1000u
 #define TIMEOUT_MS 30000u
 #define TTL_MS 10000u
 #define NAME_BYTES 64u
@@ -161,22 +162,21 @@ static uint32_t count_entries(const char *path)
 static void measure_sharing(const char *genesis, const char *key)
 {
     static struct apm2_session *sessions[SESSIONS];
-    static struct apm2_held *held[SESSIONS];
     struct apm2_error_detail why;
     char name[NAME_BYTES];
 
-    for (uint32_t i = 0; i < SESSIONS; i++) {
+    for (uint32_t i = 0; i < SESSIONS; i++)
         need(apm2_session_open(genesis, key, &sessions[i], &why), &why);
+    for (uint32_t i = 0; i < SHARED_LEASES; i++) {
         (void)snprintf(name, sizeof(name), "bench/shared/%d/%u", (int)getpid(), i);
-        held[i] = take(sessions[i], name);
+        (void)take(sessions[i % SESSIONS], name); /* the session's end releases it */
     }
     /* Listing the descriptors takes one. */
-    (void)printf("%u sessions with a lease each: the process has %u descriptors and %u threads\n",
-                 SESSIONS, count_entries("/proc/self/fd") - 1, count_entries("/proc/self/task"));
-    for (uint32_t i = 0; i < SESSIONS; i++) {
-        (void)apm2_lease_release(&held[i], NULL);
+    (void)printf("%u leases in %u sessions: the process has %u descriptors and %u threads\n",
+                 SHARED_LEASES, SESSIONS, count_entries("/proc/self/fd") - 1,
+                 count_entries("/proc/self/task"));
+    for (uint32_t i = 0; i < SESSIONS; i++)
         apm2_session_close(&sessions[i]);
-    }
 }
 
 /* ---- keeping ---- */
@@ -246,6 +246,7 @@ int main(int argc, char **argv)
         (void)fprintf(stderr, "usage: leases GENESIS KEY [LEASES] [SECONDS]\n");
         return 64;
     }
+    (void)setvbuf(stdout, NULL, _IOLBF, 0);
     need(apm2_session_open(argv[1], argv[2], &session, &why), &why);
     apm2_session_set_ttl(session, TTL_MS);
     measure_reads(session, argv[1], argv[2]);
