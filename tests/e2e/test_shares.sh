@@ -76,7 +76,7 @@ wait_until 30 "the leases in the metrics" are_leases_counted
 
 # ---- the others go on ----
 
-apm2 lease issue shares/operator --holder x --ttl 60s >/dev/null || fail "own lease: exit $?"
+apm2 lease issue shares/operator --holder x --ttl 1h >/dev/null || fail "own lease: exit $?"
 apm2 key new --output "$WORK/other.pem" >/dev/null || fail "key new: exit $?"
 apm2 capability grant shares-other --grantee "$WORK/other.pem" --right 'lease/*' >/dev/null ||
     fail "own grant: exit $?"
@@ -105,7 +105,7 @@ wait_until 30 "the id of the revoked capability" is_id_free
 # ---- nobody's names make the list too long to be read ----
 
 jq -nc 'range(2000) | {type: "LeaseIssued", namespace: "kernel", payload:
-    {resource: ("shares/long/\(.)" + "\"" * 240), holder: ("\"" * 128), ttl_ms: 15000}}' \
+    {resource: ("shares/long/\(.)" + "\"" * 240), holder: ("\"" * 128), ttl_ms: 600000}}' \
     >"$WORK/long"
 must apm2 event submit "$WORK/long"
 [[ $(n_leases_below shares/long/) == 2000 ]] ||
