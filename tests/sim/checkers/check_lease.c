@@ -89,7 +89,8 @@ static void judge_expiry(struct walk *walk, const struct hash *id)
         if (is_in_force(walk, lease))
             object(walk, CHECK_ONE_HOLDER, i, "a lease is ended before its time");
         lease->is_held = false;
-        lease->queue.is_called |= lease->claim_ttl_ms != 0 && !lease->is_abandoned;
+        lease->queue.is_called |=
+            lease->queue.n > 0 && lease->claim_ttl_ms != 0 && !lease->is_abandoned;
         count(walk, LEASE_EXPIRIES);
         return;
     }

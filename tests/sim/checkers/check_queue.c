@@ -16,6 +16,7 @@ static void remove_place(struct checked_queue *queue, struct checked_place *plac
     size_t n_behind = (size_t)(&queue->places[--queue->n] - place);
 
     memmove(place, place + 1, n_behind * sizeof(*place));
+    queue->is_called &= queue->n > 0; /* a call ends with its queue */
 }
 
 void checked_queue_apply(struct checked_queue *queue, const struct lease_call *call,
