@@ -207,7 +207,10 @@ static void lose_file(struct world *world, struct host *host, uint64_t downtime_
 void member_lose_file(struct world *world, const struct strike *strike)
 {
     struct host *host = &world->hosts[strike->who];
-    const struct members *members = &newest_epoch(world)->members;
+    /* After a disaster, the set that can lose at most f is the one that T0 has named. */
+    const struct members *members = world->disaster.epoch > world->roster->newest
+                                        ? &world->roster->recovery.next
+                                        : &newest_epoch(world)->members;
 
     if (!host->is_up || world_is_faulty(world, host->key) || host->store.has_lost_file ||
         index_of(world, world->roster->newest, host->key) == VALIDATOR_NONE ||
