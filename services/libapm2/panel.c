@@ -162,6 +162,10 @@ void panel_turn_to(struct apm2_panel *panel, uint32_t first)
     for (uint32_t i = 0; i < n_old; i++)
         move_connection(panel, &old[i]);
     open_first_asked(panel);
+    /* A node that has taken new keys is silent to this client, and only the others can tell why. */
+    for (uint32_t i = 1; i < panel->n; i++)
+        if (panel->seats[i].client != NULL)
+            client_follow(panel->seats[i].client);
 }
 
 struct panel_shape panel_shape(const struct apm2_panel *panel)

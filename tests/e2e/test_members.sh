@@ -166,6 +166,8 @@ is_let_go() {
 wait_until 20 "nobody calls n5 any more" is_let_go
 assert_no_epoch_gap "$since"
 load_stop singles others bundles
+# The load on n3 names that node alone, and has to learn its new key from the others.
+[[ $(submitted_totals) == *' 0' ]] || fail "events were left undecided: $(submitted_totals)"
 
 # ---- clients of the one that left: it takes events, and never tells what becomes of them ----
 
