@@ -1,8 +1,8 @@
 /*
  * headcount - would enough validators work for a quorum after a change of the set?
  *
- * Pure. Who works is one node's opinion, so only the node that takes a change from a client asks
- * this. Votes and execution never do.
+ * Pure. Nodes can disagree about which validators work, so only the node that takes a change from a
+ * client asks this. Votes and execution never do.
  */
 #ifndef APM2_HEADCOUNT_H
 #define APM2_HEADCOUNT_H

@@ -110,7 +110,7 @@ enum apm_err recovery_write(const struct recovery_plan *plan, const char *path,
 
 /* ---- reading ---- */
 
-/* Who signs sees its address, so the named key has to vouch for it. */
+/* T0 holders see the card's address before they sign, so the named key has to vouch for it. */
 static bool read_card(const json_t *json, const struct member *member, struct card *ret_card)
 {
     struct error_detail ignored;

@@ -190,7 +190,7 @@ class Session(BaseSession):
                 seq += 1
 
     def holder(self, resource: str, *, namespace: str | None = None) -> str | None:
-        """Who holds it now; None: nobody."""
+        """The name of the resource's current holder, or None if nobody holds it."""
         answer = self.ask("leases", resource=resource, namespace=self._namespace(namespace))
         return _base.holder_in(answer)
 
