@@ -20,6 +20,8 @@ authority_sources = files(
   'authority/config_change.c', 'authority/namespace.c', 'authority/parameter.c',
   'authority/validator.c', 'authority/validator_plan.c',
   'authority/recovered.c', 'authority/token.c',
+  'authority/codec.c', 'authority/state_codec.c', 'authority/table_codec.c',
+  'authority/capability_codec.c', 'authority/lease_codec.c', 'authority/validator_codec.c',
 )
 consensus_authority = static_library('consensus_authority', authority_sources,
   include_directories: root_inc, dependencies: pure_dep)
@@ -27,6 +29,7 @@ authority_dep = declare_dependency(link_with: consensus_authority, dependencies:
 
 consensus_replica = static_library('consensus_replica',
   'replica/charged.c', 'replica/debts.c', 'replica/former_cards.c', 'replica/replica.c',
+  'replica/replica_state.c',
   include_directories: root_inc, dependencies: [authority_dep, platform_dep])
 replica_dep = declare_dependency(link_with: consensus_replica,
   dependencies: [authority_dep, platform_dep])

@@ -14,10 +14,12 @@
 #include "common/pure/base/hash.h"
 #include "common/pure/event/cost.h"
 #include "common/pure/governance/rules.h"
-#include "services/consensus/authority/execute.h"
+#include "tests/support/execution_twin.h"
 
 #define WORLD_EVENTS_MAX 8192u
 #define WORLD_BUNDLES_MAX 256u
+/* Blocks up to this height are executed on a restored twin, too. */
+#define WORLD_TWIN_HEIGHT_MAX 200u
 
 struct world {
     struct world *next; /* of those that worlds_end() will free */
@@ -25,6 +27,8 @@ struct world {
     size_t arena_size;
     struct execution *execution;
     const struct authority *authority;
+    struct authority_genesis genesis; /* what loading a state needs of it */
+    struct authority_schema schemas[EVENT_NONE];
     uint64_t rules; /* their version */
     uint64_t height;
     uint64_t time_ms;
@@ -178,6 +182,11 @@ static inline struct world *world_of(struct authority_limits limits, uint64_t ti
     worlds = world;
     ck_assert_int_eq(execution_init(arena, size, &genesis, &seed, &world->execution), APM_OK);
     world->authority = execution_authority(world->execution);
+    memcpy(world->schemas, schemas, sizeof(schemas));
+    world->genesis = (struct authority_genesis){.limits = limits,
+                                                .time_ahead_max_ms = time_ahead_max_ms,
+                                                .schemas = world->schemas,
+                                                .n_schemas = N_ELEMENTS(schemas)};
     if (world_watcher.genesis != NULL)
         world_watcher.genesis(&genesis);
     world->rules = rules_known;
@@ -250,8 +259,13 @@ static inline const struct executed *world_apply(struct world *world)
                                        .height = world->height + 1,
                                        .time_ms = world->time_ms,
                                        .next_set = world->next_set};
+    const struct twin_block block = {&header, world->bundles, world->n_bundles};
 
-    execution_apply(world->execution, &header, world->bundles, world->n_bundles, &world->executed);
+    if (header.height <= WORLD_TWIN_HEIGHT_MAX)
+        twin_apply(world->execution, &world->genesis, &block, &world->executed);
+    else
+        execution_apply(world->execution, &header, block.bundles, block.n_bundles,
+                        &world->executed);
     if (world_watcher.block != NULL)
         world_watcher.block(world, &header);
     world->height++;

@@ -160,3 +160,22 @@ bool rights_parse(const struct event_list *texts, struct rights *ret_rights)
     *ret_rights = rights;
     return true;
 }
+
+bool rights_from_text(struct span text, struct rights *ret_rights)
+{
+    struct rights given = {.size = (uint32_t)text.size}, rights = {0};
+    struct span name;
+    struct right right;
+
+    if (text.size > sizeof(given.text))
+        return false;
+    if (text.size > 0)
+        memcpy(given.text, text.data, text.size);
+    for (size_t cursor = 0; next_name(&given, &cursor, &name);)
+        if (!split(name, &right) || !rights_add(&rights, right.family, right.verb))
+            return false;
+    if (!span_eq(rights_text(&rights), text))
+        return false;
+    *ret_rights = rights;
+    return true;
+}

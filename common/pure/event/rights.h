@@ -39,4 +39,7 @@ bool rights_add(struct rights *rights, struct span family, struct span verb);
 /* The "family/verb" texts of a payload, in any order. False when one of them cannot be added. */
 bool rights_parse(const struct event_list *texts, struct rights *ret_rights);
 
+/* The reverse of rights_text. False: no rights have this text. */
+bool rights_from_text(struct span text, struct rights *ret_rights);
+
 #endif

@@ -5,7 +5,7 @@
 
 #define ACTOR_TAG "apm2/actor/1"
 
-static struct hash key_of(const struct key *key)
+struct hash actor_entry_key(const struct key *key)
 {
     struct span part = span_of(key->b, sizeof(key->b));
     return hash_tagged(ACTOR_TAG, &part, 1);
@@ -13,7 +13,7 @@ static struct hash key_of(const struct key *key)
 
 uint32_t actor_find(const struct authority *authority, const struct key *key)
 {
-    struct hash at = key_of(key);
+    struct hash at = actor_entry_key(key);
     return table_find(&authority->actor_table, &at);
 }
 
@@ -39,7 +39,7 @@ static void mark(struct authority *authority, uint32_t slot)
 
 uint32_t actor_add(struct authority *authority, const struct key *key)
 {
-    struct hash at = key_of(key);
+    struct hash at = actor_entry_key(key);
     uint32_t slot = table_find(&authority->actor_table, &at);
     if (slot != SLOT_NONE)
         return slot;

@@ -19,6 +19,8 @@ static inline uint32_t actor_slots(uint32_t actors_max)
     return (1 + FORMER_KEYS_MAX) * actors_max + BLOCK_BUNDLES_MAX;
 }
 
+/* Its key in the table. */
+struct hash actor_entry_key(const struct key *key);
 uint32_t actor_find(const struct authority *authority, const struct key *key);
 /* The actor that has the key, or has replaced it. SLOT_NONE: the key is not remembered. */
 uint32_t actor_find_newest(const struct authority *authority, const struct key *key);

@@ -250,25 +250,34 @@ static bool add_schema(struct authority *authority, const struct authority_schem
         return false;
 
     authority->schemas[type] = schema->digest;
-    if (event_rules(type) == 1)
-        put_schema(authority, type);
     return true;
 }
 
-enum apm_err authority_init(struct authority *authority, const struct authority_genesis *genesis)
+bool authority_prepare(struct authority *authority, const struct authority_genesis *genesis)
 {
     authority->time_ahead_max_ms = genesis->time_ahead_max_ms;
     authority->parameters = genesis->parameters;
     authority->first_ended = authority->last_ended = SLOT_NONE;
     authority->first_unmarked = authority->first_root = SLOT_NONE;
     authority->first_dirty = authority->cleanup.first_orphan = SLOT_NONE;
+    for (uint32_t i = 0; i < genesis->n_schemas; i++)
+        if (!add_schema(authority, &genesis->schemas[i]))
+            return false;
+    return true;
+}
 
+enum apm_err authority_init(struct authority *authority, const struct authority_genesis *genesis)
+{
     bool is_good =
+        authority_prepare(authority, genesis) &&
         authority_add_space(authority, span_of(NAMESPACE_KERNEL, sizeof(NAMESPACE_KERNEL) - 1));
     for (uint32_t i = 0; i < genesis->n_grants && is_good; i++)
         is_good = add_grant(authority, &genesis->grants[i]);
-    for (uint32_t i = 0; i < genesis->n_schemas && is_good; i++)
-        is_good = add_schema(authority, &genesis->schemas[i]);
+    for (uint32_t i = 0; i < genesis->n_schemas && is_good; i++) {
+        enum event_type type = event_type_of(genesis->schemas[i].type);
+        if (event_rules(type) == 1)
+            put_schema(authority, type);
+    }
     share_divide(authority);
     is_good = is_good && validators_start(authority, genesis);
     return is_good ? APM_OK : APM_ERR_GENESIS;

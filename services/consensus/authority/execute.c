@@ -14,6 +14,7 @@
 #include "services/consensus/authority/parameter.h"
 #include "services/consensus/authority/recovered.h"
 #include "services/consensus/authority/root.h"
+#include "services/consensus/authority/state_codec.h"
 #include "services/consensus/authority/validator.h"
 
 /* Where a block's results are put together. */
@@ -80,18 +81,28 @@ static bool start_ledger(struct execution *execution)
     return ledger_start(&execution->ledger, spaces, execution->authority.n_spaces);
 }
 
-enum apm_err execution_init(void *arena_memory, size_t arena_size,
-                            const struct authority_genesis *genesis, const struct slot_seed *seed,
-                            struct execution **ret_execution)
+/* NULL: the limits are out of range. */
+static struct execution *place(void *arena_memory, size_t arena_size,
+                               const struct authority_limits *limits, const struct slot_seed *seed)
 {
     struct arena arena = {.base = arena_memory};
     struct execution *execution = arena_take(&arena, 1, sizeof(*execution));
 
-    if (!authority_limits_fill(&genesis->limits, &execution->authority.limits))
-        return APM_ERR_GENESIS;
+    if (!authority_limits_fill(limits, &execution->authority.limits))
+        return NULL;
     execution->authority.seed = *seed;
     lay_out(&execution->authority, &execution->pages, &arena);
     MUST(arena.used <= arena_size);
+    return execution;
+}
+
+enum apm_err execution_init(void *arena_memory, size_t arena_size,
+                            const struct authority_genesis *genesis, const struct slot_seed *seed,
+                            struct execution **ret_execution)
+{
+    struct execution *execution = place(arena_memory, arena_size, &genesis->limits, seed);
+    if (execution == NULL)
+        return APM_ERR_GENESIS;
 
     enum apm_err err = authority_init(&execution->authority, genesis);
     if (err != APM_OK)
@@ -104,6 +115,42 @@ enum apm_err execution_init(void *arena_memory, size_t arena_size,
     execution->state_root = state_root_of(&authority_at, &ledger_at);
     *ret_execution = execution;
     return APM_OK;
+}
+
+static struct hash root_of_parts(const struct execution *execution)
+{
+    const struct hash ledger_at = ledger_root(&execution->ledger);
+
+    return state_root_of(&execution->authority.root, &ledger_at);
+}
+
+void execution_save(const struct execution *execution, struct codec *codec)
+{
+    /* A saving codec changes nothing. */
+    struct execution *same = (struct execution *)(uintptr_t)execution;
+
+    MUST(!codec_loads(codec));
+    if (codec_expect(codec, !execution->is_running, "a block is being executed"))
+        state_codec(codec, &same->authority, &same->ledger);
+}
+
+struct execution *execution_load(void *arena, size_t arena_size,
+                                 const struct authority_genesis *genesis,
+                                 const struct slot_seed *seed, struct codec *codec)
+{
+    struct execution *execution = place(arena, arena_size, &genesis->limits, seed);
+
+    MUST(codec_loads(codec));
+    if (execution == NULL || !authority_prepare(&execution->authority, genesis)) {
+        (void)codec_expect(codec, false, "the limits or schemas of genesis are unusable");
+        return NULL;
+    }
+    state_codec(codec, &execution->authority, &execution->ledger);
+    if (!codec_is_good(codec))
+        return NULL;
+    execution->height = execution->authority.validators->height;
+    execution->state_root = root_of_parts(execution);
+    return execution;
 }
 
 typedef enum outcome event_handler(const struct act *act);

@@ -12,6 +12,7 @@
 #include "common/pure/event/bundle.h"
 #include "common/pure/ledger/replay.h"
 #include "services/consensus/authority/authority.h"
+#include "services/consensus/authority/codec.h"
 
 struct execution;
 
@@ -26,6 +27,13 @@ enum apm_err WARN_UNUSED execution_init(void *arena, size_t arena_size,
                                         const struct authority_genesis *genesis,
                                         const struct slot_seed *seed,
                                         struct execution **ret_execution);
+
+/* Between two blocks, and not after execution_recover. A failure is the codec's fault. */
+void execution_save(const struct execution *execution, struct codec *codec);
+/* As execution_init, but with what execution_save wrote. NULL: the codec has a fault. */
+struct execution *execution_load(void *arena, size_t arena_size,
+                                 const struct authority_genesis *genesis,
+                                 const struct slot_seed *seed, struct codec *codec);
 
 /* A block's results; pointers are good until the next apply. */
 struct executed {

@@ -120,3 +120,68 @@ void nonces_advance(struct nonces *nonces)
     nonces->height++;
     free_some(nonces);
 }
+
+/* ---- saving and loading ---- */
+
+/* Heights are written as their distance from the newest block's. */
+static void use_codec(struct codec *codec, const struct nonces *nonces, struct nonce_use *use)
+{
+    uint32_t ahead = use->expiry_height - (uint32_t)nonces->height;
+    uint64_t age = nonces->height - use->first_height;
+
+    codec_count(codec, &ahead, nonces->heights_max);
+    codec_u64(codec, &age);
+    codec_bytes(codec, &use->actor, sizeof(use->actor));
+    codec_u64(codec, &use->nonce);
+    (void)codec_expect(codec, age < nonces->height, "a nonce was used before the first block");
+    use->expiry_height = (uint32_t)nonces->height + ahead;
+    use->first_height = nonces->height - age;
+}
+
+static void save_uses(struct codec *codec, const struct nonces *nonces)
+{
+    for (uint32_t ahead = 0; ahead <= nonces->heights_max; ahead++) {
+        const struct nonce_list *list = at_height(nonces, nonces->height + ahead);
+        for (uint32_t i = 0, slot = list->first; i < list->n; i++) {
+            struct nonce_use use = nonces->uses[slot];
+            if (slot_index_find(&nonces->index, &use) == slot) {
+                codec_bool(codec, &(bool){true});
+                use_codec(codec, nonces, &use);
+            }
+            slot = use.next;
+        }
+    }
+    codec_bool(codec, &(bool){false});
+}
+
+static void load_uses(struct codec *codec, struct nonces *nonces)
+{
+    uint32_t least_ahead = 0;
+    bool has_more = false;
+
+    for (codec_bool(codec, &has_more); has_more; codec_bool(codec, &has_more)) {
+        struct nonce_use use = {.nonce = 0};
+        use_codec(codec, nonces, &use);
+        uint32_t ahead = use.expiry_height - (uint32_t)nonces->height;
+        if (!codec_expect(codec,
+                          ahead >= least_ahead &&
+                              nonces->n_touched < nonces_capacity(nonces->heights_max) &&
+                              slot_index_find(&nonces->index, &use) == SLOT_NONE,
+                          "its nonces are repeated, out of order or too many"))
+            return;
+        least_ahead = ahead;
+        uint32_t slot = new_slot(nonces);
+        nonces->uses[slot] = use;
+        slot_index_insert(&nonces->index, slot);
+        append(nonces, at_height(nonces, nonces->height + ahead), slot);
+    }
+}
+
+void nonces_codec(struct codec *codec, struct nonces *nonces)
+{
+    codec_u64(codec, &nonces->height);
+    if (codec_loads(codec))
+        load_uses(codec, nonces);
+    else
+        save_uses(codec, nonces);
+}

@@ -15,7 +15,7 @@
 #define APM2_AUTHORITY_NONCE_H
 
 #include "common/pure/base/limits.h"
-#include "common/pure/base/slot_index.h"
+#include "services/consensus/authority/codec.h"
 
 /* A number that an actor has chosen. The actor stands here by the first bytes of its key, so that
  * its uses outlive it: a bundle takes effect once, even if its actor is gone and comes again.
@@ -80,5 +80,8 @@ struct nonce_bundle {
 
 /* The newest block holds this bundle, the first with its pair or a repeat. */
 void nonce_use(struct nonces *nonces, const struct nonce_bundle *bundle);
+
+/* The pairs in use, by expiry height and then by arrival. Their slots decide nothing. */
+void nonces_codec(struct codec *codec, struct nonces *nonces);
 
 #endif

@@ -244,6 +244,9 @@ bool authority_limits_fill(const struct authority_limits *limits,
                            struct authority_limits *ret_limits);
 /* Places the arrays; counts only when the arena has no memory. */
 void authority_lay_out(struct authority *authority, struct arena *arena);
+/* What genesis fixes for good, without any entry: a saved state is loaded on top of it. False: its
+ * schemas are no good. */
+bool authority_prepare(struct authority *authority, const struct authority_genesis *genesis);
 enum apm_err WARN_UNUSED authority_init(struct authority *authority,
                                         const struct authority_genesis *genesis);
 /* A block begins. The first one of a new version enters the schemas that the version brings. */

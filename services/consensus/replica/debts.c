@@ -1,35 +1,57 @@
 #include "services/consensus/replica/debts.h"
 
+#include <endian.h>
+
+#include "common/pure/base/expiry.h"
 #include "common/pure/base/must.h"
 #include "common/pure/event/outcome.h"
 #include "services/consensus/replica/charged.h"
 
 #define HOUR_US (3600 * INT64_C(1000000))
-
-struct debt {
-    struct key actor;
-    struct key former; /* its key before, which blocks under way may still name; else `actor` */
-    int64_t paid_us;   /* when nothing is owed any more */
-};
+/* Times may lie before 0, and the heap's may not. */
+#define TIME_BIAS_US (INT64_C(1) << 62)
+/* More than anybody can come to owe: a bound for what other nodes tell. */
+#define OWED_MAX_US (24 * 365 * HOUR_US)
 
 struct debts {
     uint64_t bytes_per_hour;
-    uint32_t n;
-    struct debt list[DEBTORS_MAX];
+    uint32_t n;              /* places ever used */
+    struct slot_index index; /* of `keys` */
+    struct expiry paid;      /* when each place owes nothing any more */
     struct charged charged;
+    /* By place: the debtor's key. Then, by place, its key before, which blocks under way may still
+     * name. Zero: none. */
+    struct hash keys[2 * DEBTORS_MAX];
+    struct expiry_entry heap[DEBTORS_MAX];
+    uint32_t heap_places[DEBTORS_MAX];
 };
+
+static size_t links_size(void)
+{
+    return slot_index_links(2 * DEBTORS_MAX) * sizeof(uint32_t);
+}
 
 size_t debts_size(void)
 {
-    return sizeof(struct debts) + charged_size();
+    return sizeof(struct debts) + links_size() + charged_size();
 }
 
 struct debts *debts_init(void *memory, const struct slot_seed *seed, uint64_t bytes_per_hour)
 {
     struct debts *debts = memory;
+    const struct slot_index_config config = {
+        .seed = *seed,
+        .slots_max = 2 * DEBTORS_MAX,
+        .links = (uint32_t *)(void *)(debts + 1),
+        .keys = debts->keys,
+        .stride = sizeof(*debts->keys),
+        .key_size = sizeof(*debts->keys),
+    };
 
     debts_set_share(debts, bytes_per_hour);
-    charged_init(&debts->charged, debts + 1, seed);
+    slot_index_init(&debts->index, &config);
+    debts->paid = (struct expiry){debts->heap, debts->heap_places, debts->keys, 0};
+    charged_init(&debts->charged, (uint8_t *)(debts + 1) + links_size(), seed);
     return debts;
 }
 
@@ -39,25 +61,37 @@ void debts_set_share(struct debts *debts, uint64_t bytes_per_hour)
     debts->bytes_per_hour = bytes_per_hour;
 }
 
-static bool is_owed_by(const struct debt *debt, const struct key *key)
+uint64_t debts_share(const struct debts *debts)
 {
-    return key_eq(&debt->actor, key) || key_eq(&debt->former, key);
+    return debts->bytes_per_hour;
+}
+
+static uint32_t find(const struct debts *debts, const struct key *key)
+{
+    uint32_t slot = slot_index_find(&debts->index, key);
+
+    return slot == SLOT_NONE ? SLOT_NONE : slot % DEBTORS_MAX;
+}
+
+static int64_t paid_us(const struct debts *debts, uint32_t place)
+{
+    return (int64_t)debts->heap[debts->heap_places[place] - 1].when_ms - TIME_BIAS_US;
+}
+
+static int64_t owed_us(const struct debts *debts, uint32_t place, int64_t now_us)
+{
+    return place < debts->n && paid_us(debts, place) > now_us ? paid_us(debts, place) - now_us : 0;
 }
 
 /* The signer's own place, else a free one, else that of whoever owes least. A newcomer takes over
  * its debt: keys that take turns owe no less than they should. */
-static uint32_t place_of(const struct debts *debts, const struct key *actor, int64_t now_us)
+static uint32_t place_of(const struct debts *debts, const struct key *signer, int64_t now_us)
 {
-    uint32_t least = 0;
+    uint32_t own = find(debts, signer), least = debts->heap[0].slot;
 
-    for (uint32_t i = 0; i < debts->n; i++) {
-        if (is_owed_by(&debts->list[i], actor))
-            return i;
-        if (debts->list[i].paid_us < debts->list[least].paid_us)
-            least = i;
-    }
-    bool is_free = debts->list[least].paid_us <= now_us;
-    return is_free || debts->n == DEBTORS_MAX ? least : debts->n;
+    if (own != SLOT_NONE)
+        return own;
+    return debts->n == DEBTORS_MAX || owed_us(debts, least, now_us) == 0 ? least : debts->n;
 }
 
 bool debts_exceed(const struct debts *debts, const struct key *signer, enum debt_limit limit,
@@ -65,23 +99,42 @@ bool debts_exceed(const struct debts *debts, const struct key *signer, enum debt
 {
     int64_t now_us = (int64_t)now_ms * 1000;
 
-    return debts->list[place_of(debts, signer, now_us)].paid_us > now_us + limit * HOUR_US;
+    return owed_us(debts, place_of(debts, signer, now_us), now_us) > limit * HOUR_US;
+}
+
+/* NULL: nobody's. No other slot has the key. */
+static void name_slot(struct debts *debts, uint32_t slot, const struct key *key)
+{
+    if (!hash_is_zero(&debts->keys[slot]))
+        slot_index_remove(&debts->index, slot);
+    debts->keys[slot] = (struct hash){{0}};
+    if (key == NULL || key_is_zero(key))
+        return;
+    memcpy(debts->keys[slot].b, key->b, sizeof(key->b));
+    slot_index_insert(&debts->index, slot);
+}
+
+/* Returns the place. */
+static uint32_t add_debt(struct debts *debts, const struct key *signer, int64_t more_us,
+                         int64_t now_us)
+{
+    uint32_t place = place_of(debts, signer, now_us);
+    int64_t until_us = now_us + owed_us(debts, place, now_us) + more_us;
+
+    debts->n += place == debts->n;
+    if (find(debts, signer) == SLOT_NONE) {
+        name_slot(debts, place, signer);
+        name_slot(debts, DEBTORS_MAX + place, NULL);
+    }
+    expiry_set(&debts->paid, place, (uint64_t)(until_us + TIME_BIAS_US));
+    return place;
 }
 
 static void charge(struct debts *debts, const struct bundle_view *bundle, int64_t now_us)
 {
-    uint32_t place = place_of(debts, &bundle->body.actor, now_us);
-    struct debt *debt = &debts->list[place];
-    uint64_t hour_bytes = debts->bytes_per_hour;
+    uint64_t cost_us = bundle->bytes.size * (uint64_t)HOUR_US / debts->bytes_per_hour;
 
-    if (place == debts->n) {
-        debts->n++;
-        *debt = (struct debt){bundle->body.actor, bundle->body.actor, now_us};
-    }
-    if (!is_owed_by(debt, &bundle->body.actor))
-        debt->actor = debt->former = bundle->body.actor;
-    debt->paid_us = (debt->paid_us > now_us ? debt->paid_us : now_us) +
-                    (int64_t)(bundle->bytes.size * (uint64_t)HOUR_US / hour_bytes);
+    (void)add_debt(debts, &bundle->body.actor, (int64_t)cost_us, now_us);
 }
 
 /* Did the signer replace its own key? Then that is the last event that was applied: all after it
@@ -112,15 +165,26 @@ static bool find_next_key(const struct bundle_view *bundle, const uint8_t *codes
 /* Frees the key's place, if it has one. Returns the time that it still had to pay. */
 static int64_t take_debt(struct debts *debts, const struct key *key, int64_t now_us)
 {
-    uint32_t place = place_of(debts, key, now_us);
-    struct debt *debt = &debts->list[place];
-
-    if (place == debts->n || !is_owed_by(debt, key))
+    uint32_t place = find(debts, key);
+    if (place == SLOT_NONE)
         return 0;
-    int64_t owed_us = debt->paid_us > now_us ? debt->paid_us - now_us : 0;
-    *debt = debts->list[--debts->n];
-    debts->list[debts->n] = (struct debt){.paid_us = 0};
-    return owed_us;
+
+    int64_t taken_us = owed_us(debts, place, now_us);
+    name_slot(debts, place, NULL);
+    name_slot(debts, DEBTORS_MAX + place, NULL);
+    expiry_set(&debts->paid, place, 0);
+    return taken_us;
+}
+
+/* One place for both keys, with all that they owe and `more_us`. */
+static void join_debts(struct debts *debts, const struct key *actor, const struct key *former,
+                       int64_t more_us, int64_t now_us)
+{
+    more_us += take_debt(debts, former, now_us);
+    more_us += take_debt(debts, actor, now_us);
+    uint32_t place = add_debt(debts, actor, more_us < OWED_MAX_US ? more_us : OWED_MAX_US, now_us);
+    if (!key_eq(actor, former))
+        name_slot(debts, DEBTORS_MAX + place, former);
 }
 
 /* The debt moves and is not copied: else one actor could fill all places with it. */
@@ -129,12 +193,8 @@ static void follow_rotation(struct debts *debts, const struct bundle_view *bundl
 {
     struct key next;
 
-    if (!find_next_key(bundle, codes, &next))
-        return;
-    int64_t owed_us = take_debt(debts, &bundle->body.actor, now_us);
-    owed_us += take_debt(debts, &next, now_us);
-    MUST(debts->n < DEBTORS_MAX); /* the signer was charged, so it had a place */
-    debts->list[debts->n++] = (struct debt){next, bundle->body.actor, now_us + owed_us};
+    if (find_next_key(bundle, codes, &next))
+        join_debts(debts, &next, &bundle->body.actor, 0, now_us);
 }
 
 struct debts_repeats debts_charge(struct debts *debts, const struct debts_block *block)
@@ -153,4 +213,50 @@ struct debts_repeats debts_charge(struct debts *debts, const struct debts_block 
         code += block->bundles[i].events.n;
     }
     return repeats;
+}
+
+/* ---- saving and restoring ---- */
+
+void debt_item_encode(const struct debt_item *item, uint8_t ret_bytes[DEBT_ITEM_BYTES])
+{
+    uint64_t owed = htobe64(item->owed_us);
+
+    memcpy(ret_bytes, item->actor.b, sizeof(struct key));
+    memcpy(ret_bytes + sizeof(struct key), item->former.b, sizeof(struct key));
+    memcpy(ret_bytes + 2 * sizeof(struct key), &owed, sizeof(owed));
+}
+
+struct debt_item debt_item_decode(const uint8_t *bytes)
+{
+    struct debt_item item;
+
+    memcpy(item.actor.b, bytes, sizeof(struct key));
+    memcpy(item.former.b, bytes + sizeof(struct key), sizeof(struct key));
+    memcpy(&item.owed_us, bytes + 2 * sizeof(struct key), sizeof(item.owed_us));
+    item.owed_us = be64toh(item.owed_us);
+    return item;
+}
+
+bool debts_next(const struct debts *debts, int64_t now_ms, uint32_t *cursor,
+                struct debt_item *ret_item)
+{
+    while (*cursor < debts->n) {
+        uint32_t place = (*cursor)++;
+        const struct hash *actor = &debts->keys[place], *former = &debts->keys[DEBTORS_MAX + place];
+        int64_t left_us = owed_us(debts, place, now_ms * 1000);
+        if (left_us == 0)
+            continue;
+        memcpy(ret_item->actor.b, actor->b, sizeof(actor->b));
+        memcpy(ret_item->former.b, (hash_is_zero(former) ? actor : former)->b, sizeof(actor->b));
+        ret_item->owed_us = (uint64_t)left_us;
+        return true;
+    }
+    return false;
+}
+
+void debts_add(struct debts *debts, const struct debt_item *item, int64_t now_ms)
+{
+    int64_t more_us = item->owed_us < OWED_MAX_US ? (int64_t)item->owed_us : OWED_MAX_US;
+
+    join_debts(debts, &item->actor, &item->former, more_us, now_ms * 1000);
 }

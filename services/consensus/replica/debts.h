@@ -12,7 +12,7 @@
 #include "common/pure/base/slot_index.h"
 #include "common/pure/event/bundle.h"
 
-#define DEBTORS_MAX 1024u
+#define DEBTORS_MAX 131072u
 
 /* How many hours of its share a signer may owe. Every validator must accept what an honest one took
  * from a client, or the bundle would wait there and the leader would be blamed. So clients are
@@ -26,6 +26,7 @@ size_t debts_size(void);
 struct debts *debts_init(void *memory, const struct slot_seed *seed, uint64_t bytes_per_hour);
 /* Each signer's share, for the blocks from now on. Never 0. */
 void debts_set_share(struct debts *debts, uint64_t bytes_per_hour);
+uint64_t debts_share(const struct debts *debts);
 
 bool debts_exceed(const struct debts *debts, const struct key *signer, enum debt_limit limit,
                   uint64_t now_ms);
@@ -45,5 +46,23 @@ struct debts_repeats {
 
 /* Charges the signers of an executed block. A debt follows its actor to a rotated key. */
 struct debts_repeats debts_charge(struct debts *debts, const struct debts_block *block);
+
+/* A debt as it is saved, or told to a node that joins. */
+struct debt_item {
+    struct key actor;
+    struct key former; /* its key before; else `actor` */
+    uint64_t owed_us;
+};
+
+/* The two keys, and the time big-endian. */
+#define DEBT_ITEM_BYTES 72u
+void debt_item_encode(const struct debt_item *item, uint8_t ret_bytes[DEBT_ITEM_BYTES]);
+struct debt_item debt_item_decode(const uint8_t *bytes);
+
+/* All that owe something at that time: start with *cursor = 0. */
+bool debts_next(const struct debts *debts, int64_t now_ms, uint32_t *cursor,
+                struct debt_item *ret_item);
+/* Adds to what the item's keys owe at that time. */
+void debts_add(struct debts *debts, const struct debt_item *item, int64_t now_ms);
 
 #endif

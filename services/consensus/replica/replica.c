@@ -1,17 +1,8 @@
-#include "services/consensus/replica/replica.h"
+#include "services/consensus/replica/replica_parts.h"
 
 #define ALIGNMENT 64u
-
-/* The arena holds this struct, then the debts, then the execution. */
-struct replica {
-    struct execution *execution;
-    struct debts *debts;
-    struct replica_counts counts;
-    uint64_t recovered_epoch;
-    struct debts_block running; /* its codes come with the result */
-    struct applied applied;
-    struct former_cards former;
-};
+/* Replaying an empty block takes about as long as replaying so many events. */
+#define WORK_OF_BLOCK 10u
 
 static size_t aligned(size_t size)
 {
@@ -25,21 +16,37 @@ size_t replica_size(const struct authority_limits *limits)
     return size == 0 ? 0 : aligned(sizeof(struct replica)) + aligned(debts_size()) + size;
 }
 
-enum apm_err replica_init(void *arena, const struct replica_config *config,
-                          struct replica **ret_replica)
+/* The arena holds the struct, then the debts, then the execution. */
+struct replica *replica_place(void *arena, const struct replica_config *config,
+                              void **ret_execution_arena)
 {
     struct replica *replica = arena;
     uint8_t *debts = (uint8_t *)arena + aligned(sizeof(*replica));
-    enum apm_err err =
-        execution_init(debts + aligned(debts_size()), execution_size(&config->genesis->limits),
-                       config->genesis, &config->seed, &replica->execution);
+
+    replica->debts = debts_init(debts, &config->seed, config->ledger_per_actor);
+    replica_set_state_interval(replica, config->state_interval);
+    *ret_execution_arena = debts + aligned(debts_size());
+    return replica;
+}
+
+enum apm_err replica_init(void *arena, const struct replica_config *config,
+                          struct replica **ret_replica)
+{
+    void *rest;
+    struct replica *replica = replica_place(arena, config, &rest);
+    enum apm_err err = execution_init(rest, execution_size(&config->genesis->limits),
+                                      config->genesis, &config->seed, &replica->execution);
 
     if (err != APM_OK)
         return err;
-    replica->debts = debts_init(debts, &config->seed, config->ledger_per_actor);
     former_cards_update(&replica->former, replica_authority(replica));
     *ret_replica = replica;
     return APM_OK;
+}
+
+void replica_set_state_interval(struct replica *replica, uint64_t state_interval)
+{
+    replica->state_interval = state_interval != 0 ? state_interval : STATE_INTERVAL_DEFAULT;
 }
 
 void replica_set_ledger_share(struct replica *replica, uint64_t ledger_per_actor)
@@ -51,7 +58,42 @@ void replica_begin(struct replica *replica, const struct replica_block *block)
 {
     replica->running = (struct debts_block){
         .bundles = block->bundles, .n_bundles = block->n_bundles, .made_ms = block->made_ms};
+    replica->running_header = *block->header;
     execution_begin(replica->execution, block->header, block->bundles, block->n_bundles);
+}
+
+/* A config block counts for nothing, so it is never a point. */
+static uint64_t work_of(const struct replica *replica, const struct executed *executed)
+{
+    uint64_t n_bytes = 0;
+
+    if (!hash_is_zero(&replica->header.next_set))
+        return 0;
+    for (uint32_t i = 0; i < replica->running.n_bundles; i++)
+        n_bytes += replica->running.bundles[i].bytes.size;
+    return WORK_OF_BLOCK + executed->codes.size + executed->n_derived + n_bytes / KIB;
+}
+
+/* Doubles with the state, so that saving takes a bounded share of the time. */
+static uint64_t work_between_points(const struct replica *replica)
+{
+    const struct authority_counts counts = authority_count(replica_authority(replica));
+    uint64_t n_entries =
+        (uint64_t)counts.leases + counts.capabilities + counts.actors + counts.waiters;
+    uint64_t step = replica->state_interval;
+
+    while (step <= n_entries / 2)
+        step *= 2;
+    return step;
+}
+
+/* Returns whether the block is a point. */
+static bool add_work(struct replica *replica, const struct executed *executed)
+{
+    uint64_t step = work_between_points(replica), before = replica->work;
+
+    replica->work += work_of(replica, executed);
+    return replica->work / step != before / step;
 }
 
 const struct applied *replica_go_on(struct replica *replica, uint32_t n_events)
@@ -61,7 +103,11 @@ const struct applied *replica_go_on(struct replica *replica, uint32_t n_events)
     if (executed == NULL)
         return NULL;
     replica->running.codes = executed->codes;
-    replica->applied = (struct applied){executed, debts_charge(replica->debts, &replica->running)};
+    replica->header = replica->running_header;
+    replica->roots[executed->height % REPLICA_ROOTS] = executed->state_root;
+    replica->applied.executed = executed;
+    replica->applied.repeats = debts_charge(replica->debts, &replica->running);
+    replica->applied.is_point = add_work(replica, executed);
     former_cards_update(&replica->former, replica_authority(replica));
     replica->counts.n_blocks++;
     replica->counts.n_applied += executed->n_applied;
@@ -131,4 +177,23 @@ uint64_t replica_recovered_epoch(const struct replica *replica)
 struct replica_counts replica_count(const struct replica *replica)
 {
     return replica->counts;
+}
+
+const struct wire_header *replica_header(const struct replica *replica)
+{
+    return &replica->header;
+}
+
+bool replica_root_at(const struct replica *replica, uint64_t height, struct hash *ret_root)
+{
+    if (height == 0 || height > replica->header.height ||
+        replica->header.height - height >= REPLICA_ROOTS)
+        return false;
+    *ret_root = replica->roots[height % REPLICA_ROOTS];
+    return true;
+}
+
+uint64_t replica_work(const struct replica *replica)
+{
+    return replica->work;
 }

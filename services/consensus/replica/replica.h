@@ -18,10 +18,22 @@
 
 struct replica;
 
+/*
+ * The state is saved at *points*. Work counts 1 for each record, 1 for each KiB and 10 for each
+ * block. A point is a block that carries the work since genesis past a multiple of the interval,
+ * which is doubled for as long as it stays within the number of entries in the state. So nodes with
+ * the same interval find the same points, whenever they were started.
+ */
+#define STATE_INTERVAL_DEFAULT 250000u
+
+/* A replica remembers the state roots of so many newest blocks. */
+#define REPLICA_ROOTS 256u
+
 struct replica_config {
     const struct authority_genesis *genesis;
     struct slot_seed seed;     /* a secret of this process; it changes no result */
     uint64_t ledger_per_actor; /* bytes an hour (debts.h) */
+    uint64_t state_interval;   /* 0: the default */
 };
 
 /* Bytes of arena, most of them never touched. 0: the limits are out of range. */
@@ -31,6 +43,7 @@ size_t replica_size(const struct authority_limits *limits);
 WARN_UNUSED enum apm_err replica_init(void *arena, const struct replica_config *config,
                                       struct replica **ret_replica);
 void replica_set_ledger_share(struct replica *replica, uint64_t ledger_per_actor);
+void replica_set_state_interval(struct replica *replica, uint64_t state_interval);
 
 /* ---- apply ---- */
 
@@ -45,6 +58,7 @@ struct replica_block {
 struct applied {
     const struct executed *executed;
     struct debts_repeats repeats;
+    bool is_point; /* never a config block */
 };
 
 const struct applied *replica_apply(struct replica *replica, const struct replica_block *block);
@@ -74,6 +88,9 @@ const struct authority *replica_authority_now(const struct replica *replica);
 /* The rest is as of the last block whose result was returned. */
 const struct debts *replica_debts(const struct replica *replica);
 const struct former_cards *replica_former_cards(const struct replica *replica);
+const struct wire_header *replica_header(const struct replica *replica); /* zero at height 0 */
+bool replica_root_at(const struct replica *replica, uint64_t height, struct hash *ret_root);
+uint64_t replica_work(const struct replica *replica);
 /* The newest epoch that replica_recover took; 0: none. */
 uint64_t replica_recovered_epoch(const struct replica *replica);
 

@@ -7,6 +7,7 @@
 #include "common/platform/os/clock.h"
 #include "common/platform/os/log.h"
 #include "common/platform/os/mem.h"
+#include "services/consensus/replica/replica_parts.h"
 
 static void list_cards(const struct genesis *genesis, struct span cards[VALIDATORS_MAX],
                        uint8_t (*ret_bytes)[CARD_BYTES_MAX])
@@ -33,8 +34,14 @@ static uint32_t list_schemas(const struct genesis *genesis, struct authority_sch
     return n;
 }
 
-static enum apm_err map_and_init(struct replica_host *host, const struct replica_config *config,
-                                 struct error_detail *ret_detail)
+/* How a replica begins: at genesis, or with a saved state. */
+struct beginning {
+    uint64_t ledger_per_actor, state_interval;
+    const struct codec_source *source; /* NULL: at genesis */
+};
+
+static enum apm_err map_and_fill(struct replica_host *host, const struct replica_config *config,
+                                 const struct codec_source *source, struct error_detail *ret_detail)
 {
     size_t size = replica_size(&config->genesis->limits);
     void *arena = mmap(NULL, size, PROT_READ | PROT_WRITE,
@@ -45,14 +52,18 @@ static enum apm_err map_and_init(struct replica_host *host, const struct replica
                        size);
     host->arena = arena;
     host->arena_size = size;
+    if (source != NULL) {
+        const char *fault = replica_restore(arena, config, source, &host->replica);
+        return fault == NULL ? APM_OK : explain(ret_detail, APM_ERR_CORRUPT, "%s", fault);
+    }
     enum apm_err err = replica_init(arena, config, &host->replica);
     if (err != APM_OK)
         return explain(ret_detail, err, "genesis: its grants or schemas do not fit its limits");
     return APM_OK;
 }
 
-enum apm_err replica_host_open(struct replica_host *host, const struct genesis *genesis,
-                               uint64_t ledger_per_actor, struct error_detail *ret_detail)
+static enum apm_err begin(struct replica_host *host, const struct genesis *genesis,
+                          const struct beginning *beginning, struct error_detail *ret_detail)
 {
     uint8_t(*card_bytes)[CARD_BYTES_MAX] = mem_new(VALIDATORS_MAX, sizeof(*card_bytes));
     struct span cards[VALIDATORS_MAX];
@@ -82,14 +93,48 @@ enum apm_err replica_host_open(struct replica_host *host, const struct genesis *
         grants[i] = (struct authority_grant){log_text(actor->capability), actor->key,
                                              log_text(actor->space), actor->allowed};
     }
-    struct replica_config config = {.genesis = &start, .ledger_per_actor = ledger_per_actor};
+    struct replica_config config = {.genesis = &start,
+                                    .ledger_per_actor = beginning->ledger_per_actor,
+                                    .state_interval = beginning->state_interval};
     randombytes_buf(&config.seed, sizeof(config.seed));
     host->chain = genesis->chain;
-    enum apm_err err = map_and_init(host, &config, ret_detail);
+    enum apm_err err = map_and_fill(host, &config, beginning->source, ret_detail);
     free(card_bytes);
     free(grants);
     free(schemas);
     return err;
+}
+
+enum apm_err replica_host_open(struct replica_host *host, const struct genesis *genesis,
+                               uint64_t ledger_per_actor, struct error_detail *ret_detail)
+{
+    const struct beginning beginning = {.ledger_per_actor = ledger_per_actor};
+
+    return begin(host, genesis, &beginning, ret_detail);
+}
+
+enum apm_err replica_host_restore(struct replica_host *host, const struct genesis *genesis,
+                                  const struct codec_source *source,
+                                  struct error_detail *ret_detail)
+{
+    const struct beginning beginning = {debts_share(host->replica->debts),
+                                        host->replica->state_interval, source};
+    struct replica_host next = {.replica = NULL};
+    enum apm_err err = begin(&next, genesis, &beginning, ret_detail);
+
+    if (err == APM_OK && !hash_eq(&replica_header(next.replica)->chain, &genesis->chain))
+        err = explain(ret_detail, APM_ERR_CORRUPT, "it belongs to another chain");
+    replica_host_close(err == APM_OK ? host : &next);
+    if (err == APM_OK)
+        *host = next;
+    return err;
+}
+
+bool replica_host_restore_debts(struct replica_host *host, struct span items)
+{
+    const struct replica_block last = replica_host_block(replica_header(host->replica), NULL, 0);
+
+    return replica_restore_debts(host->replica, items, last.made_ms);
 }
 
 void replica_host_close(struct replica_host *host)

@@ -7,7 +7,7 @@
 #define APM2_REPLICA_HOST_H
 
 #include "common/platform/keys/genesis.h"
-#include "services/consensus/replica/replica.h"
+#include "services/consensus/replica/replica_state.h"
 
 /* All zero: closed. */
 struct replica_host {
@@ -22,6 +22,15 @@ WARN_UNUSED enum apm_err replica_host_open(struct replica_host *host, const stru
                                            uint64_t ledger_per_actor,
                                            struct error_detail *ret_detail);
 void replica_host_close(struct replica_host *host);
+
+/* Replaces the open host's replica by a saved one with the same settings, at a new address.
+ * CORRUPT: the bytes are no state of this chain. The host is unchanged after any failure. */
+WARN_UNUSED enum apm_err replica_host_restore(struct replica_host *host,
+                                              const struct genesis *genesis,
+                                              const struct codec_source *source,
+                                              struct error_detail *ret_detail);
+/* Right after that. False: they are no debt items. */
+bool replica_host_restore_debts(struct replica_host *host, struct span items);
 
 /* A block with its time read on this host's clocks. */
 struct replica_block replica_host_block(const struct wire_header *header,

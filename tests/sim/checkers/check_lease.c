@@ -314,6 +314,7 @@ static uint64_t digest_result(const struct block_result *result)
     uint64_t digest = fake_digest(result->height, result->outcomes);
 
     digest = fake_mix(fake_mix(digest, result->n_blocks), result->n_events);
+    digest = fake_mix(digest, result->saved_digest);
     return digest_shown(fake_mix(digest, result->n_repeats), result->shown);
 }
 

@@ -28,6 +28,7 @@ struct world;
     X(REPEATS, "bundles that were ordered again")                                                  \
     X(BLOCKS_IN_PARTS, "blocks executed in parts")                                                 \
     X(BLOCKS_REPLAYED, "blocks replayed at a start")                                               \
+    X(STATES_RESTORED, "replicas restored from a saved state")                                     \
     X(RECOVERIES, "recoveries taken up")                                                           \
     X(DISASTERS, "recoveries from a backup")                                                       \
     X(RETURNS, "old nodes that returned")
@@ -54,6 +55,7 @@ struct block_result {
     struct hash root;
     uint32_t n_repeats;          /* bundles whose signers were not charged again */
     uint64_t n_blocks, n_events; /* since genesis */
+    uint64_t saved_digest;       /* of the saved state; 0: none is saved at this height */
     struct shown_lease shown[N_RESOURCES];
 };
 

@@ -2,10 +2,11 @@
 
 #include "common/pure/base/must.h"
 #include "common/pure/governance/rules.h"
-#include "services/consensus/replica/replica.h"
+#include "services/consensus/replica/replica_state.h"
 #include "tests/sim/world/sparse.h"
 #include "tests/sim/world/world.h"
 #include "tests/support/fake_sig.h"
+#include "tests/support/state_bytes.h"
 
 #include <stdlib.h>
 
@@ -16,6 +17,9 @@ static const struct authority_limits limits = {
 static const enum event_type types[] = {
     EVENT_LeaseIssued,   EVENT_LeaseRenewed, EVENT_LeaseReleased, EVENT_LeaseExpired,
     EVENT_LeaseConflict, EVENT_LeaseAwaited, EVENT_LeaseClaimed,  EVENT_LeaseAbandoned};
+
+/* All hosts save their state at the same heights, about one in so many. */
+#define SAVED_ONE_IN 12u
 
 struct executor {
     struct sparse arena;
@@ -39,6 +43,8 @@ struct executors {
     struct span cards[VALIDATORS_MAX];
     uint8_t card_bytes[VALIDATORS_MAX][CARD_BYTES_MAX];
     struct executor of_host[HOSTS_MAX];
+    struct state_bytes saved;
+    uint8_t saved_memory[256 * KIB];
 };
 
 struct executors *executors_new(void)
@@ -111,12 +117,18 @@ static void make_genesis(const struct world *world, struct executors *all)
 }
 
 /* Each replica has another seed for its hash tables, which must change no result. */
-static void open_replica(struct executors *all, struct executor *executor)
+static struct replica_config new_config(struct executors *all)
 {
     struct replica_config config = {.genesis = &all->genesis, .ledger_per_actor = MIB};
     uint64_t seed = rng_next(&all->rng);
 
     memcpy(config.seed.bytes, &seed, sizeof(seed));
+    return config;
+}
+
+static void open_replica(struct executors *all, struct executor *executor)
+{
+    const struct replica_config config = new_config(all);
     void *arena = sparse_zeroed(&executor->arena, replica_size(&limits));
     enum apm_err err = replica_init(arena, &config, &executor->replica);
     MUST(err == APM_OK);
@@ -197,6 +209,31 @@ static void read_leases(const struct replica *replica, struct shown_lease ret_sh
     }
 }
 
+/* Returns the digest of the bytes; 0: no state is saved at this height. */
+static uint64_t save(struct world *world, const struct replica *replica)
+{
+    struct executors *all = world->executors;
+
+    if (all->is_shared || fake_mix(world->seed, replica_height(replica)) % SAVED_ONE_IN != 0)
+        return 0;
+    all->saved =
+        (struct state_bytes){.data = all->saved_memory, .capacity = sizeof(all->saved_memory)};
+    MUST(replica_save(replica, state_bytes_sink(&all->saved)));
+    return fake_digest(0, state_bytes_span(&all->saved)) | 1;
+}
+
+/* The host goes on with what it has just saved. Hosts that do not are its twins. */
+static void restore(struct world *world, struct executor *executor)
+{
+    const struct replica_config config = new_config(world->executors);
+    struct span left = state_bytes_span(&world->executors->saved);
+    const struct codec_source source = {state_bytes_next, &left};
+    void *arena = sparse_zeroed(&executor->arena, replica_size(&limits));
+
+    MUST(replica_restore(arena, &config, &source, &executor->replica) == NULL);
+    world->stats->leases[LEASE_STATES_RESTORED]++;
+}
+
 static void report(struct world *world, const struct host *host, const struct applied *applied)
 {
     struct executor *executor = executor_of(world, host);
@@ -211,7 +248,10 @@ static void report(struct world *world, const struct host *host, const struct ap
     result->n_events = counts.n_applied + counts.n_rejected;
     read_leases(executor->replica, result->shown);
     executor->roots[result->height % EXECUTED_ROOTS] = result->root;
+    result->saved_digest = save(world, executor->replica);
     check_executed(world, host, result);
+    if (result->saved_digest != 0 && rng_chance(&world->executors->rng, 250))
+        restore(world, executor);
 }
 
 void executor_start(struct world *world, const struct host *host)

@@ -10,7 +10,8 @@
 #define HOUR_MS 3600000u
 #define PUT_BYTES 720u /* what the small pool's signers may add in a fifth of an hour */
 
-#define REPEATED 7777u /* whose bundles are listed again and again */
+#define REPEATED 777777u /* whose bundles are listed again and again */
+#define MANY (DEBTORS_MAX + 76u)
 
 static uint32_t n_items;
 
@@ -211,10 +212,20 @@ END_TEST
 /* If each of its keys kept a place, every newcomer would take over a debt. */
 START_TEST(an_actor_has_one_place_however_often_it_rotates)
 {
-    for (uint32_t key = 1; key < 1100; key++)
+    for (uint32_t key = 1; key < MANY; key++)
         rotate(key, 0, key + 1, OUTCOME_APPLIED);
-    ck_assert_uint_eq(put_all(item_by(1100), 99), 0);
-    ck_assert_uint_eq(put_all(item_by(2000), 99), 4 * 5 + 1);
+    ck_assert_uint_eq(put_all(item_by(MANY), 99), 0);
+    ck_assert_uint_eq(put_all(item_by(2 * MANY), 99), 4 * 5 + 1);
+}
+END_TEST
+
+START_TEST(a_newcomer_owes_nothing_beside_many_debtors)
+{
+    debts_set_share(debts, PUT_BYTES / 5);
+    for (uint32_t actor = 1; actor < 100000; actor++)
+        execute_one(actor, id_of(n_items++), OUTCOME_APPLIED);
+    ck_assert_uint_eq(put_all(item_by(1), 99), 0);
+    ck_assert_uint_eq(put_all(item_by(100000), 99), 1);
 }
 END_TEST
 
@@ -224,11 +235,11 @@ START_TEST(keys_that_take_turns_are_refused_in_the_end)
     uint32_t n_added = 0;
 
     debts_set_share(debts, PUT_BYTES / 2);
-    for (uint32_t round = 0; round < 9; round++) {
+    for (uint32_t round = 0; round < 4; round++) {
         n_added = 0;
-        for (uint32_t actor = 0; actor < 1100; actor++)
+        for (uint32_t actor = 0; actor < MANY; actor++)
             n_added += put(item_by(actor)) == MEMPOOL_ADDED;
-        ck_assert(round > 0 || n_added == 1100);
+        ck_assert(round > 0 || n_added == MANY);
     }
     ck_assert_uint_eq(n_added, 0);
 }
@@ -241,6 +252,7 @@ UNIT_MAIN("mempool_debt", mempool_fixture, mempool_cleanup, {
     tcase_add_test(tc, different_bundles_with_one_nonce_are_charged_once_each);
     tcase_add_test(tc, a_forgotten_bundle_is_not_charged_again);
     tcase_add_test(tc, old_blocks_are_owed_for_too);
+    tcase_add_test(tc, a_newcomer_owes_nothing_beside_many_debtors);
     tcase_add_test(tc, the_debt_follows_an_actor_to_its_next_keys);
     tcase_add_test(tc, late_bundles_of_the_former_key_count_for_the_actor);
     tcase_add_test(tc, what_the_new_key_owes_already_is_added);

@@ -1,0 +1,51 @@
+/* A saved state. One that loads saves to the same bytes, and every query of it comes to an end. */
+#include <sys/mman.h>
+
+#include "services/consensus/replica/replica_state.h"
+#include "tests/fuzz/fuzz.h"
+#include "tests/support/state_bytes.h"
+#include "tests/support/state_sample.h"
+
+static void ask_everything(const struct authority *authority, struct span space)
+{
+    struct lease_view lease, same;
+    struct capability_view capability;
+    struct actor_view actor;
+
+    for (uint32_t cursor = 0; authority_next_lease(authority, space, &cursor, &lease);) {
+        MUST(authority_find_lease(authority, space, lease.resource, &same));
+        (void)authority_list_places(authority, &(struct queue_name){space, lease.resource}, NULL,
+                                    0);
+    }
+    for (uint32_t cursor = 0; authority_next_capability(authority, space, &cursor, &capability);)
+        MUST(authority_find_capability(authority, space, capability.id, &capability));
+    for (uint32_t cursor = 0; authority_next_actor(authority, &cursor, &actor);)
+        (void)authority_holds_in(authority, &actor.key, space, 0);
+}
+
+static void run(struct span input)
+{
+    const struct authority_genesis genesis = {.limits = STATE_SAMPLE_LIMITS};
+    const struct replica_config config = {.genesis = &genesis, .ledger_per_actor = 1};
+    size_t size = replica_size(&genesis.limits);
+    void *arena = mmap(NULL, size, PROT_READ | PROT_WRITE,
+                       MAP_PRIVATE | MAP_ANONYMOUS | MAP_NORESERVE, -1, 0);
+    struct span left = input;
+    struct replica *replica;
+
+    MUST(arena != MAP_FAILED);
+    if (replica_restore(arena, &config, &(struct codec_source){state_bytes_next, &left},
+                        &replica) == NULL) {
+        uint8_t memory[FUZZ_BYTES_MAX];
+        struct state_bytes again = {.data = memory, .capacity = sizeof(memory)};
+        const struct ledger *ledger = replica_ledger(replica);
+        MUST(replica_save(replica, state_bytes_sink(&again)));
+        MUST(span_eq(state_bytes_span(&again), input));
+        for (uint32_t i = 0; i < ledger->n; i++)
+            ask_everything(replica_authority(replica),
+                           span_of(ledger->heads[i].space, strlen(ledger->heads[i].space)));
+    }
+    MUST(munmap(arena, size) == 0);
+}
+
+const struct fuzz_target fuzz_target = {.run = run};
