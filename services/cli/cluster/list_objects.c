@@ -6,9 +6,12 @@
 #include <time.h>
 
 #include "common/platform/os/mem.h"
+#include "common/pure/base/must.h"
 #include "services/cli/cluster/ask.h"
-#include "services/cli/output/output_json.h"
 #include "services/cli/output/output_text.h"
+
+/* A shorter list shows no progress. */
+#define QUIET_PAGES 20u
 
 static void cell_text(const json_t *value, char out[SCALAR_BYTES])
 {
@@ -57,110 +60,213 @@ static void header_text(const char *column, char out[SCALAR_BYTES])
         *c = *c == '_' ? ' ' : (char)toupper((unsigned char)*c);
 }
 
-void list_objects_table(const struct object_list *list, const json_t *objects)
+/* An object as it will be printed. */
+struct row {
+    char *key;  /* NULL: the list is not sorted */
+    char *text; /* JSON, or the cells one behind the other, each ending with a zero byte */
+    size_t arrival;
+};
+
+struct rows {
+    const struct object_list *list;
+    bool is_json;
+    struct row *all;
+    size_t n, capacity;
+};
+
+static char *cells_of(const struct object_list *list, const json_t *object)
 {
-    char header_texts[TABLE_COLUMNS_MAX][SCALAR_BYTES], texts[TABLE_COLUMNS_MAX][SCALAR_BYTES];
+    char cells[TABLE_COLUMNS_MAX * SCALAR_BYTES];
+    size_t size = 0;
+
+    for (uint32_t i = 0; i < list->n_columns; i++) {
+        const json_t *value = json_object_get(object, list->columns[i]);
+        (is_time(list->columns[i]) ? time_text : cell_text)(value, cells + size);
+        size += strlen(cells + size) + 1;
+    }
+    return memcpy(mem_new(size, 1), cells, size);
+}
+
+static void rows_add(struct rows *rows, const json_t *objects)
+{
+    const struct object_list *list = rows->list;
+    const bool is_sorted = list->sort_key != NULL && (list->sorts_json || !rows->is_json);
+
+    if (rows->n + json_array_size(objects) > rows->capacity) {
+        rows->capacity = 2 * (rows->n + json_array_size(objects));
+        rows->all = mem_resize(rows->all, rows->capacity * sizeof(*rows->all));
+    }
+    for (size_t i = 0; i < json_array_size(objects); i++) {
+        const json_t *object = json_array_get(objects, i);
+        if (list->keeps != NULL && !list->keeps(list->context, object))
+            continue;
+        char *text = rows->is_json ? json_dumps(object, JSON_INDENT(2) | JSON_ENCODE_ANY)
+                                   : cells_of(list, object);
+        MUST(text != NULL);
+        rows->all[rows->n] = (struct row){is_sorted ? list->sort_key(object) : NULL, text, rows->n};
+        rows->n++;
+    }
+}
+
+static int by_key(const void *a, const void *b)
+{
+    const struct row *first = a, *second = b;
+    int order = strcmp(first->key, second->key);
+
+    return order != 0 ? order : u64_cmp(first->arrival, second->arrival);
+}
+
+static void rows_sort(struct rows *rows)
+{
+    if (rows->n > 0 && rows->all[0].key != NULL)
+        qsort(rows->all, rows->n, sizeof(*rows->all), by_key);
+}
+
+static void rows_release(struct rows *rows)
+{
+    for (size_t i = 0; i < rows->n; i++) {
+        free(rows->all[i].key);
+        free(rows->all[i].text);
+    }
+    free(rows->all);
+}
+
+static void print_table(const struct rows *rows)
+{
+    const struct object_list *list = rows->list;
+    char header_texts[TABLE_COLUMNS_MAX][SCALAR_BYTES];
     const char *headers[TABLE_COLUMNS_MAX], *cells[TABLE_COLUMNS_MAX];
     struct table table;
-    size_t n = json_array_size(objects);
-    const json_t **rows = mem_new(n + 1, sizeof(const json_t *));
 
-    for (size_t i = 0; i < n; i++)
-        rows[i] = json_array_get(objects, i);
-    if (list->compare != NULL)
-        qsort(rows, n, sizeof(const json_t *), list->compare);
     for (uint32_t j = 0; j < list->n_columns; j++) {
         header_text(list->columns[j], header_texts[j]);
         headers[j] = header_texts[j];
-        cells[j] = texts[j];
     }
     table_init(&table, headers, list->n_columns);
-    for (size_t i = 0; i < n; i++) {
-        for (uint32_t j = 0; j < list->n_columns; j++) {
-            const json_t *value = json_object_get(rows[i], list->columns[j]);
-            (is_time(list->columns[j]) ? time_text : cell_text)(value, texts[j]);
-        }
+    for (size_t i = 0; i < rows->n; i++) {
+        for (uint32_t j = 0; j < list->n_columns; j++)
+            cells[j] = j == 0 ? rows->all[i].text : cells[j - 1] + strlen(cells[j - 1]) + 1;
         table_add(&table, cells);
     }
     table_print(&table);
-    free(rows);
 }
 
-/* One page after the other, until an answer names no `next`. ret_body is the last answer
- * with the objects of all of them. */
-static enum apm_err ask_all(const struct invocation *invocation, const struct object_list *list,
-                            json_t *args, json_t **ret_body, struct command_error *error)
+static void print_indented(const char *text)
 {
-    json_t *all = json_array();
-    uint32_t at = 0;
+    for (;;) {
+        size_t size = strcspn(text, "\n");
+        (void)printf("\n    %.*s", (int)size, text);
+        if (text[size] == 0)
+            return;
+        text += size + 1;
+    }
+}
+
+/* As output_json would print the last page with the objects of all pages. */
+static void print_json(const struct rows *rows, json_t *page)
+{
+    (void)printf("{\n  \"%s\": [", rows->list->verb);
+    for (size_t i = 0; i < rows->n; i++) {
+        (void)fputs(i > 0 ? "," : "", stdout);
+        print_indented(rows->all[i].text);
+    }
+    (void)fputs(rows->n > 0 ? "\n  ]" : "]", stdout);
+    (void)json_object_del(page, rows->list->verb);
+    (void)fputs(json_object_size(page) > 0 ? "," : "\n", stdout);
+    (void)json_dumpf(page, stdout, JSON_INDENT(2) | JSON_EMBED);
+    (void)fputs("}\n", stdout);
+}
+
+void list_objects_table(const struct object_list *list, const json_t *objects)
+{
+    struct rows rows = {.list = list};
+
+    rows_add(&rows, objects);
+    rows_sort(&rows);
+    print_table(&rows);
+    rows_release(&rows);
+}
+
+/* One page after the other, until an answer names no `next`. ret_body is that last answer. */
+static enum apm_err ask_all(const struct invocation *invocation, struct rows *rows, json_t *args,
+                            json_t **ret_body, struct command_error *error)
+{
+    const struct object_list *list = rows->list;
+    enum apm_err err = APM_OK;
+    uint32_t at = 0, n_pages = 0;
 
     for (;;) {
         json_t *page = NULL;
         const struct request request = {list->service, list->verb, args};
-        enum apm_err err = ask_page(invocation, &request, &at, &page, error);
-        if (err != APM_OK) {
-            json_decref(all);
-            return err;
-        }
-        (void)json_array_extend(all, json_object_get(page, list->verb));
+        err = ask_page(invocation, &request, &at, &page, error);
+        if (err != APM_OK)
+            break;
+        rows_add(rows, json_object_get(page, list->verb));
         json_t *next = json_object_get(page, "next");
         if (next == NULL) {
-            (void)json_object_set_new(page, list->verb, all);
             *ret_body = page;
-            return APM_OK;
+            break;
         }
         (void)json_object_set(args, "cursor", next);
         json_decref(page);
+        if (++n_pages >= QUIET_PAGES && say_has_progress())
+            say_progress("%zu %s so far", rows->n, list->verb);
     }
+    if (n_pages >= QUIET_PAGES && say_has_progress())
+        say_progress("%s", "");
+    return err;
 }
 
-enum apm_err list_objects_ask(const struct invocation *invocation, const struct object_list *list,
-                              json_t **ret_body, struct command_error *ret_error)
+static json_t *args_of(const struct invocation *invocation, const struct object_list *list)
 {
     const char *space = invocation->option[OPTION_namespace];
     json_t *args = json_pack("{s:s}", "namespace", space != NULL ? space : "kernel");
+
     if (list->filter != NULL)
         (void)json_object_set_new(args, list->filter_name, json_string(list->filter));
     if (list->flag != NULL)
         (void)json_object_set_new(args, list->flag, json_true());
     if (has_option(invocation, OPTION_stale))
         (void)json_object_set_new(args, "stale", json_true());
-    enum apm_err err = ask_all(invocation, list, args, ret_body, ret_error);
-    json_decref(args);
-    return err;
+    return args;
 }
 
-void list_objects_print(const struct invocation *invocation, const struct object_list *list,
-                        const json_t *body)
+static void print_rows(struct rows *rows, json_t *body)
 {
-    if (say_is_json(invocation))
-        output_json(body);
+    rows_sort(rows);
+    if (rows->is_json)
+        print_json(rows, body);
     else
-        list_objects_table(list, json_object_get(body, list->verb));
-    if (!say_is_json(invocation) && list->print_more != NULL)
-        list->print_more(body);
-    say_age(invocation, body);
+        print_table(rows);
+    if (!rows->is_json && rows->list->print_more != NULL)
+        rows->list->print_more(body);
+}
+
+static void note_absence(const struct object_list *list, struct command_error *error)
+{
+    if (list->absence != NULL)
+        (void)command_fail(error, APM_ERR_NOT_FOUND, "\"%s\" %s", list->filter, list->absence);
+    else
+        (void)command_fail(error, APM_ERR_NOT_FOUND, "no %s \"%s\"", list->filter_name,
+                           list->filter);
 }
 
 int list_objects(const struct invocation *invocation, const struct object_list *list)
 {
     struct command_error error = {0};
-    json_t *body = NULL;
-    if (list_objects_ask(invocation, list, &body, &error) != APM_OK)
-        return say_error(invocation, &error);
+    struct rows rows = {.list = list, .is_json = say_is_json(invocation)};
+    json_t *args = args_of(invocation, list), *body = NULL;
 
-    const json_t *objects = json_object_get(body, list->verb);
-    if (list->filter != NULL && json_array_size(objects) == 0) {
-        say_age(invocation, body);
-        json_decref(body);
-        if (list->absence != NULL)
-            (void)command_fail(&error, APM_ERR_NOT_FOUND, "\"%s\" %s", list->filter, list->absence);
+    if (ask_all(invocation, &rows, args, &body, &error) == APM_OK) {
+        error.err = APM_OK;
+        if (list->filter != NULL && rows.n == 0)
+            note_absence(list, &error);
         else
-            (void)command_fail(&error, APM_ERR_NOT_FOUND, "no %s \"%s\"", list->filter_name,
-                               list->filter);
-        return say_error(invocation, &error);
+            print_rows(&rows, body);
+        say_age(invocation, body);
     }
-    list_objects_print(invocation, list, body);
+    json_decref(args);
     json_decref(body);
-    return 0;
+    rows_release(&rows);
+    return say_error(invocation, &error);
 }

@@ -1,27 +1,19 @@
 #include <jansson.h>
 
+#include "common/platform/os/mem.h"
 #include "services/cli/cluster/list_objects.h"
+#include "services/cli/output/output_text.h"
 
 static const char *const columns[] = {
     "id",     "state",      "rights", "parent",     "resource_prefix", "expires_ms",
     "leases", "leases_max", "actors", "actors_max", "subject"};
 
-static int more_first(const json_t *a, const json_t *b, const char *column)
+/* Most leases first, then most actors, then the least depth. */
+static char *by_room(const json_t *capability)
 {
-    json_int_t of_a = json_integer_value(json_object_get(a, column));
-    json_int_t of_b = json_integer_value(json_object_get(b, column));
-
-    return (of_a < of_b) - (of_a > of_b);
-}
-
-static int by_room(const void *a, const void *b)
-{
-    const json_t *first = *(const json_t *const *)a, *second = *(const json_t *const *)b;
-    int order = more_first(first, second, "leases");
-
-    if (order == 0)
-        order = more_first(first, second, "actors");
-    return order != 0 ? order : more_first(second, first, "depth");
+    return mem_printf("%08x%08x%08x", ~(unsigned int)json_u64(capability, "leases"),
+                      ~(unsigned int)json_u64(capability, "actors"),
+                      (unsigned int)json_u64(capability, "depth"));
 }
 
 int cmd_capability_list(const struct invocation *invocation)
@@ -29,5 +21,5 @@ int cmd_capability_list(const struct invocation *invocation)
     return list_objects(invocation, &(struct object_list){.verb = "capabilities",
                                                           .columns = columns,
                                                           .n_columns = N_ELEMENTS(columns),
-                                                          .compare = by_room});
+                                                          .sort_key = by_room});
 }

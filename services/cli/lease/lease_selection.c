@@ -1,7 +1,5 @@
 #include "services/cli/lease/lease_selection.h"
 
-#include <stdlib.h>
-
 #include "common/platform/os/mem.h"
 #include "services/cli/output/output_text.h"
 
@@ -26,32 +24,18 @@ static bool matches(const struct lease_selection *selection, const json_t *lease
            (holder == NULL || strcmp(json_text(lease, "holder"), holder) == 0);
 }
 
-static int by_resource(const void *a, const void *b)
+bool lease_selection_keeps(void *context, const json_t *lease)
 {
-    return strcmp(json_text(*(json_t *const *)a, "resource"),
-                  json_text(*(json_t *const *)b, "resource"));
+    struct lease_selection *selection = context;
+
+    if (!matches(selection, lease))
+        return false;
+    bool is_hidden = selection->hides_sessions && is_session(lease);
+    selection->n_hidden += is_hidden;
+    return !is_hidden;
 }
 
-json_t *lease_selection_apply(const struct lease_selection *selection, const json_t *leases,
-                              size_t *ret_n_hidden)
+char *lease_selection_sort_key(const json_t *lease)
 {
-    json_t **rows = mem_new(json_array_size(leases) + 1, sizeof(json_t *));
-    json_t *selected = json_array();
-    size_t n = 0, n_hidden = 0;
-
-    for (size_t i = 0; i < json_array_size(leases); i++) {
-        json_t *lease = json_array_get(leases, i);
-        if (!matches(selection, lease))
-            continue;
-        if (selection->hides_sessions && is_session(lease))
-            n_hidden++;
-        else
-            rows[n++] = lease;
-    }
-    qsort(rows, n, sizeof(json_t *), by_resource);
-    for (size_t i = 0; i < n; i++)
-        (void)json_array_append(selected, rows[i]);
-    free(rows);
-    *ret_n_hidden = n_hidden;
-    return selected;
+    return mem_strdup(json_text(lease, "resource"));
 }

@@ -13,11 +13,12 @@ struct lease_selection {
     const char *prefix; /* of the resource; NULL = any */
     const char *holder; /* the whole name; NULL = any */
     bool hides_sessions;
+    size_t n_hidden; /* leases that match, but were left out because they are sessions' own */
 };
 
-/* A new array of the selected leases, sorted by the bytes of their resources. ret_n_hidden counts
- * the leases that match, but are left out because they are sessions' own. */
-json_t *lease_selection_apply(const struct lease_selection *selection, const json_t *leases,
-                              size_t *ret_n_hidden);
+/* For struct object_list; the context is the selection. Leases are sorted by the bytes of their
+ * resources. */
+bool lease_selection_keeps(void *context, const json_t *lease);
+char *lease_selection_sort_key(const json_t *lease);
 
 #endif
