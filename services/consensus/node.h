@@ -141,13 +141,13 @@ CONSENSUS_MESSAGES(NODE_HANDLER)
     X(standing, epochs)                                                                            \
     X(recover, epochs)                                                                             \
     X(trace, status)                                                                               \
-    X(parameters, status)                                                                          \
+    X(parameters, reads)                                                                           \
     X(why, status)                                                                                 \
     X(siblings, status)                                                                            \
     X(votes, status)                                                                               \
     X(status, status)                                                                              \
     X(validators, status)                                                                          \
-    X(namespaces, status)                                                                          \
+    X(namespaces, reads)                                                                           \
     X(roots, status)                                                                               \
     X(transfer, status)                                                                            \
     X(invite, inviter)                                                                             \

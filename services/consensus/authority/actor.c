@@ -2,6 +2,7 @@
 
 #include "common/pure/base/hash.h"
 #include "common/pure/base/must.h"
+#include "services/consensus/authority/undo_log.h"
 
 #define ACTOR_TAG "apm2/actor/1"
 
@@ -47,6 +48,7 @@ uint32_t actor_add(struct authority *authority, const struct key *key)
     slot = table_add(&authority->actor_table, &at);
     if (slot == SLOT_NONE)
         return SLOT_NONE;
+    undo_note_new(authority, ROWS_ACTORS, slot);
     struct actor *actor = &authority->actors[slot];
     *actor = (struct actor){.key = *key, .older = SLOT_NONE, .successor = SLOT_NONE};
     for (uint32_t i = 0; i < NAMESPACES_MAX; i++)
@@ -83,6 +85,7 @@ void actor_succeed(struct authority *authority, uint32_t from, uint32_t to, uint
     struct actor *actor = &authority->actors[from];
 
     MUST(actor->successor == SLOT_NONE && actor->n_capabilities == 0 && from != to);
+    undo_note_row(authority, ROWS_ACTORS, from);
     actor->successor = to;
     actor->rotated_at_ms = time_ms;
     authority->actors[to].older = from;
@@ -120,6 +123,7 @@ static void forget(struct authority *authority, uint32_t slot)
 {
     while (slot != SLOT_NONE) {
         uint32_t older = authority->actors[slot].older;
+        undo_note_row(authority, ROWS_ACTORS, slot);
         authority_remove(authority, &authority->actor_table.keys[slot]);
         table_remove(&authority->actor_table, slot);
         slot = older;

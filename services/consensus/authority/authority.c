@@ -5,6 +5,7 @@
 #include "services/consensus/authority/recovered.h"
 #include "services/consensus/authority/share.h"
 #include "services/consensus/authority/token.h"
+#include "services/consensus/authority/undo_log.h"
 #include "services/consensus/authority/validator.h"
 
 #define LEASES_DEFAULT 65536u
@@ -139,6 +140,7 @@ void authority_lay_out(struct authority *authority, struct arena *arena)
     authority->validators = arena_take(arena, 1, sizeof(*authority->validators));
     authority->recovered = arena_take(arena, 1, sizeof(*authority->recovered));
     authority->tokens = arena_take(arena, 1, sizeof(*authority->tokens));
+    authority->undo = arena_take(arena, 1, sizeof(*authority->undo));
 }
 
 struct hash entry_key(const char *tag, struct span space, struct span name)

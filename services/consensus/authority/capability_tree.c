@@ -3,6 +3,7 @@
 #include "common/pure/base/must.h"
 #include "services/consensus/authority/actor.h"
 #include "services/consensus/authority/share.h"
+#include "services/consensus/authority/undo_log.h"
 
 #define CAPABILITY_TAG "apm2/capability/1"
 /* Steps to find one that has ended with its parent, when a new one needs the room. A step may only
@@ -115,6 +116,7 @@ static void forget(struct authority *authority, uint32_t slot)
     struct capability *all = authority->capabilities;
     uint32_t previous = all[slot].previous_ended, next = all[slot].next_ended;
 
+    undo_note_row(authority, ROWS_CAPABILITIES, slot);
     *(previous != SLOT_NONE ? &all[previous].next_ended : &authority->first_ended) = next;
     *(next != SLOT_NONE ? &all[next].previous_ended : &authority->last_ended) = previous;
     authority->n_ended--;
@@ -166,6 +168,7 @@ void capability_end(struct authority *authority, uint32_t slot, enum capability_
     struct capability *capability = &authority->capabilities[slot];
 
     MUST(capability->state == CAPABILITY_LIVE && state != CAPABILITY_LIVE);
+    undo_note_row(authority, ROWS_CAPABILITIES, slot);
     unlink_subject(authority, capability);
     unlink_tree(authority, capability);
     share_give_back_actors(authority, slot);
@@ -278,6 +281,7 @@ bool capability_make(struct authority *authority, const struct capability_plan *
     struct hash key = capability_key(authority, plan->space, plan->id);
     uint32_t slot = table_add(&authority->capability_table, &key);
     struct capability *capability = &authority->capabilities[slot];
+    undo_note_new(authority, ROWS_CAPABILITIES, slot);
     fill(capability, plan);
     capability->number = ++authority->n_capabilities_made;
     link_subject(authority, slot, subject);
@@ -290,6 +294,7 @@ bool capability_make(struct authority *authority, const struct capability_plan *
 
 void capability_give(struct authority *authority, uint32_t slot, uint32_t to)
 {
+    undo_note_row(authority, ROWS_CAPABILITIES, slot);
     unlink_subject(authority, &authority->capabilities[slot]);
     link_subject(authority, slot, to);
     capability_put(authority, slot);

@@ -15,6 +15,7 @@
 #include "services/consensus/authority/recovered.h"
 #include "services/consensus/authority/root.h"
 #include "services/consensus/authority/state_codec.h"
+#include "services/consensus/authority/undo_log.h"
 #include "services/consensus/authority/validator.h"
 
 /* Where a block's results are put together. */
@@ -368,6 +369,7 @@ void execution_begin(struct execution *execution, const struct wire_header *head
     authority_follow_rules(&execution->authority, header->rules_version);
     lease_queue_forget_changes(&execution->authority);
     begin_numbers(run);
+    undo_begin_block(&execution->authority, header->height, &run->derived);
     recovered_begin_block(&execution->authority, &run->derived);
     do_upkeep(run);
 }
@@ -397,6 +399,7 @@ static void end(struct run *run)
 
     replay_end(&run->replay, &executed->segments);
     check_numbers(run);
+    undo_end_block(&execution->authority, &run->derived);
     executed->authority_root = authority_root(&execution->authority);
     executed->ledger_root = ledger_root(&execution->ledger);
     executed->state_root = state_root_of(&executed->authority_root, &executed->ledger_root);

@@ -12,6 +12,7 @@
 #include "services/consensus/authority/root.h"
 #include "services/consensus/authority/share.h"
 #include "services/consensus/authority/token.h"
+#include "services/consensus/authority/undo_log.h"
 
 #define LEASE_TAG "apm2/lease/1"
 /* In one block, to find leases whose capability or session has ended. */
@@ -81,6 +82,7 @@ static void drop(struct authority *authority, uint32_t slot)
 {
     const struct lease *lease = &authority->leases[slot];
 
+    undo_note_row(authority, ROWS_LEASES, slot);
     lease_queue_on_end(authority, slot,
                        lease->claim_ttl_ms != 0 &&
                            lease_free_after(authority, lease->expires_at_ms) <= authority->time_ms);
@@ -165,6 +167,7 @@ static uint32_t settle(struct authority *authority, struct derived *derived, uin
         expire(authority, derived, slot);
         return work;
     }
+    undo_note_row(authority, ROWS_LEASES, slot);
     share_give_back(authority, lease->payer);
     share_take(authority, heir);
     lease->payer = heir;
@@ -340,6 +343,7 @@ static enum outcome find_room(const struct act *act, const struct hash *key, uin
     uint32_t slot = table_add(&act->authority->lease_table, key);
     if (slot == SLOT_NONE)
         return OUTCOME_STATE_FULL;
+    undo_note_new(act->authority, ROWS_LEASES, slot);
     *ret_slot = slot;
     *ret_payer = payer;
     return OUTCOME_APPLIED;

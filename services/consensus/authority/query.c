@@ -5,6 +5,7 @@
 #include "services/consensus/authority/lease.h"
 #include "services/consensus/authority/lease_time.h"
 #include "services/consensus/authority/payer.h"
+#include "services/consensus/authority/rows.h"
 #include "services/consensus/authority/share.h"
 
 static struct capability_need need_of(const struct authority *authority,
@@ -52,9 +53,10 @@ static uint64_t last_ttl(const struct authority *authority, const struct lease *
     return kept->expires_at_ms - kept->renewed_at_ms;
 }
 
-static struct lease_view view_lease(const struct authority *authority, uint32_t slot)
+struct lease_view view_lease(const struct authority *authority, uint32_t slot)
 {
     const struct lease *lease = &authority->leases[slot];
+    uint64_t end_ms = lease_end(authority, lease);
 
     return (struct lease_view){
         .id = lease->id,
@@ -69,15 +71,15 @@ static struct lease_view view_lease(const struct authority *authority, uint32_t 
         .issuer = lease->issuer,
         .issued_at_ms = lease->issued_at_ms,
         .renewed_at_ms = lease->renewed_at_ms,
-        .expires_at_ms = lease_end(authority, lease),
-        .free_at_ms = lease_free_at(authority, lease),
+        .expires_at_ms = end_ms,
+        .free_at_ms = lease_free_after(authority, end_ms),
         .ttl_ms = last_ttl(authority, lease),
         .n_renewals = lease->n_renewals,
         .is_provisional = lease->claim_ttl_ms != 0,
     };
 }
 
-static struct capability_view view_capability(const struct authority *authority, uint32_t slot)
+struct capability_view view_capability(const struct authority *authority, uint32_t slot)
 {
     const struct capability *capability = &authority->capabilities[slot];
     struct span parent = {NULL, 0};
@@ -213,7 +215,7 @@ bool authority_next_capability(const struct authority *authority, struct span sp
     return true;
 }
 
-static struct actor_view view_actor(const struct authority *authority, uint32_t slot)
+struct actor_view view_actor(const struct authority *authority, uint32_t slot)
 {
     const struct actor *actor = &authority->actors[slot];
     struct actor_view view = {

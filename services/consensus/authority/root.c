@@ -5,6 +5,7 @@
 #include "services/consensus/authority/capability.h"
 #include "services/consensus/authority/capability_tree.h"
 #include "services/consensus/authority/share.h"
+#include "services/consensus/authority/undo_log.h"
 #include "services/consensus/authority/validator_plan.h"
 
 #define ROOT_CHANGE_TAG "apm2/root-change/1"
@@ -75,6 +76,7 @@ enum outcome namespace_replace_root(const struct act *act)
         root->era++;
         authority->cleanup.n_left = authority->lease_table.capacity;
     }
+    undo_note_row(authority, ROWS_CAPABILITIES, slot);
     root->granter = asked->owner;
     capability_give(authority, slot, owner);
     share_divide(authority);

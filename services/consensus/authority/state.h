@@ -172,6 +172,7 @@ struct changes {
 
 struct recovered;
 struct tokens;
+struct undo_log;
 struct validators;
 
 struct authority {
@@ -217,6 +218,7 @@ struct authority {
     struct validators *validators;
     struct recovered *recovered;
     struct tokens *tokens;
+    struct undo_log *undo; /* not a part of the state */
 
     struct hash root; /* without the changes that are still to be hashed */
     struct changes changes;

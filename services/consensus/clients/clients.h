@@ -99,6 +99,8 @@ void clients_reply(struct clients *clients, const struct client_ref *client,
 /* The answer to a question. */
 void clients_answer(struct clients *clients, const struct client_ref *client, enum apm_err err,
                     struct span body);
+void clients_answer_page(struct clients *clients, const struct client_ref *client,
+                         const struct wire_page *page);
 void clients_send(struct clients *clients, const struct client_ref *client, struct span frame);
 
 /* overload.c: why a bundle of this size is answered with "busy" before it is hashed. NULL: it is

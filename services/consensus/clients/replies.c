@@ -49,6 +49,15 @@ void clients_answer(struct clients *clients, const struct client_ref *client, en
     send_message(clients, client, WIRE_answer, &answer);
 }
 
+void clients_answer_page(struct clients *clients, const struct client_ref *client,
+                         const struct wire_page *page)
+{
+    struct wire_page message = *page;
+
+    message.request = client->request;
+    send_message(clients, client, WIRE_page, &message);
+}
+
 void clients_reply(struct clients *clients, const struct client_ref *client,
                    const struct hash *bundle, enum apm_err err, const char *detail)
 {

@@ -52,6 +52,11 @@ bool query_resource(struct span args, char ret_resource[EVENT_RESOURCE_MAX + 1])
     return copy_text(args, "resource", ret_resource, EVENT_RESOURCE_MAX);
 }
 
+bool query_prefix(struct span args, char ret_prefix[EVENT_RESOURCE_MAX + 1])
+{
+    return copy_text(args, "prefix", ret_prefix, EVENT_RESOURCE_MAX);
+}
+
 bool query_key(struct span args, const char *name, struct key *ret_key)
 {
     char text[65];

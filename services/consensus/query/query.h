@@ -18,6 +18,7 @@ bool query_has(struct span args, const char *name);
 uint64_t query_u64(struct span args, const char *name, uint64_t fallback);
 bool query_text(struct span args, const char *name, char ret_text[ID_BYTES_MAX + 1]);
 bool query_resource(struct span args, char ret_resource[EVENT_RESOURCE_MAX + 1]);
+bool query_prefix(struct span args, char ret_prefix[EVENT_RESOURCE_MAX + 1]);
 bool query_key(struct span args, const char *name, struct key *ret_key);
 bool query_hash(struct span args, const char *name, struct hash *ret_hash);
 

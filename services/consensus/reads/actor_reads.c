@@ -7,9 +7,15 @@ static const struct readable {
     enum read_subject subject;
     bool is_in_namespace;
 } readables[] = {
-    {"leases", READ_LEASES, true},     {"capabilities", READ_CAPABILITIES, true},
-    {"lease_scope", READ_SCOPE, true}, {"actors", READ_ACTORS, false},
-    {"event_get", READ_EVENT, false},  {"lease_await", READ_AWAIT, true},
+    {"leases", READ_LEASES, true},
+    {"capabilities", READ_CAPABILITIES, true},
+    {"lease_scope", READ_SCOPE, true},
+    {"actors", READ_ACTORS, false},
+    {"event_get", READ_EVENT, false},
+    {"lease_await", READ_AWAIT, true},
+    {"page", READ_PAGE, false},
+    {"parameters", READ_PARAMETERS, true},
+    {"namespaces", READ_NAMESPACES, false},
 };
 
 static const struct readable *find_readable(struct span verb)
@@ -25,12 +31,31 @@ bool reads_are_for_actors(struct span verb)
     return find_readable(verb) != NULL;
 }
 
-/* The namespace of a bundle is known only when it is found: lookup.c asks again. */
+void reads_refuse_namespace(struct reads *reads, const struct asker *asker)
+{
+    reads_refuse(reads, asker, APM_ERR_DENIED, "this actor may not read the namespace",
+                 "check the name of the namespace; the actor needs a capability there");
+}
+
+static bool may_read_all(const struct reads *reads, const struct asker *asker)
+{
+    const struct ledger *ledger = replica_ledger(reads->replica);
+
+    for (uint32_t i = 0; i < ledger->n; i++)
+        if (!reads_may(reads, asker,
+                       span_of(ledger->heads[i].space, strlen(ledger->heads[i].space))))
+            return false;
+    return true;
+}
+
+/* lookup.c and pages.c ask again, once they know the namespace. */
 static bool may_ask(const struct reads *reads, const struct asker *asker,
                     const struct readable *readable, struct span args)
 {
     char space[ID_BYTES_MAX + 1];
 
+    if (readable->subject == READ_NAMESPACES)
+        return may_read_all(reads, asker);
     if (!readable->is_in_namespace)
         return true;
     if (!query_text(args, "namespace", space))
@@ -58,8 +83,7 @@ bool reads_ask_as_actor(struct reads *reads, const struct client_ref *client,
                      "the signature does not prove that this connection is the actor's",
                      "connect again");
     else if (!may_ask(reads, &asker, readable, message->args))
-        reads_refuse(reads, &asker, APM_ERR_DENIED, "this actor may not read the namespace",
-                     "check the name of the namespace; the actor needs a capability there");
+        reads_refuse_namespace(reads, &asker);
     else
         reads_ask(reads, &asker, readable->subject, message->args);
     return true;

@@ -41,6 +41,9 @@ enum read_subject {
     READ_CAPABILITIES,
     READ_ACTORS,
     READ_SCOPE,
+    READ_NAMESPACES,
+    READ_PARAMETERS,
+    READ_PAGE,
     READ_EVENT,
     READ_AWAIT
 };
@@ -111,6 +114,7 @@ uint64_t reads_age_ms(const struct reads *reads);
  * key. False: the verb is not a read, and nothing was answered. */
 bool reads_ask_as_actor(struct reads *reads, const struct client_ref *client,
                         const struct key *connection, const struct wire_read *message);
+void reads_refuse_namespace(struct reads *reads, const struct asker *asker);
 /* May an actor on another host ask this? */
 bool reads_are_for_actors(struct span verb);
 
@@ -122,6 +126,16 @@ enum apm_err query_full_share(const struct reads *reads, struct span args, struc
 enum apm_err query_actors(const struct reads *reads, struct span args, struct buf *ret_body);
 /* Tells the prefix that a session names its own lease after: see authority_find_scope. */
 enum apm_err query_lease_scope(const struct reads *reads, struct span args, struct buf *ret_body);
+
+/* NOT_FOUND: there is no such namespace, and the body says so. */
+enum apm_err objects_check_space(const struct reads *reads, const char *name, struct buf *ret_body);
+
+/* namespaces.c, parameters.c: likewise. */
+enum apm_err query_namespaces(const struct reads *reads, struct span args, struct buf *ret_body);
+enum apm_err query_parameters(const struct reads *reads, struct span args, struct buf *ret_body);
+
+/* pages.c: a page of a list that clients confirm. Only for actors. */
+void pages_answer(struct reads *reads, const struct asker *asker, struct span args);
 
 /* lease_await.c: what has become of a waiter's place. on_block follows each executed block. */
 void lease_await_ask(struct reads *reads, const struct asker *asker, struct span args);

@@ -336,26 +336,6 @@ enum apm_err query_validators(const struct status *status, struct span args, str
     return admin_body(body, ret_body);
 }
 
-enum apm_err query_namespaces(const struct status *status, struct span args, struct buf *ret_body)
-{
-    const struct ledger *ledger = replica_ledger(status->replica);
-    const struct authority *authority = replica_authority(status->replica);
-
-    if (query_comes_too_early(status->driver, args, ret_body))
-        return APM_ERR_NOT_CURRENT;
-    json_t *list = json_array();
-    for (uint32_t i = 0; i < ledger->n; i++) {
-        const struct ledger_head *head = &ledger->heads[i];
-        bool is_wall = authority_has_wall_clock(authority, log_text(head->space));
-        json_array_append_new(
-            list, json_pack("{s:s,s:I,s:I,s:I,s:s}", "name", head->space, "root_changes",
-                            (json_int_t)authority_root_changes(authority, log_text(head->space)),
-                            "records", (json_int_t)head->n_records, "made_at",
-                            (json_int_t)head->made_at, "clock", is_wall ? "wall" : "hlc"));
-    }
-    return admin_body(json_pack("{s:o}", "namespaces", list), ret_body);
-}
-
 static uint32_t find_validator(const struct status *status, const char *id)
 {
     for (uint32_t i = 0; i < status->roster->members->n; i++)

@@ -136,8 +136,6 @@ void blocks_saw_certificate(struct status *status);
 enum apm_err query_status(const struct status *status, struct span args, struct buf *ret_body);
 enum apm_err query_validators(const struct status *status, struct span args, struct buf *ret_body);
 enum apm_err query_roots(const struct status *status, struct span args, struct buf *ret_body);
-enum apm_err query_namespaces(const struct status *status, struct span args, struct buf *ret_body);
-enum apm_err query_parameters(const struct status *status, struct span args, struct buf *ret_body);
 enum apm_err query_votes(const struct status *status, struct span args, struct buf *ret_body);
 enum apm_err query_trace(const struct status *status, struct span args, struct buf *ret_body);
 enum apm_err query_why(const struct status *status, struct span args, struct buf *ret_body);

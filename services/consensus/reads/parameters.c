@@ -1,5 +1,5 @@
 /* The parameters of genesis, as they are in force. */
-#include "services/consensus/status/status.h"
+#include "services/consensus/reads/reads.h"
 #include "services/consensus/query/query.h"
 
 /* What may change has the bounds that genesis has. */
@@ -22,17 +22,17 @@ static json_t *used_json(const struct authority *authority)
                      (json_int_t)counts.actor_places);
 }
 
-enum apm_err query_parameters(const struct status *status, struct span args, struct buf *ret_body)
+enum apm_err query_parameters(const struct reads *reads, struct span args, struct buf *ret_body)
 {
-    const struct authority *authority = replica_authority(status->replica);
+    const struct authority *authority = replica_authority(reads->replica);
     const struct changeable_parameters *now = authority_parameters(authority);
 
-    if (query_comes_too_early(status->driver, args, ret_body))
+    if (query_comes_too_early(reads->driver, args, ret_body))
         return APM_ERR_NOT_CURRENT;
     json_t *values = json_object(), *changeable = json_array();
 #define ADD(name, highest, fallback, lowest)                                                       \
     json_object_set_new(values, #name,                                                             \
-                        json_integer((json_int_t)status->roster->genesis->parameters.name));
+                        json_integer((json_int_t)reads->roster->genesis->parameters.name));
     GENESIS_PARAMETERS(ADD)
 #undef ADD
 #define REPLACE(name, lowest, highest)                                                             \

@@ -1,0 +1,107 @@
+#include "services/consensus/authority/rows.h"
+
+#define NUMBER(field, value) [ROW_##field] = {.number = (value)}
+#define BYTES(field, value) [ROW_##field] = {.bytes = (value)}
+
+static struct span hash_or_none(const struct hash *hash)
+{
+    return hash_is_zero(hash) ? span_of(NULL, 0) : hash_span(hash);
+}
+
+static struct span key_or_none(const struct key *key)
+{
+    return key_is_zero(key) ? span_of(NULL, 0) : span_of(key->b, sizeof(key->b));
+}
+
+struct row row_of_lease(const struct lease_view *lease)
+{
+    return (struct row){ROWS_LEASES,
+                        {
+                            BYTES(LEASE_RESOURCE, lease->resource),
+                            BYTES(LEASE_HOLDER, lease->holder),
+                            NUMBER(LEASE_STATE, ROW_HELD),
+                            NUMBER(LEASE_ISSUED_MS, lease->issued_at_ms),
+                            NUMBER(LEASE_RENEWED_MS, lease->renewed_at_ms),
+                            NUMBER(LEASE_EXPIRES_MS, lease->expires_at_ms),
+                            NUMBER(LEASE_FREE_MS, lease->free_at_ms),
+                            NUMBER(LEASE_TTL_MS, lease->ttl_ms),
+                            NUMBER(LEASE_RENEWALS, lease->n_renewals),
+                            BYTES(LEASE_ISSUER, key_or_none(&lease->issuer)),
+                            BYTES(LEASE_CAPABILITY, lease->capability),
+                            BYTES(LEASE_ID, hash_or_none(&lease->id)),
+                            NUMBER(LEASE_TOKEN, lease->token),
+                            NUMBER(LEASE_SEQ, lease->number),
+                            BYTES(LEASE_SESSION, hash_or_none(&lease->session)),
+                            NUMBER(LEASE_MEMBERS, lease->n_members),
+                            NUMBER(LEASE_PROVISIONAL, lease->is_provisional),
+                        }};
+}
+
+struct row row_of_capability(const struct capability_view *capability)
+{
+    static const uint8_t states[] = {[CAPABILITY_LIVE] = ROW_LIVE,
+                                     [CAPABILITY_ENDED_REVOKED] = ROW_REVOKED,
+                                     [CAPABILITY_ENDED_EXPIRED] = ROW_EXPIRED};
+
+    return (struct row){ROWS_CAPABILITIES,
+                        {
+                            BYTES(CAPABILITY_ID, capability->id),
+                            BYTES(CAPABILITY_PARENT, capability->parent),
+                            BYTES(CAPABILITY_SUBJECT, key_or_none(&capability->subject)),
+                            BYTES(CAPABILITY_GRANTER, key_or_none(&capability->granter)),
+                            BYTES(CAPABILITY_RIGHTS, rights_text(&capability->rights)),
+                            BYTES(CAPABILITY_PREFIX, capability->resource_prefix),
+                            NUMBER(CAPABILITY_EXPIRES_MS, capability->expires_at_ms),
+                            NUMBER(CAPABILITY_DEPTH, capability->depth),
+                            NUMBER(CAPABILITY_STATE, states[capability->state]),
+                            NUMBER(CAPABILITY_N_LEASES, capability->n_leases),
+                            NUMBER(CAPABILITY_LEASES_LIMIT, capability->leases_max),
+                            NUMBER(CAPABILITY_N_ACTORS, capability->n_actors),
+                            NUMBER(CAPABILITY_ACTORS_LIMIT, capability->actors_max),
+                        }};
+}
+
+struct row row_of_actor(const struct actor_view *actor)
+{
+    static const uint8_t tiers[] = {
+        [ACTOR_TIER_NONE] = ROW_NO_TIER, [ACTOR_TIER_2] = ROW_TIER_2, [ACTOR_TIER_3] = ROW_TIER_3};
+
+    return (struct row){ROWS_ACTORS,
+                        {
+                            BYTES(ACTOR_KEY, key_or_none(&actor->key)),
+                            NUMBER(ACTOR_STATE, actor->is_rotated),
+                            NUMBER(ACTOR_TIER, tiers[actor->tier]),
+                            NUMBER(ACTOR_N_CAPABILITIES, actor->n_capabilities),
+                            BYTES(ACTOR_SUCCESSOR, key_or_none(&actor->successor)),
+                            NUMBER(ACTOR_ROTATED_MS, actor->rotated_at_ms),
+                        }};
+}
+
+const struct table *rows_table(const struct authority *authority, enum row_table table)
+{
+    if (table == ROWS_LEASES)
+        return &authority->lease_table;
+    return table == ROWS_CAPABILITIES ? &authority->capability_table : &authority->actor_table;
+}
+
+uint32_t rows_space(const struct authority *authority, enum row_table table, uint32_t slot)
+{
+    if (table == ROWS_LEASES)
+        return authority->leases[slot].space;
+    return table == ROWS_CAPABILITIES ? authority->capabilities[slot].space : KERNEL_SPACE;
+}
+
+struct row rows_at(const struct authority *authority, enum row_table table, uint32_t slot,
+                   union row_view *room)
+{
+    if (table == ROWS_LEASES) {
+        room->lease = view_lease(authority, slot);
+        return row_of_lease(&room->lease);
+    }
+    if (table == ROWS_CAPABILITIES) {
+        room->capability = view_capability(authority, slot);
+        return row_of_capability(&room->capability);
+    }
+    room->actor = view_actor(authority, slot);
+    return row_of_actor(&room->actor);
+}

@@ -1,0 +1,111 @@
+#include "services/consensus/authority/undo_log.h"
+
+#include "common/pure/base/must.h"
+#include "services/consensus/authority/rows.h"
+
+#define ROW_BYTES_MAX (ROW_FACTS_BYTES_MAX + ROW_DETAILS_BYTES_MAX)
+
+static void drop_oldest(struct undo_log *log)
+{
+    log->complete_from = log->entries[log->first++ % UNDO_ENTRIES].height;
+}
+
+/* A row never wraps around the end of the bytes. */
+static struct undo_entry *add_entry(struct undo_log *log)
+{
+    size_t left = UNDO_BYTES - log->position % UNDO_BYTES;
+
+    if (left < ROW_BYTES_MAX)
+        log->position += left;
+    if (log->end - log->first == UNDO_ENTRIES)
+        drop_oldest(log);
+    while (log->first < log->end && log->entries[log->first % UNDO_ENTRIES].position + UNDO_BYTES <
+                                        log->position + ROW_BYTES_MAX)
+        drop_oldest(log);
+
+    struct undo_entry *entry = &log->entries[log->end++ % UNDO_ENTRIES];
+    *entry = (struct undo_entry){.height = log->height, .position = log->position};
+    return entry;
+}
+
+void undo_begin_block(struct authority *authority, uint64_t height, const struct derived *derived)
+{
+    struct undo_log *log = authority->undo;
+
+    if (log->height == 0)
+        log->complete_from = height - 1;
+    log->height = height;
+    memcpy(log->n_records, derived->next_number, sizeof(log->n_records));
+}
+
+void undo_end_block(struct authority *authority, const struct derived *derived)
+{
+    struct undo_log *log = authority->undo;
+
+    for (uint32_t space = 0; space < authority->n_spaces; space++) {
+        if (derived->next_number[space] == log->n_records[space])
+            continue;
+        struct undo_entry *entry = add_entry(log);
+        entry->table = UNDO_RECORDS;
+        entry->space = (uint8_t)space;
+        entry->reference = log->n_records[space];
+    }
+}
+
+uint64_t undo_reference(const struct hash *key)
+{
+    uint64_t reference;
+
+    memcpy(&reference, key->b, sizeof(reference));
+    return reference;
+}
+
+static struct undo_entry *add_slot(struct authority *authority, enum row_table table, uint32_t slot)
+{
+    struct undo_entry *entry = add_entry(authority->undo);
+
+    entry->table = (uint8_t)table;
+    entry->slot = slot;
+    entry->reference = undo_reference(&rows_table(authority, table)->keys[slot]);
+    return entry;
+}
+
+void undo_note_new(struct authority *authority, enum row_table table, uint32_t slot)
+{
+    if (authority->undo->height != 0)
+        (void)add_slot(authority, table, slot);
+}
+
+void undo_note_row(struct authority *authority, enum row_table table, uint32_t slot)
+{
+    struct undo_log *log = authority->undo;
+    union row_view view;
+
+    if (log->height == 0)
+        return;
+    struct undo_entry *entry = add_slot(authority, table, slot);
+    struct writer writer = writer_of(log->bytes + log->position % UNDO_BYTES, ROW_BYTES_MAX);
+    const struct row row = rows_at(authority, table, slot, &view);
+    row_write(&row, &writer, &writer);
+    MUST(!writer.overflow);
+    entry->space = (uint8_t)rows_space(authority, table, slot);
+    entry->size = (uint16_t)writer.size;
+    log->position += writer.size;
+}
+
+const struct undo_entry *undo_entry_above(const struct undo_log *log, uint64_t height,
+                                          uint32_t number)
+{
+    if (number >= log->end - log->first)
+        return NULL;
+    const struct undo_entry *entry = &log->entries[(log->end - 1 - number) % UNDO_ENTRIES];
+    return entry->height > height ? entry : NULL;
+}
+
+bool undo_row(const struct undo_log *log, const struct undo_entry *entry, struct row *ret_row)
+{
+    struct reader reader =
+        reader_of(span_of(log->bytes + entry->position % UNDO_BYTES, entry->size));
+
+    return entry->size > 0 && row_read((enum row_table)entry->table, &reader, &reader, ret_row);
+}

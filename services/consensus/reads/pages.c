@@ -1,0 +1,155 @@
+/* The question `page`: a part of a list as it was at one height, which several validators can
+ * therefore confirm. Without a height it tells the present one. */
+#include "services/consensus/reads/reads.h"
+
+#include <stdlib.h>
+
+#include "common/platform/os/log.h"
+#include "common/platform/os/mem.h"
+#include "common/pure/base/must.h"
+#include "services/consensus/authority/row_walk.h"
+#include "services/consensus/query/query.h"
+
+/* About a millisecond of work. All versions have to end a page at the same row. */
+#define PAGE_ROWS 1024u
+#define PAGE_FACTS_BYTES (256u * KIB)
+
+struct page_question {
+    enum row_table table;
+    char space[ID_BYTES_MAX + 1];
+    char name[EVENT_RESOURCE_MAX + 1]; /* of one lease, or a prefix */
+    bool is_for_one;
+    uint64_t height, time_ms;
+    uint32_t cursor;
+};
+
+struct page_room {
+    struct row_walk walk;
+    uint8_t facts[PAGE_FACTS_BYTES + ROW_FACTS_BYTES_MAX];
+    uint8_t details[PAGE_ROWS * ROW_DETAILS_BYTES_MAX];
+};
+
+static bool read_question(struct span args, struct page_question *ret_question)
+{
+    struct page_question question = {.space = NAMESPACE_KERNEL,
+                                     .height = query_u64(args, "at_height", 0),
+                                     .time_ms = query_u64(args, "time_ms", 0),
+                                     .cursor = (uint32_t)query_u64(args, "cursor", 0)};
+    char table[ID_BYTES_MAX + 1];
+
+    (void)query_text(args, "namespace", question.space);
+    question.is_for_one = query_resource(args, question.name);
+    if (!query_text(args, "table", table) || !row_table_named(table, &question.table) ||
+        (question.is_for_one && question.table != ROWS_LEASES) ||
+        (!question.is_for_one && query_has(args, "prefix") && !query_prefix(args, question.name)))
+        return false;
+    *ret_question = question;
+    return true;
+}
+
+static void begin_walk(const struct authority *authority, const struct page_question *question,
+                       struct row_walk *walk)
+{
+    const struct row_search search = {question->table, log_text(question->space),
+                                      log_text(question->name), question->cursor};
+
+    if (question->is_for_one)
+        row_walk_begin_past_lease(walk, authority, &search, question->height);
+    else
+        row_walk_begin_past(walk, authority, &search, question->height);
+}
+
+/* Borrows from the room. */
+static struct wire_page fill(const struct replica *replica, const struct page_question *question,
+                             struct page_room *room)
+{
+    const struct authority *authority = replica_authority(replica);
+    const struct span space = log_text(question->space);
+    struct writer facts = writer_of(room->facts, sizeof(room->facts));
+    struct writer details = writer_of(room->details, sizeof(room->details));
+    struct wire_page page = {.n_rows = 0};
+    bool is_full = false;
+    struct row row;
+
+    begin_walk(authority, question, &room->walk);
+    while (!is_full && row_walk_next(&room->walk, &row)) {
+        row_judge_time(&row, question->time_ms);
+        row_write(&row, &facts, &details);
+        is_full = ++page.n_rows == PAGE_ROWS || facts.size >= PAGE_FACTS_BYTES;
+    }
+    MUST(!facts.overflow && !details.overflow);
+    if (row_layout(question->table)->is_in_namespace &&
+        !authority_past_records(authority, space, question->height, &page.n_records))
+        page.n_records = ledger_find(replica_ledger(replica), space)->n_records;
+    page.next = is_full ? room->walk.slot : question->is_for_one ? 0 : row_walk_cursor(&room->walk);
+    page.facts = span_of(facts.out, facts.size);
+    page.details = span_of(details.out, details.size);
+    return page;
+}
+
+static void send_page(struct reads *reads, const struct asker *asker,
+                      const struct page_question *question, bool is_witness)
+{
+    struct page_room *room = mem_resize(NULL, sizeof(*room));
+    struct wire_page page = fill(reads->replica, question, room);
+
+    if (is_witness) {
+        page.digest = row_facts_digest(page.facts);
+        page.facts = span_of(NULL, 0);
+    }
+    clients_answer_page(reads->clients, &asker->client, &page);
+    free(room);
+}
+
+static void tell_position(struct reads *reads, const struct asker *asker)
+{
+    char text[80];
+
+    (void)snprintf(text, sizeof(text), "{\"at_height\":%llu,\"time_ms\":%llu}",
+                   (unsigned long long)replica_height(reads->replica),
+                   (unsigned long long)reads_now_ms(reads));
+    reads_answer(reads, asker, APM_OK, log_text(text));
+}
+
+/* True: it has been refused. */
+static bool refuse_namespace(struct reads *reads, const struct asker *asker, const char *space)
+{
+    struct buf body;
+
+    if (!reads_may(reads, asker, log_text(space))) {
+        reads_refuse_namespace(reads, asker);
+        return true;
+    }
+    buf_init(&body, KIB);
+    enum apm_err err = objects_check_space(reads, space, &body);
+    if (err != APM_OK)
+        reads_answer(reads, asker, err, buf_span(&body));
+    buf_release(&body);
+    return err != APM_OK;
+}
+
+void pages_answer(struct reads *reads, const struct asker *asker, struct span args)
+{
+    struct page_question question;
+
+    if (!read_question(args, &question)) {
+        reads_refuse(reads, asker, APM_ERR_BAD_INPUT,
+                     "table: must be leases, capabilities or actors; prefix: must be a text of at "
+                     "most 256 bytes; resource: only for leases",
+                     NULL);
+        return;
+    }
+    if (row_layout(question.table)->is_in_namespace &&
+        refuse_namespace(reads, asker, question.space))
+        return;
+    if (!query_has(args, "at_height"))
+        tell_position(reads, asker);
+    else if (authority_remembers(replica_authority(reads->replica), question.height,
+                                 replica_height(reads->replica)))
+        send_page(reads, asker, &question, query_flag(args, "witness"));
+    else
+        reads_refuse(reads, asker, APM_ERR_TIMED_OUT,
+                     "the state changes faster than this list can be read",
+                     "try again when the cluster is less busy, or read one node's list with "
+                     "--trust-node");
+}
