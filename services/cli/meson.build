@@ -1,5 +1,6 @@
 cli_sources = files(
   'cluster/ask.c', 'cluster/ask_diff.c', 'cluster/ask_elsewhere.c', 'cluster/cluster.c', 'cluster/contexts.c', 'cluster/evidence_file.c',
+  'cluster/read_session.c', 'cluster/reading.c',
   'cluster/known_members.c', 'cluster/known_namespace.c',
   'cluster/node_conf.c', 'cluster/observation.c', 'cluster/observed_state.c', 'cluster/peer_name.c', 'cluster/process.c', 'cluster/programs.c',
   'cluster/session_key.c', 'cluster/service_advice.c', 'cluster/service_verb.c',

@@ -61,8 +61,7 @@ APM2_API const uint8_t *apm2_cluster_chain(const struct apm2_cluster *cluster);
 APM2_API uint32_t apm2_cluster_n_nodes(const struct apm2_cluster *cluster);
 /* "n1" */
 APM2_API const char *apm2_cluster_node(const struct apm2_cluster *cluster, uint32_t i);
-/* It told a panel (see there) an outcome that others contradict: it lies, or its state is damaged.
- */
+/* It told an outcome or an answer that others contradict: it lies, or its state is damaged. */
 APM2_API bool apm2_cluster_doubts(const struct apm2_cluster *cluster, uint32_t i);
 /* The height at which holders of the T0 keys last recovered the cluster, because its quorum was
  * lost for good. What only lost validators had decided above it does not count. 0: never. */
@@ -147,9 +146,10 @@ APM2_API bool apm2_client_submit(struct apm2_client *client, uint64_t request,
 APM2_API void apm2_client_sign_in(struct apm2_client *client, const struct apm2_key *key);
 
 /* `args` is JSON or NULL. Anybody may ask for "account"; an actor that has signed in also for
- * "leases", "capabilities", "actors" and "event_get". Their answers contain everything that was
- * committed anywhere before the question. A node that cannot be sure answers NOT_CURRENT: ask
- * another one. With "stale": true in the arguments it answers from memory, with "age_ms". */
+ * "leases", "capabilities", "actors", "event_get", "namespaces" and "parameters". An honest node's
+ * answers contain everything that was committed anywhere before the question. A node that cannot be
+ * sure answers NOT_CURRENT: ask another one. With "stale": true in the arguments it answers from
+ * memory, with "age_ms". */
 APM2_API bool apm2_client_query(struct apm2_client *client, uint64_t request, const char *verb,
                                 const char *args, struct apm2_error_detail *ret_detail);
 
@@ -212,8 +212,8 @@ APM2_API int apm2_client_fd(struct apm2_client *client);
 /* ---- panel: several nodes, because one may lie ---- */
 
 /* Like a client of the node `first`. But an outcome comes only once f + 1 of the validators have
- * told the same one, where f = (n - 1) / 3 may lie: so an honest one is among them. That nothing
- * has happened (REFUSED, expired) is the word of the first alone. */
+ * told the same one, where f = (n - 1) / 3 may lie: so an honest one is among them. The same holds
+ * for a lasting refusal and for an expiry, unless fewer than f + 1 can be reached. */
 struct apm2_panel;
 
 /* `trusts_first`: its word will do; nobody else is asked. */
@@ -256,7 +256,19 @@ APM2_API void apm2_session_prefer(struct apm2_session *session, uint32_t node);
 APM2_API bool apm2_session_set_namespace(struct apm2_session *session, const char *space,
                                          struct apm2_error_detail *ret_detail);
 
-/* A question as in apm2_client_query; waits for the answer. Free *ret_json with free(). */
+/* Whose word the session's questions and records are. Their JSON says "confirmed": true if f + 1
+ * validators agree on it, and "contradicted_by" names the nodes that were caught lying so far. */
+enum apm2_reads {
+    APM2_READS_DEFAULT,   /* confirmed, unless fewer than f + 1 can be reached or are new enough */
+    APM2_READS_CONFIRMED, /* confirmed, or the call fails */
+    APM2_READS_TRUST_NODE,
+};
+APM2_API void apm2_session_set_reads(struct apm2_session *session, enum apm2_reads reads);
+
+/* A question as in apm2_client_query; waits for the answer. Free *ret_json with free(). With
+ * "confirmed": true or "trust_node": true among its arguments it overrides the session's choice;
+ * "stale" and "cursor" ask one node, too. A confirmed list comes whole, and the timeout counts anew
+ * for each thousand rows. */
 struct apm2_question {
     const char *verb;
     const char *args; /* JSON of at most 4 KiB, or NULL */

@@ -76,6 +76,32 @@ void apm2_call_receipt(const struct apm2_call *call, struct apm2_receipt *ret_re
 /* Of a final submission: one outcome for each event. It lives as long as the call. */
 const uint8_t *apm2_call_codes(const struct apm2_call *call);
 
+/* ---- reads ---- */
+
+enum apm2_read_end {
+    APM2_READ_OPEN,      /* or the time was over, and too few agreed */
+    APM2_READ_CONFIRMED, /* the answer, or the refusal */
+    APM2_READ_TOO_FEW,   /* some answer alike, and the others are out of reach */
+    APM2_READ_TOO_OLD,   /* too few know the question */
+    /* Nobody has answered: */
+    APM2_READ_UNREACHABLE, /* fewer than f + 1 are within reach */
+    APM2_READ_NOT_CURRENT, /* more may be */
+};
+
+/* As apm2_call_ask with APM2_READS_CONFIRMED, but it asks all validators, to find a liar, and fails
+ * as soon as waiting is of no use. A list takes the argument "prefix". */
+bool apm2_call_confirm(struct apm2_session *session, const struct apm2_question *question,
+                       struct apm2_call **ret_call, struct apm2_error_detail *ret_detail);
+
+struct apm2_read_state {
+    enum apm2_read_end end;
+    uint64_t n_rows;     /* of a list, so far */
+    const char *refusal; /* {"message", "hint"}, for as long as the call lives; NULL: none */
+};
+void apm2_call_read_state(const struct apm2_call *call, struct apm2_read_state *ret_state);
+/* The answer of such a call that has succeeded; a list comes in parts. Free each with free(). */
+char *apm2_call_next_page(struct apm2_call *call, bool *ret_is_last);
+
 /* ---- following a lease ---- */
 
 /* The descriptor of an adopted session is also readable after the state of one of its takes or

@@ -27,8 +27,10 @@ struct apm2_cluster {
     bool is_witness[VALIDATORS_MAX]; /* it had answered when a panel last agreed */
 };
 
+/* What a reply holds beyond its public fields. */
 struct apm2_leases {
     struct blobs list;
+    struct span page; /* of an answer: the message, if it is a page */
 };
 
 struct apm2_key {
@@ -42,6 +44,8 @@ struct apm2_event {
 };
 
 #define NO_DESCRIPTOR_TEXT "no file descriptor is free; close some, or raise the limit (ulimit -n)"
+#define NO_ANSWER_TEXT "no node has answered in time"
+#define TOO_FEW_TEXT "too few validators answered to be sure: can this host reach the others?"
 
 /* Fills ret_detail (NULL is fine); returns false. */
 bool apm2_fail(struct apm2_error_detail *ret_detail, enum apm_err err, const char *text);
@@ -68,7 +72,7 @@ zmq_pollitem_t client_poll_item(struct apm2_client *client);
 void client_polled(struct apm2_client *client, const zmq_pollitem_t *item);
 
 /* The node cannot help now, but it or another one may soon. */
-bool reply_is_passing(const struct apm2_reply *reply);
+bool error_is_passing(const char *error);
 
 /* For so long one connection is read, at most, before others have their turn. */
 #define CLIENT_TURN_MS 2u

@@ -29,7 +29,7 @@ static bool finish(struct apm2_call *call, char **ret_json, struct apm2_held **r
 bool apm2_session_ask(struct apm2_session *session, const struct apm2_question *question,
                       char **ret_json, struct apm2_error_detail *ret_detail)
 {
-    return finish(call_ask(session, question, CALL_BLOCKING, ret_detail), ret_json, NULL,
+    return finish(call_ask(session, question, READ_FOR_BLOCKING, ret_detail), ret_json, NULL,
                   ret_detail);
 }
 
@@ -70,7 +70,7 @@ bool apm2_lease_release(struct apm2_held **held, struct apm2_error_detail *ret_d
            finish(call_release(held, 0, CALL_BLOCKING, ret_detail), NULL, NULL, ret_detail);
 }
 
-/* By what one node knows: this only says when another attempt is worth it. */
+/* By what the validators have in memory: this only says when another attempt is worth it. */
 static bool is_taken(struct apm2_session *session, const char *resource)
 {
     json_t *json = json_pack("{s:s, s:b}", "resource", resource, "stale", 1);
@@ -78,7 +78,8 @@ static bool is_taken(struct apm2_session *session, const char *resource)
     char *answer = NULL;
     const struct apm2_question question = {"leases", args, LOOK_TIMEOUT_MS};
 
-    bool is_told = args != NULL && apm2_session_ask(session, &question, &answer, NULL);
+    bool is_told = args != NULL &&
+                   finish(call_ask(session, &question, READ_FOR_LOOK, NULL), &answer, NULL, NULL);
     json_t *body = is_told ? answer_read(answer) : NULL;
     bool is_held = json_array_size(json_object_get(body, "leases")) > 0;
     json_decref(body);

@@ -4,6 +4,7 @@
 
 #include "common/platform/os/mem.h"
 #include "common/pure/base/must.h"
+#include "services/libapm2/listing.h"
 
 /* Keeps what the caller may still ask for, and ends all work. */
 static void stop(struct apm2_call *call)
@@ -19,6 +20,7 @@ static void stop(struct apm2_call *call)
         call->receipt = call->report.receipt;
     }
     request_free(&call->request);
+    call_read_stop(call);
     take_free(&call->take);
     if (call->subject != NULL) {
         list_remove(&call->on_subject.link);
@@ -60,9 +62,11 @@ static void end_late(struct apm2_call *call)
         take_explain(call->take, &why);
     } else if (call->request != NULL) {
         request_explain(call->request, &why);
-    } else {
+    } else if (call->report.task != NULL) {
         release_report_close(&call->report);
         why = call->report.why;
+    } else {
+        (void)apm2_fail(&why, APM_ERR_TIMED_OUT, NO_ANSWER_TEXT);
     }
     call_end(call, &why);
 }
@@ -206,11 +210,13 @@ void apm2_call_close(struct apm2_call **call)
     struct engine *engine = self->task.engine;
     stop(self);
     held_take_back(&self->held);
+    listing_free(&self->read.listed);
     session_update_fd(self->session);
     session_unref(self->session);
     engine_unlock(engine);
     (void)pthread_cond_destroy(&self->done);
     free(self->args);
+    free(self->read.refusal);
     free(self->json);
     free(self->codes);
     free(self);

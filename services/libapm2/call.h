@@ -15,6 +15,24 @@ enum call_mode {
     CALL_BLOCKING, /* the program never sees it, so apm2_session_next does not return it */
 };
 
+struct call_read {
+    char verb[ID_BYTES_MAX + 1];
+    enum apm2_reads trust;
+    bool is_list, is_for_command;
+    uint64_t timeout_ms;              /* for one answer, or one page */
+    uint64_t again_ms, wait_until_ms; /* for a record */
+
+    /* One of these, or the call's request, is under way. */
+    struct inquiry *inquiry;
+    struct listing *listing;
+    uint64_t n_pages, n_rows;
+
+    enum apm2_read_end end;
+    char *refusal;
+    struct listing *listed; /* done, for the command */
+    size_t cursor;          /* in it */
+};
+
 struct apm2_call {
     struct task task;
     struct apm2_session *session;
@@ -31,8 +49,8 @@ struct apm2_call {
     struct task_link on_subject;
     bool awaits_loss;
     struct release_report report;
-    char *args;                       /* of a record's question */
-    uint64_t again_ms, wait_until_ms; /* for a record */
+    char *args; /* of a read */
+    struct call_read read;
 
     pthread_cond_t done;
     bool is_done, has_succeeded;
@@ -54,12 +72,23 @@ void calls_end_all(struct apm2_session *session);
 /* For the public functions that start a call. Needs no lock. */
 bool call_hand_out(struct apm2_call *call, struct apm2_call **ret_call);
 
-/* ---- call_request.c ---- */
+/* ---- call_read.c ---- */
 
+enum read_purpose {
+    READ_FOR_CALL,
+    READ_FOR_BLOCKING,
+    READ_FOR_LOOK,    /* blocking, by name, and confirmed even if it is stale */
+    READ_FOR_COMMAND, /* apm2_call_confirm */
+};
+
+void call_read_stop(struct apm2_call *call);
 struct apm2_call *call_ask(struct apm2_session *session, const struct apm2_question *question,
-                           enum call_mode mode, struct apm2_error_detail *ret_detail);
+                           enum read_purpose purpose, struct apm2_error_detail *ret_detail);
 struct apm2_call *call_record(struct apm2_session *session, const struct apm2_place *place,
                               enum call_mode mode, struct apm2_error_detail *ret_detail);
+
+/* ---- call_request.c ---- */
+
 struct apm2_call *call_apply(struct apm2_session *session, const char *json, uint64_t timeout_ms,
                              enum call_mode mode, struct apm2_error_detail *ret_detail);
 

@@ -189,10 +189,10 @@ void make_printable(char *text)
             *text = '?';
 }
 
-bool reply_is_passing(const struct apm2_reply *reply)
+bool error_is_passing(const char *error)
 {
-    return strcmp(reply->error, apm_err_name(APM_ERR_BUSY)) == 0 ||
-           strcmp(reply->error, apm_err_name(APM_ERR_NOT_CURRENT)) == 0;
+    return strcmp(error, apm_err_name(APM_ERR_BUSY)) == 0 ||
+           strcmp(error, apm_err_name(APM_ERR_NOT_CURRENT)) == 0;
 }
 
 static void keep_texts(struct apm2_client *client, struct span error, struct span detail,
@@ -254,7 +254,7 @@ void apm2_lease_id(const struct apm2_bundle *bundle, uint32_t event,
 static void take_outcome(struct apm2_client *client, const struct wire_outcome *got,
                          struct apm2_reply *reply)
 {
-    client->leases.list = got->leases;
+    client->leases = (struct apm2_leases){.list = got->leases};
     reply->leases = &client->leases;
     reply->kind = APM2_OUTCOME;
     reply->request = got->request;
@@ -281,6 +281,15 @@ static bool take(struct apm2_client *client, struct apm2_reply *reply)
     }
     if (message.id == WIRE_outcome) {
         take_outcome(client, &message.outcome, reply);
+        return true;
+    }
+    if (message.id == WIRE_page && message.page.request != FOLLOW_REQUEST) {
+        client->leases = (struct apm2_leases){.page = bytes};
+        *reply = (struct apm2_reply){.kind = APM2_ANSWER,
+                                     .request = message.page.request,
+                                     .error = "OK",
+                                     .detail = "{}",
+                                     .leases = &client->leases};
         return true;
     }
     if (message.id == WIRE_answer) {

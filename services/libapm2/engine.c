@@ -106,6 +106,7 @@ static void turn_to(struct engine *engine, uint32_t node)
     engine->node = node % apm2_cluster_n_nodes(engine->cluster);
     engine->epoch = engine->cluster->epoch;
     engine->n_turns++;
+    engine->witnesses = 0;
     failover_turned(&engine->failover, clock_boot_ms());
     requests_send_again(engine);
     panel_turn_to(engine->panel, engine->node);

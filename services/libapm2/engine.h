@@ -98,6 +98,8 @@ struct engine {
     uint64_t signed_in; /* the key's n_changes then */
     uint64_t n_turns;
     struct failover failover;
+    uint64_t witnesses;       /* the seats that agreed on the last read, a bit each */
+    uint64_t next_hearing_ms; /* inquiry.c */
 
     struct engine_key key;
     struct engine_height height;

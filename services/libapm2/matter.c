@@ -37,8 +37,7 @@ void matter_end(struct matters *matters, struct matter *matter)
     number_map_remove(&matters->by_request, &matter->request);
     agenda_set(&matters->agenda, &matter->alarm, CLOCK_NEVER);
     free(matter->bundle);
-    free(matter->verb);
-    free(matter->args);
+    free(matter->refusals);
     free(matter->opinions);
     free(matter->ask_ms);
     free(matter->n_owed);

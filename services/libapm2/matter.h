@@ -12,17 +12,17 @@
 #include "services/libapm2/list.h"
 #include "services/libapm2/number_map.h"
 #include "services/libapm2/opinion.h"
+#include "services/libapm2/panel.h"
 
 struct matter {
     struct number_entry request;
     struct list_link link;
     struct alarm alarm;
     uint64_t age_rank;          /* a newer matter has a higher one */
-    struct apm2_bundle *bundle; /* NULL: a question */
-    char *verb, *args;
-    bool is_for_one;       /* a question that one node's answer settles */
-    bool confirms_refusal; /* a refusal counts only when enough nodes have refused */
+    struct apm2_bundle *bundle; /* NULL: a question, which one node's answer settles */
+    enum refusal_rule refusal_rule;
     uint64_t refusers;     /* one bit for each seat */
+    struct hash *refusals; /* by seat */
     bool is_spread;        /* others are asked, too */
     uint64_t
         spread_ms; /* when they are if the first does not tell more; CLOCK_NEVER: not for that */

@@ -1,11 +1,11 @@
 #include "services/libapm2/opinion.h"
 
-#include <stdlib.h>
+#include <stdio.h>
 
 #include "common/platform/json/json_read.h"
 #include "common/pure/base/hash.h"
-#include "common/pure/base/must.h"
 #include "services/libapm2/apm2_internal.h"
+#include "services/libapm2/take_rules.h"
 
 json_t *answer_read(const char *text)
 {
@@ -34,18 +34,27 @@ struct opinion opinion_of_outcome(const struct apm2_reply *reply)
     return opinion;
 }
 
-struct opinion opinion_of_answer(const struct apm2_reply *reply)
+struct hash opinion_of_refusal(const struct apm2_reply *reply)
 {
-    json_t *body = answer_read(reply->detail);
-    struct opinion opinion = {.is_told = json_is_object(body)};
+    const struct span parts[] = {span_of(reply->error, strlen(reply->error) + 1),
+                                 span_of(reply->detail, strlen(reply->detail))};
+    bool has_expired =
+        reply->kind == APM2_OUTCOME || take_refusal_outcome(reply->detail) == OUTCOME_EXPIRED;
 
-    if (opinion.is_told) {
-        (void)json_object_del(body, "height");
-        char *text = json_dumps(body, JSON_COMPACT | JSON_SORT_KEYS);
-        MUST(text != NULL);
-        opinion.all = hash_bytes(span_of(text, strlen(text)));
-        free(text);
-    }
+    return hash_tagged("apm2/refusal/1", parts, has_expired ? 0 : N_ELEMENTS(parts));
+}
+
+/* Errors about leases come only from outcomes: callers act on them. */
+void refusal_read(const char *error, const char *text, struct apm2_error_detail *ret_detail)
+{
+    json_t *body = text[0] == '{' ? answer_read(text) : NULL;
+    const char *message = json_string_value(json_object_get(body, "message"));
+    bool is_about_lease = strncmp(error, "LEASE_", strlen("LEASE_")) == 0;
+
+    (void)snprintf(ret_detail->error, sizeof(ret_detail->error), "%s",
+                   is_about_lease || error[0] == 0 ? apm_err_name(APM_ERR_REJECTED) : error);
+    (void)snprintf(ret_detail->text, sizeof(ret_detail->text), "%s",
+                   message != NULL ? message : text);
+    make_printable(ret_detail->text);
     json_decref(body);
-    return opinion;
 }

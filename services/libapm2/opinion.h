@@ -13,7 +13,10 @@
 json_t *answer_read(const char *text);
 
 struct opinion opinion_of_outcome(const struct apm2_reply *reply);
-/* All but the height at which the node answers. It may always have changed, so there is no fact. */
-struct opinion opinion_of_answer(const struct apm2_reply *reply);
+/* Of a node that refuses a bundle, or says that it has expired. */
+struct hash opinion_of_refusal(const struct apm2_reply *reply);
+
+/* A question is refused with {"message", "hint"}, a bundle with plain text. */
+void refusal_read(const char *error, const char *text, struct apm2_error_detail *ret_detail);
 
 #endif

@@ -19,11 +19,16 @@
 #define ROUNDS_SLOWER 4u /* doublings */
 /* Until the outcome of a bundle whose turn it is; then others are asked. */
 #define SILENT_MS 2000u
+/* A node is out of reach when sending has failed for so long, with no longer pause in between. */
+#define OUT_OF_REACH_MS 1500u
+#define ATTEMPTS_APART_MS 2000u
 
 struct seat {
     char node[ID_BYTES_MAX + 1];
     struct apm2_client *client; /* NULL: was not needed yet */
     uint64_t opened_ms;
+    uint64_t heard_ms;
+    uint64_t first_failure_ms, last_failure_ms; /* to send; 0: the last attempt has worked */
 };
 
 struct apm2_panel {
@@ -173,6 +178,44 @@ struct panel_shape panel_shape(const struct apm2_panel *panel)
     return (struct panel_shape){panel->n, panel->needed, n_first_asked(panel)};
 }
 
+const char *panel_seat_node(const struct apm2_panel *panel, uint32_t seat)
+{
+    return panel->seats[seat].node;
+}
+
+void panel_doubt(struct apm2_panel *panel, uint32_t seat)
+{
+    uint32_t place = place_of(&panel->cluster->members, panel->seats[seat].node);
+
+    if (place < panel->cluster->members.n)
+        panel->cluster->is_doubted[place] = true;
+}
+
+uint64_t panel_doubted(const struct apm2_panel *panel)
+{
+    const struct membership *members = &panel->cluster->members;
+    uint64_t seats = 0;
+
+    for (uint32_t place = 0; place < members->n; place++)
+        for (uint32_t i = 0; panel->cluster->is_doubted[place] && i < panel->n; i++)
+            if (strcmp(panel->seats[i].node, members->cards[place].id) == 0)
+                seats |= UINT64_C(1) << i;
+    return seats;
+}
+
+bool panel_is_out_of_reach(const struct apm2_panel *panel, uint32_t seat)
+{
+    const struct seat *self = &panel->seats[seat];
+
+    return self->last_failure_ms >= self->first_failure_ms + OUT_OF_REACH_MS &&
+           clock_mono_ms() < self->last_failure_ms + ATTEMPTS_APART_MS;
+}
+
+uint64_t panel_silence_ms(const struct apm2_panel *panel, uint32_t seat)
+{
+    return clock_mono_ms() - panel->seats[seat].heard_ms;
+}
+
 void panel_sign_in(struct apm2_panel *panel, const struct apm2_key *key)
 {
     panel->key = key;
@@ -223,17 +266,29 @@ static void spread(const struct apm2_panel *panel, struct matter *matter)
         matter->ask_ms[i] = 0;
 }
 
+static void note_attempt(struct seat *seat, bool is_sent)
+{
+    uint64_t now_ms = is_sent ? 0 : clock_mono_ms();
+
+    if (is_sent || seat->last_failure_ms == 0 ||
+        now_ms >= seat->last_failure_ms + ATTEMPTS_APART_MS)
+        seat->first_failure_ms = now_ms;
+    seat->last_failure_ms = now_ms;
+}
+
 static bool send_to(struct apm2_panel *panel, uint32_t i, const struct panel_request *request,
                     struct apm2_error_detail *ret_detail)
 {
     struct seat *seat = &panel->seats[i];
+    bool is_sent = open_seat(panel, seat, ret_detail);
 
-    if (!open_seat(panel, seat, ret_detail))
-        return false;
-    if (request->bundle != NULL)
-        return apm2_client_submit(seat->client, request->number, request->bundle, ret_detail);
-    return apm2_client_query(seat->client, request->number, request->verb, request->args,
-                             ret_detail);
+    if (is_sent && request->bundle != NULL)
+        is_sent = apm2_client_submit(seat->client, request->number, request->bundle, ret_detail);
+    else if (is_sent)
+        is_sent = apm2_client_query(seat->client, request->number, request->verb, request->args,
+                                    ret_detail);
+    note_attempt(seat, is_sent);
+    return is_sent;
 }
 
 static struct matter *add_matter(struct apm2_panel *panel, const struct panel_request *request)
@@ -244,13 +299,6 @@ static struct matter *add_matter(struct apm2_panel *panel, const struct panel_re
     if (bundle != NULL) {
         matter->bundle = mem_new(1, sizeof(*bundle) + bundle->size);
         memcpy(matter->bundle, bundle, sizeof(*bundle) + bundle->size);
-    } else if (request->is_vital) {
-        matter->verb = mem_strdup(request->verb);
-        matter->args = request->args != NULL ? mem_strdup(request->args) : NULL;
-        spread(panel, matter);
-        matter_schedule(&panel->matters, matter);
-    } else {
-        matter->is_for_one = true;
     }
     return matter;
 }
@@ -267,7 +315,7 @@ bool panel_send(struct apm2_panel *panel, const struct panel_request *request,
     struct matter *matter = matter_find(&panel->matters, request->number);
     if (matter == NULL)
         matter = add_matter(panel, request);
-    matter->confirms_refusal = request->confirms_refusal;
+    matter->refusal_rule = request->refusal_rule;
     matter->n_owed[request->seat] += request->bundle == NULL;
     return true;
 }
@@ -282,14 +330,11 @@ bool apm2_panel_submit(struct apm2_panel *panel, uint64_t request, const struct 
 static void ask_seat(struct apm2_panel *panel, struct matter *matter, uint32_t i, uint64_t now_ms)
 {
     const struct panel_request request = {.number = matter->request.number,
-                                          .bundle = matter->bundle,
-                                          .verb = matter->verb,
-                                          .args = matter->args};
+                                          .bundle = matter->bundle};
     bool is_sent = send_to(panel, i, &request, NULL);
     bool is_connecting = now_ms < panel->seats[i].opened_ms + CONNECTING_MS;
 
     matter->ask_ms[i] = is_sent ? CLOCK_NEVER : now_ms + (is_connecting ? CONNECT_MS : ABSENT_MS);
-    matter->n_owed[i] += is_sent && matter->bundle == NULL;
 }
 
 /* Some are silent, or honest ones have seen different moments. */
@@ -298,7 +343,8 @@ static void begin_round(const struct apm2_panel *panel, struct matter *matter, u
     bool is_first = matter->n_rounds == 0;
 
     for (uint32_t i = 0; i < panel->n; i++)
-        if (matter->opinions[i].is_told || (is_first && i >= n_first_asked(panel)))
+        if (matter->opinions[i].is_told || (matter->refusers >> i & 1) != 0 ||
+            (is_first && i >= n_first_asked(panel)))
             matter->ask_ms[i] = now_ms;
     matter->round_ms = now_ms + (ROUND_MS << (matter->n_rounds < ROUNDS_SLOWER ? matter->n_rounds
                                                                                : ROUNDS_SLOWER));
@@ -372,14 +418,49 @@ static bool hear(struct apm2_panel *panel, struct matter *matter, uint32_t seat,
     return true;
 }
 
-/* A refusal is the word of the node that was asked first, unless it has to be confirmed. Others
- * are asked again. */
+static uint32_t count_within_reach(const struct apm2_panel *panel)
+{
+    uint32_t n = 0;
+
+    for (uint32_t i = 0; i < panel->n; i++)
+        n += !panel_is_out_of_reach(panel, i);
+    return n;
+}
+
+/* Honest validators give the same reason, unless they are of different versions or at different
+ * heights. So any f + 1 refusals will do, but only once all have been asked a second time. That
+ * also gives one that lags the time to learn of a bundle that another has taken. */
+static bool is_refusal_final(const struct apm2_panel *panel, const struct matter *matter,
+                             uint32_t seat)
+{
+    uint32_t n_refusals = 0, n_alike = 0;
+    bool has_outcome = false;
+
+    for (uint32_t i = 0; i < panel->n; i++) {
+        bool has_refused = (matter->refusers >> i & 1) != 0;
+        n_refusals += has_refused;
+        n_alike += has_refused && hash_eq(&matter->refusals[i], &matter->refusals[seat]);
+        has_outcome |= matter->opinions[i].is_told;
+    }
+    bool is_taken =
+        has_outcome || (matter->spread_ms != CLOCK_NEVER && (matter->refusers & 1) == 0);
+    if ((n_alike >= panel->needed && !is_taken) ||
+        (n_refusals >= panel->needed && matter->n_rounds > 1))
+        return true;
+    return matter->refusal_rule == REFUSAL_CONFIRMED_IF_POSSIBLE && seat == 0 && !has_outcome &&
+           (panel_doubted(panel) & 1) == 0 && count_within_reach(panel) < panel->needed;
+}
+
+/* That the first node is busy is its own word. Others are asked again. */
 static bool hear_refusal(const struct apm2_panel *panel, struct matter *matter, uint32_t seat,
                          const struct apm2_reply *reply)
 {
-    if (matter->confirms_refusal && !reply_is_passing(reply)) {
+    if (matter->refusal_rule != REFUSAL_OF_FIRST && !error_is_passing(reply->error)) {
+        if (matter->refusals == NULL)
+            matter->refusals = mem_new(panel->n, sizeof(*matter->refusals));
         matter->refusers |= UINT64_C(1) << seat;
-        if ((uint32_t)__builtin_popcountll(matter->refusers) >= panel->needed)
+        matter->refusals[seat] = opinion_of_refusal(reply);
+        if (is_refusal_final(panel, matter, seat))
             return true;
         ask_others(panel, matter);
         return false;
@@ -415,12 +496,7 @@ static bool hear_reply(struct apm2_panel *panel, struct matter *matter, uint32_t
         if (matter->n_owed[seat] == 0) /* parsing them all would keep us from the other seats */
             return false;
         matter->n_owed[seat]--;
-        if (matter->is_for_one)
-            return true;
-        if (strcmp(reply->error, "OK") != 0)
-            return hear_refusal(panel, matter, seat, reply);
-        opinion = opinion_of_answer(reply);
-        return hear(panel, matter, seat, &opinion);
+        return true;
     }
     return false;
 }
@@ -429,6 +505,8 @@ static bool hear_reply(struct apm2_panel *panel, struct matter *matter, uint32_t
 static bool take(struct apm2_panel *panel, uint32_t seat, const struct apm2_reply *reply)
 {
     struct matter *matter = matter_find(&panel->matters, reply->request);
+
+    panel->seats[seat].heard_ms = clock_mono_ms();
     if (matter == NULL)
         return panel->needed == 1;
     if ((reply->kind == APM2_ANSWER) != (matter->bundle == NULL))

@@ -10,15 +10,21 @@
 
 #include "services/libapm2/apm2_internal.h"
 
-/* A bundle or a question. */
+/* When a lasting refusal of a bundle counts. */
+enum refusal_rule {
+    REFUSAL_CONFIRMED_IF_POSSIBLE, /* the first node's word will do if too few are within reach */
+    REFUSAL_CONFIRMED,             /* f + 1 validators have refused */
+    REFUSAL_OF_FIRST,
+};
+
+/* A bundle, or a question to one seat. */
 struct panel_request {
     uint64_t number;
     const struct apm2_bundle *bundle; /* NULL: a question */
     const char *verb;
-    const char *args;      /* NULL: none */
-    bool is_vital;         /* f + 1 validators have to answer alike; else one's answer will do */
-    bool confirms_refusal; /* a lasting refusal counts only when f + 1 validators have refused */
-    uint32_t seat;         /* who gets a question that is not vital; 0 is the first node */
+    const char *args; /* NULL: none */
+    enum refusal_rule refusal_rule;
+    uint32_t seat; /* of a question; 0 is the first node */
 };
 
 /* False: nothing was sent, because the node is not connected or its queue is full. */
@@ -40,6 +46,17 @@ struct panel_shape {
     uint32_t n_first_asked; /* 2f + 1 */
 };
 struct panel_shape panel_shape(const struct apm2_panel *panel);
+
+/* "n1" */
+const char *panel_seat_node(const struct apm2_panel *panel, uint32_t seat);
+/* The seat's node has contradicted the others: see apm2_cluster_doubts. */
+void panel_doubt(struct apm2_panel *panel, uint32_t seat);
+/* One bit for each such seat. */
+uint64_t panel_doubted(const struct apm2_panel *panel);
+/* All attempts to send it something have failed, for longer than connecting takes. */
+bool panel_is_out_of_reach(const struct apm2_panel *panel, uint32_t seat);
+/* Since its last reply. */
+uint64_t panel_silence_ms(const struct apm2_panel *panel, uint32_t seat);
 
 /* The first one takes bundles and does not tell what becomes of them, as when it was removed from
  * the validators: each would cost a long wait before the others are asked. Or it has refused what

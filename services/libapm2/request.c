@@ -8,6 +8,7 @@
 #include "common/platform/os/mem.h"
 #include "common/pure/base/hash.h"
 #include "common/pure/base/must.h"
+#include "services/libapm2/inquiry.h"
 #include "services/libapm2/opinion.h"
 #include "services/libapm2/take_rules.h"
 
@@ -109,6 +110,13 @@ void request_sign_again(struct request *request, uint64_t pause_ms)
     task_at(&request->task, clock_boot_ms() + pause_ms);
 }
 
+static enum refusal_rule refusal_rule_of(const struct request *request)
+{
+    if (request->confirms_refusal)
+        return REFUSAL_CONFIRMED;
+    return request->task.engine->is_only_node ? REFUSAL_OF_FIRST : REFUSAL_CONFIRMED_IF_POSSIBLE;
+}
+
 /* ---- signing ---- */
 
 static void sign(struct request *request, uint64_t now_ms)
@@ -166,8 +174,8 @@ static bool learn_height(struct engine *engine, struct apm2_error_detail *ret_de
     return is_actor || apm2_fail(ret_detail, APM_ERR_DENIED, NO_ACTOR_TEXT);
 }
 
-/* One node's refusal to tell the height does not settle a bundle whose refusal has to be
- * confirmed. Such a bundle is signed with the last agreed height, and the validators judge it. */
+/* One node's refusal to tell the height settles nothing, unless the caller has named that node. The
+ * bundle is signed with the last agreed height, and the validators judge it. */
 static void height_step(struct task *task, uint64_t now_ms)
 {
     struct engine *engine = task->engine;
@@ -187,7 +195,8 @@ static void height_step(struct task *task, uint64_t now_ms)
     request_free(&height->question);
     while (waiting->first != NULL) {
         struct request *request = OWNER_OF(waiting->first, struct request, link);
-        if (is_known || request->confirms_refusal)
+        request->is_actor_doubted |= !is_known;
+        if (is_known || refusal_rule_of(request) != REFUSAL_OF_FIRST)
             sign(request, now_ms);
         else
             refuse(request, &why);
@@ -211,8 +220,7 @@ static bool transmit(struct request *request, struct apm2_error_detail *ret_deta
         .bundle = request->bundle,
         .verb = request->verb,
         .args = request->args,
-        .is_vital = has_flag(request, REQUEST_CONFIRMED),
-        .confirms_refusal = request->confirms_refusal,
+        .refusal_rule = refusal_rule_of(request),
         .seat = request->seat,
     };
 
@@ -270,6 +278,10 @@ static void begin(struct request *request, uint64_t now_ms)
 {
     if (request->verb == NULL) {
         sign_when_height_is_known(request, now_ms);
+    } else if (has_flag(request, REQUEST_CONFIRMED)) {
+        request->inquiry = inquiry_start(
+            &request->task, &(struct inquiry_plan){.verb = request->verb, .args = request->args});
+        move(request, REQUEST_INQUIRING, NULL);
     } else if (!has_flag(request, REQUEST_ONCE)) {
         request->since_ms = now_ms;
         put_in_line(request);
@@ -278,12 +290,26 @@ static void begin(struct request *request, uint64_t now_ms)
     }
 }
 
+static void take_finding(struct request *request)
+{
+    struct finding *finding = inquiry_finding(request->inquiry);
+    bool is_refused = finding->refusal.error[0] != 0;
+
+    request->receipt.detail = finding->refusal;
+    *(is_refused ? &request->refusal : &request->answer) = finding->text;
+    finding->text = NULL;
+    inquiry_free(&request->inquiry);
+    request_end(request, is_refused ? APM2_FATE_REFUSED : APM2_FATE_FINAL);
+}
+
 static void step(struct task *task, uint64_t now_ms)
 {
     struct request *request = OWNER_OF(task, struct request, task);
 
     if (request->state == REQUEST_NEW)
         begin(request, now_ms);
+    if (request->inquiry != NULL && inquiry_end(request->inquiry) == APM2_READ_CONFIRMED)
+        take_finding(request);
     if (request->state == REQUEST_PAUSED && now_ms >= request->resume_ms)
         put_in_line(request);
     if (request->state == REQUEST_PAUSED)
@@ -372,12 +398,15 @@ void request_free(struct request **request)
     drop_number(self);
     move(self, REQUEST_DONE, NULL);
     task_cancel(&self->task);
+    inquiry_free(&self->inquiry);
     apm2_event_free(&self->own_event);
     free((void *)self->events);
     free(self->bundle);
     free(self->verb);
     free(self->args);
     free(self->answer);
+    free(self->refusal);
+    free(self->page);
     free(self->codes);
     free(self);
     *request = NULL;
@@ -393,7 +422,7 @@ void outcome_explain(uint8_t code, const struct apm2_lease *lease,
                    lease != NULL ? ", to " : "", lease != NULL ? lease->holder : "");
 }
 
-static void explain_unsent(const struct engine *engine, struct apm2_error_detail *ret_detail)
+void requests_explain_unsent(const struct engine *engine, struct apm2_error_detail *ret_detail)
 {
     /* libzmq keeps quiet when it gets no descriptor for a connection. */
     if (strcmp(engine->requests.send_error.error, apm_err_name(APM_ERR_NO_DESCRIPTORS)) == 0 ||
@@ -409,17 +438,18 @@ static void explain_open(struct request *request, struct apm2_error_detail *ret_
 {
     const struct apm2_receipt *receipt = request_receipt(request);
 
-    if (receipt->n_told > 0)
-        (void)apm2_fail(ret_detail, APM_ERR_UNDECIDED,
-                        "too few validators answered to be sure: can this host reach the others?");
+    if (request->inquiry != NULL)
+        inquiry_explain(request->inquiry, ret_detail);
+    else if (receipt->n_told > 0)
+        (void)apm2_fail(ret_detail, APM_ERR_UNDECIDED, TOO_FEW_TEXT);
     else if (request->verb == NULL && request_was_sent(request))
         (void)apm2_fail(ret_detail, APM_ERR_UNDECIDED, NULL);
     else if (receipt->detail.error[0] != 0)
         *ret_detail = receipt->detail;
     else if (request_was_sent(request) || request->state == REQUEST_NEW)
-        (void)apm2_fail(ret_detail, APM_ERR_TIMED_OUT, "no node has answered in time");
+        (void)apm2_fail(ret_detail, APM_ERR_TIMED_OUT, NO_ANSWER_TEXT);
     else
-        explain_unsent(request->task.engine, ret_detail);
+        requests_explain_unsent(request->task.engine, ret_detail);
 }
 
 void request_explain(struct request *request, struct apm2_error_detail *ret_detail)
@@ -439,7 +469,7 @@ void request_explain(struct request *request, struct apm2_error_detail *ret_deta
         (void)apm2_fail(ret_detail, APM_ERR_TIMED_OUT, "expired before it was ordered");
         return;
     case APM2_FATE_REFUSED:
-        if (request->confirms_refusal &&
+        if ((request->confirms_refusal || request->is_actor_doubted) &&
             take_refusal_outcome(receipt->detail.text) == OUTCOME_UNKNOWN_ACTOR)
             (void)apm2_fail(ret_detail, APM_ERR_DENIED, NO_ACTOR_TEXT);
         else

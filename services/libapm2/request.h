@@ -13,7 +13,7 @@
 #include "services/libapm2/engine.h"
 
 enum request_flag {
-    /* f + 1 validators have to give the same answer to a question, or refuse a request. */
+    /* A question is an inquiry (inquiry.h). A bundle's refusal is never one node's word. */
     REQUEST_CONFIRMED = 1 << 0,
     /* A lease depends on it: a node gets less time, and a height of any age will do to sign it. */
     REQUEST_URGENT = 1 << 1,
@@ -30,6 +30,7 @@ enum request_flag {
 
 enum request_state {
     REQUEST_NEW, /* to be signed, or put in line */
+    REQUEST_INQUIRING,
     REQUEST_UNSIGNED,
     REQUEST_UNSENT,
     REQUEST_SENT,
@@ -50,10 +51,12 @@ struct request {
     uint64_t key_changes; /* the key's n_changes when it was signed or sent */
     uint32_t n_pauses, n_signatures;
     bool confirms_refusal;
+    bool is_actor_doubted; /* a node has said that the key is unknown */
 
     char *verb; /* NULL: a bundle */
     char *args;
     uint32_t seat;
+    struct inquiry *inquiry;
 
     const struct apm2_event **events;
     uint32_t n_events;
@@ -64,6 +67,9 @@ struct request {
     /* The result. A question is FINAL when it has an answer. */
     struct apm2_receipt receipt;
     char *answer;
+    char *refusal; /* of a question: the JSON */
+    uint8_t *page; /* an answer that is a message `page` */
+    size_t page_size;
     uint8_t *codes;
 };
 
@@ -102,6 +108,8 @@ static inline bool request_had(const struct request *request, enum outcome outco
 const struct apm2_receipt *request_receipt(struct request *request);
 /* Why it is not done yet, or has no answer, or was not applied. */
 void request_explain(struct request *request, struct apm2_error_detail *ret_detail);
+/* Why no request can leave. */
+void requests_explain_unsent(const struct engine *engine, struct apm2_error_detail *ret_detail);
 /* Like a refusal: the outcome's name and meaning, and who holds the resource (NULL: nobody). */
 void outcome_explain(uint8_t code, const struct apm2_lease *lease,
                      struct apm2_error_detail *ret_detail);

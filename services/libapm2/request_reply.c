@@ -1,5 +1,5 @@
 /* The way in: what the panel's replies mean for the requests. */
-#include <stdio.h>
+#include <stdlib.h>
 
 #include "common/platform/os/mem.h"
 #include "services/libapm2/opinion.h"
@@ -11,23 +11,6 @@
 #define OVERTAKEN_MAX 3u
 #define SIGNATURES_MAX 5u
 #define SIGN_AGAIN_MS 100u /* times the number of earlier attempts */
-
-/* A refused question is answered with {"message", "hint"}, a refused bundle with text. Errors
- * about leases come only from outcomes, which several nodes confirm: callers act on them. */
-static void note_refusal(struct request *request, const struct apm2_reply *reply)
-{
-    struct apm2_error_detail *detail = &request->receipt.detail;
-    json_t *body = reply->kind == APM2_ANSWER ? answer_read(reply->detail) : NULL;
-    const char *message = json_string_value(json_object_get(body, "message"));
-    bool is_about_lease = strncmp(reply->error, "LEASE_", strlen("LEASE_")) == 0;
-
-    (void)snprintf(detail->error, sizeof(detail->error), "%s",
-                   is_about_lease ? apm_err_name(APM_ERR_REJECTED) : reply->error);
-    (void)snprintf(detail->text, sizeof(detail->text), "%s",
-                   message != NULL ? message : reply->detail);
-    make_printable(detail->text);
-    json_decref(body);
-}
 
 static bool has_new_key(const struct request *request)
 {
@@ -51,7 +34,7 @@ static void sign_again(struct request *request)
     request_sign_again(request, (uint64_t)(request->n_signatures - 1) * SIGN_AGAIN_MS);
 }
 
-/* A refusal is one node's word, and so may be the height that caused it. The node may also have
+/* A refusal may be one node's word, and so may the height that caused it. The node may also have
  * passed the bundle on, so its events are signed again only once f + 1 validators have refused. */
 static void on_bundle_failed(struct request *request, enum apm2_fate fate)
 {
@@ -105,6 +88,17 @@ static void on_outcome(struct request *request, const struct apm2_reply *reply)
     request_end(request, APM2_FATE_FINAL);
 }
 
+static void on_answer(struct request *request, const struct apm2_reply *reply)
+{
+    request->answer = mem_strdup(reply->detail);
+    if (reply->leases != NULL && reply->leases->page.size > 0) {
+        request->page_size = reply->leases->page.size;
+        request->page = mem_resize(NULL, request->page_size);
+        memcpy(request->page, reply->leases->page.data, request->page_size);
+    }
+    request_end(request, APM2_FATE_FINAL);
+}
+
 static void on_question_refused(struct request *request)
 {
     bool is_once = (request->flags & REQUEST_ONCE) != 0;
@@ -113,7 +107,6 @@ static void on_question_refused(struct request *request)
         request_pause(request, 0);
         return;
     }
-    request->task.engine->failover.has_refused |= request->confirms_refusal;
     request_end(request, APM2_FATE_REFUSED);
 }
 
@@ -126,9 +119,11 @@ static bool is_overtaken(const struct request *request, const struct apm2_reply 
 
 static void on_refusal(struct request *request, const struct apm2_reply *reply)
 {
-    note_refusal(request, reply);
+    refusal_read(reply->error, reply->detail, &request->receipt.detail);
+    free(request->refusal);
+    request->refusal = request->verb != NULL ? mem_strdup(reply->detail) : NULL;
     if ((request->flags & REQUEST_ONCE) == 0 &&
-        (reply_is_passing(reply) || is_overtaken(request, reply))) {
+        (error_is_passing(reply->error) || is_overtaken(request, reply))) {
         request->task.engine->failover.is_failing |=
             strcmp(reply->error, apm_err_name(APM_ERR_NOT_CURRENT)) == 0;
         request_pause(request, retry_pause_ms(PAUSE_MIN_MS, request->n_pauses++, PAUSE_MAX_MS));
@@ -148,7 +143,7 @@ void requests_hear(struct engine *engine, const struct apm2_reply *reply)
         (reply->kind == APM2_ANSWER) != (request->verb != NULL))
         return;
     /* A node that is loading says BUSY for as long as that takes, and another one may serve. */
-    if (request->seat == 0 && !reply_is_passing(reply))
+    if (request->seat == 0 && !error_is_passing(reply->error))
         engine->failover.heard_ms = clock_boot_ms();
     if (reply->kind == APM2_ACCEPTED)
         return;
@@ -160,8 +155,7 @@ void requests_hear(struct engine *engine, const struct apm2_reply *reply)
     if (reply->kind == APM2_OUTCOME) {
         on_outcome(request, reply);
     } else if (is_success) {
-        request->answer = mem_strdup(reply->detail);
-        request_end(request, APM2_FATE_FINAL);
+        on_answer(request, reply);
     } else {
         on_refusal(request, reply);
     }

@@ -10,6 +10,7 @@
 #include "services/libapm2/call.h"
 #include "services/libapm2/held.h"
 #include "services/libapm2/lease_event.h"
+#include "services/libapm2/opinion.h"
 #include "services/libapm2/session_lease.h"
 
 #define TTL_DEFAULT_MS 10000u
@@ -130,6 +131,30 @@ void apm2_session_set_ttl(struct apm2_session *session, uint64_t ttl_ms)
         return;
     session->ttl_ms = ttl_ms != 0 ? ttl_ms : TTL_DEFAULT_MS;
     engine_unlock(session->engine);
+}
+
+void apm2_session_set_reads(struct apm2_session *session, enum apm2_reads reads)
+{
+    if (!session_enter(session, NULL))
+        return;
+    /* A value of a later version must not weaken a read. */
+    session->reads = (unsigned)reads <= APM2_READS_TRUST_NODE ? reads : APM2_READS_CONFIRMED;
+    engine_unlock(session->engine);
+}
+
+char *session_with_namespace(const struct apm2_session *session, const char *text)
+{
+    if (strcmp(session->space, NAMESPACE_KERNEL) == 0)
+        return NULL;
+    json_t *json = text != NULL ? answer_read(text) : json_object();
+    bool lacks_it = json_is_object(json) && json_object_get(json, "namespace") == NULL &&
+                    json_object_get(json, "bundle") == NULL;
+    char *result = NULL;
+
+    if (lacks_it && json_object_set_new(json, "namespace", json_string(session->space)) == 0)
+        result = json_dumps(json, JSON_COMPACT);
+    json_decref(json);
+    return result;
 }
 
 bool apm2_session_set_namespace(struct apm2_session *session, const char *space,

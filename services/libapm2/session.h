@@ -15,6 +15,7 @@ struct apm2_session {
     bool is_closed;
     char space[ID_BYTES_MAX + 1];
     uint64_t ttl_ms;
+    enum apm2_reads reads;
 
     struct list calls;    /* under way */
     struct list finished; /* calls that apm2_session_next has not returned */
@@ -34,6 +35,10 @@ bool session_enter(struct apm2_session *session, struct apm2_error_detail *ret_d
 
 struct apm2_session *session_ref(struct apm2_session *session);
 void session_unref(struct apm2_session *session);
+
+/* The object with the session's namespace, unless it names one or a bundle, which has its own.
+ * NULL: the text stays as it is, and whoever reads it says what is wrong with it. */
+char *session_with_namespace(const struct apm2_session *session, const char *text);
 
 /* After `finished` has changed. */
 void session_update_fd(struct apm2_session *session);

@@ -334,13 +334,14 @@ static bool on_asking(struct take *take, uint64_t now_ms)
 
 enum sight { SIGHT_NONE, SIGHT_TAKEN, SIGHT_FREE };
 
-/* One node's word, from its memory: it only says when another request is worth its record. */
+/* From the validators' memory: it says when another request is worth its record. One node's word
+ * could keep the waiter from a free resource. */
 static enum sight look(struct take *take, uint64_t interval_ms, uint64_t now_ms)
 {
     if (take->look == NULL && now_ms >= take->look_ms) {
         json_t *args = lease_question_args(&take->name);
         (void)json_object_set_new(args, "stale", json_true());
-        take->look = request_question_json(&take->task, "leases", args, 0);
+        take->look = request_question_json(&take->task, "leases", args, REQUEST_CONFIRMED);
     }
     if (!request_is_done(take->look)) {
         task_at(&take->task, take->look == NULL ? take->look_ms : CLOCK_NEVER);

@@ -3,9 +3,10 @@
  *
  *   leases GENESIS KEY [LEASES] [SECONDS]
  *
- * Prints four lines: a current read beside one from memory and a plain round trip; taking a free
- * lease beside a plain event; the descriptors and threads of 1,000 leases in 100 sessions; and
- * the CPU that LEASES (10,000) take which this process keeps alive for SECONDS (30).
+ * Prints five lines: a confirmed read beside one node's current read; that beside one from memory
+ * and a plain round trip; taking a free lease beside a plain event; the descriptors and threads of
+ * 1,000 leases in 100 sessions; and the CPU that LEASES (10,000) take which this process keeps
+ * alive for SECONDS (30).
  */
 #include <dirent.h>
 #include <pthread.h>
@@ -21,6 +22,7 @@
 
 #define ROUNDS 300u
 #define READS 1000u
+#define READ_PAUSE_US 2000u /* a node begins at most one round of reads in a millisecond */
 #define THREADS 64u
 #define SESSIONS 100u
 #define SHARED_LEASES 1000u
@@ -67,26 +69,34 @@ static double median_ms(struct sample *sample)
     return (double)sample_percentile_us(sample, 50) / 1e3;
 }
 
-/* In turn, so that all three suffer the same from what else the machine does. The parts are added
+/* In turn, so that all suffer the same from what else the machine does. The parts are added
  * up round by round: on a busy machine the sum of two medians is far less than the median sum. */
 static void measure_reads(struct apm2_session *session, const char *genesis, const char *key)
 {
-    struct sample current = {0}, stale = {0}, plain = {0}, parts = {0};
+    struct sample confirmed = {0}, current = {0}, stale = {0}, plain = {0}, parts = {0};
     struct quorum_round *round = quorum_round_new(genesis, key);
 
     for (uint32_t i = 0; i < READS; i++) {
-        sample_add(&current, read_us(session, "{\"resource\":\"bench/none\"}"));
+        sample_add(&confirmed,
+                   read_us(session, "{\"resource\":\"bench/read\",\"confirmed\":true}"));
+        (void)usleep(READ_PAUSE_US);
+        sample_add(&current, read_us(session, "{\"resource\":\"bench/read\",\"trust_node\":true}"));
         uint64_t stale_us = read_us(session, "{\"resource\":\"bench/none\",\"stale\":true}");
         uint64_t plain_us = quorum_round_us(round);
         sample_add(&stale, stale_us);
         sample_add(&plain, plain_us);
         sample_add(&parts, stale_us + plain_us);
+        (void)usleep(READ_PAUSE_US);
     }
+    (void)printf("confirmed read %.2f ms, one node's current read %.2f ms: ratio %.2f\n",
+                 median_ms(&confirmed), median_ms(&current),
+                 median_ms(&confirmed) / median_ms(&current));
     (void)printf("current read %.2f ms; one from memory (%.2f) and a plain round trip to a quorum "
                  "(%.2f) take %.2f ms: %+.2f ms\n",
                  median_ms(&current), median_ms(&stale), median_ms(&plain), median_ms(&parts),
                  median_ms(&current) - median_ms(&parts));
     quorum_round_destroy(&round);
+    sample_release(&confirmed);
     sample_release(&current);
     sample_release(&stale);
     sample_release(&plain);
@@ -249,7 +259,9 @@ int main(int argc, char **argv)
     (void)setvbuf(stdout, NULL, _IOLBF, 0);
     need(apm2_session_open(argv[1], argv[2], &session, &why), &why);
     apm2_session_set_ttl(session, TTL_MS);
+    struct apm2_held *read = take(session, "bench/read");
     measure_reads(session, argv[1], argv[2]);
+    (void)apm2_lease_release(&read, NULL);
     measure_taking(session);
     measure_sharing(argv[1], argv[2]);
     uint32_t n = argc > 3 ? (uint32_t)strtoul(argv[3], NULL, 10) : 10000;

@@ -12,6 +12,7 @@ leases() {
         "$build/tests/bench/handover" "$dir/c/genesis.json" "$dir/c/operator.pem" "$waiters"
         [[ -z $has_etcd ]] || "$build/tests/bench/etcd_lock" "$net.$(etcd_leader)" "$waiters"
     done
+    [[ -z $has_etcd ]] || "$build/tests/bench/etcd_read" "$net.$(etcd_leader)"
     end_servers
     "$build/tests/bench/leases" "$dir/c/genesis.json" "$dir/c/operator.pem" 10000 "$seconds"
 }

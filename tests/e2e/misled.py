@@ -29,7 +29,7 @@ with apm2.connect(sys.argv[1], sys.argv[2]) as session:
     for _ in range(TRIES):
         if not error_of(session, "LeaseReleased", 0.03, resource="never", lease_id="11" * 32):
             sys.exit("one node made the session believe that an event was applied")
-    if (error := issue(session, "x" * 250)) != "REJECTED":
-        sys.exit(f"one node's refusal is told as {error}")
+    if (error := issue(session, "x" * 250)) is not None:
+        sys.exit(f"one node's refusal is believed, as {error}")
     if all(issue(session, "misled") for _ in range(ATTEMPTS)):
         sys.exit("the session does not get over the height that one node told")

@@ -7,7 +7,8 @@
 
 #include "common/platform/os/mem.h"
 #include "common/pure/base/must.h"
-#include "services/cli/cluster/ask.h"
+#include "common/pure/event/event.h"
+#include "services/cli/cluster/reading.h"
 #include "services/cli/output/output_text.h"
 
 /* A shorter list shows no progress. */
@@ -188,17 +189,16 @@ void list_objects_table(const struct object_list *list, const json_t *objects)
 }
 
 /* One page after the other, until an answer names no `next`. ret_body is that last answer. */
-static enum apm_err ask_all(const struct invocation *invocation, struct rows *rows, json_t *args,
+static enum apm_err ask_all(struct reading *reading, struct rows *rows, json_t *args,
                             json_t **ret_body, struct command_error *error)
 {
     const struct object_list *list = rows->list;
     enum apm_err err = APM_OK;
-    uint32_t at = 0, n_pages = 0;
+    uint32_t n_pages = 0;
 
     for (;;) {
         json_t *page = NULL;
-        const struct request request = {list->service, list->verb, args};
-        err = ask_page(invocation, &request, &at, &page, error);
+        err = reading_next(reading, &page, error);
         if (err != APM_OK)
             break;
         rows_add(rows, json_object_get(page, list->verb));
@@ -224,6 +224,8 @@ static json_t *args_of(const struct invocation *invocation, const struct object_
 
     if (list->filter != NULL)
         (void)json_object_set_new(args, list->filter_name, json_string(list->filter));
+    if (list->prefix != NULL && strlen(list->prefix) <= EVENT_RESOURCE_MAX)
+        (void)json_object_set_new(args, "prefix", json_string(list->prefix));
     if (list->flag != NULL)
         (void)json_object_set_new(args, list->flag, json_true());
     if (has_option(invocation, OPTION_stale))
@@ -256,8 +258,10 @@ int list_objects(const struct invocation *invocation, const struct object_list *
     struct command_error error = {0};
     struct rows rows = {.list = list, .is_json = say_is_json(invocation)};
     json_t *args = args_of(invocation, list), *body = NULL;
+    struct reading reading = {.invocation = invocation,
+                              .request = {list->service, list->verb, args}};
 
-    if (ask_all(invocation, &rows, args, &body, &error) == APM_OK) {
+    if (ask_all(&reading, &rows, args, &body, &error) == APM_OK) {
         error.err = APM_OK;
         if (list->filter != NULL && rows.n == 0)
             note_absence(list, &error);
@@ -265,6 +269,7 @@ int list_objects(const struct invocation *invocation, const struct object_list *
             print_rows(&rows, body);
         say_age(invocation, body);
     }
+    reading_end(&reading, &error);
     json_decref(args);
     json_decref(body);
     rows_release(&rows);

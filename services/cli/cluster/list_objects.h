@@ -16,6 +16,7 @@ struct object_list {
     const char *verb;        /* the query, and the answer's member: "leases" */
     const char *filter_name; /* argument that names one, NULL = all */
     const char *filter;
+    const char *prefix;  /* validators may leave out the objects whose names lack it; may be NULL */
     const char *absence; /* said of a filter that matches nothing: "is not leased"; may be NULL */
     const char *const *columns; /* members, also the headers */
     uint32_t n_columns;

@@ -1,4 +1,4 @@
-#include "services/cli/cluster/ask.h"
+#include "services/cli/cluster/reading.h"
 #include "services/cli/submit/submit_session.h"
 
 /* Whoever revokes to get room back would otherwise look for it in vain. */
@@ -8,9 +8,11 @@ static void say_leases_left(const struct invocation *invocation)
     const char *space = invocation->option[OPTION_namespace];
     json_t *args = json_pack("{s:s, s:s}", "namespace", space != NULL ? space : "kernel", "id",
                              invocation->args[0]);
+    const struct reading reading = {.invocation = invocation,
+                                    .request = {NULL, "capabilities", args}};
     json_t *body = NULL;
 
-    if (ask(invocation, "capabilities", args, &body, &ignored) == APM_OK) {
+    if (read_quietly(reading, &body, &ignored) == APM_OK) {
         const json_t *capability = json_array_get(json_object_get(body, "capabilities"), 0);
         long long n = json_integer_value(json_object_get(capability, "leases"));
         if (n > 0)

@@ -1,6 +1,6 @@
 #include <stdio.h>
 
-#include "services/cli/cluster/ask.h"
+#include "services/cli/cluster/reading.h"
 #include "services/cli/line/parse_value.h"
 #include "services/cli/output/output_text.h"
 
@@ -44,7 +44,7 @@ static void print_text(const json_t *body)
     json_object_foreach((json_t *)(uintptr_t)body, name, value)
     {
         char text[SCALAR_BYTES];
-        if (json_is_object(value) || json_is_array(value))
+        if (json_is_object(value) || json_is_array(value) || strcmp(name, "confirmed") == 0)
             continue;
         scalar_text(value, text);
         print_field(name, "%s", text);
@@ -67,7 +67,7 @@ int cmd_event_get(const struct invocation *invocation)
         return say_error(invocation, &error);
     if (has_option(invocation, OPTION_stale))
         (void)json_object_set_new(args, "stale", json_true());
-    int code = ask_and_print(invocation, &(struct request){NULL, "event_get", args}, print_text);
+    int code = read_and_print(invocation, &(struct request){NULL, "event_get", args}, print_text);
     json_decref(args);
     return code;
 }

@@ -1,4 +1,4 @@
-#include "services/cli/cluster/ask.h"
+#include "services/cli/cluster/reading.h"
 #include "services/cli/output/output_text.h"
 
 static bool may_change(const json_t *body, const char *name)
@@ -30,5 +30,5 @@ static void print_text(const json_t *body)
 
 int cmd_governance_parameters(const struct invocation *invocation)
 {
-    return ask_and_print(invocation, &(struct request){NULL, "parameters", NULL}, print_text);
+    return read_and_print(invocation, &(struct request){NULL, "parameters", NULL}, print_text);
 }

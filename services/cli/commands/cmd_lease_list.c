@@ -17,6 +17,7 @@ int cmd_lease_list(const struct invocation *invocation)
                           !has_option(invocation, OPTION_all),
     };
     int code = list_objects(invocation, &(struct object_list){.verb = "leases",
+                                                              .prefix = selection.prefix,
                                                               .columns = columns,
                                                               .n_columns = N_ELEMENTS(columns),
                                                               .keeps = lease_selection_keeps,

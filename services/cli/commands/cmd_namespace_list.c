@@ -1,4 +1,4 @@
-#include "services/cli/cluster/ask.h"
+#include "services/cli/cluster/reading.h"
 #include "services/cli/output/output_text.h"
 
 static void print_text(const json_t *body)
@@ -22,5 +22,5 @@ static void print_text(const json_t *body)
 
 int cmd_namespace_list(const struct invocation *invocation)
 {
-    return ask_and_print(invocation, &(struct request){NULL, "namespaces", NULL}, print_text);
+    return read_and_print(invocation, &(struct request){NULL, "namespaces", NULL}, print_text);
 }

@@ -6,7 +6,7 @@
 #include "common/platform/os/mem.h"
 #include "common/pure/base/hash.h"
 #include "common/pure/event/outcome.h"
-#include "services/cli/cluster/ask.h"
+#include "services/cli/cluster/reading.h"
 #include "services/cli/lease/lease_text.h"
 #include "services/cli/lease/recall.h"
 #include "services/cli/output/output_json.h"
@@ -107,7 +107,10 @@ enum apm_err lease_call_look(const struct lease_call *call, json_t **ret_lease,
 {
     json_t *body = NULL;
     json_t *args = json_pack("{s:s, s:s}", "namespace", call->space, "resource", call->resource);
-    enum apm_err err = ask(call->invocation, "leases", args, &body, ret_error);
+    const struct reading reading = {.invocation = call->invocation,
+                                    .request = {NULL, "leases", args},
+                                    .key = call->session.plan.key};
+    enum apm_err err = read_quietly(reading, &body, ret_error);
 
     json_decref(args);
     if (err == APM_OK)

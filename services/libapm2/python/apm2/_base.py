@@ -13,17 +13,21 @@ from . import _values
 from ._errors import Closed, Error
 from ._handles import Call, Held, Link
 from ._library import LeaseOptions, Place, Question, library
+from ._trust import Trust
 from ._values import Duration, Path
 
 # How long a call that has failed waits for its own session to close, before it raises.
 CLOSE_AFTER_FAILURE_S = 1.0
 
-# What the nodes read of each question. They ignore any other argument.
+# What the library and the nodes read of each question. They ignore any other argument.
+_TRUST = ("stale", "confirmed", "trust_node")
 _ARGUMENTS = {
-    "leases": ("namespace", "resource", "cursor", "stale", "queue"),
-    "capabilities": ("namespace", "id", "cursor", "stale"),
-    "actors": ("key", "cursor", "stale"),
-    "event_get": ("bundle", "namespace", "seq", "stale"),
+    "leases": ("namespace", "resource", "cursor", "queue", *_TRUST),
+    "capabilities": ("namespace", "id", "cursor", *_TRUST),
+    "actors": ("key", "cursor", *_TRUST),
+    "event_get": ("bundle", "namespace", "seq", *_TRUST),
+    "namespaces": _TRUST,
+    "parameters": _TRUST,
 }
 _RECORD_WAIT_MS = 1000
 
@@ -77,11 +81,15 @@ class BaseSession:
         ttl: Duration | None = None,
         *,
         namespace: str | None = None,
+        confirmed: bool = False,
+        trust_node: bool = False,
     ) -> None:
         _values.optional_text(namespace, "namespace")
+        self._trust = Trust(confirmed, trust_node)
         self.namespace = "kernel" if namespace is None else namespace
         self._link = Link(_values.settings(genesis, key, ttl))
         self._handle = self._link.pointer
+        library.apm2_session_set_reads(self._handle, self._trust.reads)
 
     def _namespace(self, named: str | None) -> str:
         return self.namespace if named is None or named is SESSION_NAMESPACE else named
@@ -105,10 +113,9 @@ class BaseSession:
         )
         call.start(self._handle, library.apm2_call_ask, question)
 
-    @staticmethod
-    def _answer(call: Call, verb: str) -> dict[str, Any]:
+    def _answer(self, call: Call, verb: str, args: dict[str, object]) -> dict[str, Any]:
         try:
-            return call.answer()
+            return self._trust.review(call.answer(), args)
         except Error as error:
             if error.name != "DENIED" or verb in _ARGUMENTS:
                 raise
@@ -119,11 +126,10 @@ class BaseSession:
         place = Place(_values.text(self._namespace(namespace), "namespace"), seq, _RECORD_WAIT_MS)
         call.start(self._handle, library.apm2_call_record, place)
 
-    @staticmethod
-    def _record(call: Call) -> dict[str, Any] | None:
+    def _record(self, call: Call) -> dict[str, Any] | None:
         """None: it does not exist yet."""
         try:
-            return call.answer()
+            return self._trust.review(call.answer(), {})
         except Error as error:
             if error.name != "NOT_FOUND":
                 raise

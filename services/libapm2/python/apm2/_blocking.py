@@ -169,12 +169,14 @@ class Session(BaseSession):
         return Election(self, resource, holder, namespace=namespace)
 
     def ask(self, verb: str, timeout: Duration | None = 30, **args: object) -> dict[str, Any]:
-        """What is current now: "leases", "capabilities", "actors" or "event_get". An argument
-        that the question does not take is ignored, with a warning."""
+        """What is current now: "leases", "capabilities", "actors", "event_get", "namespaces" or
+        "parameters". The answer's "confirmed" says whether f + 1 validators agree on it;
+        `confirmed=True` and `trust_node=True` override the session's choice. An argument that the
+        question does not take is ignored, with a warning."""
         with Call(self._link) as call:
             self._start_ask(call, verb, timeout, args)
             wait_for(call)
-            return self._answer(call, verb)
+            return self._answer(call, verb, args)
 
     def follow(
         self, seq: int = 0, namespace: str | None = SESSION_NAMESPACE
@@ -276,9 +278,17 @@ def connect(
     ttl: Duration | None = None,
     *,
     namespace: str | None = None,
+    confirmed: bool = False,
+    trust_node: bool = False,
 ) -> Session:
-    """A session. If this process dies, others get its leases after `ttl` seconds (10)."""
-    return Session(genesis, key, ttl, namespace=namespace)
+    """A session. If this process dies, others get its leases after `ttl` seconds (10).
+
+    Its reads count when f + 1 validators agree, or on one node's word if fewer can be reached.
+    With `confirmed` they fail instead, and with `trust_node` they always ask one node.
+    """
+    return Session(
+        genesis, key, ttl, namespace=namespace, confirmed=confirmed, trust_node=trust_node
+    )
 
 
 def lease(

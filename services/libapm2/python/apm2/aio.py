@@ -246,7 +246,7 @@ class Session(BaseSession, _AsyncOnly):
         with Call(self._link) as call:
             self._start_ask(call, verb, timeout, args)
             await _wait_for(call)
-            return self._answer(call, verb)
+            return self._answer(call, verb, args)
 
     async def follow(
         self, seq: int = 0, namespace: str | None = None
@@ -368,9 +368,13 @@ def connect(
     ttl: Duration | None = None,
     *,
     namespace: str | None = None,
+    confirmed: bool = False,
+    trust_node: bool = False,
 ) -> Session:
     """See apm2.connect. It only reads the two files, so it is not awaited."""
-    return Session(genesis, key, ttl, namespace=namespace)
+    return Session(
+        genesis, key, ttl, namespace=namespace, confirmed=confirmed, trust_node=trust_node
+    )
 
 
 def lease(

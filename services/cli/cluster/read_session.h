@@ -1,0 +1,24 @@
+/*
+ * read_session - a session of the client library for a command that only reads.
+ */
+#ifndef APM2_CLI_READ_SESSION_H
+#define APM2_CLI_READ_SESSION_H
+
+#include "services/cli/cluster/cluster.h"
+#include "services/libapm2/apm2_command.h"
+
+struct read_session {
+    struct apm2_cluster *chain;
+    struct apm2_session *session; /* NULL: it is not open */
+};
+
+/* It begins with the node of --node. `key` NULL: the cluster's actor key is read. */
+WARN_UNUSED enum apm_err read_session_open(const struct invocation *invocation,
+                                           const struct cluster *cluster,
+                                           const struct apm2_key *key,
+                                           struct read_session *ret_session,
+                                           struct command_error *ret_error);
+/* Names the nodes that have contradicted the others. One that is not open is fine. */
+void read_session_close(struct read_session *session);
+
+#endif

@@ -1,0 +1,256 @@
+#include "services/cli/cluster/reading.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+
+#include "common/platform/keys/keyfile.h"
+#include "common/platform/keys/passphrase.h"
+#include "common/platform/os/log.h"
+#include "common/platform/service/admin.h"
+#include "services/cli/line/parse_value.h"
+#include "services/cli/output/output_json.h"
+#include "services/cli/output/output_text.h"
+
+#define READ_TIMEOUT_MS 5000u
+#define PROGRESS_MS 500u
+
+#define TOO_FEW "too few validators can be reached"
+#define TOO_OLD "too few validators run a version that can confirm it"
+#define NO_QUORUM "the validators reach no quorum"
+#define NO_KEY "the other validators answer only to an actor's key that may read this (--key)"
+
+static bool is_strict(const struct reading *reading)
+{
+    return has_option(reading->invocation, OPTION_confirmed);
+}
+
+static enum apm_err ask_one_node(struct reading *reading, json_t **ret_page,
+                                 struct command_error *error)
+{
+    *error = (struct command_error){0};
+    enum apm_err err =
+        ask_page(reading->invocation, &reading->request, &reading->at, ret_page, error);
+    if (err == APM_OK && reading->request.service == NULL)
+        (void)json_object_set_new(*ret_page, "confirmed", json_false());
+    return err;
+}
+
+static enum apm_err fall_back(struct reading *reading, const char *shortfall, json_t **ret_page,
+                              struct command_error *error)
+{
+    reading->shortfall = shortfall;
+    return ask_one_node(reading, ret_page, error);
+}
+
+static enum apm_err take_page(struct reading *reading, json_t **ret_page,
+                              struct command_error *error)
+{
+    bool is_last;
+    char *text = apm2_call_next_page(reading->call, &is_last);
+    json_t *page = json_loads(text, JSON_ALLOW_NUL, NULL);
+
+    free(text);
+    if (!is_last)
+        (void)json_object_set_new(page, "next", json_true());
+    *error = (struct command_error){0};
+    return ask_take("the validators", APM_OK, page, ret_page, error);
+}
+
+/* ---- confirming ---- */
+
+static void await(const struct reading *reading, struct apm2_read_state *ret_state)
+{
+    bool has_shown = false;
+
+    while (!apm2_call_wait(reading->call, PROGRESS_MS)) {
+        apm2_call_read_state(reading->call, ret_state);
+        if (ret_state->n_rows == 0 || !say_has_progress())
+            continue;
+        say_progress("%llu %s confirmed so far", (unsigned long long)ret_state->n_rows,
+                     reading->request.verb);
+        has_shown = true;
+    }
+    if (has_shown)
+        say_progress("%s", "");
+    apm2_call_read_state(reading->call, ret_state);
+}
+
+/* If it fails, the error says why, and the call is closed. */
+static enum apm2_read_end confirm(struct reading *reading, uint64_t timeout_ms,
+                                  struct command_error *error)
+{
+    const json_t *args = reading->request.args;
+    char *text = args != NULL ? json_dumps(args, JSON_COMPACT) : NULL;
+    const struct apm2_question question = {reading->request.verb, text, timeout_ms};
+    struct apm2_read_state state = {.end = APM2_READ_OPEN};
+    struct apm2_error_detail why;
+
+    *error = (struct command_error){0};
+    if (apm2_call_confirm(reading->session.session, &question, &reading->call, &why))
+        await(reading, &state);
+    free(text);
+    if (reading->call != NULL && apm2_call_result(reading->call, &why))
+        return APM2_READ_CONFIRMED;
+
+    json_t *refusal = state.refusal != NULL ? json_loads(state.refusal, 0, NULL) : NULL;
+    enum apm_err err = admin_err_named(log_text(why.error));
+    (void)command_fail(error, err, "%s", why.text);
+    if (json_text(refusal, "hint")[0] != 0)
+        command_hint(error, "%s", json_text(refusal, "hint"));
+    else if (state.end != APM2_READ_CONFIRMED)
+        command_hint(error, "to see what one node says, add %s",
+                     err == APM_ERR_NOT_CURRENT ? "--stale" : "--trust-node");
+    json_decref(refusal);
+    apm2_call_close(&reading->call);
+    return state.end;
+}
+
+static bool is_unanswered(enum apm2_read_end end)
+{
+    return end == APM2_READ_UNREACHABLE || end == APM2_READ_NOT_CURRENT;
+}
+
+/* A node answers these from its memory, with or without a quorum. */
+static bool needs_no_quorum(const struct reading *reading)
+{
+    return strcmp(reading->request.verb, "namespaces") == 0 ||
+           strcmp(reading->request.verb, "parameters") == 0;
+}
+
+/* The nodes are asked one by one, because they say best what is wrong. If one answers after all,
+ * the cluster may just have come back, and its word must not take the place of a confirmation. */
+static enum apm_err read_unanswered(struct reading *reading, uint64_t timeout_ms, json_t **ret_page,
+                                    struct command_error *error)
+{
+    json_t *page = NULL;
+
+    if (ask_one_node(reading, &page, error) != APM_OK)
+        return error->err;
+    enum apm2_read_end end = confirm(reading, timeout_ms, error);
+    if (end == APM2_READ_UNREACHABLE || end == APM2_READ_TOO_FEW)
+        reading->shortfall = TOO_FEW;
+    else if (end == APM2_READ_TOO_OLD)
+        reading->shortfall = TOO_OLD;
+    else if (end == APM2_READ_NOT_CURRENT && needs_no_quorum(reading))
+        reading->shortfall = NO_QUORUM;
+    if (reading->shortfall != NULL) {
+        *error = (struct command_error){0};
+        *ret_page = page;
+        return APM_OK;
+    }
+    json_decref(page);
+    return reading->call != NULL ? take_page(reading, ret_page, error) : error->err;
+}
+
+static enum apm_err read_confirmed(struct reading *reading, bool is_node_here, json_t **ret_page,
+                                   struct command_error *error)
+{
+    uint64_t timeout_ms = 0;
+
+    if (parse_timeout(reading->invocation, READ_TIMEOUT_MS, &timeout_ms, error) != APM_OK)
+        return error->err;
+    enum apm2_read_end end = confirm(reading, timeout_ms, error);
+    if (reading->call != NULL)
+        return take_page(reading, ret_page, error);
+    if (is_strict(reading))
+        return error->err;
+    if (end == APM2_READ_TOO_FEW || end == APM2_READ_TOO_OLD)
+        return fall_back(reading, end == APM2_READ_TOO_FEW ? TOO_FEW : TOO_OLD, ret_page, error);
+    if (is_unanswered(end))
+        return read_unanswered(reading, timeout_ms, ret_page, error);
+    if (is_node_here && error->err == APM_ERR_DENIED)
+        return fall_back(reading, NO_KEY, ret_page, error);
+    return error->err;
+}
+
+/* A node on this host answers without a key, so nobody has to type a passphrase for a read. */
+static bool has_key(const struct reading *reading, const struct cluster *cluster, bool is_node_here)
+{
+    const char *path = cluster->actor_key;
+
+    if (reading->key != NULL || path[0] == 0)
+        return reading->key != NULL;
+    return !is_node_here || is_strict(reading) || passphrase_is_given() ||
+           !keyfile_is_encrypted(path);
+}
+
+static enum apm_err begin(struct reading *reading, json_t **ret_page, struct command_error *error)
+{
+    const struct invocation *invocation = reading->invocation;
+    bool wants_one =
+        has_option(invocation, OPTION_stale) || has_option(invocation, OPTION_trust_node);
+    struct cluster cluster;
+
+    if (wants_one && is_strict(reading))
+        return command_fail(error, APM_ERR_USAGE,
+                            "--confirmed asks several validators, and --stale and --trust-node ask "
+                            "one: give only one of them");
+    if (wants_one || reading->request.service != NULL ||
+        (has_option(invocation, OPTION_node) && !is_strict(reading)))
+        return ask_one_node(reading, ret_page, error);
+    if (cluster_open(invocation, &cluster, error) != APM_OK)
+        return error->err;
+
+    bool is_node_here = cluster.nodes[0].run_dir[0] != 0;
+    if (!has_key(reading, &cluster, is_node_here)) {
+        (void)command_fail(error, APM_ERR_DENIED, "--confirmed: " NO_KEY);
+        return is_strict(reading) ? error->err : fall_back(reading, NO_KEY, ret_page, error);
+    }
+    if (read_session_open(invocation, &cluster, reading->key, &reading->session, error) == APM_OK)
+        return read_confirmed(reading, is_node_here, ret_page, error);
+    return is_node_here && !is_strict(reading) ? fall_back(reading, NO_KEY, ret_page, error)
+                                               : error->err;
+}
+
+enum apm_err reading_next(struct reading *reading, json_t **ret_page,
+                          struct command_error *ret_error)
+{
+    bool has_begun = reading->has_begun;
+
+    reading->has_begun = true;
+    if (!has_begun)
+        return begin(reading, ret_page, ret_error);
+    return reading->call != NULL ? take_page(reading, ret_page, ret_error)
+                                 : ask_one_node(reading, ret_page, ret_error);
+}
+
+/* With --json, an error is all that stderr holds. */
+void reading_end(struct reading *reading, struct command_error *error)
+{
+    (void)fflush(stdout);
+    apm2_call_close(&reading->call);
+    read_session_close(&reading->session);
+    if (reading->shortfall == NULL || error == NULL ||
+        (error->err != APM_OK && error->err != APM_ERR_NOT_FOUND))
+        return;
+    if (error->err == APM_OK || !say_is_json(reading->invocation))
+        (void)fprintf(stderr, "apm2: note: not confirmed, this is the word of one node: %s\n",
+                      reading->shortfall);
+    else if (error->hint[0] == 0)
+        command_hint(error, "not confirmed, this is the word of one node: %s", reading->shortfall);
+}
+
+enum apm_err read_quietly(struct reading reading, json_t **ret_body,
+                          struct command_error *ret_error)
+{
+    enum apm_err err = reading_next(&reading, ret_body, ret_error);
+
+    reading_end(&reading, NULL);
+    return err;
+}
+
+int read_and_print(const struct invocation *invocation, const struct request *request,
+                   answer_printer *print_text)
+{
+    struct reading reading = {.invocation = invocation, .request = *request};
+    struct command_error error = {0};
+    json_t *body = NULL;
+
+    if (reading_next(&reading, &body, &error) == APM_OK && say_is_json(invocation))
+        output_json(body);
+    else if (error.err == APM_OK)
+        print_text(body);
+    json_decref(body);
+    reading_end(&reading, &error);
+    return say_error(invocation, &error);
+}

@@ -1,0 +1,385 @@
+/* Calls that read: a question, a list or a record, confirmed as far as the caller wants. */
+#include <stdlib.h>
+
+#include "common/platform/os/buf.h"
+#include "common/platform/os/log.h"
+#include "common/platform/os/mem.h"
+#include "services/libapm2/call.h"
+#include "services/libapm2/inquiry.h"
+#include "services/libapm2/listing.h"
+#include "services/libapm2/opinion.h"
+
+#define RECORD_TIMEOUT_MS 10000u
+#define RECORD_EVERY_MS 100u /* while it does not exist */
+#define MARK_BYTES_MAX (8u * KIB)
+
+void call_read_stop(struct apm2_call *call)
+{
+    inquiry_free(&call->read.inquiry);
+    listing_free(&call->read.listing);
+}
+
+/* ---- results ---- */
+
+/* Appends to the object, so that these members win over any that a node has sent. Takes the text.
+ */
+static char *mark(const struct engine *engine, char *json, bool is_confirmed)
+{
+    const struct apm2_cluster *cluster = engine->cluster;
+    size_t size = strlen(json);
+    uint32_t n_doubted = 0;
+    struct buf members;
+
+    while (size > 0 && strchr(" \t\r\n", json[size - 1]) != NULL)
+        size--;
+    if (size < 2 || json[size - 1] != '}')
+        return json;
+    buf_init(&members, MARK_BYTES_MAX);
+    buf_text(&members, json[size - 2] == '{' ? "\"confirmed\":" : ",\"confirmed\":");
+    buf_text(&members, is_confirmed ? "true" : "false");
+    for (uint32_t i = 0; i < cluster->members.n; i++) {
+        if (!cluster->is_doubted[i])
+            continue;
+        buf_text(&members, n_doubted++ == 0 ? ",\"contradicted_by\":[" : ",");
+        buf_json_string(&members, log_text(cluster->members.cards[i].id));
+    }
+    buf_text(&members, n_doubted > 0 ? "]}" : "}");
+    json = mem_resize(json, size + members.size);
+    memcpy(json + size - 1, buf_str(&members), members.size + 1);
+    buf_release(&members);
+    return json;
+}
+
+/* Takes the text, which is NULL after a failure. A record that is still to come is asked for again.
+ */
+static void end_read(struct apm2_call *call, char *json, const struct apm2_error_detail *why,
+                     uint64_t now_ms)
+{
+    struct call_read *read = &call->read;
+
+    if (json == NULL && now_ms < read->wait_until_ms &&
+        strcmp(why->error, apm_err_name(APM_ERR_NOT_FOUND)) == 0) {
+        call_read_stop(call);
+        request_free(&call->request);
+        read->again_ms = now_ms + RECORD_EVERY_MS;
+        call->deadline_ms = CLOCK_NEVER;
+        task_at(&call->task, read->again_ms);
+        return;
+    }
+    if (json != NULL && read_rule_find(read->verb) != NULL)
+        json = mark(call->task.engine, json, read->end == APM2_READ_CONFIRMED);
+    call->json = json;
+    call_end(call, json != NULL ? NULL : why);
+}
+
+static void ask_one_node(struct apm2_call *call)
+{
+    call_read_stop(call);
+    call->read.end = APM2_READ_OPEN;
+    call->request = request_question(&call->task, call->read.verb, call->args, 0);
+}
+
+static void await_one_node(struct apm2_call *call, uint64_t now_ms)
+{
+    struct apm2_error_detail why;
+
+    if (!request_is_done(call->request))
+        return;
+    char *answer = call->request->answer;
+    request_explain(call->request, &why);
+    call->request->answer = NULL;
+    end_read(call, answer, &why, now_ms);
+}
+
+static void end_with_finding(struct apm2_call *call, struct finding *finding, uint64_t now_ms)
+{
+    const struct apm2_error_detail why = finding->refusal;
+    char *text = finding->text;
+
+    finding->text = NULL;
+    if (why.error[0] != 0) {
+        free(call->read.refusal);
+        call->read.refusal = text;
+        text = NULL;
+    }
+    end_read(call, text, &why, now_ms);
+}
+
+static void await_inquiry(struct apm2_call *call, uint64_t now_ms)
+{
+    struct call_read *read = &call->read;
+    bool may_fall_back = read->trust == APM2_READS_DEFAULT;
+    struct apm2_error_detail why;
+
+    if (now_ms >= call->deadline_ms)
+        inquiry_hurry(read->inquiry);
+    read->end = inquiry_end(read->inquiry);
+    if (read->end == APM2_READ_CONFIRMED || (may_fall_back && read->end == APM2_READ_TOO_FEW)) {
+        end_with_finding(call, inquiry_finding(read->inquiry), now_ms);
+    } else if (may_fall_back && read->end == APM2_READ_TOO_OLD) {
+        ask_one_node(call);
+    } else if (read->end != APM2_READ_OPEN || now_ms >= call->deadline_ms) {
+        inquiry_explain(read->inquiry, &why);
+        call_end(call, &why);
+    }
+}
+
+/* ---- lists ---- */
+
+static void start_listing(struct apm2_call *call, enum row_table table)
+{
+    json_t *args = call->args != NULL ? answer_read(call->args) : NULL;
+    const char *space = json_string_value(json_object_get(args, "namespace"));
+    bool is_for_command = call->read.is_for_command;
+    const struct listing_plan plan = {
+        .table = table,
+        .space = space != NULL ? space : NAMESPACE_KERNEL,
+        .prefix = is_for_command ? json_string_value(json_object_get(args, "prefix")) : NULL,
+        .wants_json = !is_for_command,
+        .is_for_command = is_for_command,
+    };
+
+    call->read.listing = listing_start(&call->task, &plan);
+    json_decref(args);
+}
+
+static void end_listed(struct apm2_call *call, uint64_t now_ms)
+{
+    struct call_read *read = &call->read;
+
+    if (!read->is_for_command) {
+        end_read(call, listing_take_json(read->listing), NULL, now_ms);
+        return;
+    }
+    read->listed = read->listing;
+    read->listing = NULL;
+    call_end(call, NULL);
+}
+
+/* The timeout counts anew with each page, as it does for a program that asks for page after page.
+ */
+static void await_listing(struct apm2_call *call, uint64_t now_ms)
+{
+    struct call_read *read = &call->read;
+    struct apm2_error_detail why;
+
+    if (now_ms >= call->deadline_ms)
+        listing_hurry(read->listing);
+    enum listing_state state = listing_state(read->listing);
+    struct inquiry *last = listing_inquiry(read->listing);
+    const struct listing_position position = listing_position(read->listing);
+    if (position.n_pages > read->n_pages)
+        call->deadline_ms = after_ms(now_ms, read->timeout_ms);
+    read->n_pages = position.n_pages;
+    read->n_rows = position.n_rows;
+    read->end = last != NULL ? inquiry_end(last) : APM2_READ_OPEN;
+
+    if (state == LISTING_DONE) {
+        end_listed(call, now_ms);
+    } else if (state == LISTING_REFUSED && last != NULL &&
+               inquiry_finding(last)->refusal.error[0] != 0) {
+        end_with_finding(call, inquiry_finding(last), now_ms);
+    } else if (state == LISTING_TOO_FEW && read->trust == APM2_READS_DEFAULT) {
+        ask_one_node(call);
+        call->deadline_ms = after_ms(now_ms, read->timeout_ms);
+    } else if (state != LISTING_OPEN || now_ms >= call->deadline_ms) {
+        listing_explain(read->listing, &why);
+        call_end(call, &why);
+    }
+}
+
+/* ---- the call ---- */
+
+static void start_inquiry(struct apm2_call *call)
+{
+    const struct call_read *read = &call->read;
+    const struct inquiry_plan plan = {
+        .verb = read->verb,
+        .args = call->args,
+        .may_fall_short = read->trust == APM2_READS_DEFAULT || read->is_for_command,
+        .may_end_unanswered = read->is_for_command,
+        .asks_all = read->is_for_command,
+    };
+
+    call->read.inquiry = inquiry_start(&call->task, &plan);
+}
+
+static void begin(struct apm2_call *call)
+{
+    enum row_table table;
+
+    if (call->read.trust == APM2_READS_TRUST_NODE)
+        ask_one_node(call);
+    else if (call->read.is_list && row_table_named(call->read.verb, &table))
+        start_listing(call, table);
+    else
+        start_inquiry(call);
+}
+
+static void step(struct apm2_call *call, uint64_t now_ms)
+{
+    struct call_read *read = &call->read;
+
+    if (read->inquiry != NULL) {
+        await_inquiry(call, now_ms);
+    } else if (read->listing != NULL) {
+        await_listing(call, now_ms);
+    } else if (call->request != NULL) {
+        await_one_node(call, now_ms);
+    } else if (now_ms >= read->again_ms) {
+        call->deadline_ms = after_ms(now_ms, read->timeout_ms);
+        begin(call);
+    } else {
+        task_at(&call->task, read->again_ms);
+    }
+}
+
+/* Takes `args`. */
+static struct apm2_call *start(struct apm2_session *session, const struct call_read *read,
+                               char *args, enum call_mode mode)
+{
+    struct apm2_call *call = call_new(session, mode, step, read->timeout_ms);
+
+    call->read = *read;
+    call->args = args;
+    begin(call);
+    return call;
+}
+
+static bool has_flag(const json_t *args, const char *name)
+{
+    return json_is_true(json_object_get(args, name));
+}
+
+/* Arguments that a node would refuse are left to the nodes, which say what is wrong with them. */
+static bool asks_for_list(const char *verb, const char *text, const json_t *args)
+{
+    const json_t *space = json_object_get(args, "namespace");
+    enum row_table table;
+
+    return row_table_named(verb, &table) &&
+           (text == NULL || text[0] == 0 || json_is_object(args)) &&
+           json_object_get(args, row_layout(table)->key) == NULL &&
+           (space == NULL || (json_is_string(space) && json_string_length(space) <= ID_BYTES_MAX));
+}
+
+/* A cursor is one node's. */
+static bool choose_trust(const char *text, struct call_read *read,
+                         struct apm2_error_detail *ret_detail)
+{
+    json_t *args = text != NULL ? answer_read(text) : NULL;
+    bool is_strict = has_flag(args, "confirmed");
+
+    read->is_list = asks_for_list(read->verb, text, args);
+    bool is_for_one = has_flag(args, "stale") || has_flag(args, "trust_node") ||
+                      read_rule_find(read->verb) == NULL ||
+                      (read->is_list && json_integer_value(json_object_get(args, "cursor")) != 0);
+    json_decref(args);
+    if (is_strict || is_for_one)
+        read->trust = is_strict ? APM2_READS_CONFIRMED : APM2_READS_TRUST_NODE;
+    return !is_strict || !is_for_one ||
+           apm2_fail(ret_detail, APM_ERR_BAD_INPUT,
+                     "confirmed: only leases, capabilities, actors, event_get, namespaces and "
+                     "parameters can be confirmed, and not with stale, trust_node or a cursor");
+}
+
+/* What can never be sent would block all later requests. */
+static bool can_be_sent(const char *verb, const char *args, struct apm2_error_detail *ret_detail)
+{
+    if (verb == NULL || verb[0] == 0)
+        return apm2_fail(ret_detail, APM_ERR_BAD_INPUT, "the question has no verb");
+    if (strlen(verb) > ID_BYTES_MAX || (args != NULL && strlen(args) > READ_ARGS_BYTES_MAX))
+        return apm2_fail(ret_detail, APM_ERR_TOO_LARGE,
+                         "a question's verb may have 64 bytes, and its arguments 4 KiB");
+    return true;
+}
+
+struct apm2_call *call_ask(struct apm2_session *session, const struct apm2_question *question,
+                           enum read_purpose purpose, struct apm2_error_detail *ret_detail)
+{
+    struct call_read read = {.timeout_ms = question->timeout_ms,
+                             .is_for_command = purpose == READ_FOR_COMMAND};
+    struct apm2_call *call = NULL;
+
+    if (!session_enter(session, ret_detail))
+        return NULL;
+    char *args = session_with_namespace(session, question->args);
+    if (args == NULL && question->args != NULL)
+        args = mem_strdup(question->args);
+    read.trust = read.is_for_command ? APM2_READS_CONFIRMED : session->reads;
+    if (can_be_sent(question->verb, args, ret_detail) &&
+        span_to_text(log_text(question->verb), read.verb, sizeof(read.verb)) &&
+        (purpose == READ_FOR_LOOK || choose_trust(args, &read, ret_detail)))
+        call = start(session, &read, args,
+                     purpose == READ_FOR_CALL || read.is_for_command ? CALL_PUBLIC : CALL_BLOCKING);
+    else
+        free(args);
+    engine_unlock(session->engine);
+    return call;
+}
+
+bool apm2_call_ask(struct apm2_session *session, const struct apm2_question *question,
+                   struct apm2_call **ret_call, struct apm2_error_detail *ret_detail)
+{
+    return call_hand_out(call_ask(session, question, READ_FOR_CALL, ret_detail), ret_call);
+}
+
+/* What exists never changes, so the validators need not be current. */
+struct apm2_call *call_record(struct apm2_session *session, const struct apm2_place *place,
+                              enum call_mode mode, struct apm2_error_detail *ret_detail)
+{
+    struct apm2_call *call = NULL;
+
+    if (!session_enter(session, ret_detail))
+        return NULL;
+    const char *space = place->space != NULL ? place->space : session->space;
+    const struct call_read read = {.verb = "event_get",
+                                   .trust = session->reads,
+                                   .timeout_ms = RECORD_TIMEOUT_MS,
+                                   .wait_until_ms = after_ms(clock_boot_ms(), place->wait_ms)};
+    json_t *json =
+        json_pack("{s:s, s:I, s:b}", "namespace", space, "seq", (json_int_t)place->seq, "stale", 1);
+    if (json != NULL && strlen(space) <= ID_BYTES_MAX)
+        call = start(session, &read, json_dumps(json, JSON_COMPACT), mode);
+    else
+        (void)apm2_fail(ret_detail, APM_ERR_BAD_INPUT,
+                        "a namespace's name is text of at most 64 bytes");
+    engine_unlock(session->engine);
+    json_decref(json);
+    return call;
+}
+
+bool apm2_call_record(struct apm2_session *session, const struct apm2_place *place,
+                      struct apm2_call **ret_call, struct apm2_error_detail *ret_detail)
+{
+    return call_hand_out(call_record(session, place, CALL_PUBLIC, ret_detail), ret_call);
+}
+
+/* ---- for the command ---- */
+
+bool apm2_call_confirm(struct apm2_session *session, const struct apm2_question *question,
+                       struct apm2_call **ret_call, struct apm2_error_detail *ret_detail)
+{
+    return call_hand_out(call_ask(session, question, READ_FOR_COMMAND, ret_detail), ret_call);
+}
+
+void apm2_call_read_state(const struct apm2_call *call, struct apm2_read_state *ret_state)
+{
+    engine_lock(call->task.engine);
+    *ret_state = (struct apm2_read_state){call->read.end, call->read.n_rows, call->read.refusal};
+    engine_unlock(call->task.engine);
+}
+
+char *apm2_call_next_page(struct apm2_call *call, bool *ret_is_last)
+{
+    struct call_read *read = &call->read;
+
+    *ret_is_last = true;
+    if (read->listed == NULL)
+        return mem_strdup(call->json);
+    char *json = listing_json_page(read->listed, &read->cursor, ret_is_last);
+    engine_lock(call->task.engine);
+    json = mark(call->task.engine, json, true);
+    engine_unlock(call->task.engine);
+    return json;
+}

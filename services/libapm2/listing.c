@@ -1,0 +1,328 @@
+#include "services/libapm2/listing.h"
+
+#include <stdlib.h>
+
+#include "common/platform/json/row_json.h"
+#include "common/platform/os/log.h"
+#include "common/platform/os/mem.h"
+#include "common/pure/base/must.h"
+#include "services/libapm2/inquiry.h"
+#include "services/libapm2/opinion.h"
+
+/* When the validators no longer remember the height. */
+#define ATTEMPTS_MAX 3u
+#define ROWS_BYTES_MAX (SIZE_MAX / 8)
+#define JSON_PAGE_ROWS 1000u
+
+struct listing {
+    struct task task;
+    struct task *owner;
+    struct listing_plan plan; /* without its texts */
+    json_t *args;             /* what all questions have in common; NULL: a text is not valid */
+    char space[ID_BYTES_MAX + 1];
+    enum listing_state state;
+
+    struct inquiry *inquiry;
+    uint64_t epoch; /* a recovery may give a height another block */
+    uint32_t n_attempts;
+    bool has_position;
+    uint64_t time_ms, cursor;
+    struct listing_position position;
+    struct buf rows; /* encoded, or as JSON */
+    struct apm2_error_detail why;
+};
+
+static void end(struct listing *listing, enum listing_state state)
+{
+    listing->state = state;
+    task_soon(listing->owner);
+}
+
+static void fail(struct listing *listing, enum apm_err err, const char *text)
+{
+    (void)apm2_fail(&listing->why, err, text);
+    end(listing, LISTING_REFUSED);
+}
+
+/* Consumes `more`. */
+static char *args_with(const struct listing *listing, json_t *more)
+{
+    MUST(json_object_update(more, listing->args) == 0);
+    char *text = json_dumps(more, JSON_COMPACT);
+    MUST(text != NULL);
+    json_decref(more);
+    return text;
+}
+
+static char *page_args(const struct listing *listing, bool is_witness)
+{
+    return args_with(listing, json_pack("{s:I, s:I, s:I, s:b}", "at_height",
+                                        (json_int_t)listing->position.height, "time_ms",
+                                        (json_int_t)listing->time_ms, "cursor",
+                                        (json_int_t)listing->cursor, "witness", is_witness));
+}
+
+static void ask(struct listing *listing)
+{
+    char *args =
+        listing->has_position ? page_args(listing, false) : args_with(listing, json_object());
+    char *digest_args = listing->has_position ? page_args(listing, true) : NULL;
+    const struct inquiry_plan plan = {
+        .verb = "page",
+        .args = args,
+        .digest_args = digest_args,
+        .table = listing->plan.table,
+        .may_fall_short = true,
+        .may_end_unanswered = listing->plan.is_for_command,
+        .asks_all = listing->plan.is_for_command && listing->has_position && listing->cursor == 0,
+    };
+
+    inquiry_free(&listing->inquiry);
+    listing->inquiry = inquiry_start(&listing->task, &plan);
+    free(args);
+    free(digest_args);
+}
+
+static void begin(struct listing *listing)
+{
+    listing->epoch = listing->task.engine->epoch;
+    listing->has_position = false;
+    listing->cursor = 0;
+    listing->position.n_rows = 0;
+    buf_clear(&listing->rows);
+    if (listing->plan.wants_json)
+        buf_printf(&listing->rows, "{\"%s\":[", row_layout(listing->plan.table)->name);
+    ask(listing);
+}
+
+static void take_position(struct listing *listing, const char *text)
+{
+    json_t *body = answer_read(text);
+
+    listing->position.height = (uint64_t)json_integer_value(json_object_get(body, "at_height"));
+    listing->time_ms = (uint64_t)json_integer_value(json_object_get(body, "time_ms"));
+    listing->has_position = true;
+    json_decref(body);
+    ask(listing);
+}
+
+static void keep_row(struct listing *listing, const struct row *row)
+{
+    const size_t size_max = ROW_FACTS_BYTES_MAX + ROW_DETAILS_BYTES_MAX;
+
+    if (!listing->plan.wants_json) {
+        struct writer writer = writer_of(buf_reserve(&listing->rows, size_max), size_max);
+        row_write(row, &writer, &writer);
+        buf_grow(&listing->rows, writer.size);
+    } else if (!row_is_over(row)) {
+        row_json_append(row, &listing->rows);
+    }
+}
+
+static void take_page(struct listing *listing, const struct wire_page *page)
+{
+    struct reader facts = reader_of(page->facts), details = reader_of(page->details);
+    uint64_t n_rows = 0;
+    struct row row;
+
+    for (; n_rows < page->n_rows && row_read(listing->plan.table, &facts, &details, &row); n_rows++)
+        keep_row(listing, &row);
+    if (n_rows < page->n_rows || (page->next != 0 && page->next <= listing->cursor)) {
+        fail(listing, APM_ERR_FAILED, "the validators sent a page that this version cannot read");
+        return;
+    }
+    listing->position.n_records = page->n_records;
+    listing->position.n_rows += n_rows;
+    listing->position.n_pages++;
+    listing->cursor = page->next;
+    if (listing->cursor == 0) {
+        end(listing, LISTING_DONE);
+        return;
+    }
+    ask(listing);
+    task_soon(listing->owner);
+}
+
+static void take_finding(struct listing *listing, const struct finding *finding)
+{
+    bool is_forgotten = strcmp(finding->refusal.error, apm_err_name(APM_ERR_TIMED_OUT)) == 0;
+
+    if ((is_forgotten && ++listing->n_attempts < ATTEMPTS_MAX) ||
+        (listing->has_position && listing->epoch != listing->task.engine->epoch)) {
+        begin(listing);
+    } else if (finding->refusal.error[0] != 0) {
+        listing->why = finding->refusal;
+        end(listing, LISTING_REFUSED);
+    } else if (!listing->has_position) {
+        listing->epoch = listing->task.engine->epoch;
+        take_position(listing, finding->text);
+    } else {
+        take_page(listing, &finding->page);
+    }
+}
+
+static void step(struct task *task, uint64_t now_ms)
+{
+    struct listing *listing = OWNER_OF(task, struct listing, task);
+
+    (void)now_ms;
+    if (listing->state != LISTING_OPEN)
+        return;
+    if (listing->args == NULL)
+        fail(listing, APM_ERR_BAD_INPUT, "a namespace, prefix or name is no valid text");
+    else if (listing->inquiry == NULL)
+        begin(listing);
+    else if (inquiry_end(listing->inquiry) == APM2_READ_CONFIRMED)
+        take_finding(listing, inquiry_finding(listing->inquiry));
+    else if (inquiry_end(listing->inquiry) != APM2_READ_OPEN)
+        end(listing, LISTING_TOO_FEW);
+}
+
+struct listing *listing_start(struct task *owner, const struct listing_plan *plan)
+{
+    struct listing *listing = mem_new(1, sizeof(*listing));
+    const char *name = plan->name != NULL ? plan->name : plan->prefix;
+
+    listing->task = (struct task){.engine = owner->engine, .step = step};
+    listing->owner = owner;
+    listing->plan = (struct listing_plan){.table = plan->table,
+                                          .wants_json = plan->wants_json,
+                                          .is_for_command = plan->is_for_command};
+    listing->args = json_pack("{s:s, s:s, s:s}", "table", row_layout(plan->table)->name,
+                              "namespace", plan->space, plan->name != NULL ? "resource" : "prefix",
+                              name != NULL ? name : "");
+    if (listing->args != NULL && (strlen(plan->space) > ID_BYTES_MAX ||
+                                  (name != NULL && strlen(name) > EVENT_RESOURCE_MAX))) {
+        json_decref(listing->args);
+        listing->args = NULL;
+    }
+    (void)span_to_text(log_text(plan->space), listing->space, sizeof(listing->space));
+    buf_init(&listing->rows, ROWS_BYTES_MAX);
+    task_soon(&listing->task);
+    return listing;
+}
+
+void listing_free(struct listing **listing)
+{
+    struct listing *self = *listing;
+    if (self == NULL)
+        return;
+
+    inquiry_free(&self->inquiry);
+    task_cancel(&self->task);
+    json_decref(self->args);
+    buf_release(&self->rows);
+    free(self);
+    *listing = NULL;
+}
+
+void listing_hurry(struct listing *listing)
+{
+    if (listing->inquiry == NULL)
+        return;
+    inquiry_hurry(listing->inquiry);
+    step(&listing->task, clock_boot_ms());
+}
+
+enum listing_state listing_state(const struct listing *listing)
+{
+    return listing->state;
+}
+
+struct inquiry *listing_inquiry(const struct listing *listing)
+{
+    return listing->inquiry;
+}
+
+void listing_explain(const struct listing *listing, struct apm2_error_detail *ret_detail)
+{
+    if (listing->state == LISTING_REFUSED)
+        *ret_detail = listing->why;
+    else if (listing->inquiry != NULL)
+        inquiry_explain(listing->inquiry, ret_detail);
+    else
+        (void)apm2_fail(ret_detail, APM_ERR_TIMED_OUT, NO_ANSWER_TEXT);
+}
+
+struct listing_position listing_position(const struct listing *listing)
+{
+    return listing->position;
+}
+
+/* ---- the rows ---- */
+
+static bool next_row(const struct listing *listing, size_t *cursor, struct row *ret_row)
+{
+    if (*cursor >= listing->rows.size)
+        return false;
+    struct reader reader =
+        reader_of(span_of(listing->rows.data + *cursor, listing->rows.size - *cursor));
+    if (!row_read(listing->plan.table, &reader, &reader, ret_row))
+        return false;
+    *cursor = (size_t)(reader.at - listing->rows.data);
+    return true;
+}
+
+static void copy_hex(const struct row_value *value, uint8_t ret_bytes[sizeof(struct hash)])
+{
+    if (value->bytes.size > 0)
+        memcpy(ret_bytes, value->bytes.data, value->bytes.size);
+}
+
+bool listing_next_lease(const struct listing *listing, size_t *cursor,
+                        struct listed_lease *ret_lease)
+{
+    struct row row;
+
+    if (!next_row(listing, cursor, &row))
+        return false;
+    *ret_lease = (struct listed_lease){
+        .fact = {.space = log_text(listing->space),
+                 .resource = row.values[ROW_LEASE_RESOURCE].bytes,
+                 .is_held = true,
+                 .holder = row.values[ROW_LEASE_HOLDER].bytes,
+                 .token = row.values[ROW_LEASE_TOKEN].number,
+                 .issued_ms = row.values[ROW_LEASE_ISSUED_MS].number},
+        .seq = row.values[ROW_LEASE_SEQ].number,
+        .expires_ms = row.values[ROW_LEASE_EXPIRES_MS].number,
+        .free_ms = row.values[ROW_LEASE_FREE_MS].number,
+        .is_provisional = row.values[ROW_LEASE_PROVISIONAL].number != 0,
+        .is_over = row_is_over(&row),
+    };
+    copy_hex(&row.values[ROW_LEASE_ID], ret_lease->fact.id.b);
+    copy_hex(&row.values[ROW_LEASE_ISSUER], ret_lease->issuer.b);
+    return true;
+}
+
+/* Takes the text. */
+static char *close_json(const struct listing *listing, struct buf *text)
+{
+    buf_printf(text, "],\"height\":%llu", (unsigned long long)listing->position.height);
+    if (row_layout(listing->plan.table)->is_in_namespace)
+        buf_printf(text, ",\"next_seq\":%llu", (unsigned long long)listing->position.n_records);
+    buf_char(text, '}');
+
+    char *json = (char *)text->data;
+    buf_init(text, ROWS_BYTES_MAX);
+    return json;
+}
+
+char *listing_take_json(struct listing *listing)
+{
+    return close_json(listing, &listing->rows);
+}
+
+char *listing_json_page(const struct listing *listing, size_t *cursor, bool *ret_is_last)
+{
+    struct buf text;
+    struct row row;
+    uint32_t n_rows = 0;
+
+    buf_init(&text, ROWS_BYTES_MAX);
+    buf_printf(&text, "{\"%s\":[", row_layout(listing->plan.table)->name);
+    for (; n_rows < JSON_PAGE_ROWS && next_row(listing, cursor, &row); n_rows++)
+        if (!row_is_over(&row))
+            row_json_append(&row, &text);
+    *ret_is_last = n_rows < JSON_PAGE_ROWS;
+    return close_json(listing, &text);
+}

@@ -1,0 +1,248 @@
+#include "services/libapm2/read_rules.h"
+
+#include <stdlib.h>
+
+#include "common/platform/os/log.h"
+#include "common/pure/base/err.h"
+#include "common/pure/base/hash.h"
+#include "common/pure/base/must.h"
+#include "common/pure/read/vouched.h"
+#include "services/libapm2/opinion.h"
+
+/* How far the clocks of two honest validators and this host's may be apart. */
+#define CLOCKS_APART_MS 5000
+
+#define NAMES(...) ((const char *const[]){__VA_ARGS__, NULL})
+
+static const char *const no_names[] = {NULL};
+
+static const struct read_rule rules[] = {
+    {"leases", no_names, "leases", NULL, false},
+    {"capabilities", no_names, "capabilities", NULL, false},
+    {"actors", no_names, "actors", NULL, false},
+    {"event_get",
+     NAMES("bundle", "namespace", "seq", "height", "index", "kind", "type", "outcome", "position",
+           "actor", "event", "time_ms", "block", "nonce", "expiry_height"),
+     "events", NAMES("type", "schema", "canonicalizer", "hlc", "payload", "payload_hex", "outcome"),
+     true},
+    {"namespaces", no_names, "namespaces", NAMES("name", "made_at", "clock", "root_changes"),
+     false},
+    {"parameters", NAMES("parameters", "changeable", "changes"), NULL, NULL, false},
+};
+
+/* The height and time at which a list is read. */
+static const struct read_rule position_rule = {.verb = "page", .facts = no_names};
+static const struct read_rule whole_rule = {.verb = ""};
+
+static const struct row_field other_fields[] = {
+    {"state", ROW_CHOICE, ROLE_LOWER, SHOWN_ALWAYS, NAMES("ordered", "executed")},
+    {"age_ms", ROW_NUMBER, ROLE_UPPER, SHOWN_IF_SET, NULL},
+    {"at_height", ROW_NUMBER, ROLE_UPPER, SHOWN_IF_SET, NULL},
+};
+
+const struct read_rule *read_rule_find(const char *verb)
+{
+    for (size_t i = 0; i < N_ELEMENTS(rules); i++)
+        if (strcmp(rules[i].verb, verb) == 0)
+            return &rules[i];
+    return NULL;
+}
+
+const struct read_rule *read_rule_for(const char *verb)
+{
+    const struct read_rule *rule = read_rule_find(verb);
+
+    if (rule != NULL)
+        return rule;
+    return strcmp(verb, position_rule.verb) == 0 ? &position_rule : &whole_rule;
+}
+
+const struct row_field *read_rule_field(const struct read_rule *rule, const char *name,
+                                        bool is_in_list)
+{
+    enum row_table table;
+
+    if (is_in_list)
+        return row_table_named(rule->list, &table) ? row_field_named(table, name) : NULL;
+    for (size_t i = 0; i < N_ELEMENTS(other_fields); i++)
+        if (strcmp(other_fields[i].name, name) == 0 &&
+            (other_fields[i].kind != ROW_CHOICE || rule->is_immutable))
+            return &other_fields[i];
+    return NULL;
+}
+
+/* ---- answers ---- */
+
+static bool is_among(const char *name, const char *const *names)
+{
+    while (*names != NULL && strcmp(*names, name) != 0)
+        names++;
+    return *names != NULL;
+}
+
+static bool is_element_fact(const struct read_rule *rule, const char *name)
+{
+    const struct row_field *field = read_rule_field(rule, name, true);
+
+    if (rule->element_facts != NULL)
+        return is_among(name, rule->element_facts);
+    return field != NULL && field->role == ROLE_FACT && field->presence != SHOWN_IF_NEW;
+}
+
+static void drop_element_details(const struct read_rule *rule, json_t *element)
+{
+    const char *name;
+    json_t *value;
+    void *next;
+
+    json_object_foreach_safe(element, next, name, value)
+    {
+        if (!is_element_fact(rule, name))
+            (void)json_object_del(element, name);
+    }
+}
+
+static void drop_details(const struct read_rule *rule, json_t *body)
+{
+    const char *name;
+    json_t *value;
+    void *next;
+
+    json_object_foreach_safe(body, next, name, value)
+    {
+        if (rule->list != NULL && strcmp(name, rule->list) == 0)
+            for (size_t i = 0; i < json_array_size(value); i++)
+                drop_element_details(rule, json_array_get(value, i));
+        else if (rule->facts != NULL && !is_among(name, rule->facts))
+            (void)json_object_del(body, name);
+    }
+}
+
+static struct hash hash_json(const json_t *json)
+{
+    char *text = json_dumps(json, JSON_COMPACT | JSON_SORT_KEYS);
+
+    MUST(text != NULL);
+    const struct span part = log_text(text);
+    const struct hash hash = hash_tagged("apm2/answer/1", &part, 1);
+    free(text);
+    return hash;
+}
+
+static bool has_state(const json_t *row, const char *state)
+{
+    return span_eq(log_text(json_string_value(json_object_get(row, "state"))), log_text(state));
+}
+
+static bool is_near(const json_t *row, const char *name, uint64_t wall_ms)
+{
+    json_int_t time_ms = json_integer_value(json_object_get(row, name));
+
+    return time_ms > (json_int_t)wall_ms - CLOCKS_APART_MS &&
+           time_ms < (json_int_t)wall_ms + CLOCKS_APART_MS;
+}
+
+static void note_presence(const struct read_context *context, const json_t *body,
+                          struct testimony *testimony)
+{
+    enum row_table table;
+
+    testimony->is_present = true;
+    if (!row_table_named(context->rule->verb, &table))
+        return;
+    const json_t *row = json_array_get(json_object_get(body, context->rule->list), 0);
+    testimony->is_present = table == ROWS_CAPABILITIES ? has_state(row, "live") : row != NULL;
+    testimony->is_near_end =
+        has_state(row, "ending") ||
+        is_near(row, table == ROWS_LEASES ? "free_ms" : "expires_ms", context->wall_ms);
+}
+
+/* It counts only together with the very same bytes. A large bundle's JSON is such an answer. */
+static struct testimony of_bytes(struct span bytes)
+{
+    const struct hash hash = hash_tagged("apm2/unread/1", &bytes, 1);
+
+    return (struct testimony){.is_told = true, .proves_nothing = true, .fact = hash, .all = hash};
+}
+
+static struct testimony of_answer(const struct read_context *context, const char *text)
+{
+    const struct read_rule *rule = context->rule;
+    json_t *body = answer_read(text);
+    struct testimony testimony = {.is_told = true,
+                                  .proves_nothing = rule->facts == NULL ||
+                                                    (context->is_stale && !rule->is_immutable)};
+
+    if (!json_is_object(body)) {
+        json_decref(body);
+        return of_bytes(log_text(text));
+    }
+    note_presence(context, body, &testimony);
+    if (!rule->is_immutable) {
+        testimony.height = (uint64_t)json_integer_value(json_object_get(body, "height"));
+        (void)json_object_del(body, "height");
+    }
+    (void)json_object_del(body, "age_ms");
+    testimony.all = hash_json(body);
+    drop_details(rule, body);
+    testimony.fact = hash_json(body);
+    json_decref(body);
+    return testimony;
+}
+
+/* The numbers in a message are heights, which differ between honest validators. */
+static struct testimony of_refusal(const struct read_context *context,
+                                   const struct statement *statement)
+{
+    const struct span error = log_text(statement->error);
+    bool is_finding = strcmp(statement->error, apm_err_name(APM_ERR_NOT_FOUND)) == 0;
+    struct testimony testimony = {
+        .is_told = true,
+        .is_failure = !is_finding,
+        .proves_nothing = !is_finding || context->is_stale || context->is_for_bundle,
+        .fact = hash_tagged("apm2/refusal/1", &error, 1),
+    };
+    struct hashing hashing;
+
+    hashing_start(&hashing, "apm2/refusal/1");
+    for (const char *at = statement->text; *at != 0; at += strspn(at, "0123456789")) {
+        size_t size = strcspn(at, "0123456789");
+        hashing_add(&hashing, span_of(at, size));
+        at += size;
+    }
+    testimony.all = hashing_end(&hashing);
+    return testimony;
+}
+
+static struct testimony of_page(enum row_table table, struct span bytes)
+{
+    struct wire_page page;
+
+    if (wire_decode_as(WIRE_page, bytes, &page) != WIRE_OK ||
+        !vouched_details_fit(table, page.details, page.n_rows))
+        return of_bytes(bytes);
+    struct testimony testimony = {
+        .is_told = true, .is_present = true, .lacks_content = !hash_is_zero(&page.digest)};
+    const uint64_t numbers[] = {page.n_records, page.n_rows, page.next};
+    const struct hash digest = testimony.lacks_content ? page.digest : row_facts_digest(page.facts);
+    const struct span facts[] = {span_of(numbers, sizeof(numbers)), hash_span(&digest)};
+
+    testimony.fact = hash_tagged("apm2/page/1", facts, N_ELEMENTS(facts));
+    testimony.all = hash_bytes(page.details);
+    return testimony;
+}
+
+struct testimony testimony_of(const struct read_context *context, const struct statement *statement)
+{
+    if (strcmp(statement->error, apm_err_name(APM_OK)) != 0)
+        return of_refusal(context, statement);
+    return context->wants_page ? of_page(context->table, statement->page)
+                               : of_answer(context, statement->text);
+}
+
+/* All releases begin their refusal of an unknown question with these words. */
+bool statement_is_ignorant(const struct statement *statement)
+{
+    return strcmp(statement->error, apm_err_name(APM_ERR_DENIED)) == 0 &&
+           strstr(statement->text, "this question is answered only on the node's host") != NULL;
+}

@@ -1,0 +1,52 @@
+/*
+ * read_rules - for each question, which part of an answer is its fact.
+ *
+ * The members that a rule does not name are details, so validators of different versions agree
+ * although one of them tells more.
+ */
+#ifndef APM2_LIBAPM2_READ_RULES_H
+#define APM2_LIBAPM2_READ_RULES_H
+
+#include "common/pure/read/row.h"
+#include "services/libapm2/tally.h"
+
+struct read_rule {
+    const char *verb;
+    const char *const *facts;         /* members of the answer; NULL: all but its height and age */
+    const char *list;                 /* a member whose elements have facts, too; NULL: none */
+    const char *const *element_facts; /* NULL: the list is a table of row.h */
+    bool is_immutable;                /* what exists never changes */
+};
+
+/* NULL: one node's answer to this question is passed on as it is. */
+const struct read_rule *read_rule_find(const char *verb);
+/* Never NULL. */
+const struct read_rule *read_rule_for(const char *verb);
+
+/* The role of a member, of an element of the list or of anything else. NULL: it has none. */
+const struct row_field *read_rule_field(const struct read_rule *rule, const char *name,
+                                        bool is_in_list);
+
+/* What a validator has replied. */
+struct statement {
+    const char *error; /* "OK" */
+    const char *text;  /* JSON */
+    struct span page;  /* a message `page` instead; size 0: none */
+};
+
+struct read_context {
+    const struct read_rule *rule;
+    bool wants_page;
+    enum row_table table; /* of the page */
+    bool is_stale;        /* validators answer from memory, each at its own height */
+    bool is_for_bundle;   /* one that has pruned its block cannot find it */
+    uint64_t wall_ms;
+};
+
+struct testimony testimony_of(const struct read_context *context,
+                              const struct statement *statement);
+
+/* The validator is too old for the question. */
+bool statement_is_ignorant(const struct statement *statement);
+
+#endif

@@ -1,0 +1,191 @@
+/*
+ * false_reads - stands around four functions of apm2-consensus, and lies to the clients that read.
+ *
+ * The file $FALSE_READS/NODE says how, and may change at any time; without it the node is honest:
+ *
+ *   invent    other holders, leases that nobody has, other outcomes, a height still to come
+ *   hide      no lease, no record, a page without one of its rows
+ *   reorder   lists, pages and queues backwards, and records under the wrong number
+ *   details   the true holder, with false ends, states and counts
+ *   past      what it answered to the same question before, at once
+ *   silent    nothing
+ *   refuse    DENIED to readers, and REJECTED to those who submit a bundle
+ *   old       it knows only the questions of version 0.1
+ *   all       one of these for each question
+ */
+#include <sodium.h>
+#include <stdlib.h>
+
+#include "common/platform/os/log.h"
+#include "services/consensus/query/query.h"
+#include "services/consensus/reads/reads.h"
+#include "tests/e2e/false_answers.h"
+
+#define QUESTIONS_MAX 4096u
+#define MEMORIES_MAX 256u
+#define REMEMBER_ONE_IN 16u
+#define UNKNOWN_QUESTION                                                                           \
+    "{\"message\":\"this question is answered only on the node's host, or to an actor's key\"}"
+
+bool real_ask(struct reads *reads, const struct client_ref *client, const struct key *connection,
+              const struct wire_read *message) __asm__("__real_reads_ask_as_actor");
+bool false_ask(struct reads *reads, const struct client_ref *client, const struct key *connection,
+               const struct wire_read *message) __asm__("__wrap_reads_ask_as_actor");
+void real_reply(struct clients *clients, const struct client_ref *client, enum apm_err err,
+                struct span body) __asm__("__real_clients_answer");
+void false_reply(struct clients *clients, const struct client_ref *client, enum apm_err err,
+                 struct span body) __asm__("__wrap_clients_answer");
+void real_send_page(struct clients *clients, const struct client_ref *client,
+                    const struct wire_page *page) __asm__("__real_clients_answer_page");
+void false_send_page(struct clients *clients, const struct client_ref *client,
+                     const struct wire_page *page) __asm__("__wrap_clients_answer_page");
+void real_submit(struct clients *clients, const struct client_ref *from, const struct key *origin,
+                 const struct wire_submit *submit) __asm__("__real_clients_submit");
+void false_submit(struct clients *clients, const struct client_ref *from, const struct key *origin,
+                  const struct wire_submit *submit) __asm__("__wrap_clients_submit");
+
+struct question {
+    uint64_t connection, request;
+    enum lie lie;
+    json_t *args; /* NULL: the place is free */
+    struct hash topic;
+};
+
+static struct question questions[QUESTIONS_MAX];
+static struct memory {
+    struct hash topic;
+    char *answer;
+} memories[MEMORIES_MAX];
+
+static enum lie choose_lie(const struct roster *roster)
+{
+    static const char *const names[] = {"invent", "hide",   "reorder", "details",
+                                        "past",   "silent", "refuse",  "old"};
+    char path[512], word[16] = "";
+
+    (void)snprintf(path, sizeof(path), "%s/%s", getenv("FALSE_READS"),
+                   roster->members->cards[roster->self].id);
+    FILE *file = fopen(path, "re");
+    if (file != NULL) {
+        (void)!fread(word, 1, sizeof(word) - 1, file);
+        (void)fclose(file);
+    }
+    word[strcspn(word, "\n")] = 0;
+    for (enum lie lie = 0; lie < LIE_NONE; lie++)
+        if (strcmp(word, names[lie]) == 0)
+            return lie;
+    return strcmp(word, "all") == 0 ? (enum lie)randombytes_uniform(LIE_NONE) : LIE_NONE;
+}
+
+static struct question *place_of(const struct client_ref *client)
+{
+    return &questions[(client->route.connection * 61 + client->request) % QUESTIONS_MAX];
+}
+
+/* NULL: it is answered truthfully. */
+static const struct question *find_question(const struct client_ref *client)
+{
+    const struct question *question = place_of(client);
+    bool is_it = question->args != NULL && question->connection == client->route.connection &&
+                 question->request == client->request;
+
+    return is_it && question->lie != LIE_NONE ? question : NULL;
+}
+
+static bool is_released(struct span verb)
+{
+    return !span_eq(verb, log_text("page")) && !span_eq(verb, log_text("namespaces")) &&
+           !span_eq(verb, log_text("parameters"));
+}
+
+bool false_ask(struct reads *reads, const struct client_ref *client, const struct key *connection,
+               const struct wire_read *message)
+{
+    const struct span parts[] = {message->verb, message->args};
+    struct client_ref asker = *client;
+
+    if (!reads_are_for_actors(message->verb))
+        return real_ask(reads, client, connection, message);
+    asker.request = message->request;
+    struct question *question = place_of(&asker);
+    json_t *args = admin_args(message->args);
+    json_decref(question->args);
+    *question = (struct question){client->route.connection, message->request,
+                                  choose_lie(reads->roster), args != NULL ? args : json_object(),
+                                  hash_tagged("test/topic", parts, N_ELEMENTS(parts))};
+    const struct memory *memory = &memories[question->topic.b[0]];
+    if (question->lie == LIE_PAST && hash_eq(&memory->topic, &question->topic))
+        real_reply(reads->clients, &asker, APM_OK, log_text(memory->answer));
+    else if (question->lie == LIE_REFUSE)
+        real_reply(reads->clients, &asker, APM_ERR_DENIED, log_text("{\"message\":\"go away\"}"));
+    else if (question->lie == LIE_OLD && !is_released(message->verb))
+        real_reply(reads->clients, &asker, APM_ERR_DENIED, log_text(UNKNOWN_QUESTION));
+    else if (question->lie != LIE_SILENT)
+        return real_ask(reads, client, connection, message);
+    return true;
+}
+
+static void remember(const struct question *question, struct span body)
+{
+    struct memory *memory = &memories[question->topic.b[0]];
+
+    if (hash_eq(&memory->topic, &question->topic) && randombytes_uniform(REMEMBER_ONE_IN) != 0)
+        return;
+    free(memory->answer);
+    *memory = (struct memory){question->topic, strndup((const char *)body.data, body.size)};
+}
+
+void false_reply(struct clients *clients, const struct client_ref *client, enum apm_err err,
+                 struct span body)
+{
+    const struct question *question = find_question(client);
+
+    if (question != NULL && question->lie == LIE_INVENT && err == APM_ERR_NOT_FOUND) {
+        real_reply(clients, client, APM_OK, log_text("{\"seq\":1,\"outcome\":\"APPLIED\"}"));
+        return;
+    }
+    if (question == NULL || err != APM_OK) {
+        real_reply(clients, client, err, body);
+        return;
+    }
+    remember(question, body);
+    json_t *answer = json_loadb((const char *)body.data, body.size, 0, NULL);
+    bool is_found = false_answer(question->lie, question->args, answer);
+    char *text = json_dumps(answer, JSON_COMPACT);
+    real_reply(clients, client, is_found ? APM_OK : APM_ERR_NOT_FOUND,
+               log_text(is_found ? text : "{\"message\":\"there is none\"}"));
+    free(text);
+    json_decref(answer);
+}
+
+void false_send_page(struct clients *clients, const struct client_ref *client,
+                     const struct wire_page *page)
+{
+    const struct question *question = find_question(client);
+    struct wire_page result = *page;
+    enum row_table table;
+
+    if (question == NULL ||
+        !row_table_named(json_string_value(json_object_get(question->args, "table")), &table))
+        result = *page;
+    else if (hash_is_zero(&page->digest))
+        result = false_page(question->lie, table, page);
+    else if (question->lie == LIE_DETAILS)
+        memset((uint8_t *)(uintptr_t)page->details.data, 2, page->details.size);
+    else if (question->lie != LIE_OLD)
+        result.digest.b[0]++;
+    real_send_page(clients, client, &result);
+}
+
+void false_submit(struct clients *clients, const struct client_ref *from, const struct key *origin,
+                  const struct wire_submit *submit)
+{
+    const struct hash id = hash_bytes(submit->bundle);
+    struct client_ref client = *from;
+
+    client.request = submit->request;
+    if (choose_lie(clients->roster) == LIE_REFUSE)
+        clients_reply(clients, &client, &id, APM_ERR_REJECTED, "NO_RIGHT: go away");
+    else
+        real_submit(clients, from, origin, submit);
+}

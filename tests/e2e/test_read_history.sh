@@ -1,0 +1,20 @@
+#!/usr/bin/env bash
+# One validator lies in every read and list, for READ_HISTORY_S seconds, and no answer is wrong. The
+# same checker does find wrong answers among those of readers that trust the liar.
+. "$(dirname "$0")/lib.sh"
+. "$(dirname "$0")/false_reads.sh"
+
+seconds=${READ_HISTORY_S:-$(small_or_full 15 600)}
+
+start_with_false_reads
+lie all n1
+expect 0 /usr/bin/python3 "$E2E_HERE/read_history.py" "$seconds"
+note "$(jq -c 'del(.examples)' "$WORK/out")"
+shows '.wrong == 0'
+shows '.named == ["n1"]'
+shows '.writes > 0 and ([.reads[]] | min) > 0'
+
+expect 0 /usr/bin/python3 "$E2E_HERE/read_history.py" 5 --trust-node
+note "trusting: $(jq -c '{reads: ([.reads[]] | add), wrong}' "$WORK/out")"
+shows '.wrong > 0'
+pass
