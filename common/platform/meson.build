@@ -22,6 +22,7 @@ node_platform_sources = files(
   'ledger/ledger_read.c', 'ledger/ledger_view.c', 'ledger/ledger_write.c',
   'ledger/verify_ahead.c', 'ledger/verify_block.c', 'ledger/verify_chain.c', 'ledger/verify_epoch.c',
   'ledger/ledger_watch.c', 'ledger/range_answer.c', 'ledger/verify_keep.c',
+  'ledger/ledger_state.c', 'state/state_file.c',
   'conf/conf.c', 'conf/conf_print.c', 'conf/conf_value.c', 'conf/conf_yaml.c',
   'metric/metric.c', 'metric/metric_mirror.c', 'metric/metric_print.c', 'metric/metric_process.c',
   'metric/metric_window.c',
@@ -64,7 +65,8 @@ migrations = custom_target('migrations',
     '../../schemas/sql/0004_feeds.sql', '../../schemas/sql/0005_schemas.sql',
     '../../schemas/sql/0006_epochs.sql', '../../schemas/sql/0007_conflicts.sql',
     '../../schemas/sql/0008_journal.sql',
-    '../../schemas/sql/0009_compression.sql', '../../schemas/sql/0010_statistics.sql'],
+    '../../schemas/sql/0009_compression.sql', '../../schemas/sql/0010_statistics.sql',
+    '../../schemas/sql/0011_states.sql'],
   command: [find_program('../../schemas/sql/embed.sh'), '@OUTPUT@', '@INPUT@'])
 platform_deps = [sodium, crypto, zmq, pq, yaml, jansson, microhttpd, systemd, threads]
 common_platform = static_library('common_platform', platform_sources, node_platform_sources,

@@ -15,6 +15,7 @@ pure_sources = files(
   'governance/electorate.c', 'governance/headcount.c', 'governance/parameter.c', 'governance/rules.c',
   'health/reasons.c', 'health/remedy.c', 'health/verdict.c', 'health/verdict_validators.c',
   'ledger/ledger.c', 'ledger/ledger_proof.c', 'ledger/records.c', 'ledger/replay.c',
+  'state/state_certificate.c', 'state/state_manifest.c',
 )
 common_pure = static_library('common_pure', pure_sources,
   include_directories: root_inc, dependencies: [sodium, msgpack])

@@ -34,3 +34,5 @@ GRANT SELECT ON schema_migration TO apm2_schema_registry;
 GRANT SELECT, UPDATE ON fence TO apm2_schema_registry;
 GRANT SELECT, INSERT, DELETE ON schema_text TO apm2_schema_registry;
 GRANT SELECT ON schema_v1 TO apm2_schema_registry, apm2_read;
+GRANT SELECT, INSERT, UPDATE, DELETE ON state, state_base, state_piece TO apm2_consensus;
+GRANT SELECT ON state_v1, state_base_v1, state_piece_v1 TO apm2_consensus, apm2_read;

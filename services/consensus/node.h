@@ -26,6 +26,7 @@
 #include "services/consensus/replica/replica_host.h"
 #include "services/consensus/roster/roster.h"
 #include "services/consensus/signer/statements.h"
+#include "services/consensus/states/state_loader.h"
 #include "services/consensus/status/status.h"
 #include "services/consensus/verify/verify.h"
 
@@ -35,9 +36,11 @@
 /* What start.c has read from the store so far. */
 struct loaded {
     struct safety_record *record; /* NULL: none */
+    struct state_loader *states;  /* NULL once the state is chosen */
+    uint64_t unsure_height;       /* of the loaded state, if no quorum has certified it; else 0 */
+    uint64_t shown_ms;            /* when the progress was last logged */
     struct tip tip;
-    struct hash roots[EXECUTED_ROOTS]; /* of the newest heights, by height */
-    uint8_t *config;                   /* the tip's proposal, if it changes the validators */
+    uint8_t *config; /* the tip's proposal, if it changes the validators */
     size_t config_size;
     uint8_t *proof;
     size_t proof_size;
@@ -78,6 +81,7 @@ struct node {
     struct payloads payloads;
     struct reads reads;
     struct epochs epochs;
+    struct states states;
     struct syncer sync;
     struct status status;
     struct inviter inviter;
@@ -93,6 +97,8 @@ void node_stop(void *state);
 void node_reload(void *state);
 void node_child_exited(void *state);
 void node_health(void *state, struct health *health);
+/* The replica's settings, which a new replica needs again. */
+void node_configure_replica(struct node *node);
 /* Timers and limits from the settings, again after a reload. */
 void node_configure(struct node *node);
 /* The roster has the validators of a new epoch: tells the parts that count by their places. */
@@ -148,6 +154,8 @@ CONSENSUS_MESSAGES(NODE_HANDLER)
     X(status, status)                                                                              \
     X(validators, status)                                                                          \
     X(namespaces, reads)                                                                           \
+    X(states, status)                                                                              \
+    X(verified, status)                                                                            \
     X(roots, status)                                                                               \
     X(transfer, status)                                                                            \
     X(invite, inviter)                                                                             \

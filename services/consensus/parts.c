@@ -139,6 +139,18 @@ static void connect_epochs(struct node *node, struct epochs *epochs)
     epochs->clients = &node->clients;
 }
 
+static void connect_states(struct node *node, struct states *states)
+{
+    states->env = node->env;
+    states->roster = &node->roster;
+    states->driver = &node->driver;
+    states->replica = node->replica;
+    states->log = &node->log;
+    states->statements = &node->statements;
+    states->peers = &node->peers;
+    states->epochs = &node->epochs;
+}
+
 static void connect_sync(struct node *node, struct syncer *sync)
 {
     sync->roster = &node->roster;
@@ -166,6 +178,7 @@ static void connect_status(struct node *node, struct status *status)
     status->persister = &node->persister;
     status->clients = &node->clients;
     status->epochs = &node->epochs;
+    status->states = &node->states;
     status->sync = &node->sync;
 }
 
@@ -194,6 +207,7 @@ void parts_connect(struct node *node)
     connect_payloads(node, &node->payloads);
     connect_reads(node, &node->reads);
     connect_epochs(node, &node->epochs);
+    connect_states(node, &node->states);
     connect_sync(node, &node->sync);
     connect_status(node, &node->status);
     connect_inviter(node, &node->inviter);
@@ -207,5 +221,6 @@ void parts_connect_store(struct node *node)
     node->clients.store = node->store;
     node->reads.store = node->store;
     node->epochs.store = node->store;
+    node->states.store = node->store;
     node->status.store = node->store;
 }

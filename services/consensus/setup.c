@@ -145,7 +145,8 @@ static void configure_core(struct node *node)
 
     config.set = node->roster.genesis->set;
     config.rules_known = rules_known;
-    config.genesis_root = replica_state_root(node->replica);
+    if (replica_height(node->replica) == 0) /* not at a reload */
+        config.genesis_root = replica_state_root(node->replica);
     config.round_timeout_ms = conf_ms(conf, SETTING_round_timeout);
     config.heartbeat_ms = conf_ms(conf, SETTING_heartbeat);
     config.stall_timeout_ms = conf_ms(conf, SETTING_stall_timeout);
@@ -163,10 +164,16 @@ static uint64_t random_u64(void)
     return value;
 }
 
+void node_configure_replica(struct node *node)
+{
+    replica_set_ledger_share(node->replica, conf_bytes(node->env->conf, SETTING_ledger_per_actor));
+    replica_set_state_interval(node->replica, conf_u64(node->env->conf, SETTING_state_interval));
+}
+
 void node_configure(struct node *node)
 {
     configure_core(node);
-    replica_set_ledger_share(node->replica, conf_bytes(node->env->conf, SETTING_ledger_per_actor));
+    node_configure_replica(node);
     node_share_mempool(node);
 }
 

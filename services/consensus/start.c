@@ -1,5 +1,5 @@
-/* From the stored rows to a running core: replay blocks, reconcile the safety record, start the
- * core. */
+/* From the stored rows to a running core: load a saved state, replay the blocks after it, reconcile
+ * the safety record, start the core. */
 #include "services/consensus/node.h"
 
 #include <limits.h>
@@ -17,6 +17,7 @@
 
 /* How long the signer may take to repair its file at a start. */
 #define REPAIR_TIMEOUT_MS 10000
+#define PROGRESS_MS 2000u
 
 static void fail_load(struct node *node, uint64_t height, const char *why)
 {
@@ -87,6 +88,117 @@ static void keep(struct span bytes, uint8_t **ret_kept, size_t *ret_size)
         memcpy(*ret_kept, bytes.data, bytes.size);
 }
 
+static void set_tip(struct node *node, const struct wire_header *header, const struct hash *id)
+{
+    node->loaded.tip = (struct tip){
+        .rank = header->rank,
+        .block = *id,
+        .height = header->height,
+        .time_ms = header->time_ms,
+        .author = header->author,
+        .handoff = header->handoff,
+        .next_set = header->next_set,
+    };
+}
+
+/* ---- the saved state ---- */
+
+static void on_tip(void *context, uint64_t height)
+{
+    struct node *node = context;
+
+    node->status.stored_height = height;
+    state_loader_tip(node->loaded.states, height);
+}
+
+static void on_state(void *context, const struct ledger_state *row, bool is_base)
+{
+    struct node *node = context;
+
+    state_loader_row(node->loaded.states, row, is_base);
+}
+
+static void on_state_committed(void *context, const struct ledger_committed *row)
+{
+    struct node *node = context;
+
+    state_loader_committed(node->loaded.states, row);
+}
+
+static void on_piece(void *context, struct span piece)
+{
+    struct node *node = context;
+
+    state_loader_piece(node->loaded.states, piece);
+}
+
+static void adopt_replica(struct node *node)
+{
+    node->replica = node->replica_host.replica;
+    node_configure_replica(node);
+    mempool_set_debts(node->mempool, replica_debts(node->replica));
+    parts_connect(node);
+}
+
+/* A point is never a config block, so the core needs no proposal of it. */
+static void begin_at(struct node *node, const struct state_choice *choice)
+{
+    const struct wire_header *header = replica_header(node->replica);
+
+    if (choice->source != SOURCE_GENESIS) {
+        const struct hash id = header_id(header);
+        set_tip(node, header, &id);
+        keep(choice->proof, &node->loaded.proof, &node->loaded.proof_size);
+    }
+    if (choice->source == SOURCE_BASE)
+        states_save(&node->states);
+    recovery_take_up(&node->epochs);
+    node->loaded.unsure_height = choice->is_certified ? 0 : choice->height;
+    node->loaded.shown_ms = clock_mono_ms();
+    node->status.started_from = choice->height;
+}
+
+static struct store_step on_step(void *context)
+{
+    struct node *node = context;
+
+    if (node->loaded.is_failed)
+        return (struct store_step){.kind = STORE_STEP_STOP};
+    const struct store_step step = state_loader_step(node->loaded.states);
+    const struct state_choice *choice = state_loader_choice(node->loaded.states);
+
+    adopt_replica(node);
+    if (step.kind == STORE_STEP_STOP)
+        refuse_newer_rules(node, choice->height, choice->newer_rules);
+    if (step.kind == STORE_STEP_REPLAY) {
+        begin_at(node, choice);
+        state_loader_destroy(&node->loaded.states);
+    }
+    return step;
+}
+
+/* ---- the blocks after it ---- */
+
+/* Either the block or the state that the start began with is wrong. Unless a quorum vouches for
+ * that state, the next start does without it, and so finds out. */
+static void fail_replay(struct node *node, uint64_t height)
+{
+    if (node->loaded.unsure_height != 0)
+        states_discard(&node->states, node->loaded.unsure_height,
+                       "the blocks after it give another state root than the stored one");
+    fail_load(node, height, "executing it again gives a different state root");
+}
+
+static void show_progress(struct node *node, uint64_t height)
+{
+    uint64_t now_ms = clock_mono_ms();
+
+    if (now_ms < node->loaded.shown_ms + PROGRESS_MS)
+        return;
+    node->loaded.shown_ms = now_ms;
+    LOG_INFO("replaying", F_U64("height", height), F_U64("of", node->status.stored_height));
+}
+
 static void on_committed(void *context, const struct store_committed *row)
 {
     struct node *node = context;
@@ -101,22 +213,19 @@ static void on_committed(void *context, const struct store_committed *row)
         fail_load(node, height, "the block's bytes do not match its id");
     else if (proposal.header.rules_version > rules_known)
         refuse_newer_rules(node, height, proposal.header.rules_version);
-    else if (!replica_host_replay(&node->replica_host, &proposal.header, &row->block.bundles,
-                                  &row->state_root))
-        fail_load(node, height, "executing it again gives a different state root");
     if (node->loaded.is_failed)
         return;
+    const struct applied *applied = replica_host_replay(&node->replica_host, &proposal.header,
+                                                        &row->block.bundles, &row->state_root);
+    if (applied == NULL) {
+        fail_replay(node, height);
+        return;
+    }
+    if (applied->is_point)
+        states_save(&node->states);
     recovery_take_up(&node->epochs);
-    node->loaded.tip = (struct tip){
-        .rank = proposal.header.rank,
-        .block = proposal.id,
-        .height = height,
-        .time_ms = proposal.header.time_ms,
-        .author = proposal.header.author,
-        .handoff = proposal.header.handoff,
-        .next_set = proposal.header.next_set,
-    };
-    node->loaded.roots[height % EXECUTED_ROOTS] = row->state_root;
+    set_tip(node, &proposal.header, &proposal.id);
+    show_progress(node, height);
     bool is_config = !hash_is_zero(&proposal.header.next_set);
     keep(is_config ? row->block.proposal : span_of(NULL, 0), &node->loaded.config,
          &node->loaded.config_size);
@@ -235,7 +344,7 @@ static void feed_proof(struct node *node)
 {
     struct commit_proof proof;
 
-    if (node->loaded.proof == NULL ||
+    if (node->loaded.proof_size == 0 ||
         commit_proof_decode(span_of(node->loaded.proof, node->loaded.proof_size), &proof) !=
             CERT_OK ||
         commit_proof_verify(core_set(node->driver.core), &proof) != CERT_OK)
@@ -316,10 +425,12 @@ static void feed_blocks(struct node *node)
 static void restore_roots(struct node *node)
 {
     uint64_t tip = node->loaded.tip.height;
+    struct hash root;
 
-    for (uint64_t back = 0; back < EXECUTED_ROOTS && back < tip; back++)
-        core_restore_root(node->driver.core, tip - back,
-                          &node->loaded.roots[(tip - back) % EXECUTED_ROOTS]);
+    for (uint64_t back = 0; back < EXECUTED_ROOTS && back < tip; back++) {
+        MUST(replica_root_at(node->replica, tip - back, &root));
+        core_restore_root(node->driver.core, tip - back, &root);
+    }
 }
 
 /* In epoch 1: by the key, unless its record is another one now. */
@@ -411,6 +522,7 @@ static void on_loaded(void *context)
     begin_metrics(node);
     peers_begin_watch(&node->peers);
     LOG_INFO("loaded", F_U64("height", node->loaded.tip.height),
+             F_U64("replayed", node->loaded.tip.height - node->status.started_from),
              F_HASH("state_root", &executed.root), F_U64("counter", node->persister.counter));
     driver_tick(&node->driver);
     epochs_give_next(&node->epochs);
@@ -423,10 +535,13 @@ static void on_loaded(void *context)
 
 void start_load(struct node *node)
 {
+    static const struct store_chooser chooser = {on_tip, on_state, on_step, on_state_committed,
+                                                 on_piece};
     struct store_loader loader = {
         .context = node,
         .safety = on_safety,
         .epoch = on_epoch,
+        .chooser = &chooser,
         .committed = on_committed,
         .uncommitted = on_uncommitted,
         .loaded = on_loaded,
@@ -438,5 +553,6 @@ void start_load(struct node *node)
         .time_ms = node->roster.genesis->created_ms,
         .author = VALIDATOR_NONE,
     };
+    node->loaded.states = state_loader_new(&node->states, &node->replica_host);
     store_load(node->store, &loader);
 }

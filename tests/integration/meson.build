@@ -12,6 +12,7 @@ integration_tests = {
   'evidence_store': [['../support/pg.c'], [byzantine_monitor_dep]],
   'store': [['../support/pg.c', '../support/store_rig.c'], [node_dep]],
   'store_journal': [['../support/pg.c', '../support/store_rig.c'], [node_dep]],
+  'state_base': [['../support/pg.c', '../support/store_rig.c'], [node_dep]],
   'feed_columns': [['../support/pg.c'], [entropy_dep]],
   'feed_store': [['../support/pg.c'], [entropy_dep]],
   'store_read': [['../support/pg.c', '../support/store_rig.c'], [node_dep]],

@@ -164,8 +164,8 @@ static void load_done(void *context)
 
 void rig_load(struct rig *rig)
 {
-    store_load(rig->store, &(struct store_loader){rig, load_safety, load_epoch, load_committed,
-                                                  load_uncommitted, load_done});
+    store_load(rig->store, &(struct store_loader){rig, load_safety, load_epoch, NULL,
+                                                  load_committed, load_uncommitted, load_done});
 }
 
 void rig_migrate(const struct pg *pg, const char *database)

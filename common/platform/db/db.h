@@ -106,7 +106,7 @@ struct db_statements {
     const struct db_statement *list;
     uint32_t n;
 };
-#define DB_SHARED_MAX 3u
+#define DB_SHARED_MAX 8u
 
 /* One statement with its parameters, whose bytes are borrowed. With it, a module that owns some SQL
  * lets its caller choose the connection: db_send, or db_console_query. */

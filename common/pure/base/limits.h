@@ -88,6 +88,11 @@
 /* Bytes of blocks to read for one answer: a frame, less what wraps them. */
 #define RANGE_ANSWER_READ_MAX (FRAME_BYTES_MAX - 512u * KIB)
 
+/* Saved states: one piece, the pieces of one state, and the states that one report signs. */
+#define STATE_PIECE_BYTES (1u * MIB)
+#define STATE_PIECES_MAX 16384u
+#define STATE_VOTES_MAX 8u
+
 /* The data plane. A chunk holds the records up to one signed head at least, so a head is
  * signed before its records exceed CHUNK_BYTES_MAX. */
 #define OBSERVATION_BYTES_MAX (64u * KIB)

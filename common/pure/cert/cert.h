@@ -161,6 +161,10 @@ enum cert_verdict checkpoint_verify(const struct validator_set *set,
  * QC of the root is needed, and verifies without signatures. */
 struct qc qc_of_root(const struct validator_set *set);
 
+/* A quorum of the set has signed the statement. `sigs` stand at their signer's index. */
+enum cert_verdict quorum_verify(const struct validator_set *set, uint64_t signers,
+                                const struct sig *sigs, struct span statement);
+
 enum cert_verdict qc_verify(const struct validator_set *set, const struct qc *qc);
 /* The same verdict for less work: `known` was verified, so signatures that stand in it byte for
  * byte are not checked again. That both certify the same block is not enough: the bytes are
@@ -189,6 +193,11 @@ enum cert_verdict cc_decode(struct span bytes, struct cc *ret_cc);
 enum cert_verdict tc_decode(struct span bytes, struct tc *ret_tc);
 enum cert_verdict entry_decode(struct span bytes, struct entry *ret_entry);
 enum cert_verdict commit_proof_decode(struct span bytes, struct commit_proof *ret_proof);
+
+/* The signatures of the signers in a row, lowest bit first. Returns their length. */
+size_t sigs_pack(uint64_t signers, const struct sig *sigs, uint8_t *out);
+/* `bytes` holds as many signatures as `signers` has bits. */
+void sigs_unpack(uint64_t signers, const uint8_t *bytes, struct sig *sigs);
 
 /* Digest of the encoded form, as headers cite it. Zero for ENTRY_NONE. */
 struct hash qc_digest(const struct qc *qc);

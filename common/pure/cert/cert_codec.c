@@ -13,7 +13,7 @@ static size_t n_bits(uint64_t signers)
     return (size_t)__builtin_popcountll(signers);
 }
 
-static size_t sigs_pack(uint64_t signers, const struct sig *sigs, uint8_t *out)
+size_t sigs_pack(uint64_t signers, const struct sig *sigs, uint8_t *out)
 {
     size_t size = 0;
 
@@ -26,8 +26,7 @@ static size_t sigs_pack(uint64_t signers, const struct sig *sigs, uint8_t *out)
     return size;
 }
 
-/* `bytes` holds as many signatures as `signers` has bits. */
-static void sigs_unpack(uint64_t signers, const uint8_t *bytes, struct sig *sigs)
+void sigs_unpack(uint64_t signers, const uint8_t *bytes, struct sig *sigs)
 {
     for (uint32_t i = 0; i < VALIDATORS_MAX; i++) {
         if ((signers >> i & 1) == 0)

@@ -120,6 +120,14 @@ static enum cert_verdict sigs_verify(const struct validator_set *set, uint64_t s
     return CERT_OK;
 }
 
+enum cert_verdict quorum_verify(const struct validator_set *set, uint64_t signers,
+                                const struct sig *sigs, struct span statement)
+{
+    enum cert_verdict verdict = signers_verify(set, signers);
+
+    return verdict == CERT_OK ? sigs_verify(set, signers, sigs, statement) : verdict;
+}
+
 /* The signers whose signatures on the same statement are the same bytes in both. */
 static uint64_t shared_signers(const struct qc *qc, const struct qc *known)
 {
@@ -179,12 +187,9 @@ enum cert_verdict cc_verify(const struct validator_set *set, const struct cc *cc
     if (!is_block_rank(cc->rank))
         return CERT_INCONSISTENT;
 
-    enum cert_verdict verdict = signers_verify(set, cc->signers);
-    if (verdict != CERT_OK)
-        return verdict;
     const struct wire_commit_vote vote = {.rank = cc->rank, .block = cc->block};
     size_t size = statement_commit_vote(&set->chain, &vote, statement);
-    return sigs_verify(set, cc->signers, cc->sigs, span_of(statement, size));
+    return quorum_verify(set, cc->signers, cc->sigs, span_of(statement, size));
 }
 
 /* One signer's Timeout inside a TC, without its signature. */

@@ -16,6 +16,9 @@
 /* From these rules on a recovery expires, may seat new keys, and raises all tokens (EPOCH 7). */
 #define RULES_RECOVERY 3u
 
+/* A program that knows these rules also certifies saved states, under any rules in force. */
+#define RULES_STATES_KNOWN 3u
+
 extern const uint64_t rules_known;
 
 #endif

@@ -86,6 +86,9 @@ struct facts {
     bool lacks_journal;    /* this node: its votes wait for the database */
     const char *full_disk; /* this node: a directory that it writes to, where no room is left */
     uint64_t height, tip_height;
+    uint64_t stored_height;    /* up to which a start replays; 0: not known yet */
+    uint64_t differing;        /* validators whose saved state is not this node's, a bit each */
+    uint64_t differing_height; /* where that was seen last */
     uint64_t other_recovery;   /* T0 signed two for this epoch, and the node follows one; 0: no */
     bool has_expired_recovery; /* the node follows one that got no block in time */
     bool is_paused;            /* by an operator, for a recovery */

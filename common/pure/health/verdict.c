@@ -229,7 +229,13 @@ static void judge_position(const struct facts *facts, struct verdict *verdict)
 {
     const char *self = facts->validators[facts->self].id;
 
-    if (facts->is_loading)
+    if (facts->is_loading && facts->stored_height > 0)
+        reason_ask(reason_add(verdict, LEVEL_DEGRADED,
+                              "%s is starting: it loads what is stored, at height %" PRIu64
+                              " of %" PRIu64,
+                              self, facts->height, facts->stored_height),
+                   facts, "consensus why");
+    else if (facts->is_loading)
         reason_ask(
             reason_add(verdict, LEVEL_DEGRADED, "%s is starting: it loads what is stored", self),
             facts, "consensus why");
@@ -238,6 +244,23 @@ static void judge_position(const struct facts *facts, struct verdict *verdict)
                               "%s is behind: at height %" PRIu64 " of %" PRIu64, self,
                               facts->height, facts->tip_height),
                    facts, "sync status");
+}
+
+/* At most f validators lie. If more of them differ, an honest one has another state. */
+static void judge_states(const struct facts *facts, struct verdict *verdict)
+{
+    uint32_t n = (uint32_t)__builtin_popcountll(facts->differing);
+    char others[32] = "";
+
+    if (n == 0)
+        return;
+    if (n > 1)
+        (void)snprintf(others, sizeof(others), " and %" PRIu32 " more", n - 1);
+    reason_ask(reason_add(verdict, n > faulty_max(facts->n) ? LEVEL_CRITICAL : LEVEL_DEGRADED,
+                          "at height %" PRIu64 " the state of %s differs from that of %s%s",
+                          facts->differing_height, facts->validators[facts->self].id,
+                          facts->validators[__builtin_ctzll(facts->differing)].id, others),
+               facts, "ledger states");
 }
 
 static void judge_disk(const struct facts *facts, struct verdict *verdict)
@@ -430,6 +453,7 @@ void verdict_reach(const struct facts *facts, struct verdict *ret_verdict)
         judge_recoveries(facts, &verdict);
         judge_awaited_recovery(facts, &verdict);
         judge_branch(facts, &verdict);
+        judge_states(facts, &verdict);
         judge_seat(facts, &verdict);
         if (facts->is_loading || !judge_outsider(facts, &verdict))
             judge_cluster(facts, &verdict);

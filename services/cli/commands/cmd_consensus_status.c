@@ -54,22 +54,43 @@ static bool is_judged(const json_t *status)
 /* Once a newer version is known to somebody, who is awaited? */
 static void print_rules(const json_t *status)
 {
-    const json_t *lacking = json_object_get(status, "rules_next_unknown_to"), *id = NULL;
     unsigned long long next = json_u64(status, "rules_next");
-    char names[ID_BYTES_MAX * 4] = "";
-    size_t i = 0, size = 0;
+    char names[ID_BYTES_MAX * 4];
 
     if (next == 0)
         return;
-    json_array_foreach(lacking, i, id)
-    {
-        int n = snprintf(names + size, sizeof(names) - size, "%s%s", i > 0 ? ", " : "",
-                         json_string_value(id));
-        size += n > 0 && size + (size_t)n < sizeof(names) ? (size_t)n : 0;
-    }
+    names_text(json_object_get(status, "rules_next_unknown_to"), names, sizeof(names));
     print_field("rules", "%llu; %llu is known to all%s%s",
                 (unsigned long long)json_u64(status, "rules_version"), next,
                 names[0] != 0 ? " but " : "", names);
+}
+
+/* Of a node that has saved nothing yet there is nothing to say. */
+static void print_saved(const json_t *saved)
+{
+    unsigned long long height = json_u64(saved, "saved_height");
+    unsigned long long certified = json_u64(saved, "certified_height");
+
+    if (certified > 0)
+        print_field("saved state", "height %llu; certified at %llu", height, certified);
+    else if (height > 0)
+        print_field("saved state", "height %llu; none is certified", height);
+    if (json_text(saved, "save_error")[0] != 0)
+        print_field(height > 0 ? "" : "saved state", "the last attempt failed: %s",
+                    json_text(saved, "save_error"));
+}
+
+static void print_verified(const json_t *verified)
+{
+    uint64_t whole_ms = json_u64(verified, "whole_ms"), now_ms = clock_wall_ms();
+    unsigned long long height = json_u64(verified, "height");
+    char age[32];
+
+    age_text(now_ms > whole_ms ? now_ms - whole_ms : 1, age);
+    if (json_u64(verified, "damaged_ms") != 0)
+        print_field("ledger", "DAMAGED at height %llu, by the last verify-chain", height);
+    else if (whole_ms != 0)
+        print_field("ledger", "verified up to height %llu, %s", height, age);
 }
 
 static void print_position(const json_t *status)
@@ -98,6 +119,8 @@ static void print_position(const json_t *status)
     print_field("last_committed_hash", "%.*s", DIGEST_SHOWN,
                 json_text(status, "last_committed_hash"));
     print_field("state_root", "%.*s", DIGEST_SHOWN, json_text(status, "state_root"));
+    print_saved(json_object_get(status, "saved_states"));
+    print_verified(json_object_get(status, "verified"));
     uint64_t pending = json_u64(status, "pending");
     print_field("pending", "%llu bundle%s", (unsigned long long)pending, pending == 1 ? "" : "s");
 }

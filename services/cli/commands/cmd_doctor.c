@@ -16,6 +16,7 @@ static void examine(struct doctor *doctor)
     doctor_ports(doctor);
     doctor_database(doctor);
     doctor_backup(doctor);
+    doctor_states(doctor);
     doctor_observations(doctor);
 }
 

@@ -10,6 +10,7 @@
 #include "services/cli/lease/lease_text.h"
 #include "services/cli/ledger/ledger_advice.h"
 #include "services/cli/ledger/verify_height.h"
+#include "services/cli/ledger/verify_note.h"
 #include "services/cli/line/parse_value.h"
 
 #define PROGRESS_BLOCKS 500u
@@ -138,6 +139,18 @@ static int check_file(const struct invocation *invocation, const char *path)
     return 0;
 }
 
+/* Damage counts wherever it was found, and a good result only if everything was checked. */
+static void note_result(const struct invocation *invocation, const struct cluster_node *node,
+                        enum apm_err err, uint64_t height)
+{
+    bool is_whole =
+        invocation->option[OPTION_namespace] == NULL && !has_option(invocation, OPTION_new);
+    bool is_damaged = err == APM_ERR_CORRUPT || err == APM_ERR_DB_DAMAGED;
+
+    if (invocation->option[OPTION_from_db] == NULL && (is_damaged || (err == APM_OK && is_whole)))
+        verify_note(node, is_damaged, height);
+}
+
 int cmd_ledger_verify_chain(const struct invocation *invocation)
 {
     if (invocation->n_args == 1)
@@ -186,6 +199,8 @@ int cmd_ledger_verify_chain(const struct invocation *invocation)
     err = ledger_advise(err, &why, &error);
     if (err == APM_OK && invocation->option[OPTION_from_db] == NULL)
         err = verify_height(&node, &setup, &finding, &executed, &error);
+    if (genesis != NULL)
+        note_result(invocation, &node, err, err == APM_OK ? totals.blocks : finding.height);
     char source[ID_BYTES_MAX + 1] = "--from-db"; /* a connection string may hold a password */
     if (conf != NULL && invocation->option[OPTION_from_db] == NULL)
         (void)snprintf(source, sizeof(source), "%s", conf_str(conf, SETTING_node));

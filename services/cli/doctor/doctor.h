@@ -52,6 +52,7 @@ void doctor_names(struct doctor *doctor);
 void doctor_ports(struct doctor *doctor);
 void doctor_database(struct doctor *doctor);
 void doctor_backup(struct doctor *doctor);
+void doctor_states(struct doctor *doctor);
 void doctor_observations(struct doctor *doctor);
 
 #endif

@@ -154,3 +154,16 @@ void age_text(uint64_t age_ms, char out[32])
     else
         (void)snprintf(out, 32, "%lluh ago", (unsigned long long)(s / 3600));
 }
+
+void names_text(const json_t *names, char *out, size_t capacity)
+{
+    size_t size = 0;
+
+    out[0] = 0;
+    for (size_t i = 0; i < json_array_size(names) && size < capacity; i++) {
+        const char *name = json_string_value(json_array_get(names, i));
+        int n = snprintf(out + size, capacity - size, "%s%s", i > 0 ? ", " : "",
+                         name != NULL ? name : "");
+        size += n > 0 ? (size_t)n : 0;
+    }
+}

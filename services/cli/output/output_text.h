@@ -50,6 +50,9 @@ bool json_flag(const json_t *object, const char *name);
 #define SCALAR_BYTES 80u
 void scalar_text(const json_t *value, char out[SCALAR_BYTES]);
 
+/* A list of strings as "n1, n2"; "" if it is empty. Cut to fit. */
+void names_text(const json_t *names, char *out, size_t capacity);
+
 /* "just now", "4m ago" for milliseconds since; "-" for 0. */
 void age_text(uint64_t age_ms, char out[32]);
 

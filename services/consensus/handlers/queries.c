@@ -55,6 +55,8 @@ const struct admin_query node_queries[] = {
     {"validators", "the validators and who leads", answer_validators, NULL},
     {"namespaces", "the namespaces, and how much stands in them", answer_namespaces, NULL},
     {"roots", "the root capabilities of a namespace", answer_roots, NULL},
+    {"states", "the saved states, and which validators agree with them", answer_states, NULL},
+    {"verified", "takes the result of a check of the whole ledger", answer_verified, NULL},
     {"parameters", "the parameters of genesis as they are now", answer_parameters, NULL},
     {"siblings", "takes what the metrics exporter says of this node's other services",
      answer_siblings, NULL},

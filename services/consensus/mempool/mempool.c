@@ -24,6 +24,11 @@ struct mempool_limits mempool_limits_default(void)
     };
 }
 
+void mempool_set_debts(struct mempool *pool, const struct debts *debts)
+{
+    pool->debts = debts;
+}
+
 struct mempool *mempool_new(const struct mempool_limits *limits, const struct debts *debts,
                             const struct slot_seed *seed)
 {

@@ -55,6 +55,8 @@ struct mempool_limits {
  * eighth, no validator more than a quarter. */
 struct mempool_limits mempool_limits_default(void);
 
+/* The replica has moved, before any bundle came: borrows its debts in place of the first ones. */
+void mempool_set_debts(struct mempool *pool, const struct debts *debts);
 /* Borrows `debts`, by which it refuses signers that have used up their share of the ledger. */
 struct mempool *mempool_new(const struct mempool_limits *limits, const struct debts *debts,
                             const struct slot_seed *seed);

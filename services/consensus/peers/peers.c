@@ -118,7 +118,8 @@ bool peers_may_be_checked(struct peers *peers, uint32_t from, enum wire_id id)
 {
     bool is_signed = id == WIRE_proposal || id == WIRE_vote || id == WIRE_commit_vote ||
                      id == WIRE_timeout || id == WIRE_certificate || id == WIRE_checkpoint ||
-                     id == WIRE_position_answer || id == WIRE_rank_answer;
+                     id == WIRE_position_answer || id == WIRE_rank_answer ||
+                     id == WIRE_state_report;
 
     if (!is_signed || check_budget_allows(&peers->checks, from, clock_mono_ms()))
         return true;

@@ -153,20 +153,23 @@ struct replica_block replica_host_block(const struct wire_header *header,
                                   (int64_t)clock_mono_ms() - (age_ms > 0 ? age_ms : 0)};
 }
 
-bool replica_host_replay(struct replica_host *host, const struct wire_header *header,
-                         const struct blobs *bundles, const struct hash *state_root)
+const struct applied *replica_host_replay(struct replica_host *host,
+                                          const struct wire_header *header,
+                                          const struct blobs *bundles,
+                                          const struct hash *state_root)
 {
     struct bundle_view *views = mem_new(bundles->n + 1, sizeof(*views));
     size_t cursor = 0;
     struct span bytes;
+    const struct applied *applied = NULL;
     bool is_good = true;
 
     for (uint32_t i = 0; is_good && blobs_next(bundles, &cursor, &bytes); i++)
         is_good = bundle_parse(bytes, &host->chain, &views[i]) == BUNDLE_OK;
     if (is_good) {
         const struct replica_block block = replica_host_block(header, views, bundles->n);
-        is_good = hash_eq(&replica_apply(host->replica, &block)->executed->state_root, state_root);
+        applied = replica_apply(host->replica, &block);
     }
     free(views);
-    return is_good;
+    return applied != NULL && hash_eq(&applied->executed->state_root, state_root) ? applied : NULL;
 }

@@ -36,9 +36,11 @@ bool replica_host_restore_debts(struct replica_host *host, struct span items);
 struct replica_block replica_host_block(const struct wire_header *header,
                                         const struct bundle_view *bundles, uint32_t n_bundles);
 
-/* Applies the next stored block. False: a bundle is malformed, or the result is not the recorded
+/* Applies the next stored block. NULL: a bundle is malformed, or the result is not the recorded
  * state root. The replica is of no use after that. */
-bool replica_host_replay(struct replica_host *host, const struct wire_header *header,
-                         const struct blobs *bundles, const struct hash *state_root);
+const struct applied *replica_host_replay(struct replica_host *host,
+                                          const struct wire_header *header,
+                                          const struct blobs *bundles,
+                                          const struct hash *state_root);
 
 #endif

@@ -57,6 +57,8 @@ static void set_gauges(struct status *status, uint64_t now_ms)
     metric_set(metrics, METRIC_pending_transactions, size.bundles);
     metric_set(metrics, METRIC_pg_up, store_is_up(status->store));
     set_table_gauges(status);
+    saved_set_gauges(status);
+    verified_set_gauges(status);
     show_status(status, &verdict);
     status->gauges_ms = now_ms;
 }

@@ -93,6 +93,8 @@ void status_start(struct status *status)
     status->host = supervisor_host();
     status->was_db_up = true;
     status->db_grace_ms = clock_mono_ms() + DATABASE_GRACE_MS;
+    verified_start(status);
+    verified_set_gauges(status);
 }
 
 void status_note_start(struct status *status, enum safety_start_reason reason)
@@ -380,6 +382,11 @@ void status_judge(const struct status *status, struct verdict *ret_verdict)
     if (status->roster->self >= facts.n)
         describe_validator(status, status->roster->self, now_ms,
                            &facts.validators[status->roster->self]);
+    facts.differing = state_book_differing(&status->states->book, &facts.differing_height);
+    if (facts.is_loading) {
+        facts.height = replica_height(status->replica);
+        facts.stored_height = status->stored_height;
+    }
     add_history(status, &facts);
     add_siblings(status, now_ms, &facts);
     memcpy(facts.crashes, status->crashes, sizeof(facts.crashes));
@@ -397,8 +404,12 @@ void status_health(const struct status *status, struct health *health)
 
     status_judge(status, &verdict);
     bool works = verdict.working & (UINT64_C(1) << status->roster->self);
-    health_add(health, "loaded", status->driver->phase != NODE_LOADING, "%s",
-               status->driver->phase == NODE_LOADING ? "replaying stored blocks" : "replayed");
+    if (status->driver->phase == NODE_LOADING)
+        health_add(health, "loaded", false, "replaying stored blocks: height %llu of %llu",
+                   (unsigned long long)replica_height(status->replica),
+                   (unsigned long long)status->stored_height);
+    else
+        health_add(health, "loaded", true, "replayed");
     health_add(health, "database", store_is_up(status->store), "%s", store_detail(status->store));
     health_add(health, "quorum", verdict.n_working >= verdict.quorum && verdict.quorum > 0,
                "%u of %u validators work, %u are needed", verdict.n_working,

@@ -23,6 +23,7 @@
 #include "services/consensus/replica/replica.h"
 #include "services/consensus/roster/roster.h"
 #include "services/consensus/signer/signer.h"
+#include "services/consensus/states/states.h"
 #include "services/consensus/status/trace.h"
 #include "services/consensus/status/vote_strip.h"
 #include "services/consensus/store/block_pool.h"
@@ -41,6 +42,15 @@ struct sibling_report {
     } services[SERVICES_MAX];
 };
 
+/* What `apm2 ledger verify-chain` has found. Times are of the wall clock; 0: never. */
+struct verified {
+    struct hash chain;
+    uint64_t since_ms;   /* when this node began to note it */
+    uint64_t whole_ms;   /* the last check that found no damage */
+    uint64_t damaged_ms; /* the last check, if it found damage */
+    uint64_t height;     /* the first bad one then, or else the last that was checked */
+};
+
 struct status {
     /* Borrowed. */
     const struct service_env *env;
@@ -57,10 +67,14 @@ struct status {
     const struct persister *persister;
     const struct clients *clients;
     const struct epochs *epochs;
+    const struct states *states;
     const struct syncer *sync;
 
     enum host_kind host; /* how the node is run */
     enum safety_start_reason start_reason;
+    uint64_t started_from;  /* the height of the state that the start loaded; 0: genesis */
+    uint64_t stored_height; /* up to which the start replays */
+    struct verified verified;
     struct sibling_report siblings;
     struct crash_facts crashes[SERVICES_MAX];
     uint64_t crashes_due_ms; /* when they are read again */
@@ -108,6 +122,17 @@ bool gauges_turn(struct status *status, uint64_t now_ms);
 uint64_t gauges_deadline(const struct status *status);
 /* For the metrics of single validators, again in each epoch. */
 void gauges_name_validators(struct status *status);
+
+/* ---- saved.c: the saved states; verified.c: the last check of the old blocks ---- */
+
+void saved_add_json(const struct status *status, json_t *body);
+void saved_set_gauges(const struct status *status);
+enum apm_err query_states(const struct status *status, struct span args, struct buf *ret_body);
+
+void verified_start(struct status *status);
+void verified_add_json(const struct status *status, json_t *body);
+void verified_set_gauges(const struct status *status);
+enum apm_err query_verified(struct status *status, struct span args, struct buf *ret_body);
 
 /* ---- notes.c: actions of the core that only inform ---- */
 

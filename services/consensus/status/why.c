@@ -197,7 +197,9 @@ static void explain_wait(const struct status *status, const struct core_waiting 
     status_judge(status, &verdict);
     advise(&verdict, cause);
     if (status->driver->phase == NODE_LOADING) {
-        say(cause, "start", "starting: stored blocks are being replayed");
+        say(cause, "start", "starting: stored blocks are being replayed, at height %llu of %llu",
+            (unsigned long long)replica_height(status->replica),
+            (unsigned long long)status->stored_height);
     } else if (verdict.n_working < verdict.quorum) {
         cause->since_ms = silent != 0 ? silent_ms : 0;
         wait_for_quorum(status, all_of(status) & ~verdict.working, cause);

@@ -27,6 +27,7 @@
 
 #include <poll.h>
 
+#include "common/platform/ledger/ledger_state.h"
 #include "common/pure/base/err.h"
 #include "common/pure/wire/wire.h"
 
@@ -78,6 +79,9 @@ void store_watch_journal(struct store *store, uint64_t now_ms);
 bool store_is_up(const struct store *store);
 const char *store_detail(const struct store *store);
 
+/* The epoch of the fence, for writes on another connection; 0 before the first connection. */
+uint64_t store_fence(const struct store *store);
+
 /* ---- blocks ---- */
 
 /* A block as received. To write: bundles.items, or bundles.raw as decoded. Read
@@ -110,13 +114,37 @@ struct store_safety {
     struct span record;
 };
 
+/* What the owner needs next to choose and load a saved state. */
+struct store_step {
+    enum store_step_kind {
+        STORE_STEP_COMMITTED, /* the row of table `committed` at `height` */
+        STORE_STEP_PIECE,     /* piece `number` of `state` */
+        STORE_STEP_REPLAY,    /* it has chosen: the blocks above `height` */
+        STORE_STEP_STOP,      /* it has given up, and is told nothing more */
+    } kind;
+    uint64_t height;
+    struct hash state;
+    uint32_t number;
+};
+
+/* After a lost connection `step` is asked again without an answer in between. */
+struct store_chooser {
+    void (*tip)(void *context, uint64_t height);
+    /* The base first. One that cannot be read comes as an empty row. */
+    void (*state)(void *context, const struct ledger_state *row, bool is_base);
+    struct store_step (*step)(void *context);
+    void (*committed)(void *context, const struct ledger_committed *row); /* NULL: there is none */
+    void (*piece)(void *context, struct span piece); /* empty: missing or unreadable */
+};
+
 /* What the node learns at its start, in this order. The proofs of epochs come by epoch. The
- * committed blocks come oldest first, from height 1, a few MiB at a time, and the loop runs in
- * between. Then come the blocks above the tip, by rank. Any callback may be NULL. */
+ * committed blocks come oldest first, from above the chosen state, a few MiB at a time, and the
+ * loop runs in between. Then come the blocks above the tip, by rank. Any callback may be NULL. */
 struct store_loader {
     void *context;
     void (*safety)(void *context, const struct store_safety *safety);
     void (*epoch)(void *context, uint64_t epoch, struct span proof);
+    const struct store_chooser *chooser; /* NULL: the blocks come from height 1 */
     void (*committed)(void *context, const struct store_committed *row);
     void (*uncommitted)(void *context, const struct store_block *block);
     void (*loaded)(void *context);
@@ -174,6 +202,13 @@ struct store_commit_row {
  * deleted with it. Repeating rows that stand already is harmless. */
 bool store_can_commit(const struct store *store);
 void store_commit(struct store *store, const struct store_commit_row *rows, uint32_t n_rows);
+
+/* One writing statement that the store has prepared, between the transactions of store_commit. It
+ * has to be short, and to check the fence itself. `done` is called once: OK means durable. After an
+ * error the outcome is unknown, and the store has to connect again, so wait before a repetition. */
+typedef void store_ran(void *context, enum apm_err err, uint64_t n_changed);
+bool store_can_run(const struct store *store);
+void store_run(struct store *store, struct db_query query, store_ran *done, void *context);
 
 /* ---- reads ---- */
 

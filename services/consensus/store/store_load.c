@@ -1,6 +1,7 @@
 /*
  * Reads what a starting node needs: the chain is checked and the journal replayed, then the
- * safety record, the committed blocks, and the blocks above them.
+ * safety record, the proofs of epochs, a saved state, the committed blocks after it, and the blocks
+ * above them.
  *
  * A few MiB in each query, so that memory stays bounded and the loop keeps running. After a
  * lost connection the present query is repeated, and no row is reported twice.
@@ -98,7 +99,7 @@ static void on_epochs(void *context, enum apm_err err, const struct db_rows *row
             load->loader.epoch(load->loader.context, epoch, proof);
     }
     if (db_rows_n(rows) == 0)
-        load->phase = LOAD_COMMITTED;
+        load->phase = load->loader.chooser != NULL ? LOAD_TIP : LOAD_COMMITTED;
     load_resume(store);
 }
 
@@ -106,6 +107,94 @@ static void ask_epochs(struct store *store)
 {
     db_send(store->reader, ledger_read_epochs(store->load.next_epoch), on_epochs, store);
     db_flush(store->reader);
+}
+
+/* ---- the saved state ---- */
+
+static void ask(struct store *store, struct db_query query, db_done *done)
+{
+    if (!db_is_up(store->reader))
+        return;
+    db_send(store->reader, query, done, store);
+    db_flush(store->reader);
+}
+
+static void on_first_tip(void *context, enum apm_err err, const struct db_rows *rows)
+{
+    struct store *store = context;
+    const struct store_loader *loader = &store->load.loader;
+    if (!is_answered(store, err))
+        return;
+    loader->chooser->tip(loader->context, ledger_read_tip_of(rows));
+    go_on(store, LOAD_BASE);
+}
+
+/* A start can do without a saved state that PostgreSQL cannot read. That failure ends the
+ * connection, and the next one goes on. */
+static void on_states(void *context, enum apm_err err, const struct db_rows *rows)
+{
+    struct store *store = context;
+    const struct store_loader *loader = &store->load.loader;
+    bool is_base = store->load.phase == LOAD_BASE;
+
+    if (err != APM_OK && err != APM_ERR_DB_DAMAGED)
+        return;
+    if (err == APM_ERR_DB_DAMAGED)
+        loader->chooser->state(loader->context, &(struct ledger_state){0}, is_base);
+    for (uint32_t i = 0; err == APM_OK && i < db_rows_n(rows); i++) {
+        const struct ledger_state row = ledger_state_of(rows, i);
+        loader->chooser->state(loader->context, &row, is_base);
+    }
+    store->load.phase = is_base ? LOAD_STATES : LOAD_CHOICE;
+    if (err == APM_OK)
+        load_resume(store);
+}
+
+static void on_state_committed(void *context, enum apm_err err, const struct db_rows *rows)
+{
+    struct store *store = context;
+    const struct store_loader *loader = &store->load.loader;
+    struct ledger_committed row;
+    if (!is_answered(store, err))
+        return;
+    loader->chooser->committed(loader->context,
+                               ledger_state_committed_of(rows, &row) ? &row : NULL);
+    load_resume(store);
+}
+
+static void on_piece(void *context, enum apm_err err, const struct db_rows *rows)
+{
+    struct store *store = context;
+    const struct store_loader *loader = &store->load.loader;
+
+    if (err == APM_ERR_DB_DAMAGED)
+        loader->chooser->piece(loader->context, span_of(NULL, 0));
+    if (err != APM_OK)
+        return;
+    loader->chooser->piece(loader->context, ledger_state_piece_of(rows));
+    load_resume(store);
+}
+
+static void take_step(struct store *store)
+{
+    const struct store_loader *loader = &store->load.loader;
+    const struct store_step step = loader->chooser->step(loader->context);
+
+    switch (step.kind) {
+    case STORE_STEP_COMMITTED:
+        ask(store, ledger_state_committed(step.height), on_state_committed);
+        break;
+    case STORE_STEP_PIECE:
+        ask(store, ledger_state_piece(&step.state, step.number), on_piece);
+        break;
+    case STORE_STEP_REPLAY:
+        store->load.next_height = step.height + 1;
+        go_on(store, LOAD_COMMITTED);
+        break;
+    case STORE_STEP_STOP:
+        store->load.phase = LOAD_DONE;
+        break;
+    }
 }
 
 /* ---- committed blocks ---- */
@@ -210,6 +299,18 @@ void load_resume(struct store *store)
     case LOAD_EPOCHS:
         if (db_is_up(store->reader))
             ask_epochs(store);
+        break;
+    case LOAD_TIP:
+        ask(store, ledger_read_tip(), on_first_tip);
+        break;
+    case LOAD_BASE:
+        ask(store, ledger_state_base(), on_states);
+        break;
+    case LOAD_STATES:
+        ask(store, ledger_state_list(), on_states);
+        break;
+    case LOAD_CHOICE:
+        take_step(store);
         break;
     case LOAD_COMMITTED:
         if (db_is_up(store->reader))

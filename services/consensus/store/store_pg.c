@@ -9,7 +9,7 @@
 #include "common/pure/base/must.h"
 
 #define FENCE LEDGER_FENCE
-#define SCHEMA_MIN 8u /* fence.journal */
+#define SCHEMA_MIN 11u /* saved states */
 
 static const struct db_statement statements[STORE_STATEMENTS] = {
     [STORE_GET_SAFETY] = {"get_safety",
@@ -88,7 +88,8 @@ struct store *store_new(const struct store_config *config, const struct store_ev
         .node = config->node,
         .statements = statements,
         .n_statements = STORE_STATEMENTS,
-        .shared = {&ledger_chain_statements, &ledger_read_statements, &ledger_write_statements},
+        .shared = {&ledger_chain_statements, &ledger_read_statements, &ledger_write_statements,
+                   &ledger_state_statements},
         .schema_min = SCHEMA_MIN,
         .timeout_ms = config->timeout_ms,
         .seed = config->seed,
@@ -123,6 +124,11 @@ void store_destroy(struct store **store)
 bool store_is_up(const struct store *store)
 {
     return db_group_is_up(&store->group);
+}
+
+uint64_t store_fence(const struct store *store)
+{
+    return db_fence_epoch(store->writer);
 }
 
 const char *store_detail(const struct store *store)

@@ -2,7 +2,7 @@
  * store_state - what the store's files share; nobody else includes it.
  *
  * Three connections, so that none waits for another: store_persist.c writes on `writer`,
- * store_commit.c on `projector`, store_read.c and store_load.c read on `reader`.
+ * store_commit.c and store_run.c on `projector`, store_read.c and store_load.c read on `reader`.
  * store_pg.c owns the connections. The SQL for blocks is in common/platform/ledger.
  */
 #ifndef APM2_STORE_STATE_H
@@ -72,6 +72,15 @@ struct commit {
     struct ledger_batch batch;
 };
 
+/* ---- the statement of store_run in flight ---- */
+
+struct side_write {
+    store_ran *done; /* NULL: there is none */
+    void *context;
+    enum apm_err err;
+    uint64_t n_changed;
+};
+
 /* ---- the epoch's proof in flight ---- */
 
 struct epoch_write {
@@ -96,6 +105,10 @@ enum load_phase {
     LOAD_SAFETY,
     /* on the reader */
     LOAD_EPOCHS,
+    LOAD_TIP,
+    LOAD_BASE,
+    LOAD_STATES,
+    LOAD_CHOICE,
     LOAD_COMMITTED,
     LOAD_UNCOMMITTED,
     LOAD_DONE,
@@ -122,6 +135,7 @@ struct store {
 
     struct persist persist;
     struct commit commit;
+    struct side_write side;
     struct epoch_write epoch;
     struct read_slot reads[STORE_READS_MAX];
     struct load load;

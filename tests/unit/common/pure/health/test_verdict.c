@@ -156,6 +156,17 @@ static void without_journal(void)
     facts.lacks_journal = true;
 }
 
+static void one_state_differs(void)
+{
+    facts.differing = 1u << 3;
+    facts.differing_height = 70;
+}
+
+static void two_states_differ(void)
+{
+    facts.differing = 3u << 1;
+}
+
 static void crashed_thrice(void)
 {
     facts.crashes[0] = (struct crash_facts){"consensus", 3};
@@ -220,6 +231,12 @@ static const struct row {
     {"paused", paused, LEVEL_CRITICAL, {"n1 is paused"}, "recover"},
     {"expired", after_expired_recovery, LEVEL_CRITICAL, {"recovery that expired"}, "recover"},
     {"no journal", without_journal, LEVEL_DEGRADED, {"n1 cannot write its journal"}, "journalctl"},
+    {"a state",
+     one_state_differs,
+     LEVEL_DEGRADED,
+     {"70 the state of n1 differs from that of n4"},
+     "ledger states"},
+    {"two states", two_states_differ, LEVEL_CRITICAL, {"n2 and 1 more"}, "ledger states"},
     {"a few crashes", crashed_thrice, LEVEL_HEALTHY, {NULL}, NULL},
     {"crash loop", crash_loop, LEVEL_DEGRADED, {"restarted 4 times"}, "-t apm2-anti-entropy"},
     {"another key", key_replaced, LEVEL_DEGRADED, {"registered another key"}, "rotate-key"},
