@@ -306,6 +306,37 @@ tests:
         exp_samples:
           - {labels: 'ALERTS{alertname="Apm2BackupOld", alertstate="firing", cluster="c", node_id="n1", severity="warning"}', value: 1}
 
+  # n1's state differs, n2 failed to save one, and n3's ledger is damaged. All is well with n4.
+  - interval: 10s
+    input_series:
+      - {series: 'apm2_state_differing_validators{cluster="c", node_id="n1"}', values: '3x12'}
+      - {series: 'apm2_state_differing_validators{cluster="c", node_id="n4"}', values: '0x12'}
+      - {series: 'apm2_state_save_failures_total{cluster="c", node_id="n2"}', values: '0x3 1x9'}
+      - {series: 'apm2_state_save_failures_total{cluster="c", node_id="n4"}', values: '2x12'}
+      - {series: 'apm2_ledger_damaged{cluster="c", node_id="n3"}', values: '1x12'}
+      - {series: 'apm2_ledger_damaged{cluster="c", node_id="n4"}', values: '0x12'}
+    promql_expr_test:
+      - expr: ALERTS{alertname=~"Apm2State.*|Apm2LedgerDamaged", alertstate="firing"}
+        eval_time: 2m
+        exp_samples:
+          - {labels: 'ALERTS{alertname="Apm2StatesDiffer", alertstate="firing", cluster="c", node_id="n1", severity="critical"}', value: 1}
+          - {labels: 'ALERTS{alertname="Apm2StateNotSaved", alertstate="firing", cluster="c", node_id="n2", severity="warning"}', value: 1}
+          - {labels: 'ALERTS{alertname="Apm2LedgerDamaged", alertstate="firing", cluster="c", node_id="n3", severity="critical"}', value: 1}
+
+  # Verified a week ago, eleven days ago, and in a year; n4 finishes its first check after five hours.
+  - interval: 4m
+    input_series:
+      - {series: 'apm2_ledger_verified_time_seconds{cluster="c", node_id="n1"}', values: '-604800x185'}
+      - {series: 'apm2_ledger_verified_time_seconds{cluster="c", node_id="n2"}', values: '-950400x185'}
+      - {series: 'apm2_ledger_verified_time_seconds{cluster="c", node_id="n3"}', values: '31536000x185'}
+      - {series: 'apm2_ledger_verified_time_seconds{cluster="c", node_id="n4"}', values: '-1000000000x75 18000x110'}
+    promql_expr_test:
+      - expr: ALERTS{alertname="Apm2LedgerUnverified", alertstate="firing"}
+        eval_time: 724m
+        exp_samples:
+          - {labels: 'ALERTS{alertname="Apm2LedgerUnverified", alertstate="firing", cluster="c", node_id="n2", severity="warning"}', value: 1}
+          - {labels: 'ALERTS{alertname="Apm2LedgerUnverified", alertstate="firing", cluster="c", node_id="n3", severity="warning"}', value: 1}
+
   # c reports. The nodes of d never answered, and those of e are no targets any more.
   - interval: 10s
     input_series:

@@ -155,7 +155,7 @@ spec:
           resources: *small
           securityContext: *limits
           volumeMounts: *no_keys
-        # No CronJob: the database is reached by a socket in this pod only.
+        # It also verifies the ledger. No CronJob: the database is reached by a socket in this pod only.
         - name: backup
           image: apm2
           imagePullPolicy: IfNotPresent

@@ -194,6 +194,17 @@ spec:
           labels: {severity: critical}
           annotations: *conflicts
 
+        # Each node that sees a difference reports it. The one that differs from most is the odd one.
+        - alert: Apm2StatesDiffer
+          expr: max by (cluster, job, instance, node_id) (apm2_state_differing_validators) > 0
+          for: 20s
+          labels: {severity: critical}
+          annotations:
+            summary: "{{ $labels.node_id }} has another state than {{ $value }} of the other validators"
+            description: "The same blocks gave different states: faulty memory, a bug, or a validator that lies."
+            command: apm2 ledger states
+            runbook: apm2statesdiffer
+
         - alert: SchemaRegistryEmpty
           expr: |
             min by (cluster, job, instance, node_id) (apm2_schema_registry_entries) == 0
@@ -304,6 +315,36 @@ spec:
             description: "An export fails if a disk is full or the ledger is damaged. A date in the future does not count."
             command: journalctl -u apm2-backup
             runbook: apm2backupold
+        - alert: Apm2StateNotSaved
+          expr: max by (cluster, job, instance, node_id) (increase(apm2_state_save_failures_total[1h])) > 0
+          for: 20s
+          labels: {severity: warning}
+          annotations:
+            summary: "{{ $labels.node_id }} could not save its state within the last hour"
+            description: "The node works, but each failure makes its next start longer."
+            command: apm2 doctor
+            runbook: apm2statenotsaved
+        - alert: Apm2LedgerDamaged
+          expr: max by (cluster, job, instance, node_id) (apm2_ledger_damaged) > 0
+          for: 20s
+          labels: {severity: critical}
+          annotations:
+            summary: "verify-chain has found damage in the ledger of {{ $labels.node_id }}"
+            description: "The node may go on voting, but it cannot hand out or back up those blocks."
+            command: apm2 ledger repair
+            runbook: apm2ledgerdamaged
+        # A timer checks it each week. The first check of a new or upgraded node may take hours.
+        - alert: Apm2LedgerUnverified
+          expr: |
+            time() - min by (cluster, job, instance, node_id) (apm2_ledger_verified_time_seconds) > 10 * 86400
+            or min by (cluster, job, instance, node_id) (apm2_ledger_verified_time_seconds) - time() > 600
+          for: 720m # the condition
+          labels: {severity: warning}
+          annotations:
+            summary: "The ledger of {{ $labels.node_id }} has not been verified for ten days"
+            description: "A start reads only the newest blocks, so nothing else checks the old ones."
+            command: journalctl -u apm2-verify
+            runbook: apm2ledgerunverified
         # It always fires. If it stops arriving, the way from here to you is broken.
         - alert: Apm2Watchdog
           expr: vector(1)
