@@ -83,7 +83,8 @@ static void set_environment(const struct world *world, uint32_t node, bool is_po
     (void)setenv(CRASH_ENV_CONTROL, path, 1);
     (void)setenv(CRASH_ENV_NODE, number, 1);
     (void)setenv(CRASH_ENV_PLANT, world->options.plant != NULL ? world->options.plant : "", 1);
-    (void)setenv("APM2_LOG_LEVEL", "debug", 1); /* the signers' lines */
+    (void)setenv("APM2_LOG_LEVEL", "debug", 1);     /* the signers' lines */
+    (void)setenv("APM2_STATE_INTERVAL", "1000", 1); /* a state every second or so */
 }
 
 static pid_t spawn(const struct world *world, uint32_t i, bool is_postgres)

@@ -93,6 +93,25 @@ static uint64_t n_missing(const struct load *load, PGconn *conn)
     return n;
 }
 
+/* A cut may leave a file that is ahead of the database, and no other that a start refuses. */
+static void check_states(struct world *world, uint32_t node, PGconn *conn)
+{
+    char path[300], line[4200], found[200];
+    ask(conn, "SELECT max(height) FROM state_v1", NULL, found);
+    if (found[0] == 0)
+        world_find(world, &world->n_lost, "n%u has no certified state", node + 1);
+    (void)snprintf(path, sizeof(path), "%s/log/consensus.log", world->nodes[node].dir);
+    FILE *log = fopen(path, "r");
+    while (log != NULL && fgets(line, sizeof(line), log) != NULL) {
+        bool is_refused = strstr(line, "event=state_refused") != NULL &&
+                          strstr(line, "ahead of the database") == NULL;
+        if (is_refused || strstr(line, "event=states_differ") != NULL)
+            world_find(world, &world->n_lost, "n%u: %.180s", node + 1, strstr(line, "event="));
+    }
+    if (log != NULL)
+        fclose(log);
+}
+
 static void check_one(struct world *world, uint32_t node, PGconn *conn)
 {
     char name[8];
@@ -100,6 +119,7 @@ static void check_one(struct world *world, uint32_t node, PGconn *conn)
     if (missing > 0)
         world_find(world, &world->n_lost, "n%u: %" PRIu64 " acknowledged bundles are not there",
                    node + 1, missing);
+    check_states(world, node, conn);
     (void)snprintf(name, sizeof(name), "n%u", node + 1);
     const char *const args[] = {"--node", name, "ledger", "verify-chain", NULL};
     if (!cluster_apm2(world, args))

@@ -1,7 +1,7 @@
 # Not tests: scripts/crashpoints runs them. Built on demand.
 crash_control = files('control.c')
 # Goes into the programs under test, so it brings along nothing but what it needs.
-shared_module('crash', 'shim.c', 'shim_file.c', 'shim_journal.c', 'shim_signer.c', 'shim_pg.c', 'shim_bus.c',
+shared_module('crash', 'shim.c', 'shim_file.c', 'shim_journal.c', 'shim_signer.c', 'shim_state.c', 'shim_pg.c', 'shim_bus.c',
   crash_control, include_directories: root_inc,
   dependencies: [core_dep, zmq.partial_dependency(compile_args: true, includes: true),
     pq.partial_dependency(compile_args: true, includes: true)],

@@ -50,7 +50,7 @@ __attribute__((constructor)) static void begin(void)
 
 bool shim_is_signer(void)
 {
-    return shim.control != NULL && getpid() != shim.consensus;
+    return shim.control != NULL && getpid() != shim.consensus && !shim.is_saver;
 }
 
 bool shim_is_node(void)
@@ -147,6 +147,8 @@ SHIM_API pid_t fork(void)
 {
     pid_t parent = getpid();
     pid_t pid = SHIM_NEXT(fork)();
+    bool is_signer = !shim.has_signer;
+    shim.has_signer = true;
     if (pid != 0)
         return pid;
     const char *role = getenv(CRASH_ENV_ROLE);
@@ -154,8 +156,10 @@ SHIM_API pid_t fork(void)
         (void)prctl(PR_SET_PDEATHSIG, SIGKILL);
         if (getppid() != parent)
             (void)kill(getpid(), SIGKILL);
-    } else if (shim.control != NULL) {
+    } else if (shim.control != NULL && is_signer) {
         atomic_store(&shim.self->signer, getpid());
+    } else {
+        shim.is_saver = shim.control != NULL;
     }
     return pid;
 }

@@ -1,5 +1,5 @@
 /*
- * shim - the library that is loaded into apm2-consensus and, by fork, into its signer.
+ * shim - the library that is loaded into apm2-consensus and, by fork, into its children.
  *
  * It intercepts the calls by which a node makes data durable and sends messages. Each call
  * has a site's name. When the driver has chosen that site, the node is stopped there:
@@ -8,6 +8,7 @@
  *
  *   shim_file.c     the signer's safety file: write and sync
  *   shim_journal.c  the journal: the same
+ *   shim_state.c    the files of saved states
  *   shim_signer.c   requests to the signer and its answers
  *   shim_pg.c       statements to PostgreSQL, by name
  *   shim_bus.c      messages to validators and clients, by name
@@ -33,6 +34,8 @@ struct shim {
     int node;
     enum crash_plant plant;
     pid_t consensus;
+    bool has_signer; /* the first child; later ones save states */
+    bool is_saver;
     int signer_fds[2]; /* the node's end, the signer's */
     /* What the latest request to the signer is about: "vote". In both processes. */
     const char *kind;
@@ -67,5 +70,9 @@ void shim_stop_disks(void);
 /* Of consensus, which writes in place to its journal alone. */
 ssize_t shim_journal_write(int fd, const void *bytes, size_t size, off_t at);
 int shim_journal_sync(int fd);
+
+/* Of the child that saves a state. */
+ssize_t shim_state_write(int fd, const void *bytes, size_t size, off_t at);
+int shim_state_sync(int fd);
 
 #endif

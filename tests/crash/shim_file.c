@@ -40,6 +40,8 @@ static void await_database(void)
 
 SHIM_API ssize_t pwrite64(int fd, const void *bytes, size_t size, off_t at)
 {
+    if (shim.is_saver)
+        return shim_state_write(fd, bytes, size, at);
     if (shim.control != NULL && !shim_is_signer())
         return shim_journal_write(fd, bytes, size, at);
     if (!shim_is_signer())
@@ -78,6 +80,8 @@ static int sync_at_open(int fd)
 
 SHIM_API int fdatasync(int fd)
 {
+    if (shim.is_saver)
+        return shim_state_sync(fd);
     if (shim.control != NULL && !shim_is_signer())
         return shim_journal_sync(fd);
     if (!shim_is_signer())

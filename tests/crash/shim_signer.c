@@ -29,11 +29,20 @@ static const char *kind_of(const struct wire_sign_request *request)
     return name;
 }
 
+/* The latest request is for a statement, which writes no file and promises nothing. */
+static bool is_statement;
+
 static void note_request(const void *bytes, size_t size)
 {
     struct wire_sign_request request;
-    if (wire_decode_as(WIRE_sign_request, span_of(bytes, size), &request) == WIRE_OK)
+    is_statement = wire_decode_as(WIRE_sign_request, span_of(bytes, size), &request) != WIRE_OK;
+    if (!is_statement)
         shim.kind = kind_of(&request);
+}
+
+static const char *latest_kind(void)
+{
+    return is_statement ? "statement" : shim.kind;
 }
 
 static void note_reply(const void *bytes, size_t size)
@@ -64,7 +73,7 @@ static ssize_t send_half_and_go_on(int fd, const void *bytes, size_t size, int f
 static ssize_t request_signature(int fd, const void *bytes, size_t size, int flags)
 {
     note_request(bytes, size);
-    enum crash_mode mode = shim_at("signer.request", shim.kind);
+    enum crash_mode mode = shim_at("signer.request", latest_kind());
     if (mode == CRASH_BEFORE)
         shim_die();
     if (mode == CRASH_HALFWAY)
@@ -80,13 +89,13 @@ static ssize_t answer_node(int fd, const void *bytes, size_t size, int flags)
     struct wire_sign_hello hello;
     bool is_hello = wire_decode_as(WIRE_sign_hello, span_of(bytes, size), &hello) == WIRE_OK;
     enum crash_mode mode =
-        is_hello ? shim_at("signer.hello", NULL) : shim_at("signer.reply", shim.kind);
+        is_hello ? shim_at("signer.hello", NULL) : shim_at("signer.reply", latest_kind());
     if (mode == CRASH_BEFORE)
         shim_die();
     if (mode == CRASH_HALFWAY)
         return send_half_and_die(fd, bytes, size, flags);
     ssize_t n = SHIM_NEXT(send)(fd, bytes, size, flags);
-    if (!is_hello)
+    if (!is_hello && !is_statement)
         note_reply(bytes, size);
     if (mode == CRASH_AFTER)
         shim_die_later();

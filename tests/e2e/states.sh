@@ -25,6 +25,10 @@ saved() { # NODE NAME
     field "$1" "saved_states.$2"
 }
 
+certified_heights() {
+    query "$1" "SELECT height FROM state_v1 ORDER BY height" | paste -sd ' '
+}
+
 state_file() { # NODE HEIGHT
     printf '%s/%s/data/states/%012d.state' "$DIR" "$1" "$2"
 }

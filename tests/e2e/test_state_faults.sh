@@ -15,7 +15,7 @@ set_interval "$POINT_INTERVAL"
 pass_point first
 pass_point second
 assert_agreement
-read -r older newest <<<"$(query "$node" "SELECT height FROM state_v1 ORDER BY height" | paste -sd ' ')"
+read -r older newest <<<"$(certified_heights $node)"
 file=$(state_file $node "$newest")
 cp "$file" "$WORK/good"
 
@@ -32,7 +32,8 @@ after() {
 
 # ---- files ----
 
-after "$older" 'piece 0 is damaged' dd if=/dev/urandom of="$file" bs=1 seek=5000 count=8 conv=notrunc
+after "$older" 'piece 0 is damaged' \
+    dd if=/dev/urandom of="$file" bs=1 seek=5000 count=8 conv=notrunc
 after "$older" 'bytes instead of' truncate -s -1 "$file"
 after "$older" 'does not begin like a state file' cp "$DIR/$node/apm2.yaml" "$file"
 after "$older" 'belongs to another cluster' \
@@ -54,7 +55,8 @@ after "$older" 'another block or state root' other_root
 # As after the restore of an older dump.
 cut_database() {
     query "$node" "DELETE FROM committed WHERE height >= $newest;
-        DELETE FROM segment WHERE height >= $newest; DELETE FROM bundle_index WHERE height >= $newest"
+        DELETE FROM segment WHERE height >= $newest;
+        DELETE FROM bundle_index WHERE height >= $newest"
 }
 after "$older" "ahead of the database, which ends at height $((newest - 1))" cut_database
 after 0 '' rm -r "$folder"
@@ -66,10 +68,12 @@ only_base() {
     python3 "$E2E_HERE/state_file.py" base "$WORK/good" >"$WORK/base.sql" &&
         query "$node" "${1:-SELECT 1}" -f "$WORK/base.sql" && rm -r "$folder"
 }
-after 0 'piece 0 is damaged' only_base "UPDATE state_piece SET bytes = set_byte(bytes, 0, get_byte(bytes, 0) # 1)"
+after 0 'piece 0 is damaged' only_base \
+    "UPDATE state_piece SET bytes = set_byte(bytes, 0, get_byte(bytes, 0) # 1)"
 after 0 'piece 0 is missing' only_base "DELETE FROM state_piece"
 after 0 'certificate does not hold: it is that of another state' only_base \
-    "UPDATE state_base SET certificate = (SELECT certificate FROM state WHERE height < $newest LIMIT 1)"
+    "UPDATE state_base SET certificate =
+        (SELECT certificate FROM state WHERE height < $newest LIMIT 1)"
 after 0 'certificate does not hold' only_base \
     "UPDATE state_base SET certificate = overlay(certificate PLACING sha256('') FROM 100)"
 after "$newest" '' only_base "CREATE TABLE kept AS SELECT * FROM block WHERE height <= $newest;

@@ -13,7 +13,7 @@ pass_point first
 pass_point second
 pass_point third
 assert_agreement
-read -r older newest <<<"$(query n4 "SELECT height FROM state_v1 ORDER BY height" | paste -sd ' ')"
+read -r older newest <<<"$(certified_heights n4)"
 
 # ---- n4 has a wrong byte that the state root does not cover ----
 
@@ -34,7 +34,8 @@ wait_until 20 "n1 sees the difference" differs_from n1 n4
 reasons n1 | grep -q "at height $newest the state of n1 differs from that of n4" ||
     fail "n1 says: $(reasons n1)"
 apm2 --node n1 doctor | grep -q 'differs from that of n4' || fail "doctor does not name n4"
-apm2 --node n4 ledger states | grep -qE "^$newest .* n1, n2, n3 *$" || fail "the list does not show it"
+apm2 --node n4 ledger states | grep -qE "^$newest .* n1, n2, n3 *$" ||
+    fail "the list does not show it"
 wait_until 10 "the metric shows it" metric_is n4 apm2_state_differing_validators 3
 
 stop_consensus n4

@@ -6,7 +6,7 @@ import signal
 import subprocess
 from pathlib import Path
 
-from harness import PATIENCE_S, Failure, execute, expect, json_documents, wait_until
+from harness import PATIENCE_S, TODAY, Failure, execute, expect, json_documents, wait_until
 
 SPARE_NETS = [f"127.0.{block}" for block in range(210, 220)]
 
@@ -154,6 +154,7 @@ class RestoredCluster(Cluster):
         super().__init__(work, build)
         self.nodes = fixture.nodes
         self.supervisors = {}
+        self.env_of_today = {}  # settings that a release does not know
         work.claim([fixture.net])
         self.postgres = Postgres(work)
         fixture.unpack(work.dir)
@@ -168,10 +169,11 @@ class RestoredCluster(Cluster):
         return self.dir / node / "apm2.yaml"
 
     def start(self, node, build):
+        env = self.work.env | {"APM2_PASSPHRASE_FILE": self.env["APM2_PASSPHRASE_FILE"]}
         with open(self.work.dir / f"{node}.log", "a") as log:
             self.supervisors[node] = subprocess.Popen(
                 [build.program("apm2d", "apm2d"), "--config", self.config(node)],
-                env=self.work.env | {"APM2_PASSPHRASE_FILE": self.env["APM2_PASSPHRASE_FILE"]},
+                env=env | (self.env_of_today if build is TODAY else {}),
                 cwd=self.work.dir,
                 stdin=subprocess.DEVNULL,
                 stdout=log,

@@ -72,6 +72,21 @@ def replace_node(cluster, node, build):
     cluster.wait_for_agreement(cluster.nodes)
 
 
+def expect_states(cluster, nodes, is_certified):
+    """Today's `nodes` save states, and send the release no message that it does not know."""
+
+    def has_states(node):
+        saved = cluster.status(node)["saved_states"]
+        is_expected = saved["saved_height"] > 0 and (saved["certified_height"] > 0) == is_certified
+        expect(is_expected and not saved["differing"], f"{node} has {saved}")
+
+    for node in nodes:
+        wait_until(lambda node=node: has_states(node))
+    for node in cluster.nodes:
+        log = (cluster.work.dir / f"{node}.log").read_text()
+        expect("unknown message id" not in log, f"{node} was sent an unknown message")
+
+
 def go_back_after_a_crash(cluster, release):
     """Today's nodes die while only their journals have a grant, and the release takes over."""
     resource = "mixed/way-back"
@@ -166,6 +181,7 @@ def check_release(report, fixture):
         with report.step(f"{name}: four old nodes start"):
             work.set_clock(fixture.made_s + 60)
             cluster = RestoredCluster(work, TODAY, fixture)
+            cluster.env_of_today = {"APM2_STATE_INTERVAL": "30"}
             fixture.unpack(work.dir, ["programs"])
             for node in cluster.nodes:
                 cluster.start(node, release)
@@ -190,12 +206,16 @@ def check_release(report, fixture):
             take = ["lease", "issue", "db/primary", "--holder", "later", "--ttl", "1h"]
             wait_until(lambda: cluster.run(*take))
             height = cluster.wait_for_agreement(cluster.nodes)
+        with report.check(f"{name}: two new nodes start from states that nobody can certify"):
+            expect_states(cluster, [first, second], False)
+            expect(cluster.status(first)["saved_states"]["started_from"] > 0, "it replayed all")
         old = Cluster(work, release)
         with report.check(f"{name}: the old command verifies an old node's mixed ledger"):
             old.verify_chain(last, height)
         with report.step(f"{name}: the remaining nodes are upgraded"):
             for node in cluster.nodes[2:]:
                 replace_node(cluster, node, TODAY)
+                expect_states(cluster, [first, node], True)
         use_old_programs(report, f"{name} against new nodes", old, cluster)
         with report.step(f"{name}: the cluster moves to rules 3"):
             move_to_rules_3(cluster)
