@@ -12,7 +12,7 @@ pure_sources = files(
   'cert/members.c', 'cert/recovery_expiry.c', 'cert/statement.c', 'cert/verify.c',
   'evidence/evidence.c', 'evidence/signed_message.c',
   'feed/feed.c', 'feed/feed_share.c', 'feed/want.c', 'fold/fold.c',
-  'governance/electorate.c', 'governance/headcount.c', 'governance/parameter.c', 'governance/rules.c',
+  'governance/electorate.c', 'governance/headcount.c', 'governance/limit.c', 'governance/parameter.c', 'governance/rules.c',
   'health/reasons.c', 'health/remedy.c', 'health/verdict.c', 'health/verdict_validators.c',
   'ledger/ledger.c', 'ledger/ledger_proof.c', 'ledger/records.c', 'ledger/replay.c',
   'state/state_certificate.c', 'state/state_manifest.c',

@@ -13,8 +13,8 @@ def ends: if .comparison == "<" then .number else .number + 1 end;
 # Grafana colours from a value upwards, so a colour begins where the limit before it ends. More than
 # none is one.
 def steps($limits):
-    ($limits | map(select(.comparison == ">") | {color: colour, value: (if .number == 0 then 1 else .number end)})) as $above
-    | ($limits | map(select(.comparison != ">")) | sort_by(.number, .comparison != "<")) as $below
+    ($limits | map(select(.comparison | startswith(">")) | {color: colour, value: (if .number == 0 then 1 else .number end)})) as $above
+    | ($limits | map(select(.comparison | startswith(">") | not)) | sort_by(.number, .comparison != "<")) as $below
     | if ($below | length) > 0 then
         [{color: ($below[0] | colour), value: null}]
         + [range(1; $below | length) as $i | {color: ($below[$i] | colour), value: ($below[$i - 1] | ends)}]

@@ -221,3 +221,19 @@ tests:
         eval_time: 5m
         exp_samples:
           - {labels: '{fault_type="replay"}', value: 1}
+
+  # The last node hides that c is nearly full, and says that d is full.
+  - interval: 1m
+    input_series:
+      - {series: 'apm2_authority_fill_ratio{cluster="c", instance="n1", limit="actors_max"}', values: '0.9x5'}
+      - {series: 'apm2_authority_fill_ratio{cluster="c", instance="n2", limit="actors_max"}', values: '0.9x5'}
+      - {series: 'apm2_authority_fill_ratio{cluster="c", instance="n3", limit="actors_max"}', values: '0.9x5'}
+      - {series: 'apm2_authority_fill_ratio{cluster="c", instance="n4", limit="actors_max"}', values: '0x5'}
+      - {series: 'apm2_authority_fill_ratio{cluster="d", instance="n1", limit="actors_max"}', values: '0.1x5'}
+      - {series: 'apm2_authority_fill_ratio{cluster="d", instance="n2", limit="actors_max"}', values: '0.1x5'}
+      - {series: 'apm2_authority_fill_ratio{cluster="d", instance="n3", limit="actors_max"}', values: '0.1x5'}
+      - {series: 'apm2_authority_fill_ratio{cluster="d", instance="n4", limit="actors_max"}', values: '1x5'}
+    promql_expr_test:
+      - expr: count by (cluster) (ALERTS{alertname="Apm2RoomLow", alertstate="firing"})
+        eval_time: 2m
+        exp_samples: [{labels: '{cluster="c"}', value: 1}]

@@ -258,6 +258,25 @@ tests:
           - {labels: 'ALERTS{alertname="Apm2DiskFull", alertstate="firing", cluster="c", node_id="n3", severity="warning"}', value: 1}
           - {labels: 'ALERTS{alertname="Apm2DiskFull", alertstate="firing", cluster="c", node_id="n3", severity="critical"}', value: 1}
 
+  # Leases reach 80 % after a minute, and their limit is raised after four. Actors stay just below.
+  - interval: 1m
+    input_series:
+      - {series: 'apm2_authority_fill_ratio{cluster="c", instance="n1", limit="leases_max"}', values: '0.5 0.8x2 0.4x3'}
+      - {series: 'apm2_authority_fill_ratio{cluster="c", instance="n2", limit="leases_max"}', values: '0.5 0.8x2 0.4x3'}
+      - {series: 'apm2_authority_fill_ratio{cluster="c", instance="n1", limit="actors_max"}', values: '0.79x7'}
+      - {series: 'apm2_authority_fill_ratio{cluster="c", instance="n2", limit="actors_max"}', values: '0.79x7'}
+    promql_expr_test:
+      - expr: ALERTS{alertname="Apm2RoomLow"}
+        eval_time: 50s
+        exp_samples: []
+      - expr: ALERTS{alertname="Apm2RoomLow"}
+        eval_time: 2m
+        exp_samples:
+          - {labels: 'ALERTS{alertname="Apm2RoomLow", alertstate="firing", cluster="c", limit="leases_max", severity="warning"}', value: 1}
+      - expr: ALERTS{alertname="Apm2RoomLow"}
+        eval_time: 5m
+        exp_samples: []
+
   # n1's consensus is restarted once. That of n2 dies again and again, and some scrapes miss it.
   # Another program on n3 is none of ours.
   - interval: 15s

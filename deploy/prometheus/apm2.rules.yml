@@ -297,6 +297,24 @@ groups:
         expr: min by (cluster, job, instance, node_id) (apm2_disk_free_bytes) < 32 * 1024 ^ 2
         labels: {severity: critical}
         annotations: *disk
+      # All nodes execute the same state, so half of those that report have to say so. The status
+      # has its notice from the same ratio on.
+      - record: apm2:authority_fill:seen
+        expr: |
+          max by (cluster, instance, limit) (
+            apm2_authority_fill_ratio{limit=~"leases_max|capabilities_max|actors_max"})
+      - alert: Apm2RoomLow
+        expr: |
+          min by (cluster, limit) (apm2:authority_fill:seen >= 0.8)
+          and 2 * count by (cluster, limit) (apm2:authority_fill:seen >= 0.8)
+              >= count by (cluster, limit) (apm2:authority_fill:seen)
+        for: 20s
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $value | humanizePercentage }} of the room under {{ $labels.limit }} is used"
+          description: "When none is left, new leases or grants are refused. T0 can raise the limit."
+          command: apm2 consensus status
+          runbook: apm2roomlow
       # The package writes one a day, and tries again each hour if that fails. A node that is younger
       # than that has none yet. A time in the future says nothing about the age of a backup.
       - alert: Apm2BackupOld

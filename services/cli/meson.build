@@ -10,6 +10,7 @@ cli_sources = files(
   'doctor/doctor.c', 'doctor/doctor_backup.c', 'doctor/doctor_database.c', 'doctor/doctor_disk.c',
   'doctor/doctor_host.c', 'doctor/doctor_node.c', 'doctor/doctor_ports.c', 'doctor/doctor_record.c', 'doctor/doctor_observations.c',
   'doctor/doctor_states.c',
+  'doctor/doctor_notices.c', 'governance/raise_limit.c',
   'governance/ask_inviter.c', 'governance/board.c', 'governance/decide.c',
   'governance/move.c', 'governance/new_card.c', 'governance/new_root.c', 'governance/notices.c', 'governance/proposal.c',
   'governance/proposal_report.c',
@@ -29,7 +30,7 @@ cli_sources = files(
   'line/key_file.c', 'line/parse_value.c', 'line/question.c', 'line/say.c', 'line/successor_key.c', 'line/suggest.c', 'line/terminal.c',
   'cluster/list_objects.c', 'output/output_json.c',
   'output/output_text.c', 'output/top_text.c', 'submit/account.c', 'submit/actor_key.c',
-  'submit/capability_payload.c', 'submit/full_share.c', 'submit/full_table.c', 'submit/submit_input.c', 'submit/submit_report.c',
+  'submit/capability_payload.c', 'submit/full_room.c', 'submit/full_table.c', 'submit/submit_input.c', 'submit/submit_report.c',
   'submit/doubts.c', 'submit/submit_session.c', 'submit/submitter.c',
   # One per row of line/commands.def.
   'commands/cmd_capability_delegate.c', 'commands/cmd_capability_grant.c',

@@ -16,6 +16,9 @@ struct apm2_limits {
 };
 struct apm2_limits apm2_cluster_limits(const struct apm2_cluster *cluster);
 
+/* Its enum event_type (common/pure/event/event.h). */
+uint32_t apm2_event_type(const struct apm2_event *event);
+
 /* ---- a session with an engine of its own ---- */
 
 struct apm2_setup {

@@ -7,6 +7,7 @@
 #include "common/pure/base/hash.h"
 #include "common/pure/base/quantity.h"
 #include "common/pure/event/bundle.h"
+#include "services/libapm2/apm2_command.h"
 #include "services/libapm2/apm2_internal.h"
 
 /* Body, signature and headers beside the events themselves. */
@@ -61,6 +62,15 @@ const char *apm2_event_namespace(const struct apm2_event *event)
 size_t apm2_event_size(const struct apm2_event *event)
 {
     return event->size + EVENT_OVERHEAD_BYTES;
+}
+
+uint32_t apm2_event_type(const struct apm2_event *event)
+{
+    struct wire_event record;
+
+    if (wire_decode_as(WIRE_event, span_of(event->bytes, event->size), &record) != WIRE_OK)
+        return EVENT_NONE;
+    return event_type_of(record.type);
 }
 
 bool apm2_duration_read(const char *text, uint64_t *ret_ms, struct apm2_error_detail *ret_detail)

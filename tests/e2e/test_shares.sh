@@ -64,8 +64,8 @@ grep -q "capability shares-team allows 2 capabilities below it, there are 2" "$W
 
 apm2 capability grant shares-vast --grantee "$WORK/job.pem" --right 'lease/*' --prefix shares/v/ \
     --leases-max 65537 >"$WORK/vast" 2>&1 || fail "a grant above the limit: exit $?"
-grep -q "leases_max is 65537, but genesis allows 65536" "$WORK/vast" ||
-    fail "no note on a share above the limit of genesis: $(<"$WORK/vast")"
+grep -q "leases_max is 65537, but the whole cluster allows 65536" "$WORK/vast" ||
+    fail "no note on a share above the cluster's limit: $(<"$WORK/vast")"
 apm2 capability grant shares-one --grantee "$WORK/job.pem" --right 'lease/*' --prefix shares/1/ \
     >/dev/null || fail "grant: exit $?"
 apm2 lease issue shares/1/a --holder x --ttl 60s --key "$WORK/job.pem" >/dev/null ||

@@ -31,6 +31,16 @@ void genesis_destroy(struct genesis **genesis)
     *genesis = NULL;
 }
 
+enum limit genesis_excess_limit(const struct genesis_parameters *parameters, uint64_t rules)
+{
+#define EXCEEDS(name, fallback, highest, what)                                                     \
+    if (rules < RULES_LIMITS && parameters->name > (fallback))                                     \
+        return LIMIT_##name;
+    RAISABLE_LIMITS(EXCEEDS)
+#undef EXCEEDS
+    return LIMITS;
+}
+
 uint32_t genesis_index_of(const struct genesis *genesis, const struct key *key)
 {
     uint32_t i = 0;

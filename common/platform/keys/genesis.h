@@ -16,6 +16,7 @@
 #include "common/pure/cert/cert.h"
 #include "common/pure/event/bundle.h"
 #include "common/pure/event/rights.h"
+#include "common/pure/governance/limit.h"
 #include "common/pure/governance/rules.h"
 
 #define GENESIS_T0_MAX T0_KEYS_MAX
@@ -39,9 +40,9 @@
     X(block_cost_max, BLOCK_COST_MAX, BLOCK_COST_MAX, 1000)                                        \
     X(time_ahead_max_ms, TIME_AHEAD_MAX_MS, 1000, 10)                                              \
     X(time_behind_max_ms, TIME_BEHIND_MAX_MS, TIME_BEHIND_MAX_MS, 10)                              \
-    X(actors_max, 4096, 4096, 16)                                                                  \
-    X(capabilities_max, 16384, 16384, 16)                                                          \
-    X(leases_max, 65536, 65536, 16)                                                                \
+    X(actors_max, ACTORS_HIGHEST, ACTORS_DEFAULT, 16)                                              \
+    X(capabilities_max, CAPABILITIES_HIGHEST, CAPABILITIES_DEFAULT, 16)                            \
+    X(leases_max, LEASES_HIGHEST, LEASES_DEFAULT, 16)                                              \
     X(reads_open, 1, 1, 0) /* 0: a namespace is read only by who holds a capability in it */
 
 #define GENESIS_PARAMETER_FIELD(name, max, fallback, min) uint64_t name;
@@ -49,6 +50,10 @@ struct genesis_parameters {
     GENESIS_PARAMETERS(GENESIS_PARAMETER_FIELD)
 };
 #undef GENESIS_PARAMETER_FIELD
+
+/* Released programs follow the rules before RULES_LIMITS, and refuse a genesis with a limit above
+ * its default. Returns such a limit, or LIMITS. */
+enum limit genesis_excess_limit(const struct genesis_parameters *parameters, uint64_t rules);
 
 /* "lease/issue" in JSON; either half may be "*". */
 struct genesis_right {

@@ -216,6 +216,9 @@ enum apm_err genesis_parse(const json_t *json, struct genesis *ret_genesis,
     const char *wrong = parse_head(json, ret_genesis);
     if (wrong != NULL)
         return refuse(ret_detail, wrong);
+    enum limit limit = genesis_excess_limit(&ret_genesis->parameters, ret_genesis->rules_version);
+    if (limit != LIMITS)
+        return refuse(ret_detail, limit_info(limit)->name);
     enum apm_err err =
         parse_validators(json_object_get(json, "validators"), ret_genesis, ret_detail);
     if (err == APM_OK)

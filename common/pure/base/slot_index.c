@@ -22,9 +22,9 @@ static const void *key_of(const struct slot_index *index, uint32_t slot)
 
 static uint32_t *next_of(const struct slot_index *index, uint32_t slot)
 {
-    size_t n_buckets_max = (size_t)index->config.slots_max * SLOT_INDEX_BUCKETS_PER_SLOT;
+    size_t n_buckets_max = slot_index_buckets(index->config.slots_max);
 
-    return &index->config.links[n_buckets_max + (size_t)slot * 2];
+    return &index->config.links[n_buckets_max + (size_t)slot * SLOT_INDEX_LINKS_PER_SLOT];
 }
 
 /* Beside its link. A key is far away in memory, so it is read only when its hash is right. */

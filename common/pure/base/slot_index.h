@@ -15,7 +15,8 @@
 
 #define SLOT_NONE UINT32_MAX
 /* Most buckets are then empty, and a search for a new key reads nothing else from memory. */
-#define SLOT_INDEX_BUCKETS_PER_SLOT 4u
+#define SLOT_INDEX_BUCKETS_PER_SLOT 2u
+#define SLOT_INDEX_LINKS_PER_SLOT 2u /* the next slot of its chain, and its hash */
 
 /* Random, one per process: never the same on two nodes, never part of any state. */
 struct slot_seed {
@@ -38,10 +39,16 @@ struct slot_index {
     uint32_t mask;      /* the lowest 2^k - 1 that covers them */
 };
 
-/* How many links an index of so many slots wants: buckets, a next and a hash per slot. */
+/* The links begin with so many buckets. Those of the slots follow. */
+static inline size_t slot_index_buckets(uint32_t slots_max)
+{
+    return (size_t)slots_max * SLOT_INDEX_BUCKETS_PER_SLOT;
+}
+
+/* How many links an index of so many slots wants. */
 static inline size_t slot_index_links(uint32_t slots_max)
 {
-    return (size_t)slots_max * (SLOT_INDEX_BUCKETS_PER_SLOT + 2);
+    return slot_index_buckets(slots_max) + (size_t)slots_max * SLOT_INDEX_LINKS_PER_SLOT;
 }
 
 void slot_index_init(struct slot_index *index, const struct slot_index_config *config);

@@ -2,8 +2,7 @@
 
 #define DIGITS_MAX 9u /* no value that may be given needs more */
 
-/* False: not a plain decimal number. */
-static bool read_number(struct span text, uint64_t *ret_number)
+bool parameter_number(struct span text, uint64_t *ret_number)
 {
     uint64_t number = 0;
 
@@ -35,7 +34,7 @@ bool parameter_assign(struct changeable_parameters *parameters, struct span assi
         size_t size = strlen(places[i].name);
         if (assignment.size < size || memcmp(assignment.data, places[i].name, size) != 0)
             continue;
-        if (!read_number(span_of(assignment.data + size, assignment.size - size), &number) ||
+        if (!parameter_number(span_of(assignment.data + size, assignment.size - size), &number) ||
             number < places[i].lowest || number > places[i].highest)
             return false;
         *places[i].value = number;

@@ -2,8 +2,8 @@
  * parameter - the parameters of genesis that may change while the cluster runs, and the version of
  * the rules that blocks follow (EPOCH 8).
  *
- * Pure. The others may not: they size memory that is laid out at a start, or voters check them in
- * blocks whose parents they have not executed yet.
+ * Pure. limit.h has those that may only rise. The others are fixed: they size memory that is laid
+ * out at a start, or voters check them in blocks whose parents they have not executed yet.
  */
 #ifndef APM2_PARAMETER_H
 #define APM2_PARAMETER_H
@@ -22,6 +22,9 @@ struct changeable_parameters {
     RULES_PARAMETER(PARAMETER_FIELD)
 };
 #undef PARAMETER_FIELD
+
+/* False: not a plain decimal number of at most nine digits. */
+bool parameter_number(struct span text, uint64_t *ret_number);
 
 /* "NAME=N", as in "reads_open=0". False, and nothing changes: no such parameter, or no such value.
  */

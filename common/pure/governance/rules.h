@@ -19,6 +19,9 @@
 /* A program that knows these rules also certifies saved states, under any rules in force. */
 #define RULES_STATES_KNOWN 3u
 
+/* From these rules on T0 can raise the limits of the state (limit.h). */
+#define RULES_LIMITS 3u
+
 extern const uint64_t rules_known;
 
 #endif

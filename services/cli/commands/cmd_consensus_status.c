@@ -10,17 +10,25 @@
 /* Enough of a digest to compare by eye; --json has all of it. */
 #define DIGEST_SHOWN 16
 
-static void print_verdict(const struct invocation *invocation, const json_t *status)
+/* Each has a text, and a command to type next. */
+static void print_remarks(const struct invocation *invocation, const json_t *status,
+                          const char *name)
 {
-    const json_t *reason = NULL;
+    const json_t *remark = NULL;
     size_t i = 0;
 
-    print_health(invocation, "health", json_text(status, "health"));
-    json_array_foreach(json_object_get(status, "reasons"), i, reason)
+    json_array_foreach(json_object_get(status, name), i, remark)
     {
-        print_wrapped(i == 0 ? "reasons" : "", json_text(reason, "text"));
-        print_field("", "-> %s", say_next(invocation, json_text(reason, "command")).text);
+        print_wrapped(i == 0 ? name : "", json_text(remark, "text"));
+        print_field("", "-> %s", say_next(invocation, json_text(remark, "command")).text);
     }
+}
+
+static void print_verdict(const struct invocation *invocation, const json_t *status)
+{
+    print_health(invocation, "health", json_text(status, "health"));
+    print_remarks(invocation, status, "reasons");
+    print_remarks(invocation, status, "notices");
 }
 
 static void print_cluster(const struct invocation *invocation, const json_t *status)

@@ -18,6 +18,7 @@ static void examine(struct doctor *doctor)
     doctor_backup(doctor);
     doctor_states(doctor);
     doctor_observations(doctor);
+    doctor_notices(doctor);
 }
 
 int cmd_doctor(const struct invocation *invocation)

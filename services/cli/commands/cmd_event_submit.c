@@ -1,7 +1,35 @@
 #include "services/cli/line/parse_value.h"
+#include "services/cli/submit/full_room.h"
 #include "services/cli/submit/submit_input.h"
 #include "services/cli/submit/submit_report.h"
 #include "services/cli/submit/submit_session.h"
+
+static void say_room(const struct invocation *invocation, const struct submit_session *session,
+                     const struct batch_event *event, enum outcome code)
+{
+    const struct room_refusal refusal = {code, apm2_event_type(event->event),
+                                         apm2_key_public(session->plan.key),
+                                         apm2_event_namespace(event->event), NULL};
+    struct command_error error = {.err = APM_ERR_REJECTED};
+
+    full_room_explain(invocation, &refusal, &error);
+    if (error.message[0] != 0)
+        (void)say_error(invocation, &error);
+}
+
+/* The first event that found no room stands for all of them. */
+static void explain_room(const struct invocation *invocation, const struct submit_session *session,
+                         const struct batches *batches)
+{
+    for (const struct batch *batch = batches->list; batch < batches->list + batches->n; batch++) {
+        for (uint32_t i = 0; batch->state == BATCH_FINAL && i < batch->n_events; i++) {
+            if (!full_room_is_cause(batch->codes[i]))
+                continue;
+            say_room(invocation, session, &batch->events[i], batch->codes[i]);
+            return;
+        }
+    }
+}
 
 static enum apm_err submit(const struct invocation *invocation, struct submit_session *session,
                            uint32_t per_bundle, int *ret_code, struct command_error *error)
@@ -19,6 +47,8 @@ static enum apm_err submit(const struct invocation *invocation, struct submit_se
         if (say_has_progress())
             say_progress("%s", "");
         *ret_code = submit_report(invocation, batches.list, batches.n, &totals);
+        if (!say_is_json(invocation))
+            explain_room(invocation, session, &batches);
     }
     batches_release(&batches);
     return err;

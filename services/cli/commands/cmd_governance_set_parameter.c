@@ -1,16 +1,23 @@
 #include "common/platform/os/log.h"
 #include "common/pure/governance/parameter.h"
 #include "services/cli/governance/decide.h"
+#include "services/cli/governance/raise_limit.h"
 
 static enum apm_err check(const char *assignment, struct command_error *error)
 {
     struct changeable_parameters parameters = {0};
+    struct limit_choice choice;
 
+    if (limit_named(log_text(assignment)) != LIMITS)
+        return raise_limit_parse(assignment, &choice, error);
     if (parameter_assign(&parameters, log_text(assignment)))
         return APM_OK;
 #define NAME(name, lowest, highest) " " #name "=" #lowest ".." #highest
+#define LIMIT(name, fallback, highest, what) " " #name "=N"
     (void)command_fail(error, APM_ERR_USAGE, "%s: what may change while the cluster runs is%s",
-                       assignment, CHANGEABLE_PARAMETERS(NAME) RULES_PARAMETER(NAME));
+                       assignment,
+                       CHANGEABLE_PARAMETERS(NAME) RULES_PARAMETER(NAME) RAISABLE_LIMITS(LIMIT));
+#undef LIMIT
 #undef NAME
     command_hint(error, "apm2 governance parameters");
     return APM_ERR_USAGE;

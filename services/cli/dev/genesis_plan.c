@@ -29,6 +29,22 @@ static uint64_t *find_parameter(struct genesis_choices *choices, const char *tex
     return span_eq(span_of(text, n), log_text("rules_version")) ? &choices->rules_version : NULL;
 }
 
+static enum apm_err check_limits(const struct genesis_choices *choices, struct command_error *error)
+{
+    enum limit limit = genesis_excess_limit(&choices->parameters, choices->rules_version);
+    if (limit == LIMITS)
+        return APM_OK;
+
+    (void)command_fail(error, APM_ERR_USAGE,
+                       "--parameter: below rules_version=%u, %s can be at most %u", RULES_LIMITS,
+                       limit_info(limit)->name, limit_info(limit)->fallback);
+    command_hint(error,
+                 "leave it out; once version %u is in force, raise it with `apm2 governance "
+                 "set-parameter`",
+                 RULES_LIMITS);
+    return APM_ERR_USAGE;
+}
+
 static enum apm_err set_parameter(struct genesis_choices *parameters, const char *text,
                                   struct command_error *error)
 {
@@ -62,6 +78,8 @@ enum apm_err genesis_parameters_read(const struct invocation *invocation,
     for (uint32_t i = 0; err == APM_OK && i < invocation->n_repeats; i++)
         if (invocation->repeats[i].option == OPTION_parameter)
             err = set_parameter(&parameters, invocation->repeats[i].value, ret_error);
+    if (err == APM_OK)
+        err = check_limits(&parameters, ret_error);
     if (err == APM_OK)
         *ret_parameters = parameters;
     return err;

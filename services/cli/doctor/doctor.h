@@ -54,5 +54,6 @@ void doctor_database(struct doctor *doctor);
 void doctor_backup(struct doctor *doctor);
 void doctor_states(struct doctor *doctor);
 void doctor_observations(struct doctor *doctor);
+void doctor_notices(struct doctor *doctor);
 
 #endif

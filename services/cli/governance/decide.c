@@ -9,6 +9,7 @@
 #include "services/cli/governance/new_root.h"
 #include "services/cli/governance/notices.h"
 #include "services/cli/governance/proposal_report.h"
+#include "services/cli/governance/raise_limit.h"
 #include "services/cli/governance/removal.h"
 #include "services/cli/governance/replacement.h"
 #include "services/cli/governance/validator_rows.h"
@@ -190,6 +191,20 @@ static void note_if_in_force(const json_t *parameters, const char *assignment)
                       assignment);
 }
 
+static enum apm_err check_limit(const struct invocation *invocation, const json_t *body,
+                                const char *assignment, struct command_error *error)
+{
+    struct limit_choice choice;
+    char note[RAISE_NOTE_BYTES];
+
+    if (!limit_parse(span_of(assignment, strlen(assignment)), &choice))
+        return APM_OK;
+    enum apm_err err = raise_limit_check(body, &choice, error);
+    if (err == APM_OK && !say_is_json(invocation) && raise_limit_note(body, &choice, note))
+        (void)fprintf(stderr, "apm2: note: %s\n", note);
+    return err;
+}
+
 int decide_parameter(const struct invocation *invocation, const char *assignment)
 {
     struct command_error error = {0};
@@ -199,9 +214,12 @@ int decide_parameter(const struct invocation *invocation, const char *assignment
     if (ask_when_loaded(invocation, "parameters", &body, &error) != APM_OK)
         return say_error(invocation, &error);
     json_int_t number = (json_int_t)json_u64(body, "changes") + 1;
-    if (!say_is_json(invocation))
+    enum apm_err err = check_limit(invocation, body, assignment, &error);
+    if (err == APM_OK && !say_is_json(invocation))
         note_if_in_force(json_object_get(body, "parameters"), assignment);
     json_decref(body);
+    if (err != APM_OK)
+        return say_error(invocation, &error);
     return decide_propose(invocation, "ParameterChanged",
                           json_pack("{s:s, s:I}", "assignment", assignment, "number", number),
                           &is_made);

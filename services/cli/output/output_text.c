@@ -21,48 +21,49 @@ void table_init(struct table *table, const char *const *headers, uint32_t n_colu
 
 void table_add(struct table *table, const char *const *cells)
 {
-    if (table->n_rows == table->capacity) {
-        table->capacity = table->capacity == 0 ? 16 : table->capacity * 2;
-        table->cells =
-            mem_resize(table->cells, sizeof(*table->cells) * table->capacity * table->n_columns);
+    size_t size_max = table->size + (size_t)table->n_columns * CELL_BYTES_MAX;
+
+    if (size_max > table->capacity) {
+        table->capacity = 2 * size_max;
+        table->cells = mem_resize(table->cells, table->capacity);
     }
     for (uint32_t i = 0; i < table->n_columns; i++) {
-        char *cell = table->cells[table->n_rows * table->n_columns + i];
+        char *cell = table->cells + table->size;
         (void)snprintf(cell, CELL_BYTES_MAX, "%s", cells[i]);
         one_line_mask(cell, false);
+        table->size += strlen(cell) + 1;
     }
     table->n_rows++;
 }
 
-static void print_row(const struct table *table, uint32_t row)
+static void print_cell(const struct table *table, uint32_t column, const char *cell)
 {
-    for (uint32_t i = 0; i < table->n_columns; i++) {
-        const char *cell =
-            row == UINT32_MAX ? table->headers[i] : table->cells[row * table->n_columns + i];
-        bool is_last = i + 1 == table->n_columns;
-        (void)printf("%-*s%s", is_last ? 0 : table->widths[i], cell, is_last ? "\n" : "  ");
-    }
+    bool is_last = column + 1 == table->n_columns;
+
+    (void)printf("%-*s%s", is_last ? 0 : table->widths[column], cell, is_last ? "\n" : "  ");
 }
 
 void table_print(struct table *table)
 {
-    bool is_first = table->widths[0] == 0;
+    const bool is_first = table->widths[0] == 0;
+    const size_t n_cells = (size_t)table->n_rows * table->n_columns;
+    const char *cell = table->cells;
 
-    for (uint32_t i = 0; i < table->n_columns; i++) {
-        int *width = &table->widths[i];
-        *width = is_first ? (int)strlen(table->headers[i]) : *width;
-        for (uint32_t row = 0; row < table->n_rows; row++) {
-            int n = (int)strlen(table->cells[row * table->n_columns + i]);
-            *width = n > *width ? n : *width;
-        }
+    for (uint32_t i = 0; is_first && i < table->n_columns; i++)
+        table->widths[i] = (int)strlen(table->headers[i]);
+    for (size_t i = 0; i < n_cells; i++, cell += strlen(cell) + 1) {
+        int *width = &table->widths[i % table->n_columns], n = (int)strlen(cell);
+        *width = n > *width ? n : *width;
     }
-    if (is_first)
-        print_row(table, UINT32_MAX);
-    for (uint32_t row = 0; row < table->n_rows; row++)
-        print_row(table, row);
+    for (uint32_t i = 0; is_first && i < table->n_columns; i++)
+        print_cell(table, i, table->headers[i]);
+    cell = table->cells;
+    for (size_t i = 0; i < n_cells; i++, cell += strlen(cell) + 1)
+        print_cell(table, (uint32_t)(i % table->n_columns), cell);
     free(table->cells);
     table->cells = NULL;
-    table->n_rows = table->capacity = 0;
+    table->n_rows = 0;
+    table->size = table->capacity = 0;
 }
 
 void print_field(const char *name, const char *format, ...)

@@ -17,9 +17,10 @@
 
 struct table {
     uint32_t n_columns;
-    uint32_t n_rows, capacity;
+    uint32_t n_rows;
     const char *headers[TABLE_COLUMNS_MAX];
-    char (*cells)[CELL_BYTES_MAX]; /* row by row */
+    char *cells;                   /* row by row, each ending with a zero byte */
+    size_t size, capacity;         /* of `cells` */
     int widths[TABLE_COLUMNS_MAX]; /* of what was printed */
 };
 

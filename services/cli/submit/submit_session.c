@@ -11,8 +11,7 @@
 #include "common/pure/event/outcome.h"
 #include "services/cli/cluster/session_key.h"
 #include "services/cli/line/parse_value.h"
-#include "services/cli/submit/full_share.h"
-#include "services/cli/submit/full_table.h"
+#include "services/cli/submit/full_room.h"
 #include "services/cli/submit/submit_input.h"
 #include "services/cli/submit/submit_report.h"
 
@@ -176,12 +175,28 @@ static void name_unknown_namespace(const struct invocation *invocation, const st
     command_hint(error, "apm2 namespace list");
 }
 
+/* The commands that take a lease have its resource as their first argument. */
+static void explain_room(const struct invocation *invocation, const char *type,
+                         const struct submit_session *session, uint8_t code,
+                         struct command_error *error)
+{
+    const struct room_refusal refusal = {
+        .code = code,
+        .type = event_type_of(span_of(type, strlen(type))),
+        .actor = apm2_key_public(session->plan.key),
+        .space = invocation->option[OPTION_namespace],
+        .resource = code == OUTCOME_LEASE_SHARE_FULL ? invocation->args[0] : NULL,
+    };
+
+    full_room_explain(invocation, &refusal, error);
+}
+
 static int report_rejected(const struct invocation *invocation, const char *type,
                            const struct submit_session *session, const struct batch *batch)
 {
     const uint8_t code = batch->codes[0];
     struct command_error error = {0};
-    char actor[2 * sizeof(struct key) + 1], list[64];
+    char list[64];
 
     (void)command_fail(&error, code == OUTCOME_NO_RIGHT ? APM_ERR_DENIED : APM_ERR_REJECTED,
                        "%s: %s", apm2_outcome_name(code), apm2_outcome_text(code));
@@ -201,13 +216,8 @@ static int report_rejected(const struct invocation *invocation, const char *type
     if (code == OUTCOME_CANDIDATES_FULL)
         command_hint(&error, "see who waits with `apm2 consensus validators`, and take one back "
                              "with `apm2 consensus remove-validator --id ID`");
-    hex_encode(apm2_key_public(session->plan.key), sizeof(struct key), actor);
-    if (code == OUTCOME_LEASE_SHARE_FULL)
-        full_share_explain(invocation, actor, invocation->args[0], &error);
-    if (code == OUTCOME_ACTOR_SHARE_FULL)
-        full_share_explain(invocation, actor, NULL, &error);
-    if (code == OUTCOME_STATE_FULL)
-        full_table_explain(invocation, event_type_of(span_of(type, strlen(type))), &error);
+    if (full_room_is_cause(code))
+        explain_room(invocation, type, session, code, &error);
     return say_error(invocation, &error);
 }
 

@@ -50,12 +50,40 @@ uint32_t actor_add(struct authority *authority, const struct key *key)
         return SLOT_NONE;
     undo_note_new(authority, ROWS_ACTORS, slot);
     struct actor *actor = &authority->actors[slot];
-    *actor = (struct actor){.key = *key, .older = SLOT_NONE, .successor = SLOT_NONE};
-    for (uint32_t i = 0; i < NAMESPACES_MAX; i++)
-        actor->capabilities[i] = SLOT_NONE;
+    *actor = (struct actor){
+        .key = *key, .older = SLOT_NONE, .successor = SLOT_NONE, .first_list = SLOT_NONE};
     authority->n_actors++;
     mark(authority, slot);
     return slot;
+}
+
+/* The link to its list in the namespace, or to where that list would stand. */
+static uint32_t *link_to_list(const struct authority *authority, uint32_t slot, uint32_t space)
+{
+    uint32_t *link = &authority->actors[slot].first_list;
+
+    while (*link != SLOT_NONE && authority->capabilities[*link].space < space)
+        link = &authority->capabilities[*link].next_list;
+    return link;
+}
+
+uint32_t actor_first(const struct authority *authority, uint32_t slot, uint32_t space)
+{
+    uint32_t first = *link_to_list(authority, slot, space);
+
+    return first != SLOT_NONE && authority->capabilities[first].space == space ? first : SLOT_NONE;
+}
+
+void actor_set_first(struct authority *authority, uint32_t slot, uint32_t space, uint32_t first)
+{
+    uint32_t *link = link_to_list(authority, slot, space);
+
+    if (*link != SLOT_NONE && authority->capabilities[*link].space == space)
+        *link = authority->capabilities[*link].next_list;
+    if (first == SLOT_NONE)
+        return;
+    authority->capabilities[first].next_list = *link;
+    *link = first;
 }
 
 bool actor_answers_to(const struct authority *authority, uint32_t slot, const struct key *key)

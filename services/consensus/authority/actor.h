@@ -32,6 +32,10 @@ static inline bool actor_has_room(const struct authority *authority)
 }
 /* Finds or creates the actor. SLOT_NONE: no room. */
 uint32_t actor_add(struct authority *authority, const struct key *key);
+/* The first of its live capabilities in the namespace, which are linked by next_of_subject.
+ * SLOT_NONE: it has none there. */
+uint32_t actor_first(const struct authority *authority, uint32_t slot, uint32_t space);
+void actor_set_first(struct authority *authority, uint32_t slot, uint32_t space, uint32_t first);
 /* Do things that the key signed belong to the actor now? True for its own key, and for former keys
  * that are remembered. */
 bool actor_answers_to(const struct authority *authority, uint32_t slot, const struct key *key);

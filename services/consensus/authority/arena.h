@@ -12,9 +12,17 @@
 
 #define ARENA_ALIGN 64u
 
+/* For an arena whose tables are only address space at first. Neither call returns if it fails,
+ * because a block cannot be left half executed. */
+struct arena_host {
+    void (*extend)(void *bytes, size_t size); /* they are about to be used, and have to be zero */
+    void (*exhaust)(void);                    /* a table needs more slots than were reserved */
+};
+
 struct arena {
     uint8_t *base;
     size_t used;
+    const struct arena_host *host; /* NULL: all of it is usable */
 };
 
 /* n pieces of `size` bytes, aligned; NULL when counting. */

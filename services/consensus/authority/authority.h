@@ -2,7 +2,7 @@
  * authority - who holds which lease and capability: the state that blocks change.
  *
  * Pure: no clock, allocation or I/O; time is block time. All memory is one arena handed over
- * at init, and pages that hold nothing are never touched. Genesis limits the state: whatever
+ * at init, and pages that hold nothing are never touched. Parameters limit the state: whatever
  * would exceed the limits is rejected (STATE_FULL). Only execute.h changes the state, block
  * by block; all others read it.
  *
@@ -17,15 +17,20 @@
 #include "common/pure/event/event.h"
 #include "common/pure/event/outcome.h"
 #include "common/pure/event/rights.h"
+#include "common/pure/governance/limit.h"
 #include "common/pure/governance/parameter.h"
 #include "common/pure/ledger/ledger.h"
+#include "services/consensus/authority/arena.h"
 
-/* Genesis parameters; 0 = the default, which for the last is the maximum too. */
+/* Parameters; 0 = the default. T0 may raise the first three. */
 struct authority_limits {
     uint32_t leases;             /* 65,536 */
     uint32_t capabilities;       /* 16,384, ended ones included while there is room */
     uint32_t actors;             /* 4,096 */
-    uint32_t expiry_heights_max; /* BUNDLE_EXPIRY_HEIGHTS_MAX */
+    uint32_t expiry_heights_max; /* BUNDLE_EXPIRY_HEIGHTS_MAX, which is also the most */
+    /* What the arena has address space for; at least the limit of genesis. They change no result,
+     * but a state that outgrows them cannot be executed (struct arena_host). */
+    uint32_t leases_reserved, capabilities_reserved, actors_reserved;
 };
 
 /* A root capability: an actor's rights in a namespace, without expiry. */
@@ -55,6 +60,7 @@ struct authority_genesis {
     uint32_t n_cards;
     const struct t0_set *t0; /* NULL: nobody */
     struct changeable_parameters parameters;
+    const struct arena_host *arena_host; /* NULL: the whole arena is usable */
 };
 
 struct authority;
@@ -105,6 +111,7 @@ struct hash authority_schema_of(const struct authority *authority, enum event_ty
 /* In force now, and how often they were changed since genesis. */
 const struct changeable_parameters *authority_parameters(const struct authority *authority);
 uint64_t authority_parameter_changes(const struct authority *authority);
+uint32_t authority_limit(const struct authority *authority, enum limit limit);
 /* Are observations there stamped by wall clocks, rather than by hybrid ones? */
 bool authority_has_wall_clock(const struct authority *authority, struct span space);
 
@@ -209,7 +216,12 @@ bool authority_find_full_share(const struct authority *authority,
 bool authority_find_scope(const struct authority *authority,
                           const struct authority_question *question, uint32_t *ret_bytes);
 
-/* All of one namespace, in no particular order: start with *cursor = 0. */
+/* The roots of a namespace, newest first: start with *cursor = 0. */
+bool authority_next_root(const struct authority *authority, struct span space, uint32_t *cursor,
+                         struct capability_view *ret_capability);
+
+/* All of one namespace, in no particular order: start with *cursor = 0. One call may pass over
+ * millions of slots, so these are not for a node's event loop. */
 bool authority_next_lease(const struct authority *authority, struct span space, uint32_t *cursor,
                           struct lease_view *ret_lease);
 bool authority_next_capability(const struct authority *authority, struct span space,

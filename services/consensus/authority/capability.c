@@ -17,9 +17,9 @@ static bool starts_with(struct span part, struct span whole)
     return part.size >= whole.size && span_eq(span_of(part.data, whole.size), whole);
 }
 
-static struct span prefix_of(const struct capability *capability)
+static bool allows_type(const struct capability *capability, enum event_type type)
 {
-    return span_of(capability->prefix, capability->prefix_size);
+    return (capability->types >> type & 1) != 0;
 }
 
 /* The number of expiries in a block is bounded, so an expired capability may still be here. */
@@ -38,15 +38,16 @@ static bool covers(const struct authority *authority, uint32_t slot,
                    const struct capability_need *need)
 {
     const struct capability *capability = &authority->capabilities[slot];
-    bool is_about = need->resource.size == 0 || starts_with(need->resource, prefix_of(capability));
+    bool is_about = need->resource.size == 0 ||
+                    starts_with(need->resource, capability_prefix(authority, capability));
 
-    return is_about && rights_allow(&capability->rights, need->type) &&
+    return is_about && allows_type(capability, need->type) &&
            capability_is_live(authority, slot, need->time_ms);
 }
 
 bool capability_allows(const struct authority *authority, const struct capability_need *need)
 {
-    uint32_t slot = authority->actors[need->actor].capabilities[need->space];
+    uint32_t slot = actor_first(authority, need->actor, need->space);
 
     while (slot != SLOT_NONE) {
         if (covers(authority, slot, need))
@@ -75,7 +76,7 @@ static bool might_pay(const struct authority *authority, uint32_t slot, const vo
 struct capability_payers capability_find_payers(const struct authority *authority,
                                                 const struct capability_need *need)
 {
-    uint32_t first = authority->actors[need->actor].capabilities[need->space];
+    uint32_t first = actor_first(authority, need->actor, need->space);
     struct capability_payers found = {payer_choose(authority, first, may_pay, need), SLOT_NONE};
 
     if (found.with_room == SLOT_NONE)
@@ -89,7 +90,7 @@ bool capability_find_scope(const struct authority *authority, const struct capab
     const struct capability *all = authority->capabilities;
     struct capability_payers payers = capability_find_payers(authority, need);
     uint32_t payer = payers.with_room != SLOT_NONE ? payers.with_room : payers.full;
-    uint32_t at = authority->actors[need->actor].capabilities[need->space];
+    uint32_t at = actor_first(authority, need->actor, need->space);
     if (payer == SLOT_NONE)
         return false;
 
@@ -135,7 +136,8 @@ static bool plan_of(const struct act *act, const struct payload_CapabilityGrante
 }
 
 /* What the request leaves out comes from the capability above. */
-static struct capability_plan inherit(const struct capability_plan *plan,
+static struct capability_plan inherit(const struct authority *authority,
+                                      const struct capability_plan *plan,
                                       const struct capability *above)
 {
     struct capability_plan whole = *plan;
@@ -143,16 +145,18 @@ static struct capability_plan inherit(const struct capability_plan *plan,
     if (whole.expires_at_ms == 0)
         whole.expires_at_ms = above->expires_at_ms;
     if (whole.prefix.size == 0)
-        whole.prefix = prefix_of(above);
+        whole.prefix = capability_prefix(authority, above);
     return whole;
 }
 
-static bool is_subset(const struct capability_plan *plan, const struct capability *above)
+static bool is_subset(const struct authority *authority, const struct capability_plan *plan,
+                      const struct capability *above)
 {
     bool ends_in_time = above->expires_at_ms == 0 || plan->expires_at_ms <= above->expires_at_ms;
+    const struct rights rights = capability_rights(authority, above);
 
-    return ends_in_time && rights_cover(&above->rights, &plan->rights) &&
-           starts_with(plan->prefix, prefix_of(above));
+    return ends_in_time && rights_cover(&rights, &plan->rights) &&
+           starts_with(plan->prefix, capability_prefix(authority, above));
 }
 
 static bool is_new(const struct authority *authority, const struct key *key)
@@ -171,10 +175,10 @@ static enum outcome cut(const struct act *act, uint32_t from, const struct capab
 {
     struct authority *authority = act->authority;
     const struct capability *above = &authority->capabilities[from];
-    struct capability_plan plan = inherit(asked, above);
+    struct capability_plan plan = inherit(authority, asked, above);
     plan.parent = from;
 
-    if (!is_subset(&plan, above))
+    if (!is_subset(authority, &plan, above))
         return OUTCOME_CAPABILITY_NOT_SUBSET;
     if (above->depth == DELEGATION_DEPTH_MAX)
         return OUTCOME_CAPABILITY_TOO_DEEP;
@@ -199,10 +203,11 @@ static bool may_grant(const struct authority *authority, uint32_t slot, const vo
 {
     const struct source_need *need = context;
     const struct capability *capability = &authority->capabilities[slot];
-    struct capability_plan plan = inherit(need->asked, capability);
+    struct capability_plan plan = inherit(authority, need->asked, capability);
 
-    return rights_allow(&capability->rights, EVENT_CapabilityGranted) &&
-           is_subset(&plan, capability) && capability_is_live(authority, slot, need->time_ms);
+    return allows_type(capability, EVENT_CapabilityGranted) &&
+           is_subset(authority, &plan, capability) &&
+           capability_is_live(authority, slot, need->time_ms);
 }
 
 static bool has_room_to_grant(const struct authority *authority, uint32_t slot, const void *context)
@@ -218,7 +223,7 @@ static uint32_t find_source(const struct act *act, const struct capability_plan 
 {
     const struct authority *authority = act->authority;
     const struct source_need need = {asked, act->time_ms, is_new(authority, &asked->subject)};
-    uint32_t first = authority->actors[act->actor].capabilities[act->space];
+    uint32_t first = actor_first(authority, act->actor, act->space);
     uint32_t slot = payer_choose(authority, first, has_room_to_grant, &need);
 
     return slot != SLOT_NONE ? slot : payer_choose(authority, first, may_grant, &need);
@@ -276,7 +281,7 @@ enum outcome capability_delegate(const struct act *act)
     const struct capability *above = &act->authority->capabilities[from];
     if (above->subject != act->actor)
         return OUTCOME_CAPABILITY_NOT_OWNER;
-    if (!rights_allow(&above->rights, EVENT_CapabilityDelegated))
+    if (!allows_type(above, EVENT_CapabilityDelegated))
         return OUTCOME_NO_RIGHT;
     return cut(act, from, &plan);
 }
@@ -287,7 +292,7 @@ bool capability_owns_from(const struct authority *authority, uint32_t actor, uin
 
     for (; slot != SLOT_NONE; slot = share_above(authority, slot)) {
         const struct capability *capability = &authority->capabilities[slot];
-        if (capability->state != CAPABILITY_LIVE)
+        if (capability_own_state(authority, capability) != CAPABILITY_LIVE)
             is_owned = false; /* what is below it has ended too */
         else if (capability->subject == actor)
             is_owned = true;
@@ -300,7 +305,7 @@ uint32_t capability_hand_over(struct authority *authority, const struct handover
     uint32_t n = 0;
 
     for (uint32_t space = 0; space < authority->n_spaces; space++) {
-        uint32_t next, slot = authority->actors[handover->from].capabilities[space];
+        uint32_t next, slot = actor_first(authority, handover->from, space);
         for (; slot != SLOT_NONE; slot = next) {
             const struct capability *capability = &authority->capabilities[slot];
             bool is_live = capability_state_of(authority, slot) == CAPABILITY_LIVE;

@@ -1,10 +1,11 @@
+#include "common/pure/governance/rules.h"
 #include "services/consensus/authority/actor.h"
 #include "services/consensus/authority/capability_tree.h"
 #include "services/consensus/authority/share.h"
 #include "services/consensus/authority/state_codec.h"
 
-CODEC_COVERS(struct actor, 320);
-CODEC_COVERS(struct capability, 1080);
+CODEC_COVERS(struct actor, 72);
+CODEC_COVERS(struct capability, 256);
 
 /* ---- entries ---- */
 
@@ -17,12 +18,8 @@ static void actor_codec(struct codec *codec, struct authority *authority, uint32
     codec_slot(codec, &actor->older, authority->actor_table.n_touched);
     codec_slot(codec, &actor->successor, authority->actor_table.n_touched);
     codec_u64(codec, &actor->rotated_at_ms);
-    for (uint32_t i = 0; i < NAMESPACES_MAX; i++) {
-        if (i < authority->n_spaces)
-            codec_slot(codec, &actor->capabilities[i], authority->capability_table.n_touched);
-        else if (codec_loads(codec))
-            actor->capabilities[i] = SLOT_NONE;
-    }
+    if (codec_loads(codec))
+        actor->first_list = SLOT_NONE; /* index_capability finds its lists again */
 }
 
 static struct hash key_of_actor(const struct authority *authority, uint32_t slot)
@@ -30,31 +27,33 @@ static struct hash key_of_actor(const struct authority *authority, uint32_t slot
     return actor_entry_key(&authority->actors[slot].key);
 }
 
-/* Only the names: a later program knows more event types that they allow. */
-static void rights_codec(struct codec *codec, struct rights *rights)
+/* Of the rights only the names: a later program knows more event types that they allow. */
+static void capability_names_codec(struct codec *codec, struct authority *authority,
+                                   struct capability *capability)
 {
-    char text[RIGHTS_BYTES_MAX];
-    uint32_t size = 0;
+    UNCLEARED uint8_t id_bytes[ID_BYTES_MAX], rights_bytes[RIGHTS_BYTES_MAX],
+        prefix_bytes[EVENT_RESOURCE_MAX];
+    const struct span id =
+        name_codec(codec, capability_id(authority, capability), id_bytes, ID_BYTES_MAX);
+    const struct span text = name_codec(codec, capability_rights_text(authority, capability),
+                                        rights_bytes, RIGHTS_BYTES_MAX);
+    const struct span prefix = name_codec(codec, capability_prefix(authority, capability),
+                                          prefix_bytes, EVENT_RESOURCE_MAX);
+    struct rights rights;
 
-    if (!codec_loads(codec)) {
-        codec_text(codec, rights->text, &rights->size, RIGHTS_BYTES_MAX);
-        return;
-    }
-    codec_text(codec, text, &size, RIGHTS_BYTES_MAX);
-    (void)codec_expect(codec, rights_from_text(span_of(text, size), rights),
-                       "the rights of a capability are malformed");
+    if (codec_loads(codec) && codec_expect(codec, id.size > 0, "a capability has no id") &&
+        codec_expect(codec, rights_from_text(text, &rights),
+                     "the rights of a capability are malformed"))
+        capability_name(authority, capability, id, &rights, prefix);
 }
 
 static void terms_codec(struct codec *codec, struct capability *capability)
 {
     uint32_t state = capability->state;
 
-    codec_text(codec, capability->id.text, &capability->id.size, ID_BYTES_MAX);
     codec_u64(codec, &capability->number);
     codec_key(codec, &capability->subject_key);
     codec_key(codec, &capability->granter);
-    rights_codec(codec, &capability->rights);
-    codec_text(codec, capability->prefix, &capability->prefix_size, EVENT_RESOURCE_MAX);
     codec_u64(codec, &capability->expires_at_ms);
     codec_count(codec, &capability->depth, DELEGATION_DEPTH_MAX);
     codec_count(codec, &state, CAPABILITY_ENDED_EXPIRED);
@@ -87,6 +86,7 @@ static void capability_codec(struct codec *codec, struct authority *authority, u
     };
 
     space_codec(codec, authority, &capability->space);
+    capability_names_codec(codec, authority, capability);
     terms_codec(codec, capability);
     codec_u32(codec, &capability->n_leases);
     codec_u32(codec, &capability->n_below);
@@ -97,22 +97,33 @@ static void capability_codec(struct codec *codec, struct authority *authority, u
     codec_slot(codec, &capability->subject, authority->actor_table.n_touched);
     for (size_t i = 0; i < N_ELEMENTS(links); i++)
         codec_slot(codec, links[i], authority->capability_table.n_touched);
+    if (authority->rules >= RULES_LIMITS && capability->depth == 0)
+        codec_slot(codec, &capability->first_revoked, authority->capability_table.n_touched);
+    else if (codec_loads(codec))
+        capability->first_revoked = SLOT_NONE;
 }
 
 static struct hash key_of_capability(const struct authority *authority, uint32_t slot)
 {
     const struct capability *capability = &authority->capabilities[slot];
 
-    return capability_key(authority, capability->space, name_span(&capability->id));
+    return capability_key(authority, capability->space, capability_id(authority, capability));
 }
 
 static void index_capability(struct codec *codec, struct authority *authority, uint32_t slot)
 {
     const struct capability *capability = &authority->capabilities[slot];
 
-    (void)codec;
-    if (capability->state == CAPABILITY_LIVE && capability->expires_at_ms != 0)
+    if (capability->state != CAPABILITY_LIVE ||
+        !codec_expect(codec, table_is_used(&authority->actor_table, capability->subject),
+                      "a capability has no actor"))
+        return;
+    if (capability->previous_of_subject == SLOT_NONE)
+        actor_set_first(authority, capability->subject, capability->space, slot);
+    if (capability->expires_at_ms != 0)
         expiry_set(&authority->capability_expiry, slot, capability->expires_at_ms);
+    share_note_busy(authority, SHARE_OF_LEASES, slot);
+    share_note_busy(authority, SHARE_OF_PLACES, slot);
 }
 
 /* ---- links ---- */
@@ -142,7 +153,7 @@ static bool count_held(const struct authority *authority, uint32_t actor, uint32
                        uint64_t *n)
 {
     const struct capability *all = authority->capabilities;
-    uint32_t slot = authority->actors[actor].capabilities[space];
+    uint32_t slot = actor_first(authority, actor, space);
 
     for (uint32_t previous = SLOT_NONE; slot != SLOT_NONE; slot = all[slot].next_of_subject) {
         if (!is_live(authority, slot) || all[slot].subject != actor || all[slot].space != space ||
@@ -157,8 +168,10 @@ static bool count_held(const struct authority *authority, uint32_t actor, uint32
 static bool count_children(const struct authority *authority, uint32_t parent, uint64_t *n)
 {
     const struct capability *all = authority->capabilities;
-    uint32_t slot = all[parent].first_child;
+    uint32_t slot = all[parent].first_child, revoked = all[parent].first_revoked;
 
+    if (revoked != SLOT_NONE && (!is_live(authority, revoked) || all[revoked].parent != parent))
+        return false;
     for (uint32_t previous = SLOT_NONE; slot != SLOT_NONE; slot = all[slot].next_sibling) {
         if (!is_live(authority, slot) || all[slot].parent != parent ||
             all[slot].previous_sibling != previous)
@@ -174,7 +187,7 @@ static bool count_roots(const struct authority *authority, uint64_t *n)
     const struct capability *all = authority->capabilities;
 
     for (uint32_t slot = authority->first_root; slot != SLOT_NONE; slot = all[slot].next_sibling)
-        if (!is_live(authority, slot) || all[slot].parent != SLOT_NONE ||
+        if (!is_live(authority, slot) || all[slot].parent != SLOT_NONE || all[slot].depth != 0 ||
             ++*n > authority->capability_table.n)
             return false;
     return true;

@@ -15,6 +15,15 @@ struct hash capability_key(const struct authority *authority, uint32_t space, st
     return entry_key(CAPABILITY_TAG, name_span(&authority->spaces[space]), id);
 }
 
+struct rights capability_rights(const struct authority *authority,
+                                const struct capability *capability)
+{
+    struct rights rights = {.types = capability->types, .size = capability->rights_size};
+
+    memcpy(rights.text, capability_rights_text(authority, capability).data, rights.size);
+    return rights;
+}
+
 void capability_put(struct authority *authority, uint32_t slot)
 {
     const struct capability *capability = &authority->capabilities[slot];
@@ -24,16 +33,16 @@ void capability_put(struct authority *authority, uint32_t slot)
     struct writer writer = writer_of(bytes, sizeof(bytes));
 
     if (capability->parent != SLOT_NONE)
-        parent = name_span(&authority->capabilities[capability->parent].id);
+        parent = capability_id(authority, &authority->capabilities[capability->parent]);
     writer_u64(&writer, capability->number);
     writer_u64(&writer, capability->state);
     writer_bin(&writer, span_of(subject->b, sizeof(subject->b)));
     writer_bin(&writer, span_of(capability->granter.b, sizeof(capability->granter.b)));
     writer_str(&writer, parent);
     writer_u64(&writer, capability->depth);
-    writer_str(&writer, rights_text(&capability->rights));
+    writer_str(&writer, capability_rights_text(authority, capability));
     writer_u64(&writer, capability->expires_at_ms);
-    writer_str(&writer, span_of(capability->prefix, capability->prefix_size));
+    writer_str(&writer, capability_prefix(authority, capability));
     writer_u64(&writer, capability->leases_max);
     writer_u64(&writer, capability->actors_max);
     writer_u64(&writer, capability->are_leases_over);
@@ -48,15 +57,15 @@ static void link_subject(struct authority *authority, uint32_t slot, uint32_t su
 {
     struct capability *all = authority->capabilities;
     struct capability *capability = &all[slot];
-    uint32_t *first = &authority->actors[subject].capabilities[capability->space];
+    uint32_t first = actor_first(authority, subject, capability->space);
 
     capability->subject = subject;
     capability->subject_key = authority->actors[subject].key;
     capability->previous_of_subject = SLOT_NONE;
-    capability->next_of_subject = *first;
-    if (*first != SLOT_NONE)
-        all[*first].previous_of_subject = slot;
-    *first = slot;
+    capability->next_of_subject = first;
+    if (first != SLOT_NONE)
+        all[first].previous_of_subject = slot;
+    actor_set_first(authority, subject, capability->space, slot);
     actor_count(authority, subject, 1);
 }
 
@@ -94,14 +103,17 @@ static void unlink_subject(struct authority *authority, const struct capability 
     if (capability->previous_of_subject != SLOT_NONE)
         all[capability->previous_of_subject].next_of_subject = next;
     else
-        authority->actors[capability->subject].capabilities[capability->space] = next;
+        actor_set_first(authority, capability->subject, capability->space, next);
     actor_count(authority, capability->subject, -1);
 }
 
-static void unlink_tree(struct authority *authority, struct capability *capability)
+static void unlink_tree(struct authority *authority, uint32_t slot)
 {
     struct capability *all = authority->capabilities;
+    const struct capability *capability = &all[slot];
 
+    if (capability->depth == 1 && all[capability->parent].first_revoked == slot)
+        all[capability->parent].first_revoked = capability->next_sibling;
     if (capability->next_sibling != SLOT_NONE)
         all[capability->next_sibling].previous_sibling = capability->previous_sibling;
     if (capability->previous_sibling != SLOT_NONE)
@@ -121,6 +133,8 @@ static void forget(struct authority *authority, uint32_t slot)
     *(next != SLOT_NONE ? &all[next].previous_ended : &authority->last_ended) = previous;
     authority->n_ended--;
     authority_remove(authority, &authority->capability_table.keys[slot]);
+    names_remove(&authority->capability_names, all[slot].names,
+                 (uint32_t)all[slot].id_size + all[slot].rights_size + all[slot].prefix_size);
     table_remove(&authority->capability_table, slot);
 }
 
@@ -153,14 +167,38 @@ bool capability_id_is_free(const struct authority *authority, uint32_t space, st
     return slot == SLOT_NONE || is_over(&authority->capabilities[slot]);
 }
 
+enum capability_state capability_own_state(const struct authority *authority,
+                                           const struct capability *capability)
+{
+    const struct capability *all = authority->capabilities;
+
+    if (capability->state != CAPABILITY_LIVE || capability->depth != 1)
+        return capability->state;
+    uint32_t revoked = all[capability->parent].first_revoked;
+    return revoked != SLOT_NONE && capability->number <= all[revoked].number
+               ? CAPABILITY_ENDED_REVOKED
+               : CAPABILITY_LIVE;
+}
+
 enum capability_state capability_state_of(const struct authority *authority, uint32_t slot)
 {
     /* An ended one says so itself: its parent may be overwritten already. */
     for (; slot != SLOT_NONE; slot = authority->capabilities[slot].parent) {
-        if (authority->capabilities[slot].state != CAPABILITY_LIVE)
-            return authority->capabilities[slot].state;
+        enum capability_state state =
+            capability_own_state(authority, &authority->capabilities[slot]);
+        if (state != CAPABILITY_LIVE)
+            return state;
     }
     return CAPABILITY_LIVE;
+}
+
+static void mark_later(struct authority *authority, uint32_t slot)
+{
+    struct capability *capability = &authority->capabilities[slot];
+
+    capability->has_unmarked = true;
+    capability->next_ended = authority->first_unmarked;
+    authority->first_unmarked = slot;
 }
 
 void capability_end(struct authority *authority, uint32_t slot, enum capability_state state)
@@ -170,19 +208,27 @@ void capability_end(struct authority *authority, uint32_t slot, enum capability_
     MUST(capability->state == CAPABILITY_LIVE && state != CAPABILITY_LIVE);
     undo_note_row(authority, ROWS_CAPABILITIES, slot);
     unlink_subject(authority, capability);
-    unlink_tree(authority, capability);
+    unlink_tree(authority, slot);
     share_give_back_actors(authority, slot);
     expiry_remove(&authority->capability_expiry, slot);
     capability->state = state;
     share_keep(authority, slot);
     capability_put(authority, slot);
-    if (capability->first_child == SLOT_NONE) {
+    if (capability->first_child == SLOT_NONE)
         capability_retire(authority, slot);
-        return;
-    }
-    capability->has_unmarked = true;
-    capability->next_ended = authority->first_unmarked;
-    authority->first_unmarked = slot;
+    else
+        mark_later(authority, slot);
+}
+
+void capability_end_children(struct authority *authority, uint32_t slot, uint32_t max)
+{
+    struct capability *root = &authority->capabilities[slot];
+
+    for (uint32_t n = 0; n < max && root->first_child != SLOT_NONE; n++)
+        capability_end(authority, root->first_child, CAPABILITY_ENDED_REVOKED);
+    root->first_revoked = root->first_child;
+    if (root->first_revoked != SLOT_NONE && !root->has_unmarked)
+        mark_later(authority, slot);
 }
 
 uint32_t capability_mark_ended(struct authority *authority, uint32_t max)
@@ -192,8 +238,11 @@ uint32_t capability_mark_ended(struct authority *authority, uint32_t max)
     for (; n < max && authority->first_unmarked != SLOT_NONE; n++) {
         uint32_t slot = authority->first_unmarked;
         struct capability *capability = &authority->capabilities[slot];
-        if (capability->first_child != SLOT_NONE) {
-            capability_end(authority, capability->first_child, capability->state);
+        bool is_root = capability->depth == 0;
+        uint32_t child = is_root ? capability->first_revoked : capability->first_child;
+        if (child != SLOT_NONE) {
+            capability_end(authority, child,
+                           is_root ? CAPABILITY_ENDED_REVOKED : capability->state);
             continue;
         }
         authority->first_unmarked = capability->next_ended;
@@ -217,7 +266,7 @@ static bool has_place(const struct authority *authority, uint32_t actor,
         return true;
     const struct capability *parent = &all[plan->parent];
     const struct key *delegate = &all[parent->branch].subject_key;
-    for (uint32_t at = authority->actors[actor].capabilities[plan->space]; at != SLOT_NONE;
+    for (uint32_t at = actor_first(authority, actor, plan->space); at != SLOT_NONE;
          at = all[at].next_of_subject) {
         if (all[at].root != parent->root)
             continue;
@@ -254,22 +303,31 @@ static bool make_room(struct authority *authority, const struct capability_plan 
     return true;
 }
 
-static void fill(struct capability *capability, const struct capability_plan *plan)
+void capability_name(struct authority *authority, struct capability *capability, struct span id,
+                     const struct rights *rights, struct span prefix)
+{
+    const struct span parts[] = {id, rights_text(rights), prefix};
+
+    capability->names = names_add(&authority->capability_names, parts, N_ELEMENTS(parts));
+    capability->id_size = (uint16_t)id.size;
+    capability->rights_size = (uint16_t)rights->size;
+    capability->prefix_size = (uint16_t)prefix.size;
+    capability->types = rights->types;
+}
+
+static void fill(struct authority *authority, struct capability *capability,
+                 const struct capability_plan *plan)
 {
     *capability = (struct capability){
-        .id.size = (uint32_t)plan->id.size,
         .space = plan->space,
         .granter = plan->granter,
-        .rights = plan->rights,
         .expires_at_ms = plan->expires_at_ms,
         .parent = plan->parent,
         .leases_max = plan->leases_max,
         .actors_max = plan->actors_max,
-        .prefix_size = (uint32_t)plan->prefix.size,
+        .first_revoked = SLOT_NONE,
     };
-    memcpy(capability->id.text, plan->id.data, plan->id.size);
-    if (plan->prefix.size > 0)
-        memcpy(capability->prefix, plan->prefix.data, plan->prefix.size);
+    capability_name(authority, capability, plan->id, &plan->rights, plan->prefix);
 }
 
 bool capability_make(struct authority *authority, const struct capability_plan *plan)
@@ -282,7 +340,7 @@ bool capability_make(struct authority *authority, const struct capability_plan *
     uint32_t slot = table_add(&authority->capability_table, &key);
     struct capability *capability = &authority->capabilities[slot];
     undo_note_new(authority, ROWS_CAPABILITIES, slot);
-    fill(capability, plan);
+    fill(authority, capability, plan);
     capability->number = ++authority->n_capabilities_made;
     link_subject(authority, slot, subject);
     link_tree(authority, slot);

@@ -28,6 +28,12 @@ struct hash capability_key(const struct authority *authority, uint32_t space, st
  * that ended capabilities may be gone. The id is free (MUST). */
 bool capability_make(struct authority *authority, const struct capability_plan *plan);
 
+/* Stores the texts of a capability that has just got its slot. */
+void capability_name(struct authority *authority, struct capability *capability, struct span id,
+                     const struct rights *rights, struct span prefix);
+struct rights capability_rights(const struct authority *authority,
+                                const struct capability *capability);
+
 /* Nobody uses it, or only an ended capability on which nothing depends any more. */
 bool capability_id_is_free(const struct authority *authority, uint32_t space, struct span id);
 
@@ -40,6 +46,9 @@ void capability_retire(struct authority *authority, uint32_t slot);
 /* It has changed. */
 void capability_put(struct authority *authority, uint32_t slot);
 
+/* Has it ended itself? It need not be marked yet. */
+enum capability_state capability_own_state(const struct authority *authority,
+                                           const struct capability *capability);
 /* Has it ended, itself or with one above it? */
 enum capability_state capability_state_of(const struct authority *authority, uint32_t slot);
 
@@ -48,5 +57,7 @@ uint32_t capability_mark_ended(struct authority *authority, uint32_t max);
 
 /* Ends a live one and, with it, all below it. */
 void capability_end(struct authority *authority, uint32_t slot, enum capability_state state);
+/* Revokes all children of a root. At most `max` are marked now, and the rest in later blocks. */
+void capability_end_children(struct authority *authority, uint32_t slot, uint32_t max);
 
 #endif

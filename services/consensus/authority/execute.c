@@ -7,9 +7,11 @@
 #include "services/consensus/authority/admit.h"
 #include "services/consensus/authority/capability.h"
 #include "services/consensus/authority/key.h"
+#include "services/consensus/authority/layout.h"
 #include "services/consensus/authority/lease.h"
 #include "services/consensus/authority/lease_queue.h"
 #include "services/consensus/authority/lease_wait.h"
+#include "services/consensus/authority/limit.h"
 #include "services/consensus/authority/namespace.h"
 #include "services/consensus/authority/parameter.h"
 #include "services/consensus/authority/recovered.h"
@@ -55,10 +57,11 @@ struct execution {
 
 static void lay_out(struct authority *authority, struct pages *pages, struct arena *arena)
 {
-    authority_lay_out(authority, arena);
+    layout_fixed(authority, arena);
     pages->codes = arena_take(arena, BLOCK_EVENTS_MAX, 1);
     pages->derived = arena_take(arena, OUTCOMES_BYTES_MAX, 1);
     pages->outcomes = arena_take(arena, OUTCOMES_BYTES_MAX, 1);
+    layout_tables(authority, arena);
 }
 
 size_t execution_size(const struct authority_limits *limits)
@@ -67,9 +70,19 @@ size_t execution_size(const struct authority_limits *limits)
     struct authority authority = {0};
     struct pages pages;
 
-    if (!authority_limits_fill(limits, &authority.limits))
+    if (!limit_complete(limits, &authority.limits))
         return 0;
     lay_out(&authority, &pages, &arena);
+    return arena.used;
+}
+
+size_t execution_tables_size(const struct authority_limits *limits)
+{
+    struct arena arena = {.used = 0};
+    struct authority authority = {0};
+
+    if (limit_complete(limits, &authority.limits))
+        layout_tables(&authority, &arena);
     return arena.used;
 }
 
@@ -84,12 +97,13 @@ static bool start_ledger(struct execution *execution)
 
 /* NULL: the limits are out of range. */
 static struct execution *place(void *arena_memory, size_t arena_size,
-                               const struct authority_limits *limits, const struct slot_seed *seed)
+                               const struct authority_genesis *genesis,
+                               const struct slot_seed *seed)
 {
-    struct arena arena = {.base = arena_memory};
+    struct arena arena = {.base = arena_memory, .host = genesis->arena_host};
     struct execution *execution = arena_take(&arena, 1, sizeof(*execution));
 
-    if (!authority_limits_fill(limits, &execution->authority.limits))
+    if (!limit_complete(&genesis->limits, &execution->authority.limits))
         return NULL;
     execution->authority.seed = *seed;
     lay_out(&execution->authority, &execution->pages, &arena);
@@ -101,7 +115,7 @@ enum apm_err execution_init(void *arena_memory, size_t arena_size,
                             const struct authority_genesis *genesis, const struct slot_seed *seed,
                             struct execution **ret_execution)
 {
-    struct execution *execution = place(arena_memory, arena_size, &genesis->limits, seed);
+    struct execution *execution = place(arena_memory, arena_size, genesis, seed);
     if (execution == NULL)
         return APM_ERR_GENESIS;
 
@@ -139,7 +153,7 @@ struct execution *execution_load(void *arena, size_t arena_size,
                                  const struct authority_genesis *genesis,
                                  const struct slot_seed *seed, struct codec *codec)
 {
-    struct execution *execution = place(arena, arena_size, &genesis->limits, seed);
+    struct execution *execution = place(arena, arena_size, genesis, seed);
 
     MUST(codec_loads(codec));
     if (execution == NULL || !authority_prepare(&execution->authority, genesis)) {

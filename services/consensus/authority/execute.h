@@ -19,6 +19,8 @@ struct execution;
 /* Bytes of arena, most of them never touched (map it, do not clear it), aligned
  * like malloc's and all zero at init. 0: limits out of range. */
 size_t execution_size(const struct authority_limits *limits);
+/* The bytes at its end that need not be usable at init, if genesis names an arena_host. */
+size_t execution_tables_size(const struct authority_limits *limits);
 
 /* Height 0. Returns GENESIS for grants or schemas that do not fit limits or names,
  * with the arena good for another try once it is zero again. The seed is a secret of

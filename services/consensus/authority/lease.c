@@ -21,16 +21,6 @@
 #define SLOTS_SEARCHED_FOR_ONE 64u
 #define FREED_FOR_ONE 2u
 
-static struct span resource_of(const struct lease *lease)
-{
-    return span_of(lease->resource, lease->resource_size);
-}
-
-static struct span holder_of(const struct lease *lease)
-{
-    return span_of(lease->holder, lease->holder_size);
-}
-
 static struct derived_space space_of(const struct authority *authority, uint32_t space)
 {
     return (struct derived_space){space, name_span(&authority->spaces[space])};
@@ -62,12 +52,12 @@ static void put(struct authority *authority, uint32_t slot)
     writer_bin(&writer, span_of(lease->issuer.b, sizeof(lease->issuer.b)));
     writer_u64(&writer, lease->token);
     writer_bin(&writer, span_of(lease->session.b, sizeof(lease->session.b)));
-    writer_str(&writer, holder_of(lease));
+    writer_str(&writer, lease_holder(authority, lease));
     writer_u64(&writer, lease->issued_at_ms);
     writer_u64(&writer, lease->renewed_at_ms);
     writer_u64(&writer, lease->expires_at_ms);
     writer_u64(&writer, lease->n_renewals);
-    writer_str(&writer, name_span(&authority->capabilities[lease->payer].id));
+    writer_str(&writer, capability_id(authority, &authority->capabilities[lease->payer]));
     if (lease->claim_ttl_ms != 0)
         writer_u64(&writer, lease->claim_ttl_ms);
     authority_put(authority, &authority->lease_table.keys[slot], &writer);
@@ -93,6 +83,8 @@ static void drop(struct authority *authority, uint32_t slot)
     authority_remove(authority, &authority->lease_table.keys[slot]);
     expiry_remove(&authority->lease_expiry, slot);
     share_give_back(authority, authority->leases[slot].payer);
+    names_remove(&authority->lease_names, lease->names,
+                 (uint32_t)lease->resource_size + lease->holder_size);
     table_remove(&authority->lease_table, slot);
 }
 
@@ -108,10 +100,11 @@ static void expire(struct authority *authority, struct derived *derived, uint32_
     uint64_t expired_at_ms =
         lease->expires_at_ms < derived->time_ms ? lease->expires_at_ms : derived->time_ms;
     const struct event_head head = head_of(authority, EVENT_LeaseExpired, derived);
-    const union event_payload payload = {.LeaseExpired = {.resource = resource_of(lease),
-                                                          .lease_id = lease->id,
-                                                          .holder = holder_of(lease),
-                                                          .expired_at_ms = expired_at_ms}};
+    const union event_payload payload = {
+        .LeaseExpired = {.resource = lease_resource(authority, lease),
+                         .lease_id = lease->id,
+                         .holder = lease_holder(authority, lease),
+                         .expired_at_ms = expired_at_ms}};
 
     const struct derived_space space = space_of(authority, lease->space);
     derived_add(derived, &space, &head, &payload);
@@ -127,9 +120,8 @@ static void prefetch_next_to_expire(const struct authority *authority)
         return;
     const struct lease *lease = &authority->leases[slot];
     __builtin_prefetch(&lease->id);
-    __builtin_prefetch(&lease->space);
-    __builtin_prefetch(lease->resource);
-    __builtin_prefetch(lease->holder);
+    __builtin_prefetch(&lease->session);
+    __builtin_prefetch(&lease->expires_at_ms);
     __builtin_prefetch(&authority->lease_table.keys[slot]);
     slot_index_prefetch_slot(&authority->lease_table.index, slot);
     slot_index_prefetch_slot(&authority->lease_ids, slot);
@@ -240,9 +232,9 @@ static void note_conflict(const struct act *act, const struct lease *lease)
 {
     const struct event_head head = head_of(act->authority, EVENT_LeaseConflict, act->derived);
     const union event_payload payload = {
-        .LeaseConflict = {.resource = resource_of(lease),
+        .LeaseConflict = {.resource = lease_resource(act->authority, lease),
                           .lease_id = lease->id,
-                          .holder = holder_of(lease),
+                          .holder = lease_holder(act->authority, lease),
                           .claimant = act->payload->LeaseIssued.holder}};
 
     const struct derived_space space = space_of(act->authority, act->space);
@@ -252,6 +244,16 @@ static void note_conflict(const struct act *act, const struct lease *lease)
 static uint64_t end_of(const struct act *act, uint64_t ttl_ms)
 {
     return act->time_ms > UINT64_MAX - ttl_ms ? UINT64_MAX : act->time_ms + ttl_ms;
+}
+
+void lease_name(struct authority *authority, struct lease *lease, struct span resource,
+                struct span holder)
+{
+    const struct span parts[] = {resource, holder};
+
+    lease->names = names_add(&authority->lease_names, parts, N_ELEMENTS(parts));
+    lease->resource_size = (uint16_t)resource.size;
+    lease->holder_size = (uint8_t)holder.size;
 }
 
 /* `provisional_ms` is 0 for a lease that needs no claim. */
@@ -267,19 +269,16 @@ static void make(const struct act *act, uint32_t slot, uint32_t payer, uint64_t 
         .number = act->number,
         .token = token_of(authority, act->number),
         .session = asked->session,
-        .space = act->space,
+        .space = (uint8_t)act->space,
         .payer = payer,
         .era = root_era(authority, payer),
-        .resource_size = (uint32_t)asked->resource.size,
-        .holder_size = (uint32_t)asked->holder.size,
         .issued_at_ms = act->time_ms,
         .renewed_at_ms = act->time_ms,
         .expires_at_ms = end_of(act, provisional_ms != 0 ? provisional_ms : asked->ttl_ms),
         .claim_ttl_ms = provisional_ms != 0 ? asked->ttl_ms : 0,
         .first_place = SLOT_NONE,
     };
-    memcpy(lease->resource, asked->resource.data, asked->resource.size);
-    memcpy(lease->holder, asked->holder.data, asked->holder.size);
+    lease_name(authority, lease, asked->resource, asked->holder);
     slot_index_insert(&authority->lease_ids, slot);
     share_take(authority, payer);
     lease_session_enter(authority, slot);
@@ -310,7 +309,7 @@ static bool holds_payer(const struct act *act, const struct lease *lease)
 static bool is_issuer_or_holder(const struct act *act, const struct lease *lease)
 {
     return actor_answers_to(act->authority, act->actor, &lease->issuer) ||
-           actor_is_named(act->authority, act->actor, holder_of(lease));
+           actor_is_named(act->authority, act->actor, lease_holder(act->authority, lease));
 }
 
 static bool is_its_own(const struct act *act, const struct lease *lease)

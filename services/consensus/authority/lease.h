@@ -41,6 +41,10 @@ uint32_t lease_sweep(struct authority *authority, struct derived *derived, uint3
  * `max`; returns how much of that it used. Each call looks at a bounded part of the table. */
 uint32_t lease_clean_up(struct authority *authority, struct derived *derived, uint32_t max);
 
+/* Stores the texts of a lease that has just got its slot. */
+void lease_name(struct authority *authority, struct lease *lease, struct span resource,
+                struct span holder);
+
 struct hash lease_key(const struct authority *authority, uint32_t space, struct span resource);
 uint32_t lease_find(const struct authority *authority, uint32_t space, struct span resource);
 /* SLOT_NONE for a zero id, too. */

@@ -4,19 +4,33 @@
 #include "services/consensus/authority/lease_time.h"
 #include "services/consensus/authority/state_codec.h"
 
-CODEC_COVERS(struct lease, 576);
+CODEC_COVERS(struct lease, 184);
 CODEC_COVERS(struct place, 328);
 CODEC_COVERS(struct queue, 312);
 
 /* ---- entries ---- */
 
+static void lease_names_codec(struct codec *codec, struct authority *authority, struct lease *lease)
+{
+    UNCLEARED uint8_t resource_bytes[EVENT_RESOURCE_MAX], holder_bytes[EVENT_HOLDER_MAX];
+    uint32_t space = lease->space;
+
+    space_codec(codec, authority, &space);
+    const struct span resource =
+        name_codec(codec, lease_resource(authority, lease), resource_bytes, EVENT_RESOURCE_MAX);
+    const struct span holder =
+        name_codec(codec, lease_holder(authority, lease), holder_bytes, EVENT_HOLDER_MAX);
+    if (!codec_expect(codec, resource.size > 0, "a lease has no resource") || !codec_loads(codec))
+        return;
+    lease->space = (uint8_t)space;
+    lease_name(authority, lease, resource, holder);
+}
+
 static void lease_codec(struct codec *codec, struct authority *authority, uint32_t slot)
 {
     struct lease *lease = &authority->leases[slot];
 
-    space_codec(codec, authority, &lease->space);
-    codec_text(codec, lease->resource, &lease->resource_size, EVENT_RESOURCE_MAX);
-    codec_text(codec, lease->holder, &lease->holder_size, EVENT_HOLDER_MAX);
+    lease_names_codec(codec, authority, lease);
     codec_hash(codec, &lease->id);
     codec_key(codec, &lease->issuer);
     codec_optional_hash(codec, &lease->session);
@@ -39,7 +53,7 @@ static struct hash key_of_lease(const struct authority *authority, uint32_t slot
 {
     const struct lease *lease = &authority->leases[slot];
 
-    return lease_key(authority, lease->space, span_of(lease->resource, lease->resource_size));
+    return lease_key(authority, lease->space, lease_resource(authority, lease));
 }
 
 static void index_lease(struct codec *codec, struct authority *authority, uint32_t slot)

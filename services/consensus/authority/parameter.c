@@ -2,6 +2,7 @@
 
 #include "common/pure/base/hash.h"
 #include "common/pure/base/must.h"
+#include "services/consensus/authority/limit.h"
 #include "services/consensus/authority/validator_plan.h"
 
 #define PARAMETERS_TAG "apm2/parameters/1"
@@ -48,15 +49,41 @@ static bool assign(const struct authority *authority, struct span assignment,
     return true;
 }
 
+static enum outcome judge_value(const struct authority *authority, struct span assignment)
+{
+    struct limit_choice choice;
+    struct assigned next;
+
+    if (limit_parse(assignment, &choice))
+        return limit_judge(authority, &choice);
+    if (!assign(authority, assignment, &next) ||
+        next.parameters.rules_version < authority->parameters.rules_version)
+        return OUTCOME_BAD_PAYLOAD;
+    return OUTCOME_APPLIED;
+}
+
+static void set_value(struct authority *authority, struct span assignment)
+{
+    struct limit_choice choice;
+    struct assigned next;
+
+    if (limit_parse(assignment, &choice)) {
+        limit_raise(authority, &choice);
+        return;
+    }
+    MUST(assign(authority, assignment, &next));
+    authority->parameters = next.parameters;
+    authority->wall_clocks = next.wall_clocks;
+}
+
 enum outcome parameter_judge(const struct authority *authority,
                              const struct validator_change *change)
 {
     const struct payload_ParameterChanged *asked = &change->payload->ParameterChanged;
-    struct assigned next;
+    enum outcome outcome = judge_value(authority, asked->assignment);
 
-    if (!assign(authority, asked->assignment, &next) ||
-        next.parameters.rules_version < authority->parameters.rules_version)
-        return OUTCOME_BAD_PAYLOAD;
+    if (outcome != OUTCOME_APPLIED)
+        return outcome;
     if (asked->number != authority->n_parameter_changes + 1)
         return OUTCOME_PARAMETERS_CHANGED;
     return validators_check_approval(authority->validators, change, asked->expires_at_ms,
@@ -79,10 +106,7 @@ enum outcome parameter_change(const struct act *act)
     enum outcome outcome = parameter_judge(authority, &change);
     if (outcome != OUTCOME_APPLIED)
         return outcome;
-    struct assigned next;
-    MUST(assign(authority, act->payload->ParameterChanged.assignment, &next));
-    authority->parameters = next.parameters;
-    authority->wall_clocks = next.wall_clocks;
+    set_value(authority, act->payload->ParameterChanged.assignment);
     authority->n_parameter_changes++;
     put(authority);
     validators_keep(authority->validators);

@@ -69,9 +69,9 @@ static uint32_t find_heir(const struct authority *authority, const struct lease 
         return SLOT_NONE;
 
     heir.need.type = EVENT_LeaseIssued;
-    heir.need.resource = span_of(lease->resource, lease->resource_size);
-    return payer_choose(authority, authority->actors[issuer].capabilities[lease->space],
-                        may_inherit, &heir);
+    heir.need.resource = lease_resource(authority, lease);
+    return payer_choose(authority, actor_first(authority, issuer, lease->space), may_inherit,
+                        &heir);
 }
 
 uint32_t payer_heir_against(const struct authority *authority, const struct lease *lease,

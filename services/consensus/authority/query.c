@@ -65,9 +65,9 @@ struct lease_view view_lease(const struct authority *authority, uint32_t slot)
         .session = lease->session,
         .n_members = lease->n_members,
         .space = name_span(&authority->spaces[lease->space]),
-        .resource = span_of(lease->resource, lease->resource_size),
-        .holder = span_of(lease->holder, lease->holder_size),
-        .capability = name_span(&authority->capabilities[lease->payer].id),
+        .resource = lease_resource(authority, lease),
+        .holder = lease_holder(authority, lease),
+        .capability = capability_id(authority, &authority->capabilities[lease->payer]),
         .issuer = lease->issuer,
         .issued_at_ms = lease->issued_at_ms,
         .renewed_at_ms = lease->renewed_at_ms,
@@ -86,15 +86,15 @@ struct capability_view view_capability(const struct authority *authority, uint32
     uint32_t above = share_above(authority, slot);
 
     if (above != SLOT_NONE)
-        parent = name_span(&authority->capabilities[above].id);
+        parent = capability_id(authority, &authority->capabilities[above]);
     return (struct capability_view){
         .space = name_span(&authority->spaces[capability->space]),
-        .id = name_span(&capability->id),
+        .id = capability_id(authority, capability),
         .parent = parent,
         .subject = capability->subject_key,
         .granter = capability->granter,
-        .rights = capability->rights,
-        .resource_prefix = span_of(capability->prefix, capability->prefix_size),
+        .rights = capability_rights(authority, capability),
+        .resource_prefix = capability_prefix(authority, capability),
         .expires_at_ms = capability->expires_at_ms,
         .depth = capability->depth,
         .state = capability_state_of(authority, slot),
@@ -116,7 +116,7 @@ static uint32_t find_full_share_of_leases(const struct authority *authority,
 static uint32_t find_full_share_of_actors(const struct authority *authority,
                                           const struct capability_need *need)
 {
-    uint32_t slot = authority->actors[need->actor].capabilities[need->space];
+    uint32_t slot = actor_first(authority, need->actor, need->space);
     uint32_t full = SLOT_NONE;
 
     for (; slot != SLOT_NONE && full == SLOT_NONE;
@@ -185,6 +185,23 @@ bool authority_find_capability(const struct authority *authority, struct span sp
     return true;
 }
 
+/* The cursor is the last root's slot plus one. */
+bool authority_next_root(const struct authority *authority, struct span space, uint32_t *cursor,
+                         struct capability_view *ret_capability)
+{
+    const struct capability *all = authority->capabilities;
+    uint32_t at = authority_space(authority, space);
+    uint32_t slot = *cursor == 0 ? authority->first_root : all[*cursor - 1].next_sibling;
+
+    while (slot != SLOT_NONE && all[slot].space != at)
+        slot = all[slot].next_sibling;
+    if (slot == SLOT_NONE)
+        return false;
+    *ret_capability = view_capability(authority, slot);
+    *cursor = slot + 1;
+    return true;
+}
+
 bool authority_next_lease(const struct authority *authority, struct span space, uint32_t *cursor,
                           struct lease_view *ret_lease)
 {
@@ -227,7 +244,7 @@ struct actor_view view_actor(const struct authority *authority, uint32_t slot)
     if (view.is_rotated)
         view.successor = authority->actors[actor->successor].key;
     for (uint32_t space = 0; space < authority->n_spaces; space++) {
-        uint32_t at = actor->capabilities[space];
+        uint32_t at = actor_first(authority, slot, space);
         for (; at != SLOT_NONE; at = authority->capabilities[at].next_of_subject) {
             bool is_root = authority->capabilities[at].depth == 0;
             if (capability_state_of(authority, at) != CAPABILITY_LIVE)
@@ -271,7 +288,7 @@ bool authority_holds_in(const struct authority *authority, const struct key *key
     if (slot == SLOT_NONE || at == SLOT_NONE)
         return false;
 
-    uint32_t capability = authority->actors[slot].capabilities[at];
+    uint32_t capability = actor_first(authority, slot, at);
     while (capability != SLOT_NONE && !capability_is_live(authority, capability, time_ms))
         capability = authority->capabilities[capability].next_of_subject;
     return capability != SLOT_NONE;
@@ -288,7 +305,7 @@ uint32_t authority_branch_of(const struct authority *authority, const struct key
     uint32_t actor = actor_find(authority, key);
 
     for (uint32_t space = 0; actor != SLOT_NONE && space < authority->n_spaces; space++) {
-        uint32_t first = authority->actors[actor].capabilities[space];
+        uint32_t first = actor_first(authority, actor, space);
         uint32_t slot = payer_choose(authority, first, is_live, NULL);
         if (slot != SLOT_NONE)
             return authority->capabilities[slot].branch;

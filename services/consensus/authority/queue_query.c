@@ -65,6 +65,8 @@ uint64_t authority_due_ms(const struct authority *authority)
     uint64_t due_ms = lease_ms < place_ms ? lease_ms : place_ms;
     uint64_t paced_ms = authority->time_ms + DUE_BLOCKS_PACE_MS;
 
+    if (authority->first_unmarked != SLOT_NONE)
+        due_ms = 0; /* revoked capabilities still keep their actors' places */
     if (authority_next_rules(authority) < RULES_QUEUES || due_ms == UINT64_MAX)
         return 0;
     if (due_ms <= authority->time_ms)

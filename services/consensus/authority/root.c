@@ -1,6 +1,7 @@
 #include "services/consensus/authority/root.h"
 
 #include "common/pure/base/must.h"
+#include "common/pure/event/cost.h"
 #include "services/consensus/authority/actor.h"
 #include "services/consensus/authority/capability.h"
 #include "services/consensus/authority/capability_tree.h"
@@ -44,7 +45,7 @@ enum outcome root_judge(const struct authority *authority, const struct validato
 static void put(struct authority *authority, const struct capability *root)
 {
     const struct hash key = entry_key(ROOT_CHANGE_TAG, name_span(&authority->spaces[root->space]),
-                                      name_span(&root->id));
+                                      capability_id(authority, root));
     uint8_t bytes[32];
     struct writer writer = writer_of(bytes, sizeof(bytes));
 
@@ -70,8 +71,8 @@ enum outcome namespace_replace_root(const struct act *act)
     uint32_t owner = actor_add(authority, &asked->owner);
     MUST(owner != SLOT_NONE);
 
-    while (asked->keep_delegations == 0 && root->first_child != SLOT_NONE)
-        capability_end(authority, root->first_child, CAPABILITY_ENDED_REVOKED);
+    if (asked->keep_delegations == 0)
+        capability_end_children(authority, slot, BLOCK_EXPIRIES_MAX);
     if (asked->release_leases != 0) {
         root->era++;
         authority->cleanup.n_left = authority->lease_table.capacity;

@@ -67,39 +67,73 @@ static void count_part(struct root_parts *parts, uint32_t before, uint32_t now)
     parts->n_untaken += less(parts->each, now);
 }
 
-/* What a capability and all below it take up of a table. */
-struct taking {
-    uint32_t n, max;
-    uint32_t n_free; /* in the table */
-    const struct root_parts *parts;
-};
+static uint32_t taken_by(const struct capability *capability, enum share_table table)
+{
+    return table == SHARE_OF_LEASES ? capability->n_leases : n_places(capability);
+}
 
-static bool is_full(const struct authority *authority, uint32_t slot, const struct taking *taking,
-                    uint32_t n_of_root)
+static uint32_t quota_of(const struct capability *capability, enum share_table table)
+{
+    return table == SHARE_OF_LEASES ? capability->leases_max : capability->actors_max;
+}
+
+uint32_t share_free_for_root(const struct authority *authority, enum share_table table,
+                             uint32_t root, uint32_t n_free)
+{
+    const struct root_parts *parts =
+        table == SHARE_OF_LEASES ? &authority->lease_parts : &authority->capability_parts;
+
+    return less(n_free, parts->n_untaken) +
+           less(parts->each, taken_by(&authority->capabilities[root], table));
+}
+
+/* `n_free` entries of the table are free. */
+static bool is_full(const struct authority *authority, enum share_table table, uint32_t slot,
+                    uint32_t n_free)
 {
     const struct capability *capability = &authority->capabilities[slot];
-    uint32_t n_free =
-        less(taking->n_free, taking->parts->n_untaken) + less(taking->parts->each, n_of_root);
+    uint32_t n = taken_by(capability, table);
 
-    if (taking->max != 0)
-        return taking->n >= taking->max;
-    if (taking->n_free == 0)
+    if (quota_of(capability, table) != 0)
+        return n >= quota_of(capability, table);
+    if (n_free == 0)
         return false; /* nobody's share is full, but the table */
-    return capability->depth == 0 ? n_free == 0 : capability->depth == 1 && taking->n >= n_free;
+    uint32_t n_left = share_free_for_root(authority, table, capability->root, n_free);
+    return capability->depth == 0 ? n_left == 0 : capability->depth == 1 && n >= n_left;
 }
 
 uint32_t share_find_full(const struct authority *authority, uint32_t slot)
 {
-    const struct capability *all = authority->capabilities;
     const struct table *table = &authority->lease_table;
 
     for (; slot != SLOT_NONE; slot = share_above(authority, slot)) {
-        const struct taking taking = {all[slot].n_leases, all[slot].leases_max,
-                                      table->capacity - table->n, &authority->lease_parts};
-        if (is_full(authority, slot, &taking, all[all[slot].root].n_leases))
+        if (is_full(authority, SHARE_OF_LEASES, slot, table->capacity - table->n))
             return slot;
     }
     return SLOT_NONE;
+}
+
+/* 0 unless it is a live child of a root without a quota. */
+static uint32_t busy_count(const struct authority *authority, enum share_table table, uint32_t slot)
+{
+    const struct capability *capability = &authority->capabilities[slot];
+    bool counts = capability->depth == 1 && capability->state == CAPABILITY_LIVE &&
+                  quota_of(capability, table) == 0;
+
+    return counts ? taken_by(capability, table) : 0;
+}
+
+uint32_t share_busiest(const struct authority *authority, enum share_table table, uint32_t *ret_n)
+{
+    *ret_n = busy_count(authority, table, authority->busiest[table]);
+    return *ret_n > 0 ? authority->busiest[table] : SLOT_NONE;
+}
+
+void share_note_busy(struct authority *authority, enum share_table table, uint32_t slot)
+{
+    if (busy_count(authority, table, slot) >
+        busy_count(authority, table, authority->busiest[table]))
+        authority->busiest[table] = slot;
 }
 
 static void set_leases(struct authority *authority, uint32_t slot, uint32_t n)
@@ -109,6 +143,7 @@ static void set_leases(struct authority *authority, uint32_t slot, uint32_t n)
     if (capability->depth == 0)
         count_part(&authority->lease_parts, capability->n_leases, n);
     capability->n_leases = n;
+    share_note_busy(authority, SHARE_OF_LEASES, slot);
 }
 
 void share_take(struct authority *authority, uint32_t payer)
@@ -128,6 +163,7 @@ static void set_places(struct authority *authority, uint32_t slot, uint32_t n_be
     }
     capability->n_below = n_below;
     capability->n_kept = n_kept;
+    share_note_busy(authority, SHARE_OF_PLACES, slot);
 }
 
 void share_keep(struct authority *authority, uint32_t slot)
@@ -212,9 +248,7 @@ uint32_t share_find_full_of_actors(const struct authority *authority, uint32_t s
     const struct capability *all = authority->capabilities;
 
     for (; slot != SLOT_NONE; slot = all[slot].parent) {
-        const struct taking taking = {n_places(&all[slot]), all[slot].actors_max,
-                                      free_places(authority, is_new), &authority->capability_parts};
-        if (is_full(authority, slot, &taking, n_places(&all[all[slot].root])))
+        if (is_full(authority, SHARE_OF_PLACES, slot, free_places(authority, is_new)))
             return slot;
     }
     return SLOT_NONE;

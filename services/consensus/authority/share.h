@@ -5,7 +5,7 @@
  * counting when the payer ends, so that nobody gets more room by revoking and granting again.
  * An ended capability is therefore kept while leases count for it.
  *
- * Each live capability counts as one actor, for all above it and for the limit of genesis, even if
+ * Each live capability counts as one actor, for all above it and for the limit of actors, even if
  * one actor holds several: whoever stands above it can move it to a key of its own at any time, and
  * that must not fail. An actor is here for its capabilities only, so a limit on them bounds both.
  * When one ends, the room of all below it is free for those above at once, except for those that
@@ -49,7 +49,20 @@ void share_give_back_actors(struct authority *authority, uint32_t slot);
 /* The ended one counts on, as long as leases count for it. */
 void share_keep(struct authority *authority, uint32_t slot);
 
-/* All roots are here: divides the tables among them. */
+/* Places are what the limits of actors and of capabilities both count. */
+enum share_table { SHARE_OF_LEASES, SHARE_OF_PLACES };
+
+/* What the root can get of the table's `n_free` entries. */
+uint32_t share_free_for_root(const struct authority *authority, enum share_table table,
+                             uint32_t root, uint32_t n_free);
+
+/* For reports: the live child of a root that has no quota and takes up most. When that one shrinks,
+ * another takes its place only at its own next change. SLOT_NONE: there is none. */
+uint32_t share_busiest(const struct authority *authority, enum share_table table, uint32_t *ret_n);
+/* What the capability takes up has changed. */
+void share_note_busy(struct authority *authority, enum share_table table, uint32_t slot);
+
+/* The roots or the limits have changed: divides the tables among the roots. */
 void share_divide(struct authority *authority);
 
 #endif

@@ -12,6 +12,7 @@
 #include "services/consensus/authority/authority.h"
 #include "services/consensus/authority/derived.h"
 #include "common/pure/base/expiry.h"
+#include "services/consensus/authority/names.h"
 #include "services/consensus/authority/nonce.h"
 #include "common/pure/base/ring.h"
 #include "services/consensus/authority/table.h"
@@ -33,30 +34,33 @@ struct lease {
     struct hash session;     /* the id of the lease that it ends with; zero: none */
     uint32_t n_members;      /* leases that end with this one */
     uint32_t next, previous; /* in its ring (lease_session.h) */
-    uint32_t space;
-    uint32_t payer; /* the capability that it counts for (share.h) */
-    uint32_t era;   /* of the payer's root, when the payer took it on */
-    uint32_t resource_size, holder_size;
+    uint32_t payer;          /* the capability that it counts for (share.h) */
+    uint32_t era;            /* of the payer's root, when the payer took it on */
+    uint32_t names;          /* offset of the resource and the holder in lease_names */
+    uint32_t first_place;    /* of those whose session it is */
+    uint16_t resource_size;
+    uint8_t holder_size;
+    uint8_t space;
     uint64_t issued_at_ms, renewed_at_ms, expires_at_ms;
     uint64_t n_renewals;
     uint64_t claim_ttl_ms; /* not 0: the grant is provisional, and a claim extends it to this */
-    uint32_t first_place;  /* of those whose session it is */
-    uint8_t resource[EVENT_RESOURCE_MAX];
-    uint8_t holder[EVENT_HOLDER_MAX];
 };
+
+_Static_assert(EVENT_HOLDER_MAX <= UINT8_MAX && NAMESPACES_MAX <= UINT8_MAX, "a byte for each");
 
 /* A tree under each root: what a capability is cut from stands above it. When one ends, it leaves
  * its parent's children and its subject's list; all below it have ended too, but are marked in the
  * following blocks (capability_state_of). When it has no children and no lease counts for it any
  * more, it waits to be overwritten: by the next one with its id, or when there is no other room. */
 struct capability {
-    struct name id;
+    uint32_t names; /* offset of the id, the rights and the prefix in capability_names */
+    uint16_t id_size, rights_size, prefix_size;
     uint32_t space;
     uint64_t number;  /* older ones have smaller numbers */
     uint32_t subject; /* actor slot, while it is live */
     struct key subject_key;
     struct key granter;
-    struct rights rights;
+    uint64_t types;         /* that its rights allow (struct rights) */
     uint64_t expires_at_ms; /* 0: never */
     uint32_t depth;
     enum capability_state state;
@@ -74,12 +78,12 @@ struct capability {
     uint32_t branch;    /* the one directly below the root, or itself */
     uint32_t parent, first_child, next_sibling, previous_sibling;
     uint32_t next_of_subject, previous_of_subject;
+    uint32_t next_list;  /* of the first in a subject's list: the first of its next namespace */
     uint32_t next_ended; /* of those to be overwritten, or of those with children to be marked */
     uint32_t previous_ended; /* of those to be overwritten */
-    bool has_unmarked;       /* it ended, and its children are still to be marked */
+    bool has_unmarked;       /* children have ended that are still to be marked */
     uint32_t era;            /* of a root: how often T0 has ended all its leases (root.h) */
-    uint32_t prefix_size;
-    uint8_t prefix[EVENT_RESOURCE_MAX];
+    uint32_t first_revoked;  /* of a root: T0 has revoked this child and all older ones (root.h) */
 };
 
 /* An actor exists while it holds a capability. Then its former keys are known, too. */
@@ -91,7 +95,7 @@ struct actor {
     uint64_t rotated_at_ms; /* 0: in use */
     bool is_dirty;
     uint32_t next_dirty;
-    uint32_t capabilities[NAMESPACES_MAX]; /* first live one per namespace */
+    uint32_t first_list; /* of its live capabilities, in the lowest namespace (actor_first) */
 };
 
 /* How the roots share a table: half of it is divided into equal parts, one for each root, and no
@@ -187,6 +191,7 @@ struct authority {
 
     struct table lease_table;
     struct lease *leases;
+    struct names lease_names;
     struct slot_index lease_ids;
     struct expiry lease_expiry; /* when others may have the resource */
     struct lease_cleanup cleanup;
@@ -196,6 +201,7 @@ struct authority {
 
     struct table capability_table;
     struct capability *capabilities;
+    struct names capability_names;
     struct expiry capability_expiry;
     struct root_parts capability_parts;
     uint32_t first_root;              /* linked by next_sibling, newest first */
@@ -203,7 +209,8 @@ struct authority {
     uint32_t n_ended;
     uint32_t first_unmarked; /* ended, with children still to be marked */
     uint64_t n_capabilities_made;
-    uint32_t n_live; /* each has an actor's place; the roots of one owner count as one */
+    uint32_t n_live;     /* each has an actor's place; the roots of one owner count as one */
+    uint32_t busiest[2]; /* by enum share_table (share_busiest); not a part of the state */
 
     struct table actor_table;
     struct actor *actors;
@@ -241,11 +248,6 @@ struct act {
     struct derived *derived;
 };
 
-/* Limits with the defaults filled in. False: out of range. */
-bool authority_limits_fill(const struct authority_limits *limits,
-                           struct authority_limits *ret_limits);
-/* Places the arrays; counts only when the arena has no memory. */
-void authority_lay_out(struct authority *authority, struct arena *arena);
 /* What genesis fixes for good, without any entry: a saved state is loaded on top of it. False: its
  * schemas are no good. */
 bool authority_prepare(struct authority *authority, const struct authority_genesis *genesis);
@@ -272,6 +274,39 @@ bool authority_add_space(struct authority *authority, struct span space);
 static inline struct span name_span(const struct name *name)
 {
     return span_of(name->text, name->size);
+}
+
+static inline struct span lease_resource(const struct authority *authority,
+                                         const struct lease *lease)
+{
+    return names_span(&authority->lease_names, lease->names, lease->resource_size);
+}
+
+static inline struct span lease_holder(const struct authority *authority, const struct lease *lease)
+{
+    return names_span(&authority->lease_names, lease->names + lease->resource_size,
+                      lease->holder_size);
+}
+
+static inline struct span capability_id(const struct authority *authority,
+                                        const struct capability *capability)
+{
+    return names_span(&authority->capability_names, capability->names, capability->id_size);
+}
+
+static inline struct span capability_rights_text(const struct authority *authority,
+                                                 const struct capability *capability)
+{
+    return names_span(&authority->capability_names, capability->names + capability->id_size,
+                      capability->rights_size);
+}
+
+static inline struct span capability_prefix(const struct authority *authority,
+                                            const struct capability *capability)
+{
+    return names_span(&authority->capability_names,
+                      capability->names + capability->id_size + capability->rights_size,
+                      capability->prefix_size);
 }
 
 /* What the entry is called in the root: H(tag, namespace, name). */

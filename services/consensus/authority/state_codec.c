@@ -1,10 +1,11 @@
 #include "services/consensus/authority/state_codec.h"
 
 #include "common/pure/governance/rules.h"
+#include "services/consensus/authority/limit.h"
 #include "services/consensus/authority/recovered.h"
 #include "services/consensus/authority/token.h"
 
-CODEC_COVERS(struct authority, 15680);
+CODEC_COVERS(struct authority, 17120);
 CODEC_COVERS(struct tokens, 33296);
 CODEC_COVERS(struct ledger_head, 2176);
 
@@ -17,6 +18,28 @@ static void rules_codec(struct codec *codec, struct authority *authority)
     codec_u64(codec, &authority->parameters.reads_open);
     codec_u64(codec, &authority->n_parameter_changes);
     codec_u64(codec, &authority->wall_clocks);
+}
+
+static void limit_codec(struct codec *codec, enum limit limit, uint32_t *value)
+{
+    uint32_t saved = *value;
+
+    codec_count(codec, &saved, limit_info(limit)->highest);
+    if (codec_expect(codec, saved >= *value, "a limit is below that of genesis") &&
+        codec_loads(codec))
+        *value = saved;
+}
+
+/* Under older rules they are those of genesis. */
+static void limits_codec(struct codec *codec, struct authority *authority)
+{
+    if (authority->rules < RULES_LIMITS)
+        return;
+    limit_codec(codec, LIMIT_leases_max, &authority->limits.leases);
+    limit_codec(codec, LIMIT_capabilities_max, &authority->limits.capabilities);
+    limit_codec(codec, LIMIT_actors_max, &authority->limits.actors);
+    if (codec_loads(codec))
+        limit_apply(authority);
 }
 
 static void spaces_codec(struct codec *codec, struct authority *authority)
@@ -79,8 +102,11 @@ static void table_sizes_codec(struct codec *codec, struct authority *authority)
                                     &authority->lease_table, &authority->queues.place_table,
                                     &authority->queues.table};
 
-    for (size_t i = 0; i < N_ELEMENTS(tables); i++)
+    for (size_t i = 0; i < N_ELEMENTS(tables); i++) {
         codec_count(codec, &tables[i]->n_touched, tables[i]->capacity);
+        (void)codec_expect(codec, table_reach(tables[i], tables[i]->n_touched),
+                           "it has more entries than there is room for");
+    }
 }
 
 void state_codec(struct codec *codec, struct authority *authority, struct ledger *ledger)
@@ -88,6 +114,7 @@ void state_codec(struct codec *codec, struct authority *authority, struct ledger
     (void)codec_expect(codec, !authority->recovered->is_open && authority->changes.size == 0,
                        "a recovery has changed the state since its last block");
     rules_codec(codec, authority);
+    limits_codec(codec, authority);
     codec_u64(codec, &authority->time_ms);
     codec_hash(codec, &authority->root);
     spaces_codec(codec, authority);
@@ -97,6 +124,8 @@ void state_codec(struct codec *codec, struct authority *authority, struct ledger
     tokens_codec(codec, authority->tokens, authority->n_spaces);
     validators_codec(codec, authority->validators);
     table_sizes_codec(codec, authority);
+    if (!codec_is_good(codec))
+        return;
     capabilities_codec(codec, authority);
     leases_codec(codec, authority);
     nonces_codec(codec, &authority->nonces);

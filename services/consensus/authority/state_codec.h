@@ -42,6 +42,10 @@ static inline void space_codec(struct codec *codec, const struct authority *auth
     codec_count(codec, space, authority->n_spaces - 1);
 }
 
+/* A text that is kept in a struct names. Loading returns it in `buffer`, which has `max` of them.
+ */
+struct span name_codec(struct codec *codec, struct span saved, uint8_t *buffer, uint32_t max);
+
 void capabilities_codec(struct codec *codec, struct authority *authority); /* and actors */
 void leases_codec(struct codec *codec, struct authority *authority);       /* and queues */
 void validators_codec(struct codec *codec, struct validators *validators);

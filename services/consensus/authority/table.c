@@ -1,5 +1,29 @@
 #include "services/consensus/authority/table.h"
 
+#include "common/pure/base/must.h"
+
+#define SLOTS_PER_STEP 4096u
+
+bool table_reach(struct table *table, uint32_t n)
+{
+    if (n <= table->n_usable)
+        return true;
+    if (n > table->n_reserved) {
+        if (table->host != NULL)
+            table->host->exhaust();
+        return false;
+    }
+    uint32_t from = table->n_usable;
+    table->n_usable =
+        table->n_reserved - n > SLOTS_PER_STEP ? n + SLOTS_PER_STEP : table->n_reserved;
+    for (uint32_t i = 0; table->host != NULL && i < table->n_columns; i++) {
+        const struct table_column *column = &table->columns[i];
+        table->host->extend((uint8_t *)column->bytes + from * column->slot_size,
+                            (table->n_usable - from) * column->slot_size);
+    }
+    return true;
+}
+
 uint32_t table_find(const struct table *table, const struct hash *key)
 {
     return slot_index_find(&table->index, key);
@@ -9,8 +33,10 @@ static uint32_t slot_take(struct table *table)
 {
     uint32_t slot = table->free_list;
 
-    if (slot == SLOT_NONE)
+    if (slot == SLOT_NONE) {
+        MUST(table_reach(table, table->n_touched + 1));
         return table->n_touched++;
+    }
     table->free_list = table->next_free[slot];
     return slot;
 }

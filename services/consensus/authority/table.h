@@ -9,16 +9,35 @@
 #define APM2_AUTHORITY_TABLE_H
 
 #include "common/pure/base/slot_index.h"
+#include "services/consensus/authority/arena.h"
+
+#define TABLE_COLUMNS_OF_SLOTS_MAX 12u
+
+/* An array that grows with the slots of a table. */
+struct table_column {
+    void *bytes;
+    size_t slot_size;
+};
 
 struct table {
     struct hash *keys;   /* by slot; zero: free */
     uint32_t *next_free; /* by slot */
     struct slot_index index;
-    uint32_t capacity;  /* slots */
+    uint32_t capacity;  /* slots that the rules allow */
     uint32_t n;         /* slots in use */
     uint32_t n_touched; /* slots ever in use */
     uint32_t free_list; /* SLOT_NONE: none */
+
+    /* Of this process; no part of the state. */
+    uint32_t n_reserved; /* slots that the arrays were laid out for */
+    uint32_t n_usable;   /* of them */
+    const struct arena_host *host;
+    uint32_t n_columns;
+    struct table_column columns[TABLE_COLUMNS_OF_SLOTS_MAX];
 };
+
+/* Makes the first `n` slots usable in all columns. False: fewer are reserved. */
+bool table_reach(struct table *table, uint32_t n);
 
 uint32_t table_find(const struct table *table, const struct hash *key);
 

@@ -1,5 +1,15 @@
 #include "services/consensus/authority/state_codec.h"
 
+struct span name_codec(struct codec *codec, struct span saved, uint8_t *buffer, uint32_t max)
+{
+    uint32_t size = codec_loads(codec) ? 0 : (uint32_t)saved.size;
+    /* A saving codec changes nothing. */
+    uint8_t *bytes = codec_loads(codec) ? buffer : (uint8_t *)(uintptr_t)saved.data;
+
+    codec_text(codec, bytes, &size, max);
+    return span_of(bytes, size);
+}
+
 static void enter(struct codec *codec, struct authority *authority, struct table *table,
                   const struct table_form *form, uint32_t slot)
 {

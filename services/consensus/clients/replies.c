@@ -146,6 +146,7 @@ enum metric_label clients_refusal_label(enum outcome code)
     case OUTCOME_APPROVAL_TOO_LONG: case OUTCOME_NOT_CAUGHT_UP:
     case OUTCOME_ROOT_SET_REPLACED: case OUTCOME_ROOT_SET_USED: case OUTCOME_CANDIDATES_FULL:
     case OUTCOME_NAMESPACE_EXISTS: case OUTCOME_PARAMETERS_CHANGED: case OUTCOME_ROOT_CHANGED:
+    case OUTCOME_LIMIT_LOWERED:
         break;
         /* clang-format on */
     }

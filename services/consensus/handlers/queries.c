@@ -31,6 +31,11 @@ static void read_actors(void *state, uint64_t ticket, struct span args)
     read_for(state, ticket, READ_ACTORS, args);
 }
 
+static void read_room(void *state, uint64_t ticket, struct span args)
+{
+    read_for(state, ticket, READ_ROOM, args);
+}
+
 static void read_event(void *state, uint64_t ticket, struct span args)
 {
     read_for(state, ticket, READ_EVENT, args);
@@ -69,6 +74,7 @@ const struct admin_query node_queries[] = {
     {"capabilities", "capabilities and their state", NULL, read_capabilities},
     {"full_share", "the capability that allows an actor no further lease or grant",
      answer_full_share, NULL},
+    {"room", "the limits, and which of them refuses an actor", NULL, read_room},
     {"actors", "actors' keys and their state", NULL, read_actors},
     {"approve", "approves a change of the validators with this node's key", NULL, approve},
     {"replace_root", "submits a new root that T0 has approved", NULL, replace_root},

@@ -16,6 +16,7 @@ static const struct readable {
     {"page", READ_PAGE, false},
     {"parameters", READ_PARAMETERS, true},
     {"namespaces", READ_NAMESPACES, false},
+    {"room", READ_ROOM, true},
 };
 
 static const struct readable *find_readable(struct span verb)

@@ -22,6 +22,16 @@ static json_t *used_json(const struct authority *authority)
                      (json_int_t)counts.actor_places);
 }
 
+static void add_limits(const struct authority *authority, json_t *values, json_t *changeable)
+{
+    for (enum limit limit = 0; limit < LIMITS; limit++) {
+        const char *name = limit_info(limit)->name;
+        json_object_set_new(values, name, json_integer(authority_limit(authority, limit)));
+        if (authority_parameters(authority)->rules_version >= RULES_LIMITS)
+            json_array_append_new(changeable, json_string(name));
+    }
+}
+
 enum apm_err query_parameters(const struct reads *reads, struct span args, struct buf *ret_body)
 {
     const struct authority *authority = replica_authority(reads->replica);
@@ -41,6 +51,7 @@ enum apm_err query_parameters(const struct reads *reads, struct span args, struc
     CHANGEABLE_PARAMETERS(REPLACE)
     RULES_PARAMETER(REPLACE)
 #undef REPLACE
+    add_limits(authority, values, changeable);
     return admin_body(json_pack("{s:o, s:o, s:o, s:I}", "parameters", values, "used",
                                 used_json(authority), "changeable", changeable, "changes",
                                 (json_int_t)authority_parameter_changes(authority)),

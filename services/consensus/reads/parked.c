@@ -7,8 +7,9 @@
 #include "common/pure/base/expiry.h"
 #include "common/pure/base/ring.h"
 
-/* Actors that share a cell are counted together. Genesis allows no more groups than this. */
+/* Actors that share a cell are counted together. The default limits allow no more groups. */
 #define CELLS 16384u
+#define PLACES_PER_STEP 16384u
 
 struct heap {
     struct expiry order;
@@ -30,7 +31,8 @@ struct parked {
     struct heap by_deadline, by_height;
     struct hash ties[PARKED_MAX]; /* all zero: the order among equals does not matter */
     struct ring_link links[PARKED_MAX];
-    uint32_t first_of_place[];
+    uint32_t *first_of_place; /* grows with the highest place that was watched */
+    uint32_t n_places;
 };
 
 static void start_heap(struct heap *heap, const struct hash *ties)
@@ -38,20 +40,20 @@ static void start_heap(struct heap *heap, const struct hash *ties)
     heap->order = (struct expiry){.heap = heap->entries, .places = heap->positions, .keys = ties};
 }
 
-struct parked *parked_new(uint32_t n_places)
+struct parked *parked_new(void)
 {
-    struct parked *parked = mem_new(1, sizeof(*parked) + n_places * sizeof(uint32_t));
+    struct parked *parked = mem_new(1, sizeof(*parked));
 
     randombytes_buf(parked->seed, sizeof(parked->seed));
     start_heap(&parked->by_deadline, parked->ties);
     start_heap(&parked->by_height, parked->ties);
-    for (uint32_t i = 0; i < n_places; i++)
-        parked->first_of_place[i] = SLOT_NONE;
     return parked;
 }
 
 void parked_destroy(struct parked **parked)
 {
+    if (*parked != NULL)
+        free((*parked)->first_of_place);
     free(*parked);
     *parked = NULL;
 }
@@ -94,8 +96,20 @@ static void stop_waiting(struct parked *parked, uint32_t slot)
     expiry_remove(&parked->by_height.order, slot);
 }
 
+static void reach_place(struct parked *parked, uint32_t place)
+{
+    uint32_t n = place + PLACES_PER_STEP;
+
+    if (place < parked->n_places)
+        return;
+    parked->first_of_place = mem_resize(parked->first_of_place, n * sizeof(uint32_t));
+    while (parked->n_places < n)
+        parked->first_of_place[parked->n_places++] = SLOT_NONE;
+}
+
 void parked_watch(struct parked *parked, uint32_t slot, uint32_t place)
 {
+    reach_place(parked, place);
     stop_waiting(parked, slot);
     parked->slots[slot].place = place;
     ring_append(parked->links, &parked->first_of_place[place], slot);
@@ -118,7 +132,7 @@ void parked_remove(struct parked *parked, uint32_t slot)
 
 void parked_wake(struct parked *parked, uint32_t place)
 {
-    while (parked->first_of_place[place] != SLOT_NONE) {
+    while (place < parked->n_places && parked->first_of_place[place] != SLOT_NONE) {
         uint32_t slot = parked->first_of_place[place];
         stop_waiting(parked, slot);
         expiry_set(&parked->by_height.order, slot, 0);

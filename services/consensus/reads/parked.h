@@ -14,8 +14,7 @@
 
 struct parked;
 
-/* Places are numbered below `n_places`. */
-struct parked *parked_new(uint32_t n_places);
+struct parked *parked_new(void);
 /* The questions themselves belong to the caller. */
 void parked_destroy(struct parked **parked);
 

@@ -44,6 +44,7 @@ enum read_subject {
     READ_NAMESPACES,
     READ_PARAMETERS,
     READ_PAGE,
+    READ_ROOM,
     READ_EVENT,
     READ_AWAIT
 };
@@ -122,6 +123,7 @@ bool reads_are_for_actors(struct span verb);
 enum apm_err query_account(const struct reads *reads, struct span args, struct buf *ret_body);
 enum apm_err query_leases(const struct reads *reads, struct span args, struct buf *ret_body);
 enum apm_err query_capabilities(const struct reads *reads, struct span args, struct buf *ret_body);
+enum apm_err query_room(const struct reads *reads, struct span args, struct buf *ret_body);
 enum apm_err query_full_share(const struct reads *reads, struct span args, struct buf *ret_body);
 enum apm_err query_actors(const struct reads *reads, struct span args, struct buf *ret_body);
 /* Tells the prefix that a session names its own lease after: see authority_find_scope. */

@@ -12,6 +12,7 @@
 #define APM2_REPLICA_H
 
 #include "services/consensus/authority/execute.h"
+#include "services/consensus/authority/fill.h"
 #include "services/consensus/authority/queue_query.h"
 #include "services/consensus/replica/debts.h"
 #include "services/consensus/replica/former_cards.h"

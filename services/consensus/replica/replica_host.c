@@ -7,6 +7,7 @@
 #include "common/platform/os/clock.h"
 #include "common/platform/os/log.h"
 #include "common/platform/os/mem.h"
+#include "services/consensus/replica/replica_arena.h"
 #include "services/consensus/replica/replica_parts.h"
 
 static void list_cards(const struct genesis *genesis, struct span cards[VALIDATORS_MAX],
@@ -40,18 +41,11 @@ struct beginning {
     const struct codec_source *source; /* NULL: at genesis */
 };
 
-static enum apm_err map_and_fill(struct replica_host *host, const struct replica_config *config,
-                                 const struct codec_source *source, struct error_detail *ret_detail)
+static enum apm_err fill(struct replica_host *host, const struct replica_config *config,
+                         const struct codec_source *source, struct error_detail *ret_detail)
 {
-    size_t size = replica_size(&config->genesis->limits);
-    void *arena = mmap(NULL, size, PROT_READ | PROT_WRITE,
-                       MAP_PRIVATE | MAP_ANONYMOUS | MAP_NORESERVE, -1, 0);
+    void *arena = host->arena;
 
-    if (arena == MAP_FAILED)
-        return explain(ret_detail, APM_ERR_FAILED, "cannot reserve %zu bytes of address space",
-                       size);
-    host->arena = arena;
-    host->arena_size = size;
     if (source != NULL) {
         const char *fault = replica_restore(arena, config, source, &host->replica);
         return fault == NULL ? APM_OK : explain(ret_detail, APM_ERR_CORRUPT, "%s", fault);
@@ -98,7 +92,11 @@ static enum apm_err begin(struct replica_host *host, const struct genesis *genes
                                     .state_interval = beginning->state_interval};
     randombytes_buf(&config.seed, sizeof(config.seed));
     host->chain = genesis->chain;
-    enum apm_err err = map_and_fill(host, &config, beginning->source, ret_detail);
+    enum apm_err err = replica_arena_map(&start, &host->arena, ret_detail);
+    if (err == APM_OK) {
+        host->arena_size = replica_size(&start.limits);
+        err = fill(host, &config, beginning->source, ret_detail);
+    }
     free(card_bytes);
     free(grants);
     free(schemas);

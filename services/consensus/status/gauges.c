@@ -39,6 +39,18 @@ static void set_table_gauges(struct status *status)
     metric_set_for(metrics, METRIC_table_entries_max, LABEL_actors, counts.limits.actors);
 }
 
+static void set_fill_gauges(struct status *status)
+{
+#define LABEL(name, fallback, highest, what) LABEL_##name,
+    static const enum metric_label labels[LIMITS] = {RAISABLE_LIMITS(LABEL)};
+#undef LABEL
+
+    for (enum limit limit = 0; limit < LIMITS; limit++) {
+        const struct fill fill = authority_fill(replica_authority_now(status->replica), limit);
+        metric_set_for(status->env->metrics, METRIC_fill_ratio, labels[limit], fill_ratio(&fill));
+    }
+}
+
 static void set_gauges(struct status *status, uint64_t now_ms)
 {
     struct metrics *metrics = status->env->metrics;
@@ -57,6 +69,7 @@ static void set_gauges(struct status *status, uint64_t now_ms)
     metric_set(metrics, METRIC_pending_transactions, size.bundles);
     metric_set(metrics, METRIC_pg_up, store_is_up(status->store));
     set_table_gauges(status);
+    set_fill_gauges(status);
     saved_set_gauges(status);
     verified_set_gauges(status);
     show_status(status, &verdict);

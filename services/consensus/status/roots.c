@@ -19,12 +19,11 @@ enum apm_err query_roots(const struct status *status, struct span args, struct b
         return APM_ERR_BAD_INPUT;
     }
     json_t *roots = json_array();
-    while (authority_next_capability(authority, log_text(space), &cursor, &view))
-        if (view.depth == 0)
-            json_array_append_new(
-                roots,
-                json_pack("{s:s%, s:o, s:I, s:I}", "id", (const char *)view.id.data, view.id.size,
-                          "owner", json_of_hex(view.subject.b, sizeof(view.subject)), "delegations",
-                          (json_int_t)view.n_actors, "leases", (json_int_t)view.n_leases));
+    while (authority_next_root(authority, log_text(space), &cursor, &view))
+        json_array_insert_new(
+            roots, 0,
+            json_pack("{s:s%, s:o, s:I, s:I}", "id", (const char *)view.id.data, view.id.size,
+                      "owner", json_of_hex(view.subject.b, sizeof(view.subject)), "delegations",
+                      (json_int_t)view.n_actors, "leases", (json_int_t)view.n_leases));
     return admin_body(json_pack("{s:o}", "roots", roots), ret_body);
 }

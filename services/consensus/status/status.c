@@ -236,6 +236,7 @@ enum apm_err query_status(const struct status *status, struct span args, struct 
     json_object_set_new(body, "quorum_threshold", json_integer(quorum_size(n)));
     json_object_set_new(body, "quorum_met", json_boolean(verdict.n_working >= quorum_size(n)));
     json_object_set_new(body, "reasons", reasons_json(&verdict));
+    json_object_set_new(body, "notices", notices_json(status));
     json_object_set_new(body, "ready_services", ready_services_json(&status->siblings));
     add_recovery(status, body);
     add_rules(status, body);

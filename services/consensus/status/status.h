@@ -115,6 +115,12 @@ const char *status_why_observing(const struct status *status);
 /* "n3, because it was silent": whom the last timeout replaced; NULL: nobody yet. */
 const char *status_last_replaced(const struct status *status, char *text, size_t capacity);
 
+/* ---- notices.c ---- */
+
+/* A list of {"subject", "text", "command"}. Notices do not change the health. */
+json_t *notices_json(const struct status *status);
+void notice_add(json_t *notices, const char *subject, const char *text, const char *command);
+
 /* ---- gauges.c ---- */
 
 /* Returns whether it has set the gauges, which it does once a second at most. */

@@ -275,6 +275,11 @@ static void parameter_below(void)
 {
     plan->parameters.leases_max = 0;
 }
+static void limit_above_old_rules(void)
+{
+    plan->rules_version = RULES_PROMPT_CLEANUP;
+    plan->parameters.actors_max = ACTORS_DEFAULT + 1;
+}
 static void same_schema(void)
 {
     plan->schemas[plan->n_schemas++] = plan->schemas[0];
@@ -311,6 +316,7 @@ static const struct row {
     {"one capability twice", same_capability, "same id"},
     {"a parameter above its limit", parameter_above, "block_bytes_max"},
     {"a parameter below its least", parameter_below, "leases_max"},
+    {"a limit that released programs refuse", limit_above_old_rules, "actors_max"},
     {"one schema twice", same_schema, "same type"},
     {"a name with a blank", blank_name, "name"},
     {"rules of a later program", later_rules, "rules_version"},

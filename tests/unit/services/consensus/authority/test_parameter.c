@@ -68,10 +68,10 @@ START_TEST(new_rules_need_those_who_know_them_and_only_rise)
 END_TEST
 
 static const char *const refused[] = {
-    "reads_open",       "reads_open=",           "reads_open=2",
-    "reads_open=01",    "reads_open=-1",         "reads_ope",
-    "leases_max=99",    "reads_open=1000000000", "=1",
-    "reads_open=1x",    "clock.nowhere=wall",    "clock.=wall",
+    "reads_open",          "reads_open=",           "reads_open=2",
+    "reads_open=01",       "reads_open=-1",         "reads_ope",
+    "block_cost_max=9999", "reads_open=1000000000", "=1",
+    "reads_open=1x",       "clock.nowhere=wall",    "clock.=wall",
     "clock.kernel=sun",
 };
 

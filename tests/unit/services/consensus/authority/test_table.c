@@ -38,8 +38,11 @@ static struct table *table_new(void)
         .key_size = sizeof(*keys),
     };
 
-    table = (struct table){
-        .keys = keys, .next_free = next_free, .capacity = SLOTS, .free_list = SLOT_NONE};
+    table = (struct table){.keys = keys,
+                           .next_free = next_free,
+                           .capacity = SLOTS,
+                           .n_reserved = SLOTS,
+                           .free_list = SLOT_NONE};
     slot_index_init(&table.index, &index);
     return &table;
 }

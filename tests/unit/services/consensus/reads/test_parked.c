@@ -6,7 +6,7 @@ static struct parked *parked;
 
 static void begin(void)
 {
-    parked = parked_new(8);
+    parked = parked_new();
 }
 
 static void end(void)

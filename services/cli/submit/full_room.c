@@ -1,0 +1,168 @@
+#include "services/cli/submit/full_room.h"
+
+#include "common/pure/base/hash.h"
+#include "common/pure/governance/limit.h"
+#include "services/cli/cluster/ask.h"
+#include "services/cli/output/output_text.h"
+
+static unsigned long long number(const json_t *room, enum limit limit, const char *name)
+{
+    return json_u64(json_object_get(json_object_get(room, "limits"), limit_info(limit)->name),
+                    name);
+}
+
+static struct limit_advice advise(const json_t *room, enum limit limit)
+{
+    return limit_advise(limit, number(room, limit, "value"), json_u64(room, "rules_version"));
+}
+
+/* A grant needs a place under both limits. */
+static enum limit limit_of_grants(const json_t *room)
+{
+    return number(room, LIMIT_capabilities_max, "free") < number(room, LIMIT_actors_max, "free")
+               ? LIMIT_capabilities_max
+               : LIMIT_actors_max;
+}
+
+static bool is_of_leases(const struct room_refusal *refusal)
+{
+    return refusal->code == OUTCOME_LEASE_SHARE_FULL || refusal->type == EVENT_LeaseIssued ||
+           refusal->type == EVENT_LeaseAwaited;
+}
+
+/* ---- STATE_FULL ---- */
+
+static void name_table(const json_t *room, enum limit limit, struct command_error *error)
+{
+    (void)command_fail(error, error->err, "STATE_FULL: the cluster allows %llu %s (%s)%s",
+                       number(room, limit, "value"), limit_info(limit)->what,
+                       limit_info(limit)->name,
+                       limit == LIMIT_actors_max ? ", and each live capability counts as one" : "");
+    command_hint(error, "%s", advise(room, limit).text);
+}
+
+static void name_full_table(const json_t *room, const struct room_refusal *refusal,
+                            struct command_error *error)
+{
+    const enum event_type type = refusal->type;
+    const bool is_grant = type == EVENT_CapabilityGranted || type == EVENT_CapabilityDelegated;
+    const enum limit of_grants = limit_of_grants(room);
+
+    if (is_of_leases(refusal)) {
+        name_table(room, LIMIT_leases_max, error);
+    } else if (type == EVENT_KeyRotated) {
+        name_table(room, LIMIT_actors_max, error);
+    } else if ((is_grant || type == EVENT_NamespaceCreated) &&
+               number(room, of_grants, "free") == 0) {
+        name_table(room, of_grants, error);
+    } else if (is_grant) {
+        (void)command_fail(error, error->err,
+                           "STATE_FULL: the grantee has as many capabilities as one giver may give "
+                           "it; revoke one first");
+        command_hint(error, "apm2 capability list");
+    }
+}
+
+/* ---- shares ---- */
+
+static void name_quota(const json_t *share, bool is_lease, struct command_error *error)
+{
+    const char *id = json_text(share, "id");
+    const unsigned long long n = json_u64(share, "used"), max = json_u64(share, "quota");
+
+    if (is_lease)
+        (void)command_fail(error, error->err,
+                           "LEASE_SHARE_FULL: capability %s allows %llu leases, %llu are held; "
+                           "release one, or revoke a capability below it with --release-leases",
+                           id, max, n);
+    else if (n < max)
+        (void)command_fail(error, error->err,
+                           "ACTOR_SHARE_FULL: capability %s allows %llu capabilities below it, and "
+                           "ended ones count while they hold leases; release these leases",
+                           id, max);
+    else
+        (void)command_fail(
+            error, error->err,
+            "ACTOR_SHARE_FULL: capability %s allows %llu capabilities below it, "
+            "there are %llu; revoke one first, with --release-leases if it holds any",
+            id, max, n);
+    command_hint(error,
+                 "for more, its grantor grants a capability with a higher quota: "
+                 "apm2 capability grant ID --grantee KEY --right RIGHT --%s %llu",
+                 is_lease ? "leases-max" : "actors-max",
+                 2 * max < EVENT_ROOM_MAX ? 2 * max : EVENT_ROOM_MAX);
+}
+
+/* Without a quota, the share follows from the cluster's limit. */
+static void name_share(const json_t *room, const json_t *share, const struct room_refusal *refusal,
+                       struct command_error *error)
+{
+    const bool is_lease = is_of_leases(refusal);
+    const enum limit limit = is_lease ? LIMIT_leases_max : limit_of_grants(room);
+    const char *what = is_lease ? "leases" : "capabilities";
+
+    if (json_u64(share, "depth") == 0)
+        (void)command_fail(error, error->err,
+                           "%s: root %s has %llu %s below it, and the rest of %s=%llu is in use or "
+                           "kept for other roots",
+                           outcome_name((uint8_t)refusal->code), json_text(share, "id"),
+                           (unsigned long long)json_u64(share, "used"), what,
+                           limit_info(limit)->name, number(room, limit, "value"));
+    else
+        (void)command_fail(
+            error, error->err,
+            "%s: capability %s has %llu %s, and without a quota it gets no more than "
+            "it leaves free of %s=%llu; have it granted with --%s, or raise the limit",
+            outcome_name((uint8_t)refusal->code), json_text(share, "id"),
+            (unsigned long long)json_u64(share, "used"), what, limit_info(limit)->name,
+            number(room, limit, "value"), is_lease ? "leases-max" : "actors-max");
+    command_hint(error, "%s", advise(room, limit).text);
+}
+
+static void name_places(const json_t *room, struct command_error *error)
+{
+    (void)command_fail(error, error->err,
+                       "LEASE_QUEUE_FULL: the capability has its share of the places for waiters, "
+                       "which grow with leases_max=%llu",
+                       number(room, LIMIT_leases_max, "value"));
+    command_hint(error, "%s", advise(room, LIMIT_leases_max).text);
+}
+
+bool full_room_is_cause(enum outcome code)
+{
+    return code == OUTCOME_STATE_FULL || code == OUTCOME_LEASE_SHARE_FULL ||
+           code == OUTCOME_ACTOR_SHARE_FULL || code == OUTCOME_LEASE_QUEUE_FULL;
+}
+
+void full_room_name(const json_t *room, const struct room_refusal *refusal,
+                    struct command_error *error)
+{
+    const json_t *share = json_object_get(room, "full_share");
+
+    if (json_object_get(room, "limits") == NULL)
+        return;
+    if (refusal->code == OUTCOME_STATE_FULL)
+        name_full_table(room, refusal, error);
+    else if (refusal->code == OUTCOME_LEASE_QUEUE_FULL)
+        name_places(room, error);
+    else if (json_u64(share, "quota") != 0)
+        name_quota(share, is_of_leases(refusal), error);
+    else if (share != NULL)
+        name_share(room, share, refusal, error);
+}
+
+void full_room_explain(const struct invocation *invocation, const struct room_refusal *refusal,
+                       struct command_error *error)
+{
+    struct command_error ignored = {0};
+    char actor[2 * sizeof(struct key) + 1];
+    json_t *room = NULL;
+
+    hex_encode(refusal->actor, sizeof(struct key), actor);
+    json_t *args = json_pack("{s:s*, s:s, s:b, s:s*}", "namespace", refusal->space, "key", actor,
+                             "leases", is_of_leases(refusal), "resource", refusal->resource);
+    if (ask(invocation, "room", args, &room, &ignored) == APM_OK)
+        full_room_name(room, refusal, error);
+    json_decref(args);
+    json_decref(room);
+}

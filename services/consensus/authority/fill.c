@@ -1,0 +1,64 @@
+#include "services/consensus/authority/fill.h"
+
+#include "services/consensus/authority/share.h"
+
+static uint32_t used_of(const struct authority *authority, enum limit limit)
+{
+    const struct authority_counts counts = authority_count(authority);
+
+    if (limit == LIMIT_leases_max)
+        return counts.leases;
+    return limit == LIMIT_actors_max ? counts.actor_places
+                                     : counts.capabilities - authority->n_ended;
+}
+
+uint32_t authority_free(const struct authority *authority, enum limit limit)
+{
+    uint32_t max = authority_limit(authority, limit), n = used_of(authority, limit);
+
+    return n < max ? max - n : 0;
+}
+
+static struct fill fill_of(const struct authority *authority, enum fill_bound bound, uint32_t slot)
+{
+    const struct capability *capability = &authority->capabilities[slot];
+
+    return (struct fill){.bound = bound,
+                         .space = name_span(&authority->spaces[capability->space]),
+                         .capability = capability_id(authority, capability)};
+}
+
+static struct fill fill_of_roots(const struct authority *authority, enum share_table table,
+                                 uint32_t n, uint32_t n_free)
+{
+    struct fill fill = {.bound = FILL_OF_TABLE, .n = n, .max = n + n_free};
+
+    for (uint32_t at = authority->first_root; at != SLOT_NONE;
+         at = authority->capabilities[at].next_sibling) {
+        uint32_t max = n + share_free_for_root(authority, table, at, n_free);
+        if (max >= fill.max)
+            continue;
+        fill = fill_of(authority, FILL_OF_ROOT, at);
+        fill.n = n;
+        fill.max = max;
+    }
+    return fill;
+}
+
+struct fill authority_fill(const struct authority *authority, enum limit limit)
+{
+    const enum share_table table = limit == LIMIT_leases_max ? SHARE_OF_LEASES : SHARE_OF_PLACES;
+    const uint32_t n_free = authority_free(authority, limit);
+    const struct fill whole = fill_of_roots(authority, table, used_of(authority, limit), n_free);
+    uint32_t n, slot = share_busiest(authority, table, &n);
+    if (slot == SLOT_NONE)
+        return whole;
+
+    /* It is refused when it holds as many as are still free. */
+    uint32_t n_left =
+        share_free_for_root(authority, table, authority->capabilities[slot].root, n_free);
+    struct fill part = fill_of(authority, FILL_OF_DELEGATE, slot);
+    part.n = n;
+    part.max = n < n_left ? (n + n_left + 1) / 2 : n;
+    return fill_ratio(&part) > fill_ratio(&whole) ? part : whole;
+}

@@ -1,0 +1,32 @@
+/*
+ * fill - how near the cluster is to a refusal for lack of room.
+ *
+ * Pure, and only for reports. A table seldom becomes full: a root is refused earlier when the rest
+ * is kept for other roots, and a delegate without a quota stops at half (share.h). So the fill is
+ * that of whichever of the three is nearest to its end. Explicit quotas are left out, because a
+ * higher limit would not help there.
+ */
+#ifndef APM2_AUTHORITY_FILL_H
+#define APM2_AUTHORITY_FILL_H
+
+#include "services/consensus/authority/authority.h"
+
+enum fill_bound { FILL_OF_TABLE, FILL_OF_ROOT, FILL_OF_DELEGATE };
+
+struct fill {
+    enum fill_bound bound;
+    uint32_t n, max;               /* the delegate's entries, else those of the whole table */
+    struct span space, capability; /* of the root or the delegate */
+};
+
+struct fill authority_fill(const struct authority *authority, enum limit limit);
+
+/* Of the table. Ended capabilities that give way to new ones count as free. */
+uint32_t authority_free(const struct authority *authority, enum limit limit);
+
+static inline double fill_ratio(const struct fill *fill)
+{
+    return fill->n >= fill->max ? 1 : (double)fill->n / fill->max;
+}
+
+#endif

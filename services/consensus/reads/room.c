@@ -1,0 +1,49 @@
+/* Why an actor gets no further lease or grant: the limits, and the share that is full. */
+#include "services/consensus/reads/reads.h"
+
+#include "common/platform/os/log.h"
+#include "services/consensus/query/query.h"
+
+static json_t *limits_json(const struct authority *authority)
+{
+    json_t *limits = json_object();
+
+    for (enum limit limit = 0; limit < LIMITS; limit++)
+        json_object_set_new(limits, limit_info(limit)->name,
+                            json_pack("{s:I, s:I}", "value",
+                                      (json_int_t)authority_limit(authority, limit), "free",
+                                      (json_int_t)authority_free(authority, limit)));
+    return limits;
+}
+
+static json_t *share_json(const struct capability_view *share, bool is_lease)
+{
+    return json_pack("{s:s%, s:I, s:I, s:I}", "id", (const char *)share->id.data, share->id.size,
+                     "depth", (json_int_t)share->depth, "used",
+                     (json_int_t)(is_lease ? share->n_leases : share->n_actors), "quota",
+                     (json_int_t)(is_lease ? share->leases_max : share->actors_max));
+}
+
+/* With `leases` the question is about a lease, on `resource` or any; else about a grant. */
+enum apm_err query_room(const struct reads *reads, struct span args, struct buf *ret_body)
+{
+    const struct authority *authority = replica_authority(reads->replica);
+    const bool is_lease = query_flag(args, "leases");
+    char space[ID_BYTES_MAX + 1], resource[EVENT_RESOURCE_MAX + 1];
+    struct authority_question question = {
+        .space = log_text(query_text(args, "namespace", space) ? space : NAMESPACE_KERNEL),
+        .type = is_lease ? EVENT_LeaseIssued : EVENT_CapabilityGranted,
+        .resource = log_text(query_resource(args, resource) ? resource : ""),
+    };
+    struct capability_view share;
+
+    if (!query_key(args, "key", &question.actor)) {
+        admin_error_body(ret_body, "key: must be 64 hex digits of an ed25519 key", NULL);
+        return APM_ERR_BAD_INPUT;
+    }
+    json_t *body = json_pack("{s:o, s:I}", "limits", limits_json(authority), "rules_version",
+                             (json_int_t)authority_parameters(authority)->rules_version);
+    if (authority_find_full_share(authority, &question, &share))
+        json_object_set_new(body, "full_share", share_json(&share, is_lease));
+    return admin_body(body, ret_body);
+}

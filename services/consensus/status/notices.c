@@ -1,0 +1,64 @@
+/* What an operator should act on in time, although the node is healthy. */
+#include "services/consensus/status/status.h"
+
+/* The alert Apm2RoomLow has the same threshold. */
+#define FILL_NOTICED 0.8
+
+void notice_add(json_t *notices, const char *subject, const char *text, const char *command)
+{
+    json_array_append_new(notices, json_pack("{s:s, s:s, s:s}", "subject", subject, "text", text,
+                                             "command", command));
+}
+
+static void describe_fill(const struct fill *fill, enum limit limit, uint32_t value,
+                          char out[2 * REASON_BYTES])
+{
+    const struct limit_info *info = limit_info(limit);
+    const unsigned int percent = (unsigned int)(100 * fill_ratio(fill));
+    const size_t size = 2 * REASON_BYTES;
+    char name[2 * ID_BYTES_MAX + 16] = "";
+
+    if (fill->bound != FILL_OF_TABLE)
+        (void)snprintf(name, sizeof(name), "%.*s in namespace %.*s", (int)fill->capability.size,
+                       fill->capability.data, (int)fill->space.size, fill->space.data);
+    switch (fill->bound) {
+    case FILL_OF_TABLE:
+        (void)snprintf(out, size, "%s are at %u %%: %u of %s=%u are in use", info->what, percent,
+                       fill->n, info->name, value);
+        break;
+    case FILL_OF_ROOT:
+        (void)snprintf(out, size,
+                       "%s are at %u %%: %u of %s=%u are in use, and root %s can add %u more; the "
+                       "rest is kept for other roots",
+                       info->what, percent, fill->n, info->name, value, name, fill->max - fill->n);
+        break;
+    case FILL_OF_DELEGATE:
+        (void)snprintf(out, size,
+                       "%s are at %u %% for capability %s: it has %u of the %u that it can get "
+                       "without a quota under %s=%u",
+                       info->what, percent, name, fill->n, fill->max, info->name, value);
+        break;
+    }
+}
+
+static void notice_room(const struct authority *authority, enum limit limit, json_t *notices)
+{
+    const struct fill fill = authority_fill(authority, limit);
+    const uint32_t value = authority_limit(authority, limit);
+    char text[2 * REASON_BYTES];
+
+    if (fill_ratio(&fill) < FILL_NOTICED)
+        return;
+    describe_fill(&fill, limit, value, text);
+    notice_add(notices, "room", text,
+               limit_advise(limit, value, authority_parameters(authority)->rules_version).text);
+}
+
+json_t *notices_json(const struct status *status)
+{
+    json_t *notices = json_array();
+
+    for (enum limit limit = 0; limit < LIMITS; limit++)
+        notice_room(replica_authority(status->replica), limit, notices);
+    return notices;
+}
