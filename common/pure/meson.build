@@ -16,6 +16,8 @@ pure_sources = files(
   'health/reasons.c', 'health/remedy.c', 'health/verdict.c', 'health/verdict_validators.c',
   'ledger/ledger.c', 'ledger/ledger_proof.c', 'ledger/records.c', 'ledger/replay.c',
   'state/state_certificate.c', 'state/state_manifest.c',
+  'stream/eras.c', 'stream/stream_cursor.c', 'stream/stream_entry.c', 'stream/stream_filter.c',
+  'stream/stream_tally.c',
 )
 common_pure = static_library('common_pure', pure_sources,
   include_directories: root_inc, dependencies: [sodium, msgpack])

@@ -66,6 +66,8 @@ consensus_parts = files(
   'reads/lease_await.c', 'reads/parked.c', 'reads/room.c',
   'reads/namespaces.c', 'reads/pages.c', 'reads/parameters.c',
   'reads/read_line.c', 'reads/read_rounds.c', 'reads/reader_proofs.c', 'reads/reads.c',
+  'streams/shelf.c', 'streams/shelf_load.c', 'streams/stream_answer.c', 'streams/stream_question.c',
+  'streams/streams.c',
   'epochs/approve.c', 'epochs/joining.c', 'epochs/newest.c', 'epochs/next_keys.c',
   'epochs/proofs.c', 'epochs/recover.c', 'epochs/recovery.c', 'epochs/seating.c',
   'epochs/kept_cards.c', 'epochs/outcasts.c', 'epochs/pause.c', 'epochs/standing.c',

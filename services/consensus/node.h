@@ -28,6 +28,7 @@
 #include "services/consensus/signer/statements.h"
 #include "services/consensus/states/state_loader.h"
 #include "services/consensus/status/status.h"
+#include "services/consensus/streams/streams.h"
 #include "services/consensus/verify/verify.h"
 
 /* All askers share this rate of large questions. */
@@ -80,6 +81,7 @@ struct node {
     struct clients clients;
     struct payloads payloads;
     struct reads reads;
+    struct streams streams;
     struct epochs epochs;
     struct states states;
     struct syncer sync;

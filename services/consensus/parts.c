@@ -206,6 +206,7 @@ void parts_connect(struct node *node)
     connect_clients(node, &node->clients);
     connect_payloads(node, &node->payloads);
     connect_reads(node, &node->reads);
+    node->streams.reads = &node->reads;
     connect_epochs(node, &node->epochs);
     connect_states(node, &node->states);
     connect_sync(node, &node->sync);

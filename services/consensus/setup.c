@@ -189,6 +189,7 @@ static void start_parts(struct node *node)
     commit_log_init(&node->log);
     outbox_start(&node->outbox);
     reads_start(&node->reads);
+    streams_start(&node->streams);
 }
 
 /* Only clients that lost track of all validators need it, so the node runs without it, too. */

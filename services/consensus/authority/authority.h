@@ -20,6 +20,7 @@
 #include "common/pure/governance/limit.h"
 #include "common/pure/governance/parameter.h"
 #include "common/pure/ledger/ledger.h"
+#include "common/pure/stream/eras.h"
 #include "services/consensus/authority/arena.h"
 
 /* Parameters; 0 = the default. T0 may raise the first three. */
@@ -179,6 +180,9 @@ enum token_origin {
 /* Which record a token of the namespace stands for. */
 enum token_origin authority_find_token(const struct authority *authority, struct span space,
                                        uint64_t token, uint64_t *ret_number);
+/* Where recoveries have raised the tokens of the namespace, which exists (MUST). */
+void authority_list_eras(const struct authority *authority, struct span space,
+                         struct eras *ret_eras);
 
 enum capability_state { CAPABILITY_LIVE, CAPABILITY_ENDED_REVOKED, CAPABILITY_ENDED_EXPIRED };
 

@@ -59,7 +59,7 @@ static uint64_t next_work_ms(const struct queues *queues)
     return is_left_over ? 0 : expiry_first_ms(&queues->place_expiry);
 }
 
-uint64_t authority_due_ms(const struct authority *authority)
+uint64_t authority_work_due_ms(const struct authority *authority)
 {
     uint64_t lease_ms = lease_next_end_ms(authority), place_ms = next_work_ms(&authority->queues);
     uint64_t due_ms = lease_ms < place_ms ? lease_ms : place_ms;
@@ -67,9 +67,14 @@ uint64_t authority_due_ms(const struct authority *authority)
 
     if (authority->first_unmarked != SLOT_NONE)
         due_ms = 0; /* revoked capabilities still keep their actors' places */
-    if (authority_next_rules(authority) < RULES_QUEUES || due_ms == UINT64_MAX)
+    if (due_ms == UINT64_MAX)
         return 0;
     if (due_ms <= authority->time_ms)
         return authority->time_ms + 1;
     return due_ms > paced_ms ? due_ms : paced_ms;
+}
+
+uint64_t authority_due_ms(const struct authority *authority)
+{
+    return authority_next_rules(authority) >= RULES_QUEUES ? authority_work_due_ms(authority) : 0;
 }

@@ -1,6 +1,7 @@
 #include "services/consensus/authority/token.h"
 
 #include "common/pure/base/hash.h"
+#include "common/pure/base/must.h"
 
 #define OFFSET_TAG "apm2/token-offset/1"
 #define US_PER_MS 1000u
@@ -45,4 +46,23 @@ enum token_origin authority_find_token(const struct authority *authority, struct
         return TOKEN_CUT;
     *ret_number = token - offset;
     return TOKEN_OF_RECORD;
+}
+
+_Static_assert(TOKEN_ERAS_MAX < ERAS_MAX, "the era of genesis fits beside them");
+
+void authority_list_eras(const struct authority *authority, struct span space,
+                         struct eras *ret_eras)
+{
+    const struct tokens *tokens = authority->tokens;
+    uint32_t at = authority_space(authority, space);
+    uint64_t n_forgotten = tokens->n_eras > TOKEN_ERAS_MAX ? tokens->n_eras - TOKEN_ERAS_MAX : 0;
+
+    MUST(at != SLOT_NONE);
+    ret_eras->n = 0;
+    if (n_forgotten == 0)
+        ret_eras->list[ret_eras->n++] = (struct era){0, 0};
+    for (uint64_t i = n_forgotten; i < tokens->n_eras; i++) {
+        const struct token_era *era = &tokens->eras[i % TOKEN_ERAS_MAX];
+        ret_eras->list[ret_eras->n++] = (struct era){era->offset, era->first_number[at]};
+    }
 }

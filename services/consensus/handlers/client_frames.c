@@ -100,7 +100,8 @@ static void on_query(struct node *node, const struct client_ref *client,
 static void on_read(struct node *node, const struct client_ref *client, const struct key *origin,
                     const struct wire_read *read)
 {
-    if (!reads_ask_as_actor(&node->reads, client, origin, read))
+    if (!streams_ask_as_actor(&node->streams, client, origin, read) &&
+        !reads_ask_as_actor(&node->reads, client, origin, read))
         on_query(node, client, &(struct wire_query){read->request, read->verb, read->args});
 }
 

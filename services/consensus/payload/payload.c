@@ -355,7 +355,12 @@ static struct due_block find_due(const struct payloads *payloads)
     if (payloads->log->running.views != NULL)
         return payloads->driver->pending.due;
 
-    uint64_t due_ms = authority_due_ms(replica_authority(payloads->replica));
+    const struct authority *authority = replica_authority(payloads->replica);
+    uint64_t due_ms = authority_due_ms(authority);
+    /* PROPOSE 4: under older rules the block is never overdue, as the leader may not know of it. */
+    if (due_ms == 0 && payloads->is_watched)
+        return (struct due_block){replica_height(payloads->replica),
+                                  authority_work_due_ms(authority), false};
     if (due_ms == 0)
         return (struct due_block){.time_ms = 0};
     const struct own_clocks now = {clock_mono_ms(), clock_wall_ms()};

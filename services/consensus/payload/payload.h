@@ -55,6 +55,8 @@ struct payloads {
 
     struct hash configs[CONFIGS_WANTED_MAX]; /* blocks that wait to be judged */
     uint32_t n_configs;
+
+    bool is_watched; /* a client waits for new records here; the wiring sets it */
 };
 
 /* ---- payload.c ---- */

@@ -36,6 +36,12 @@ struct asker {
     struct key actor; /* the client's; zero: this node's operators */
 };
 
+/* It has come over the local socket. */
+static inline bool asker_is_operator(const struct asker *asker)
+{
+    return asker->ticket != 0 || asker->client.kind == CLIENT_ADMIN;
+}
+
 enum read_subject {
     READ_LEASES,
     READ_CAPABILITIES,
@@ -116,6 +122,9 @@ uint64_t reads_age_ms(const struct reads *reads);
 bool reads_ask_as_actor(struct reads *reads, const struct client_ref *client,
                         const struct key *connection, const struct wire_read *message);
 void reads_refuse_namespace(struct reads *reads, const struct asker *asker);
+/* Its first step. False: the asker is no actor, or has not proven it, and has been refused. */
+bool reads_admit_actor(struct reads *reads, const struct asker *asker, const struct key *connection,
+                       const struct sig *proof);
 /* May an actor on another host ask this? */
 bool reads_are_for_actors(struct span verb);
 

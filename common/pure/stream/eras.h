@@ -1,0 +1,50 @@
+/*
+ * eras - the parts into which recoveries divide a namespace's records.
+ *
+ * Pure. A recovery may cut history, and record numbers are then used a second time. It also raises
+ * the offset of fencing tokens above that of every earlier recovery, cut or not. So a number and
+ * the offset of its era name one record for ever.
+ */
+#ifndef APM2_ERAS_H
+#define APM2_ERAS_H
+
+#include "common/pure/base/ids.h"
+
+#define ERAS_MAX 65u
+#define ERAS_BYTES_MAX (ERAS_MAX * 18u)
+
+struct era {
+    uint64_t offset; /* a grant's token is its record's number plus this */
+    uint64_t first_seq;
+};
+
+/* Oldest first, and at least one. After many recoveries the first ones are forgotten. */
+struct eras {
+    uint32_t n;
+    struct era list[ERAS_MAX];
+};
+
+/* Returns the size. */
+size_t eras_encode(const struct eras *eras, uint8_t out[ERAS_BYTES_MAX]);
+/* False: malformed, and `ret_eras` is unusable. */
+bool eras_decode(struct span bytes, struct eras *ret_eras);
+
+bool eras_eq(const struct eras *a, const struct eras *b);
+/* Does `a` include a later recovery than `b`? */
+bool eras_are_newer(const struct eras *a, const struct eras *b);
+
+/* Of the era that holds this record. */
+uint64_t eras_offset_of(const struct eras *eras, uint64_t seq);
+/* Of the era in which this token was granted, if it ever was. */
+uint64_t eras_offset_of_token(const struct eras *eras, uint64_t token);
+
+enum era_verdict {
+    ERA_KEPT,
+    ERA_CUT,
+    ERA_UNKNOWN, /* it began after all of these */
+};
+
+/* A reader has seen `n_records`, the last of them in the era of this offset. */
+enum era_verdict eras_judge(const struct eras *eras, uint64_t offset, uint64_t n_records);
+
+#endif

@@ -1,0 +1,160 @@
+#include "common/pure/stream/stream_filter.h"
+
+#include "common/pure/base/must.h"
+
+/* A key is FNV-1a, which gives the hashes of all prefixes on its way, with its class in the lowest
+ * two bits. */
+#define FNV_BASIS 2166136261u
+#define FNV_PRIME 16777619u
+#define CLASS_BITS 2u
+#define CLASS_MASK ((1u << CLASS_BITS) - 1)
+
+enum key_class { KEY_RESOURCE, KEY_PREFIX, KEY_TYPE };
+
+static uint32_t hash_byte(uint32_t hash, uint8_t byte)
+{
+    return (hash ^ byte) * FNV_PRIME;
+}
+
+static uint32_t key_of(uint32_t hash, enum key_class class)
+{
+    return (hash ^ hash >> 30) << CLASS_BITS | class;
+}
+
+static uint32_t key_of_text(struct span text, enum key_class class)
+{
+    uint32_t hash = FNV_BASIS;
+
+    for (size_t i = 0; i < text.size; i++)
+        hash = hash_byte(hash, text.data[i]);
+    return key_of(hash, class);
+}
+
+uint32_t stream_key_of_resource(struct span resource)
+{
+    return key_of_text(resource, KEY_RESOURCE);
+}
+
+uint32_t stream_key_of_prefix(struct span prefix)
+{
+    return key_of_text(prefix, KEY_PREFIX);
+}
+
+uint32_t stream_key_of_type(enum event_type type)
+{
+    return key_of(type, KEY_TYPE);
+}
+
+struct stream_topic stream_topic_of(struct span event)
+{
+    struct stream_topic topic = {.type = EVENT_NONE};
+    UNCLEARED union event_payload payload;
+    struct wire_event head;
+
+    if (wire_decode_as(WIRE_event, event, &head) == WIRE_OK)
+        topic.type = event_type_of(head.type);
+    const struct event_field *first =
+        topic.type != EVENT_NONE ? event_info(topic.type)->fields : NULL;
+    if (first == NULL || strcmp(first->name, "resource") != 0 ||
+        event_payload_decode(topic.type, head.payload, &payload).verdict != PAYLOAD_OK)
+        return topic;
+    memcpy(&topic.resource, (const uint8_t *)&payload + first->offset, sizeof(topic.resource));
+    topic.key = stream_key_of_resource(topic.resource);
+    return topic;
+}
+
+/* ---- sets of keys ---- */
+
+static uint32_t sieve_bit(const struct stream_filter *filter, uint32_t key)
+{
+    return (key >> CLASS_BITS) % (64 * N_ELEMENTS(filter->sieve));
+}
+
+/* The key's place, or where it would be inserted. */
+static uint32_t place_of(const struct stream_filter *filter, uint32_t key)
+{
+    uint32_t low = 0, high = filter->n;
+
+    while (low < high) {
+        uint32_t middle = (low + high) / 2;
+        if (filter->keys[middle] < key)
+            low = middle + 1;
+        else
+            high = middle;
+    }
+    return low;
+}
+
+static bool has_key(const struct stream_filter *filter, uint32_t key)
+{
+    uint32_t bit = sieve_bit(filter, key);
+
+    if ((filter->sieve[bit / 64] >> bit % 64 & 1) == 0)
+        return false;
+    uint32_t place = place_of(filter, key);
+    return place < filter->n && filter->keys[place] == key;
+}
+
+void stream_filter_add(struct stream_filter *filter, uint32_t key)
+{
+    if (has_key(filter, key))
+        return;
+    uint32_t place = place_of(filter, key), bit = sieve_bit(filter, key);
+
+    MUST(filter->n < STREAM_KEYS_MAX);
+    memmove(&filter->keys[place + 1], &filter->keys[place], (filter->n++ - place) * sizeof(key));
+    filter->keys[place] = key;
+    filter->sieve[bit / 64] |= UINT64_C(1) << bit % 64;
+    filter->has_prefixes |= (key & CLASS_MASK) == KEY_PREFIX;
+    filter->has_types |= (key & CLASS_MASK) == KEY_TYPE;
+}
+
+static bool has_prefix_of(const struct stream_filter *filter, struct span resource)
+{
+    uint32_t hash = FNV_BASIS;
+
+    for (size_t i = 0; i < resource.size; i++) {
+        hash = hash_byte(hash, resource.data[i]);
+        if (has_key(filter, key_of(hash, KEY_PREFIX)))
+            return true;
+    }
+    return false;
+}
+
+bool stream_filter_selects(const struct stream_filter *filter, const struct stream_topic *topic)
+{
+    return filter->n == 0 || (topic->resource.size > 0 && has_key(filter, topic->key)) ||
+           (filter->has_types && has_key(filter, stream_key_of_type(topic->type))) ||
+           (filter->has_prefixes && has_prefix_of(filter, topic->resource));
+}
+
+bool stream_filter_eq(const struct stream_filter *a, const struct stream_filter *b)
+{
+    return a->n == b->n && memcmp(a->keys, b->keys, a->n * sizeof(a->keys[0])) == 0;
+}
+
+size_t stream_filter_encode(const struct stream_filter *filter,
+                            uint8_t out[STREAM_KEYS_MAX * STREAM_KEY_BYTES])
+{
+    size_t size = 0;
+
+    for (uint32_t i = 0; i < filter->n; i++)
+        for (uint32_t byte = STREAM_KEY_BYTES; byte > 0; byte--)
+            out[size++] = (uint8_t)(filter->keys[i] >> 8 * (byte - 1));
+    return size;
+}
+
+bool stream_filter_decode(struct span bytes, struct stream_filter *ret_filter)
+{
+    uint32_t key = 0;
+
+    if (bytes.size % STREAM_KEY_BYTES != 0 || bytes.size > STREAM_KEYS_MAX * STREAM_KEY_BYTES)
+        return false;
+    *ret_filter = (struct stream_filter){.n = 0};
+    for (size_t i = 0; i < bytes.size; i++) {
+        key = key << 8 | bytes.data[i];
+        if ((i + 1) % STREAM_KEY_BYTES == 0)
+            stream_filter_add(ret_filter, key);
+    }
+    return true;
+}

@@ -1,0 +1,49 @@
+/*
+ * stream_filter - which items a client wants: short hashes of resources, prefixes and event types.
+ *
+ * Pure. An item is selected if one key fits it. Different names may have the same key, so a filter
+ * selects a little too much, and the client compares the names themselves. A zeroed filter selects
+ * everything.
+ */
+#ifndef APM2_STREAM_FILTER_H
+#define APM2_STREAM_FILTER_H
+
+#include "common/pure/event/event.h"
+
+/* As many as fit into the arguments of a question, in hex. */
+#define STREAM_KEYS_MAX 400u
+#define STREAM_KEY_BYTES 4u
+
+/* What a record is about. */
+struct stream_topic {
+    enum event_type type; /* EVENT_NONE: unknown */
+    struct span resource; /* empty: none, or the payload is malformed */
+    uint32_t key;         /* of the resource */
+};
+
+/* Borrows from the event record. */
+struct stream_topic stream_topic_of(struct span event);
+
+uint32_t stream_key_of_resource(struct span resource);
+uint32_t stream_key_of_prefix(struct span prefix);
+uint32_t stream_key_of_type(enum event_type type);
+
+struct stream_filter {
+    uint32_t n;
+    uint32_t keys[STREAM_KEYS_MAX]; /* ascending */
+    bool has_prefixes, has_types;
+    uint64_t sieve[128]; /* a bit for each key: most records need no search */
+};
+
+/* The filter has room (MUST), unless it has the key already. */
+void stream_filter_add(struct stream_filter *filter, uint32_t key);
+bool stream_filter_selects(const struct stream_filter *filter, const struct stream_topic *topic);
+bool stream_filter_eq(const struct stream_filter *a, const struct stream_filter *b);
+
+/* Returns the size. */
+size_t stream_filter_encode(const struct stream_filter *filter,
+                            uint8_t out[STREAM_KEYS_MAX * STREAM_KEY_BYTES]);
+/* False: malformed, and `ret_filter` is unusable. */
+bool stream_filter_decode(struct span bytes, struct stream_filter *ret_filter);
+
+#endif

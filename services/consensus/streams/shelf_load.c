@@ -1,0 +1,121 @@
+#include "services/consensus/streams/shelf_load.h"
+
+#include <stdlib.h>
+
+#include "common/platform/os/clock.h"
+#include "common/platform/os/log.h"
+#include "common/platform/os/mem.h"
+#include "common/pure/base/must.h"
+
+#define LOAD_BYTES (1u * MIB)
+
+/* An event takes up at least 46 bytes. No block may push out the one that was asked for. */
+_Static_assert(LOAD_BYTES / 46u * sizeof(struct stream_entry) + 4u * LOAD_BYTES < SHELF_BYTES_MAX,
+               "a load fits its shelf");
+
+static void end(struct shelf_load *load, enum apm_err err)
+{
+    load->state = LOAD_ENDED;
+    load->err = err;
+}
+
+/* Copies the bundles. Returns how many of them are well formed, up to the first that is not. */
+static uint32_t open_bundles(const struct shelf_load *load, const struct blobs *bundles,
+                             struct body **ret_bodies, struct bundle_view *ret_views)
+{
+    const struct hash *chain = &load->reads->roster->genesis->chain;
+    size_t cursor = 0;
+    struct span bytes;
+    uint32_t n = 0;
+
+    for (; blobs_next(bundles, &cursor, &bytes) && bytes.size <= BUNDLE_BYTES_MAX; n++) {
+        ret_bodies[n] = body_new(bytes);
+        if (bundle_parse(body_span(ret_bodies[n]), chain, &ret_views[n]) != BUNDLE_OK)
+            break;
+    }
+    return n;
+}
+
+static bool shelve(struct shelf_load *load, const struct store_committed *row,
+                   const struct ledger_block *block, struct body *const *bodies)
+{
+    struct records records;
+
+    if (records_begin(&records, replica_ledger(load->reads->replica), block, row->outcomes) !=
+        RECORDS_OK)
+        return false;
+    const struct shelf_range range = {
+        load->space, load->next_seq, stream_entries_read(&records, log_text(load->space), NULL, 0)};
+    const struct shelf_delivery delivery = {.epoch = row->block.rank.epoch,
+                                            .time_ms = row->time_ms,
+                                            .id = row->block.id,
+                                            .block = *block,
+                                            .bodies = bodies,
+                                            .outcomes = row->outcomes,
+                                            .ranges = &range,
+                                            .n_ranges = range.n > 0};
+    shelf_put(&load->shelf, &delivery, clock_mono_ms());
+    load->next_seq += range.n;
+    return true;
+}
+
+static void on_row(void *context, const struct store_committed *row)
+{
+    struct shelf_load *load = context;
+    uint32_t n = row->block.bundles.n;
+    uint64_t since_ms = clock_mono_ms();
+
+    load->is_broken |= row->block.height != load->next_height++ || n > BLOCK_BUNDLES_MAX;
+    if (load->is_broken)
+        return;
+    struct body **bodies = mem_new(n + 1, sizeof(struct body *));
+    struct bundle_view *views = mem_new(n + 1, sizeof(*views));
+    const struct ledger_block block = {row->block.height, views, n};
+    load->is_broken = open_bundles(load, &row->block.bundles, bodies, views) != n ||
+                      !shelve(load, row, &block, bodies);
+    for (uint32_t i = 0; i < n; i++)
+        body_unref(&bodies[i]);
+    free((void *)bodies);
+    free(views);
+    reads_worked(load->reads, since_ms);
+}
+
+static void on_done(void *context, enum apm_err err)
+{
+    struct shelf_load *load = context;
+    bool has_record = load->shelf.n > 0 && load->next_seq > load->seq;
+
+    if (!has_record && (err == APM_OK || err == APM_ERR_NOT_FOUND))
+        err = APM_ERR_CORRUPT;
+    end(load, has_record ? APM_OK : err);
+}
+
+static void on_found(void *context, enum apm_err err, uint64_t height, uint64_t index)
+{
+    struct shelf_load *load = context;
+    const struct store_range range = {
+        .from_height = height, .max_blocks = RANGE_BLOCKS_MAX, .max_bytes = LOAD_BYTES};
+    const struct store_reader reader = {.context = load, .row = on_row, .done = on_done};
+
+    load->next_height = height;
+    load->next_seq = load->seq - index;
+    load->is_broken = false;
+    if (err == APM_OK)
+        err = store_read_range(load->reads->store, &range, &reader);
+    if (err != APM_OK)
+        end(load, err);
+}
+
+void shelf_load_begin(struct shelf_load *load, const char *space, uint64_t seq)
+{
+    const struct store_finder finder = {.context = load, .found = on_found};
+
+    MUST(load->state != LOAD_RUNNING);
+    MUST(span_to_text(log_text(space), load->space, sizeof(load->space)));
+    load->seq = seq;
+    load->state = LOAD_RUNNING;
+    shelf_clear(&load->shelf);
+    enum apm_err err = store_find_record(load->reads->store, log_text(space), seq, &finder);
+    if (err != APM_OK)
+        end(load, err);
+}

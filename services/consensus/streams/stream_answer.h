@@ -1,0 +1,32 @@
+/*
+ * stream_answer - one page of a stream while it is being filled, and the JSON that carries it.
+ */
+#ifndef APM2_STREAM_ANSWER_H
+#define APM2_STREAM_ANSWER_H
+
+#include "common/platform/os/buf.h"
+#include "services/consensus/streams/stream_question.h"
+
+/* A page is full with this many bytes of items. With one more, and in hex, it still fits JSON. */
+#define STREAM_PAGE_BYTES (256u * KIB)
+
+struct stream_answer {
+    struct wire_stream_page page; /* stream_answer_print fills in its items */
+    struct buf items;             /* encoded as blobs */
+    uint32_t n_items;
+};
+
+/* An empty page that begins, and so far ends, at this position. */
+void stream_answer_init(struct stream_answer *answer, uint64_t from);
+void stream_answer_release(struct stream_answer *answer);
+bool stream_answer_is_full(const struct stream_answer *answer);
+
+/* Adds what the question selects, from the page's end to that of the segment, or until it is full.
+ */
+void stream_answer_add(struct stream_answer *answer, const struct stream_question *question,
+                       const struct stream_segment *segment);
+
+/* {"page":"<hex>"}. The body has room for JSON_BYTES_MAX. */
+void stream_answer_print(const struct stream_answer *answer, struct buf *ret_body);
+
+#endif

@@ -1,0 +1,376 @@
+#include "services/consensus/streams/streams.h"
+
+#include <stdlib.h>
+
+#include "common/platform/os/clock.h"
+#include "common/platform/os/log.h"
+#include "common/platform/os/mem.h"
+#include "services/consensus/reads/read_pace.h"
+#include "services/consensus/streams/stream_answer.h"
+
+/* Longer than the library lets a question wait, so that the next one finds its blocks here. */
+#define SHELF_KEEP_MS 3000u
+#define TURN_MS 2u
+/* With so many bundles waiting, writers wait far longer than this, and a page holds more. */
+#define LOADED_BUNDLES 16u
+#define LOADED_REST_MS 25u
+#define WATCHED_MS 5000u
+
+struct follower {
+    struct asker asker;
+    uint32_t group; /* authority_branch_of */
+    struct stream_question question;
+    uint64_t next; /* it selects nothing from `question.from` up to here */
+    uint64_t until_ms;
+    bool needs_load;
+};
+
+void streams_start(struct streams *streams)
+{
+    streams->load.reads = streams->reads;
+    streams->followers = mem_new(STREAMS_MAX, sizeof(struct follower *));
+    streams->late_ms = CLOCK_NEVER;
+}
+
+void streams_stop(struct streams *streams)
+{
+    while (streams->n > 0)
+        free(streams->followers[--streams->n]);
+    free((void *)streams->followers);
+    shelf_clear(&streams->recent);
+    shelf_clear(&streams->load.shelf);
+}
+
+bool streams_are_watched(const struct streams *streams, uint64_t now_ms)
+{
+    return now_ms < streams->watched_until_ms;
+}
+
+static uint64_t earlier(uint64_t a_ms, uint64_t b_ms)
+{
+    return a_ms < b_ms ? a_ms : b_ms;
+}
+
+/* ---- questions ---- */
+
+static bool replaces(const struct follower *new, const struct follower *old)
+{
+    const struct client_ref *a = &new->asker.client, *b = &old->asker.client;
+
+    return new->question.id != 0 && new->question.id == old->question.id &&
+           a->kind == CLIENT_DOOR && b->kind == CLIENT_DOOR &&
+           a->route.connection == b->route.connection;
+}
+
+/* A question keeps the place of the one that it replaces, also in the line for the store. */
+static bool admit(struct streams *streams, struct follower *new)
+{
+    uint32_t n_free = STREAMS_MAX - streams->n, n_of_group = 0, n_of_actor = 0;
+
+    for (uint32_t i = 0; i < streams->n; i++) {
+        struct follower *old = streams->followers[i];
+        if (replaces(new, old)) {
+            streams->followers[i] = new;
+            free(old);
+            return true;
+        }
+        n_of_group += old->group == new->group;
+        n_of_actor += key_eq(&old->asker.actor, &new->asker.actor);
+    }
+    if (n_of_group >= n_free || 2 * n_of_actor >= n_free)
+        return false;
+    streams->followers[streams->n++] = new;
+    return true;
+}
+
+static void ask(struct streams *streams, const struct asker *asker, struct span args)
+{
+    struct follower *follower = mem_new(1, sizeof(*follower));
+    const char *flaw = stream_question_read(args, &follower->question);
+
+    follower->asker = *asker;
+    follower->group =
+        authority_branch_of(replica_authority_now(streams->reads->replica), &asker->actor);
+    follower->next = follower->question.from;
+    follower->until_ms = clock_mono_ms() + follower->question.wait_ms;
+    if (flaw == NULL && admit(streams, follower)) {
+        streams->has_work = true;
+        if (follower->question.wait_ms > 0)
+            streams->watched_until_ms = clock_mono_ms() + WATCHED_MS;
+        return;
+    }
+    if (flaw != NULL)
+        reads_refuse(streams->reads, asker, APM_ERR_BAD_INPUT, flaw, NULL);
+    else
+        reads_refuse(streams->reads, asker, APM_ERR_BUSY,
+                     "too many processes of this actor follow the ledger",
+                     "end some watches, or keep several in one process");
+    free(follower);
+}
+
+/* A node that is loading does not know all actors yet, and must not deny them. */
+bool streams_ask_as_actor(struct streams *streams, const struct client_ref *client,
+                          const struct key *connection, const struct wire_read *message)
+{
+    struct asker asker = {.client = *client, .actor = message->actor};
+
+    if (!span_eq(message->verb, log_text(STREAM_VERB)))
+        return false;
+    asker.client.request = message->request;
+    if (streams->reads->driver->phase == NODE_LOADING)
+        reads_refuse(streams->reads, &asker, APM_ERR_NOT_CURRENT,
+                     "this node is still loading its blocks", "try again shortly");
+    else if (reads_admit_actor(streams->reads, &asker, connection, &message->proof))
+        ask(streams, &asker, message->args);
+    return true;
+}
+
+/* ---- answers ---- */
+
+static void send_page(struct streams *streams, const struct follower *follower,
+                      struct stream_answer *answer, const struct eras *eras)
+{
+    struct reads *reads = streams->reads;
+    uint8_t encoded[ERAS_BYTES_MAX];
+    struct buf body;
+
+    answer->page.eras = span_of(encoded, eras_encode(eras, encoded));
+    answer->page.age_ms = reads->roster->members->n > 1 ? reads_age_ms(reads) : 0;
+    answer->page.rules = authority_parameters(replica_authority(reads->replica))->rules_version;
+    buf_init(&body, JSON_BYTES_MAX);
+    stream_answer_print(answer, &body);
+    reads_answer(reads, &follower->asker, APM_OK, buf_span(&body));
+    buf_release(&body);
+}
+
+/* Below it the tokens of grants are forgotten. */
+static uint64_t first_served(const struct stream_question *question, const struct eras *eras)
+{
+    return question->kind == STREAM_CHANGES ? eras->list[0].first_seq : 0;
+}
+
+/* Adds what is in memory, until the page is full or the turn is over. False: a block is missing. */
+static bool fill(struct streams *streams, const struct stream_question *question,
+                 struct stream_answer *answer, uint64_t until_ms)
+{
+    const struct ledger *ledger = replica_ledger(streams->reads->replica);
+    const struct wire_stream_page *page = &answer->page;
+
+    while (page->end < page->n_records && !stream_answer_is_full(answer)) {
+        const struct stream_segment *segment =
+            shelf_find(&streams->recent, ledger, question->space, page->end);
+        if (segment == NULL)
+            segment = shelf_find(&streams->load.shelf, ledger, question->space, page->end);
+        if (segment == NULL)
+            return false;
+        stream_answer_add(answer, question, segment);
+        if (clock_mono_ms() > until_ms)
+            break;
+    }
+    return true;
+}
+
+/* A reader that is behind hears of every step forward, so that it can show its progress. */
+static bool tell_news(struct streams *streams, struct follower *follower, uint64_t n_records,
+                      uint64_t until_ms)
+{
+    const struct stream_question *question = &follower->question;
+    struct stream_answer answer;
+    struct eras eras;
+
+    authority_list_eras(replica_authority(streams->reads->replica), log_text(question->space),
+                        &eras);
+    uint64_t first_seq = first_served(question, &eras);
+    stream_answer_init(&answer, follower->next);
+    answer.page.n_records = n_records;
+    answer.page.first_seq = follower->next < first_seq ? first_seq : 0;
+    bool is_missing = answer.page.first_seq == 0 && !fill(streams, question, &answer, until_ms);
+    bool is_late = answer.page.end >= n_records && clock_mono_ms() >= follower->until_ms;
+    bool is_told = answer.page.first_seq != 0 || answer.n_items > 0 || is_late ||
+                   ((is_missing || follower->needs_load) && answer.page.end > question->from);
+
+    follower->next = answer.page.end;
+    follower->needs_load = is_missing;
+    streams->has_work |= !is_told && !is_missing && follower->next < n_records;
+    if (is_told)
+        send_page(streams, follower, &answer, &eras);
+    stream_answer_release(&answer);
+    return is_told;
+}
+
+static bool has_its_load(const struct shelf_load *load, const struct follower *follower)
+{
+    return follower->needs_load && load->state == LOAD_ENDED && load->seq == follower->next &&
+           strcmp(load->space, follower->question.space) == 0;
+}
+
+/* True: the question is answered. Rights are checked each time, as they may end while it waits. */
+static bool serve(struct streams *streams, struct follower *follower, uint64_t until_ms)
+{
+    struct reads *reads = streams->reads;
+    const struct span space = log_text(follower->question.space);
+    const struct ledger_head *head = ledger_find(replica_ledger(reads->replica), space);
+    enum apm_err err = streams->load.err;
+    char text[ID_BYTES_MAX + 32];
+
+    if (!reads_may(reads, &follower->asker, space)) {
+        reads_refuse_namespace(reads, &follower->asker);
+    } else if (head == NULL) {
+        (void)snprintf(text, sizeof(text), "no namespace \"%s\"", follower->question.space);
+        reads_refuse(reads, &follower->asker, APM_ERR_NOT_FOUND, text, "apm2 namespace list");
+    } else if (has_its_load(&streams->load, follower) && err != APM_OK && err != APM_ERR_PRUNED) {
+        /* The rows of a block reach the database a little after it was executed. */
+        reads_refuse(reads, &follower->asker, err == APM_ERR_NOT_FOUND ? APM_ERR_NOT_CURRENT : err,
+                     "the node cannot read these records from its database", "apm2 doctor");
+    } else {
+        return tell_news(streams, follower, head->n_records, until_ms);
+    }
+    return true;
+}
+
+/* ---- turns ---- */
+
+void streams_on_block(struct streams *streams, const struct commit_running *running)
+{
+    const struct commit_entry *entry = &running->entry;
+    const struct executed *executed = running->applied->executed;
+    struct shelf_range ranges[NAMESPACES_MAX];
+    const struct shelf_delivery delivery = {
+        .epoch = entry->header.rank.epoch,
+        .time_ms = entry->header.time_ms,
+        .id = entry->id,
+        .block = {entry->height, running->views, entry->n_bundles},
+        .bodies = entry->bodies,
+        .outcomes = executed->outcomes,
+        .ranges = ranges,
+        .n_ranges = executed->segments.n,
+    };
+
+    for (uint32_t i = 0; i < executed->segments.n; i++) {
+        const struct ledger_segment *segment = &executed->segments.list[i];
+        ranges[i] =
+            (struct shelf_range){segment->head->space, segment->first_seq, segment->n_records};
+    }
+    shelf_put(&streams->recent, &delivery, clock_mono_ms());
+    streams->has_work |= streams->n > 0 && delivery.n_ranges > 0;
+}
+
+/* Serves each follower once, unless the time is over. Returns how many it has visited. */
+static uint32_t serve_in_order(struct streams *streams, uint64_t until_ms)
+{
+    uint32_t i = 0;
+
+    for (; i < streams->n && (i == 0 || clock_mono_ms() <= until_ms); i++) {
+        if (!serve(streams, streams->followers[i], until_ms))
+            continue;
+        free(streams->followers[i]);
+        streams->followers[i] = NULL;
+    }
+    return i;
+}
+
+static void keep_waiting(struct streams *streams, struct follower *follower)
+{
+    if (follower == NULL)
+        return;
+    streams->followers[streams->n++] = follower;
+    if (!follower->needs_load)
+        streams->late_ms = earlier(streams->late_ms, follower->until_ms);
+}
+
+/* Followers that had no turn go first next time. */
+static void close_ranks(struct streams *streams, uint32_t n_visited)
+{
+    UNCLEARED struct follower *before[STREAMS_MAX];
+    uint32_t n = streams->n;
+
+    memcpy((void *)before, (void *)streams->followers, n * sizeof(struct follower *));
+    streams->has_work |= n_visited < n;
+    streams->n = 0;
+    streams->late_ms = CLOCK_NEVER;
+    for (uint32_t i = 0; i < n; i++)
+        keep_waiting(streams, before[(n_visited + i) % n]);
+}
+
+static void rest(struct streams *streams, uint64_t since_ms)
+{
+    uint32_t n_waiting = mempool_size(streams->reads->mempool).bundles;
+    uint64_t now_ms = clock_mono_ms();
+
+    if (n_waiting > 0)
+        streams->rest_until_ms = read_pace_rest_until(since_ms, now_ms);
+    if (n_waiting >= LOADED_BUNDLES && streams->rest_until_ms < now_ms + LOADED_REST_MS)
+        streams->rest_until_ms = now_ms + LOADED_REST_MS;
+}
+
+static const struct follower *first_to_load(const struct streams *streams)
+{
+    for (uint32_t i = 0; i < streams->n; i++)
+        if (streams->followers[i]->needs_load)
+            return streams->followers[i];
+    return NULL;
+}
+
+/* The next load replaces the blocks, so the follower that they are for must not miss its turn. */
+static void put_loaded_first(struct streams *streams)
+{
+    for (uint32_t i = 0; i < streams->n; i++) {
+        struct follower *follower = streams->followers[i];
+        if (!has_its_load(&streams->load, follower))
+            continue;
+        memmove((void *)&streams->followers[1], (void *)streams->followers,
+                i * sizeof(struct follower *));
+        streams->followers[0] = follower;
+        return;
+    }
+}
+
+static void serve_all(struct streams *streams, uint64_t now_ms)
+{
+    streams->has_work = false;
+    put_loaded_first(streams);
+    close_ranks(streams, serve_in_order(streams, now_ms + TURN_MS));
+    rest(streams, now_ms);
+    if (streams->load.state == LOAD_ENDED)
+        streams->load.state = LOAD_IDLE;
+    streams->wants_load = first_to_load(streams) != NULL;
+    metric_set(streams->reads->env->metrics, METRIC_streams_waiting, streams->n);
+}
+
+static uint64_t serve_due_ms(const struct streams *streams)
+{
+    uint64_t due_ms = streams->has_work || streams->load.state == LOAD_ENDED ? 0 : streams->late_ms;
+
+    return due_ms > streams->rest_until_ms ? due_ms : streams->rest_until_ms;
+}
+
+static uint64_t load_due_ms(const struct streams *streams)
+{
+    bool may_load = streams->wants_load && streams->load.state == LOAD_IDLE;
+
+    return may_load ? streams->reads->rest_until_ms : CLOCK_NEVER;
+}
+
+void streams_turn(struct streams *streams, uint64_t now_ms)
+{
+    const struct commit_log *log = streams->reads->log;
+    uint64_t old_ms = now_ms > SHELF_KEEP_MS ? now_ms - SHELF_KEEP_MS : 0;
+
+    if (log->running.views != NULL)
+        return;
+    if (now_ms >= serve_due_ms(streams))
+        serve_all(streams, clock_mono_ms());
+    if (now_ms >= load_due_ms(streams)) {
+        const struct follower *follower = first_to_load(streams);
+        streams->wants_load = follower != NULL;
+        if (follower != NULL)
+            shelf_load_begin(&streams->load, follower->question.space, follower->next);
+    }
+    shelf_trim(&streams->recent, log->recorded_height, old_ms);
+    shelf_trim(&streams->load.shelf, UINT64_MAX, old_ms);
+}
+
+uint64_t streams_deadline(const struct streams *streams)
+{
+    return earlier(serve_due_ms(streams), load_due_ms(streams));
+}

@@ -1,0 +1,109 @@
+/* stream_cursor, eras: a cursor names its place for ever, or is refused. */
+#include "common/pure/stream/stream_cursor.h"
+
+#include "common/pure/stream/eras.h"
+#include "tests/support/unit.h"
+
+static const struct hash chain = {{1}}, other_chain = {{2}};
+/* Recoveries went on from record 100, and later from 150. */
+static const struct eras eras = {3, {{0, 0}, {5000, 100}, {9000, 150}}};
+
+START_TEST(a_cursor_is_read_as_it_was_printed)
+{
+    const struct stream_cursor largest = {INT64_MAX, INT64_MAX, INT64_MAX};
+    struct stream_cursor read;
+
+    ck_assert_int_eq(stream_cursor_read(stream_cursor_print(&largest, &chain, "kernel").text,
+                                        &chain, "kernel", &read),
+                     CURSOR_OK);
+    ck_assert_mem_eq(&read, &largest, sizeof(read));
+    ck_assert_int_eq(stream_cursor_read("17", &chain, "kernel", &read), CURSOR_NUMBER);
+    ck_assert_uint_eq(read.next, 17);
+}
+END_TEST
+
+START_TEST(a_cursor_in_the_wrong_place_or_damaged_is_refused)
+{
+    static const char *const malformed[] = {"",
+                                            "-1",
+                                            "1-",
+                                            "1-2-3",
+                                            "1-2-3-",
+                                            "1-2-3-abc",
+                                            "1 ",
+                                            "+1",
+                                            "0x10",
+                                            "9223372036854775808",
+                                            "1--2-3-01234567"};
+    struct stream_cursor_text text =
+        stream_cursor_print(&(struct stream_cursor){3, 42, 0}, &chain, "kernel");
+    struct stream_cursor read;
+
+    ck_assert_int_eq(stream_cursor_read(text.text, &other_chain, "kernel", &read), CURSOR_FOREIGN);
+    ck_assert_int_eq(stream_cursor_read(text.text, &chain, "team", &read), CURSOR_FOREIGN);
+    text.text[2] = '5';
+    ck_assert_int_eq(stream_cursor_read(text.text, &chain, "kernel", &read), CURSOR_FOREIGN);
+    for (size_t i = 0; i < N_ELEMENTS(malformed); i++)
+        ck_assert_msg(stream_cursor_read(malformed[i], &chain, "kernel", &read) == CURSOR_MALFORMED,
+                      "\"%s\"", malformed[i]);
+}
+END_TEST
+
+START_TEST(only_a_reader_beyond_the_cut_is_refused)
+{
+    static const struct {
+        const char *label;
+        uint64_t offset, n_records;
+        enum era_verdict verdict;
+    } rows[] = {
+        {"nothing read", 0, 0, ERA_KEPT},
+        {"up to the cut", 0, 100, ERA_KEPT},
+        {"one beyond", 0, 101, ERA_CUT},
+        {"up to the second cut", 5000, 150, ERA_KEPT},
+        {"one beyond that", 5000, 151, ERA_CUT},
+        {"a recovery that was cut itself", 7000, 120, ERA_CUT},
+        {"the present", 9000, 100000, ERA_KEPT},
+        {"a later recovery", 9001, 120, ERA_UNKNOWN},
+    };
+
+    for (size_t i = 0; i < N_ELEMENTS(rows); i++)
+        ck_assert_msg(eras_judge(&eras, rows[i].offset, rows[i].n_records) == rows[i].verdict, "%s",
+                      rows[i].label);
+}
+END_TEST
+
+START_TEST(records_and_tokens_find_their_era)
+{
+    ck_assert_uint_eq(eras_offset_of(&eras, 99), 0);
+    ck_assert_uint_eq(eras_offset_of(&eras, 100), 5000);
+    ck_assert_uint_eq(eras_offset_of(&eras, 150), 9000);
+    ck_assert_uint_eq(eras_offset_of_token(&eras, 99), 0);
+    ck_assert_uint_eq(eras_offset_of_token(&eras, 5100), 5000);
+    ck_assert_uint_eq(eras_offset_of_token(&eras, 9150), 9000);
+}
+END_TEST
+
+START_TEST(eras_travel_whole_and_in_order)
+{
+    const struct eras backwards = {2, {{5000, 100}, {0, 0}}}, older = {1, {{0, 0}}};
+    uint8_t bytes[ERAS_BYTES_MAX];
+    struct eras read;
+    size_t size = eras_encode(&eras, bytes);
+
+    ck_assert(eras_decode(span_of(bytes, size), &read) && eras_eq(&read, &eras));
+    ck_assert(!eras_decode(span_of(bytes, size - 1), &read));
+    ck_assert(!eras_decode(span_of(bytes, 0), &read));
+    ck_assert(!eras_decode(span_of(bytes, eras_encode(&backwards, bytes)), &read));
+    memset(bytes, 0, sizeof(bytes));
+    ck_assert(!eras_decode(span_of(bytes, 2 * (ERAS_MAX + 1)), &read));
+    ck_assert(eras_are_newer(&eras, &older) && !eras_are_newer(&older, &eras));
+}
+END_TEST
+
+UNIT_MAIN("stream_cursor", NULL, NULL, {
+    tcase_add_test(tc, a_cursor_is_read_as_it_was_printed);
+    tcase_add_test(tc, a_cursor_in_the_wrong_place_or_damaged_is_refused);
+    tcase_add_test(tc, only_a_reader_beyond_the_cut_is_refused);
+    tcase_add_test(tc, records_and_tokens_find_their_era);
+    tcase_add_test(tc, eras_travel_whole_and_in_order);
+})
