@@ -32,6 +32,7 @@ cli_sources = files(
   'output/output_text.c', 'output/top_text.c', 'submit/account.c', 'submit/actor_key.c',
   'submit/capability_payload.c', 'submit/full_room.c', 'submit/full_table.c', 'submit/submit_input.c', 'submit/submit_report.c',
   'submit/doubts.c', 'submit/submit_session.c', 'submit/submitter.c',
+  'watch/watch_command.c', 'watch/watch_text.c',
   # One per row of line/commands.def.
   'commands/cmd_capability_delegate.c', 'commands/cmd_capability_grant.c',
   'commands/cmd_capability_list.c', 'commands/cmd_capability_revoke.c',
@@ -73,6 +74,7 @@ cli_sources = files(
   'commands/cmd_schema_handshake.c', 'commands/cmd_schema_list.c',
   'commands/cmd_schema_show.c', 'commands/cmd_service_list.c', 'commands/cmd_service_restart.c',
   'commands/cmd_service_start.c', 'commands/cmd_service_stop.c', 'commands/cmd_sync_status.c',
+  'commands/cmd_lease_history.c', 'commands/cmd_lease_watch.c', 'commands/cmd_ledger_tail.c',
   'commands/cmd_top.c', 'commands/cmd_version.c',
 )
 

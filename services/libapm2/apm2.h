@@ -396,6 +396,89 @@ APM2_API int apm2_session_fd(struct apm2_session *session);
 /* The next call that is done. NULL: there is none. */
 APM2_API struct apm2_call *apm2_session_next(struct apm2_session *session);
 
+/* ---- watches: changes of holder, and the ledger's records ---- */
+
+/* A sequence of items, in order and complete, that f + 1 validators have confirmed. It goes on
+ * across reconnects, restarts and changes of the validators. The watches of a process share their
+ * questions to the nodes; it may have APM2_WATCHES_MAX for each key. */
+struct apm2_watch;
+
+#define APM2_WATCHES_MAX 16384
+
+struct apm2_watch_options {
+    size_t size;          /* sizeof(struct apm2_watch_options): later versions append fields */
+    const char *space;    /* NULL: the session's */
+    const char *resource; /* only this one; NULL: see `prefix` */
+    const char *prefix;   /* only resources whose names begin with this; NULL or "": all */
+    /* A cursor, a record's number or a token, "oldest" for the first record that is not pruned, or
+     * "now", which is the same as NULL. */
+    const char *from;
+    uint64_t timeout_ms;     /* for the watch to begin; 0: 30 s */
+    uint64_t silence_max_ms; /* it fails when apm2_watch_silence_ms exceeds this; 0: never */
+    /* It fails with FELL_BEHIND when it has had a MiB unread, and has not caught up again within
+     * this time; 0: 30 s. With APM2_FOREVER it goes on at the reader's pace. */
+    uint64_t lag_max_ms;
+
+    /* Only for records. */
+    const char *types;   /* "LeaseIssued,LeaseExpired"; NULL: all */
+    uint64_t n_before;   /* "now" begins so many records earlier, counting those of all types */
+    bool ends_at_newest; /* APM2_ITEM_END follows once all that was committed before has come */
+    bool is_stale;       /* "now" and "newest" need no quorum, and may be out of date */
+};
+
+/* Changes of holder. From "now", the present holders come first. Like the calls above, these two
+ * fail only for bad input, CLOSED or FORKED, and with BUSY for too many watches. */
+APM2_API bool apm2_watch_leases(struct apm2_session *session,
+                                const struct apm2_watch_options *options,
+                                struct apm2_watch **ret_watch,
+                                struct apm2_error_detail *ret_detail);
+/* The records of the ledger. */
+APM2_API bool apm2_watch_records(struct apm2_session *session,
+                                 const struct apm2_watch_options *options,
+                                 struct apm2_watch **ret_watch,
+                                 struct apm2_error_detail *ret_detail);
+
+enum apm2_item_kind {
+    APM2_ITEM_HELD,   /* a present holder */
+    APM2_ITEM_FREE,   /* nobody holds the one resource that is watched */
+    APM2_ITEM_LISTED, /* these were all present holders below the prefix */
+    APM2_ITEM_GRANTED,
+    APM2_ITEM_RELEASED,
+    APM2_ITEM_EXPIRED, /* by its time, or with its session or capability */
+    APM2_ITEM_RECORD,
+    APM2_ITEM_END, /* it comes again with every further call */
+};
+
+/* Later versions append fields. */
+struct apm2_item {
+    enum apm2_item_kind kind;
+    const char *resource; /* NULL: it is about none */
+    const char *holder;   /* HELD and GRANTED; else NULL */
+    uint64_t token;       /* likewise; else 0 */
+    uint64_t seq;         /* of its record, if it has one */
+    const char *cursor;   /* as `from`, it continues after this item */
+    const char *json;     /* all of it, on one line; NULL for END */
+};
+
+/* Waits up to `wait_ms` for the next item, which is valid until the next call; with 0 it does not
+ * block. *ret_item is NULL if none has come. False: the watch has failed for good, as with PRUNED,
+ * HISTORY_CUT, FELL_BEHIND or DENIED. */
+APM2_API bool apm2_watch_next(struct apm2_watch *watch, uint64_t wait_ms,
+                              const struct apm2_item **ret_item,
+                              struct apm2_error_detail *ret_detail);
+/* For event loops: a call that succeeds once apm2_watch_next has an item or a failure. It takes
+ * nothing from the watch, so closing it early loses nothing. */
+APM2_API bool apm2_call_watch(struct apm2_watch *watch, struct apm2_call **ret_call,
+                              struct apm2_error_detail *ret_detail);
+/* Where a new watch continues this one, also after a failure. It advances while nothing happens to
+ * the watched resources, and is valid until the next call of this function. */
+APM2_API const char *apm2_watch_cursor(struct apm2_watch *watch);
+/* For how long no f + 1 validators that hear a quorum have confirmed that nothing is missing. Up to
+ * 4 s are normal. */
+APM2_API uint64_t apm2_watch_silence_ms(struct apm2_watch *watch);
+/* No other thread may be using it. Its calls end with CLOSED. */
+APM2_API void apm2_watch_close(struct apm2_watch **watch);
+
 /* "LEASE_CONFLICT", "the resource is leased to another holder". */
 APM2_API const char *apm2_outcome_name(uint8_t code);
 APM2_API const char *apm2_outcome_text(uint8_t code);

@@ -28,6 +28,9 @@ struct apm2_setup {
     uint32_t first_node;
     bool is_only_node; /* never turn to another */
     bool trusts_node;  /* its word will do */
+    /* For reading from a trusted node on this host: its admin socket, which needs no `key`. It is
+     * borrowed. NULL: the node's client port is used. */
+    const char *local_socket;
     bool knows_height;
     uint64_t height;         /* the chain's */
     uint64_t expiry_heights; /* 0: as apm2_cluster_limits says, and what expires is signed again */
@@ -131,5 +134,18 @@ void apm2_held_state(const struct apm2_held *held, struct apm2_held_state *ret_s
 
 /* Frees the handle and leaves the lease to expire. */
 void apm2_held_leave(struct apm2_held **held);
+
+/* ---- following a watch ---- */
+
+/* In numbers of records; all 0 until the watch has begun. */
+struct apm2_watch_progress {
+    uint64_t first; /* it began here */
+    uint64_t next;
+    uint64_t n_records; /* of the namespace, as far as the nodes have told */
+    bool has_begun;
+    bool has_skipped;  /* the records before `first` were wanted too, but are pruned */
+    char doubted[200]; /* the nodes that have contradicted the others, separated by blanks */
+};
+struct apm2_watch_progress apm2_watch_progress(struct apm2_watch *watch);
 
 #endif

@@ -20,6 +20,7 @@ struct apm2_cluster {
     uint64_t epoch;                  /* of the cards */
     char dir[256];                   /* where they are kept; "": nowhere */
     void *zmq;                       /* context of all clients */
+    const char *local_socket;        /* of the only node that is asked; NULL: its client port */
     pid_t process;                   /* that has opened clients; 0: none has */
     enum client_queue queue;         /* of each client */
     struct hlc hlc;                  /* stamps of the events made here: no two alike, in order */

@@ -22,8 +22,8 @@ static void stop(struct apm2_call *call)
     request_free(&call->request);
     call_read_stop(call);
     take_free(&call->take);
+    list_remove(&call->on_subject.link);
     if (call->subject != NULL) {
-        list_remove(&call->on_subject.link);
         call->subject->n_loss_calls -= call->awaits_loss;
         held_unref(call->subject);
         call->subject = NULL;

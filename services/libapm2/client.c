@@ -53,7 +53,9 @@ bool apm2_client_new(struct apm2_cluster *cluster, uint32_t node, struct apm2_cl
     enum apm_err err =
         cluster->zmq == NULL ? zmq_hooks_context_new(1, &cluster->zmq, &detail) : APM_OK;
     if (err == APM_OK)
-        err = client_connection_new(cluster->zmq, &target, &door);
+        err = cluster->local_socket != NULL
+                  ? client_connection_new_local(cluster->zmq, cluster->local_socket, &door)
+                  : client_connection_new(cluster->zmq, &target, &door);
     if (err == APM_ERR_IO) /* libzmq has no socket to give */
         return apm2_fail(ret_detail, APM_ERR_NO_DESCRIPTORS, NO_DESCRIPTOR_TEXT);
     if (err != APM_OK)

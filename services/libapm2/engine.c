@@ -233,7 +233,9 @@ static struct engine *new_engine(const struct apm2_setup *setup)
     engine->expiry_heights = engine->has_fixed_expiry
                                  ? setup->expiry_heights
                                  : apm2_cluster_limits(setup->cluster).expiry_heights;
-    engine->key.key = *setup->key;
+    setup->cluster->local_socket = setup->local_socket;
+    if (setup->local_socket == NULL)
+        engine->key.key = *setup->key;
     engine->key.path = setup->key_path != NULL ? mem_strdup(setup->key_path) : NULL;
     requests_init(engine, setup);
     atomic_init(&engine->n_references, 1);

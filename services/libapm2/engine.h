@@ -66,6 +66,16 @@ struct engine_height {
     uint64_t told_ms; /* 0: it has to be asked for */
 };
 
+/* What the watches of the process share. */
+struct engine_watches {
+    struct list channels;
+    uint64_t last_stream_id;
+    size_t unread_bytes; /* in all subscriptions */
+    uint32_t n;
+    uint32_t n_listing;
+    struct list unlisted; /* of task_link: watches that wait for their turn to list */
+};
+
 struct engine {
     /* Never change. */
     pid_t process;
@@ -105,6 +115,7 @@ struct engine {
     struct engine_height height;
     struct engine_requests requests;
     struct list releases;
+    struct engine_watches watches;
     /* The newest ids of leases that nobody here wants any more, and that may still exist. */
     uint8_t disowned[ENGINE_DISOWNED_MAX][APM2_HASH_BYTES];
     uint64_t n_disowned;

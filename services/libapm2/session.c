@@ -12,6 +12,7 @@
 #include "services/libapm2/lease_event.h"
 #include "services/libapm2/opinion.h"
 #include "services/libapm2/session_lease.h"
+#include "services/libapm2/watch.h"
 
 #define TTL_DEFAULT_MS 10000u
 /* What is not released in this time expires. */
@@ -87,6 +88,7 @@ static void end_work(struct apm2_session *session)
 
     session->is_closed = true;
     calls_end_all(session);
+    watches_end_all(session);
     helds_end_all(session);
     session_leases_end_all(session);
     while (session->n_releasing > 0 && engine_wait(session->engine, &session->released, until_ms))

@@ -20,6 +20,7 @@ struct apm2_session {
     struct list calls;    /* under way */
     struct list finished; /* calls that apm2_session_next has not returned */
     struct list helds;    /* that were handed over */
+    struct list watches;  /* that have not ended */
     struct list leases;   /* its own, which keep the others */
     uint64_t last_lease_number;
     uint32_t n_releasing;    /* releases that have not failed yet */

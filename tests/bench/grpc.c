@@ -17,6 +17,8 @@ enum frame { DATA, HEADERS, RST_STREAM = 3, SETTINGS, PING = 6, GOAWAY, WINDOW_U
 #define END_STREAM 1u
 #define ACK 1u
 #define END_HEADERS 4u
+#define SETTING_BYTES 6u
+#define INITIAL_WINDOW_SIZE 4u
 
 static _Noreturn void die(const char *why)
 {
@@ -127,6 +129,7 @@ static const struct grpc_stream *take_frame(struct grpc_line *line, uint8_t *fra
         die("a member refuses the connection");
     } else if (type == DATA) {
         stream->has_body = true;
+        line->n_data_frames++;
     }
     return type == RST_STREAM || (type <= HEADERS && (frame[4] & END_STREAM)) ? stream : NULL;
 }
@@ -158,7 +161,7 @@ void grpc_connect(struct grpc_line *line, const char *address)
 {
     static const char preface[] = "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n";
     struct sockaddr_in member = {.sin_family = AF_INET, .sin_port = htons(PORT)};
-    uint8_t hello[2 * GRPC_FRAME_HEAD + 4];
+    uint8_t hello[2 * GRPC_FRAME_HEAD + SETTING_BYTES + 4];
     int yes = 1;
 
     if (inet_pton(AF_INET, address, &member.sin_addr) != 1)
@@ -170,8 +173,11 @@ void grpc_connect(struct grpc_line *line, const char *address)
     line->next = 1;
     line->credit = CREDIT;
     send_all(line, (const uint8_t *)preface, sizeof(preface) - 1);
-    /* No settings of ours, and room for all answers of a run. */
-    (void)put_u32(put_frame(put_frame(hello, 0, SETTINGS, 0, 0), 4, WINDOW_UPDATE, 0, 0),
-                  INT32_MAX - CREDIT);
+    /* Room for all answers of a run, in each stream and on the line. */
+    uint8_t *at = put_frame(hello, SETTING_BYTES, SETTINGS, 0, 0);
+    *at++ = 0;
+    *at++ = INITIAL_WINDOW_SIZE;
+    at = put_frame(put_u32(at, INT32_MAX), 4, WINDOW_UPDATE, 0, 0);
+    (void)put_u32(at, INT32_MAX - CREDIT);
     send_all(line, hello, sizeof(hello));
 }

@@ -27,6 +27,7 @@ struct grpc_line {
     struct grpc_stream streams[GRPC_STREAMS];
     uint8_t in[4 * (GRPC_FRAME_HEAD + GRPC_FRAME_MAX)];
     size_t n_in;
+    uint64_t n_data_frames; /* that have arrived; the caller may reset it */
 };
 
 typedef void grpc_on_end(void *context, const struct grpc_stream *stream);

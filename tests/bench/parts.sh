@@ -13,6 +13,8 @@ leases() {
         [[ -z $has_etcd ]] || "$build/tests/bench/etcd_lock" "$net.$(etcd_leader)" "$waiters"
     done
     [[ -z $has_etcd ]] || "$build/tests/bench/etcd_read" "$net.$(etcd_leader)"
+    "$build/tests/bench/watch" "$seconds" ours "$dir/c/genesis.json" "$dir/c/operator.pem"
+    [[ -z $has_etcd ]] || "$build/tests/bench/watch" "$seconds" etcd "$net.$(etcd_leader)"
     end_servers
     "$build/tests/bench/leases" "$dir/c/genesis.json" "$dir/c/operator.pem" 10000 "$seconds"
 }

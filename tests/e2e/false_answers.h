@@ -20,6 +20,10 @@ enum lie {
     LIE_NONE,
 };
 
+struct roster;
+/* false_reads.c: how this node answers the next question. */
+enum lie false_reads_choose(const struct roster *roster);
+
 /* Changes the answer to the question with these arguments. False: it is to be NOT_FOUND instead. */
 bool false_answer(enum lie lie, const json_t *args, json_t *answer);
 

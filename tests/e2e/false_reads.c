@@ -57,7 +57,7 @@ static struct memory {
     char *answer;
 } memories[MEMORIES_MAX];
 
-static enum lie choose_lie(const struct roster *roster)
+enum lie false_reads_choose(const struct roster *roster)
 {
     static const char *const names[] = {"invent", "hide",   "reorder", "details",
                                         "past",   "silent", "refuse",  "old"};
@@ -110,9 +110,9 @@ bool false_ask(struct reads *reads, const struct client_ref *client, const struc
     struct question *question = place_of(&asker);
     json_t *args = admin_args(message->args);
     json_decref(question->args);
-    *question = (struct question){client->route.connection, message->request,
-                                  choose_lie(reads->roster), args != NULL ? args : json_object(),
-                                  hash_tagged("test/topic", parts, N_ELEMENTS(parts))};
+    *question = (struct question){
+        client->route.connection, message->request, false_reads_choose(reads->roster),
+        args != NULL ? args : json_object(), hash_tagged("test/topic", parts, N_ELEMENTS(parts))};
     const struct memory *memory = &memories[question->topic.b[0]];
     if (question->lie == LIE_PAST && hash_eq(&memory->topic, &question->topic))
         real_reply(reads->clients, &asker, APM_OK, log_text(memory->answer));
@@ -184,7 +184,7 @@ void false_submit(struct clients *clients, const struct client_ref *from, const 
     struct client_ref client = *from;
 
     client.request = submit->request;
-    if (choose_lie(clients->roster) == LIE_REFUSE)
+    if (false_reads_choose(clients->roster) == LIE_REFUSE)
         clients_reply(clients, &client, &id, APM_ERR_REJECTED, "NO_RIGHT: go away");
     else
         real_submit(clients, from, origin, submit);

@@ -22,6 +22,7 @@ import sys
 import time
 
 import apm2
+import watch_history
 from apm2._library import library
 
 SECONDS = float(sys.argv[1])
@@ -36,6 +37,8 @@ BLOCK_TIME_SLACK_MS = 60_000
 BEGAN_MS = time.time() * 1000
 READS_IN_SESSION = 40  # a new session has not yet learned whom to avoid
 COMMAND = [os.environ["APM2_BIN"], "--cluster", os.environ["APM2_CLUSTER"] + "/genesis.json"]
+# The last watch needs further changes.
+watched = multiprocessing.get_context("fork").Event()
 
 
 class Wrong(Exception):
@@ -100,7 +103,7 @@ def change_capability(session, state, number):
 def write(state, end):
     """Returns (began, ended, the state afterwards) for each change."""
     changes = []
-    while time.monotonic() < end:
+    while time.monotonic() < end or not watched.is_set():
         with apm2.connect(confirmed=True) as session:
             for _ in range(READS_IN_SESSION):
                 change = change_lease if random.random() < 0.85 else change_capability
@@ -293,18 +296,24 @@ def main():
     logging.getLogger("apm2").setLevel(logging.ERROR)
     first_state = prepare()
     end = time.monotonic() + SECONDS
-    with multiprocessing.get_context("fork").Pool(len(WAYS) + 2) as pool:
+    with multiprocessing.get_context("fork").Pool(len(WAYS) + 3) as pool:
         writing = pool.apply_async(write, (first_state, end))
         churning = pool.apply_async(churn, (end,))
+        watching = pool.apply_async(watch_history.watch, (f"{RUN}/hot/", COMMAND, end, IS_TRUSTING))
         results = pool.starmap(read, [(way, end) for way in WAYS], chunksize=1)
+        watches = watching.get()
+        watched.set()
         changes = writing.get()
         churning.get()
     log = [entry for entries, _ in results for entry in entries]
     wrong = list(find_wrong(first_state, changes, log))
+    wrong_watches = list(watch_history.find_wrong(HOT, first_state, changes, watches))
     counts = collections.Counter(name for name, *_ in log)
     summary = {
         "wrong": len(wrong),
-        "examples": wrong[:3],
+        "watches": len(watches),
+        "wrong_watches": len(wrong_watches),
+        "examples": wrong[:3] + wrong_watches[:3],
         "writes": len(changes),
         "reads": {kind.__name__: counts[kind.__name__] for kind in READS},
         "slowest_s": round(max(ended - began for _, began, ended, _ in log), 2),

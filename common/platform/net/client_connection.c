@@ -40,6 +40,27 @@ enum apm_err client_connection_new(void *context, const struct client_target *ta
     return APM_OK;
 }
 
+enum apm_err client_connection_new_local(void *context, const char *path,
+                                         struct client_connection **ret_client)
+{
+    const struct bus_socket_bounds bounds = {ANSWER_BYTES_MAX, CLIENT_QUEUE_FEW, SEND_FRAMES_MAX};
+    void *dealer = bus_socket_new(context, ZMQ_DEALER, &bounds);
+    if (dealer == NULL)
+        return APM_ERR_IO;
+    struct client_connection *client = mem_new(1, sizeof(*client));
+    char *endpoint = mem_printf("ipc://%s", path);
+    bool is_dialed = zmq_connect(dealer, endpoint) == 0;
+    free(endpoint);
+    client->dealer = dealer;
+    client->dialer.due_ms = CLOCK_NEVER;
+    if (!is_dialed) {
+        client_connection_destroy(&client);
+        return APM_ERR_CONFIG;
+    }
+    *ret_client = client;
+    return APM_OK;
+}
+
 void client_connection_destroy(struct client_connection **client)
 {
     if (*client == NULL)

@@ -123,6 +123,9 @@ struct client_target {
 /* The node may lie, and send without end. Spend no work on an answer that it does not owe. */
 WARN_UNUSED enum apm_err client_connection_new(void *context, const struct client_target *target,
                                                struct client_connection **ret_client);
+/* To the admin socket of a node on this host. Its permissions protect it, so it has no keys. */
+WARN_UNUSED enum apm_err client_connection_new_local(void *context, const char *path,
+                                                     struct client_connection **ret_client);
 void client_connection_destroy(struct client_connection **client);
 void *client_connection_socket(struct client_connection *client);
 /* Its temporary key, by which the server knows it. */

@@ -1,8 +1,10 @@
 #include "services/cli/cluster/read_session.h"
 
 #include <stdio.h>
+#include <stdlib.h>
 
 #include "common/platform/os/log.h"
+#include "common/platform/os/mem.h"
 #include "common/platform/service/admin.h"
 #include "services/cli/cluster/session_key.h"
 
@@ -17,34 +19,70 @@ static uint32_t choose_first(const struct cluster_node *node, struct apm2_cluste
     return 0;
 }
 
-enum apm_err read_session_open(const struct invocation *invocation, const struct cluster *cluster,
-                               const struct apm2_key *key, struct read_session *ret_session,
-                               struct command_error *ret_error)
+/* NULL: the node runs elsewhere, or this user may not ask it there. */
+static char *find_local_socket(const struct cluster_node *node)
+{
+    char path[ADMIN_PATH_MAX + 1];
+
+    return node->run_dir[0] != 0 && admin_path(node->run_dir, "consensus", path) == APM_OK &&
+                   admin_probe(path) == APM_OK
+               ? mem_strdup(path)
+               : NULL;
+}
+
+static enum apm_err open_as(const struct invocation *invocation, const struct cluster *cluster,
+                            struct apm2_setup setup, struct read_session *ret_session,
+                            struct command_error *ret_error)
 {
     const char *name = invocation->option[OPTION_node];
     uint32_t node = name != NULL ? cluster_index_of(cluster, name) : 0;
-    struct read_session self = {NULL, NULL};
+    struct read_session self = {NULL, NULL, NULL};
     struct apm2_key *own_key = NULL;
     struct apm2_error_detail why;
 
     if (node == cluster->n)
         return cluster_no_node(cluster, name != NULL ? name : "", ret_error);
+    if (setup.trusts_node && !has_option(invocation, OPTION_key))
+        setup.local_socket = self.local_socket = find_local_socket(&cluster->nodes[node]);
     if (apm2_cluster_open(cluster->genesis, &self.chain, &why) &&
-        (key != NULL || session_key_read(cluster->actor_key, &own_key, &why))) {
-        const struct apm2_setup setup = {
-            .cluster = self.chain,
-            .key = key != NULL ? key : own_key,
-            .first_node = choose_first(&cluster->nodes[node], self.chain),
-        };
-        (void)apm2_session_adopt(&setup, &self.session, &why);
+        (setup.key != NULL || self.local_socket != NULL ||
+         session_key_read(cluster->actor_key, &own_key, &why))) {
+        setup.cluster = self.chain;
+        setup.key = setup.key != NULL ? setup.key : own_key;
+        setup.key_path = own_key != NULL ? cluster->actor_key : NULL;
+        setup.first_node = choose_first(&cluster->nodes[node], self.chain);
+        if (setup.trusts_node && name != NULL && self.local_socket == NULL &&
+            strcmp(apm2_cluster_node(self.chain, setup.first_node), name) != 0)
+            why = (struct apm2_error_detail){"UNREACHABLE", "that node is no validator, and does "
+                                                            "not answer on this host"};
+        else
+            (void)apm2_session_adopt(&setup, &self.session, &why);
     }
     apm2_key_close(&own_key);
     if (self.session == NULL) {
-        apm2_cluster_close(&self.chain);
+        read_session_close(&self);
         return command_fail(ret_error, admin_err_named(log_text(why.error)), "%s", why.text);
     }
     *ret_session = self;
     return APM_OK;
+}
+
+enum apm_err read_session_open(const struct invocation *invocation, const struct cluster *cluster,
+                               const struct apm2_key *key, struct read_session *ret_session,
+                               struct command_error *ret_error)
+{
+    return open_as(invocation, cluster, (struct apm2_setup){.key = key}, ret_session, ret_error);
+}
+
+enum apm_err read_session_open_trusting(const struct invocation *invocation,
+                                        const struct cluster *cluster,
+                                        struct read_session *ret_session,
+                                        struct command_error *ret_error)
+{
+    const struct apm2_setup setup = {.trusts_node = true,
+                                     .is_only_node = has_option(invocation, OPTION_node)};
+
+    return open_as(invocation, cluster, setup, ret_session, ret_error);
 }
 
 void read_session_close(struct read_session *session)
@@ -57,4 +95,6 @@ void read_session_close(struct read_session *session)
                           "damaged; do not rely on what it alone says\n",
                           apm2_cluster_node(session->chain, i));
     apm2_cluster_close(&session->chain);
+    free(session->local_socket);
+    session->local_socket = NULL;
 }

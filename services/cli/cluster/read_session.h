@@ -10,6 +10,7 @@
 struct read_session {
     struct apm2_cluster *chain;
     struct apm2_session *session; /* NULL: it is not open */
+    char *local_socket;
 };
 
 /* It begins with the node of --node. `key` NULL: the cluster's actor key is read. */
@@ -18,6 +19,12 @@ WARN_UNUSED enum apm_err read_session_open(const struct invocation *invocation,
                                            const struct apm2_key *key,
                                            struct read_session *ret_session,
                                            struct command_error *ret_error);
+/* The same for a session that takes the word of that node alone. A node on this host needs no key.
+ */
+WARN_UNUSED enum apm_err read_session_open_trusting(const struct invocation *invocation,
+                                                    const struct cluster *cluster,
+                                                    struct read_session *ret_session,
+                                                    struct command_error *ret_error);
 /* Names the nodes that have contradicted the others. One that is not open is fine. */
 void read_session_close(struct read_session *session);
 

@@ -19,7 +19,7 @@ These calls block the calling thread or greenlet. `apm2.aio` has the same calls 
 import importlib as _importlib
 import typing as _typing
 
-from ._blocking import Election, Lease, Session, connect, lease
+from ._blocking import Election, Lease, Session, Watch, connect, lease
 from ._errors import Error
 from ._values import Duration as Duration
 
@@ -34,4 +34,4 @@ else:
         raise AttributeError(f"module {__name__!r} has no attribute {name!r}")
 
 
-__all__ = ["Election", "Error", "Lease", "Session", "connect", "lease"]
+__all__ = ["Election", "Error", "Lease", "Session", "Watch", "connect", "lease"]

@@ -4,12 +4,13 @@ from __future__ import annotations
 
 import contextlib
 import inspect
+import time
 import weakref
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterable, Iterator
 from types import TracebackType
 from typing import TYPE_CHECKING, Any, TypeVar
 
-from . import _base, _values
+from . import _base, _values, _watch
 from ._base import SESSION_NAMESPACE, BaseLease, BaseSession
 from ._errors import Closed, Error
 from ._handles import Call, Held
@@ -140,6 +141,34 @@ class Lease(BaseLease):
         __aexit__ = __aenter__
 
 
+class Watch(_watch.BaseWatch):
+    """An iterator over confirmed changes or records. One thread at a time may read it, and any
+    may close it."""
+
+    def next(self, timeout: Duration | None = None) -> dict[str, Any] | None:
+        """The next item. None: none has come within `timeout`, or the watch has ended."""
+        end = time.monotonic() + _values.seconds(timeout, "timeout")
+        while (item := self._take()) is None and self._may_wait(end):
+            with contextlib.suppress(Closed), Call(self._link) as call:
+                self._start_wait(call)
+                wait_for(call, end - time.monotonic())
+        return item
+
+    def __iter__(self) -> Watch:
+        return self
+
+    def __next__(self) -> dict[str, Any]:
+        if (item := self.next()) is None:
+            raise StopIteration
+        return item
+
+    def __enter__(self) -> Watch:
+        return self
+
+    def __exit__(self, *_: object) -> None:
+        self.close()
+
+
 class Session(BaseSession):
     """A connection to the cluster as one actor. All threads may use it; for a process that was
     forked meanwhile it is closed, and the leases stay the parent's."""
@@ -181,15 +210,63 @@ class Session(BaseSession):
     def follow(
         self, seq: int = 0, namespace: str | None = SESSION_NAMESPACE
     ) -> Iterator[dict[str, Any]]:
-        """The records of the ledger from this number on, for ever; waits for those to come."""
+        """The records of the ledger from this number on, for ever; waits for those to come.
+        Like a read, it takes one node's word if too few can be reached; `records` never does."""
+        following = _watch.Following(seq, self._namespace(namespace), self._trust.asks_one)
         while True:
-            with Call(self._link) as call:
-                self._start_record(call, seq, namespace)
-                wait_for(call)
-                record = self._record(call)
-            if record is not None:
-                yield record
-                seq += 1
+            while following.falls_back():
+                with Call(self._link) as call:
+                    self._start_record(call, following.seq, namespace)
+                    wait_for(call)
+                    record = self._record(call)
+                if record is not None:
+                    yield following.passed(record)
+            with following.attempt(), Watch(self._link, following.plan()) as watch:
+                for confirmed in watch:
+                    yield following.passed(confirmed)
+
+    def watch(
+        self,
+        resource: str | None = None,
+        *,
+        prefix: str | None = None,
+        start: int | str | None = None,
+        namespace: str | None = None,
+        timeout: Duration | None = None,
+        max_lag: Duration | None = 30,
+    ) -> Watch:
+        """The present holders of a resource, or of all below a prefix, and then each change of
+        holder. With an item's "cursor" as `start`, it continues after that item instead.
+
+        With a `timeout`, reading raises an Error when the validators have confirmed nothing for
+        that long. A reader that stays behind for `max_lag` gets FELL_BEHIND.
+        """
+        plan = _watch.of_leases(self._namespace(namespace), resource, prefix, start)
+        return Watch(self._link, _watch.limited(plan, timeout, max_lag))
+
+    def records(
+        self,
+        start: int | str | None = None,
+        *,
+        resource: str | None = None,
+        types: str | Iterable[str] | None = None,
+        follow: bool = True,
+        namespace: str | None = None,
+        timeout: Duration | None = None,
+        max_lag: Duration | None = 30,
+    ) -> Watch:
+        """The ledger's records from `start` on: a number, a cursor, "oldest", or by default now.
+        Without `follow` it ends at the newest record. See `watch` for the other arguments."""
+        plan = _watch.of_records(self._namespace(namespace), resource, types, start, follow)
+        return Watch(self._link, _watch.limited(plan, timeout, max_lag))
+
+    def history(
+        self, resource: str, *, namespace: str | None = None, timeout: Duration | None = 30
+    ) -> Watch:
+        """All records about the resource that are not pruned, up to the newest."""
+        return self.records(
+            "oldest", resource=resource, follow=False, namespace=namespace, timeout=timeout
+        )
 
     def holder(self, resource: str, *, namespace: str | None = None) -> str | None:
         """The name of the resource's current holder, or None if nobody holds it."""

@@ -42,6 +42,35 @@ class LeaseOptions(Structure):
     ]
 
 
+class WatchOptions(Structure):
+    _fields_ = [
+        ("size", c_size_t),
+        ("space", c_char_p),
+        ("resource", c_char_p),
+        ("prefix", c_char_p),
+        ("start", c_char_p),
+        ("timeout_ms", c_uint64),
+        ("silence_max_ms", c_uint64),
+        ("lag_max_ms", c_uint64),
+        ("types", c_char_p),
+        ("n_before", c_uint64),
+        ("ends_at_newest", c_bool),
+        ("is_stale", c_bool),
+    ]
+
+
+class Item(Structure):
+    _fields_ = [
+        ("kind", c_int),
+        ("resource", c_char_p),
+        ("holder", c_char_p),
+        ("token", c_uint64),
+        ("seq", c_uint64),
+        ("cursor", c_char_p),
+        ("json", c_char_p),
+    ]
+
+
 _SLOT = POINTER(c_void_p)
 _RESULTS = [_SLOT, POINTER(Detail)]
 
@@ -67,6 +96,13 @@ _FUNCTIONS: dict[str, tuple[Any, list[Any]]] = {
     "apm2_call_json": (c_char_p, [c_void_p]),
     "apm2_call_held": (c_void_p, [c_void_p]),
     "apm2_call_close": (None, [_SLOT]),
+    "apm2_watch_leases": (c_bool, [c_void_p, POINTER(WatchOptions), *_RESULTS]),
+    "apm2_watch_records": (c_bool, [c_void_p, POINTER(WatchOptions), *_RESULTS]),
+    "apm2_watch_next": (c_bool, [c_void_p, c_uint64, POINTER(POINTER(Item)), POINTER(Detail)]),
+    "apm2_watch_cursor": (c_char_p, [c_void_p]),
+    "apm2_watch_silence_ms": (c_uint64, [c_void_p]),
+    "apm2_watch_close": (None, [_SLOT]),
+    "apm2_call_watch": (c_bool, [c_void_p, *_RESULTS]),
     "apm2_held_token": (c_uint64, [c_void_p]),
     "apm2_held_left_ms": (c_uint64, [c_void_p]),
 }

@@ -15,6 +15,7 @@ class Trust:
         if confirmed and trust_node:
             raise ValueError("confirmed asks several validators and trust_node one: choose one")
         self.reads = _CONFIRMED if confirmed else _TRUST_NODE if trust_node else _DEFAULT
+        self.asks_one = trust_node
         self._has_fallen_back = False
         self._named: set[str] = set()
 

@@ -13,21 +13,25 @@ import contextlib
 import inspect
 import math
 import os
+import time
 import weakref
-from collections.abc import AsyncIterator, Awaitable, Callable, Coroutine, Generator
+from collections.abc import AsyncIterator, Awaitable, Callable, Coroutine, Generator, Iterable
 from types import TracebackType
 from typing import TYPE_CHECKING, Any, TypeVar
 
-from . import _base, _values, _waiting
+from . import _base, _values, _waiting, _watch
 from ._base import BaseLease, BaseSession
 from ._errors import Closed, Error
 from ._handles import Call, Closing, Held
 from ._library import LeaseOptions
 from ._values import Duration, Path
 
-__all__ = ["Election", "Error", "Lease", "LeaseRequest", "Session", "connect", "lease"]
+__all__ = ["Election", "Error", "Lease", "LeaseRequest", "Session", "Watch", "connect", "lease"]
 
 _T = TypeVar("_T")
+
+# A watch with a backlog lets other tasks run this often.
+_BACKLOG_SLICE_S = 0.005
 
 # An event loop refers to its tasks only weakly.
 _loss_watches: set[asyncio.Task[None]] = set()
@@ -218,6 +222,41 @@ class LeaseRequest(Coroutine[Any, Any, Lease], _AsyncOnly):
         await self._lease.__aexit__(kind, error, trace)
 
 
+class Watch(_watch.BaseWatch, _AsyncOnly):
+    """See apm2.Watch. Cancelling a read loses no item."""
+
+    _yielded_at = 0.0
+
+    async def next(self, timeout: Duration | None = None) -> dict[str, Any] | None:
+        """See apm2.Watch.next."""
+        end = time.monotonic() + _values.seconds(timeout, "timeout")
+        if time.monotonic() > self._yielded_at + _BACKLOG_SLICE_S:
+            await asyncio.sleep(0)
+            self._yielded_at = time.monotonic()
+        while (item := self._take()) is None and self._may_wait(end):
+            with contextlib.suppress(Closed), Call(self._link) as call:
+                self._start_wait(call)
+                await _wait_for(call, end - time.monotonic())
+        return item
+
+    def __aiter__(self) -> Watch:
+        return self
+
+    async def __anext__(self) -> dict[str, Any]:
+        if (item := await self.next()) is None:
+            raise StopAsyncIteration
+        return item
+
+    def _abandon(self) -> None:
+        self.close()
+
+    async def __aenter__(self) -> Watch:
+        return self
+
+    async def __aexit__(self, *_: object) -> None:
+        self.close()
+
+
 class Session(BaseSession, _AsyncOnly):
     """A connection to the cluster as one actor. It is not tied to one event loop."""
 
@@ -252,14 +291,56 @@ class Session(BaseSession, _AsyncOnly):
         self, seq: int = 0, namespace: str | None = None
     ) -> AsyncIterator[dict[str, Any]]:
         """See apm2.Session.follow."""
+        following = _watch.Following(seq, self._namespace(namespace), self._trust.asks_one)
         while True:
-            with Call(self._link) as call:
-                self._start_record(call, seq, namespace)
-                await _wait_for(call)
-                record = self._record(call)
-            if record is not None:
-                yield record
-                seq += 1
+            while following.falls_back():
+                with Call(self._link) as call:
+                    self._start_record(call, following.seq, namespace)
+                    await _wait_for(call)
+                    record = self._record(call)
+                if record is not None:
+                    yield following.passed(record)
+            with following.attempt():
+                async with Watch(self._link, following.plan()) as watch:
+                    async for confirmed in watch:
+                        yield following.passed(confirmed)
+
+    def watch(
+        self,
+        resource: str | None = None,
+        *,
+        prefix: str | None = None,
+        start: int | str | None = None,
+        namespace: str | None = None,
+        timeout: Duration | None = None,
+        max_lag: Duration | None = 30,
+    ) -> Watch:
+        """See apm2.Session.watch. Read it with `async for`."""
+        plan = _watch.of_leases(self._namespace(namespace), resource, prefix, start)
+        return Watch(self._link, _watch.limited(plan, timeout, max_lag))
+
+    def records(
+        self,
+        start: int | str | None = None,
+        *,
+        resource: str | None = None,
+        types: str | Iterable[str] | None = None,
+        follow: bool = True,
+        namespace: str | None = None,
+        timeout: Duration | None = None,
+        max_lag: Duration | None = 30,
+    ) -> Watch:
+        """See apm2.Session.records."""
+        plan = _watch.of_records(self._namespace(namespace), resource, types, start, follow)
+        return Watch(self._link, _watch.limited(plan, timeout, max_lag))
+
+    def history(
+        self, resource: str, *, namespace: str | None = None, timeout: Duration | None = 30
+    ) -> Watch:
+        """See apm2.Session.history."""
+        return self.records(
+            "oldest", resource=resource, follow=False, namespace=namespace, timeout=timeout
+        )
 
     async def holder(self, resource: str, *, namespace: str | None = None) -> str | None:
         """See apm2.Session.holder."""

@@ -87,7 +87,8 @@ static const struct wrong {
     {"status", "unknown command \"status\"; did you mean \"dev status\", \"consensus status\" or "
                "\"sync status\"?"},
     {"lease acquire db/a", "unknown command \"lease acquire\"; \"lease\" is followed by hold, "
-                           "issue, renew, release, list or get"},
+                           "issue, renew, release, list, get, "
+                           "watch or history"},
     {"lease list --prefx=a/", "unknown option --prefx=***; did you mean --prefix?"},
     {"db migrate postgresql://u:secret@h", "\"db migrate\" does not take \"postgresql:***\""},
     {"db migrate --db password=my secret",

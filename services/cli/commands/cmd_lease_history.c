@@ -1,0 +1,10 @@
+#include "services/cli/watch/watch_command.h"
+
+int cmd_lease_history(const struct invocation *invocation)
+{
+    return watch_command_run(
+        invocation, &(struct watch_command){.is_of_records = true,
+                                            .resource = invocation->args[0],
+                                            .from = "oldest",
+                                            .absence = "no record is about this resource"});
+}

@@ -1,0 +1,18 @@
+#include "services/cli/line/parse_value.h"
+#include "services/cli/watch/watch_command.h"
+
+#define LINES_DEFAULT 20u
+#define LINES_MAX 100000u
+
+int cmd_ledger_tail(const struct invocation *invocation)
+{
+    struct watch_command command = {.is_of_records = true, .n_last = LINES_DEFAULT};
+    struct command_error error = {0};
+
+    if (has_option(invocation, OPTION_lines) && has_option(invocation, OPTION_from))
+        return say_usage(invocation, "--lines and --from both say where to begin; give one");
+    if (parse_u64(invocation, OPTION_lines, (struct bounds){0, LINES_MAX}, &command.n_last,
+                  &error) != APM_OK)
+        return say_error(invocation, &error);
+    return watch_command_run(invocation, &command);
+}

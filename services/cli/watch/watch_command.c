@@ -1,0 +1,330 @@
+#include "services/cli/watch/watch_command.h"
+
+#include <limits.h>
+#include <poll.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <unistd.h>
+
+#include "common/platform/os/clock.h"
+#include "common/platform/os/mem.h"
+#include "services/cli/cluster/read_session.h"
+#include "services/cli/line/parse_value.h"
+#include "services/cli/submit/submitter.h"
+#include "services/cli/watch/watch_text.h"
+
+#define TIMEOUT_DEFAULT_MS 10000u
+#define LOOK_MS 500u
+#define PROGRESS_MS 2000u
+#define SILENCE_NOTE_MS 6000u
+/* Each search for the last records of a type goes back this many times as far. */
+#define SEARCH_GROWTH 16u
+
+/* The newest lines, of which the oldest are dropped. */
+struct last_lines {
+    char **lines;
+    uint64_t max, n;
+};
+
+struct run {
+    const struct invocation *invocation;
+    const struct watch_command *command;
+    struct apm2_session *session;
+    struct command_error error;
+    struct last_lines *held; /* NULL: lines are printed */
+    struct apm2_watch_progress progress;
+    char cursor[96];
+    uint64_t n_printed;
+    size_t unflushed_bytes;
+    uint64_t look_ms, progress_ms;
+    bool shows_progress, is_silent, has_told_pruned;
+};
+
+/* ---- lines ---- */
+
+static void end_progress(struct run *run)
+{
+    if (run->shows_progress)
+        say_progress_end();
+    run->shows_progress = false;
+}
+
+static void flush(struct run *run)
+{
+    (void)fflush(stdout);
+    run->unflushed_bytes = 0;
+}
+
+/* stdio would end a write in the middle of a line. */
+static void print_line(struct run *run, const char *line)
+{
+    size_t size = strlen(line) + 1;
+
+    end_progress(run);
+    if (run->unflushed_bytes + size >= PIPE_BUF)
+        flush(run);
+    (void)puts(line);
+    run->unflushed_bytes += size;
+    run->n_printed++;
+}
+
+static void take_item(struct run *run, const struct apm2_item *item)
+{
+    char *line = say_is_json(run->invocation) ? mem_strdup(item->json) : watch_text(item);
+    struct last_lines *held = run->held;
+
+    if (held == NULL) {
+        print_line(run, line);
+        free(line);
+        return;
+    }
+    char **place = &held->lines[held->n++ % held->max];
+    free(*place);
+    *place = line;
+}
+
+/* ---- notes ---- */
+
+static void note(struct run *run, const char *text)
+{
+    flush(run);
+    end_progress(run);
+    (void)fprintf(stderr, "apm2: %s\n", text);
+}
+
+static void note_findings(struct run *run, const struct apm2_watch_progress *now)
+{
+    char text[320];
+
+    if (strcmp(now->doubted, run->progress.doubted) != 0 && now->doubted[0] != 0) {
+        (void)snprintf(text, sizeof(text), "the other validators contradict %s", now->doubted);
+        note(run, text);
+    }
+    if (now->has_skipped && run->held == NULL && !run->has_told_pruned) {
+        (void)snprintf(text, sizeof(text), "the records below %llu are pruned",
+                       (unsigned long long)now->first);
+        note(run, text);
+        run->has_told_pruned = true;
+    }
+}
+
+static void show_progress(struct run *run, uint64_t now_ms)
+{
+    const struct apm2_watch_progress *progress = &run->progress;
+    bool is_catching_up = progress->next + 1000 < progress->n_records;
+
+    if (now_ms < run->progress_ms || !is_catching_up)
+        return;
+    flush(run);
+    say_progress("at record %llu of %llu", (unsigned long long)progress->next,
+                 (unsigned long long)progress->n_records);
+    run->shows_progress = true;
+    run->progress_ms = now_ms + (say_has_progress() ? LOOK_MS : 5 * PROGRESS_MS);
+}
+
+static void look(struct run *run, struct apm2_watch *watch)
+{
+    const struct apm2_watch_progress progress = apm2_watch_progress(watch);
+    bool is_silent = progress.has_begun && apm2_watch_silence_ms(watch) >= SILENCE_NOTE_MS;
+    uint64_t now_ms = clock_mono_ms();
+
+    note_findings(run, &progress);
+    if (is_silent != run->is_silent)
+        note(run, is_silent ? "too few validators confirm the watch, so changes may be late; "
+                              "still trying"
+                            : "the validators confirm the watch again; nothing was missed");
+    run->is_silent = is_silent;
+    run->progress = progress;
+    run->look_ms = now_ms + LOOK_MS;
+    show_progress(run, now_ms);
+}
+
+/* ---- one watch ---- */
+
+static enum apm_err explain(struct run *run, const struct apm2_error_detail *why)
+{
+    enum apm_err err = command_fail_detail(&run->error, why);
+
+    if (err == APM_ERR_PRUNED || err == APM_ERR_HISTORY_CUT)
+        command_hint(&run->error, "%s",
+                     run->command->is_of_records
+                         ? "begin anew, as with --from oldest"
+                         : "begin anew with the present holders: omit --from");
+    else if (run->progress.has_begun && run->held == NULL)
+        command_hint(&run->error, "to go on, repeat the command with --from %s", run->cursor);
+    else if (err == APM_ERR_UNREACHABLE || err == APM_ERR_NOT_CURRENT)
+        command_hint(&run->error, "apm2 consensus status; to take one node's word, add --node%s",
+                     run->command->is_of_records ? " and --stale" : "");
+    return err;
+}
+
+/* A watch of a quiet resource would not notice until its next line. */
+static bool has_lost_reader(void)
+{
+    struct pollfd out = {.fd = STDOUT_FILENO};
+
+    return poll(&out, 1, 0) > 0 && (out.revents & (POLLERR | POLLHUP)) != 0;
+}
+
+/* False: the watch has failed. */
+static bool take_items(struct run *run, struct apm2_watch *watch, struct apm2_error_detail *ret_why)
+{
+    const struct apm2_item *item = NULL;
+    uint64_t wait_ms = 0;
+
+    while (ferror(stdout) == 0) {
+        if (!apm2_watch_next(watch, wait_ms, &item, ret_why))
+            return false;
+        if (item != NULL ? item->kind == APM2_ITEM_END : wait_ms > 0 && has_lost_reader())
+            break;
+        if (item != NULL)
+            take_item(run, item);
+        else
+            flush(run);
+        wait_ms = item != NULL ? 0 : LOOK_MS;
+        if (clock_mono_ms() >= run->look_ms || (item != NULL && !run->progress.has_begun))
+            look(run, watch);
+    }
+    return true;
+}
+
+static enum apm_err run_watch(struct run *run, const struct apm2_watch_options *options)
+{
+    struct apm2_error_detail why;
+    struct apm2_watch *watch = NULL;
+
+    run->progress.has_begun = false;
+    run->progress_ms = clock_mono_ms() + PROGRESS_MS;
+    if (!(run->command->is_of_records ? apm2_watch_records
+                                      : apm2_watch_leases)(run->session, options, &watch, &why))
+        return command_fail_detail(&run->error, &why);
+    bool is_good = take_items(run, watch, &why);
+    run->progress_ms = CLOCK_NEVER;
+    look(run, watch);
+    end_progress(run);
+    (void)snprintf(run->cursor, sizeof(run->cursor), "%s", apm2_watch_cursor(watch));
+    apm2_watch_close(&watch);
+    return is_good ? APM_OK : explain(run, &why);
+}
+
+/* ---- the last records ---- */
+
+static void drop_lines(struct last_lines *held)
+{
+    for (uint64_t i = 0; i < held->max; i++) {
+        free(held->lines[i]);
+        held->lines[i] = NULL;
+    }
+    held->n = 0;
+}
+
+/* Nothing says how far back the last records of a type lie, so ever more are searched. */
+static enum apm_err print_last(struct run *run, struct apm2_watch_options options)
+{
+    struct last_lines held = {.max = run->command->n_last};
+    enum apm_err err;
+
+    held.lines = mem_new(held.max, sizeof(char *));
+    run->held = &held;
+    options.ends_at_newest = true;
+    for (options.n_before = held.max;; options.n_before *= SEARCH_GROWTH) {
+        drop_lines(&held);
+        err = run_watch(run, &options);
+        if (err != APM_OK || held.n >= held.max || run->progress.first == 0 ||
+            run->progress.has_skipped)
+            break;
+    }
+    run->held = NULL;
+    for (uint64_t i = held.n > held.max ? held.n - held.max : 0; err == APM_OK && i < held.n; i++)
+        print_line(run, held.lines[i % held.max]);
+    drop_lines(&held);
+    free((void *)held.lines);
+    return err;
+}
+
+static enum apm_err run_all(struct run *run, struct apm2_watch_options *options)
+{
+    char cursor[sizeof(run->cursor)];
+
+    if (options->from != NULL || run->command->n_last == 0)
+        return run_watch(run, options);
+    struct apm2_watch_options last = *options;
+    last.silence_max_ms = options->timeout_ms;
+    enum apm_err err = print_last(run, last);
+    if (err != APM_OK || options->ends_at_newest)
+        return err;
+    options->from = memcpy(cursor, run->cursor, sizeof(cursor));
+    err = run_watch(run, options);
+    options->from = NULL;
+    return err;
+}
+
+/* All values of --type, separated by commas. NULL: there is none. Free it with free(). */
+static char *join_types(const struct invocation *invocation)
+{
+    char *types = NULL;
+
+    for (uint32_t i = 0; i < invocation->n_repeats; i++) {
+        if (invocation->repeats[i].option != OPTION_type)
+            continue;
+        char *before = types;
+        types = mem_printf("%s%s%s", before != NULL ? before : "", before != NULL ? "," : "",
+                           invocation->repeats[i].value);
+        free(before);
+    }
+    return types;
+}
+
+static enum apm_err open_session(const struct invocation *invocation, const struct cluster *cluster,
+                                 struct read_session *ret_session, struct command_error *error)
+{
+    bool wants_one =
+        has_option(invocation, OPTION_stale) || has_option(invocation, OPTION_trust_node);
+    bool is_strict = has_option(invocation, OPTION_confirmed);
+
+    if (wants_one && is_strict)
+        return command_fail(error, APM_ERR_USAGE,
+                            "--confirmed asks several validators, and --stale and --trust-node ask "
+                            "one: give only one of them");
+    wants_one |= has_option(invocation, OPTION_node) && !is_strict;
+    if (cluster->actor_key[0] == 0 && (!wants_one || cluster->nodes[0].run_dir[0] == 0)) {
+        (void)command_fail(error, APM_ERR_DENIED, "validators tell this only to an actor");
+        command_hint(error, "name an actor's key with --key or APM2_KEY; on a node's host, "
+                            "--trust-node takes that node's word without a key");
+        return error->err;
+    }
+    return wants_one ? read_session_open_trusting(invocation, cluster, ret_session, error)
+                     : read_session_open(invocation, cluster, NULL, ret_session, error);
+}
+
+int watch_command_run(const struct invocation *invocation, const struct watch_command *command)
+{
+    struct run run = {.invocation = invocation, .command = command};
+    const char *from = invocation->option[OPTION_from];
+    struct apm2_watch_options options = {
+        .size = sizeof(options),
+        .space = invocation->option[OPTION_namespace],
+        .resource = command->resource,
+        .prefix = command->prefix,
+        .from = from != NULL ? from : command->from,
+        .ends_at_newest = command->is_of_records && !has_option(invocation, OPTION_follow),
+        .is_stale = has_option(invocation, OPTION_stale),
+    };
+    struct read_session reading;
+    struct cluster cluster;
+
+    if (parse_timeout(invocation, TIMEOUT_DEFAULT_MS, &options.timeout_ms, &run.error) != APM_OK ||
+        cluster_open(invocation, &cluster, &run.error) != APM_OK ||
+        open_session(invocation, &cluster, &reading, &run.error) != APM_OK)
+        return say_error(invocation, &run.error);
+    if (options.ends_at_newest || has_option(invocation, OPTION_timeout))
+        options.silence_max_ms = options.timeout_ms;
+    char *types = join_types(invocation);
+    options.types = types;
+    run.session = reading.session;
+    if (run_all(&run, &options) == APM_OK && run.n_printed == 0 && command->absence != NULL)
+        note(&run, command->absence);
+    read_session_close(&reading);
+    free(types);
+    return say_error(invocation, &run.error);
+}

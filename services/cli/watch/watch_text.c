@@ -1,0 +1,79 @@
+#include "services/cli/watch/watch_text.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <time.h>
+
+#include "common/platform/os/mem.h"
+#include "common/pure/base/one_line.h"
+#include "services/cli/output/output_text.h"
+
+struct time_text {
+    char text[32];
+};
+
+static struct time_text time_of(const json_t *json)
+{
+    struct time_text out = {"-"};
+    time_t seconds = (time_t)(json_u64(json, "time_ms") / 1000);
+    struct tm parts;
+
+    if (gmtime_r(&seconds, &parts) != NULL)
+        (void)strftime(out.text, sizeof(out.text), "%Y-%m-%dT%H:%M:%SZ", &parts);
+    return out;
+}
+
+static char *record_text(const struct apm2_item *item, const json_t *json)
+{
+    const json_t *fields = json_object_get(json_object_get(json, "event"), "payload");
+    char *payload = json_dumps(fields, JSON_COMPACT);
+    char *text = mem_printf(
+        "%llu %s %s %s %s%s", (unsigned long long)item->seq, time_of(json).text,
+        json_text(json, "type"), json_text(json, "outcome"), payload != NULL ? payload : "-",
+        json_flag(json, "replaced") ? " (it ended before the grant above)" : "");
+
+    free(payload);
+    return text;
+}
+
+static char *holder_text(const struct apm2_item *item, const json_t *json)
+{
+    bool is_new = item->kind == APM2_ITEM_GRANTED;
+
+    return mem_printf("%s %s %s, token %llu, %s %s%s", item->resource,
+                      is_new ? "granted to" : "held by", item->holder,
+                      (unsigned long long)item->token, is_new ? "at" : "since", time_of(json).text,
+                      json_flag(json, "ending") ? " (ending)" : "");
+}
+
+static char *text_of(const struct apm2_item *item, const json_t *json)
+{
+    switch (item->kind) {
+    case APM2_ITEM_HELD:
+    case APM2_ITEM_GRANTED:
+        return holder_text(item, json);
+    case APM2_ITEM_FREE:
+        return mem_printf("%s free", item->resource);
+    case APM2_ITEM_LISTED:
+        return mem_printf("(%llu held now; changes follow)",
+                          (unsigned long long)json_u64(json, "leases"));
+    case APM2_ITEM_RELEASED:
+        return mem_printf("%s free, released at %s", item->resource, time_of(json).text);
+    case APM2_ITEM_EXPIRED:
+        return mem_printf("%s free, expired at %s", item->resource, time_of(json).text);
+    case APM2_ITEM_RECORD:
+    case APM2_ITEM_END:
+        break;
+    }
+    return record_text(item, json);
+}
+
+char *watch_text(const struct apm2_item *item)
+{
+    json_t *json = json_loads(item->json, JSON_ALLOW_NUL, NULL);
+    char *text = text_of(item, json);
+
+    json_decref(json);
+    one_line_mask(text, false); /* the type of a rejected event is anybody's text */
+    return text;
+}

@@ -1,0 +1,58 @@
+/*
+ * watch - a program's watch (apm2.h): where it begins, its present holders, and who waits for it.
+ *
+ * watch.c drives it in the engine's thread, and watch_read.c hands its items to the program. The
+ * functions here need the engine's mutex.
+ */
+#ifndef APM2_LIBAPM2_WATCH_H
+#define APM2_LIBAPM2_WATCH_H
+
+#include "services/libapm2/watch_item.h"
+#include "services/libapm2/watch_options.h"
+
+enum watch_phase {
+    WATCH_LOCATING,  /* it asks where the present is */
+    WATCH_BEGINNING, /* its subscription waits for the first confirmation */
+    WATCH_FOLLOWING,
+    WATCH_ENDED, /* with `error` */
+};
+
+struct apm2_watch {
+    struct task task;
+    struct apm2_session *session;
+    struct list_link link; /* in the session's `watches` */
+    struct watch_plan plan;
+    struct hash chain;
+    enum watch_phase phase;
+    bool has_begun; /* it is following, or was */
+    uint64_t made_ms, begin_by_ms;
+
+    struct listing *listing;
+    struct task_link in_line;   /* for a turn to list */
+    struct subscription *probe; /* beyond all records: it only keeps a question at the nodes */
+    uint64_t list_ms, listed_ms;
+    uint64_t n_pages;
+    uint32_t n_listings;
+    struct apm2_error_detail trouble; /* of the last listing */
+
+    struct subscription *subscription;
+    struct apm2_error_detail error;
+    struct list calls; /* of task_link */
+    pthread_cond_t ready;
+
+    /* Once it is following, only the program's thread uses these. */
+    struct holders holders;
+    size_t n_holders_told;
+    bool owes_holders; /* or the item that closes their list */
+    struct watch_item item;
+    struct stream_cursor_text cursor;
+};
+
+/* apm2_watch_next would return an item or a failure. */
+bool watch_is_ready(const struct apm2_watch *watch);
+uint64_t watch_silence_ms(const struct apm2_watch *watch, uint64_t now_ms);
+
+/* With the error CLOSED. */
+void watches_end_all(struct apm2_session *session);
+
+#endif
