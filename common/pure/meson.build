@@ -10,6 +10,7 @@ pure_sources = files(
   'event/approval.c', 'event/lease_id.c', 'event/rotation.c',
   'cert/cert.c', 'cert/cert_codec.c', 'cert/epoch_proof.c', 'cert/epoch_proof_codec.c',
   'cert/members.c', 'cert/recovery_expiry.c', 'cert/statement.c', 'cert/verify.c',
+  'proof/claim.c', 'proof/inclusion.c', 'proof/proof_verdict.c',
   'evidence/evidence.c', 'evidence/signed_message.c',
   'feed/feed.c', 'feed/feed_share.c', 'feed/want.c', 'fold/fold.c',
   'governance/electorate.c', 'governance/headcount.c', 'governance/limit.c', 'governance/parameter.c', 'governance/rules.c',

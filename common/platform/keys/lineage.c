@@ -23,7 +23,9 @@ void lineage_release(struct lineage *lineage)
 
 static void append(struct lineage *lineage, const struct epoch_proof *proof, struct span bytes)
 {
-    struct lineage_epoch next = {.proof = succession_proof_json(bytes)};
+    struct lineage_epoch next = {.proof = succession_proof_json(bytes),
+                                 .height = epoch_proof_height(proof),
+                                 .is_recovery = proof->kind == EPOCH_PROOF_RECOVERY};
 
     epoch_proof_set(&lineage->epochs[lineage->n - 1].set, proof, &next.set);
     for (uint32_t i = 0; i < proof->next.n; i++)

@@ -15,6 +15,8 @@ struct lineage_epoch {
     struct validator_set set;
     struct hash ids[VALIDATORS_MAX]; /* card_digest of each validator's id */
     json_t *proof;                   /* in hex; NULL: genesis */
+    uint64_t height;                 /* of the block on which it begins */
+    bool is_recovery;
 };
 
 struct lineage {

@@ -58,6 +58,7 @@ static const struct db_statement statements[] = {
          " block, proposal FROM (VALUES (1)) AS one LEFT JOIN block_v1 ON height = $1::bigint"},
 };
 const struct db_statements ledger_view_statements = {statements, N_ELEMENTS(statements)};
+const struct db_statements ledger_view_heads_statements = {&statements[GET_LEDGER_HEADS], 1};
 
 static const struct db_statement get_epochs = {
     "epochs", "SELECT proof FROM epoch_v1 WHERE epoch > $1::bigint ORDER BY epoch"};

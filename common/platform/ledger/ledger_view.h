@@ -54,6 +54,8 @@ struct ledger_view_heads {
     uint32_t n;
     struct ledger_position at[NAMESPACES_MAX];
 };
+/* This one statement, which consensus sends too. */
+extern const struct db_statements ledger_view_heads_statements;
 /* The query borrows from `ret_scratch`, which the caller releases once it is sent. */
 struct db_query ledger_view_heads(const struct ledger *names, uint64_t height,
                                   struct db_array *ret_scratch);

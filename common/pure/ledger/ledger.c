@@ -147,8 +147,20 @@ static uint32_t index_of(const uint8_t *record)
     return be32toh(index);
 }
 
-/* How many of the first records make a leaf: neighbours in their block. */
-static size_t leaf_size(struct span records)
+struct ledger_record ledger_record_decode(const uint8_t bytes[LEDGER_RECORD_BYTES])
+{
+    struct ledger_record record = {
+        .index = index_of(bytes),
+        .position = (uint64_t)bytes[INDEX_AT + 4] << 8 | bytes[INDEX_AT + 5],
+        .code = bytes[LEDGER_RECORD_BYTES - 1],
+    };
+
+    memcpy(record.subject.b, bytes, sizeof(record.subject.b));
+    return record;
+}
+
+/* A leaf's records are neighbours in their block. */
+size_t ledger_leaf_size(struct span records)
 {
     size_t n = 1;
 
@@ -158,11 +170,11 @@ static size_t leaf_size(struct span records)
     return n * LEDGER_RECORD_BYTES;
 }
 
-static struct hash leaf_of(const struct ledger_head *head, uint64_t height, struct span records)
+struct hash ledger_leaf(struct span space, uint64_t first_seq, uint64_t height, struct span records)
 {
     static const char tag[] = "apm2/records/1";
-    const struct counted_name name = counted(name_of(head));
-    const struct be64 seq = be64_of(head->n_records);
+    const struct counted_name name = counted(space);
+    const struct be64 seq = be64_of(first_seq);
     const struct be64 at = be64_of(height);
     const struct span parts[] = {span_of(tag, sizeof(tag)), span_of(name.b, name.size),
                                  be64_span(&seq), be64_span(&at), records};
@@ -171,15 +183,22 @@ static struct hash leaf_of(const struct ledger_head *head, uint64_t height, stru
     return hash_tagged("", parts, N_ELEMENTS(parts));
 }
 
+struct hash ledger_chain_next(const struct hash *chain, const struct hash *leaf)
+{
+    const struct span parts[] = {hash_span(chain), hash_span(leaf)};
+
+    return hash_tagged("apm2/chain/1", parts, N_ELEMENTS(parts));
+}
+
 void ledger_append(struct ledger_head *head, uint64_t height, struct span records)
 {
     MUST(records.size % LEDGER_RECORD_BYTES == 0);
 
     while (records.size > 0) {
-        size_t size = leaf_size(records);
-        const struct hash leaf = leaf_of(head, height, span_of(records.data, size));
-        const struct span parts[] = {hash_span(&head->chain), hash_span(&leaf)};
-        head->chain = hash_tagged("apm2/chain/1", parts, N_ELEMENTS(parts));
+        size_t size = ledger_leaf_size(records);
+        const struct hash leaf =
+            ledger_leaf(name_of(head), head->n_records, height, span_of(records.data, size));
+        head->chain = ledger_chain_next(&head->chain, &leaf);
         merkle_frontier_append(&head->tree, &leaf);
         head->n_records += size / LEDGER_RECORD_BYTES;
         records = span_of(records.data + size, records.size - size);

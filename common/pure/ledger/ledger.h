@@ -55,6 +55,13 @@ struct ledger_record {
 
 void ledger_record_encode(const struct ledger_record *record,
                           uint8_t ret_bytes[LEDGER_RECORD_BYTES]);
+struct ledger_record ledger_record_decode(const uint8_t bytes[LEDGER_RECORD_BYTES]);
+
+/* How many bytes of these encoded records, at least one, make the first leaf. */
+size_t ledger_leaf_size(struct span records);
+struct hash ledger_leaf(struct span space, uint64_t first_seq, uint64_t height,
+                        struct span records);
+struct hash ledger_chain_next(const struct hash *chain, const struct hash *leaf);
 
 void ledger_init(struct ledger *ledger);
 

@@ -1,0 +1,125 @@
+/* The bundle or derived event that a proof carries. Events are shown without the tables of event
+ * types, so that every verifier shows them alike, also those of later versions. */
+#include "common/platform/proof/proof.h"
+
+#include "common/platform/json/json_field.h"
+#include "common/pure/base/hash.h"
+#include "common/pure/base/must.h"
+
+static json_t *hex_json(struct span bytes)
+{
+    return succession_proof_json(bytes);
+}
+
+/* These return NULL for what a plain payload does not hold. */
+static json_t *word_json(struct span text)
+{
+    return claim_is_word(text, SIZE_MAX) ? json_stringn((const char *)text.data, text.size) : NULL;
+}
+
+static json_t *read_words(struct reader *reader)
+{
+    json_t *list = json_array();
+
+    for (uint32_t n = reader_array(reader, EVENT_LIST_MAX); n > 0; n--) {
+        if (json_array_append_new(list, word_json(reader_str(reader, SIZE_MAX))) != 0) {
+            json_decref(list);
+            return NULL;
+        }
+    }
+    return list;
+}
+
+static json_t *read_value(struct reader *reader)
+{
+    enum reader_type type = reader_peek(reader);
+
+    if (type == READER_STR)
+        return word_json(reader_str(reader, SIZE_MAX));
+    if (type == READER_BIN)
+        return hex_json(reader_bin(reader, SIZE_MAX));
+    if (type == READER_ARRAY)
+        return read_words(reader);
+    uint64_t number = reader_u64(reader);
+    return number <= PROOF_NUMBER_MAX ? json_integer((json_int_t)number) : NULL;
+}
+
+static json_t *payload_json(struct span payload)
+{
+    struct reader reader = reader_of(payload);
+    uint32_t n = reader_map(&reader, EVENT_LIST_MAX);
+    json_t *json = json_object();
+    bool is_plain = true;
+
+    for (uint32_t i = 0; i < n && is_plain; i++) {
+        const struct span key = reader_str(&reader, SIZE_MAX);
+        is_plain =
+            claim_is_word(key, SIZE_MAX) &&
+            json_object_setn_new(json, (const char *)key.data, key.size, read_value(&reader)) == 0;
+    }
+    if (is_plain && reader_is_done(&reader) && json_object_size(json) == n)
+        return json;
+    json_decref(json);
+    return NULL;
+}
+
+/* Sets `name` to `plain`, or if that is NULL `hex_name` to the bytes. */
+static void set_either(json_t *object, const char *name, json_t *plain, const char *hex_name,
+                       struct span bytes)
+{
+    MUST(json_object_set_new(object, plain != NULL ? name : hex_name,
+                             plain != NULL ? plain : hex_json(bytes)) == 0);
+}
+
+static bool add_event(json_t *events, struct span bytes)
+{
+    struct wire_event event;
+
+    if (wire_decode_as(WIRE_event, bytes, &event) != WIRE_OK)
+        return false;
+    json_t *json = json_object();
+    set_either(json, "type", word_json(event.type), "type_hex", event.type);
+    set_either(json, "payload", payload_json(event.payload), "payload_hex", event.payload);
+    return json_array_append_new(events, json) == 0;
+}
+
+static bool add_bundle(json_t *json, json_t *events, const struct proof *proof)
+{
+    const struct claim *claim = &proof->claim;
+    uint64_t end = claim->position + claim->n_codes;
+    struct bundle_view bundle;
+    struct span event;
+    size_t cursor = 0;
+
+    if (bundle_skim(proof->content, &proof->chain, &bundle) != BUNDLE_OK ||
+        (claim->kind == CLAIM_BUNDLE ? bundle.events.n != end : bundle.events.n < end))
+        return false;
+    MUST(json_object_set_new(json, "actor", json_of_hex(bundle.body.actor.b, sizeof(struct key))) ==
+         0);
+    for (uint64_t i = 0; i < end && blobs_next(&bundle.events, &cursor, &event); i++)
+        if (i >= claim->position && !add_event(events, event))
+            return false;
+    return true;
+}
+
+static bool add_derived(json_t *events, const struct proof *proof)
+{
+    const struct hash subject = ledger_derived_subject(proof->content);
+
+    return proof->claim.kind == CLAIM_RECORD && hash_eq(&subject, &proof->claim.subject) &&
+           add_event(events, proof->content);
+}
+
+json_t *proof_content_json(const struct proof *proof)
+{
+    const struct hash id = hash_bytes(proof->content);
+    json_t *json = json_object(), *events = json_array();
+    bool is_own = hash_eq(&id, &proof->claim.subject) ? add_bundle(json, events, proof)
+                                                      : add_derived(events, proof);
+
+    MUST(json_object_set_new(json, "events", events) == 0);
+    if (is_own)
+        return json;
+    json_decref(json);
+    return NULL;
+}

@@ -1,0 +1,200 @@
+/* What a verifier says of a proof: one sentence for people, and the same facts for programs. */
+#include "common/platform/proof/proof.h"
+
+#include <inttypes.h>
+#include <stdlib.h>
+#include <time.h>
+
+#include "common/platform/json/json_field.h"
+#include "common/pure/base/hash.h"
+#include "common/pure/base/must.h"
+#include "common/pure/event/outcome.h"
+
+#define SENTENCE_BYTES_MAX (16u * KIB)
+/* A longer payload or list of outcomes is left to the JSON. */
+#define QUOTED_BYTES_MAX 600u
+
+static void set(json_t *object, const char *name, json_t *value)
+{
+    MUST(json_object_set_new(object, name, value) == 0);
+}
+
+static void say_time(struct buf *out, const char *before, uint64_t time_ms)
+{
+    const time_t seconds = (time_t)(time_ms / 1000);
+    struct tm utc;
+    char text[32];
+
+    MUST(gmtime_r(&seconds, &utc) != NULL);
+    MUST(strftime(text, sizeof(text), "%Y-%m-%dT%H:%M:%S", &utc) > 0);
+    buf_printf(out, "%s%s.%03uZ", before, text, (unsigned)(time_ms % 1000));
+}
+
+static void say_lease(struct buf *out, const struct claim *claim, const struct claim_times *times)
+{
+    if (claim->state == CLAIM_FREE)
+        buf_printf(out, "the resource %s in namespace %s had no holder", claim->resource,
+                   claim->space);
+    else
+        buf_printf(out,
+                   claim->state == CLAIM_HELD
+                       ? "the resource %s in namespace %s was held by %s with token %" PRIu64
+                       : "the resource %s in namespace %s was still blocked by the expired lease "
+                         "of %s with token %" PRIu64,
+                   claim->resource, claim->space, claim->holder, claim->token);
+    say_time(out, " at some time from ", times->earliest_ms);
+    say_time(out, " to ", times->latest_ms);
+    if (claim->state == CLAIM_HELD)
+        say_time(out, ", due to expire no earlier than ", times->expires_ms);
+}
+
+static void say_event(struct buf *out, const json_t *content)
+{
+    const json_t *event = json_array_get(json_object_get(content, "events"), 0);
+    const char *type = json_string_value(json_object_get(event, "type"));
+    const char *actor = json_string_value(json_object_get(content, "actor"));
+    char *payload = json_dumps(json_object_get(event, "payload"), JSON_COMPACT);
+
+    buf_printf(out, ", the %sevent", actor == NULL ? "derived " : "");
+    if (type != NULL)
+        buf_printf(out, " %s", type);
+    if (payload != NULL && strlen(payload) <= QUOTED_BYTES_MAX)
+        buf_printf(out, " %s", payload);
+    if (actor != NULL)
+        buf_printf(out, " by actor %s", actor);
+    buf_char(out, ',');
+    free(payload);
+}
+
+static void say_record(struct buf *out, const struct claim *claim, const json_t *content)
+{
+    buf_printf(out, "record %" PRIu64 " of namespace %s", claim->seq, claim->space);
+    if (content != NULL)
+        say_event(out, content);
+    else
+        buf_printf(out, ", with subject %s and position %" PRIu64 ",",
+                   hash_to_text(&claim->subject).text, claim->position);
+    buf_printf(out, " is final at height %" PRIu64 " with the outcome %s", claim->height,
+               outcome_name(claim->codes[0]));
+}
+
+static void say_bundle(struct buf *out, const struct claim *claim, const json_t *content)
+{
+    json_t *outcomes = proof_outcomes_json(claim);
+    uint32_t n_applied = 0;
+
+    buf_printf(out, "bundle %s", hash_to_text(&claim->subject).text);
+    if (content != NULL)
+        buf_printf(out, " by actor %s", json_string_value(json_object_get(content, "actor")));
+    buf_printf(out, " is final in namespace %s at height %" PRIu64 " with the outcomes ",
+               claim->space, claim->height);
+    for (uint32_t i = 0; i < claim->n_codes; i++)
+        n_applied += claim->codes[i] == OUTCOME_APPLIED;
+    if (json_string_length(outcomes) <= QUOTED_BYTES_MAX)
+        buf_text(out, json_string_value(outcomes));
+    else
+        buf_printf(out, "%u APPLIED and %u rejected", n_applied, claim->n_codes - n_applied);
+    json_decref(outcomes);
+}
+
+/* NULL: none. */
+static const struct lineage_epoch *last_recovery(const struct lineage *lineage)
+{
+    for (uint32_t i = lineage->n; i > 0; i--)
+        if (lineage->epochs[i - 1].is_recovery)
+            return &lineage->epochs[i - 1];
+    return NULL;
+}
+
+static void say_evidence(struct buf *out, const struct proof *proof, const struct lineage *lineage)
+{
+    const struct lineage_epoch *recovery = last_recovery(lineage);
+    uint32_t n_validators = lineage->epochs[lineage->n - 1].set.n;
+
+    buf_text(out, proof->has_certificate ? ", as certified by a quorum" : ", as signed");
+    if (proof->claim.kind == CLAIM_LEASE)
+        buf_printf(out, " for nonce %s", proof->claim.nonce);
+    for (uint32_t i = 0; i < proof->n_signatures; i++) {
+        const char *joint = i + 1 < proof->n_signatures ? "," : " and";
+        buf_printf(out, "%s %s", i == 0 ? " by" : joint, proof->signatures[i].validator);
+    }
+    buf_printf(out, " of the %u validator%s of epoch %" PRIu64, n_validators,
+               n_validators > 1 ? "s" : "", proof->epoch);
+    if (recovery != NULL)
+        buf_printf(out, ", after a recovery by T0 at height %" PRIu64, recovery->height);
+}
+
+static json_t *sentence_of(const struct proof *proof, const struct lineage *lineage,
+                           const json_t *content)
+{
+    const struct claim *claim = &proof->claim;
+    struct buf out;
+
+    buf_init(&out, SENTENCE_BYTES_MAX);
+    buf_text(&out, "valid: ");
+    if (claim->kind == CLAIM_LEASE) {
+        const struct claim_times times = claim_times_of(proof->signatures, proof->n_signatures);
+        say_lease(&out, claim, &times);
+    } else {
+        (claim->kind == CLAIM_RECORD ? say_record : say_bundle)(&out, claim, content);
+    }
+    say_evidence(&out, proof, lineage);
+    MUST(!out.overflow);
+    json_t *sentence = json_string(buf_str(&out));
+    buf_release(&out);
+    return sentence;
+}
+
+static json_t *claim_json(const struct proof *proof)
+{
+    json_t *json = proof_claim_json(&proof->claim);
+
+    if (proof->claim.kind != CLAIM_LEASE)
+        return json;
+    const struct claim_times times = claim_times_of(proof->signatures, proof->n_signatures);
+    set(json, "earliest_ms", json_integer((json_int_t)times.earliest_ms));
+    set(json, "latest_ms", json_integer((json_int_t)times.latest_ms));
+    if (proof->claim.state != CLAIM_FREE)
+        set(json, "expires_ms", json_integer((json_int_t)times.expires_ms));
+    return json;
+}
+
+json_t *proof_report_valid(const struct proof *proof, const struct lineage *lineage,
+                           json_t *content)
+{
+    const struct lineage_epoch *recovery = last_recovery(lineage);
+    json_t *report = json_object(), *signers = json_array();
+
+    set(report, "valid", json_true());
+    set(report, "sentence", sentence_of(proof, lineage, content));
+    set(report, "chain", json_of_hex(proof->chain.b, sizeof(proof->chain.b)));
+    set(report, "epoch", json_integer((json_int_t)proof->epoch));
+    if (recovery != NULL)
+        set(report, "recovered_height", json_integer((json_int_t)recovery->height));
+    set(report, "evidence", json_string(proof->has_certificate ? "certificate" : "signatures"));
+    for (uint32_t i = 0; i < proof->n_signatures; i++)
+        MUST(json_array_append_new(signers, json_string(proof->signatures[i].validator)) == 0);
+    if (!proof->has_certificate)
+        set(report, "signers", json_incref(signers));
+    json_decref(signers);
+    set(report, proof_claim_name(proof->claim.kind), claim_json(proof));
+    if (content != NULL)
+        set(report, "content", json_incref(content));
+    return report;
+}
+
+json_t *proof_report_invalid(enum proof_verdict verdict, const char *detail)
+{
+    struct buf out;
+
+    buf_init(&out, SENTENCE_BYTES_MAX);
+    buf_printf(&out, "not valid: %s%s", proof_verdict_text(verdict), detail[0] != 0 ? ": " : "");
+    /* jansson quotes a member that is given twice, and that text is a stranger's. */
+    for (const char *at = detail; *at != 0; at++)
+        buf_char(&out, *at >= ' ' && *at <= '~' ? *at : '?');
+    json_t *report = json_pack("{s:b, s:s, s:s}", "valid", 0, "sentence", buf_str(&out), "cause",
+                               proof_verdict_name(verdict));
+    MUST(report != NULL);
+    buf_release(&out);
+    return report;
+}

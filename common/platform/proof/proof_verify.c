@@ -1,0 +1,96 @@
+/* The checks of a proof, in the order that docs/proofs.md gives. */
+#include "common/platform/proof/proof.h"
+
+#include <inttypes.h>
+#include <stdlib.h>
+
+#include "common/platform/json/json_input.h"
+#include "common/platform/os/mem.h"
+#include "common/pure/base/text.h"
+
+enum proof_verdict proof_check_evidence(const struct proof *proof,
+                                        const struct lineage_epoch *epoch)
+{
+    if (proof->has_certificate)
+        return inclusion_verify(&epoch->set, &proof->claim, &proof->inclusion);
+    return claim_verify((struct claim_signers){&epoch->set, epoch->ids}, &proof->claim,
+                        proof->signatures, proof->n_signatures, faulty_max(epoch->set.n) + 1);
+}
+
+static struct proof *read_text(struct span text, struct error_detail *ret_detail)
+{
+    if (text.size > PROOF_FILE_BYTES_MAX) {
+        (void)explain(ret_detail, APM_ERR_TOO_LARGE, "it has more than 16 MiB");
+        return NULL;
+    }
+    uint8_t *decoded = mem_new(1, TEXT_DECODED_BYTES_MAX(text.size) + 1);
+    struct proof *proof = NULL;
+    json_t *json = NULL;
+    size_t size = 0;
+
+    if (!text_decode(text, decoded, &size) || text_first_bad_line(span_of(decoded, size)) != 0)
+        (void)explain(ret_detail, APM_ERR_BAD_INPUT, "it is not text in UTF-8 or UTF-16");
+    else if (json_input_parse(span_of(decoded, size), 0, &json, ret_detail) == APM_OK)
+        proof = proof_from_json(json, ret_detail);
+    json_decref(json);
+    free(decoded);
+    return proof;
+}
+
+static bool follow_epochs(const struct proof *proof, struct lineage *lineage)
+{
+    lineage_read(lineage, proof->epochs);
+    for (uint32_t i = 0; i < lineage->n; i++)
+        if (lineage->epochs[i].set.epoch > proof->epoch ||
+            lineage->epochs[i].height > PROOF_NUMBER_MAX)
+            return false;
+    return lineage->n == json_array_size(proof->epochs) + 1 &&
+           lineage_newest(lineage) == proof->epoch;
+}
+
+static enum proof_verdict check(const struct proof *proof, struct lineage *lineage,
+                                const struct proof_demands *demands, json_t **ret_content)
+{
+    const struct claim *claim = &proof->claim;
+
+    if (!hash_eq(&proof->chain, &lineage->epochs[0].set.chain))
+        return PROOF_OTHER_CHAIN;
+    if (!follow_epochs(proof, lineage))
+        return PROOF_BAD_EPOCHS;
+    enum proof_verdict verdict = proof_check_evidence(proof, &lineage->epochs[lineage->n - 1]);
+    if (verdict != PROOF_VALID)
+        return verdict;
+    if (proof->content.size > 0 || (proof->has_certificate && claim->kind == CLAIM_BUNDLE)) {
+        *ret_content = proof->content.size > 0 ? proof_content_json(proof) : NULL;
+        if (*ret_content == NULL)
+            return PROOF_OTHER_CONTENT;
+    }
+    if (demands->nonce != NULL &&
+        (claim->kind != CLAIM_LEASE || strcmp(demands->nonce, claim->nonce) != 0))
+        return PROOF_WRONG_NONCE;
+    return proof->epoch < demands->min_epoch ? PROOF_EPOCH_TOO_OLD : PROOF_VALID;
+}
+
+json_t *proof_verify(struct span text, const struct genesis *genesis,
+                     const struct proof_demands *demands)
+{
+    struct error_detail detail = {""};
+    struct proof *proof = read_text(text, &detail);
+    struct lineage lineage;
+    json_t *content = NULL;
+
+    if (proof == NULL)
+        return proof_report_invalid(PROOF_MALFORMED, detail.text);
+    lineage_init(&lineage, genesis);
+    enum proof_verdict verdict = check(proof, &lineage, demands, &content);
+    if (verdict == PROOF_EPOCH_TOO_OLD)
+        (void)explain(&detail, APM_OK, "it is of epoch %" PRIu64 "; get a new proof", proof->epoch);
+    if (verdict == PROOF_WRONG_NONCE && proof->claim.kind != CLAIM_LEASE)
+        (void)explain(&detail, APM_OK, "only the proof of a lease has one");
+    json_t *report = verdict == PROOF_VALID ? proof_report_valid(proof, &lineage, content)
+                                            : proof_report_invalid(verdict, detail.text);
+    json_decref(content);
+    lineage_release(&lineage);
+    proof_destroy(&proof);
+    return report;
+}

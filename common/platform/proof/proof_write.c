@@ -1,0 +1,177 @@
+/* A proof as JSON. */
+#include "common/platform/proof/proof.h"
+
+#include <sodium.h>
+#include <stdlib.h>
+
+#include "common/platform/json/json_field.h"
+#include "common/platform/os/mem.h"
+#include "common/pure/base/must.h"
+#include "common/pure/event/outcome.h"
+
+static void set(json_t *object, const char *name, json_t *value)
+{
+    MUST(json_object_set_new(object, name, value) == 0);
+}
+
+static void set_number(json_t *object, const char *name, uint64_t number)
+{
+    set(object, name, json_integer((json_int_t)number));
+}
+
+static void set_hash(json_t *object, const char *name, const struct hash *hash)
+{
+    set(object, name, json_of_hex(hash->b, sizeof(hash->b)));
+}
+
+json_t *proof_base64_json(struct span bytes)
+{
+    size_t capacity = sodium_base64_encoded_len(bytes.size, sodium_base64_VARIANT_ORIGINAL);
+    char *text = mem_new(1, capacity);
+
+    if (bytes.size > 0)
+        (void)sodium_bin2base64(text, capacity, bytes.data, bytes.size,
+                                sodium_base64_VARIANT_ORIGINAL);
+    json_t *json = json_string_nocheck(text);
+    free(text);
+    return json;
+}
+
+const char *proof_claim_name(enum claim_kind kind)
+{
+    static const char *const names[] = {
+        [CLAIM_LEASE] = "lease", [CLAIM_RECORD] = "record", [CLAIM_BUNDLE] = "bundle"};
+
+    return names[kind];
+}
+
+const char *proof_state_name(enum claim_state state)
+{
+    static const char *const names[] = {
+        [CLAIM_FREE] = "free", [CLAIM_HELD] = "held", [CLAIM_ENDING] = "ending"};
+
+    return names[state];
+}
+
+json_t *proof_outcomes_json(const struct claim *claim)
+{
+    struct buf text;
+
+    buf_init(&text, BUNDLE_EVENTS_MAX * ID_BYTES_MAX);
+    for (uint32_t from = 0, end = 0; from < claim->n_codes; from = end) {
+        while (end < claim->n_codes && claim->codes[end] == claim->codes[from])
+            end++;
+        buf_printf(&text, "%s%u %s", from > 0 ? ", " : "", end - from,
+                   outcome_name(claim->codes[from]));
+    }
+    json_t *json = json_string(buf_str(&text));
+    buf_release(&text);
+    return json;
+}
+
+static void set_lease(json_t *json, const struct claim *claim)
+{
+    set(json, "resource", json_string(claim->resource));
+    set(json, "nonce", json_string(claim->nonce));
+    set(json, "state", json_string(proof_state_name(claim->state)));
+    if (claim->state == CLAIM_FREE)
+        return;
+    set(json, "holder", json_string(claim->holder));
+    set_hash(json, "lease_id", &claim->lease_id);
+    set_number(json, "token", claim->token);
+    set_number(json, "issued_ms", claim->issued_ms);
+}
+
+json_t *proof_claim_json(const struct claim *claim)
+{
+    json_t *json = json_object();
+
+    set(json, "namespace", json_string(claim->space));
+    switch (claim->kind) {
+    case CLAIM_LEASE:
+        set_lease(json, claim);
+        break;
+    case CLAIM_RECORD:
+        set_number(json, "seq", claim->seq);
+        set_number(json, "height", claim->height);
+        set_hash(json, "subject", &claim->subject);
+        set_number(json, "position", claim->position);
+        set(json, "outcome", json_string(outcome_name(claim->codes[0])));
+        break;
+    case CLAIM_BUNDLE:
+        set_hash(json, "id", &claim->subject);
+        set_number(json, "first_seq", claim->seq);
+        set_number(json, "height", claim->height);
+        set(json, "outcomes", proof_outcomes_json(claim));
+        break;
+    }
+    return json;
+}
+
+static json_t *signatures_json(const struct proof *proof)
+{
+    json_t *list = json_array();
+
+    for (uint32_t i = 0; i < proof->n_signatures; i++) {
+        const struct claim_signature *own = &proof->signatures[i];
+        json_t *json = json_object();
+        set(json, "validator", json_string(own->validator));
+        if (proof->claim.kind == CLAIM_LEASE) {
+            set_number(json, "height", own->height);
+            set_number(json, "time_ms", own->time_ms);
+        }
+        if (proof->claim.state != CLAIM_FREE)
+            set_number(json, "expires_ms", own->expires_ms);
+        set(json, "signature", proof_base64_json(span_of(own->sig.b, sizeof(own->sig.b))));
+        MUST(json_array_append_new(list, json) == 0);
+    }
+    return list;
+}
+
+static json_t *certificate_json(const struct inclusion *inclusion)
+{
+    json_t *json = json_object();
+
+    set_hash(json, "chain_before", &inclusion->chain_before);
+    set_number(json, "first_seq", inclusion->first_seq);
+    set(json, "leaves", proof_base64_json(inclusion->leaves));
+    set(json, "later", proof_base64_json(inclusion->later));
+    set_number(json, "n_records", inclusion->n_records);
+    set_hash(json, "tree_root", &inclusion->tree_root);
+    set(json, "path", proof_base64_json(inclusion->path));
+    set_hash(json, "authority_root", &inclusion->authority_root);
+    set(json, "header", proof_base64_json(inclusion->header));
+    set(json, "commit", proof_base64_json(inclusion->commit));
+    return json;
+}
+
+json_t *proof_to_json(const struct proof *proof)
+{
+    json_t *json = json_object();
+
+    set(json, "format", json_string(PROOF_FORMAT));
+    set_hash(json, "chain", &proof->chain);
+    set_number(json, "epoch", proof->epoch);
+    set(json, proof_claim_name(proof->claim.kind), proof_claim_json(&proof->claim));
+    if (proof->has_certificate)
+        set(json, "certificate", certificate_json(&proof->inclusion));
+    else
+        set(json, "signatures", signatures_json(proof));
+    if (proof->content.size > 0)
+        set(json, "content", proof_base64_json(proof->content));
+    set(json, "epochs", proof->epochs != NULL ? json_incref(proof->epochs) : json_array());
+    return json;
+}
+
+char *proof_to_text(const struct proof *proof)
+{
+    json_t *json = proof_to_json(proof);
+    char *text = json_dumps(json, JSON_INDENT(2));
+
+    MUST(text != NULL);
+    json_decref(json);
+    size_t size = strlen(text);
+    text = mem_resize(text, size + 2);
+    memcpy(text + size, "\n", 2);
+    return text;
+}

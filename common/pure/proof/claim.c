@@ -1,0 +1,161 @@
+#include "common/pure/proof/claim.h"
+
+#include <endian.h>
+
+#include "common/pure/base/hash.h"
+#include "common/pure/base/must.h"
+#include "common/pure/cert/epoch_proof.h"
+
+static const char *const tags[] = {
+    [CLAIM_LEASE] = "apm2/proof-lease/1",
+    [CLAIM_RECORD] = "apm2/proof-record/1",
+    [CLAIM_BUNDLE] = "apm2/proof-bundle/1",
+};
+
+bool claim_is_word(struct span text, size_t max)
+{
+    for (size_t i = 0; i < text.size; i++)
+        if (text.data[i] <= ' ' || text.data[i] > '~')
+            return false;
+    return text.size > 0 && text.size <= max;
+}
+
+static void add_number(struct hashing *hashing, uint64_t number)
+{
+    const uint64_t bytes = htobe64(number);
+
+    hashing_add(hashing, span_of(&bytes, sizeof(bytes)));
+}
+
+static void add_counted(struct hashing *hashing, const void *bytes, size_t size)
+{
+    add_number(hashing, size);
+    hashing_add(hashing, span_of(bytes, size));
+}
+
+static void add_text(struct hashing *hashing, const char *text)
+{
+    add_counted(hashing, text, strlen(text));
+}
+
+static void add_lease(struct hashing *hashing, const struct claim *claim,
+                      const struct claim_signature *own)
+{
+    add_text(hashing, claim->resource);
+    add_text(hashing, claim->nonce);
+    add_number(hashing, claim->state);
+    add_text(hashing, claim->holder);
+    hashing_add(hashing, hash_span(&claim->lease_id));
+    add_number(hashing, claim->token);
+    add_number(hashing, claim->issued_ms);
+    add_number(hashing, own->height);
+    add_number(hashing, own->time_ms);
+    add_number(hashing, own->expires_ms);
+}
+
+static void add_records(struct hashing *hashing, const struct claim *claim)
+{
+    add_number(hashing, claim->height);
+    add_number(hashing, claim->seq);
+    hashing_add(hashing, hash_span(&claim->subject));
+    add_number(hashing, claim->position);
+    add_counted(hashing, claim->codes, claim->n_codes);
+}
+
+static struct hash digest_of(uint64_t epoch, const struct claim *claim,
+                             const struct claim_signature *own)
+{
+    struct hashing hashing;
+
+    hashing_start(&hashing, tags[claim->kind]);
+    add_number(&hashing, epoch);
+    add_text(&hashing, claim->space);
+    if (claim->kind == CLAIM_LEASE)
+        add_lease(&hashing, claim, own);
+    else
+        add_records(&hashing, claim);
+    return hashing_end(&hashing);
+}
+
+bool claim_eq(const struct claim *a, const struct claim *b)
+{
+    static const struct claim_signature none = {.height = 0};
+    const struct hash of_a = digest_of(0, a, &none), of_b = digest_of(0, b, &none);
+
+    return hash_eq(&of_a, &of_b);
+}
+
+void claim_statement(const struct hash *chain, uint64_t epoch, const struct claim *claim,
+                     const struct claim_signature *own, uint8_t ret_bytes[APPROVAL_STATEMENT_BYTES])
+{
+    const struct hash digest = digest_of(epoch, claim, own);
+
+    approval_statement(chain, &digest, ret_bytes);
+}
+
+static uint32_t place_of(struct claim_signers signers, const char *name)
+{
+    const struct hash id = card_digest(span_of(name, strlen(name)));
+    uint32_t place = 0;
+
+    while (place < signers.set->n && !hash_eq(&signers.ids[place], &id))
+        place++;
+    return place;
+}
+
+static enum proof_verdict check_signers(struct claim_signers signers,
+                                        const struct claim_signature *signatures, uint32_t n)
+{
+    uint64_t seen = 0;
+
+    for (uint32_t i = 0; i < n; i++) {
+        uint32_t place = place_of(signers, signatures[i].validator);
+        if (place == signers.set->n)
+            return PROOF_FOREIGN_SIGNER;
+        if ((seen >> place & 1) != 0)
+            return PROOF_REPEATED_SIGNER;
+        seen |= UINT64_C(1) << place;
+    }
+    return PROOF_VALID;
+}
+
+static enum proof_verdict check_signature(struct claim_signers signers, const struct claim *claim,
+                                          const struct claim_signature *signature)
+{
+    const struct validator_set *set = signers.set;
+    uint8_t statement[APPROVAL_STATEMENT_BYTES];
+
+    claim_statement(&set->chain, set->epoch, claim, signature, statement);
+    if (!set->check(&set->keys[place_of(signers, signature->validator)],
+                    span_of(statement, sizeof(statement)), &signature->sig))
+        return PROOF_BAD_SIGNATURE;
+    bool is_running = signature->expires_ms > signature->time_ms;
+    return is_running == (claim->state == CLAIM_HELD) ? PROOF_VALID : PROOF_CONTRADICTION;
+}
+
+enum proof_verdict claim_verify(struct claim_signers signers, const struct claim *claim,
+                                const struct claim_signature *signatures, uint32_t n,
+                                uint32_t n_needed)
+{
+    enum proof_verdict verdict = check_signers(signers, signatures, n);
+
+    if (verdict == PROOF_VALID && n < n_needed)
+        return PROOF_TOO_FEW_SIGNERS;
+    for (uint32_t i = 0; i < n && verdict == PROOF_VALID; i++)
+        verdict = check_signature(signers, claim, &signatures[i]);
+    return verdict;
+}
+
+struct claim_times claim_times_of(const struct claim_signature *signatures, uint32_t n)
+{
+    struct claim_times times = {.earliest_ms = UINT64_MAX, .expires_ms = UINT64_MAX};
+
+    MUST(n > 0);
+    for (uint32_t i = 0; i < n; i++) {
+        const struct claim_signature *own = &signatures[i];
+        times.earliest_ms = own->time_ms < times.earliest_ms ? own->time_ms : times.earliest_ms;
+        times.latest_ms = own->time_ms > times.latest_ms ? own->time_ms : times.latest_ms;
+        times.expires_ms = own->expires_ms < times.expires_ms ? own->expires_ms : times.expires_ms;
+    }
+    return times;
+}

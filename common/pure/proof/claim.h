@@ -1,0 +1,77 @@
+/*
+ * claim - what a proof says about a lease, a record or a bundle, and validators' signatures on it.
+ *
+ * Pure. One of f + 1 signers is honest, so a claim with that many signatures is true. A signer
+ * program signs only the tags that it knows, so a claim is signed as an approval (approval.h). Its
+ * digest has a tag that no proposal's digest has, so the signature can never approve an event.
+ */
+#ifndef APM2_CLAIM_H
+#define APM2_CLAIM_H
+
+#include "common/pure/cert/cert.h"
+#include "common/pure/event/approval.h"
+#include "common/pure/proof/proof_verdict.h"
+
+#define CLAIM_NONCE_MAX 128u
+
+enum claim_kind { CLAIM_LEASE, CLAIM_RECORD, CLAIM_BUNDLE };
+
+/* These numbers are signed. ENDING: the lease has expired, and still keeps others out. */
+enum claim_state { CLAIM_FREE = 0, CLAIM_HELD = 1, CLAIM_ENDING = 2 };
+
+/* Fields that its kind and state do not use are zero. */
+struct claim {
+    enum claim_kind kind;
+    char space[ID_BYTES_MAX + 1]; /* namespace */
+
+    char resource[EVENT_RESOURCE_MAX + 1];
+    char nonce[CLAIM_NONCE_MAX + 1];
+    enum claim_state state;
+    char holder[EVENT_HOLDER_MAX + 1];
+    struct hash lease_id;
+    uint64_t token, issued_ms;
+
+    uint64_t height;
+    uint64_t seq;        /* of the record, or of the bundle's first one */
+    struct hash subject; /* as in ledger.h */
+    uint64_t position;
+    uint32_t n_codes; /* 1 for a record */
+    uint8_t codes[BUNDLE_EVENTS_MAX];
+};
+
+/* The numbers are what the signer saw of a lease. They may differ between honest signers. */
+struct claim_signature {
+    char validator[ID_BYTES_MAX + 1];
+    uint64_t height, time_ms, expires_ms;
+    struct sig sig;
+};
+
+/* One to `max` bytes from 0x21 to 0x7e, as all names in a claim are. */
+bool claim_is_word(struct span text, size_t max);
+
+bool claim_eq(const struct claim *a, const struct claim *b);
+
+/* What the signer signs; `own->validator` and `own->sig` are not read. */
+void claim_statement(const struct hash *chain, uint64_t epoch, const struct claim *claim,
+                     const struct claim_signature *own,
+                     uint8_t ret_bytes[APPROVAL_STATEMENT_BYTES]);
+
+/* The validators of an epoch. */
+struct claim_signers {
+    const struct validator_set *set;
+    const struct hash *ids; /* card_digest of each one's name */
+};
+
+/* Checks every signature, and that there are at least `n_needed`. */
+enum proof_verdict claim_verify(struct claim_signers signers, const struct claim *claim,
+                                const struct claim_signature *signatures, uint32_t n,
+                                uint32_t n_needed);
+
+/* What signatures say together of a lease. The honest signer's time lies within the two, and its
+ * end is no earlier than this one. MUST: n > 0. */
+struct claim_times {
+    uint64_t earliest_ms, latest_ms, expires_ms;
+};
+struct claim_times claim_times_of(const struct claim_signature *signatures, uint32_t n);
+
+#endif
