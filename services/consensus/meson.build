@@ -68,6 +68,7 @@ consensus_parts = files(
   'reads/read_line.c', 'reads/read_rounds.c', 'reads/reader_proofs.c', 'reads/reads.c',
   'streams/shelf.c', 'streams/shelf_load.c', 'streams/stream_answer.c', 'streams/stream_question.c',
   'streams/streams.c',
+  'reads/prove_certificate.c', 'reads/prove_lease.c', 'reads/prove_record.c', 'reads/prove_sign.c',
   'epochs/approve.c', 'epochs/joining.c', 'epochs/newest.c', 'epochs/next_keys.c',
   'epochs/proofs.c', 'epochs/recover.c', 'epochs/recovery.c', 'epochs/seating.c',
   'epochs/kept_cards.c', 'epochs/outcasts.c', 'epochs/pause.c', 'epochs/standing.c',

@@ -125,6 +125,7 @@ static void connect_reads(struct node *node, struct reads *reads)
     reads->log = &node->log;
     reads->peers = &node->peers;
     reads->clients = &node->clients;
+    reads->statements = &node->statements;
 }
 
 static void connect_epochs(struct node *node, struct epochs *epochs)

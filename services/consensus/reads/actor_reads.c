@@ -17,6 +17,8 @@ static const struct readable {
     {"parameters", READ_PARAMETERS, true},
     {"namespaces", READ_NAMESPACES, false},
     {"room", READ_ROOM, true},
+    {"lease_proof", READ_LEASE_PROOF, true},
+    {"record_proof", READ_RECORD_PROOF, false},
 };
 
 static const struct readable *find_readable(struct span verb)

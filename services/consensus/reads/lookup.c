@@ -9,6 +9,7 @@
 #include "common/pure/event/outcome.h"
 #include "common/pure/ledger/records.h"
 #include "services/consensus/query/query.h"
+#include "services/consensus/reads/prove.h"
 
 struct lookup {
     struct reads *reads;
@@ -20,6 +21,8 @@ struct lookup {
     uint64_t height;
     uint64_t index; /* as the store's finder says */
     bool is_answered;
+    bool is_proof;
+    struct prove_wish wish;
 };
 
 /* A block as read back, taken apart. */
@@ -160,6 +163,16 @@ static json_t *record_json(const struct lookup *lookup, const struct looked_up *
 
 /* ---- the block that holds it ---- */
 
+static void prove(struct lookup *lookup, const struct looked_up *at, struct span space)
+{
+    const struct prove_target target = {
+        &at->records, lookup->is_record ? NULL : &at->block.bundles[lookup->index], space,
+        lookup->index};
+
+    prove_record(lookup->reads, &lookup->asker, &lookup->wish, &target);
+    lookup->is_answered = true;
+}
+
 static void answer_from(struct lookup *lookup, struct looked_up *at)
 {
     struct span space = span_of(lookup->space, strlen(lookup->space));
@@ -171,6 +184,8 @@ static void answer_from(struct lookup *lookup, struct looked_up *at)
         space = at->block.bundles[lookup->index].body.space;
     if (!reads_may(lookup->reads, &lookup->asker, space))
         refuse(lookup, APM_ERR_DENIED, "this actor may not read the namespace");
+    else if (lookup->is_proof)
+        prove(lookup, at, space);
     else if (!lookup->is_record)
         answer(lookup, APM_OK, bundle_json(lookup, at));
     else if (records_find(&at->records, space, lookup->index, &record))
@@ -269,7 +284,7 @@ static enum apm_err resolve_token(struct lookup *lookup, bool is_token)
     const struct ledger_head *head = ledger_find(replica_ledger(replica), space);
     uint64_t seq = lookup->seq;
 
-    if (head == NULL || (!is_token && seq < head->n_records))
+    if (head == NULL || (!is_token && (seq < head->n_records || lookup->is_proof)))
         return APM_OK;
     enum token_origin origin = authority_find_token(replica_authority(replica), space, seq, &seq);
     if (origin == TOKEN_OF_RECORD || !is_token) {
@@ -298,13 +313,17 @@ static enum apm_err find_record(struct lookup *lookup, struct span args,
                          : err;
 }
 
-void lookup_begin(struct reads *reads, const struct asker *asker, struct span args)
+void lookup_begin(struct reads *reads, const struct asker *asker, enum read_subject subject,
+                  struct span args)
 {
     struct lookup *lookup = mem_new(1, sizeof(*lookup));
     struct store_finder finder = {.context = lookup, .found = on_found};
     enum apm_err err;
 
     *lookup = (struct lookup){.reads = reads, .asker = *asker};
+    lookup->is_proof = subject == READ_RECORD_PROOF;
+    if (lookup->is_proof)
+        lookup->wish = prove_wish_of(args);
     reads->n_lookups++;
     if (query_hash(args, "bundle", &lookup->bundle))
         err = store_find_bundle(lookup->reads->store, &lookup->bundle, &finder);

@@ -27,6 +27,7 @@
 #include "services/consensus/reads/reader_proofs.h"
 #include "services/consensus/replica/replica.h"
 #include "services/consensus/roster/roster.h"
+#include "services/consensus/signer/statements.h"
 #include "services/consensus/store/store.h"
 
 /* Who asked: over the local socket by a ticket, over the client port by a route. */
@@ -52,6 +53,8 @@ enum read_subject {
     READ_PAGE,
     READ_ROOM,
     READ_EVENT,
+    READ_LEASE_PROOF,
+    READ_RECORD_PROOF,
     READ_AWAIT
 };
 
@@ -66,11 +69,14 @@ struct reads {
     const struct commit_log *log;
     struct peers *peers;
     struct clients *clients;
+    struct statements *statements;
 
     struct read_rounds rounds;
     struct read_line by_name;
     struct read_line lists;
     struct read_line from_store; /* these also wait for the rows of what was executed */
+    struct read_line to_sign;    /* these also wait for the signer */
+    uint32_t n_signing;          /* claims that it has */
     uint64_t final_height;       /* was known to be final at `final_ms` */
     uint64_t final_ms;
     uint32_t n_lookups;     /* the store is looking for these */
@@ -154,7 +160,8 @@ void lease_await_on_block(struct reads *reads);
 void lease_await_turn(struct reads *reads, uint64_t now_ms);
 void lease_await_stop(struct reads *reads);
 
-/* lookup.c: the outcome of a bundle, or a record. */
-void lookup_begin(struct reads *reads, const struct asker *asker, struct span args);
+/* lookup.c: the outcome of a bundle, or a record; or their proof. */
+void lookup_begin(struct reads *reads, const struct asker *asker, enum read_subject subject,
+                  struct span args);
 
 #endif

@@ -238,6 +238,18 @@ enum apm_err store_read_block(struct store *store, const struct hash *id,
  * among that. Borrows until the store's next turn. */
 struct span store_new_proposal(const struct store *store, const struct hash *id);
 
+/* Where the namespaces of `names` stand after a stored height. `names` must not change until
+ * `done`, which gets NULL on failure. */
+struct ledger;
+struct ledger_view_heads;
+struct store_heads_reader {
+    void *context;
+    const struct ledger *names;
+    void (*done)(void *context, enum apm_err err, const struct ledger_view_heads *heads);
+};
+enum apm_err store_read_heads(struct store *store, uint64_t height,
+                              const struct store_heads_reader *reader) WARN_UNUSED;
+
 struct store_finder {
     void *context;
     /* NOT_FOUND: not in a committed and executed block of this node. index: the bundle's place in

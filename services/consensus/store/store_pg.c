@@ -89,7 +89,7 @@ struct store *store_new(const struct store_config *config, const struct store_ev
         .statements = statements,
         .n_statements = STORE_STATEMENTS,
         .shared = {&ledger_chain_statements, &ledger_read_statements, &ledger_write_statements,
-                   &ledger_state_statements},
+                   &ledger_state_statements, &ledger_view_heads_statements},
         .schema_min = SCHEMA_MIN,
         .timeout_ms = config->timeout_ms,
         .seed = config->seed,

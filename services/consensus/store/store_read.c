@@ -88,6 +88,29 @@ enum apm_err store_read_block(struct store *store, const struct hash *id,
     return start(store, ledger_read_block(id), on_blocks, (struct read_slot){.reader = *reader});
 }
 
+static void on_heads(void *context, enum apm_err err, const struct db_rows *rows)
+{
+    struct read_slot *slot = context;
+    struct store_heads_reader reader = slot->heads;
+    struct ledger_view_heads heads;
+    slot->is_active = false;
+
+    if (err == APM_OK)
+        ledger_view_heads_of(rows, reader.names, &heads);
+    reader.done(reader.context, err, err == APM_OK ? &heads : NULL);
+}
+
+enum apm_err store_read_heads(struct store *store, uint64_t height,
+                              const struct store_heads_reader *reader)
+{
+    struct db_array names;
+    enum apm_err err = start(store, ledger_view_heads(reader->names, height, &names), on_heads,
+                             (struct read_slot){.heads = *reader});
+
+    db_array_release(&names);
+    return err;
+}
+
 enum apm_err store_find_bundle(struct store *store, const struct hash *bundle,
                                const struct store_finder *finder)
 {

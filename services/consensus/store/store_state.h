@@ -10,6 +10,7 @@
 
 #include "common/platform/db/db_group.h"
 #include "common/platform/ledger/ledger_read.h"
+#include "common/platform/ledger/ledger_view.h"
 #include "common/platform/ledger/ledger_write.h"
 #include "common/platform/os/buf.h"
 #include "services/consensus/store/lot.h"
@@ -95,6 +96,7 @@ struct read_slot {
     bool is_active;
     struct store_reader reader;
     struct store_finder finder;
+    struct store_heads_reader heads;
 };
 
 enum load_phase {

@@ -1,0 +1,86 @@
+/*
+ * prove - this validator's part in a proof (docs/proofs.md): it signs a claim, and for a record it
+ * may add a quorum's certificate.
+ *
+ * `lease_proof` takes "namespace", "resource" and "nonce". `record_proof` takes the arguments of
+ * `event_get`, and "certificate": "small" or "any". Both answer {"signed": a proof with one
+ * signature, "certified": a proof with a certificate}, without epochs. With "content_from": OFFSET,
+ * `record_proof` answers {"size", "piece"} of the bundle or derived event instead.
+ */
+#ifndef APM2_PROVE_H
+#define APM2_PROVE_H
+
+#include "common/platform/ledger/ledger_view.h"
+#include "common/platform/proof/proof.h"
+#include "common/pure/ledger/records.h"
+#include "services/consensus/reads/reads.h"
+
+/* Lease proofs wait while the signer has this many claims, because votes queue behind them. */
+#define PROVE_SIGNING_MAX 4u
+
+/* ---- prove_sign.c ---- */
+
+/* Signs and answers. `own` has the numbers of a lease. Consumes `certified`, which may be NULL. */
+void prove_sign(struct reads *reads, const struct asker *asker, const struct claim *claim,
+                const struct claim_signature *own, json_t *certified);
+
+/* ---- prove_lease.c ---- */
+
+/* The read is current. */
+void prove_lease(struct reads *reads, const struct asker *asker, struct span args);
+
+/* ---- prove_record.c ---- */
+
+struct prove_wish {
+    bool is_content;
+    uint64_t content_from;
+    size_t certificate_bytes; /* the most that its leaves may take; 0: no certificate */
+};
+struct prove_wish prove_wish_of(struct span args);
+
+/* What lookup.c has found. */
+struct prove_target {
+    const struct records *records;    /* at the first of its block */
+    const struct bundle_view *bundle; /* NULL: the record below */
+    struct span space;
+    uint64_t index; /* among the block's records of that namespace */
+};
+/* Answers in any case, perhaps later. It counts as a lookup until then. */
+void prove_record(struct reads *reads, const struct asker *asker, const struct prove_wish *wish,
+                  const struct prove_target *target);
+
+/* ---- between prove_record.c and prove_certificate.c ---- */
+
+struct proving {
+    struct reads *reads;
+    struct asker asker;
+    struct proof proof;
+    struct ledger names; /* the namespaces when the work began */
+    struct buf records;  /* of the claim's namespace, in one block */
+    size_t first, last;  /* the places of the claim's records among those of its block */
+
+    /* The hash chain so far, and the certificate that it becomes. */
+    uint64_t next_seq;
+    struct hash chain;
+    size_t certificate_bytes;
+    struct buf leaves, later;
+    uint64_t header_height, cited_height;
+    uint64_t next_height, asked_height; /* of the blocks in between */
+    struct hash cited_chain;
+    uint8_t path[INCLUSION_STEPS_MAX * INCLUSION_STEP_BYTES];
+    struct buf header, commit;
+};
+
+/* The claim's namespace among the heads; `heads->n` if it did not exist yet. */
+uint32_t proving_place(const struct proving *job, const struct ledger_view_heads *heads);
+/* Takes the block's records of the claim's namespace into `records`. */
+void proving_collect(struct proving *job, struct records *walk);
+/* Appends `records` to the hash chain as the block at this height. */
+void proving_append(struct proving *job, uint64_t height);
+/* Signs the claim, and frees the job. */
+void proving_end(struct proving *job, bool has_certificate);
+
+/* The claim's own block is appended. Calls proving_end. */
+void prove_certificate(struct proving *job);
+
+#endif

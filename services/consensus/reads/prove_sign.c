@@ -1,0 +1,62 @@
+/* The signer signs a claim between its votes. */
+#include "services/consensus/reads/prove.h"
+
+#include <stdlib.h>
+
+#include "common/platform/os/mem.h"
+#include "services/consensus/query/query.h"
+
+struct signing {
+    struct reads *reads;
+    struct asker asker;
+    struct proof proof;
+    json_t *certified;
+};
+
+static void on_signed(void *context, uint64_t ticket, const struct sig *signature)
+{
+    struct signing *signing = context;
+    struct buf body;
+
+    (void)ticket;
+    signing->reads->n_signing--;
+    signing->proof.signatures[0].sig = *signature;
+    buf_init(&body, JSON_BYTES_MAX);
+    enum apm_err err = admin_body(json_pack("{s:o, s:o*}", "signed", proof_to_json(&signing->proof),
+                                            "certified", signing->certified),
+                                  &body);
+    reads_answer(signing->reads, &signing->asker, err, buf_span(&body));
+    buf_release(&body);
+    free(signing);
+}
+
+void prove_sign(struct reads *reads, const struct asker *asker, const struct claim *claim,
+                const struct claim_signature *own, json_t *certified)
+{
+    const struct validator_set *set = core_set(reads->driver->core);
+    struct signing *signing = mem_new(1, sizeof(*signing));
+    struct statement statement = {
+        .size = APPROVAL_STATEMENT_BYTES, .context = signing, .done = on_signed};
+    struct proof *proof = &signing->proof;
+
+    signing->reads = reads;
+    signing->asker = *asker;
+    signing->certified = certified;
+    proof->chain = set->chain;
+    proof->epoch = set->epoch;
+    proof->claim = *claim;
+    proof->signatures[proof->n_signatures++] = *own;
+    memcpy(proof->signatures[0].validator, reads->roster->card.id, sizeof(own->validator));
+    claim_statement(&set->chain, set->epoch, claim, own, statement.bytes);
+    if (reads->driver->view.self == VALIDATOR_NONE) {
+        reads_refuse(reads, asker, APM_ERR_NOT_CURRENT, "this node is not a validator now",
+                     "ask another node");
+    } else if (!statements_ask(reads->statements, &statement)) {
+        reads_refuse(reads, asker, APM_ERR_BUSY, "the signer has no time now", "try again");
+    } else {
+        reads->n_signing++;
+        return;
+    }
+    json_decref(certified);
+    free(signing);
+}
