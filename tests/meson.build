@@ -1,5 +1,6 @@
 subdir('unit')
 subdir('fuzz')
+subdir('proof')
 subdir('sim')
 subdir('exchange')
 subdir('integration')

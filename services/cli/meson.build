@@ -36,6 +36,7 @@ cli_sources = files(
   # One per row of line/commands.def.
   'commands/cmd_capability_delegate.c', 'commands/cmd_capability_grant.c',
   'commands/cmd_capability_list.c', 'commands/cmd_capability_revoke.c',
+  'commands/cmd_proof_get.c', 'commands/cmd_proof_verify.c',
   'commands/cmd_completion.c', 'commands/cmd_config_show.c',
   'commands/cmd_consensus_byzantine_evidence_ack.c',
   'commands/cmd_consensus_byzantine_evidence_export.c',

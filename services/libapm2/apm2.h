@@ -479,6 +479,43 @@ APM2_API uint64_t apm2_watch_silence_ms(struct apm2_watch *watch);
 /* No other thread may be using it. Its calls end with CLOSED. */
 APM2_API void apm2_watch_close(struct apm2_watch **watch);
 
+/* ---- proofs: files that anybody can check with genesis alone ---- */
+
+/* What to prove: the holder of `resource`, or else that `bundle` is final, or else record `seq`. */
+struct apm2_proof_options {
+    size_t size;       /* sizeof(struct apm2_proof_options): later versions append fields */
+    const char *space; /* NULL: the session's. A bundle has its own */
+    const char *resource;
+    const char *nonce;  /* the verifier's, for a resource; NULL: a random one */
+    const char *bundle; /* its id in hex */
+    uint64_t seq;
+    bool with_content;   /* the whole bundle, or the derived event */
+    uint64_t timeout_ms; /* 0: 10 s */
+};
+/* apm2_call_json gives the file's text, which has been verified. Besides a node's refusals, the
+ * errors are NOT_CURRENT (too few validators signed) and UNDECIDED (they did not sign the same). */
+APM2_API bool apm2_call_proof(struct apm2_session *session,
+                              const struct apm2_proof_options *options, struct apm2_call **ret_call,
+                              struct apm2_error_detail *ret_detail);
+/* The same, waiting. Free *ret_text with free(). */
+APM2_API bool apm2_session_proof(struct apm2_session *session,
+                                 const struct apm2_proof_options *options, char **ret_text,
+                                 struct apm2_error_detail *ret_detail);
+
+struct apm2_proof_check {
+    size_t size;      /* sizeof(struct apm2_proof_check) */
+    const void *text; /* the file's bytes */
+    size_t text_size;
+    const char *nonce; /* NULL: any, or none */
+    uint64_t min_epoch;
+};
+/* Uses only the cluster's genesis, and any number of threads may call it at once. True: it is
+ * valid, and *ret_json (NULL is fine) says what is proven, as `apm2 proof verify --json` does; free
+ * it with free(). Otherwise ret_detail->error is the cause, as in "BAD_SIGNATURE". */
+APM2_API bool apm2_proof_verify(const struct apm2_cluster *cluster,
+                                const struct apm2_proof_check *check, char **ret_json,
+                                struct apm2_error_detail *ret_detail);
+
 /* "LEASE_CONFLICT", "the resource is leased to another holder". */
 APM2_API const char *apm2_outcome_name(uint8_t code);
 APM2_API const char *apm2_outcome_text(uint8_t code);

@@ -7,7 +7,7 @@
 #include <sys/types.h>
 
 #include "common/platform/json/event_json.h"
-#include "common/platform/keys/succession.h"
+#include "common/platform/keys/lineage.h"
 #include "common/platform/net/client_listener.h"
 #include "common/pure/base/hlc.h"
 #include "common/pure/wire/wire.h"
@@ -17,6 +17,7 @@ struct apm2_cluster {
     struct genesis *genesis;
     struct membership members;       /* whom clients connect to; only its cards are ever newer */
     struct succession *newest;       /* as far as nodes have told */
+    struct lineage lineage;          /* the epochs of the last proof; n = 0: there was none */
     uint64_t epoch;                  /* of the cards */
     char dir[256];                   /* where they are kept; "": nowhere */
     void *zmq;                       /* context of all clients */

@@ -40,6 +40,13 @@ bool apm2_session_record(struct apm2_session *session, const struct apm2_place *
                   ret_detail);
 }
 
+bool apm2_session_proof(struct apm2_session *session, const struct apm2_proof_options *options,
+                        char **ret_text, struct apm2_error_detail *ret_detail)
+{
+    return finish(call_proof(session, options, CALL_BLOCKING, ret_detail), ret_text, NULL,
+                  ret_detail);
+}
+
 bool apm2_session_apply(struct apm2_session *session, const char *json, uint64_t timeout_ms,
                         struct apm2_error_detail *ret_detail)
 {

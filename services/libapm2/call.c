@@ -5,6 +5,7 @@
 #include "common/platform/os/mem.h"
 #include "common/pure/base/must.h"
 #include "services/libapm2/listing.h"
+#include "services/libapm2/proof_fetch.h"
 
 /* Keeps what the caller may still ask for, and ends all work. */
 static void stop(struct apm2_call *call)
@@ -23,6 +24,7 @@ static void stop(struct apm2_call *call)
     call_read_stop(call);
     take_free(&call->take);
     list_remove(&call->on_subject.link);
+    proof_fetch_free(&call->proof);
     if (call->subject != NULL) {
         call->subject->n_loss_calls -= call->awaits_loss;
         held_unref(call->subject);

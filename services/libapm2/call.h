@@ -45,6 +45,7 @@ struct apm2_call {
     /* What it uses while it is under way, depending on its kind. */
     struct request *request;
     struct take *take;
+    struct proof_fetch *proof;
     struct apm2_held *subject;
     struct task_link on_subject;
     bool awaits_loss;
@@ -90,6 +91,11 @@ struct apm2_call *call_record(struct apm2_session *session, const struct apm2_pl
 /* ---- call_request.c ---- */
 
 struct apm2_call *call_apply(struct apm2_session *session, const char *json, uint64_t timeout_ms,
+                             enum call_mode mode, struct apm2_error_detail *ret_detail);
+
+/* ---- call_proof.c ---- */
+
+struct apm2_call *call_proof(struct apm2_session *session, const struct apm2_proof_options *options,
                              enum call_mode mode, struct apm2_error_detail *ret_detail);
 
 /* ---- call_lease.c ---- */

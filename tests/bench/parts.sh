@@ -16,6 +16,7 @@ leases() {
     "$build/tests/bench/watch" "$seconds" ours "$dir/c/genesis.json" "$dir/c/operator.pem"
     [[ -z $has_etcd ]] || "$build/tests/bench/watch" "$seconds" etcd "$net.$(etcd_leader)"
     end_servers
+    "$build/tests/bench/proofs" "$dir/c/genesis.json" "$dir/c/operator.pem"
     "$build/tests/bench/leases" "$dir/c/genesis.json" "$dir/c/operator.pem" 10000 "$seconds"
 }
 

@@ -5,7 +5,7 @@ fuzz_targets = [
   [core_dep, ['fuzz_safety.c', 'fuzz_intent.c']],
   [replica_dep, ['fuzz_state.c']],
   [platform_dep, ['fuzz_event_json.c', 'fuzz_card.c', 'fuzz_genesis.c', 'fuzz_slot_file.c',
-    'fuzz_key_file.c', 'fuzz_settings.c', 'fuzz_text.c']],
+    'fuzz_key_file.c', 'fuzz_proof.c', 'fuzz_settings.c', 'fuzz_text.c']],
 ]
 # Compiled once for all targets: form.c expands every message, and is the slowest file of the tree.
 fuzz_frame = static_library('fuzz_frame', 'fuzz.c', 'heap.c', 'form.c',

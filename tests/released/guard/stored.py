@@ -167,6 +167,18 @@ def commit_with_stored_keys(cluster):
     expect(cluster.run(*revoke, code=None).returncode != 0, "an invitation is revoked twice")
 
 
+def prove_old_records(cluster):
+    file, genesis = cluster.dir / "proof.json", cluster.dir / "genesis.json"
+    for space in cluster.ask("namespace", "list")["namespaces"]:
+        for seq in {0, space["records"] // 2, space["records"] - 1} if space["records"] else ():
+            where = ["--namespace", space["name"], "--seq", str(seq)]
+            cluster.run("proof", "get", *where, "--content", "--output", file)
+            proven = cluster.ask("proof", "verify", file, "--genesis", genesis)
+            told = cluster.ask("event", "get", *where)
+            found = (proven["record"]["outcome"], proven["content"]["events"][0]["type"])
+            expect(found == (told["outcome"], told["type"]), f"{proven} for {told}")
+
+
 def complete_proposal(cluster):
     """The release collected two of its three approvals."""
     file = cluster.dir / "proposal.json"
@@ -203,6 +215,8 @@ def check_release(report, build, fixture):
             wait_until(
                 lambda: compare(released["cluster"], opening.answers(released["cluster"])), 5
             )
+        with report.check(f"{name}: its records have proofs"):
+            prove_old_records(cluster)
         with report.check(f"{name}: the stored keys commit"):
             commit_with_stored_keys(cluster)
         with report.check(f"{name}: the stored proposal takes effect"):

@@ -5,6 +5,7 @@ from __future__ import annotations
 import contextlib
 import ctypes
 import json
+import operator
 import warnings
 from collections.abc import Iterator
 from typing import Any, Generic, NoReturn, TypeVar
@@ -12,7 +13,7 @@ from typing import Any, Generic, NoReturn, TypeVar
 from . import _values
 from ._errors import Closed, Error
 from ._handles import Call, Held, Link
-from ._library import LeaseOptions, Place, Question, library
+from ._library import LeaseOptions, Place, ProofOptions, Question, library
 from ._trust import Trust
 from ._values import Duration, Path
 
@@ -54,6 +55,23 @@ def lease_options(
         wait_ms=_values.milliseconds(wait, "wait"),
         timeout_ms=0 if timeout is None else _values.timeout_ms(timeout),
     )
+
+
+def lease_proof(resource: str, nonce: str | int | None) -> ProofOptions:
+    return ProofOptions(
+        resource=_values.text(resource, "the resource's name"),
+        nonce=_values.optional_text(str(nonce) if isinstance(nonce, int) else nonce, "nonce"),
+    )
+
+
+def record_proof(seq: int, content: bool) -> ProofOptions:
+    if not 0 <= operator.index(seq) < 2**53:  # ctypes would cut it to 64 bits
+        raise Error("BAD_INPUT", "a record's number is at least 0 and below 2^53")
+    return ProofOptions(seq=seq, with_content=content)
+
+
+def bundle_proof(bundle: str, content: bool) -> ProofOptions:
+    return ProofOptions(bundle=_values.text(bundle, "the bundle's id"), with_content=content)
 
 
 def holder_in(answer: dict[str, Any]) -> str | None:
@@ -134,6 +152,14 @@ class BaseSession:
             if error.name != "NOT_FOUND":
                 raise
         return None
+
+    def _start_proof(
+        self, call: Call, options: ProofOptions, namespace: str | None, timeout: Duration | None
+    ) -> None:
+        options.size = ctypes.sizeof(ProofOptions)
+        options.space = _values.text(self._namespace(namespace), "namespace")
+        options.timeout_ms = _values.timeout_ms(timeout)
+        call.start(self._handle, library.apm2_call_proof, options)
 
     def _start_apply(
         self, call: Call, kind: str, timeout: Duration | None, payload: dict[str, object]

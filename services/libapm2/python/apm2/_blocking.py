@@ -14,7 +14,7 @@ from . import _base, _values, _watch
 from ._base import SESSION_NAMESPACE, BaseLease, BaseSession
 from ._errors import Closed, Error
 from ._handles import Call, Held
-from ._library import LeaseOptions
+from ._library import LeaseOptions, ProofOptions
 from ._loss_watch import LossWatch
 from ._values import Duration, Path
 from ._waiting import wait_for
@@ -279,6 +279,43 @@ class Session(BaseSession):
             self._start_apply(call, kind, timeout, payload)
             wait_for(call)
             call.check()
+
+    def prove_lease(
+        self,
+        resource: str,
+        nonce: str | int | None = None,
+        *,
+        namespace: str | None = None,
+        timeout: Duration | None = 10,
+    ) -> str:
+        """A proof of who holds the resource now, or that nobody does, as the text of its file.
+        `nonce` is the verifier's. apm2_proof.verify checks it, with genesis alone."""
+        return self._prove(_base.lease_proof(resource, nonce), namespace, timeout)
+
+    def prove_record(
+        self,
+        seq: int,
+        *,
+        content: bool = False,
+        namespace: str | None = None,
+        timeout: Duration | None = 10,
+    ) -> str:
+        """A proof that the record is final, with its outcome. `content` adds its whole bundle."""
+        return self._prove(_base.record_proof(seq, content), namespace, timeout)
+
+    def prove_bundle(
+        self, bundle: str, *, content: bool = False, timeout: Duration | None = 10
+    ) -> str:
+        """A proof that the bundle with this id is final, with the outcomes of its events."""
+        return self._prove(_base.bundle_proof(bundle, content), None, timeout)
+
+    def _prove(
+        self, options: ProofOptions, namespace: str | None, timeout: Duration | None
+    ) -> str:
+        with Call(self._link) as call:
+            self._start_proof(call, options, namespace, timeout)
+            wait_for(call)
+            return call.text()
 
     def close(self) -> None:
         """Releases all leases of the session. Other threads that wait in it get an Error."""

@@ -222,6 +222,10 @@ class Call:
         answer: dict[str, Any] = json.loads(self._use(library.apm2_call_json, self.pointer))
         return answer
 
+    def text(self) -> str:
+        self.check()
+        return str(self._use(library.apm2_call_json, self.pointer).decode())
+
     def hand_over(self, held: Held) -> None:
         self.check()
         # This is `held.pointer.value = apm2_call_held(call)` without a step of Python code in the

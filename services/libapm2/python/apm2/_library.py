@@ -71,6 +71,19 @@ class Item(Structure):
     ]
 
 
+class ProofOptions(Structure):
+    _fields_ = [
+        ("size", c_size_t),
+        ("space", c_char_p),
+        ("resource", c_char_p),
+        ("nonce", c_char_p),
+        ("bundle", c_char_p),
+        ("seq", c_uint64),
+        ("with_content", c_bool),
+        ("timeout_ms", c_uint64),
+    ]
+
+
 _SLOT = POINTER(c_void_p)
 _RESULTS = [_SLOT, POINTER(Detail)]
 
@@ -90,6 +103,7 @@ _FUNCTIONS: dict[str, tuple[Any, list[Any]]] = {
     "apm2_call_check": (c_bool, [c_void_p, c_uint64, *_RESULTS]),
     "apm2_call_release": (c_bool, [_SLOT, c_uint64, *_RESULTS]),
     "apm2_call_loss": (c_bool, [c_void_p, *_RESULTS]),
+    "apm2_call_proof": (c_bool, [c_void_p, POINTER(ProofOptions), *_RESULTS]),
     "apm2_call_is_done": (c_bool, [c_void_p]),
     "apm2_call_wait": (c_bool, [c_void_p, c_uint64]),
     "apm2_call_result": (c_bool, [c_void_p, POINTER(Detail)]),

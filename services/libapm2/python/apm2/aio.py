@@ -23,7 +23,7 @@ from . import _base, _values, _waiting, _watch
 from ._base import BaseLease, BaseSession
 from ._errors import Closed, Error
 from ._handles import Call, Closing, Held
-from ._library import LeaseOptions
+from ._library import LeaseOptions, ProofOptions
 from ._values import Duration, Path
 
 __all__ = ["Election", "Error", "Lease", "LeaseRequest", "Session", "Watch", "connect", "lease"]
@@ -354,6 +354,42 @@ class Session(BaseSession, _AsyncOnly):
             self._start_apply(call, kind, timeout, payload)
             await _wait_for(call)
             call.check()
+
+    async def prove_lease(
+        self,
+        resource: str,
+        nonce: str | int | None = None,
+        *,
+        namespace: str | None = None,
+        timeout: Duration | None = 10,
+    ) -> str:
+        """See apm2.Session.prove_lease."""
+        return await self._prove(_base.lease_proof(resource, nonce), namespace, timeout)
+
+    async def prove_record(
+        self,
+        seq: int,
+        *,
+        content: bool = False,
+        namespace: str | None = None,
+        timeout: Duration | None = 10,
+    ) -> str:
+        """See apm2.Session.prove_record."""
+        return await self._prove(_base.record_proof(seq, content), namespace, timeout)
+
+    async def prove_bundle(
+        self, bundle: str, *, content: bool = False, timeout: Duration | None = 10
+    ) -> str:
+        """See apm2.Session.prove_bundle."""
+        return await self._prove(_base.bundle_proof(bundle, content), None, timeout)
+
+    async def _prove(
+        self, options: ProofOptions, namespace: str | None, timeout: Duration | None
+    ) -> str:
+        with Call(self._link) as call:
+            self._start_proof(call, options, namespace, timeout)
+            await _wait_for(call)
+            return call.text()
 
     async def close(self) -> None:
         """Releases all leases of the session. Tasks that wait in it get an Error."""

@@ -1,0 +1,138 @@
+#include <limits.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+#include "common/platform/os/file.h"
+#include "common/platform/os/new_file.h"
+#include "common/platform/proof/proof.h"
+#include "services/cli/cluster/read_session.h"
+#include "services/cli/cluster/session_key.h"
+#include "services/cli/line/parse_value.h"
+#include "services/cli/output/output_json.h"
+#include "services/cli/output/output_text.h"
+#include "services/cli/submit/submitter.h"
+
+#define PROOF_TIMEOUT_MS 10000u
+
+static enum apm_err read_options(const struct invocation *invocation,
+                                 struct apm2_proof_options *options, struct command_error *error)
+{
+    bool is_lease = has_option(invocation, OPTION_lease);
+
+    *options = (struct apm2_proof_options){
+        .size = sizeof(*options),
+        .space = invocation->option[OPTION_namespace],
+        .resource = invocation->option[OPTION_lease],
+        .nonce = invocation->option[OPTION_nonce],
+        .bundle = invocation->n_args > 0 ? invocation->args[0] : NULL,
+        .with_content = has_option(invocation, OPTION_content),
+    };
+    if (invocation->n_args + is_lease + has_option(invocation, OPTION_seq) != 1)
+        return command_fail(error, APM_ERR_USAGE,
+                            "name one thing to prove: a BUNDLE, --seq N or --lease RESOURCE");
+    if (!is_lease && options->nonce != NULL)
+        return command_fail(error, APM_ERR_USAGE,
+                            "--nonce goes with --lease: a record stays final, so its proof needs "
+                            "none");
+    if (is_lease && options->with_content)
+        return command_fail(error, APM_ERR_USAGE, "--content goes with --seq or a BUNDLE");
+    enum apm_err err = parse_u64(invocation, OPTION_seq, (struct bounds){0, PROOF_NUMBER_MAX},
+                                 &options->seq, error);
+    return err == APM_OK ? parse_timeout(invocation, PROOF_TIMEOUT_MS, &options->timeout_ms, error)
+                         : err;
+}
+
+/* --node only says where to begin: a proof always takes several validators' signatures. */
+static enum apm_err open_session(const struct invocation *invocation,
+                                 struct read_session *ret_session, struct command_error *error)
+{
+    const char *path = invocation->option[OPTION_key];
+    struct apm2_key *key = NULL;
+    struct apm2_error_detail why;
+    struct cluster cluster;
+
+    if (cluster_open(invocation, &cluster, error) != APM_OK)
+        return error->err;
+    if (path == NULL && cluster.actor_key[0] == 0)
+        return command_fail(error, APM_ERR_USAGE,
+                            "the validators sign only for an actor: name its key with --key PEM");
+    if (!session_key_read(path != NULL ? path : cluster.actor_key, &key, &why))
+        return command_fail_detail(error, &why);
+    enum apm_err err = read_session_open(invocation, &cluster, key, ret_session, error);
+    apm2_key_close(&key);
+    return err;
+}
+
+/* An earlier proof is replaced, as a lease's often is. No other file is. */
+static bool holds_proof(const char *path)
+{
+    struct buf text = {0};
+    bool is_read = file_read(path, PROOF_FILE_BYTES_MAX, &text) == APM_OK;
+    bool is_proof =
+        is_read && (text.size == 0 || strstr(buf_str(&text), "\"" PROOF_FORMAT "\"") != NULL);
+
+    buf_release(&text);
+    return is_proof;
+}
+
+static enum apm_err save(const char *path, const char *text, struct command_error *error)
+{
+    const struct span bytes = span_of(text, strlen(text));
+    char target[PATH_MAX];
+    enum apm_err err = new_file_target(path, target);
+
+    if (err == APM_OK)
+        err = (holds_proof(target) ? new_file_replace : new_file_write)(target, bytes, 0644);
+    if (err == APM_ERR_BUSY || err == APM_ERR_BAD_INPUT) {
+        (void)command_fail(error, APM_ERR_BAD_INPUT,
+                           "%s: exists already and is not a proof; it was left as it is", path);
+        command_hint(error, "name another file, or leave --output out to print the proof");
+        return error->err;
+    }
+    return err == APM_OK ? err : command_fail(error, err, "%s: %s", path, file_write_err_text(err));
+}
+
+static enum apm_err deliver(const struct invocation *invocation, const struct apm2_cluster *chain,
+                            const char *text, struct command_error *error)
+{
+    const char *path = invocation->option[OPTION_output];
+    const struct apm2_proof_check check = {
+        .size = sizeof(check), .text = text, .text_size = strlen(text)};
+    struct apm2_error_detail why;
+    char *result = NULL;
+
+    if (path == NULL || strcmp(path, "-") == 0) {
+        (void)fputs(text, stdout);
+        return APM_OK;
+    }
+    if (!apm2_proof_verify(chain, &check, &result, &why))
+        return command_fail_detail(error, &why);
+    json_t *json = json_loads(result, 0, NULL);
+    enum apm_err err = save(path, text, error);
+    if (err == APM_OK && say_is_json(invocation))
+        output_json(json);
+    else if (err == APM_OK)
+        (void)printf("%s\n", json_text(json, "sentence"));
+    json_decref(json);
+    free(result);
+    return err;
+}
+
+int cmd_proof_get(const struct invocation *invocation)
+{
+    struct command_error error = {0};
+    struct apm2_proof_options options;
+    struct read_session session = {.session = NULL};
+    struct apm2_error_detail why;
+    char *text = NULL;
+
+    if (read_options(invocation, &options, &error) != APM_OK ||
+        open_session(invocation, &session, &error) != APM_OK)
+        return say_error(invocation, &error);
+    enum apm_err err = apm2_session_proof(session.session, &options, &text, &why)
+                           ? deliver(invocation, session.chain, text, &error)
+                           : command_fail_detail(&error, &why);
+    free(text);
+    read_session_close(&session);
+    return err == APM_OK ? 0 : say_error(invocation, &error);
+}

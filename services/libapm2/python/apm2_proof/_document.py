@@ -1,0 +1,150 @@
+"""The form of a proof's file: every member is known, and each value has one spelling."""
+
+import base64
+import itertools
+import re
+from collections.abc import Callable
+from typing import Any
+
+from . import _text
+from ._outcomes import CODES
+from ._verdicts import NotValid
+
+FORMAT = "apm2-proof/1"
+FILE_BYTES_MAX = 16 * 2**20
+STATES = ("free", "held", "ending")
+
+_TIME_MAX_MS = 253402300799999
+_EVENTS_MAX = 1000
+_HASHES_BYTES_MAX = 320 * 1024
+
+Check = Callable[[Any], bool]
+Object = dict[str, Any]
+
+
+def _number(limit: int = _text.NUMBER_MAX) -> Check:
+    return lambda value: type(value) is int and 0 <= value <= limit
+
+
+def _matching(pattern: str) -> Check:
+    return lambda value: isinstance(value, str) and re.fullmatch(pattern, value) is not None
+
+
+def _word(limit: int) -> Check:
+    return _matching(f"[!-~]{{1,{limit}}}")
+
+
+def _blob(limit: int, least: int = 0) -> Check:
+    def check(value: Any) -> bool:
+        try:
+            data = base64.b64decode(value)
+        except (TypeError, ValueError):
+            return False
+        return least <= len(data) <= limit and base64.b64encode(data).decode() == value
+
+    return check
+
+
+def outcomes_of(text: str) -> list[str]:
+    """One for each event."""
+    runs = (run.split(" ") for run in text.split(", "))
+    return [name for count, name in runs for _ in range(int(count))]
+
+
+def _are_outcomes(value: Any) -> bool:
+    if not isinstance(value, str) or value.count(",") >= _EVENTS_MAX:
+        return False
+    if not all(map(_matching("([1-9][0-9]{0,2}|1000) [A-Z0-9_]+"), value.split(", "))):
+        return False
+    names = outcomes_of(value)
+    n_runs = len(list(itertools.groupby(names)))
+    return len(names) <= _EVENTS_MAX and n_runs == value.count(",") + 1 and set(names) <= set(CODES)
+
+
+def _are_epochs(value: Any) -> bool:
+    is_hex = _matching("[0-9a-f]+")
+    return isinstance(value, list) and all(is_hex(one) and len(one) % 2 == 0 for one in value)
+
+
+def _is_object(value: Any) -> bool:
+    return isinstance(value, dict)
+
+
+_HASH = _matching("[0-9a-f]{64}")
+_TIME = _number(_TIME_MAX_MS)
+
+_CLAIMS: dict[str, dict[str, Check]] = {
+    "lease": {"resource": _word(256), "nonce": _word(128), "state": STATES.__contains__},
+    "record": {
+        "seq": _number(),
+        "height": _number(),
+        "subject": _HASH,
+        "position": _number(_EVENTS_MAX - 1),
+        "outcome": tuple(CODES).__contains__,
+    },
+    "bundle": {"id": _HASH, "first_seq": _number(), "height": _number(), "outcomes": _are_outcomes},
+}
+_HOLDER = {"holder": _word(128), "lease_id": _HASH, "token": _number(), "issued_ms": _TIME}
+_CERTIFICATE = {
+    "chain_before": _HASH,
+    "first_seq": _number(),
+    "leaves": _blob(_HASHES_BYTES_MAX),
+    "later": _blob(_HASHES_BYTES_MAX),
+    "n_records": _number(),
+    "tree_root": _HASH,
+    "path": _blob(6 * 33),
+    "authority_root": _HASH,
+    "header": _blob(512),
+    "commit": _blob(8192),
+}
+
+
+def _check(value: Any, name: str, members: dict[str, Check]) -> None:
+    for member, is_good in members.items():
+        if not isinstance(value, dict) or member not in value or not is_good(value[member]):
+            raise NotValid("MALFORMED", f'"{member}" of {name} is missing or has another form')
+    if len(value) != len(members):
+        raise NotValid("MALFORMED", f"{name} has a member that does not belong there")
+
+
+def kind_of(proof: Object) -> str:
+    return next((kind for kind in _CLAIMS if kind in proof), "bundle")
+
+
+def _check_members(proof: Object) -> None:
+    kind = kind_of(proof)
+    members = {"format": FORMAT.__eq__, "chain": _HASH, "epoch": _number(), kind: _is_object}
+    if kind != "lease" and "certificate" in proof:
+        members["certificate"] = _is_object
+    else:
+        members["signatures"] = lambda value: isinstance(value, list) and len(value) <= 64
+    if kind != "lease" and "content" in proof:
+        members["content"] = _blob(2**20, 1)
+    _check(proof, "the proof", {**members, "epochs": _are_epochs})
+
+    has_holder = kind == "lease" and proof[kind].get("state") != "free"
+    claim = {"namespace": _word(64), **_CLAIMS[kind], **(_HOLDER if has_holder else {})}
+    _check(proof[kind], "the claim", claim)
+    if "certificate" in proof:
+        _check(proof["certificate"], "the certificate", _CERTIFICATE)
+    own = {"validator": _word(64), "signature": _blob(64, 64)}
+    own |= {"height": _number(), "time_ms": _TIME} if kind == "lease" else {}
+    own |= {"expires_ms": _TIME} if has_holder else {}
+    for signature in proof.get("signatures", []):
+        _check(signature, "a signature", own)
+
+
+def read(data: bytes | str) -> Object:
+    if len(data) > FILE_BYTES_MAX:
+        raise NotValid("MALFORMED", "it has more than 16 MiB")
+    try:
+        proof = _text.parse(data)
+    except ValueError as error:
+        raise NotValid("MALFORMED", str(error)) from None
+    if not isinstance(proof, dict) or proof.get("format") != FORMAT:
+        raise NotValid(
+            "MALFORMED",
+            f'its "format" is not {FORMAT}: it is no proof, or needs a newer verifier',
+        )
+    _check_members(proof)
+    return proof

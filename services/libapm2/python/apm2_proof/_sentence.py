@@ -1,0 +1,86 @@
+"""The sentence that says what a valid proof proves."""
+
+import datetime
+import json
+
+from ._document import Object, outcomes_of
+from ._epochs import Epoch
+
+_QUOTED_BYTES_MAX = 600
+
+
+def _time(ms: int) -> str:
+    moment = datetime.datetime(1970, 1, 1) + datetime.timedelta(milliseconds=ms)
+    return moment.isoformat(timespec="milliseconds") + "Z"
+
+
+def _lease(lease: Object) -> str:
+    text = f"the resource {lease['resource']} in namespace {lease['namespace']} "
+    if lease["state"] == "free":
+        text += "had no holder"
+    else:
+        is_held = lease["state"] == "held"
+        text += "was held by" if is_held else "was still blocked by the expired lease of"
+        text += f" {lease['holder']} with token {lease['token']}"
+    text += f" at some time from {_time(lease['earliest_ms'])} to {_time(lease['latest_ms'])}"
+    if lease["state"] == "held":
+        text += f", due to expire no earlier than {_time(lease['expires_ms'])}"
+    return text
+
+
+def _event(content: Object) -> str:
+    event = content["events"][0]
+    words = ["the event" if "actor" in content else "the derived event"]
+    if "type" in event:
+        words.append(event["type"])
+    if "payload" in event:
+        payload = json.dumps(event["payload"], separators=(",", ":"))
+        words += [payload] if len(payload) <= _QUOTED_BYTES_MAX else []
+    if "actor" in content:
+        words.append(f"by actor {content['actor']}")
+    return " ".join(words)
+
+
+def _record(record: Object, content: Object | None) -> str:
+    what = f"with subject {record['subject']} and position {record['position']}"
+    return (
+        f"record {record['seq']} of namespace {record['namespace']}, "
+        f"{what if content is None else _event(content)}, "
+        f"is final at height {record['height']} with the outcome {record['outcome']}"
+    )
+
+
+def _bundle(bundle: Object, content: Object | None) -> str:
+    outcomes = bundle["outcomes"]
+    if len(outcomes) > _QUOTED_BYTES_MAX:
+        names = outcomes_of(outcomes)
+        n_applied = names.count("APPLIED")
+        outcomes = f"{n_applied} APPLIED and {len(names) - n_applied} rejected"
+    actor = "" if content is None else f" by actor {content['actor']}"
+    return (
+        f"bundle {bundle['id']}{actor} is final in namespace {bundle['namespace']} "
+        f"at height {bundle['height']} with the outcomes {outcomes}"
+    )
+
+
+def _evidence(report: Object, epoch: Epoch) -> str:
+    text = "as certified by a quorum"
+    if "signers" in report:
+        *others, last = report["signers"]
+        nonce = f" for nonce {report['lease']['nonce']}" if "lease" in report else ""
+        text = f"as signed{nonce} by {', '.join(others)}{' and ' if others else ''}{last}"
+    plural = "s" if len(epoch.keys) > 1 else ""
+    text += f" of the {len(epoch.keys)} validator{plural} of epoch {epoch.number}"
+    if epoch.recovered_height is not None:
+        text += f", after a recovery by T0 at height {epoch.recovered_height}"
+    return text
+
+
+def sentence(report: Object, epoch: Epoch) -> str:
+    if "lease" in report:
+        claim = _lease(report["lease"])
+    elif "record" in report:
+        claim = _record(report["record"], report.get("content"))
+    else:
+        claim = _bundle(report["bundle"], report.get("content"))
+    return f"valid: {claim}, {_evidence(report, epoch)}"
