@@ -243,6 +243,25 @@ tests:
           - {labels: 'ALERTS{alertname="Apm2MetricsAbsent", alertstate="firing", cluster="c", severity="critical"}', value: 1}
           - {labels: 'ALERTS{alertname="Apm2Watchdog", alertstate="firing", severity="none"}', value: 1}
 
+  # a: block time an hour ahead, and n1's clock an hour back. b: one node alone says so, and a
+  # small step.
+  - interval: 15s
+    input_series:
+      - {series: 'apm2_block_time_ahead_seconds{cluster="a", instance="n1"}', values: '3600x40'}
+      - {series: 'apm2_block_time_ahead_seconds{cluster="a", instance="n2"}', values: '3600x40'}
+      - {series: 'apm2_block_time_ahead_seconds{cluster="a", instance="n3"}', values: '0x40'}
+      - {series: 'apm2_block_time_ahead_seconds{cluster="b", instance="n1"}', values: '3600x40'}
+      - {series: 'apm2_block_time_ahead_seconds{cluster="b", instance="n2"}', values: '1x40'}
+      - {series: 'apm2_block_time_ahead_seconds{cluster="b", instance="n3"}', values: '0x40'}
+      - {series: 'apm2_clock_step_seconds{cluster="a", node_id="n1"}', values: '-3600x40'}
+      - {series: 'apm2_clock_step_seconds{cluster="b", node_id="n1"}', values: '30x40'}
+    promql_expr_test:
+      - expr: ALERTS{alertname=~"Apm2BlockTimeAhead|Apm2ClockStepped", alertstate="firing"}
+        eval_time: 5m
+        exp_samples:
+          - {labels: 'ALERTS{alertname="Apm2BlockTimeAhead", alertstate="firing", cluster="a", severity="critical"}', value: 1}
+          - {labels: 'ALERTS{alertname="Apm2ClockStepped", alertstate="firing", cluster="a", node_id="n1", severity="critical"}', value: 1}
+
   # 1.9 GiB and 31 MiB are too little, 2.1 GiB are enough, and so is room that came back.
   - interval: 1m
     input_series:

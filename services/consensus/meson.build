@@ -2,6 +2,7 @@ core_sources = files(
   'core/core.c', 'core/emit.c', 'core/snapshot.c', 'core/chain.c', 'core/commit.c',
   'core/certificate.c', 'core/judge.c', 'core/vote.c', 'core/vote_set.c', 'core/propose.c', 'core/handoff.c', 'core/renew.c',
   'core/pacemaker.c', 'core/heartbeat.c', 'core/admission.c', 'core/epoch.c', 'core/epoch_enter.c',
+  'core/block_time.c', 'core/steady_clock.c',
   # What the signer child shares.
   'core/safety.c', 'core/safety_codec.c', 'core/safety_start.c', 'core/safety_step.c',
 )
@@ -16,6 +17,7 @@ authority_sources = files(
   'authority/lease_queue.c', 'authority/lease_wait.c', 'authority/place_share.c',
   'authority/queue_query.c',
   'authority/row_walk.c', 'authority/rows.c', 'authority/undo_log.c',
+  'authority/rewind.c',
   'authority/lease_time.c', 'authority/payer.c', 'authority/share.c',
   'authority/derived.c', 'authority/table.c',
   'authority/fill.c', 'authority/layout.c', 'authority/limit.c', 'authority/names.c',
@@ -79,6 +81,7 @@ consensus_parts = files(
   'catchup/offer.c', 'catchup/sync.c',
   'status/blocks.c', 'status/gauges.c', 'status/health.c', 'status/notes.c', 'status/notices.c', 'status/roots.c',
   'status/status.c', 'status/trace.c', 'status/vote_strip.c', 'status/votes.c', 'status/why.c',
+  'status/clocks.c',
   'invitations/invitations.c', 'invitations/inviting.c',
 )
 consensus_node = static_library('consensus_node', consensus_parts,
@@ -97,5 +100,6 @@ apm2_consensus = executable('apm2-consensus',
   'handlers/on_range.c', 'handlers/on_range_request.c', 'handlers/on_rank_answer.c',
   'handlers/on_rank_query.c', 'handlers/on_timeout.c', 'handlers/on_transfer.c',
   'handlers/on_state_report.c',
+  'handlers/on_wall_clock.c',
   'handlers/on_vote.c', 'handlers/peer_frames.c', 'handlers/queries.c',
   include_directories: root_inc, dependencies: node_dep, install: true)

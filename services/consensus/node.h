@@ -159,6 +159,9 @@ CONSENSUS_MESSAGES(NODE_HANDLER)
     X(states, status)                                                                              \
     X(verified, status)                                                                            \
     X(roots, status)                                                                               \
+    X(block_time, status)                                                                          \
+    X(made_ahead, status)                                                                          \
+    X(accept_clock, status)                                                                        \
     X(transfer, status)                                                                            \
     X(invite, inviter)                                                                             \
     X(invited, inviter)                                                                            \

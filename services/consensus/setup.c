@@ -154,6 +154,7 @@ static void configure_core(struct node *node)
     config.time_ahead_max_ms = node->roster.genesis->parameters.time_ahead_max_ms;
     config.time_behind_max_ms = node->roster.genesis->parameters.time_behind_max_ms;
     driver_configure(&node->driver, &config);
+    node->driver.clock.wait_max_ms = conf_ms(conf, SETTING_clock_step_wait);
 }
 
 static uint64_t random_u64(void)

@@ -510,6 +510,8 @@ static void on_loaded(void *context)
     config.set.t0 = *authority_t0(replica_authority(node->replica));
     config.set.rules = authority_parameters(replica_authority(node->replica))->rules_version;
     core_init(node->driver.core, &config, record, &node->loaded.tip, &executed);
+    if (authority_rewinds(replica_authority(node->replica)))
+        core_restore_rewind(node->driver.core);
     config.epoch_proof = NULL;
     driver_configure(&node->driver, &config);
     seating_enter(&node->epochs, epoch);

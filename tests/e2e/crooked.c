@@ -17,6 +17,7 @@
  *   toil      its last vote again, a thousand times with each heartbeat
  *   forge     something is wrong with each proposal, under a good signature
  *   flaw      one signature is wrong in the certificate that each proposal cites
+ *   backdate  each proposal is dated five seconds earlier, under a good signature
  *   censor    its blocks are empty, and hand the lead to itself
  *   twins     the same, but one validator gets the true one's twin, and the others the true one
  *   grant     clients whose lease is refused or over hear that it is theirs, with a high token
@@ -189,6 +190,8 @@ static bool send_forged(const struct wire_proposal *own, void *socket, int flags
 
     if (plays("censor"))
         size = crooked_empty(node, own, lie);
+    else if (plays("backdate"))
+        size = crooked_time(node, own, lie);
     else if (plays("flaw"))
         size = crooked_certificate(node, own, lie);
     else if (plays("forge") || (plays("twins") && socket == crooked.victim))

@@ -8,6 +8,7 @@
 #include "common/pure/merkle/merkle.h"
 
 #define HOUR_MS 3600000u
+#define BACKDATED_MS 5000u
 
 /* The seed stands at the end of the key file's one record. */
 static bool read_seed(const char *node, uint8_t ret_seed[crypto_sign_SEEDBYTES])
@@ -111,6 +112,18 @@ size_t crooked_empty(const char *node, const struct wire_proposal *own,
     header.payload_root = merkle_root_of_hashes(NULL, 0);
     header.handoff = header.author + 1;
     return sign(node, &lie, &header, span_of(NULL, 0), out);
+}
+
+size_t crooked_time(const char *node, const struct wire_proposal *own,
+                    uint8_t out[CROOKED_BYTES_MAX])
+{
+    struct wire_proposal lie = *own;
+    struct wire_header header;
+
+    if (wire_decode_as(WIRE_header, own->header, &header) != WIRE_OK)
+        return 0;
+    header.time_ms -= BACKDATED_MS;
+    return sign(node, &lie, &header, own->bundles, out);
 }
 
 size_t crooked_certificate(const char *node, const struct wire_proposal *own,

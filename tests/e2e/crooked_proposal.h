@@ -22,6 +22,10 @@ size_t crooked_proposal(const char *node, unsigned way, const struct wire_propos
 size_t crooked_empty(const char *node, const struct wire_proposal *own,
                      uint8_t out[CROOKED_BYTES_MAX]);
 
+/* The same block, five seconds earlier. */
+size_t crooked_time(const char *node, const struct wire_proposal *own,
+                    uint8_t out[CROOKED_BYTES_MAX]);
+
 /* The same block on a certificate of which one signature is wrong. 0 also if nobody signed it. */
 size_t crooked_certificate(const char *node, const struct wire_proposal *own,
                            uint8_t out[CROOKED_BYTES_MAX]);

@@ -141,7 +141,7 @@ publish() {
 # tests/e2e/with-cluster has loaded trouble.c into the nodes.
 trouble() {
     local bytes
-    printf -v bytes '%08x' $(($3 & 0xffffffff))
+    printf -v bytes '%08x' $((($2 == 1 ? $3 / 1000 : $3) & 0xffffffff))
     printf '%b' "\\x${bytes:6:2}\\x${bytes:4:2}\\x${bytes:2:2}\\x${bytes:0:2}" |
         dd of="$E2E_DIR/trouble" bs=4 seek=$((${1#n} * 2 + $2)) conv=notrunc status=none
 }

@@ -3,8 +3,8 @@
  *
  * Loaded into every process of a development cluster (LD_PRELOAD). It finds its node in the command
  * line, .../nI/..., and maps the file that TROUBLE names: a pair of 32-bit numbers for each node,
- * first what each sync to disk takes longer, then how far the clock is off, both in milliseconds.
- * The pair before them is for a node that has a host of its own. tests/e2e/lib.sh and
+ * first the milliseconds that each sync to disk takes longer, then the seconds that the clock is
+ * off. The pair before them is for a node that has a host of its own. tests/e2e/lib.sh and
  * tests/accept write them while the cluster runs.
  */
 #include <dlfcn.h>
@@ -21,7 +21,7 @@
 #define EXPORT __attribute__((visibility("default")))
 
 struct trouble {
-    int32_t sync_ms, clock_ms;
+    int32_t sync_ms, clock_s;
 };
 
 /* Of this process's node; without one, nothing is wrong. */
@@ -91,6 +91,6 @@ EXPORT int clock_gettime(clockid_t clock, struct timespec *ret_time)
         real = (int (*)(clockid_t, struct timespec *))dlsym(RTLD_NEXT, "clock_gettime");
     int failed = real(clock, ret_time);
     if (failed == 0 && clock == CLOCK_REALTIME)
-        ret_time->tv_sec += trouble->clock_ms / 1000;
+        ret_time->tv_sec += trouble->clock_s;
     return failed;
 }

@@ -3,6 +3,7 @@ sim_sources = files(
   'sim.c', 'checkers/check_accuse.c', 'checkers/check_block.c', 'checkers/check_bounded.c',
   'checkers/check_cert.c', 'checkers/check_chain.c', 'checkers/check_cut.c',
   'checkers/check_epoch.c', 'checkers/check_lease.c', 'checkers/check_queue.c', 'checkers/check_sign.c',
+  'checkers/check_clock.c', 'plans/plan_clocks.c', 'world/clocks.c',
   'faults/forge.c', 'faults/liar.c',
   'faults/mutate.c', 'faults/strike.c', 'faults/strike_text.c', 'faults/withhold.c',
   'plans/idle.c', 'plans/plan.c', 'plans/plan_draw.c', 'plans/plan_text.c', 'plans/report.c',
@@ -33,6 +34,7 @@ test('sim scenarios', sim, suite: 'sim', timeout: 120,
     'scenarios/request_above_a_recovery.txt', 'scenarios/resends.txt', 'scenarios/restart_in_a_later_term.txt',
     'scenarios/restored_file.txt', 'scenarios/root_proven_by_a_descendant.txt',
     'scenarios/slow_disks.txt', 'scenarios/slow_links.txt', 'scenarios/two_changes.txt',
+    'scenarios/leader_starts_behind.txt', 'scenarios/rewinding_block_time.txt',
     'scenarios/two_first_blocks.txt', 'scenarios/two_proposals.txt', 'scenarios/validator_back_alone.txt',
     'scenarios/vote_in_vain.txt', 'scenarios/votes_ahead.txt', 'scenarios/waking_the_muted.txt', 'scenarios/wrong_state.txt'))
 test('sim transcripts', files('transcripts'), args: sim, suite: 'sim', timeout: 120)

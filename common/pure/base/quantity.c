@@ -1,5 +1,7 @@
 #include "common/pure/base/quantity.h"
 
+#include <stdio.h>
+
 #include "common/pure/base/text.h"
 
 #define SECOND UINT64_C(1000)
@@ -191,4 +193,17 @@ const char *quantity_flaw(const char *text, const struct unit *units)
     uint64_t ignored;
 
     return texts[read_sum(text, units, &ignored)];
+}
+
+struct duration_text duration_roughly(uint64_t ms)
+{
+    static const struct unit units[] = {{"days", DAY}, {"h", HOUR}, {"min", MINUTE}, {"s", SECOND}};
+    const struct unit *unit = units;
+    struct duration_text rough;
+
+    while (unit->factor > SECOND && ms / unit->factor < 2)
+        unit++;
+    uint64_t n = ms / unit->factor + (ms % unit->factor >= unit->factor / 2);
+    (void)snprintf(rough.text, sizeof(rough.text), "%llu %s", (unsigned long long)n, unit->name);
+    return rough;
 }

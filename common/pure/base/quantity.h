@@ -29,6 +29,12 @@ bool quantity_read(const char *text, const struct unit *units, uint64_t *ret_val
  * there is no more to say than which forms are allowed. */
 const char *quantity_flaw(const char *text, const struct unit *units);
 
+/* For people, rounded to one unit: "45 s", "12 min", "3 h", "365 days". */
+struct duration_text {
+    char text[32];
+};
+struct duration_text duration_roughly(uint64_t ms);
+
 #define QUANTITY_DURATION_FORMS "200ms, 1.5s, 5m or 1h30m"
 #define QUANTITY_SIZE_FORMS "4096B, 512KiB, 64MiB or 1.5GiB"
 

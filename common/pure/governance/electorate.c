@@ -16,7 +16,7 @@ struct support electorate_count(const struct electorate *electorate, enum event_
         support.t0 = approvals_count(approvals, t0->keys, t0->n);
         support.t0_needed = t0->threshold;
     }
-    if (electorate->is_about_rules || validators_may_approve(type)) {
+    if (electorate->is_about_rules || electorate->is_rewind || validators_may_approve(type)) {
         support.validators =
             approvals_count(approvals, electorate->validators, electorate->n_validators);
         support.validators_needed = quorum_size(electorate->n_validators);

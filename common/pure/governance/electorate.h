@@ -2,9 +2,9 @@
  * electorate - who may approve a change, and how many of them it takes.
  *
  * Pure. T0 may approve everything. A quorum of the validators may remove one of them, replace its
- * key and reinstate it; who is new, and T0 itself, are for T0 alone to decide. New rules are for
- * the validators alone: by approving they say that their programs know them (EPOCH 8). Approvals of
- * the two kinds are not added up: either is enough by itself.
+ * key, reinstate it, and bring block time back; who is new, and T0 itself, are for T0 alone to
+ * decide. New rules are for the validators alone: by approving they say that their programs know
+ * them (EPOCH 8). Approvals of the two kinds are not added up: either is enough by itself.
  */
 #ifndef APM2_ELECTORATE_H
 #define APM2_ELECTORATE_H
@@ -18,6 +18,7 @@ struct electorate {
     uint32_t n_validators;
     const struct t0_set *next; /* that the change names; NULL: it names none */
     bool is_about_rules;
+    bool is_rewind;
 };
 
 /* Approvals so far, and how many each kind needs. */

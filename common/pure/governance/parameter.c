@@ -61,6 +61,11 @@ bool parameter_clock(struct span assignment, struct clock_choice *ret_choice)
     return ret_choice->is_wall || is_clock(assignment, "=hlc", ret_choice);
 }
 
+bool parameter_is_rewind(struct span assignment)
+{
+    return span_eq(assignment, span_of(PARAMETER_REWIND, sizeof(PARAMETER_REWIND) - 1));
+}
+
 uint64_t parameter_rules(struct span assignment)
 {
     struct changeable_parameters parameters = {.rules_version = 0};

@@ -40,6 +40,10 @@ struct clock_choice {
 /* "clock.NAMESPACE=hlc" or "=wall". False: neither. */
 bool parameter_clock(struct span assignment, struct clock_choice *ret_choice);
 
+/* The assignment that brings block time back to the validators' clocks (CLOCK 6). */
+#define PARAMETER_REWIND "clock=resume"
+bool parameter_is_rewind(struct span assignment);
+
 /* The version that it names; 0: it is about something else. */
 uint64_t parameter_rules(struct span assignment);
 

@@ -22,6 +22,9 @@
 /* From these rules on T0 can raise the limits of the state (limit.h). */
 #define RULES_LIMITS 3u
 
+/* From these rules on a proposal has to be fresh, and block time can go back (CLOCK 5, CLOCK 6). */
+#define RULES_TIME 3u
+
 extern const uint64_t rules_known;
 
 #endif

@@ -104,7 +104,9 @@ struct facts {
     uint64_t committed_ms;   /* age of the last commit */
     uint64_t lacking_ms;     /* a certified block is missing, and nobody has more; 0: none is */
     uint64_t stall_ms;       /* stall_timeout */
-    uint64_t chain_ahead_ms; /* the last block's time, of this node's clock */
+    uint64_t chain_ahead_ms; /* the last block's time, of the validators' clocks */
+    int64_t clock_step_ms;   /* of this node's clock, which it distrusts; 0: there is none */
+    uint64_t clock_wait_ms;  /* for so much longer */
 
     /* The last minutes. */
     uint64_t n_committed, n_rejected, n_late; /* proposals, of 5 minutes */

@@ -3,6 +3,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 
+#include "common/pure/base/quantity.h"
 #include "common/pure/cert/cert.h"
 
 #define WORD(level) [LEVEL_##level]
@@ -17,9 +18,6 @@
 /* Blocks may be timed 5 s ahead of a validator's clock (VOTE 6); one second is trouble to come. */
 #define CLOCK_DEGRADED_MS 1000
 #define CLOCK_CRITICAL_MS 5000
-
-/* Beyond what VOTE 6 allows any leader. */
-#define CHAIN_AHEAD_MS 6000u
 
 /* A node may lack as many blocks as its peers may have in flight. */
 #define BEHIND_BLOCKS CHAIN_WINDOW
@@ -92,16 +90,35 @@ static void judge_clocks(const struct facts *facts, struct verdict *verdict)
     }
 }
 
-/* Block time never goes back: after a moment of wrong clocks it waits for them. */
+/* If other clocks contradict this node's, judge_clocks names it, and nobody should accept it. */
+static void judge_step(const struct facts *facts, struct verdict *verdict)
+{
+    int64_t step_ms = facts->clock_step_ms, middle_ms = middle_clock_ms(facts);
+
+    if (step_ms == 0 || middle_ms >= CLOCK_DEGRADED_MS || middle_ms <= -CLOCK_DEGRADED_MS)
+        return;
+    reason_type(reason_add(verdict, LEVEL_DEGRADED,
+                           "the clock of %s has jumped %s %s, and block time does not follow it "
+                           "for another %s",
+                           facts->validators[facts->self].id,
+                           duration_roughly((uint64_t)(step_ms < 0 ? -step_ms : step_ms)).text,
+                           step_ms < 0 ? "back" : "ahead",
+                           duration_roughly(facts->clock_wait_ms).text),
+                "chronyc tracking  # if the clock is right: apm2 consensus accept-clock");
+}
+
+/* A rewind also accepts the step back that came before it, so only one of the two is named. */
 static void judge_chain_time(const struct facts *facts, struct verdict *verdict)
 {
-    if (facts->chain_ahead_ms >= CHAIN_AHEAD_MS)
-        reason_type(reason_add(verdict, LEVEL_CRITICAL,
-                               "the last block's time is %" PRIu64
-                               " s ahead of the clock of %s: until the clock is there, no lease "
-                               "ends",
-                               facts->chain_ahead_ms / 1000, facts->validators[facts->self].id),
-                    "chronyc tracking  # if the clock is right: apm2 lease release --now RESOURCE");
+    if (facts->chain_ahead_ms < BLOCK_TIME_AHEAD_MS) {
+        judge_step(facts, verdict);
+        return;
+    }
+    reason_type(reason_add(verdict, LEVEL_CRITICAL,
+                           "block time is %s ahead of the validators' clocks, so leases may not "
+                           "end until the clocks are there",
+                           duration_roughly(facts->chain_ahead_ms).text),
+                "apm2 governance rewind-time  # if the clocks are right");
 }
 
 /* ---- work ---- */

@@ -17,6 +17,9 @@
 #define REASONS_MAX 24u
 #define REASON_BYTES 200u
 
+/* Block time counts as ahead of the clocks from here on, which is beyond what VOTE 6 allows. */
+#define BLOCK_TIME_AHEAD_MS 6000u
+
 /* By weight. */
 enum health_level { LEVEL_HEALTHY, LEVEL_DEGRADED, LEVEL_CRITICAL, LEVEL_UNKNOWN };
 

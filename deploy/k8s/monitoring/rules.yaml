@@ -285,9 +285,29 @@ spec:
           labels: {severity: warning}
           annotations:
             summary: "{{ $labels.node_id }}'s clock differs by {{ $value | humanizeDuration }} from most others"
-            description: "Blocks of a leader with a wrong clock are refused."
+            description: "Beyond a second it goes by the time of the others, as long as it hears them."
             command: chronyc tracking
             runbook: apm2clockskew
+        # A node waits ten minutes at most before it follows the step, so this cannot wait for long.
+        - alert: Apm2ClockStepped
+          expr: max by (cluster, node_id) (abs(apm2_clock_step_seconds)) > 60
+          for: 20s
+          labels: {severity: critical}
+          annotations:
+            summary: "{{ $labels.node_id }}'s clock has jumped by {{ $value | humanizeDuration }}"
+            description: "If all clocks have, block time follows them within ten minutes. Correct them, or accept the step."
+            command: apm2 consensus status
+            runbook: apm2clockstepped
+        # The median, so that one node cannot raise or hide it. A few seconds pass by themselves.
+        - alert: Apm2BlockTimeAhead
+          expr: quantile by (cluster) (0.5, max by (cluster, instance) (apm2_block_time_ahead_seconds)) > 6
+          for: 20s
+          labels: {severity: critical}
+          annotations:
+            summary: "Block time is {{ $value | humanizeDuration }} ahead of the validators' clocks"
+            description: "Leases may not end until the clocks are there. If the clocks are right, rewind block time."
+            command: apm2 governance rewind-time
+            runbook: apm2blocktimeahead
         # The limits of `apm2 doctor`. A node whose disk is full does not vote.
         - alert: Apm2DiskFull
           expr: min by (cluster, job, instance, node_id) (apm2_disk_free_bytes) < 2 * 1024 ^ 3

@@ -8,6 +8,7 @@ static void examine(struct doctor *doctor)
 {
     doctor_versions(doctor);
     doctor_clock(doctor);
+    doctor_block_time(doctor);
     doctor_limits(doctor);
     doctor_disk(doctor);
     doctor_keys(doctor);

@@ -1,5 +1,4 @@
 #include "common/platform/json/json_field.h"
-#include "common/platform/os/clock.h"
 #include "common/pure/base/hash.h"
 #include "services/cli/cluster/ask.h"
 #include "services/cli/governance/decide.h"
@@ -14,7 +13,7 @@ static enum apm_err sign_here(const struct invocation *invocation, struct propos
     struct approval approval;
     json_t *answer = NULL;
 
-    enum apm_err err = proposal_check_time(proposal, clock_wall_ms(), &detail);
+    enum apm_err err = proposal_check_time(proposal, electors_now_ms(&proposal->electors), &detail);
     if (err != APM_OK)
         return command_fail(error, err, "%s", detail.text);
     json_t *args = json_pack("{s:s, s:I}", "content", hash_to_text(&proposal->content).text,

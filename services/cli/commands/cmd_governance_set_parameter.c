@@ -2,6 +2,7 @@
 #include "common/pure/governance/parameter.h"
 #include "services/cli/governance/decide.h"
 #include "services/cli/governance/raise_limit.h"
+#include "services/cli/governance/rewind.h"
 
 static enum apm_err check(const char *assignment, struct command_error *error)
 {
@@ -27,6 +28,8 @@ int cmd_governance_set_parameter(const struct invocation *invocation)
 {
     struct command_error error = {0};
 
+    if (parameter_is_rewind(log_text(invocation->args[0])))
+        return rewind_propose(invocation);
     return check(invocation->args[0], &error) == APM_OK
                ? decide_parameter(invocation, invocation->args[0])
                : say_error(invocation, &error);

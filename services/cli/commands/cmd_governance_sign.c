@@ -1,8 +1,30 @@
 #include "common/platform/json/canonical_json.h"
 #include "common/platform/os/clock.h"
+#include "common/pure/base/quantity.h"
 #include "services/cli/governance/proposal_report.h"
 #include "services/cli/governance/recovery.h"
+#include "services/cli/line/confirm.h"
 #include "services/cli/line/successor_key.h"
+
+/* A file may say that its cluster's block time is ahead of the clocks. Nobody can check that here,
+ * so the signer has to agree to an approval that lasts longer than any other. */
+static enum apm_err choose_time(const struct invocation *invocation,
+                                const struct proposal *proposal, uint64_t *ret_now_ms,
+                                struct command_error *error)
+{
+    uint64_t now_ms = clock_wall_ms(), block_ms = proposal->electors.block_time_ms;
+    char what[200];
+
+    *ret_now_ms = block_ms > now_ms ? block_ms : now_ms;
+    if (block_ms <= now_ms || proposal->expires_at_ms <= now_ms + APPROVAL_LIFE_MAX_MS)
+        return APM_OK;
+    (void)snprintf(what, sizeof(what),
+                   "the file says that the cluster's block time is %s ahead of this clock, so this "
+                   "approval can be used for the next %s",
+                   duration_roughly(block_ms - now_ms).text,
+                   duration_roughly(proposal->expires_at_ms - now_ms).text);
+    return confirm(invocation, what, error);
+}
 
 static enum apm_err sign(const struct invocation *invocation, struct proposal *proposal,
                          struct command_error *error)
@@ -10,11 +32,15 @@ static enum apm_err sign(const struct invocation *invocation, struct proposal *p
     const char *file = invocation->option[OPTION_key];
     struct error_detail detail = {""};
     struct sign_pair pair;
-    enum apm_err err = key_file_read(file, &pair, &detail);
+    uint64_t now_ms;
+    enum apm_err err = choose_time(invocation, proposal, &now_ms, error);
+    if (err != APM_OK)
+        return err;
+    err = key_file_read(file, &pair, &detail);
     if (err != APM_OK)
         return command_fail(error, err, "%s", detail.text);
     bool is_known = proposal_is_signed_by(proposal, &pair.public_key);
-    err = proposal_sign(proposal, &pair, clock_wall_ms(), &detail);
+    err = proposal_sign(proposal, &pair, now_ms, &detail);
     sign_pair_wipe(&pair);
     if (err != APM_OK) {
         (void)command_fail(error, err, "%s: %s", file, detail.text);

@@ -1,6 +1,5 @@
 #include <unistd.h>
 
-#include "common/platform/os/clock.h"
 #include "services/cli/governance/decide.h"
 #include "services/cli/governance/survivors.h"
 
@@ -19,7 +18,7 @@ static enum apm_err put_together(const struct board *board, const struct proposa
     if (!hash_eq(&file->chain, &board->chain))
         return command_fail(error, APM_ERR_BAD_INPUT,
                             "the proposal is for another cluster: choose it with --cluster");
-    enum apm_err err = proposal_check_time(file, clock_wall_ms(), &detail);
+    enum apm_err err = proposal_check_time(file, electors_now_ms(&board->electors), &detail);
     if (err == APM_OK)
         err = proposal_again(file, &board->electors, ret_whole, &detail);
     if (err != APM_OK)

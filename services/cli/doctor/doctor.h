@@ -43,6 +43,7 @@ void doctor_next(struct doctor *doctor, const char *format, ...)
 void doctor_print(const struct invocation *invocation, const json_t *findings);
 
 void doctor_clock(struct doctor *doctor);
+void doctor_block_time(struct doctor *doctor);
 void doctor_limits(struct doctor *doctor);
 void doctor_disk(struct doctor *doctor);
 void doctor_versions(struct doctor *doctor); /* finds out is_running */

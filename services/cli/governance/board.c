@@ -17,6 +17,8 @@
 #include "services/cli/output/output_text.h"
 
 #define RECORDS_MAX 100000u
+/* Block time and this machine's clock differ by that much in a healthy cluster. */
+#define CLOCKS_APART_MS 2000u
 
 /* ---- who may approve ---- */
 
@@ -45,6 +47,15 @@ static enum apm_err read_candidates(const json_t *rows, struct board *board,
     return APM_OK;
 }
 
+/* A node of version 0.1 does not say. */
+static uint64_t read_block_time(const json_t *body)
+{
+    uint64_t block_ms = json_u64(body, "next_block_ms"), now_ms = clock_wall_ms();
+
+    return (block_ms > now_ms ? block_ms - now_ms : now_ms - block_ms) > CLOCKS_APART_MS ? block_ms
+                                                                                         : 0;
+}
+
 static enum apm_err read_validators(const struct invocation *invocation, struct board *board,
                                     struct command_error *error)
 {
@@ -55,6 +66,7 @@ static enum apm_err read_validators(const struct invocation *invocation, struct 
         return err;
     const json_t *rows = json_object_get(body, "validators");
     board->n_parameter_changes = json_u64(body, "parameter_changes");
+    electors->block_time_ms = read_block_time(body);
     if (!proposal_read_t0(json_object_get(body, "t0"), &electors->t0))
         err = command_fail(error, APM_ERR_FAILED, "the node does not say who the T0 keys are");
     for (size_t i = 0; i < json_array_size(rows) && i < VALIDATORS_MAX; i++) {
@@ -154,7 +166,7 @@ static enum apm_err read_kind(const struct invocation *invocation, struct board 
     for (size_t i = 0, k = 0; i + k < n && err == APM_OK;) {
         bool is_copy = cursor_at(copies, i) < cursor_at(reserved, k);
         take(board, is_copy ? json_array_get(copies, i++) : json_array_get(reserved, k++),
-             clock_wall_ms());
+             electors_now_ms(&board->electors));
     }
     json_decref(copies);
     json_decref(reserved);
@@ -244,7 +256,7 @@ enum proposal_state board_state(const struct board *board, const struct notice *
         return PROPOSAL_JOINING;
     if (notice->is_withdrawn)
         return PROPOSAL_WITHDRAWN;
-    if (clock_wall_ms() >= proposal->expires_at_ms)
+    if (electors_now_ms(&board->electors) >= proposal->expires_at_ms)
         return PROPOSAL_EXPIRED;
     if (!support_suffices(&support))
         return PROPOSAL_OPEN;
@@ -321,7 +333,7 @@ static bool is_about(const struct proposal *proposal, const char *id)
 /* Whoever approves for a day does not mean a month. */
 static bool is_open_for(const struct notice *notice, const struct proposal *wanted)
 {
-    uint64_t now_ms = clock_wall_ms(), life_ms = wanted->expires_at_ms - now_ms;
+    uint64_t now_ms = electors_now_ms(&wanted->electors), life_ms = wanted->expires_at_ms - now_ms;
     uint64_t end_ms = notice->proposal->expires_at_ms;
 
     return !notice->is_withdrawn && end_ms >= now_ms + life_ms / 2 &&

@@ -37,7 +37,7 @@ static enum apm_err sign_with(const struct invocation *invocation, const char *f
     enum apm_err err = key_file_read(file, &pair, &detail);
     if (err != APM_OK)
         return command_fail(error, err, "%s", detail.text);
-    err = proposal_sign(proposal, &pair, clock_wall_ms(), &detail);
+    err = proposal_sign(proposal, &pair, electors_now_ms(&proposal->electors), &detail);
     sign_pair_wipe(&pair);
     /* `governance replace-t0` has warned of the files that --t0-key names. */
     if (err == APM_OK && proposal_brings_t0_key(proposal, &pair.public_key) &&
@@ -105,8 +105,9 @@ static enum apm_err propose(const struct invocation *invocation, const char *typ
         err = board_read(invocation, &board, error);
     if (err != APM_OK)
         return err;
-    (void)json_object_set_new(payload, "expires_at_ms",
-                              json_integer((json_int_t)(clock_wall_ms() + ttl_ms)));
+    (void)json_object_set_new(
+        payload, "expires_at_ms",
+        json_integer((json_int_t)(electors_now_ms(&board->electors) + ttl_ms)));
     err = make(board, type, payload, ret_proposal, error);
     board_destroy(&board);
     return err;
@@ -310,7 +311,7 @@ static enum apm_err check_room(const struct invocation *invocation, const struct
     enum apm_err err = board_read(invocation, &board, error);
 
     if (err == APM_OK && board_notice(board, &proposal->content) == NULL &&
-        !notices_have_room(board, board->asked, clock_wall_ms())) {
+        !notices_have_room(board, board->asked, electors_now_ms(&board->electors))) {
         err = command_fail(error, APM_ERR_REJECTED,
                            "%s has %u open proposals, and a node may have no more: withdraw one, "
                            "or propose this on another node",

@@ -4,6 +4,7 @@
 
 #include "common/platform/json/canonical_json.h"
 #include "common/platform/json/json_field.h"
+#include "common/platform/os/clock.h"
 #include "common/platform/os/mem.h"
 #include "common/pure/governance/parameter.h"
 #include "common/pure/base/hash.h"
@@ -18,6 +19,11 @@ static void set_new(json_t *object, const char *name, json_t *value)
 static void append_new(json_t *array, json_t *value)
 {
     MUST(json_array_append_new(array, value) == 0);
+}
+
+uint64_t electors_now_ms(const struct electors *electors)
+{
+    return electors->block_time_ms != 0 ? electors->block_time_ms : clock_wall_ms();
 }
 
 /* Only its own cluster knows the schema in force; whoever submits the event adds it. */
@@ -93,8 +99,11 @@ static json_t *electors_json(const struct electors *electors)
         append_new(validators,
                    json_pack("{s:s, s:o}", "id", electors->ids[i], "key",
                              json_of_hex(electors->validators[i].b, sizeof(struct key))));
-    return json_pack("{s:o, s:I, s:o}", "t0", t0, "t0_threshold",
-                     (json_int_t)electors->t0.threshold, "validators", validators);
+    json_t *json = json_pack("{s:o, s:I, s:o}", "t0", t0, "t0_threshold",
+                             (json_int_t)electors->t0.threshold, "validators", validators);
+    if (electors->block_time_ms != 0)
+        set_new(json, "block_time_ms", json_integer((json_int_t)electors->block_time_ms));
+    return json;
 }
 
 static bool read_electors(const json_t *json, struct electors *ret_electors)
@@ -105,6 +114,9 @@ static bool read_electors(const json_t *json, struct electors *ret_electors)
 
     if (!json_field_u64(json, "t0_threshold", T0_KEYS_MAX, &threshold) || threshold == 0 ||
         json_array_size(t0) > T0_KEYS_MAX || json_array_size(rows) > VALIDATORS_MAX)
+        return false;
+    if (json_object_get(json, "block_time_ms") != NULL &&
+        !json_field_u64(json, "block_time_ms", INT64_MAX, &electors.block_time_ms))
         return false;
     electors.t0.threshold = (uint32_t)threshold;
     for (uint32_t *n = &electors.t0.n; *n < json_array_size(t0); ++*n)
@@ -356,11 +368,18 @@ uint64_t proposal_rules(const struct proposal *proposal)
                : 0;
 }
 
+bool proposal_is_rewind(const struct proposal *proposal)
+{
+    return proposal->event.type == EVENT_ParameterChanged &&
+           parameter_is_rewind(proposal->payload.ParameterChanged.assignment);
+}
+
 struct support proposal_support(const struct proposal *proposal)
 {
     const struct electorate electorate = {
-        &proposal->electors.t0, proposal->electors.validators, proposal->electors.n_validators,
-        proposal->next.n > 0 ? &proposal->next : NULL, proposal_rules(proposal) > 0};
+        &proposal->electors.t0,          proposal->electors.validators,
+        proposal->electors.n_validators, proposal->next.n > 0 ? &proposal->next : NULL,
+        proposal_rules(proposal) > 0,    proposal_is_rewind(proposal)};
 
     return electorate_count(&electorate, proposal->event.type,
                             approvals_bytes(&proposal->approvals));

@@ -21,7 +21,11 @@ struct electors {
     uint32_t n_validators;
     struct key validators[VALIDATORS_MAX];
     char ids[VALIDATORS_MAX][ID_BYTES_MAX + 1];
+    uint64_t block_time_ms; /* of the next block; 0: it agreed with this machine's clock */
 };
+
+/* The time by which the cluster judges approvals. */
+uint64_t electors_now_ms(const struct electors *electors);
 
 struct proposal {
     struct hash chain;
@@ -77,6 +81,8 @@ bool proposal_read_t0(const json_t *json, struct t0_set *ret_t0);
 struct support proposal_support(const struct proposal *proposal);
 /* The version of the rules that it puts in force; 0: it is about something else. */
 uint64_t proposal_rules(const struct proposal *proposal);
+/* Does it bring block time back? */
+bool proposal_is_rewind(const struct proposal *proposal);
 /* Does it make this key a T0 key, which it is not now? */
 bool proposal_brings_t0_key(const struct proposal *proposal, const struct key *key);
 bool proposal_is_signed_by(const struct proposal *proposal, const struct key *key);

@@ -37,6 +37,11 @@ void change_text(const struct proposal *proposal, char out[CHANGE_TEXT_BYTES])
                        proposal->next.threshold);
         return;
     }
+    if (proposal_is_rewind(proposal)) {
+        (void)snprintf(out, CHANGE_TEXT_BYTES,
+                       "bring block time back to the validators' clocks, which have to be right");
+        return;
+    }
     if (proposal->event.type == EVENT_ParameterChanged) {
         struct span assignment = proposal->payload.ParameterChanged.assignment;
         (void)snprintf(out, CHANGE_TEXT_BYTES, "set the parameter %.*s on all nodes",
@@ -103,9 +108,11 @@ const char *proposal_state_text(const struct board *board, const struct notice *
     return texts[board_state(board, notice)];
 }
 
-static void expiry_text(uint64_t at_ms, char out[32])
+/* Block time that is ahead waits for the clocks, so the earlier of the two counts. */
+static void expiry_text(const struct proposal *proposal, char out[32])
 {
-    uint64_t now_ms = clock_wall_ms();
+    uint64_t at_ms = proposal->expires_at_ms, block_ms = electors_now_ms(&proposal->electors);
+    uint64_t now_ms = block_ms < clock_wall_ms() ? block_ms : clock_wall_ms();
     unsigned long long left_ms = at_ms > now_ms ? at_ms - now_ms : 0;
 
     if (left_ms == 0)
@@ -230,7 +237,7 @@ static void print_fields(const struct proposal *proposal)
 
     change_text(proposal, change);
     support_text(proposal, support);
-    expiry_text(proposal->expires_at_ms, expiry);
+    expiry_text(proposal, expiry);
     print_field("proposal", "%s", hash_to_text(&proposal->content).text);
     print_field("chain id", "%s", hash_to_text(&proposal->chain).text);
     print_wrapped("change", change);

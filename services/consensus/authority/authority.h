@@ -116,6 +116,11 @@ uint32_t authority_limit(const struct authority *authority, enum limit limit);
 /* Are observations there stamped by wall clocks, rather than by hybrid ones? */
 bool authority_has_wall_clock(const struct authority *authority, struct span space);
 
+/* Of the newest executed block; 0: there is none. */
+uint64_t authority_time_ms(const struct authority *authority);
+/* May the next block be dated before it (CLOCK 6)? */
+bool authority_rewinds(const struct authority *authority);
+
 bool authority_has_space(const struct authority *authority, struct span space);
 /* How often T0 has replaced a root of the namespace. */
 uint64_t authority_root_changes(const struct authority *authority, struct span space);
@@ -192,6 +197,7 @@ struct capability_view {
     struct rights rights;
     struct span resource_prefix; /* size 0: any */
     uint64_t expires_at_ms;      /* 0: never */
+    uint64_t made_at_ms;         /* block time; 0: genesis */
     uint32_t depth;
     enum capability_state state;
     uint32_t leases_max; /* 0: no limit of its own */

@@ -5,7 +5,7 @@
 #include "services/consensus/authority/state_codec.h"
 
 CODEC_COVERS(struct actor, 72);
-CODEC_COVERS(struct capability, 256);
+CODEC_COVERS(struct capability, 264);
 
 /* ---- entries ---- */
 
@@ -55,6 +55,7 @@ static void terms_codec(struct codec *codec, struct capability *capability)
     codec_key(codec, &capability->subject_key);
     codec_key(codec, &capability->granter);
     codec_u64(codec, &capability->expires_at_ms);
+    codec_u64(codec, &capability->made_at_ms);
     codec_count(codec, &capability->depth, DELEGATION_DEPTH_MAX);
     codec_count(codec, &state, CAPABILITY_ENDED_EXPIRED);
     if (codec_loads(codec))

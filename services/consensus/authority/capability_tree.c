@@ -342,6 +342,7 @@ bool capability_make(struct authority *authority, const struct capability_plan *
     undo_note_new(authority, ROWS_CAPABILITIES, slot);
     fill(authority, capability, plan);
     capability->number = ++authority->n_capabilities_made;
+    capability->made_at_ms = authority->time_ms;
     link_subject(authority, slot, subject);
     link_tree(authority, slot);
     if (capability->expires_at_ms != 0)

@@ -15,6 +15,7 @@
 #include "services/consensus/authority/namespace.h"
 #include "services/consensus/authority/parameter.h"
 #include "services/consensus/authority/recovered.h"
+#include "services/consensus/authority/rewind.h"
 #include "services/consensus/authority/root.h"
 #include "services/consensus/authority/state_codec.h"
 #include "services/consensus/authority/undo_log.h"
@@ -34,6 +35,7 @@ struct run {
     const struct bundle_view *bundles;
     uint32_t n_bundles;
     uint32_t n_executed; /* of them */
+    struct rewind_walk rewind;
     struct derived derived;
     bool is_config;
     uint32_t n_events;
@@ -379,6 +381,7 @@ void execution_begin(struct execution *execution, const struct wire_header *head
         .block = {header->height, bundles, n_bundles},
     };
     execution->is_running = true;
+    run->rewind = rewind_begin(&execution->authority, header->time_ms);
     execution->authority.time_ms = header->time_ms;
     authority_follow_rules(&execution->authority, header->rules_version);
     lease_queue_forget_changes(&execution->authority);
@@ -430,6 +433,8 @@ const struct executed *execution_go_on(struct execution *execution, uint32_t n)
 
     if (!execution->is_running)
         return &execution->executed;
+    if (!rewind_go_on(&execution->authority, &run->rewind, n))
+        return NULL;
     while (run->n_executed < run->n_bundles && run->n_events - n_before < n)
         execute_bundle(run, &run->bundles[run->n_executed++]);
     if (run->n_executed < run->n_bundles)

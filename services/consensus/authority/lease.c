@@ -438,19 +438,27 @@ static enum outcome look_up_own(const struct act *act, struct span resource, con
     return outcome;
 }
 
+void lease_set_term(struct authority *authority, uint32_t slot, uint64_t renewed_at_ms,
+                    uint64_t expires_at_ms)
+{
+    authority->leases[slot].renewed_at_ms = renewed_at_ms;
+    authority->leases[slot].expires_at_ms = expires_at_ms;
+    expiry_set(&authority->lease_expiry, slot, lease_free_after(authority, expires_at_ms));
+    put(authority, slot);
+}
+
+/* A renewal that was delayed must not cut short what a later one promised. A rewind keeps the span
+ * from the renewal to the end, so that has to remain the span of the promise. */
 static void extend(const struct act *act, uint32_t slot, uint64_t ttl_ms)
 {
     struct lease *lease = &act->authority->leases[slot];
-
-    lease->renewed_at_ms = act->time_ms;
-    /* A renewal that was delayed must not cut short what a later one promised. */
     uint64_t end_ms = end_of(act, ttl_ms);
-    if (end_ms > lease->expires_at_ms)
-        lease->expires_at_ms = end_ms;
+    bool is_shorter = end_ms < lease->expires_at_ms;
+    bool keeps_span = is_shorter && act->authority->rules >= RULES_TIME;
+
     lease->claim_ttl_ms = 0;
-    expiry_set(&act->authority->lease_expiry, slot,
-               lease_free_after(act->authority, lease->expires_at_ms));
-    put(act->authority, slot);
+    lease_set_term(act->authority, slot, keeps_span ? lease->renewed_at_ms : act->time_ms,
+                   is_shorter ? lease->expires_at_ms : end_ms);
 }
 
 enum outcome lease_renew(const struct act *act)

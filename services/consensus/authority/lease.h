@@ -26,6 +26,9 @@ bool lease_offer(const struct act *act, uint64_t provisional_ms);
 enum outcome lease_take_up(const struct act *act);
 enum outcome lease_decline(const struct act *act);
 
+void lease_set_term(struct authority *authority, uint32_t slot, uint64_t renewed_at_ms,
+                    uint64_t expires_at_ms);
+
 /* A session is a live lease of the same signer that belongs to no session itself. */
 bool lease_is_session(const struct act *act, const struct hash *id);
 

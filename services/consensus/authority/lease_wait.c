@@ -8,10 +8,6 @@
 #include "services/consensus/authority/payer.h"
 #include "services/consensus/authority/place_share.h"
 
-/* Long, so that waiting adds little to the ledger and the order survives an outage. */
-#define PLACE_TTL_MS 600000u
-/* To claim a grant, or a place that was called. */
-#define CLAIM_WITHIN_MS 8000u
 /* From an unclaimed grant until the resource is free again, whatever genesis says about clocks. */
 #define DEAD_WAITER_MS 9000u
 

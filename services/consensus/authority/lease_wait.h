@@ -14,6 +14,11 @@
 
 #include "services/consensus/authority/state.h"
 
+/* Long, so that waiting adds little to the ledger and the order survives an outage. */
+#define PLACE_TTL_MS 600000u
+/* To claim a grant, or a place that was called. */
+#define CLAIM_WITHIN_MS 8000u
+
 /* Handlers return the outcome, and change nothing unless it is APPLIED. */
 enum outcome lease_await(const struct act *act);
 enum outcome lease_claim(const struct act *act);

@@ -2,6 +2,7 @@
 
 #include "common/pure/base/hash.h"
 #include "common/pure/base/must.h"
+#include "common/pure/governance/rules.h"
 #include "services/consensus/authority/limit.h"
 #include "services/consensus/authority/validator_plan.h"
 
@@ -38,6 +39,8 @@ static bool assign(const struct authority *authority, struct span assignment,
     struct clock_choice choice;
 
     *ret_next = (struct assigned){authority->parameters, authority->wall_clocks};
+    if (parameter_is_rewind(assignment))
+        return authority_next_rules(authority) >= RULES_TIME;
     if (!parameter_clock(assignment, &choice))
         return parameter_assign(&ret_next->parameters, assignment);
     uint32_t space = authority_space(authority, choice.space);
@@ -107,6 +110,7 @@ enum outcome parameter_change(const struct act *act)
     if (outcome != OUTCOME_APPLIED)
         return outcome;
     set_value(authority, act->payload->ParameterChanged.assignment);
+    authority->rewind.is_open = parameter_is_rewind(act->payload->ParameterChanged.assignment);
     authority->n_parameter_changes++;
     put(authority);
     validators_keep(authority->validators);

@@ -96,6 +96,7 @@ struct capability_view view_capability(const struct authority *authority, uint32
         .rights = capability_rights(authority, capability),
         .resource_prefix = capability_prefix(authority, capability),
         .expires_at_ms = capability->expires_at_ms,
+        .made_at_ms = capability->made_at_ms,
         .depth = capability->depth,
         .state = capability_state_of(authority, slot),
         .leases_max = capability->leases_max,

@@ -62,6 +62,7 @@ struct capability {
     struct key granter;
     uint64_t types;         /* that its rights allow (struct rights) */
     uint64_t expires_at_ms; /* 0: never */
+    uint64_t made_at_ms;    /* for queries only */
     uint32_t depth;
     enum capability_state state;
     uint32_t leases_max;        /* 0: no limit of its own */
@@ -174,6 +175,12 @@ struct changes {
     uint8_t bytes[8 * KIB]; /* more than the longest entry */
 };
 
+/* See rewind.h. */
+struct rewind {
+    bool is_open;      /* the next block may be dated before this one */
+    uint64_t total_ms; /* how far block time has gone back since genesis */
+};
+
 struct recovered;
 struct tokens;
 struct undo_log;
@@ -183,6 +190,7 @@ struct authority {
     struct authority_limits limits;
     uint64_t rules;   /* the version that the present block goes by */
     uint64_t time_ms; /* of the present block */
+    struct rewind rewind;
     struct slot_seed seed;
     struct hash schemas[EVENT_NONE];
     struct name spaces[NAMESPACES_MAX];

@@ -5,7 +5,7 @@
 #include "services/consensus/authority/recovered.h"
 #include "services/consensus/authority/token.h"
 
-CODEC_COVERS(struct authority, 17120);
+CODEC_COVERS(struct authority, 17136);
 CODEC_COVERS(struct tokens, 33296);
 CODEC_COVERS(struct ledger_head, 2176);
 
@@ -116,6 +116,8 @@ void state_codec(struct codec *codec, struct authority *authority, struct ledger
     rules_codec(codec, authority);
     limits_codec(codec, authority);
     codec_u64(codec, &authority->time_ms);
+    codec_bool(codec, &authority->rewind.is_open);
+    codec_u64(codec, &authority->rewind.total_ms);
     codec_hash(codec, &authority->root);
     spaces_codec(codec, authority);
     if (!codec_is_good(codec))

@@ -6,12 +6,24 @@
 #define OFFSET_TAG "apm2/token-offset/1"
 #define US_PER_MS 1000u
 
+static uint64_t offset_at(uint64_t time_ms)
+{
+    return time_ms < TOKEN_OFFSET_MAX / US_PER_MS ? time_ms * US_PER_MS : TOKEN_OFFSET_MAX;
+}
+
+/* An offset that is above the time was set before a rewind. The time then counts as if it had not
+ * gone back, or the tokens of the cut history would be granted again. */
+static uint64_t next_offset(const struct authority *authority, uint64_t time_ms)
+{
+    return offset_at(time_ms) > authority->tokens->offset
+               ? offset_at(time_ms)
+               : offset_at(time_ms + authority->rewind.total_ms);
+}
+
 void token_raise_offset(struct authority *authority, const struct derived *derived)
 {
     struct tokens *tokens = authority->tokens;
-    uint64_t time_us = derived->time_ms < TOKEN_OFFSET_MAX / US_PER_MS
-                           ? derived->time_ms * US_PER_MS
-                           : TOKEN_OFFSET_MAX;
+    uint64_t time_us = next_offset(authority, derived->time_ms);
     struct token_era *era = &tokens->eras[tokens->n_eras++ % TOKEN_ERAS_MAX];
     const struct hash key = hash_tagged(OFFSET_TAG, NULL, 0);
     uint8_t bytes[16];

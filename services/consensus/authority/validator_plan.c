@@ -97,7 +97,8 @@ static bool is_approved(const struct validators *validators, const struct valida
                         struct span approvals)
 {
     struct key keys[VALIDATORS_MAX];
-    struct electorate electorate = {&validators->t0, keys, validators->n, NULL, false};
+    struct electorate electorate = {
+        .t0 = &validators->t0, .validators = keys, .n_validators = validators->n};
     struct t0_set next;
 
     if (change->type == EVENT_RootSetChanged &&
@@ -105,6 +106,8 @@ static bool is_approved(const struct validators *validators, const struct valida
         electorate.next = &next;
     electorate.is_about_rules = change->type == EVENT_ParameterChanged &&
                                 parameter_rules(change->payload->ParameterChanged.assignment) > 0;
+    electorate.is_rewind = change->type == EVENT_ParameterChanged &&
+                           parameter_is_rewind(change->payload->ParameterChanged.assignment);
     for (uint32_t i = 0; i < validators->n; i++)
         keys[i] = validators->seats[i].member.key;
     struct support support = electorate_count(&electorate, change->type, approvals);

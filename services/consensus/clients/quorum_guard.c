@@ -53,8 +53,8 @@ static bool read_change(const struct clients *clients, const struct bundle_view 
     struct members now = {.n = members->n}, next = {.n = 0};
 
     if (authority_judge_change(replica_authority(clients->replica), bundle,
-                               clients->driver->view.committed.height + 1, clock_wall_ms(),
-                               &next) != OUTCOME_APPLIED)
+                               clients->driver->view.committed.height + 1,
+                               driver_next_block_ms(clients->driver), &next) != OUTCOME_APPLIED)
         return false;
     for (uint32_t i = 0; i < now.n; i++)
         now.list[i] = member_of_card(&members->cards[i]);

@@ -85,9 +85,9 @@ static enum apm_err judge(const struct clients *clients, struct root_change *cha
         verdict = bundle_check_proofs(&bundle, &change->draft.chain);
     if (verdict != BUNDLE_OK)
         return explain(ret_detail, APM_ERR_BAD_INPUT, "%s", bundle_verdict_text(verdict));
-    const enum outcome code =
-        authority_judge_change(replica_authority(clients->replica), &bundle,
-                               clients->driver->view.committed.height + 1, clock_wall_ms(), &next);
+    const enum outcome code = authority_judge_change(replica_authority(clients->replica), &bundle,
+                                                     clients->driver->view.committed.height + 1,
+                                                     driver_next_block_ms(clients->driver), &next);
     if (code != OUTCOME_APPLIED)
         return explain(ret_detail, APM_ERR_REJECTED, "%s: %s", outcome_name((uint8_t)code),
                        outcome_text((uint8_t)code));

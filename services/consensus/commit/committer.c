@@ -212,8 +212,8 @@ static void begin_first(struct committer *committer)
     log->running.views = mem_new(entry->n_bundles + 1, sizeof(*log->running.views));
     log->running.bytes = reopen_bodies(entry, log->running.views);
     log->running.spent_us = 0;
-    const struct replica_block block =
-        replica_host_block(&entry->header, log->running.views, entry->n_bundles);
+    const struct replica_block block = replica_host_block(
+        &entry->header, log->running.views, entry->n_bundles, driver_now_ms(committer->driver));
     replica_begin(committer->replica, &block);
 }
 
@@ -307,6 +307,7 @@ void commit_end_block(struct committer *committer)
     struct input input = {.kind = INPUT_EXECUTED, .from = VALIDATOR_NONE};
     input.executed.height = entry.height;
     input.executed.root = executed->state_root;
+    input.executed.rewinds = authority_rewinds(replica_authority(committer->replica));
     commit_entry_release(&entry);
     driver_input(committer->driver, &input);
     charge_leader(committer, &header, &wasted);

@@ -21,6 +21,7 @@
 
 struct waste {
     uint64_t paid_us[VALIDATORS_MAX]; /* in block time, as in bucket.h */
+    uint64_t time_ms;                 /* of the last block */
 };
 
 struct wasted {

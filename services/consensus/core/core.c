@@ -81,6 +81,11 @@ void core_restore_root(struct core *core, uint64_t height, const struct hash *ro
         core->roots[height % EXECUTED_ROOTS] = (struct executed_root){height, *root};
 }
 
+void core_restore_rewind(struct core *core)
+{
+    core->is_rewinding = true;
+}
+
 void core_configure(struct core *core, const struct core_config *config)
 {
     core->config.round_timeout_ms = config->round_timeout_ms;
@@ -294,6 +299,7 @@ static void dispatch(struct core *core, const struct input *input)
         on_pending(core, input);
         break;
     case INPUT_EXECUTED:
+        core->is_rewinding = input->executed.rewinds;
         commit_on_executed(core, input->executed.height, &input->executed.root);
         break;
     case INPUT_RANGE:

@@ -10,6 +10,7 @@ struct core_view {
     struct term term;
     uint32_t leader; /* VALIDATOR_NONE = unknown */
     struct tip committed;
+    uint64_t least_time_ms; /* that a child of the committed block may have */
     uint64_t executed_height;
     struct rank high_qc;
     struct hash high_block; /* the block that the high QC certifies */

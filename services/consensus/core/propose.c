@@ -70,6 +70,8 @@ static bool make_plan(struct core *core, struct plan *ret_plan)
             chain_want(core, &missing, high->rank, high->signers, VALIDATOR_NONE);
         return false;
     }
+    if (block_time_course(core, &plan.parent) == TIME_UNKNOWN)
+        return false; /* CLOCK 6 */
     /* Otherwise two terms in a row would leave an open block each. A certificate with a seq above
      * 1 has committed the parent's parent. */
     plan.renews =
@@ -98,12 +100,6 @@ static uint64_t flush_ms(const struct core *core)
     return pacemaker_after_writes_ms(core, due_ms, 2);
 }
 
-/* MODEL 4 */
-static uint64_t block_time_ms(const struct core *core, const struct tip *parent)
-{
-    return core->wall_ms > parent->time_ms ? core->wall_ms : parent->time_ms + 1;
-}
-
 /* PROPOSE 4: is there a reason to propose? An idle chain stands still, unless its last block is
  * not committed yet, or a block with the time that we would give it ends a lease. */
 static bool is_due(const struct core *core, const struct plan *plan)
@@ -116,8 +112,11 @@ static bool is_due(const struct core *core, const struct plan *plan)
         return true;
     if (epoch_begins_on(core, &plan->parent.block))
         return true; /* before the recovery expires */
+    if (block_time_course(core, &plan->parent) == TIME_REWINDS)
+        return true;
     if (is_flushed && !plan->must_be_empty)
-        return core_due_ms(core) != 0 && block_time_ms(core, &plan->parent) >= core_due_ms(core);
+        return core_due_ms(core) != 0 &&
+               block_time_next_ms(core, &plan->parent) >= core_due_ms(core);
     return plan->rank.seq == 1 || core->now_ms >= flush_ms(core);
 }
 
@@ -176,7 +175,7 @@ static struct wire_header make_header(const struct core *core, const struct plan
         .handoff = core->handoff_to == VALIDATOR_NONE ? 0 : core->handoff_to + 1,
         .payload_root = *payload_root,
         .prev_height = core->executed_height,
-        .time_ms = block_time_ms(core, &plan->parent),
+        .time_ms = block_time_next_ms(core, &plan->parent),
         .author = core->config.self,
     };
     header.prev_root = *commit_root_at(core, core->executed_height);

@@ -88,6 +88,8 @@ void core_snapshot(const struct core *core, struct core_view *ret_view)
     ret_view->term = core->cur;
     ret_view->leader = core->leader;
     ret_view->committed = core->committed;
+    if (block_time_course(core, &core->committed) != TIME_REWINDS)
+        ret_view->least_time_ms = core->committed.time_ms + 1;
     ret_view->executed_height = core->executed_height;
     ret_view->high_qc = core->record.high_qc.rank;
     ret_view->high_block = core->record.high_qc.block;

@@ -20,6 +20,7 @@ static void admit_block(struct core *core, const struct proposal *proposal, uint
         return;
 
     block->is_refused = is_refused;
+    block_time_on_arrival(core, block);
     if (block->header.author == core->leader)
         core->is_passed_over = from != VALIDATOR_NONE && from != core->leader;
     if (proposal->is_payload_empty) {

@@ -3,14 +3,41 @@
 #include <stdlib.h>
 
 #include "common/platform/os/clock.h"
+#include "common/platform/os/log.h"
 #include "common/platform/os/mem.h"
 #include "common/pure/base/must.h"
 
 /* The actions of a step cause at most a few more inputs (BUILT, PAYLOAD). */
 #define QUEUE_MAX 512u
 
+/* In this order: a delay between the two then looks like a step back, which ends no lease. */
+static struct clock_reading read_clocks(void)
+{
+    uint64_t wall_ms = clock_wall_ms();
+
+    return (struct clock_reading){.boot_ms = clock_boot_ms(), .wall_ms = wall_ms};
+}
+
+static uint64_t read_time(struct driver *driver)
+{
+    int64_t was_ms = steady_clock_step_ms(&driver->clock);
+
+    driver->clock.n_validators = driver->roster->members->n;
+    driver->clock.block_ms = driver->view.committed.time_ms;
+    uint64_t now_ms = steady_clock_read(&driver->clock, read_clocks());
+    int64_t step_ms = steady_clock_step_ms(&driver->clock);
+    if (was_ms == 0 && step_ms != 0)
+        LOG_WARN("clock_distrusted", F_STR("direction", step_ms > 0 ? "ahead" : "behind"),
+                 F_U64("step_ms", (uint64_t)llabs(step_ms)),
+                 F_STR("next", "apm2 consensus status"));
+    if (was_ms != 0 && step_ms == 0)
+        LOG_INFO("clock_trusted", F_U64("time_ms", now_ms));
+    return now_ms;
+}
+
 void driver_start(struct driver *driver, const struct driver_events *events)
 {
+    steady_clock_start(&driver->clock, read_clocks());
     driver->events = *events;
     driver->core = mem_new(1, core_size());
     driver->actions = mem_new(1, sizeof(*driver->actions));
@@ -34,6 +61,7 @@ void driver_configure(struct driver *driver, const struct core_config *config)
 
 void driver_run(struct driver *driver)
 {
+    steady_clock_start(&driver->clock, read_clocks()); /* nothing has relied on it so far */
     driver->phase = NODE_RUNNING;
 }
 
@@ -47,8 +75,10 @@ void driver_drain(struct driver *driver)
 
 static void step(struct driver *driver, struct input *input)
 {
+    if (input->kind == INPUT_EXECUTED && input->executed.rewinds)
+        steady_clock_rewind(&driver->clock);
     input->now_ms = clock_mono_ms();
-    input->wall_ms = clock_wall_ms();
+    input->wall_ms = read_time(driver);
     driver->events.taking(driver->events.context, input);
     core_step(driver->core, input, driver->actions);
     for (uint32_t i = 0; i < driver->actions->n; i++)
@@ -83,6 +113,35 @@ void driver_tick(struct driver *driver)
     struct input tick = {.kind = INPUT_TICK, .from = VALIDATOR_NONE};
 
     driver_input(driver, &tick);
+}
+
+uint64_t driver_now_ms(const struct driver *driver)
+{
+    return steady_clock_now(&driver->clock, clock_boot_ms());
+}
+
+static uint64_t not_before_next(const struct driver *driver, uint64_t time_ms)
+{
+    return time_ms > driver->view.least_time_ms ? time_ms : driver->view.least_time_ms;
+}
+
+uint64_t driver_next_block_ms(const struct driver *driver)
+{
+    return not_before_next(driver, driver_now_ms(driver));
+}
+
+uint64_t driver_agreed_ms(const struct driver *driver)
+{
+    return not_before_next(driver, steady_clock_agreed(&driver->clock, clock_boot_ms()));
+}
+
+int64_t driver_accept_clock(struct driver *driver)
+{
+    (void)read_time(driver);
+    int64_t step_ms = steady_clock_step_ms(&driver->clock);
+    steady_clock_accept(&driver->clock);
+    (void)read_time(driver);
+    return step_ms;
 }
 
 bool driver_is_paused(const struct driver *driver)

@@ -9,6 +9,7 @@
 #define APM2_DRIVER_H
 
 #include "services/consensus/core/core.h"
+#include "services/consensus/core/steady_clock.h"
 #include "services/consensus/roster/roster.h"
 
 enum node_phase { NODE_LOADING, NODE_RUNNING, NODE_DRAINING };
@@ -35,6 +36,7 @@ struct driver {
     enum node_phase phase;
     struct core *core;
     struct core_config config;
+    struct steady_clock clock;     /* read before each step */
     struct core_view view;         /* after the last step */
     struct driver_pending pending; /* as the core was last told */
     uint64_t committed_ms;         /* when a block was last committed; 0: not since the start */
@@ -63,6 +65,16 @@ void driver_input(struct driver *driver, struct input *input);
 void driver_tick(struct driver *driver);
 /* Tells the core if it has changed, and a leader every time. */
 void driver_tell_pending(struct driver *driver, const struct driver_pending *pending);
+
+/* The Unix time that this node goes by. Compare block times with this, not with the wall clock. */
+uint64_t driver_now_ms(const struct driver *driver);
+/* The time that this node would give the next block: the one to judge an event by. */
+uint64_t driver_next_block_ms(const struct driver *driver);
+/* The validators' time (steady_clock_agreed), but not before the next block's least time. */
+uint64_t driver_agreed_ms(const struct driver *driver);
+/* The operator says that the wall clock is right. Returns the step that was distrusted until now.
+ */
+int64_t driver_accept_clock(struct driver *driver);
 
 bool driver_is_paused(const struct driver *driver);
 

@@ -28,7 +28,7 @@ const struct card *outcasts_next(const struct epochs *epochs, uint32_t *cursor)
     uint32_t n = VALIDATORS_MAX + epochs->n_kept_cards;
 
     if (!recovery_has_begun(epochs) || epochs->roster->self >= epochs->roster->members->n ||
-        clock_wall_ms() > recovery->expires_at_ms + SEARCH_MS)
+        driver_now_ms(epochs->driver) > recovery->expires_at_ms + SEARCH_MS)
         return NULL;
     for (uint32_t i = 0; i < n; i++) {
         uint32_t at = *cursor % n;

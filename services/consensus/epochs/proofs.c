@@ -251,7 +251,7 @@ void epochs_enter(struct epochs *epochs, const struct epoch_proof *proof)
     recovery_take_up(epochs);
     /* Not for an old one, which a node passes while it catches up. */
     if (proof->kind == EPOCH_PROOF_RECOVERY &&
-        clock_wall_ms() < recovery_expires_at_ms(&proof->recovery))
+        driver_now_ms(epochs->driver) < recovery_expires_at_ms(&proof->recovery))
         pause_end(epochs);
     seating_enter(epochs, proof);
 }

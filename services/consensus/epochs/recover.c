@@ -49,7 +49,7 @@ static enum apm_err check_terms(const struct epochs *epochs, const struct epoch_
         return refuse(ret_body, APM_ERR_REJECTED,
                       "the recovery has no expiry, because an older version of apm2 made it",
                       MAKE_ANOTHER);
-    if (clock_wall_ms() + BEGIN_MS >= expires_at_ms)
+    if (driver_now_ms(epochs->driver) + BEGIN_MS >= expires_at_ms)
         return refuse(ret_body, APM_ERR_REJECTED,
                       "the recovery has expired, or is too close to that for a block to commit",
                       MAKE_ANOTHER);

@@ -55,7 +55,7 @@ bool recovery_has_expired(const struct epochs *epochs)
     const struct core_view *view = &epochs->driver->view;
 
     return own != NULL && view->term.epoch == own->epoch && view->high_qc.seq == 0 &&
-           !recovery_has_begun(epochs) && clock_wall_ms() >= own->expires_at_ms;
+           !recovery_has_begun(epochs) && driver_now_ms(epochs->driver) >= own->expires_at_ms;
 }
 
 /* ---- another one ---- */

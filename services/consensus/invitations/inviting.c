@@ -40,7 +40,8 @@ static json_t *earlier_json(const struct inviter *inviter, const char *id)
 
     for (uint32_t i = 0; i < invitations->n; i++) {
         const struct invitation *invitation = &invitations->list[i];
-        if (strcmp(invitation->id, id) != 0 || clock_wall_ms() >= invitation->expires_at_ms)
+        if (strcmp(invitation->id, id) != 0 ||
+            driver_now_ms(inviter->driver) >= invitation->expires_at_ms)
             continue;
         if (invitation->is_spent)
             json_array_append_new(json_object_get(earlier, "asked_from"),
@@ -76,7 +77,7 @@ static enum apm_err invite(struct inviter *inviter, const char *id, uint64_t ttl
                            struct buf *ret_body)
 {
     struct error_detail detail = {""};
-    const struct invitation_life life = {clock_wall_ms(), ttl_ms};
+    const struct invitation_life life = {driver_now_ms(inviter->driver), ttl_ms};
     struct hash secret;
 
     if (ttl_ms == 0 || ttl_ms > INVITATION_LIFE_MAX_MS)
@@ -102,7 +103,8 @@ static enum apm_err invite(struct inviter *inviter, const char *id, uint64_t ttl
 static enum apm_err revoke(struct inviter *inviter, const char *id, struct buf *ret_body)
 {
     struct error_detail detail = {""};
-    enum apm_err err = invitations_revoke(&inviter->invitations, id, clock_wall_ms(), &detail);
+    enum apm_err err =
+        invitations_revoke(&inviter->invitations, id, driver_now_ms(inviter->driver), &detail);
     if (err != APM_OK)
         return refuse(ret_body, err, detail.text,
                       "it is revoked on the node that gave it; what was asked with it is withdrawn "
@@ -134,7 +136,7 @@ static struct invitation *find(struct inviter *inviter, struct span args, struct
     struct hash secret;
 
     if (query_hash(args, "secret", &secret))
-        invitation = invitations_find(invitations, &secret, clock_wall_ms());
+        invitation = invitations_find(invitations, &secret, driver_now_ms(inviter->driver));
     if (invitation == NULL)
         admin_error_body(ret_body,
                          "this node knows no such invitation: it has expired or was revoked",
@@ -207,8 +209,8 @@ static enum apm_err take_card(struct inviter *inviter, struct invitation *invita
                       "then type this again: it makes new ones"
                     : "a new node has an address and keys of its own");
     }
-    enum apm_err err =
-        invitations_spend(&inviter->invitations, invitation, card, clock_wall_ms(), &detail);
+    enum apm_err err = invitations_spend(&inviter->invitations, invitation, card,
+                                         driver_next_block_ms(inviter->driver), &detail);
     if (err != APM_OK) {
         LOG_WARN("join_refused", F_STR("id", card->id), F_STR("detail", detail.text));
         return refuse(

@@ -21,7 +21,7 @@ static enum outcome judge(const struct payloads *payloads, const struct hash *bu
 enum outcome change_judge(const struct payloads *payloads, const struct hash *bundle,
                           struct members *ret_next)
 {
-    uint64_t now_ms = clock_wall_ms();
+    uint64_t now_ms = driver_next_block_ms(payloads->driver);
     enum outcome outcome = judge(payloads, bundle, now_ms, ret_next);
 
     return outcome == OUTCOME_APPLIED ? judge(payloads, bundle, now_ms + BUILD_AHEAD_MS, ret_next)

@@ -363,10 +363,8 @@ static struct due_block find_due(const struct payloads *payloads)
                                   authority_work_due_ms(authority), false};
     if (due_ms == 0)
         return (struct due_block){.time_ms = 0};
-    const struct own_clocks now = {clock_mono_ms(), clock_wall_ms()};
-    uint64_t now_ms = peer_watch_time(&payloads->peers->watch, payloads->roster->members->n,
-                                      payloads->roster->self, &now);
-    return (struct due_block){replica_height(payloads->replica), due_ms, now_ms >= due_ms};
+    return (struct due_block){replica_height(payloads->replica), due_ms,
+                              driver_agreed_ms(payloads->driver) >= due_ms};
 }
 
 /* Tells the core what waits for a block, if that has changed. */

@@ -3,6 +3,7 @@
 #include "common/platform/os/clock.h"
 #include "common/platform/os/file.h"
 #include "common/platform/os/log.h"
+#include "common/pure/event/approval.h"
 #include "services/consensus/query/query.h"
 
 #define PATH_BYTES 1100u
@@ -103,13 +104,22 @@ enum apm_err query_ignore(struct ignored *ignored, struct span args, struct buf 
 
 /* ---- who is ignored now ---- */
 
+/* The proposal of its removal can still be approved. One from before a rewind may be too far ahead.
+ */
+static bool is_open(const struct ignored *ignored, uint64_t until_ms)
+{
+    uint64_t now_ms = driver_next_block_ms(ignored->driver);
+
+    return now_ms < until_ms && until_ms <= now_ms + APPROVAL_LIFE_MAX_MS;
+}
+
 static uint64_t find_listed(const struct ignored *ignored)
 {
     uint64_t listed = 0;
 
     for (uint32_t i = 0; i < ignored->n; i++) {
         uint32_t place = place_of(ignored, &ignored->list[i].instance);
-        if (place != VALIDATOR_NONE && clock_wall_ms() < ignored->list[i].until_ms)
+        if (place != VALIDATOR_NONE && is_open(ignored, ignored->list[i].until_ms))
             listed |= bit(place);
     }
     return listed;

@@ -38,24 +38,23 @@ uint64_t peer_watch_heard(struct peer_watch *watch, uint32_t peer, uint64_t seen
     return silent_ms;
 }
 
-void peer_watch_measure(struct peer_watch *watch, uint32_t peer, const struct answer_times *times)
+bool peer_watch_measure(struct peer_watch *watch, uint32_t peer, const struct answer_times *times)
 {
     struct watched_peer *them = &watch->peers[peer];
 
     if (times->stamp_ms == 0 || times->stamp_ms > times->now_ms)
-        return;
+        return false;
     them->rtt_ms = times->now_ms - times->stamp_ms;
     /* It rises slowly, for a line may become longer. */
     them->line_ms =
         them->is_measured && them->line_ms < them->rtt_ms ? them->line_ms + 1 : them->rtt_ms;
     them->is_measured = true;
     if (them->rtt_ms > CLOCK_RTT_MAX_MS)
-        return;
+        return false;
     /* It was sent half a round trip ago. */
     them->is_clock_known = true;
-    them->clock_offset_ms =
-        (int64_t)times->sent_ms - (int64_t)times->wall_ms + (int64_t)(them->rtt_ms / 2);
-    them->own_base_ms = (int64_t)times->wall_ms - (int64_t)times->now_ms;
+    them->clock_offset_ms = (int64_t)(times->sent_ms - times->wall_ms + them->rtt_ms / 2);
+    return true;
 }
 
 /* What comes at once may have waited in two connections of one machine. */
@@ -119,19 +118,4 @@ uint64_t peer_watch_quorum_ms(const struct peer_watch *watch, uint32_t n_validat
         if (i != self && watch->peers[i].is_measured && n < VALIDATORS_MAX)
             insert(sorted, n++, (int64_t)watch->peers[i].line_ms);
     return n >= quorum ? (uint64_t)sorted[quorum - 1] : 0;
-}
-
-uint64_t peer_watch_time(const struct peer_watch *watch, uint32_t n_validators, uint32_t self,
-                         const struct own_clocks *now)
-{
-    /* Leads over the monotonic clock, which nobody sets. */
-    int64_t sorted[VALIDATORS_MAX] = {(int64_t)now->wall_ms - (int64_t)now->mono_ms};
-    uint32_t n = 1, n_liars = (n_validators - 1) / 3;
-
-    for (uint32_t i = 0; i < n_validators; i++) {
-        const struct watched_peer *peer = &watch->peers[i];
-        if (i != self && peer->is_clock_known && n < VALIDATORS_MAX)
-            insert(sorted, n++, peer->clock_offset_ms + peer->own_base_ms);
-    }
-    return now->mono_ms + (uint64_t)sorted[n > 2 * n_liars ? n_liars : (n - 1) / 2];
 }

@@ -12,6 +12,7 @@
 
 #include "common/pure/base/ids.h"
 #include "common/pure/base/limits.h"
+#include "common/pure/wire/wire.h"
 
 struct watched_peer {
     uint64_t heard_ms;
@@ -21,9 +22,9 @@ struct watched_peer {
     uint64_t rtt_ms;
     uint64_t line_ms; /* the shortest of the recent round trips: without what waited in queues */
     bool is_clock_known;
-    int64_t clock_offset_ms; /* its clock's lead over ours */
-    int64_t own_base_ms;     /* ours over our monotonic one when that was measured */
-    uint64_t stamp_ms;       /* of its last heartbeat, which our answer returns */
+    int64_t clock_offset_ms;           /* its wall clock's lead over ours */
+    struct wire_wall_clock wall_clock; /* the last that it sent */
+    uint64_t stamp_ms;                 /* of its last heartbeat, which our answer returns */
     uint64_t answered_ms;
 
     uint64_t duty;      /* enum duty, as it says */
@@ -62,7 +63,8 @@ struct answer_times {
     uint64_t stamp_ms, now_ms; /* our monotonic clock */
     uint64_t sent_ms, wall_ms; /* Unix time: theirs when sending, ours now */
 };
-void peer_watch_measure(struct peer_watch *watch, uint32_t peer, const struct answer_times *times);
+/* True: the answer came soon enough to tell the peer's time. */
+bool peer_watch_measure(struct peer_watch *watch, uint32_t peer, const struct answer_times *times);
 
 /* A probe's number never falls but at a start. Two machines with one key say theirs in turns: then
  * it falls again and again, faster than any node can start. */
@@ -76,13 +78,5 @@ uint64_t peer_watch_nearest_ms(const struct peer_watch *watch, uint32_t n_valida
 
 /* The round trip within which a quorum answers when nothing waits; 0: it is not known. */
 uint64_t peer_watch_quorum_ms(const struct peer_watch *watch, uint32_t n_validators, uint32_t self);
-
-/* Unix time between those of two honest validators, as far as their clocks are known. `now` is what
- * this node's clocks say. If its own was set a moment ago, the others' still count as measured. */
-struct own_clocks {
-    uint64_t mono_ms, wall_ms;
-};
-uint64_t peer_watch_time(const struct peer_watch *watch, uint32_t n_validators, uint32_t self,
-                         const struct own_clocks *now);
 
 #endif

@@ -47,6 +47,7 @@ void peers_renumber(struct peers *peers, const uint32_t was[VALIDATORS_MAX])
         peers->watch.peers[i].hears = UINT64_MAX; /* it named others by their old numbers */
     }
     free(old);
+    steady_clock_renumber(&peers->driver->clock, was);
 }
 
 void peers_count_drops(struct peers *peers)

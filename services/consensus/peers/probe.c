@@ -69,6 +69,16 @@ void probe_written(struct peers *peers, uint64_t number, const struct sig *signa
 
 /* ---- heartbeats ---- */
 
+/* Programs before version 3 of the rules would count the message as malformed. */
+static void send_wall_clock(struct peers *peers, uint32_t to, uint64_t sent_ms)
+{
+    const struct wire_wall_clock message = {.sent_ms = sent_ms, .wall_ms = clock_wall_ms()};
+
+    if (steady_clock_step_ms(&peers->driver->clock) != 0 && to < VALIDATORS_MAX &&
+        peers->watch.peers[to].rules >= RULES_TIME)
+        peers_send(peers, to, WIRE_wall_clock, &message);
+}
+
 void probe_send_heartbeat(struct peers *peers, uint32_t to, const struct wire_heartbeat *heartbeat,
                           enum duty duty)
 {
@@ -77,8 +87,11 @@ void probe_send_heartbeat(struct peers *peers, uint32_t to, const struct wire_he
 
     *beat = *heartbeat;
     beat->stamp_ms = clock_mono_ms();
-    if (beat->reply == HEARTBEAT_ANSWER)
+    beat->sent_ms = steady_clock_own(&peers->driver->clock, clock_boot_ms());
+    if (beat->reply == HEARTBEAT_ANSWER) {
         beat->stamp_ms = to < VALIDATORS_MAX ? peers->watch.peers[to].stamp_ms : 0;
+        send_wall_clock(peers, to, beat->sent_ms);
+    }
     beat->duty = duty;
     beat->rules = rules_known;
     beat->probe = prober->number;
@@ -99,7 +112,6 @@ void probe_answer(struct peers *peers, uint32_t to, enum duty duty)
     if (beat.epoch == 0)
         return; /* none was sent yet */
     beat.reply = HEARTBEAT_ANSWER;
-    beat.sent_ms = clock_wall_ms();
     probe_send_heartbeat(peers, to, &beat, duty);
 }
 
@@ -134,15 +146,21 @@ static void take_probe(struct peers *peers, uint32_t from, const struct wire_hea
 
 static void measure(struct peers *peers, uint32_t from, const struct wire_heartbeat *message)
 {
+    const struct watched_peer *peer = &peers->watch.peers[from];
     const struct answer_times times = {.stamp_ms = message->stamp_ms,
                                        .now_ms = clock_mono_ms(),
-                                       .sent_ms = message->sent_ms,
+                                       .sent_ms = peer->wall_clock.sent_ms == message->sent_ms
+                                                      ? peer->wall_clock.wall_ms
+                                                      : message->sent_ms,
                                        .wall_ms = clock_wall_ms()};
-    const struct watched_peer *peer = &peers->watch.peers[from];
 
     if (from >= peers->roster->members->n)
         return;
-    peer_watch_measure(&peers->watch, from, &times);
+    if (peer_watch_measure(&peers->watch, from, &times)) {
+        const struct clock_report report = {clock_boot_ms() - peer->rtt_ms / 2, message->sent_ms,
+                                            times.sent_ms};
+        steady_clock_hear(&peers->driver->clock, from, &report);
+    }
     if (peer->is_measured)
         metric_set_at(peers->metrics, METRIC_peer_rtt, from, (double)peer->rtt_ms / 1e3);
     if (peer->is_clock_known)

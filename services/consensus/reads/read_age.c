@@ -42,14 +42,22 @@ static uint64_t longer(uint64_t a_ms, uint64_t b_ms)
     return a_ms > b_ms ? a_ms : b_ms;
 }
 
+/* A block that is dated in the future is at least as old as its commit here. */
+static uint64_t tip_age_ms(const struct reads *reads)
+{
+    uint64_t now_ms = driver_now_ms(reads->driver), tip_ms = reads->driver->view.committed.time_ms;
+
+    return now_ms > tip_ms ? now_ms - tip_ms : clock_mono_ms() - reads->driver->committed_ms;
+}
+
 uint64_t reads_age_ms(const struct reads *reads)
 {
-    uint64_t age_ms = silence_ms(reads), wall_ms = clock_wall_ms();
+    uint64_t age_ms = silence_ms(reads);
 
     /* Blocks that are final and not executed, as when the database hangs. */
     if (reads->driver->view.executed_height < reads->final_height)
         age_ms = longer(age_ms, clock_mono_ms() - reads->final_ms);
-    if (is_behind(reads) && wall_ms > reads->driver->view.committed.time_ms)
-        age_ms = longer(age_ms, wall_ms - reads->driver->view.committed.time_ms);
+    if (is_behind(reads))
+        age_ms = longer(age_ms, tip_age_ms(reads));
     return age_ms;
 }

@@ -215,6 +215,12 @@ struct debts_repeats debts_charge(struct debts *debts, const struct debts_block 
     return repeats;
 }
 
+void debts_forgive(struct debts *debts)
+{
+    for (uint32_t place = 0; place < debts->n; place++)
+        expiry_set(&debts->paid, place, 0);
+}
+
 /* ---- saving and restoring ---- */
 
 void debt_item_encode(const struct debt_item *item, uint8_t ret_bytes[DEBT_ITEM_BYTES])

@@ -47,6 +47,9 @@ struct debts_repeats {
 /* Charges the signers of an executed block. A debt follows its actor to a rotated key. */
 struct debts_repeats debts_charge(struct debts *debts, const struct debts_block *block);
 
+/* Nobody owes anything any more. */
+void debts_forgive(struct debts *debts);
+
 /* A debt as it is saved, or told to a node that joins. */
 struct debt_item {
     struct key actor;

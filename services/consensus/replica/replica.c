@@ -56,6 +56,10 @@ void replica_set_ledger_share(struct replica *replica, uint64_t ledger_per_actor
 
 void replica_begin(struct replica *replica, const struct replica_block *block)
 {
+    /* A replay takes blocks of the future for new ones. If their debts stayed after a rewind, all
+     * that was written since would count as written just now. */
+    if (block->header->time_ms < replica->header.time_ms)
+        debts_forgive(replica->debts);
     replica->running = (struct debts_block){
         .bundles = block->bundles, .n_bundles = block->n_bundles, .made_ms = block->made_ms};
     replica->running_header = *block->header;

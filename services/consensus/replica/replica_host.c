@@ -130,7 +130,8 @@ enum apm_err replica_host_restore(struct replica_host *host, const struct genesi
 
 bool replica_host_restore_debts(struct replica_host *host, struct span items)
 {
-    const struct replica_block last = replica_host_block(replica_header(host->replica), NULL, 0);
+    const struct replica_block last =
+        replica_host_block(replica_header(host->replica), NULL, 0, clock_wall_ms());
 
     return replica_restore_debts(host->replica, items, last.made_ms);
 }
@@ -143,9 +144,10 @@ void replica_host_close(struct replica_host *host)
 }
 
 struct replica_block replica_host_block(const struct wire_header *header,
-                                        const struct bundle_view *bundles, uint32_t n_bundles)
+                                        const struct bundle_view *bundles, uint32_t n_bundles,
+                                        uint64_t now_ms)
 {
-    int64_t age_ms = (int64_t)clock_wall_ms() - (int64_t)header->time_ms;
+    int64_t age_ms = (int64_t)now_ms - (int64_t)header->time_ms;
 
     return (struct replica_block){header, bundles, n_bundles,
                                   (int64_t)clock_mono_ms() - (age_ms > 0 ? age_ms : 0)};
@@ -165,7 +167,8 @@ const struct applied *replica_host_replay(struct replica_host *host,
     for (uint32_t i = 0; is_good && blobs_next(bundles, &cursor, &bytes); i++)
         is_good = bundle_parse(bytes, &host->chain, &views[i]) == BUNDLE_OK;
     if (is_good) {
-        const struct replica_block block = replica_host_block(header, views, bundles->n);
+        const struct replica_block block =
+            replica_host_block(header, views, bundles->n, clock_wall_ms());
         applied = replica_apply(host->replica, &block);
     }
     free(views);

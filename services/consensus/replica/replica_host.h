@@ -32,9 +32,10 @@ WARN_UNUSED enum apm_err replica_host_restore(struct replica_host *host,
 /* Right after that. False: they are no debt items. */
 bool replica_host_restore_debts(struct replica_host *host, struct span items);
 
-/* A block with its time read on this host's clocks. */
+/* A block with its time read on this host's monotonic clock. `now_ms` is the Unix time. */
 struct replica_block replica_host_block(const struct wire_header *header,
-                                        const struct bundle_view *bundles, uint32_t n_bundles);
+                                        const struct bundle_view *bundles, uint32_t n_bundles,
+                                        uint64_t now_ms);
 
 /* Applies the next stored block. NULL: a bundle is malformed, or the result is not the recorded
  * state root. The replica is of no use after that. */

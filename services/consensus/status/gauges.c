@@ -68,6 +68,9 @@ static void set_gauges(struct status *status, uint64_t now_ms)
     metric_set(metrics, METRIC_mempool_bytes, (double)size.bytes);
     metric_set(metrics, METRIC_pending_transactions, size.bundles);
     metric_set(metrics, METRIC_pg_up, store_is_up(status->store));
+    metric_set(metrics, METRIC_clock_step,
+               (double)steady_clock_step_ms(&status->driver->clock) / 1e3);
+    metric_set(metrics, METRIC_block_time_ahead, (double)status_ahead_ms(status) / 1e3);
     set_table_gauges(status);
     set_fill_gauges(status);
     saved_set_gauges(status);

@@ -314,13 +314,6 @@ static void add_history(const struct status *status, struct facts *facts)
         metric_growth(metrics, METRIC_leader_elections_total, LABEL_crash, MINUTE_S);
 }
 
-static uint64_t chain_ahead_ms(const struct status *status)
-{
-    uint64_t chain_ms = status->driver->view.committed.time_ms, wall_ms = clock_wall_ms();
-
-    return chain_ms > wall_ms ? chain_ms - wall_ms : 0;
-}
-
 /* The first directory that the node writes to on a full disk; false: there is room everywhere. */
 static bool find_full_disk(const struct status *status, char *ret_dir, size_t capacity)
 {
@@ -374,7 +367,9 @@ void status_judge(const struct status *status, struct verdict *ret_verdict)
         .lacking_ms = status->lacking_ms == 0 ? 0 : age(status->lacking_ms, now_ms),
         .committed_ms = age(status->driver->committed_ms, now_ms),
         .stall_ms = status->driver->config.stall_timeout_ms,
-        .chain_ahead_ms = chain_ahead_ms(status),
+        .chain_ahead_ms = status_ahead_ms(status),
+        .clock_step_ms = steady_clock_step_ms(&status->driver->clock),
+        .clock_wait_ms = steady_clock_wait_ms(&status->driver->clock),
     };
 
     for (uint32_t i = 0; i < facts.n; i++)

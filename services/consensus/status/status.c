@@ -302,7 +302,7 @@ static json_t *candidates_json(const struct status *status)
     uint32_t cursor = 0;
 
     while (authority_next_card(authority, &cursor, &view)) {
-        if (!view.is_candidate || view.expires_at_ms <= clock_wall_ms() ||
+        if (!view.is_candidate || view.expires_at_ms <= driver_next_block_ms(status->driver) ||
             !card_from_record(view.card, &card))
             continue;
         json_t *json = card_json(&card, "candidate");
@@ -333,6 +333,8 @@ enum apm_err query_validators(const struct status *status, struct span args, str
         json_pack("{s:o,s:o,s:i,s:i,s:o}", "validators", list, "candidates",
                   candidates_json(status), "total", (int)status->roster->members->n, "active",
                   (int)verdict.n_working, "t0", t0_json(&core_set(status->driver->core)->t0));
+    json_object_set_new(body, "next_block_ms",
+                        json_integer((json_int_t)driver_next_block_ms(status->driver)));
     json_object_set_new(
         body, "parameter_changes",
         json_integer((json_int_t)authority_parameter_changes(replica_authority(status->replica))));

@@ -173,4 +173,12 @@ enum apm_err query_why(const struct status *status, struct span args, struct buf
 enum apm_err query_siblings(struct status *status, struct span args, struct buf *ret_body);
 enum apm_err query_transfer(struct status *status, struct span args, struct buf *ret_body);
 
+/* ---- clocks.c ---- */
+
+/* How far the newest block's time is ahead of the validators' wall clocks. */
+uint64_t status_ahead_ms(const struct status *status);
+enum apm_err query_block_time(const struct status *status, struct span args, struct buf *ret_body);
+enum apm_err query_made_ahead(const struct status *status, struct span args, struct buf *ret_body);
+enum apm_err query_accept_clock(struct status *status, struct span args, struct buf *ret_body);
+
 #endif

@@ -50,7 +50,7 @@ void votes_committed(struct status *status, const struct wire_header *header,
     vote_strip_commit(&status->strip, &block);
     count_missed(status, vote_strip_settled(&status->strip));
     /* An old block was fetched, as after a repair: its votes were sent long ago. */
-    if (clock_wall_ms() < header->time_ms + peers_silence_ms(status->peers))
+    if (driver_now_ms(status->driver) < header->time_ms + peers_silence_ms(status->peers))
         peers_count_unvoted(status->peers, status_duty(status) == DUTY_WORKS);
 }
 

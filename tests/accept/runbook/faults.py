@@ -59,7 +59,7 @@ def again_and_again(act):
 
 def set_trouble(host, sync_ms=0, clock_ms=0):
     with open(host.path(TROUBLE), "r+b") as file:
-        file.write(struct.pack("<ii", sync_ms, clock_ms))
+        file.write(struct.pack("<ii", sync_ms, clock_ms // 1000))
 
 
 def leaders_stand_still(hosts):
@@ -135,13 +135,15 @@ def proposals_vanish(hosts):
 
 @contextlib.contextmanager
 def clock_is_ahead(hosts):
-    """The clock of n2 is 40 s ahead, and n2 leads again and again."""
+    """The clock of n2 is 40 s ahead, its blocks have wrong times, and it leads again and again."""
     set_trouble(hosts["n2"], clock_ms=CLOCK_AHEAD_MS)
+    hosts["n2"].write(TRICK, "backdate")
     try:
         lead = "apm2 consensus transfer-leadership --to n2"
         with again_and_again(lambda: hosts["n1"].type(lead)):
             yield
     finally:
+        hosts["n2"].write(TRICK, "none")
         set_trouble(hosts["n2"])
 
 

@@ -84,9 +84,11 @@ void check_certified(struct world *world, uint32_t block)
         check_fail(world, CHECK_LAWFUL, "term %" PRIu64 " seq %" PRIu64 ": %s", header->rank.term,
                    header->rank.seq, fault);
     world->stats->checks[CHECK_TIME]++;
-    if (header->time_ms <= parent->time_ms ||
-        (header->time_ms > WALL_START_MS + world->now_ms + AHEAD_MAX_MS &&
-         header->time_ms != parent->time_ms + 1))
+    if (world->clocks.are_steady)
+        check_true_time(world, block);
+    else if (header->time_ms <= parent->time_ms ||
+             (header->time_ms > WALL_START_MS + world->now_ms + AHEAD_MAX_MS &&
+              header->time_ms != parent->time_ms + 1))
         check_fail(world, CHECK_TIME,
                    "term %" PRIu64 " seq %" PRIu64 ": %" PRIu64 " after %" PRIu64,
                    header->rank.term, header->rank.seq, header->time_ms, parent->time_ms);

@@ -114,7 +114,8 @@ static bool check_changes_done(const struct world *world)
 {
     const struct roster *roster = world->roster;
 
-    return !member_is_changing(world) && world->disaster.phase == DISASTER_OVER &&
+    return !member_is_changing(world) && check_is_rewound(world) &&
+           world->disaster.phase == DISASTER_OVER &&
            (roster->n_recoveries == 0 || roster->newest >= roster->recovery.recovery.epoch);
 }
 

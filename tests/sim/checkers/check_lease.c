@@ -19,6 +19,7 @@ const char *lease_count_name(enum lease_count count)
 struct walk {
     struct world *world;
     struct checked_leases *leases;
+    uint32_t block;
     uint64_t height, time_ms;
     struct outcomes_view outcomes;
     size_t derived_cursor;
@@ -45,10 +46,35 @@ static bool is_in_force(const struct walk *walk, const struct checked_lease *lea
            walk->time_ms < lease->expires_ms + walk->world->clients.grace_ms;
 }
 
+/* The holder counts its TTL by the true time, and knows nothing of block time. */
+static void judge_promise(const struct walk *walk, uint32_t resource, const char *why)
+{
+    const struct checked_lease *lease = &walk->leases->resources[resource];
+
+    if (!lease->is_held || lease->is_abandoned || lease->promised_ms == 0)
+        return;
+    walk->world->stats->checks[CHECK_PROMISE]++;
+    if (walk->world->now_ms < lease->promised_ms)
+        object(walk, CHECK_PROMISE, resource, why);
+}
+
+static void extend(const struct walk *walk, struct checked_lease *lease, uint64_t ttl_ms)
+{
+    uint64_t promised_ms = check_promise_ms(walk->world, walk->block, ttl_ms);
+
+    if (walk->time_ms + ttl_ms >= lease->expires_ms) {
+        lease->renewed_ms = walk->time_ms;
+        lease->expires_ms = walk->time_ms + ttl_ms;
+    }
+    lease->promised_ms = promised_ms > lease->promised_ms ? promised_ms : lease->promised_ms;
+    lease->claim_ttl_ms = 0;
+}
+
 static void grant(struct walk *walk, const struct lease_call *call, uint32_t client)
 {
     struct checked_lease *lease = &walk->leases->resources[call->resource];
 
+    judge_promise(walk, call->resource, "a second holder begins while the first may still work");
     if (lease->is_held && walk->world->clients.has_queues)
         object(walk, CHECK_QUEUE, call->resource,
                "granted before the last lease's end is recorded");
@@ -58,7 +84,8 @@ static void grant(struct walk *walk, const struct lease_call *call, uint32_t cli
     lease->grant_before = lease->grant;
     lease->grant = call->grant;
     /* No ttl here is longer than a provisional grant may be. */
-    lease->expires_ms = walk->time_ms + call->ttl_ms;
+    lease->expires_ms = lease->promised_ms = 0;
+    extend(walk, lease, call->ttl_ms);
     lease->claim_ttl_ms = call->type == EVENT_LeaseAwaited ? call->ttl_ms : 0;
     count(walk, call->type == EVENT_LeaseAwaited ? LEASE_HAND_OVERS : LEASE_GRANTS);
 }
@@ -86,6 +113,7 @@ static void judge_expiry(struct walk *walk, const struct hash *id)
         struct checked_lease *lease = &walk->leases->resources[i];
         if (!lease->is_held || !hash_eq(&lease->grant, id))
             continue;
+        judge_promise(walk, i, "a lease ends while its holder may still work");
         if (is_in_force(walk, lease))
             object(walk, CHECK_ONE_HOLDER, i, "a lease is ended before its time");
         lease->is_held = false;
@@ -153,12 +181,6 @@ static enum outcome due_outcome(const struct walk *walk, const struct lease_call
                                                                           : OUTCOME_APPLIED;
 }
 
-static void extend(struct checked_lease *lease, uint64_t end_ms)
-{
-    lease->expires_ms = end_ms > lease->expires_ms ? end_ms : lease->expires_ms;
-    lease->claim_ttl_ms = 0;
-}
-
 static void apply(struct walk *walk, const struct lease_call *call, uint32_t client)
 {
     struct checked_lease *lease = &walk->leases->resources[call->resource];
@@ -170,11 +192,12 @@ static void apply(struct walk *walk, const struct lease_call *call, uint32_t cli
     } else if (call->type == EVENT_LeaseIssued) {
         grant(walk, call, client);
     } else if (call->type == EVENT_LeaseClaimed) {
-        extend(lease, lease->claim_ttl_ms != 0 ? walk->time_ms + lease->claim_ttl_ms : 0);
+        if (lease->claim_ttl_ms != 0)
+            extend(walk, lease, lease->claim_ttl_ms);
     } else if (call->type == EVENT_LeaseAbandoned) {
         lease->is_abandoned = true;
     } else if (call->type == EVENT_LeaseRenewed) {
-        extend(lease, walk->time_ms + call->ttl_ms);
+        extend(walk, lease, call->ttl_ms);
         count(walk, LEASE_RENEWALS);
     } else {
         lease->is_held = false;
@@ -230,6 +253,8 @@ static void judge_request(struct walk *walk, const struct request *request)
         judge_derived(walk, walk->n_events + !walk->world->clients.has_queues);
         if (has_expired || is_repeat)
             expect(walk, code, has_expired ? OUTCOME_EXPIRED : OUTCOME_REPLAYED);
+        else if (request->calls[i].type == EVENT_ParameterChanged)
+            expect(walk, code, OUTCOME_APPLIED);
         else
             judge_call(walk, &request->calls[i], request->client, code);
     }
@@ -268,12 +293,38 @@ static void judge_shown(struct walk *walk, uint32_t resource, const struct shown
 
 /* ---- blocks ---- */
 
+/* A lease that was renewed in what is now the future counts as renewed 30 s from now. */
+#define REWIND_MARGIN_MS 30000u
+
+static void follow_time(struct walk *walk)
+{
+    const struct pool_block *blocks = walk->world->pool.blocks;
+    bool goes_back = walk->time_ms < blocks[blocks[walk->block].parent].proposal.header.time_ms;
+    uint64_t renewed_ms = walk->time_ms + REWIND_MARGIN_MS;
+
+    for (uint32_t i = 0; i < N_RESOURCES; i++) {
+        struct checked_lease *lease = &walk->leases->resources[i];
+        if (check_has_jumped(walk->world, walk->block))
+            lease->promised_ms = 0;
+        if (goes_back)
+            checked_queue_rewind(&lease->queue, renewed_ms);
+        if (!goes_back || !lease->is_held || lease->renewed_ms <= renewed_ms)
+            continue;
+        lease->expires_ms = renewed_ms + (lease->expires_ms - lease->renewed_ms);
+        lease->renewed_ms = renewed_ms;
+        count(walk, LEASE_MOVED_BACK);
+    }
+}
+
 static void judge_block(struct world *world, const struct block_result *result)
 {
     const struct wire_header *header = &world->pool.blocks[result->block].proposal.header;
     struct checked_leases *leases = &world->checkers.leases;
-    struct walk walk = {
-        .world = world, .leases = leases, .height = header->height, .time_ms = header->time_ms};
+    struct walk walk = {.world = world,
+                        .leases = leases,
+                        .block = result->block,
+                        .height = header->height,
+                        .time_ms = header->time_ms};
     size_t n_events = 0;
 
     for (uint32_t i = 0; i < result->n_requests; i++)
@@ -284,6 +335,7 @@ static void judge_block(struct world *world, const struct block_result *result)
                    walk.height);
         return;
     }
+    follow_time(&walk);
     judge_derived(&walk, 0);
     for (uint32_t i = 0; i < result->n_requests; i++)
         judge_request(&walk, result->requests[i]);

@@ -29,6 +29,7 @@ struct world;
     X(BLOCKS_IN_PARTS, "blocks executed in parts")                                                 \
     X(BLOCKS_REPLAYED, "blocks replayed at a start")                                               \
     X(STATES_RESTORED, "replicas restored from a saved state")                                     \
+    X(MOVED_BACK, "leases moved back by a rewind")                                                 \
     X(RECOVERIES, "recoveries taken up")                                                           \
     X(DISASTERS, "recoveries from a backup")                                                       \
     X(RETURNS, "old nodes that returned")
@@ -64,8 +65,9 @@ struct checked_lease {
     bool is_held;
     uint32_t client;
     struct hash grant, grant_before; /* zero: there was none */
-    uint64_t expires_ms;
-    uint64_t claim_ttl_ms; /* not 0: granted to a waiter, and not claimed */
+    uint64_t renewed_ms, expires_ms; /* block times of the promise that lasts longest */
+    uint64_t promised_ms;            /* virtual time until which its holder may work */
+    uint64_t claim_ttl_ms;           /* not 0: granted to a waiter, and not claimed */
     bool is_abandoned;
     struct checked_queue queue;
     uint64_t token;          /* the highest that was shown */

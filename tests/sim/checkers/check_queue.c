@@ -22,12 +22,16 @@ static void remove_place(struct checked_queue *queue, struct checked_place *plac
 void checked_queue_apply(struct checked_queue *queue, const struct lease_call *call,
                          uint32_t client, uint64_t time_ms)
 {
+    struct checked_place *place = call->type == EVENT_LeaseAwaited
+                                      ? &queue->places[queue->n++]
+                                      : checked_queue_find(queue, &call->grant);
+
     if (call->type == EVENT_LeaseAwaited)
-        queue->places[queue->n++] = (struct checked_place){*call, client, time_ms + PLACE_MS};
-    else if (call->type == EVENT_LeaseClaimed)
-        checked_queue_find(queue, &call->grant)->end_ms = time_ms + PLACE_MS;
-    else
-        remove_place(queue, checked_queue_find(queue, &call->grant));
+        *place = (struct checked_place){.call = *call, .client = client};
+    place->end_ms = time_ms + PLACE_MS;
+    place->is_called = false;
+    if (call->type == EVENT_LeaseAbandoned)
+        remove_place(queue, place);
 }
 
 bool checked_queue_bars(const struct checked_queue *queue, const struct request *request)
@@ -53,11 +57,26 @@ bool checked_queue_take(struct checked_queue *queue, uint64_t time_ms,
     return true;
 }
 
+static void shorten(struct checked_place *place, uint64_t time_ms)
+{
+    uint64_t end_ms = time_ms + (place->is_called ? CALLED_MS : PLACE_MS);
+
+    if (place->end_ms > end_ms)
+        place->end_ms = end_ms;
+}
+
+void checked_queue_rewind(struct checked_queue *queue, uint64_t time_ms)
+{
+    for (uint32_t i = 0; i < queue->n; i++)
+        shorten(&queue->places[i], time_ms);
+}
+
 void checked_queue_end_block(struct checked_queue *queue, uint64_t time_ms)
 {
     drop_lapsed(queue, time_ms);
-    for (uint32_t i = 0; queue->is_called && i < queue->n; i++)
-        if (queue->places[i].end_ms > time_ms + CALLED_MS)
-            queue->places[i].end_ms = time_ms + CALLED_MS;
+    for (uint32_t i = 0; queue->is_called && i < queue->n; i++) {
+        queue->places[i].is_called = true;
+        shorten(&queue->places[i], time_ms);
+    }
     queue->is_called = false;
 }

@@ -12,6 +12,7 @@ struct checked_place {
     struct lease_call call; /* its LeaseAwaited */
     uint32_t client;
     uint64_t end_ms;
+    bool is_called;
 };
 
 /* All zero: nobody waits. */
@@ -35,6 +36,10 @@ bool checked_queue_bars(const struct checked_queue *queue, const struct request 
 /* Removes the place whose turn it is at this time. False: nobody waits. */
 bool checked_queue_take(struct checked_queue *queue, uint64_t time_ms,
                         struct checked_place *ret_place);
+
+/* Block time has gone back: no place lasts longer than one that is claimed or called at `time_ms`.
+ */
+void checked_queue_rewind(struct checked_queue *queue, uint64_t time_ms);
 
 /* Drops the places that have lapsed, and calls the others if that is due. */
 void checked_queue_end_block(struct checked_queue *queue, uint64_t time_ms);

@@ -42,6 +42,7 @@ const char *check_name(enum check check)
         [CHECK_PINNED] = "who signs is pinned in its epoch",
         [CHECK_CONFIG] = "config blocks make the set they name",
         [CHECK_ONE_HOLDER] = "a resource has one holder at a time",
+        [CHECK_PROMISE] = "no lease ends early by the true time",
         [CHECK_TOKENS] = "fencing tokens only grow",
         [CHECK_QUEUE] = "waiters get a lease in order",
         [CHECK_OUTCOME] = "lease events get the right outcome",

@@ -53,6 +53,7 @@ enum check {
     CHECK_PINNED,        /* nobody signs outside its epoch */
     CHECK_CONFIG,        /* VOTE 7, for certified blocks */
     CHECK_ONE_HOLDER,    /* a resource has at most one holder at a time */
+    CHECK_PROMISE,       /* by the true time, no lease ends or passes on before its TTL is over */
     CHECK_TOKENS,        /* a later grant of a resource has a higher fencing token */
     CHECK_QUEUE,         /* waiters get a lease in order, as soon as its end is recorded */
     CHECK_OUTCOME,       /* each lease event gets the outcome that is due */
@@ -165,6 +166,15 @@ void check_enters(struct world *world, const struct host *host, const struct epo
 
 /* check_block.c: a block has a QC. */
 void check_certified(struct world *world, uint32_t block);
+
+/* check_clock.c, for runs with wrong clocks: a block has a QC. */
+void check_true_time(struct world *world, uint32_t block);
+/* Has block time followed the clocks ahead with this block? That may end any lease. */
+bool check_has_jumped(const struct world *world, uint32_t block);
+/* Until which virtual time a holder may rely on what this block grants; 0 in other runs. */
+uint64_t check_promise_ms(const struct world *world, uint32_t block, uint64_t ttl_ms);
+/* If a rewind was asked for, its first block is committed. */
+bool check_is_rewound(const struct world *world);
 
 /* check_chain.c */
 void check_commit(struct world *world, const struct host *host, uint32_t block,

@@ -45,6 +45,7 @@ enum fault {
     FAULT_SPLIT_WRITE,  /* a write takes only the first part of what is queued */
     FAULT_ENDLESS_LIES, /* liars go on when everything else has healed */
     FAULT_SLOW_BLOCK,   /* a leader's proposal leaves before its block is stored */
+    FAULT_CLOCKS,       /* wall clocks are an hour or a year wrong (world/clocks.h) */
     FAULTS_END,
 };
 

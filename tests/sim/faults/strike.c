@@ -254,6 +254,10 @@ void strike_do(struct world *world, const struct strike *strike)
         [STRIKE_RECOVER] = member_recover,
         [STRIKE_DISASTER] = disaster_strike,
         [STRIKE_RECOVER_BELOW] = member_recover_below,
+        [STRIKE_CLOCKS_AHEAD] = clocks_set,
+        [STRIKE_CLOCKS_BEHIND] = clocks_set,
+        [STRIKE_ACCEPT_CLOCK] = clocks_accept,
+        [STRIKE_REWIND] = member_rewind,
     };
 
     MUST(strike->kind < STRIKES_END && strike->who < world->n_hosts);

@@ -54,6 +54,10 @@ enum strike_kind {
     STRIKE_RECOVER,       /* everybody stops, more than f (from among them) lose their files */
     STRIKE_DISASTER,      /* all but from are new, from a backup that lacks n blocks: disaster.h */
     STRIKE_RECOVER_BELOW, /* an old word of T0 is given to who */
+    STRIKE_CLOCKS_AHEAD,  /* the wall clocks of from are set n seconds ahead of the true time */
+    STRIKE_CLOCKS_BEHIND, /* or behind it */
+    STRIKE_ACCEPT_CLOCK,  /* the operators of from say that their clocks are right */
+    STRIKE_REWIND,        /* block time is to go back, once in a run and if all clocks are right */
     STRIKES_END,
 };
 

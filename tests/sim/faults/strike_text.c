@@ -106,6 +106,16 @@ static const struct form {
                          ARGUMENT_FROM,
                          {{"loses", ARGUMENT_NUMBER, true}}},
     [STRIKE_RECOVER_BELOW] = {"recover-below", "recover-below HOST", ARGUMENT_WHO, {{0}}},
+    [STRIKE_CLOCKS_AHEAD] = {"clocks",
+                             "clocks SET ahead|behind SECONDS",
+                             ARGUMENT_FROM,
+                             {{"ahead", ARGUMENT_NUMBER, true}}},
+    [STRIKE_CLOCKS_BEHIND] = {"clocks",
+                              "clocks SET ahead|behind SECONDS",
+                              ARGUMENT_FROM,
+                              {{"behind", ARGUMENT_NUMBER, true}}},
+    [STRIKE_ACCEPT_CLOCK] = {"accept-clock", "accept-clock SET", ARGUMENT_FROM, {{0}}},
+    [STRIKE_REWIND] = {"rewind", "rewind", ARGUMENT_NONE, {{0}}},
 };
 
 bool number_read(const char *text, uint64_t *ret_number)

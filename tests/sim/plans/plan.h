@@ -46,6 +46,10 @@ static inline bool plan_is_lasting(uint64_t seed)
     return seed % PLAN_LASTING_EVERY == 0;
 }
 
+/* One seed of 47 is a run with wrong clocks. The plan has its seed and its number of validators. */
+#define PLAN_CLOCKS_EVERY 47u
+void plan_draw_clocks(struct plan *plan);
+
 uint32_t plan_n_hosts(const struct plan *plan);
 /* Keys that are made while it runs are fake ones. */
 bool plan_changes_sets(const struct plan *plan);

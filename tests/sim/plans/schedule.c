@@ -137,15 +137,16 @@ static void heal(struct world *world)
  * all commit votes, and nobody may displace them. */
 static void check_finality(struct world *world)
 {
-    uint64_t from_ms = WALL_START_MS + world->all_sign_from_ms + SETTLE_MS;
+    uint64_t from_ms = world->all_sign_from_ms + SETTLE_MS;
     uint32_t n = 0;
 
     world->stats->checks[CHECK_FINALITY]++;
     for (uint32_t i = 1; i < world->pool.n_blocks; i++) {
         const struct wire_header *header = &world->pool.blocks[i].proposal.header;
         uint32_t node = node_at(world, header->rank.epoch, (uint32_t)header->author);
-        n += node != VALIDATOR_NONE && !world_is_faulty(world, node) && header->time_ms > from_ms &&
-             header->rank.seq > 2 && header->handoff == 0 && world->pool.blocks[i].requests == 0;
+        n += node != VALIDATOR_NONE && !world_is_faulty(world, node) &&
+             world->pool.blocks[i].made_ms > from_ms && header->rank.seq > 2 &&
+             header->handoff == 0 && world->pool.blocks[i].requests == 0;
     }
     if (n > world->stats->n_flushes_max)
         world->stats->n_flushes_max = n;

@@ -1,7 +1,9 @@
 #include "tests/sim/world/clients.h"
 
 #include "common/pure/base/must.h"
+#include "common/pure/event/approval.h"
 #include "common/pure/event/lease_id.h"
+#include "common/pure/governance/parameter.h"
 #include "tests/sim/world/world.h"
 #include "tests/support/fake_sig.h"
 
@@ -97,6 +99,20 @@ static struct lease_call draw_call(struct world *world, struct request *request)
     return call;
 }
 
+/* Approved by two T0 keys; execution does not look at their signatures. */
+static struct payload_ParameterChanged rewind_of(uint64_t expires_at_ms,
+                                                 struct approvals *approvals)
+{
+    approvals->n = 0;
+    for (uint32_t i = 0; i < 2; i++)
+        MUST(approvals_add(approvals, &(struct approval){.key = t0_key(i)}));
+    return (struct payload_ParameterChanged){
+        .assignment = span_of(PARAMETER_REWIND, strlen(PARAMETER_REWIND)),
+        .number = 1,
+        .expires_at_ms = expires_at_ms,
+        .approvals = approvals_bytes(approvals)};
+}
+
 static struct span encode_call(const struct clients *clients, const struct lease_call *call,
                                uint32_t client, uint8_t out[REQUEST_BYTES_MAX])
 {
@@ -104,8 +120,11 @@ static struct span encode_call(const struct clients *clients, const struct lease
                                     0};
     struct span resource = resource_name(call->resource);
     union event_payload payload;
+    UNCLEARED struct approvals approvals;
 
-    if (call->type == EVENT_LeaseIssued)
+    if (call->type == EVENT_ParameterChanged)
+        payload.ParameterChanged = rewind_of(call->ttl_ms, &approvals);
+    else if (call->type == EVENT_LeaseIssued)
         payload.LeaseIssued = (struct payload_LeaseIssued){
             .resource = resource, .holder = client_name(client), .ttl_ms = call->ttl_ms};
     else if (call->type == EVENT_LeaseAwaited)
@@ -152,7 +171,20 @@ static void encode(const struct world *world, struct request *request, uint32_t 
             request->calls[i].grant = lease_id(&request->bundle.id, i);
 }
 
-const struct request *clients_request(struct world *world, uint32_t number, uint64_t height)
+/* The replica executes a rewind itself. Other changes of the configuration are only modelled. */
+static void draw_change(struct world *world, struct request *request, uint32_t number,
+                        const struct wire_header *header)
+{
+    if (change_in(world, UINT64_C(1) << number)->kind != CHANGE_REWIND)
+        return;
+    request->client = 0;
+    request->calls[request->n_calls++] =
+        (struct lease_call){.type = EVENT_ParameterChanged, .ttl_ms = header->time_ms + 1};
+    encode(world, request, number, header->height);
+}
+
+const struct request *clients_request(struct world *world, uint32_t number,
+                                      const struct wire_header *header)
 {
     struct clients *clients = &world->clients;
     struct request *request = &clients->requests[number];
@@ -161,12 +193,14 @@ const struct request *clients_request(struct world *world, uint32_t number, uint
         return request;
     clients->drawn |= UINT64_C(1) << number;
     request->n_calls = 0;
-    if ((world->roster->change_requests >> number & 1) != 0)
+    if ((world->roster->change_requests >> number & 1) != 0) {
+        draw_change(world, request, number, header);
         return request;
+    }
     request->client = rng_below(&clients->rng, N_CLIENTS);
     uint32_t n_calls = rng_chance(&clients->rng, 150) ? REQUEST_EVENTS_MAX : 1;
     for (; request->n_calls < n_calls; request->n_calls++)
         request->calls[request->n_calls] = draw_call(world, request);
-    encode(world, request, number, height);
+    encode(world, request, number, header->height);
     return request;
 }

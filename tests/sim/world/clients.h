@@ -21,9 +21,9 @@ struct world;
 
 /* One event, as the client meant it. */
 struct lease_call {
-    enum event_type type; /* of the family lease */
+    enum event_type type; /* of the family lease, or the ParameterChanged of a rewind */
     uint32_t resource;
-    uint64_t ttl_ms; /* of an issue, a wait or a renewal */
+    uint64_t ttl_ms; /* of an issue, a wait or a renewal; the end of a rewind's approval */
     struct hash
         grant; /* the id that an issue or a wait would get, or the one that the others name */
 };
@@ -47,8 +47,9 @@ struct clients {
 
 void clients_reset(struct clients *clients, uint64_t seed, bool has_queues);
 
-/* Draws the request unless it is drawn already. A block at this height holds it. */
-const struct request *clients_request(struct world *world, uint32_t number, uint64_t height);
+/* Draws the request unless it is drawn already. The block with this header holds it. */
+const struct request *clients_request(struct world *world, uint32_t number,
+                                      const struct wire_header *header);
 
 struct key client_key(uint32_t client);
 struct span client_name(uint32_t client);

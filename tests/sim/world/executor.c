@@ -14,9 +14,11 @@
 static const struct authority_limits limits = {
     .leases = 16, .capabilities = 8, .actors = 8, .expiry_heights_max = 15};
 
+/* The last one is there only in runs with wrong clocks. */
 static const enum event_type types[] = {
-    EVENT_LeaseIssued,   EVENT_LeaseRenewed, EVENT_LeaseReleased, EVENT_LeaseExpired,
-    EVENT_LeaseConflict, EVENT_LeaseAwaited, EVENT_LeaseClaimed,  EVENT_LeaseAbandoned};
+    EVENT_LeaseIssued,  EVENT_LeaseRenewed,   EVENT_LeaseReleased,
+    EVENT_LeaseExpired, EVENT_LeaseConflict,  EVENT_LeaseAwaited,
+    EVENT_LeaseClaimed, EVENT_LeaseAbandoned, EVENT_ParameterChanged};
 
 /* All hosts save their state at the same heights, about one in so many. */
 #define SAVED_ONE_IN 12u
@@ -110,7 +112,8 @@ static void make_genesis(const struct world *world, struct executors *all)
                                               .grants = all->grants,
                                               .n_grants = N_CLIENTS,
                                               .schemas = all->schemas,
-                                              .n_schemas = N_ELEMENTS(types),
+                                              .n_schemas = (uint32_t)N_ELEMENTS(types) -
+                                                           !world->clocks.are_steady,
                                               .cards = all->cards,
                                               .n_cards = members->n,
                                               .t0 = &world->set.t0};
@@ -184,7 +187,7 @@ static struct replica_block prepare(struct world *world, const struct host *host
     result->n_requests = 0;
     for (uint64_t left = pooled->requests; left != 0; left &= left - 1) {
         const struct request *request =
-            clients_request(world, (uint32_t)__builtin_ctzll(left), header->height);
+            clients_request(world, (uint32_t)__builtin_ctzll(left), header);
         if (request->n_calls == 0)
             continue;
         executor->bundles[result->n_requests] = request->bundle;
@@ -317,6 +320,11 @@ void executor_finish(struct world *world, const struct host *host)
     report(world, host, executor->applied);
     if (is_read)
         check_read(world, host, shown, executor->result.shown);
+}
+
+bool executor_rewinds(const struct world *world, const struct host *host)
+{
+    return authority_rewinds(replica_authority(executor_of(world, host)->replica));
 }
 
 const struct hash *executor_root(const struct world *world, const struct host *host,

@@ -28,6 +28,9 @@ void executor_start(struct world *world, const struct host *host);
 void executor_begin(struct world *world, const struct host *host, uint32_t block);
 void executor_finish(struct world *world, const struct host *host);
 
+/* Does the host's newest executed block let block time go back? */
+bool executor_rewinds(const struct world *world, const struct host *host);
+
 /* The host's own state root at one of its last EXECUTED_ROOTS heights. */
 const struct hash *executor_root(const struct world *world, const struct host *host,
                                  uint64_t height);

@@ -175,6 +175,7 @@ static void start(struct world *world, struct host *host)
     if (world_has(world, FAULT_CRASH) && !world->is_healed && rng_chance(&world->rng, 300))
         host->doom = 1 + rng_below(&world->rng, 25);
     forget(world, host);
+    clocks_start(world, host);
     check_booted(world, host);
     config.self = self_at_genesis(world, host);
     config.epoch_proof = proof_of_tip(world, host);
@@ -185,6 +186,8 @@ static void start(struct world *world, struct host *host)
                                      *executor_root(world, host, committed.height)};
     core_init(host->core, &config, &host->store.signer, &committed, &executed);
     restore_roots(world, host);
+    if (executor_rewinds(world, host))
+        core_restore_rewind(host->core);
     host_input(world, host, &tick);
     if (host->boot == boot)
         give_spare(world, host);
@@ -288,7 +291,7 @@ void host_input(struct world *world, struct host *host, struct input *input)
     uint32_t boot = host->boot;
 
     input->now_ms = host_now_ms(world, host);
-    input->wall_ms = (uint64_t)((int64_t)(WALL_START_MS + world->now_ms) + host->skew_ms);
+    input->wall_ms = clocks_read(world, host, input);
     core_step(host->core, input, actions);
     for (uint32_t i = 0; i < actions->n; i++) {
         host_act(world, host, &actions->list[i]);

@@ -6,6 +6,7 @@
 #ifndef APM2_SIM_HOST_H
 #define APM2_SIM_HOST_H
 
+#include "services/consensus/core/steady_clock.h"
 #include "tests/sim/world/store.h"
 
 struct world;
@@ -43,6 +44,7 @@ struct host {
     struct store store;
 
     /* gone after a crash */
+    struct steady_clock clock;
     uint32_t n_writes; /* completed in this life */
     uint64_t nonce;    /* of its questions */
     uint64_t answered; /* nodes that said what it signed before, a bit each */

@@ -177,6 +177,18 @@ void member_change(struct world *world, const struct strike *strike)
     submit_change(world, &change);
 }
 
+void member_rewind(struct world *world, const struct strike *strike)
+{
+    (void)strike;
+    for (uint32_t i = 0; i < world->n_hosts; i++)
+        if (world->hosts[i].skew_ms != 0)
+            return;
+    if (!world->clocks.are_steady || world->roster->n_changes > 0)
+        return;
+    world->clocks.rewound_epoch = world->roster->newest + 1;
+    submit_change(world, &(struct change){.kind = CHANGE_REWIND});
+}
+
 void member_execute_config(struct world *world, struct host *host, uint32_t block)
 {
     const struct pool_block *pooled = &world->pool.blocks[block];

@@ -39,4 +39,7 @@ void member_released(struct world *world, struct host *host);
 /* Is a change on its way that will commit if nothing is wrong? */
 bool member_is_changing(const struct world *world);
 
+/* The operators bring block time back (CLOCK 6). */
+void member_rewind(struct world *world, const struct strike *strike);
+
 #endif

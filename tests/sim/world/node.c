@@ -251,6 +251,7 @@ static void executed(struct world *world, struct host *host, uint32_t block)
     store_note_tip(world, host, block);
     input.executed.height = height_of(world, block);
     input.executed.root = *executor_root(world, host, input.executed.height);
+    input.executed.rewinds = executor_rewinds(world, host);
     host_input(world, host, &input);
     if (host->boot == boot)
         node_execute(world, host);

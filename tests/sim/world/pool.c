@@ -157,6 +157,7 @@ uint32_t pool_add_block(struct pool *pool, const struct proposal *proposal, uint
     copy_entry(&block->proposal.entry, &proposal->entry);
     block->is_signed = block->is_checked = block->has_proof = block->is_executed = false;
     block->requests = requests;
+    block->made_ms = *pool->now_ms;
     block->parent = pool_find_block(pool, &proposal->header.parent);
     MUST(block->parent != NO_BLOCK);
     return index;

@@ -31,6 +31,7 @@ struct pool_block {
     bool is_checked, is_good; /* by the door */
     uint32_t parent;          /* NO_BLOCK for the root, or if it is unknown */
     uint64_t requests;
+    uint64_t made_ms;  /* virtual time */
     bool is_executed;  /* by any host; the first one's result is kept for comparison: */
     struct hash state; /* root after executing it */
     uint64_t result_digest;
@@ -40,6 +41,7 @@ struct pool_block {
 
 struct pool {
     const struct roster *roster;
+    const uint64_t *now_ms; /* the world's */
     struct map map;
     uint32_t n_blocks, n_qcs, n_ccs, n_entries;
     struct pool_block *blocks; /* [0] is the epoch's root */

@@ -166,6 +166,8 @@ bool change_apply(const struct world *world, const struct change *change, uint64
         next->list[at] = change->member;
         next->newcomer = at + 1;
         break;
+    case CHANGE_REWIND:
+        return epoch + 1 == world->clocks.rewound_epoch;
     }
     return is_tenable(world, next);
 }

@@ -25,6 +25,7 @@ enum change_kind {
     CHANGE_REMOVE,
     CHANGE_REKEY,
     CHANGE_REINSTATE,
+    CHANGE_REWIND, /* of block time: the set stays */
 };
 
 struct change {

@@ -165,6 +165,7 @@ static void give_other(struct world *world, struct host *host, const struct mess
     case MESSAGE_HEARTBEAT:
         input->kind = INPUT_HEARTBEAT;
         input->heartbeat = message->heartbeat;
+        clocks_hear(world, host, &world->hosts[message->from]);
         break;
     case MESSAGE_RANK_QUERY:
         input->kind = INPUT_RANK_QUERY;

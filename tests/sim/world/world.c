@@ -51,6 +51,7 @@ const char *fault_name(enum fault fault)
         [FAULT_SPLIT_WRITE] = "split write",
         [FAULT_ENDLESS_LIES] = "endless lies",
         [FAULT_SLOW_BLOCK] = "slow block",
+        [FAULT_CLOCKS] = "wrong clocks",
     };
     return names[fault];
 }
@@ -73,6 +74,7 @@ struct world *world_new(struct stats *stats)
     world->roster = array_new(1, sizeof(*world->roster));
     world->executors = executors_new();
     pool_new(&world->pool);
+    world->pool.now_ms = &world->now_ms;
     net_new(&world->net);
     return world;
 }
@@ -153,9 +155,16 @@ void world_print(const struct world *world, uint32_t host, const char *format, .
     printf("%8" PRIu64 " r%" PRIu32 " %s\n", world->now_ms, host, text);
 }
 
+static bool follows_newest_rules(const struct world_setup *setup)
+{
+    return setup->seed / 16 % 2 == 1 || setup->has_steady_clocks;
+}
+
 static struct validator_set make_set(struct world *world, const struct world_setup *setup)
 {
-    struct validator_set set = {.epoch = 1, .n = setup->n_validators, .rules = 1};
+    struct validator_set set = {.epoch = 1,
+                                .n = setup->n_validators,
+                                .rules = follows_newest_rules(setup) ? RULES_TIME : 1};
 
     /* Term t is led by (t + offset) mod n. */
     set.offset = (setup->first_leader + set.n - 1 % set.n) % set.n;
@@ -208,7 +217,8 @@ void world_reset(struct world *world, const struct world_setup *setup)
     world->set = make_set(world, setup);
     roster_reset(world);
     clients_reset(&world->clients, fake_mix(setup->seed, setup->clients_seed),
-                  setup->seed / 16 % 2 == 1);
+                  follows_newest_rules(setup));
+    world->clocks = (struct clocks){.are_steady = setup->has_steady_clocks};
     world->config = (struct core_config){
         .set = world->set,
         .rules_known = rules_known,

@@ -16,6 +16,7 @@
 #include "tests/sim/faults/strike.h"
 #include "tests/sim/plans/transcript.h"
 #include "tests/sim/world/clients.h"
+#include "tests/sim/world/clocks.h"
 #include "tests/sim/world/disaster.h"
 #include "tests/sim/world/executor.h"
 #include "tests/sim/world/meter.h"
@@ -107,6 +108,7 @@ struct world {
     struct validator_set set;
     struct core_config config;
     struct clients clients;
+    struct clocks clocks;
     struct disaster disaster;
 
     bool is_real; /* its signatures */
@@ -147,6 +149,7 @@ struct world_setup {
     uint32_t first_leader;     /* of term 1 */
     uint64_t round_timeout_ms; /* 0 = the default */
     bool has_real_signatures;
+    bool has_steady_clocks;
     bool shares_replica; /* one replica executes each block once, for all hosts */
 };
 

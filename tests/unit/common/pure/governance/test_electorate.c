@@ -6,7 +6,8 @@
 static const struct t0_set t0 = {
     .n = 5, .threshold = 3, .keys = {{{1}}, {{2}}, {{3}}, {{4}}, {{5}}}};
 static const struct key validators[] = {{{5}}, {{6}}, {{7}}, {{8}}};
-static const struct electorate electorate = {&t0, validators, N_ELEMENTS(validators), NULL, false};
+static const struct electorate electorate = {
+    .t0 = &t0, .validators = validators, .n_validators = N_ELEMENTS(validators)};
 
 static const struct vote_row {
     const char *label;
@@ -81,7 +82,7 @@ END_TEST
 START_TEST(a_cluster_without_t0_keys_is_not_open_to_all)
 {
     const struct t0_set none = {0};
-    const struct electorate nobody = {&none, NULL, 0, NULL, false};
+    const struct electorate nobody = {.t0 = &none};
     struct support support = electorate_count(&nobody, EVENT_ValidatorAdded, span_of(NULL, 0));
 
     ck_assert(!support_suffices(&support));

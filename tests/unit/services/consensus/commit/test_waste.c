@@ -45,8 +45,16 @@ START_TEST(only_its_own_wasteful_blocks_count_against_a_leader)
 }
 END_TEST
 
+START_TEST(the_allowance_is_whole_after_a_rewind)
+{
+    ck_assert(!waste_charge(&waste, 1, &large, START_MS + 24 * HOUR_MS));
+    ck_assert(!waste_charge(&waste, 1, &large, START_MS));
+}
+END_TEST
+
 UNIT_MAIN("waste", fixture, NULL, {
     tcase_add_loop_test(tc, large_and_small_bundles_use_up_the_allowance, 0, 2);
+    tcase_add_test(tc, the_allowance_is_whole_after_a_rewind);
     tcase_add_test(tc, rare_accidents_never_add_up);
     tcase_add_test(tc, only_its_own_wasteful_blocks_count_against_a_leader);
 })

@@ -93,42 +93,6 @@ START_TEST(an_answer_to_nothing_measures_nothing)
 }
 END_TEST
 
-/* Of four, one may lie. */
-START_TEST(one_wrong_clock_does_not_count)
-{
-    static const struct {
-        int64_t offsets_ms[3]; /* of validators 1, 2 and 3; 0: not known */
-        int64_t want_ms;
-    } rows[] = {
-        {{0, 0, 0}, 0},
-        {{3, 4, -60000}, 0},                /* a peer's */
-        {{-60003, -60002, -60001}, -60002}, /* this node's, which is ahead */
-        {{60001, 60002, 60003}, 60001},     /* or behind */
-        {{60001, 0, 0}, 0},                 /* two that differ: nobody knows */
-    };
-
-    for (uint32_t i = 0; i < 3; i++) {
-        watch.peers[i + 1].clock_offset_ms = rows[_i].offsets_ms[i];
-        watch.peers[i + 1].is_clock_known = rows[_i].offsets_ms[i] != 0;
-    }
-    const struct own_clocks now = {.mono_ms = 5000, .wall_ms = 5000};
-    ck_assert_int_eq((int64_t)peer_watch_time(&watch, 4, 0, &now) - 5000, rows[_i].want_ms);
-}
-END_TEST
-
-/* The peers' answers that would show it come later. */
-START_TEST(a_clock_that_was_just_set_does_not_count)
-{
-    const struct answer_times times = {
-        .stamp_ms = 5000, .now_ms = 5010, .sent_ms = 900005, .wall_ms = 900010};
-    const struct own_clocks now = {.mono_ms = 5100, .wall_ms = 960100};
-
-    for (uint32_t i = 1; i < 4; i++)
-        peer_watch_measure(&watch, i, &times);
-    ck_assert_uint_eq(peer_watch_time(&watch, 4, 0, &now), 900100);
-}
-END_TEST
-
 static void measure(uint32_t peer, uint64_t rtt_ms)
 {
     peer_watch_measure(&watch, peer,
@@ -197,8 +161,6 @@ START_TEST(a_node_that_starts_again_and_again_is_one)
 END_TEST
 
 UNIT_MAIN("peer_watch", started, NULL, {
-    tcase_add_loop_test(tc, one_wrong_clock_does_not_count, 0, 5);
-    tcase_add_test(tc, a_clock_that_was_just_set_does_not_count);
     tcase_add_test(tc, back_after_a_silence);
     tcase_add_test(tc, two_machines_with_one_key);
     tcase_add_test(tc, a_node_that_starts_again_and_again_is_one);

@@ -113,8 +113,26 @@ START_TEST(a_recovery_is_taken_once)
 }
 END_TEST
 
+START_TEST(debts_end_when_block_time_goes_back)
+{
+    struct world *world = world_new();
+    const union event_payload payload = issue_of("r", "h", 60000);
+    const struct key signer = actor_key(0);
+
+    world_bundle(world, 0)->bytes = span_of(world->bytes, (DEBT_LIMIT_CLIENT + 1) * BUNDLE_BYTES);
+    world_event(world, EVENT_LeaseIssued, &payload);
+    (void)world_apply(world);
+    (void)world_apply(world);
+    ck_assert(debts_exceed(replica_debts(replica), &signer, DEBT_LIMIT_CLIENT, NOW_MS));
+    world->time_ms--;
+    (void)world_apply(world);
+    ck_assert(!debts_exceed(replica_debts(replica), &signer, DEBT_LIMIT_CLIENT, NOW_MS));
+}
+END_TEST
+
 UNIT_MAIN("replica", fixture, cleanup, {
     tcase_add_test(tc, blocks_and_events_are_counted);
+    tcase_add_test(tc, debts_end_when_block_time_goes_back);
     tcase_add_test(tc, signers_owe_what_their_bundles_add);
     tcase_add_test(tc, a_replaced_card_is_remembered);
     tcase_add_test(tc, a_recovery_is_taken_once);
