@@ -22,7 +22,8 @@ def read(path):
     content = path.read_bytes()
     n_pieces, n_manifest, _ = struct.unpack(">QQQ", content[16:40])
     end = HEAD_BYTES + n_pieces
-    pieces = [content[at : min(at + PIECE_BYTES, end)] for at in range(HEAD_BYTES, end, PIECE_BYTES)]
+    starts = range(HEAD_BYTES, end, PIECE_BYTES)
+    pieces = [content[at : min(at + PIECE_BYTES, end)] for at in starts]
     return content[:40], pieces, content[end : end + n_manifest], content[end + n_manifest :]
 
 

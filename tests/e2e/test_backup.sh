@@ -189,7 +189,7 @@ apm2 --node $node ledger verify-chain >"$WORK/verify" 2>&1 && fail "nothing is m
 query $node "ALTER VIEW kept RENAME TO segment_v1"
 grep -q "^next: give the node a new database" "$WORK/verify" || fail "$(<"$WORK/verify")"
 
-# ---- damage that consensus finds at its start: whoever is asked names the way out ----
+# ---- damage in the blocks that a start replays: whoever is asked names the way out ----
 
 query $node "$flip"
 apm2 dev restart $node >"$WORK/restart" 2>&1 && fail "$node starts on a damaged ledger"

@@ -55,7 +55,9 @@ static void check_verified(struct doctor *doctor, const json_t *verified)
                       days);
         doctor_next(doctor, "apm2 ledger verify-chain");
     } else if (whole_ms != 0) {
-        doctor_report(doctor, FINDING_OK, "ledger", "verified %llu days ago", days);
+        char age[32];
+        age_text(now_ms > whole_ms ? now_ms - whole_ms : 1, age);
+        doctor_report(doctor, FINDING_OK, "ledger", "verified %s", age);
     }
 }
 
