@@ -11,7 +11,8 @@ token=$(issue db/primary svc-a) || fail "no lease"
 
 # get JQ_CONDITION ARGUMENT...
 get() {
-    must apm2 --node n4 proof get "${@:2}" --output "$PROOFS/proof.json" --json
+    apm2 --node n4 proof get "${@:2}" --output "$PROOFS/proof.json" --json >"$WORK/said" \
+        2>>"$WORK/notes" || fail "${*:2}: $(tail -n 1 "$WORK/notes")"
     [[ $(jq "$1" "$WORK/said") == true ]] || fail "not $1: $(jq -c . "$WORK/said")"
 }
 
@@ -23,6 +24,7 @@ for ((round = 0; round < ${PROOF_ROUNDS:-12}; round++)); do
     get ".record.seq == $token and .record.outcome == \"APPLIED\" and
         .content.events[0].payload.holder == \"svc-a\"" --seq "$token" --content
 done
+! grep -v 'n4 contradicts' "$WORK/notes" || fail "an honest validator is blamed"
 
 # It does lie: alone it gives no content that verifies, and its word is never enough.
 must apm2 dev down n1 n2 n3
