@@ -333,6 +333,17 @@ tests:
         eval_time: 80m
         exp_samples: []
 
+  # n1's archive stays away, and n2's is back after ten minutes.
+  - interval: 1m
+    input_series:
+      - {series: 'apm2_ledger_pruning_stopped{cluster="c", node_id="n1"}', values: '1x20'}
+      - {series: 'apm2_ledger_pruning_stopped{cluster="c", node_id="n2"}', values: '1x10 0x10'}
+    promql_expr_test:
+      - expr: ALERTS{alertname="Apm2PruningStopped", alertstate="firing"}
+        eval_time: 18m
+        exp_samples:
+          - {labels: 'ALERTS{alertname="Apm2PruningStopped", alertstate="firing", cluster="c", node_id="n1", severity="warning"}', value: 1}
+
   # Times in the future: n1's by a year, n2's by what clocks differ.
   - interval: 1m
     input_series:

@@ -335,6 +335,15 @@ groups:
           description: "When none is left, new leases or grants are refused. T0 can raise the limit."
           command: apm2 consensus status
           runbook: apm2roomlow
+      - alert: Apm2PruningStopped
+        expr: max by (cluster, job, instance, node_id) (apm2_ledger_pruning_stopped) > 0
+        for: 15m # the condition
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.node_id }} cannot prune its ledger"
+          description: "The node works, but its ledger grows. Mostly the archive's disk is full or missing."
+          command: apm2 consensus status
+          runbook: apm2pruningstopped
       # The package writes one a day, and tries again each hour if that fails. A node that is younger
       # than that has none yet. A time in the future says nothing about the age of a backup.
       - alert: Apm2BackupOld

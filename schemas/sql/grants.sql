@@ -36,3 +36,9 @@ GRANT SELECT, INSERT, DELETE ON schema_text TO apm2_schema_registry;
 GRANT SELECT ON schema_v1 TO apm2_schema_registry, apm2_read;
 GRANT SELECT, INSERT, UPDATE, DELETE ON state, state_base, state_piece TO apm2_consensus;
 GRANT SELECT ON state_v1, state_base_v1, state_piece_v1 TO apm2_consensus, apm2_read;
+GRANT SELECT, INSERT, DELETE ON ledger_anchor TO apm2_consensus;
+GRANT SELECT, INSERT, UPDATE ON ledger_floor TO apm2_consensus;
+GRANT DELETE ON committed, segment, bundle_index TO apm2_consensus;
+GRANT TRUNCATE ON block, committed, segment, bundle_index, ledger_anchor, ledger_floor
+    TO apm2_consensus;
+GRANT SELECT ON floor_v1 TO apm2_consensus, apm2_anti_entropy, apm2_read;

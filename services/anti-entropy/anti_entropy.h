@@ -117,6 +117,7 @@ bool peer_on_bus(void *arg, short revents);
 DATA_MESSAGES(ENTROPY_HANDLER)
 ENTROPY_HANDLER(0, range_request)
 ENTROPY_HANDLER(0, range)
+ENTROPY_HANDLER(0, pruned)
 #undef ENTROPY_HANDLER
 
 /* act.c: one input for the core, its time and surroundings filled in, and what follows from it. */

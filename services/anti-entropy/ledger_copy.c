@@ -30,8 +30,23 @@ static void finish(struct anti_entropy *entropy, uint64_t height, const char *fa
 
     copy->is_active = false;
     answer(entropy, copy->ticket, APM_OK,
-           json_pack("{s:I, s:s, s:s}", "height", (json_int_t)height, "last", last.text, "fault",
-                     fault));
+           json_pack("{s:I, s:s, s:s, s:b}", "height", (json_int_t)height, "last", last.text,
+                     "fault", fault, "is_pruned", copy->is_pruned));
+}
+
+static bool is_awaited(const struct ledger_copy *copy, uint32_t from, uint64_t request)
+{
+    return copy->is_active && from == copy->peer && request == FIRST_REQUEST + copy->n_asked;
+}
+
+bool ledger_copy_take_floor(struct anti_entropy *entropy, uint32_t from,
+                            const struct wire_pruned *pruned)
+{
+    if (is_awaited(&entropy->copy, from, pruned->request)) {
+        entropy->copy.is_pruned = true;
+        finish(entropy, entropy->copy.from - 1, "has pruned it");
+    }
+    return pruned->request >= FIRST_REQUEST;
 }
 
 bool ledger_copy_take(struct anti_entropy *entropy, uint32_t from, const struct wire_range *range)
@@ -40,7 +55,7 @@ bool ledger_copy_take(struct anti_entropy *entropy, uint32_t from, const struct 
 
     if (range->request < FIRST_REQUEST)
         return false;
-    if (!copy->is_active || from != copy->peer || range->request != FIRST_REQUEST + copy->n_asked)
+    if (!is_awaited(copy, from, range->request))
         return true; /* too late */
     uint64_t height = range_intact(&entropy->members.members.set, range, copy->from, &copy->last);
     finish(entropy, height,

@@ -20,6 +20,7 @@ struct ledger_copy {
     uint32_t peer;
     uint64_t from;
     struct hash last; /* the block before it; zero: not known */
+    bool is_pruned;   /* the peer's floor is not below `from` */
     uint64_t n_asked;
     uint64_t deadline_ms;
 };
@@ -29,6 +30,8 @@ struct ledger_copy {
 void ledger_copy_begin(void *state, uint64_t ticket, struct span args);
 /* False: the range answers somebody else's request. */
 bool ledger_copy_take(struct anti_entropy *entropy, uint32_t from, const struct wire_range *range);
+bool ledger_copy_take_floor(struct anti_entropy *entropy, uint32_t from,
+                            const struct wire_pruned *pruned);
 void ledger_copy_turn(struct anti_entropy *entropy, uint64_t now_ms);
 uint64_t ledger_copy_deadline_ms(const struct anti_entropy *entropy);
 

@@ -1,5 +1,6 @@
 #include "services/anti-entropy/anti_entropy.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 
 #include "common/platform/json/event_json.h"
@@ -11,6 +12,10 @@
 #include "common/pure/base/hash.h"
 #include "common/pure/base/must.h"
 #include "common/pure/event/outcome.h"
+
+/* `pruned` answers requests for blocks, too. Those of block_fetcher.c count from 1, and those of
+ * ledger_copy.c from above this. */
+#define FIRST_REQUEST (UINT64_C(1) << 61)
 
 /* ---- the answer ---- */
 
@@ -82,6 +87,7 @@ static void finish_compared(struct anti_entropy *entropy)
     if (!compare->is_equal) {
         json_object_set_new(body, "first_height", json_integer((json_int_t)compare->high));
         json_object_set_new(body, "first_seq", json_integer((json_int_t)compare->seq));
+        json_object_set_new(body, "is_placed", json_boolean(!compare->is_unplaced));
         json_object_set_new(body, "is_forked", json_boolean(compare->is_forked));
         LOG_WARN("ledgers_differ", F_STR("peer", anti_entropy_name_of(entropy, diff->peer)),
                  F_STR("namespace", diff->space), F_U64("height", compare->high),
@@ -186,7 +192,7 @@ static void on_bodies(void *context, enum apm_err err, const struct ledger_view_
         ledger_diff_fail(question.entropy, err, "this node's database does not answer");
         return;
     }
-    if (!is_stored(bodies))
+    if (diff->compare.height > bodies->floor && !is_stored(bodies))
         diff->compare.own.fault = COMPARE_NO_BLOCKS;
     finish_compared(question.entropy);
 }
@@ -216,6 +222,28 @@ static void go_on(struct anti_entropy *entropy)
         look_for_blocks(entropy);
     else
         finish_compared(entropy);
+}
+
+bool ledger_diff_take_floor(struct anti_entropy *entropy, uint32_t from,
+                            const struct wire_pruned *pruned)
+{
+    struct ledger_diff *diff = &entropy->diff;
+    char text[2 * ID_BYTES_MAX + 160];
+
+    if (!is_awaited(diff, from, pruned->request))
+        return false;
+    ledger_compare_take_floor(&diff->compare, pruned->floor);
+    if (!diff->compare.is_disjoint) {
+        go_on(entropy);
+        return true;
+    }
+    (void)snprintf(text, sizeof(text),
+                   "nothing can be compared: %s has pruned the blocks up to %llu, and %s has no "
+                   "later one. Try again when it has caught up",
+                   anti_entropy_name_of(entropy, from), (unsigned long long)pruned->floor,
+                   anti_entropy_name_of(entropy, from == diff->peer ? entropy->self : diff->peer));
+    ledger_diff_fail(entropy, APM_ERR_PRUNED, text);
+    return true;
 }
 
 void on_ledger_heads(struct anti_entropy *entropy, uint32_t from,
@@ -326,7 +354,8 @@ void ledger_diff_begin(void *state, uint64_t ticket, struct span args)
 {
     struct anti_entropy *entropy = state;
     struct ledger_diff *diff = &entropy->diff;
-    struct ledger_diff wanted = {.is_active = true, .ticket = ticket, .request = diff->request};
+    struct ledger_diff wanted = {
+        .is_active = true, .ticket = ticket, .request = diff->request | FIRST_REQUEST};
     const char *why = "";
     struct buf text;
 

@@ -36,6 +36,9 @@ struct ledger_diff {
 
 /* The query "diff" of the local socket: {"peer", "namespace"}. */
 void ledger_diff_begin(void *state, uint64_t ticket, struct span args);
+/* False: it answers somebody else's request. */
+bool ledger_diff_take_floor(struct anti_entropy *entropy, uint32_t from,
+                            const struct wire_pruned *pruned);
 /* This node itself cannot answer. */
 void ledger_diff_fail(struct anti_entropy *entropy, enum apm_err err, const char *message);
 void ledger_diff_turn(struct anti_entropy *entropy, uint64_t now_ms);

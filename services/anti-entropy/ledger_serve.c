@@ -12,6 +12,7 @@ struct ledger_question {
     uint32_t from;
     char space[ID_BYTES_MAX + 1];
     uint64_t request;
+    uint64_t low;          /* of the points */
     uint64_t proof_height; /* the newest block that may prove; 0: no proof is wanted */
     struct ledger_view_points points;
     struct wire_records_query records;
@@ -55,6 +56,19 @@ static void question_fail(struct ledger_question *question, enum apm_err err)
 static struct span space_of(const struct ledger_question *question)
 {
     return span_of(question->space, strlen(question->space));
+}
+
+static void answer_pruned(struct ledger_question *question, uint64_t floor)
+{
+    struct anti_entropy *entropy = question->entropy;
+    const uint32_t to = question->from;
+    const struct wire_pruned pruned = {question->request, floor, 0};
+
+    question_end(question);
+    if (to == entropy->self)
+        (void)ledger_diff_take_floor(entropy, to, &pruned);
+    else
+        (void)anti_entropy_send(entropy, to, WIRE_pruned, &pruned);
 }
 
 /* ---- heads ---- */
@@ -129,7 +143,7 @@ static void on_proven(void *context, enum apm_err err, const struct ledger_view_
     const struct store_ledger_reader reader = {.context = question, .heads = on_heads};
     uint64_t cited = err == APM_OK ? keep_proof(question, proven) : 0;
 
-    if (err == APM_OK && cited == 0) {
+    if (err == APM_OK && (cited == 0 || cited < question->points.floor)) {
         answer_heads(question, (struct span){0});
         return;
     }
@@ -140,11 +154,21 @@ static void on_proven(void *context, enum apm_err err, const struct ledger_view_
         question_fail(question, err);
 }
 
+static uint64_t lowest_point(uint64_t low, const struct ledger_view_points *points)
+{
+    return points->high > low && points->n > 0 ? low + (points->high - low) / points->n
+                                               : points->high;
+}
+
 static void on_points(void *context, enum apm_err err, const struct ledger_view_points *points)
 {
     struct ledger_question *question = context;
     const struct store_ledger_reader reader = {.context = question, .proven = on_proven};
 
+    if (err == APM_OK && lowest_point(question->low, points) < points->floor) {
+        answer_pruned(question, points->floor);
+        return;
+    }
     if (err == APM_OK)
         question->points = *points;
     if (err == APM_OK && question->proof_height == 0) {
@@ -170,6 +194,7 @@ void on_ledger_query(struct anti_entropy *entropy, uint32_t from,
     if (question == NULL)
         return;
     question->request = message->request;
+    question->low = message->low;
     question->proof_height = message->is_proof_wanted != 0 ? message->high : 0;
     const struct store_ledger_reader reader = {.context = question, .points = on_points};
     enum apm_err err = store_read_points(entropy->store, message, &reader);
@@ -259,6 +284,10 @@ static void on_row(void *context, enum apm_err err, const struct ledger_view_rec
 
     if (err != APM_OK) {
         question_fail(question, err);
+        return;
+    }
+    if (row->floor > 0 && question->records.height <= row->floor) {
+        answer_pruned(question, row->floor);
         return;
     }
     struct shown shown = {.records = mem_new(LEDGER_RECORDS_MAX, LEDGER_RECORD_BYTES)};

@@ -3,6 +3,12 @@
 
 #define BUS_BUDGET 64u
 
+void on_pruned(struct anti_entropy *entropy, uint32_t from, const struct wire_pruned *message)
+{
+    if (!ledger_diff_take_floor(entropy, from, message))
+        (void)ledger_copy_take_floor(entropy, from, message);
+}
+
 #define DISPATCH(wire, name)                                                                       \
     case WIRE_##name:                                                                              \
         on_##name(entropy, from, &message->name);                                                  \
@@ -15,6 +21,7 @@ static bool dispatch(struct anti_entropy *entropy, uint32_t from,
         DATA_MESSAGES(DISPATCH)
         DISPATCH(0, range_request)
         DISPATCH(0, range)
+        DISPATCH(0, pruned)
     }
     return false; /* a message of another service, or a record */
 }

@@ -35,20 +35,47 @@ static void add_block(void *context, const struct ledger_view_block *row)
         range_answer_add(answer, &block, row->proof);
 }
 
-static void send_range(void *context, enum apm_err err)
+static void end_serving(struct serving_range *serving)
 {
-    struct serving_range *serving = context;
+    range_answer_release(&serving->answer);
+    serving->entropy->ranges[serving->to].is_reading = false;
+    free(serving);
+}
+
+static void send_range(struct serving_range *serving)
+{
     struct range_answer *answer = &serving->answer;
     const struct wire_range range =
         range_answer_message(answer, answer->from_height + answer->n - 1);
 
-    if (err == APM_OK) {
-        (void)anti_entropy_send(serving->entropy, serving->to, WIRE_range, &range);
-        anti_entropy_count_out(serving->entropy, answer->bytes);
-    }
-    range_answer_release(answer);
-    serving->entropy->ranges[serving->to].is_reading = false;
-    free(serving);
+    (void)anti_entropy_send(serving->entropy, serving->to, WIRE_range, &range);
+    anti_entropy_count_out(serving->entropy, answer->bytes);
+}
+
+static void on_floor(void *context, enum apm_err err, const uint64_t *floor)
+{
+    struct serving_range *serving = context;
+    const struct range_answer *answer = &serving->answer;
+
+    if (err == APM_OK && answer->from_height <= *floor)
+        (void)anti_entropy_send(serving->entropy, serving->to, WIRE_pruned,
+                                &(struct wire_pruned){answer->request, *floor, 0});
+    else if (err == APM_OK)
+        send_range(serving);
+    end_serving(serving);
+}
+
+/* Only an empty answer may be due to the floor. */
+static void on_blocks_done(void *context, enum apm_err err)
+{
+    struct serving_range *serving = context;
+    const struct store_ledger_reader reader = {.context = serving, .floor = on_floor};
+
+    if (err == APM_OK && serving->answer.n_rows > 0)
+        send_range(serving);
+    else if (err == APM_OK && store_read_floor(serving->entropy->store, &reader) == APM_OK)
+        return;
+    end_serving(serving);
 }
 
 /* If the store cannot read, the peer asks another node. */
@@ -61,7 +88,7 @@ static void begin_read(struct anti_entropy *entropy, uint32_t to,
         .max_blocks = range_answer_begin(request, &serving->answer),
         .max_bytes = RANGE_ANSWER_READ_MAX,
     };
-    const struct store_block_reader reader = {serving, add_block, send_range};
+    const struct store_block_reader reader = {serving, add_block, on_blocks_done};
 
     serving->entropy = entropy;
     serving->to = to;

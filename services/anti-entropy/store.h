@@ -14,6 +14,7 @@
 #ifndef APM2_ANTI_ENTROPY_STORE_H
 #define APM2_ANTI_ENTROPY_STORE_H
 
+#include "common/platform/ledger/ledger_floor.h"
 #include "common/platform/ledger/ledger_view.h"
 #include "common/platform/os/loop.h"
 #include "common/pure/ledger/ledger.h"
@@ -151,7 +152,11 @@ struct store_ledger_reader {
     void (*heads)(void *context, enum apm_err err, const struct ledger_view_heads *heads);
     void (*records)(void *context, enum apm_err err, const struct ledger_view_records *records);
     void (*bodies)(void *context, enum apm_err err, const struct ledger_view_bodies *bodies);
+    void (*floor)(void *context, enum apm_err err, const uint64_t *height);
 };
+/* The height up to which the ledger is pruned. */
+WARN_UNUSED enum apm_err store_read_floor(struct store *store,
+                                          const struct store_ledger_reader *reader);
 /* As a ledger_query asks: 1..LEDGER_POINTS_MAX points. */
 WARN_UNUSED enum apm_err store_read_points(struct store *store,
                                            const struct wire_ledger_query *query,

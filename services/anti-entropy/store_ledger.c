@@ -110,3 +110,17 @@ enum apm_err store_read_bodies(struct store *store, uint64_t height,
     return store_start_read(store, &(struct read_slot){.ledger = *reader},
                             ledger_view_bodies(height), on_bodies);
 }
+
+static void on_floor(void *context, enum apm_err err, const struct db_rows *rows)
+{
+    struct read_slot slot = store_end_read(context);
+    const uint64_t height = err == APM_OK ? ledger_floor_height_of(rows) : 0;
+
+    slot.ledger.floor(slot.ledger.context, err, err == APM_OK ? &height : NULL);
+}
+
+enum apm_err store_read_floor(struct store *store, const struct store_ledger_reader *reader)
+{
+    return store_start_read(store, &(struct read_slot){.ledger = *reader}, ledger_floor_read(),
+                            on_floor);
+}

@@ -6,7 +6,7 @@
 #include "common/pure/base/must.h"
 
 #define FENCE "apm2-anti-entropy"
-#define SCHEMA_MIN 7u
+#define SCHEMA_MIN LEDGER_FLOOR_SCHEMA
 
 #define IF_FENCED DB_IF_FENCED(FENCE)
 #define RECORD_COLUMNS "arrival, feed, seq, held, hlc, record"
@@ -222,7 +222,7 @@ struct store *store_new(const struct store_config *config, const struct store_ev
         .node = config->node,
         .statements = store_statements,
         .n_statements = STORE_STATEMENTS,
-        .shared = {&ledger_chain_statements, &ledger_view_statements},
+        .shared = {&ledger_chain_statements, &ledger_view_statements, &ledger_floor_statements},
         .schema_min = SCHEMA_MIN,
         .seed = config->seed,
         .context = events->context,

@@ -22,6 +22,7 @@
 #include "services/consensus/peers/outbox.h"
 #include "services/consensus/peers/peers.h"
 #include "services/consensus/peers/serve.h"
+#include "services/consensus/pruning/pruner.h"
 #include "services/consensus/reads/reads.h"
 #include "services/consensus/replica/replica_host.h"
 #include "services/consensus/roster/roster.h"
@@ -84,6 +85,7 @@ struct node {
     struct streams streams;
     struct epochs epochs;
     struct states states;
+    struct pruner pruner;
     struct syncer sync;
     struct status status;
     struct inviter inviter;
@@ -157,6 +159,8 @@ CONSENSUS_MESSAGES(NODE_HANDLER)
     X(validators, status)                                                                          \
     X(namespaces, reads)                                                                           \
     X(states, status)                                                                              \
+    X(prune, pruner)                                                                               \
+    X(rebase, pruner)                                                                              \
     X(verified, status)                                                                            \
     X(roots, status)                                                                               \
     X(block_time, status)                                                                          \

@@ -152,6 +152,17 @@ static void connect_states(struct node *node, struct states *states)
     states->epochs = &node->epochs;
 }
 
+static void connect_pruner(struct node *node, struct pruner *pruner)
+{
+    pruner->env = node->env;
+    pruner->roster = &node->roster;
+    pruner->driver = &node->driver;
+    pruner->replica = node->replica;
+    pruner->log = &node->log;
+    pruner->peers = &node->peers;
+    pruner->states = &node->states;
+}
+
 static void connect_sync(struct node *node, struct syncer *sync)
 {
     sync->roster = &node->roster;
@@ -180,6 +191,7 @@ static void connect_status(struct node *node, struct status *status)
     status->clients = &node->clients;
     status->epochs = &node->epochs;
     status->states = &node->states;
+    status->pruner = &node->pruner;
     status->sync = &node->sync;
 }
 
@@ -210,6 +222,7 @@ void parts_connect(struct node *node)
     node->streams.reads = &node->reads;
     connect_epochs(node, &node->epochs);
     connect_states(node, &node->states);
+    connect_pruner(node, &node->pruner);
     connect_sync(node, &node->sync);
     connect_status(node, &node->status);
     connect_inviter(node, &node->inviter);
@@ -224,5 +237,6 @@ void parts_connect_store(struct node *node)
     node->reads.store = node->store;
     node->epochs.store = node->store;
     node->states.store = node->store;
+    node->pruner.store = node->store;
     node->status.store = node->store;
 }

@@ -191,6 +191,7 @@ static void start_parts(struct node *node)
     outbox_start(&node->outbox);
     reads_start(&node->reads);
     streams_start(&node->streams);
+    pruner_reload(&node->pruner);
 }
 
 /* Only clients that lost track of all validators need it, so the node runs without it, too. */

@@ -170,6 +170,12 @@ static struct store_step on_step(void *context)
     adopt_replica(node);
     if (step.kind == STORE_STEP_STOP)
         refuse_newer_rules(node, choice->height, choice->newer_rules);
+    if (step.kind == STORE_STEP_REPLAY && choice->height < store_floor(node->store)->height) {
+        fail_load(
+            node, store_floor(node->store)->height,
+            "the blocks up to this height are pruned, and no saved state above them is usable");
+        return (struct store_step){.kind = STORE_STEP_STOP};
+    }
     if (step.kind == STORE_STEP_REPLAY) {
         begin_at(node, choice);
         state_loader_destroy(&node->loaded.states);

@@ -75,6 +75,10 @@ void client_polled(struct apm2_client *client, const zmq_pollitem_t *item);
 
 /* The node cannot help now, but it or another one may soon. */
 bool error_is_passing(const char *error);
+/* A node that has pruned cannot tell whether an old bundle was applied. If the bundle was first
+ * signed at `signed_ms` (clock_boot_ms; 0: not known), after the pruned blocks were made, it was
+ * not: then the reply becomes the refusal that a node with all blocks would give. */
+void reply_resolve_pruned(struct apm2_reply *reply, uint64_t signed_ms);
 
 /* For so long one connection is read, at most, before others have their turn. */
 #define CLIENT_TURN_MS 2u

@@ -10,6 +10,7 @@
 #include "common/platform/os/mem.h"
 #include "common/pure/base/must.h"
 #include "common/pure/event/lease_id.h"
+#include "common/pure/event/pruned_refusal.h"
 #include "common/pure/event/reader.h"
 #include "services/libapm2/apm2_internal.h"
 
@@ -195,6 +196,18 @@ bool error_is_passing(const char *error)
 {
     return strcmp(error, apm_err_name(APM_ERR_BUSY)) == 0 ||
            strcmp(error, apm_err_name(APM_ERR_NOT_CURRENT)) == 0;
+}
+
+void reply_resolve_pruned(struct apm2_reply *reply, uint64_t signed_ms)
+{
+    uint64_t age_ms = 0;
+
+    /* Half of the age is left for clocks that run at different rates. */
+    if (signed_ms == 0 || reply->kind != APM2_REFUSED ||
+        !pruned_refusal_read(reply->detail, &age_ms) || clock_boot_ms() - signed_ms >= age_ms / 2)
+        return;
+    reply->error = apm_err_name(APM_ERR_REJECTED);
+    reply->detail = "EXPIRED: its expiry height had passed before it was signed";
 }
 
 static void keep_texts(struct apm2_client *client, struct span error, struct span detail,

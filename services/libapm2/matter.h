@@ -20,6 +20,7 @@ struct matter {
     struct alarm alarm;
     uint64_t age_rank;          /* a newer matter has a higher one */
     struct apm2_bundle *bundle; /* NULL: a question, which one node's answer settles */
+    uint64_t signed_ms;         /* as in struct panel_request */
     enum refusal_rule refusal_rule;
     uint64_t refusers;     /* one bit for each seat */
     struct hash *refusals; /* by seat */

@@ -299,6 +299,7 @@ static struct matter *add_matter(struct apm2_panel *panel, const struct panel_re
     if (bundle != NULL) {
         matter->bundle = mem_new(1, sizeof(*bundle) + bundle->size);
         memcpy(matter->bundle, bundle, sizeof(*bundle) + bundle->size);
+        matter->signed_ms = request->signed_ms;
     }
     return matter;
 }
@@ -502,7 +503,7 @@ static bool hear_reply(struct apm2_panel *panel, struct matter *matter, uint32_t
 }
 
 /* True: it is to be told. */
-static bool take(struct apm2_panel *panel, uint32_t seat, const struct apm2_reply *reply)
+static bool take(struct apm2_panel *panel, uint32_t seat, struct apm2_reply *reply)
 {
     struct matter *matter = matter_find(&panel->matters, reply->request);
 
@@ -512,6 +513,7 @@ static bool take(struct apm2_panel *panel, uint32_t seat, const struct apm2_repl
     if ((reply->kind == APM2_ANSWER) != (matter->bundle == NULL))
         return false;
 
+    reply_resolve_pruned(reply, matter->signed_ms);
     bool is_told = hear_reply(panel, matter, seat, reply);
     matter = matter_find(&panel->matters, reply->request); /* an agreement has ended it */
     if (matter != NULL)

@@ -24,7 +24,8 @@ struct panel_request {
     const char *verb;
     const char *args; /* NULL: none */
     enum refusal_rule refusal_rule;
-    uint32_t seat; /* of a question; 0 is the first node */
+    uint64_t signed_ms; /* for reply_resolve_pruned */
+    uint32_t seat;      /* of a question; 0 is the first node */
 };
 
 /* False: nothing was sent, because the node is not connected or its queue is full. */

@@ -8,6 +8,7 @@
 #include "common/platform/os/mem.h"
 #include "common/pure/base/hash.h"
 #include "common/pure/base/must.h"
+#include "common/pure/event/pruned_refusal.h"
 #include "services/libapm2/inquiry.h"
 #include "services/libapm2/opinion.h"
 #include "services/libapm2/take_rules.h"
@@ -136,6 +137,7 @@ static void sign(struct request *request, uint64_t now_ms)
     request->receipt.expiry_height = draft.expiry_height;
     memcpy(request->receipt.bundle, request->bundle->id, APM2_HASH_BYTES);
     request->began_ms = request->since_ms = now_ms;
+    request->signed_ms = has_flag(request, REQUEST_NAMED) ? 0 : now_ms;
     put_in_line(request);
 }
 
@@ -221,6 +223,7 @@ static bool transmit(struct request *request, struct apm2_error_detail *ret_deta
         .verb = request->verb,
         .args = request->args,
         .refusal_rule = refusal_rule_of(request),
+        .signed_ms = request->signed_ms,
         .seat = request->seat,
     };
 
@@ -443,7 +446,10 @@ static void explain_open(struct request *request, struct apm2_error_detail *ret_
     else if (receipt->n_told > 0)
         (void)apm2_fail(ret_detail, APM_ERR_UNDECIDED, TOO_FEW_TEXT);
     else if (request->verb == NULL && request_was_sent(request))
-        (void)apm2_fail(ret_detail, APM_ERR_UNDECIDED, NULL);
+        (void)apm2_fail(ret_detail, APM_ERR_UNDECIDED,
+                        pruned_refusal_read(receipt->detail.text, &(uint64_t){0})
+                            ? receipt->detail.text
+                            : NULL);
     else if (receipt->detail.error[0] != 0)
         *ret_detail = receipt->detail;
     else if (request_was_sent(request) || request->state == REQUEST_NEW)

@@ -46,6 +46,7 @@ struct request {
     unsigned flags;
     enum request_state state;
     uint64_t began_ms;    /* before it first left */
+    uint64_t signed_ms;   /* 0: the same bytes may have been signed before */
     uint64_t since_ms;    /* the present node has had it */
     uint64_t resume_ms;   /* PAUSED */
     uint64_t key_changes; /* the key's n_changes when it was signed or sent */

@@ -117,8 +117,9 @@ static bool is_overtaken(const struct request *request, const struct apm2_reply 
            strncmp(reply->detail, "REPLAYED", strlen("REPLAYED")) == 0;
 }
 
-static void on_refusal(struct request *request, const struct apm2_reply *reply)
+static void on_refusal(struct request *request, struct apm2_reply *reply)
 {
+    reply_resolve_pruned(reply, request->signed_ms); /* a panel of one node has not done it */
     refusal_read(reply->error, reply->detail, &request->receipt.detail);
     free(request->refusal);
     request->refusal = request->verb != NULL ? mem_strdup(reply->detail) : NULL;
@@ -157,6 +158,7 @@ void requests_hear(struct engine *engine, const struct apm2_reply *reply)
     } else if (is_success) {
         on_answer(request, reply);
     } else {
-        on_refusal(request, reply);
+        struct apm2_reply refusal = *reply;
+        on_refusal(request, &refusal);
     }
 }

@@ -364,6 +364,15 @@ unsigned conf_word(const struct conf *conf, enum setting setting)
     return (unsigned)number_of(conf, setting, CONF_word);
 }
 
+struct retention conf_retention(const struct conf *conf, enum setting setting)
+{
+    struct retention retention;
+
+    MUST(conf_setting(setting)->type == CONF_retention &&
+         conf_retention_read(conf->values[setting].text, &retention));
+    return retention;
+}
+
 const char *conf_str(const struct conf *conf, enum setting setting)
 {
     MUST((unsigned)setting < SETTING_END && conf->values[setting].text != NULL);

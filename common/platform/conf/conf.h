@@ -48,6 +48,7 @@ enum conf_type {
     CONF_path,
     CONF_conninfo,
     CONF_word,
+    CONF_retention,
 };
 
 /* A row of the table, for those who print it. */
@@ -92,7 +93,13 @@ uint64_t conf_ms(const struct conf *conf, enum setting setting);    /* duration 
 uint64_t conf_bytes(const struct conf *conf, enum setting setting); /* size */
 bool conf_bool(const struct conf *conf, enum setting setting);
 unsigned conf_word(const struct conf *conf, enum setting setting); /* index into words */
-/* string, path, conninfo; "" when not set. */
+/* How much is kept. At most one of the two is set; neither: everything. */
+struct retention {
+    uint64_t ms;
+    uint64_t bytes;
+};
+struct retention conf_retention(const struct conf *conf, enum setting setting);
+/* string, path, conninfo, retention; "" when not set. */
 const char *conf_str(const struct conf *conf, enum setting setting);
 
 /* Where peers and clients are listened for: `listen`, or `address` where that is not set. */

@@ -47,6 +47,7 @@ static const char *form_of(enum conf_type type)
     case CONF_path:
     case CONF_conninfo:
     case CONF_word:
+    case CONF_retention:
         break;
     }
     return "a whole number";
@@ -109,6 +110,30 @@ static bool parse_text(const struct conf_setting *setting, const char *text,
     return true;
 }
 
+bool conf_retention_read(const char *text, struct retention *ret_retention)
+{
+    *ret_retention = (struct retention){0};
+    return strcasecmp(text, "all") == 0 ||
+           (quantity_read(text, duration_units, &ret_retention->ms) && ret_retention->ms > 0) ||
+           (quantity_read(text, size_units, &ret_retention->bytes) && ret_retention->bytes > 0);
+}
+
+static bool parse_retention(const char *text, struct conf_value *ret_value, struct buf *why)
+{
+    struct retention retention;
+
+    if (conf_retention_read(text, &retention)) {
+        *ret_value = (struct conf_value){.text = mem_strdup(text)};
+        return true;
+    }
+    const char *flaw = quantity_flaw(text, duration_units);
+    if (flaw == NULL)
+        flaw = quantity_flaw(text, size_units);
+    buf_printf(why, "is not all, a time above 0 like 30d, or a size above 0 like 50GiB%s%s",
+               flaw != NULL ? ": " : "", flaw != NULL ? flaw : "");
+    return false;
+}
+
 bool conf_value_parse(const struct conf_setting *setting, const char *text,
                       struct conf_value *ret_value, struct buf *why)
 {
@@ -125,6 +150,8 @@ bool conf_value_parse(const struct conf_setting *setting, const char *text,
     case CONF_path:
     case CONF_conninfo:
         return parse_text(setting, text, ret_value, why);
+    case CONF_retention:
+        return parse_retention(text, ret_value, why);
     }
     MUST(!"a type of the table");
     return false;
@@ -156,6 +183,7 @@ void conf_value_print(const struct conf_setting *setting, const struct conf_valu
     case CONF_string:
     case CONF_path:
     case CONF_conninfo:
+    case CONF_retention:
         buf_text(ret_text, value->text);
         break;
     }

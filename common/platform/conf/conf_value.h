@@ -10,7 +10,7 @@
 
 struct conf_value {
     uint64_t number; /* u64, ms, bytes, bool, index of a word */
-    char *text;      /* string, path, conninfo; otherwise NULL */
+    char *text;      /* string, path, conninfo, retention; otherwise NULL */
     char *origin;
 };
 
@@ -22,6 +22,9 @@ struct conf {
  * origin. */
 bool conf_value_parse(const struct conf_setting *setting, const char *text,
                       struct conf_value *ret_value, struct buf *why);
+
+/* False: the text is not "all", nor a duration or a size above 0. */
+bool conf_retention_read(const char *text, struct retention *ret_retention);
 
 /* As one would write it in a file: "1s", "64MiB". */
 void conf_value_print(const struct conf_setting *setting, const struct conf_value *value,

@@ -2,17 +2,12 @@
 
 #include <stdlib.h>
 
-#include "common/platform/ledger/ledger_file.h"
+#include "common/platform/ledger/ledger_dump.h"
+#include "common/platform/ledger/ledger_state.h"
 #include "common/platform/ledger/verify_chain.h"
 #include "common/platform/ledger/verify_epoch.h"
-#include "common/platform/os/buf.h"
 #include "common/platform/os/clock.h"
 #include "common/platform/os/mem.h"
-#include "common/pure/base/hash.h"
-#include "common/pure/base/must.h"
-#include "common/pure/cert/epoch_proof.h"
-
-#define SEGMENT_BYTES_MAX 256u
 
 struct exporter {
     const struct ledger_export *plan;
@@ -60,76 +55,62 @@ static enum apm_err spare_better(struct exporter *exporter)
     return err;
 }
 
-static enum apm_err put_epochs(struct exporter *exporter)
+static enum apm_err put_piece(struct exporter *exporter, const struct hash *id, uint32_t number)
 {
-    uint8_t *bytes = mem_new(1, EPOCH_PROOF_BYTES_MAX);
-    struct epoch_proof *proof = mem_new(1, sizeof(*proof));
-    uint64_t epoch = exporter->plan->genesis->set.epoch;
-    size_t size = 0;
-    enum apm_err err;
-    while ((err = ledger_scan_epoch_after(exporter->plan->scan, epoch, bytes, &size,
-                                          exporter->error)) == APM_OK) {
-        if (epoch_proof_decode(span_of(bytes, size), proof) != CERT_OK ||
-            epoch_proof_epoch(proof) <= epoch) {
-            err = ledger_fail(exporter->error, APM_ERR_CORRUPT,
-                              "the proof of the epoch after %llu was changed",
-                              (unsigned long long)epoch);
-            break;
-        }
-        epoch = epoch_proof_epoch(proof);
-        const struct wire_backup_epoch record = {.epoch = epoch, .proof = span_of(bytes, size)};
-        err = ledger_writer_put(exporter->writer, WIRE_backup_epoch, &record, exporter->error);
-        if (err != APM_OK)
-            break;
-    }
-    free(proof);
-    free(bytes);
-    return err == APM_ERR_NOT_FOUND ? APM_OK : err;
+    struct db_rows *rows = NULL;
+    enum apm_err err = ledger_scan_ask(exporter->plan->scan, ledger_state_piece(id, number), &rows,
+                                       exporter->error);
+
+    if (err == APM_OK)
+        err = ledger_writer_put(exporter->writer, WIRE_backup_piece,
+                                &(struct wire_backup_piece){ledger_state_piece_of(rows)},
+                                exporter->error);
+    db_console_free_rows(&rows);
+    return err;
 }
 
-/* Each segment as a record of its own; `bytes` holds them one after the other, as bins. */
-static void gather_segments(const struct ledger_segments *segments, struct buf *bytes)
+/* If it is missing or damaged, the walk over the same snapshot says so, and the file gets no name.
+ */
+static enum apm_err put_base(struct exporter *exporter)
 {
-    for (uint32_t i = 0; i < segments->n; i++) {
-        const struct ledger_segment *segment = &segments->list[i];
-        const struct wire_backup_segment record = {
-            .space = span_of(segment->head->space, strlen(segment->head->space)),
-            .first_seq = segment->first_seq,
-            .n_records = segment->n_records,
-            .chain = segment->head->chain,
-            .tree_root = segment->tree_root,
-        };
-        uint8_t out[SEGMENT_BYTES_MAX];
-        size_t size = wire_encode(WIRE_backup_segment, &record, out, sizeof(out));
-        uint8_t *room = buf_reserve(bytes, size + 5);
-        MUST(size > 0 && room != NULL);
-        struct writer writer = writer_of(room, size + 5);
-        writer_bin(&writer, span_of(out, size));
-        buf_grow(bytes, writer.size);
-    }
+    struct state_manifest manifest = {0};
+    struct db_rows *rows = NULL;
+    enum apm_err err = ledger_scan_base(exporter->plan->scan, &rows, exporter->error);
+
+    if (err != APM_OK)
+        return err == APM_ERR_NOT_FOUND ? APM_OK : err;
+    const struct ledger_state base = ledger_state_of(rows, 0);
+    const struct wire_backup_base record = {base.manifest, base.certificate, base.debts};
+    const bool is_sound = state_manifest_decode(base.manifest, &manifest);
+    if (is_sound)
+        err = ledger_writer_put(exporter->writer, WIRE_backup_base, &record, exporter->error);
+    for (uint32_t i = 0; is_sound && i < manifest.n_pieces && err == APM_OK; i++)
+        err = put_piece(exporter, &manifest.id, i);
+    db_console_free_rows(&rows);
+    return err;
+}
+
+/* A ledger that is not pruned keeps the format that released versions read. */
+static enum apm_err put_floor(struct exporter *exporter, uint64_t *ret_height)
+{
+    struct anchor *floor = mem_new(1, sizeof(*floor));
+    enum apm_err err = ledger_scan_floor(exporter->plan->scan, floor, exporter->error);
+
+    if (err == APM_OK)
+        err = ledger_dump_floor(exporter->writer, floor, exporter->error);
+    if (err == APM_OK && floor->height > 0)
+        err = put_base(exporter);
+    *ret_height = floor->height;
+    free(floor);
+    return err;
 }
 
 static enum apm_err put_block(void *context, const struct ledger_row *row,
                               const struct ledger_segments *segments)
 {
     struct exporter *exporter = context;
-    struct buf bytes;
-    buf_init(&bytes, NAMESPACES_MAX * SEGMENT_BYTES_MAX);
-    gather_segments(segments, &bytes);
-    const struct wire_backup_block record = {
-        .height = row->height,
-        .proposal = row->proposal,
-        .bundles = blobs_stored(row->bundles, row->n_bundles),
-        .proof = row->proof,
-        .outcomes = row->outcomes,
-        .authority_root = row->authority_root,
-        .ledger_root = row->ledger_root,
-        .segments = {.n = segments->n, .raw = buf_span(&bytes)},
-    };
-    enum apm_err err =
-        ledger_writer_put(exporter->writer, WIRE_backup_block, &record, exporter->error);
-    buf_release(&bytes);
-    return err;
+
+    return ledger_dump_block(exporter->writer, row, segments, exporter->error);
 }
 
 /* Whoever takes the file in checks all of it: what does not hold here is worth nothing there. So
@@ -147,10 +128,7 @@ static enum apm_err put_blocks(struct exporter *exporter)
     struct verify_totals totals;
     struct verify_finding finding;
     enum apm_err err = verify_chain(&walk, &totals, &finding, exporter->error);
-    return err == APM_ERR_CORRUPT && finding.table != NULL
-               ? ledger_fail(exporter->error, err, "the block at height %llu is damaged: %s",
-                             (unsigned long long)finding.height, finding.text)
-               : err;
+    return verify_explain(err, &finding, exporter->error);
 }
 
 enum apm_err ledger_export(const struct ledger_export *plan,
@@ -178,7 +156,9 @@ enum apm_err ledger_export(const struct ledger_export *plan,
     if (err == APM_OK && !plan->may_replace)
         err = spare_better(&exporter);
     if (err == APM_OK)
-        err = put_epochs(&exporter);
+        err = ledger_dump_epochs(exporter.writer, plan->genesis, plan->scan, UINT64_MAX, ret_error);
+    if (err == APM_OK)
+        err = put_floor(&exporter, &ret_totals->floor);
     if (err == APM_OK)
         err = put_blocks(&exporter);
     if (err == APM_OK)

@@ -18,7 +18,7 @@ struct ledger_export {
 };
 
 struct ledger_export_totals {
-    uint64_t height, time_ms, bytes;
+    uint64_t floor, height, time_ms, bytes;
 };
 
 /* CORRUPT: the node's own ledger is damaged; REJECTED: a better backup is there. PROGRAM_TOO_OLD.

@@ -7,6 +7,11 @@
  * bytes. So whoever reads knows at once which record was changed, and at the end that none is
  * missing. What the records say of the ledger is not checked here: see ledger_import.h.
  *
+ * The backup of a pruned ledger has its floor and its base between the proofs of epochs and the
+ * blocks. Older programs see from the proofs that the rules are too new, before they meet these.
+ * A file of an archive (archive_list.h) has another line and head, a floor but no base, and no
+ * signature: its blocks are verified against genesis whenever they are used.
+ *
  * Memory: one record, of LEDGER_FILE_RECORD_MAX.
  */
 #ifndef APM2_LEDGER_FILE_H
@@ -27,10 +32,15 @@ struct ledger_writer;
 WARN_UNUSED enum apm_err ledger_writer_open(const char *path, const struct wire_backup_head *head,
                                             struct ledger_writer **ret_writer,
                                             struct ledger_error *ret_error);
+/* `draft`: its name until it is complete, in the same folder. */
+WARN_UNUSED enum apm_err ledger_writer_open_archive(const char *path, const char *draft,
+                                                    const struct wire_archive_head *head,
+                                                    struct ledger_writer **ret_writer,
+                                                    struct ledger_error *ret_error);
 /* `record`: the struct of that id. */
 WARN_UNUSED enum apm_err ledger_writer_put(struct ledger_writer *writer, enum wire_id id,
                                            const void *record, struct ledger_error *ret_error);
-/* Signs, and makes it durable. `ret_bytes`: its size. */
+/* Signs, and makes it durable. `feed_key`: NULL for an archive. `ret_bytes`: its size. */
 WARN_UNUSED enum apm_err ledger_writer_finish(struct ledger_writer *writer,
                                               const struct sign_pair *feed_key, uint64_t *ret_bytes,
                                               struct ledger_error *ret_error);
@@ -41,6 +51,7 @@ void ledger_writer_close(struct ledger_writer **writer);
 
 struct ledger_source {
     struct card card; /* of the node that wrote it: signed by itself, perhaps no validator */
+    uint64_t floor;   /* known once its first block or its end has been read */
     uint64_t height;
     uint64_t time_ms;
 };
@@ -51,10 +62,14 @@ struct ledger_reader;
 WARN_UNUSED enum apm_err ledger_reader_open(const char *path, const struct hash *chain,
                                             struct ledger_reader **ret_reader,
                                             struct ledger_error *ret_error);
+/* The same for a file of an archive, whose source has only heights. */
+WARN_UNUSED enum apm_err ledger_reader_open_archive(const char *path, const struct hash *chain,
+                                                    struct ledger_reader **ret_reader,
+                                                    struct ledger_error *ret_error);
 const struct ledger_source *ledger_reader_source(const struct ledger_reader *reader);
-/* The next epoch or block; it borrows from the reader until the next call. Blocks come with heights
- * 1, 2, ... NOT_FOUND: that was all, and it is signed. CORRUPT: says where it was changed or ends.
- */
+/* The next epoch, floor, base, piece or block; it borrows from the reader until the next call. The
+ * heights of blocks count up from the floor. NOT_FOUND: that was all, and it is signed. CORRUPT:
+ * says where it was changed or ends. */
 WARN_UNUSED enum apm_err ledger_reader_next(struct ledger_reader *reader,
                                             struct wire_message *ret_record,
                                             struct ledger_error *ret_error);

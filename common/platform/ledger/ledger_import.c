@@ -2,14 +2,29 @@
 
 #include <stdlib.h>
 
+#include "common/platform/ledger/ledger_dump.h"
+#include "common/platform/ledger/ledger_lift.h"
 #include "common/platform/ledger/ledger_pages.h"
 #include "common/platform/ledger/ledger_restore.h"
 #include "common/platform/ledger/verify_chain.h"
 #include "common/platform/ledger/verify_epoch.h"
+#include "common/platform/ledger/verify_floor.h"
 #include "common/platform/os/mem.h"
 #include "common/pure/base/hash.h"
 #include "common/pure/cert/epoch_proof.h"
 #include "common/pure/ledger/ledger.h"
+
+/* Between two anchors, about as in the blocks that consensus stores. */
+#define ANCHOR_EVERY_BLOCKS 1024u
+#define ANCHOR_EVERY_BYTES (2u * MIB)
+
+/* The base of the file that is being read. */
+struct incoming_base {
+    uint8_t *bytes; /* what the next two borrow from; NULL: there is none yet */
+    struct wire_backup_base record;
+    struct state_manifest manifest;
+    uint32_t n_pieces; /* read so far */
+};
 
 struct import {
     const struct ledger_import *plan;
@@ -22,31 +37,28 @@ struct import {
     uint64_t rules;              /* the newest that blocks of the file follow */
     uint64_t cited;              /* a quorum signed the state after this height */
     uint64_t good_epoch;         /* the node's own proof of the next one is damaged; 0: none is */
+    struct ledger_result floor;  /* of the file */
+    uint64_t base_height;        /* likewise; 0: it is not pruned */
+    struct incoming_base base;
+    bool keeps_older; /* the node's own blocks up to the file's floor stay */
+    uint64_t unanchored_bytes;
 };
 
 /* ---- what the database has ---- */
-
-/* CORRUPT with a finding, as verify_chain. */
-static enum apm_err verify(struct import *import, struct ledger_scan *scan,
-                           struct verify_finding *ret_finding, uint64_t *ret_height)
-{
-    const struct verify_plan plan = {.genesis = import->plan->genesis, .scan = scan};
-    struct verify_totals totals = {0};
-    enum apm_err err = verify_chain(&plan, &totals, ret_finding, import->error);
-    *ret_height = totals.blocks;
-    return err;
-}
 
 /* How far the node's own ledger is intact. Closes the scan. */
 static enum apm_err measure(struct import *import, struct ledger_scan *scan, uint64_t *ret_height,
                             bool *ret_is_damaged)
 {
+    const struct verify_plan plan = {.genesis = import->plan->genesis, .scan = scan};
+    struct verify_totals totals = {0};
     struct verify_finding finding = {0};
-    enum apm_err err = verify(import, scan, &finding, ret_height);
+    enum apm_err err = verify_chain(&plan, &totals, &finding, import->error);
+    *ret_height = totals.height;
     import->good_epoch = finding.good_epoch;
     *ret_is_damaged = err == APM_ERR_CORRUPT;
     if (err == APM_ERR_CORRUPT)
-        err = ledger_scan_proven_below(scan, finding.height, ret_height, import->error);
+        err = verify_intact_height(scan, &finding, ret_height, import->error);
     ledger_scan_close(&scan);
     return err;
 }
@@ -80,45 +92,79 @@ static enum apm_err put_segments(struct import *import, const struct wire_backup
     return APM_OK;
 }
 
-static enum apm_err put_block(struct import *import, const struct wire_backup_block *block,
-                              const struct wire_proposal *proposal,
-                              const struct wire_header *header)
+static enum apm_err take_block(struct import *import, const struct wire_backup_block *record)
 {
-    const struct ledger_row row = {
-        .height = block->height,
-        .block = hash_bytes(proposal->header),
-        .proposal = block->proposal,
-        .parent = header->parent,
-        .rank = header->rank,
-        .n_bundles = block->bundles.n,
-        .bundles = block->bundles.raw,
-        .proof = block->proof,
-        .outcomes = block->outcomes,
-        .state_root = state_root_of(&block->authority_root, &block->ledger_root),
-        .authority_root = block->authority_root,
-        .ledger_root = block->ledger_root,
-        .time_ms = header->time_ms,
-    };
-    enum apm_err err =
-        ledger_restore_block(import->restore, &row, proposal->bundles, import->error);
-    return err == APM_OK ? put_segments(import, block) : err;
+    struct dumped_block block;
+    if (!ledger_dump_read_block(record, &block))
+        return is_malformed(import, record->height);
+    import->proven[record->height % EXECUTED_ROOTS] = record->proof.size > 0;
+    import->cited = block.cited_height;
+    if (record->proof.size > 0 && record->proof.size <= sizeof(import->report.proof)) {
+        memcpy(import->report.proof, record->proof.data, record->proof.size);
+        import->report.proof_size = record->proof.size;
+    }
+    if (import->restore == NULL)
+        return APM_OK;
+    enum apm_err err = ledger_restore_block(import->restore, &block.row, block.ids, import->error);
+    return err == APM_OK ? put_segments(import, record) : err;
 }
 
-static enum apm_err take_block(struct import *import, const struct wire_backup_block *block)
+static enum apm_err take_floor(struct import *import, const struct wire_backup_floor *record)
 {
-    struct wire_proposal proposal;
-    struct wire_header header;
-    if (wire_decode_as(WIRE_proposal, block->proposal, &proposal) != WIRE_OK ||
-        wire_decode_as(WIRE_header, proposal.header, &header) != WIRE_OK ||
-        proposal.bundles.size != block->bundles.n * sizeof(struct hash))
-        return is_malformed(import, block->height);
-    import->proven[block->height % EXECUTED_ROOTS] = block->proof.size > 0;
-    import->cited = header.prev_height;
-    if (block->proof.size > 0 && block->proof.size <= sizeof(import->report.proof)) {
-        memcpy(import->report.proof, block->proof.data, block->proof.size);
-        import->report.proof_size = block->proof.size;
-    }
-    return import->restore != NULL ? put_block(import, block, &proposal, &header) : APM_OK;
+    struct anchor *floor = mem_new(1, sizeof(*floor));
+    enum apm_err err = ledger_dump_read_floor(record, floor)
+                           ? APM_OK
+                           : ledger_fail(import->error, APM_ERR_CORRUPT, "its floor is malformed");
+    if (err == APM_OK)
+        import->floor =
+            (struct ledger_result){floor->height, floor->block, anchor_state_root(floor)};
+    if (err == APM_OK && import->restore != NULL && !import->keeps_older)
+        err = ledger_restore_floor(import->restore, floor, import->error);
+    free(floor);
+    return err;
+}
+
+/* The record's bytes are needed again after the last piece. */
+static enum apm_err take_base(struct import *import, const struct wire_backup_base *record)
+{
+    struct incoming_base *base = &import->base;
+    if (base->bytes != NULL)
+        return ledger_fail(import->error, APM_ERR_CORRUPT, "it has two saved states");
+    const size_t max = wire_encoded_max(WIRE_backup_base, record);
+    base->bytes = mem_new(1, max);
+    const size_t size = wire_encode(WIRE_backup_base, record, base->bytes, max);
+    if (wire_decode_as(WIRE_backup_base, span_of(base->bytes, size), &base->record) != WIRE_OK ||
+        !state_manifest_decode(base->record.manifest, &base->manifest))
+        return ledger_fail(import->error, APM_ERR_CORRUPT, "its saved state is malformed");
+    return APM_OK;
+}
+
+static enum apm_err take_piece(struct import *import, struct span piece)
+{
+    struct incoming_base *base = &import->base;
+    const uint32_t number = base->n_pieces++;
+    if (base->bytes == NULL || !state_piece_is_right(&base->manifest, number, piece))
+        return ledger_fail(import->error, APM_ERR_CORRUPT,
+                           "piece %u is not that of its saved state", number);
+    return import->restore != NULL ? ledger_restore_piece(import->restore, &base->manifest.id,
+                                                          number, piece, import->error)
+                                   : APM_OK;
+}
+
+/* Its certificate is verified with the blocks. */
+static enum apm_err finish_base(struct import *import)
+{
+    const struct incoming_base *base = &import->base;
+    if (import->report.source.floor == 0)
+        return APM_OK;
+    if (base->bytes == NULL || base->n_pieces != base->manifest.n_pieces)
+        return ledger_fail(import->error, APM_ERR_CORRUPT,
+                           "it lacks the saved state that stands in for its pruned blocks");
+    import->base_height = base->manifest.height;
+    return import->restore != NULL
+               ? ledger_restore_base(import->restore, &base->manifest, base->record.certificate,
+                                     base->record.debts, import->error)
+               : APM_OK;
 }
 
 /* Blocks do not vouch for an epoch that begins above them, and the node could not start with a
@@ -148,15 +194,31 @@ static enum apm_err take_epoch(struct import *import, const struct wire_backup_e
                : APM_OK;
 }
 
+static enum apm_err take_record(struct import *import, const struct wire_message *record)
+{
+    if (record->id == WIRE_backup_epoch)
+        return take_epoch(import, &record->backup_epoch);
+    if (record->id == WIRE_backup_floor)
+        return take_floor(import, &record->backup_floor);
+    if (record->id == WIRE_backup_base)
+        return take_base(import, &record->backup_base);
+    return record->id == WIRE_backup_piece ? take_piece(import, record->backup_piece.bytes)
+                                           : take_block(import, &record->backup_block);
+}
+
 static enum apm_err take_records(struct import *import, struct ledger_reader *reader)
 {
     struct wire_message *record = mem_new(1, sizeof(*record));
     enum apm_err err = APM_OK;
     while (err == APM_OK && (err = ledger_reader_next(reader, record, import->error)) == APM_OK)
-        err = record->id == WIRE_backup_epoch ? take_epoch(import, &record->backup_epoch)
-                                              : take_block(import, &record->backup_block);
+        err = take_record(import, record);
     free(record);
-    return err == APM_ERR_NOT_FOUND ? APM_OK : err;
+    import->report.source.floor = ledger_reader_source(reader)->floor;
+    if (err == APM_ERR_NOT_FOUND)
+        err = finish_base(import);
+    free(import->base.bytes);
+    import->base = (struct incoming_base){0};
+    return err;
 }
 
 /* All of the file; without a database only to see that it is whole. */
@@ -188,21 +250,47 @@ static enum apm_err read_file(struct import *import)
 
 /* The state after the last blocks rests on the writer's word alone. If it lied, the node could not
  * start on it: consensus executes these blocks itself. It can hold only so many at a time; then the
- * first of them may lack a commit proof of its own. */
+ * first of them may lack a commit proof of its own. The base has a quorum's word. */
 static uint64_t usable_height(const struct import *import)
 {
     uint64_t height = import->cited, tip = import->report.source.height;
     while (height > 0 && height + CHAIN_WINDOW >= tip && !import->proven[height % EXECUTED_ROOTS])
         height--;
-    return height + CHAIN_WINDOW >= tip ? height : import->cited;
+    if (height + CHAIN_WINDOW < tip)
+        height = import->cited;
+    return height > import->base_height ? height : import->base_height;
+}
+
+static enum apm_err make_room(struct import *import)
+{
+    struct ledger_restore *restore = import->restore;
+    enum apm_err err = ledger_restore_drop_base(restore, import->error);
+    if (err != APM_OK || !import->keeps_older)
+        return err == APM_OK ? ledger_restore_clear(restore, import->error) : err;
+    err = ledger_restore_cut(restore, import->floor.height, import->error);
+    return err == APM_OK ? ledger_restore_drop_bodies(restore, import->floor.height, import->error)
+                         : err;
+}
+
+/* A backup has no anchors, and a repair below the base needs them. */
+static enum apm_err put_anchor(void *context, const struct ledger_row *row,
+                               const struct ledger *ledger)
+{
+    struct import *import = context;
+    import->unanchored_bytes += row->n_bytes;
+    if (import->unanchored_bytes < ANCHOR_EVERY_BYTES && row->height % ANCHOR_EVERY_BLOCKS != 0 &&
+        row->height != import->base_height)
+        return APM_OK;
+    import->unanchored_bytes = 0;
+    return ledger_restore_anchor(import->restore, row, ledger, import->error);
 }
 
 /* In place of all that the database has. */
 static enum apm_err replace(struct import *import)
 {
     struct verify_finding finding = {0};
-    uint64_t height = 0;
-    enum apm_err err = ledger_restore_clear(import->restore, import->error);
+    struct verify_totals totals = {0};
+    enum apm_err err = make_room(import);
     if (err == APM_OK)
         err = read_file(import);
     if (err == APM_OK)
@@ -210,12 +298,18 @@ static enum apm_err replace(struct import *import)
     if (err != APM_OK)
         return err;
     struct ledger_scan *scan = ledger_restore_read(import->restore);
-    err = verify(import, scan, &finding, &height);
+    const struct verify_plan plan = {
+        .genesis = import->plan->genesis,
+        .scan = scan,
+        .take_heads = put_anchor,
+        .context = import,
+    };
+    err = verify_chain(&plan, &totals, &finding, import->error);
     ledger_scan_close(&scan);
     if (err == APM_ERR_CORRUPT && finding.table != NULL)
         return ledger_fail(import->error, err, "its block %llu does not hold: %s",
                            (unsigned long long)finding.height, finding.text);
-    if (err == APM_OK && height != import->report.source.height)
+    if (err == APM_OK && totals.height != import->report.source.height)
         return ledger_fail(import->error, APM_ERR_CORRUPT, "it changed while it was read");
     return err;
 }
@@ -237,11 +331,26 @@ static enum apm_err put_back(struct import *import)
                : err;
 }
 
+/* A pruned backup takes no history from a node whose intact blocks reach up to its floor. */
+static enum apm_err look_for_older(struct import *import, uint64_t own)
+{
+    struct ledger_scan *scan = ledger_restore_read(import->restore);
+    uint64_t own_floor = 0;
+    enum apm_err err = ledger_scan_floor_height(scan, &own_floor, import->error);
+    if (err == APM_OK && own_floor < import->floor.height && own >= import->floor.height)
+        err = ledger_scan_has_result(scan, &import->floor, &import->keeps_older, import->error);
+    ledger_scan_close(&scan);
+    import->report.floor = import->keeps_older ? own_floor : import->floor.height;
+    return err;
+}
+
 static enum apm_err load(struct import *import)
 {
     bool has_more = false;
-    enum apm_err err = ledger_restore_set_aside(import->restore, import->report.source.height,
-                                                &has_more, import->error);
+    enum apm_err err = look_for_older(import, import->report.height);
+    if (err == APM_OK)
+        err = ledger_restore_set_aside(import->restore, import->report.source.height, &has_more,
+                                       import->error);
     if (err == APM_OK)
         err = replace(import);
     if (err == APM_OK && has_more)
@@ -308,6 +417,7 @@ static enum apm_err compare(struct import *import, bool *ret_is_of_use)
 /* In tables of its own. */
 static enum apm_err try(struct import *import)
 {
+    import->keeps_older = false;
     enum apm_err err = ledger_restore_try(import->plan->database, &import->restore, import->error);
     if (err == APM_OK)
         err = replace(import);
@@ -373,6 +483,21 @@ static enum apm_err cut_above(struct import *import, uint64_t height)
     return plan->may_cut(plan->context, tip);
 }
 
+/* A pruned ledger that ends below its base has no state to start from. */
+static enum apm_err spare_base(struct import *import, uint64_t height)
+{
+    struct ledger_scan *scan = ledger_restore_read(import->restore);
+    uint64_t floor = 0, base = 0;
+    enum apm_err err = ledger_scan_floor_height(scan, &floor, import->error);
+    if (err == APM_OK)
+        err = ledger_scan_base_height(scan, &base, import->error);
+    ledger_scan_close(&scan);
+    if (err != APM_OK || floor == 0 || (base > 0 && height >= base))
+        return err;
+    return ledger_fail(import->error, APM_ERR_CORRUPT,
+                       "the damage is below the saved state that the node starts from: repeat it");
+}
+
 static enum apm_err cut(struct import *import)
 {
     uint64_t own = 0;
@@ -386,7 +511,8 @@ static enum apm_err cut(struct import *import)
         return ledger_fail(import->error, APM_ERR_CORRUPT,
                            "more was damaged meanwhile, at height %llu or above: repeat it",
                            (unsigned long long)own + 1);
-    if (import->good_epoch != 0)
+    err = spare_base(import, own);
+    if (err == APM_OK && import->good_epoch != 0)
         err = ledger_restore_cut_epochs(import->restore, import->good_epoch, import->error);
     return err == APM_OK ? cut_above(import, own) : err;
 }
@@ -394,14 +520,26 @@ static enum apm_err cut(struct import *import)
 static enum apm_err discard(struct import *import)
 {
     import->report.result = LEDGER_CUT;
-    return ledger_restore_clear(import->restore, import->error);
+    enum apm_err err = APM_OK;
+    if (import->plan->good_epoch != 0)
+        err = ledger_restore_cut_epochs(import->restore, import->plan->good_epoch, import->error);
+    return err == APM_OK ? make_room(import) : err;
+}
+
+static enum apm_err lift(struct import *import)
+{
+    import->report.result = LEDGER_KEPT;
+    return ledger_lift(import->restore, import->plan->genesis, &import->report.floor,
+                       import->error);
 }
 
 enum apm_err ledger_repair(const struct ledger_import *plan,
                            struct ledger_import_report *ret_report, struct ledger_error *ret_error)
 {
     struct import import = {.plan = plan, .error = ret_error};
-    enum apm_err err = change(&import, plan->is_dead_branch ? discard : cut);
+    enum apm_err err = change(&import, plan->is_dead_branch  ? discard
+                                       : plan->is_below_base ? lift
+                                                             : cut);
     *ret_report = import.report;
     return err;
 }

@@ -25,6 +25,8 @@ struct ledger_import {
     const struct db_console_setup *database;
     uint64_t keep_height; /* ledger_repair: another node has all blocks above this one */
     bool is_dead_branch;  /* ledger_repair: all blocks go, intact as they are */
+    uint64_t good_epoch;  /* with them go the proofs after this epoch; 0: none */
+    bool is_below_base;   /* ledger_repair: the floor moves instead, as in ledger_lift.h */
     /* ledger_repair: asked last, when the newest block is known. An error leaves all as it was,
      * and is returned with an empty ledger_error: the caller knows the reason. */
     enum apm_err (*may_cut)(void *context, uint64_t tip);
@@ -42,6 +44,7 @@ struct ledger_import_report {
     bool is_cut_short; /* CORRUPT, but perhaps somebody still writes it */
     enum ledger_import_result result;
     uint64_t height;             /* that the node has now */
+    uint64_t floor;              /* likewise, if it was imported or has moved */
     struct ledger_source source; /* the file's */
     size_t proof_size;
     uint8_t proof[QC_BYTES_MAX]; /* the last commit proof in the file */

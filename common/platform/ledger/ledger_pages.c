@@ -45,15 +45,20 @@ static const char tables_sql[] =
     "   WHERE indrelid = t.oid AND indisvalid AND indexprs IS NULL"
     "    AND strpos(pg_get_indexdef(indexrelid), ' USING btree (' || keys || ')') > 0)),"
     "  relname IN ('block', 'committed', 'segment', 'bundle_index', 'epoch_proof', 'safety',"
-    "   'chain', 'schema_text', 'feed_record')"
+    "   'chain', 'schema_text', 'feed_record', 'ledger_anchor', 'ledger_floor', 'state',"
+    "   'state_base', 'state_piece')"
     " FROM pg_class t WHERE relkind = 'r' AND relnamespace = " DB_SCHEMA_OID
     " AND has_table_privilege(t.oid, 'SELECT') ORDER BY relname";
 
-/* What the migrations up to 0006_epochs made for the ledger, and is gone. */
+/* What the migrations up to 0006_epochs, or up to 0012_floor, made for the ledger, and is gone. */
 static const char dropped_sql[] =
     "SELECT name FROM unnest('{block,committed,segment,bundle_index,epoch_proof,block_v1,"
     "segment_v1,bundle_v1,epoch_v1}'::text[]) AS name WHERE to_regclass(name) IS NULL"
-    " AND EXISTS (SELECT 1 FROM schema_migration WHERE version = 6)";
+    " AND EXISTS (SELECT 1 FROM schema_migration WHERE version = 6)"
+    " UNION ALL SELECT name FROM unnest('{ledger_anchor,ledger_floor,floor_v1,state,state_base,"
+    "state_piece,state_v1,state_base_v1,state_piece_v1}'::text[]) AS name"
+    " WHERE to_regclass(name) IS NULL AND EXISTS (SELECT 1 FROM schema_migration WHERE version = "
+    "12)";
 
 /* Only a new file is rid of a bad page, hence TRUNCATE. A bad page also stops REINDEX, and a
  * damaged TOAST index would then hide intact rows: so a row is given up only if the indexes are new

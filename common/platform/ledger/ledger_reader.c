@@ -21,6 +21,7 @@ struct ledger_reader {
     struct ledger_source source;
     uint64_t height; /* of the last block */
     struct buf record;
+    bool is_archive;
     bool is_cut_short;
     bool has_mark;
 };
@@ -88,18 +89,43 @@ static bool resembles_mark(const char *bytes, size_t size)
     return n_other <= size / 4;
 }
 
+static enum apm_err read_mark(struct ledger_reader *reader, struct ledger_error *error)
+{
+    char mark[LEDGER_FILE_MARK_BYTES];
+    size_t size = fread(mark, 1, sizeof(mark), reader->file);
+    const bool is_archive = memcmp(mark, LEDGER_ARCHIVE_MARK, size) == 0;
+
+    reader->has_mark = !ferror(reader->file) && resembles_mark(mark, size);
+    if (reader->is_archive ? is_archive : memcmp(mark, LEDGER_FILE_MARK, size) == 0)
+        return size < sizeof(mark) ? is_short(reader, error) : APM_OK;
+    if (reader->is_archive)
+        return ledger_fail(error, APM_ERR_CORRUPT, "it is no file of an archive");
+    return ledger_fail(error, APM_ERR_CORRUPT, "%s",
+                       is_archive ? "it is a file of an archive, not a backup: `apm2 ledger "
+                                    "verify-chain --archive DIR` checks its folder"
+                                  : "it is none that `apm2 ledger export` wrote");
+}
+
+static enum apm_err read_archive_head(struct ledger_reader *reader, const struct hash *chain,
+                                      struct ledger_error *error)
+{
+    struct wire_message *record = mem_new(1, sizeof(*record));
+    enum apm_err err = read_record(reader, record, error);
+    if (err == APM_OK && (record->id != WIRE_archive_head || record->archive_head.height == 0))
+        err = is_changed(reader, error);
+    if (err == APM_OK && !hash_eq(&record->archive_head.chain, chain))
+        err = ledger_fail(error, APM_ERR_GENESIS, "it is of another cluster");
+    if (err == APM_OK)
+        reader->source.height = record->archive_head.height;
+    free(record);
+    return err;
+}
+
 static enum apm_err read_head(struct ledger_reader *reader, const struct hash *chain,
                               struct ledger_error *error)
 {
-    char mark[LEDGER_FILE_MARK_BYTES];
     struct wire_message *record = mem_new(1, sizeof(*record));
-    size_t size = fread(mark, 1, sizeof(mark), reader->file);
-    reader->has_mark = !ferror(reader->file) && resembles_mark(mark, size);
-    enum apm_err err =
-        memcmp(mark, LEDGER_FILE_MARK, size) != 0
-            ? ledger_fail(error, APM_ERR_CORRUPT, "it is none that `apm2 ledger export` wrote")
-        : size < sizeof(mark) ? is_short(reader, error)
-                              : read_record(reader, record, error);
+    enum apm_err err = read_record(reader, record, error);
     const struct wire_backup_head *head = &record->backup_head;
     if (err == APM_OK &&
         (record->id != WIRE_backup_head || head->height == 0 ||
@@ -116,12 +142,13 @@ static enum apm_err read_head(struct ledger_reader *reader, const struct hash *c
     return err;
 }
 
-enum apm_err ledger_reader_open(const char *path, const struct hash *chain,
-                                struct ledger_reader **ret_reader, struct ledger_error *ret_error)
+static enum apm_err begin(const char *path, bool is_archive, struct ledger_reader **ret_reader,
+                          struct ledger_error *ret_error)
 {
     struct ledger_reader *reader = mem_new(1, sizeof(*reader));
     struct stat info;
     buf_init(&reader->record, LEDGER_FILE_RECORD_MAX);
+    reader->is_archive = is_archive;
     *ret_reader = reader;
     errno = 0;
     /* Nobody writes into a pipe that lies there. */
@@ -133,7 +160,22 @@ enum apm_err ledger_reader_open(const char *path, const struct hash *chain,
         return ledger_fail(ret_error, err, "%s", apm_err_text(err));
     }
     (void)setvbuf(reader->file, NULL, _IOFBF, READ_BYTES);
-    return read_head(reader, chain, ret_error);
+    return read_mark(reader, ret_error);
+}
+
+enum apm_err ledger_reader_open(const char *path, const struct hash *chain,
+                                struct ledger_reader **ret_reader, struct ledger_error *ret_error)
+{
+    enum apm_err err = begin(path, false, ret_reader, ret_error);
+    return err == APM_OK ? read_head(*ret_reader, chain, ret_error) : err;
+}
+
+enum apm_err ledger_reader_open_archive(const char *path, const struct hash *chain,
+                                        struct ledger_reader **ret_reader,
+                                        struct ledger_error *ret_error)
+{
+    enum apm_err err = begin(path, true, ret_reader, ret_error);
+    return err == APM_OK ? read_archive_head(*ret_reader, chain, ret_error) : err;
 }
 
 const struct ledger_source *ledger_reader_source(const struct ledger_reader *reader)
@@ -148,7 +190,8 @@ static enum apm_err check_end(struct ledger_reader *reader, const struct wire_ba
     ledger_frame_statement(&reader->before, statement);
     if (reader->height != reader->source.height)
         return is_short(reader, error);
-    if (crypto_sign_verify_detached(end->signature.b, statement, sizeof(statement),
+    if (!reader->is_archive &&
+        crypto_sign_verify_detached(end->signature.b, statement, sizeof(statement),
                                     reader->source.card.feed.b) != 0)
         return ledger_fail(error, APM_ERR_CORRUPT, "its signature is not that of %s",
                            reader->source.card.id);
@@ -165,6 +208,14 @@ enum apm_err ledger_reader_next(struct ledger_reader *reader, struct wire_messag
         return err;
     if (ret_record->id == WIRE_backup_end)
         return check_end(reader, &ret_record->backup_end, ret_error);
+    if (ret_record->id == WIRE_backup_floor && reader->height == 0 &&
+        ret_record->backup_floor.height <= reader->source.height) {
+        reader->height = reader->source.floor = ret_record->backup_floor.height;
+        return APM_OK;
+    }
+    if ((ret_record->id == WIRE_backup_base || ret_record->id == WIRE_backup_piece) &&
+        reader->height > 0 && reader->height == reader->source.floor)
+        return APM_OK;
     if (ret_record->id != WIRE_backup_block ||
         ret_record->backup_block.height != reader->height + 1)
         return is_changed(reader, ret_error);

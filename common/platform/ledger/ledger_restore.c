@@ -3,7 +3,9 @@
 #include <stdlib.h>
 
 #include "common/platform/db/db_schema.h"
+#include "common/platform/ledger/ledger_console.h"
 #include "common/platform/ledger/ledger_read.h"
+#include "common/platform/ledger/ledger_state.h"
 #include "common/platform/ledger/ledger_write.h"
 #include "common/platform/os/mem.h"
 #include "common/pure/base/must.h"
@@ -17,17 +19,23 @@ static const struct db_statement lock = {
 /* The new epoch of the fence keeps out a process that believes the database is still its own. */
 static const struct db_statement take_fence = {
     .sql = "UPDATE fence SET epoch = epoch + 1 WHERE service = '" LEDGER_FENCE "' RETURNING epoch"};
+static const struct db_statement hold_fence = {.sql = DB_HOLD_FENCE(LEDGER_FENCE)};
+static const struct db_statement put_anchor = {
+    .sql = "INSERT INTO ledger_anchor (height, anchor) VALUES ($1::bigint, $2::bytea)"
+           " ON CONFLICT (height) DO UPDATE SET anchor = excluded.anchor"};
 static const struct db_statement any_set_aside = {.sql = "SELECT 1 FROM own_committed LIMIT 1"};
 /* The same names, in front of the real ones, also where the search path puts pg_temp last. The
  * views are read first: their text then names whatever table comes first.
  * The trial has a fence of its own, at epoch 0. */
 static const char try_sql[] =
-    "DO $$ DECLARE name text; names text[] := '{block_v1,segment_v1,bundle_v1,epoch_v1}';"
+    "DO $$ DECLARE name text; names text[] := '{block_v1,segment_v1,bundle_v1,epoch_v1,floor_v1,"
+    "state_base_v1,state_piece_v1}';"
     " texts text[]; BEGIN"
     " SELECT array_agg(pg_get_viewdef(v::regclass) ORDER BY i) INTO texts"
     " FROM unnest(names) WITH ORDINALITY AS u (v, i);"
     " PERFORM set_config('search_path', 'pg_temp,' || current_setting('search_path'), true);"
-    " FOREACH name IN ARRAY '{block,committed,segment,bundle_index,epoch_proof}'::text[] LOOP"
+    " FOREACH name IN ARRAY '{block,committed,segment,bundle_index,epoch_proof,ledger_anchor,"
+    "ledger_floor,state_base,state_piece}'::text[] LOOP"
     " EXECUTE format('CREATE TEMP TABLE %I (LIKE %I INCLUDING ALL)', name, name);"
     " END LOOP;"
     " FOR i IN 1 .. array_length(names, 1) LOOP"
@@ -41,23 +49,15 @@ struct ledger_restore {
     struct ledger_batch batch; /* not written yet */
 };
 
-static enum apm_err explained(enum apm_err err, const struct error_detail *why,
-                              struct ledger_error *error)
-{
-    return err == APM_OK ? APM_OK : ledger_fail(error, err, "database: %s", why->text);
-}
-
 static enum apm_err run(struct ledger_restore *restore, const char *sql, struct ledger_error *error)
 {
-    struct error_detail why;
-    return explained(db_console_do(restore->console, sql, &why), &why, error);
+    return ledger_console_do(restore->console, sql, error);
 }
 
 static enum apm_err ask(struct ledger_restore *restore, struct db_query query,
                         struct db_rows **ret_rows, struct ledger_error *error)
 {
-    struct error_detail why;
-    return explained(db_console_query(restore->console, &query, ret_rows, &why), &why, error);
+    return ledger_console_ask(restore->console, query, ret_rows, error);
 }
 
 static enum apm_err has_row(struct ledger_restore *restore, struct db_query query,
@@ -108,11 +108,10 @@ static enum apm_err begin(const struct db_console_setup *setup, const char *sql,
                           struct ledger_restore **ret_restore, struct ledger_error *error)
 {
     struct ledger_restore *restore = mem_new(1, sizeof(*restore));
-    struct error_detail why;
     ledger_batch_init(&restore->batch);
     *ret_restore = restore;
-    enum apm_err err = db_console_open(setup, &restore->console, &why);
-    return err == APM_OK ? run(restore, sql, error) : explained(err, &why, error);
+    enum apm_err err = ledger_console_open(setup, &restore->console, error);
+    return err == APM_OK ? run(restore, sql, error) : err;
 }
 
 enum apm_err ledger_restore_open(const struct db_console_setup *setup, const struct hash *chain,
@@ -123,6 +122,18 @@ enum apm_err ledger_restore_open(const struct db_console_setup *setup, const str
     if (err == APM_OK)
         err = take(*ret_restore, ret_error);
     return err == APM_OK ? check_chain(*ret_restore, chain, ret_error) : err;
+}
+
+enum apm_err ledger_restore_join(const struct db_console_setup *setup, uint64_t fence,
+                                 struct ledger_restore **ret_restore,
+                                 struct ledger_error *ret_error)
+{
+    bool is_held = false;
+    enum apm_err err = begin(setup, "BEGIN", ret_restore, ret_error);
+    if (err == APM_OK)
+        err = has_row(*ret_restore, DB_QUERY(&hold_fence, db_u64(fence)), &is_held, ret_error);
+    (*ret_restore)->fence = fence;
+    return err != APM_OK || is_held ? err : ledger_fail(ret_error, APM_ERR_FENCED, DB_FENCED_TEXT);
 }
 
 enum apm_err ledger_restore_try(const struct db_console_setup *setup,
@@ -146,7 +157,8 @@ enum apm_err ledger_restore_commit(struct ledger_restore *restore, struct ledger
 {
     struct error_detail why;
     MUST(ledger_batch_n_blocks(&restore->batch) == 0);
-    return explained(db_console_commit(restore->console, &why), &why, ret_error);
+    enum apm_err err = db_console_commit(restore->console, &why);
+    return err == APM_OK ? APM_OK : ledger_fail(ret_error, err, "database: %s", why.text);
 }
 
 /* ---- removing and moving rows ---- */
@@ -204,6 +216,18 @@ enum apm_err ledger_restore_clear(struct ledger_restore *restore, struct ledger_
     return run_all(restore, &ledger_write_clear, 0, ret_error);
 }
 
+enum apm_err ledger_restore_drop_bodies(struct ledger_restore *restore, uint64_t height,
+                                        struct ledger_error *ret_error)
+{
+    return run_all(restore, &ledger_write_drop_above, height, ret_error);
+}
+
+enum apm_err ledger_restore_drop_base(struct ledger_restore *restore,
+                                      struct ledger_error *ret_error)
+{
+    return run_all(restore, &ledger_write_drop_base, 0, ret_error);
+}
+
 /* ---- adding rows ---- */
 
 static enum apm_err write_batch(struct ledger_restore *restore, struct ledger_error *error)
@@ -214,6 +238,89 @@ static enum apm_err write_batch(struct ledger_restore *restore, struct ledger_er
     for (uint32_t i = 0; i < n && err == APM_OK; i++)
         err = ask(restore, queries[i], NULL, error);
     ledger_batch_clear(&restore->batch);
+    return err;
+}
+
+/* One segment of each namespace stands for all its records so far. */
+static void add_stand_ins(struct ledger_batch *batch, const struct anchor *floor)
+{
+    const struct ledger_row row = {
+        .height = floor->height,
+        .block = floor->block,
+        .state_root = anchor_state_root(floor),
+        .authority_root = floor->authority_root,
+        .ledger_root = ledger_root(&floor->ledger),
+        .time_ms = floor->time_ms,
+    };
+    ledger_batch_add(batch, &row, span_of(NULL, 0));
+    for (uint32_t i = 0; i < floor->ledger.n; i++) {
+        const struct ledger_head *head = &floor->ledger.heads[i];
+        const struct ledger_segment_row segment = {
+            .height = floor->height,
+            .space = span_of(head->space, strlen(head->space)),
+            .n_records = head->n_records,
+            .chain = head->chain,
+            .tree_root = merkle_frontier_root(&head->tree),
+        };
+        if (head->n_records > 0)
+            ledger_batch_add_segment(batch, &segment);
+    }
+}
+
+enum apm_err ledger_restore_floor(struct ledger_restore *restore, const struct anchor *floor,
+                                  struct ledger_error *ret_error)
+{
+    uint8_t *bytes = mem_new(1, ANCHOR_BYTES_MAX);
+    const struct span record = span_of(bytes, anchor_encode(floor, bytes));
+    enum apm_err err = run_all(restore, &ledger_write_drop_below, floor->height, ret_error);
+    if (err == APM_OK)
+        err = ask(restore, ledger_write_floor(floor->height, record), NULL, ret_error);
+    if (err == APM_OK) {
+        add_stand_ins(&restore->batch, floor);
+        ledger_batch_add_anchor(&restore->batch, floor->height, record);
+        err = write_batch(restore, ret_error);
+    }
+    free(bytes);
+    return err;
+}
+
+enum apm_err ledger_restore_anchor(struct ledger_restore *restore, const struct ledger_row *row,
+                                   const struct ledger *ledger, struct ledger_error *ret_error)
+{
+    struct anchor *anchor = mem_new(1, sizeof(*anchor));
+    uint8_t *bytes = mem_new(1, ANCHOR_BYTES_MAX);
+    anchor->height = row->height;
+    anchor->block = row->block;
+    anchor->authority_root = row->authority_root;
+    anchor->time_ms = row->time_ms;
+    anchor->ledger = *ledger;
+    const struct span record = span_of(bytes, anchor_encode(anchor, bytes));
+    enum apm_err err =
+        ask(restore, DB_QUERY(&put_anchor, db_u64(row->height), db_bytes(record)), NULL, ret_error);
+    free(bytes);
+    free(anchor);
+    return err;
+}
+
+enum apm_err ledger_restore_piece(struct ledger_restore *restore, const struct hash *id,
+                                  uint32_t number, struct span piece,
+                                  struct ledger_error *ret_error)
+{
+    return ask(restore, ledger_state_put_piece(restore->fence, id, number, piece), NULL, ret_error);
+}
+
+enum apm_err ledger_restore_base(struct ledger_restore *restore,
+                                 const struct state_manifest *manifest, struct span certificate,
+                                 struct span debts, struct ledger_error *ret_error)
+{
+    const struct db_query put = ledger_state_put_base(restore->fence, manifest, certificate, debts);
+    uint64_t n_changed = 0;
+    enum apm_err err = ledger_console_change(restore->console, put, &n_changed, ret_error);
+    if (err == APM_OK && n_changed == 0)
+        return ledger_fail(ret_error, APM_ERR_CORRUPT, "a piece of the saved state is missing");
+    while (err == APM_OK && n_changed > 0)
+        err = ledger_console_change(restore->console, ledger_state_sweep(restore->fence),
+                                    &n_changed, ret_error);
     return err;
 }
 

@@ -3,6 +3,8 @@
 #include <stdlib.h>
 
 #include "common/platform/db/db.h"
+#include "common/platform/ledger/ledger_floor.h"
+#include "common/platform/ledger/ledger_state.h"
 #include "common/platform/os/mem.h"
 
 #define SEGMENT_COLUMNS                                                                            \
@@ -42,14 +44,26 @@ static const char stray_sql[] =
     "UNION ALL SELECT height, 1 FROM block_v1) AS every "
     "WHERE height < 1 OR height > $1::bigint ORDER BY height LIMIT 1";
 static const char parent_sql[] = "SELECT parent FROM block_v1 WHERE height = $1::bigint";
-static const char proven_sql[] = "SELECT coalesce(max(height), 0)::bigint FROM block_v1 "
-                                 "WHERE proof IS NOT NULL AND height > 0 AND height < $1::bigint";
+/* In these three, $1 is the floor. */
+static const struct db_statement proven = {
+    .sql =
+        "SELECT coalesce(max(height), CASE WHEN $1::bigint < $2::bigint THEN $1::bigint END, 0)"
+        " FROM block_v1 WHERE proof IS NOT NULL AND height > $1::bigint AND height < $2::bigint"};
+static const struct db_statement whole = {
+    .sql = "SELECT $1::bigint + count(*) FROM (SELECT height, row_number() OVER (ORDER BY height)"
+           " AS place FROM block_v1 WHERE height > $1::bigint) AS b"
+           " WHERE height - $1::bigint = place"};
+/* A damaged height may be any number: the block, or the number of rows, has to confirm it. */
+static const struct db_statement newest = {
+    .sql = "SELECT coalesce((SELECT height FROM block_v1 WHERE height = block_height OR height <="
+           " (SELECT $1::bigint + count(*) FROM block_v1 WHERE height > $1::bigint)"
+           " ORDER BY height DESC LIMIT 1), 0)::bigint"};
+static const struct db_statement has_result = {
+    .sql = "SELECT 1 FROM block_v1 WHERE height = $1::bigint AND block = $2::bytea"
+           " AND state_root = $3::bytea"};
+static const char knows_floor_sql[] = "SELECT 1 WHERE to_regclass('floor_v1') IS NOT NULL";
 static const char epoch_sql[] =
     "SELECT proof FROM epoch_v1 WHERE epoch > $1::bigint ORDER BY epoch LIMIT 1";
-/* A damaged height may be any number: the block, or the number of rows, has to confirm it. */
-static const char tip_sql[] =
-    "SELECT coalesce((SELECT height FROM block_v1 WHERE height = block_height "
-    "OR height <= (SELECT count(*) FROM block_v1) ORDER BY height DESC LIMIT 1), 0)::bigint";
 
 /* Rows of a whole view, fetched a stretch at a time. */
 struct stretch {
@@ -60,7 +74,8 @@ struct stretch {
 };
 
 struct ledger_scan {
-    struct db_console *console;
+    struct db_console *console; /* NULL: the rows come from the feed */
+    struct ledger_feed feed;
     bool is_borrowed;
     struct db_rows *segments;
     struct stretch blocks; /* what the last one borrows from */
@@ -105,6 +120,13 @@ struct ledger_scan *ledger_scan_on(struct db_console *console)
     return scan;
 }
 
+struct ledger_scan *ledger_scan_of(const struct ledger_feed *feed)
+{
+    struct ledger_scan *scan = mem_new(1, sizeof(*scan));
+    scan->feed = *feed;
+    return scan;
+}
+
 void ledger_scan_close(struct ledger_scan **scan)
 {
     if (*scan == NULL)
@@ -121,16 +143,25 @@ void ledger_scan_close(struct ledger_scan **scan)
     *scan = NULL;
 }
 
+enum apm_err ledger_scan_ask(struct ledger_scan *scan, struct db_query query,
+                             struct db_rows **ret_rows, struct ledger_error *ret_error)
+{
+    struct error_detail why;
+
+    if (scan->console == NULL)
+        return APM_ERR_NOT_FOUND;
+    return explained(db_console_query(scan->console, &query, ret_rows, &why), &why, ret_error);
+}
+
 /* Replaces *rows by the answer. `param` is passed if the statement has one. */
 static enum apm_err ask(struct ledger_scan *scan, const char *sql, struct db_param param,
                         struct db_rows **rows, struct ledger_error *error)
 {
     const struct db_statement statement = {.sql = sql};
     const struct db_query query = {&statement, strchr(sql, '$') != NULL, {param}};
-    struct error_detail why;
 
     db_console_free_rows(rows);
-    return explained(db_console_query(scan->console, &query, rows, &why), &why, error);
+    return ledger_scan_ask(scan, query, rows, error);
 }
 
 /* Likewise; NOT_FOUND if the answer has no row. */
@@ -140,6 +171,86 @@ static enum apm_err find(struct ledger_scan *scan, const char *sql, struct db_pa
     enum apm_err err = ask(scan, sql, param, rows, error);
     return err == APM_OK && db_rows_n(*rows) == 0 ? APM_ERR_NOT_FOUND : err;
 }
+
+/* ---- the floor and the base ---- */
+
+/* NOT_FOUND: there is no row, or the database has no such view yet. */
+static enum apm_err find_if_known(struct ledger_scan *scan, struct db_query query,
+                                  struct db_rows **rows, struct ledger_error *error)
+{
+    enum apm_err err = find(scan, knows_floor_sql, db_u64(0), rows, error);
+
+    db_console_free_rows(rows);
+    if (err == APM_OK)
+        err = ledger_scan_ask(scan, query, rows, error);
+    if (err != APM_OK || db_rows_n(*rows) > 0)
+        return err;
+    db_console_free_rows(rows);
+    return APM_ERR_NOT_FOUND;
+}
+
+/* The first column; 0 without a row. */
+static enum apm_err height_if_known(struct ledger_scan *scan, struct db_query query,
+                                    uint64_t *ret_height, struct ledger_error *error)
+{
+    struct db_rows *rows = NULL;
+    enum apm_err err = find_if_known(scan, query, &rows, error);
+
+    if (err != APM_OK && err != APM_ERR_NOT_FOUND)
+        return err;
+    *ret_height = err == APM_OK ? db_get_u64(rows, 0, 0) : 0;
+    db_console_free_rows(&rows);
+    return APM_OK;
+}
+
+enum apm_err ledger_scan_floor(struct ledger_scan *scan, struct anchor *ret_floor,
+                               struct ledger_error *ret_error)
+{
+    struct db_rows *rows = NULL;
+    enum apm_err err = find_if_known(scan, ledger_floor_read(), &rows, ret_error);
+
+    ret_floor->height = 0;
+    if (err == APM_OK && (err = ledger_floor_of(rows, ret_floor)) != APM_OK)
+        (void)ledger_fail(ret_error, err, "table ledger_floor is damaged");
+    db_console_free_rows(&rows);
+    return err == APM_ERR_NOT_FOUND ? APM_OK : err;
+}
+
+enum apm_err ledger_scan_floor_height(struct ledger_scan *scan, uint64_t *ret_height,
+                                      struct ledger_error *ret_error)
+{
+    return height_if_known(scan, ledger_floor_read(), ret_height, ret_error);
+}
+
+enum apm_err ledger_scan_base(struct ledger_scan *scan, struct db_rows **ret_rows,
+                              struct ledger_error *ret_error)
+{
+    return find_if_known(scan, ledger_state_base(), ret_rows, ret_error);
+}
+
+enum apm_err ledger_scan_base_height(struct ledger_scan *scan, uint64_t *ret_height,
+                                     struct ledger_error *ret_error)
+{
+    static const struct db_statement height = {.sql = "SELECT height FROM state_base_v1"};
+
+    return height_if_known(scan, (struct db_query){.statement = &height}, ret_height, ret_error);
+}
+
+enum apm_err ledger_scan_has_result(struct ledger_scan *scan, const struct ledger_result *result,
+                                    bool *ret_is_there, struct ledger_error *ret_error)
+{
+    const struct db_query query = DB_QUERY(&has_result, db_limit(result->height),
+                                           db_hash(&result->block), db_hash(&result->state_root));
+    struct db_rows *rows = NULL;
+    enum apm_err err = ledger_scan_ask(scan, query, &rows, ret_error);
+
+    if (err == APM_OK)
+        *ret_is_there = db_rows_n(rows) > 0;
+    db_console_free_rows(&rows);
+    return err;
+}
+
+/* ---- blocks and what belongs to them ---- */
 
 static struct ledger_segment_row segment_of(const struct db_rows *rows, uint32_t row)
 {
@@ -223,9 +334,22 @@ static struct ledger_row block_of(const struct db_rows *rows, uint32_t row)
     };
 }
 
+static enum apm_err next_of_feed(struct ledger_scan *scan, struct ledger_row *ret_row,
+                                 struct ledger_error *error)
+{
+    enum apm_err err;
+
+    do
+        err = scan->feed.next_block(scan->feed.context, ret_row, error);
+    while (err == APM_OK && ret_row->height <= scan->blocks.after);
+    return err;
+}
+
 enum apm_err ledger_scan_next_block(struct ledger_scan *scan, struct ledger_row *ret_row,
                                     struct ledger_error *ret_error)
 {
+    if (scan->console == NULL)
+        return next_of_feed(scan, ret_row, ret_error);
     enum apm_err err = peek(scan, &scan->blocks, &blocks_sql, ret_error);
     if (err != APM_OK)
         return err;
@@ -237,6 +361,8 @@ enum apm_err ledger_scan_next_block(struct ledger_scan *scan, struct ledger_row 
 bool ledger_scan_look_ahead(const struct ledger_scan *scan, uint32_t i, struct ledger_row *ret_row)
 {
     const struct stretch *blocks = &scan->blocks;
+    if (scan->console == NULL)
+        return scan->feed.look_ahead(scan->feed.context, i, ret_row);
     if (blocks->rows == NULL || i >= db_rows_n(blocks->rows) - blocks->next)
         return false;
     *ret_row = block_of(blocks->rows, blocks->next + i);
@@ -313,6 +439,10 @@ enum apm_err ledger_scan_epoch_after(struct ledger_scan *scan, uint64_t epoch,
     struct db_rows *rows = NULL;
     enum apm_err err = find(scan, epoch_sql, db_u64(epoch), &rows, ret_error);
     struct span proof = err == APM_OK ? db_get_bytes(rows, 0, 0) : span_of(NULL, 0);
+    if (scan->console == NULL) {
+        proof = scan->feed.epoch_after(scan->feed.context, epoch);
+        err = proof.data != NULL ? APM_OK : APM_ERR_NOT_FOUND;
+    }
     if (proof.data != NULL && proof.size <= EPOCH_PROOF_BYTES_MAX) {
         memcpy(ret_proof, proof.data, proof.size);
         *ret_size = proof.size;
@@ -321,12 +451,20 @@ enum apm_err ledger_scan_epoch_after(struct ledger_scan *scan, uint64_t epoch,
     return err;
 }
 
-/* The answer is one number. */
-static enum apm_err ask_height(struct ledger_scan *scan, const char *sql, uint64_t param,
-                               uint64_t *ret_height, struct ledger_error *error)
+/* The answer is one number. The statement takes the floor, and perhaps `param`. */
+static enum apm_err ask_height(struct ledger_scan *scan, const struct db_statement *statement,
+                               uint64_t param, uint64_t *ret_height, struct ledger_error *error)
 {
     struct db_rows *rows = NULL;
-    enum apm_err err = ask(scan, sql, db_u64(param), &rows, error);
+    uint64_t floor = 0;
+    enum apm_err err = ledger_scan_floor_height(scan, &floor, error);
+    /* A damaged floor must not make the server's sums overflow. */
+    const struct db_query query = {statement,
+                                   strstr(statement->sql, "$2") != NULL ? 2 : 1,
+                                   {db_u64(floor < INT64_MAX / 2 ? floor : 0), db_u64(param)}};
+
+    if (err == APM_OK)
+        err = ledger_scan_ask(scan, query, &rows, error);
     if (err == APM_OK)
         *ret_height = db_get_u64(rows, 0, 0);
     db_console_free_rows(&rows);
@@ -336,19 +474,20 @@ static enum apm_err ask_height(struct ledger_scan *scan, const char *sql, uint64
 enum apm_err ledger_scan_tip_height(struct ledger_scan *scan, uint64_t *ret_height,
                                     struct ledger_error *ret_error)
 {
-    return ask_height(scan, tip_sql, 0, ret_height, ret_error);
+    if (scan->console != NULL)
+        return ask_height(scan, &newest, 0, ret_height, ret_error);
+    *ret_height = scan->feed.tip;
+    return APM_OK;
 }
 
 enum apm_err ledger_scan_whole_height(struct ledger_scan *scan, uint64_t *ret_height,
                                       struct ledger_error *ret_error)
 {
-    static const char sql[] = "SELECT count(*) FROM (SELECT height, row_number() OVER (ORDER BY"
-                              " height) AS place FROM block_v1) AS b WHERE height = place";
-    return ask_height(scan, sql, 0, ret_height, ret_error);
+    return ask_height(scan, &whole, 0, ret_height, ret_error);
 }
 
 enum apm_err ledger_scan_proven_below(struct ledger_scan *scan, uint64_t height,
                                       uint64_t *ret_height, struct ledger_error *ret_error)
 {
-    return ask_height(scan, proven_sql, height, ret_height, ret_error);
+    return ask_height(scan, &proven, height, ret_height, ret_error);
 }

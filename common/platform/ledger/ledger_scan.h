@@ -10,6 +10,7 @@
 #include "common/platform/db/db_console.h"
 #include "common/platform/ledger/ledger_error.h"
 #include "common/platform/ledger/ledger_row.h"
+#include "common/pure/ledger/anchor.h"
 
 struct ledger_scan;
 
@@ -19,12 +20,50 @@ WARN_UNUSED enum apm_err ledger_scan_open(const struct db_console_setup *setup,
                                           struct ledger_error *ret_error);
 /* On the caller's connection and in its transaction: one at a time. */
 struct ledger_scan *ledger_scan_on(struct db_console *console);
+/* Blocks and proofs of epochs from elsewhere than a database. */
+struct ledger_feed {
+    void *context;
+    uint64_t tip;
+    /* As ledger_scan_next_block and ledger_scan_look_ahead. */
+    enum apm_err (*next_block)(void *context, struct ledger_row *ret_row,
+                               struct ledger_error *ret_error);
+    bool (*look_ahead)(const void *context, uint32_t i, struct ledger_row *ret_row);
+    struct span (*epoch_after)(const void *context, uint64_t epoch); /* empty: there is none */
+};
+/* Such a scan has no other rows, and only goes forward. */
+struct ledger_scan *ledger_scan_of(const struct ledger_feed *feed);
 void ledger_scan_close(struct ledger_scan **scan);
+
+/* Any other query, in the scan's snapshot. The caller frees the rows. */
+WARN_UNUSED enum apm_err ledger_scan_ask(struct ledger_scan *scan, struct db_query query,
+                                         struct db_rows **ret_rows, struct ledger_error *ret_error);
+
+/* As ledger_floor_of. A database from before the floor's migration has floor 0 and no base. */
+WARN_UNUSED enum apm_err ledger_scan_floor(struct ledger_scan *scan, struct anchor *ret_floor,
+                                           struct ledger_error *ret_error);
+WARN_UNUSED enum apm_err ledger_scan_floor_height(struct ledger_scan *scan, uint64_t *ret_height,
+                                                  struct ledger_error *ret_error);
+/* One row for ledger_state_of, which the caller frees. NOT_FOUND. */
+WARN_UNUSED enum apm_err ledger_scan_base(struct ledger_scan *scan, struct db_rows **ret_rows,
+                                          struct ledger_error *ret_error);
+/* 0: there is no base. */
+WARN_UNUSED enum apm_err ledger_scan_base_height(struct ledger_scan *scan, uint64_t *ret_height,
+                                                 struct ledger_error *ret_error);
+
+/* Whether table `committed` has this block and state at the height. */
+struct ledger_result {
+    uint64_t height;
+    struct hash block;
+    struct hash state_root;
+};
+WARN_UNUSED enum apm_err ledger_scan_has_result(struct ledger_scan *scan,
+                                                const struct ledger_result *result,
+                                                bool *ret_is_there, struct ledger_error *ret_error);
 
 /* What stands at this height or below is left out: before segments and places are read. */
 void ledger_scan_start_after(struct ledger_scan *scan, uint64_t height);
 
-/* From height 1 upwards, dense or not as stored. NOT_FOUND after the last. */
+/* Upwards, dense or not as stored, and whatever the floor is. NOT_FOUND after the last. */
 WARN_UNUSED enum apm_err ledger_scan_next_block(struct ledger_scan *scan,
                                                 struct ledger_row *ret_row,
                                                 struct ledger_error *ret_error);
@@ -68,7 +107,8 @@ WARN_UNUSED enum apm_err ledger_scan_parent_at(struct ledger_scan *scan, uint64_
                                                struct hash *ret_parent,
                                                struct ledger_error *ret_error);
 
-/* The newest block below `height` that a commit proof covers; 0: none. */
+/* The newest block below `height` that a commit proof covers, or else the floor if that is below
+ * `height`; 0: none. */
 WARN_UNUSED enum apm_err ledger_scan_proven_below(struct ledger_scan *scan, uint64_t height,
                                                   uint64_t *ret_height,
                                                   struct ledger_error *ret_error);
@@ -78,7 +118,7 @@ WARN_UNUSED enum apm_err ledger_scan_epoch_after(struct ledger_scan *scan, uint6
                                                  uint8_t ret_proof[EPOCH_PROOF_BYTES_MAX],
                                                  size_t *ret_size, struct ledger_error *ret_error);
 
-/* The height up to which no block is missing. It reads a row of each. */
+/* The height up to which no block above the floor is missing. It reads a row of each. */
 WARN_UNUSED enum apm_err ledger_scan_whole_height(struct ledger_scan *scan, uint64_t *ret_height,
                                                   struct ledger_error *ret_error);
 

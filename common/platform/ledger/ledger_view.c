@@ -4,6 +4,7 @@
 #include "common/pure/base/must.h"
 
 #define BODIES_SAMPLED 64u
+#define FLOOR "(SELECT height FROM floor_v1)"
 
 /* How a namespace stands after a block that added to it. */
 #define LAST_SEGMENT "SELECT first_seq + n_records AS n_records, chain, tree_root FROM segment_v1"
@@ -17,6 +18,7 @@ static const struct db_statement statements[] = {
          "SELECT height, proposal, n_bundles, bundles, proof FROM (SELECT *, sum(n_bytes) OVER w"
          " AS total, row_number() OVER w AS place FROM (SELECT * FROM block_v1"
          " WHERE (SELECT pg_try_advisory_xact_lock_shared(" LEDGER_WITHHOLD_LOCK "))"
+         " AND $1::bigint > " FLOOR
          " AND height >= $1::bigint AND proposal IS NOT NULL ORDER BY height LIMIT $2::bigint)"
          " AS page WINDOW w AS (ORDER BY height)) AS counted"
          " WHERE total <= $3::bigint OR place = 1 ORDER BY height"},
@@ -26,7 +28,7 @@ static const struct db_statement statements[] = {
         {"get_ledger_points",
          "WITH ends AS (SELECT top, least(top, $3::bigint) AS high FROM (SELECT coalesce((SELECT"
          " height FROM block_v1 ORDER BY height DESC LIMIT 1), 0) AS top) AS t)"
-         " SELECT top, high, coalesce(n_records, 0), chain"
+         " SELECT top, high, coalesce(n_records, 0), chain, " FLOOR
          " FROM ends CROSS JOIN generate_series(1, $4::bigint) AS i LEFT JOIN LATERAL "
          "(" LAST_SEGMENT
          " WHERE namespace = $1::text AND height <= $2::bigint + (high - $2::bigint) * i"
@@ -47,15 +49,17 @@ static const struct db_statement statements[] = {
          "SELECT coalesce((SELECT first_seq FROM segment_v1 WHERE namespace = $1::text"
          " AND height = $2::bigint), (SELECT n_records FROM (" LAST_SEGMENT
          " WHERE namespace = $1::text AND height < $2::bigint ORDER BY height DESC LIMIT 1) AS s),"
-         " 0), n_bundles, bundles, outcomes FROM (VALUES (1)) AS one"
+         " 0), n_bundles, bundles, outcomes, " FLOOR " FROM (VALUES (1)) AS one"
          " LEFT JOIN block_v1 ON height = $2::bigint"},
     /* Evenly spaced ones: to look for all would take as long as the ledger is. */
     [GET_BODIES] =
         {"get_bodies",
-         "SELECT coalesce((SELECT min(at) FROM (SELECT $1::bigint * i / $2::bigint AS at"
-         " FROM generate_series(1, $2::bigint) AS i) AS points WHERE at > 0 AND"
+         "SELECT coalesce((SELECT min(at) FROM (SELECT floor + ($1::bigint - floor) * i / "
+         "$2::bigint"
+         " AS at FROM generate_series(1, $2::bigint) AS i) AS points WHERE at > floor AND"
          " (SELECT proposal IS NOT NULL FROM block_v1 WHERE height = at) IS NOT TRUE), 0),"
-         " block, proposal FROM (VALUES (1)) AS one LEFT JOIN block_v1 ON height = $1::bigint"},
+         " block, proposal, floor FROM (SELECT height AS floor FROM floor_v1) AS one"
+         " LEFT JOIN block_v1 ON height = $1::bigint"},
 };
 const struct db_statements ledger_view_statements = {statements, N_ELEMENTS(statements)};
 const struct db_statements ledger_view_heads_statements = {&statements[GET_LEDGER_HEADS], 1};
@@ -97,6 +101,7 @@ struct ledger_view_points ledger_view_points_of(const struct db_rows *rows)
         points.top = db_get_u64(rows, i, 0);
         points.high = db_get_u64(rows, i, 1);
         points.n_records = db_get_u64(rows, i, 2);
+        points.floor = db_get_u64(rows, i, 4);
         points.chains[points.n++] = db_get_hash(rows, i, 3);
     }
     return points;
@@ -158,6 +163,7 @@ struct ledger_view_records ledger_view_records_of(const struct db_rows *rows)
         .n_bundles = db_get_u64(rows, 0, 1),
         .bundles = db_get_bytes(rows, 0, 2),
         .outcomes = db_get_bytes(rows, 0, 3),
+        .floor = db_get_u64(rows, 0, 4),
     };
 }
 
@@ -172,6 +178,7 @@ struct ledger_view_bodies ledger_view_bodies_of(const struct db_rows *rows)
         .missing = db_get_u64(rows, 0, 0),
         .block = db_get_hash(rows, 0, 1),
         .proposal = db_get_bytes(rows, 0, 2),
+        .floor = db_get_u64(rows, 0, 3),
     };
 }
 

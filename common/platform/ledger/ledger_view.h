@@ -18,7 +18,7 @@
 extern const struct db_statements ledger_view_statements;
 
 /* Committed blocks by height; the first comes whatever its size. There are none while a repair
- * withholds them (ledger_withhold.h). */
+ * withholds them (ledger_withhold.h), nor from a height at or below the floor (ledger_floor.h). */
 struct ledger_view_block {
     uint64_t height;
     struct span proposal;
@@ -31,8 +31,9 @@ struct ledger_view_block ledger_view_block_of(const struct db_rows *rows, uint32
 
 /* A namespace's hash chain at 1 to LEDGER_POINTS_MAX evenly spaced heights. */
 struct ledger_view_points {
-    uint64_t top;  /* the newest height here */
-    uint64_t high; /* of the last point */
+    uint64_t top;   /* the newest height here */
+    uint64_t high;  /* of the last point */
+    uint64_t floor; /* points below it mean nothing */
     uint64_t n_records;
     uint32_t n;
     struct hash chains[LEDGER_POINTS_MAX];
@@ -48,7 +49,7 @@ struct ledger_view_proven {
 struct db_query ledger_view_proven(uint64_t height);
 struct ledger_view_proven ledger_view_proven_of(const struct db_rows *rows);
 
-/* Where each namespace of `names` stands after a height. */
+/* Where each namespace of `names` stands after a height at or above the floor. */
 struct ledger_view_heads {
     struct hash authority_root, ledger_root;
     uint32_t n;
@@ -68,6 +69,7 @@ struct ledger_view_records {
     uint64_t n_bundles;
     struct span bundles; /* encoded bins, as in blobs.raw */
     struct span outcomes;
+    uint64_t floor; /* the rest means nothing for a block up to it */
 };
 struct db_query ledger_view_records(struct span space, uint64_t height);
 struct ledger_view_records ledger_view_records_of(const struct db_rows *rows);
@@ -77,6 +79,7 @@ struct ledger_view_bodies {
     uint64_t missing;  /* the lowest of the heights looked at whose block is not stored; 0: none */
     struct hash block; /* what was committed at the last of them */
     struct span proposal; /* what is stored of it */
+    uint64_t floor;       /* only heights above it are looked at */
 };
 struct db_query ledger_view_bodies(uint64_t height);
 struct ledger_view_bodies ledger_view_bodies_of(const struct db_rows *rows);

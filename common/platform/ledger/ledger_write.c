@@ -4,7 +4,16 @@
 
 #define IF_FENCED DB_IF_FENCED(LEDGER_FENCE)
 
-enum { ADOPT_CHAIN, PUT_BLOCK, PUT_COMMITTED, PUT_SEGMENTS, PUT_BUNDLES, DROP_LOSERS, PUT_EPOCH };
+enum {
+    ADOPT_CHAIN,
+    PUT_BLOCK,
+    PUT_COMMITTED,
+    PUT_SEGMENTS,
+    PUT_BUNDLES,
+    PUT_ANCHORS,
+    DROP_LOSERS,
+    PUT_EPOCH
+};
 
 /* tests/crash/sites.txt knows the statements by their names. */
 static const struct db_statement statements[] = {
@@ -34,6 +43,9 @@ static const struct db_statement statements[] = {
     [PUT_BUNDLES] = {"put_bundles", "INSERT INTO bundle_index (bundle, height, position)"
                                     " SELECT * FROM unnest($2::bytea[], $3::bigint[], $4::bigint[])"
                                     " WHERE " IF_FENCED " ON CONFLICT (bundle) DO NOTHING"},
+    [PUT_ANCHORS] = {"put_anchors", "INSERT INTO ledger_anchor (height, anchor)"
+                                    " SELECT * FROM unnest($2::bigint[], $3::bytea[])"
+                                    " WHERE " IF_FENCED " ON CONFLICT (height) DO NOTHING"},
     [DROP_LOSERS] = {"drop_losers",
                      "DELETE FROM block b WHERE b.height BETWEEN $2::bigint AND $3::bigint"
                      " AND NOT EXISTS (SELECT 1 FROM committed c WHERE c.height = b.height"
@@ -75,7 +87,7 @@ struct db_query ledger_write_drop_losers(uint64_t fence, uint64_t first, uint64_
 
 /* ---- batches ---- */
 
-/* In the order of the parameters of PUT_COMMITTED, PUT_SEGMENTS and PUT_BUNDLES. */
+/* In the order of the parameters of PUT_COMMITTED, PUT_SEGMENTS, PUT_BUNDLES and PUT_ANCHORS. */
 enum column {
     COMMITTED_HEIGHT,
     COMMITTED_BLOCK,
@@ -94,6 +106,8 @@ enum column {
     INDEX_BUNDLE,
     INDEX_HEIGHT,
     INDEX_POSITION,
+    ANCHOR_HEIGHT,
+    ANCHOR_BYTES,
     COLUMNS,
 };
 _Static_assert(COLUMNS == LEDGER_BATCH_COLUMNS, "a batch has an array for each column");
@@ -107,7 +121,8 @@ static const enum db_element elements[COLUMNS] = {
     [SEGMENT_FIRST_SEQ] = DB_OF_U64,       [SEGMENT_N_RECORDS] = DB_OF_U64,
     [SEGMENT_CHAIN] = DB_OF_BYTES,         [SEGMENT_TREE_ROOT] = DB_OF_BYTES,
     [INDEX_BUNDLE] = DB_OF_BYTES,          [INDEX_HEIGHT] = DB_OF_U64,
-    [INDEX_POSITION] = DB_OF_U64,
+    [INDEX_POSITION] = DB_OF_U64,          [ANCHOR_HEIGHT] = DB_OF_U64,
+    [ANCHOR_BYTES] = DB_OF_BYTES,
 };
 
 void ledger_batch_init(struct ledger_batch *batch)
@@ -171,6 +186,12 @@ void ledger_batch_add_segment(struct ledger_batch *batch, const struct ledger_se
     db_array_add(&columns[SEGMENT_TREE_ROOT], hash_span(&row->tree_root));
 }
 
+void ledger_batch_add_anchor(struct ledger_batch *batch, uint64_t height, struct span anchor)
+{
+    db_array_add_u64(&batch->columns[ANCHOR_HEIGHT], height);
+    db_array_add(&batch->columns[ANCHOR_BYTES], anchor);
+}
+
 uint32_t ledger_batch_n_blocks(const struct ledger_batch *batch)
 {
     return batch->columns[COMMITTED_HEIGHT].n;
@@ -192,7 +213,8 @@ uint32_t ledger_batch_queries(const struct ledger_batch *batch, uint64_t fence,
     } tables[LEDGER_BATCH_QUERIES_MAX] = {
         {PUT_COMMITTED, COMMITTED_HEIGHT, SEGMENT_HEIGHT},
         {PUT_SEGMENTS, SEGMENT_HEIGHT, INDEX_BUNDLE},
-        {PUT_BUNDLES, INDEX_BUNDLE, COLUMNS},
+        {PUT_BUNDLES, INDEX_BUNDLE, ANCHOR_HEIGHT},
+        {PUT_ANCHORS, ANCHOR_HEIGHT, COLUMNS},
     };
     uint32_t n = 0;
 
@@ -217,13 +239,41 @@ static const struct db_statement cut[] = {
     {.sql = "DELETE FROM committed WHERE height > $1::bigint OR height < 1"},
     {.sql = "DELETE FROM segment WHERE height > $1::bigint OR height < 1"},
     {.sql = "DELETE FROM bundle_index WHERE height > $1::bigint OR height < 1"},
+    {.sql = "DELETE FROM ledger_anchor WHERE height > $1::bigint"},
 };
 const struct db_statements ledger_write_cut = {cut, N_ELEMENTS(cut)};
 const struct db_statements ledger_write_reopen = {cut + 1, N_ELEMENTS(cut) - 1};
 
-static const struct db_statement clear = {.sql =
-                                              "TRUNCATE block, committed, segment, bundle_index"};
+static const struct db_statement clear = {
+    .sql = "TRUNCATE block, committed, segment, bundle_index, ledger_anchor, ledger_floor"};
 const struct db_statements ledger_write_clear = {&clear, 1};
+
+static const struct db_statement drop_below[] = {
+    {.sql = "DELETE FROM block WHERE height <= $1::bigint"},
+    {.sql = "DELETE FROM committed WHERE height <= $1::bigint"},
+    {.sql = "DELETE FROM segment WHERE height <= $1::bigint"},
+    {.sql = "DELETE FROM bundle_index WHERE height <= $1::bigint"},
+    {.sql = "DELETE FROM ledger_anchor WHERE height <= $1::bigint"},
+};
+const struct db_statements ledger_write_drop_below = {drop_below, N_ELEMENTS(drop_below)};
+
+static const struct db_statement drop_above = {.sql =
+                                                   "DELETE FROM block WHERE height > $1::bigint"};
+const struct db_statements ledger_write_drop_above = {&drop_above, 1};
+
+static const struct db_statement drop_base[] = {{.sql = "DELETE FROM state_base"},
+                                                {.sql = "DELETE FROM state_piece"}};
+const struct db_statements ledger_write_drop_base = {drop_base, N_ELEMENTS(drop_base)};
+
+struct db_query ledger_write_floor(uint64_t height, struct span anchor)
+{
+    static const struct db_statement put_floor = {
+        .sql =
+            "INSERT INTO ledger_floor (id, height, anchor) VALUES (1, $1::bigint, $2::bytea)"
+            " ON CONFLICT (id) DO UPDATE SET height = excluded.height, anchor = excluded.anchor"};
+
+    return DB_QUERY(&put_floor, db_u64(height), db_bytes(anchor));
+}
 
 static const struct db_statement set_aside[] = {
     {.sql = "CREATE TEMP TABLE own_block ON COMMIT DROP AS SELECT b.* FROM block b"

@@ -31,8 +31,8 @@ struct db_query ledger_write_drop_losers(uint64_t fence, uint64_t first, uint64_
 
 /* ---- the results of committed blocks, many at a time ---- */
 
-#define LEDGER_BATCH_COLUMNS 17u
-#define LEDGER_BATCH_QUERIES_MAX 3u
+#define LEDGER_BATCH_COLUMNS 19u
+#define LEDGER_BATCH_QUERIES_MAX 4u
 
 /* Copies what is added. */
 struct ledger_batch {
@@ -48,6 +48,8 @@ void ledger_batch_clear(struct ledger_batch *batch);
 void ledger_batch_add(struct ledger_batch *batch, const struct ledger_row *row,
                       struct span bundle_ids);
 void ledger_batch_add_segment(struct ledger_batch *batch, const struct ledger_segment_row *row);
+/* `anchor`: an anchor record of that height. */
+void ledger_batch_add_anchor(struct ledger_batch *batch, uint64_t height, struct span anchor);
 uint32_t ledger_batch_n_blocks(const struct ledger_batch *batch);
 size_t ledger_batch_bytes(const struct ledger_batch *batch);
 /* Returns the number of queries, which belong in one transaction. The first changes
@@ -62,5 +64,10 @@ uint32_t ledger_batch_queries(const struct ledger_batch *batch, uint64_t fence,
 extern const struct db_statements ledger_write_cut, ledger_write_reopen, ledger_write_clear;
 extern const struct db_statements ledger_write_set_aside, ledger_write_put_back;
 extern const struct db_statements ledger_write_cut_epochs, ledger_write_drop_epoch;
+extern const struct db_statements ledger_write_drop_below, ledger_write_drop_above;
+extern const struct db_statements ledger_write_drop_base;
+
+/* `anchor`: an anchor record of that height. It may lower the floor. */
+struct db_query ledger_write_floor(uint64_t height, struct span anchor);
 
 #endif

@@ -82,9 +82,12 @@ enum apm_err ledger_writer_put(struct ledger_writer *writer, enum wire_id id, co
 }
 
 /* Readable for all, so that a copy that root made serves the node, which is no root. */
-static enum apm_err create(struct ledger_writer *writer, struct ledger_error *error)
+static enum apm_err create(struct ledger_writer *writer, const char *draft,
+                           struct ledger_error *error)
 {
-    int size = snprintf(writer->next, sizeof(writer->next), "%s.next", writer->path);
+    int size = draft != NULL
+                   ? snprintf(writer->next, sizeof(writer->next), "%s", draft)
+                   : snprintf(writer->next, sizeof(writer->next), "%s.next", writer->path);
     if (size < 0 || (size_t)size >= sizeof(writer->next)) {
         writer->next[0] = 0;
         return ledger_fail(error, APM_ERR_USAGE, "the file's name is too long");
@@ -106,8 +109,9 @@ static enum apm_err create(struct ledger_writer *writer, struct ledger_error *er
     return fchmod(fd, 0644) == 0 ? APM_OK : refuse(writer, errno, error);
 }
 
-enum apm_err ledger_writer_open(const char *path, const struct wire_backup_head *head,
-                                struct ledger_writer **ret_writer, struct ledger_error *ret_error)
+/* `draft`: NULL for the file's own name with .next. */
+static enum apm_err begin(const char *path, const char *draft, const char *mark,
+                          struct ledger_writer **ret_writer, struct ledger_error *ret_error)
 {
     struct ledger_writer *writer = mem_new(1, sizeof(*writer));
     buf_init(&writer->record, LEDGER_FILE_RECORD_MAX);
@@ -117,20 +121,35 @@ enum apm_err ledger_writer_open(const char *path, const struct wire_backup_head 
         return ledger_fail(ret_error, err, "%s: %s", path,
                            err == APM_ERR_BAD_INPUT ? "it is no regular file"
                                                     : file_write_err_text(err));
-    err = create(writer, ret_error);
-    if (err == APM_OK)
-        err = put_bytes(writer, span_of(LEDGER_FILE_MARK, LEDGER_FILE_MARK_BYTES), ret_error);
-    return err == APM_OK ? ledger_writer_put(writer, WIRE_backup_head, head, ret_error) : err;
+    err = create(writer, draft, ret_error);
+    return err == APM_OK ? put_bytes(writer, span_of(mark, LEDGER_FILE_MARK_BYTES), ret_error)
+                         : err;
+}
+
+enum apm_err ledger_writer_open(const char *path, const struct wire_backup_head *head,
+                                struct ledger_writer **ret_writer, struct ledger_error *ret_error)
+{
+    enum apm_err err = begin(path, NULL, LEDGER_FILE_MARK, ret_writer, ret_error);
+    return err == APM_OK ? ledger_writer_put(*ret_writer, WIRE_backup_head, head, ret_error) : err;
+}
+
+enum apm_err ledger_writer_open_archive(const char *path, const char *draft,
+                                        const struct wire_archive_head *head,
+                                        struct ledger_writer **ret_writer,
+                                        struct ledger_error *ret_error)
+{
+    enum apm_err err = begin(path, draft, LEDGER_ARCHIVE_MARK, ret_writer, ret_error);
+    return err == APM_OK ? ledger_writer_put(*ret_writer, WIRE_archive_head, head, ret_error) : err;
 }
 
 enum apm_err ledger_writer_finish(struct ledger_writer *writer, const struct sign_pair *feed_key,
                                   uint64_t *ret_bytes, struct ledger_error *ret_error)
 {
     uint8_t statement[LEDGER_STATEMENT_BYTES];
-    struct wire_backup_end end;
+    struct wire_backup_end end = {{{0}}};
     ledger_frame_statement(&writer->chain, statement);
-    MUST(crypto_sign_detached(end.signature.b, NULL, statement, sizeof(statement),
-                              feed_key->secret) == 0);
+    MUST(feed_key == NULL || crypto_sign_detached(end.signature.b, NULL, statement,
+                                                  sizeof(statement), feed_key->secret) == 0);
     enum apm_err err = ledger_writer_put(writer, WIRE_backup_end, &end, ret_error);
     if (err != APM_OK)
         return err;

@@ -6,15 +6,18 @@
 
 #include "common/platform/ledger/verify_ahead.h"
 #include "common/platform/ledger/verify_epoch.h"
+#include "common/platform/ledger/verify_floor.h"
 #include "common/platform/ledger/verify_keep.h"
 #include "common/platform/os/mem.h"
 #include "common/pure/base/hash.h"
+#include "common/pure/event/outcome.h"
 #include "common/pure/ledger/replay.h"
 
 struct walk {
     const struct verify_plan *plan;
     struct verify_ahead *ahead;
     struct walk_position at;
+    struct anchor floor;                           /* unless a stretch is checked */
     struct ledger_segments segments;               /* what the block at hand added */
     struct bundle_view bundles[BLOCK_BUNDLES_MAX]; /* of a block that does not hold */
     struct verify_finding *finding;
@@ -104,7 +107,6 @@ static enum apm_err walk_check_segments(struct walk *walk, uint64_t height)
             err = check_segment(walk, height, is_there ? &row : NULL, want);
         if (err == APM_OK)
             ledger_scan_take_segment(walk->plan->scan);
-        walk->at.totals.records += is_left_out(walk, want->head->space) ? 0 : want->n_records;
     }
     if (err == APM_OK)
         err = ledger_scan_peek_segment(walk->plan->scan, &row, walk->error);
@@ -113,11 +115,28 @@ static enum apm_err walk_check_segments(struct walk *walk, uint64_t height)
     return err == APM_ERR_NOT_FOUND ? APM_OK : err;
 }
 
-/* A bundle that two blocks list stands in the index once, where it came first. */
-static enum apm_err check_earlier(struct walk *walk, uint64_t height, const struct hash *bundle)
+static bool is_repeat(const struct ledger_row *row, const struct checked_block *block,
+                      uint32_t position)
 {
+    struct outcomes_view outcomes;
+    size_t at = 0;
+
+    for (uint32_t i = 0; i < position; i++)
+        at += block->bundles[i].events.n;
+    return outcomes_parse(row->outcomes, &outcomes) && at < outcomes.codes.size &&
+           outcomes.codes.data[at] == OUTCOME_REPLAYED;
+}
+
+/* A bundle that two blocks list stands in the index once, where it came first. */
+static enum apm_err check_earlier(struct walk *walk, const struct ledger_row *row,
+                                  const struct checked_block *block, uint32_t position)
+{
+    const struct hash *bundle = &block->bundles[position].id;
+    const uint64_t height = row->height;
     struct ledger_place place;
     enum apm_err err = ledger_scan_find_place(walk->plan->scan, bundle, &place, walk->error);
+    if (err == APM_ERR_NOT_FOUND && walk->floor.height > 0 && is_repeat(row, block, position))
+        return APM_OK; /* its first place is pruned */
     if (err == APM_ERR_NOT_FOUND)
         return walk_found(walk, "bundle_index", height, "bundle %.16s... is missing",
                           hash_to_text(bundle).text);
@@ -128,7 +147,8 @@ static enum apm_err check_earlier(struct walk *walk, uint64_t height, const stru
 }
 
 /* The index has each bundle of this block at its place, and nothing else up to it. */
-static enum apm_err walk_check_index(struct walk *walk, const struct checked_block *block)
+static enum apm_err walk_check_index(struct walk *walk, const struct ledger_row *row,
+                                     const struct checked_block *block)
 {
     uint64_t height = block->header.height;
     struct ledger_place place = {0};
@@ -141,7 +161,7 @@ static enum apm_err walk_check_index(struct walk *walk, const struct checked_blo
         if (is_here)
             ledger_scan_take_place(walk->plan->scan);
         else if (err == APM_OK || err == APM_ERR_NOT_FOUND)
-            err = check_earlier(walk, height, id);
+            err = check_earlier(walk, row, block, i);
     }
     if (err == APM_OK)
         err = ledger_scan_peek_place(walk->plan->scan, &place, walk->error);
@@ -175,7 +195,7 @@ static enum apm_err check_cited_state(struct walk *walk, const struct wire_heade
             return walk_found(walk, "block", header->height, "it cites another state of genesis");
         return APM_OK;
     }
-    if (header->height - cited < ROOTS_KEPT &&
+    if (cited >= walk->at.totals.floor && header->height - cited < ROOTS_KEPT &&
         !hash_eq(&walk->at.roots[cited % ROOTS_KEPT], &header->prev_root))
         return walk_found(walk, "committed", cited,
                           "state_root is not what the block at height %llu cites",
@@ -196,6 +216,10 @@ static enum apm_err replay(struct walk *walk, const struct ledger_row *row,
     if (verdict != RECORDS_OK)
         return walk_found(walk, "committed", row->height, "outcomes: %s",
                           records_verdict_text(verdict));
+    for (uint32_t i = 0; i < walk->segments.n; i++) {
+        const struct ledger_segment *added = &walk->segments.list[i];
+        walk->at.totals.records += is_left_out(walk, added->head->space) ? 0 : added->n_records;
+    }
     return APM_OK;
 }
 
@@ -339,9 +363,9 @@ static enum apm_err check_block(struct walk *walk, const struct ledger_row *row)
     if (err == APM_OK)
         err = replay(walk, row, &block);
     if (err == APM_OK)
-        err = check_outcome(walk, row);
-    if (err == APM_OK)
-        err = walk_check_index(walk, &block);
+        err = walk->plan->stretch != NULL ? check_roots(walk, row) : check_outcome(walk, row);
+    if (err == APM_OK && walk->plan->stretch == NULL)
+        err = walk_check_index(walk, row, &block);
     if (err == APM_ERR_CORRUPT && walk->finding->space[0] == 0)
         walk_locate(walk, walk->finding->height, (struct span){0});
     if (err != APM_OK)
@@ -351,7 +375,7 @@ static enum apm_err check_block(struct walk *walk, const struct ledger_row *row)
     walk->at.totals.bundles += block.n_bundles;
     walk->at.totals.last_block = row->block;
     walk->at.parent = row->block;
-    walk->at.height = row->height;
+    walk->at.height = walk->at.totals.height = row->height;
     if (hash_is_zero(&block.header.next_set))
         return APM_OK;
     err = enter_epoch(walk);
@@ -370,28 +394,55 @@ static enum apm_err check_strays(struct walk *walk)
     return err != APM_OK ? err : walk_found(walk, table, height, "no block was committed there");
 }
 
+static enum apm_err found_missing(struct walk *walk)
+{
+    walk_locate(walk, walk->at.height + 1, (struct span){0});
+    return walk_found(walk, "committed", walk->at.height + 1, "the block is missing");
+}
+
+/* NOT_FOUND: there is none. */
+static enum apm_err check_next(struct walk *walk, uint64_t tip, struct ledger_row *ret_row)
+{
+    enum apm_err err = ledger_scan_next_block(walk->plan->scan, ret_row, walk->error);
+    if (err == APM_OK)
+        err = ret_row->height == walk->at.height + 1 ? check_block(walk, ret_row)
+                                                     : found_missing(walk);
+    if (err == APM_OK && walk->plan->take != NULL)
+        err = walk->plan->take(walk->plan->context, ret_row, &walk->segments);
+    if (err == APM_OK && walk->plan->take_heads != NULL)
+        err = walk->plan->take_heads(walk->plan->context, ret_row, &walk->at.ledger);
+    if (err == APM_OK && walk->plan->keep != NULL)
+        verify_keep_block(walk->plan->keep, &walk->at);
+    if (err == APM_OK && walk->plan->progress != NULL)
+        walk->plan->progress(ret_row->height, tip);
+    return err;
+}
+
+static enum apm_err check_stretch(struct walk *walk)
+{
+    const struct verify_stretch *stretch = walk->plan->stretch;
+    struct ledger_row row = {0};
+    enum apm_err err = APM_OK;
+
+    while (err == APM_OK && walk->at.height < stretch->last)
+        err = check_next(walk, stretch->last, &row);
+    if (err != APM_OK)
+        return err == APM_ERR_NOT_FOUND && walk->error->err != err ? found_missing(walk) : err;
+    stretch->to->height = row.height;
+    stretch->to->block = row.block;
+    stretch->to->authority_root = row.authority_root;
+    stretch->to->time_ms = row.time_ms;
+    stretch->to->ledger = walk->at.ledger;
+    return APM_OK;
+}
+
 static enum apm_err check_all(struct walk *walk)
 {
     struct ledger_row row;
     uint64_t tip = 0;
     enum apm_err err = ledger_scan_tip_height(walk->plan->scan, &tip, walk->error);
-    if (err != APM_OK)
-        return err;
-    while ((err = ledger_scan_next_block(walk->plan->scan, &row, walk->error)) == APM_OK) {
-        if (row.height != walk->at.height + 1) {
-            walk_locate(walk, walk->at.height + 1, (struct span){0});
-            return walk_found(walk, "committed", walk->at.height + 1, "the block is missing");
-        }
-        err = check_block(walk, &row);
-        if (err == APM_OK && walk->plan->take != NULL)
-            err = walk->plan->take(walk->plan->context, &row, &walk->segments);
-        if (err != APM_OK)
-            return err;
-        if (walk->plan->keep != NULL)
-            verify_keep_block(walk->plan->keep, &walk->at);
-        if (walk->plan->progress != NULL)
-            walk->plan->progress(row.height, tip);
-    }
+    while (err == APM_OK)
+        err = check_next(walk, tip, &row);
     if (err == APM_ERR_NOT_FOUND)
         err = enter_epoch(walk); /* one that has no block yet */
     if (err == APM_OK || err == APM_ERR_NOT_FOUND)
@@ -403,24 +454,13 @@ static enum apm_err check_all(struct walk *walk)
     return check_strays(walk);
 }
 
-/* kernel and the namespaces genesis grants rights in. */
-static bool start_ledger(struct walk *walk)
+static enum apm_err start_at(struct walk *walk, const struct anchor *anchor)
 {
-    const struct genesis *genesis = walk->plan->genesis;
-    struct span spaces[GENESIS_ACTORS_MAX];
-    for (uint32_t i = 0; i < genesis->n_actors; i++)
-        spaces[i] = span_of(genesis->actors[i].space, strlen(genesis->actors[i].space));
-    return ledger_start(&walk->at.ledger, spaces, genesis->n_actors);
-}
+    struct epoch_step step;
+    enum apm_err err = verify_origin(walk->plan, anchor, &walk->at, &step, walk->error);
 
-static enum apm_err start_at_genesis(struct walk *walk)
-{
-    const struct genesis *genesis = walk->plan->genesis;
-
-    walk->at = (struct walk_position){.set = genesis->set, .parent = genesis->set.root};
-    walk->at.totals.first_height = 1;
-    return start_ledger(walk) ? APM_OK
-                              : ledger_fail(walk->error, APM_ERR_GENESIS, "too many namespaces");
+    ledger_scan_start_after(walk->plan->scan, anchor->height);
+    return err == APM_ERR_CORRUPT ? found_bad_proof(walk, &step) : err;
 }
 
 /* Where the last run ended, if its last block still stands there. */
@@ -431,14 +471,14 @@ static bool start_where_it_was(struct walk *walk)
     struct ledger_row row;
 
     if (walk->plan->keep == NULL || !verify_keep_load(walk->plan->keep, &walk->at) ||
-        walk->at.height == 0)
+        walk->at.height <= walk->floor.height || walk->at.totals.floor > walk->floor.height)
         return false;
     walk->at.set.check = walk->plan->genesis->set.check;
     walk->at.totals.first_height = walk->at.height + 1;
     ledger_scan_start_after(scan, walk->at.height - 1);
     bool is_there = ledger_scan_next_block(scan, &row, &ignored) == APM_OK &&
                     row.height == walk->at.height && hash_eq(&row.block, &walk->at.parent);
-    ledger_scan_start_after(scan, is_there ? walk->at.height : 0);
+    ledger_scan_start_after(scan, walk->at.height);
     return is_there;
 }
 
@@ -454,6 +494,26 @@ static enum apm_err check_space_exists(struct walk *walk)
     return APM_ERR_NOT_FOUND;
 }
 
+static enum apm_err walk_stretch(struct walk *walk)
+{
+    enum apm_err err = start_at(walk, walk->plan->stretch->from);
+    return err == APM_OK ? check_stretch(walk) : err;
+}
+
+static enum apm_err walk_all(struct walk *walk)
+{
+    const struct verify_plan *plan = walk->plan;
+    enum apm_err err = verify_floor(plan->scan, &walk->floor, walk->finding, walk->error);
+    if (err == APM_OK && !start_where_it_was(walk))
+        err = start_at(walk, &walk->floor);
+    if (err == APM_OK)
+        err = check_all(walk);
+    if (err == APM_OK)
+        err =
+            verify_base(plan->genesis, plan->scan, walk->floor.height, walk->finding, walk->error);
+    return err == APM_OK ? check_space_exists(walk) : err;
+}
+
 enum apm_err verify_chain(const struct verify_plan *plan, struct verify_totals *ret_totals,
                           struct verify_finding *ret_finding, struct ledger_error *ret_error)
 {
@@ -464,12 +524,8 @@ enum apm_err verify_chain(const struct verify_plan *plan, struct verify_totals *
     walk->error = ret_error;
     walk->ahead = verify_ahead_new(plan->genesis, plan->scan);
     enum apm_err err = verify_rules(plan->genesis, plan->scan, ret_error);
-    if (err == APM_OK && !start_where_it_was(walk))
-        err = start_at_genesis(walk);
     if (err == APM_OK)
-        err = check_all(walk);
-    if (err == APM_OK)
-        err = check_space_exists(walk);
+        err = plan->stretch != NULL ? walk_stretch(walk) : walk_all(walk);
     if (plan->keep != NULL && (err == APM_OK || err == APM_ERR_CORRUPT))
         verify_keep_end(plan->keep, err == APM_OK ? &walk->at : NULL);
     if (err == APM_OK)
@@ -477,4 +533,13 @@ enum apm_err verify_chain(const struct verify_plan *plan, struct verify_totals *
     verify_ahead_destroy(&walk->ahead);
     free(walk);
     return err;
+}
+
+enum apm_err verify_explain(enum apm_err err, const struct verify_finding *finding,
+                            struct ledger_error *error)
+{
+    if (err != APM_ERR_CORRUPT || finding->table == NULL)
+        return err;
+    return ledger_fail(error, err, "the block at height %llu is damaged: %s",
+                       (unsigned long long)finding->height, finding->text);
 }

@@ -112,4 +112,7 @@
 #define LEDGER_ENTRY_BYTES_MAX (BUNDLE_BYTES_MAX + KIB)
 #define LEDGER_PROOF_BYTES_MAX (12u * KIB)
 
+/* The heads of all namespaces after one block (anchor.h). */
+#define ANCHOR_BYTES_MAX (144u * KIB)
+
 #endif

@@ -25,6 +25,9 @@
 /* From these rules on a proposal has to be fresh, and block time can go back (CLOCK 5, CLOCK 6). */
 #define RULES_TIME 3u
 
+/* From these rules on every validator knows that others may have pruned their ledgers. */
+#define RULES_PRUNING 3u
+
 extern const uint64_t rules_known;
 
 #endif

@@ -3,6 +3,9 @@
 #include "common/pure/base/hash.h"
 #include "common/pure/base/must.h"
 
+/* Each node has one, and may raise it meanwhile. A liar could name a higher one for ever. */
+#define FLOORS_MAX 4u
+
 const char *compare_fault_text(enum compare_fault fault)
 {
 #define COMPARE_FAULT_TEXT(name, text) [COMPARE_##name] = text,
@@ -35,6 +38,8 @@ struct wire_ledger_query ledger_compare_heads(const struct ledger_compare *compa
         query.is_proof_wanted = 1;
     } else if (compare->stage == COMPARE_CLAIM) {
         query.high = compare->claim.height;
+    } else if (!is_first(compare) && compare->low < compare->floor) {
+        query.high = compare->floor;
     } else if (!is_first(compare)) {
         uint64_t n = compare->high - 1 - compare->low;
         query.low = compare->low;
@@ -74,7 +79,10 @@ static void end_by(struct ledger_compare *compare, enum compare_fault fault)
 /* One block is left, or more questions. */
 static void narrow(struct ledger_compare *compare)
 {
-    if (compare->high - compare->low <= 1)
+    compare->is_unplaced = compare->high <= compare->floor || compare->n_floors > FLOORS_MAX;
+    if (compare->is_unplaced)
+        compare->stage = COMPARE_PROOF;
+    else if (compare->high - compare->low <= 1)
         compare->stage = COMPARE_RECORDS;
 }
 
@@ -187,6 +195,22 @@ void ledger_compare_take_heads(struct ledger_compare *compare, const struct wire
         take_first(compare, own, theirs);
     else
         take_points(compare, own, theirs);
+}
+
+void ledger_compare_take_floor(struct ledger_compare *compare, uint64_t floor)
+{
+    compare->n_floors++;
+    if (floor > compare->floor)
+        compare->floor = floor;
+    if (compare->stage == COMPARE_HEADS && !is_first(compare)) {
+        narrow(compare);
+        return;
+    }
+    compare->is_disjoint = compare->stage == COMPARE_HEADS;
+    compare->is_unplaced = compare->is_unplaced || compare->stage == COMPARE_RECORDS;
+    compare->stage = compare->stage == COMPARE_RECORDS || compare->stage == COMPARE_ENTRY
+                         ? COMPARE_PROOF
+                         : COMPARE_DONE;
 }
 
 /* ---- records ---- */

@@ -12,6 +12,9 @@
  *   PROOF    what a quorum signed
  *   CLAIM    the ledger at the height that the peer's proof covers: does it show what it proves?
  *
+ * A node that has pruned answers a question below its floor with that floor. The search then goes
+ * on above it. Ledgers that differ at the floor itself differ at a place that cannot be named.
+ *
  * A peer can answer what it likes. Each question narrows a range of its own, so there is an end.
  */
 #ifndef APM2_ANTI_ENTROPY_LEDGER_COMPARE_H
@@ -68,6 +71,10 @@ struct ledger_compare {
     uint64_t high;                   /* different from here on */
     struct hash low_chain;           /* after `low`, of both */
     uint64_t seq;                    /* of the first record that differs */
+    uint64_t floor;                  /* the higher one that the nodes have named; 0: none */
+    uint32_t n_floors;               /* how often one was named */
+    bool is_unplaced;                /* they differ at `high`, and perhaps below */
+    bool is_disjoint;                /* one has pruned the newest block of the other */
     bool is_forked;                  /* a quorum signed both ledgers */
     struct ledger_vouched claim;     /* what the peer proved */
     struct compare_side own;
@@ -89,6 +96,9 @@ void ledger_compare_take_heads(struct ledger_compare *compare, const struct wire
 void ledger_compare_take_records(struct ledger_compare *compare,
                                  const struct wire_block_records *own,
                                  const struct wire_block_records *theirs);
+
+/* In place of either answer. */
+void ledger_compare_take_floor(struct ledger_compare *compare, uint64_t floor);
 
 /* The event record that the entry is about. False: its bundle has none there. */
 bool ledger_entry_event(const struct wire_ledger_entry *entry, struct span *ret_event);

@@ -197,7 +197,8 @@ enum apm_err ask_when_loaded(const struct invocation *invocation, const char *ve
 
 static bool is_no_answer(enum apm_err err)
 {
-    return err == APM_ERR_UNREACHABLE || err == APM_ERR_TIMED_OUT || err == APM_ERR_NOT_CURRENT;
+    return err == APM_ERR_UNREACHABLE || err == APM_ERR_TIMED_OUT || err == APM_ERR_NOT_CURRENT ||
+           err == APM_ERR_PRUNED;
 }
 
 /* The last node's silence decides the exit code, but a node that runs knows more of the cause. */
@@ -227,11 +228,11 @@ static enum apm_err ask_each(const struct invocation *invocation, const struct q
         err = ask_one(&cluster->nodes[i], &next, ret_body, error);
         if (!is_no_answer(err))
             break;
-        if (err == APM_ERR_NOT_CURRENT)
+        if (err == APM_ERR_NOT_CURRENT || err == APM_ERR_PRUNED)
             not_current = *error;
         if (i + 1 == cluster->n || say_is_json(invocation))
             continue;
-        if (err == APM_ERR_NOT_CURRENT ||
+        if (err == APM_ERR_NOT_CURRENT || err == APM_ERR_PRUNED ||
             (err == APM_ERR_UNREACHABLE && cluster->nodes[i].run_dir[0] == 0))
             (void)fprintf(stderr, "apm2: %s, asking %s\n", error->message,
                           cluster->nodes[i + 1].name);
@@ -246,7 +247,7 @@ static enum apm_err ask_each(const struct invocation *invocation, const struct q
     return err;
 }
 
-/* The node on this host is behind or cut off: an actor may ask the others. */
+/* The node on this host is behind, cut off or pruned: an actor may ask the others. */
 static enum apm_err pass_on(const struct invocation *invocation, const struct question *question,
                             json_t **ret_body, struct command_error *error)
 {
@@ -292,7 +293,7 @@ enum apm_err ask_page(const struct invocation *invocation, const struct request 
         return ask_one(&cluster.nodes[i], &question, ret_body, ret_error);
     }
     err = ask_each(invocation, &question, at, ret_body, ret_error);
-    return err == APM_ERR_NOT_CURRENT && cluster.n == 1
+    return (err == APM_ERR_NOT_CURRENT || err == APM_ERR_PRUNED) && cluster.n == 1
                ? pass_on(invocation, &question, ret_body, ret_error)
                : err;
 }

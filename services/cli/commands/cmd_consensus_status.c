@@ -101,6 +101,17 @@ static void print_verified(const json_t *verified)
         print_field("ledger", "verified up to height %llu, %s", height, age);
 }
 
+/* Of a node that keeps everything there is nothing to say. */
+static void print_history(const json_t *history)
+{
+    const unsigned long long floor = json_u64(history, "floor");
+
+    if (floor > 0)
+        print_field("history", "pruned up to block %llu%s; retention %s", floor,
+                    json_flag(history, "is_archived") ? ", all archived" : "",
+                    json_text(history, "retention"));
+}
+
 static void print_position(const json_t *status)
 {
     print_field("node_id", "%s%s", json_text(status, "node_id"),
@@ -121,6 +132,7 @@ static void print_position(const json_t *status)
     print_rules(status);
     print_field("height", "%llu, executed %llu", (unsigned long long)json_u64(status, "height"),
                 (unsigned long long)json_u64(status, "executed_height"));
+    print_history(json_object_get(status, "history"));
     if (json_object_get(status, "recovered_height") != NULL)
         print_field("recovered", "by T0 at height %llu",
                     (unsigned long long)json_u64(status, "recovered_height"));

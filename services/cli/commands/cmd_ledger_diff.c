@@ -40,11 +40,16 @@ static void print_difference(const struct invocation *invocation, const json_t *
 {
     const json_t *own = json_object_get(body, "own"), *peer = json_object_get(body, "peer");
 
-    (void)printf("DIFFERENT from record %llu of %s on, at height %llu\n",
-                 (ull)json_u64(body, "first_seq"), json_text(body, "namespace"),
-                 (ull)json_u64(body, "first_height"));
-    print_side(own);
-    print_side(peer);
+    if (json_is_false(json_object_get(body, "is_placed"))) {
+        (void)printf("DIFFERENT in %s at height %llu or below: the place is among pruned blocks\n",
+                     json_text(body, "namespace"), (ull)json_u64(body, "first_height"));
+    } else {
+        (void)printf("DIFFERENT from record %llu of %s on, at height %llu\n",
+                     (ull)json_u64(body, "first_seq"), json_text(body, "namespace"),
+                     (ull)json_u64(body, "first_height"));
+        print_side(own);
+        print_side(peer);
+    }
     print_fault(invocation, own);
     print_fault(invocation, peer);
     if (json_flag(body, "is_forked"))

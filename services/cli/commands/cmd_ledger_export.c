@@ -39,10 +39,16 @@ static int report(const struct invocation *invocation, const struct ledger_expor
                   uint64_t elapsed_ms)
 {
     unsigned long long height = totals->height, bytes = totals->bytes, time_ms = totals->time_ms;
+    unsigned long long floor = totals->floor;
     double seconds = (double)elapsed_ms / 1e3;
     if (say_is_json(invocation))
-        (void)printf("{\"height\": %llu, \"time_ms\": %llu, \"bytes\": %llu, \"seconds\": %.3f}\n",
-                     height, time_ms, bytes, seconds);
+        (void)printf("{\"height\": %llu, \"time_ms\": %llu, \"bytes\": %llu, \"seconds\": %.3f, "
+                     "\"floor\": %llu}\n",
+                     height, time_ms, bytes, seconds, floor);
+    else if (floor > 0)
+        (void)printf("a saved state and the blocks up to %llu, without the pruned ones up to %llu; "
+                     "%llu bytes, in %.2f s\n",
+                     height, floor, bytes, seconds);
     else
         (void)printf("blocks 1 to %llu, %llu bytes, in %.2f s\n", height, bytes, seconds);
     return 0;

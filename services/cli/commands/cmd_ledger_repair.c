@@ -8,12 +8,14 @@
 #include "common/platform/ledger/ledger_withhold.h"
 #include "common/platform/ledger/verify_chain.h"
 #include "common/platform/ledger/verify_epoch.h"
+#include "common/platform/ledger/verify_floor.h"
 #include "common/platform/os/clock.h"
 #include "services/cli/cluster/ask.h"
 #include "services/cli/cluster/node_conf.h"
 #include "services/cli/cluster/service_verb.h"
 #include "services/cli/ledger/ledger_advice.h"
 #include "services/cli/ledger/ledger_copies.h"
+#include "services/cli/ledger/ledger_rebase.h"
 #include "services/cli/ledger/verify_height.h"
 #include "services/cli/line/confirm.h"
 #include "services/cli/output/output_text.h"
@@ -24,6 +26,8 @@
 #define LAST_COPIES_MS 3000u
 #define FETCH_MS 30000u
 #define PAUSE_MS 200u
+/* A damaged base, damage below it, and damage above it that the others have pruned. */
+#define ROUNDS_MAX 6u
 
 /* Found while the node works. */
 struct damage {
@@ -31,6 +35,8 @@ struct damage {
     bool was_in_files; /* they were salvaged */
     uint64_t intact;   /* a commit proof covers everything up to this height */
     uint64_t tip;
+    uint64_t floor, base;
+    struct verify_finding finding; /* of the stored rows */
 };
 
 struct job {
@@ -39,8 +45,11 @@ struct job {
     struct ledger_import plan;
     struct damage damage;
     struct ledger_import_report repaired;
-    bool is_by_hand; /* the operator starts consensus again, after this command */
-    bool is_back;    /* all that was removed */
+    bool is_by_hand;       /* the operator starts consensus again, after this command */
+    bool is_back;          /* all that was removed */
+    bool is_pruned;        /* another node has pruned what this one needs */
+    bool was_mended;       /* without fetching blocks */
+    uint64_t lifted_floor; /* 0: the floor has not moved */
 };
 
 static void tell(const struct verify_finding *finding)
@@ -61,7 +70,12 @@ static enum apm_err walk(const struct ledger_import *plan, struct ledger_scan *s
     ret_damage->is_there = true;
     if (finding.table != NULL)
         tell(&finding);
-    err = ledger_scan_proven_below(scan, finding.height, &ret_damage->intact, error);
+    ret_damage->finding = finding;
+    err = verify_intact_height(scan, &finding, &ret_damage->intact, error);
+    if (err == APM_OK)
+        err = ledger_scan_floor_height(scan, &ret_damage->floor, error);
+    if (err == APM_OK)
+        err = ledger_scan_base_height(scan, &ret_damage->base, error);
     return err == APM_OK ? ledger_scan_tip_height(scan, &ret_damage->tip, error) : err;
 }
 
@@ -180,7 +194,8 @@ static enum apm_err may_cut(void *context, uint64_t tip)
     const struct timespec pause = {0, PAUSE_MS * 1000000};
     uint64_t deadline_ms = clock_mono_ms() + LAST_COPIES_MS;
     while (copies->height < tip) {
-        enum apm_err err = ledger_copies_check(copies->invocation, copies->height + 1, tip, error);
+        enum apm_err err =
+            ledger_copies_check(copies->invocation, copies->height + 1, tip, &(bool){false}, error);
         if (err == APM_OK)
             copies->height = tip;
         else if (clock_mono_ms() > deadline_ms)
@@ -223,7 +238,8 @@ static enum apm_err replace(struct job *job, struct command_error *error)
         err = ledger_advise(ledger_withhold_open(job->plan.database, &copies.withheld, &why), &why,
                             error);
     if (err == APM_OK)
-        err = ledger_copies_check(&job->invocation, damage->intact + 1, damage->tip, error);
+        err = ledger_copies_check(&job->invocation, damage->intact + 1, damage->tip,
+                                  &job->is_pruned, error);
     struct ledger_import plan = job->plan;
     plan.keep_height = damage->intact;
     plan.may_cut = may_cut;
@@ -267,6 +283,106 @@ static enum apm_err discard(struct job *job, struct command_error *error)
     return err == APM_OK ? repair_stopped(job, &job->plan, error) : err;
 }
 
+/* ---- a pruned ledger, which cannot be fetched again from genesis ---- */
+
+static bool is_below_base(const struct damage *damage)
+{
+    /* With a base, a ledger that lacks its very first block has lost the row of its floor. */
+    const bool is_pruned = damage->floor > 0 || (damage->base > 0 && damage->finding.height == 1) ||
+                           verify_finding_is_of(&damage->finding, VERIFY_TABLE_FLOOR);
+
+    return damage->finding.table != NULL && is_pruned &&
+           (damage->base == 0 || damage->intact < damage->base);
+}
+
+/* The node then joins by a state of the others, which must have its newest block. */
+static enum apm_err begin_anew(struct job *job, struct command_error *error)
+{
+    const uint64_t tip = job->damage.tip;
+    struct db_console *withheld = NULL;
+    struct ledger_error why = {0};
+    struct ledger_import plan = job->plan;
+    (void)fprintf(stderr, "%s\n", error->message);
+    *error = (struct command_error){0};
+    enum apm_err err =
+        confirm(&job->invocation,
+                "this removes the node's whole ledger, and it begins again with what "
+                "the others have. A backup in its data directory would keep more",
+                error);
+    if (err == APM_OK)
+        err = ledger_advise(ledger_withhold_open(plan.database, &withheld, &why), &why, error);
+    if (err == APM_OK && tip > 0)
+        err = ledger_copies_check(&job->invocation, tip, tip, &job->is_pruned, error);
+    if (err == APM_ERR_REJECTED && job->is_pruned)
+        err = APM_OK; /* that node has a state above all of this */
+    plan.is_dead_branch = true;
+    plan.good_epoch = job->damage.finding.good_epoch;
+    if (err == APM_OK)
+        err = repair_stopped(job, &plan, error);
+    if (err == APM_OK && !job->is_by_hand)
+        err = await_blocks(job, tip, error);
+    db_console_close(&withheld);
+    return err;
+}
+
+static enum apm_err lift(struct job *job, struct command_error *error)
+{
+    struct ledger_import plan = job->plan;
+    enum apm_err err =
+        confirm(&job->invocation,
+                "the damage is in old blocks that the node cannot execute again. This stops its "
+                "consensus for a moment and prunes them, with all older ones and without archiving "
+                "them. To keep them, copy another node's backup to ledger.db in the data directory",
+                error);
+    plan.is_below_base = true;
+    if (err == APM_OK)
+        err = repair_stopped(job, &plan, error);
+    if (err == APM_OK && job->repaired.floor > job->damage.floor)
+        job->lifted_floor = job->repaired.floor;
+    return err;
+}
+
+/* Each round mends the lowest damage. `ret_is_over`: nothing is left to look at. */
+static enum apm_err mend_lowest(struct job *job, bool *ret_is_over, struct command_error *error)
+{
+    const struct damage *damage = &job->damage;
+    const bool is_base = verify_finding_is_of(&damage->finding, VERIFY_TABLE_BASE);
+    uint64_t base = 0;
+    enum apm_err err;
+
+    if (is_base || is_below_base(damage)) {
+        err = is_base ? ledger_rebase(&job->invocation, &base, error) : lift(job, error);
+        *ret_is_over = err == APM_ERR_NOT_FOUND || (is_base && err == APM_ERR_UNREACHABLE);
+        return *ret_is_over ? begin_anew(job, error) : err;
+    }
+    err = replace(job, error);
+    /* What the others have pruned, a node that prunes may give up, too. It needs a newer base. */
+    *ret_is_over = err != APM_ERR_REJECTED || !job->is_pruned || damage->floor == 0 ||
+                   ledger_rebase(&job->invocation, &base, &(struct command_error){0}) != APM_OK ||
+                   base <= damage->intact;
+    return *ret_is_over ? err : APM_OK;
+}
+
+static enum apm_err mend_all(struct job *job, struct command_error *error)
+{
+    for (uint32_t round = 0; round < ROUNDS_MAX; round++) {
+        bool is_over = false;
+        enum apm_err err = mend_lowest(job, &is_over, error);
+        if (err != APM_OK || is_over)
+            return err;
+        *error = (struct command_error){0};
+        job->was_mended = true;
+        job->repaired.height = job->damage.tip;
+        job->damage = (struct damage){0};
+        err = look(job, error);
+        if (err != APM_OK || !job->damage.is_there)
+            return err;
+    }
+    (void)command_fail(error, APM_ERR_CORRUPT, "the ledger is damaged again after each repair");
+    command_hint(error, "check the disk, and " DB_NEW_DATABASE);
+    return APM_ERR_CORRUPT;
+}
+
 static enum apm_err mend(struct job *job, struct command_error *error)
 {
     /* Before salvaging or discarding, too. Other failures are met again below. */
@@ -282,7 +398,7 @@ static enum apm_err mend(struct job *job, struct command_error *error)
     if (err == APM_ERR_DB_DAMAGED)
         err = salvage(job, error);
     if (err == APM_OK && job->damage.is_there)
-        return replace(job, error);
+        return mend_all(job, error);
     /* No block is lost, but consensus may have given up. */
     job->plan.keep_height = UINT64_MAX;
     return err == APM_OK && job->damage.was_in_files ? repair_stopped(job, &job->plan, error) : err;
@@ -290,12 +406,16 @@ static enum apm_err mend(struct job *job, struct command_error *error)
 
 static int report(const struct invocation *invocation, const struct job *job)
 {
-    bool is_damaged =
-        job->damage.is_there || job->damage.was_in_files || job->repaired.result == LEDGER_CUT;
-    unsigned long long height = job->repaired.height;
+    bool is_damaged = job->was_mended || job->damage.is_there || job->damage.was_in_files ||
+                      job->repaired.result == LEDGER_CUT;
+    unsigned long long height = job->repaired.height, floor = job->lifted_floor;
+    if (floor > 0 && !say_is_json(invocation))
+        (void)printf("the damaged blocks are pruned, with all up to %llu\n", floor);
     if (say_is_json(invocation))
-        (void)printf("{\"was_damaged\": %s, \"kept_height\": %llu}\n",
-                     is_damaged ? "true" : "false", height);
+        (void)printf("{\"was_damaged\": %s, \"kept_height\": %llu, \"raised_floor\": %llu}\n",
+                     is_damaged ? "true" : "false", height, floor);
+    else if (job->was_mended && !job->damage.is_there)
+        (void)printf("the ledger is intact again\n");
     else if (is_damaged)
         (void)printf("intact up to block %llu; the node %s\nnext: %s\n", height,
                      job->is_back ? "has the later ones back from its peers"

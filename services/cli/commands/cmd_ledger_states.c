@@ -6,7 +6,7 @@
 
 static void add_state(struct table *table, const json_t *state)
 {
-    char height[SCALAR_BYTES], id[17], size[32], time[LEASE_TIME_BYTES], certified[32] = "no";
+    char height[SCALAR_BYTES], id[17], time[LEASE_TIME_BYTES], certified[32] = "no";
     char agreeing[CELL_BYTES_MAX], differing[CELL_BYTES_MAX];
     bool is_file = json_flag(state, "file"), is_base = json_flag(state, "base");
     const char *kept = is_file && is_base ? "file, base"
@@ -16,14 +16,14 @@ static void add_state(struct table *table, const json_t *state)
 
     scalar_text(json_object_get(state, "height"), height);
     (void)snprintf(id, sizeof(id), "%s", json_text(state, "state"));
-    (void)snprintf(size, sizeof(size), "%.1f MiB", (double)json_u64(state, "bytes") / MIB);
+    const struct size_text size = size_text(json_u64(state, "bytes"));
     lease_time_text(json_u64(state, "time_ms"), time);
     if (json_flag(state, "certified"))
         (void)snprintf(certified, sizeof(certified), "epoch %llu",
                        (unsigned long long)json_u64(state, "certified_epoch"));
     names_text(json_object_get(state, "agreeing"), agreeing, sizeof(agreeing));
     names_text(json_object_get(state, "differing"), differing, sizeof(differing));
-    table_add(table, (const char *[]){height, id, time, size, kept, certified,
+    table_add(table, (const char *[]){height, id, time, size.text, kept, certified,
                                       agreeing[0] != 0 ? agreeing : "-",
                                       differing[0] != 0 ? differing : "-"});
 }

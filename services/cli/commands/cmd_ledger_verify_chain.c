@@ -8,6 +8,7 @@
 #include "common/pure/base/hash.h"
 #include "services/cli/cluster/node_conf.h"
 #include "services/cli/lease/lease_text.h"
+#include "services/cli/ledger/archive_report.h"
 #include "services/cli/ledger/ledger_advice.h"
 #include "services/cli/ledger/verify_height.h"
 #include "services/cli/ledger/verify_note.h"
@@ -15,45 +16,73 @@
 
 #define PROGRESS_BLOCKS 500u
 
+typedef unsigned long long ull;
+
 static void show(uint64_t height, uint64_t tip)
 {
     if (say_has_progress() && height % PROGRESS_BLOCKS == 0)
         say_progress("%llu of %llu blocks", (unsigned long long)height, (unsigned long long)tip);
 }
 
-/* `executed`: the height of the node's consensus, or 0 if it is not known. */
-static int report_ok(const struct invocation *invocation, const char *source,
-                     const struct verify_totals *totals, uint64_t executed, uint64_t elapsed_ms)
+struct verified {
+    char source[ID_BYTES_MAX + 1];
+    struct verify_totals totals;
+    struct verify_finding finding;
+    struct archive_report archive;
+    uint64_t floor;
+    uint64_t executed; /* the height of the node's consensus, or 0 if it is not known */
+    uint64_t elapsed_ms;
+};
+
+static void print_json(const struct verified *verified)
 {
-    unsigned long long blocks = totals->blocks, bundles = totals->bundles;
-    unsigned long long records = totals->records;
-    struct hash_text last = hash_to_text(&totals->last_block);
-    struct hash_text root = hash_to_text(&totals->state_root);
-    double seconds = (double)elapsed_ms / 1e3;
-    if (say_is_json(invocation))
-        (void)printf("{\"ok\": true, \"blocks\": %llu, \"bundles\": %llu, \"records\": %llu, "
-                     "\"last_committed_hash\": \"%s\", \"state_root\": \"%s\", "
-                     "\"recoveries\": %llu, \"recovered_height\": %llu, \"first_height\": %llu, "
-                     "\"seconds\": %.3f, \"read_from\": \"%s\", \"end_checked\": %s}\n",
-                     blocks, bundles, records, last.text, root.text,
-                     (unsigned long long)totals->n_recoveries,
-                     (unsigned long long)totals->recovered_height,
-                     (unsigned long long)totals->first_height, seconds, source,
-                     executed > 0 ? "true" : "false");
-    else
-        (void)printf("ok: %llu blocks, %llu bundles, %llu records in %.2f s\n"
-                     "last block %s\nstate root %s\nread from %s\n",
-                     blocks, bundles, records, seconds, last.text, root.text, source);
-    if (totals->first_height > 1 && !say_is_json(invocation))
+    const struct verify_totals *totals = &verified->totals;
+    json_t *archive =
+        verified->archive.faults != NULL ? archive_report_json(&verified->archive) : NULL;
+    char *text = archive != NULL ? json_dumps(archive, 0) : NULL;
+
+    (void)printf("{\"ok\": %s, \"blocks\": %llu, \"bundles\": %llu, \"records\": %llu, "
+                 "\"last_committed_hash\": \"%s\", \"state_root\": \"%s\", "
+                 "\"recoveries\": %llu, \"recovered_height\": %llu, \"first_height\": %llu, "
+                 "\"seconds\": %.3f, \"read_from\": \"%s\", \"end_checked\": %s, "
+                 "\"floor\": %llu, \"height\": %llu%s%s}\n",
+                 verified->archive.totals.n_faults == 0 ? "true" : "false", (ull)totals->blocks,
+                 (ull)totals->bundles, (ull)totals->records, hash_to_text(&totals->last_block).text,
+                 hash_to_text(&totals->state_root).text, (ull)totals->n_recoveries,
+                 (ull)totals->recovered_height, (ull)totals->first_height,
+                 (double)verified->elapsed_ms / 1e3, verified->source,
+                 verified->executed > 0 ? "true" : "false", (ull)verified->floor,
+                 (ull)totals->height, text != NULL ? ", \"archive\": " : "",
+                 text != NULL ? text : "");
+    free(text);
+    json_decref(archive);
+}
+
+static void print_text(const struct verified *verified)
+{
+    const struct verify_totals *totals = &verified->totals;
+
+    (void)printf("%s: %llu blocks, %llu bundles, %llu records in %.2f s\n"
+                 "last block %s\nstate root %s\nread from %s\n",
+                 verified->archive.totals.n_faults == 0 ? "ok" : "the database holds",
+                 (ull)totals->blocks, (ull)totals->bundles, (ull)totals->records,
+                 (double)verified->elapsed_ms / 1e3, hash_to_text(&totals->last_block).text,
+                 hash_to_text(&totals->state_root).text, verified->source);
+    if (totals->first_height > verified->floor + 1)
         (void)printf("checked now from height %llu on: an earlier run had checked what is below\n",
-                     (unsigned long long)totals->first_height);
-    if (totals->n_recoveries > 0 && !say_is_json(invocation))
+                     (ull)totals->first_height);
+    if (totals->n_recoveries > 0)
         (void)printf("recovered by T0 at height %llu: from there on it vouches for the chain\n",
-                     (unsigned long long)totals->recovered_height);
-    if (executed == 0 && blocks > 0 && !say_is_json(invocation))
+                     (ull)totals->recovered_height);
+    if (verified->archive.faults != NULL)
+        archive_report_print(&verified->archive);
+    else if (verified->floor > 0)
+        (void)printf("not checked: the blocks up to %llu, which are pruned. --archive DIR checks "
+                     "them in an archive\n",
+                     (ull)verified->floor);
+    if (verified->executed == 0 && totals->height > 0)
         (void)printf("not checked: whether blocks are missing at the end. Only the node's running "
                      "consensus knows that\n");
-    return 0;
 }
 
 static int report_finding(const struct invocation *invocation, const char *source,
@@ -130,9 +159,15 @@ static int check_file(const struct invocation *invocation, const char *path)
     char when[LEASE_TIME_BYTES];
     lease_time_text(found.source.time_ms, when);
     if (say_is_json(invocation))
-        (void)printf("{\"ok\": true, \"height\": %llu, \"time_ms\": %llu, \"node\": \"%s\"}\n",
+        (void)printf("{\"ok\": true, \"height\": %llu, \"time_ms\": %llu, \"node\": \"%s\", "
+                     "\"floor\": %llu}\n",
                      (unsigned long long)found.height, (unsigned long long)found.source.time_ms,
-                     found.source.card.id);
+                     found.source.card.id, (ull)found.source.floor);
+    else if (found.source.floor > 0)
+        (void)printf(
+            "ok: a backup of %s, a saved state and the blocks up to %llu, without the pruned "
+            "ones up to %llu, made at %s\n",
+            found.source.card.id, (ull)found.height, (ull)found.source.floor, when);
     else
         (void)printf("ok: a backup of %s, blocks 1 to %llu, made at %s\n", found.source.card.id,
                      (unsigned long long)found.height, when);
@@ -151,64 +186,94 @@ static void note_result(const struct invocation *invocation, const struct cluste
         verify_note(node, is_damaged, height);
 }
 
-int cmd_ledger_verify_chain(const struct invocation *invocation)
+static enum apm_err check_chain(const struct invocation *invocation, const struct conf *conf,
+                                struct verify_plan *plan, struct verified *verified,
+                                struct ledger_error *why)
 {
-    if (invocation->n_args == 1)
-        return check_file(invocation, invocation->args[0]);
-    struct command_error error = {0};
+    const char *folder = invocation->option[OPTION_archive];
+    /* A part of the records, or somebody else's database, is checked from the beginning. */
+    bool is_whole =
+        invocation->option[OPTION_namespace] == NULL && invocation->option[OPTION_from_db] == NULL;
+    struct verify_archive archive = {plan->genesis, folder, plan->scan, show, NULL, NULL};
+    struct verify_keep keep;
+
+    open_keep(&keep, &plan->genesis->chain, conf_str(conf, SETTING_node),
+              has_option(invocation, OPTION_new));
+    plan->keep = is_whole ? &keep : NULL;
+    enum apm_err err = ledger_scan_floor_height(plan->scan, &verified->floor, why);
+    if (err == APM_OK)
+        err = verify_chain(plan, &verified->totals, &verified->finding, why);
+    if (err == APM_OK && folder != NULL)
+        err = archive_report_make(&archive, &verified->archive, why);
+    if (say_has_progress())
+        say_progress("%s", "");
+    plan->keep = NULL;
+    return err;
+}
+
+static enum apm_err check_database(const struct invocation *invocation, struct verified *verified,
+                                   struct command_error *error)
+{
+    const bool is_own = invocation->option[OPTION_from_db] == NULL;
     struct conf *conf = NULL;
     struct genesis *genesis = NULL;
     struct cluster_node node;
     struct db_console_setup setup;
-    struct ledger_scan *scan = NULL;
     struct ledger_error why = {0};
-    struct verify_totals totals = {0};
-    struct verify_finding finding = {0};
-    uint64_t began_ms = clock_mono_ms(), executed = 0;
+    struct verify_plan plan = {.space = invocation->option[OPTION_namespace], .progress = show};
 
-    enum apm_err err = node_conf_open(invocation, &node, &conf, &error);
+    enum apm_err err = node_conf_open(invocation, &node, &conf, error);
     if (err == APM_OK)
-        err = node_conf_genesis(conf, &genesis, &error);
+        err = node_conf_genesis(conf, &genesis, error);
     if (err == APM_OK)
-        err = choose_database(invocation, conf, &setup, &error);
+        err = choose_database(invocation, conf, &setup, error);
     if (err == APM_OK && !has_option(invocation, OPTION_new))
         err = ledger_pages_check(&setup, &why);
-    if (err == APM_OK && invocation->option[OPTION_from_db] == NULL)
-        err = verify_height_await_executed(&node, &setup, &error);
+    if (err == APM_OK && is_own)
+        err = verify_height_await_executed(&node, &setup, error);
     if (err == APM_OK)
-        err = ledger_scan_open(&setup, &scan, &why);
-    if (err == APM_OK) {
-        /* A part of the records, or somebody else's database, is checked from the beginning. */
-        bool is_whole = invocation->option[OPTION_namespace] == NULL &&
-                        invocation->option[OPTION_from_db] == NULL;
-        struct verify_keep keep;
-        open_keep(&keep, &genesis->chain, conf_str(conf, SETTING_node),
-                  has_option(invocation, OPTION_new));
-        struct verify_plan plan = {
-            .keep = is_whole ? &keep : NULL,
-            .genesis = genesis,
-            .scan = scan,
-            .space = invocation->option[OPTION_namespace],
-            .progress = show,
-        };
-        err = verify_chain(&plan, &totals, &finding, &why);
-        if (say_has_progress())
-            say_progress("%s", "");
-    }
-    ledger_scan_close(&scan);
-    err = ledger_advise(err, &why, &error);
-    if (err == APM_OK && invocation->option[OPTION_from_db] == NULL)
-        err = verify_height(&node, &setup, &finding, &executed, &error);
+        err = ledger_scan_open(&setup, &plan.scan, &why);
+    plan.genesis = genesis;
+    if (err == APM_OK)
+        err = check_chain(invocation, conf, &plan, verified, &why);
+    ledger_scan_close(&plan.scan);
+    err = ledger_advise(err, &why, error);
+    if (err == APM_OK && is_own)
+        err = verify_height(&node, &setup, &verified->finding, &verified->executed, error);
     if (genesis != NULL)
-        note_result(invocation, &node, err, err == APM_OK ? totals.blocks : finding.height);
-    char source[ID_BYTES_MAX + 1] = "--from-db"; /* a connection string may hold a password */
-    if (conf != NULL && invocation->option[OPTION_from_db] == NULL)
-        (void)snprintf(source, sizeof(source), "%s", conf_str(conf, SETTING_node));
+        note_result(invocation, &node, err,
+                    err == APM_OK ? verified->totals.height : verified->finding.height);
+    if (conf != NULL && is_own)
+        (void)snprintf(verified->source, sizeof(verified->source), "%s",
+                       conf_str(conf, SETTING_node));
     genesis_destroy(&genesis);
     conf_destroy(&conf);
-    if (err == APM_ERR_CORRUPT && finding.table != NULL)
-        return report_finding(invocation, source, &finding);
-    if (err != APM_OK)
-        return say_error(invocation, &error);
-    return report_ok(invocation, source, &totals, executed, clock_mono_ms() - began_ms);
+    return err;
+}
+
+int cmd_ledger_verify_chain(const struct invocation *invocation)
+{
+    if (invocation->n_args == 1 && has_option(invocation, OPTION_archive))
+        return say_usage(invocation, "name a backup or --archive, not both: an archive is checked "
+                                     "together with the node's database");
+    if (invocation->n_args == 1)
+        return check_file(invocation, invocation->args[0]);
+    struct command_error error = {0};
+    /* A connection string may hold a password. */
+    struct verified verified = {.source = "--from-db"};
+    const uint64_t began_ms = clock_mono_ms();
+    enum apm_err err = check_database(invocation, &verified, &error);
+    int code = verified.archive.totals.n_faults > 0 ? apm_err_exit(APM_ERR_CORRUPT) : 0;
+
+    verified.elapsed_ms = clock_mono_ms() - began_ms;
+    if (err == APM_ERR_CORRUPT && verified.finding.table != NULL)
+        code = report_finding(invocation, verified.source, &verified.finding);
+    else if (err != APM_OK)
+        code = say_error(invocation, &error);
+    else if (say_is_json(invocation))
+        print_json(&verified);
+    else
+        print_text(&verified);
+    archive_report_release(&verified.archive);
+    return code;
 }

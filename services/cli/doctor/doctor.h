@@ -10,6 +10,7 @@
 #include <jansson.h>
 
 #include "common/platform/conf/conf.h"
+#include "common/platform/db/db_console.h"
 #include "common/platform/keys/membership.h"
 #include "common/platform/service/program.h"
 #include "services/cli/cluster/cluster.h"
@@ -52,6 +53,7 @@ void doctor_record(struct doctor *doctor);   /* may it sign? */
 void doctor_names(struct doctor *doctor);
 void doctor_ports(struct doctor *doctor);
 void doctor_database(struct doctor *doctor);
+void doctor_pruning(struct doctor *doctor, const struct db_console_setup *setup);
 void doctor_backup(struct doctor *doctor);
 void doctor_states(struct doctor *doctor);
 void doctor_observations(struct doctor *doctor);

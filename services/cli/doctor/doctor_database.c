@@ -137,4 +137,5 @@ void doctor_database(struct doctor *doctor)
     check_schema(doctor, console);
     db_console_close(&console);
     check_rules(doctor, &setup);
+    doctor_pruning(doctor, &setup);
 }

@@ -19,6 +19,9 @@ static const char *hint_of(enum ledger_cause cause)
         return "name another file, or replace this one with --yes";
     case LEDGER_CAUSE_TARGET_BUSY:
         return "wait until that has ended, or name another file";
+    case LEDGER_CAUSE_ARCHIVE_FOLDER:
+        return "name the folder that the node's ledger_archive names: apm2 config show";
+    case LEDGER_CAUSE_ARCHIVE_FILE:
     case LEDGER_CAUSE_OTHER:
         break;
     }

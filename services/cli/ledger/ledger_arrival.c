@@ -20,12 +20,16 @@ static void tell(struct ledger_arrival *arrival, const char *path,
     unsigned long long height = report->height, theirs = report->source.height;
     const char *id = report->source.card.id;
     size_t size = sizeof(arrival->text);
+    char from[64] = "";
     switch (report->result) {
     case LEDGER_IMPORTED:
+        if (report->floor > 0)
+            (void)snprintf(from, sizeof(from), " without the pruned blocks up to %llu,",
+                           (unsigned long long)report->floor);
         (void)snprintf(
             arrival->text, size,
-            "%s of %s: taken in up to block %llu; the node gets the rest from the others", path, id,
-            height);
+            "%s of %s: taken in%s up to block %llu; the node gets the rest from the others", path,
+            id, from, height);
         return;
     case LEDGER_KEPT:
         (void)snprintf(

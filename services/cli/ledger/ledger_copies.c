@@ -16,6 +16,7 @@ struct search {
     uint64_t height;     /* up to here all are there */
     struct hash last;
     char faults[FAULTS_BYTES]; /* of the next one */
+    bool is_pruned;            /* one of them is that */
 };
 
 static void add_fault(struct search *search, const char *peer, const char *fault)
@@ -43,6 +44,7 @@ static void ask_peer(struct search *search, const char *peer)
         search->height = height;
     else
         add_fault(search, peer, err == APM_OK ? json_text(body, "fault") : error.message);
+    search->is_pruned = search->is_pruned || json_flag(body, "is_pruned");
     json_decref(args);
     json_decref(body);
 }
@@ -52,12 +54,13 @@ static void ask_each(struct search *search)
     const uint64_t before = search->height;
 
     search->faults[0] = 0;
+    search->is_pruned = false;
     for (size_t i = 0; search->height == before && i < json_array_size(search->peers); i++)
         ask_peer(search, json_text(json_array_get(search->peers, i), "peer"));
 }
 
 enum apm_err ledger_copies_check(const struct invocation *invocation, uint64_t from, uint64_t to,
-                                 struct command_error *ret_error)
+                                 bool *ret_is_pruned, struct command_error *ret_error)
 {
     json_t *status = NULL;
     const struct request request = {"anti-entropy", "status", NULL};
@@ -80,6 +83,7 @@ enum apm_err ledger_copies_check(const struct invocation *invocation, uint64_t f
     } while (search.height > before && search.height < to);
     say_progress_end();
     json_decref(status);
+    *ret_is_pruned = search.is_pruned;
     if (search.height >= to)
         return APM_OK;
     (void)command_fail(ret_error, APM_ERR_REJECTED,

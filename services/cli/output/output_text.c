@@ -143,6 +143,19 @@ void scalar_text(const json_t *value, char out[SCALAR_BYTES])
         (void)snprintf(out, SCALAR_BYTES, "-");
 }
 
+struct size_text size_text(uint64_t bytes)
+{
+    static const char *const units[] = {"B", "KiB", "MiB", "GiB", "TiB"};
+    struct size_text size;
+    double value = (double)bytes;
+    size_t unit = 0;
+
+    for (; value >= 1024 && unit + 1 < N_ELEMENTS(units); unit++)
+        value /= 1024;
+    (void)snprintf(size.text, sizeof(size.text), "%.*f %s", unit > 0, value, units[unit]);
+    return size;
+}
+
 void age_text(uint64_t age_ms, char out[32])
 {
     uint64_t s = age_ms / 1000;

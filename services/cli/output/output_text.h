@@ -57,4 +57,10 @@ void names_text(const json_t *names, char *out, size_t capacity);
 /* "just now", "4m ago" for milliseconds since; "-" for 0. */
 void age_text(uint64_t age_ms, char out[32]);
 
+/* "512 B", "1.5 GiB" */
+struct size_text {
+    char text[32];
+};
+struct size_text size_text(uint64_t bytes);
+
 #endif

@@ -9,6 +9,7 @@
 #include "common/pure/base/must.h"
 #include "common/pure/event/event.h"
 #include "common/pure/event/outcome.h"
+#include "common/pure/event/pruned_refusal.h"
 #include "services/cli/cluster/session_key.h"
 #include "services/cli/line/parse_value.h"
 #include "services/cli/submit/full_room.h"
@@ -235,6 +236,9 @@ static int report_open(const struct invocation *invocation, const char *type,
     } else if (batch->sent_us == 0) {
         (void)command_fail(&error, APM_ERR_UNREACHABLE, "%s: no node took it: nothing was sent",
                            type);
+    } else if (pruned_refusal_read(batch->detail.text, &(uint64_t){0})) {
+        (void)command_fail(&error, APM_ERR_UNDECIDED, "%s: %s", type, batch->detail.text);
+        command_hint(&error, "on a node that keeps more of the ledger: apm2 event get %s", id);
     } else if (batch->n_told > 0) {
         (void)command_fail(&error, APM_ERR_UNDECIDED,
                            "%s: %u of %u validators told how it ended, which is not enough to be "

@@ -6,20 +6,26 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "common/platform/os/clock.h"
 #include "common/platform/os/mem.h"
 #include "common/pure/event/outcome.h"
+#include "common/pure/event/pruned_refusal.h"
 #include "common/pure/ledger/replay.h"
 
 /* The node's own operators count as one connection. */
 #define OPERATORS_CONNECTION UINT64_MAX
+/* Far more than any cluster commits: each block waits for signatures of the one before. */
+#define BLOCKS_PER_MS_MAX 10u
 
 struct past_outcome {
     struct clients *clients;
     struct client_ref client;
     struct hash bundle;
-    struct body *body; /* as sent now; NULL: not at hand */
-    bool is_recent;    /* its row was on the way to the store when it was looked for */
-    bool is_repeat;    /* another bundle had its nonce: looked for in the block at `height` */
+    struct body *body;      /* as sent now; NULL: not at hand */
+    uint64_t first_use;     /* the block that first used its nonce; 0: the state has forgotten it */
+    uint64_t expiry_height; /* 0: not known */
+    bool is_recent;         /* its row was on the way to the store when it was looked for */
+    bool is_repeat;         /* another bundle had its nonce: looked for in the block at `height` */
     uint64_t height;
     uint64_t index;
     bool is_told;
@@ -111,18 +117,54 @@ static bool find(struct past_outcome *past, const struct store_committed *row,
     return false;
 }
 
+static void note_use(struct past_outcome *past, const struct bundle_view *bundle)
+{
+    past->expiry_height = bundle->body.expiry_height;
+    past->first_use = authority_used_at(replica_authority(past->clients->replica),
+                                        &bundle->body.actor, bundle->body.nonce);
+}
+
 static void refuse_replayed(struct past_outcome *past)
 {
     metric_add(past->clients->env->metrics, METRIC_client_refused_total, LABEL_replayed, 1);
     tell(past, APM_ERR_REJECTED, "REPLAYED: the nonce was used for other events");
 }
 
-/* The ledger has neither the bundle nor its request. */
+/* Could the bundle, or the first one with its nonce, stand at or below the floor? */
+static bool may_be_pruned(const struct past_outcome *past)
+{
+    const struct clients *clients = past->clients;
+    const uint64_t floor = store_floor(clients->store)->height;
+    const uint64_t reach = clients->roster->genesis->parameters.bundle_expiry_heights_max;
+
+    if (past->first_use != 0)
+        return past->first_use <= floor;
+    return floor > 0 && past->expiry_height <= floor + reach;
+}
+
+/* The age rests on no wall clock, because clients sign a request again on the strength of it. */
+static void refuse_pruned(struct past_outcome *past)
+{
+    const struct clients *clients = past->clients;
+    const uint64_t floor = store_floor(clients->store)->height;
+    const uint64_t known_ms = clock_mono_ms() - store_floor_since_ms(clients->store);
+    const uint64_t buried_ms = (clients->driver->view.committed.height - floor) / BLOCKS_PER_MS_MAX;
+    char detail[PRUNED_REFUSAL_BYTES];
+
+    pruned_refusal_write(floor, known_ms > buried_ms ? known_ms : buried_ms, detail);
+    tell(past, APM_ERR_NOT_CURRENT, detail);
+}
+
+/* The stored blocks have neither the bundle nor its request. */
 static void refuse_unknown(struct past_outcome *past)
 {
     struct bundle_view asked = {0};
     char detail[256];
 
+    if (may_be_pruned(past)) {
+        refuse_pruned(past);
+        return;
+    }
     if (past->body != NULL)
         asked = bundle_reopen(body_span(past->body), &past->bundle);
     if (past->body == NULL || !clients_has_expired(past->clients, &asked)) {
@@ -158,6 +200,14 @@ static void on_row(void *context, const struct store_committed *row)
         .block = row->block.id,
         .codes = codes,
     };
+    /* If it was ordered twice, only the second time may be left. */
+    if (clients_is_repeat(&outcome)) {
+        note_use(past, &bundle);
+        if (may_be_pruned(past)) {
+            refuse_pruned(past);
+            return;
+        }
+    }
     tell(past, APM_OK, "");
     clients_send_earlier_outcome(past->clients, &past->client, &outcome, &bundle);
 }
@@ -168,19 +218,21 @@ static void on_rows_done(void *context, enum apm_err err)
     /* The first bundle's row may still be on the way to the store. */
     bool is_corrupt = err == APM_OK && !past->is_repeat;
 
-    if (!past->is_told)
+    if (err == APM_ERR_PRUNED)
+        refuse_pruned(past);
+    else if (!past->is_told)
         tell(past, is_corrupt ? APM_ERR_CORRUPT : APM_ERR_BUSY,
              past->is_repeat ? "another bundle used its nonce, and cannot be read now"
                              : "committed, but its outcome cannot be read now");
     finish(past);
 }
 
-static bool read_block(struct past_outcome *past)
+static enum apm_err read_block(struct past_outcome *past)
 {
     struct store_range range = {.from_height = past->height, .max_blocks = 1, .max_bytes = 1};
     struct store_reader reader = {.context = past, .row = on_row, .done = on_rows_done};
 
-    return store_read_range(past->clients->store, &range, &reader) == APM_OK;
+    return store_read_range(past->clients->store, &range, &reader);
 }
 
 /* Is there another bundle that used the nonce, and that is remembered? */
@@ -214,9 +266,14 @@ static void on_found(void *context, enum apm_err err, uint64_t height, uint64_t 
         finish(past);
         return;
     }
-    if ((err == APM_OK || is_other) && read_block(past))
+    if (err == APM_OK || is_other)
+        err = read_block(past);
+    if (err == APM_OK)
         return;
-    tell(past, APM_ERR_BUSY, "the database is busy");
+    if (err == APM_ERR_PRUNED)
+        refuse_pruned(past);
+    else
+        tell(past, APM_ERR_BUSY, "the database is busy");
     finish(past);
 }
 
@@ -251,6 +308,8 @@ void past_outcome_answer(struct clients *clients, const struct client_ref *clien
                                   .client = *client,
                                   .bundle = bundle->id,
                                   .body = body != NULL ? body_ref(body) : NULL};
+    if (bundle->bytes.size > 0 && store_floor(clients->store)->height > 0)
+        note_use(past, bundle);
     start_waiting(clients);
 }
 

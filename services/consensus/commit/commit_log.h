@@ -64,10 +64,13 @@ struct executed_row {
     struct span codes;     /* one for each event */
     uint32_t *first_codes; /* where each bundle's codes begin, and the last ones end; owned */
     uint8_t *bytes;        /* what the spans point into, owned */
+    uint8_t *anchor;       /* likewise; mostly NULL */
 };
 
 void executed_row_init(struct executed_row *row, const struct commit_entry *entry,
                        const struct bundle_view *bundles, const struct executed *executed);
+/* The row gets an anchor with the ledger's heads after its block. */
+void executed_row_add_anchor(struct executed_row *row, const struct ledger *ledger);
 /* The outcome has no leases, and borrows its codes from the row. False: the block does not have
  * the bundle. */
 bool executed_row_outcome(const struct executed_row *row, const struct hash *bundle,

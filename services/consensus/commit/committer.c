@@ -290,6 +290,16 @@ const struct commit_running *commit_execute_some(struct committer *committer)
     return running->applied != NULL ? running : NULL;
 }
 
+/* Each point has an anchor, so that the floor can always move up to the base. */
+static void add_anchor_if_due(struct committer *committer, struct executed_row *row)
+{
+    const uint64_t stretch = replica_work(committer->replica) / ANCHOR_WORK;
+
+    if (committer->log->running.applied->is_point || stretch != committer->anchored_stretch)
+        executed_row_add_anchor(row, replica_ledger(committer->replica));
+    committer->anchored_stretch = stretch;
+}
+
 void commit_end_block(struct committer *committer)
 {
     struct commit_log *log = committer->log;
@@ -301,6 +311,7 @@ void commit_end_block(struct committer *committer)
     struct wasted wasted = find_waste(committer, &entry, log->running.applied);
     MUST(log->n_rows < COMMIT_LOG_MAX);
     executed_row_init(&log->rows[log->n_rows++], &entry, log->running.views, executed);
+    add_anchor_if_due(committer, &log->rows[log->n_rows - 1]);
     free(log->running.views);
     log->running.views = NULL;
 

@@ -42,6 +42,7 @@ struct committer {
     struct peers *peers;
     struct persister *persister;
 
+    uint64_t anchored_stretch; /* replica_work / ANCHOR_WORK after the last block */
     struct waste waste;
 };
 

@@ -52,6 +52,7 @@ void executed_row_init(struct executed_row *row, const struct commit_entry *entr
 
     row->bytes = mem_new(1, executed->segments.n * segment_size + ids.size + proof.size +
                                 executed->outcomes.size + executed->codes.size + 1);
+    row->anchor = NULL;
     row->row = (struct store_commit_row){
         .height = entry->height,
         .block = entry->id,
@@ -66,6 +67,23 @@ void executed_row_init(struct executed_row *row, const struct commit_entry *entr
     row->row.outcomes = copy(&at, executed->outcomes);
     row->codes = copy(&at, executed->codes);
     row->first_codes = list_first_codes(bundles, entry->n_bundles);
+}
+
+void executed_row_add_anchor(struct executed_row *row, const struct ledger *ledger)
+{
+    struct anchor *anchor = mem_new(1, sizeof(*anchor));
+    uint8_t *bytes = mem_new(1, ANCHOR_BYTES_MAX);
+
+    anchor->height = row->row.height;
+    anchor->block = row->row.block;
+    anchor->authority_root = row->row.authority_root;
+    anchor->time_ms = row->row.time_ms;
+    anchor->ledger.n = ledger->n;
+    memcpy(anchor->ledger.heads, ledger->heads, ledger->n * sizeof(ledger->heads[0]));
+    const size_t size = anchor_encode(anchor, bytes);
+    row->anchor = mem_resize(bytes, size);
+    row->row.anchor = span_of(row->anchor, size);
+    free(anchor);
 }
 
 bool executed_row_outcome(const struct executed_row *row, const struct hash *bundle,
@@ -90,5 +108,6 @@ void executed_row_release(struct executed_row *row)
 {
     free(row->bytes);
     free(row->first_codes);
+    free(row->anchor);
     *row = (struct executed_row){0};
 }

@@ -31,7 +31,7 @@ static bool is_taken(const struct node *node, uint32_t from, enum wire_id id)
     return !is_backlogged(node) || id == WIRE_range || id == WIRE_range_request ||
            id == WIRE_outline_request || id == WIRE_block_request || id == WIRE_bundle_request ||
            id == WIRE_bundles_lost || id == WIRE_rank_query || id == WIRE_position_query ||
-           id == WIRE_position_answer;
+           id == WIRE_position_answer || id == WIRE_pruned;
 }
 
 #define DISPATCH(wire, name)                                                                       \

@@ -61,6 +61,8 @@ const struct admin_query node_queries[] = {
     {"namespaces", "the namespaces, and how much stands in them", answer_namespaces, NULL},
     {"roots", "the root capabilities of a namespace", answer_roots, NULL},
     {"states", "the saved states, and which validators agree with them", answer_states, NULL},
+    {"prune", "applies ledger_retention at once, or says how far that is", answer_prune, NULL},
+    {"rebase", "copies the newest certified state into the database again", answer_rebase, NULL},
     {"verified", "takes the result of a check of the whole ledger", answer_verified, NULL},
     {"parameters", "the parameters of genesis as they are now", answer_parameters, NULL},
     {"siblings", "takes what the metrics exporter says of this node's other services",

@@ -36,6 +36,10 @@ struct watched_peer {
     uint64_t n_unvoted; /* blocks committed since then, while it seemed to work */
     uint64_t n_missed;  /* settled blocks without a vote of its own */
 
+    uint64_t floor;    /* up to which it has pruned, as it says */
+    bool is_archived;  /* its archive has all of that */
+    uint64_t floor_ms; /* when it said so */
+
     uint64_t said_probe; /* in its last heartbeat */
     uint64_t back_ms;    /* when it last said a lower number than before */
     uint64_t first_back_ms;

@@ -245,3 +245,12 @@ void peers_count_missed(struct peers *peers, uint32_t voter)
     peers->watch.peers[voter].n_missed++;
     metric_add_at(peers->metrics, METRIC_vote_missing_total, voter, 1);
 }
+
+void peers_note_floor(struct peers *peers, uint32_t from, const struct wire_pruned *notice)
+{
+    struct watched_peer *peer = &peers->watch.peers[from];
+
+    peer->floor = notice->floor;
+    peer->is_archived = notice->is_archived != 0;
+    peer->floor_ms = clock_mono_ms();
+}

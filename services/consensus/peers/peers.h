@@ -94,6 +94,9 @@ bool peers_is_leader_heard(const struct peers *peers);
 /* What more than f validators report as committed; 0: they have not. */
 uint64_t peers_tip_height(const struct peers *peers);
 
+/* It has told us how far it has pruned. */
+void peers_note_floor(struct peers *peers, uint32_t from, const struct wire_pruned *notice);
+
 /* ---- who votes ---- */
 
 void peers_saw_vote(struct peers *peers, uint32_t voter);

@@ -6,6 +6,7 @@
 #include "common/platform/ledger/range_answer.h"
 #include "common/platform/os/clock.h"
 #include "common/platform/os/mem.h"
+#include "common/pure/governance/rules.h"
 
 /* Reads of the store on one validator's behalf at a time. */
 #define SERVING_MAX 2u
@@ -58,6 +59,16 @@ static void add_row(void *context, const struct store_committed *row)
     range_answer_add(&serving->answer, &block, row->proof);
 }
 
+/* A program that knows no floor would take the message for a malformed one. */
+static void tell_floor(struct server *server, uint32_t to, uint64_t request)
+{
+    const struct wire_pruned pruned = {request, store_floor(server->store)->height, 0};
+    const uint64_t rules = server->peers->watch.peers[to].rules;
+
+    if (request != 0 && (rules == 0 || rules >= RULES_PRUNING))
+        peers_send(server->peers, to, WIRE_pruned, &pruned);
+}
+
 static void send_range(void *context, enum apm_err err)
 {
     struct serving *serving = context;
@@ -68,6 +79,8 @@ static void send_range(void *context, enum apm_err err)
     if (err == APM_OK || err == APM_ERR_NOT_FOUND)
         (void)bus_send_bulk(server->peers->bus, UINT64_C(1) << serving->to,
                             peers_encode(server->peers, WIRE_range, &range));
+    else if (err == APM_ERR_PRUNED)
+        tell_floor(server, serving->to, range.request);
     end_read(server, serving->to);
     range_answer_release(&serving->answer);
     free(serving);
@@ -91,11 +104,16 @@ void serve_range(struct server *server, uint32_t to, const struct wire_range_req
     serving->server = server;
     serving->to = to;
     serving->answer.is_outline = is_outline;
-    if (request->max_blocks == 0 || range.from_height == 0 ||
-        store_read_range(server->store, &range, &reader) != APM_OK)
-        free(serving);
-    else
+    enum apm_err err = request->max_blocks == 0 || range.from_height == 0
+                           ? APM_ERR_BAD_INPUT
+                           : store_read_range(server->store, &range, &reader);
+    if (err == APM_OK) {
         server->n_serving[to]++;
+        return;
+    }
+    if (err == APM_ERR_PRUNED)
+        tell_floor(server, to, request->request);
+    free(serving);
 }
 
 struct one_block {

@@ -2,7 +2,7 @@
  * serve - answers other validators' requests for committed ranges and single blocks.
  *
  * Reads from the store, within each asker's budget (serve_budget.h). A request beyond it is
- * dropped, and the asker turns to another validator.
+ * dropped, and the asker turns to another validator. One below the floor is answered with `pruned`.
  */
 #ifndef APM2_SERVE_H
 #define APM2_SERVE_H

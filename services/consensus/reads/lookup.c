@@ -55,6 +55,33 @@ static void refuse(struct lookup *lookup, enum apm_err err, const char *message)
     answer(lookup, err, json_pack("{s:s}", "message", message));
 }
 
+/* Another node may still have it. */
+static void refuse_pruned(struct lookup *lookup)
+{
+    const struct anchor *floor = store_floor(lookup->reads->store);
+    const uint64_t first_seq =
+        anchor_first_seq(floor, span_of(lookup->space, strlen(lookup->space)));
+    char text[256];
+
+    if (lookup->is_record)
+        (void)snprintf(text, sizeof(text),
+                       "this node has pruned the blocks up to %llu: its first record of %s is %llu",
+                       (unsigned long long)floor->height, lookup->space,
+                       (unsigned long long)first_seq);
+    else
+        (void)snprintf(text, sizeof(text),
+                       "the bundle is in none of the blocks %llu to %llu, and this node has pruned "
+                       "the earlier ones",
+                       (unsigned long long)floor->height + 1,
+                       (unsigned long long)lookup->reads->driver->view.executed_height);
+    json_t *body = json_pack("{s:s, s:s, s:I}", "message", text, "hint",
+                             "ask a node that keeps more of the ledger, with --node", "floor",
+                             (json_int_t)floor->height);
+    if (lookup->is_record)
+        json_object_set_new(body, "first_seq", json_integer((json_int_t)first_seq));
+    answer(lookup, APM_ERR_PRUNED, body);
+}
+
 static void set_text(json_t *json, const char *name, struct span text)
 {
     json_object_set_new(json, name, json_stringn((const char *)text.data, text.size));
@@ -229,7 +256,9 @@ static void on_done(void *context, enum apm_err err)
 {
     struct lookup *lookup = context;
 
-    if (!lookup->is_answered)
+    if (err == APM_ERR_PRUNED)
+        refuse_pruned(lookup);
+    else if (!lookup->is_answered)
         refuse(lookup, err == APM_OK ? APM_ERR_CORRUPT : err, "its block cannot be read");
     release(lookup);
 }
@@ -256,6 +285,15 @@ static void refuse_absent(struct lookup *lookup)
     refuse(lookup, APM_ERR_NOT_FOUND, text);
 }
 
+/* A bundle's id does not tell its age. */
+static bool may_be_pruned(const struct lookup *lookup)
+{
+    const struct reads *reads = lookup->reads;
+
+    return !lookup->is_record && store_floor(reads->store)->height > 0 &&
+           mempool_seen(reads->mempool, &lookup->bundle) != MEMPOOL_DUPLICATE;
+}
+
 static void on_found(void *context, enum apm_err err, uint64_t height, uint64_t index)
 {
     struct lookup *lookup = context;
@@ -268,7 +306,9 @@ static void on_found(void *context, enum apm_err err, uint64_t height, uint64_t 
         err = store_read_range(lookup->reads->store, &range, &reader);
     if (err == APM_OK)
         return;
-    if (err == APM_ERR_NOT_FOUND)
+    if (err == APM_ERR_PRUNED || (err == APM_ERR_NOT_FOUND && may_be_pruned(lookup)))
+        refuse_pruned(lookup);
+    else if (err == APM_ERR_NOT_FOUND)
         refuse_absent(lookup);
     else
         refuse(lookup, err, "the database does not answer");
@@ -331,7 +371,9 @@ void lookup_begin(struct reads *reads, const struct asker *asker, enum read_subj
         err = find_record(lookup, args, &finder);
     if (err == APM_OK)
         return;
-    if (!lookup->is_answered)
+    if (err == APM_ERR_PRUNED)
+        refuse_pruned(lookup);
+    else if (!lookup->is_answered)
         refuse(lookup, err,
                err == APM_ERR_BAD_INPUT ? "bundle: must be 64 hex digits; or a namespace and a seq"
                                         : "the database does not answer");

@@ -54,11 +54,21 @@ static void notice_room(const struct authority *authority, enum limit limit, jso
                limit_advise(limit, value, authority_parameters(authority)->rules_version).text);
 }
 
+static void notice_history(const struct pruner *pruner, json_t *notices)
+{
+    struct prune_notice found[PRUNE_NOTICES_MAX];
+    const uint32_t n = pruner_notices(pruner, found);
+
+    for (uint32_t i = 0; i < n; i++)
+        notice_add(notices, "history", found[i].text, found[i].command);
+}
+
 json_t *notices_json(const struct status *status)
 {
     json_t *notices = json_array();
 
     for (enum limit limit = 0; limit < LIMITS; limit++)
         notice_room(replica_authority(status->replica), limit, notices);
+    notice_history(status->pruner, notices);
     return notices;
 }

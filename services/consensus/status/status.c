@@ -240,6 +240,7 @@ enum apm_err query_status(const struct status *status, struct span args, struct 
     json_object_set_new(body, "ready_services", ready_services_json(&status->siblings));
     add_recovery(status, body);
     add_rules(status, body);
+    json_object_set_new(body, "history", pruner_json(status->pruner));
     saved_add_json(status, body);
     verified_add_json(status, body);
     if (query_flag(args, "verbose"))

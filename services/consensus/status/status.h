@@ -20,6 +20,7 @@
 #include "services/consensus/mempool/mempool.h"
 #include "services/consensus/peers/ignored.h"
 #include "services/consensus/peers/peers.h"
+#include "services/consensus/pruning/pruner.h"
 #include "services/consensus/replica/replica.h"
 #include "services/consensus/roster/roster.h"
 #include "services/consensus/signer/signer.h"
@@ -68,6 +69,7 @@ struct status {
     const struct clients *clients;
     const struct epochs *epochs;
     const struct states *states;
+    const struct pruner *pruner;
     const struct syncer *sync;
 
     enum host_kind host; /* how the node is run */

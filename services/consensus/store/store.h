@@ -29,6 +29,7 @@
 
 #include "common/platform/ledger/ledger_state.h"
 #include "common/pure/base/err.h"
+#include "common/pure/ledger/anchor.h"
 #include "common/pure/wire/wire.h"
 
 #define STORE_FDS_MAX 4u
@@ -81,6 +82,16 @@ const char *store_detail(const struct store *store);
 
 /* The epoch of the fence, for writes on another connection; 0 before the first connection. */
 uint64_t store_fence(const struct store *store);
+
+/* ---- the floor (ledger_floor.h) ---- */
+
+/* Known once the loader has been told the safety record and goes on. Height 0: nothing is pruned.
+ */
+const struct anchor *store_floor(const struct store *store);
+/* When this process learned of the present floor, on the monotonic clock. */
+uint64_t store_floor_since_ms(const struct store *store);
+/* The database has committed this floor. Its rows may be deleted only after this call. */
+void store_raise_floor(struct store *store, const struct anchor *floor);
 
 /* ---- blocks ---- */
 
@@ -196,6 +207,7 @@ struct store_commit_row {
     const struct store_segment *segments;
     uint32_t n_segments;
     struct span bundles; /* ids in order, 32 bytes each */
+    struct span anchor;  /* an anchor record; mostly empty */
 };
 
 /* Executed heights, ascending and dense. Blocks that lost at those heights are
@@ -213,7 +225,8 @@ void store_run(struct store *store, struct db_query query, store_ran *done, void
 /* ---- reads ---- */
 
 /* `row` for each, ascending; then `done` once. Found nothing: done with NOT_FOUND.
- * DB_UNREACHABLE: connection lost meanwhile, ask again. */
+ * DB_UNREACHABLE: connection lost meanwhile, ask again. PRUNED: the range begins at or below the
+ * floor, and no row is told. */
 struct store_reader {
     void *context;
     void (*row)(void *context, const struct store_committed *row);
@@ -227,7 +240,7 @@ struct store_range {
     bool is_outline;     /* without bundles and outcomes */
 };
 
-/* BUSY or DB_UNREACHABLE at once: no callback follows. */
+/* BUSY, DB_UNREACHABLE or PRUNED at once: no callback follows. */
 enum apm_err store_read_range(struct store *store, const struct store_range *range,
                               const struct store_reader *reader) WARN_UNUSED;
 /* A stored block by id, committed or not; proof and roots are empty if not. */
@@ -253,7 +266,8 @@ enum apm_err store_read_heads(struct store *store, uint64_t height,
 struct store_finder {
     void *context;
     /* NOT_FOUND: not in a committed and executed block of this node. index: the bundle's place in
-     * the block, or the record's place among the block's records of its namespace. */
+     * the block, or the record's place among the block's records of its namespace. PRUNED: the
+     * record lies below the floor. A bundle that lies there is NOT_FOUND. */
     void (*found)(void *context, enum apm_err err, uint64_t height, uint64_t index);
 };
 

@@ -21,6 +21,8 @@ static void keep_row(struct ledger_batch *batch, const struct store_commit_row *
         .time_ms = row->time_ms,
     };
     ledger_batch_add(batch, &result, row->bundles);
+    if (row->anchor.size > 0)
+        ledger_batch_add_anchor(batch, row->height, row->anchor);
     for (uint32_t i = 0; i < row->n_segments; i++) {
         const struct store_segment *segment = &row->segments[i];
         const struct ledger_segment_row added = {

@@ -8,6 +8,7 @@
  */
 #include "services/consensus/store/store_state.h"
 
+#include "common/platform/os/clock.h"
 #include "common/pure/base/must.h"
 
 #define LOAD_BYTES (4u * MIB)
@@ -83,7 +84,18 @@ static void ask_safety(struct store *store)
     db_flush(store->writer);
 }
 
-/* ---- proofs of epochs ---- */
+/* ---- the floor, and the proofs of epochs ---- */
+
+static void on_floor(void *context, enum apm_err err, const struct db_rows *rows)
+{
+    struct store *store = context;
+    if (!is_answered(store, err))
+        return;
+    store->floor_since_ms = clock_mono_ms();
+    if (ledger_floor_of(rows, &store->floor) != APM_OK)
+        db_group_fail(&store->group, APM_ERR_CORRUPT,
+                      "table ledger_floor is damaged: run `apm2 ledger repair`");
+}
 
 static void on_epochs(void *context, enum apm_err err, const struct db_rows *rows)
 {
@@ -105,6 +117,8 @@ static void on_epochs(void *context, enum apm_err err, const struct db_rows *row
 
 static void ask_epochs(struct store *store)
 {
+    if (store->load.next_epoch == 0)
+        db_send(store->reader, ledger_floor_read(), on_floor, store);
     db_send(store->reader, ledger_read_epochs(store->load.next_epoch), on_epochs, store);
     db_flush(store->reader);
 }

@@ -9,7 +9,7 @@
 #include "common/pure/base/must.h"
 
 #define FENCE LEDGER_FENCE
-#define SCHEMA_MIN 11u /* saved states */
+#define SCHEMA_MIN LEDGER_FLOOR_SCHEMA
 
 static const struct db_statement statements[STORE_STATEMENTS] = {
     [STORE_GET_SAFETY] = {"get_safety",
@@ -89,7 +89,8 @@ struct store *store_new(const struct store_config *config, const struct store_ev
         .statements = statements,
         .n_statements = STORE_STATEMENTS,
         .shared = {&ledger_chain_statements, &ledger_read_statements, &ledger_write_statements,
-                   &ledger_state_statements, &ledger_view_heads_statements},
+                   &ledger_state_statements, &ledger_view_heads_statements,
+                   &ledger_floor_statements},
         .schema_min = SCHEMA_MIN,
         .timeout_ms = config->timeout_ms,
         .seed = config->seed,

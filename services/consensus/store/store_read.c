@@ -1,7 +1,35 @@
 /* Blocks for peers and clients, and where a bundle stands. */
 #include "services/consensus/store/store_state.h"
 
+#include "common/platform/os/clock.h"
 #include "common/pure/base/must.h"
+
+const struct anchor *store_floor(const struct store *store)
+{
+    return &store->floor;
+}
+
+uint64_t store_floor_since_ms(const struct store *store)
+{
+    return store->floor_since_ms;
+}
+
+void store_raise_floor(struct store *store, const struct anchor *floor)
+{
+    if (floor->height <= store->floor.height)
+        return;
+    store->floor = *floor;
+    store->floor_since_ms = clock_mono_ms();
+}
+
+/* Asked before a read and again after it: the floor may move meanwhile, and rows go after that. */
+static bool is_pruned(const struct read_slot *slot)
+{
+    const struct anchor *floor = &slot->store->floor;
+
+    return (slot->from_height > 0 && slot->from_height <= floor->height) ||
+           slot->seq < anchor_first_seq(floor, span_of(slot->space, strlen(slot->space)));
+}
 
 void store_row(const struct db_rows *rows, uint32_t row, struct store_committed *ret_row)
 {
@@ -30,6 +58,8 @@ static void on_blocks(void *context, enum apm_err err, const struct db_rows *row
     struct store_reader reader = slot->reader;
     slot->is_active = false;
 
+    if (is_pruned(slot))
+        err = APM_ERR_PRUNED;
     uint32_t n = err == APM_OK ? db_rows_n(rows) : 0;
     for (uint32_t i = 0; i < n && reader.row != NULL; i++) {
         struct store_committed row;
@@ -50,6 +80,10 @@ static void on_place(void *context, enum apm_err err, const struct db_rows *rows
     uint64_t height = 0, index = 0;
     if (err == APM_OK)
         err = ledger_read_place_of(rows, &height, &index);
+    if (is_pruned(slot))
+        err = APM_ERR_PRUNED;
+    else if (err == APM_OK && height <= slot->store->floor.height)
+        err = APM_ERR_NOT_FOUND;
     finder.found(finder.context, err, height, index);
 }
 
@@ -57,6 +91,9 @@ static void on_place(void *context, enum apm_err err, const struct db_rows *rows
 static enum apm_err start(struct store *store, struct db_query query, db_done *done,
                           struct read_slot wanted)
 {
+    wanted.store = store;
+    if (is_pruned(&wanted))
+        return APM_ERR_PRUNED;
     if (store->group.failure != APM_OK || !db_is_up(store->reader))
         return APM_ERR_DB_UNREACHABLE;
     for (uint32_t i = 0; i < STORE_READS_MAX; i++) {
@@ -79,7 +116,8 @@ enum apm_err store_read_range(struct store *store, const struct store_range *ran
     const struct db_query query =
         range->is_outline ? ledger_read_outline(range->from_height, max, range->max_bytes)
                           : ledger_read_range(range->from_height, max, range->max_bytes);
-    return start(store, query, on_blocks, (struct read_slot){.reader = *reader});
+    return start(store, query, on_blocks,
+                 (struct read_slot){.from_height = range->from_height, .reader = *reader});
 }
 
 enum apm_err store_read_block(struct store *store, const struct hash *id,
@@ -121,6 +159,9 @@ enum apm_err store_find_bundle(struct store *store, const struct hash *bundle,
 enum apm_err store_find_record(struct store *store, struct span space, uint64_t seq,
                                const struct store_finder *finder)
 {
-    return start(store, ledger_read_find_record(space, seq), on_place,
-                 (struct read_slot){.finder = *finder});
+    struct read_slot wanted = {.seq = seq, .finder = *finder};
+
+    if (space.size > 0 && space.size <= ID_BYTES_MAX)
+        memcpy(wanted.space, space.data, space.size);
+    return start(store, ledger_read_find_record(space, seq), on_place, wanted);
 }

@@ -9,6 +9,7 @@
 #define APM2_STORE_STATE_H
 
 #include "common/platform/db/db_group.h"
+#include "common/platform/ledger/ledger_floor.h"
 #include "common/platform/ledger/ledger_read.h"
 #include "common/platform/ledger/ledger_view.h"
 #include "common/platform/ledger/ledger_write.h"
@@ -94,6 +95,11 @@ struct epoch_write {
 
 struct read_slot {
     bool is_active;
+    const struct store *store;
+    uint64_t from_height; /* of a range; else 0 */
+    /* Of a record that is looked for; else the name is empty. */
+    char space[ID_BYTES_MAX + 1];
+    uint64_t seq;
     struct store_reader reader;
     struct store_finder finder;
     struct store_heads_reader heads;
@@ -141,6 +147,8 @@ struct store {
     struct epoch_write epoch;
     struct read_slot reads[STORE_READS_MAX];
     struct load load;
+    struct anchor floor;
+    uint64_t floor_since_ms;
 };
 
 /* The connections came up; what waits for them goes on. */

@@ -14,6 +14,7 @@
 static struct world {
     struct hash genesis;
     uint64_t top;
+    uint64_t floor;
     uint64_t other_from; /* records from this number on are others; UINT64_MAX: none */
     uint64_t cited;      /* the height that a proof covers; 0: there is no proof */
     struct hash chains[BLOCKS_MAX + 1];
@@ -174,6 +175,20 @@ static void ask_records(void)
     ledger_compare_take_records(&compare, &mine.message, &other.message);
 }
 
+/* As a node does: for the lowest height that the question needs. */
+static bool tells_floor(const struct world *world)
+{
+    const struct wire_ledger_query query = ledger_compare_heads(&compare);
+    const uint64_t high = query.high < theirs.top ? query.high : theirs.top;
+    const bool is_pruned = compare.stage == COMPARE_RECORDS || compare.stage == COMPARE_ENTRY
+                               ? compare.high <= world->floor
+                               : query.low + (high - query.low) / query.n_points < world->floor;
+
+    if (is_pruned)
+        ledger_compare_take_floor(&compare, world->floor);
+    return is_pruned;
+}
+
 static void run(void)
 {
     n_questions = 0;
@@ -181,6 +196,8 @@ static void run(void)
     while (compare.stage != COMPARE_DONE) {
         ck_assert_uint_lt(n_questions, 12);
         n_questions++;
+        if (own.floor + theirs.floor > 0 && (tells_floor(&theirs) || tells_floor(&own)))
+            continue;
         if (compare.stage == COMPARE_RECORDS || compare.stage == COMPARE_ENTRY)
             ask_records();
         else
@@ -380,6 +397,52 @@ START_TEST(another_cluster_is_told_at_once)
 }
 END_TEST
 
+/* They part in block 2,001. */
+START_TEST(a_difference_has_a_place_only_above_both_floors)
+{
+    static const struct row {
+        uint64_t own, theirs;
+        bool is_placed;
+    } rows[] = {{2000, 0, true},  {1000, 2000, true}, {2000, 500, true},
+                {2001, 0, false}, {0, 2001, false},   {10, 4000, false}};
+    const struct row *row = &rows[_i];
+
+    make(&own, 4000, UINT64_MAX);
+    make(&theirs, 4000, 2000 * PER_BLOCK + 1);
+    own.floor = row->own;
+    theirs.floor = row->theirs;
+    run();
+    ck_assert(!compare.is_equal && !compare.is_disjoint);
+    ck_assert(compare.is_unplaced == !row->is_placed);
+    ck_assert(row->is_placed ? compare.seq == 2000 * PER_BLOCK + 1 : compare.high >= 2001);
+    ck_assert(compare.own.fault == COMPARE_NONE && compare.theirs.fault == COMPARE_NONE);
+}
+END_TEST
+
+START_TEST(ledgers_compare_down_to_the_floor_itself)
+{
+    make(&own, 3000, UINT64_MAX);
+    make(&theirs, 4000, UINT64_MAX);
+    theirs.floor = 3000 + (uint64_t)_i;
+    run();
+    ck_assert(compare.is_equal == (_i == 0) && compare.is_disjoint == (_i == 1));
+}
+END_TEST
+
+START_TEST(ever_higher_floors_come_to_an_end)
+{
+    make(&own, 4000, UINT64_MAX);
+    make(&theirs, 4000, 9000);
+    ledger_compare_start(&compare, kernel(), &set, own.top);
+    ask_heads();
+    for (uint64_t floor = 1; compare.stage != COMPARE_DONE; floor++) {
+        ck_assert_uint_lt(floor, 10);
+        ledger_compare_take_floor(&compare, floor);
+    }
+    ck_assert(compare.is_unplaced);
+}
+END_TEST
+
 UNIT_MAIN("ledger_compare", all_good, NULL, {
     tcase_add_loop_test(tc, equal_ledgers_take_one_question, 0, 6);
     tcase_add_loop_test(tc, the_first_record_that_differs_is_found, 0, 10);
@@ -393,4 +456,7 @@ UNIT_MAIN("ledger_compare", all_good, NULL, {
     tcase_add_loop_test(tc, a_liar_cannot_keep_it_busy, 0, 50);
     tcase_add_loop_test(tc, answers_that_do_not_fit, 0, 3);
     tcase_add_test(tc, another_cluster_is_told_at_once);
+    tcase_add_loop_test(tc, a_difference_has_a_place_only_above_both_floors, 0, 6);
+    tcase_add_loop_test(tc, ledgers_compare_down_to_the_floor_itself, 0, 2);
+    tcase_add_test(tc, ever_higher_floors_come_to_an_end);
 })

@@ -14,7 +14,7 @@ static struct anti_entropy server;
 static struct store_block_reader reads[STORE_READS_MAX]; /* under way, oldest first */
 static uint32_t n_reads;
 static uint64_t n_asked[VALIDATORS_MAX], n_answered[VALIDATORS_MAX], last_answered[VALIDATORS_MAX];
-static uint64_t time_ms;
+static uint64_t time_ms, floor_height, told_floor;
 static enum apm_err store_err;
 
 uint64_t clock_mono_ms(void)
@@ -27,7 +27,11 @@ bool anti_entropy_send(struct anti_entropy *entropy, uint32_t to, enum wire_id i
 {
     const struct wire_range *range = message;
 
-    (void)entropy, (void)id;
+    (void)entropy;
+    if (id == WIRE_pruned) {
+        told_floor = ((const struct wire_pruned *)message)->floor;
+        return true;
+    }
     ck_assert_uint_gt(range->request, last_answered[to]);
     last_answered[to] = range->request;
     n_answered[to]++;
@@ -48,6 +52,13 @@ enum apm_err store_read_range(struct store *store, const struct store_range *ran
     return store_err;
 }
 
+enum apm_err store_read_floor(struct store *store, const struct store_ledger_reader *reader)
+{
+    (void)store;
+    reader->floor(reader->context, APM_OK, &floor_height);
+    return APM_OK;
+}
+
 static void fixture(void)
 {
     memset(&server, 0, sizeof(server));
@@ -56,6 +67,7 @@ static void fixture(void)
     memset(last_answered, 0, sizeof(last_answered));
     server.is_loaded = true;
     n_reads = 0;
+    floor_height = told_floor = 0;
     store_err = APM_OK;
     time_ms = 3600000; /* an hour without requests earns no more than a second */
 }
@@ -179,10 +191,28 @@ START_TEST(a_read_that_cannot_begin_does_not_stop_the_line)
 }
 END_TEST
 
+/* Each request begins at height 1. */
+START_TEST(a_request_at_or_below_the_floor_is_told_the_floor)
+{
+    floor_height = 1;
+    ask(HONEST, 1);
+    end_read(0, 0);
+    ck_assert_uint_eq(told_floor, 1);
+    ck_assert_uint_eq(n_answered[HONEST], 0);
+
+    floor_height = told_floor = 0;
+    ask(HONEST, 1);
+    end_read(0, 0);
+    ck_assert_uint_eq(told_floor, 0);
+    ck_assert_uint_eq(n_answered[HONEST], 1);
+}
+END_TEST
+
 UNIT_MAIN("range", fixture, NULL, {
     tcase_add_loop_test(tc, who_asks_without_end_gets_its_budget, 0, N_ELEMENTS(rows));
     tcase_add_test(tc, beyond_the_budget_answers_come_later_but_not_late);
     tcase_add_test(tc, within_the_budget_nobody_waits);
     tcase_add_test(tc, others_wait_for_one_read_of_a_greedy_peer_at_most);
     tcase_add_test(tc, a_read_that_cannot_begin_does_not_stop_the_line);
+    tcase_add_test(tc, a_request_at_or_below_the_floor_is_told_the_floor);
 })

@@ -65,6 +65,26 @@ START_TEST(defaults)
 }
 END_TEST
 
+static const struct {
+    const char *text;
+    struct retention retention;
+} retentions[] = {
+    {"", {0, 0}},
+    {"ledger_retention: All\n", {0, 0}},
+    {"ledger_retention: 30m\n", {1800000, 0}},
+    {"ledger_retention: 2 weeks\n", {1209600000, 0}},
+    {"ledger_retention: 30 MiB\n", {0, 30u * MIB}},
+};
+
+START_TEST(a_retention_is_all_a_time_or_a_size)
+{
+    ck_assert_int_eq(read_yaml(retentions[_i].text), APM_OK);
+    const struct retention read = conf_retention(conf, SETTING_ledger_retention);
+    ck_assert_uint_eq(read.ms, retentions[_i].retention.ms);
+    ck_assert_uint_eq(read.bytes, retentions[_i].retention.bytes);
+}
+END_TEST
+
 START_TEST(later_sources_win)
 {
     char *drop_in = mem_printf("%s/conf.d", dir);
@@ -148,6 +168,10 @@ static const struct bad_row {
     {"zebra_crossing: 1\n", {"apm2.yaml:1", "unknown setting \"zebra_crossing\"", "config show"}},
     {"round_timeout: 1000\n", {"apm2.yaml:1", "round_timeout: \"1000\"", "50ms to 1m"}},
     {"round_timeout: 1 parsec\n", {"apm2.yaml:1", "is not a duration", "like 200ms"}},
+    {"ledger_retention: 30\n", {"ledger_retention", "has no unit", "like 30d"}},
+    {"ledger_retention: 50GB\n", {"ledger_retention", "is not all", "like 50GiB"}},
+    {"ledger_retention: 0d\n", {"ledger_retention", "above 0", ""}},
+    {"ledger_archive: archive\n", {"ledger_archive", "not an absolute path", ""}},
     {"round_timeout: 1m30\n", {"apm2.yaml:1", "has no unit", "1h30m"}},
     {"port: 1\n  password=x\n", {"apm2.yaml:1", "\"1 password=***\"", ""}},
     {"database: {postgres://u:x@h: 1}\n", {"apm2.yaml:1", "\"database_postgres:***\"", ""}},
@@ -302,6 +326,7 @@ END_TEST
 
 UNIT_MAIN("conf", scratch, clean, {
     tcase_add_test(tc, defaults);
+    tcase_add_loop_test(tc, a_retention_is_all_a_time_or_a_size, 0, N_ELEMENTS(retentions));
     tcase_add_test(tc, later_sources_win);
     tcase_add_test(tc, nesting_equals_underscores);
     tcase_add_test(tc, values_are_read_as_people_type_them);

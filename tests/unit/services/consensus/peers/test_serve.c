@@ -77,6 +77,20 @@ enum apm_err store_read_range(struct store *store, const struct store_range *ran
     return store_read_block(store, NULL, reader);
 }
 
+const struct anchor *store_floor(const struct store *store)
+{
+    static const struct anchor none;
+
+    (void)store;
+    return &none;
+}
+
+void peers_send(struct peers *peers, uint32_t to, enum wire_id id, const void *message)
+{
+    (void)peers, (void)to, (void)id, (void)message;
+    ck_abort_msg("nothing is pruned");
+}
+
 static void ask_range(void)
 {
     serve_range(&server, 1, &(struct wire_range_request){.from_height = 1, .max_blocks = 1}, false);

@@ -1,0 +1,21 @@
+#include "common/pure/ledger/prune_goal.h"
+
+struct prune_goal prune_goal_of(const struct prune_facts *facts)
+{
+    struct prune_goal goal = {.height = UINT64_MAX};
+
+    for (enum prune_limit limit = 0; limit < PRUNE_LIMITS; limit++) {
+        uint64_t height = facts->allowed[limit] < facts->tip ? facts->allowed[limit] : facts->tip;
+        if (height < facts->floor)
+            height = facts->floor;
+        if (height < goal.height)
+            goal = (struct prune_goal){.height = height, .limit = limit};
+    }
+    if (goal.height == facts->floor)
+        return goal;
+    /* Where another limit binds, the ledger is overdue for ever, so the blocks are counted. */
+    bool is_worthwhile = goal.limit == PRUNE_BY_RETENTION ||
+                         goal.height - facts->floor >= (facts->tip - goal.height) / PRUNE_SLACK;
+    goal.is_due = facts->is_eager || (facts->is_overdue && is_worthwhile);
+    return goal;
+}

@@ -1,0 +1,13 @@
+/*
+ * ledger_rebase - has a node's running consensus store its newest certified state as the base.
+ */
+#ifndef APM2_CLI_LEDGER_REBASE_H
+#define APM2_CLI_LEDGER_REBASE_H
+
+#include "services/cli/line/say.h"
+
+/* The invocation names the node. `ret_base`: the height of the new base. */
+WARN_UNUSED enum apm_err ledger_rebase(const struct invocation *invocation, uint64_t *ret_base,
+                                       struct command_error *ret_error);
+
+#endif

@@ -1,0 +1,46 @@
+/* Which validators still have the whole history. Only those that have pruned say anything. */
+#include "services/consensus/pruning/pruner.h"
+
+#include "common/platform/os/clock.h"
+#include "common/pure/governance/rules.h"
+
+#define TELL_MS 2000u
+/* A validator that is heard, and has not spoken of a floor for so long, has none any more. */
+#define FORGET_MS 30000u
+
+uint64_t keepers_deadline(const struct pruner *pruner)
+{
+    return store_floor(pruner->store)->height > 0 ? pruner->told_ms + TELL_MS : CLOCK_NEVER;
+}
+
+void keepers_turn(struct pruner *pruner, uint64_t now_ms)
+{
+    const struct wire_pruned notice = {0, store_floor(pruner->store)->height, pruner->is_archived};
+
+    if (now_ms < keepers_deadline(pruner))
+        return;
+    pruner->told_ms = now_ms;
+    metric_set(pruner->env->metrics, METRIC_ledger_floor, (double)notice.floor);
+    for (uint32_t i = 0; i < pruner->roster->members->n; i++)
+        if (i != pruner->roster->self && pruner->peers->watch.peers[i].rules >= RULES_PRUNING)
+            peers_send(pruner->peers, i, WIRE_pruned, &notice);
+}
+
+static bool is_keeper(const struct pruner *pruner, uint32_t validator)
+{
+    const struct watched_peer *peer = &pruner->peers->watch.peers[validator];
+
+    if (validator == pruner->roster->self)
+        return store_floor(pruner->store)->height == 0 || pruner->is_archived;
+    return peer->floor == 0 || peer->is_archived ||
+           peers_seen_ms(pruner->peers, validator) > peer->floor_ms + FORGET_MS;
+}
+
+uint64_t keepers_of_history(const struct pruner *pruner)
+{
+    uint64_t keepers = 0;
+
+    for (uint32_t i = 0; i < pruner->roster->members->n; i++)
+        keepers |= (uint64_t)is_keeper(pruner, i) << i;
+    return keepers;
+}

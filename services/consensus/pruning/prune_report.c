@@ -1,0 +1,198 @@
+/* What operators ask of pruning, and what they are told about it. */
+#include "services/consensus/pruning/pruner.h"
+
+#include <stdio.h>
+
+#include "services/consensus/query/query.h"
+
+#define RULES_TEXT "pruning needs version 3 of the rules, and this cluster follows an older one"
+#define RULES_COMMAND "apm2 governance set-parameter rules_version=3"
+
+static const char *const limit_names[PRUNE_LIMITS] = {
+    [PRUNE_BY_RETENTION] = "ledger_retention",
+    [PRUNE_BY_MIN_BLOCKS] = "ledger_min_blocks",
+    [PRUNE_BY_MIN_AGE] = "ledger_min_age",
+    [PRUNE_BY_STATE] = "certified_state",
+};
+
+static void set_u64(json_t *json, const char *name, uint64_t value)
+{
+    json_object_set_new(json, name, json_integer((json_int_t)value));
+}
+
+static const char *remedy_of(const struct ledger_error *error)
+{
+    if (error->cause == LEDGER_CAUSE_ARCHIVE_FOLDER)
+        return "mount, create or clear the folder of ledger_archive, then: apm2 ledger prune";
+    if (error->cause == LEDGER_CAUSE_ARCHIVE_FILE)
+        return "move that file out of the archive, then: apm2 ledger prune";
+    if (error->err == APM_ERR_BUSY)
+        return "apm2 ledger prune";
+    const bool is_damage = error->err == APM_ERR_CORRUPT || error->err == APM_ERR_DB_DAMAGED;
+    return is_damage ? "apm2 ledger repair" : "apm2 doctor";
+}
+
+json_t *pruner_json(const struct pruner *pruner)
+{
+    const struct conf *conf = pruner->env->conf;
+    const uint64_t keepers = keepers_of_history(pruner);
+    json_t *names = json_array();
+    json_t *json =
+        json_pack("{s:s, s:s?, s:b, s:b}", "retention", conf_str(conf, SETTING_ledger_retention),
+                  "archive", conf_str(conf, SETTING_ledger_archive), "is_archived",
+                  pruner->is_archived, "is_pruning_stopped", pruner->trouble.err != APM_OK);
+
+    if (json == NULL) /* the path is no UTF-8 */
+        json = json_object();
+    set_u64(json, "floor", store_floor(pruner->store)->height);
+    set_u64(json, "floor_time_ms", store_floor(pruner->store)->time_ms);
+    for (uint32_t i = 0; i < pruner->roster->members->n; i++)
+        if ((keepers >> i & 1) != 0)
+            json_array_append_new(names, json_string(roster_name_of(pruner->roster, i)));
+    json_object_set_new(json, "whole_history_at", names);
+    return json;
+}
+
+static void word(struct prune_notice *notice, const char *text, const char *more,
+                 const char *command)
+{
+    (void)snprintf(notice->text, sizeof(notice->text), "%s%s", text, more);
+    notice->command = command;
+}
+
+uint32_t pruner_notices(const struct pruner *pruner, struct prune_notice out[PRUNE_NOTICES_MAX])
+{
+    uint32_t n = 0;
+
+    if (pruner->driver->phase == NODE_LOADING)
+        return 0;
+    if (pruner->trouble.err != APM_OK)
+        word(&out[n++], "pruning has stopped: ", pruner->trouble.message,
+             remedy_of(&pruner->trouble));
+    if (!pruner->keeps_all && !pruner_has_rules(pruner))
+        word(&out[n++], "ledger_retention has no effect: ", RULES_TEXT, RULES_COMMAND);
+    /* Until the first pass has looked, the archive's extent is not known. */
+    const bool has_looked = pruner->pass.number > 1 || pruner->stage != PASS_RAISING;
+    if (has_looked && keepers_of_history(pruner) == 0)
+        word(&out[n++],
+             "no validator has the whole ledger any more, neither in its database nor in an "
+             "archive; ",
+             "only older backups may have the pruned blocks", "apm2 help ledger prune");
+    return n;
+}
+
+/* ---- apm2 ledger prune ---- */
+
+static enum apm_err refuse(struct buf *body, enum apm_err err, const char *message,
+                           const char *hint)
+{
+    admin_error_body(body, message, hint);
+    return err;
+}
+
+static enum apm_err start(struct pruner *pruner, struct span args, struct buf *ret_body)
+{
+    if (pruner->keeps_all)
+        return refuse(ret_body, APM_ERR_REJECTED,
+                      "nothing can be freed: this node's ledger_retention is all",
+                      "set ledger_retention to a time such as 30d or a size such as 50GiB in the "
+                      "node's settings, and reload it");
+    if (!pruner_has_rules(pruner))
+        return refuse(ret_body, APM_ERR_REJECTED, "nothing can be freed: " RULES_TEXT,
+                      "upgrade all validators, then: " RULES_COMMAND);
+    if (!store_is_up(pruner->store))
+        return refuse(ret_body, APM_ERR_DB_UNREACHABLE, "this node's database does not answer",
+                      "apm2 doctor");
+    if (query_flag(args, "compact"))
+        pruner->compaction = COMPACT_ALWAYS;
+    else if (!pruner->is_asked)
+        pruner->compaction = COMPACT_IF_QUICK;
+    pruner->is_asked = true;
+    return admin_body(json_pack("{s:I}", "pass", (json_int_t)pruner->pass.number + 1), ret_body);
+}
+
+static json_t *progress_json(const struct pruner *pruner)
+{
+#define STEP_TEXT(name, text) text,
+    static const char *const steps[] = {PRUNE_STEPS(STEP_TEXT)};
+#undef STEP_TEXT
+    json_t *json = json_object();
+
+    if (pruner->job == NULL) {
+        json_object_set_new(
+            json, "step",
+            json_string(pruner->stage == PASS_COPYING ? "copying the state" : "waiting"));
+        return json;
+    }
+    json_object_set_new(json, "step", json_string(steps[pruner->job->progress.step]));
+    set_u64(json, "height", pruner->job->progress.height);
+    set_u64(json, "goal", pruner->job->progress.goal);
+    return json;
+}
+
+static json_t *result_json(const struct pruner *pruner)
+{
+    const struct conf *conf = pruner->env->conf;
+    const struct pass *pass = &pruner->asked;
+    json_t *json =
+        json_pack("{s:s, s:s, s:b}", "retention", conf_str(conf, SETTING_ledger_retention), "limit",
+                  limit_names[pass->goal.limit], "is_compacted", pass->swept.is_compacted);
+
+    set_u64(json, "floor_before", pass->floor_before);
+    set_u64(json, "floor", pass->floor);
+    set_u64(json, "height", pruner->log->recorded_height);
+    set_u64(json, "freed_bytes", pass->swept.bytes);
+    set_u64(json, "file_bytes_before", pass->swept.file_bytes_before);
+    set_u64(json, "file_bytes", pass->swept.file_bytes_after);
+    set_u64(json, "archive_files", pass->n_files);
+    set_u64(json, "min_blocks", conf_u64(conf, SETTING_ledger_min_blocks));
+    set_u64(json, "min_age_ms", conf_ms(conf, SETTING_ledger_min_age));
+    set_u64(json, "certified_height", pruner_certified_height(pruner));
+    set_u64(json, "state_interval", conf_u64(conf, SETTING_state_interval));
+    return json;
+}
+
+enum apm_err query_prune(struct pruner *pruner, struct span args, struct buf *ret_body)
+{
+    const struct pass *asked = &pruner->asked;
+    const uint64_t number = query_u64(args, "pass", 0);
+    char text[sizeof(asked->error.message) + 64];
+
+    if (query_finds_it_loading(pruner->driver, ret_body))
+        return APM_ERR_NOT_CURRENT;
+    if (number == 0)
+        return start(pruner, args, ret_body);
+    if (asked->number < number && !pruner->is_asked && !pruner->pass.is_asked)
+        return refuse(ret_body, APM_ERR_FAILED,
+                      "the node's consensus was restarted; it goes on pruning by itself",
+                      "apm2 ledger prune");
+    if (asked->number < number)
+        return admin_body(json_pack("{s:o}", "progress", progress_json(pruner)), ret_body);
+    if (asked->error.err == APM_OK)
+        return admin_body(json_pack("{s:o}", "result", result_json(pruner)), ret_body);
+    (void)snprintf(text, sizeof(text), "pruning has stopped at block %llu: %s",
+                   (unsigned long long)asked->floor, asked->error.message);
+    return refuse(ret_body, asked->error.err, text, remedy_of(&asked->error));
+}
+
+enum apm_err query_rebase(struct pruner *pruner, struct span args, struct buf *ret_body)
+{
+    struct states *states = pruner->states;
+
+    if (query_finds_it_loading(pruner->driver, ret_body))
+        return APM_ERR_NOT_CURRENT;
+    const uint64_t certified = pruner_certified_height(pruner);
+    if (query_flag(args, "start") && !base_is_copying(states)) {
+        if (certified == 0 || certified < states->base_height ||
+            certified < store_floor(pruner->store)->height)
+            return refuse(ret_body, APM_ERR_NOT_FOUND, "this node has no file of a certified state",
+                          NULL);
+        states->base_height = 0; /* the stored one may be damaged, even at the same height */
+        enum apm_err err = base_copy_begin(states, certified);
+        if (err != APM_OK)
+            return err;
+    }
+    return admin_body(json_pack("{s:b, s:I}", "is_copying", base_is_copying(states), "base",
+                                (json_int_t)states->base_height),
+                      ret_body);
+}

@@ -1,0 +1,300 @@
+/* When a pass begins, and the way from each of its stages to the next. */
+#include "services/consensus/pruning/pruner.h"
+
+#include <poll.h>
+
+#include "common/platform/os/clock.h"
+#include "common/platform/os/log.h"
+#include "common/pure/governance/rules.h"
+
+/* Between two automatic passes. */
+#define REST_MIN_MS 1000u
+#define REST_MAX_MS 60000u
+#define RETRY_MAX_MS 300000u
+#define COPY_PATIENCE_MS 600000u
+/* A full disk may keep the new base from being written. Deleting rows is what helps then. */
+#define COPY_BEFORE_SWEEP_MS 60000u
+
+bool pruner_has_rules(const struct pruner *pruner)
+{
+    return core_set(pruner->driver->core)->rules >= RULES_PRUNING;
+}
+
+uint64_t pruner_certified_height(const struct pruner *pruner)
+{
+    const struct saved_state *state = state_book_certified(&pruner->states->book, 0);
+
+    return state != NULL ? state->manifest.height : 0;
+}
+
+static bool may_prune(const struct pruner *pruner)
+{
+    return !pruner->keeps_all && pruner_has_rules(pruner);
+}
+
+/* ---- the end of a pass ---- */
+
+/* Blocks also grow old on an idle chain. */
+static uint64_t idle_rest_ms(const struct pruner *pruner)
+{
+    const struct conf *conf = pruner->env->conf;
+    const uint64_t keep_ms = conf_retention(conf, SETTING_ledger_retention).ms;
+    const uint64_t min_age_ms = conf_ms(conf, SETTING_ledger_min_age);
+    const uint64_t rest_ms = (keep_ms > min_age_ms ? keep_ms : min_age_ms) / PRUNE_SLACK;
+
+    return may_prune(pruner) && rest_ms < REST_MAX_MS ? rest_ms : REST_MAX_MS;
+}
+
+static void log_pass(const struct pruner *pruner)
+{
+    const struct pass *pass = &pruner->pass;
+
+    if (pass->floor > pass->floor_before || pass->swept.n_blocks > 0)
+        LOG_INFO("pruned", F_U64("floor", pass->floor), F_U64("blocks", pass->swept.n_blocks),
+                 F_U64("bytes", pass->swept.bytes), F_U64("archive_files", pass->n_files));
+    if (pass->error.err != APM_OK && pass->error.err != APM_ERR_BUSY)
+        LOG_ERROR("pruning_stopped", F_STR("why", pass->error.message),
+                  F_STR("meaning", "the node works, but its ledger grows"),
+                  F_STR("next", "apm2 consensus status"));
+}
+
+static void end_pass(struct pruner *pruner, uint64_t now_ms)
+{
+    struct pass *pass = &pruner->pass;
+    /* Another node that writes to a shared archive is no fault. */
+    const bool has_failed = pass->error.err != APM_OK && pass->error.err != APM_ERR_BUSY;
+
+    pass->floor = store_floor(pruner->store)->height;
+    log_pass(pruner);
+    pruner->stage = PASS_NONE;
+    if (pass->is_asked)
+        pruner->asked = *pass;
+    pruner->trouble = has_failed ? pass->error : (struct ledger_error){0};
+    pruner->retry_ms = has_failed ? 2 * pruner->retry_ms + REST_MIN_MS : 0;
+    if (pruner->retry_ms > RETRY_MAX_MS)
+        pruner->retry_ms = RETRY_MAX_MS;
+    pruner->rest_until_ms = now_ms + (has_failed ? pruner->retry_ms : REST_MIN_MS);
+    pruner->due_ms = pass->error.err != APM_OK ? 0 : now_ms + idle_rest_ms(pruner);
+    metric_set(pruner->env->metrics, METRIC_pruning_stopped, has_failed);
+}
+
+static void note_error(struct pruner *pruner, const struct ledger_error *error)
+{
+    if (pruner->pass.error.err == APM_OK)
+        pruner->pass.error = *error;
+}
+
+/* ---- stages ---- */
+
+/* The turn that follows looks at the call. */
+static bool on_done(void *arg, short revents)
+{
+    (void)arg, (void)revents;
+    return false;
+}
+
+static struct prune_rule rule_of(const struct pruner *pruner)
+{
+    const struct conf *conf = pruner->env->conf;
+    const struct retention retention =
+        may_prune(pruner) ? conf_retention(conf, SETTING_ledger_retention) : (struct retention){0};
+    const uint64_t new_base = pruner->pass.new_base;
+
+    return (struct prune_rule){
+        .keep_ms = retention.ms,
+        .keep_bytes = retention.bytes,
+        .min_age_ms = conf_ms(conf, SETTING_ledger_min_age),
+        .min_blocks = conf_u64(conf, SETTING_ledger_min_blocks),
+        .now_ms = driver_now_ms(pruner->driver),
+        .certified_height = new_base > 0 ? new_base : pruner_certified_height(pruner),
+        .is_eager = pruner->pass.is_asked,
+        .is_resumed = new_base > 0,
+    };
+}
+
+static void start_job(struct pruner *pruner, enum pass_stage stage, uint64_t now_ms)
+{
+    const struct conf *conf = pruner->env->conf;
+    struct prune_job *job = prune_job_new(pruner->roster->genesis, conf_str(conf, SETTING_database),
+                                          conf_str(conf, SETTING_ledger_archive));
+    struct ledger_error error;
+
+    job->is_sweep = stage == PASS_SWEEPING;
+    job->fence = store_fence(pruner->store);
+    job->rule = rule_of(pruner);
+    job->compaction = pruner->pass.compaction;
+    job->raised.floor = *store_floor(pruner->store);
+    job->raised.kept = pruner->kept;
+    job->raised.is_archived = pruner->is_archived;
+    pruner->stage = stage;
+    pruner->call = prune_job_start(job);
+    if (pruner->call != NULL) {
+        pruner->job = job;
+        loop_add_fd(pruner->env->loop, blocking_call_fd(pruner->call), POLLIN,
+                    (struct loop_fn){on_done, pruner});
+        return;
+    }
+    (void)ledger_fail(&error, APM_ERR_NO_DESCRIPTORS, "%s", apm_err_text(APM_ERR_NO_DESCRIPTORS));
+    note_error(pruner, &error);
+    end_pass(pruner, now_ms);
+}
+
+static void end_job(struct pruner *pruner)
+{
+    pruner->job->progress.is_cancelled = true;
+    loop_remove_fd(pruner->env->loop, blocking_call_fd(pruner->call));
+    blocking_call_end(&pruner->call);
+    pruner->job = NULL;
+}
+
+/* Also after a start, because the process before may have been killed while it deleted. */
+static void sweep_if_needed(struct pruner *pruner, uint64_t now_ms)
+{
+    if (pruner->pass.is_asked || pruner->swept_floor < store_floor(pruner->store)->height)
+        start_job(pruner, PASS_SWEEPING, now_ms);
+    else
+        end_pass(pruner, now_ms);
+}
+
+/* A pruned ledger that has lost its base gets one, too. */
+static bool begin_copy(struct pruner *pruner, const struct ledger_raised *raised)
+{
+    const uint64_t certified = pruner_certified_height(pruner);
+    const bool is_needed = (raised->goal.is_due && raised->goal.height > raised->base_height) ||
+                           raised->floor.height > raised->base_height;
+
+    if (!is_needed || pruner->pass.new_base > 0 || certified <= raised->base_height)
+        return false;
+    pruner->pass.new_base = certified;
+    if (!base_is_copying(pruner->states))
+        pruner->states->base_height = raised->base_height;
+    enum apm_err err = base_copy_begin(pruner->states, certified);
+    return err == APM_OK || err == APM_ERR_BUSY;
+}
+
+static void after_raising(struct pruner *pruner, uint64_t now_ms)
+{
+    const struct ledger_raised *raised = &pruner->job->raised;
+    struct ledger_error error;
+
+    store_raise_floor(pruner->store, &raised->floor);
+    pruner->kept = raised->kept;
+    pruner->is_archived = raised->is_archived;
+    pruner->pass.goal = raised->goal;
+    pruner->pass.n_files += raised->n_files;
+    const bool is_copying = pruner->job->err == APM_OK && begin_copy(pruner, raised);
+    if (!is_copying && raised->base_height < pruner->pass.new_base) {
+        (void)ledger_fail(&error, APM_ERR_FAILED,
+                          "the newest certified state could not be copied into the database; the "
+                          "log of consensus says why");
+        note_error(pruner, &error);
+    }
+    end_job(pruner);
+    if (is_copying) {
+        pruner->stage = PASS_COPYING;
+        const bool can_sweep = pruner->swept_floor < store_floor(pruner->store)->height;
+        pruner->copy_until_ms = now_ms + (can_sweep ? COPY_BEFORE_SWEEP_MS : COPY_PATIENCE_MS);
+    } else {
+        sweep_if_needed(pruner, now_ms);
+    }
+}
+
+static void after_sweeping(struct pruner *pruner, uint64_t now_ms)
+{
+    pruner->pass.swept = pruner->job->swept;
+    if (pruner->job->err == APM_OK)
+        pruner->swept_floor = pruner->job->raised.floor.height;
+    end_job(pruner);
+    end_pass(pruner, now_ms);
+}
+
+/* ---- when ---- */
+
+static bool has_work(const struct pruner *pruner)
+{
+    return may_prune(pruner) || store_floor(pruner->store)->height > 0;
+}
+
+/* CLOCK_NEVER while only more blocks, a state or new settings could give it something to do. */
+static uint64_t next_pass_ms(const struct pruner *pruner)
+{
+    if (!store_is_up(pruner->store) || pruner->driver->phase != NODE_RUNNING)
+        return CLOCK_NEVER;
+    if (pruner->is_asked)
+        return 0;
+    if (!has_work(pruner))
+        return CLOCK_NEVER;
+    const bool has_news =
+        may_prune(pruner) && (replica_work(pruner->replica) / ANCHOR_WORK != pruner->seen_work ||
+                              pruner_certified_height(pruner) != pruner->seen_certified);
+    return has_news || pruner->due_ms < pruner->rest_until_ms ? pruner->rest_until_ms
+                                                              : pruner->due_ms;
+}
+
+static void begin_pass(struct pruner *pruner, uint64_t now_ms)
+{
+    pruner->pass = (struct pass){
+        .number = pruner->pass.number + 1,
+        .is_asked = pruner->is_asked,
+        .compaction = pruner->is_asked ? pruner->compaction : COMPACT_NEVER,
+        .floor_before = store_floor(pruner->store)->height,
+    };
+    pruner->is_asked = false;
+    pruner->seen_work = replica_work(pruner->replica) / ANCHOR_WORK;
+    pruner->seen_certified = pruner_certified_height(pruner);
+    start_job(pruner, PASS_RAISING, now_ms);
+}
+
+void pruner_turn(struct pruner *pruner, uint64_t now_ms)
+{
+    const bool is_done = pruner->call != NULL && blocking_call_is_done(pruner->call);
+
+    if (is_done && pruner->job->err != APM_OK)
+        note_error(pruner, &pruner->job->error);
+    switch (pruner->stage) {
+    case PASS_NONE:
+        if (now_ms >= next_pass_ms(pruner))
+            begin_pass(pruner, now_ms);
+        break;
+    case PASS_RAISING:
+        if (is_done)
+            after_raising(pruner, now_ms);
+        break;
+    case PASS_COPYING:
+        if (!base_is_copying(pruner->states) || now_ms >= pruner->copy_until_ms)
+            start_job(pruner, PASS_RAISING, now_ms);
+        break;
+    case PASS_SWEEPING:
+        if (is_done)
+            after_sweeping(pruner, now_ms);
+        break;
+    }
+    keepers_turn(pruner, now_ms);
+}
+
+uint64_t pruner_deadline(const struct pruner *pruner)
+{
+    uint64_t due_ms = CLOCK_NEVER;
+
+    if (pruner->stage == PASS_NONE)
+        due_ms = next_pass_ms(pruner);
+    else if (pruner->stage == PASS_COPYING)
+        due_ms = base_is_copying(pruner->states) ? pruner->copy_until_ms : 0;
+    return due_ms < keepers_deadline(pruner) ? due_ms : keepers_deadline(pruner);
+}
+
+void pruner_reload(struct pruner *pruner)
+{
+    const struct retention retention = conf_retention(pruner->env->conf, SETTING_ledger_retention);
+
+    pruner->keeps_all = retention.ms == 0 && retention.bytes == 0;
+    pruner->rest_until_ms = pruner->due_ms = pruner->retry_ms = 0;
+    pruner->trouble = (struct ledger_error){0};
+    metric_set(pruner->env->metrics, METRIC_pruning_stopped, 0);
+}
+
+void pruner_stop(struct pruner *pruner)
+{
+    if (pruner->call != NULL)
+        end_job(pruner);
+}

@@ -1,0 +1,48 @@
+/* A refusal by a pruned node means "expired" only for a bundle that is younger than what is pruned.
+ */
+#include "services/libapm2/apm2_internal.h"
+
+#include "common/platform/os/clock.h"
+#include "common/pure/event/pruned_refusal.h"
+#include "services/libapm2/take_rules.h"
+#include "tests/support/unit.h"
+
+#define HOUR_MS 3600000u
+
+static const struct row {
+    uint64_t pruned_ago_ms, signed_ago_ms;
+    bool is_known, is_expired;
+} rows[] = {
+    {HOUR_MS, 0, true, true},
+    {HOUR_MS, 0, false, false},
+    {2000, 1000, true, false},
+    {0, 0, true, false},
+};
+
+START_TEST(only_a_younger_bundle_has_expired)
+{
+    const struct row *row = &rows[_i];
+    char text[PRUNED_REFUSAL_BYTES];
+    struct apm2_reply reply = {.kind = APM2_REFUSED, .error = "NOT_CURRENT", .detail = text};
+
+    pruned_refusal_write(UINT64_MAX, row->pruned_ago_ms, text);
+    reply_resolve_pruned(&reply, row->is_known ? clock_boot_ms() - row->signed_ago_ms : 0);
+    ck_assert(error_is_passing(reply.error) == !row->is_expired);
+    ck_assert((take_refusal_outcome(reply.detail) == OUTCOME_EXPIRED) == row->is_expired);
+}
+END_TEST
+
+START_TEST(other_refusals_stay)
+{
+    struct apm2_reply reply = {
+        .kind = APM2_REFUSED, .error = "NOT_CURRENT", .detail = "PRUNED: 99999999 ms ago"};
+
+    reply_resolve_pruned(&reply, clock_boot_ms());
+    ck_assert(error_is_passing(reply.error));
+}
+END_TEST
+
+UNIT_MAIN("pruned_reply", NULL, NULL, {
+    tcase_add_loop_test(tc, only_a_younger_bundle_has_expired, 0, N_ELEMENTS(rows));
+    tcase_add_test(tc, other_refusals_stay);
+})
