@@ -143,10 +143,15 @@ static void send_page(struct streams *streams, const struct follower *follower,
     buf_release(&body);
 }
 
-/* Below it the tokens of grants are forgotten. */
-static uint64_t first_served(const struct stream_question *question, const struct eras *eras)
+/* Below it the records are pruned, or the tokens of their grants forgotten. */
+static uint64_t first_served(const struct streams *streams, const struct stream_question *question,
+                             const struct eras *eras)
 {
-    return question->kind == STREAM_CHANGES ? eras->list[0].first_seq : 0;
+    const struct anchor *floor = store_floor(streams->reads->store);
+    uint64_t stored = anchor_first_seq(floor, log_text(question->space));
+    uint64_t known = question->kind == STREAM_CHANGES ? eras->list[0].first_seq : 0;
+
+    return stored > known ? stored : known;
 }
 
 /* Adds what is in memory, until the page is full or the turn is over. False: a block is missing. */
@@ -180,7 +185,7 @@ static bool tell_news(struct streams *streams, struct follower *follower, uint64
 
     authority_list_eras(replica_authority(streams->reads->replica), log_text(question->space),
                         &eras);
-    uint64_t first_seq = first_served(question, &eras);
+    uint64_t first_seq = first_served(streams, question, &eras);
     stream_answer_init(&answer, follower->next);
     answer.page.n_records = n_records;
     answer.page.first_seq = follower->next < first_seq ? first_seq : 0;
