@@ -190,6 +190,8 @@ static bool read_item(enum stream_kind kind, struct span bytes, struct stream_to
         *ret_topic = (struct stream_topic){.type = EVENT_NONE, .resource = change.resource};
         *ret_epoch = change.epoch;
         return change.kind > CHANGE_NONE && change.kind <= CHANGE_EXPIRED &&
+               change.resource.size > 0 &&
+               (change.holder.size > 0) == (change.kind != CHANGE_RELEASED) &&
                change.epoch <= INT64_MAX;
     }
     if (kind == STREAM_RECORDS && wire_decode_as(WIRE_stream_record, bytes, &record) == WIRE_OK) {

@@ -2,6 +2,7 @@
 # Under rules 1 and 2, an idle cluster ends leases only for a watcher, and the end of a lease may be
 # recorded after the next grant. A watcher still ends with the true holder. It reads a namespace
 # only while it has the right.
+# shellcheck disable=SC2317 # functions are called by wait_until
 . "$(dirname "$0")/lib.sh"
 . "$(dirname "$0")/validators.sh"
 . "$(dirname "$0")/watch.sh"

@@ -50,7 +50,7 @@ def changes_of(records, prefix):
 
 
 def watch_once(way, prefix, command, is_of_records):
-    """Returns (began, listed, the present holders, [(arrived, resource, holder)]); None: nothing."""
+    """Returns (began, listed, present holders, [(arrived, resource, holder)]), or None."""
     began, present, seen = time.monotonic(), {}, []
     with contextlib.ExitStack() as stack:
         items = stack.enter_context(contextlib.closing(way(prefix, None, command)))

@@ -163,6 +163,22 @@ static void outcomes_seeds(const char *directory)
     }
 }
 
+static void stream_seeds(const char *directory)
+{
+    static const uint8_t eras[] = {0, 0, 90, 5};
+    uint8_t event[EVENT_ENCODED_MAX], item[2 * EVENT_ENCODED_MAX], bytes[3 * EVENT_ENCODED_MAX];
+    const struct wire_stream_record told = {.position = 7,
+                                            .event = make_event(EVENT_LeaseExpired, event)};
+    const struct span items[] = {
+        span_of(item, wire_encode(WIRE_stream_record, &told, item, sizeof(item)))};
+    const struct wire_stream_page page = {
+        .end = 9, .eras = span_of(eras, sizeof(eras)), .items = {.n = 1, .items = items}};
+
+    put(&(struct out){directory, "stream"}, "page",
+        span_of(bytes, wire_encode(WIRE_stream_page, &page, bytes, sizeof(bytes))));
+    put(&(struct out){directory, "stream"}, "cursor", text_of("1-42-0-0123abcd"));
+}
+
 /* ---- messages and certificates ---- */
 
 static void frame_seeds(const char *directory)
@@ -391,6 +407,7 @@ int main(int argc, char **argv)
     bundle_seeds(argv[1]);
     payload_seeds(argv[1]);
     outcomes_seeds(argv[1]);
+    stream_seeds(argv[1]);
     safety_seeds(argv[1]);
     intent_seeds(argv[1]);
     slot_file_seeds(argv[1]);
