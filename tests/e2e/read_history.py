@@ -268,7 +268,7 @@ def read(way, end):
                     break
                 try:
                     seen = kind(checked(ask))
-                except (Wrong, KeyError) as wrong:
+                except (Wrong, KeyError, ValueError) as wrong:
                     seen = repr(wrong)
                 except apm2.Error as error:
                     if IS_TRUSTING:
