@@ -1,6 +1,6 @@
 # shellcheck shell=bash
-# For tests in which validators lie to readers (false_reads.c). They start the cluster themselves, so
-# their rows in tests.txt say `own`.
+# For tests in which validators lie to readers (false_reads.c). They start the cluster themselves,
+# so their rows in tests.txt say `own`.
 . "$(dirname "$0")/crooked.sh"
 . "$(dirname "$0")/python.sh"
 
@@ -36,7 +36,8 @@ expect() {
 
 # shows FILTER: jq finds it true of that output.
 shows() {
-    [[ $(jq "$1" "$WORK/out") == true ]] || fail "not true: $1 of $(head -c 600 "$WORK/out" | tr -d '\n')"
+    [[ $(jq "$1" "$WORK/out") == true ]] ||
+        fail "not true: $1 of $(head -c 600 "$WORK/out" | tr -d '\n')"
 }
 
 # says PATTERN: among those messages.

@@ -210,7 +210,8 @@ def read_capability(ask):
 
 
 def read_capabilities(ask):
-    rows = {row["id"]: (row["state"], row["subject"]) for row in ask("capabilities")["capabilities"]}
+    answer = ask("capabilities")
+    rows = {row["id"]: (row["state"], row["subject"]) for row in answer["capabilities"]}
     require("root/kernel" in rows, rows)
     return {name: rows.get(name) for name in CAPABILITIES}
 

@@ -1,13 +1,14 @@
 #!/usr/bin/env bash
-# A list of LIST_LEASES leases is confirmed while leases come and go, and is exactly the state at the
-# record that it names. No honest node is named, and no leader is replaced.
+# A list of LIST_LEASES leases is confirmed while leases come and go, and is exactly the state at
+# the record that it names. No honest node is named, and no leader is replaced.
 . "$(dirname "$0")/lib.sh"
 
 n=${LIST_LEASES:-$(small_or_full 30000 1000000)}
 
 must "$APM2_BIN" dev up --dir "$DIR" --net "$E2E_NET"
 if ((n > 30000)); then
-    must apm2 governance set-parameter "leases_max=$((2 * n))" --approve-with "$DIR"/t0/t0-{1,2,3}.pem
+    must apm2 governance set-parameter "leases_max=$((2 * n))" \
+        --approve-with "$DIR"/t0/t0-{1,2,3}.pem
 fi
 
 # events PREFIX FIRST LAST TTL_MS
