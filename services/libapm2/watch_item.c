@@ -3,37 +3,74 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "common/platform/json/json_field.h"
+#include "common/pure/base/hash.h"
 #include "common/pure/base/must.h"
 #include "common/pure/event/outcome.h"
 #include "common/pure/stream/stream_entry.h"
 
+/* A record's event is the only part without a small bound, and is below a MiB even if escaped. */
+#define JSON_LINE_BYTES_MAX (4u * MIB)
+
 void watch_item_release(struct watch_item *item)
 {
-    free(item->json);
-    item->json = NULL;
+    buf_release(&item->json);
 }
 
-static void set_text(json_t *json, const char *name, const char *text)
+/* ---- members of the object: written directly, because a busy watch makes many ---- */
+
+static struct buf *put_name(struct watch_item *item, const char *name)
 {
-    (void)json_object_set_new(json, name, text != NULL ? json_string(text) : json_null());
+    (void)buf_text(&item->json, item->json.size == 0 ? "{\"" : ",\"");
+    (void)buf_text(&item->json, name);
+    (void)buf_text(&item->json, "\":");
+    return &item->json;
 }
 
-static void set_u64(json_t *json, const char *name, uint64_t value)
+static struct span text_span(const char *text)
 {
-    (void)json_object_set_new(json, name, json_integer((json_int_t)value));
+    return span_of(text, strlen(text));
 }
 
-static void set_hash(json_t *json, const char *name, const struct hash *hash)
+static void put_text(struct watch_item *item, const char *name, const char *text)
+{
+    struct buf *json = put_name(item, name);
+
+    (void)(text != NULL ? buf_json_string(json, text_span(text)) : buf_text(json, "null"));
+}
+
+static void put_u64(struct watch_item *item, const char *name, uint64_t value)
+{
+    (void)buf_printf(put_name(item, name), "%llu", (unsigned long long)value);
+}
+
+static void put_hex(struct watch_item *item, const char *name, const uint8_t bytes[APM2_HASH_BYTES])
+{
+    char hex[2 * APM2_HASH_BYTES + 1];
+
+    hex_encode(bytes, APM2_HASH_BYTES, hex);
+    (void)buf_printf(put_name(item, name), "\"%s\"", hex);
+}
+
+static void put_hash(struct watch_item *item, const char *name, const struct hash *hash)
 {
     if (!hash_is_zero(hash))
-        (void)json_object_set_new(json, name, json_of_hex(hash->b, sizeof(hash->b)));
+        put_hex(item, name, hash->b);
 }
 
-static void set_flag(json_t *json, const char *name, bool is_set)
+static void put_flag(struct watch_item *item, const char *name, bool is_set)
 {
     if (is_set)
-        (void)json_object_set_new(json, name, json_true());
+        (void)buf_text(put_name(item, name), "true");
+}
+
+/* NULL is left out. */
+static void put_json(struct watch_item *item, const char *name, const json_t *value)
+{
+    char *text = json_dumps(value, JSON_COMPACT | JSON_ENCODE_ANY);
+
+    if (text != NULL)
+        (void)buf_text(put_name(item, name), text);
+    free(text);
 }
 
 /* NULL for an empty text. Only a node that is trusted alone could send control characters. */
@@ -49,6 +86,7 @@ static const char *keep(struct span text, char *out, size_t capacity)
 static void begin(struct watch_item *item, enum apm2_item_kind kind, struct span resource)
 {
     watch_item_release(item);
+    buf_init(&item->json, JSON_LINE_BYTES_MAX);
     item->shown = (struct apm2_item){
         .kind = kind,
         .resource = keep(resource, item->resource, sizeof(item->resource)),
@@ -56,66 +94,59 @@ static void begin(struct watch_item *item, enum apm2_item_kind kind, struct span
     };
 }
 
-static void end(struct watch_item *item, json_t *json)
+static void end(struct watch_item *item)
 {
-    set_text(json, "cursor", item->cursor.text);
-    (void)json_object_set_new(json, "confirmed", json_boolean(item->is_confirmed));
-    item->shown.json = item->json = json_dumps(json, JSON_COMPACT);
-    MUST(item->json != NULL);
-    json_decref(json);
-}
-
-static struct span text_span(const char *text)
-{
-    return span_of(text, strlen(text));
+    put_text(item, "cursor", item->cursor.text);
+    MUST(buf_text(put_name(item, "confirmed"), item->is_confirmed ? "true}" : "false}"));
+    item->shown.json = buf_str(&item->json);
 }
 
 /* ---- holders and their changes ---- */
 
 /* `holder` is the resource's holder after the item: a reader needs no more than these fields. */
-static json_t *begin_change(struct watch_item *item, enum apm2_item_kind kind, struct span resource,
-                            struct span holder)
+static void begin_change(struct watch_item *item, enum apm2_item_kind kind, struct span resource,
+                         struct span holder)
 {
     static const char *const names[] = {[APM2_ITEM_HELD] = "held",
                                         [APM2_ITEM_FREE] = "free",
                                         [APM2_ITEM_GRANTED] = "granted",
                                         [APM2_ITEM_RELEASED] = "released",
                                         [APM2_ITEM_EXPIRED] = "expired"};
-    json_t *json = json_object();
 
     begin(item, kind, resource);
     item->shown.holder = keep(holder, item->holder, sizeof(item->holder));
-    set_text(json, "change", names[kind]);
-    set_text(json, "namespace", item->space);
-    set_text(json, "resource", item->shown.resource);
-    set_text(json, "holder", item->shown.holder);
-    return json;
+    put_text(item, "change", names[kind]);
+    put_text(item, "namespace", item->space);
+    put_text(item, "resource", item->shown.resource);
+    put_text(item, "holder", item->shown.holder);
 }
 
 void watch_item_of_holder(struct watch_item *item, const struct holder *holder)
 {
-    json_t *json =
-        begin_change(item, APM2_ITEM_HELD, text_span(holder->resource), text_span(holder->name));
-
-    set_u64(json, "token", item->shown.token = holder->token);
-    set_hash(json, "lease_id", &holder->id);
-    set_flag(json, "provisional", holder->is_provisional);
-    set_flag(json, "ending", holder->is_over);
-    set_u64(json, "seq", item->shown.seq = holder->seq);
-    set_u64(json, "time_ms", holder->issued_ms);
-    end(item, json);
+    begin_change(item, APM2_ITEM_HELD, text_span(holder->resource), text_span(holder->name));
+    put_u64(item, "token", item->shown.token = holder->token);
+    put_hash(item, "lease_id", &holder->id);
+    put_flag(item, "provisional", holder->is_provisional);
+    put_flag(item, "ending", holder->is_over);
+    put_u64(item, "seq", item->shown.seq = holder->seq);
+    put_u64(item, "time_ms", holder->issued_ms);
+    end(item);
 }
 
 void watch_item_of_free(struct watch_item *item, const char *resource)
 {
-    end(item, begin_change(item, APM2_ITEM_FREE, text_span(resource), span_of(NULL, 0)));
+    begin_change(item, APM2_ITEM_FREE, text_span(resource), span_of(NULL, 0));
+    end(item);
 }
 
 void watch_item_of_listed(struct watch_item *item, const char *prefix, size_t n_holders)
 {
     begin(item, APM2_ITEM_LISTED, span_of(NULL, 0));
-    end(item, json_pack("{s:s, s:s, s:s, s:I}", "change", "listed", "namespace", item->space,
-                        "prefix", prefix, "leases", (json_int_t)n_holders));
+    put_text(item, "change", "listed");
+    put_text(item, "namespace", item->space);
+    put_text(item, "prefix", prefix);
+    put_u64(item, "leases", n_holders);
+    end(item);
 }
 
 void watch_item_of_change(struct watch_item *item, struct span bytes, uint64_t offset)
@@ -130,18 +161,18 @@ void watch_item_of_change(struct watch_item *item, struct span bytes, uint64_t o
     MUST(wire_decode_as(WIRE_stream_change, bytes, &change) == WIRE_OK &&
          change.kind < N_ELEMENTS(kinds));
     bool is_grant = kinds[change.kind] == APM2_ITEM_GRANTED;
-    json_t *json = begin_change(item, kinds[change.kind], change.resource,
-                                is_grant ? change.holder : span_of(NULL, 0));
+    begin_change(item, kinds[change.kind], change.resource,
+                 is_grant ? change.holder : span_of(NULL, 0));
     if (is_grant)
-        set_u64(json, "token", item->shown.token = offset + change.seq);
+        put_u64(item, "token", item->shown.token = offset + change.seq);
     if (change.kind == CHANGE_EXPIRED)
-        set_text(json, "former_holder", keep(change.holder, former, sizeof(former)));
-    set_hash(json, "lease_id", &change.lease_id);
-    set_flag(json, "provisional", change.kind == CHANGE_OFFERED);
-    set_u64(json, "seq", item->shown.seq = change.seq);
-    set_u64(json, "height", change.height);
-    set_u64(json, "time_ms", change.time_ms);
-    end(item, json);
+        put_text(item, "former_holder", keep(change.holder, former, sizeof(former)));
+    put_hash(item, "lease_id", &change.lease_id);
+    put_flag(item, "provisional", change.kind == CHANGE_OFFERED);
+    put_u64(item, "seq", item->shown.seq = change.seq);
+    put_u64(item, "height", change.height);
+    put_u64(item, "time_ms", change.time_ms);
+    end(item);
 }
 
 /* ---- records ---- */
@@ -152,30 +183,30 @@ void watch_item_of_record(struct watch_item *item, struct span bytes)
     struct wire_stream_record record;
 
     MUST(wire_decode_as(WIRE_stream_record, bytes, &record) == WIRE_OK);
-    json_t *json = json_object(), *event = event_json_of(record.event);
+    json_t *event = event_json_of(record.event);
     bool is_derived = hash_is_zero(&record.bundle);
 
     begin(item, APM2_ITEM_RECORD, stream_topic_of(record.event).resource);
-    set_text(json, "namespace", item->space);
-    set_u64(json, "seq", item->shown.seq = record.position);
-    set_u64(json, "height", record.height);
-    set_u64(json, "index", record.index);
-    set_text(json, "kind", is_derived ? "derived" : "event");
-    (void)json_object_set(json, "type", json_object_get(event, "type"));
-    set_text(json, "outcome", outcome_name((uint8_t)record.code));
+    put_text(item, "namespace", item->space);
+    put_u64(item, "seq", item->shown.seq = record.position);
+    put_u64(item, "height", record.height);
+    put_u64(item, "index", record.index);
+    put_text(item, "kind", is_derived ? "derived" : "event");
+    put_json(item, "type", json_object_get(event, "type"));
+    put_text(item, "outcome", outcome_name((uint8_t)record.code));
     if (record.code != OUTCOME_APPLIED)
-        set_text(json, "reason", outcome_text((uint8_t)record.code));
+        put_text(item, "reason", outcome_text((uint8_t)record.code));
     if (!is_derived) {
-        set_hash(json, "bundle", &record.bundle);
-        set_u64(json, "position", record.in_bundle);
-        (void)json_object_set_new(json, "actor",
-                                  json_of_hex(record.actor.b, sizeof(record.actor.b)));
+        put_hash(item, "bundle", &record.bundle);
+        put_u64(item, "position", record.in_bundle);
+        put_hex(item, "actor", record.actor.b);
     }
-    (void)json_object_set_new(json, "event", event);
-    set_u64(json, "time_ms", record.time_ms);
-    set_hash(json, "block", &record.block);
-    set_flag(json, "replaced", record.is_replaced != 0);
-    end(item, json);
+    put_json(item, "event", event);
+    json_decref(event);
+    put_u64(item, "time_ms", record.time_ms);
+    put_hash(item, "block", &record.block);
+    put_flag(item, "replaced", record.is_replaced != 0);
+    end(item);
 }
 
 void watch_item_of_end(struct watch_item *item)

@@ -6,6 +6,7 @@
 #ifndef APM2_LIBAPM2_WATCH_ITEM_H
 #define APM2_LIBAPM2_WATCH_ITEM_H
 
+#include "common/platform/os/buf.h"
 #include "common/pure/event/event.h"
 #include "common/pure/stream/stream_cursor.h"
 #include "services/libapm2/holders.h"
@@ -19,7 +20,7 @@ struct watch_item {
     struct apm2_item shown; /* borrows from this struct */
     char resource[EVENT_RESOURCE_MAX + 1];
     char holder[EVENT_HOLDER_MAX + 1];
-    char *json;
+    struct buf json;
 };
 
 void watch_item_of_holder(struct watch_item *item, const struct holder *holder);

@@ -11,9 +11,11 @@
 /* Longer than the library lets a question wait, so that the next one finds its blocks here. */
 #define SHELF_KEEP_MS 3000u
 #define TURN_MS 2u
-/* With so many bundles waiting, writers wait far longer than this, and a page holds more. */
-#define LOADED_BUNDLES 16u
-#define LOADED_REST_MS 25u
+/* Under load, a question is held for about as long as a bundle waits, so that one page tells of
+ * many blocks. A reader that has a page's worth of records ahead is never held. */
+#define BUNDLES_PER_HOLD_MS 4u
+#define HOLD_MAX_MS 100u
+#define HOLD_RECORDS_MAX 800u
 #define WATCHED_MS 5000u
 
 struct follower {
@@ -22,6 +24,7 @@ struct follower {
     struct stream_question question;
     uint64_t next; /* it selects nothing from `question.from` up to here */
     uint64_t until_ms;
+    uint64_t held_until_ms; /* 0: it is not held, or no longer */
     bool needs_load;
 };
 
@@ -83,6 +86,12 @@ static bool admit(struct streams *streams, struct follower *new)
     return true;
 }
 
+static uint64_t hold_ms(const struct streams *streams)
+{
+    return earlier(mempool_size(streams->reads->mempool).bundles / BUNDLES_PER_HOLD_MS,
+                   HOLD_MAX_MS);
+}
+
 static void ask(struct streams *streams, const struct asker *asker, struct span args)
 {
     struct follower *follower = mem_new(1, sizeof(*follower));
@@ -93,6 +102,7 @@ static void ask(struct streams *streams, const struct asker *asker, struct span 
         authority_branch_of(replica_authority_now(streams->reads->replica), &asker->actor);
     follower->next = follower->question.from;
     follower->until_ms = clock_mono_ms() + follower->question.wait_ms;
+    follower->held_until_ms = earlier(clock_mono_ms() + hold_ms(streams), follower->until_ms);
     if (flaw == NULL && admit(streams, follower)) {
         streams->has_work = true;
         if (follower->question.wait_ms > 0)
@@ -203,6 +213,13 @@ static bool tell_news(struct streams *streams, struct follower *follower, uint64
     return is_told;
 }
 
+static bool is_held(struct follower *follower, uint64_t n_records)
+{
+    if (n_records > follower->next + HOLD_RECORDS_MAX || clock_mono_ms() >= follower->held_until_ms)
+        follower->held_until_ms = 0;
+    return follower->held_until_ms != 0;
+}
+
 static bool has_its_load(const struct shelf_load *load, const struct follower *follower)
 {
     return follower->needs_load && load->state == LOAD_ENDED && load->seq == follower->next &&
@@ -228,7 +245,8 @@ static bool serve(struct streams *streams, struct follower *follower, uint64_t u
         reads_refuse(reads, &follower->asker, err == APM_ERR_NOT_FOUND ? APM_ERR_NOT_CURRENT : err,
                      "the node cannot read these records from its database", "apm2 doctor");
     } else {
-        return tell_news(streams, follower, head->n_records, until_ms);
+        return !is_held(follower, head->n_records) &&
+               tell_news(streams, follower, head->n_records, until_ms);
     }
     return true;
 }
@@ -279,7 +297,9 @@ static void keep_waiting(struct streams *streams, struct follower *follower)
     if (follower == NULL)
         return;
     streams->followers[streams->n++] = follower;
-    if (!follower->needs_load)
+    if (follower->held_until_ms != 0)
+        streams->late_ms = earlier(streams->late_ms, follower->held_until_ms);
+    else if (!follower->needs_load)
         streams->late_ms = earlier(streams->late_ms, follower->until_ms);
 }
 
@@ -295,17 +315,6 @@ static void close_ranks(struct streams *streams, uint32_t n_visited)
     streams->late_ms = CLOCK_NEVER;
     for (uint32_t i = 0; i < n; i++)
         keep_waiting(streams, before[(n_visited + i) % n]);
-}
-
-static void rest(struct streams *streams, uint64_t since_ms)
-{
-    uint32_t n_waiting = mempool_size(streams->reads->mempool).bundles;
-    uint64_t now_ms = clock_mono_ms();
-
-    if (n_waiting > 0)
-        streams->rest_until_ms = read_pace_rest_until(since_ms, now_ms);
-    if (n_waiting >= LOADED_BUNDLES && streams->rest_until_ms < now_ms + LOADED_REST_MS)
-        streams->rest_until_ms = now_ms + LOADED_REST_MS;
 }
 
 static const struct follower *first_to_load(const struct streams *streams)
@@ -335,7 +344,8 @@ static void serve_all(struct streams *streams, uint64_t now_ms)
     streams->has_work = false;
     put_loaded_first(streams);
     close_ranks(streams, serve_in_order(streams, now_ms + TURN_MS));
-    rest(streams, now_ms);
+    if (mempool_size(streams->reads->mempool).bundles > 0)
+        streams->rest_until_ms = read_pace_rest_until(now_ms, clock_mono_ms());
     if (streams->load.state == LOAD_ENDED)
         streams->load.state = LOAD_IDLE;
     streams->wants_load = first_to_load(streams) != NULL;
