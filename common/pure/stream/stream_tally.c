@@ -94,7 +94,7 @@ static void refute(struct stream_tally *tally, uint32_t seat)
 
 static void pass_quiet_positions(struct stream_tally *tally)
 {
-    uint64_t quiet[VALIDATORS_MAX];
+    uint64_t quiet[VALIDATORS_MAX] = {0};
 
     for (uint32_t i = 0; i < tally->n; i++)
         quiet[i] = quiet_until(&tally->claims[i]);
