@@ -14,7 +14,7 @@ pure_sources = files(
   'evidence/evidence.c', 'evidence/signed_message.c',
   'feed/feed.c', 'feed/feed_share.c', 'feed/want.c', 'fold/fold.c',
   'governance/electorate.c', 'governance/headcount.c', 'governance/limit.c', 'governance/parameter.c', 'governance/rules.c',
-  'health/reasons.c', 'health/remedy.c', 'health/verdict.c', 'health/verdict_validators.c',
+  'health/growth.c', 'health/reasons.c', 'health/remedy.c', 'health/verdict.c', 'health/verdict_validators.c',
   'ledger/anchor.c', 'ledger/prune_goal.c',
   'ledger/ledger.c', 'ledger/ledger_proof.c', 'ledger/records.c', 'ledger/replay.c',
   'state/state_certificate.c', 'state/state_manifest.c',

@@ -296,6 +296,17 @@ tests:
         eval_time: 5m
         exp_samples: []
 
+  # Of 100 GB, n1 loses 12 GB a day, and n2 one.
+  - interval: 5m
+    input_series:
+      - {series: 'apm2_disk_free_bytes{cluster="c", node_id="n1"}', values: '100e9-41666666x100'}
+      - {series: 'apm2_disk_free_bytes{cluster="c", node_id="n2"}', values: '100e9-3472222x100'}
+    promql_expr_test:
+      - expr: ALERTS{alertname="Apm2DiskFilling", alertstate="firing"}
+        eval_time: 7h
+        exp_samples:
+          - {labels: 'ALERTS{alertname="Apm2DiskFilling", alertstate="firing", cluster="c", node_id="n1", severity="warning"}', value: 1}
+
   # n1's consensus is restarted once. That of n2 dies again and again, and some scrapes miss it.
   # Another program on n3 is none of ours.
   - interval: 15s

@@ -82,7 +82,7 @@ consensus_parts = files(
   'catchup/offer.c', 'catchup/sync.c',
   'status/blocks.c', 'status/gauges.c', 'status/health.c', 'status/notes.c', 'status/notices.c', 'status/roots.c',
   'status/status.c', 'status/trace.c', 'status/vote_strip.c', 'status/votes.c', 'status/why.c',
-  'status/clocks.c',
+  'status/clocks.c', 'status/disk_use.c',
   'invitations/invitations.c', 'invitations/inviting.c',
 )
 consensus_node = static_library('consensus_node', consensus_parts,

@@ -60,6 +60,11 @@ said "blocks 1 to $floor, .* from genesis"
 must apm2 --node n1 ledger diff --peer n2
 must apm2 --node n2 ledger diff --peer n1
 
+knows_growth() { [[ $(field n2 'disk | .database_bytes > 0 and .measured_ms > 0') == true ]]; }
+wait_until 60 "n2 knows how fast its database grows" knows_growth
+apm2 --node n2 consensus status >"$WORK/said"
+said '^disk  *database .* MiB, states .* KiB, free '
+
 restart_from_base n1
 must_submit after 3
 assert_agreement

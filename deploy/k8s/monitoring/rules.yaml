@@ -349,6 +349,17 @@ spec:
             description: "The node works, but its ledger grows. Mostly the archive's disk is full or missing."
             command: apm2 consensus status
             runbook: apm2pruningstopped
+        # A day's trend, so that one large file is no reason to call anybody.
+        - alert: Apm2DiskFilling
+          expr: |
+            predict_linear(min by (cluster, job, instance, node_id) (apm2_disk_free_bytes)[1d:10m], 14 * 86400) < 0
+          for: 6h # the condition
+          labels: {severity: warning}
+          annotations:
+            summary: "{{ $labels.node_id }}: at this rate its disk is full within two weeks"
+            description: "Enlarge the disk, or let the node prune its ledger."
+            command: apm2 consensus status
+            runbook: apm2diskfull
         # The package writes one a day, and tries again each hour if that fails. A node that is younger
         # than that has none yet. A time in the future says nothing about the age of a backup.
         - alert: Apm2BackupOld

@@ -3,6 +3,7 @@
 
 #include "common/platform/os/clock.h"
 #include "common/platform/os/mem.h"
+#include "common/pure/base/quantity.h"
 #include "services/cli/cluster/ask.h"
 #include "services/cli/output/output_json.h"
 #include "services/cli/output/output_text.h"
@@ -112,6 +113,39 @@ static void print_history(const json_t *history)
                     json_text(history, "retention"));
 }
 
+static void print_growth(const json_t *disk)
+{
+    unsigned long long days = json_u64(disk, "days_until_full");
+    uint64_t rate = json_u64(disk, "growth_bytes_per_day");
+    const struct duration_text span = duration_roughly(json_u64(disk, "measured_ms"));
+    char end[64] = "";
+
+    if (json_u64(disk, "measured_ms") == 0)
+        return;
+    if (days >= 2)
+        (void)snprintf(end, sizeof(end), ": full in %llu days", days);
+    else if (json_is_integer(json_object_get(disk, "days_until_full")))
+        (void)snprintf(end, sizeof(end), ": full within 2 days");
+    if (rate == 0)
+        print_field("", "no growth in the last %s", span.text);
+    else
+        print_field("", "+%s a day over the last %s%s", size_text(rate).text, span.text, end);
+}
+
+/* Older nodes tell nothing of it. */
+static void print_disk(const json_t *disk)
+{
+    bool is_seen = json_is_integer(json_object_get(disk, "free_bytes"));
+
+    if (!json_is_integer(json_object_get(disk, "database_bytes")))
+        return;
+    print_field("disk", "database %s, states %s, free %s",
+                size_text(json_u64(disk, "database_bytes")).text,
+                size_text(json_u64(disk, "states_bytes")).text,
+                is_seen ? size_text(json_u64(disk, "free_bytes")).text : "unknown");
+    print_growth(disk);
+}
+
 static void print_position(const json_t *status)
 {
     print_field("node_id", "%s%s", json_text(status, "node_id"),
@@ -143,6 +177,7 @@ static void print_position(const json_t *status)
     print_verified(json_object_get(status, "verified"));
     uint64_t pending = json_u64(status, "pending");
     print_field("pending", "%llu bundle%s", (unsigned long long)pending, pending == 1 ? "" : "s");
+    print_disk(json_object_get(status, "disk"));
 }
 
 /* ---- --verbose ---- */

@@ -139,6 +139,7 @@ void status_turn(struct status *status, uint64_t now_ms)
     watch_database(status, now_ms);
     watch_high_block(status, now_ms);
     watch_crashes(status, now_ms);
+    disk_use_turn(status, now_ms);
 }
 
 enum duty status_duty(const struct status *status)

@@ -238,6 +238,7 @@ enum apm_err query_status(const struct status *status, struct span args, struct 
     json_object_set_new(body, "reasons", reasons_json(&verdict));
     json_object_set_new(body, "notices", notices_json(status));
     json_object_set_new(body, "ready_services", ready_services_json(&status->siblings));
+    json_object_set_new(body, "disk", disk_use_json(status));
     add_recovery(status, body);
     add_rules(status, body);
     json_object_set_new(body, "history", pruner_json(status->pruner));

@@ -8,7 +8,10 @@
 #ifndef APM2_CONSENSUS_STATUS_H
 #define APM2_CONSENSUS_STATUS_H
 
+#include <jansson.h>
+
 #include "common/platform/service/service.h"
+#include "common/pure/health/growth.h"
 #include "common/pure/health/verdict.h"
 #include "services/consensus/catchup/sync.h"
 #include "services/consensus/clients/clients.h"
@@ -52,6 +55,12 @@ struct verified {
     uint64_t height;     /* the first bad one then, or else the last that was checked */
 };
 
+struct disk_use {
+    uint64_t asked_ms, asked_height; /* when the database was last asked for its size */
+    uint64_t n_answers;
+    struct growth growth;
+};
+
 struct status {
     /* Borrowed. */
     const struct service_env *env;
@@ -60,7 +69,7 @@ struct status {
     const struct replica *replica;
     const struct mempool *mempool;
     struct block_pool *pool;
-    const struct store *store;
+    struct store *store;
     const struct signer *signer;
     const struct commit_log *log;
     struct peers *peers;
@@ -93,6 +102,7 @@ struct status {
         enum note_reason reason;
     } replaced; /* by the last timeout */
 
+    struct disk_use disk;
     struct vote_strip strip;
     struct trace trace;
     struct hash traced_qc; /* the newest that the trace has */
@@ -122,6 +132,11 @@ const char *status_last_replaced(const struct status *status, char *text, size_t
 /* A list of {"subject", "text", "command"}. Notices do not change the health. */
 json_t *notices_json(const struct status *status);
 void notice_add(json_t *notices, const char *subject, const char *text, const char *command);
+
+/* ---- disk_use.c ---- */
+
+void disk_use_turn(struct status *status, uint64_t now_ms);
+json_t *disk_use_json(const struct status *status);
 
 /* ---- gauges.c ---- */
 

@@ -93,6 +93,15 @@ uint64_t store_floor_since_ms(const struct store *store);
 /* The database has committed this floor. Its rows may be deleted only after this call. */
 void store_raise_floor(struct store *store, const struct anchor *floor);
 
+/* ---- size ---- */
+
+/* Asks the database for its size, which store_size has a little later. False: it is away. */
+bool store_measure(struct store *store);
+struct store_size {
+    uint64_t n_answers, bytes;
+};
+struct store_size store_size(const struct store *store);
+
 /* ---- blocks ---- */
 
 /* A block as received. To write: bundles.items, or bundles.raw as decoded. Read

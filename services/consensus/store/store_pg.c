@@ -28,6 +28,7 @@ static const struct db_statement statements[STORE_STATEMENTS] = {
                           " record = $4::bytea WHERE id = 1"
                           " AND (counter < $2::bigint OR instance <> $3::bytea) AND " DB_IF_FENCED(
                               FENCE)},
+    [STORE_MEASURE] = {"measure", "SELECT pg_database_size(current_database())"},
 };
 
 /* ---- connections ---- */
@@ -135,6 +136,29 @@ uint64_t store_fence(const struct store *store)
 const char *store_detail(const struct store *store)
 {
     return db_group_detail(&store->group);
+}
+
+static void on_size(void *context, enum apm_err err, const struct db_rows *rows)
+{
+    struct store *store = context;
+
+    if (err == APM_OK && db_rows_n(rows) == 1)
+        store->size = (struct store_size){store->size.n_answers + 1, db_get_u64(rows, 0, 0)};
+}
+
+bool store_measure(struct store *store)
+{
+    if (store->group.failure != APM_OK || !db_is_up(store->reader))
+        return false;
+    db_send(store->reader, (struct db_query){.statement = &statements[STORE_MEASURE]}, on_size,
+            store);
+    db_flush(store->reader);
+    return true;
+}
+
+struct store_size store_size(const struct store *store)
+{
+    return store->size;
 }
 
 /* ---- polling ---- */

@@ -25,6 +25,7 @@ enum store_statement {
     STORE_WAIT_OUT,
     STORE_CLAIM,
     STORE_SET_SAFETY,
+    STORE_MEASURE,
     STORE_STATEMENTS,
 };
 
@@ -149,6 +150,7 @@ struct store {
     struct load load;
     struct anchor floor;
     uint64_t floor_since_ms;
+    struct store_size size;
 };
 
 /* The connections came up; what waits for them goes on. */
