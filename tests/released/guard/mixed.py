@@ -15,6 +15,7 @@ from pathlib import Path
 from clusters import Cluster, RestoredCluster, psql
 from fixtures import releases
 from harness import ROOT, TODAY, Build, Report, Workspace, execute, expect, wait_until
+from long_life import check_long_life
 from programs import run_c, run_python
 from recovered import check_recovery
 from stored import JOURNAL_LEASE, complete_proposal
@@ -236,6 +237,12 @@ def check_old_client_after_recovery(report, fixture):
     check_recovery(report, TODAY, fixture, release)
 
 
+def check_upgrade_and_pruning(report, fixture):
+    with report.step(f"{fixture.name}: is built"):
+        release = build_release(fixture)
+    check_long_life(report, fixture, release, move_to_rules_3)
+
+
 def main():
     known = {fixture.name: fixture for fixture in releases()}
     parser = argparse.ArgumentParser(prog="tests/released/mixed", description=__doc__)
@@ -249,6 +256,7 @@ def main():
     for name in names:
         report.part(check_release, known[name])
         report.part(check_old_client_after_recovery, known[name])
+        report.part(check_upgrade_and_pruning, known[name])
     report.finish()
 
 
