@@ -2,6 +2,7 @@
  * etcd - puts to etcd, at the pace of our own load generator.
  *
  * One event is a Put, more are one Txn of so many Puts. Any failure of a request counts as failed.
+ * With --keys N it puts so many different keys, and ends.
  */
 #include <getopt.h>
 #include <poll.h>
@@ -21,6 +22,7 @@
 struct load {
     struct pace pace;
     uint32_t events;
+    uint32_t n_keys; /* 0: KEYS, again and again */
     uint32_t n_failed;
     uint32_t turn;
     struct grpc_line lines[LINES];
@@ -38,7 +40,7 @@ static uint8_t *put_request(uint8_t *at, uint32_t serial, size_t value_bytes)
 {
     char key[KEY_BYTES + 1];
 
-    (void)snprintf(key, sizeof(key), "%08u", serial % KEYS);
+    (void)snprintf(key, sizeof(key), "%08u", serial % 100000000u);
     at = grpc_put_field(at, 1, KEY_BYTES);
     memcpy(at, key, KEY_BYTES);
     at = grpc_put_field(at + KEY_BYTES, 2, value_bytes);
@@ -63,7 +65,8 @@ static uint8_t *put_txn(uint8_t *at, uint32_t serial, uint32_t n)
 static bool submit(struct load *load, struct grpc_line *line, uint64_t started_us)
 {
     static uint8_t message[2 * GRPC_FRAME_MAX];
-    uint32_t serial = load->pace.n_sent;
+    uint32_t serial =
+        load->pace.n_sent % ((load->n_keys != 0 ? load->n_keys : KEYS) / load->events);
     bool is_single = load->events == 1;
     uint8_t *end = is_single ? put_request(message, serial, SINGLE_BYTES)
                              : put_txn(message, serial, load->events);
@@ -104,7 +107,9 @@ static void run(struct load *load)
     for (uint32_t i = 0; i < LINES; i++)
         polls[i] = (struct pollfd){.fd = load->lines[i].fd, .events = POLLIN};
     pace_begin(&load->pace);
-    while (now_us = bench_now_us(), !pace_is_over(&load->pace, now_us)) {
+    while (now_us = bench_now_us(),
+           !pace_is_over(&load->pace, now_us) &&
+               (load->n_keys == 0 || load->pace.n_done * load->events < load->n_keys)) {
         submit_due(load, now_us);
         (void)poll(polls, LINES, pace_wait_ms(&load->pace, now_us));
         for (uint32_t i = 0; i < LINES; i++)
@@ -118,18 +123,16 @@ static void run(struct load *load)
 static _Noreturn void usage(void)
 {
     (void)fprintf(stderr, "usage: etcd (--rate N | --window N) [--seconds S] [--events N] "
-                          "ADDRESS...\n");
+                          "[--keys N] ADDRESS...\n");
     exit(2);
 }
 
 static void read_options(struct load *load, int argc, char **argv)
 {
     static const struct option names[] = {
-        {"rate", required_argument, NULL, 'r'},
-        {"window", required_argument, NULL, 'w'},
-        {"seconds", required_argument, NULL, 's'},
-        {"events", required_argument, NULL, 'e'},
-        {NULL, 0, NULL, 0},
+        {"rate", required_argument, NULL, 'r'},    {"window", required_argument, NULL, 'w'},
+        {"seconds", required_argument, NULL, 's'}, {"events", required_argument, NULL, 'e'},
+        {"keys", required_argument, NULL, 'k'},    {NULL, 0, NULL, 0},
     };
     int option;
 
@@ -143,6 +146,8 @@ static void read_options(struct load *load, int argc, char **argv)
             load->pace.seconds = value;
         else if (option == 'e')
             load->events = value;
+        else if (option == 'k' && value >= 100)
+            load->n_keys = value;
         else
             usage();
     }

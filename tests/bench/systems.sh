@@ -113,15 +113,18 @@ ours_change() { apm2 consensus transfer-leadership --to "n$((${1#n} % 4 + 1))" >
 etcd_status() { curl -sf -d '{}' "http://$net.$1:2379/v3/maintenance/status"; }
 etcd_leads() { etcd_status "$1" | jq -e '.leader == .header.member_id' >/dev/null; }
 
+etcd_start() { # MEMBER
+    local all="m1=http://$net.1:2380,m2=http://$net.2:2380,m3=http://$net.3:2380"
+    start "etcd$1" "$etcd" --name "m$1" --data-dir "$dir/etcd$1" --log-level error \
+        --listen-peer-urls "http://$net.$1:2380" --listen-client-urls "http://$net.$1:2379" \
+        --initial-advertise-peer-urls "http://$net.$1:2380" \
+        --advertise-client-urls "http://$net.$1:2379" --initial-cluster "$all"
+}
+
 etcd_begin() {
-    local etcd i all="m1=http://$net.1:2380,m2=http://$net.2:2380,m3=http://$net.3:2380"
+    local i
     etcd=$("$root/scripts/debian-tool" etcd) || return 1
-    for i in 1 2 3; do
-        start "etcd$i" "$etcd" --name "m$i" --data-dir "$dir/etcd$i" --log-level error \
-            --listen-peer-urls "http://$net.$i:2380" --listen-client-urls "http://$net.$i:2379" \
-            --initial-advertise-peer-urls "http://$net.$i:2380" \
-            --advertise-client-urls "http://$net.$i:2379" --initial-cluster "$all"
-    done
+    for i in 1 2 3; do etcd_start "$i"; done
     for i in 1 2 3; do await etcd_status "$i" || return 1; done
     await etcd_leader
 }

@@ -1,0 +1,117 @@
+# shellcheck shell=bash disable=SC2154 # scripts/bench sets root build dir net
+# scripts/bench --age: what a large state costs. BENCH_SIZES lists LEASES:ACTORS pairs.
+# shellcheck source=../e2e/ageing.sh
+source "$root/tests/e2e/ageing.sh"
+
+AGE_CLUSTER=$dir/c
+AGE_PROGRAM=$build/tests/e2e/ageing
+
+age_govern() {
+    apm2 governance set-parameter "$1" --wait --timeout 60s \
+        --approve-with "$dir"/c/t0/t0-{1,2,3}.pem >&2
+}
+
+# Sets state_interval on every node.
+age_interval() {
+    local node
+    for node in n1 n2 n3 n4; do
+        sed -i '/^state_interval:/d' "$dir/c/$node/apm2.yaml"
+        echo "state_interval: $1" >>"$dir/c/$node/apm2.yaml"
+        kill -HUP "$(age_pid "$node")"
+    done
+}
+
+# CPU of the children that have saved states, in the kernel's ticks.
+age_saving_ticks() {
+    local node
+    for node in n1 n2 n3 n4; do cat "/proc/$(age_pid "$node")/stat"; done |
+        awk '{ sum += $16 + $17 } END { print sum }'
+}
+
+# One cycle of renewals each: without saving, with it twice, and without again.
+age_saving() { # CYCLE
+    local interval rates=() all saving
+    all=$(ours_ticks) saving=$(age_saving_ticks)
+    for interval in 1000000000 250000 250000 1000000000; do
+        age_interval "$interval"
+        rates+=("$(age_renew "$1" 100 128)")
+    done
+    age_interval 250000
+    all=$(($(ours_ticks) - all)) saving=$(($(age_saving_ticks) - saving))
+    awk -v rates="${rates[*]}" -v all="$all" -v saving="$saving" 'BEGIN {
+        split(rates, r); off = r[1] + r[4]; on = r[2] + r[3]
+        printf "throughput lost to saving\t%.1f %% (%d and %d a second without, %d and %d with)\n",
+            100 * (1 - on / off), r[1], r[4], r[2], r[3]
+        printf "CPU of the saving processes\t%.1f %% of all\n", 100 * saving / (all / 2)
+    }'
+}
+
+# The slowest of five restarts within one cycle.
+age_restarts() { # CYCLE
+    age_renew "$1" 100 128 >/dev/null
+    for _ in 1 2 3 4 5; do
+        age_renew $(($1 / 5)) 100 128 >/dev/null
+        age_restart n4
+    done | sort -n | awk 'NR == 1 { least = $1 }
+        END { printf "restart to voting\t%.1f s at worst, %.1f s at best\n", $1 / 1e3, least / 1e3 }'
+}
+
+age_join() {
+    local node start
+    for node in n1 n2 n3 n4; do apm2 ledger prune --node "$node" >&2; done
+    apm2 dev add-node >&2
+    start=${EPOCHREALTIME/./}
+    apm2 consensus add-validator --id n5 --address "$net.5" --key-file "$dir/c/n5/keys/n5.pem" \
+        --wait --timeout 10m --approve-with "$dir"/c/t0/t0-{1,2,3}.pem >&2
+    age_await 120 age_is_voting n5
+    printf 'join to voting\t%s s\n' "$(seconds_since "$start")"
+}
+
+etcd_reads() { curl -sf -m 1 -d '{"key":"AA=="}' "http://$net.$1:2379/v3/kv/range" >/dev/null; }
+
+age_etcd() { # KEYS
+    local member start
+    etcd_begin || return 0
+    etcd_load 100 --window 128 --seconds 3600 --keys "$1" >&2
+    member=$(($(etcd_leader) % 3 + 1))
+    kill "${started[member - 1]}"
+    tail -s 0.1 --pid="${started[member - 1]}" -f /dev/null
+    start=${EPOCHREALTIME/./}
+    etcd_start "$member"
+    age_await 120 etcd_reads "$member"
+    printf 'etcd: restart to a linearizable read\t%s s\n' "$(seconds_since "$start")"
+    awk '$1 == "VmHWM:" { printf "etcd: memory after it\t%d MB\n", $2 * 1024 / 1e6 }' \
+        "/proc/${started[-1]}/status"
+    end_servers
+    rm -rf "$dir"/etcd*
+}
+
+age_of_size() { # LEASES ACTORS
+    local cycle=224000 entries=$(($1 + 2 * $2)) step=250000
+    for (( ; 2 * step <= entries; step *= 2)); do cycle=$((2 * cycle)); done
+    APM2_LEDGER_RETENTION=256MiB APM2_LEDGER_MIN_AGE=1s APM2_LEDGER_MIN_BLOCKS=10 ours_begin
+    age_govern "leases_max=$((2 * $1))"
+    if (($2 > 0)); then
+        age_govern "capabilities_max=$((2 * $2))"
+        age_govern "actors_max=$((2 * $2))"
+        age_grant "$2" >/dev/null
+    fi
+    age_issue "$1" >/dev/null
+    printf '%s leases, %s actors\n' "$1" "$2"
+    age_saving "$cycle"
+    age_restarts "$cycle"
+    printf 'memory of consensus\t%s MB after a restart, %s MB at most under load\n' \
+        $(($(age_peak_kib n4) * 1024 / 1000000)) $(($(age_peak_kib n1) * 1024 / 1000000))
+    printf 'saved state\t%s MB\n' $(($(age_state_kib n1) * 1024 / 1000000))
+    age_join
+    ours_end
+    rm -rf "$dir/c"
+    age_etcd "$1"
+}
+
+age() {
+    local size
+    for size in ${BENCH_SIZES:-100000:0 1000000:100000}; do
+        age_of_size "${size%:*}" "${size#*:}"
+    done
+}

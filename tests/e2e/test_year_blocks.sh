@@ -1,0 +1,12 @@
+#!/usr/bin/env bash
+# Blocks of one renewal each: restart, memory and disk at 150,000 blocks (YEAR_BLOCKS) are within 1.3
+# times those at 50,000.
+. "$(dirname "$0")/lib.sh"
+. "$E2E_HERE/year.sh"
+
+CYCLE=22728 # renewals from one saved state to the next
+renew() { age_renew "$1" 1 1; }
+
+year_begin 80 100
+year_compare 50000 "${YEAR_BLOCKS:-150000}"
+pass

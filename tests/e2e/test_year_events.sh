@@ -1,0 +1,12 @@
+#!/usr/bin/env bash
+# A year of renewals, one a second, sent in hundreds: restart, memory and disk at 30 million events
+# (YEAR_EVENTS) are within 1.3 times those at 3 million.
+. "$(dirname "$0")/lib.sh"
+. "$E2E_HERE/year.sh"
+
+CYCLE=224000 # renewals from one saved state to the next
+renew() { age_renew "$1" 100 128; }
+
+year_begin 128 10000
+year_compare 3000000 "${YEAR_EVENTS:-30000000}"
+pass
