@@ -68,5 +68,5 @@ said '^disk  *database .* MiB, states .* KiB, free '
 restart_from_base n1
 must_submit after 3
 assert_agreement
-assert_accused_only
+assert_accused_only ""
 pass

@@ -94,7 +94,8 @@ has_foreign_file() {
 new_archive "$E2E_DIR/foreign"
 APM2_STATE_INTERVAL=1 APM2_LEDGER_RETENTION=1ms APM2_LEDGER_MIN_AGE=0s APM2_LEDGER_MIN_BLOCKS=0 \
     APM2_LEDGER_ARCHIVE=$E2E_DIR/foreign APM2_POSTGRES_BIN=$E2E_POSTGRES_BIN \
-    must timeout -k 5 180 "$APM2_BIN" dev up --dir "$WORK/c" --net "${E2E_NET%.*}.$((${E2E_NET##*.} + 1))"
+    must timeout -k 5 180 "$APM2_BIN" dev up --dir "$WORK/c" \
+    --net "${E2E_NET%.*}.$((${E2E_NET##*.} + 1))"
 wait_until 60 "the other cluster has an archive" has_foreign_file >/dev/null 2>&1
 must other dev down
 cp "$E2E_DIR"/foreign/blocks-* "$copy"
@@ -137,5 +138,5 @@ lacks_notice n1 "$nobody" || fail "n4's archive does not count"
 configure n4 ledger_archive=
 wait_until 30 "the warning" has_notice n1 "$nobody"
 assert_agreement
-assert_accused_only
+assert_accused_only ""
 pass

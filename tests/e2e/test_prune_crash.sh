@@ -14,11 +14,11 @@ save_states_every 200
 configure $node "ledger_archive=$archive" ledger_min_age=0s ledger_min_blocks=0
 
 has_session() { # CONDITION
-    [[ $(query $node "SELECT count(*) > 0 FROM pg_stat_activity WHERE $1") == t ]]
+    [[ $(query "$node" "SELECT count(*) > 0 FROM pg_stat_activity WHERE $1") == t ]]
 }
 
 is_finished() { # FLOOR
-    [[ $(query $node "SELECT height > $1 AND height = (SELECT min(height) FROM committed)
+    [[ $(query "$node" "SELECT height > $1 AND height = (SELECT min(height) FROM committed)
         FROM floor_v1") == t ]]
 }
 

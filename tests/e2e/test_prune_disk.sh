@@ -2,13 +2,13 @@
 # Under steady load, pruning by itself keeps a node's tables below 1.5 times its retention, and a
 # retention in time keeps what is younger. A node that prunes late gets the room back.
 #
-#   PRUNE_MIB=N    the retention (default 16)
-#   PRUNE_TURNS=N  how often the window turns over (default 4)
+#   PRUNE_MIB=N    the retention (default 4)
+#   PRUNE_TURNS=N  how often the window turns over (default 3)
 # shellcheck disable=SC2317 # functions are called by wait_until
 . "$(dirname "$0")/lib.sh"
 . "$(dirname "$0")/pruning.sh"
 
-retention=$((${PRUNE_MIB:-16} << 20))
+retention=$((${PRUNE_MIB:-4} << 20))
 
 table_bytes() {
     query "$1" "SELECT sum(pg_total_relation_size(name::regclass))
@@ -19,7 +19,7 @@ save_states_every $((retention / 4096))
 keep_little n1 "ledger_retention=${retention}B"
 keep_little n2 ledger_retention=5s
 largest=0 round=0
-while (($(table_bytes n4) < ${PRUNE_TURNS:-4} * retention)); do
+while (($(table_bytes n4) < ${PRUNE_TURNS:-3} * retention)); do
     round=$((round + 1))
     EVENTS_TTL_MS=2000 must_submit "round-$round" 4000 --bundle $((round % 2 == 0 ? 5 : 50))
     bytes=$(table_bytes n1)

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# A pruned ledger is repaired wherever it is damaged: above its base, below it, in the base and in the
-# floor. Its backup is taken in by a node that keeps its own older blocks, and by an empty one.
+# A pruned ledger is repaired wherever it is damaged: above its base, below it, in the base and in
+# the floor. Its backup is taken in by a node that keeps its own older blocks, and by an empty one.
 # shellcheck disable=SC2317 # functions are called by wait_until
 . "$(dirname "$0")/lib.sh"
 . "$(dirname "$0")/pruning.sh"
@@ -94,5 +94,5 @@ must apm2 service start anti-entropy --node n2
 wait_until 60 "n4 is repaired" apm2 --node n4 ledger repair --yes >"$WORK/said" 2>&1
 must_submit after 5
 assert_agreement
-assert_accused_only
+assert_accused_only ""
 pass

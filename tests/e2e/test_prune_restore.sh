@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # All hosts are lost, and only the backup of a pruned ledger is left. `node restore` and a recovery
-# bring the cluster back with its leases and higher tokens. The released programs, if RELEASED_BUILDS
-# names them, refuse the pruned database and the backup, and change neither.
+# bring the cluster back with its leases and higher tokens. The released programs, if
+# RELEASED_BUILDS names them, refuse the pruned database and the backup, and change neither.
 # shellcheck disable=SC2317 # functions are called by wait_until
 . "$(dirname "$0")/lib.sh"
 . "$(dirname "$0")/pruning.sh"

@@ -18,7 +18,9 @@ bool pruned_refusal_read(const char *text, uint64_t *ret_age_ms)
     if (strncmp(text, BEGINNING, strlen(BEGINNING)) != 0)
         return false;
     const char *digits = text + strlen(BEGINNING);
-    size_t n = strspn(digits, "0123456789");
+    size_t n = 0;
+    while (digits[n] >= '0' && digits[n] <= '9')
+        n++;
     if (n == 0 || n > DIGITS_MAX)
         return false;
     *ret_age_ms = 0;

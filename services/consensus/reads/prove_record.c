@@ -48,10 +48,14 @@ void proving_end(struct proving *job, bool has_certificate)
 
 static void fail(struct proving *job, enum apm_err err)
 {
-    reads_refuse(job->reads, &job->asker, err,
-                 err == APM_ERR_CORRUPT ? "the stored block does not match this node's ledger"
-                                        : "the database does not answer",
-                 err == APM_ERR_CORRUPT ? "apm2 ledger verify-chain" : NULL);
+    if (err == APM_ERR_CORRUPT)
+        reads_refuse(job->reads, &job->asker, err,
+                     "the stored block does not match this node's ledger",
+                     "apm2 ledger verify-chain");
+    else
+        reads_refuse(job->reads, &job->asker, err,
+                     err == APM_ERR_PRUNED ? apm_err_text(err) : "the database does not answer",
+                     NULL);
     release(job);
 }
 

@@ -133,6 +133,8 @@ static void on_heads(void *context, enum apm_err err, const struct db_rows *rows
     struct ledger_view_heads heads;
     slot->is_active = false;
 
+    if (is_pruned(slot))
+        err = APM_ERR_PRUNED;
     if (err == APM_OK)
         ledger_view_heads_of(rows, reader.names, &heads);
     reader.done(reader.context, err, err == APM_OK ? &heads : NULL);
@@ -143,7 +145,7 @@ enum apm_err store_read_heads(struct store *store, uint64_t height,
 {
     struct db_array names;
     enum apm_err err = start(store, ledger_view_heads(reader->names, height, &names), on_heads,
-                             (struct read_slot){.heads = *reader});
+                             (struct read_slot){.from_height = height + 1, .heads = *reader});
 
     db_array_release(&names);
     return err;
