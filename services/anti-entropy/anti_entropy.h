@@ -6,7 +6,7 @@
  * The way of a peer's record: bus → wire_decode → core → act.c → store → core.
  * The way of a local one: local_api.c → observation_writer.c → store → core → peers.
  * core/ decides about observations; each other file touches the state of others only through these
- * functions. Misbehaviour of a peer is counted as a strike (core/strikes.h) and never aborts.
+ * functions. Misbehaviour of a peer is counted as a strike (strikes.h) and never aborts.
  */
 #ifndef APM2_ANTI_ENTROPY_H
 #define APM2_ANTI_ENTROPY_H

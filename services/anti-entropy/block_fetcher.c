@@ -148,6 +148,13 @@ void on_range(struct anti_entropy *entropy, uint32_t from, const struct wire_ran
     take(entropy, &(struct catch_up_input){.kind = CATCH_UP_RANGE, .from = from, .range = message});
 }
 
+void on_pruned(struct anti_entropy *entropy, uint32_t from, const struct wire_pruned *message)
+{
+    if (!ledger_copy_take_floor(entropy, from, message))
+        take(entropy,
+             &(struct catch_up_input){.kind = CATCH_UP_PRUNED, .from = from, .pruned = message});
+}
+
 static bool on_consensus(void *arg, short revents)
 {
     struct anti_entropy *entropy = arg;

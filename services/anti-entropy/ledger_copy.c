@@ -9,7 +9,6 @@
 
 /* Requests of block_fetcher.c count from 1 on and never come so far. */
 #define FIRST_REQUEST (UINT64_C(1) << 62)
-#define RANGE_ASKED 128u
 
 static void answer(struct anti_entropy *entropy, uint64_t ticket, enum apm_err err, json_t *body)
 {

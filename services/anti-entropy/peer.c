@@ -3,12 +3,6 @@
 
 #define BUS_BUDGET 64u
 
-void on_pruned(struct anti_entropy *entropy, uint32_t from, const struct wire_pruned *message)
-{
-    if (!ledger_diff_take_floor(entropy, from, message))
-        (void)ledger_copy_take_floor(entropy, from, message);
-}
-
 #define DISPATCH(wire, name)                                                                       \
     case WIRE_##name:                                                                              \
         on_##name(entropy, from, &message->name);                                                  \

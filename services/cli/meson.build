@@ -33,8 +33,8 @@ cli_sources = files(
   'line/command.c', 'line/command_table.c', 'line/confirm.c', 'line/dispatch.c', 'line/help.c',
   'line/key_file.c', 'line/parse_value.c', 'line/question.c', 'line/say.c', 'line/successor_key.c', 'line/suggest.c', 'line/terminal.c',
   'cluster/list_objects.c', 'output/output_json.c',
-  'output/output_text.c', 'output/top_text.c', 'submit/account.c', 'submit/actor_key.c',
   'submit/capability_payload.c', 'submit/full_room.c', 'submit/full_table.c', 'submit/submit_input.c', 'submit/submit_report.c',
+  'output/output_text.c', 'output/state_progress.c', 'output/top_text.c', 'submit/account.c', 'submit/actor_key.c',
   'submit/doubts.c', 'submit/submit_session.c', 'submit/submitter.c',
   'watch/watch_command.c', 'watch/watch_text.c',
   # One per row of line/commands.def.
@@ -79,8 +79,9 @@ cli_sources = files(
   'commands/cmd_observe_list.c', 'commands/cmd_observe_put.c', 'commands/cmd_observe_state.c',
   'commands/cmd_schema_handshake.c', 'commands/cmd_schema_list.c',
   'commands/cmd_schema_show.c', 'commands/cmd_service_list.c', 'commands/cmd_service_restart.c',
-  'commands/cmd_service_start.c', 'commands/cmd_service_stop.c', 'commands/cmd_sync_status.c',
   'commands/cmd_lease_history.c', 'commands/cmd_lease_watch.c', 'commands/cmd_ledger_tail.c',
+  'commands/cmd_service_start.c', 'commands/cmd_service_stop.c', 'commands/cmd_sync_from_state.c',
+  'commands/cmd_sync_status.c',
   'commands/cmd_top.c', 'commands/cmd_version.c',
 )
 

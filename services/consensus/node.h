@@ -9,6 +9,7 @@
 #define APM2_NODE_H
 
 #include "common/pure/base/bucket.h"
+#include "services/consensus/catchup/state_server.h"
 #include "services/consensus/catchup/sync.h"
 #include "services/consensus/clients/clients.h"
 #include "services/consensus/commit/committer.h"
@@ -86,6 +87,8 @@ struct node {
     struct epochs epochs;
     struct states states;
     struct pruner pruner;
+    struct state_server state_server;
+    struct state_intake state_intake;
     struct syncer sync;
     struct status status;
     struct inviter inviter;
@@ -150,6 +153,7 @@ CONSENSUS_MESSAGES(NODE_HANDLER)
     X(pause, epochs)                                                                               \
     X(standing, epochs)                                                                            \
     X(recover, epochs)                                                                             \
+    X(from_state, sync)                                                                            \
     X(trace, status)                                                                               \
     X(parameters, reads)                                                                           \
     X(why, status)                                                                                 \

@@ -163,8 +163,30 @@ static void connect_pruner(struct node *node, struct pruner *pruner)
     pruner->states = &node->states;
 }
 
+static void connect_state_server(struct node *node, struct state_server *server)
+{
+    server->driver = &node->driver;
+    server->peers = &node->peers;
+    server->server = &node->server;
+    server->epochs = &node->epochs;
+    server->states = &node->states;
+}
+
+static void connect_state_intake(struct node *node, struct state_intake *intake)
+{
+    intake->env = node->env;
+    intake->roster = &node->roster;
+    intake->driver = &node->driver;
+    intake->peers = &node->peers;
+    intake->epochs = &node->epochs;
+    intake->states = &node->states;
+    intake->pruner = &node->pruner;
+    intake->strikes = &node->sync.strikes;
+}
+
 static void connect_sync(struct node *node, struct syncer *sync)
 {
+    sync->env = node->env;
     sync->roster = &node->roster;
     sync->driver = &node->driver;
     sync->log = &node->log;
@@ -173,6 +195,7 @@ static void connect_sync(struct node *node, struct syncer *sync)
     sync->committer = &node->committer;
     sync->clients = &node->clients;
     sync->epochs = &node->epochs;
+    sync->intake = &node->state_intake;
 }
 
 static void connect_status(struct node *node, struct status *status)
@@ -223,6 +246,8 @@ void parts_connect(struct node *node)
     connect_epochs(node, &node->epochs);
     connect_states(node, &node->states);
     connect_pruner(node, &node->pruner);
+    connect_state_server(node, &node->state_server);
+    connect_state_intake(node, &node->state_intake);
     connect_sync(node, &node->sync);
     connect_status(node, &node->status);
     connect_inviter(node, &node->inviter);
@@ -238,5 +263,7 @@ void parts_connect_store(struct node *node)
     node->epochs.store = node->store;
     node->states.store = node->store;
     node->pruner.store = node->store;
+    node->state_intake.store = node->store;
+    node->sync.store = node->store;
     node->status.store = node->store;
 }

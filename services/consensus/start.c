@@ -125,7 +125,7 @@ static void on_state_committed(void *context, const struct ledger_committed *row
     state_loader_committed(node->loaded.states, row);
 }
 
-static void on_piece(void *context, struct span piece)
+static void on_base_piece(void *context, struct span piece)
 {
     struct node *node = context;
 
@@ -544,7 +544,7 @@ static void on_loaded(void *context)
 void start_load(struct node *node)
 {
     static const struct store_chooser chooser = {on_tip, on_state, on_step, on_state_committed,
-                                                 on_piece};
+                                                 on_base_piece};
     struct store_loader loader = {
         .context = node,
         .safety = on_safety,

@@ -83,6 +83,9 @@
 #define MEMPOOL_BUNDLES_MAX 32768u
 #define MEMPOOL_BYTES_MAX (64u * MIB)
 
+/* Proofs of epochs in one offer of a state. */
+#define STATE_OFFER_PROOFS_MAX 16u
+
 /* Blocks one range answer carries; their bytes are bounded by FRAME_BYTES_MAX. */
 #define RANGE_BLOCKS_MAX 256u
 /* Bytes of blocks to read for one answer: a frame, less what wraps them. */

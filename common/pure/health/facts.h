@@ -67,6 +67,25 @@ enum seat {
     SEAT_NONE,      /* T0 has not approved it, as far as it knows */
 };
 
+/* How far a node is with taking a certified state in place of blocks. */
+enum state_step {
+    STATE_STEP_NONE,
+    STATE_STEP_CONSENT, /* it waits for an operator, because it would lose blocks that it keeps */
+    STATE_STEP_SEEK,
+    STATE_STEP_FETCH,
+    STATE_STEP_INSTALL,
+};
+
+struct state_facts {
+    enum state_step step;
+    bool is_epoch_over;     /* the cluster has left the epoch of this node */
+    uint64_t needed_ms;     /* for so long */
+    uint64_t unknown_rules; /* the cluster follows this version, which the program lacks; 0: no */
+    const char *trouble;    /* why the state cannot be stored; NULL: nothing is known */
+    uint64_t height, bytes; /* of the chosen state */
+    uint32_t n_pieces, n_here;
+};
+
 struct facts {
     enum host_kind host;  /* how this node is run; the others probably, too */
     bool is_consensus_up; /* false: of this node's own services only `services` is known */
@@ -89,6 +108,7 @@ struct facts {
     uint64_t stored_height;    /* up to which a start replays; 0: not known yet */
     uint64_t differing;        /* validators whose saved state is not this node's, a bit each */
     uint64_t differing_height; /* where that was seen last */
+    struct state_facts state;
     uint64_t other_recovery;   /* T0 signed two for this epoch, and the node follows one; 0: no */
     bool has_expired_recovery; /* the node follows one that got no block in time */
     bool is_paused;            /* by an operator, for a recovery */

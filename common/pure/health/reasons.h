@@ -19,6 +19,10 @@ void reason_remedy(struct reason *reason, const struct facts *facts, enum remedy
 void reason_remedy_on(struct reason *reason, const struct facts *facts, enum remedy remedy,
                       const char *node);
 
+/* verdict_catch_up.c: the node takes a certified state, or needs one. True: it cannot judge the
+ * cluster, which is in a later epoch. */
+bool judge_catch_up(const struct facts *facts, struct verdict *verdict);
+
 /* verdict_validators.c: who works, and why the others do not. */
 void judge_validators(const struct facts *facts, struct verdict *verdict);
 /* True: nobody speaks with this node, and that is no failure of theirs: it can't judge the cluster.

@@ -472,7 +472,8 @@ void verdict_reach(const struct facts *facts, struct verdict *ret_verdict)
         judge_branch(facts, &verdict);
         judge_states(facts, &verdict);
         judge_seat(facts, &verdict);
-        if (facts->is_loading || !judge_outsider(facts, &verdict))
+        if (!judge_catch_up(facts, &verdict) &&
+            (facts->is_loading || !judge_outsider(facts, &verdict)))
             judge_cluster(facts, &verdict);
     }
     judge_evidence(facts, &verdict);

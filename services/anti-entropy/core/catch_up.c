@@ -6,23 +6,23 @@
 #define POLL_MS 250u
 #define POLL_IDLE_MS 500u /* while nothing is missing */
 #define REPLY_MS 30000u
-/* Consensus fetches a shorter gap by itself. */
-#define BEHIND_MIN 64u
-#define NEAR_TIP 8u
-#define PAUSE_MS 1000u
 /* If this many bytes arrived meanwhile, a missing answer may only have waited behind them. */
 #define CROWDED_BYTES (2u * MIB)
 
 void catch_up_init(struct catch_up *run, const struct catch_up_config *config)
 {
+    const struct sources_config sources = {planner_parallel_limits, config->strikes, config->self,
+                                           config->n};
+
     run->config = *config;
+    sources_init(&run->sources, &sources);
     run->offered = CATCH_UP_SLOTS;
 }
 
 void catch_up_follow(struct catch_up *run, uint32_t n)
 {
     run->config.n = n;
-    run->next_peer %= n;
+    sources_follow(&run->sources, n);
 }
 
 static struct catch_up_action *act(struct catch_up *run, enum catch_up_action_kind kind,
@@ -55,25 +55,9 @@ static void plan(struct catch_up *run)
             continue;
         slot->state = SLOT_WANTED;
         slot->from = run->planned + 1;
-        slot->to = run->planned + CATCH_UP_BLOCKS;
+        slot->to = run->planned + RANGE_ASKED;
         run->planned = slot->to;
     }
-}
-
-/* The next peer in turn that may be asked; config.n: none. */
-static uint32_t choose_peer(struct catch_up *run)
-{
-    uint32_t n = run->config.n;
-
-    for (uint32_t i = 0; i < n; i++) {
-        uint32_t peer = run->next_peer;
-        run->next_peer = (run->next_peer + 1) % n;
-        if (peer != run->config.self && run->now_ms >= run->pause_ms[peer] &&
-            !strikes_is_out(run->config.strikes, peer, run->now_ms) &&
-            range_requests_may(&run->requests, peer))
-            return peer;
-    }
-    return n;
 }
 
 static void ask_peers(struct catch_up *run)
@@ -82,18 +66,16 @@ static void ask_peers(struct catch_up *run)
         struct slot *slot = &run->slots[i];
         if (slot->state != SLOT_WANTED)
             continue;
-        uint32_t peer = choose_peer(run);
-        if (peer == run->config.n)
-            return;
-        const struct range_request asked = {.request = ++run->request,
-                                            .from = slot->from,
-                                            .to = slot->to,
-                                            .asked_ms = run->now_ms,
-                                            .received_bytes = run->received_bytes};
-        range_requests_add(&run->requests, peer, &asked);
+        uint32_t peer = sources_choose(&run->sources, slot->from, run->now_ms);
+        if (peer == SOURCE_NONE)
+            continue;
+        const struct source_request asked = {.from = slot->from,
+                                             .to = slot->to,
+                                             .asked_ms = run->now_ms,
+                                             .received_bytes = run->received_bytes};
         slot->state = SLOT_ASKED;
         act(run, CATCH_UP_DO_REQUEST, peer)->request = (struct wire_range_request){
-            .request = asked.request,
+            .request = sources_ask(&run->sources, peer, &asked),
             .from_height = slot->from,
             .max_blocks = slot->to - slot->from + 1,
         };
@@ -101,7 +83,7 @@ static void ask_peers(struct catch_up *run)
 }
 
 /* The slot that still waits for this range; NULL: another peer was faster. */
-static struct slot *find_slot(struct catch_up *run, const struct range_request *asked)
+static struct slot *find_slot(struct catch_up *run, const struct source_request *asked)
 {
     for (uint32_t i = 0; i < CATCH_UP_SLOTS; i++) {
         struct slot *slot = &run->slots[i];
@@ -112,7 +94,7 @@ static struct slot *find_slot(struct catch_up *run, const struct range_request *
     return NULL;
 }
 
-static void want_from_another(struct catch_up *run, const struct range_request *asked)
+static void want_from_another(struct catch_up *run, const struct source_request *asked)
 {
     struct slot *slot = find_slot(run, asked);
 
@@ -121,7 +103,7 @@ static void want_from_another(struct catch_up *run, const struct range_request *
 }
 
 /* If no answer arrived at all, the line is too slow for several ranges at a time. */
-static void on_lost(struct catch_up *run, uint32_t peer, const struct range_request *asked)
+static void on_lost(struct catch_up *run, uint32_t peer, const struct source_request *asked)
 {
     if (run->answered_ms < asked->asked_ms)
         run->is_line_slow = true;
@@ -131,33 +113,26 @@ static void on_lost(struct catch_up *run, uint32_t peer, const struct range_requ
 
 static void check_deadlines(struct catch_up *run)
 {
-    struct range_request asked;
+    struct source_request asked;
     uint32_t peer;
 
     while (run->actions->n < VALIDATORS_MAX) {
-        enum range_request_due due = range_requests_due(&run->requests, run->now_ms, &peer, &asked);
-        if (due == RANGE_REQUEST_NOT_DUE)
+        enum source_due due = sources_due(&run->sources, run->now_ms, &peer, &asked);
+        if (due == SOURCE_NOT_DUE)
             return;
         want_from_another(run, &asked);
         run->n_overdue++;
-        if (due == RANGE_REQUEST_LOST && run->is_heard[peer] && !asked.is_excused)
+        if (due == SOURCE_LOST && (run->sources.heard >> peer & 1) != 0 && !asked.is_excused)
             on_lost(run, peer, &asked);
     }
 }
 
-static void on_heard(struct catch_up *run, uint32_t peer)
-{
-    if (!run->is_heard[peer])
-        range_requests_excuse(&run->requests, peer);
-    run->is_heard[peer] = true;
-}
-
 static void on_unsent(struct catch_up *run, uint32_t peer, uint64_t request)
 {
-    struct range_request asked;
+    struct source_request asked;
 
-    run->pause_ms[peer] = run->now_ms + PAUSE_MS;
-    if (range_requests_take_back(&run->requests, peer, request, &asked))
+    sources_pause(&run->sources, peer, run->now_ms);
+    if (sources_take_back(&run->sources, peer, request, &asked))
         want_from_another(run, &asked);
     ask_peers(run);
 }
@@ -165,7 +140,7 @@ static void on_unsent(struct catch_up *run, uint32_t peer, uint64_t request)
 /* ---- what comes back ---- */
 
 /* Fewer blocks than requested, although more exist and would have fitted. */
-static bool is_short(const struct catch_up *run, const struct range_request *asked,
+static bool is_short(const struct catch_up *run, const struct source_request *asked,
                      const struct wire_range *range)
 {
     uint64_t last = asked->from + range->blocks.n - 1;
@@ -188,14 +163,14 @@ static void on_range(struct catch_up *run, uint32_t from, const struct wire_rang
 {
     enum strike_reason reason = STRIKE_NONE;
     const char *what = "";
-    struct range_request asked;
+    struct source_request asked;
 
-    if (!range_requests_answered(&run->requests, from, range->request, run->now_ms, &asked))
+    if (!sources_answered(&run->sources, from, range->request, run->now_ms, &asked))
         return;
     run->answered_ms = run->now_ms;
     run->received_bytes += range->blocks.raw.size;
     if (is_short(run, &asked, range))
-        run->pause_ms[from] = run->now_ms + PAUSE_MS;
+        sources_pause(&run->sources, from, run->now_ms);
     struct slot *slot = find_slot(run, &asked);
     if (slot == NULL)
         return;
@@ -209,6 +184,18 @@ static void on_range(struct catch_up *run, uint32_t from, const struct wire_rang
         keep(run, slot, from, range);
 }
 
+static void on_pruned(struct catch_up *run, uint32_t from, const struct wire_pruned *pruned)
+{
+    struct source_request asked;
+
+    if (!sources_take_back(&run->sources, from, pruned->request, &asked))
+        return;
+    sources_note_floor(&run->sources, from, pruned->floor, run->now_ms);
+    if (pruned->floor < asked.from)
+        sources_pause(&run->sources, from, run->now_ms);
+    want_from_another(run, &asked);
+}
+
 /* ---- consensus ---- */
 
 static void ask_consensus(struct catch_up *run, uint32_t slot)
@@ -217,7 +204,7 @@ static void ask_consensus(struct catch_up *run, uint32_t slot)
 
     run->is_asking = true;
     run->offered = slot;
-    run->question = ++run->request;
+    run->question++;
     run->asked_ms = run->now_ms;
     run->poll_ms = run->now_ms + (run->is_active ? POLL_MS : POLL_IDLE_MS);
     action->slot = slot;
@@ -253,7 +240,7 @@ static void begin(struct catch_up *run)
 static void stop(struct catch_up *run)
 {
     run->is_active = false;
-    range_requests_drop(&run->requests);
+    sources_drop(&run->sources);
     for (uint32_t i = 0; i < CATCH_UP_SLOTS; i++)
         run->slots[i] = (struct slot){.state = SLOT_FREE};
 }
@@ -283,7 +270,7 @@ static void settle_offer(struct catch_up *run, bool is_busy, bool is_refused)
     else if (is_refused)
         accuse(run, slot->peer, STRIKE_BAD_BLOCKS, "range that consensus refused");
     else /* consensus has to fetch its proof, or that of its epoch */
-        run->pause_ms[slot->peer] = run->now_ms + PAUSE_MS;
+        sources_pause(&run->sources, slot->peer, run->now_ms);
     slot->state = SLOT_WANTED;
 }
 
@@ -310,9 +297,9 @@ static void on_reply(struct catch_up *run, const struct catch_up_input *input)
     run->tip = input->reply.tip;
     if (run->offered < CATCH_UP_SLOTS)
         settle_offer(run, input->reply.is_busy, input->reply.is_refused);
-    if (!run->is_active && run->tip > run->committed + BEHIND_MIN)
+    if (!run->is_active && planner_is_wide(run->committed, run->tip))
         begin(run);
-    if (run->is_active && run->committed + NEAR_TIP >= run->tip)
+    if (run->is_active && planner_is_near(run->committed, run->tip))
         end(run);
     if (run->planned < run->committed)
         run->planned = run->committed;
@@ -352,10 +339,13 @@ void catch_up_step(struct catch_up *run, const struct catch_up_input *input,
         on_tick(run);
         break;
     case CATCH_UP_HEARD:
-        on_heard(run, input->from);
+        sources_hear(&run->sources, run->sources.heard | UINT64_C(1) << input->from);
         break;
     case CATCH_UP_RANGE:
         on_range(run, input->from, input->range);
+        break;
+    case CATCH_UP_PRUNED:
+        on_pruned(run, input->from, input->pruned);
         break;
     case CATCH_UP_UNSENT:
         on_unsent(run, input->from, input->unsent);
@@ -373,7 +363,7 @@ void catch_up_step(struct catch_up *run, const struct catch_up_input *input,
 uint64_t catch_up_deadline_ms(const struct catch_up *run)
 {
     uint64_t first = run->is_asking ? run->asked_ms + REPLY_MS : run->poll_ms;
-    uint64_t due = run->is_active ? range_requests_deadline_ms(&run->requests) : UINT64_MAX;
+    uint64_t due = run->is_active ? sources_deadline_ms(&run->sources) : UINT64_MAX;
 
     return due < first ? due : first;
 }

@@ -1,26 +1,23 @@
 /*
- * catch_up - which blocks this node's consensus lacks, whom to ask for them, and what to offer it.
+ * catch_up - which blocks this node's consensus lacks, and what to offer it.
  *
  * Pure, in steps like exchange.h: one input gives an ordered list of actions.
  *
- * From time to time consensus is asked for its height. If it is further behind than it can repair
- * by itself, ranges are requested from all peers without recent strikes, checked (range_check.h)
- * and offered to consensus in order, one at a time; its reply is the credit for the next. If it
- * refuses a range, or a range never comes, the peer gets a strike and another one is asked. A late
- * range is requested from another peer, too. Catching up ends when consensus is near the tip.
+ * From time to time consensus is asked for its height. While the gap is wide (planner.h), ranges
+ * are requested from all peers at once (sources.h), checked (range_check.h) and offered to
+ * consensus in order, one at a time; its reply is the credit for the next. If it refuses a range,
+ * or a range never comes, the peer gets a strike and another one is asked.
  *
  * The ranges themselves stay with the caller: CATCH_UP_SLOTS places, each needed as long as its
- * slot is READY. Limits: CATCH_UP_BLOCKS in a range.
+ * slot is READY. Limits: RANGE_ASKED in a range.
  */
 #ifndef APM2_ANTI_ENTROPY_CATCH_UP_H
 #define APM2_ANTI_ENTROPY_CATCH_UP_H
 
 #include "common/pure/cert/cert.h"
-#include "services/anti-entropy/core/range_requests.h"
-#include "services/anti-entropy/core/strikes.h"
+#include "common/pure/fetch/planner.h"
 
 #define CATCH_UP_SLOTS 12u
-#define CATCH_UP_BLOCKS 128u
 
 /* ---- what comes in ---- */
 
@@ -28,6 +25,7 @@ enum catch_up_input_kind {
     CATCH_UP_TICK,    /* nothing but the time: due at catch_up_deadline_ms */
     CATCH_UP_HEARD,   /* any message of peer `from` */
     CATCH_UP_RANGE,   /* blocks from peer `from` */
+    CATCH_UP_PRUNED,  /* peer `from` does not have them any more */
     CATCH_UP_UNSENT,  /* a request to `from` did not leave: not connected */
     CATCH_UP_REPLY,   /* of consensus */
     CATCH_UP_UNASKED, /* consensus cannot be asked */
@@ -39,6 +37,7 @@ struct catch_up_input {
     uint32_t from;
     union {
         const struct wire_range *range;
+        const struct wire_pruned *pruned;
         uint64_t unsent; /* the request's number */
         struct {
             uint64_t request;
@@ -106,20 +105,15 @@ struct catch_up {
     bool is_active;
     bool is_asking;    /* consensus has not replied yet */
     uint64_t question; /* its request */
-    uint64_t request;
     uint64_t asked_ms;
     uint64_t poll_ms; /* the next question to it */
     uint32_t offered; /* the slot under way there; CATCH_UP_SLOTS: none */
     uint64_t committed;
     uint64_t tip;
     uint64_t planned; /* blocks up to here have a slot */
-    uint32_t next_peer;
-    uint64_t pause_ms[VALIDATORS_MAX]; /* it had nothing, or no more, for us: not asked until
-                                        * then */
     struct slot slots[CATCH_UP_SLOTS];
-    struct range_requests requests;
-    bool is_heard[VALIDATORS_MAX]; /* heard since the start, so it can reach us */
-    bool is_line_slow;             /* this catching up is left to consensus */
+    struct sources sources; /* a peer counts as heard from its first message on */
+    bool is_line_slow;      /* this catching up is left to consensus */
     uint64_t received_bytes, answered_ms;
     uint64_t started_ms, started_height, bytes; /* of the run */
     uint64_t n_overdue;                         /* answers that were late, or did not come */

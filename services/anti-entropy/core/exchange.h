@@ -18,7 +18,7 @@
 
 #include "common/pure/base/err.h"
 #include "services/anti-entropy/core/feeds.h"
-#include "services/anti-entropy/core/strikes.h"
+#include "common/pure/fetch/strikes.h"
 
 #define EXCHANGE_CREDIT (1u * MIB)
 #define EXCHANGE_CREDIT_MAX (4u * MIB) /* what is served, whatever a peer grants */

@@ -38,7 +38,7 @@ static enum strike_reason check_proof(const struct validator_set *set, struct sp
     return verdict == CERT_OK || verdict == CERT_WRONG_EPOCH ? STRIKE_NONE : STRIKE_BAD_CERTIFICATE;
 }
 
-enum strike_reason range_check(const struct validator_set *set, const struct range_request *asked,
+enum strike_reason range_check(const struct validator_set *set, const struct source_request *asked,
                                const struct wire_range *range, const char **ret_what)
 {
     struct hash last = {{0}};

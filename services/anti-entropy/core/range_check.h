@@ -9,11 +9,11 @@
 #define APM2_ANTI_ENTROPY_RANGE_CHECK_H
 
 #include "common/pure/cert/cert.h"
-#include "services/anti-entropy/core/range_requests.h"
-#include "services/anti-entropy/core/strikes.h"
+#include "common/pure/fetch/sources.h"
+#include "common/pure/fetch/strikes.h"
 
 /* `ret_what`: what a strike is for. */
-enum strike_reason range_check(const struct validator_set *set, const struct range_request *asked,
+enum strike_reason range_check(const struct validator_set *set, const struct source_request *asked,
                                const struct wire_range *range, const char **ret_what);
 
 /* How far the range, which begins at `from`, is linked and has all bytes that its blocks name;

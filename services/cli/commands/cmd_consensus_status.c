@@ -57,7 +57,9 @@ static const char *seat_text(const char *seat)
 /* What has no quorum is critical: here it only was not judged. */
 static bool is_judged(const json_t *status)
 {
-    return json_flag(status, "quorum_met") || strcmp(json_text(status, "health"), "critical") == 0;
+    return json_flag(status, "quorum_met") ||
+           (strcmp(json_text(status, "health"), "critical") == 0 &&
+            json_object_get(status, "state_fetch") == NULL);
 }
 
 /* Once a newer version is known to somebody, who is awaited? */

@@ -1,7 +1,11 @@
 #include <stdio.h>
 
 #include "services/cli/cluster/ask.h"
+#include "services/cli/output/output_json.h"
 #include "services/cli/output/output_text.h"
+#include "services/cli/output/state_progress.h"
+
+#define CONSENSUS_TIMEOUT "1s"
 
 static void print_peers(const json_t *peers)
 {
@@ -52,6 +56,7 @@ static void print_text(const json_t *body)
 {
     const json_t *run = json_object_get(body, "catch_up");
     const json_t *last = json_object_get(run, "last");
+    const struct state_progress progress = state_progress_of(body);
 
     print_field("node", "%s", json_text(body, "node"));
     print_field("feeds", "%llu", (unsigned long long)json_u64(body, "feeds"));
@@ -69,7 +74,9 @@ static void print_text(const json_t *body)
     if (json_text(body, "share_full")[0] != 0)
         print_field("share_full", "no more observations of %s are fetched: raise author_share",
                     json_text(body, "share_full"));
-    if (json_flag(run, "is_active"))
+    if (progress.text[0] != 0)
+        print_wrapped("catching_up", progress.text);
+    else if (json_flag(run, "is_active"))
         print_field("catching_up", "at %llu of %llu", (unsigned long long)json_u64(run, "height"),
                     (unsigned long long)json_u64(run, "tip"));
     else if (json_u64(last, "blocks") > 0)
@@ -80,7 +87,34 @@ static void print_text(const json_t *body)
     print_peers(json_object_get(body, "peers"));
 }
 
+/* Consensus fetches states by itself. If it does not answer, the rest is still of use. */
+static void add_state_fetch(const struct invocation *invocation, json_t *body)
+{
+    struct invocation same = *invocation;
+    struct command_error ignored = {0};
+    json_t *status = NULL;
+
+    same.option[OPTION_node] = json_text(body, "node");
+    same.option[OPTION_timeout] = CONSENSUS_TIMEOUT;
+    if (ask(&same, "status", NULL, &status, &ignored) == APM_OK &&
+        json_object_get(status, "state_fetch") != NULL)
+        json_object_set(body, "state_fetch", json_object_get(status, "state_fetch"));
+    json_decref(status);
+}
+
 int cmd_sync_status(const struct invocation *invocation)
 {
-    return ask_and_print(invocation, &(struct request){"anti-entropy", "status", NULL}, print_text);
+    const struct request request = {"anti-entropy", "status", NULL};
+    struct command_error error = {0};
+    json_t *body = NULL;
+
+    if (ask_service(invocation, &request, &body, &error) != APM_OK)
+        return say_error(invocation, &error);
+    add_state_fetch(invocation, body);
+    if (say_is_json(invocation))
+        output_json(body);
+    else
+        print_text(body);
+    json_decref(body);
+    return 0;
 }

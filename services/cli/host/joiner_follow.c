@@ -10,6 +10,7 @@
 #include "services/cli/host/joiner.h"
 #include "services/cli/line/parse_value.h"
 #include "services/cli/output/output_text.h"
+#include "services/cli/output/state_progress.h"
 
 #define LOOK_MS 1000u
 #define SILENCE_MAX_MS 60000u
@@ -18,8 +19,9 @@
 #define SILENT_LOOKS_MAX 5u
 
 struct progress {
-    char state[16];  /* "asked", "approved", "validator", "works" */
-    uint64_t height; /* as said last */
+    char state[16];              /* "asked", "approved", "validator", "works" */
+    uint64_t height;             /* as said last */
+    struct state_progress fetch; /* likewise */
     uint32_t n_silent;
     uint64_t heard_ms; /* from who gave the invitation; 0: never */
 };
@@ -50,12 +52,16 @@ static void say_height(const struct joiner *joiner, const json_t *answer, struct
     json_t *status = NULL;
     bool is_there = ask_one(&joiner->node, &question, &status, &ignored) == APM_OK;
     uint64_t height = json_u64(status, "height");
+    const struct state_progress state = state_progress_of(status);
 
     json_decref(status);
     progress->n_silent = is_there ? 0 : progress->n_silent + 1;
     if (progress->n_silent == SILENT_LOOKS_MAX)
         (void)fprintf(stderr, "%s does not run; next, on this host:\n    %s\n", joiner->card.id,
                       cluster_remedy(&joiner->node, REMEDY_START).text);
+    if (state.text[0] != 0 && strcmp(state.text, progress->fetch.text) != 0)
+        say_progress("%s %s", joiner->card.id, state.text);
+    progress->fetch = state;
     if (height == progress->height)
         return;
     say_progress("%s is at block %llu of %llu", joiner->card.id, (unsigned long long)height,

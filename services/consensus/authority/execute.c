@@ -495,6 +495,11 @@ const struct authority *execution_authority_now(const struct execution *executio
     return &execution->authority;
 }
 
+struct hash execution_authority_root(struct execution *execution)
+{
+    return execution_authority(execution)->root;
+}
+
 const struct ledger *execution_ledger(struct execution *execution)
 {
     (void)finish(execution);

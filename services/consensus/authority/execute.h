@@ -72,6 +72,7 @@ void execution_recover(struct execution *execution, const struct members *next);
 /* These four are of the newest whole block: one that has been begun is executed to its end. */
 uint64_t execution_height(struct execution *execution);
 struct hash execution_state_root(struct execution *execution);
+struct hash execution_authority_root(struct execution *execution);
 const struct authority *execution_authority(struct execution *execution);
 const struct ledger *execution_ledger(struct execution *execution);
 /* As it stands, with a part of the block that has been begun: to judge what may come in a later

@@ -8,13 +8,6 @@
 #include "common/platform/os/mem.h"
 #include "common/pure/base/must.h"
 
-/* After this long without an offer, anti-entropy counts as absent. */
-#define FED_MS 1500u
-/* At the beginning a wide gap is left to anti-entropy, which may have just been started, too. */
-#define GAP_MIN 64u
-#define BEGIN_MS 2000u
-#define APPEAR_MS 700u
-
 static void reply(struct syncer *sync, const struct client_ref *client, uint64_t request,
                   enum apm_err err)
 {
@@ -97,19 +90,4 @@ void offer_turn(struct syncer *sync, uint64_t now_ms)
     }
     reply(sync, &intake->client, offer.request, err);
     drop(intake);
-}
-
-bool offer_is_fed(const struct syncer *sync, uint64_t now_ms)
-{
-    const struct offer_intake *intake = &sync->offers;
-    bool is_watched = intake->polled_ms != 0 && now_ms < intake->polled_ms + FED_MS;
-    /* Any validator's report is enough: a false one costs at most BEGIN_MS. */
-    uint64_t tip = peers_tip_height(sync->peers);
-    if (sync->tip_height > tip)
-        tip = sync->tip_height;
-    bool is_wide = tip > sync->driver->view.committed.height + GAP_MIN;
-
-    if (is_wide && now_ms < sync->started_ms + (is_watched ? BEGIN_MS : APPEAR_MS))
-        return true;
-    return intake->frame != NULL || (intake->fed_ms != 0 && now_ms < intake->fed_ms + FED_MS);
 }

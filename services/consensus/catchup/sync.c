@@ -7,6 +7,7 @@
 #include "common/platform/os/clock.h"
 #include "common/platform/os/log.h"
 #include "common/platform/os/mem.h"
+#include "services/consensus/query/query.h"
 
 /* How long a committed block's bodies may be under way: over a long line that takes longer. */
 #define FETCH_AFTER_MS 100u
@@ -42,48 +43,89 @@ static uint32_t furthest_peer(const struct syncer *sync)
     return best;
 }
 
-/* Peers take turns. Silent ones are skipped, unless all are silent. */
-static uint32_t next_peer(const struct syncer *sync)
+static uint64_t count_stored_blocks(const struct syncer *sync)
 {
-    uint32_t n = sync->roster->members->n, next = (sync->peer + 1) % n;
-    uint64_t now_ms = clock_mono_ms();
-
-    for (uint32_t i = 0; i < n; i++)
-        if ((next + i) % n != sync->roster->self &&
-            peers_is_heard(sync->peers, (next + i) % n, now_ms))
-            return (next + i) % n;
-    return next != sync->roster->self ? next : (next + 1) % n;
+    return sync->driver->view.committed.height - store_floor(sync->store)->height;
 }
 
-static void ask(struct syncer *sync, uint64_t from_height, uint64_t n_blocks, uint64_t now_ms)
+static struct keeping keeping_of(const struct syncer *sync)
 {
-    const struct wire_range_request range = {++sync->request, from_height, n_blocks};
-    const struct wire_outline_request outline = {sync->request, from_height, n_blocks};
+    const struct retention retention = conf_retention(sync->env->conf, SETTING_ledger_retention);
+    uint64_t tip_ms = sync->driver->view.committed.time_ms, wall_ms = clock_wall_ms();
 
-    sync->is_waiting = true;
-    sync->asked_ms = now_ms;
-    sync->asked_height = from_height + n_blocks - 1;
-    (void)bus_send(sync->peers->bus, sync->peer,
+    return (struct keeping){
+        .is_all = (retention.ms == 0 && retention.bytes == 0) ||
+                  conf_str(sync->env->conf, SETTING_ledger_archive)[0] != 0,
+        .retention_ms = retention.ms,
+        .age_ms = wall_ms > tip_ms ? wall_ms - tip_ms : 0,
+        .n_blocks = count_stored_blocks(sync),
+        .began_empty = sync->began_empty,
+    };
+}
+
+static struct supply supply_of(const struct syncer *sync, uint64_t height, uint64_t now_ms)
+{
+    const uint32_t n = sync->roster->members->n;
+    const uint64_t pruned = sources_pruned(&sync->sources, height);
+    struct supply supply = {.n_faulty = (n - 1) / 3,
+                            .stalled_ms = now_ms > sync->moved_ms ? now_ms - sync->moved_ms : 0};
+
+    for (uint32_t i = 0; i < n; i++) {
+        if (i == sync->roster->self)
+            continue;
+        if ((pruned >> i & 1) != 0)
+            supply.n_pruned++;
+        else if ((sync->sources.heard >> i & 1) == 0)
+            supply.n_unheard++;
+        else
+            supply.n_holders += sync->driver->view.peers[i].committed_height >= height;
+    }
+    return supply;
+}
+
+static struct position position_of(struct syncer *sync, uint64_t now_ms)
+{
+    uint64_t tip = peers_tip_height(sync->peers), wanted = wanted_height(sync);
+
+    return (struct position){
+        .now_ms = now_ms,
+        .started_ms = sync->started_ms,
+        .committed = sync->driver->view.committed.height,
+        .wanted = wanted,
+        .tip = tip > sync->tip_height ? tip : sync->tip_height,
+        .is_busy = commit_log_is_busy(sync->log),
+        .has_asked = sync->request_answered || sync->n_failures > 0,
+        .keeping = keeping_of(sync),
+        .supply = supply_of(sync, wanted, now_ms),
+        .is_state_allowed = sync->is_state_allowed,
+        .is_state_chosen = state_intake_has_chosen(sync->intake),
+        .polled_ms = sync->offers.polled_ms,
+        .fed_ms = sync->offers.fed_ms,
+        .is_offer_held = sync->offers.frame != NULL,
+    };
+}
+
+static void ask(struct syncer *sync, uint32_t peer, uint64_t from_height, uint64_t n_blocks)
+{
+    const struct source_request asked = {
+        .from = from_height, .to = from_height + n_blocks - 1, .asked_ms = clock_mono_ms()};
+    const uint64_t request = sources_ask(&sync->sources, peer, &asked);
+    const struct wire_range_request range = {request, from_height, n_blocks};
+    const struct wire_outline_request outline = {request, from_height, n_blocks};
+
+    (void)bus_send(sync->peers->bus, peer,
                    sync->is_outline ? peers_encode(sync->peers, WIRE_outline_request, &outline)
                                     : peers_encode(sync->peers, WIRE_range_request, &range));
 }
 
-/* The node always asks for the bodies that execution waits for: offers do not bring them, and a
- * busy log stays busy without them. */
-static void ask_next(struct syncer *sync, uint64_t now_ms)
-{
-    uint64_t height = wanted_height(sync),
-             n_committed = sync->driver->view.committed.height + 1 - height;
-
-    if (!commit_log_is_busy(sync->log) && !offer_is_fed(sync, now_ms))
-        ask(sync, height, RANGE_ASKED, now_ms);
-    else if (commit_log_lacks_bodies(sync->log))
-        ask(sync, height, n_committed < RANGE_ASKED ? n_committed : RANGE_ASKED, now_ms);
-}
-
 void sync_enter_epoch(struct syncer *sync)
 {
-    sync->is_waiting = false;
+    const struct sources_config config = {planner_serial_limits, &sync->strikes, sync->roster->self,
+                                          sync->roster->members->n};
+
+    sync->strikes = (struct strikes){.peers = {{0}}};
+    sources_init(&sync->sources, &config);
+    state_intake_enter_epoch(sync->intake);
 }
 
 void sync_begin(struct syncer *sync, uint32_t peer)
@@ -91,16 +133,19 @@ void sync_begin(struct syncer *sync, uint32_t peer)
     if (sync->is_active || epochs_unknown_rules(sync->epochs) != 0)
         return;
     sync->is_active = true;
-    sync->is_waiting = false;
     sync->is_outline = false;
     sync->request_answered = false;
     sync->n_failures = 0;
-    sync->patience_ms = sync_next_patience_ms(sync->patience_ms, 0);
     sync->started_ms = clock_mono_ms();
     sync->started_height = sync->driver->view.committed.height;
-    sync->peer =
-        peer < sync->roster->members->n && peer != sync->roster->self ? peer : furthest_peer(sync);
-    sync->tip_height = sync->driver->view.peers[sync->peer].committed_height;
+    if (peer >= sync->roster->members->n || peer == sync->roster->self)
+        peer = furthest_peer(sync);
+    if (sync->moved_ms == 0) {
+        sync->moved_ms = sync->started_ms;
+        sync->began_empty = count_stored_blocks(sync) == 0;
+    }
+    sync->sources.next = peer;
+    sync->tip_height = sync->driver->view.peers[peer].committed_height;
 }
 
 /* Bodies that peers have dropped since can only come as part of the committed block. */
@@ -114,34 +159,15 @@ void sync_fetch_bodies(struct syncer *sync, uint64_t now_ms)
         sync_begin(sync, VALIDATOR_NONE);
 }
 
-static void fail(struct syncer *sync)
+/* While blocks are pruned a run does not end, so its failures must not follow each other at once.
+ */
+static void fail(struct syncer *sync, uint32_t peer)
 {
-    sync->is_waiting = false;
+    if (peer != SOURCE_NONE && sync->n_failures > 2 * sync->roster->members->n)
+        sources_pause(&sync->sources, peer, clock_mono_ms());
+    sources_drop(&sync->sources);
     sync->is_outline = false;
     sync->n_failures++;
-    sync->peer = next_peer(sync);
-}
-
-static void succeed(struct syncer *sync)
-{
-    sync->n_failures = 0;
-    if (!sync->is_waiting)
-        sync->peer = next_peer(sync);
-}
-
-/* The answer of a peer that is heard may be on its way over a slow line. */
-static uint64_t overdue_ms(const struct syncer *sync)
-{
-    bool is_heard = peers_is_heard(sync->peers, sync->peer, clock_mono_ms());
-
-    return sync->asked_ms + (is_heard ? sync->patience_ms : SYNC_PATIENCE_MIN_MS);
-}
-
-static void give_up(struct syncer *sync, uint64_t now_ms)
-{
-    if (peers_is_heard(sync->peers, sync->peer, now_ms))
-        sync->patience_ms = sync_next_patience_ms(sync->patience_ms, now_ms - sync->asked_ms);
-    fail(sync);
 }
 
 static void end(struct syncer *sync, uint64_t now_ms)
@@ -154,24 +180,72 @@ static void end(struct syncer *sync, uint64_t now_ms)
                  F_U64("blocks", n), F_U64("took_ms", now_ms - sync->started_ms));
 }
 
+/* If all have pruned, nobody is to blame, and the planner decides. */
+static void ask_next(struct syncer *sync, const struct position *position)
+{
+    uint32_t peer = sources_choose(&sync->sources, position->wanted, position->now_ms);
+
+    if (peer != SOURCE_NONE)
+        ask(sync, peer, position->wanted, planner_n_blocks(position));
+    else if (position->supply.n_pruned == 0)
+        fail(sync, SOURCE_NONE);
+}
+
+/* A peer's answer has shown that nothing is missing, and no honest peer claims more. */
+static bool is_level(struct syncer *sync, const struct position *position)
+{
+    return sync->n_failures == 0 && sync->request_answered && !is_behind(sync) &&
+           (planner_need(position) == NEED_NO_STATE ||
+            peers_tip_height(sync->peers) <= position->committed);
+}
+
+static void forget_absence(struct syncer *sync)
+{
+    sync->moved_ms = 0;
+    sync->is_state_allowed = false;
+    state_intake_end(sync->intake);
+}
+
+static void watch_progress(struct syncer *sync, uint64_t now_ms)
+{
+    struct source_request overdue;
+    uint32_t peer;
+
+    sources_hear(&sync->sources, peers_heard_set(sync->peers));
+    if (sources_due(&sync->sources, now_ms, &peer, &overdue) != SOURCE_NOT_DUE)
+        fail(sync, peer);
+    if (sync->moved_height != wanted_height(sync)) {
+        sync->moved_height = wanted_height(sync);
+        sync->moved_ms = now_ms;
+    }
+}
+
 void sync_turn(struct syncer *sync, uint64_t now_ms)
 {
+    if (!sync->is_active && sync->moved_ms != 0 && sync->driver->view.is_caught_up)
+        forget_absence(sync);
     if (!sync->is_active)
         return;
-    if (sync->is_waiting && now_ms >= overdue_ms(sync))
-        give_up(sync, now_ms);
-    if (sync->is_waiting || (commit_log_is_busy(sync->log) && !commit_log_lacks_bodies(sync->log)))
+    watch_progress(sync, now_ms);
+    const struct position position = position_of(sync, now_ms);
+    const enum state_need need = planner_need(&position);
+    const enum way way = planner_way(&position);
+    state_intake_want(sync->intake, need, planner_state_height(&position));
+    if (sources_n_open(&sync->sources) > 0 || way == WAY_PAUSE || way == WAY_STATE)
         return;
-    if (sync->n_failures > 2 * sync->roster->members->n ||
-        (sync->n_failures == 0 && sync->request_answered && !is_behind(sync)))
+    if (is_level(sync, &position)) {
+        forget_absence(sync);
         end(sync, now_ms);
-    else
-        ask_next(sync, now_ms);
+    } else if (sync->n_failures > 2 * sync->roster->members->n && need == NEED_NO_STATE) {
+        end(sync, now_ms); /* the core begins another run if it still lacks blocks */
+    } else if (way == WAY_BLOCKS) {
+        ask_next(sync, &position);
+    }
 }
 
 uint64_t sync_deadline(const struct syncer *sync)
 {
-    return sync->is_active && sync->is_waiting ? overdue_ms(sync) : CLOCK_NEVER;
+    return sync->is_active ? sources_deadline_ms(&sync->sources) : CLOCK_NEVER;
 }
 
 /* ---- what comes back ---- */
@@ -332,14 +406,21 @@ bool sync_take(struct syncer *sync, uint32_t from, const struct wire_range *rang
 }
 
 /* The peer reads the next range while this one is checked. */
-static void ask_ahead(struct syncer *sync, const struct wire_range *range)
+static void ask_ahead(struct syncer *sync, uint32_t from, const struct wire_range *range,
+                      uint64_t asked_ms)
 {
-    uint64_t next = sync_next_height(range);
-    uint64_t now_ms = clock_mono_ms();
+    const struct position position = position_of(sync, clock_mono_ms());
+    uint64_t next = planner_next_height(&position, range, asked_ms);
 
-    if (next != 0 && now_ms < sync->asked_ms + SYNC_PATIENCE_MIN_MS &&
-        !commit_log_is_busy(sync->log) && !offer_is_fed(sync, now_ms))
-        ask(sync, next, RANGE_ASKED, now_ms);
+    if (next != 0)
+        ask(sync, from, next, RANGE_ASKED);
+}
+
+/* The block with the proof of what the peer sent does not fit into the frame. */
+static void want_outline(struct syncer *sync, uint32_t from)
+{
+    sync->is_outline = true;
+    sync->sources.next = from;
 }
 
 void sync_on_range(struct syncer *sync, uint32_t from, const struct wire_range *range)
@@ -348,30 +429,64 @@ void sync_on_range(struct syncer *sync, uint32_t from, const struct wire_range *
     uint64_t wanted = wanted_height(sync);
     bool is_outline = sync->is_outline, wants_blocks = !is_outline && wanted > before;
     struct wire_range taken = *range;
+    struct source_request asked;
 
-    if (!sync->is_waiting || from != sync->peer || range->request != sync->request)
+    if (!sources_answered(&sync->sources, from, range->request, clock_mono_ms(), &asked))
         return;
-    sync->is_waiting = false;
     sync->request_answered = true;
     sync->is_outline = false;
-    sync->patience_ms = sync_next_patience_ms(sync->patience_ms, clock_mono_ms() - sync->asked_ms);
-    if (sync->asked_height <= before)
+    if (asked.to <= before)
         taken.proof.size = 0; /* the log may have no room for blocks that were not asked for */
     if (wants_blocks && range->proof.size > 0)
-        ask_ahead(sync, range);
+        ask_ahead(sync, from, range, asked.asked_ms);
     if (!sync_take(sync, from, &taken, is_outline)) {
-        fail(sync);
+        fail(sync, from);
         return;
     }
     bool is_progress = sync->driver->view.committed.height > before || wanted_height(sync) > wanted;
+    if (is_progress)
+        sources_note_floor(&sync->sources, from, 0, clock_mono_ms());
     if (range->tip_height > sync->tip_height || is_progress)
         sync->tip_height = range->tip_height;
     if (is_progress || !is_behind(sync))
-        succeed(sync);
+        sync->n_failures = 0;
     else if (wants_blocks && range->blocks.n > 0 && range->proof.size == 0)
-        sync->is_outline = true; /* the block with their proof does not fit into the frame */
+        want_outline(sync, from);
     else
-        fail(sync); /* it has nothing for us: ask another */
+        fail(sync, from); /* it has nothing for us: ask another */
+}
+
+void sync_on_pruned(struct syncer *sync, uint32_t from, const struct wire_pruned *pruned)
+{
+    struct source_request asked;
+
+    if (!sources_take_back(&sync->sources, from, pruned->request, &asked))
+        return;
+    sync->is_outline = false;
+    sources_note_floor(&sync->sources, from, pruned->floor, clock_mono_ms());
+    if (pruned->floor < asked.from)
+        fail(sync, from);
+}
+
+enum apm_err query_from_state(struct syncer *sync, struct span args, struct buf *ret_body)
+{
+    const uint64_t height = sync->driver->view.committed.height;
+
+    if (query_finds_it_loading(sync->driver, ret_body))
+        return APM_ERR_NOT_CURRENT;
+    if (!sync->is_active && !planner_is_wide(height, peers_tip_height(sync->peers))) {
+        admin_error_body(ret_body, "this node is not behind its peers, so no state can help it",
+                         "apm2 consensus status");
+        return APM_ERR_REJECTED;
+    }
+    if (query_flag(args, "is_meant")) {
+        LOG_WARN("state_allowed", F_STR("by", "operator"), F_U64("height", height));
+        sync_begin(sync, VALIDATOR_NONE);
+        sync->is_state_allowed = true;
+    }
+    return admin_body(json_pack("{s:I, s:I}", "height", (json_int_t)height, "blocks",
+                                (json_int_t)count_stored_blocks(sync)),
+                      ret_body);
 }
 
 const struct staged_block *sync_staged(const struct syncer *sync, const struct hash *id)

@@ -7,4 +7,6 @@ void on_pruned(struct node *node, uint32_t from, const struct wire_pruned *messa
     (void)frame;
     if (message->request == 0)
         peers_note_floor(&node->peers, from, message);
+    else
+        sync_on_pruned(&node->sync, from, message);
 }

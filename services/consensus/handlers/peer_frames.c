@@ -26,8 +26,12 @@ static bool is_backlogged(const struct node *node)
 
 static bool is_taken(const struct node *node, uint32_t from, enum wire_id id)
 {
-    if (node->driver.phase == NODE_LOADING || ignored_drops(&node->ignored, from, id))
+    if (node->driver.phase == NODE_LOADING || ignored_drops(&node->ignored, from, id) ||
+        state_intake_is_installing(&node->state_intake))
         return false;
+    if (id == WIRE_state_query || id == WIRE_state_offer || id == WIRE_piece_request ||
+        id == WIRE_piece)
+        return true;
     return !is_backlogged(node) || id == WIRE_range || id == WIRE_range_request ||
            id == WIRE_outline_request || id == WIRE_block_request || id == WIRE_bundle_request ||
            id == WIRE_bundles_lost || id == WIRE_rank_query || id == WIRE_position_query ||

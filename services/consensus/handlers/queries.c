@@ -98,6 +98,8 @@ const struct admin_query node_queries[] = {
     {"recover", "goes on with the validators that T0 names, because the quorum is lost",
      answer_recover, NULL},
     {"pause", "proposes nothing while the pause file is there", answer_pause, NULL},
+    {"from_state", "lets this node give up its stored blocks for a certified state",
+     answer_from_state, NULL},
     {"standing", "whether this node could take part in a recovery", answer_standing, NULL},
     {"event_get", "outcome of a bundle or record", NULL, read_event},
     {NULL, NULL, NULL, NULL},

@@ -20,7 +20,7 @@ static bool may_serve(const struct server *server, uint32_t to)
            bus_bulk_room(server->peers->bus, to) >= BUS_BULK_BYTES_MAX / 2;
 }
 
-static void charge(struct server *server, uint32_t to, struct serve_cost cost)
+void serve_charge(struct server *server, uint32_t to, struct serve_cost cost)
 {
     uint64_t now_ms = clock_mono_ms();
 
@@ -35,12 +35,12 @@ static void charge_row(struct server *server, uint32_t to, const struct store_co
     size_t bytes = row->block.proposal.size + row->block.bundles.raw.size + row->proof.size +
                    row->outcomes.size;
 
-    charge(server, to, (struct serve_cost){.n_blocks = 1, .bytes = bytes});
+    serve_charge(server, to, (struct serve_cost){.n_blocks = 1, .bytes = bytes});
 }
 
 static void end_read(struct server *server, uint32_t to)
 {
-    charge(server, to, (struct serve_cost){.n_reads = 1});
+    serve_charge(server, to, (struct serve_cost){.n_reads = 1});
     server->n_serving[to]--;
 }
 
@@ -147,7 +147,7 @@ void serve_block(struct server *server, uint32_t to, const struct hash *id)
                                          : store_new_proposal(server->store, id);
 
     if (proposal.size > 0) {
-        charge(server, to, (struct serve_cost){.n_blocks = 1, .bytes = proposal.size});
+        serve_charge(server, to, (struct serve_cost){.n_blocks = 1, .bytes = proposal.size});
         (void)bus_send(server->peers->bus, to, proposal);
         return;
     }

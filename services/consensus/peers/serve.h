@@ -26,6 +26,8 @@ struct server {
 
 void serve_range(struct server *server, uint32_t to, const struct wire_range_request *request,
                  bool is_outline);
+/* Charges what was read for the peer, at the rate of a busy or an idle node. */
+void serve_charge(struct server *server, uint32_t to, struct serve_cost cost);
 void serve_block(struct server *server, uint32_t to, const struct hash *block);
 
 #endif

@@ -148,6 +148,11 @@ struct hash replica_state_root(const struct replica *replica)
     return execution_state_root(replica->execution);
 }
 
+struct hash replica_authority_root(const struct replica *replica)
+{
+    return execution_authority_root(replica->execution);
+}
+
 const struct authority *replica_authority(const struct replica *replica)
 {
     return execution_authority(replica->execution);

@@ -79,6 +79,8 @@ void replica_recover(struct replica *replica, uint64_t epoch, const struct membe
  * That changes nothing that a caller could tell from them, so they take a const replica. */
 uint64_t replica_height(const struct replica *replica);
 struct hash replica_state_root(const struct replica *replica);
+/* Its part of the state root, unless a recovery was taken up since the last block. */
+struct hash replica_authority_root(const struct replica *replica);
 const struct authority *replica_authority(const struct replica *replica);
 const struct ledger *replica_ledger(const struct replica *replica);
 

@@ -363,6 +363,7 @@ void status_judge(const struct status *status, struct verdict *ret_verdict)
         .last_replaced = status_last_replaced(status, replaced, sizeof(replaced)),
         .height = status->driver->view.executed_height,
         .tip_height = peers_tip_height(status->peers),
+        .state = state_intake_facts(status->sync->intake),
         .n_waiting = size.bundles,
         .waiting_ms = size.oldest_ms == 0 ? 0 : age(size.oldest_ms, now_ms),
         .lacking_ms = status->lacking_ms == 0 ? 0 : age(status->lacking_ms, now_ms),

@@ -132,6 +132,24 @@ static void add_rules(const struct status *status, json_t *body)
     json_object_set_new(body, "rules_next_unknown_to", lacking);
 }
 
+/* Only while the node takes a certified state, or needs one. */
+static void add_state_fetch(const struct status *status, json_t *body)
+{
+    static const char *const steps[] = {[STATE_STEP_CONSENT] = "consent",
+                                        [STATE_STEP_SEEK] = "seek",
+                                        [STATE_STEP_FETCH] = "fetch",
+                                        [STATE_STEP_INSTALL] = "install"};
+    const struct state_facts state = state_intake_facts(status->sync->intake);
+
+    if (state.step != STATE_STEP_NONE)
+        json_object_set_new(body, "state_fetch",
+                            json_pack("{s:s, s:I, s:I, s:I, s:I, s:s}", "step", steps[state.step],
+                                      "height", (json_int_t)state.height, "bytes",
+                                      (json_int_t)state.bytes, "pieces", (json_int_t)state.n_pieces,
+                                      "pieces_here", (json_int_t)state.n_here, "trouble",
+                                      state.trouble != NULL ? state.trouble : ""));
+}
+
 /* What a recovery from here would keep. */
 static void add_holdings(const struct status *status, json_t *body)
 {
@@ -244,6 +262,7 @@ enum apm_err query_status(const struct status *status, struct span args, struct 
     json_object_set_new(body, "history", pruner_json(status->pruner));
     saved_add_json(status, body);
     verified_add_json(status, body);
+    add_state_fetch(status, body);
     if (query_flag(args, "verbose"))
         add_verbose(status, &verdict, body);
     return admin_body(body, ret_body);

@@ -86,11 +86,11 @@ static uint32_t count(enum catch_up_action_kind kind)
 
 static void give(const struct catch_up_action *asked, enum lie lie)
 {
-    static uint8_t bytes[CATCH_UP_BLOCKS][HEADER_BYTES_MAX * 2];
-    static uint8_t frame[CATCH_UP_BLOCKS * HEADER_BYTES_MAX * 2];
+    static uint8_t bytes[RANGE_ASKED][HEADER_BYTES_MAX * 2];
+    static uint8_t frame[RANGE_ASKED * HEADER_BYTES_MAX * 2];
     const struct wire_range_request *request = &asked->request;
     struct hash parent = ids[request->from_height - 1];
-    struct span blocks[CATCH_UP_BLOCKS];
+    struct span blocks[RANGE_ASKED];
     struct wire_range range = {.request = request->request, .from_height = request->from_height};
 
     while (lie != NOTHING && range.blocks.n < request->max_blocks &&
@@ -126,7 +126,7 @@ static struct catch_up_actions begin(void)
     reply(0, false);
     ck_assert(run.is_active);
     tick();
-    ck_assert_uint_eq(count(CATCH_UP_DO_REQUEST), (N - 1) * RANGE_REQUESTS_PER_PEER);
+    ck_assert_uint_eq(count(CATCH_UP_DO_REQUEST), (N - 1) * planner_parallel_limits.per_peer);
     return actions;
 }
 
@@ -160,7 +160,7 @@ START_TEST(ranges_are_offered_in_order)
         ck_assert_uint_eq(count(CATCH_UP_DO_ASK), 1);
         ck_assert_uint_eq(actions.list[actions.n - 1].slot, slot);
         ck_assert_uint_eq(actions.list[actions.n - 1].peer, asked.list[slot].peer);
-        reply((slot + 1) * CATCH_UP_BLOCKS, false);
+        reply((slot + 1) * RANGE_ASKED, false);
     }
     ck_assert_uint_eq(strikes.peers[1].total + strikes.peers[2].total, 0);
 }
@@ -222,7 +222,23 @@ START_TEST(a_range_without_a_proof_is_no_lie)
     reply(0, false);
     ck_assert_uint_eq(count(CATCH_UP_DO_ACCUSE), 0);
     ck_assert_int_eq(run.slots[0].state, SLOT_WANTED);
-    ck_assert_uint_gt(run.pause_ms[asked.list[0].peer], now_ms);
+    ck_assert_uint_gt(run.sources.peers[asked.list[0].peer].pause_ms, now_ms);
+}
+END_TEST
+
+START_TEST(a_peer_that_has_pruned_is_neither_struck_nor_asked_again)
+{
+    const struct catch_up_actions asked = begin();
+
+    for (uint32_t i = 0; i < asked.n; i++) {
+        const struct wire_pruned pruned = {.request = asked.list[i].request.request, .floor = TIP};
+        step((struct catch_up_input){
+            .kind = CATCH_UP_PRUNED, .from = asked.list[i].peer, .pruned = &pruned});
+    }
+    now_ms += planner_parallel_limits.lost_ms;
+    tick();
+    ck_assert_uint_eq(count(CATCH_UP_DO_REQUEST) + count(CATCH_UP_DO_ACCUSE), 0);
+    ck_assert_int_eq(run.slots[0].state, SLOT_WANTED);
 }
 END_TEST
 
@@ -251,17 +267,17 @@ static const struct silence {
 START_TEST(silence_is_a_strike_only_for_whom_we_hear)
 {
     const struct silence *row = &silences[_i];
-    const struct range_request *owed = &run.requests.peers[2][0];
+    const struct source_request *owed = &run.sources.peers[2].open[0];
 
     (void)begin();
     step((struct catch_up_input){.kind = CATCH_UP_HEARD, .from = 1});
-    now_ms += RANGE_REQUEST_EXCUSED_MS;
+    now_ms += SOURCE_EXCUSED_MS;
     tick(); /* what was asked before it was heard is excused */
     if (row->another_answers)
         give(&(struct catch_up_action){.peer = 2, .request = {owed->request, owed->from, 1}},
              TRUTH);
     run.received_bytes += row->other_bytes;
-    now_ms += RANGE_REQUEST_LOST_MS;
+    now_ms += planner_parallel_limits.lost_ms;
     tick();
     ck_assert((strikes.peers[1].total > 0) == row->is_struck);
     ck_assert_uint_eq(strikes.peers[2].total + strikes.peers[3].total, 0);
@@ -377,6 +393,7 @@ UNIT_MAIN("catch_up", setup, NULL, {
     tcase_add_test(tc, who_sends_what_consensus_refuses_is_struck);
     tcase_add_test(tc, a_range_without_a_proof_is_no_lie);
     tcase_add_loop_test(tc, silence_is_a_strike_only_for_whom_we_hear, 0, N_ELEMENTS(silences));
+    tcase_add_test(tc, a_peer_that_has_pruned_is_neither_struck_nor_asked_again);
     tcase_add_test(tc, a_restart_of_consensus_is_not_the_end);
     tcase_add_loop_test(tc, whatever_peers_do_consensus_gets_to_the_tip, 0, 20);
 })

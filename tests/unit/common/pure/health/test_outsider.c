@@ -153,7 +153,38 @@ START_TEST(a_node_that_moved_is_told_to_say_so)
 }
 END_TEST
 
+static const struct {
+    struct state_facts state;
+    enum health_level level;
+    const char *text;
+} states[] = {
+    {{.step = STATE_STEP_CONSENT}, LEVEL_CRITICAL, "its peers have pruned block 1"},
+    {{.step = STATE_STEP_SEEK, .needed_ms = 900}, LEVEL_DEGRADED, "looks for a certified state"},
+    {{.step = STATE_STEP_SEEK, .needed_ms = 30000}, LEVEL_CRITICAL, "offered one for 30 s"},
+    {{.step = STATE_STEP_SEEK, .unknown_rules = 9}, LEVEL_CRITICAL, "follows the rules 9"},
+    {{.step = STATE_STEP_SEEK, .trouble = "disk full"}, LEVEL_CRITICAL, "needs: disk full"},
+    {{.step = STATE_STEP_FETCH, .n_here = 2, .n_pieces = 7}, LEVEL_DEGRADED, "2 of 7 pieces"},
+    {{.step = STATE_STEP_INSTALL, .height = 80}, LEVEL_DEGRADED, "state at height 80"},
+};
+
+/* The others' probes are those of a later epoch, so none of them seems to work. */
+START_TEST(a_node_that_needs_a_state_does_not_blame_the_cluster)
+{
+    well();
+    for (uint32_t i = 0; i < facts.n; i++)
+        facts.validators[i].work_age_ms = AGE_NEVER;
+    facts.state = states[_i].state;
+    facts.state.is_epoch_over = true;
+    verdict_reach(&facts, &verdict);
+    ck_assert_uint_eq(verdict.n, 1);
+    ck_assert_int_eq(verdict.level, states[_i].level);
+    ck_assert_ptr_nonnull(strstr(verdict.reasons[0].text, states[_i].text));
+}
+END_TEST
+
 UNIT_MAIN("outsider", well, NULL, {
     tcase_add_loop_test(tc, each_says_what_it_is, 0, N_ELEMENTS(rows));
     tcase_add_test(tc, a_node_that_moved_is_told_to_say_so);
+    tcase_add_loop_test(tc, a_node_that_needs_a_state_does_not_blame_the_cluster, 0,
+                        N_ELEMENTS(states));
 })

@@ -1,4 +1,4 @@
-#include "services/anti-entropy/core/strikes.h"
+#include "common/pure/fetch/strikes.h"
 
 #include "tests/support/unit.h"
 

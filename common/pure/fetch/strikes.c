@@ -1,4 +1,4 @@
-#include "services/anti-entropy/core/strikes.h"
+#include "common/pure/fetch/strikes.h"
 
 #define STRIKE_TEXT(name, text) [STRIKE_##name] = text,
 static const char *const texts[STRIKE_END] = {[STRIKE_NONE] = "none", STRIKE_REASONS(STRIKE_TEXT)};

@@ -5,8 +5,8 @@
  * strike up to STRIKE_MAX_MS. Each correct answer removes one strike. So a peer that was
  * merely slow comes back, and a lying peer costs next to nothing.
  */
-#ifndef APM2_ANTI_ENTROPY_STRIKES_H
-#define APM2_ANTI_ENTROPY_STRIKES_H
+#ifndef APM2_STRIKES_H
+#define APM2_STRIKES_H
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -24,6 +24,7 @@
     X(BAD_RECORDS, "bad_records")                                                                  \
     X(BAD_BLOCKS, "bad_blocks")                                                                    \
     X(BAD_CERTIFICATE, "bad_certificate")                                                          \
+    X(BAD_PIECE, "bad_piece")                                                                      \
     X(WITHHELD, "withheld")                                                                        \
     X(SLOW, "slow")
 

@@ -1,0 +1,113 @@
+#include <stdio.h>
+#include <time.h>
+
+#include "common/platform/os/clock.h"
+#include "services/cli/cluster/ask.h"
+#include "services/cli/cluster/node_conf.h"
+#include "services/cli/line/confirm.h"
+#include "services/cli/line/parse_value.h"
+#include "services/cli/output/output_json.h"
+#include "services/cli/output/output_text.h"
+#include "services/cli/output/state_progress.h"
+
+#define ASK_MS 5000u
+#define LOOK_NS 200000000
+#define WAIT_MS 600000u
+
+static enum apm_err ask_node(const struct cluster_node *node, const char *verb, const char *flag,
+                             json_t **ret_body, struct command_error *error)
+{
+    json_t *args = json_pack("{s:b}", flag, true);
+    const struct question question = {.verb = verb, .args = args, .timeout_ms = ASK_MS};
+    enum apm_err err = ask_one(node, &question, ret_body, error);
+
+    json_decref(args);
+    return err;
+}
+
+static enum apm_err allow(const struct invocation *invocation, const struct cluster_node *node,
+                          uint64_t *ret_height, struct command_error *error)
+{
+    json_t *body = NULL;
+    char what[256];
+    enum apm_err err = ask_node(node, "from_state", "is_trial", &body, error);
+
+    if (err != APM_OK)
+        return err;
+    *ret_height = json_u64(body, "height");
+    (void)snprintf(what, sizeof(what),
+                   "this removes the %llu blocks that %s has stored, and it will lack all blocks "
+                   "below the state",
+                   (unsigned long long)json_u64(body, "blocks"), node->name);
+    json_decref(body);
+    body = NULL;
+    err = confirm(invocation, what, error);
+    if (err == APM_OK)
+        err = ask_node(node, "from_state", "is_meant", &body, error);
+    json_decref(body);
+    return err;
+}
+
+/* The node restarts on the way, and does not answer then. NULL: it has not caught up yet. */
+static json_t *look(const struct cluster_node *node, uint64_t height_before)
+{
+    struct command_error ignored = {0};
+    json_t *status = NULL;
+
+    if (ask_node(node, "status", "verbose", &status, &ignored) != APM_OK)
+        return NULL;
+    const struct state_progress progress = state_progress_of(status);
+    if (progress.text[0] != 0)
+        say_progress("%s %s", node->name, progress.text);
+    else if (json_u64(status, "height") > height_before && !json_flag(status, "loading") &&
+             !json_flag(status, "catching_up"))
+        return status;
+    json_decref(status);
+    return NULL;
+}
+
+static enum apm_err follow(const struct cluster_node *node, uint64_t height_before,
+                           uint64_t timeout_ms, uint64_t *ret_height, struct command_error *error)
+{
+    const struct timespec pause = {0, LOOK_NS};
+    uint64_t end_ms = clock_mono_ms() + timeout_ms;
+    json_t *status = NULL;
+
+    while ((status = look(node, height_before)) == NULL && clock_mono_ms() < end_ms)
+        (void)nanosleep(&pause, NULL);
+    say_progress_end();
+    if (status == NULL) {
+        (void)command_fail(error, APM_ERR_UNDECIDED, "%s has not caught up yet", node->name);
+        command_hint(error, "it goes on by itself: apm2 consensus status shows how far it is");
+        return APM_ERR_UNDECIDED;
+    }
+    *ret_height = json_u64(status, "height");
+    json_decref(status);
+    return APM_OK;
+}
+
+int cmd_sync_from_state(const struct invocation *invocation)
+{
+    struct command_error error = {0};
+    struct cluster_node node;
+    struct conf *conf = NULL;
+    uint64_t timeout_ms = 0, before = 0, height = 0;
+
+    enum apm_err err = parse_timeout(invocation, WAIT_MS, &timeout_ms, &error);
+    if (err == APM_OK)
+        err = node_conf_open(invocation, &node, &conf, &error);
+    conf_destroy(&conf);
+    if (err == APM_OK)
+        err = allow(invocation, &node, &before, &error);
+    if (err == APM_OK)
+        err = follow(&node, before, timeout_ms, &height, &error);
+    if (err != APM_OK)
+        return say_error(invocation, &error);
+    json_t *answer = json_pack("{s:s, s:I}", "node", node.name, "height", (json_int_t)height);
+    if (say_is_json(invocation))
+        output_json(answer);
+    else
+        (void)printf("%s has caught up, at height %llu\n", node.name, (unsigned long long)height);
+    json_decref(answer);
+    return 0;
+}
