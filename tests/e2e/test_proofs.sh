@@ -31,6 +31,10 @@ refused 64 'printable ASCII' apm2 proof get --lease a --nonce 'a b'
 refused 64 'is not a proof' apm2 proof get --seq 0 --output "$WORK/events"
 must apm2 key new --output "$WORK/stranger.pem"
 refused 77 'only actors' apm2 proof get --lease a --key "$WORK/stranger.pem"
+grep -q 'next: name a key' "$WORK/said" || fail "a stranger is told: $(<"$WORK/said")"
+refused 77 'only for an actor' env -u APM2_KEY "$APM2_BIN" --cluster "$DIR/genesis.json" \
+    proof get --lease a
+refused 64 'leave --output out' apm2 proof get --lease a --output >(cat)
 
 must timeout 60 /usr/bin/python3 - "$bundle" "$DIR/genesis.json" <<'PYTHON'
 import asyncio, sys
@@ -41,6 +45,7 @@ with apm2.connect() as session:
     report = apm2_proof.verify(session.prove_bundle(bundle, content=True), genesis)
     assert [event["payload"]["resource"] for event in report["content"]["events"]] == list("aba")
     assert apm2_proof.verify(session.prove_record(0), genesis)["record"]["seq"] == 0
+    assert session.ask("event_get", seq=0)["namespace"] == "kernel"
     try:
         session.ask("lease_proof", namespace="kernel", resource="a", nonce="1", stale=True)
         raise SystemExit("a validator signs a state that need not be current")

@@ -115,9 +115,12 @@ enum apm_err new_file_target(const char *path, char *ret_target)
         int size = snprintf(ret_target, PATH_MAX, "%s", path);
         return size < PATH_MAX ? APM_OK : APM_ERR_TOO_LARGE;
     }
-    if (realpath(path, ret_target) == NULL || stat(ret_target, &info) != 0)
+    /* A pipe behind /dev/stdout has no path, and realpath() would call it missing. */
+    if (stat(path, &info) != 0)
         return err_of_errno(errno);
-    return S_ISREG(info.st_mode) ? APM_OK : APM_ERR_BAD_INPUT;
+    if (!S_ISREG(info.st_mode))
+        return APM_ERR_BAD_INPUT;
+    return realpath(path, ret_target) != NULL ? APM_OK : err_of_errno(errno);
 }
 
 enum apm_err new_file_move(const char *from, const char *to)

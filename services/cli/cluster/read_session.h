@@ -7,6 +7,9 @@
 #include "services/cli/cluster/cluster.h"
 #include "services/libapm2/apm2_command.h"
 
+/* For a read that the validators refuse. The usual hint for DENIED is about files. */
+#define READ_SESSION_DENIED_HINT "name a key that may read the namespace, with --key or APM2_KEY"
+
 struct read_session {
     struct apm2_cluster *chain;
     struct apm2_session *session; /* NULL: it is not open */

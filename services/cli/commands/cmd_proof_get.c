@@ -53,9 +53,11 @@ static enum apm_err open_session(const struct invocation *invocation,
 
     if (cluster_open(invocation, &cluster, error) != APM_OK)
         return error->err;
-    if (path == NULL && cluster.actor_key[0] == 0)
-        return command_fail(error, APM_ERR_USAGE,
-                            "the validators sign only for an actor: name its key with --key PEM");
+    if (path == NULL && cluster.actor_key[0] == 0) {
+        (void)command_fail(error, APM_ERR_DENIED, "the validators sign only for an actor");
+        command_hint(error, READ_SESSION_DENIED_HINT);
+        return error->err;
+    }
     if (!session_key_read(path != NULL ? path : cluster.actor_key, &key, &why))
         return command_fail_detail(error, &why);
     enum apm_err err = read_session_open(invocation, &cluster, key, ret_session, error);
@@ -132,6 +134,8 @@ int cmd_proof_get(const struct invocation *invocation)
     enum apm_err err = apm2_session_proof(session.session, &options, &text, &why)
                            ? deliver(invocation, session.chain, text, &error)
                            : command_fail_detail(&error, &why);
+    if (err == APM_ERR_DENIED && text == NULL)
+        command_hint(&error, READ_SESSION_DENIED_HINT);
     free(text);
     read_session_close(&session);
     return err == APM_OK ? 0 : say_error(invocation, &error);

@@ -345,7 +345,11 @@ static enum apm_err find_record(struct lookup *lookup, struct span args,
 
     lookup->is_record = true;
     lookup->seq = query_u64(args, is_token ? "token" : "seq", UINT64_MAX);
-    if (lookup->seq > INT64_MAX || !query_text(args, "namespace", lookup->space))
+    if (!query_has(args, "namespace"))
+        memcpy(lookup->space, NAMESPACE_KERNEL, sizeof(NAMESPACE_KERNEL));
+    else if (!query_text(args, "namespace", lookup->space))
+        return APM_ERR_BAD_INPUT;
+    if (lookup->seq > INT64_MAX)
         return APM_ERR_BAD_INPUT;
     struct span space = span_of(lookup->space, strlen(lookup->space));
     enum apm_err err = resolve_token(lookup, is_token);

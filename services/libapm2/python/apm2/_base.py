@@ -26,7 +26,7 @@ _ARGUMENTS = {
     "leases": ("namespace", "resource", "cursor", "queue", *_TRUST),
     "capabilities": ("namespace", "id", "cursor", *_TRUST),
     "actors": ("key", "cursor", *_TRUST),
-    "event_get": ("bundle", "namespace", "seq", *_TRUST),
+    "event_get": ("bundle", "namespace", "seq", "token", *_TRUST),
     "namespaces": _TRUST,
     "parameters": _TRUST,
 }
