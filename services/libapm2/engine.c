@@ -112,6 +112,14 @@ static void turn_to(struct engine *engine, uint32_t node)
     panel_turn_to(engine->panel, engine->node);
 }
 
+/* Watches and lists ask each seat by itself, so no node owes them an answer. With a single seat,
+ * only another node can help them. */
+static bool has_lost_only_seat(const struct engine *engine)
+{
+    return !engine->is_only_node && engine->cluster->members.n > 1 &&
+           panel_shape(engine->panel).n_seats == 1 && panel_is_out_of_reach(engine->panel, 0);
+}
+
 static void choose_node(struct engine *engine)
 {
     const struct apm2_cluster *cluster = engine->cluster;
@@ -128,7 +136,7 @@ static void choose_node(struct engine *engine)
         must_turn = true;
     }
     failover->owes = engine->requests.n_owed > 0;
-    failover->is_failing |= panel_is_first_useless(engine->panel);
+    failover->is_failing |= panel_is_first_useless(engine->panel) || has_lost_only_seat(engine);
     if (engine->is_only_node) {
         /* A new connection mends nothing but silence. */
         must_turn |= failover->owes && clock_boot_ms() >= failover->heard_ms + RETRY_SILENCE_MS;

@@ -431,6 +431,10 @@ void requests_explain_unsent(const struct engine *engine, struct apm2_error_deta
     if (strcmp(engine->requests.send_error.error, apm_err_name(APM_ERR_NO_DESCRIPTORS)) == 0 ||
         !descriptors_are_free(DESCRIPTORS_TO_CONNECT))
         (void)apm2_fail(ret_detail, APM_ERR_NO_DESCRIPTORS, NO_DESCRIPTOR_TEXT);
+    else if (engine->is_only_node && panel_shape(engine->panel).n_seats == 1)
+        (void)apm2_fail(ret_detail, APM_ERR_UNREACHABLE,
+                        "the node does not answer: it is down, or has newer keys than are known "
+                        "here");
     else
         (void)apm2_fail(ret_detail, APM_ERR_UNREACHABLE,
                         "no node lets this client in: they are down, or all have newer keys than "

@@ -194,6 +194,9 @@ void stream_explain(const struct stream *stream, struct apm2_error_detail *ret_d
     } else if (n_answering >= stream->tally.needed) {
         (void)apm2_fail(ret_detail, APM_ERR_NOT_CURRENT,
                         "the validators that answer disagree, are behind, or hear no quorum");
+    } else if (stream->tally.needed == 1) {
+        (void)apm2_fail(ret_detail, APM_ERR_UNREACHABLE,
+                        "the node does not answer: is it running, and can this host reach it?");
     } else {
         (void)snprintf(text, sizeof(text),
                        "%u validators have to confirm a watch, and %u answer: are the others "
@@ -302,6 +305,13 @@ static void leave_former_validator(const struct stream *stream)
         stream->tally.needed > agreement_needed(engine->cluster->newest->members.n);
 }
 
+/* A connection that was once made still takes questions when its node is gone. */
+static void leave_only_seat_if_silent(const struct stream *stream, uint64_t now_ms)
+{
+    stream->owner->engine->failover.is_failing |=
+        stream->tally.n == 1 && now_ms >= stream->witnesses[0].asked_ms + STREAM_OVERDUE_MS;
+}
+
 static void hear_witness(struct stream *stream, uint32_t seat, uint64_t now_ms)
 {
     struct stream_witness *witness = &stream->witnesses[seat];
@@ -318,6 +328,7 @@ static void hear_witness(struct stream *stream, uint32_t seat, uint64_t now_ms)
             return;
         ask_all(stream, now_ms);
         leave_former_validator(stream);
+        leave_only_seat_if_silent(stream, now_ms);
         return;
     case WITNESS_NONSENSE:
         doubt(stream, seat, now_ms);

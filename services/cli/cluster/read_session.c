@@ -44,6 +44,7 @@ static enum apm_err open_as(const struct invocation *invocation, const struct cl
         return cluster_no_node(cluster, name != NULL ? name : "", ret_error);
     if (setup.trusts_node && !has_option(invocation, OPTION_key))
         setup.local_socket = self.local_socket = find_local_socket(&cluster->nodes[node]);
+    setup.is_only_node |= self.local_socket != NULL;
     if (apm2_cluster_open(cluster->genesis, &self.chain, &why) &&
         (setup.key != NULL || self.local_socket != NULL ||
          session_key_read(cluster->actor_key, &own_key, &why))) {

@@ -37,7 +37,7 @@ struct run {
     uint64_t n_printed;
     size_t unflushed_bytes;
     uint64_t look_ms, progress_ms;
-    bool shows_progress, is_silent, has_told_pruned;
+    bool shows_progress, is_silent, has_told_pruned, has_told_beyond;
 };
 
 /* ---- lines ---- */
@@ -106,6 +106,14 @@ static void note_findings(struct run *run, const struct apm2_watch_progress *now
         note(run, text);
         run->has_told_pruned = true;
     }
+    if (now->first > now->n_records && has_option(run->invocation, OPTION_from) &&
+        !run->has_told_beyond) {
+        (void)snprintf(text, sizeof(text),
+                       "--from names record %llu, and the namespace has only %llu so far",
+                       (unsigned long long)now->first, (unsigned long long)now->n_records);
+        note(run, text);
+        run->has_told_beyond = true;
+    }
 }
 
 static void show_progress(struct run *run, uint64_t now_ms)
@@ -141,6 +149,18 @@ static void look(struct run *run, struct apm2_watch *watch)
 
 /* ---- one watch ---- */
 
+/* Suggests only what has not been tried, and what works without a quorum. */
+static const char *outage_hint(const struct run *run, enum apm_err err)
+{
+    if (err == APM_ERR_UNREACHABLE && has_option(run->invocation, OPTION_node))
+        return "name another node, or leave --node out";
+    if (has_option(run->invocation, OPTION_stale))
+        return "apm2 consensus status";
+    return run->command->is_of_records
+               ? "wait longer with --timeout, or see what one node has with --stale"
+               : "wait longer with --timeout, or see what one node knows: apm2 lease list --stale";
+}
+
 static enum apm_err explain(struct run *run, const struct apm2_error_detail *why)
 {
     enum apm_err err = command_fail_detail(&run->error, why);
@@ -153,8 +173,9 @@ static enum apm_err explain(struct run *run, const struct apm2_error_detail *why
     else if (run->progress.has_begun && run->held == NULL)
         command_hint(&run->error, "to go on, repeat the command with --from %s", run->cursor);
     else if (err == APM_ERR_UNREACHABLE || err == APM_ERR_NOT_CURRENT)
-        command_hint(&run->error, "apm2 consensus status; to take one node's word, add --node%s",
-                     run->command->is_of_records ? " and --stale" : "");
+        command_hint(&run->error, "%s", outage_hint(run, err));
+    else if (err == APM_ERR_DENIED)
+        command_hint(&run->error, READ_SESSION_DENIED_HINT);
     return err;
 }
 
