@@ -93,8 +93,8 @@ static void rows_add(struct rows *rows, const json_t *objects)
     const struct object_list *list = rows->list;
     const bool is_sorted = list->sort_key != NULL && (list->sorts_json || !rows->is_json);
 
-    if (rows->n + json_array_size(objects) > rows->capacity) {
-        rows->capacity = 2 * (rows->n + json_array_size(objects));
+    if (rows->all == NULL || rows->n + json_array_size(objects) > rows->capacity) {
+        rows->capacity = 2 * (rows->n + json_array_size(objects)) + 1;
         rows->all = mem_resize(rows->all, rows->capacity * sizeof(*rows->all));
     }
     for (size_t i = 0; i < json_array_size(objects); i++) {

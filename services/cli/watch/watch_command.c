@@ -312,7 +312,7 @@ static enum apm_err open_session(const struct invocation *invocation, const stru
         (void)command_fail(error, APM_ERR_DENIED, "validators tell this only to an actor");
         command_hint(error, "name an actor's key with --key or APM2_KEY; on a node's host, "
                             "--trust-node takes that node's word without a key");
-        return error->err;
+        return APM_ERR_DENIED;
     }
     return wants_one ? read_session_open_trusting(invocation, cluster, ret_session, error)
                      : read_session_open(invocation, cluster, NULL, ret_session, error);
