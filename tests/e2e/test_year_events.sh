@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # A year of renewals, one a second, sent in hundreds: restart, memory and disk at 30 million events
 # (YEAR_EVENTS) are within 1.3 times those at 3 million.
+# shellcheck disable=SC2317 # year.sh calls renew
 . "$(dirname "$0")/lib.sh"
 . "$E2E_HERE/year.sh"
 

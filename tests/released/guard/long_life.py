@@ -49,7 +49,7 @@ def upgrade(cluster, node):
             f"ledger_min_blocks: 5\nledger_archive: {archive}\n"
         )
     cluster.start(node, TODAY)
-    wait_until(lambda: expect(cluster.status(node).get("active_validators") == 4, f"{node} is away"))
+    wait_until(lambda: expect(cluster.status(node).get("active_validators") == 4, f"no {node}"))
 
 
 def prune_above(cluster, node, height):
