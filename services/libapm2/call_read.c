@@ -57,7 +57,7 @@ static void end_read(struct apm2_call *call, char *json, const struct apm2_error
 {
     struct call_read *read = &call->read;
 
-    if (json == NULL && now_ms < read->wait_until_ms &&
+    if (json == NULL && why != NULL && now_ms < read->wait_until_ms &&
         strcmp(why->error, apm_err_name(APM_ERR_NOT_FOUND)) == 0) {
         call_read_stop(call);
         request_free(&call->request);

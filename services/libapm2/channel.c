@@ -132,16 +132,21 @@ void channel_join(struct subscription *subscription)
 }
 
 /* Its keys stay in the filter until the next change, unless it wanted everything. */
+static void take_out(struct channel *channel, struct subscription *subscription)
+{
+    subscription->channel = NULL;
+    list_remove(&subscription->link);
+    channel->n_keys -= subscription_n_keys(subscription);
+    channel->needs_aim |= subscription_n_keys(subscription) == 0;
+}
+
 void channel_leave(struct subscription *subscription)
 {
     struct channel *channel = subscription->channel;
     if (channel == NULL)
         return;
 
-    subscription->channel = NULL;
-    list_remove(&subscription->link);
-    channel->n_keys -= subscription_n_keys(subscription);
-    channel->needs_aim |= subscription_n_keys(subscription) == 0;
+    take_out(channel, subscription);
     free_if_unused(channel);
 }
 
@@ -300,7 +305,7 @@ static void merge_if_possible(struct channel *channel)
             !is_at_tip(channel))
             continue;
         for (struct subscription *at; (at = first_of(channel)) != NULL;) {
-            channel_leave(at);
+            take_out(channel, at);
             enter(other, at);
         }
     }

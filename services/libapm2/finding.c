@@ -247,7 +247,8 @@ static struct finding of_pages(enum row_table table, const struct agreeing *agre
     const struct span facts = finding.page.facts;
     size_t details_max = finding.page.n_rows * ROW_DETAILS_BYTES_MAX;
     finding.page_bytes = mem_resize(NULL, facts.size + details_max + 1);
-    memcpy(finding.page_bytes, facts.data, facts.size);
+    if (facts.size > 0)
+        memcpy(finding.page_bytes, facts.data, facts.size);
     struct writer writer = writer_of(finding.page_bytes + facts.size, details_max);
     vouched_details(table, details, agreeing->n, agreeing->n_needed, &writer);
     finding.page.facts = span_of(finding.page_bytes, facts.size);

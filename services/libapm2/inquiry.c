@@ -44,7 +44,9 @@ struct inquiry {
 
 static uint64_t all_seats(const struct inquiry *inquiry)
 {
-    return UINT64_MAX >> (VALIDATORS_MAX - inquiry->witnesses.shape.n_seats);
+    uint32_t n = inquiry->witnesses.shape.n_seats;
+
+    return n >= VALIDATORS_MAX ? UINT64_MAX : (UINT64_C(1) << n) - 1;
 }
 
 static void finish(struct inquiry *inquiry, enum apm2_read_end end)

@@ -46,14 +46,14 @@ age_saving() { # CYCLE
     }'
 }
 
-# The slowest of five restarts within one cycle.
+# The fastest and the slowest of five restarts within one cycle.
 age_restarts() { # CYCLE
     age_renew "$1" 100 128 >/dev/null
     for _ in 1 2 3 4 5; do
         age_renew $(($1 / 5)) 100 128 >/dev/null
         age_restart n4
     done | sort -n | awk 'NR == 1 { least = $1 }
-        END { printf "restart to voting\t%.1f s at worst, %.1f s at best\n", $1 / 1e3, least / 1e3 }'
+        END { printf "restart to voting\t%.1f to %.1f s\n", least / 1e3, $1 / 1e3 }'
 }
 
 age_join() {

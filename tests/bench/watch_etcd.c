@@ -28,7 +28,7 @@ static void on_watch_end(void *context, const struct grpc_stream *stream)
 {
     (void)context;
     (void)stream;
-    MUST(!"etcd has ended a watch");
+    MUST(false); /* etcd has ended a watch */
 }
 
 /* WatchRequest {1: WatchCreateRequest}. Each answer is one frame: "created", and then changes. */

@@ -1,7 +1,7 @@
 # shellcheck shell=bash
 # Ages a development cluster and measures its nodes, for the tests of a long life and for
-# scripts/bench --age. The caller defines `apm2`, and sets AGE_CLUSTER to the cluster's directory and
-# AGE_PROGRAM to the program of ageing.c.
+# scripts/bench --age. The caller defines `apm2`, and sets AGE_CLUSTER to the cluster's directory
+# and AGE_PROGRAM to the program of ageing.c.
 
 # One actor writes in minutes what would take a year.
 export APM2_LEDGER_PER_ACTOR=1000GiB

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# Blocks of one renewal each: restart, memory and disk at 150,000 blocks (YEAR_BLOCKS) are within 1.3
-# times those at 50,000.
+# Blocks of one renewal each: restart, memory and disk at 150,000 blocks (YEAR_BLOCKS) are within
+# 1.3 times those at 50,000.
 # shellcheck disable=SC2317 # year.sh calls renew
 . "$(dirname "$0")/lib.sh"
 . "$E2E_HERE/year.sh"

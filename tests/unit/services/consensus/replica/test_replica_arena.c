@@ -9,7 +9,7 @@
 #include "tests/support/unit.h"
 
 /* Lets the process add so much to what /proc/self/status shows under `name`. */
-static void restrict_to(int resource, const char *name, rlim_t more_mib)
+static void restrict_to(__rlimit_resource_t resource, const char *name, rlim_t more_mib)
 {
     FILE *status = fopen("/proc/self/status", "re");
     char line[256];
