@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "common/platform/os/clock.h"
+#include "common/pure/fetch/planner.h"
 #include "services/anti-entropy/anti_entropy.h"
 
 enum { GREEDY = 1, HONEST = 2 };
@@ -140,8 +141,8 @@ END_TEST
 START_TEST(beyond_the_budget_answers_come_later_but_not_late)
 {
     for (uint32_t round = 0; round < 20; round++) {
-        uint64_t late_ms = time_ms + RANGE_REQUEST_LATE_MIN_MS;
-        ask(HONEST, RANGE_REQUESTS_PER_PEER + 1);
+        uint64_t late_ms = time_ms + planner_parallel_limits.patience_min_ms;
+        ask(HONEST, planner_parallel_limits.per_peer + 1);
         while (n_answered[HONEST] < n_asked[HONEST] && time_ms < late_ms)
             pass_ms(1, sizeof(proposal));
         ck_assert_uint_eq(n_answered[HONEST], n_asked[HONEST]);
@@ -155,7 +156,7 @@ START_TEST(within_the_budget_nobody_waits)
     /* 12,800 blocks a second, of 3 KiB each. */
     for (uint32_t i = 0; i < 1000; i++, time_ms += 10) {
         ask(HONEST, 1);
-        end_read(CATCH_UP_BLOCKS, 3u * KIB);
+        end_read(RANGE_ASKED, 3u * KIB);
     }
     ck_assert_uint_eq(n_answered[HONEST], 1000);
 }
