@@ -27,6 +27,7 @@ refused 1 'no record with this number' apm2 proof get --seq $((last + 1))
 refused 1 'no such bundle' apm2 proof get "$(printf '%064d' 1)"
 refused 1 'no namespace' apm2 proof get --lease a --namespace none
 refused 64 'name one thing' apm2 proof get --lease a --seq 1
+refused 64 'with --lease RESOURCE' apm2 proof get db/primary
 refused 64 'printable ASCII' apm2 proof get --lease a --nonce 'a b'
 refused 64 'is not a proof' apm2 proof get --seq 0 --output "$WORK/events"
 must apm2 key new --output "$WORK/stranger.pem"

@@ -5,6 +5,7 @@
 #include "common/platform/os/file.h"
 #include "common/platform/os/new_file.h"
 #include "common/platform/proof/proof.h"
+#include "common/pure/base/text.h"
 #include "services/cli/cluster/read_session.h"
 #include "services/cli/cluster/session_key.h"
 #include "services/cli/line/parse_value.h"
@@ -18,6 +19,7 @@ static enum apm_err read_options(const struct invocation *invocation,
                                  struct apm2_proof_options *options, struct command_error *error)
 {
     bool is_lease = has_option(invocation, OPTION_lease);
+    struct hash id;
 
     *options = (struct apm2_proof_options){
         .size = sizeof(*options),
@@ -30,6 +32,10 @@ static enum apm_err read_options(const struct invocation *invocation,
     if (invocation->n_args + is_lease + has_option(invocation, OPTION_seq) != 1)
         return command_fail(error, APM_ERR_USAGE,
                             "name one thing to prove: a BUNDLE, --seq N or --lease RESOURCE");
+    if (options->bundle != NULL && !text_hex_read(options->bundle, sizeof(id.b), id.b))
+        return command_fail(error, APM_ERR_USAGE,
+                            "a BUNDLE is 64 hex digits; name a record with --seq N, and a lease "
+                            "with --lease RESOURCE");
     if (!is_lease && options->nonce != NULL)
         return command_fail(error, APM_ERR_USAGE,
                             "--nonce goes with --lease: a record stays final, so its proof needs "
