@@ -277,6 +277,17 @@ static enum apm_err read_sources(struct reading *reading, const struct conf_sour
 }
 
 /* Checks that concern more than one value. */
+/* Pruning cannot be undone, and minutes below the least age would have no effect of their own. */
+static bool may_mean_months(const struct conf *conf)
+{
+    const char *text = conf->values[SETTING_ledger_retention].text;
+    const char *unit = text + strspn(text, "0123456789. ");
+
+    return unit[0] == 'm' && unit[1 + strspn(unit + 1, " ")] == 0 &&
+           conf_retention(conf, SETTING_ledger_retention).ms <
+               conf_ms(conf, SETTING_ledger_min_age);
+}
+
 static enum apm_err check_together(const struct conf *conf, struct buf *message)
 {
     const char *node = conf_str(conf, SETTING_node);
@@ -296,6 +307,10 @@ static enum apm_err check_together(const struct conf *conf, struct buf *message)
     } else if (conf_u64(conf, SETTING_port) == conf_u64(conf, SETTING_client_port)) {
         at = SETTING_client_port;
         rule = "must differ from port";
+    } else if (may_mean_months(conf)) {
+        at = SETTING_ledger_retention;
+        rule = "is less than ledger_min_age, because m means minutes, not months: write days, as "
+               "in 180d, or minutes as in 6min";
     }
     if (at == SETTING_END) {
         return APM_OK;

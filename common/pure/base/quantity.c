@@ -32,6 +32,7 @@ enum flaw {
     FLAW_COMMA,
     FLAW_NO_UNIT,
     FLAW_MONTH,
+    FLAW_CALENDAR,
     FLAW_DECIMAL_SIZE,
     FLAW_ORDER,
     FLAW_TOO_FINE,
@@ -100,6 +101,16 @@ static bool is_decimal_size(struct span typed)
     return false;
 }
 
+static bool is_calendar_unit(struct span typed)
+{
+    static const char *const names[] = {"mo", "mon", "month", "months", "y", "yr", "year", "years"};
+
+    for (size_t i = 0; i < N_ELEMENTS(names); i++)
+        if (is_named(typed, names[i]))
+            return true;
+    return false;
+}
+
 static enum flaw find_unit(struct span typed, const struct unit *units, uint64_t *ret_factor)
 {
     if (units == duration_units && span_eq(typed, span_of("M", 1)))
@@ -112,6 +123,8 @@ static enum flaw find_unit(struct span typed, const struct unit *units, uint64_t
     }
     if (typed.size == 0)
         return FLAW_NO_UNIT;
+    if (units == duration_units && is_calendar_unit(typed))
+        return FLAW_CALENDAR;
     return units == size_units && is_decimal_size(typed) ? FLAW_DECIMAL_SIZE : FLAW_FORM;
 }
 
@@ -185,6 +198,7 @@ const char *quantity_flaw(const char *text, const struct unit *units)
         [FLAW_COMMA] = "a comma could separate thousands or decimals",
         [FLAW_NO_UNIT] = "a number has no unit",
         [FLAW_MONTH] = "M could mean minutes or months",
+        [FLAW_CALENDAR] = "months and years vary in length, so write it in days",
         [FLAW_DECIMAL_SIZE] = "its unit could mean a power of 1000 or of 1024",
         [FLAW_ORDER] = "larger units must come first, and each only once",
         [FLAW_TOO_FINE] = "it is not a whole number of milliseconds",

@@ -71,7 +71,9 @@ static const struct {
 } retentions[] = {
     {"", {0, 0}},
     {"ledger_retention: All\n", {0, 0}},
-    {"ledger_retention: 30m\n", {1800000, 0}},
+    {"ledger_retention: 30m\nledger_min_age: 30m\n", {1800000, 0}},
+    {"ledger_retention: 30min\n", {1800000, 0}},
+    {"ledger_retention: 90m\n", {5400000, 0}},
     {"ledger_retention: 2 weeks\n", {1209600000, 0}},
     {"ledger_retention: 30 MiB\n", {0, 30u * MIB}},
 };
@@ -170,6 +172,9 @@ static const struct bad_row {
     {"round_timeout: 1 parsec\n", {"apm2.yaml:1", "is not a duration", "like 200ms"}},
     {"ledger_retention: 30\n", {"ledger_retention", "has no unit", "like 30d"}},
     {"ledger_retention: 50GB\n", {"ledger_retention", "is not all", "like 50GiB"}},
+    {"ledger_retention: 6m\n", {"apm2.yaml:1", "minutes, not months", "180d"}},
+    {"ledger_retention: '18 m '\n", {"apm2.yaml:1", "minutes, not months", "180d"}},
+    {"ledger_retention: 1y\n", {"ledger_retention", "months and years", "in days"}},
     {"ledger_retention: 0d\n", {"ledger_retention", "above 0", ""}},
     {"ledger_archive: archive\n", {"ledger_archive", "not an absolute path", ""}},
     {"round_timeout: 1m30\n", {"apm2.yaml:1", "has no unit", "1h30m"}},
