@@ -40,6 +40,8 @@ apm2 --timeout 3s dev restart n4 >"$WORK/restart" 2>&1
 wait_until 90 "n4 asks for its operator" has_reason 'its peers have pruned block'
 must apm2 --node n4 sync status --json
 [[ $(jq -r .state_fetch.step "$WORK/said") == consent ]] || fail "sync status: $(<"$WORK/said")"
+apm2 --node n4 doctor >"$WORK/said" 2>&1
+said 'next: .*sync from-state'
 must apm2 --node n4 ledger export "$WORK/n4.backup"
 ! apm2 --node n4 sync from-state >"$WORK/unconfirmed" 2>&1 </dev/null ||
     fail "its blocks go without a confirmation"
@@ -47,7 +49,10 @@ must apm2 --node n4 ledger export "$WORK/n4.backup"
 ! has_reason 'no quorum' || fail "n4 judges the cluster by the validators of its old epoch"
 
 must apm2 --node n4 service stop anti-entropy
+height=$(field n1 height)
 must apm2 --node n4 sync from-state --yes
+reached=$(sed -n 's/.*has caught up, at height //p' "$WORK/said")
+((reached >= height)) || fail "caught up below $height: $(<"$WORK/said")"
 must apm2 --node n4 service start anti-entropy
 assert_whole n4
 

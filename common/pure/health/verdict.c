@@ -341,7 +341,8 @@ static void judge_proposals(const struct facts *facts, struct verdict *verdict)
                       : facts->n_rejected == 0 ? "not decided in time"
                                                : "rejected or not decided in time";
 
-    if (all < RATIO_LEAST || n_failed * 20 <= all)
+    /* A node that needs a state drops every proposal, however good. */
+    if (all < RATIO_LEAST || n_failed * 20 <= all || facts->state.step != STATE_STEP_NONE)
         return;
     bool is_critical = n_failed * 10 > all;
     reason_remedy(reason_add(verdict, is_critical ? LEVEL_CRITICAL : LEVEL_DEGRADED,

@@ -128,6 +128,8 @@ static void say_duty(const struct facts *facts, const struct validator_facts *it
         reason_remedy_on(reason, facts, REMEDY_RESTART, it->id);
         break;
     case DUTY_CATCHES_UP:
+        if (is_self && facts->state.step != STATE_STEP_NONE)
+            break; /* judge_catch_up has said what it does instead */
         reason =
             reason_add(verdict, LEVEL_DEGRADED, "%s lacks blocks and is fetching them", it->id);
         reason_type(reason, remedy_ask(facts->host, "sync status", it->id).text);

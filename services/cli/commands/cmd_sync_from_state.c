@@ -25,8 +25,10 @@ static enum apm_err ask_node(const struct cluster_node *node, const char *verb, 
     return err;
 }
 
+/* The goal is the peers' present height: after its restart, the node does not know of the blocks
+ * above the state at once. */
 static enum apm_err allow(const struct invocation *invocation, const struct cluster_node *node,
-                          uint64_t *ret_height, struct command_error *error)
+                          uint64_t *ret_goal, struct command_error *error)
 {
     json_t *body = NULL;
     char what[256];
@@ -34,7 +36,8 @@ static enum apm_err allow(const struct invocation *invocation, const struct clus
 
     if (err != APM_OK)
         return err;
-    *ret_height = json_u64(body, "height");
+    const uint64_t height = json_u64(body, "height"), tip = json_u64(body, "tip_height");
+    *ret_goal = tip > height ? tip : height + 1;
     (void)snprintf(what, sizeof(what),
                    "this removes the %llu blocks that %s has stored, and it will lack all blocks "
                    "below the state",
@@ -49,7 +52,7 @@ static enum apm_err allow(const struct invocation *invocation, const struct clus
 }
 
 /* The node restarts on the way, and does not answer then. NULL: it has not caught up yet. */
-static json_t *look(const struct cluster_node *node, uint64_t height_before)
+static json_t *look(const struct cluster_node *node, uint64_t goal)
 {
     struct command_error ignored = {0};
     json_t *status = NULL;
@@ -59,21 +62,21 @@ static json_t *look(const struct cluster_node *node, uint64_t height_before)
     const struct state_progress progress = state_progress_of(status);
     if (progress.text[0] != 0)
         say_progress("%s %s", node->name, progress.text);
-    else if (json_u64(status, "height") > height_before && !json_flag(status, "loading") &&
+    else if (json_u64(status, "height") >= goal && !json_flag(status, "loading") &&
              !json_flag(status, "catching_up"))
         return status;
     json_decref(status);
     return NULL;
 }
 
-static enum apm_err follow(const struct cluster_node *node, uint64_t height_before,
-                           uint64_t timeout_ms, uint64_t *ret_height, struct command_error *error)
+static enum apm_err follow(const struct cluster_node *node, uint64_t goal, uint64_t timeout_ms,
+                           uint64_t *ret_height, struct command_error *error)
 {
     const struct timespec pause = {0, LOOK_NS};
     uint64_t end_ms = clock_mono_ms() + timeout_ms;
     json_t *status = NULL;
 
-    while ((status = look(node, height_before)) == NULL && clock_mono_ms() < end_ms)
+    while ((status = look(node, goal)) == NULL && clock_mono_ms() < end_ms)
         (void)nanosleep(&pause, NULL);
     say_progress_end();
     if (status == NULL) {
@@ -91,16 +94,16 @@ int cmd_sync_from_state(const struct invocation *invocation)
     struct command_error error = {0};
     struct cluster_node node;
     struct conf *conf = NULL;
-    uint64_t timeout_ms = 0, before = 0, height = 0;
+    uint64_t timeout_ms = 0, goal = 0, height = 0;
 
     enum apm_err err = parse_timeout(invocation, WAIT_MS, &timeout_ms, &error);
     if (err == APM_OK)
         err = node_conf_open(invocation, &node, &conf, &error);
     conf_destroy(&conf);
     if (err == APM_OK)
-        err = allow(invocation, &node, &before, &error);
+        err = allow(invocation, &node, &goal, &error);
     if (err == APM_OK)
-        err = follow(&node, before, timeout_ms, &height, &error);
+        err = follow(&node, goal, timeout_ms, &height, &error);
     if (err != APM_OK)
         return say_error(invocation, &error);
     json_t *answer = json_pack("{s:s, s:I}", "node", node.name, "height", (json_int_t)height);

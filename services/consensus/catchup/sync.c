@@ -484,8 +484,9 @@ enum apm_err query_from_state(struct syncer *sync, struct span args, struct buf 
         sync_begin(sync, VALIDATOR_NONE);
         sync->is_state_allowed = true;
     }
-    return admin_body(json_pack("{s:I, s:I}", "height", (json_int_t)height, "blocks",
-                                (json_int_t)count_stored_blocks(sync)),
+    return admin_body(json_pack("{s:I, s:I, s:I}", "height", (json_int_t)height, "blocks",
+                                (json_int_t)count_stored_blocks(sync), "tip_height",
+                                (json_int_t)peers_tip_height(sync->peers)),
                       ret_body);
 }
 

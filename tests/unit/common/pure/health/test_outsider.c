@@ -182,9 +182,27 @@ START_TEST(a_node_that_needs_a_state_does_not_blame_the_cluster)
 }
 END_TEST
 
+/* It can judge no proposal, and fetches no block. */
+START_TEST(a_node_that_needs_a_state_names_no_false_cause)
+{
+    well();
+    facts.state = states[_i].state;
+    facts.validators[facts.self].duty = DUTY_CATCHES_UP;
+    facts.validators[facts.self].work_age_ms = AGE_NEVER;
+    facts.n_late = 28;
+    verdict_reach(&facts, &verdict);
+    ck_assert_ptr_nonnull(strstr(verdict.reasons[0].text, states[_i].text));
+    for (uint32_t i = 0; i < verdict.n; i++) {
+        ck_assert_ptr_null(strstr(verdict.reasons[i].text, "lacks blocks"));
+        ck_assert_ptr_null(strstr(verdict.reasons[i].text, "proposals"));
+    }
+}
+END_TEST
+
 UNIT_MAIN("outsider", well, NULL, {
     tcase_add_loop_test(tc, each_says_what_it_is, 0, N_ELEMENTS(rows));
     tcase_add_test(tc, a_node_that_moved_is_told_to_say_so);
+    tcase_add_loop_test(tc, a_node_that_needs_a_state_names_no_false_cause, 0, N_ELEMENTS(states));
     tcase_add_loop_test(tc, a_node_that_needs_a_state_does_not_blame_the_cluster, 0,
                         N_ELEMENTS(states));
 })
