@@ -25,6 +25,8 @@ refused 'ledger_retention is all' apm2 --node n1 ledger prune
 configure n1 ledger_retention=1ms "ledger_archive=$archive"
 prune n1
 said 'nothing to prune: the newest 10000 blocks always stay'
+apm2 --node n1 consensus status >"$WORK/said"
+said '^history  *nothing is pruned yet; retention 1ms'
 configure n1 ledger_min_blocks=0
 prune n1
 said 'nothing to prune: the blocks are too young'
@@ -57,6 +59,7 @@ must apm2 --node n1 ledger verify-chain
 said "the blocks up to $floor, which are pruned"
 must apm2 --node n1 ledger verify-chain --archive "$archive"
 said "blocks 1 to $floor, .* from genesis"
+refused 'it is a folder.*--archive' apm2 --node n1 ledger verify-chain "$archive"
 must apm2 --node n1 ledger diff --peer n2
 must apm2 --node n2 ledger diff --peer n1
 

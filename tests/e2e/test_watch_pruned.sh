@@ -33,6 +33,7 @@ expect_error 1 PRUNED apm2 lease watch db/primary --from "$cursor"
 [[ $(first_of ledger tail --lines 1000) == "$first" ]] || fail "--lines does not stop at the floor"
 must apm2 lease history db/primary
 said "records below $first are pruned"
+said "no record is about this resource among those that are left"
 
 watcher present lease watch db/primary
 expect_changes present held:a

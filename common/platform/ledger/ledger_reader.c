@@ -153,7 +153,11 @@ static enum apm_err begin(const char *path, bool is_archive, struct ledger_reade
     errno = 0;
     /* Nobody writes into a pipe that lies there. */
     if (stat(path, &info) == 0 && !S_ISREG(info.st_mode))
-        return ledger_fail(ret_error, APM_ERR_CORRUPT, "it is no file");
+        return ledger_fail(ret_error, APM_ERR_CORRUPT, "%s",
+                           S_ISDIR(info.st_mode) && !is_archive
+                               ? "it is a folder, not a backup: `apm2 ledger verify-chain "
+                                 "--archive DIR` checks an archive"
+                               : "it is no file");
     reader->file = fopen(path, "re");
     if (reader->file == NULL) {
         enum apm_err err = err_of_errno(errno);

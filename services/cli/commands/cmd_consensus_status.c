@@ -1,5 +1,6 @@
 #include <stdio.h>
 #include <stdlib.h>
+#include <strings.h>
 
 #include "common/platform/os/clock.h"
 #include "common/platform/os/mem.h"
@@ -108,11 +109,13 @@ static void print_verified(const json_t *verified)
 static void print_history(const json_t *history)
 {
     const unsigned long long floor = json_u64(history, "floor");
+    const char *retention = json_text(history, "retention");
 
     if (floor > 0)
         print_field("history", "pruned up to block %llu%s; retention %s", floor,
-                    json_flag(history, "is_archived") ? ", all archived" : "",
-                    json_text(history, "retention"));
+                    json_flag(history, "is_archived") ? ", all archived" : "", retention);
+    else if (retention[0] != 0 && strcasecmp(retention, "all") != 0)
+        print_field("history", "nothing is pruned yet; retention %s", retention);
 }
 
 static void print_growth(const json_t *disk)

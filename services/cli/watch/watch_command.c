@@ -92,6 +92,15 @@ static void note(struct run *run, const char *text)
     (void)fprintf(stderr, "apm2: %s\n", text);
 }
 
+static void note_absence(struct run *run)
+{
+    char text[160];
+
+    (void)snprintf(text, sizeof(text), "%s%s", run->command->absence,
+                   run->progress.has_skipped ? " among those that are left" : "");
+    note(run, text);
+}
+
 static void note_findings(struct run *run, const struct apm2_watch_progress *now)
 {
     char text[320];
@@ -344,7 +353,7 @@ int watch_command_run(const struct invocation *invocation, const struct watch_co
     options.types = types;
     run.session = reading.session;
     if (run_all(&run, &options) == APM_OK && run.n_printed == 0 && command->absence != NULL)
-        note(&run, command->absence);
+        note_absence(&run);
     read_session_close(&reading);
     free(types);
     return say_error(invocation, &run.error);
