@@ -340,7 +340,7 @@ int watch_command_run(const struct invocation *invocation, const struct watch_co
         .ends_at_newest = command->is_of_records && !has_option(invocation, OPTION_follow),
         .is_stale = has_option(invocation, OPTION_stale),
     };
-    struct read_session reading;
+    struct read_session reading = {.session = NULL};
     struct cluster cluster;
 
     if (parse_timeout(invocation, TIMEOUT_DEFAULT_MS, &options.timeout_ms, &run.error) != APM_OK ||
