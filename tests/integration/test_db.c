@@ -198,9 +198,12 @@ START_TEST(readers_see_views_alone)
     ck_assert_str_eq(may, "t");
     pg_exec(&pg, DATABASE, "SELECT has_table_privilege('apm2_read', 'safety', 'SELECT')", may);
     ck_assert_str_eq(may, "f");
-    pg_exec(&pg, DATABASE, "SELECT has_table_privilege('apm2_consensus', 'committed', 'DELETE')",
+    /* Consensus prunes committed rows, and nobody else deletes any. */
+    pg_exec(&pg, DATABASE,
+            "SELECT string_agg(rolname, ' ') FROM pg_roles WHERE rolname LIKE 'apm2\\_%'"
+            " AND has_table_privilege(oid, 'committed', 'DELETE, TRUNCATE')",
             may);
-    ck_assert_str_eq(may, "f");
+    ck_assert_str_eq(may, "apm2_consensus");
 }
 END_TEST
 
