@@ -2,6 +2,7 @@
 
 #include <stdlib.h>
 
+#include "common/platform/db/migrate.h"
 #include "common/platform/db/db_schema.h"
 #include "common/platform/ledger/ledger_console.h"
 #include "common/platform/ledger/ledger_read.h"
@@ -28,20 +29,22 @@ static const struct db_statement any_set_aside = {.sql = "SELECT 1 FROM own_comm
  * views are read first: their text then names whatever table comes first.
  * The trial has a fence of its own, at epoch 0. */
 static const char try_sql[] =
-    "DO $$ DECLARE name text; names text[] := '{block_v1,segment_v1,bundle_v1,epoch_v1,floor_v1,"
-    "state_base_v1,state_piece_v1}';"
+    "DO $$ DECLARE name text; names text[] := '{block_v1,segment_v1,bundle_v1,epoch_v1}';"
     " texts text[]; BEGIN"
     " SELECT array_agg(pg_get_viewdef(v::regclass) ORDER BY i) INTO texts"
     " FROM unnest(names) WITH ORDINALITY AS u (v, i);"
     " PERFORM set_config('search_path', 'pg_temp,' || current_setting('search_path'), true);"
-    " FOREACH name IN ARRAY '{block,committed,segment,bundle_index,epoch_proof,ledger_anchor,"
-    "ledger_floor,state_base,state_piece}'::text[] LOOP"
+    " FOREACH name IN ARRAY '{block,committed,segment,bundle_index,epoch_proof}'::text[] LOOP"
     " EXECUTE format('CREATE TEMP TABLE %I (LIKE %I INCLUDING ALL)', name, name);"
     " END LOOP;"
     " FOR i IN 1 .. array_length(names, 1) LOOP"
     " EXECUTE format('CREATE TEMP VIEW %I AS %s', names[i], texts[i]);"
     " END LOOP; END $$;"
     " CREATE TEMP TABLE fence AS SELECT '" LEDGER_FENCE "'::text AS service, 0::bigint AS epoch";
+/* The database may be of a release that lacks the tables of states and of the floor. So the trial
+ * makes its own by these migrations, which create whatever they name or find it among its tables.
+ */
+static const uint64_t tried_migrations[] = {11, 12};
 
 struct ledger_restore {
     struct db_console *console;
@@ -140,7 +143,15 @@ enum apm_err ledger_restore_try(const struct db_console_setup *setup,
                                 struct ledger_restore **ret_restore, struct ledger_error *ret_error)
 {
     enum apm_err err = begin(setup, "BEGIN", ret_restore, ret_error);
-    return err == APM_OK ? run(*ret_restore, try_sql, ret_error) : err;
+
+    if (err == APM_OK)
+        err = run(*ret_restore, try_sql, ret_error);
+    for (size_t i = 0; i < N_ELEMENTS(tried_migrations) && err == APM_OK; i++) {
+        const struct migration *migration = &migrations[tried_migrations[i] - 1];
+        MUST(migration->version == tried_migrations[i]);
+        err = run(*ret_restore, migration->text, ret_error);
+    }
+    return err;
 }
 
 void ledger_restore_close(struct ledger_restore **restore)
