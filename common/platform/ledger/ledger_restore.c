@@ -2,8 +2,8 @@
 
 #include <stdlib.h>
 
-#include "common/platform/db/migrate.h"
 #include "common/platform/db/db_schema.h"
+#include "common/platform/db/migrate.h"
 #include "common/platform/ledger/ledger_console.h"
 #include "common/platform/ledger/ledger_read.h"
 #include "common/platform/ledger/ledger_state.h"
