@@ -218,7 +218,13 @@ def check_release(report, fixture):
                 replace_node(cluster, node, TODAY)
                 expect_states(cluster, [first, node], True)
         use_old_programs(report, f"{name} against new nodes", old, cluster)
+        with report.check(f"{name}: the release finds a grant that only today's journals have"):
+            go_back_after_a_crash(cluster, release)
         with report.step(f"{name}: the cluster moves to rules 3"):
+            cluster.stop_all()
+            for node in cluster.nodes:
+                cluster.start(node, TODAY)
+            cluster.wait_for_agreement(cluster.nodes)
             move_to_rules_3(cluster)
         use_old_programs(report, f"{name} under rules 3", old, cluster)
         with report.check(f"{name} under rules 3: the old command meets a queue"):
@@ -227,8 +233,6 @@ def check_release(report, fixture):
             height = cluster.wait_for_agreement(cluster.nodes)
             for node in cluster.nodes:
                 cluster.verify_chain(node, height)
-        with report.check(f"{name}: the release finds a grant that only today's journals have"):
-            go_back_after_a_crash(cluster, release)
 
 
 def check_old_client_after_recovery(report, fixture):
