@@ -82,7 +82,9 @@ def check_long_life(report, fixture, release, move_to_rules_3):
             for node in cluster.nodes:
                 archive = work.dir / f"archive-{node}"
                 result = cluster.ask("ledger", "verify-chain", "--node", node, "--archive", archive)
-                expect(result["ok"] and result["blocks"] > moved_at, f"{node}: {result}")
+                blocks = result["archive"]["blocks"]
+                is_whole = blocks == result["archive"]["height"] >= result["floor"] > moved_at
+                expect(result["ok"] and is_whole, f"{node}: {result}")
         with report.check(f"{name}: after a restart of all nodes, every granted lease is held"):
             cluster.stop_all()
             for node in cluster.nodes:
