@@ -353,7 +353,7 @@ spec:
         - alert: Apm2DiskFilling
           expr: |
             predict_linear(min by (cluster, job, instance, node_id) (apm2_disk_free_bytes)[1d:10m], 14 * 86400) < 0
-          for: 6h # the condition
+          for: 360m # the condition
           labels: {severity: warning}
           annotations:
             summary: "{{ $labels.node_id }}: at this rate its disk is full within two weeks"
