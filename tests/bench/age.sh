@@ -11,12 +11,12 @@ age_govern() {
         --approve-with "$dir"/c/t0/t0-{1,2,3}.pem >&2
 }
 
-# Sets state_interval on every node.
-age_interval() {
+# age_set SETTING VALUE: on every node.
+age_set() {
     local node
     for node in n1 n2 n3 n4; do
-        sed -i '/^state_interval:/d' "$dir/c/$node/apm2.yaml"
-        echo "state_interval: $1" >>"$dir/c/$node/apm2.yaml"
+        sed -i "/^$1:/d" "$dir/c/$node/apm2.yaml"
+        echo "$1: $2" >>"$dir/c/$node/apm2.yaml"
         kill -HUP "$(age_pid "$node")"
     done
 }
@@ -33,10 +33,10 @@ age_saving() { # CYCLE
     local interval rates=() all saving
     all=$(ours_ticks) saving=$(age_saving_ticks)
     for interval in 1000000000 250000 250000 1000000000; do
-        age_interval "$interval"
+        age_set state_interval "$interval"
         rates+=("$(age_renew "$1" 100 128)")
     done
-    age_interval 250000
+    age_set state_interval 250000
     all=$(($(ours_ticks) - all)) saving=$(($(age_saving_ticks) - saving))
     awk -v rates="${rates[*]}" -v all="$all" -v saving="$saving" 'BEGIN {
         split(rates, r); off = r[1] + r[4]; on = r[2] + r[3]
@@ -56,8 +56,10 @@ age_restarts() { # CYCLE
         END { printf "restart to voting\t%.1f to %.1f s\n", least / 1e3, $1 / 1e3 }'
 }
 
+# All nodes prune first, or the new one would fetch blocks.
 age_join() {
     local node start
+    age_set ledger_retention 1s
     for node in n1 n2 n3 n4; do apm2 ledger prune --node "$node" >&2; done
     apm2 dev add-node >&2
     start=${EPOCHREALTIME/./}
@@ -89,7 +91,7 @@ age_etcd() { # KEYS
 age_of_size() { # LEASES ACTORS
     local cycle=224000 entries=$(($1 + 2 * $2)) step=250000
     for (( ; 2 * step <= entries; step *= 2)); do cycle=$((2 * cycle)); done
-    APM2_LEDGER_RETENTION=256MiB APM2_LEDGER_MIN_AGE=1s APM2_LEDGER_MIN_BLOCKS=10 ours_begin
+    APM2_LEDGER_MIN_AGE=1s APM2_LEDGER_MIN_BLOCKS=10 ours_begin
     age_govern "leases_max=$((2 * $1))"
     if (($2 > 0)); then
         age_govern "capabilities_max=$((2 * $2))"
