@@ -1,0 +1,68 @@
+/*
+ * api - what an API gives the server: its routes, the form of its errors, and its state.
+ *
+ * Before a handler runs, the server has checked Host, Origin, the credentials and the caller's
+ * limits, and has read the whole body. Everything runs in the loop's thread and must not block.
+ */
+#ifndef APM2_GATEWAY_API_H
+#define APM2_GATEWAY_API_H
+
+#include <stddef.h>
+
+struct caller;
+struct exchange;
+
+/* Why the server turns a request down: X(NAME, label of the metric, status, enum apm_err). */
+#define REFUSALS(X)                                                                                \
+    X(MALFORMED, malformed, 400, BAD_INPUT)                                                        \
+    X(NO_CREDENTIALS, no_credentials, 401, DENIED)                                                 \
+    X(WRONG_CREDENTIALS, wrong_credentials, 401, DENIED)                                           \
+    X(FOREIGN_SITE, foreign_site, 403, DENIED)                                                     \
+    X(NO_ROUTE, no_route, 404, NOT_FOUND)                                                          \
+    X(WRONG_METHOD, wrong_method, 405, USAGE)                                                      \
+    X(TOO_LARGE, too_large, 413, TOO_LARGE)                                                        \
+    X(TOO_MANY, too_many, 429, BUSY)                                                               \
+    X(UNAVAILABLE, unavailable, 503, UNREACHABLE) /* before the handler ran: nothing was done */   \
+    X(INTERRUPTED, interrupted, 503, UNDECIDED)   /* by a stop or a revocation, while under way */
+
+#define REFUSAL_ENUM(NAME, label, status, err) REFUSAL_##NAME,
+enum refusal_kind { REFUSALS(REFUSAL_ENUM) REFUSAL_END };
+#undef REFUSAL_ENUM
+
+struct refusal {
+    enum refusal_kind kind;
+    unsigned status;
+    const char *error;   /* a name from schemas/errors.def */
+    const char *message; /* the cause and the next step, in UTF-8 */
+};
+
+enum route_flag {
+    ROUTE_OPEN = 1,     /* needs no credentials: exchange_caller may be NULL */
+    ROUTE_RAW_BODY = 2, /* the body is not parsed: see exchange_body */
+};
+
+/* In a path, "{}" matches one segment and a final "{*}" the rest, with its slashes. Neither matches
+ * nothing. The first row that matches counts. The method "*" matches all, and GET matches HEAD. */
+struct route {
+    const char *method;
+    const char *path;
+    void (*handle)(struct exchange *exchange);
+    unsigned flags;
+    const void *data; /* the handler's own: see exchange_route */
+};
+
+struct api {
+    const struct route *routes; /* the last row has a NULL path */
+    /* Beginnings of paths, up to a NULL. `refuse` also answers unknown paths that begin so. */
+    const char *const *realms;
+    /* Answers at once with exchange_answer, in the API's own form; it may choose another status.
+     * The server adds WWW-Authenticate, Allow and Retry-After. NULL: {"error", "message"}. */
+    void (*refuse)(struct exchange *exchange, const struct refusal *refusal);
+
+    size_t caller_state_size; /* see caller_state */
+    /* The caller is revoked, or the gateway stops. Its exchanges have been released. Cancel the
+     * remaining calls, watches and timers: its session closes next. May be NULL. */
+    void (*close_caller)(struct caller *caller, void *state);
+};
+
+#endif

@@ -1,0 +1,28 @@
+/*
+ * caller - a program that may use the gateway, with the session that signs for it.
+ *
+ * A caller outlives its exchanges. When it is revoked or its file changes, they end first.
+ */
+#ifndef APM2_GATEWAY_CALLER_H
+#define APM2_GATEWAY_CALLER_H
+
+#include "services/gateway/server/api.h"
+#include "services/libapm2/apm2.h"
+
+struct caller;
+
+const char *caller_name(const struct caller *caller);
+const char *caller_namespace(const struct caller *caller);
+/* All names that it may use begin with this; "": any. The cluster enforces that for writes. It
+ * grants reads by namespace, so an API has to keep reads and watches below the prefix itself. */
+const char *caller_prefix(const struct caller *caller);
+bool caller_covers(const struct caller *caller, const char *name);
+
+/* Its namespace is the caller's, and its reads are APM2_READS_CONFIRMED. Start calls on it and give
+ * each to pending_start. Never call a function that waits. */
+struct apm2_session *caller_session(const struct caller *caller);
+
+/* The API's own state for this caller: caller_state_size bytes, zeroed at first. */
+void *caller_state(struct caller *caller, const struct api *api);
+
+#endif

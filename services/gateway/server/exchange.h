@@ -1,0 +1,107 @@
+/*
+ * exchange - one request and its answer.
+ *
+ * A handler answers at once, or keeps state and answers later, or begins a stream. An exchange is
+ * over when it is answered, its stream has ended, its client has hung up or stopped reading, its
+ * caller is revoked, or the gateway stops. Its state is then released: after the running callback
+ * has returned, and before any other one runs. Until then, all that the exchange has returned stays
+ * valid, and further answers are ignored.
+ */
+#ifndef APM2_GATEWAY_EXCHANGE_H
+#define APM2_GATEWAY_EXCHANGE_H
+
+#include <jansson.h>
+
+#include "common/platform/os/buf.h"
+#include "services/gateway/server/caller.h"
+
+#define EXCHANGE_BODY_BYTES_MAX (128u * 1024u)
+#define EXCHANGE_ANSWER_BYTES_MAX (16u * 1024u * 1024u)
+#define EXCHANGE_BACKLOG_BYTES_MAX (256u * 1024u)
+#define EXCHANGE_ARGUMENTS_MAX 4u
+
+struct exchange;
+
+/* ---- the request ---- */
+
+/* NULL only for ROUTE_OPEN, and in an API's `refuse`. */
+struct caller *exchange_caller(const struct exchange *exchange);
+/* NULL only in an API's `refuse`. */
+const struct route *exchange_route(const struct exchange *exchange);
+/* What the route's i-th "{}" or "{*}" has matched. It is decoded, and UTF-8 without a 0 byte. */
+const char *exchange_argument(const struct exchange *exchange, unsigned i);
+/* The query's parameters as an object of strings, decoded likewise. A repeated one is refused. */
+json_t *exchange_query(const struct exchange *exchange);
+/* NULL: there is none. */
+const char *exchange_header(const struct exchange *exchange, const char *name);
+/* The body, whatever its Content-Type: always an object, and empty if there was no body. Borrowed,
+ * and the handler may change it. NULL for ROUTE_RAW_BODY. */
+json_t *exchange_json(const struct exchange *exchange);
+struct span exchange_body(const struct exchange *exchange);
+/* When the whole request had been read, by clock_mono_ms. */
+uint64_t exchange_arrived_ms(const struct exchange *exchange);
+/* How long one request may wait for the cluster: the setting gateway_timeout. */
+uint64_t exchange_timeout_ms(const struct exchange *exchange);
+
+/* For a route that takes credentials in its body. NULL: they are wrong. Otherwise the password also
+ * serves as token, in an Authorization header with or without "Bearer". */
+struct caller *exchange_sign_in(struct exchange *exchange, const char *name, const char *password);
+/* The listener takes requests without credentials. */
+bool exchange_is_listener_bound(const struct exchange *exchange);
+
+/* This gateway's base URL as the client has named it: "http://127.0.0.1:2379". */
+const char *exchange_base_url(const struct exchange *exchange);
+/* The base URLs of the organisation's gateways, up to a NULL: the setting gateway_urls. If there
+ * are none, exchange_base_url is the only one. */
+const char *const *exchange_gateway_urls(const struct exchange *exchange);
+/* Of genesis, for the chain's id and for checking proofs. */
+struct apm2_cluster *exchange_cluster(const struct exchange *exchange);
+
+/* ---- state ---- */
+
+/* `size` zeroed bytes, at most once. `release` (may be NULL) cancels what the state still waits
+ * for, and is the only notice of a hang-up. The server frees the bytes. */
+void *exchange_keep(struct exchange *exchange, size_t size, void (*release)(void *state));
+
+/* ---- answers ---- */
+
+/* Before the answer or the stream. Both are copied. The defaults are "Cache-Control: no-store" and
+ * a Content-Security-Policy that allows nothing. */
+void exchange_add_header(struct exchange *exchange, const char *name, const char *value);
+
+/* Takes the reference. An answer beyond EXCHANGE_ANSWER_BYTES_MAX becomes REFUSAL_TOO_LARGE. */
+void exchange_answer(struct exchange *exchange, unsigned status, json_t *body);
+/* Copies the bytes. */
+void exchange_answer_bytes(struct exchange *exchange, unsigned status, const char *content_type,
+                           struct span body);
+/* Through the API's `refuse`, as for the server's own refusals. */
+void exchange_refuse(struct exchange *exchange, enum refusal_kind kind, const char *format, ...)
+    __attribute__((format(printf, 3, 4)));
+
+/* ---- streams ---- */
+
+struct stream_options {
+    const char *content_type;
+    /* exchange_has_room is true again. Gets the exchange's state. May be NULL. */
+    void (*has_room)(void *state);
+    bool is_not_watch; /* it does not count as one of the caller's watches */
+};
+
+/* Sends the head, with status 200. False: the caller has too many watches, and was refused. The
+ * server notices a hang-up by itself, so a stream needs no filler. */
+bool exchange_begin_stream(struct exchange *exchange, const struct stream_options *options);
+/* For a stream that carries several watches: counts one more, until the exchange is over. False:
+ * the caller has too many, and nothing was sent. */
+bool exchange_count_watch(struct exchange *exchange);
+
+/* Take the next item from a watch only while this is true; otherwise wait for `has_room`. */
+bool exchange_has_room(const struct exchange *exchange);
+/* One message, which is one HTTP chunk unless it exceeds about 28 KiB. False: the exchange is over,
+ * perhaps because EXCHANGE_BACKLOG_BYTES_MAX were unread before this message. */
+bool exchange_send(struct exchange *exchange, struct span message);
+/* Compact, and followed by a newline. Takes the reference. */
+bool exchange_send_json(struct exchange *exchange, json_t *message);
+/* What was sent is still delivered. */
+void exchange_end_stream(struct exchange *exchange);
+
+#endif
