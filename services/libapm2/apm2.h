@@ -9,6 +9,7 @@
  *     apm2_client_next    what came back: a reply at the door, then the outcome
  *
  * One node may lie: apm2_panel_... is the same with several, and sessions use it.
+ * apm2_objects.h adds objects and the steps of registered types.
  *
  * A node that answers "OK" will send the outcome once the bundle is final. A client
  * whose node falls silent sends the same bytes to another one: a bundle takes effect
@@ -288,7 +289,8 @@ APM2_API bool apm2_session_record(struct apm2_session *session, const struct apm
                                   char **ret_json, struct apm2_error_detail *ret_detail);
 
 /* Submits one event, {"type", "namespace", "payload"}, and waits until it is applied. If it is not,
- * ret_detail->error is the name of its outcome, as in "LEASE_CONFLICT". */
+ * ret_detail->error is the name of its outcome, as in "LEASE_CONFLICT". The step of a registered
+ * type also has "object", and may have "if_revision" and "lease". */
 APM2_API bool apm2_session_apply(struct apm2_session *session, const char *json,
                                  uint64_t timeout_ms, struct apm2_error_detail *ret_detail);
 
@@ -447,7 +449,13 @@ enum apm2_item_kind {
     APM2_ITEM_EXPIRED, /* by its time, or with its session or capability */
     APM2_ITEM_RECORD,
     APM2_ITEM_END, /* it comes again with every further call */
+    /* Of objects: see apm2_watch_objects. */
+    APM2_ITEM_OBJECT,
+    APM2_ITEM_PUT,
+    APM2_ITEM_DELETED,
 };
+
+struct apm2_object;
 
 /* Later versions append fields. */
 struct apm2_item {
@@ -458,6 +466,11 @@ struct apm2_item {
     uint64_t seq;         /* of its record, if it has one */
     const char *cursor;   /* as `from`, it continues after this item */
     const char *json;     /* all of it, on one line; NULL for END */
+
+    /* Only of objects. For one that is gone, the revision is that of its end. */
+    const struct apm2_object *object; /* NULL for FREE, LISTED and END */
+    uint64_t revision;                /* for FREE and LISTED: the namespace's */
+    uint32_t n_following;             /* items of the same transaction, which have arrived */
 };
 
 /* Waits up to `wait_ms` for the next item, which is valid until the next call; with 0 it does not
@@ -481,16 +494,18 @@ APM2_API void apm2_watch_close(struct apm2_watch **watch);
 
 /* ---- proofs: files that anybody can check with genesis alone ---- */
 
-/* What to prove: the holder of `resource`, or else that `bundle` is final, or else record `seq`. */
+/* What to prove: `object` as it is now, or else the holder of `resource`, or else that `bundle` is
+ * final, or else record `seq`. */
 struct apm2_proof_options {
     size_t size;       /* sizeof(struct apm2_proof_options): later versions append fields */
     const char *space; /* NULL: the session's. A bundle has its own */
     const char *resource;
-    const char *nonce;  /* the verifier's, for a resource; NULL: a random one */
+    const char *nonce;  /* the verifier's, for a resource or an object; NULL: a random one */
     const char *bundle; /* its id in hex */
     uint64_t seq;
     bool with_content;   /* the whole bundle, or the derived event */
     uint64_t timeout_ms; /* 0: 10 s */
+    const char *object;
 };
 /* apm2_call_json gives the file's text, which has been verified. Besides a node's refusals, the
  * errors are NOT_CURRENT (too few validators signed) and UNDECIDED (they did not sign the same). */

@@ -1,0 +1,200 @@
+/*
+ * apm2_objects - named values with revisions, and the steps of registered types.
+ *
+ *     apm2_object_put, apm2_object_get, apm2_object_delete   one object
+ *     apm2_objects_change   up to 16 objects, if all expected revisions hold
+ *     apm2_objects_list     a prefix or a range, as of one revision
+ *     apm2_watch_objects    their changes, or their history
+ *     apm2_object_step      a step of a type that `apm2 schema register` has put in force
+ *
+ * Each apm2_call_* function here starts the same work without blocking. The rules of apm2.h apply.
+ * All arguments are copied. Objects need version 3 of the rules.
+ *
+ * A revision is the number of a ledger record, counted like a token, plus one. It only grows, and 0
+ * stands for an object that does not exist.
+ *
+ * Every result and every refusal is confirmed by f + 1 validators. A write that fails with
+ * UNDECIDED or CLOSED may have taken effect, or may still do so. After any other error it has not,
+ * and never will.
+ */
+#ifndef APM2_LIBAPM2_APM2_OBJECTS_H
+#define APM2_LIBAPM2_APM2_OBJECTS_H
+
+#include "apm2.h"
+
+#ifdef __cplusplus
+extern "C" {
+#endif
+
+#define APM2_VALUE_BYTES_MAX 32768
+#define APM2_CHANGES_MAX 16
+
+/* Where a revision is expected: the write has no condition. */
+#define APM2_ANY_REVISION UINT64_MAX
+
+/* Later versions append fields. */
+struct apm2_object {
+    const char *name;
+    const void *value; /* a 0 follows it; NULL: only names were asked for, or it is gone */
+    size_t value_size;
+    uint64_t revision; /* of its last change */
+    uint64_t created_revision;
+    uint64_t n_changes; /* 1 after its creation */
+    const char *lease;  /* the resource of the lease with which it ends; NULL: none */
+    uint8_t lease_id[APM2_HASH_BYTES];
+    const char *type;  /* NULL: it is no typed object */
+    const char *state; /* likewise */
+};
+
+/* As `apm2 object get --json` shows it, on one line. Free it with free(). */
+APM2_API char *apm2_object_json(const struct apm2_object *object);
+
+/* ---- writing ---- */
+
+struct apm2_expectation {
+    const char *name;
+    uint64_t revision; /* 0: the object does not exist */
+};
+
+struct apm2_change {
+    const char *name;
+    bool is_delete; /* an object that does not exist may be deleted */
+    const void *value;
+    size_t value_size;
+    const char *lease;       /* the object ends with the lease of this resource; NULL: never */
+    const uint8_t *lease_id; /* that lease's id; NULL: the lease that is held now */
+};
+
+/* For `lease` and `lease_id`. Both live as long as the handle. */
+APM2_API const char *apm2_held_resource(const struct apm2_held *held);
+APM2_API const uint8_t *apm2_held_id(const struct apm2_held *held);
+
+/* All changes take effect with one revision, or none does. Both lists may be empty. */
+struct apm2_transaction {
+    size_t size;       /* sizeof(struct apm2_transaction): later versions append fields */
+    const char *space; /* NULL: the session's */
+    const struct apm2_expectation *expectations;
+    uint32_t n_expectations;
+    const struct apm2_change *changes;
+    uint32_t n_changes;
+    uint64_t before_ms;     /* it takes effect only in a block before this Unix time; 0: in any */
+    uint64_t timeout_ms;    /* 0: 30 s */
+    const char *request_id; /* as in struct apm2_event_options */
+};
+
+/* An expectation that does not hold is the error REVISION_MISMATCH. ret_revision may be NULL. */
+APM2_API bool apm2_objects_change(struct apm2_session *session,
+                                  const struct apm2_transaction *transaction,
+                                  uint64_t *ret_revision, struct apm2_error_detail *ret_detail);
+APM2_API bool apm2_call_change(struct apm2_session *session,
+                               const struct apm2_transaction *transaction,
+                               struct apm2_call **ret_call, struct apm2_error_detail *ret_detail);
+
+/* Transactions of one change. `if_revision` is a revision, 0, or APM2_ANY_REVISION. */
+APM2_API bool apm2_object_put(struct apm2_session *session, const struct apm2_change *change,
+                              uint64_t if_revision, uint64_t *ret_revision,
+                              struct apm2_error_detail *ret_detail);
+APM2_API bool apm2_object_delete(struct apm2_session *session, const char *name,
+                                 uint64_t if_revision, struct apm2_error_detail *ret_detail);
+
+struct apm2_step {
+    size_t size;         /* sizeof(struct apm2_step): later versions append fields */
+    const char *space;   /* NULL: the session's */
+    const char *event;   /* as the type's definition names the step */
+    const char *name;    /* of the object */
+    const char *payload; /* a JSON object; NULL: {} */
+    bool has_condition;
+    uint64_t if_revision;    /* counts only with `has_condition` */
+    const char *lease;       /* as in struct apm2_change */
+    const uint8_t *lease_id; /* likewise */
+    uint64_t timeout_ms;     /* 0: 30 s */
+    const char *request_id;  /* as in struct apm2_event_options */
+};
+
+/* The text of a rejection names the field, or the state that the object is in. */
+APM2_API bool apm2_object_step(struct apm2_session *session, const struct apm2_step *step,
+                               uint64_t *ret_revision, struct apm2_error_detail *ret_detail);
+APM2_API bool apm2_call_step(struct apm2_session *session, const struct apm2_step *step,
+                             struct apm2_call **ret_call, struct apm2_error_detail *ret_detail);
+
+struct apm2_event_options {
+    size_t size;         /* sizeof(struct apm2_event_options): later versions append fields */
+    const char *json;    /* as for apm2_session_apply */
+    uint64_t timeout_ms; /* 0: 30 s */
+    /* The same event with the same id takes effect once, and a repeat gets the first one's result
+     * (see apm2_request_nonce). NULL: every call is a new request. */
+    const char *request_id;
+};
+
+/* Any event, built in or registered, with the guarantees at the top of this file. */
+APM2_API bool apm2_call_event(struct apm2_session *session,
+                              const struct apm2_event_options *options, struct apm2_call **ret_call,
+                              struct apm2_error_detail *ret_detail);
+
+/* Of a change, a step or an event that has succeeded: the revision of its record. Otherwise 0. */
+APM2_API uint64_t apm2_call_revision(const struct apm2_call *call);
+
+/* ---- reading ---- */
+
+/* Give `name`, or `prefix`, or a range. With none of them, all objects are selected. */
+struct apm2_selection {
+    size_t size;       /* sizeof(struct apm2_selection): later versions append fields */
+    const char *space; /* NULL: the session's */
+    const char *name;
+    const char *prefix;
+    const char *from;  /* the range's first name; NULL: from the beginning */
+    const char *to;    /* the first name behind the range; NULL: to the end */
+    const char *lease; /* only objects that end with the lease of this resource; NULL: all */
+    uint64_t limit;    /* only the first so many; 0: all */
+    bool omits_values;
+    bool only_counts;
+    uint64_t timeout_ms; /* for each page of the list; 0: 30 s */
+};
+
+/* Later versions append fields. */
+struct apm2_objects {
+    uint64_t revision; /* the namespace's: the list has all changes up to it, and no later one */
+    uint64_t count;    /* of all selected objects, whatever the limit is */
+    size_t n;
+    const struct apm2_object *const *list; /* ordered by the bytes of their names */
+};
+
+/* The list includes all that was committed before the call. An object whose lease has run out is
+ * not in it. A `name` that does not exist gives an empty list. */
+APM2_API bool apm2_objects_list(struct apm2_session *session,
+                                const struct apm2_selection *selection,
+                                struct apm2_objects **ret_objects,
+                                struct apm2_error_detail *ret_detail);
+APM2_API void apm2_objects_free(struct apm2_objects **objects);
+APM2_API bool apm2_call_list(struct apm2_session *session, const struct apm2_selection *selection,
+                             struct apm2_call **ret_call, struct apm2_error_detail *ret_detail);
+/* The result of apm2_call_list, which lives as long as the call. NULL: there is none. */
+APM2_API const struct apm2_objects *apm2_call_objects(const struct apm2_call *call);
+
+/* *ret_object is NULL if the object does not exist. Otherwise free it with free(). */
+APM2_API bool apm2_object_get(struct apm2_session *session, const char *name,
+                              struct apm2_object **ret_object,
+                              struct apm2_error_detail *ret_detail);
+
+/* ---- watching ---- */
+
+/* Changes of the object `resource`, or of those below `prefix`. From "now", the present objects
+ * come first as APM2_ITEM_OBJECT, and APM2_ITEM_LISTED ends them; a single object that does not
+ * exist is APM2_ITEM_FREE. Changes are APM2_ITEM_PUT, APM2_ITEM_DELETED and APM2_ITEM_EXPIRED. A
+ * number in `from` is the first revision to be told. With "oldest" and `ends_at_newest`, the watch
+ * is the history. */
+APM2_API bool apm2_watch_objects(struct apm2_session *session,
+                                 const struct apm2_watch_options *options,
+                                 struct apm2_watch **ret_watch,
+                                 struct apm2_error_detail *ret_detail);
+/* apm2_watch_next has returned all changes up to this revision. It advances while nothing happens
+ * to the watched objects. 0 until the watch has begun. */
+APM2_API uint64_t apm2_watch_revision(struct apm2_watch *watch);
+/* After the error PRUNED: the first revision from which a watch can begin. 0: it is not known. */
+APM2_API uint64_t apm2_watch_oldest_revision(struct apm2_watch *watch);
+
+#ifdef __cplusplus
+}
+#endif
+
+#endif
