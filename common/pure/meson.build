@@ -19,6 +19,7 @@ pure_sources = files(
   'health/growth.c', 'health/reasons.c', 'health/remedy.c', 'health/verdict.c', 'health/verdict_catch_up.c', 'health/verdict_validators.c',
   'ledger/ledger.c', 'ledger/ledger_proof.c', 'ledger/records.c', 'ledger/replay.c',
   'state/state_certificate.c', 'state/state_manifest.c',
+  'step/step.c',
   'stream/eras.c', 'stream/stream_cursor.c', 'stream/stream_entry.c', 'stream/stream_filter.c',
   'stream/stream_tally.c',
 )

@@ -136,6 +136,11 @@ struct payload_fault event_payload_decode(enum event_type type, struct span byte
 /* Is the value (a field's C type) within the field's limits? */
 enum payload_verdict event_field_check(const struct event_field *field, const void *value);
 
+/* One field's value, read and checked, or written. `out` and `value` have the field's C type. */
+enum payload_verdict event_field_read(struct reader *reader, const struct event_field *field,
+                                      void *out);
+void event_field_write(struct writer *writer, enum event_kind kind, const void *value);
+
 /* Is an optional field's value there? */
 bool event_field_is_given(const struct event_field *field, const void *value);
 

@@ -165,8 +165,8 @@ static enum payload_verdict read_list(struct reader *reader, struct event_list *
     return PAYLOAD_OK;
 }
 
-static enum payload_verdict read_value(struct reader *reader, const struct event_field *field,
-                                       void *out)
+enum payload_verdict event_field_read(struct reader *reader, const struct event_field *field,
+                                      void *out)
 {
     enum payload_verdict verdict = PAYLOAD_OK;
 
@@ -233,7 +233,7 @@ static struct payload_fault read_field(struct decoding *decoding, uint8_t *out)
     if ((decoding->seen >> i & 1) != 0)
         return fault(PAYLOAD_DUPLICATE_FIELD, field->name);
     decoding->seen |= 1u << i;
-    return fault(read_value(&decoding->reader, field, out + field->offset), field->name);
+    return fault(event_field_read(&decoding->reader, field, out + field->offset), field->name);
 }
 
 static struct payload_fault find_missing(const struct decoding *decoding)
@@ -272,7 +272,7 @@ struct payload_fault event_payload_decode(enum event_type type, struct span byte
     return found;
 }
 
-static void write_value(struct writer *writer, enum event_kind kind, const void *value)
+void event_field_write(struct writer *writer, enum event_kind kind, const void *value)
 {
     const struct event_list *list = value;
 
@@ -315,7 +315,7 @@ static struct writer write_payload(const struct event_info *info, const uint8_t 
         if (!event_field_is_given(field, value))
             continue;
         writer_str(&writer, span_of(field->name, field->name_size));
-        write_value(&writer, field->kind, value);
+        event_field_write(&writer, field->kind, value);
     }
     return writer;
 }
