@@ -10,9 +10,9 @@
 #define APM2_EXPORTER_H
 
 #include "common/platform/ledger/ledger_watch.h"
+#include "common/platform/service/probe.h"
 #include "common/platform/service/service.h"
 #include "services/metrics-exporter/history.h"
-#include "services/metrics-exporter/probe.h"
 #include "services/metrics-exporter/snapshot.h"
 
 #define STALE_MS 5000u

@@ -1,4 +1,4 @@
-#include "services/metrics-exporter/probe.h"
+#include "common/platform/service/probe.h"
 
 #include <poll.h>
 #include <stdlib.h>
@@ -21,6 +21,8 @@ enum apm_err probe_init(struct probe *probe, const struct probe_config *config)
     if (err != APM_OK)
         return err;
     *probe = (struct probe){.config = *config};
+    if (config->budget_ms == 0)
+        probe->config.budget_ms = PROBE_BUDGET_MS;
     (void)snprintf(probe->endpoint, sizeof(probe->endpoint), "ipc://%s", path);
     return APM_OK;
 }
@@ -101,22 +103,13 @@ void probe_ask(struct probe *probe, const char *verb, const char *args_json, uin
 {
     MUST(!probe_is_asking(probe));
     probe->request++;
-    probe->deadline_ms = now_ms + PROBE_BUDGET_MS;
+    probe->deadline_ms = now_ms + probe->config.budget_ms;
     const struct wire_query query = {
         .request = probe->request, .verb = log_text(verb), .args = log_text(args_json)};
     if (!call_up(probe) || send_question(probe, &query) != APM_OK) {
         hang_up(probe);
         finish(probe, APM_ERR_UNREACHABLE, NULL);
     }
-}
-
-static enum apm_err err_named(struct span name)
-{
-    for (enum apm_err err = APM_OK; err < APM_ERR_END; err++) {
-        if (span_eq(log_text(apm_err_name(err)), name))
-            return err;
-    }
-    return APM_ERR_FAILED; /* a newer service's error */
 }
 
 static void take(struct probe *probe, struct span frame)
@@ -128,7 +121,7 @@ static void take(struct probe *probe, struct span frame)
         return;
     json_t *body =
         json_loadb((const char *)answer.body.data, answer.body.size, JSON_DECODE_ANY, NULL);
-    enum apm_err err = err_named(answer.error);
+    enum apm_err err = admin_err_named(answer.error);
     finish(probe, err == APM_OK && body == NULL ? APM_ERR_FAILED : err, body);
     json_decref(body);
 }

@@ -1,7 +1,7 @@
 /*
  * probe - questions to the admin socket of one service, one at a time, without blocking.
  *
- * An answer that does not come within PROBE_BUDGET_MS is given up, together with the
+ * An answer that does not come within its budget is given up, together with the
  * connection, so that a late answer cannot be taken for another one. There is no new question
  * before the last one was answered or given up, so that a slow service is not made slower.
  * Embedded; probe_init, then probe_release. The loop has to outlive it.
@@ -26,6 +26,7 @@ struct probe_config {
      * service's own error; it dies with the call. May ask the next question. */
     void (*answered)(void *arg, enum apm_err err, const json_t *body);
     void *arg;
+    uint64_t budget_ms; /* for one answer; 0: PROBE_BUDGET_MS */
 };
 
 struct probe {
@@ -43,7 +44,7 @@ void probe_release(struct probe *probe);
 
 bool probe_is_asking(const struct probe *probe);
 
-/* None may be under way. `args_json` NULL: none. */
+/* None may be under way. `args_json` NULL: none. UNREACHABLE is told before this returns. */
 void probe_ask(struct probe *probe, const char *verb, const char *args_json, uint64_t now_ms);
 
 /* Gives up what is over time. */

@@ -1,5 +1,5 @@
 /* Questions to a real admin socket, to one that is silent, and to one that lies. */
-#include "services/metrics-exporter/probe.h"
+#include "common/platform/service/probe.h"
 
 #include "common/platform/os/clock.h"
 #include "common/platform/os/log.h"
