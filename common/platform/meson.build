@@ -72,7 +72,8 @@ migrations = custom_target('migrations',
     '../../schemas/sql/0006_epochs.sql', '../../schemas/sql/0007_conflicts.sql',
     '../../schemas/sql/0008_journal.sql',
     '../../schemas/sql/0009_compression.sql', '../../schemas/sql/0010_statistics.sql',
-    '../../schemas/sql/0011_states.sql', '../../schemas/sql/0012_floor.sql'],
+    '../../schemas/sql/0011_states.sql', '../../schemas/sql/0012_floor.sql',
+    '../../schemas/sql/0013_definitions.sql'],
   command: [find_program('../../schemas/sql/embed.sh'), '@OUTPUT@', '@INPUT@'])
 platform_deps = [sodium, crypto, zmq, pq, yaml, jansson, microhttpd, systemd, threads]
 common_platform = static_library('common_platform', platform_sources, node_platform_sources,

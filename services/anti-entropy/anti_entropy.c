@@ -189,6 +189,7 @@ void anti_entropy_turn(void *state, uint64_t now_ms)
     watch_database(entropy);
     show_conflicts(entropy);
     (void)bus_turn(entropy->bus, now_ms);
+    registry_relay_turn(entropy, now_ms);
     if (!entropy->is_loaded)
         return;
     observation_writer_turn(entropy);
@@ -211,6 +212,7 @@ uint64_t anti_entropy_deadline_ms(void *state)
     uint64_t others[] = {catch_up_deadline_ms(&entropy->fetcher.run),
                          ledger_diff_deadline_ms(entropy),
                          ledger_copy_deadline_ms(entropy),
+                         registry_relay_deadline_ms(entropy),
                          feed_audit_deadline_ms(entropy),
                          range_deadline_ms(entropy),
                          bus_deadline_ms(entropy->bus)};
@@ -240,6 +242,7 @@ void anti_entropy_stop(void *state)
     if (entropy->store != NULL)
         loop_remove_socket(entropy->env->loop, bus_socket(entropy->bus));
     block_fetcher_stop(entropy);
+    registry_relay_stop(entropy);
     store_destroy(&entropy->store);
     bus_destroy(&entropy->bus);
     zap_destroy(&entropy->zap);

@@ -23,6 +23,7 @@
 #include "services/anti-entropy/ledger_diff.h"
 #include "services/anti-entropy/observation_writer.h"
 #include "services/anti-entropy/range.h"
+#include "services/anti-entropy/registry_relay.h"
 #include "services/anti-entropy/store.h"
 
 /* Questions about the ledger that one peer may have under way. */
@@ -56,6 +57,7 @@ struct anti_entropy {
     struct block_fetcher fetcher;
     struct ledger_diff diff;
     struct ledger_copy copy;
+    struct registry_relay relay;
     struct feed_audit audit;
     uint64_t shares_ms; /* when the full shares were last counted */
     struct anti_entropy_counts {

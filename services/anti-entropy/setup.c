@@ -213,6 +213,8 @@ enum apm_err anti_entropy_start(void *state, struct service_env *env)
     curve_pair_wipe(&curve);
     if (err == APM_OK)
         err = block_fetcher_start(entropy);
+    if (err == APM_OK)
+        err = registry_relay_start(entropy);
     if (err != APM_OK)
         return say(err, &detail);
     entropy->frame = mem_new(1, FRAME_BYTES_MAX);

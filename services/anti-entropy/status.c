@@ -136,9 +136,25 @@ static enum apm_err query_status(void *state, struct span args, struct buf *ret_
     return APM_OK;
 }
 
+static enum apm_err query_namespaces(void *state, struct span args, struct buf *ret_body)
+{
+    const struct ledger *ledgers = ((const struct anti_entropy *)state)->ledgers;
+
+    (void)args;
+    buf_text(ret_body, "{\"namespaces\":[");
+    for (uint32_t i = 0; i < ledgers->n; i++) {
+        buf_text(ret_body, i > 0 ? "," : "");
+        buf_json_string(ret_body, log_text(ledgers->heads[i].space));
+    }
+    buf_text(ret_body, "]}");
+    return APM_OK;
+}
+
 const struct admin_query anti_entropy_queries[] = {
     {"status", "feeds, records and peers", query_status, NULL},
     {"diff", "compares the ledger with a peer's", NULL, ledger_diff_begin},
     {"copy", "whether a peer has a range of blocks intact", NULL, ledger_copy_begin},
+    {"namespaces", "the names of the ledgers that `diff` compares", query_namespaces, NULL},
+    {"registry", "asks the schema registry of a peer", NULL, registry_relay_begin},
     {NULL, NULL, NULL, NULL},
 };

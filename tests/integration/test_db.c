@@ -152,8 +152,8 @@ START_TEST(a_dropped_table_of_schemas_is_made_anew)
     ck_assert_int_eq(db_migrate(conninfo, NULL, NULL, &report), APM_OK);
     pg_exec(&pg, DATABASE, "DROP TABLE schema_text CASCADE", NULL);
     ck_assert_msg(db_migrate(conninfo, NULL, NULL, &report) == APM_OK, "%s", report.detail);
-    ck_assert_uint_eq(report.n_applied, 1);
-    pg_exec(&pg, DATABASE, "SELECT count(*) FROM schema_v1", n);
+    ck_assert_uint_eq(report.n_applied, 2);
+    pg_exec(&pg, DATABASE, "SELECT count(prefix) FROM schema_v1", n);
     ck_assert_str_eq(n, "0");
 }
 END_TEST

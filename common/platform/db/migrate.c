@@ -275,18 +275,27 @@ static bool is_up_to_date(struct migrator *m)
 }
 
 /* The schemas' table holds nothing that the registry could not write again. So if somebody dropped
- * it, it is made anew. Other tables hold what nobody else has. */
+ * it, it is made anew. Other tables hold what nobody else has. An older version makes it anew
+ * without the later columns. */
 static enum apm_err renew_schemas(struct migrator *m)
 {
-    if (!is_true(m, "SELECT to_regclass('schema_text') IS NULL AND EXISTS"
-                    " (SELECT 1 FROM schema_migration WHERE name = '0005_schemas')"))
-        return APM_OK;
-    return run(m, "cannot make the schemas' table anew",
-               "BEGIN;" MIGRATE_LOCK ";"
-               "DELETE FROM schema_migration WHERE name = '0005_schemas';"
-               "DELETE FROM fence WHERE service = 'apm2-schema-registry';"
-               "COMMIT",
-               "COMMIT");
+    enum apm_err err = APM_OK;
+
+    if (is_true(m, "SELECT to_regclass('schema_text') IS NULL AND EXISTS"
+                   " (SELECT 1 FROM schema_migration WHERE name = '0005_schemas')"))
+        err = run(m, "cannot make the schemas' table anew",
+                  "BEGIN;" MIGRATE_LOCK ";"
+                  "DELETE FROM schema_migration WHERE name = '0005_schemas';"
+                  "DELETE FROM fence WHERE service = 'apm2-schema-registry';"
+                  "COMMIT",
+                  "COMMIT");
+    if (err == APM_OK &&
+        is_true(m, "SELECT EXISTS (SELECT 1 FROM schema_migration WHERE name = '0013_definitions')"
+                   " AND NOT EXISTS (SELECT 1 FROM pg_attribute WHERE attname = 'definition'"
+                   " AND attrelid = to_regclass('schema_text'))"))
+        err = run(m, "cannot make the schemas' table anew",
+                  "DELETE FROM schema_migration WHERE name = '0013_definitions'", NULL);
+    return err;
 }
 
 /* Otherwise autovacuum does it within a minute, while the node commits. It goes by the count of
