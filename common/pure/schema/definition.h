@@ -1,0 +1,113 @@
+/*
+ * definition - a user's type: its states, its steps with their payload schemas, and its approvers.
+ *
+ * Pure. docs/types.md describes the language. A definition's bytes are its JSON document as one
+ * canonical value (value.h); common/platform/schema/ converts. definition_read checks the bytes
+ * once and compiles them. What it accepts, and every verdict below, is part of rules 3.
+ *
+ * A compiled definition is one block of definition_size() bytes without pointers, about three
+ * times as large as its bytes, which it contains. It may be copied to any address that is a
+ * multiple of 8. Its layout is private to this program: store and send only definition_bytes().
+ * All spans borrow from the block. `ret_fault` may be NULL, which saves formatting the texts.
+ */
+#ifndef APM2_DEFINITION_H
+#define APM2_DEFINITION_H
+
+#include "common/pure/schema/fault.h"
+
+#define DEFINITION_BYTES_MAX 16384u
+#define DEFINITION_STATES_MAX 16u
+#define DEFINITION_STEPS_MAX 32u
+#define DEFINITION_APPROVERS_MAX 16u
+#define DEFINITION_NAME_MAX 64u       /* bytes in the name of a type, a step or a right */
+#define DEFINITION_STATE_NAME_MAX 32u /* and of a state */
+#define DEFINITION_LAPSE_MAX_MS 31536000000u
+
+/* States are numbered in the order of their names, so a new version may number them differently.
+ * This further number is the state "none": the object does not exist. */
+#define DEFINITION_NONE 16u
+#define DEFINITION_BIT(state) (UINT32_C(1) << (state))
+/* The result of a search that finds nothing. */
+#define DEFINITION_UNKNOWN UINT32_MAX
+
+struct definition;
+
+/* Room for the largest compiled definition. Too large for the stack, and need not be cleared. */
+#define DEFINITION_SIZE_MAX 98304u
+struct definition_room {
+    _Alignas(8) uint8_t bytes[DEFINITION_SIZE_MAX];
+};
+
+/* The definition, at the start of `room`; NULL: refused. Takes about linear time. */
+const struct definition *definition_read(struct span bytes, struct definition_room *room,
+                                         struct schema_fault *ret_fault);
+
+/* A multiple of 8. */
+size_t definition_size(const struct definition *definition);
+struct span definition_bytes(const struct definition *definition);
+/* What events name as their schema. */
+struct hash definition_digest(struct span bytes);
+/* "shop.order" */
+struct span definition_name(const struct definition *definition);
+
+/* An object lapses at the earlier of the two ends that its state has. Lapses form no cycle, and
+ * none leads to a state that lapses with a lease. */
+struct definition_state {
+    struct span name;
+    uint64_t lapse_ms;      /* counted from when the object enters the state; 0: never */
+    bool lapses_with_lease; /* a step into the state names the lease */
+    uint32_t lapse_to;      /* a state, or DEFINITION_NONE: the object is deleted */
+};
+
+uint32_t definition_n_states(const struct definition *definition);
+/* `state` may be DEFINITION_NONE. */
+struct definition_state definition_state(const struct definition *definition, uint32_t state);
+/* "none" gives DEFINITION_NONE. */
+uint32_t definition_find_state(const struct definition *definition, struct span name);
+
+struct definition_step {
+    struct span name;  /* the event's type */
+    struct span right; /* "family/verb" without a star; empty with `needs_approval` */
+    uint32_t from;     /* a DEFINITION_BIT for each state; that of DEFINITION_NONE: it creates */
+    /* By the state that it starts from: the bits of the states that it may lead to. Among several,
+     * the event chooses. That of DEFINITION_NONE deletes, or after DEFINITION_NONE stores nothing.
+     */
+    uint32_t to[DEFINITION_STATES_MAX + 1];
+    uint32_t only_target; /* the one state that it always leads to, or DEFINITION_UNKNOWN */
+    /* The file gives no target: to[state] is the state itself, and its lapse keeps running. Any
+     * other step enters its target anew, even from the same state. */
+    bool stays;
+    bool is_creator_only; /* does not apply when the step creates the object */
+    bool stores_payload;  /* as the object's value. Always set if the step can create. */
+    /* Each event is a vote. The k-th yes leads to `only_target`, and too many noes to `denied`,
+     * which may be DEFINITION_NONE. Such a step keeps the value and starts only from states that
+     * lapse by time. No other step starts a vote on these states or stays in them with a new value,
+     * nothing but approval leads to the target, and neither result lapses with a lease. */
+    bool needs_approval;
+    uint32_t denied;
+};
+
+/* Steps are numbered in the order of their names. */
+uint32_t definition_n_steps(const struct definition *definition);
+struct definition_step definition_step(const struct definition *definition, uint32_t step);
+uint32_t definition_find_step(const struct definition *definition, struct span name);
+
+struct definition_approvers {
+    uint32_t need;          /* k; 0: no step needs approval */
+    uint32_t n_keys;        /* n */
+    const struct key *keys; /* distinct, in the file's order */
+};
+
+struct definition_approvers definition_approvers(const struct definition *definition);
+
+/* Is the payload a canonical map that the step's schema accepts? One pass over the payload. */
+bool definition_check_payload(const struct definition *definition, uint32_t step,
+                              struct span payload, struct schema_fault *ret_fault);
+
+/* Does `newer` accept all that `older` does? It then has the same name and all states and steps, by
+ * name. A step keeps its right, its targets, its approval and what it stores, and a state keeps the
+ * kind and target of its lapse. Durations and approvers may change. The work is bounded. */
+bool definition_is_compatible(const struct definition *older, const struct definition *newer,
+                              struct schema_fault *ret_fault);
+
+#endif
