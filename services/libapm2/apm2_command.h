@@ -109,6 +109,37 @@ void apm2_call_read_state(const struct apm2_call *call, struct apm2_read_state *
 /* The answer of such a call that has succeeded; a list comes in parts. Free each with free(). */
 char *apm2_call_next_page(struct apm2_call *call, bool *ret_is_last);
 
+/* One page of a confirmed list, in the order of the names. Each call reads the whole list. */
+struct apm2_window {
+    const char *verb;   /* "leases" or "capabilities", of the session's namespace */
+    const char *prefix; /* of the names; NULL: all */
+    const char *after;  /* the page begins behind this name; NULL: at the first */
+    const char *scope;  /* only capabilities whose resource prefix begins so; NULL: all */
+    uint32_t limit;     /* at least 1 */
+    uint64_t timeout_ms;
+};
+/* apm2_call_json gives the answer of apm2_call_ask with three more members: "count" of all selected
+ * rows, how many of them are "skipped" before the page, and "next", the `after` of the next page.
+ */
+bool apm2_call_window(struct apm2_session *session, const struct apm2_window *window,
+                      struct apm2_call **ret_call, struct apm2_error_detail *ret_detail);
+
+/* ---- leases that the session does not keep ---- */
+
+struct apm2_acquisition {
+    const char *resource, *holder;
+    uint64_t ttl_ms;
+    const uint8_t *session; /* the id of a lease with which this one ends; NULL: none */
+    uint64_t wait_ms;       /* in the queue, which needs rules 3; 0: LEASE_CONFLICT at once */
+    uint64_t timeout_ms;    /* for the cluster's answers, beyond `wait_ms` */
+    /* A repeat, from any host, gets the same grant or waits in the same place. NULL: none will
+     * come, so the request is taken back if the call is closed or ends undecided. */
+    const char *request_id;
+};
+/* The call's receipt has the lease: the granted one, or after LEASE_CONFLICT the one in the way. */
+bool apm2_call_acquire(struct apm2_session *session, const struct apm2_acquisition *options,
+                       struct apm2_call **ret_call, struct apm2_error_detail *ret_detail);
+
 /* ---- following a lease ---- */
 
 /* The descriptor of an adopted session is also readable after the state of one of its takes or

@@ -20,6 +20,7 @@ static void stop(struct apm2_call *call)
         release_report_close(&call->report);
         call->receipt = call->report.receipt;
     }
+    call_acquire_stop(call);
     request_free(&call->request);
     call_read_stop(call);
     take_free(&call->take);

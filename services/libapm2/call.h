@@ -45,6 +45,7 @@ struct apm2_call {
     /* What it uses while it is under way, depending on its kind. */
     struct request *request;
     struct take *take;
+    struct acquisition *acquisition;
     struct proof_fetch *proof;
     struct apm2_held *subject;
     struct task_link on_subject;
@@ -97,6 +98,11 @@ struct apm2_call *call_apply(struct apm2_session *session, const char *json, uin
 
 struct apm2_call *call_proof(struct apm2_session *session, const struct apm2_proof_options *options,
                              enum call_mode mode, struct apm2_error_detail *ret_detail);
+
+/* ---- call_acquire.c ---- */
+
+/* May take the call's request over. */
+void call_acquire_stop(struct apm2_call *call);
 
 /* ---- call_lease.c ---- */
 

@@ -4,6 +4,7 @@
 #include "common/platform/os/buf.h"
 #include "common/platform/os/log.h"
 #include "common/platform/os/mem.h"
+#include "common/pure/base/must.h"
 #include "services/libapm2/call.h"
 #include "services/libapm2/inquiry.h"
 #include "services/libapm2/listing.h"
@@ -353,6 +354,24 @@ bool apm2_call_record(struct apm2_session *session, const struct apm2_place *pla
                       struct apm2_call **ret_call, struct apm2_error_detail *ret_detail)
 {
     return call_hand_out(call_record(session, place, CALL_PUBLIC, ret_detail), ret_call);
+}
+
+bool apm2_call_window(struct apm2_session *session, const struct apm2_window *window,
+                      struct apm2_call **ret_call, struct apm2_error_detail *ret_detail)
+{
+    struct listing_plan plan = {
+        .space = session->space, .prefix = window->prefix, .wants_json = true, .window = window};
+
+    MUST(row_table_named(window->verb, &plan.table));
+    if (!session_enter(session, ret_detail))
+        return false;
+    struct apm2_call *call = call_new(session, CALL_PUBLIC, step, window->timeout_ms);
+    call->read =
+        (struct call_read){.trust = APM2_READS_CONFIRMED, .timeout_ms = window->timeout_ms};
+    (void)span_to_text(log_text(window->verb), call->read.verb, sizeof(call->read.verb));
+    call->read.listing = listing_start(&call->task, &plan);
+    engine_unlock(session->engine);
+    return call_hand_out(call, ret_call);
 }
 
 /* ---- for the command ---- */

@@ -8,6 +8,7 @@
 #include "common/pure/base/must.h"
 #include "services/libapm2/inquiry.h"
 #include "services/libapm2/opinion.h"
+#include "services/libapm2/row_window.h"
 
 /* When the validators no longer remember the height. */
 #define ATTEMPTS_MAX 3u
@@ -29,6 +30,7 @@ struct listing {
     uint64_t time_ms, cursor;
     struct listing_position position;
     struct buf rows; /* encoded, or as JSON */
+    struct row_window *window;
     struct apm2_error_detail why;
 };
 
@@ -90,6 +92,8 @@ static void begin(struct listing *listing)
     listing->cursor = 0;
     listing->position.n_rows = 0;
     buf_clear(&listing->rows);
+    if (listing->window != NULL)
+        row_window_clear(listing->window);
     if (listing->plan.wants_json)
         buf_printf(&listing->rows, "{\"%s\":[", row_layout(listing->plan.table)->name);
     ask(listing);
@@ -110,7 +114,9 @@ static void keep_row(struct listing *listing, const struct row *row)
 {
     const size_t size_max = ROW_FACTS_BYTES_MAX + ROW_DETAILS_BYTES_MAX;
 
-    if (!listing->plan.wants_json) {
+    if (listing->window != NULL) {
+        row_window_take(listing->window, row);
+    } else if (!listing->plan.wants_json) {
         struct writer writer = writer_of(buf_reserve(&listing->rows, size_max), size_max);
         row_write(row, &writer, &writer);
         buf_grow(&listing->rows, writer.size);
@@ -198,6 +204,7 @@ struct listing *listing_start(struct task *owner, const struct listing_plan *pla
     }
     (void)span_to_text(log_text(plan->space), listing->space, sizeof(listing->space));
     buf_init(&listing->rows, ROWS_BYTES_MAX);
+    listing->window = plan->window != NULL ? row_window_new(plan->window) : NULL;
     task_soon(&listing->task);
     return listing;
 }
@@ -212,6 +219,7 @@ void listing_free(struct listing **listing)
     task_cancel(&self->task);
     json_decref(self->args);
     buf_release(&self->rows);
+    row_window_free(&self->window);
     free(self);
     *listing = NULL;
 }
@@ -300,6 +308,8 @@ static char *close_json(const struct listing *listing, struct buf *text)
     buf_printf(text, "],\"height\":%llu", (unsigned long long)listing->position.height);
     if (row_layout(listing->plan.table)->is_in_namespace)
         buf_printf(text, ",\"next_seq\":%llu", (unsigned long long)listing->position.n_records);
+    if (listing->window != NULL)
+        row_window_print_position(listing->window, text);
     buf_char(text, '}');
 
     char *json = (char *)text->data;
@@ -309,6 +319,8 @@ static char *close_json(const struct listing *listing, struct buf *text)
 
 char *listing_take_json(struct listing *listing)
 {
+    if (listing->window != NULL)
+        row_window_print_rows(listing->window, &listing->rows);
     return close_json(listing, &listing->rows);
 }
 

@@ -24,6 +24,8 @@ struct listing_plan {
     const char *name;    /* only the row of this name, which costs no search; NULL: all */
     bool wants_json;     /* for listing_take_json, instead of listing_next_lease */
     bool is_for_command; /* see apm2_call_confirm */
+    /* With `wants_json`: only this page of the rows. NULL: all. */
+    const struct apm2_window *window;
 };
 
 struct listing *listing_start(struct task *owner, const struct listing_plan *plan);
