@@ -7,6 +7,7 @@
 #define APM2_LIBAPM2_APM2_COMMAND_H
 
 #include "services/libapm2/apm2.h"
+#include "services/libapm2/apm2_approval.h"
 #include "services/libapm2/apm2_objects.h"
 
 /* What the cluster's genesis allows. */

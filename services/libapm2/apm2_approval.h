@@ -1,0 +1,52 @@
+/*
+ * apm2_approval - requests that k of n keys approve, for the `apm2` command and the gateway.
+ *
+ * Not installed, like apm2_command.h, which includes it. docs/approvals.md describes approvals and
+ * the JSON that stands for one. A policy is a registered type that has approvers, and is named by
+ * its prefix, with or without the final slash. A request is an object of that type, and its id is
+ * the object's name. The steps are found by what they do, so any such type can be used.
+ *
+ * Every result and every refusal is confirmed by f + 1 validators. As in apm2_objects.h, a write
+ * that fails with UNDECIDED or CLOSED may have taken effect.
+ */
+#ifndef APM2_LIBAPM2_APM2_APPROVAL_H
+#define APM2_LIBAPM2_APM2_APPROVAL_H
+
+#include "services/libapm2/apm2.h"
+
+enum apm2_approval_verb {
+    APM2_APPROVAL_GET,
+    APM2_APPROVAL_LIST,
+    APM2_APPROVAL_REQUEST,
+    APM2_APPROVAL_APPROVE,
+    APM2_APPROVAL_DENY,
+    APM2_APPROVAL_USE, /* succeeds once for each request */
+    APM2_APPROVAL_WITHDRAW,
+};
+
+struct apm2_approval_task {
+    enum apm2_approval_verb verb;
+    const char *space;   /* NULL: the session's */
+    const char *policy;  /* REQUEST; for LIST, NULL means all policies */
+    const char *id;      /* all other verbs */
+    const char *payload; /* REQUEST: a JSON object, as in {"action": {...}, "reason": "..."} */
+    uint64_t ttl_ms;     /* REQUEST: it expires sooner than the policy says; 0: it does not */
+    /* REQUEST: the same key, payload and request id give the same request, as long as that exists.
+     * NULL: a new one. */
+    const char *request_id;
+    const char *reason; /* of a vote; may be NULL */
+    /* Of a vote or a use: the `digest` of the request that is meant. With NULL, the id has to be
+     * one that is `bound` to its content. */
+    const char *digest;
+    bool includes_ended; /* LIST: also those that are neither pending nor approved */
+    uint64_t timeout_ms; /* for the whole call; 0: 30 s */
+};
+
+/* apm2_call_json gives the approval, or {"approvals": [...]} for LIST. After a write it has
+ * "seq", the number of the write's record, unless that is unknown. Besides the outcomes of steps,
+ * the errors are NOT_FOUND (no such policy or request), BAD_INPUT (the payload, or no digest for an
+ * id that is not bound) and REVISION_MISMATCH (another digest). */
+bool apm2_call_approval(struct apm2_session *session, const struct apm2_approval_task *task,
+                        struct apm2_call **ret_call, struct apm2_error_detail *ret_detail);
+
+#endif
