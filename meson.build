@@ -63,6 +63,7 @@ endif
 pq = dependency('libpq')
 yaml = dependency('yaml-0.1')
 microhttpd = dependency('libmicrohttpd')
+gnutls = dependency('gnutls')
 systemd = dependency('libsystemd')
 check = dependency('check', required: get_option('tests'))
 czmq = dependency('libczmq', required: get_option('tests'))

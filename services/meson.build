@@ -3,6 +3,7 @@ subdir('anti-entropy')
 subdir('schema-registry')
 subdir('byzantine-monitor')
 subdir('libapm2')
+subdir('gateway')
 subdir('metrics-exporter')
 subdir('apm2d')
 subdir('cli')
@@ -12,3 +13,5 @@ alias_target('node', apm2, apm2d, apm2_consensus, apm2_anti_entropy, apm2_schema
   apm2_byzantine_monitor, apm2_metrics_exporter)
 # The shared library, which the Python package loads: ninja library
 alias_target('library', libapm2)
+# What `apm2 dev up --gateway` needs besides: ninja gateway
+alias_target('gateway', apm2_gateway)

@@ -4,6 +4,7 @@ platform_sources = files(
   'os/heap_trim.c', 'os/import_table.c', 'os/listener.c', 'os/mem.c', 'os/new_file.c', 'os/slot_file.c', 'os/supervisor.c', 'os/text_file.c', 'os/thread.c',
   'json/canonical_json.c', 'json/event_json.c', 'json/json_field.c', 'json/json_file.c',
   'json/json_input.c', 'json/json_read.c', 'json/json_split.c', 'json/msgpack_json.c', 'json/row_json.c',
+  'keys/caller_file.c',
   'keys/card.c', 'keys/card_record.c', 'keys/genesis.c', 'keys/genesis_create.c', 'keys/genesis_parse.c',
   'keys/encrypted_key.c', 'keys/genesis_read.c', 'keys/genesis_unique.c', 'keys/kernel_schema.c',
   'keys/keyfile.c', 'keys/keygen.c', 'keys/membership.c', 'keys/passphrase.c', 'keys/pkcs8.c',

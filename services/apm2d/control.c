@@ -134,6 +134,10 @@ static enum apm_err add(struct control *control)
 
     if (err != APM_OK)
         LOG_ERROR("cannot_add", F_STR("why", detail.text));
+    /* Gateways name one another, and the status page links to its node's. */
+    if (err == APM_OK &&
+        child_exists(&process_table_node(control->table, 0)->children[CHILD_GATEWAY]))
+        process_table_reload(control->table);
     return err;
 }
 

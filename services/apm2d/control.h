@@ -7,7 +7,7 @@
  *   status               changes nothing
  *   start|stop|restart   {"nodes": [names], "services": [names]}; all nodes when none is
  *                        named, whole nodes when no service is; answered at once
- *   add                  the nodes that a development cluster's file names since
+ *   add                  the nodes and gateways that a development cluster has got since
  *   down                 stops everything, then ends apm2d
  *
  * NOT_FOUND: an unknown name. REJECTED: a service of a node that is down. No ZeroMQ, because

@@ -9,7 +9,7 @@
 #include "common/platform/os/mem.h"
 #include "common/pure/base/must.h"
 
-#define STRINGS_MAX (VALIDATORS_MAX * 24u)
+#define STRINGS_MAX (VALIDATORS_MAX * 32u)
 #define MIGRATE_HEAD_START_MS 3000u
 
 struct process_table {
@@ -226,7 +226,7 @@ static void ended(struct table_node *node, uint32_t which, int status, uint64_t 
         child_stop(&node->children[CHILD_CONSENSUS], now_ms);
     }
     /* The exit code of a service that refuses its settings or its database's schema. */
-    if (which >= CHILD_SERVICES && migrate->state == PROCESS_DONE &&
+    if (which >= CHILD_SERVICES && which != CHILD_GATEWAY && migrate->state == PROCESS_DONE &&
         child->policy.state != PROCESS_STOPPED && has_exited_with(status, APM_ERR_SCHEMA_VERSION))
         migrate->state = PROCESS_STOPPED;
 }
@@ -303,7 +303,8 @@ struct process_summary process_table_summary(const struct process_table *table, 
         const struct table_node *node = &table->nodes[i];
         const struct child *consensus = &node->children[CHILD_CONSENSUS];
         for (uint32_t j = CHILD_SERVICES; j < CHILDREN_N; j++)
-            look_at(node, &node->children[j], now_ms, &sight);
+            if (child_exists(&node->children[j]))
+                look_at(node, &node->children[j], now_ms, &sight);
         if (sight.status[0] == 0)
             sight.status = consensus->status;
     }

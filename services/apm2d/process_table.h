@@ -4,9 +4,9 @@
  * A node has its services and, before them, one run of `apm2 db migrate`. It is run again when a
  * service refuses the database's schema, which is then empty or restored from a backup, and when
  * a backup of the ledger is copied to a node that runs: it takes in what is of use. In a
- * development cluster a node also has its PostgreSQL. A node stops in the opposite order, its
- * services all at once. What happens to one service changes nothing for the others. Owns all
- * strings that its children borrow.
+ * development cluster a node also has its PostgreSQL, and perhaps a gateway. A node stops in the
+ * opposite order, its services all at once. What happens to one service changes nothing for the
+ * others. Owns all strings that its children borrow.
  */
 #ifndef APM2_PROCESS_TABLE_H
 #define APM2_PROCESS_TABLE_H
@@ -24,7 +24,8 @@ enum {
     CHILD_MIGRATE,
     CHILD_SERVICES, /* the first: + enum node_service */
     CHILD_CONSENSUS = CHILD_SERVICES + NODE_SERVICE_CONSENSUS,
-    CHILDREN_N = CHILD_SERVICES + NODE_SERVICE_END,
+    CHILD_GATEWAY = CHILD_SERVICES + NODE_SERVICE_END,
+    CHILDREN_N,
 };
 
 enum node_want { WANT_UP, WANT_DOWN, WANT_RESTART /* down, then up */ };

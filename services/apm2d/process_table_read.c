@@ -3,8 +3,11 @@
 #include <jansson.h>
 #include <signal.h>
 #include <stdio.h>
+#include <stdlib.h>
+#include <unistd.h>
 
 #include "common/platform/json/json_input.h"
+#include "common/platform/os/mem.h"
 
 #define SERVICE_GRACE_MS 15000u
 #define POSTGRES_GRACE_MS 20000u
@@ -62,10 +65,9 @@ static enum apm_err lay_out_migrate(const struct layout *layout, struct child *c
     return APM_OK;
 }
 
-static enum apm_err lay_out_service(const struct layout *layout, enum node_service service,
+static enum apm_err lay_out_service(const struct layout *layout, const char *name,
                                     struct child *child, struct error_detail *ret_detail)
 {
-    const char *name = node_service_name(service);
     char program[64], path[PROGRAM_PATH_MAX];
     (void)snprintf(program, sizeof(program), "apm2-%s", name);
     if (!program_find(name, program, path))
@@ -82,7 +84,7 @@ static enum apm_err lay_out_service(const struct layout *layout, enum node_servi
         .policy.rules = {.grace_ms = SERVICE_GRACE_MS,
                          .silence_ms = SILENCE_MS,
                          .start_ms = START_MS,
-                         .may_be_fenced = service == NODE_SERVICE_CONSENSUS},
+                         .may_be_fenced = node_service_find(name) == NODE_SERVICE_CONSENSUS},
     };
     return APM_OK;
 }
@@ -92,9 +94,28 @@ static enum apm_err lay_out_services(const struct layout *layout, struct table_n
 {
     enum apm_err err = APM_OK;
     for (enum node_service i = 0; i < NODE_SERVICE_END && err == APM_OK; i++)
-        err = lay_out_service(layout, i, &node->children[CHILD_SERVICES + i], ret_detail);
+        err = lay_out_service(layout, node_service_name(i), &node->children[CHILD_SERVICES + i],
+                              ret_detail);
     for (uint32_t i = 0; i < CHILDREN_N; i++)
         node->children[i].node = node->name;
+    return err;
+}
+
+/* A node that runs may get one later. */
+static enum apm_err lay_out_gateway(struct layout *layout, struct table_node *node, const char *dir,
+                                    struct error_detail *ret_detail)
+{
+    struct child *child = &node->children[CHILD_GATEWAY];
+    char *settings = mem_printf("%s" DEV_GATEWAY_CONFIG, dir);
+    bool is_new = !child_exists(child) && access(settings, F_OK) == 0;
+
+    free(settings);
+    if (!is_new)
+        return APM_OK;
+    layout->config = process_table_keep(layout->table, dir, "/apm2.yaml");
+    layout->log_dir = process_table_keep(layout->table, dir, "/log/");
+    enum apm_err err = lay_out_service(layout, "gateway", child, ret_detail);
+    child->node = node->name;
     return err;
 }
 
@@ -105,9 +126,10 @@ static enum apm_err read_dev_node(struct layout *layout, const json_t *entry, co
     const char *dir = json_string_value(json_object_get(entry, "dir"));
     if (name == NULL || dir == NULL)
         return explain(ret_detail, APM_ERR_CONFIG, "cluster.json: a node lacks name or dir");
-    if (process_table_find(layout->table, name) != NULL)
-        return APM_OK;
-    struct table_node *node = process_table_add(layout->table, name);
+    struct table_node *node = process_table_find(layout->table, name);
+    if (node != NULL)
+        return lay_out_gateway(layout, node, dir, ret_detail);
+    node = process_table_add(layout->table, name);
     layout->config = process_table_keep(layout->table, dir, "/apm2.yaml");
     layout->log_dir = process_table_keep(layout->table, dir, "/log/");
     node->backup = process_table_keep(layout->table, dir, "/data/ledger.db");
@@ -115,17 +137,20 @@ static enum apm_err read_dev_node(struct layout *layout, const json_t *entry, co
     lay_out_postgres(layout->table, postgres, dir, layout->source->postgres);
     postgres->user = user != NULL ? process_table_keep(layout->table, user, "") : NULL;
     enum apm_err err = lay_out_migrate(layout, &node->children[CHILD_MIGRATE], ret_detail);
-    return err == APM_OK ? lay_out_services(layout, node, ret_detail) : err;
+    if (err == APM_OK)
+        err = lay_out_services(layout, node, ret_detail);
+    return err == APM_OK ? lay_out_gateway(layout, node, dir, ret_detail) : err;
 }
 
 static enum apm_err read_dev(struct layout *layout, struct error_detail *ret_detail)
 {
     json_t *file = NULL;
-    const char *path = process_table_keep(layout->table, layout->source->dir, "/cluster.json");
-    if (json_input_file(path, JSON_BYTES_MAX, JSON_INPUT_DENSE, &file, ret_detail) != APM_OK)
+    char *path = mem_printf("%s/cluster.json", layout->source->dir);
+    enum apm_err err = json_input_file(path, JSON_BYTES_MAX, JSON_INPUT_DENSE, &file, ret_detail);
+    free(path);
+    if (err != APM_OK)
         return APM_ERR_CONFIG;
 
-    enum apm_err err = APM_OK;
     const char *user = json_string_value(json_object_get(file, "postgres_user"));
     json_t *nodes = json_object_get(file, "nodes");
     size_t n = json_array_size(nodes);

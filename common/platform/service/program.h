@@ -21,6 +21,9 @@ const char *node_service_name(enum node_service service);
 /* By its name, with or without "apm2-"; NODE_SERVICE_END when there is none. */
 enum node_service node_service_find(const char *name);
 
+/* The gateway is no service of a node. A development node has one if its directory has this. */
+#define DEV_GATEWAY_CONFIG "/conf.d/gateway.yaml"
+
 #define PROGRAM_PATH_MAX 256u
 
 /* `room`: the service's folder in services/. False: the program was not found. */

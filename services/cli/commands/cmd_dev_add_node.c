@@ -4,6 +4,7 @@
 #include "services/cli/dev/dev_claim.h"
 #include "services/cli/dev/dev_create.h"
 #include "services/cli/dev/dev_wait.h"
+#include "services/cli/gateway/dev_gateway.h"
 #include "services/cli/line/parse_value.h"
 
 #define CLAIM_TIMEOUT_MS 60000u
@@ -16,6 +17,8 @@ static enum apm_err add(const char *dir, struct cluster *cluster, struct command
         err = cluster_read(dir, cluster, error);
     if (err == APM_OK)
         err = dev_add_node(cluster, &programs, error);
+    if (err == APM_OK && dev_gateway_is_on(cluster))
+        err = dev_gateway_configure(cluster, error);
     if (err == APM_OK && watcher_is_running(dir))
         err = watcher_request(dir, "add", NULL, NULL, error);
     return err;

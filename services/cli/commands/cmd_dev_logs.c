@@ -14,7 +14,8 @@
 
 #define FOLLOW_PAUSE_NS 200000000L
 #define CHUNK_BYTES (64u * KIB)
-#define LOGS_MAX ((NODE_SERVICE_END + 2u) * VALIDATORS_MAX)
+#define LOG_NAMES (NODE_SERVICE_END + 3u)
+#define LOGS_MAX (LOG_NAMES * VALIDATORS_MAX)
 
 struct log_file {
     char path[CLUSTER_PATH_MAX + 32];
@@ -67,12 +68,10 @@ static void print_new(struct log_file *log, char *chunk, bool has_colour)
 /* What the words on the line may name beside nodes: a file <node>/log/<name>.log each. */
 static const char *log_name(uint32_t i)
 {
-    if (i < NODE_SERVICE_END)
-        return node_service_name(i);
-    return i == NODE_SERVICE_END ? "migrate" : "postgresql";
+    static const char *const others[LOG_NAMES - NODE_SERVICE_END] = {"migrate", "postgresql",
+                                                                     "gateway"};
+    return i < NODE_SERVICE_END ? node_service_name(i) : others[i - NODE_SERVICE_END];
 }
-
-#define LOG_NAMES (NODE_SERVICE_END + 2u)
 
 static bool is_log_name(const char *word)
 {

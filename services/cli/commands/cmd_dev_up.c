@@ -8,6 +8,7 @@
 #include "services/cli/dev/dev_ports.h"
 #include "services/cli/dev/dev_wait.h"
 #include "services/cli/dev/genesis_plan.h"
+#include "services/cli/gateway/dev_gateway.h"
 #include "services/cli/line/confirm.h"
 #include "services/cli/line/parse_value.h"
 
@@ -90,6 +91,11 @@ static enum apm_err join_running(const struct invocation *invocation, struct dev
     enum apm_err err = cluster_read(up->dir, &up->cluster, error);
     if (err == APM_OK)
         err = check_shape(invocation, up, error);
+    if (err == APM_OK && has_option(invocation, OPTION_gateway)) {
+        err = dev_gateway_configure(&up->cluster, error);
+        if (err == APM_OK)
+            err = watcher_ask(up->dir, "add", NULL, NULL, error);
+    }
     if (err == APM_OK)
         err = watcher_ask(up->dir, "start", NULL, NULL, error);
     if (err == APM_OK && !say_is_json(invocation))
@@ -132,6 +138,8 @@ static enum apm_err start(const struct invocation *invocation, struct dev_up *up
         err = dev_ports_check(&ports, error);
     if (err == APM_OK && up->is_new)
         err = dev_create(&up->plan, &up->programs, &up->cluster, error);
+    if (err == APM_OK && has_option(invocation, OPTION_gateway))
+        err = dev_gateway_configure(&up->cluster, error);
     if (err == APM_OK)
         err = watcher_launch(&up->cluster, &up->programs, error);
     return err;
@@ -154,13 +162,18 @@ static void report(const struct invocation *invocation, const struct dev_up *up,
                    uint64_t elapsed_ms)
 {
     const struct cluster *cluster = &up->cluster;
+    uint32_t n_gateways = dev_gateway_is_on(cluster) ? cluster->n : 0;
     if (say_is_json(invocation)) {
         (void)printf("{\"cluster\": \"%s\", \"dir\": \"%s\", \"nodes\": %u, \"net\": \"%s\", "
                      "\"created\": %s, \"elapsed_ms\": %llu, "
-                     "\"status_page\": \"http://%s:%u/\"}\n",
+                     "\"status_page\": \"http://%s:%u/\"",
                      cluster->name, cluster->dir, cluster->n, cluster->net,
                      up->is_new ? "true" : "false", (unsigned long long)elapsed_ms,
                      cluster->nodes[0].address, STATUS_PAGE_PORT);
+        for (uint32_t i = 0; i < n_gateways; i++)
+            (void)printf("%s\"http://%s:%u\"", i == 0 ? ", \"gateways\": [" : ", ",
+                         cluster->nodes[i].address, DEV_GATEWAY_PORT);
+        (void)printf("%s}\n", n_gateways > 0 ? "]" : "");
         return;
     }
     (void)printf("cluster %s: %u nodes on %s.1-%u, healthy after %llu.%llu s; files in %s\n",
@@ -168,6 +181,9 @@ static void report(const struct invocation *invocation, const struct dev_up *up,
                  (unsigned long long)(elapsed_ms / 1000),
                  (unsigned long long)(elapsed_ms % 1000 / 100), cluster->dir);
     (void)printf("status page: http://%s:%u/\n", cluster->nodes[0].address, STATUS_PAGE_PORT);
+    if (n_gateways > 0)
+        (void)printf("gateway and console: http://%s:%u/, and likewise at the other nodes\n",
+                     cluster->nodes[0].address, DEV_GATEWAY_PORT);
     bool is_plain = strpbrk(cluster->dir, " $&;|<>()*?[]{}#!~`%") == NULL;
     const char *quote = is_plain ? "" : "'"; /* dev_claim lets no directory have one in its name */
     if (!up->is_current)
@@ -194,6 +210,10 @@ int cmd_dev_up(const struct invocation *invocation)
     lock_release(&up.net);
     if (err != APM_OK)
         return say_error(invocation, &error);
-    report(invocation, &up, clock_mono_ms() - began_ms);
-    return 0;
+    int code = has_option(invocation, OPTION_gateway)
+                   ? dev_gateway_add_caller(invocation, &up.cluster)
+                   : 0;
+    if (code == 0)
+        report(invocation, &up, clock_mono_ms() - began_ms);
+    return code;
 }

@@ -2,7 +2,8 @@
  * dev_create - the files of a new development cluster, and their removal.
  *
  *   <dir>/apm2-dev.lock (dev_claim.h) cluster.json genesis.json operator.pem t0/t0-I.pem
- * apm2d.{lock,sock,notify,log} <dir>/nI/apm2.yaml keys/ run/ log/ data/ pg/ pgsock/
+ *         apm2d.{lock,sock,notify,log} callers/
+ *   <dir>/nI/apm2.yaml conf.d/ keys/ run/ log/ data/ pg/ pgsock/
  *
  * cluster.json is written last: without it the directory holds no cluster, and what a
  * failed or interrupted creation left is removed by the next one.

@@ -88,6 +88,17 @@ static enum apm_err check_all(const struct dev_ports *wanted, struct command_err
     return APM_OK;
 }
 
+enum apm_err dev_ports_check_gateway(const char *address, struct command_error *ret_error)
+{
+    enum apm_err err = check(address, DEV_GATEWAY_PORT, ret_error);
+
+    if (err == APM_ERR_PORT_IN_USE)
+        command_hint(ret_error,
+                     "stop the etcd or gateway that listens there: ss -ltnp '( sport = :%u )'",
+                     DEV_GATEWAY_PORT);
+    return err == APM_OK ? check(address, 9475, ret_error) : err;
+}
+
 enum apm_err dev_ports_check(const struct dev_ports *ports, struct command_error *ret_error)
 {
     const struct timespec pause = {0, PAUSE_NS};

@@ -7,6 +7,8 @@
 #include "common/platform/os/lock.h"
 #include "services/cli/cluster/cluster.h"
 
+#define DEV_GATEWAY_PORT 2379u
+
 /* "127.0.10": three bytes of an IPv4 loopback address. */
 bool dev_net_is_valid(const char *net);
 
@@ -19,6 +21,10 @@ struct dev_ports {
 /* PORT_IN_USE, CONFIG (not an address of this host), with what to type. */
 WARN_UNUSED enum apm_err dev_ports_check(const struct dev_ports *ports,
                                          struct command_error *ret_error);
+
+/* The same for the gateway of one node. */
+WARN_UNUSED enum apm_err dev_ports_check_gateway(const char *address,
+                                                 struct command_error *ret_error);
 
 /* One `apm2 dev up` at a time starts a cluster on a loopback block: the ports are free until its
  * services listen. Waits for the other one; to be released once the services run. TIMED_OUT. */

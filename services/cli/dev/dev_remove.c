@@ -49,8 +49,9 @@ static bool is_form_of(const char *name, const char *base)
 static bool is_ours(const char *name)
 {
     static const char *const names[] = {
-        "cluster.json", "genesis.json", "operator.pem", "t0",        CLUSTER_MARK,
-        "apm2d.lock",   "apm2d.sock",   "apm2d.notify", "apm2d.log", MEMBERSHIP_FILE,
+        "cluster.json", "genesis.json",  "operator.pem", "t0",
+        CLUSTER_MARK,   "apm2d.lock",    "apm2d.sock",   "apm2d.notify",
+        "apm2d.log",    MEMBERSHIP_FILE, "callers",
     };
     for (size_t i = 0; i < N_ELEMENTS(names); i++) {
         if (is_form_of(name, names[i]))

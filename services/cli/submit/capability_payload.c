@@ -47,21 +47,11 @@ static json_t *rights_of(const struct invocation *invocation)
     return rights;
 }
 
-enum apm_err capability_payload(const struct invocation *invocation, json_t **ret_payload,
-                                struct command_error *ret_error)
+enum apm_err capability_terms(const struct invocation *invocation, json_t **ret_payload,
+                              struct command_error *ret_error)
 {
-    struct key key;
-    char grantee[ACTOR_KEY_TEXT];
     uint64_t ttl_ms = 0, leases_max = 0, actors_max = 0;
-    if (!has_option(invocation, OPTION_grantee) || !has_option(invocation, OPTION_right)) {
-        (void)command_fail(ret_error, APM_ERR_USAGE, "--grantee and --right are needed");
-        command_hint(ret_error, "apm2 help %s", invocation->command->words);
-        return APM_ERR_USAGE;
-    }
-    enum apm_err err =
-        actor_key_read(invocation->option[OPTION_grantee], "--grantee", &key, ret_error);
-    if (err == APM_OK)
-        err = parse_ms(invocation, OPTION_ttl, &ttl_ms, ret_error);
+    enum apm_err err = parse_ms(invocation, OPTION_ttl, &ttl_ms, ret_error);
     if (err == APM_OK)
         err = parse_u64(invocation, OPTION_leases_max, (struct bounds){1, EVENT_ROOM_MAX},
                         &leases_max, ret_error);
@@ -70,21 +60,43 @@ enum apm_err capability_payload(const struct invocation *invocation, json_t **re
                         &actors_max, ret_error);
     if (err != APM_OK)
         return err;
-    actor_key_text(&key, grantee);
     if (ttl_ms == 0 && has_option(invocation, OPTION_ttl))
         (void)fprintf(stderr, "apm2: note: a --ttl of zero sets no expiry of its own\n");
 
-    json_t *payload = json_pack("{s:s, s:s, s:o}", "capability_id", invocation->args[0], "subject",
-                                grantee, "rights", rights_of(invocation));
+    json_t *payload = json_pack("{s:o}", "rights", rights_of(invocation));
     if (ttl_ms > 0)
         (void)json_object_set_new(payload, "ttl_ms", json_integer((json_int_t)ttl_ms));
-    if (has_option(invocation, OPTION_prefix))
-        (void)json_object_set_new(payload, "resource_prefix",
-                                  json_string(parse_prefix(invocation)));
     if (leases_max > 0)
         (void)json_object_set_new(payload, "leases_max", json_integer((json_int_t)leases_max));
     if (actors_max > 0)
         (void)json_object_set_new(payload, "actors_max", json_integer((json_int_t)actors_max));
+    *ret_payload = payload;
+    return APM_OK;
+}
+
+enum apm_err capability_payload(const struct invocation *invocation, json_t **ret_payload,
+                                struct command_error *ret_error)
+{
+    struct key key;
+    char grantee[ACTOR_KEY_TEXT];
+    json_t *payload = NULL;
+    if (!has_option(invocation, OPTION_grantee) || !has_option(invocation, OPTION_right)) {
+        (void)command_fail(ret_error, APM_ERR_USAGE, "--grantee and --right are needed");
+        command_hint(ret_error, "apm2 help %s", invocation->command->words);
+        return APM_ERR_USAGE;
+    }
+    enum apm_err err =
+        actor_key_read(invocation->option[OPTION_grantee], "--grantee", &key, ret_error);
+    if (err == APM_OK)
+        err = capability_terms(invocation, &payload, ret_error);
+    if (err != APM_OK)
+        return err;
+    actor_key_text(&key, grantee);
+    (void)json_object_set_new(payload, "capability_id", json_string(invocation->args[0]));
+    (void)json_object_set_new(payload, "subject", json_string(grantee));
+    if (has_option(invocation, OPTION_prefix))
+        (void)json_object_set_new(payload, "resource_prefix",
+                                  json_string(parse_prefix(invocation)));
     *ret_payload = payload;
     return APM_OK;
 }

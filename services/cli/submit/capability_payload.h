@@ -13,4 +13,8 @@
 WARN_UNUSED enum apm_err capability_payload(const struct invocation *invocation,
                                             json_t **ret_payload, struct command_error *ret_error);
 
+/* Only what --right, --ttl, --leases-max and --actors-max say. */
+WARN_UNUSED enum apm_err capability_terms(const struct invocation *invocation, json_t **ret_payload,
+                                          struct command_error *ret_error);
+
 #endif

@@ -56,7 +56,7 @@ struct api {
     /* Beginnings of paths, up to a NULL. `refuse` also answers unknown paths that begin so. */
     const char *const *realms;
     /* Answers at once with exchange_answer, in the API's own form; it may choose another status.
-     * The server adds WWW-Authenticate, Allow and Retry-After. NULL: {"error", "message"}. */
+     * The server adds WWW-Authenticate, Allow and Retry-After. NULL: {"code", "message"}. */
     void (*refuse)(struct exchange *exchange, const struct refusal *refusal);
 
     size_t caller_state_size; /* see caller_state */

@@ -1,0 +1,128 @@
+#include "common/platform/keys/caller_file.h"
+
+#include <ctype.h>
+#include <sodium.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+#include "common/platform/json/json_field.h"
+#include "common/platform/json/json_input.h"
+#include "common/platform/os/mem.h"
+#include "common/pure/base/hash.h"
+#include "common/pure/base/must.h"
+
+#define FILE_BYTES_MAX 16384u
+#define TOKEN_BEGINNING "apm2_"
+#define TOKEN_RANDOM_BYTES 24u
+
+bool caller_name_is_valid(const char *name)
+{
+    size_t size = strlen(name);
+
+    for (size_t i = 0; i < size; i++)
+        if (!isalnum((unsigned char)name[i]) && (i == 0 || (name[i] != '-' && name[i] != '_')))
+            return false;
+    return size > 0 && size <= CALLER_NAME_MAX;
+}
+
+void caller_token_new(char ret_token[CALLER_TOKEN_BYTES])
+{
+    _Static_assert(sizeof(TOKEN_BEGINNING) + 2 * TOKEN_RANDOM_BYTES == CALLER_TOKEN_BYTES, "size");
+    uint8_t secret[TOKEN_RANDOM_BYTES];
+
+    randombytes_buf(secret, sizeof(secret));
+    memcpy(ret_token, TOKEN_BEGINNING, sizeof(TOKEN_BEGINNING));
+    hex_encode(secret, sizeof(secret), ret_token + strlen(TOKEN_BEGINNING));
+    sodium_memzero(secret, sizeof(secret));
+}
+
+struct hash caller_token_hash(struct span token)
+{
+    return hash_tagged("apm2/gateway-token/1", &token, 1);
+}
+
+char *caller_path(const char *dir, const char *name, const char *ending)
+{
+    return mem_printf("%s/%s%s", dir, name, ending);
+}
+
+bool caller_next_name(DIR *dir, const char *ending, char ret_name[CALLER_NAME_MAX + 1])
+{
+    for (const struct dirent *entry; (entry = readdir(dir)) != NULL;) {
+        char name[CALLER_NAME_MAX + 1] = "";
+        size_t size = strcspn(entry->d_name, ".");
+        if (size > CALLER_NAME_MAX || strcmp(entry->d_name + size, ending) != 0)
+            continue;
+        memcpy(name, entry->d_name, size);
+        if (caller_name_is_valid(name)) {
+            memcpy(ret_name, name, sizeof(name));
+            return true;
+        }
+    }
+    return false;
+}
+
+/* An empty prefix allows all names, so it has to be spelled out. */
+static bool read_prefix(const json_t *json, struct caller_file *file)
+{
+    const json_t *prefix = json_object_get(json, "prefix");
+
+    return (json_is_string(prefix) && json_string_length(prefix) == 0) ||
+           json_field_text(json, "prefix", file->prefix, sizeof(file->prefix));
+}
+
+static const char *credential_field(const struct caller_file *file)
+{
+    return file->has_certificate ? "certificate_sha256" : "token_hash";
+}
+
+/* Returns the field that is missing or wrong, or NULL. */
+static const char *read_fields(const json_t *json, struct caller_file *file)
+{
+    file->has_certificate = json_object_get(json, "certificate_sha256") != NULL;
+    if (!json_field_text(json, "namespace", file->space, sizeof(file->space)))
+        return "namespace";
+    if (!read_prefix(json, file))
+        return "prefix";
+    if (!json_field_text(json, "capability", file->capability, sizeof(file->capability)))
+        return "capability";
+    if (!json_field_text(json, "rights", file->rights, sizeof(file->rights)))
+        return "rights";
+    if (!json_field_hex(json, credential_field(file), sizeof(struct hash), file->credential.b))
+        return credential_field(file);
+    return NULL;
+}
+
+enum apm_err caller_file_read(const char *path, const char *name, struct caller_file *ret_file,
+                              struct error_detail *ret_detail)
+{
+    struct caller_file file = {0};
+    json_t *json = NULL;
+
+    enum apm_err err = json_input_file(path, FILE_BYTES_MAX, 0, &json, ret_detail);
+    if (err != APM_OK)
+        return err;
+    const char *wrong = read_fields(json, &file);
+    json_decref(json);
+    if (wrong != NULL)
+        return explain(ret_detail, APM_ERR_CONFIG, "%s: \"%s\" is missing or malformed", path,
+                       wrong);
+    (void)snprintf(file.name, sizeof(file.name), "%s", name);
+    *ret_file = file;
+    return APM_OK;
+}
+
+char *caller_file_text(const struct caller_file *file)
+{
+    json_t *json =
+        json_pack("{s:s, s:s, s:s, s:s, s:o}", "namespace", file->space, "prefix", file->prefix,
+                  "capability", file->capability, "rights", file->rights, credential_field(file),
+                  json_of_hex(file->credential.b, sizeof(file->credential.b)));
+    char *text = json_dumps(json, JSON_INDENT(2));
+
+    MUST(text != NULL);
+    char *lines = mem_printf("%s\n", text);
+    free(text);
+    json_decref(json);
+    return lines;
+}

@@ -1,0 +1,58 @@
+/*
+ * caller_file - what a gateway knows of one caller, in its folder of callers.
+ *
+ *   NAME.json  the caller is in force; written here
+ *   NAME.pem   its actor's key
+ *   NAME.off   like NAME.json, while it is being added or revoked: its capability may exist
+ *
+ * The folder is flat, so that a copy of it fits into a Kubernetes Secret.
+ */
+#ifndef APM2_CALLER_FILE_H
+#define APM2_CALLER_FILE_H
+
+#include <dirent.h>
+#include <jansson.h>
+
+#include "common/platform/os/explain.h"
+#include "common/pure/event/rights.h"
+
+#define CALLER_NAME_MAX 40u
+/* Each has a thread and connections of its own while it is in use. */
+#define CALLERS_MAX 100u
+
+#define CALLER_IN_FORCE ".json"
+#define CALLER_KEY ".pem"
+#define CALLER_OFF ".off"
+
+struct caller_file {
+    char name[CALLER_NAME_MAX + 1];
+    char space[ID_BYTES_MAX + 1];
+    char prefix[EVENT_RESOURCE_MAX + 1];
+    char capability[ID_BYTES_MAX + 1];
+    char rights[RIGHTS_BYTES_MAX]; /* with blanks between them; only for people to read */
+    bool has_certificate;
+    struct hash credential; /* the certificate's SHA-256 fingerprint, or caller_token_hash */
+};
+
+/* Letters, digits, '-' and '_', beginning with a letter or digit. */
+bool caller_name_is_valid(const char *name);
+
+/* A token is 192 random bits, so a fast hash protects it. */
+#define CALLER_TOKEN_BYTES 54u /* with its final 0 */
+void caller_token_new(char ret_token[CALLER_TOKEN_BYTES]);
+struct hash caller_token_hash(struct span token);
+
+/* Free it with free(). */
+char *caller_path(const char *dir, const char *name, const char *ending);
+
+/* The next name in the open folder whose file has this ending. False: there is no more. */
+bool caller_next_name(DIR *dir, const char *ending, char ret_name[CALLER_NAME_MAX + 1]);
+
+/* The errors of json_input_file, or CONFIG. The detail begins with the path. */
+WARN_UNUSED enum apm_err caller_file_read(const char *path, const char *name,
+                                          struct caller_file *ret_file,
+                                          struct error_detail *ret_detail);
+/* The file's text. Free it with free(). */
+char *caller_file_text(const struct caller_file *file);
+
+#endif

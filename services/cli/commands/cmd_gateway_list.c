@@ -1,0 +1,93 @@
+#include <errno.h>
+#include <stdio.h>
+
+#include "common/platform/os/file.h"
+#include "services/cli/gateway/caller_folder.h"
+#include "services/cli/gateway/credential.h"
+#include "services/cli/output/output_json.h"
+#include "services/cli/output/output_text.h"
+
+static json_t *describe(const struct caller_folder *folder, const char *name, const char *ending)
+{
+    struct command_error error = {0};
+    struct caller_file file;
+
+    if (caller_folder_read(folder, name, ending, &file, &error) != APM_OK) {
+        if (!say_is_json(folder->invocation))
+            (void)fprintf(stderr, "apm2: note: %s\n", error.message);
+        return json_pack("{s:s, s:s}", "name", name, "state", "unreadable");
+    }
+    json_t *row = credential_describe(&file);
+    (void)json_object_set_new(
+        row, "state", json_string(strcmp(ending, CALLER_OFF) == 0 ? "unfinished" : "active"));
+    return row;
+}
+
+static void insert_by_name(json_t *rows, json_t *row)
+{
+    size_t i = 0;
+
+    while (i < json_array_size(rows) &&
+           strcmp(json_text(json_array_get(rows, i), "name"), json_text(row, "name")) < 0)
+        i++;
+    (void)json_array_insert_new(rows, i, row);
+}
+
+static void collect(const struct caller_folder *folder, DIR *dir, json_t *rows)
+{
+    static const char *const endings[] = {CALLER_IN_FORCE, CALLER_OFF};
+    char name[CALLER_NAME_MAX + 1];
+
+    for (size_t i = 0; i < N_ELEMENTS(endings); i++) {
+        rewinddir(dir);
+        while (caller_next_name(dir, endings[i], name))
+            insert_by_name(rows, describe(folder, name, endings[i]));
+    }
+}
+
+static void print_text(const struct caller_folder *folder, const json_t *rows)
+{
+    static const char *const headers[] = {"NAME",   "STATE",  "CREDENTIAL", "NAMESPACE",
+                                          "PREFIX", "RIGHTS", "CAPABILITY"};
+    struct table table;
+
+    if (json_array_size(rows) == 0) {
+        (void)printf("no callers in %s; `apm2 gateway add NAME` adds one\n", folder->dir);
+        return;
+    }
+    table_init(&table, headers, N_ELEMENTS(headers));
+    for (size_t i = 0; i < json_array_size(rows); i++) {
+        const json_t *row = json_array_get(rows, i);
+        table_add(&table, (const char *[]){json_text(row, "name"), json_text(row, "state"),
+                                           json_text(row, "credential"),
+                                           json_text(row, "namespace"), json_text(row, "prefix"),
+                                           json_text(row, "rights"), json_text(row, "capability")});
+    }
+    table_print(&table);
+}
+
+int cmd_gateway_list(const struct invocation *invocation)
+{
+    struct command_error error = {0};
+    struct caller_folder folder;
+
+    if (caller_folder_find(invocation, &folder, &error) != APM_OK)
+        return say_error(invocation, &error);
+    DIR *dir = opendir(folder.dir);
+    if (dir == NULL && errno != ENOENT) {
+        (void)command_fail(&error, file_err(errno), "cannot read %s: %m", folder.dir);
+        command_hint(&error, "run this as root or as the gateway's user");
+        return say_error(invocation, &error);
+    }
+    json_t *rows = json_array(), *list = json_pack("{s:o}", "callers", rows);
+    if (dir != NULL) {
+        collect(&folder, dir, rows);
+        (void)closedir(dir);
+    }
+    if (say_is_json(invocation))
+        output_json(list);
+    else
+        print_text(&folder, rows);
+    json_decref(list);
+    return 0;
+}

@@ -1,0 +1,361 @@
+#include "services/cli/gateway/caller_folder.h"
+
+#include <errno.h>
+#include <sodium.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <unistd.h>
+
+#include "common/platform/conf/conf.h"
+#include "common/platform/json/json_field.h"
+#include "common/platform/keys/keygen.h"
+#include "common/platform/os/file.h"
+#include "common/platform/os/mem.h"
+#include "common/platform/os/new_file.h"
+#include "common/pure/event/outcome.h"
+#include "services/cli/submit/submit_input.h"
+#include "services/cli/submit/submit_report.h"
+#include "services/cli/submit/submit_session.h"
+
+/* ---- the folder ---- */
+
+static enum apm_err find_on_host(struct caller_folder *folder, struct command_error *error)
+{
+    const struct conf_sources sources = {
+        .file = access(GATEWAY_HOST_CONFIG, F_OK) == 0 ? GATEWAY_HOST_CONFIG : NULL,
+        .environment = environ};
+    struct conf *conf = NULL;
+    struct buf message;
+
+    buf_init(&message, 4096);
+    enum apm_err err = conf_read(&sources, &conf, &message);
+    if (err == APM_OK)
+        (void)snprintf(folder->dir, sizeof(folder->dir), "%s",
+                       conf_str(conf, SETTING_gateway_callers));
+    else
+        (void)command_fail(error, err, "%s", buf_str(&message));
+    conf_destroy(&conf);
+    buf_release(&message);
+    return err;
+}
+
+enum apm_err caller_folder_find(const struct invocation *invocation,
+                                struct caller_folder *ret_folder, struct command_error *ret_error)
+{
+    const char *given = invocation->option[OPTION_callers];
+    struct cluster cluster;
+
+    *ret_folder = (struct caller_folder){.invocation = invocation};
+    if (given != NULL && (given[0] == 0 || strlen(given) >= CLUSTER_PATH_MAX))
+        return command_fail(ret_error, APM_ERR_USAGE, "--callers: give a path of 1 to %u bytes",
+                            CLUSTER_PATH_MAX - 1);
+    if (given != NULL) {
+        (void)snprintf(ret_folder->dir, sizeof(ret_folder->dir), "%s", given);
+        return APM_OK;
+    }
+    enum apm_err err = cluster_open(invocation, &cluster, ret_error);
+    if (err != APM_OK && has_option(invocation, OPTION_cluster))
+        return err;
+    *ret_error = (struct command_error){0};
+    if (err != APM_OK || cluster.dir[0] == 0)
+        return find_on_host(ret_folder, ret_error);
+    (void)snprintf(ret_folder->dir, sizeof(ret_folder->dir), "%s/" DEV_CALLERS, cluster.dir);
+    return APM_OK;
+}
+
+/* ---- its files ---- */
+
+static enum apm_err fail_file(const struct caller_folder *folder, enum apm_err err,
+                              struct command_error *error)
+{
+    (void)command_fail(error, err, "cannot use the folder %s: %s", folder->dir, apm_err_text(err));
+    command_hint(error, "run this as root or as the gateway's user, or name another folder with "
+                        "--callers");
+    return err;
+}
+
+enum apm_err caller_check_name(const char *name, struct command_error *ret_error)
+{
+    if (caller_name_is_valid(name))
+        return APM_OK;
+    return command_fail(ret_error, APM_ERR_USAGE,
+                        "a caller's name has 1 to %u letters, digits, - and _, and begins with a "
+                        "letter or a digit",
+                        CALLER_NAME_MAX);
+}
+
+bool caller_folder_has(const struct caller_folder *folder, const char *name, const char *ending)
+{
+    char *path = caller_path(folder->dir, name, ending);
+    bool exists = access(path, F_OK) == 0;
+
+    free(path);
+    return exists;
+}
+
+enum apm_err caller_folder_read(const struct caller_folder *folder, const char *name,
+                                const char *ending, struct caller_file *ret_file,
+                                struct command_error *ret_error)
+{
+    struct error_detail detail = {""};
+
+    if (caller_check_name(name, ret_error) != APM_OK)
+        return ret_error->err;
+    char *path = caller_path(folder->dir, name, ending);
+    enum apm_err err = caller_file_read(path, name, ret_file, &detail);
+    free(path);
+    if (err == APM_ERR_DENIED)
+        return fail_file(folder, err, ret_error);
+    if (err == APM_ERR_NOT_FOUND) {
+        (void)command_fail(ret_error, err, "no caller \"%s\" in %s", name, folder->dir);
+        command_hint(ret_error, "apm2 gateway list");
+    } else if (err != APM_OK) {
+        (void)command_fail(ret_error, err, "%s", detail.text);
+        command_hint(ret_error, "correct the file; or delete it and the key beside it, and use "
+                                "`apm2 capability revoke`");
+    }
+    return err;
+}
+
+/* Beside the other callers. */
+static enum apm_err check_room(const struct caller_folder *folder, const struct caller_file *file,
+                               struct command_error *error)
+{
+    DIR *dir = opendir(folder->dir);
+    char name[CALLER_NAME_MAX + 1];
+    struct command_error ignored = {0};
+    struct caller_file other;
+    enum apm_err err = APM_OK;
+
+    if (dir == NULL)
+        return fail_file(folder, file_err(errno), error);
+    for (uint32_t n = 1; err == APM_OK && caller_next_name(dir, CALLER_IN_FORCE, name);) {
+        if (strcmp(name, file->name) == 0)
+            continue;
+        if (n++ == CALLERS_MAX)
+            err = command_fail(error, APM_ERR_REJECTED,
+                               "a gateway has %u callers at most: revoke one, or run another "
+                               "gateway with a folder of its own",
+                               CALLERS_MAX);
+        else if (caller_folder_read(folder, name, CALLER_IN_FORCE, &other, &ignored) == APM_OK &&
+                 hash_eq(&other.credential, &file->credential))
+            err = command_fail(error, APM_ERR_REJECTED,
+                               "the caller %s has this certificate; each needs its own", name);
+    }
+    (void)closedir(dir);
+    return err;
+}
+
+static enum apm_err write_file(const struct caller_folder *folder, const struct caller_file *file,
+                               bool is_new)
+{
+    char *path = caller_path(folder->dir, file->name, is_new ? CALLER_OFF : CALLER_IN_FORCE);
+    char *text = caller_file_text(file);
+    enum apm_err err =
+        (is_new ? new_file_write : new_file_replace)(path, span_of(text, strlen(text)), 0600);
+
+    free(text);
+    free(path);
+    return err;
+}
+
+enum apm_err caller_folder_replace(const struct caller_folder *folder,
+                                   const struct caller_file *file, struct command_error *ret_error)
+{
+    if (check_room(folder, file, ret_error) != APM_OK)
+        return ret_error->err;
+    enum apm_err err = write_file(folder, file, false);
+    return err == APM_OK ? APM_OK : fail_file(folder, err, ret_error);
+}
+
+static enum apm_err move_file(const struct caller_folder *folder, const char *name, bool is_on)
+{
+    char *on = caller_path(folder->dir, name, CALLER_IN_FORCE);
+    char *off = caller_path(folder->dir, name, CALLER_OFF);
+    enum apm_err err = is_on ? new_file_move(off, on) : new_file_move(on, off);
+
+    free(off);
+    free(on);
+    return err;
+}
+
+static void remove_file(const struct caller_folder *folder, const char *name, const char *ending)
+{
+    char *path = caller_path(folder->dir, name, ending);
+
+    new_file_undo(path);
+    free(path);
+}
+
+/* ---- the cluster ---- */
+
+enum verdict { VERDICT_DONE, VERDICT_NOT_DONE, VERDICT_UNKNOWN };
+
+static bool is_ended_already(const struct batch *batch)
+{
+    return batch_has_outcome(batch, OUTCOME_CAPABILITY_NOT_FOUND) ||
+           batch_has_outcome(batch, OUTCOME_CAPABILITY_REVOKED) ||
+           batch_has_outcome(batch, OUTCOME_CAPABILITY_EXPIRED);
+}
+
+struct submission {
+    const char *type, *space;
+    json_t *payload; /* consumed */
+    int exit_code;   /* of the failure, which has been reported */
+};
+
+static enum verdict submit(const struct invocation *invocation, struct submission *submission)
+{
+    json_t *events = json_pack("[{s:s, s:s, s:o}]", "type", submission->type, "namespace",
+                               submission->space, "payload", submission->payload);
+    struct command_error error = {0};
+    struct submit_session session;
+
+    if (submit_session_open(invocation, &session, &error) != APM_OK) {
+        json_decref(events);
+        submission->exit_code = say_error(invocation, &error);
+        return VERDICT_NOT_DONE;
+    }
+    struct batches batches = {mem_new(1, sizeof(struct batch)), 1};
+    const struct batch *batch = batches.list;
+    enum verdict verdict = VERDICT_NOT_DONE;
+    if (submit_events(&session, events, batches.list, &error) != APM_OK) {
+        submission->exit_code = say_error(invocation, &error);
+    } else if ((batch->state == BATCH_FINAL && batch->codes[0] == 0) ||
+               (strcmp(submission->type, "CapabilityRevoked") == 0 && is_ended_already(batch))) {
+        verdict = VERDICT_DONE;
+    } else {
+        submission->exit_code = submit_report_event(invocation, submission->type, &session, batch);
+        if (batch->state == BATCH_UNDECIDED && batch->sent_us != 0)
+            verdict = VERDICT_UNKNOWN;
+    }
+    submit_session_close(&session);
+    batches_release(&batches);
+    return verdict;
+}
+
+static void note(const struct caller_folder *folder, const char *text, const char *name)
+{
+    if (!say_is_json(folder->invocation))
+        (void)fprintf(stderr, "apm2: note: %s `apm2 gateway revoke %s`\n", text, name);
+}
+
+/* ---- adding ---- */
+
+static enum apm_err fail_taken(const struct caller_folder *folder, const char *name,
+                               struct command_error *error)
+{
+    if (caller_folder_has(folder, name, CALLER_IN_FORCE)) {
+        (void)command_fail(error, APM_ERR_REJECTED, "the caller %s exists already", name);
+        command_hint(error, "for a new token: apm2 gateway rotate %s", name);
+    } else {
+        (void)command_fail(error, APM_ERR_REJECTED, "adding or revoking %s was not finished", name);
+        command_hint(error, "apm2 gateway revoke %s, and then add it again", name);
+    }
+    return error->err;
+}
+
+/* The id is new each time, because a revoked one stays taken for as long as it has leases. */
+static void complete(struct caller_file *file, const json_t *rights)
+{
+    size_t size = 0;
+
+    (void)snprintf(file->capability, sizeof(file->capability), "gateway-%s-%08x", file->name,
+                   randombytes_random());
+    for (size_t i = 0; i < json_array_size(rights) && size < sizeof(file->rights); i++) {
+        int n = snprintf(file->rights + size, sizeof(file->rights) - size, "%s%s", i > 0 ? " " : "",
+                         json_string_value(json_array_get(rights, i)));
+        size += n > 0 ? (size_t)n : 0;
+    }
+}
+
+static enum apm_err write_new(const struct caller_folder *folder, const struct caller_file *file,
+                              struct key *ret_key, struct command_error *error)
+{
+    struct error_detail detail = {""};
+
+    enum apm_err err = file_make_dirs(folder->dir);
+    if (err != APM_OK)
+        return fail_file(folder, err, error);
+    if (caller_folder_has(folder, file->name, CALLER_IN_FORCE))
+        return fail_taken(folder, file->name, error);
+    if (check_room(folder, file, error) != APM_OK)
+        return error->err;
+    err = write_file(folder, file, true);
+    if (err != APM_OK)
+        return err == APM_ERR_BUSY ? fail_taken(folder, file->name, error)
+                                   : fail_file(folder, err, error);
+    char *path = caller_path(folder->dir, file->name, CALLER_KEY);
+    err = key_new(path, NULL, ret_key, &detail);
+    free(path);
+    if (err == APM_OK)
+        return APM_OK;
+    remove_file(folder, file->name, CALLER_OFF);
+    return command_fail(error, err, "%s", detail.text);
+}
+
+int caller_folder_add(const struct caller_folder *folder, struct caller_file *file, json_t *grant)
+{
+    bool has_parent = json_object_get(grant, "from") != NULL;
+    struct submission submission = {has_parent ? "CapabilityDelegated" : "CapabilityGranted",
+                                    file->space, grant, 0};
+    struct command_error error = {0};
+    struct key key = {{0}};
+
+    complete(file, json_object_get(grant, "rights"));
+    if (write_new(folder, file, &key, &error) != APM_OK) {
+        json_decref(grant);
+        return say_error(folder->invocation, &error);
+    }
+    (void)json_object_set_new(grant, "capability_id", json_string(file->capability));
+    (void)json_object_set_new(grant, "subject", json_of_hex(key.b, sizeof(key.b)));
+    if (file->prefix[0] != 0)
+        (void)json_object_set_new(grant, "resource_prefix", json_string(file->prefix));
+    enum verdict verdict = submit(folder->invocation, &submission);
+    if (verdict == VERDICT_NOT_DONE) {
+        remove_file(folder, file->name, CALLER_KEY);
+        remove_file(folder, file->name, CALLER_OFF);
+    } else if (verdict == VERDICT_UNKNOWN) {
+        note(folder, "the caller is not in force; before you add it again, run", file->name);
+    } else {
+        enum apm_err err = move_file(folder, file->name, true);
+        if (err != APM_OK)
+            (void)fail_file(folder, err, &error);
+        return say_error(folder->invocation, &error);
+    }
+    return submission.exit_code;
+}
+
+/* ---- revoking ---- */
+
+static enum apm_err turn_off(const struct caller_folder *folder, const char *name,
+                             struct caller_file *ret_file, struct command_error *error)
+{
+    if (caller_check_name(name, error) != APM_OK)
+        return error->err;
+    enum apm_err err = move_file(folder, name, false);
+    if (err != APM_OK && err != APM_ERR_NOT_FOUND)
+        return fail_file(folder, err, error);
+    return caller_folder_read(folder, name, CALLER_OFF, ret_file, error);
+}
+
+int caller_folder_revoke(const struct caller_folder *folder, const char *name)
+{
+    struct command_error error = {0};
+    struct caller_file file = {0};
+
+    if (turn_off(folder, name, &file, &error) != APM_OK)
+        return say_error(folder->invocation, &error);
+    struct submission submission = {"CapabilityRevoked", file.space,
+                                    json_pack("{s:s}", "capability_id", file.capability), 0};
+    if (has_option(folder->invocation, OPTION_release_leases))
+        (void)json_object_set_new(submission.payload, "release_leases", json_integer(1));
+    if (submit(folder->invocation, &submission) != VERDICT_DONE) {
+        note(folder, "the gateway refuses the caller now; to revoke its capability too, repeat",
+             name);
+        return submission.exit_code;
+    }
+    remove_file(folder, name, CALLER_KEY);
+    remove_file(folder, name, CALLER_OFF);
+    return 0;
+}

@@ -1,0 +1,49 @@
+/*
+ * caller_folder - adds callers to a gateway's folder and removes them, with their capabilities.
+ *
+ * A caller's file is NAME.off from before its capability is granted until it is in force, and from
+ * its revocation until the cluster has confirmed that. So after any interruption, `apm2 gateway
+ * revoke` finds the capability.
+ */
+#ifndef APM2_CLI_CALLER_FOLDER_H
+#define APM2_CLI_CALLER_FOLDER_H
+
+#include "common/platform/keys/caller_file.h"
+#include "services/cli/cluster/cluster.h"
+
+#define GATEWAY_HOST_CONFIG "/etc/apm2-gateway/gateway.yaml"
+/* In the directory of a development cluster. */
+#define DEV_CALLERS "callers"
+
+struct caller_folder {
+    const struct invocation *invocation; /* says which cluster is meant, and who signs */
+    char dir[CLUSTER_PATH_MAX + 16];
+};
+
+/* --callers, or that of the development cluster, or what this host's gateway is set to. */
+WARN_UNUSED enum apm_err caller_folder_find(const struct invocation *invocation,
+                                            struct caller_folder *ret_folder,
+                                            struct command_error *ret_error);
+
+/* USAGE: no caller can have this name. */
+WARN_UNUSED enum apm_err caller_check_name(const char *name, struct command_error *ret_error);
+
+bool caller_folder_has(const struct caller_folder *folder, const char *name, const char *ending);
+
+/* NOT_FOUND with what to type. */
+WARN_UNUSED enum apm_err caller_folder_read(const struct caller_folder *folder, const char *name,
+                                            const char *ending, struct caller_file *ret_file,
+                                            struct command_error *ret_error);
+/* In place of the file of a caller that is in force. */
+WARN_UNUSED enum apm_err caller_folder_replace(const struct caller_folder *folder,
+                                               const struct caller_file *file,
+                                               struct command_error *ret_error);
+
+/* `file` has its name, namespace, prefix and credential; the rest is filled in. `grant` is a
+ * capability's payload with its rights and limits, and is consumed. Reports a failure, and returns
+ * the exit code. */
+int caller_folder_add(const struct caller_folder *folder, struct caller_file *file, json_t *grant);
+/* Likewise. */
+int caller_folder_revoke(const struct caller_folder *folder, const char *name);
+
+#endif

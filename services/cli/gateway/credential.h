@@ -1,0 +1,23 @@
+/*
+ * credential - a caller's new token, or the certificate that --certificate names.
+ */
+#ifndef APM2_CLI_CREDENTIAL_H
+#define APM2_CLI_CREDENTIAL_H
+
+#include "common/platform/keys/caller_file.h"
+#include "services/cli/line/say.h"
+
+/* Puts it into `file`. `ret_token` is "" with a certificate. */
+WARN_UNUSED enum apm_err credential_new(const struct invocation *invocation,
+                                        struct caller_file *file,
+                                        char ret_token[CALLER_TOKEN_BYTES],
+                                        struct command_error *ret_error);
+
+/* Never with a token's hash. A new reference. */
+json_t *credential_describe(const struct caller_file *file);
+
+/* Prints the caller with its new token. */
+void credential_report(const struct invocation *invocation, const struct caller_file *file,
+                       const char *token);
+
+#endif

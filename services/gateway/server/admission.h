@@ -1,0 +1,22 @@
+/*
+ * admission - decides from a request's head whether it may go on.
+ *
+ * Each function returns false after it has refused the exchange.
+ */
+#ifndef APM2_GATEWAY_ADMISSION_H
+#define APM2_GATEWAY_ADMISSION_H
+
+#include "services/gateway/server/exchange.h"
+
+/* Keeps other web sites from using a browser's credentials, or its access to loopback: by a form or
+ * a script (Origin, Sec-Fetch-Site), or by a name of theirs that resolves to the gateway (Host).
+ * Sets the exchange's base URL. */
+bool admission_check_site(struct exchange *exchange);
+
+/* Finds the caller, checks its limits, and attaches the exchange to it. */
+bool admission_check_caller(struct exchange *exchange);
+
+/* Takes from the caller's rate. */
+bool admission_check_rate(struct exchange *exchange, struct caller *caller, uint64_t n_requests);
+
+#endif

@@ -1,0 +1,89 @@
+#include <stdio.h>
+#include <strings.h>
+
+#include "services/gateway/server/admission.h"
+#include "services/gateway/server/exchange_state.h"
+#include "services/gateway/server/server.h"
+
+static struct span text_span(const char *text)
+{
+    return span_of(text, strlen(text));
+}
+
+static struct url local_url(const struct connection *connection)
+{
+    struct url url = connection->listener->url;
+    union socket_address local = {0};
+    socklen_t size = sizeof(local);
+
+    if (getsockname(connection->fd, &local.any, &size) == 0)
+        socket_address_text(&local, url.host);
+    return url;
+}
+
+/* The port may differ from the listener's, behind a tunnel or a container's published port. */
+static bool is_own_host(const struct exchange *exchange, const struct url *named)
+{
+    const struct connection *connection = exchange->connection;
+    const struct urls *urls = &exchange->server->urls;
+
+    for (uint32_t i = 0; i < urls->n; i++)
+        if (strcmp(urls->list[i].host, named->host) == 0)
+            return true;
+    return url_is_loopback(named) || strcmp(local_url(connection).host, named->host) == 0 ||
+           (connection->tls != NULL && tls_names_host(connection->tls, named->host));
+}
+
+static bool is_own_origin(const struct exchange *exchange, const struct url *named,
+                          const char *text)
+{
+    const struct urls *urls = &exchange->server->urls;
+    struct url origin;
+
+    if (!url_read(text_span(text), &origin))
+        return false;
+    for (uint32_t i = 0; i < urls->n; i++)
+        if (url_is_same_origin(&origin, &urls->list[i]))
+            return true;
+    return url_is_same_origin(&origin, named);
+}
+
+/* Following a link is harmless, as from the status page to the console. */
+static bool is_fetched_by_other_site(const struct exchange *exchange)
+{
+    const char *site = exchange_header(exchange, "Sec-Fetch-Site");
+    const char *mode = exchange_header(exchange, "Sec-Fetch-Mode");
+
+    if (site == NULL || strcasecmp(site, "same-origin") == 0 || strcasecmp(site, "none") == 0)
+        return false;
+    return !exchange->is_read || mode == NULL || strcasecmp(mode, "navigate") != 0;
+}
+
+bool admission_check_site(struct exchange *exchange)
+{
+    const char *host = exchange_header(exchange, "Host");
+    const char *origin = exchange_header(exchange, "Origin");
+    struct url named;
+
+    if (host == NULL) {
+        named = local_url(exchange->connection);
+    } else if (!url_read_host(text_span(host), exchange->connection->tls != NULL, &named)) {
+        exchange_refuse(exchange, REFUSAL_MALFORMED, "the Host header is not HOST or HOST:PORT");
+        return false;
+    }
+    if (!is_own_host(exchange, &named)) {
+        exchange_refuse(exchange, REFUSAL_FOREIGN_SITE,
+                        "this gateway does not know the Host %s: use its address, or add the name "
+                        "to gateway_urls",
+                        named.host);
+        return false;
+    }
+    url_print(&named, exchange->base_url);
+    if ((origin != NULL && !is_own_origin(exchange, &named, origin)) ||
+        is_fetched_by_other_site(exchange)) {
+        exchange_refuse(exchange, REFUSAL_FOREIGN_SITE,
+                        "web pages of another Origin may not use this gateway");
+        return false;
+    }
+    return true;
+}

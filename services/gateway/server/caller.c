@@ -1,0 +1,148 @@
+/* One caller: its session with the cluster, and the APIs' state for it. */
+#include <poll.h>
+#include <stdlib.h>
+
+#include "common/platform/os/log.h"
+#include "common/platform/os/mem.h"
+#include "common/platform/os/thread.h"
+#include "common/pure/base/must.h"
+#include "services/gateway/server/exchange_state.h"
+#include "services/gateway/server/server.h"
+#include "services/gateway/server/timers.h"
+
+struct closing {
+    struct list_link link;
+    pthread_t thread;
+    struct apm2_session *session;
+};
+
+const char *caller_name(const struct caller *caller)
+{
+    return caller->file.name;
+}
+
+const char *caller_namespace(const struct caller *caller)
+{
+    return caller->file.space;
+}
+
+const char *caller_prefix(const struct caller *caller)
+{
+    return caller->file.prefix;
+}
+
+bool caller_covers(const struct caller *caller, const char *name)
+{
+    return strncmp(name, caller->file.prefix, strlen(caller->file.prefix)) == 0;
+}
+
+struct apm2_session *caller_session(const struct caller *caller)
+{
+    return caller->session;
+}
+
+void *caller_state(struct caller *caller, const struct api *api)
+{
+    size_t i = 0;
+
+    while (caller->server->apis[i] != api)
+        MUST(caller->server->apis[i++] != NULL);
+    MUST(i < APIS_MAX);
+    if (caller->states[i] == NULL)
+        caller->states[i] = mem_new(1, api->caller_state_size + 1);
+    return caller->states[i];
+}
+
+static bool on_calls_done(void *caller, short revents)
+{
+    (void)revents;
+    pendings_turn(caller);
+    return false; /* the descriptor stays readable while there are more */
+}
+
+static void prefer_own_node(const struct server *server, struct apm2_session *session)
+{
+    for (uint32_t i = 0; i < apm2_cluster_n_nodes(server->cluster); i++)
+        if (strcmp(apm2_cluster_node(server->cluster, i), server->env->node) == 0)
+            apm2_session_prefer(session, i);
+}
+
+bool caller_connect(struct caller *caller, struct apm2_error_detail *ret_detail)
+{
+    const struct server *server = caller->server;
+    struct apm2_session *session = NULL;
+
+    if (caller->session != NULL)
+        return true;
+    char *key_path = caller_path(server->callers.dir, caller->file.name, CALLER_KEY);
+    *ret_detail = (struct apm2_error_detail){"NO_DESCRIPTORS", "no file descriptor is free"};
+    bool is_open = apm2_session_open(server->genesis, key_path, &session, ret_detail) &&
+                   apm2_session_set_namespace(session, caller->file.space, ret_detail) &&
+                   apm2_session_fd(session) >= 0;
+    free(key_path);
+    if (!is_open) {
+        LOG_ERROR("session_not_opened", F_STR("caller", caller->file.name),
+                  F_STR("detail", ret_detail->text));
+        apm2_session_close(&session);
+        return false;
+    }
+    apm2_session_set_reads(session, APM2_READS_CONFIRMED);
+    prefer_own_node(server, session);
+    caller->session = session;
+    caller->session_fd = apm2_session_fd(session);
+    loop_add_fd(server->env->loop, caller->session_fd, POLLIN,
+                (struct loop_fn){on_calls_done, caller});
+    return true;
+}
+
+static void *close_session(void *closing)
+{
+    apm2_session_close(&((struct closing *)closing)->session);
+    return NULL;
+}
+
+/* Closing may take seconds, for which the other callers must not wait. */
+static void close_in_background(struct callers *callers, struct apm2_session *session)
+{
+    struct closing *closing = mem_new(1, sizeof(*closing));
+
+    closing->session = session;
+    if (thread_start(&closing->thread, close_session, closing)) {
+        list_append(&callers->closing, &closing->link);
+    } else {
+        (void)close_session(closing);
+        free(closing);
+    }
+}
+
+void callers_collect(struct callers *callers, bool must_wait)
+{
+    for (struct list_link *link = callers->closing.first, *next; link != NULL; link = next) {
+        struct closing *closing = OWNER_OF(link, struct closing, link);
+        next = link->next;
+        if ((must_wait ? pthread_join : pthread_tryjoin_np)(closing->thread, NULL) != 0)
+            continue;
+        list_remove(link);
+        free(closing);
+    }
+}
+
+void caller_close(struct caller **caller)
+{
+    struct caller *self = *caller;
+    struct server *server = self->server;
+
+    *caller = NULL;
+    probe_forget(&server->probe, self);
+    exchanges_end_caller(self);
+    for (size_t i = 0; server->apis[i] != NULL; i++) {
+        if (self->states[i] != NULL && server->apis[i]->close_caller != NULL)
+            server->apis[i]->close_caller(self, self->states[i]);
+        free(self->states[i]);
+    }
+    if (self->session != NULL) {
+        loop_remove_fd(server->env->loop, self->session_fd);
+        close_in_background(&server->callers, self->session);
+    }
+    free(self);
+}

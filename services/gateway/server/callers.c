@@ -1,0 +1,258 @@
+#include "services/gateway/server/callers.h"
+
+#include <errno.h>
+#include <poll.h>
+#include <sodium.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <sys/inotify.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "common/platform/os/log.h"
+#include "common/platform/os/mem.h"
+#include "common/pure/base/hash.h"
+#include "services/gateway/server/server.h"
+#include "services/gateway/server/timers.h"
+
+#define LOOK_MS 1000u
+
+/* ---- finding ---- */
+
+static struct caller **place_of(struct callers *callers, const char *name)
+{
+    for (uint32_t i = 0; i < callers->n; i++)
+        if (strcmp(callers->list[i]->file.name, name) == 0)
+            return &callers->list[i];
+    return NULL;
+}
+
+struct caller *callers_find_name(const struct callers *callers, const char *name)
+{
+    for (uint32_t i = 0; i < callers->n; i++)
+        if (callers->list[i]->is_usable && strcmp(callers->list[i]->file.name, name) == 0)
+            return callers->list[i];
+    return NULL;
+}
+
+static struct caller *find_credential(const struct callers *callers, bool is_certificate,
+                                      const struct hash *credential)
+{
+    for (uint32_t i = 0; i < callers->n; i++) {
+        struct caller *caller = callers->list[i];
+        if (caller->is_usable && caller->file.has_certificate == is_certificate &&
+            sodium_memcmp(caller->file.credential.b, credential->b, sizeof(credential->b)) == 0)
+            return caller;
+    }
+    return NULL;
+}
+
+struct caller *callers_find_token(const struct callers *callers, struct span token)
+{
+    const struct hash hash = caller_token_hash(token);
+
+    return find_credential(callers, false, &hash);
+}
+
+struct caller *callers_find_certificate(const struct callers *callers,
+                                        const struct hash *fingerprint)
+{
+    return find_credential(callers, true, fingerprint);
+}
+
+bool callers_use_certificates(const struct callers *callers)
+{
+    for (uint32_t i = 0; i < callers->n; i++)
+        if (callers->list[i]->is_usable && callers->list[i]->file.has_certificate)
+            return true;
+    return false;
+}
+
+/* ---- reading the folder ---- */
+
+/* Changes whenever one of the caller's files does, also in its owner or mode. */
+static struct hash version_of(const char *dir, const char *name)
+{
+    static const char *const endings[] = {CALLER_IN_FORCE, CALLER_KEY};
+    uint64_t facts[N_ELEMENTS(endings)][4] = {{0}};
+
+    for (size_t i = 0; i < N_ELEMENTS(endings); i++) {
+        char *path = caller_path(dir, name, endings[i]);
+        struct stat status;
+        if (stat(path, &status) == 0) {
+            facts[i][0] = status.st_ino;
+            facts[i][1] = (uint64_t)status.st_size;
+            facts[i][2] = (uint64_t)status.st_ctim.tv_sec;
+            facts[i][3] = (uint64_t)status.st_ctim.tv_nsec;
+        }
+        free(path);
+    }
+    return hash_bytes(span_of(facts, sizeof(facts)));
+}
+
+static bool read_files(const char *dir, const char *name, struct caller_file *ret_file)
+{
+    char *path = caller_path(dir, name, CALLER_IN_FORCE);
+    char *key_path = caller_path(dir, name, CALLER_KEY);
+    struct error_detail detail = {""};
+    struct apm2_error_detail key_detail = {"", ""};
+    struct apm2_key *key = NULL;
+
+    bool is_usable = apm2_key_read(key_path, &key, &key_detail) &&
+                     caller_file_read(path, name, ret_file, &detail) == APM_OK;
+    if (!is_usable)
+        LOG_ERROR("caller_unusable", F_STR("caller", name),
+                  F_STR("detail", key == NULL ? key_detail.text : detail.text));
+    apm2_key_close(&key);
+    free(key_path);
+    free(path);
+    return is_usable;
+}
+
+static struct caller *load(struct server *server, const char *name, const struct hash *version)
+{
+    struct caller *caller = mem_new(1, sizeof(*caller));
+
+    caller->server = server;
+    caller->version = *version;
+    (void)snprintf(caller->file.name, sizeof(caller->file.name), "%s", name);
+    caller->is_usable = read_files(server->callers.dir, name, &caller->file);
+    return caller;
+}
+
+static bool is_same_access(const struct caller *a, const struct caller *b)
+{
+    return a->is_usable && b->is_usable && a->file.has_certificate == b->file.has_certificate &&
+           hash_eq(&a->file.credential, &b->file.credential) &&
+           strcmp(a->file.space, b->file.space) == 0 &&
+           strcmp(a->file.prefix, b->file.prefix) == 0 &&
+           strcmp(a->file.capability, b->file.capability) == 0;
+}
+
+/* Files that were only copied again end no request. The library takes up a rotated key itself. */
+static void replace(struct caller **place, struct caller *fresh)
+{
+    if (*place != NULL && is_same_access(*place, fresh)) {
+        (*place)->version = fresh->version;
+        free(fresh);
+        return;
+    }
+    if (*place != NULL)
+        caller_close(place);
+    *place = fresh;
+    if (fresh->is_usable)
+        LOG_INFO("caller_loaded", F_STR("caller", fresh->file.name),
+                 F_STR("namespace", fresh->file.space), F_STR("prefix", fresh->file.prefix));
+}
+
+/* False: there is no room for it. */
+static bool look_at(struct server *server, const char *name)
+{
+    struct callers *callers = &server->callers;
+    struct caller **place = place_of(callers, name);
+    const struct hash version = version_of(callers->dir, name);
+
+    if (place == NULL && callers->n == CALLERS_MAX)
+        return false;
+    if (place == NULL || !hash_eq(&version, &(*place)->version)) {
+        struct caller *fresh = load(server, name, &version);
+        replace(place != NULL ? place : &callers->list[callers->n++], fresh);
+    }
+    (*place_of(callers, name))->is_seen = true;
+    return true;
+}
+
+static void drop_unseen(struct callers *callers)
+{
+    for (uint32_t i = callers->n; i-- > 0;) {
+        struct caller *caller = callers->list[i];
+        if (caller->is_seen) {
+            caller->is_seen = false;
+            continue;
+        }
+        LOG_INFO("caller_removed", F_STR("caller", caller->file.name));
+        callers->list[i] = callers->list[--callers->n];
+        callers->list[callers->n] = NULL;
+        caller_close(&caller);
+    }
+}
+
+static void complain(struct callers *callers, const char *trouble)
+{
+    if (trouble != NULL && !callers->has_complained)
+        LOG_ERROR("callers_not_read", F_STR("dir", callers->dir), F_STR("detail", trouble));
+    callers->has_complained = trouble != NULL;
+}
+
+static void look(void *state)
+{
+    struct server *server = state;
+    struct callers *callers = &server->callers;
+    DIR *dir = opendir(callers->dir);
+    int why = dir == NULL ? errno : 0;
+    char name[CALLER_NAME_MAX + 1];
+    bool has_room = true;
+
+    while (dir != NULL && caller_next_name(dir, CALLER_IN_FORCE, name))
+        has_room &= look_at(server, name);
+    if (dir != NULL)
+        (void)closedir(dir);
+    /* A shortage says nothing about the folder. Any other failure revokes all callers. */
+    if (why != EMFILE && why != ENFILE && why != ENOMEM)
+        drop_unseen(callers);
+    complain(callers, why != 0 ? strerror(why) : has_room ? NULL : "it has too many callers");
+    if (callers->inotify_fd >= 0)
+        (void)inotify_add_watch(callers->inotify_fd, callers->dir,
+                                IN_CLOSE_WRITE | IN_MOVE | IN_DELETE | IN_ATTRIB);
+    callers_collect(callers, false);
+    timer_set(&callers->timer, server, LOOK_MS, look, server);
+}
+
+static bool on_change(void *server, short revents)
+{
+    char events[4096];
+
+    (void)revents;
+    while (read(((struct server *)server)->callers.inotify_fd, events, sizeof(events)) > 0)
+        continue;
+    look(server);
+    return false;
+}
+
+enum apm_err callers_start(struct server *server, const char *dir, struct error_detail *ret_detail)
+{
+    struct callers *callers = &server->callers;
+
+    if (access(dir, R_OK | X_OK) != 0)
+        return explain(ret_detail, APM_ERR_CONFIG,
+                       "gateway_callers: cannot read %s: %s; `apm2 gateway add` creates it", dir,
+                       strerror(errno));
+    callers->dir = mem_strdup(dir);
+    callers->inotify_fd = inotify_init1(IN_NONBLOCK | IN_CLOEXEC);
+    if (callers->inotify_fd >= 0)
+        loop_add_fd(server->env->loop, callers->inotify_fd, POLLIN,
+                    (struct loop_fn){on_change, server});
+    else
+        LOG_WARN("no_inotify", F_STR("detail", strerror(errno)),
+                 F_STR("hint", "a change of the callers takes up to a second"));
+    look(server);
+    return APM_OK;
+}
+
+void callers_stop(struct server *server)
+{
+    struct callers *callers = &server->callers;
+
+    if (callers->dir == NULL)
+        return;
+    timer_cancel(&callers->timer);
+    while (callers->n > 0)
+        caller_close(&callers->list[--callers->n]);
+    callers_collect(callers, true);
+    if (callers->inotify_fd >= 0) {
+        loop_remove_fd(server->env->loop, callers->inotify_fd);
+        (void)close(callers->inotify_fd);
+    }
+    free(callers->dir);
+    callers->dir = NULL;
+}

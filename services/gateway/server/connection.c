@@ -1,0 +1,197 @@
+/* One connection: its deadlines, its hang-up and its end. */
+#include <arpa/inet.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <stdlib.h>
+#include <sys/epoll.h>
+#include <unistd.h>
+
+#include "common/platform/os/clock.h"
+#include "common/platform/os/mem.h"
+#include "services/gateway/server/exchange_state.h"
+#include "services/gateway/server/server.h"
+#include "services/gateway/server/timers.h"
+
+#define LINGER_MS 2000u
+#define LINGER_READ_BYTES (256u * 1024u)
+
+void connection_set_rank(struct connection *connection, enum connection_rank rank)
+{
+    struct connections *connections = &connection->server->connections;
+
+    if (connection->rank == RANK_CUT)
+        return;
+    connections->n[connection->rank] -= connection->link.list != NULL;
+    connections->n[rank]++;
+    connection->rank = rank;
+    list_append(&connections->ranks[rank], &connection->link);
+}
+
+void connection_free(struct connection *connection)
+{
+    struct connections *connections = &connection->server->connections;
+
+    connections->n[connection->rank]--;
+    list_remove(&connection->link);
+    timer_cancel(&connection->deadline);
+    tls_unref(&connection->tls);
+    if (connection->phase == PHASE_LINGERING)
+        (void)close(connection->fd);
+    free(connection);
+}
+
+void connection_wake(struct connection *connection)
+{
+    struct connections *connections = &connection->server->connections;
+
+    if (connection->is_suspended)
+        MHD_resume_connection(connection->http);
+    connection->is_suspended = false;
+    (connection->listener->url.is_tls ? &connections->secure : &connections->plain)->is_due = true;
+}
+
+static void cut_open(struct connection *connection)
+{
+    connection_set_rank(connection, RANK_CUT);
+    timer_cancel(&connection->deadline);
+    if (connection->exchange != NULL)
+        exchange_finish(connection->exchange);
+    (void)shutdown(connection->fd, SHUT_RDWR);
+    connection_wake(connection);
+}
+
+void connection_cut(struct connection *connection)
+{
+    if (connection->phase == PHASE_LINGERING)
+        connection_free(connection);
+    else
+        cut_open(connection);
+}
+
+void connection_suspend(struct connection *connection)
+{
+    if (connection->has_hung_up) {
+        cut_open(connection);
+        return;
+    }
+    connection_enter(connection, PHASE_WAITING);
+    MHD_suspend_connection(connection->http);
+    connection->is_suspended = true;
+}
+
+gnutls_session_t connection_tls_session(const struct connection *connection)
+{
+    return MHD_get_connection_info(connection->http, MHD_CONNECTION_INFO_GNUTLS_SESSION)
+        ->tls_session;
+}
+
+void connection_send_last(struct connection *connection, unsigned status, enum apm_err err,
+                          const char *message)
+{
+    if (connection->listener->url.is_tls && connection->phase == PHASE_NEW)
+        return; /* the handshake may not be over */
+    char *body = mem_printf("{\"code\":\"%s\",\"message\":\"%s\"}\n", apm_err_name(err), message);
+    char *text = mem_printf("HTTP/1.1 %u %s\r\nConnection: close\r\n"
+                            "Content-Type: application/json\r\nContent-Length: %zu\r\n\r\n%s",
+                            status, MHD_get_reason_phrase_for(status), strlen(body), body);
+
+    if (connection->tls != NULL)
+        (void)gnutls_record_send(connection_tls_session(connection), text, strlen(text));
+    else
+        (void)send(connection->fd, text, strlen(text), MSG_NOSIGNAL | MSG_DONTWAIT);
+    free(text);
+    free(body);
+}
+
+/* ---- deadlines ---- */
+
+static void on_deadline(void *state)
+{
+    static const struct linger reset = {.l_onoff = 1, .l_linger = 0};
+    struct connection *connection = state;
+    struct metrics *metrics = connection->server->env->metrics;
+
+    if (connection->phase == PHASE_NEW || connection->phase == PHASE_READING) {
+        metric_add(metrics, METRIC_gateway_cut_total, LABEL_slow_request, 1);
+        connection_send_last(connection, MHD_HTTP_REQUEST_TIMEOUT, APM_ERR_TIMED_OUT,
+                             "the whole request has to arrive within 5 seconds");
+    } else if (connection->phase == PHASE_WRITING) {
+        metric_add(metrics, METRIC_gateway_cut_total, LABEL_slow_reader, 1);
+        /* Or the kernel would keep the unread bytes for minutes. */
+        (void)setsockopt(connection->fd, SOL_SOCKET, SO_LINGER, &reset, sizeof(reset));
+    }
+    connection_cut(connection);
+}
+
+void connection_enter(struct connection *connection, enum connection_phase phase)
+{
+    static const uint64_t limits_ms[] = {
+        [PHASE_NEW] = CONNECTION_REQUEST_MS, [PHASE_READING] = CONNECTION_REQUEST_MS,
+        [PHASE_WAITING] = CLOCK_NEVER,       [PHASE_WRITING] = CONNECTION_STALL_MS,
+        [PHASE_IDLE] = CONNECTION_IDLE_MS,   [PHASE_LINGERING] = LINGER_MS,
+    };
+    bool keeps_deadline = connection->phase == PHASE_NEW && phase == PHASE_READING;
+
+    connection->phase = phase;
+    if (connection->rank != RANK_CUT && !keeps_deadline)
+        timer_set(&connection->deadline, connection->server, limits_ms[phase], on_deadline,
+                  connection);
+}
+
+/* ---- the peer's end ---- */
+
+/* False: the peer has closed its side. */
+static bool drop_input(int fd)
+{
+    UNCLEARED char room[LINGER_READ_BYTES / 4];
+    ssize_t n = 1;
+
+    for (size_t total = 0; n > 0 && total < LINGER_READ_BYTES; total += sizeof(room))
+        n = recv(fd, room, sizeof(room), MSG_DONTWAIT | MSG_TRUNC);
+    return n > 0 || (n < 0 && errno == EAGAIN);
+}
+
+void connection_hear(struct connection *connection)
+{
+    if (connection->phase != PHASE_LINGERING) {
+        connection->has_hung_up = true;
+        if (connection->phase == PHASE_WAITING)
+            cut_open(connection);
+    } else if (!drop_input(connection->fd)) {
+        connection_free(connection);
+    }
+}
+
+void connection_linger(struct connection *connection)
+{
+    int peers_fd = connection->server->connections.peers_fd;
+    struct epoll_event event = {.events = EPOLLIN, .data.ptr = connection};
+
+    (void)epoll_ctl(peers_fd, EPOLL_CTL_DEL, connection->fd, NULL);
+    int fd = connection->rank != RANK_CUT && drop_input(connection->fd)
+                 ? fcntl(connection->fd, F_DUPFD_CLOEXEC, 0)
+                 : -1;
+    if (fd < 0) {
+        connection_free(connection);
+        return;
+    }
+    connection->fd = fd;
+    connection->http = NULL;
+    (void)shutdown(fd, SHUT_WR);
+    (void)epoll_ctl(peers_fd, EPOLL_CTL_ADD, fd, &event);
+    connection_set_rank(connection, RANK_STRANGER);
+    connection_enter(connection, PHASE_LINGERING);
+}
+
+void socket_address_text(const union socket_address *address, char ret_text[INET6_ADDRSTRLEN])
+{
+    const struct in6_addr *v6 = &address->v6.sin6_addr;
+
+    ret_text[0] = 0;
+    if (address->any.sa_family == AF_INET)
+        (void)inet_ntop(AF_INET, &address->v4.sin_addr, ret_text, INET6_ADDRSTRLEN);
+    else if (IN6_IS_ADDR_V4MAPPED(v6))
+        (void)inet_ntop(AF_INET, &v6->s6_addr[12], ret_text, INET6_ADDRSTRLEN);
+    else
+        (void)inet_ntop(AF_INET6, v6, ret_text, INET6_ADDRSTRLEN);
+}

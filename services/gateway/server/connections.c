@@ -1,0 +1,251 @@
+#include "services/gateway/server/connections.h"
+
+#include <gnutls/abstract.h>
+#include <netinet/tcp.h>
+#include <poll.h>
+#include <sys/epoll.h>
+#include <sys/resource.h>
+#include <unistd.h>
+
+#include "common/platform/os/log.h"
+#include "common/platform/os/mem.h"
+#include "services/gateway/server/exchange_state.h"
+#include "services/gateway/server/request.h"
+#include "services/gateway/server/server.h"
+
+/* It holds a request's head, and then one chunk of a stream. */
+#define CONNECTION_BYTES (32u * 1024u)
+/* The kernel doubles it. Left alone, it grows to megabytes for a client that never reads. */
+#define SEND_BUFFER_BYTES (64 * 1024)
+#define EVENTS_PER_TURN 64
+/* An answer to a suspended request takes one run to be queued, and more to be written. */
+#define RUNS_PER_TURN 3u
+/* For the callers' sessions, the probes and files. */
+#define DESCRIPTORS_SPARE 512u
+
+uint64_t connections_count(const struct connections *connections)
+{
+    return connections->n[RANK_STRANGER] + connections->n[RANK_IDLE] + connections->n[RANK_IN_USE];
+}
+
+/* ---- new connections ---- */
+
+/* Strangers keep a small share, so that a new client has the time to show its credentials. */
+static bool make_room(struct connections *connections)
+{
+    bool takes_stranger =
+        connections->n[RANK_IDLE] == 0 || connections->n[RANK_STRANGER] > connections->max / 8;
+    struct list_link *oldest = connections->ranks[takes_stranger ? RANK_STRANGER : RANK_IDLE].first;
+
+    if (oldest == NULL)
+        return false;
+    connection_cut(OWNER_OF(oldest, struct connection, link));
+    return true;
+}
+
+/* Keep-alive probes end the watches of a host that has vanished, after about a minute. */
+static void set_options(int fd)
+{
+    static const struct {
+        int level, name, value;
+    } options[] = {
+        {SOL_SOCKET, SO_SNDBUF, SEND_BUFFER_BYTES},
+        {SOL_SOCKET, SO_KEEPALIVE, 1},
+        {IPPROTO_TCP, TCP_KEEPIDLE, 30},
+        {IPPROTO_TCP, TCP_KEEPINTVL, 10},
+        {IPPROTO_TCP, TCP_KEEPCNT, 3},
+        {IPPROTO_TCP, TCP_NODELAY, 1},
+    };
+
+    for (size_t i = 0; i < N_ELEMENTS(options); i++)
+        (void)setsockopt(fd, options[i].level, options[i].name, &options[i].value, sizeof(int));
+}
+
+void connections_add(const struct listener *listener, int fd, const union socket_address *peer,
+                     socklen_t peer_size)
+{
+    struct server *server = listener->server;
+    struct connections *connections = &server->connections;
+    struct http_daemon *http = listener->url.is_tls ? &connections->secure : &connections->plain;
+    struct connection fresh = {.server = server, .listener = listener, .fd = fd, .peer = *peer};
+
+    if (connections_count(connections) >= connections->max) {
+        metric_add(server->env->metrics, METRIC_gateway_cut_total, LABEL_crowded, 1);
+        if (!make_room(connections)) {
+            connection_send_last(&fresh, MHD_HTTP_SERVICE_UNAVAILABLE, APM_ERR_BUSY,
+                                 "all connections of this gateway are in use: try another one, or "
+                                 "raise gateway_connections");
+            (void)close(fd);
+            return;
+        }
+        exchanges_release(server);
+    }
+    set_options(fd);
+    connections->added = &fresh;
+    (void)MHD_add_connection(http->daemon, fd, &peer->any, peer_size); /* or it closes `fd` */
+    connections->added = NULL;
+    http->is_due = true;
+}
+
+static void on_connection(void *state, struct MHD_Connection *http, void **context,
+                          enum MHD_ConnectionNotificationCode code)
+{
+    struct server *server = state;
+
+    if (code == MHD_CONNECTION_NOTIFY_CLOSED) {
+        connection_linger(*context);
+        return;
+    }
+    struct connection *connection = mem_new(1, sizeof(*connection));
+    struct epoll_event event = {.events = EPOLLRDHUP | EPOLLONESHOT, .data.ptr = connection};
+    *connection = *server->connections.added;
+    connection->http = http;
+    *context = connection;
+    if (connection->listener->url.is_tls)
+        connection->tls = tls_serve(server->tls, connection_tls_session(connection),
+                                    callers_use_certificates(&server->callers));
+    connection_set_rank(connection, RANK_STRANGER);
+    connection_enter(connection, PHASE_NEW);
+    if (epoll_ctl(server->connections.peers_fd, EPOLL_CTL_ADD, connection->fd, &event) != 0)
+        connection_cut(connection);
+}
+
+/* ---- turns ---- */
+
+static bool on_peers(void *state, short revents)
+{
+    struct server *server = state;
+    struct epoll_event events[EVENTS_PER_TURN];
+    int n = epoll_wait(server->connections.peers_fd, events, EVENTS_PER_TURN, 0);
+
+    (void)revents;
+    for (int i = 0; i < n; i++)
+        connection_hear(events[i].data.ptr);
+    exchanges_release(server);
+    return false;
+}
+
+/* The run comes after all sources of the turn, so that a revocation precedes the requests. */
+static bool on_sockets(void *http, short revents)
+{
+    (void)revents;
+    ((struct http_daemon *)http)->is_due = true;
+    return false;
+}
+
+static void run(struct http_daemon *http)
+{
+    for (uint32_t i = 0; i < RUNS_PER_TURN && http->is_due; i++) {
+        MHD_UNSIGNED_LONG_LONG wait_ms = 0;
+        http->is_due = false;
+        (void)MHD_run(http->daemon);
+        http->is_due |= MHD_get_timeout(http->daemon, &wait_ms) == MHD_YES && wait_ms == 0;
+    }
+}
+
+void connections_turn(struct connections *connections)
+{
+    run(&connections->plain);
+    run(&connections->secure);
+}
+
+bool connections_are_due(const struct connections *connections)
+{
+    return connections->plain.is_due || connections->secure.is_due;
+}
+
+/* ---- start and stop ---- */
+
+/* libmicrohttpd does not start without a certificate or this. tls_serve replaces it in each
+ * session. GnuTLS chooses the parameters. */
+/* NOLINTNEXTLINE(readability-function-size,readability-non-const-parameter) */
+static int no_certificate(gnutls_session_t session, const gnutls_datum_t *issuers, int n_issuers,
+                          const gnutls_pk_algorithm_t *algorithms, int n_algorithms,
+                          gnutls_pcert_st **ret_chain, unsigned *ret_n, gnutls_privkey_t *ret_key)
+{
+    (void)session, (void)issuers, (void)n_issuers, (void)algorithms, (void)n_algorithms;
+    *ret_chain = NULL;
+    *ret_n = 0;
+    *ret_key = NULL;
+    return 0;
+}
+
+static bool start_daemon(struct server *server, struct http_daemon *http, bool is_tls)
+{
+    const unsigned flags = MHD_USE_EPOLL | MHD_USE_NO_LISTEN_SOCKET | MHD_ALLOW_SUSPEND_RESUME;
+
+    /* Without TLS, the options end where those of TLS begin. */
+    http->daemon = MHD_start_daemon(
+        flags | (is_tls ? MHD_USE_TLS : 0), 0, NULL, NULL, request_on_data, NULL,
+        MHD_OPTION_CONNECTION_LIMIT, (unsigned)INT32_MAX, MHD_OPTION_CONNECTION_MEMORY_LIMIT,
+        (size_t)CONNECTION_BYTES, MHD_OPTION_NOTIFY_CONNECTION, on_connection, server,
+        MHD_OPTION_URI_LOG_CALLBACK, request_on_line, NULL, MHD_OPTION_UNESCAPE_CALLBACK,
+        request_keep_escapes, NULL, MHD_OPTION_NOTIFY_COMPLETED, request_on_end, NULL,
+        is_tls ? MHD_OPTION_HTTPS_PRIORITIES : MHD_OPTION_END, TLS_PRIORITIES,
+        MHD_OPTION_HTTPS_CERT_CALLBACK, no_certificate, MHD_OPTION_END);
+    if (http->daemon == NULL)
+        return false;
+    http->fd = MHD_get_daemon_info(http->daemon, MHD_DAEMON_INFO_EPOLL_FD)->epoll_fd;
+    loop_add_fd(server->env->loop, http->fd, POLLIN, (struct loop_fn){on_sockets, http});
+    return true;
+}
+
+/* Connections must not take the descriptors that the sessions need. */
+static uint64_t connections_max(const struct conf *conf)
+{
+    uint64_t wanted = conf_u64(conf, SETTING_gateway_connections);
+    struct rlimit limit;
+
+    if (getrlimit(RLIMIT_NOFILE, &limit) != 0 || limit.rlim_cur >= wanted + DESCRIPTORS_SPARE)
+        return wanted;
+    uint64_t possible = limit.rlim_cur > 2 * DESCRIPTORS_SPARE ? limit.rlim_cur - DESCRIPTORS_SPARE
+                                                               : limit.rlim_cur / 2;
+    if (possible >= wanted)
+        return wanted;
+    LOG_WARN("fewer_connections", F_U64("connections", possible),
+             F_STR("hint", "raise the limit on open files, or lower gateway_connections"));
+    return possible;
+}
+
+enum apm_err connections_start(struct server *server, struct error_detail *ret_detail)
+{
+    struct connections *connections = &server->connections;
+
+    connections->peers_fd = epoll_create1(EPOLL_CLOEXEC);
+    if (connections->peers_fd < 0)
+        return explain(ret_detail, APM_ERR_NO_DESCRIPTORS, "raise the limit on open files");
+    connections->max = connections_max(server->env->conf);
+    loop_add_fd(server->env->loop, connections->peers_fd, POLLIN,
+                (struct loop_fn){on_peers, server});
+    if (!start_daemon(server, &connections->plain, false) ||
+        (server->tls != NULL && !start_daemon(server, &connections->secure, true)))
+        return explain(ret_detail, APM_ERR_FAILED,
+                       "libmicrohttpd does not start; it needs epoll, and TLS for https");
+    return APM_OK;
+}
+
+static void stop_daemon(struct server *server, struct http_daemon *http)
+{
+    if (http->daemon == NULL)
+        return;
+    loop_remove_fd(server->env->loop, http->fd);
+    MHD_stop_daemon(http->daemon);
+    http->daemon = NULL;
+}
+
+void connections_stop(struct server *server)
+{
+    struct connections *connections = &server->connections;
+
+    if (connections->max == 0)
+        return;
+    for (enum connection_rank rank = 0; rank < RANK_CUT; rank++)
+        while (connections->ranks[rank].first != NULL)
+            connection_cut(OWNER_OF(connections->ranks[rank].first, struct connection, link));
+    exchanges_release(server);
+    connections_turn(connections); /* libmicrohttpd aborts if one is still suspended */
+    stop_daemon(server, &connections->plain);
+    stop_daemon(server, &connections->secure);
+    loop_remove_fd(server->env->loop, connections->peers_fd);
+    (void)close(connections->peers_fd);
+}

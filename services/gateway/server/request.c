@@ -1,0 +1,267 @@
+#include "services/gateway/server/request.h"
+
+#include <stdlib.h>
+#include <strings.h>
+
+#include "common/platform/json/json_input.h"
+#include "common/platform/os/clock.h"
+#include "services/gateway/server/admission.h"
+#include "services/gateway/server/exchange_state.h"
+#include "services/gateway/server/router.h"
+#include "services/gateway/server/server.h"
+
+/* About what jansson allocates for a value beside its text. */
+#define JSON_VALUE_BYTES 128u
+
+static struct connection *connection_of(struct MHD_Connection *http)
+{
+    return MHD_get_connection_info(http, MHD_CONNECTION_INFO_SOCKET_CONTEXT)->socket_context;
+}
+
+void *request_on_line(void *unused, const char *uri, struct MHD_Connection *http)
+{
+    (void)unused, (void)uri;
+    connection_enter(connection_of(http), PHASE_READING);
+    return NULL;
+}
+
+/* NOLINTNEXTLINE(readability-non-const-parameter): libmicrohttpd's type */
+size_t request_keep_escapes(void *unused, struct MHD_Connection *http, char *text)
+{
+    (void)unused, (void)http;
+    return strlen(text);
+}
+
+/* ---- the head ---- */
+
+static bool check_route(struct exchange *exchange, const struct route_match *match,
+                        const char *method, const char *path)
+{
+    if (match->route == NULL && match->allowed[0] == 0) {
+        exchange_refuse(exchange, REFUSAL_NO_ROUTE, "this gateway has no route %.200s", path);
+    } else if (match->route == NULL) {
+        exchange_add_header(exchange, "Allow", match->allowed);
+        exchange_refuse(exchange, REFUSAL_WRONG_METHOD, "%.200s takes %s, not %.20s", path,
+                        match->allowed, method);
+    }
+    return match->route != NULL;
+}
+
+static void refuse_encoding(struct exchange *exchange)
+{
+    exchange_refuse(exchange, REFUSAL_MALFORMED,
+                    "the URL must be percent-encoded UTF-8 without %%00; write %% itself as %%25");
+}
+
+static enum MHD_Result read_parameter(void *state, enum MHD_ValueKind kind, const char *raw_name,
+                                      const char *raw_value)
+{
+    struct exchange *exchange = state;
+    const char *given = raw_value != NULL ? raw_value : "";
+    char *name = url_decode(span_of(raw_name, strlen(raw_name)));
+    char *value = url_decode(span_of(given, strlen(given)));
+
+    (void)kind;
+    if (name == NULL || value == NULL)
+        refuse_encoding(exchange);
+    else if (json_object_get(exchange->query, name) != NULL)
+        exchange_refuse(exchange, REFUSAL_MALFORMED, "the parameter %.100s is given twice", name);
+    else if (name[0] != 0 || value[0] != 0)
+        (void)json_object_set_new(exchange->query, name, json_string(value));
+    free(name);
+    free(value);
+    return exchange->is_over ? MHD_NO : MHD_YES;
+}
+
+static void read_target(struct exchange *exchange, const struct route_match *match)
+{
+    for (unsigned i = 0; i < match->n_arguments; i++) {
+        exchange->arguments[i] = url_decode(match->arguments[i]);
+        if (exchange->arguments[i] == NULL)
+            refuse_encoding(exchange);
+    }
+    exchange->query = json_object();
+    (void)MHD_get_connection_values(exchange->connection->http, MHD_GET_ARGUMENT_KIND,
+                                    read_parameter, exchange);
+}
+
+static void check_size(struct exchange *exchange, uint64_t size)
+{
+    if (size > EXCHANGE_BODY_BYTES_MAX)
+        exchange_refuse(exchange, REFUSAL_TOO_LARGE, "a request's body may have %u KiB at most",
+                        EXCHANGE_BODY_BYTES_MAX / KIB);
+    else if (size > REQUEST_STRANGER_BYTES_MAX && exchange->caller == NULL)
+        exchange_refuse(exchange, REFUSAL_TOO_LARGE,
+                        "without credentials, a request's body may have %u KiB at most",
+                        REQUEST_STRANGER_BYTES_MAX / KIB);
+}
+
+/* Returns whether an answer must not wait for the body. */
+static bool read_head(struct exchange *exchange, const char *method, const char *path)
+{
+    const struct route_match match = router_find(exchange->server->apis, method, path);
+    const char *length = exchange_header(exchange, "Content-Length");
+    const char *coding = exchange_header(exchange, "Transfer-Encoding");
+    uint64_t size = length != NULL ? strtoull(length, NULL, 10) : 0;
+
+    exchange->api = match.api;
+    exchange->route = match.route;
+    exchange->is_head = strcmp(method, "HEAD") == 0;
+    exchange->is_read = exchange->is_head || strcmp(method, "GET") == 0;
+    if (coding != NULL && (length != NULL || strcasecmp(coding, "chunked") != 0))
+        exchange_refuse(exchange, REFUSAL_MALFORMED,
+                        "send either Content-Length or \"Transfer-Encoding: chunked\"");
+    else if (exchange->server->is_draining)
+        exchange_interrupt(exchange);
+    else if (admission_check_site(exchange) && check_route(exchange, &match, method, path) &&
+             admission_check_caller(exchange))
+        read_target(exchange, &match);
+    check_size(exchange, size);
+    return size > EXCHANGE_BODY_BYTES_MAX || coding != NULL ||
+           exchange_header(exchange, "Expect") != NULL;
+}
+
+/* ---- the body ---- */
+
+static void refuse_memory(struct exchange *exchange)
+{
+    exchange_refuse(exchange, REFUSAL_TOO_MANY,
+                    "this caller's requests and unread answers fill gateway_caller_memory: wait "
+                    "for the answers, and read them");
+}
+
+/* False: the connection has to be closed. */
+static bool read_body(struct exchange *exchange, struct span part)
+{
+    exchange->n_received += part.size;
+    if (exchange->n_received > EXCHANGE_BODY_BYTES_MAX) {
+        metric_add(exchange->server->env->metrics, METRIC_gateway_refused_total, LABEL_too_large,
+                   1);
+        connection_send_last(exchange->connection, MHD_HTTP_CONTENT_TOO_LARGE, APM_ERR_TOO_LARGE,
+                             "a request's body may have 128 KiB at most");
+        return false;
+    }
+    check_size(exchange, exchange->n_received);
+    if (!exchange_fits(exchange, part.size))
+        refuse_memory(exchange);
+    if (!exchange->is_over) {
+        exchange_charge(exchange, part.size);
+        (void)buf_append_span(&exchange->body, part);
+    }
+    return true;
+}
+
+/* Marks within strings count too, but json_input refuses what costs more than the bound. */
+static uint64_t parsed_bytes(struct span text)
+{
+    uint64_t n_bytes = text.size, bound = JSON_COST_BASE + JSON_COST_PER_BYTE * text.size;
+
+    for (size_t i = 0; i < text.size; i++)
+        if (text.data[i] == ',' || text.data[i] == '{' || text.data[i] == '[')
+            n_bytes += JSON_VALUE_BYTES;
+    return n_bytes < bound ? n_bytes : bound;
+}
+
+static void parse_body(struct exchange *exchange)
+{
+    const struct span text = exchange_body(exchange);
+    struct error_detail detail = {""};
+
+    if (strspn((const char *)text.data, " \t\r\n") == text.size) {
+        exchange->json = json_object();
+        return;
+    }
+    uint64_t n_bytes = parsed_bytes(text);
+    if (!exchange_fits(exchange, n_bytes)) {
+        refuse_memory(exchange);
+        return;
+    }
+    exchange_charge(exchange, n_bytes);
+    enum apm_err err = json_input_parse(text, JSON_INPUT_SCALAR, &exchange->json, &detail);
+    if (err != APM_OK)
+        exchange_refuse(exchange, err == APM_ERR_TOO_LARGE ? REFUSAL_TOO_LARGE : REFUSAL_MALFORMED,
+                        "the body: %s", detail.text);
+    else if (!json_is_object(exchange->json))
+        exchange_refuse(exchange, REFUSAL_MALFORMED, "the body must be a JSON object");
+}
+
+static void handle(struct exchange *exchange)
+{
+    uint64_t n_kib = exchange->body.size / KIB, rate = exchange->server->limits.rate;
+
+    /* The head has taken one. With a low rate, a large request must still be able to pass. */
+    if (exchange->caller != NULL && n_kib > 0 &&
+        !admission_check_rate(exchange, exchange->caller, n_kib < rate ? n_kib : rate - 1))
+        return;
+    if ((exchange->route->flags & ROUTE_RAW_BODY) == 0)
+        parse_body(exchange);
+    if (exchange->is_over)
+        return;
+    exchange->arrived_us = clock_mono_us();
+    exchange->route->handle(exchange);
+}
+
+/* ---- the answer ---- */
+
+static enum MHD_Result answer_or_wait(struct exchange *exchange)
+{
+    struct connection *connection = exchange->connection;
+    struct MHD_Response *response = exchange->response;
+
+    if (response == NULL) {
+        connection_suspend(connection);
+        return connection->is_suspended ? MHD_YES : MHD_NO;
+    }
+    exchange->response = NULL;
+    connection_enter(connection, PHASE_WRITING);
+    enum MHD_Result result = MHD_queue_response(connection->http, exchange->status, response);
+    MHD_destroy_response(response);
+    return result;
+}
+
+static enum MHD_Result go_on(struct exchange *exchange, struct span part)
+{
+    if (part.size > 0)
+        return read_body(exchange, part) ? MHD_YES : MHD_NO;
+    if (!exchange->is_over && exchange->arrived_us == 0)
+        handle(exchange);
+    return exchange->connection->rank == RANK_CUT ? MHD_NO : answer_or_wait(exchange);
+}
+
+/* The first call brings the head, later ones the body, and those without data ask for the answer.
+ * The parameters are the library's choice. */
+/* NOLINTNEXTLINE(readability-function-size) */
+enum MHD_Result request_on_data(void *unused, struct MHD_Connection *http, const char *path,
+                                const char *method, const char *version, const char *data,
+                                size_t *size, void **context)
+{
+    struct connection *connection = connection_of(http);
+    enum MHD_Result result = MHD_YES;
+
+    (void)unused, (void)version, (void)context;
+    if (connection->rank == RANK_CUT)
+        return MHD_NO;
+    if (connection->exchange != NULL) {
+        result = go_on(connection->exchange, span_of(data, *size));
+        *size = 0;
+    } else {
+        connection->exchange = exchange_new(connection);
+        if (read_head(connection->exchange, method, path) && connection->exchange->is_over)
+            result = answer_or_wait(connection->exchange);
+    }
+    exchanges_release(connection->server);
+    return result;
+}
+
+void request_on_end(void *unused, struct MHD_Connection *http, void **context,
+                    enum MHD_RequestTerminationCode code)
+{
+    struct connection *connection = connection_of(http);
+
+    (void)unused, (void)context, (void)code;
+    if (connection->exchange != NULL)
+        exchange_free(connection->exchange);
+    connection->exchange = NULL;
+    connection_set_rank(connection, connection->rank == RANK_STRANGER ? RANK_STRANGER : RANK_IDLE);
+    connection_enter(connection, PHASE_IDLE);
+}

@@ -1,0 +1,208 @@
+#include "services/gateway/server/server.h"
+
+#include <stdlib.h>
+
+#include "common/platform/os/log.h"
+#include "common/platform/os/mem.h"
+#include "services/gateway/server/exchange_state.h"
+#include "services/gateway/server/timers.h"
+
+#define GAUGES_MS 250u
+/* Enough for a call. A wait for a lease may take hours, and goes on at another gateway. */
+#define DRAIN_PATIENCE_MS 2000u
+#define TRIM_AFTER_CONNECTIONS 256u
+
+/* ---- settings ---- */
+
+static enum apm_err read_urls(const struct conf *conf, struct urls *ret_urls,
+                              struct error_detail *ret_detail)
+{
+    struct error_detail detail = {""};
+
+    if (urls_read(conf_str(conf, SETTING_gateway_urls), ret_urls, &detail) != APM_OK)
+        return explain(ret_detail, APM_ERR_CONFIG, "gateway_urls: %s", detail.text);
+    return APM_OK;
+}
+
+/* Changes nothing unless all is sound. */
+static enum apm_err apply_settings(struct server *server, struct error_detail *ret_detail)
+{
+    const struct conf *conf = server->env->conf;
+    struct tls *tls = NULL;
+    struct urls urls = {0};
+
+    enum apm_err err = read_urls(conf, &urls, ret_detail);
+    if (err == APM_OK && listeners_use_tls(&server->listeners))
+        err = tls_read(conf_str(conf, SETTING_gateway_tls_certificate),
+                       conf_str(conf, SETTING_gateway_tls_key), &tls, ret_detail);
+    if (err != APM_OK)
+        return err;
+    tls_unref(&server->tls);
+    server->tls = tls;
+    server->urls = urls;
+    for (uint32_t i = 0; i < urls.n; i++) {
+        url_print(&urls.list[i], server->url_texts[i]);
+        server->url_list[i] = server->url_texts[i];
+    }
+    server->url_list[urls.n] = NULL;
+    server->limits = (struct server_limits){
+        .timeout_ms = conf_ms(conf, SETTING_gateway_timeout),
+        .n_requests = conf_u64(conf, SETTING_gateway_caller_requests),
+        .n_watches = conf_u64(conf, SETTING_gateway_caller_watches),
+        .rate = conf_u64(conf, SETTING_gateway_caller_rate),
+        .n_bytes = conf_bytes(conf, SETTING_gateway_caller_memory),
+    };
+    return APM_OK;
+}
+
+void server_reload(void *state)
+{
+    struct error_detail detail = {""};
+
+    if (apply_settings(state, &detail) != APM_OK)
+        LOG_ERROR("reload_refused", F_STR("detail", detail.text),
+                  F_STR("hint", "the gateway's old settings and certificate stay in force"));
+}
+
+/* ---- turns ---- */
+
+static void trim_after_crowd(struct server *server)
+{
+    uint64_t n = connections_count(&server->connections);
+
+    if (n + TRIM_AFTER_CONNECTIONS <= server->n_connections_peak)
+        heap_trim_begin(&server->trim);
+    else if (n <= server->n_connections_peak)
+        return;
+    server->n_connections_peak = n;
+}
+
+static void set_gauges(void *state)
+{
+    struct server *server = state;
+    struct metrics *metrics = server->env->metrics;
+    uint64_t n_callers = 0, n_requests = 0, n_watches = 0;
+
+    for (uint32_t i = 0; i < server->callers.n; i++) {
+        n_callers += server->callers.list[i]->is_usable;
+        n_requests += server->callers.list[i]->n_requests;
+        n_watches += server->callers.list[i]->n_watches;
+    }
+    metric_set(metrics, METRIC_gateway_callers, (double)n_callers);
+    metric_set(metrics, METRIC_gateway_requests, (double)n_requests);
+    metric_set(metrics, METRIC_gateway_watches, (double)n_watches);
+    metric_set(metrics, METRIC_gateway_connections,
+               (double)connections_count(&server->connections));
+    trim_after_crowd(server);
+    timer_set(&server->gauges, server, GAUGES_MS, set_gauges, server);
+}
+
+/* The sockets come first, so that a request that has arrived is not taken for a slow one. */
+void server_turn(void *state, uint64_t now_ms)
+{
+    struct server *server = state;
+
+    connections_turn(&server->connections);
+    timers_turn(server, now_ms);
+    heap_trim_turn(&server->trim, now_ms);
+}
+
+uint64_t server_deadline_ms(void *state)
+{
+    const struct server *server = state;
+
+    return connections_are_due(&server->connections) ? 0 : agenda_next_ms(&server->agenda);
+}
+
+void server_health(void *state, struct health *health)
+{
+    probe_report(&((const struct server *)state)->probe, health);
+}
+
+/* ---- start and stop ---- */
+
+static enum apm_err open_cluster(struct server *server, struct error_detail *ret_detail)
+{
+    struct apm2_error_detail why;
+
+    server->genesis = mem_strdup(conf_str(server->env->conf, SETTING_genesis));
+    if (server->genesis[0] == 0)
+        return explain(ret_detail, APM_ERR_CONFIG, "set genesis to the cluster's genesis file");
+    if (!apm2_cluster_open(server->genesis, &server->cluster, &why))
+        return explain(ret_detail, APM_ERR_GENESIS, "%.255s", why.text);
+    return APM_OK;
+}
+
+enum apm_err server_start(struct server *server, struct service_env *env,
+                          const struct api *const *apis)
+{
+    struct error_detail detail = {""};
+
+    server->env = env;
+    server->apis = apis;
+    enum apm_err err =
+        listeners_read(conf_str(env->conf, SETTING_gateway_listen), &server->listeners, &detail);
+    if (err == APM_OK)
+        err = apply_settings(server, &detail);
+    if (err == APM_OK)
+        err = open_cluster(server, &detail);
+    if (err == APM_OK)
+        err = callers_start(server, conf_str(env->conf, SETTING_gateway_callers), &detail);
+    if (err == APM_OK)
+        err = connections_start(server, &detail);
+    if (err == APM_OK)
+        err = listeners_open(server, &detail);
+    if (err != APM_OK) {
+        LOG_ERROR("cannot_start", F_ERR(err), F_STR("detail", detail.text));
+        return err;
+    }
+    probe_start(&server->probe, server);
+    set_gauges(server);
+    return APM_OK;
+}
+
+static void interrupt(struct server *server, bool only_streams)
+{
+    for (uint32_t i = 0; i < server->callers.n; i++) {
+        const struct list *exchanges = &server->callers.list[i]->exchanges;
+        for (struct list_link *link = exchanges->first; link != NULL; link = link->next) {
+            struct exchange *exchange = OWNER_OF(link, struct exchange, of_caller);
+            if (exchange->is_stream ? !exchange->is_over : !only_streams)
+                exchange_interrupt(exchange);
+        }
+    }
+    exchanges_release(server);
+}
+
+static void lose_patience(void *server)
+{
+    interrupt(server, false);
+}
+
+bool server_drain(void *state)
+{
+    struct server *server = state;
+
+    if (!server->is_draining) {
+        server->is_draining = true;
+        listeners_close(&server->listeners);
+        interrupt(server, true);
+        timer_set(&server->patience, server, DRAIN_PATIENCE_MS, lose_patience, server);
+    }
+    return server->connections.n[RANK_IN_USE] == 0;
+}
+
+void server_stop(void *state)
+{
+    struct server *server = state;
+
+    server->is_draining = true;
+    listeners_close(&server->listeners);
+    probe_stop(&server->probe);
+    connections_stop(server);
+    callers_stop(server);
+    agenda_release(&server->agenda);
+    tls_unref(&server->tls);
+    apm2_cluster_close(&server->cluster);
+    free(server->genesis);
+}

@@ -1,0 +1,88 @@
+/* Answers that go on: their limits, and when they have room. */
+#include "common/pure/base/must.h"
+#include "services/gateway/server/exchange_state.h"
+#include "services/gateway/server/server.h"
+
+#define ROOM_BYTES (16u * 1024u)
+
+bool exchange_count_watch(struct exchange *exchange)
+{
+    struct caller *caller = exchange->caller;
+
+    if (caller == NULL || caller->n_watches >= exchange->server->limits.n_watches)
+        return false;
+    caller->n_watches++;
+    exchange->n_watches++;
+    return true;
+}
+
+bool exchange_begin_stream(struct exchange *exchange, const struct stream_options *options)
+{
+    if (exchange->is_over)
+        return false;
+    if (exchange->is_head) {
+        exchange_answer_bytes(exchange, MHD_HTTP_OK, options->content_type, span_of("", 0));
+        return false;
+    }
+    if (!options->is_not_watch) {
+        if (!exchange_count_watch(exchange)) {
+            exchange_refuse(exchange, REFUSAL_TOO_MANY,
+                            "this caller has %llu watches open: close some, or raise "
+                            "gateway_caller_watches",
+                            (unsigned long long)exchange->server->limits.n_watches);
+            return false;
+        }
+        exchange->caller->n_requests--;
+        exchange->is_request = false;
+    }
+    exchange->is_stream = true;
+    exchange->has_room = options->has_room;
+    answer_give(exchange, MHD_HTTP_OK, options->content_type,
+                backlog_response(exchange, MHD_SIZE_UNKNOWN));
+    return true;
+}
+
+bool exchange_has_room(const struct exchange *exchange)
+{
+    return !exchange->is_over && !exchange->is_full;
+}
+
+bool exchange_send(struct exchange *exchange, struct span message)
+{
+    if (exchange->is_over)
+        return false;
+    MUST(exchange->is_stream);
+    if (exchange->backlog_bytes >= EXCHANGE_BACKLOG_BYTES_MAX) {
+        metric_add(exchange->server->env->metrics, METRIC_gateway_cut_total, LABEL_slow_reader, 1);
+        connection_cut(exchange->connection);
+        return false;
+    }
+    if (message.size == 0)
+        return true;
+    backlog_append(exchange, message);
+    exchange->is_full |= exchange->backlog_bytes >= ROOM_BYTES || !exchange_fits(exchange, 0);
+    connection_wake(exchange->connection);
+    return true;
+}
+
+bool exchange_send_json(struct exchange *exchange, json_t *message)
+{
+    struct buf text;
+
+    buf_init(&text, EXCHANGE_ANSWER_BYTES_MAX);
+    answer_print(message, &text);
+    if (text.overflow && !exchange->is_over)
+        connection_cut(exchange->connection);
+    bool is_sent = exchange_send(exchange, buf_span(&text));
+    buf_release(&text);
+    return is_sent;
+}
+
+void exchange_end_stream(struct exchange *exchange)
+{
+    if (exchange->is_over)
+        return;
+    MUST(exchange->is_stream);
+    exchange_finish(exchange);
+    connection_wake(exchange->connection);
+}

@@ -1,0 +1,113 @@
+#include "services/gateway/server/tls.h"
+
+#include <errno.h>
+#include <gnutls/x509.h>
+#include <stdlib.h>
+#include <unistd.h>
+
+#include "common/platform/os/clock.h"
+#include "common/platform/os/file.h"
+#include "common/platform/os/log.h"
+#include "common/platform/os/mem.h"
+#include "common/pure/base/must.h"
+
+struct tls {
+    uint32_t n_references;
+    gnutls_certificate_credentials_t credentials;
+    gnutls_x509_crt_t certificate;
+};
+
+static bool is_in_date(gnutls_x509_crt_t certificate)
+{
+    time_t now = (time_t)(clock_wall_ms() / 1000);
+
+    return gnutls_x509_crt_get_activation_time(certificate) <= now &&
+           now <= gnutls_x509_crt_get_expiration_time(certificate);
+}
+
+static enum apm_err check_readable(const char *setting, const char *path,
+                                   struct error_detail *ret_detail)
+{
+    if (path[0] == 0)
+        return explain(ret_detail, APM_ERR_CONFIG, "https needs the setting %s", setting);
+    if (access(path, R_OK) != 0)
+        return explain(ret_detail, APM_ERR_CONFIG, "%s: cannot read %s: %s", setting,
+                       file_name_shown(path), strerror(errno));
+    return APM_OK;
+}
+
+enum apm_err tls_read(const char *certificate_path, const char *key_path, struct tls **ret_tls,
+                      struct error_detail *ret_detail)
+{
+    gnutls_datum_t first;
+
+    if (check_readable("gateway_tls_certificate", certificate_path, ret_detail) != APM_OK ||
+        check_readable("gateway_tls_key", key_path, ret_detail) != APM_OK)
+        return APM_ERR_CONFIG;
+    struct tls *tls = mem_new(1, sizeof(*tls));
+    tls->n_references = 1;
+    MUST(gnutls_certificate_allocate_credentials(&tls->credentials) == 0);
+    MUST(gnutls_x509_crt_init(&tls->certificate) == 0);
+    int result = gnutls_certificate_set_x509_key_file(tls->credentials, certificate_path, key_path,
+                                                      GNUTLS_X509_FMT_PEM);
+    if (result >= 0)
+        result = gnutls_certificate_get_crt_raw(tls->credentials, 0, 0, &first);
+    if (result >= 0)
+        result = gnutls_x509_crt_import(tls->certificate, &first, GNUTLS_X509_FMT_DER);
+    if (result < 0) {
+        tls_unref(&tls);
+        return explain(ret_detail, APM_ERR_CONFIG,
+                       "%s and %s must be a certificate and its unencrypted key, in PEM: %s",
+                       certificate_path, key_path, gnutls_strerror(result));
+    }
+    if (!is_in_date(tls->certificate))
+        LOG_WARN("certificate_out_of_date", F_STR("path", certificate_path),
+                 F_STR("hint", "clients will refuse it: replace it, then reload the gateway"));
+    *ret_tls = tls;
+    return APM_OK;
+}
+
+void tls_unref(struct tls **tls)
+{
+    struct tls *self = *tls;
+
+    *tls = NULL;
+    if (self == NULL || --self->n_references > 0)
+        return;
+    gnutls_x509_crt_deinit(self->certificate);
+    gnutls_certificate_free_credentials(self->credentials);
+    free(self);
+}
+
+struct tls *tls_serve(struct tls *tls, gnutls_session_t session, bool asks_for_certificate)
+{
+    MUST(gnutls_credentials_set(session, GNUTLS_CRD_CERTIFICATE, tls->credentials) == 0);
+    if (asks_for_certificate)
+        gnutls_certificate_server_set_request(session, GNUTLS_CERT_REQUEST);
+    tls->n_references++;
+    return tls;
+}
+
+bool tls_names_host(const struct tls *tls, const char *host)
+{
+    return gnutls_x509_crt_check_hostname(tls->certificate, host) != 0;
+}
+
+enum tls_client tls_client_fingerprint(gnutls_session_t session, struct hash *ret_fingerprint)
+{
+    unsigned n = 0;
+    const gnutls_datum_t *chain = gnutls_certificate_get_peers(session, &n);
+    gnutls_x509_crt_t certificate;
+    size_t size = sizeof(ret_fingerprint->b);
+
+    if (chain == NULL || n == 0)
+        return TLS_CLIENT_NONE;
+    MUST(gnutls_x509_crt_init(&certificate) == 0);
+    bool is_valid = gnutls_x509_crt_import(certificate, chain, GNUTLS_X509_FMT_DER) == 0 &&
+                    is_in_date(certificate);
+    gnutls_x509_crt_deinit(certificate);
+    if (!is_valid)
+        return TLS_CLIENT_EXPIRED;
+    MUST(gnutls_fingerprint(GNUTLS_DIG_SHA256, chain, ret_fingerprint->b, &size) == 0);
+    return TLS_CLIENT_SHOWN;
+}

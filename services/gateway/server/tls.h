@@ -1,0 +1,35 @@
+/*
+ * tls - the gateway's certificate, and the certificates of its clients.
+ *
+ * A reload reads a new one. Connections keep the one they began with, so it counts its references.
+ */
+#ifndef APM2_GATEWAY_TLS_H
+#define APM2_GATEWAY_TLS_H
+
+#include <gnutls/gnutls.h>
+
+#include "common/platform/os/explain.h"
+#include "common/pure/base/ids.h"
+
+#define TLS_PRIORITIES "NORMAL:-VERS-ALL:+VERS-TLS1.3:+VERS-TLS1.2"
+
+struct tls;
+
+/* It has one reference. CONFIG. */
+WARN_UNUSED enum apm_err tls_read(const char *certificate_path, const char *key_path,
+                                  struct tls **ret_tls, struct error_detail *ret_detail);
+void tls_unref(struct tls **tls);
+
+/* Before the handshake. Returns a new reference, which has to outlive the session. */
+struct tls *tls_serve(struct tls *tls, gnutls_session_t session, bool asks_for_certificate);
+
+/* The certificate is for this name or address. */
+bool tls_names_host(const struct tls *tls, const char *host);
+
+enum tls_client { TLS_CLIENT_NONE, TLS_CLIENT_EXPIRED, TLS_CLIENT_SHOWN };
+
+/* The handshake has proven that the client holds the certificate's key. Its issuer plays no part,
+ * because callers are known by their fingerprints. */
+enum tls_client tls_client_fingerprint(gnutls_session_t session, struct hash *ret_fingerprint);
+
+#endif
