@@ -11,6 +11,7 @@ platform_sources = files(
   'keys/key_text.c', 'keys/lineage.c', 'keys/pem.c', 'keys/private_file.c', 'keys/succession.c',
   'proof/proof_content.c', 'proof/proof_read.c', 'proof/proof_report.c', 'proof/proof_verify.c',
   'proof/proof_write.c',
+  'schema/definition_diff.c', 'schema/definition_json.c', 'schema/value_json.c',
   'net/bus.c', 'net/bus_held.c', 'net/bus_line.c', 'net/bus_proof.c', 'net/bus_socket.c',
   'net/client_connection.c', 'net/client_listener.c', 'net/connection_guard.c',
   'net/connection_kernel.c', 'net/connection_rank.c', 'net/dialer.c', 'net/endpoint.c', 'net/greeting.c',
@@ -54,9 +55,20 @@ kernel_schemas = files(
   '../../schemas/kernel/ValidatorRemoved.json',
 )
 kernel_schemas_c = custom_target('kernel_schemas',
-  input: ['../../schemas/kernel/embed.sh', kernel_schemas],
+  input: ['../../schemas/embed.sh', kernel_schemas],
   output: 'kernel_schemas.c',
-  command: ['sh', '@INPUT0@', '@OUTPUT@', kernel_schemas])
+  command: ['sh', '@INPUT0@', '@OUTPUT@', 'common/platform/keys/kernel_schema.h', 'kernel_schema',
+    kernel_schemas])
+shipped_definitions = files(
+  '../../schemas/types/adjudication.json', '../../schemas/types/policy.json',
+  '../../schemas/types/receipt.json', '../../schemas/types/session.json',
+  '../../schemas/types/tool.json', '../../schemas/types/work.json',
+)
+platform_sources += custom_target('shipped_definitions',
+  input: ['../../schemas/embed.sh', shipped_definitions],
+  output: 'shipped_definitions.c',
+  command: ['sh', '@INPUT0@', '@OUTPUT@', 'common/platform/schema/definition_json.h',
+    'shipped_definition', shipped_definitions])
 if is_python_package
   client_deps = [sodium, crypto, zmq, jansson, threads]
   client_platform = static_library('client_platform', platform_sources, kernel_schemas_c,

@@ -31,7 +31,7 @@ cli_sources = files(
   'ledger/archive_report.c', 'ledger/ledger_rebase.c',
   'ledger/ledger_advice.c', 'ledger/ledger_arrival.c', 'ledger/ledger_copies.c', 'ledger/verify_height.c',
   'ledger/verify_note.c',
-  'line/command.c', 'line/command_table.c', 'line/confirm.c', 'line/dispatch.c', 'line/help.c',
+  'line/command.c', 'line/command_table.c', 'line/confirm.c', 'line/definition_flags.c', 'line/dispatch.c', 'line/help.c',
   'line/key_file.c', 'line/parse_value.c', 'line/question.c', 'line/say.c', 'line/successor_key.c', 'line/suggest.c', 'line/terminal.c',
   'cluster/list_objects.c', 'output/output_json.c',
   'submit/capability_payload.c', 'submit/full_room.c', 'submit/full_table.c', 'submit/submit_input.c', 'submit/submit_report.c',
@@ -84,7 +84,7 @@ cli_sources = files(
   'commands/cmd_schema_show.c', 'commands/cmd_service_list.c', 'commands/cmd_service_restart.c',
   'commands/cmd_lease_history.c', 'commands/cmd_lease_watch.c', 'commands/cmd_ledger_tail.c',
   'commands/cmd_service_start.c', 'commands/cmd_service_stop.c', 'commands/cmd_sync_from_state.c',
-  'commands/cmd_sync_status.c',
+  'commands/cmd_schema_check.c', 'commands/cmd_sync_status.c',
   'commands/cmd_top.c', 'commands/cmd_version.c',
 )
 

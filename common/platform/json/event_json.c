@@ -158,7 +158,9 @@ static enum apm_err refuse_type(struct span name, enum event_type type,
 {
     const char *reason = "no such event type";
 
-    if (type != EVENT_NONE) {
+    if (type != EVENT_NONE && event_info(type)->status == EVENT_RETIRED) {
+        reason = event_retirement(type);
+    } else if (type != EVENT_NONE) {
         bool is_derived = event_info(type)->status == EVENT_DERIVED;
         reason = is_derived ? "derived by execution, cannot be submitted" : "not yet supported";
     }

@@ -24,8 +24,9 @@ struct definition_options {
 /* The functions that give a definition allocate it: release it with definition_free. They fail with
  * BAD_INPUT or TOO_LARGE and say why. `options` may be NULL. */
 
-/* `source` is a file's path, or the name of a shipped definition. A name has neither '/' nor '.',
- * and never means a file. Also fails as text_file_read does. The detail begins with the source. */
+/* `source` is a file's path, "-", or the name of a shipped definition. A name has neither '/' nor
+ * '.', and never means a file. Also fails as text_file_read does. The detail begins with the
+ * source. */
 WARN_UNUSED enum apm_err definition_load(const char *source,
                                          const struct definition_options *options,
                                          struct definition **ret_definition,

@@ -2,7 +2,7 @@
  * value_json - JSON to a canonical value (common/pure/schema/value.h), and back.
  *
  * Neither direction needs a schema. Use these for a step's payload and a typed object's value.
- * The JSON may hold reals, which canonical_json refuses: print it with json_dumps.
+ * The JSON may hold reals, which canonical_json refuses: print it with value_json_text.
  */
 #ifndef APM2_VALUE_JSON_H
 #define APM2_VALUE_JSON_H
@@ -20,7 +20,10 @@ WARN_UNUSED enum apm_err value_of_json(const json_t *json, struct buf *ret_bytes
 WARN_UNUSED enum apm_err value_of_json_document(const json_t *json, struct buf *ret_bytes,
                                                 struct error_detail *ret_detail);
 
-/* A new reference. NULL: the bytes are not one value of JSON's kinds. */
+/* A new reference. NULL: the bytes are not one canonical value. */
 json_t *json_of_value(struct span bytes);
+
+/* json_dumps, but 0.1 is printed as 0.1 unless some real needs all 17 digits. Free the text. */
+char *value_json_text(const json_t *json, size_t flags);
 
 #endif

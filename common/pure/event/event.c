@@ -27,9 +27,12 @@ EVENTS_DERIVED(FIELD_TABLE)
               sizeof(struct payload_##name))
 #define INFO_LATER(number, name, family, verb)                                                     \
     INFO_WITH(number, name, family, verb, EVENT_LATER, NULL, 0, 0)
+#define INFO_RETIRED(number, name, family, verb)                                                   \
+    INFO_WITH(number, name, family, verb, EVENT_RETIRED, NULL, 0, 0)
 
 static const struct event_info infos[EVENT_NONE] = {
-    EVENTS_IMPLEMENTED(INFO_IMPLEMENTED) EVENTS_DERIVED(INFO_DERIVED) EVENTS_LATER(INFO_LATER)};
+    EVENTS_IMPLEMENTED(INFO_IMPLEMENTED) EVENTS_DERIVED(INFO_DERIVED) EVENTS_LATER(INFO_LATER)
+        EVENTS_RETIRED(INFO_RETIRED)};
 
 /* Without their final zero: names are compared as spans. */
 #define NAME_SIZE(number, name, family, verb) [number] = sizeof(#name) - 1,
@@ -54,6 +57,16 @@ enum event_type event_right(enum event_type type)
         type == EVENT_LeaseAwaited || type == EVENT_LeaseClaimed || type == EVENT_LeaseAbandoned;
 
     return is_waiting ? EVENT_LeaseIssued : type;
+}
+
+const char *event_retirement(enum event_type type)
+{
+#define INSTEAD(number, name, family, verb) [number] = "retired; " EVENT_INSTEAD_##name,
+    static const char *const texts[EVENT_NONE] = {EVENTS_RETIRED(INSTEAD)};
+#undef INSTEAD
+
+    MUST(type < EVENT_NONE && texts[type] != NULL);
+    return texts[type];
 }
 
 bool event_changes_set(enum event_type type)

@@ -33,7 +33,8 @@ enum event_type { EVENTS(EVENT_ENUM) EVENT_NONE = 0 EVENTS(EVENT_COUNT) };
 enum event_status {
     EVENT_IMPLEMENTED,
     EVENT_DERIVED, /* made by execution, refused at submit */
-    EVENT_LATER,   /* not yet executed: refused as unknown */
+    EVENT_LATER,   /* reserved for the steps of definitions */
+    EVENT_RETIRED, /* never executed: refused as unknown */
 };
 
 enum event_kind {
@@ -107,6 +108,8 @@ const struct event_info *event_info(enum event_type type);
 uint64_t event_rules(enum event_type type);
 /* The type whose family and verb are the right that this one needs: usually itself. */
 enum event_type event_right(enum event_type type);
+/* For a retired type: says so, and what to use instead. */
+const char *event_retirement(enum event_type type);
 /* A config event: one that changes the validators' set and ends the epoch. */
 bool event_changes_set(enum event_type type);
 

@@ -79,10 +79,11 @@ struct definition_step {
     bool stays;
     bool is_creator_only; /* does not apply when the step creates the object */
     bool stores_payload;  /* as the object's value. Always set if the step can create. */
-    /* Each event is a vote. The k-th yes leads to `only_target`, and too many noes to `denied`,
-     * which may be DEFINITION_NONE. Such a step keeps the value and starts only from states that
-     * lapse by time. No other step starts a vote on these states or stays in them with a new value,
-     * nothing but approval leads to the target, and neither result lapses with a lease. */
+    /* Each event is a vote. The k-th yes leads to `only_target`, and too many noes to `denied`.
+     * Either may be DEFINITION_NONE, and neither lapses with a lease. The step keeps the value. It
+     * starts only from states that lapse by time, that have no other such step, and that no lapse
+     * leads to. Only approval leads to the target, unless that is DEFINITION_NONE. No step stays
+     * in any of these states with a new value. */
     bool needs_approval;
     uint32_t denied;
 };

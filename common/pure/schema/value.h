@@ -20,9 +20,13 @@
 #define VALUE_BYTES_MAX 32768u
 #define VALUE_DEPTH_MAX 16u
 #define VALUE_COUNT_MAX 4096u
+/* A definition may nest deeper, and only its size limits the number of its values. */
+#define VALUE_DOCUMENT_DEPTH_MAX 32u
 
 /* Is it one canonical value within these limits? */
 bool value_check(struct span bytes, struct schema_fault *ret_fault);
+/* The same within the limits of a definition, which a payload meets too. */
+bool value_check_document(struct span bytes, struct schema_fault *ret_fault);
 
 /* The order of a map's keys. */
 int value_compare(struct span a, struct span b);
@@ -44,15 +48,25 @@ bool value_number_is_whole(struct value_number number);
 /* `divisor` is 1..INT64_MAX. */
 bool value_number_is_multiple(struct value_number number, uint64_t divisor);
 
-/* The shortest decimal form that reads back as the same number. */
+/* For messages: a real is rounded to 15 digits. */
 struct value_number_text {
     char text[32];
 };
 struct value_number_text value_number_text(struct value_number number);
 
+/* For messages: a scalar as JSON, perhaps cut, and [...] or {...} for anything else. */
+struct value_brief {
+    char text[56];
+};
+struct value_brief value_brief(struct span value);
+
 /* The bytes of the next value, which is known to be canonical. */
 struct span value_take(struct reader *reader);
 /* The value of a canonical map's member. Empty: it has none of this name, or is no map. */
 struct span value_member(struct span map, const char *name);
+enum reader_type value_kind(struct span value);
+/* False: the value is no string. */
+bool value_as_text(struct span value, struct span *ret_text);
+bool value_is_text(struct span text, const char *word);
 
 #endif

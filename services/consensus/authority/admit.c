@@ -64,6 +64,8 @@ static struct admit_fault check_type(const struct authority *authority, enum eve
                      "type needs newer rules than those in force; see `apm2 consensus status`");
     if (event_info(type)->status == EVENT_DERIVED)
         return fault(OUTCOME_DERIVED_TYPE, "", "type made by execution only");
+    if (event_info(type)->status == EVENT_RETIRED)
+        return fault(OUTCOME_UNKNOWN_TYPE, "", event_retirement(type));
     if (event_info(type)->status == EVENT_LATER)
         return fault(OUTCOME_UNKNOWN_TYPE, "", "type not yet supported");
     if (hash_is_zero(schema) || !hash_eq(schema, &authority->schemas[type]))

@@ -1,0 +1,123 @@
+/* Compares the life cycles of two versions. States and steps are matched by name. */
+#include "common/pure/schema/node_cover.h"
+
+#define BREAKS(cover, ...) schema_fail((cover)->fault, SCHEMA_FLAW_INCOMPATIBLE, __VA_ARGS__)
+
+static struct span old_name(const struct cover *cover, uint32_t state)
+{
+    return definition_state(cover->older, state).name;
+}
+
+/* The number that a state of the older version has in the newer one. */
+static uint32_t renumbered(const struct cover *cover, uint32_t state)
+{
+    return definition_find_state(cover->newer, old_name(cover, state));
+}
+
+static bool keeps_state(const struct cover *cover, uint32_t state)
+{
+    if (renumbered(cover, state) == DEFINITION_UNKNOWN)
+        return BREAKS(cover, "is missing; a new version keeps every state");
+
+    const struct definition_state before = definition_state(cover->older, state);
+    const struct definition_state now = definition_state(cover->newer, renumbered(cover, state));
+    if ((before.lapse_ms > 0) == (now.lapse_ms > 0) &&
+        before.lapses_with_lease == now.lapses_with_lease &&
+        span_eq(old_name(cover, before.lapse_to),
+                definition_state(cover->newer, now.lapse_to).name))
+        return true;
+    (void)BREAKS(cover, "only its duration may change, since objects may be in this state");
+    return schema_fault_in(cover->fault, "lapse");
+}
+
+static bool keeps_way(const struct cover *cover, uint32_t from, uint32_t before, uint32_t now)
+{
+    const struct span start = old_name(cover, from);
+
+    if (now == 0)
+        return BREAKS(cover, "no longer starts from \"%.*s\"", SCHEMA_NAME(start));
+    for (uint32_t to = 0; to <= DEFINITION_NONE; to++) {
+        if ((before & DEFINITION_BIT(to)) == 0 ||
+            (now & DEFINITION_BIT(renumbered(cover, to))) != 0)
+            continue;
+        const struct span target = old_name(cover, to);
+        return BREAKS(cover, "no longer leads from \"%.*s\" to \"%.*s\"", SCHEMA_NAME(start),
+                      SCHEMA_NAME(target));
+    }
+    if ((before & (before - 1)) == 0 && (now & (now - 1)) != 0)
+        return BREAKS(cover,
+                      "now has several targets from \"%.*s\", so an event that names none would be "
+                      "refused; add another step instead",
+                      SCHEMA_NAME(start));
+    return true;
+}
+
+static bool keeps_effect(const struct cover *cover, const struct definition_step *before,
+                         const struct definition_step *now)
+{
+    for (uint32_t from = 0; from <= DEFINITION_NONE; from++)
+        if (before->to[from] != 0 &&
+            !keeps_way(cover, from, before->to[from], now->to[renumbered(cover, from)]))
+            return false;
+    if (before->stays != now->stays)
+        return BREAKS(cover, "may neither gain nor lose `to`, which restarts a state's lapse");
+    if (before->stores_payload != now->stores_payload)
+        return BREAKS(cover, "%s stores its payload",
+                      now->stores_payload ? "now also" : "no longer");
+    return renumbered(cover, before->denied) == now->denied ||
+           BREAKS(cover, "now leads to another state when it is denied");
+}
+
+static bool keeps_takers(const struct cover *cover, const struct definition_step *before,
+                         const struct definition_step *now)
+{
+    if (before->needs_approval != now->needs_approval)
+        return BREAKS(cover, "%s needs approval", now->needs_approval ? "now" : "no longer");
+    if (!span_eq(before->right, now->right))
+        return BREAKS(cover, "now needs the right %.*s instead of %.*s", SCHEMA_NAME(now->right),
+                      SCHEMA_NAME(before->right));
+    return before->is_creator_only || !now->is_creator_only ||
+           BREAKS(cover, "may now be taken only by the creator");
+}
+
+static bool keeps_step(struct cover *cover, uint32_t step)
+{
+    const struct definition_step before = definition_step(cover->older, step);
+    const uint32_t found = definition_find_step(cover->newer, before.name);
+
+    if (found == DEFINITION_UNKNOWN)
+        return BREAKS(cover, "is missing; a new version keeps every step");
+
+    const struct definition_step now = definition_step(cover->newer, found);
+    if (!keeps_takers(cover, &before, &now) || !keeps_effect(cover, &before, &now))
+        return false;
+    return node_covers(cover, compiled_step(cover->older, step)->payload,
+                       compiled_step(cover->newer, found)->payload) ||
+           schema_fault_in(cover->fault, "payload");
+}
+
+bool definition_is_compatible(const struct definition *older, const struct definition *newer,
+                              struct schema_fault *ret_fault)
+{
+    struct cover cover = {.older = older, .newer = newer, .fault = ret_fault};
+    const struct span name = definition_name(older);
+
+    if (!span_eq(name, definition_name(newer))) {
+        (void)BREAKS(&cover, "must stay \"%.*s\"; another type needs another prefix",
+                     SCHEMA_NAME(name));
+        return schema_fault_in(ret_fault, "type");
+    }
+    for (uint32_t i = 0; i < definition_n_states(older); i++) {
+        if (!keeps_state(&cover, i)) {
+            (void)schema_fault_in_field(ret_fault, old_name(&cover, i));
+            return schema_fault_in(ret_fault, "states");
+        }
+    }
+    for (uint32_t i = 0; i < definition_n_steps(older); i++) {
+        if (!keeps_step(&cover, i)) {
+            (void)schema_fault_in_field(ret_fault, definition_step(older, i).name);
+            return schema_fault_in(ret_fault, "steps");
+        }
+    }
+    return true;
+}

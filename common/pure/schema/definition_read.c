@@ -1,0 +1,114 @@
+/* Reads a definition's top level and its approvers. */
+#include "common/pure/base/hash.h"
+#include "common/pure/schema/compiler.h"
+
+#define BAD(compiler, ...) COMPILER_FAIL(compiler, LIFE_CYCLE, __VA_ARGS__)
+
+/* Only in lower case, so that a list of keys has one digest. */
+static bool key_of(struct span value, struct key *ret_key)
+{
+    char digits[2 * sizeof(ret_key->b) + 1] = "";
+    struct span text = {NULL, 0};
+
+    if (!value_as_text(value, &text) || text.size != sizeof(digits) - 1)
+        return false;
+    memcpy(digits, text.data, text.size);
+    if (!hex_decode(digits, sizeof(ret_key->b), ret_key->b))
+        return false;
+    hex_encode(ret_key->b, sizeof(ret_key->b), digits);
+    return value_is_text(text, digits);
+}
+
+static bool read_key(struct compiler *compiler, struct span value, struct key *keys, uint32_t i)
+{
+    if (!key_of(value, &keys[i]) || key_is_zero(&keys[i]))
+        return BAD(compiler, "must be a public key of 64 hex digits; `apm2 key show` prints it");
+    for (uint32_t j = 0; j < i; j++)
+        if (key_eq(&keys[j], &keys[i]))
+            return BAD(compiler, "is listed twice");
+    return true;
+}
+
+static bool read_keys(struct compiler *compiler, struct span value)
+{
+    struct reader reader = reader_of(value);
+    const uint32_t n = reader_array(&reader, DEFINITION_APPROVERS_MAX);
+
+    if (n == 0)
+        return BAD(compiler, "must be a list of 1 to %u public keys", DEFINITION_APPROVERS_MAX);
+    struct key *keys = compiler_add(compiler, n, sizeof(*keys), &compiler->definition->keys);
+    for (uint32_t i = 0; i < n; i++)
+        if (!read_key(compiler, value_take(&reader), keys, i))
+            return schema_fault_in_item(compiler->fault, i);
+    return true;
+}
+
+static bool read_approvers(struct compiler *compiler, struct span value)
+{
+    enum { NEED, KEYS, N_MEMBERS };
+    static const char *const names[] = {"need", "keys", NULL};
+    struct span members[N_MEMBERS];
+    uint64_t need = 0;
+
+    if (!compiler_members(compiler, value, names, members))
+        return false;
+    if (!read_keys(compiler, members[KEYS]))
+        return schema_fault_in(compiler->fault, names[KEYS]);
+    if (members[NEED].size == 0)
+        return BAD(compiler, "must say how many of the keys have to approve: `need`, or --need K");
+    if (!compiler_integer(compiler, members[NEED], compiler->definition->keys.n, &need))
+        return schema_fault_in(compiler->fault, names[NEED]);
+    compiler->definition->need = (uint32_t)need;
+    return true;
+}
+
+static bool is_bare_schema(struct span document)
+{
+    return value_member(document, "properties").size > 0 &&
+           value_member(document, "steps").size == 0;
+}
+
+static bool read_document(struct compiler *compiler, struct span document)
+{
+    enum { TYPE, STATES, STEPS, APPROVERS, N_MEMBERS };
+    static const char *const names[] = {"type", "states", "steps", "approvers", NULL};
+    struct span members[N_MEMBERS];
+
+    if (!compiler_members(compiler, document, names, members))
+        return is_bare_schema(document) &&
+               COMPILER_FAIL(compiler, KEYWORD,
+                             "this is a JSON Schema, not a definition; make it the payload of a "
+                             "step, as `apm2 help schema check` shows");
+    if (!compiler_type_name(compiler, members[TYPE]))
+        return schema_fault_in(compiler->fault, names[TYPE]);
+    if (members[STATES].size > 0 && !compiler_states(compiler, members[STATES]))
+        return schema_fault_in(compiler->fault, names[STATES]);
+    if (!compiler_steps(compiler, members[STEPS]))
+        return schema_fault_in(compiler->fault, names[STEPS]);
+    if (members[APPROVERS].size > 0 && !read_approvers(compiler, members[APPROVERS]))
+        return schema_fault_in(compiler->fault, names[APPROVERS]);
+    return compiler_check_life(compiler->definition, compiler->fault);
+}
+
+const struct definition *definition_read(struct span bytes, struct definition_room *room,
+                                         struct schema_fault *ret_fault)
+{
+    struct compiler compiler = {.definition = (void *)room->bytes, .fault = ret_fault};
+    struct definition *definition = compiler.definition;
+    const uint32_t head_size = (sizeof(*definition) + PLACE_BYTES - 1) / PLACE_BYTES * PLACE_BYTES;
+
+    if (bytes.size > DEFINITION_BYTES_MAX) {
+        (void)COMPILER_FAIL(&compiler, TOO_LARGE,
+                            "the definition takes %zu bytes, but may take at most %u; shorten its "
+                            "descriptions, or split the type",
+                            bytes.size, DEFINITION_BYTES_MAX);
+        return NULL;
+    }
+    if (!value_check_document(bytes, ret_fault))
+        return NULL;
+    memset(room->bytes, 0, head_size);
+    definition->size = head_size;
+    uint8_t *copy = compiler_add(&compiler, (uint32_t)bytes.size, 1, &definition->bytes);
+    compiler.bytes = memcpy(copy, bytes.data, bytes.size);
+    return read_document(&compiler, span_of(copy, bytes.size)) ? definition : NULL;
+}

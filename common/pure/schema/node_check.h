@@ -1,0 +1,20 @@
+/*
+ * node_check - is a value canonical, and does a schema accept it? Private to this folder.
+ *
+ * One pass answers both. A field or a choice is found by binary search, so the time depends on the
+ * value's size, and only logarithmically on the schema's. Only uniqueItems reads an array again.
+ */
+#ifndef APM2_SCHEMA_NODE_CHECK_H
+#define APM2_SCHEMA_NODE_CHECK_H
+
+#include "common/pure/schema/compiled.h"
+
+/* Within the limits of a payload. */
+bool node_check(const struct definition *definition, const struct node *node, struct span value,
+                struct schema_fault *ret_fault);
+
+/* `side` is 1 for a lower bound and -1 for an upper one. */
+bool node_bound_admits(const struct definition *definition, struct bound bound, int side,
+                       struct value_number number);
+
+#endif

@@ -1,0 +1,26 @@
+/*
+ * definition_flags - a definition as a command line gives it: a file or a shipped name, and the
+ * options --approver, --need and --expires, which fill it in.
+ */
+#ifndef APM2_CLI_DEFINITION_FLAGS_H
+#define APM2_CLI_DEFINITION_FLAGS_H
+
+#include "common/platform/schema/definition_json.h"
+#include "services/cli/line/say.h"
+
+struct definition_flags {
+    struct key keys[DEFINITION_APPROVERS_MAX];
+    struct definition_options options; /* points to `keys` */
+};
+
+WARN_UNUSED enum apm_err definition_flags_read(const struct invocation *invocation,
+                                               struct definition_flags *ret_flags,
+                                               struct command_error *ret_error);
+
+/* definition_load with these options. Release the result with definition_free. */
+WARN_UNUSED enum apm_err definition_flags_load(const struct invocation *invocation,
+                                               const char *source,
+                                               struct definition **ret_definition,
+                                               struct command_error *ret_error);
+
+#endif
