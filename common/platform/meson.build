@@ -2,7 +2,7 @@
 platform_sources = files(
   'os/blocking_call.c', 'os/buf.c', 'os/clock.c', 'os/descriptors.c', 'os/disk_room.c', 'os/draft_file.c', 'os/explain.c', 'os/file.c', 'os/file_note.c', 'os/lock.c', 'os/log.c', 'os/loop.c',
   'os/heap_trim.c', 'os/import_table.c', 'os/listener.c', 'os/mem.c', 'os/new_file.c', 'os/slot_file.c', 'os/supervisor.c', 'os/text_file.c', 'os/thread.c',
-  'json/canonical_json.c', 'json/event_json.c', 'json/json_field.c', 'json/json_file.c',
+  'json/canonical_json.c', 'json/edits_json.c', 'json/event_json.c', 'json/json_field.c', 'json/json_file.c',
   'json/json_input.c', 'json/json_read.c', 'json/json_split.c', 'json/msgpack_json.c', 'json/row_json.c',
   'keys/caller_file.c',
   'keys/card.c', 'keys/card_record.c', 'keys/genesis.c', 'keys/genesis_create.c', 'keys/genesis_parse.c',
@@ -49,6 +49,8 @@ kernel_schemas = files(
   '../../schemas/kernel/LeaseIssued.json', '../../schemas/kernel/LeaseReleased.json',
   '../../schemas/kernel/LeaseRenewed.json', '../../schemas/kernel/NamespaceCreated.json',
   '../../schemas/kernel/NamespaceRootReplaced.json',
+  '../../schemas/kernel/ObjectExpired.json', '../../schemas/kernel/ObjectsChanged.json',
+  '../../schemas/kernel/ObjectsReplaced.json',
   '../../schemas/kernel/ParameterChanged.json',
   '../../schemas/kernel/ValidatorAdded.json',
   '../../schemas/kernel/RootSetChanged.json', '../../schemas/kernel/ValidatorKeyRotated.json', '../../schemas/kernel/ValidatorReinstated.json',

@@ -5,6 +5,7 @@ pure_sources = files(
   'wire/reader.c', 'wire/wire.c', 'wire/wire_decode.c', 'wire/wire_encode.c',
   'wire/wire_print.c', 'wire/writer.c',
   'merkle/merkle.c',
+  'object/object_edit.c', 'object/object_fact.c', 'stream/stream_objects.c',
   'read/row.c', 'read/vouched.c',
   'event/bundle.c', 'event/bundle_check.c', 'event/cost.c', 'event/event.c', 'event/event_payload.c', 'event/outcome.c', 'event/reader.c', 'event/rights.c',
   'event/approval.c', 'event/lease_id.c', 'event/pruned_refusal.c', 'event/rotation.c',

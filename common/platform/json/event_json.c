@@ -1,11 +1,16 @@
 #include "common/platform/json/event_json.h"
 
+#include <stdlib.h>
+
+#include "common/platform/json/edits_json.h"
 #include "common/platform/json/json_input.h"
+#include "common/platform/os/mem.h"
 #include "common/pure/base/hash.h"
 #include "common/pure/base/must.h"
 
 /* What is allowed in the field, said with the name it has in the line. */
-static enum apm_err refuse(const struct event_field *field, struct error_detail *ret_detail)
+static enum apm_err refuse(const struct event_field *field, const char *flaw,
+                           struct error_detail *ret_detail)
 {
     unsigned long long min = field->min;
     unsigned long long max = field->max;
@@ -32,6 +37,8 @@ static enum apm_err refuse(const struct event_field *field, struct error_detail 
                        "payload.%s: must be a list of %llu..%llu strings, each of 1..%u printable "
                        "ASCII characters without blanks",
                        field->name, min, max, ID_BYTES_MAX);
+    case EVENT_KIND_edits:
+        return explain(ret_detail, APM_ERR_BAD_INPUT, "payload.%s: %s", field->name, flaw);
     }
     MUST(!"a field kind");
 }
@@ -50,8 +57,9 @@ static bool read_hex(const json_t *value, size_t size, void *out)
  */
 struct reading {
     union event_payload payload;
-    uint8_t bytes[EVENT_ENCODED_MAX];
     size_t used;
+    const char *flaw; /* of its edits */
+    uint8_t bytes[EVENT_BYTES_MAX];
 };
 
 static bool read_bytes(struct reading *reading, const json_t *value, struct span *out)
@@ -64,6 +72,17 @@ static bool read_bytes(struct reading *reading, const json_t *value, struct span
     reading->used += size;
     *out = span_of(at, size);
     return true;
+}
+
+static bool read_edits(struct reading *reading, const json_t *value, struct span *out)
+{
+    struct writer writer =
+        writer_of(reading->bytes + reading->used, sizeof(reading->bytes) - reading->used);
+
+    reading->flaw = edits_json_read(value, &writer);
+    reading->used += writer.size;
+    *out = span_of(writer.out, writer.size);
+    return reading->flaw == NULL;
 }
 
 static bool read_list(const json_t *value, struct event_list *out)
@@ -104,6 +123,8 @@ static bool read_value(struct reading *reading, const struct event_field *field,
         return read_bytes(reading, value, out);
     case EVENT_KIND_list:
         return read_list(value, out);
+    case EVENT_KIND_edits:
+        return read_edits(reading, value, out);
     }
     MUST(!"a field kind");
 }
@@ -148,7 +169,7 @@ static enum apm_err read_payload(const struct event_info *info, json_t *payload,
                           field->name, info->name);
         else if (value != NULL &&
                  (!read_value(reading, field, value) || event_field_check(field, at) != PAYLOAD_OK))
-            err = refuse(field, ret_detail);
+            err = refuse(field, reading->flaw, ret_detail);
     }
     return err;
 }
@@ -229,7 +250,8 @@ static enum apm_err read_line(json_t *line, const struct event_json_context *con
         return err;
 
     const struct event_info *info = event_info(draft->type);
-    struct reading reading = {0};
+    UNCLEARED struct reading reading;
+    memset(&reading, 0, offsetof(struct reading, bytes));
     err = read_payload(info, json_object_get(line, "payload"), &reading, ret_detail);
     if (err != APM_OK)
         return err;
@@ -241,39 +263,41 @@ static enum apm_err read_line(json_t *line, const struct event_json_context *con
         return explain(ret_detail, APM_ERR_BAD_INPUT, "type: the chain has no schema for %s",
                        info->name);
     draft->size = event_encode(&head, &reading.payload, draft->bytes, sizeof(draft->bytes));
-    /* The field tables keep every event below EVENT_ENCODED_MAX. */
-    MUST(draft->size > 0);
+    if (draft->size == 0)
+        return explain(ret_detail, APM_ERR_TOO_LARGE,
+                       "the event has more than %u bytes; divide it into several", EVENT_BYTES_MAX);
     return APM_OK;
 }
 
 enum apm_err event_json_parse(struct span line, const struct event_json_context *context,
                               struct event_draft *ret_draft, struct error_detail *ret_detail)
 {
-    if (line.size > EVENT_BYTES_MAX)
+    if (line.size > EVENT_JSON_BYTES_MAX)
         return explain(ret_detail, APM_ERR_TOO_LARGE, "a line of %zu bytes; at most %u are allowed",
-                       line.size, EVENT_BYTES_MAX);
+                       line.size, EVENT_JSON_BYTES_MAX);
 
     json_t *json = NULL;
     enum apm_err err = json_input_parse(line, JSON_INPUT_SCALAR, &json, ret_detail);
     if (err != APM_OK)
         return err;
 
-    struct event_draft draft = {0};
+    UNCLEARED struct event_draft draft;
+    memset(&draft, 0, offsetof(struct event_draft, bytes));
     err = read_line(json, context, &draft, ret_detail);
     json_decref(json);
     if (err == APM_OK)
-        *ret_draft = draft;
+        memcpy(ret_draft, &draft, offsetof(struct event_draft, bytes) + draft.size);
     return err;
 }
 
 static json_t *hex_of(const void *bytes, size_t size)
 {
-    char text[2 * EVENT_ENCODED_MAX + 1];
+    char *text = mem_new(2 * size + 1, 1);
 
-    if (size > EVENT_ENCODED_MAX)
-        size = EVENT_ENCODED_MAX;
     hex_encode(bytes, size, text);
-    return json_string(text);
+    json_t *json = json_string(text);
+    free(text);
+    return json;
 }
 
 static json_t *string_of(struct span text)
@@ -302,6 +326,8 @@ static json_t *value_of(enum event_kind kind, const void *value)
         for (uint32_t i = 0; i < list->n; i++)
             (void)json_array_append_new(array, string_of(list->items[i]));
         return array;
+    case EVENT_KIND_edits:
+        return edits_json_of(*(const struct span *)value);
     }
     MUST(!"a field kind");
 }
@@ -330,7 +356,9 @@ static void set_payload(json_t *object, const struct wire_event *event)
         (void)json_object_set_new(object, "payload", decoded);
         return;
     }
-    json_t *hex = hex_of(event->payload.data, event->payload.size);
+    json_t *hex =
+        hex_of(event->payload.data,
+               event->payload.size < EVENT_ENCODED_MAX ? event->payload.size : EVENT_ENCODED_MAX);
     (void)json_object_set_new(object, "payload_hex", hex);
 }
 

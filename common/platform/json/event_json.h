@@ -18,6 +18,9 @@
 #include "common/platform/os/explain.h"
 #include "common/pure/event/event.h"
 
+/* Of one event as JSON, in which bytes are hex. */
+#define EVENT_JSON_BYTES_MAX (3u * EVENT_BYTES_MAX)
+
 /* The schema digest in force for a type (genesis knows). False: none. */
 typedef bool event_schema_lookup(const void *context, enum event_type type,
                                  struct hash *ret_digest);
@@ -33,7 +36,7 @@ struct event_draft {
     enum event_type type;
     char space[ID_BYTES_MAX + 1]; /* namespace */
     size_t size;
-    uint8_t bytes[EVENT_ENCODED_MAX]; /* event record */
+    uint8_t bytes[EVENT_BYTES_MAX]; /* event record */
 };
 
 /* BAD_INPUT or TOO_LARGE, and why: "payload.ttl_ms: must be 1..31536000000, not 0". */

@@ -36,7 +36,7 @@ enum limit genesis_excess_limit(const struct genesis_parameters *parameters, uin
 #define EXCEEDS(name, fallback, highest, what)                                                     \
     if (rules < RULES_LIMITS && parameters->name > (fallback))                                     \
         return LIMIT_##name;
-    RAISABLE_LIMITS(EXCEEDS)
+    GENESIS_LIMITS(EXCEEDS)
 #undef EXCEEDS
     return LIMITS;
 }

@@ -1,11 +1,14 @@
 #include "common/pure/event/cost.h"
 
+#include "common/pure/object/object_edit.h"
+
 #define COST_DEFAULT 10u
+#define COST_OF_EDIT 10u
 /* Decoding and hashing; the default covers the first few hundred bytes. */
 #define BYTES_PER_UNIT 256u
 
 /* Those that change more than one entry of the state. Types of later rules keep the default, which
- * is what they cost as unknown names: a bundle's cost does not depend on the rules in force. */
+ * is what they cost as unknown names: see cost_surcharge. */
 static const uint32_t costs[EVENT_NONE] = {
     [EVENT_LeaseIssued] = 20,         /* may end the expired lease in its way, and two others */
     [EVENT_CapabilityGranted] = 25,   /* makes an actor, too */
@@ -19,4 +22,9 @@ uint32_t cost_of_event(enum event_type type, size_t bytes)
     uint32_t cost = type < EVENT_NONE && costs[type] != 0 ? costs[type] : COST_DEFAULT;
 
     return cost + (uint32_t)(bytes / BYTES_PER_UNIT);
+}
+
+uint32_t cost_surcharge(enum event_type type, struct span payload)
+{
+    return type == EVENT_ObjectsChanged ? COST_OF_EDIT * object_edits_count(payload) : 0;
 }

@@ -23,6 +23,14 @@
  * costs as much as a LeaseIssued, and the other steps much less. */
 #define BLOCK_QUEUE_STEPS_MAX 1000u
 
+/* So many objects end with their leases in one block, at most. They have a budget of their own, so
+ * that a stream of expiring leases cannot keep them alive. */
+#define BLOCK_OBJECT_ENDS_MAX 1000u
+
+/* What an event costs besides from RULES_OBJECTS on. Older rules do not know its type, and voters
+ * of those rules have to accept every block that a released program may propose. */
+uint32_t cost_surcharge(enum event_type type, struct span payload);
+
 /* An event record of a type, `bytes` long; EVENT_NONE for an unknown type. */
 uint32_t cost_of_event(enum event_type type, size_t bytes);
 

@@ -20,7 +20,8 @@
 /* The namespace every chain has. */
 #define NAMESPACE_KERNEL "kernel"
 
-/* No event record of the tables is larger. */
+/* No event record of the tables is larger, unless it carries a value or a definition. Those may
+ * have EVENT_BYTES_MAX. */
 #define EVENT_ENCODED_MAX 8192u
 
 #define EVENT_ENUM(number, name, family, verb) EVENT_##name = (number),
@@ -44,7 +45,8 @@ enum event_kind {
     EVENT_KIND_hash,
     EVENT_KIND_sig,
     EVENT_KIND_bytes,
-    EVENT_KIND_list
+    EVENT_KIND_list,
+    EVENT_KIND_edits
 };
 
 struct event_list {
@@ -59,6 +61,7 @@ struct event_list {
 #define EVENT_CTYPE_sig struct sig
 #define EVENT_CTYPE_bytes struct span
 #define EVENT_CTYPE_list struct event_list
+#define EVENT_CTYPE_edits struct span
 
 #define EVENT_FIELD(T, kind, field, min, max, need) EVENT_CTYPE_##kind field;
 #define EVENT_STRUCT(number, name, family, verb)                                                   \
@@ -143,6 +146,10 @@ enum payload_verdict event_field_check(const struct event_field *field, const vo
 enum payload_verdict event_field_read(struct reader *reader, const struct event_field *field,
                                       void *out);
 void event_field_write(struct writer *writer, enum event_kind kind, const void *value);
+
+/* Why the payload of an ObjectsChanged is refused, more exactly than a verdict can say it. NULL:
+ * its changes are not the cause. */
+const char *event_edits_flaw(struct span payload);
 
 /* Is an optional field's value there? */
 bool event_field_is_given(const struct event_field *field, const void *value);

@@ -1,5 +1,6 @@
 #include "common/pure/base/must.h"
 #include "common/pure/event/event.h"
+#include "common/pure/object/object_edit.h"
 
 const char *payload_verdict_text(enum payload_verdict verdict)
 {
@@ -35,6 +36,7 @@ size_t event_kind_bytes(enum event_kind kind)
     case EVENT_KIND_u64:
     case EVENT_KIND_bytes:
     case EVENT_KIND_list:
+    case EVENT_KIND_edits:
         break;
     }
     return 0;
@@ -66,6 +68,13 @@ static bool is_list(const struct event_list *list, uint64_t min, uint64_t max)
             return false;
     }
     return true;
+}
+
+static const char *flaw_of_edits(struct span bytes)
+{
+    UNCLEARED struct object_edits edits;
+
+    return object_edits_decode(bytes, &edits);
 }
 
 static bool is_zero(const void *value, size_t size)
@@ -100,6 +109,9 @@ enum payload_verdict event_field_check(const struct event_field *field, const vo
     case EVENT_KIND_list:
         is_good = is_list(value, field->min, field->max);
         break;
+    case EVENT_KIND_edits:
+        is_good = flaw_of_edits(*(const struct span *)value) == NULL;
+        break;
     }
     return is_good ? PAYLOAD_OK : PAYLOAD_OUT_OF_RANGE;
 }
@@ -109,6 +121,7 @@ bool event_field_is_given(const struct event_field *field, const void *value)
     switch (field->kind) {
     case EVENT_KIND_str:
     case EVENT_KIND_bytes:
+    case EVENT_KIND_edits:
         return ((const struct span *)value)->size > 0;
     case EVENT_KIND_u64:
         return *(const uint64_t *)value != 0;
@@ -135,6 +148,7 @@ static enum reader_type type_on_wire(enum event_kind kind)
     case EVENT_KIND_bytes:
         return READER_BIN;
     case EVENT_KIND_list:
+    case EVENT_KIND_edits:
         return READER_ARRAY;
     }
     MUST(!"a field kind");
@@ -165,6 +179,26 @@ static enum payload_verdict read_list(struct reader *reader, struct event_list *
     return PAYLOAD_OK;
 }
 
+static struct span read_encoded(struct reader *reader)
+{
+    const uint8_t *start = reader->at;
+
+    reader_skip(reader, EVENT_DEPTH_MAX);
+    return span_of(start, reader->verdict == WIRE_OK ? (size_t)(reader->at - start) : 0);
+}
+
+const char *event_edits_flaw(struct span payload)
+{
+    struct reader reader = reader_of(payload);
+
+    for (uint32_t n = reader_map(&reader, UINT32_MAX); n > 0 && reader.verdict == WIRE_OK; n--) {
+        const struct span name = reader_str(&reader, SIZE_MAX), value = read_encoded(&reader);
+        if (span_eq(name, span_of("changes", strlen("changes"))))
+            return flaw_of_edits(value);
+    }
+    return NULL;
+}
+
 enum payload_verdict event_field_read(struct reader *reader, const struct event_field *field,
                                       void *out)
 {
@@ -190,6 +224,9 @@ enum payload_verdict event_field_read(struct reader *reader, const struct event_
         break;
     case EVENT_KIND_list:
         verdict = read_list(reader, out);
+        break;
+    case EVENT_KIND_edits:
+        *(struct span *)out = read_encoded(reader);
         break;
     }
     if (reader->verdict != WIRE_OK)
@@ -296,6 +333,9 @@ void event_field_write(struct writer *writer, enum event_kind kind, const void *
         for (uint32_t i = 0; i < list->n; i++)
             writer_str(writer, list->items[i]);
         return;
+    case EVENT_KIND_edits:
+        writer_raw(writer, *(const struct span *)value);
+        return;
     }
 }
 
@@ -332,7 +372,7 @@ size_t event_encode(const struct event_head *head, const union event_payload *pa
                     size_t capacity)
 {
     const struct event_info *info = event_info(head->type);
-    UNCLEARED uint8_t bytes[EVENT_ENCODED_MAX];
+    UNCLEARED uint8_t bytes[EVENT_BYTES_MAX];
     size_t size = event_payload_encode(head->type, payload, bytes, sizeof(bytes));
     if (size == 0)
         return 0;

@@ -28,6 +28,9 @@
 /* From these rules on every validator knows that others may have pruned their ledgers. */
 #define RULES_PRUNING 3u
 
+/* From these rules on the state holds objects, and their events have a surcharge (cost.h). */
+#define RULES_OBJECTS 3u
+
 extern const uint64_t rules_known;
 
 #endif

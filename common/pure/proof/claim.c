@@ -10,6 +10,7 @@ static const char *const tags[] = {
     [CLAIM_LEASE] = "apm2/proof-lease/1",
     [CLAIM_RECORD] = "apm2/proof-record/1",
     [CLAIM_BUNDLE] = "apm2/proof-bundle/1",
+    [CLAIM_OBJECT] = "apm2/proof-object/1",
 };
 
 bool claim_is_word(struct span text, size_t max)
@@ -53,6 +54,25 @@ static void add_lease(struct hashing *hashing, const struct claim *claim,
     add_number(hashing, own->expires_ms);
 }
 
+static void add_object(struct hashing *hashing, const struct claim *claim,
+                       const struct claim_signature *own)
+{
+    const struct claim_object *object = &claim->object;
+
+    add_text(hashing, object->name);
+    add_text(hashing, claim->nonce);
+    add_number(hashing, object->revision);
+    add_number(hashing, object->created);
+    add_number(hashing, object->n_changes);
+    hashing_add(hashing, hash_span(&object->value));
+    add_text(hashing, object->lease);
+    hashing_add(hashing, hash_span(&claim->lease_id));
+    add_text(hashing, object->type);
+    add_text(hashing, object->state);
+    add_number(hashing, own->height);
+    add_number(hashing, own->time_ms);
+}
+
 static void add_records(struct hashing *hashing, const struct claim *claim)
 {
     add_number(hashing, claim->height);
@@ -72,6 +92,8 @@ static struct hash digest_of(uint64_t epoch, const struct claim *claim,
     add_text(&hashing, claim->space);
     if (claim->kind == CLAIM_LEASE)
         add_lease(&hashing, claim, own);
+    else if (claim->kind == CLAIM_OBJECT)
+        add_object(&hashing, claim, own);
     else
         add_records(&hashing, claim);
     return hashing_end(&hashing);

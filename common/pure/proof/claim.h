@@ -1,5 +1,6 @@
 /*
- * claim - what a proof says about a lease, a record or a bundle, and validators' signatures on it.
+ * claim - what a proof says about a lease, an object, a record or a bundle, and validators'
+ * signatures on it.
  *
  * Pure. One of f + 1 signers is honest, so a claim with that many signatures is true. A signer
  * program signs only the tags that it knows, so a claim is signed as an approval (approval.h). Its
@@ -14,10 +15,19 @@
 
 #define CLAIM_NONCE_MAX 128u
 
-enum claim_kind { CLAIM_LEASE, CLAIM_RECORD, CLAIM_BUNDLE };
+enum claim_kind { CLAIM_LEASE, CLAIM_RECORD, CLAIM_BUNDLE, CLAIM_OBJECT };
 
 /* These numbers are signed. ENDING: the lease has expired, and still keeps others out. */
 enum claim_state { CLAIM_FREE = 0, CLAIM_HELD = 1, CLAIM_ENDING = 2 };
+
+/* An object that does not exist has only a name. */
+struct claim_object {
+    char name[OBJECT_NAME_MAX + 1];
+    uint64_t revision, created, n_changes;
+    struct hash value;                  /* hash_bytes of it */
+    char lease[EVENT_RESOURCE_MAX + 1]; /* its id is the claim's `lease_id` */
+    char type[ID_BYTES_MAX + 1], state[ID_BYTES_MAX + 1];
+};
 
 /* Fields that its kind and state do not use are zero. */
 struct claim {
@@ -31,6 +41,8 @@ struct claim {
     struct hash lease_id;
     uint64_t token, issued_ms;
 
+    struct claim_object object; /* with `nonce` and `lease_id` */
+
     uint64_t height;
     uint64_t seq;        /* of the record, or of the bundle's first one */
     struct hash subject; /* as in ledger.h */
@@ -39,7 +51,8 @@ struct claim {
     uint8_t codes[BUNDLE_EVENTS_MAX];
 };
 
-/* The numbers are what the signer saw of a lease. They may differ between honest signers. */
+/* The numbers are what the signer saw of a lease; for an object, `expires_ms` is 0. They may differ
+ * between honest signers. */
 struct claim_signature {
     char validator[ID_BYTES_MAX + 1];
     uint64_t height, time_ms, expires_ms;

@@ -74,6 +74,9 @@ const struct stream_entry *stream_entry_at(const struct stream_segment *segment,
     const struct stream_entry *entry = &segment->entries[i];
     if (kind == STREAM_RECORDS)
         return entry;
+    if (kind == STREAM_OBJECTS)
+        return entry->record.code == OUTCOME_APPLIED && entry->topic.objects.size > 0 ? entry
+                                                                                      : NULL;
     if (entry->is_replaced)
         return entry - 1;
     if (i + 1 < segment->n && entry[1].is_replaced)
@@ -123,7 +126,7 @@ size_t stream_item_encode(const struct stream_segment *segment, enum stream_kind
 {
     const struct stream_entry *entry = stream_entry_at(segment, kind, position);
 
-    MUST(entry != NULL);
+    MUST(entry != NULL && kind != STREAM_OBJECTS);
     size_t size = kind == STREAM_CHANGES ? encode_change(segment, entry, position, out)
                                          : encode_record(segment, entry, position, out);
     MUST(size > 0);

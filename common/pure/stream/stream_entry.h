@@ -12,12 +12,13 @@
 #include "common/pure/ledger/records.h"
 #include "common/pure/stream/stream_filter.h"
 
-enum stream_kind { STREAM_CHANGES, STREAM_RECORDS };
+enum stream_kind { STREAM_CHANGES, STREAM_RECORDS, STREAM_OBJECTS };
+#define STREAM_KINDS 3u
 
 /* As questions name it. */
 static inline const char *stream_kind_name(enum stream_kind kind)
 {
-    return kind == STREAM_CHANGES ? "changes" : "records";
+    return kind == STREAM_CHANGES ? "changes" : kind == STREAM_RECORDS ? "records" : "objects";
 }
 
 /* The numbers are on the wire. */
@@ -29,7 +30,7 @@ enum change_kind {
     CHANGE_EXPIRED,
 };
 
-#define STREAM_ITEM_BYTES_MAX (EVENT_BYTES_MAX + KIB)
+#define STREAM_ITEM_BYTES_MAX (EVENT_BYTES_MAX + 2u * KIB)
 
 struct stream_entry {
     struct record record;
@@ -51,11 +52,13 @@ struct stream_segment {
     const struct stream_entry *entries;
 };
 
-/* The entry whose item has this position, which is within the segment. NULL: it has no item. */
+/* The entry whose item has this position, which is within the segment. NULL: it has no item.
+ * Of objects, only stream_objects.h can tell for certain that it has one. */
 const struct stream_entry *stream_entry_at(const struct stream_segment *segment,
                                            enum stream_kind kind, uint64_t position);
 
-/* The item at a position that has one: a stream_change or stream_record. Returns its size. */
+/* The item at a position that has one: a stream_change or stream_record. Returns its size.
+ * stream_objects.h encodes the third kind. */
 size_t stream_item_encode(const struct stream_segment *segment, enum stream_kind kind,
                           uint64_t position, uint8_t out[STREAM_ITEM_BYTES_MAX]);
 

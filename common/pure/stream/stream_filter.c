@@ -1,6 +1,7 @@
 #include "common/pure/stream/stream_filter.h"
 
 #include "common/pure/base/must.h"
+#include "common/pure/object/object_edit.h"
 
 /* A key is FNV-1a, which gives the hashes of all prefixes on its way, with its class in the lowest
  * two bits. */
@@ -55,12 +56,44 @@ struct stream_topic stream_topic_of(struct span event)
         topic.type = event_type_of(head.type);
     const struct event_field *first =
         topic.type != EVENT_NONE ? event_info(topic.type)->fields : NULL;
-    if (first == NULL || strcmp(first->name, "resource") != 0 ||
+    bool is_of_objects = topic.type == EVENT_ObjectsChanged || topic.type == EVENT_ObjectExpired;
+    if (first == NULL || (!is_of_objects && strcmp(first->name, "resource") != 0) ||
         event_payload_decode(topic.type, head.payload, &payload).verdict != PAYLOAD_OK)
         return topic;
-    memcpy(&topic.resource, (const uint8_t *)&payload + first->offset, sizeof(topic.resource));
+    memcpy(is_of_objects ? &topic.objects : &topic.resource,
+           (const uint8_t *)&payload + first->offset, sizeof(struct span));
     topic.key = stream_key_of_resource(topic.resource);
     return topic;
+}
+
+/* The objects that it writes, or would have written. Returns how many. */
+static uint32_t list_objects(const struct stream_topic *topic,
+                             struct span ret_names[OBJECT_WRITES_MAX])
+{
+    UNCLEARED struct object_edits edits;
+    uint32_t n = 0;
+
+    if (topic->type != EVENT_ObjectsChanged) {
+        ret_names[0] = topic->objects;
+        return topic->objects.size > 0;
+    }
+    object_edits_reopen(topic->objects, &edits);
+    for (uint32_t i = 0; i < edits.n; i++)
+        if (object_edit_writes(&edits.list[i]))
+            ret_names[n++] = edits.list[i].name;
+    return n;
+}
+
+bool stream_topic_has_object(const struct stream_topic *topic, struct span name, bool is_prefix)
+{
+    struct span names[OBJECT_WRITES_MAX];
+
+    for (uint32_t n = list_objects(topic, names); n > 0; n--) {
+        const struct span at = names[n - 1];
+        if (span_eq(is_prefix && at.size > name.size ? span_of(at.data, name.size) : at, name))
+            return true;
+    }
+    return false;
 }
 
 /* ---- sets of keys ---- */
@@ -121,11 +154,23 @@ static bool has_prefix_of(const struct stream_filter *filter, struct span resour
     return false;
 }
 
+static bool selects_object(const struct stream_filter *filter, const struct stream_topic *topic)
+{
+    struct span names[OBJECT_WRITES_MAX];
+
+    for (uint32_t n = list_objects(topic, names); n > 0; n--)
+        if (has_key(filter, stream_key_of_resource(names[n - 1])) ||
+            (filter->has_prefixes && has_prefix_of(filter, names[n - 1])))
+            return true;
+    return false;
+}
+
 bool stream_filter_selects(const struct stream_filter *filter, const struct stream_topic *topic)
 {
     return filter->n == 0 || (topic->resource.size > 0 && has_key(filter, topic->key)) ||
            (filter->has_types && has_key(filter, stream_key_of_type(topic->type))) ||
-           (filter->has_prefixes && has_prefix_of(filter, topic->resource));
+           (filter->has_prefixes && has_prefix_of(filter, topic->resource)) ||
+           (topic->objects.size > 0 && selects_object(filter, topic));
 }
 
 bool stream_filter_eq(const struct stream_filter *a, const struct stream_filter *b)

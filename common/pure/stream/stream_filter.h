@@ -19,11 +19,16 @@ struct stream_topic {
     enum event_type type; /* EVENT_NONE: unknown */
     struct span resource; /* empty: none, or the payload is malformed */
     uint32_t key;         /* of the resource */
+    struct span objects;  /* the edits of an ObjectsChanged, else an object's name; empty: none */
 };
 
 /* Borrows from the event record. */
 struct stream_topic stream_topic_of(struct span event);
 
+/* Is it about the object of this name, or with `is_prefix` about one below it? */
+bool stream_topic_has_object(const struct stream_topic *topic, struct span name, bool is_prefix);
+
+/* The names of objects have the same keys as resources. */
 uint32_t stream_key_of_resource(struct span resource);
 uint32_t stream_key_of_prefix(struct span prefix);
 uint32_t stream_key_of_type(enum event_type type);

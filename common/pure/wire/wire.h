@@ -153,5 +153,7 @@ void writer_str(struct writer *writer, struct span text);
 void writer_bin(struct writer *writer, struct span bytes);
 void writer_array(struct writer *writer, uint32_t n);
 void writer_map(struct writer *writer, uint32_t n);
+/* Bytes that are msgpack already. */
+void writer_raw(struct writer *writer, struct span bytes);
 
 #endif

@@ -43,7 +43,4 @@ const struct wire_desc *wire_desc_of(uint64_t id);
 /* The first verdict stays; the rest of the input is given up. */
 void reader_fail(struct reader *reader, enum wire_verdict verdict);
 
-/* Bytes that are msgpack already. */
-void writer_raw(struct writer *writer, struct span bytes);
-
 #endif

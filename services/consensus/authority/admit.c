@@ -125,8 +125,11 @@ struct admit_fault admit_event(const struct authority *authority, struct span by
 
     ret_event->type = type;
     struct payload_fault payload = event_payload_decode(type, event.payload, &ret_event->payload);
-    if (payload.verdict != PAYLOAD_OK)
-        return fault(OUTCOME_BAD_PAYLOAD, payload.field, payload_verdict_text(payload.verdict));
+    if (payload.verdict != PAYLOAD_OK) {
+        const char *flaw = type == EVENT_ObjectsChanged ? event_edits_flaw(event.payload) : NULL;
+        return fault(OUTCOME_BAD_PAYLOAD, flaw != NULL ? "changes" : payload.field,
+                     flaw != NULL ? flaw : payload_verdict_text(payload.verdict));
+    }
     if (!has_good_rights(ret_event))
         return fault(OUTCOME_BAD_PAYLOAD, "rights", "must be names like lease/issue");
     if (approval_is_needed(type) &&

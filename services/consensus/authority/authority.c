@@ -54,6 +54,15 @@ void authority_remove(struct authority *authority, const struct hash *key)
     note_change(authority, key, span_of(NULL, 0));
 }
 
+void authority_derive(const struct authority *authority, struct derived *derived, uint32_t space,
+                      enum event_type type, const union event_payload *payload)
+{
+    const struct derived_space named = {space, name_span(&authority->spaces[space])};
+    const struct event_head head = {type, authority->schemas[type], derived->time_ms, 0};
+
+    derived_add(derived, &named, &head, payload);
+}
+
 uint32_t authority_space(const struct authority *authority, struct span space)
 {
     for (uint32_t i = 0; i < authority->n_spaces; i++) {

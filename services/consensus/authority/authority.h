@@ -23,7 +23,7 @@
 #include "common/pure/stream/eras.h"
 #include "services/consensus/authority/arena.h"
 
-/* Parameters; 0 = the default. T0 may raise the first three. */
+/* Parameters; 0 = the default. T0 may raise all but `expiry_heights_max`. */
 struct authority_limits {
     uint32_t leases;             /* 65,536 */
     uint32_t capabilities;       /* 16,384, ended ones included while there is room */
@@ -32,6 +32,8 @@ struct authority_limits {
     /* What the arena has address space for; at least the limit of genesis. They change no result,
      * but a state that outgrows them cannot be executed (struct arena_host). */
     uint32_t leases_reserved, capabilities_reserved, actors_reserved;
+    /* The same for objects. Every chain begins with the defaults; only tests set less. */
+    uint32_t objects, object_cells, objects_reserved, object_cells_reserved;
 };
 
 /* A root capability: an actor's rights in a namespace, without expiry. */
@@ -271,6 +273,7 @@ struct authority_counts {
     uint32_t leases, capabilities, actors, namespaces;
     uint32_t actor_places; /* what counts against limits.actors: live capabilities do, too */
     uint32_t waiters, waiters_max;
+    uint32_t objects, object_cells;
     struct authority_limits limits;
 };
 struct authority_counts authority_count(const struct authority *authority);

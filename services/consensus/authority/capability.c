@@ -34,8 +34,8 @@ bool capability_is_live(const struct authority *authority, uint32_t slot, uint64
            capability_state_of(authority, slot) == CAPABILITY_LIVE;
 }
 
-static bool covers(const struct authority *authority, uint32_t slot,
-                   const struct capability_need *need)
+bool capability_covers(const struct authority *authority, uint32_t slot,
+                       const struct capability_need *need)
 {
     const struct capability *capability = &authority->capabilities[slot];
     bool is_about = need->resource.size == 0 ||
@@ -50,7 +50,7 @@ bool capability_allows(const struct authority *authority, const struct capabilit
     uint32_t slot = actor_first(authority, need->actor, need->space);
 
     while (slot != SLOT_NONE) {
-        if (covers(authority, slot, need))
+        if (capability_covers(authority, slot, need))
             return true;
         slot = authority->capabilities[slot].next_of_subject;
     }
@@ -60,7 +60,8 @@ bool capability_allows(const struct authority *authority, const struct capabilit
 bool capability_has_room_for(const struct authority *authority, uint32_t slot,
                              const struct capability_need *need)
 {
-    return covers(authority, slot, need) && share_find_full(authority, slot) == SLOT_NONE;
+    return capability_covers(authority, slot, need) &&
+           share_find_full(authority, slot) == SLOT_NONE;
 }
 
 static bool may_pay(const struct authority *authority, uint32_t slot, const void *need)
@@ -70,7 +71,7 @@ static bool may_pay(const struct authority *authority, uint32_t slot, const void
 
 static bool might_pay(const struct authority *authority, uint32_t slot, const void *need)
 {
-    return covers(authority, slot, need);
+    return capability_covers(authority, slot, need);
 }
 
 struct capability_payers capability_find_payers(const struct authority *authority,
@@ -96,7 +97,7 @@ bool capability_find_scope(const struct authority *authority, const struct capab
 
     *ret_bytes = 0;
     for (; at != SLOT_NONE; at = all[at].next_of_subject) {
-        if (all[at].prefix_size > *ret_bytes && covers(authority, at, need) &&
+        if (all[at].prefix_size > *ret_bytes && capability_covers(authority, at, need) &&
             !payer_is_cut_above(all, payer, at))
             *ret_bytes = all[at].prefix_size;
     }

@@ -47,6 +47,8 @@ struct capability_need {
 };
 /* Neither it nor one above it was revoked, and its time is not over. */
 bool capability_is_live(const struct authority *authority, uint32_t slot, uint64_t time_ms);
+bool capability_covers(const struct authority *authority, uint32_t slot,
+                       const struct capability_need *need);
 bool capability_allows(const struct authority *authority, const struct capability_need *need);
 bool capability_find_scope(const struct authority *authority, const struct capability_need *need,
                            uint32_t *ret_bytes);

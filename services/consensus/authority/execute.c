@@ -13,6 +13,8 @@
 #include "services/consensus/authority/lease_wait.h"
 #include "services/consensus/authority/limit.h"
 #include "services/consensus/authority/namespace.h"
+#include "services/consensus/authority/object_lease.h"
+#include "services/consensus/authority/object_write.h"
 #include "services/consensus/authority/parameter.h"
 #include "services/consensus/authority/recovered.h"
 #include "services/consensus/authority/rewind.h"
@@ -23,9 +25,10 @@
 
 /* Where a block's results are put together. */
 struct pages {
-    uint8_t *codes;    /* BLOCK_EVENTS_MAX */
-    uint8_t *derived;  /* OUTCOMES_BYTES_MAX */
-    uint8_t *outcomes; /* OUTCOMES_BYTES_MAX */
+    uint8_t *codes;      /* BLOCK_EVENTS_MAX */
+    uint64_t *revisions; /* likewise */
+    uint8_t *derived;    /* OUTCOMES_BYTES_MAX */
+    uint8_t *outcomes;   /* OUTCOMES_BYTES_MAX */
 };
 
 /* One way through a block. */
@@ -41,7 +44,8 @@ struct run {
     uint32_t n_events;
     uint32_t n_applied;
     uint32_t ends_left; /* of BLOCK_EXPIRIES_MAX */
-    bool is_recording;  /* all are executed, and their records are being appended */
+    uint32_t object_ends_left;
+    bool is_recording; /* all are executed, and their records are being appended */
     struct ledger_block block;
     struct replay replay;
 };
@@ -61,6 +65,7 @@ static void lay_out(struct authority *authority, struct pages *pages, struct are
 {
     layout_fixed(authority, arena);
     pages->codes = arena_take(arena, BLOCK_EVENTS_MAX, 1);
+    pages->revisions = arena_take(arena, BLOCK_EVENTS_MAX, sizeof(*pages->revisions));
     pages->derived = arena_take(arena, OUTCOMES_BYTES_MAX, 1);
     pages->outcomes = arena_take(arena, OUTCOMES_BYTES_MAX, 1);
     layout_tables(authority, arena);
@@ -244,6 +249,8 @@ static void execute_events(struct run *run, const struct bundle_view *bundle, st
 
     while (blobs_next(&bundle->events, &cursor, &bytes)) {
         note(run, execute_event(run, act, bytes));
+        run->execution->pages.revisions[run->n_events - 1] =
+            object_revision(act->authority, act->number);
         act->position++;
     }
 }
@@ -349,9 +356,12 @@ static void do_upkeep(struct run *run)
     left -= capability_sweep(authority, run->derived.time_ms, left);
     left -= lease_clean_up(authority, &run->derived, left);
     run->ends_left = left - lease_sweep(authority, &run->derived, left);
+    run->object_ends_left =
+        BLOCK_OBJECT_ENDS_MAX - object_lease_sweep(authority, &run->derived, BLOCK_OBJECT_ENDS_MAX);
 }
 
-/* Ends the leases that lost their session or capability in this block, and serves the queues. */
+/* Ends the leases that lost their session or capability in this block, then their objects, and
+ * serves the queues. */
 static void hand_over(struct run *run)
 {
     struct authority *authority = &run->execution->authority;
@@ -360,6 +370,7 @@ static void hand_over(struct run *run)
         return;
     run->derived.after = run->n_events;
     (void)lease_clean_up(authority, &run->derived, run->ends_left);
+    (void)object_lease_sweep(authority, &run->derived, run->object_ends_left);
     lease_wait_serve(authority, &run->derived);
 }
 
@@ -398,6 +409,7 @@ static void begin_records(struct run *run)
     execution->executed = (struct executed){
         .height = run->header.height,
         .codes = span_of(execution->pages.codes, run->n_events),
+        .revisions = execution->pages.revisions,
         .outcomes = write_outcomes(run),
         .n_applied = run->n_applied,
         .n_rejected = run->n_events - run->n_applied,

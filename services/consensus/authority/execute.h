@@ -40,8 +40,9 @@ struct execution *execution_load(void *arena, size_t arena_size,
 /* A block's results; pointers are good until the next apply. */
 struct executed {
     uint64_t height;
-    struct span codes;    /* one byte per event, block order: bundle after bundle */
-    struct span outcomes; /* to be stored with the block (common/pure/ledger/records.h) */
+    struct span codes;         /* one byte per event, block order: bundle after bundle */
+    const uint64_t *revisions; /* likewise; only those of applied events are set */
+    struct span outcomes;      /* to be stored with the block (common/pure/ledger/records.h) */
     uint32_t n_applied;
     uint32_t n_rejected;
     uint32_t n_derived;

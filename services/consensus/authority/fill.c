@@ -8,6 +8,8 @@ static uint32_t used_of(const struct authority *authority, enum limit limit)
 
     if (limit == LIMIT_leases_max)
         return counts.leases;
+    if (limit == LIMIT_objects_max || limit == LIMIT_object_cells_max)
+        return limit == LIMIT_objects_max ? counts.objects : counts.object_cells;
     return limit == LIMIT_actors_max ? counts.actor_places
                                      : counts.capabilities - authority->n_ended;
 }
@@ -47,7 +49,12 @@ static struct fill fill_of_roots(const struct authority *authority, enum share_t
 
 struct fill authority_fill(const struct authority *authority, enum limit limit)
 {
-    const enum share_table table = limit == LIMIT_leases_max ? SHARE_OF_LEASES : SHARE_OF_PLACES;
+    static const enum share_table tables[LIMITS] = {[LIMIT_leases_max] = SHARE_OF_LEASES,
+                                                    [LIMIT_capabilities_max] = SHARE_OF_PLACES,
+                                                    [LIMIT_actors_max] = SHARE_OF_PLACES,
+                                                    [LIMIT_objects_max] = SHARE_OF_OBJECTS,
+                                                    [LIMIT_object_cells_max] = SHARE_OF_CELLS};
+    const enum share_table table = tables[limit];
     const uint32_t n_free = authority_free(authority, limit);
     const struct fill whole = fill_of_roots(authority, table, used_of(authority, limit), n_free);
     uint32_t n, slot = share_busiest(authority, table, &n);

@@ -10,6 +10,7 @@
 
 #define LEASE_LINE_BYTES 512u
 #define CAPABILITY_LINE_BYTES 1024u
+#define OBJECT_LINE_BYTES 1024u
 
 _Static_assert(EVENT_RESOURCE_MAX + EVENT_HOLDER_MAX <= LEASE_LINE_BYTES &&
                    ID_BYTES_MAX + RIGHTS_BYTES_MAX + EVENT_RESOURCE_MAX <= CAPABILITY_LINE_BYTES,
@@ -17,6 +18,9 @@ _Static_assert(EVENT_RESOURCE_MAX + EVENT_HOLDER_MAX <= LEASE_LINE_BYTES &&
 _Static_assert(LEASES_HIGHEST <= UINT32_MAX / LEASE_LINE_BYTES &&
                    CAPABILITIES_HIGHEST <= UINT32_MAX / CAPABILITY_LINE_BYTES,
                "an offset has 32 bits");
+_Static_assert(OBJECT_NAME_MAX + EVENT_RESOURCE_MAX <= OBJECT_LINE_BYTES &&
+                   OBJECTS_HIGHEST <= UINT32_MAX / OBJECT_LINE_BYTES,
+               "and so for objects");
 
 static void lay_out_nonces(struct authority *authority, struct arena *arena)
 {
@@ -45,6 +49,7 @@ void layout_fixed(struct authority *authority, struct arena *arena)
     authority->recovered = arena_take(arena, 1, sizeof(*authority->recovered));
     authority->tokens = arena_take(arena, 1, sizeof(*authority->tokens));
     authority->undo = arena_take(arena, 1, sizeof(*authority->undo));
+    authority->objects.undo = arena_take(arena, 1, sizeof(*authority->objects.undo));
 }
 
 /* The table whose arrays are being placed. */
@@ -127,6 +132,7 @@ static void lay_out_leases(struct authority *authority, struct arena *arena)
     lay_out_expiry(&site, &authority->lease_expiry);
     lay_out_index(&site, &authority->lease_ids, authority->leases, sizeof(*authority->leases));
     lay_out_names(&site, &authority->lease_names, LEASE_LINE_BYTES);
+    authority->objects.of_lease = column(&site, sizeof(*authority->objects.of_lease));
     end_table(&site);
 }
 
@@ -169,10 +175,35 @@ static void lay_out_capabilities(struct authority *authority, struct arena *aren
     end_table(&site);
 }
 
+static void lay_out_objects(struct authority *authority, struct arena *arena)
+{
+    struct objects *objects = &authority->objects;
+    struct table *cells = &objects->cells.table;
+    struct site site =
+        begin_table(authority, &objects->table, arena, authority->limits.objects_reserved);
+
+    objects->all = column(&site, sizeof(*objects->all));
+    objects->on_lease = column(&site, sizeof(*objects->on_lease));
+    lay_out_names(&site, &objects->names, OBJECT_LINE_BYTES);
+    objects->order.nodes = column(&site, sizeof(*objects->order.nodes));
+    objects->order.bytes = objects->names.bytes;
+    for (uint32_t space = 0; space < NAMESPACES_MAX; space++)
+        objects->roots[space] = SLOT_NONE;
+    end_table(&site);
+
+    *cells = (struct table){.free_list = SLOT_NONE,
+                            .n_reserved = authority->limits.object_cells_reserved,
+                            .host = arena->host};
+    site.table = cells;
+    cells->next_free = column(&site, sizeof(*cells->next_free));
+    objects->cells.bytes = column(&site, OBJECT_CELL_BYTES);
+}
+
 void layout_tables(struct authority *authority, struct arena *arena)
 {
     lay_out_leases(authority, arena);
     lay_out_queues(authority, arena);
     lay_out_capabilities(authority, arena);
+    lay_out_objects(authority, arena);
     limit_apply(authority);
 }

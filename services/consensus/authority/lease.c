@@ -8,6 +8,7 @@
 #include "services/consensus/authority/lease_queue.h"
 #include "services/consensus/authority/lease_session.h"
 #include "services/consensus/authority/lease_time.h"
+#include "services/consensus/authority/object_lease.h"
 #include "services/consensus/authority/payer.h"
 #include "services/consensus/authority/root.h"
 #include "services/consensus/authority/share.h"
@@ -20,11 +21,6 @@
 /* For each new lease. */
 #define SLOTS_SEARCHED_FOR_ONE 64u
 #define FREED_FOR_ONE 2u
-
-static struct derived_space space_of(const struct authority *authority, uint32_t space)
-{
-    return (struct derived_space){space, name_span(&authority->spaces[space])};
-}
 
 struct hash lease_key(const struct authority *authority, uint32_t space, struct span resource)
 {
@@ -77,6 +73,7 @@ static void drop(struct authority *authority, uint32_t slot)
                        lease->claim_ttl_ms != 0 &&
                            lease_free_after(authority, lease->expires_at_ms) <= authority->time_ms);
     lease_session_leave(authority, slot);
+    object_lease_on_end(authority, slot);
     if (authority->leases[slot].n_members > 0 && !frees_promptly(authority))
         authority->cleanup.n_left = authority->lease_table.capacity;
     slot_index_remove(&authority->lease_ids, slot);
@@ -88,26 +85,18 @@ static void drop(struct authority *authority, uint32_t slot)
     table_remove(&authority->lease_table, slot);
 }
 
-static struct event_head head_of(const struct authority *authority, enum event_type type,
-                                 const struct derived *derived)
-{
-    return (struct event_head){type, authority->schemas[type], derived->time_ms, 0};
-}
-
 static void expire(struct authority *authority, struct derived *derived, uint32_t slot)
 {
     const struct lease *lease = &authority->leases[slot];
     uint64_t expired_at_ms =
         lease->expires_at_ms < derived->time_ms ? lease->expires_at_ms : derived->time_ms;
-    const struct event_head head = head_of(authority, EVENT_LeaseExpired, derived);
     const union event_payload payload = {
         .LeaseExpired = {.resource = lease_resource(authority, lease),
                          .lease_id = lease->id,
                          .holder = lease_holder(authority, lease),
                          .expired_at_ms = expired_at_ms}};
 
-    const struct derived_space space = space_of(authority, lease->space);
-    derived_add(derived, &space, &head, &payload);
+    authority_derive(authority, derived, lease->space, EVENT_LeaseExpired, &payload);
     drop(authority, slot);
 }
 
@@ -230,15 +219,13 @@ static void make_room(struct authority *authority, struct derived *derived)
 
 static void note_conflict(const struct act *act, const struct lease *lease)
 {
-    const struct event_head head = head_of(act->authority, EVENT_LeaseConflict, act->derived);
     const union event_payload payload = {
         .LeaseConflict = {.resource = lease_resource(act->authority, lease),
                           .lease_id = lease->id,
                           .holder = lease_holder(act->authority, lease),
                           .claimant = act->payload->LeaseIssued.holder}};
 
-    const struct derived_space space = space_of(act->authority, act->space);
-    derived_add(act->derived, &space, &head, &payload);
+    authority_derive(act->authority, act->derived, act->space, EVENT_LeaseConflict, &payload);
 }
 
 static uint64_t end_of(const struct act *act, uint64_t ttl_ms)
@@ -397,15 +384,13 @@ bool lease_offer(const struct act *act, uint64_t provisional_ms)
 {
     const struct authority *authority = act->authority;
     const struct hash key = lease_key(authority, act->space, act->payload->LeaseIssued.resource);
-    const struct event_head head = head_of(authority, EVENT_LeaseIssued, act->derived);
-    const struct derived_space space = space_of(authority, act->space);
     struct act recorded = *act;
     uint32_t slot, payer;
 
     if (find_room(act, &key, &slot, &payer) != OUTCOME_APPLIED)
         return false;
     recorded.number = act->derived->next_number[act->space];
-    derived_add(act->derived, &space, &head, act->payload);
+    authority_derive(authority, act->derived, act->space, EVENT_LeaseIssued, act->payload);
     make(&recorded, slot, payer, provisional_ms);
     return true;
 }
@@ -499,6 +484,14 @@ enum outcome lease_decline(const struct act *act)
     return OUTCOME_APPLIED;
 }
 
+/* An actor above the payer gets the room back, unless the lease can do without it. */
+bool lease_may_release(const struct act *act, const struct lease *lease)
+{
+    return is_issuer_or_holder(act, lease) ||
+           (capability_owns_from(act->authority, act->actor, lease->payer) &&
+            payer_heir_against(act->authority, lease, act->actor, act->time_ms) == SLOT_NONE);
+}
+
 enum outcome lease_release(const struct act *act)
 {
     const struct payload_LeaseReleased *asked = &act->payload->LeaseReleased;
@@ -507,12 +500,7 @@ enum outcome lease_release(const struct act *act)
 
     if (outcome != OUTCOME_APPLIED)
         return outcome;
-
-    /* Whoever stands above the payer gets the room back, unless the lease can do without it. */
-    const struct lease *lease = &act->authority->leases[slot];
-    if (!is_issuer_or_holder(act, lease) &&
-        (!capability_owns_from(act->authority, act->actor, lease->payer) ||
-         payer_heir_against(act->authority, lease, act->actor, act->time_ms) != SLOT_NONE))
+    if (!lease_may_release(act, &act->authority->leases[slot]))
         return OUTCOME_LEASE_NOT_HOLDER;
     struct queue *queue = lease_queue_find(act->authority, &act->authority->lease_table.keys[slot]);
     if (queue != NULL)

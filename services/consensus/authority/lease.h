@@ -14,6 +14,7 @@
 enum outcome lease_issue(const struct act *act);
 enum outcome lease_renew(const struct act *act);
 enum outcome lease_release(const struct act *act);
+bool lease_may_release(const struct act *act, const struct lease *lease);
 
 /* Ends the lease that is in the way of the act's LeaseIssued, if it is over. Called before the
  * event has its record, so that the end stands before the next grant in the ledger. */

@@ -12,7 +12,9 @@ static uint32_t *value_of(struct authority_limits *limits, enum limit limit)
 {
     uint32_t *const values[LIMITS] = {[LIMIT_leases_max] = &limits->leases,
                                       [LIMIT_capabilities_max] = &limits->capabilities,
-                                      [LIMIT_actors_max] = &limits->actors};
+                                      [LIMIT_actors_max] = &limits->actors,
+                                      [LIMIT_objects_max] = &limits->objects,
+                                      [LIMIT_object_cells_max] = &limits->object_cells};
 
     return values[limit];
 }
@@ -35,6 +37,8 @@ bool limit_complete(const struct authority_limits *limits, struct authority_limi
     if (!complete(LIMIT_leases_max, &all.leases, &all.leases_reserved) ||
         !complete(LIMIT_capabilities_max, &all.capabilities, &all.capabilities_reserved) ||
         !complete(LIMIT_actors_max, &all.actors, &all.actors_reserved) ||
+        !complete(LIMIT_objects_max, &all.objects, &all.objects_reserved) ||
+        !complete(LIMIT_object_cells_max, &all.object_cells, &all.object_cells_reserved) ||
         all.expiry_heights_max > BUNDLE_EXPIRY_HEIGHTS_MAX)
         return false;
     *ret_limits = all;
@@ -55,6 +59,7 @@ void limit_apply(struct authority *authority)
     authority->queues.table.capacity = limit_places(limits->leases);
     authority->capability_table.capacity = limits->capabilities;
     authority->actor_table.capacity = actor_slots(limits->actors);
+    authority->objects.table.capacity = limits->objects;
 }
 
 uint32_t authority_limit(const struct authority *authority, enum limit limit)

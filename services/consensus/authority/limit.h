@@ -1,5 +1,6 @@
 /*
- * limit - how many leases, capabilities and actors the state may hold, and how T0 raises that.
+ * limit - how many leases, capabilities, actors and objects the state may hold, and how T0 raises
+ * that.
  *
  * Pure; private to this directory. A limit is a rule: it decides outcomes and the roots' shares.
  * The slots that are reserved for a table are only this process's layout, and decide nothing.

@@ -347,6 +347,8 @@ struct authority_counts authority_count(const struct authority *authority)
             authority->n_live > authority->n_actors ? authority->n_live : authority->n_actors,
         .waiters = authority->queues.place_table.n,
         .waiters_max = authority->queues.place_table.capacity,
+        .objects = authority->objects.table.n,
+        .object_cells = authority->objects.n_cells,
         .limits = authority->limits,
     };
 }

@@ -67,6 +67,8 @@ uint64_t authority_work_due_ms(const struct authority *authority)
 
     if (authority->first_unmarked != SLOT_NONE)
         due_ms = 0; /* revoked capabilities still keep their actors' places */
+    if (authority->objects.orphans.n > 0)
+        due_ms = 0;
     if (due_ms == UINT64_MAX)
         return 0;
     if (due_ms <= authority->time_ms)

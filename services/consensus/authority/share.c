@@ -35,29 +35,56 @@ static bool is_last_root_of_owner(const struct capability *all, uint32_t root)
     return at == SLOT_NONE;
 }
 
+static uint32_t count_roots(const struct authority *authority)
+{
+    const struct capability *all = authority->capabilities;
+    uint32_t n = 0;
+
+    for (uint32_t at = authority->first_root; at != SLOT_NONE; at = all[at].next_sibling)
+        n++;
+    return n;
+}
+
+static uint32_t taken_by(const struct capability *capability, enum share_table table)
+{
+    if (table == SHARE_OF_OBJECTS || table == SHARE_OF_CELLS)
+        return table == SHARE_OF_OBJECTS ? capability->n_objects : capability->n_cells;
+    return table == SHARE_OF_LEASES ? capability->n_leases : n_places(capability);
+}
+
+static struct root_parts divide(const struct authority *authority, enum share_table table,
+                                uint32_t limit)
+{
+    const struct capability *all = authority->capabilities;
+    uint32_t n = count_roots(authority);
+    struct root_parts parts = {n > 0 ? limit / 2 / n : 0, 0};
+
+    for (uint32_t at = authority->first_root; at != SLOT_NONE; at = all[at].next_sibling)
+        parts.n_untaken += less(parts.each, taken_by(&all[at], table));
+    return parts;
+}
+
+void share_divide_objects(struct authority *authority)
+{
+    struct objects *objects = &authority->objects;
+
+    objects->parts = divide(authority, SHARE_OF_OBJECTS, authority->limits.objects);
+    objects->cell_parts = divide(authority, SHARE_OF_CELLS, authority->limits.object_cells);
+}
+
 /* Later there may be more roots: then each has a smaller part, of which some is taken. */
 void share_divide(struct authority *authority)
 {
     const struct authority_limits *limits = &authority->limits;
     const struct capability *all = authority->capabilities;
     uint32_t places = limits->actors < limits->capabilities ? limits->actors : limits->capabilities;
-    struct root_parts leases = {0, 0}, capabilities = {0, 0};
-    uint32_t n = 0;
 
-    for (uint32_t at = authority->first_root; at != SLOT_NONE; at = all[at].next_sibling)
-        n++;
-    if (n > 0) {
-        leases.each = limits->leases / 2 / n;
-        capabilities.each = places / 2 / n;
-    }
     authority->n_live = 0;
-    for (uint32_t at = authority->first_root; at != SLOT_NONE; at = all[at].next_sibling) {
+    for (uint32_t at = authority->first_root; at != SLOT_NONE; at = all[at].next_sibling)
         authority->n_live += all[at].n_below + is_last_root_of_owner(all, at);
-        leases.n_untaken += less(leases.each, all[at].n_leases);
-        capabilities.n_untaken += less(capabilities.each, n_places(&all[at]));
-    }
-    authority->lease_parts = leases;
-    authority->capability_parts = capabilities;
+    authority->lease_parts = divide(authority, SHARE_OF_LEASES, limits->leases);
+    authority->capability_parts = divide(authority, SHARE_OF_PLACES, places);
+    share_divide_objects(authority);
 }
 
 /* A root takes up `now` instead of `before`. */
@@ -67,38 +94,38 @@ static void count_part(struct root_parts *parts, uint32_t before, uint32_t now)
     parts->n_untaken += less(parts->each, now);
 }
 
-static uint32_t taken_by(const struct capability *capability, enum share_table table)
-{
-    return table == SHARE_OF_LEASES ? capability->n_leases : n_places(capability);
-}
-
 static uint32_t quota_of(const struct capability *capability, enum share_table table)
 {
+    if (table == SHARE_OF_OBJECTS || table == SHARE_OF_CELLS)
+        return OBJECT_CELLS_PER_LEASE * capability->leases_max;
     return table == SHARE_OF_LEASES ? capability->leases_max : capability->actors_max;
 }
 
 uint32_t share_free_for_root(const struct authority *authority, enum share_table table,
                              uint32_t root, uint32_t n_free)
 {
-    const struct root_parts *parts =
-        table == SHARE_OF_LEASES ? &authority->lease_parts : &authority->capability_parts;
+    const struct root_parts *const all[] = {[SHARE_OF_LEASES] = &authority->lease_parts,
+                                            [SHARE_OF_PLACES] = &authority->capability_parts,
+                                            [SHARE_OF_OBJECTS] = &authority->objects.parts,
+                                            [SHARE_OF_CELLS] = &authority->objects.cell_parts};
+    const struct root_parts *parts = all[table];
 
     return less(n_free, parts->n_untaken) +
            less(parts->each, taken_by(&authority->capabilities[root], table));
 }
 
-/* `n_free` entries of the table are free. */
+/* `n_free` entries of the table are free. Would it be full after taking `n_more`? */
 static bool is_full(const struct authority *authority, enum share_table table, uint32_t slot,
-                    uint32_t n_free)
+                    uint32_t n_free, uint32_t n_more)
 {
     const struct capability *capability = &authority->capabilities[slot];
-    uint32_t n = taken_by(capability, table);
+    uint32_t n = taken_by(capability, table) + n_more;
 
     if (quota_of(capability, table) != 0)
         return n >= quota_of(capability, table);
     if (n_free == 0)
         return false; /* nobody's share is full, but the table */
-    uint32_t n_left = share_free_for_root(authority, table, capability->root, n_free);
+    uint32_t n_left = less(share_free_for_root(authority, table, capability->root, n_free), n_more);
     return capability->depth == 0 ? n_left == 0 : capability->depth == 1 && n >= n_left;
 }
 
@@ -107,10 +134,20 @@ uint32_t share_find_full(const struct authority *authority, uint32_t slot)
     const struct table *table = &authority->lease_table;
 
     for (; slot != SLOT_NONE; slot = share_above(authority, slot)) {
-        if (is_full(authority, SHARE_OF_LEASES, slot, table->capacity - table->n))
+        if (is_full(authority, SHARE_OF_LEASES, slot, table->capacity - table->n, 0))
             return slot;
     }
     return SLOT_NONE;
+}
+
+bool share_has_room(const struct authority *authority, enum share_table table, uint32_t slot,
+                    uint32_t n)
+{
+    uint32_t n_free = table == SHARE_OF_OBJECTS
+                          ? authority->limits.objects - authority->objects.n_charged
+                          : authority->limits.object_cells - authority->objects.n_cells;
+
+    return !is_full(authority, table, slot, n_free, n - 1);
 }
 
 /* 0 unless it is a live child of a root without a quota. */
@@ -144,6 +181,21 @@ static void set_leases(struct authority *authority, uint32_t slot, uint32_t n)
         count_part(&authority->lease_parts, capability->n_leases, n);
     capability->n_leases = n;
     share_note_busy(authority, SHARE_OF_LEASES, slot);
+}
+
+void share_set_objects(struct authority *authority, uint32_t slot, uint32_t n_objects,
+                       uint32_t n_cells)
+{
+    struct capability *capability = &authority->capabilities[slot];
+
+    if (capability->depth == 0) {
+        count_part(&authority->objects.parts, capability->n_objects, n_objects);
+        count_part(&authority->objects.cell_parts, capability->n_cells, n_cells);
+    }
+    capability->n_objects = n_objects;
+    capability->n_cells = n_cells;
+    share_note_busy(authority, SHARE_OF_OBJECTS, slot);
+    share_note_busy(authority, SHARE_OF_CELLS, slot);
 }
 
 void share_take(struct authority *authority, uint32_t payer)
@@ -248,7 +300,7 @@ uint32_t share_find_full_of_actors(const struct authority *authority, uint32_t s
     const struct capability *all = authority->capabilities;
 
     for (; slot != SLOT_NONE; slot = all[slot].parent) {
-        if (is_full(authority, SHARE_OF_PLACES, slot, free_places(authority, is_new)))
+        if (is_full(authority, SHARE_OF_PLACES, slot, free_places(authority, is_new), 0))
             return slot;
     }
     return SLOT_NONE;

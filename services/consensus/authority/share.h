@@ -50,7 +50,13 @@ void share_give_back_actors(struct authority *authority, uint32_t slot);
 void share_keep(struct authority *authority, uint32_t slot);
 
 /* Places are what the limits of actors and of capabilities both count. */
-enum share_table { SHARE_OF_LEASES, SHARE_OF_PLACES };
+enum share_table { SHARE_OF_LEASES, SHARE_OF_PLACES, SHARE_OF_OBJECTS, SHARE_OF_CELLS };
+
+/* May the capability, by itself, take `n` more objects or cells? */
+bool share_has_room(const struct authority *authority, enum share_table table, uint32_t slot,
+                    uint32_t n);
+void share_set_objects(struct authority *authority, uint32_t slot, uint32_t n_objects,
+                       uint32_t n_cells);
 
 /* What the root can get of the table's `n_free` entries. */
 uint32_t share_free_for_root(const struct authority *authority, enum share_table table,
@@ -64,5 +70,7 @@ void share_note_busy(struct authority *authority, enum share_table table, uint32
 
 /* The roots or the limits have changed: divides the tables among the roots. */
 void share_divide(struct authority *authority);
+/* Its part for objects, which is not saved. */
+void share_divide_objects(struct authority *authority);
 
 #endif

@@ -12,8 +12,10 @@
 #include "services/consensus/authority/authority.h"
 #include "services/consensus/authority/derived.h"
 #include "common/pure/base/expiry.h"
+#include "services/consensus/authority/name_order.h"
 #include "services/consensus/authority/names.h"
 #include "services/consensus/authority/nonce.h"
+#include "services/consensus/authority/object_cells.h"
 #include "common/pure/base/ring.h"
 #include "services/consensus/authority/table.h"
 
@@ -75,8 +77,10 @@ struct capability {
     uint32_t n_kept;    /* ended ones below it that are here only because leases count for them */
     bool is_kept;       /* it is such a one itself, and counts for those above */
     uint32_t n_waiters; /* places in queues that count for it (place_share.h) */
-    uint32_t root;      /* above it, or itself */
-    uint32_t branch;    /* the one directly below the root, or itself */
+    uint32_t n_objects; /* that count for it, and their cells (object_share.h) */
+    uint32_t n_cells;
+    uint32_t root;   /* above it, or itself */
+    uint32_t branch; /* the one directly below the root, or itself */
     uint32_t parent, first_child, next_sibling, previous_sibling;
     uint32_t next_of_subject, previous_of_subject;
     uint32_t next_list;  /* of the first in a subject's list: the first of its next namespace */
@@ -169,6 +173,50 @@ struct queues {
     uint32_t n_changed;
 };
 
+/* The capabilities that an object counts for, by depth: the root first, its last writer's last. */
+struct object_payers {
+    uint64_t n_made; /* capabilities at that time: a slot that holds a later one does not count */
+    uint32_t n;
+    uint32_t slots[DELEGATION_DEPTH_MAX + 1];
+};
+
+/* Its name and its lease's resource stand together in `names`, where its node in `order` points. */
+struct object {
+    uint64_t revision, created, n_changes;
+    uint32_t size, first_cell; /* of its value */
+    uint16_t lease_size;
+    uint8_t space;
+    bool is_typed;
+    struct hash digest;   /* hash_bytes of its value */
+    struct hash lease_id; /* zero: it has no lease */
+    struct object_payers payers;
+};
+
+/* All zero, it is empty. */
+struct object_ring {
+    uint32_t n, first;
+};
+
+struct undo_log;
+
+struct objects {
+    struct table table;
+    struct object *all;
+    struct names names;
+    struct object_cells cells;
+    struct name_order order;
+    uint32_t roots[NAMESPACES_MAX]; /* of `order` */
+
+    struct ring_link *on_lease;   /* by object */
+    struct object_ring *of_lease; /* by lease */
+    struct object_ring orphans;   /* their leases have ended */
+    uint32_t n_leased;            /* in all these rings */
+
+    uint32_t n_charged, n_cells; /* what counts against the two limits */
+    struct root_parts parts, cell_parts;
+    struct undo_log *undo; /* not a part of the state */
+};
+
 /* Many are hashed at once: a hash of a few bytes costs as much as one of a hundred. */
 struct changes {
     size_t size;
@@ -183,7 +231,6 @@ struct rewind {
 
 struct recovered;
 struct tokens;
-struct undo_log;
 struct validators;
 
 struct authority {
@@ -206,6 +253,7 @@ struct authority {
     struct root_parts lease_parts;
     uint64_t time_ahead_max_ms; /* of genesis */
     struct queues queues;
+    struct objects objects;
 
     struct table capability_table;
     struct capability *capabilities;
@@ -218,7 +266,7 @@ struct authority {
     uint32_t first_unmarked; /* ended, with children still to be marked */
     uint64_t n_capabilities_made;
     uint32_t n_live;     /* each has an actor's place; the roots of one owner count as one */
-    uint32_t busiest[2]; /* by enum share_table (share_busiest); not a part of the state */
+    uint32_t busiest[4]; /* by enum share_table (share_busiest); not a part of the state */
 
     struct table actor_table;
     struct actor *actors;
@@ -316,6 +364,10 @@ static inline struct span capability_prefix(const struct authority *authority,
                       capability->names + capability->id_size + capability->rights_size,
                       capability->prefix_size);
 }
+
+/* Adds a derived record to the namespace. */
+void authority_derive(const struct authority *authority, struct derived *derived, uint32_t space,
+                      enum event_type type, const union event_payload *payload);
 
 /* What the entry is called in the root: H(tag, namespace, name). */
 struct hash entry_key(const char *tag, struct span space, struct span name);

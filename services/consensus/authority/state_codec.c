@@ -5,7 +5,7 @@
 #include "services/consensus/authority/recovered.h"
 #include "services/consensus/authority/token.h"
 
-CODEC_COVERS(struct authority, 17136);
+CODEC_COVERS(struct authority, 18864);
 CODEC_COVERS(struct tokens, 33296);
 CODEC_COVERS(struct ledger_head, 2176);
 
@@ -38,6 +38,8 @@ static void limits_codec(struct codec *codec, struct authority *authority)
     limit_codec(codec, LIMIT_leases_max, &authority->limits.leases);
     limit_codec(codec, LIMIT_capabilities_max, &authority->limits.capabilities);
     limit_codec(codec, LIMIT_actors_max, &authority->limits.actors);
+    limit_codec(codec, LIMIT_objects_max, &authority->limits.objects);
+    limit_codec(codec, LIMIT_object_cells_max, &authority->limits.object_cells);
     if (codec_loads(codec))
         limit_apply(authority);
 }
@@ -130,6 +132,7 @@ void state_codec(struct codec *codec, struct authority *authority, struct ledger
         return;
     capabilities_codec(codec, authority);
     leases_codec(codec, authority);
+    objects_codec(codec, authority);
     nonces_codec(codec, &authority->nonces);
     (void)codec_expect(codec, authority->nonces.height == authority->validators->height,
                        "its parts are of different heights");

@@ -29,7 +29,7 @@ uint32_t table_find(const struct table *table, const struct hash *key)
     return slot_index_find(&table->index, key);
 }
 
-static uint32_t slot_take(struct table *table)
+uint32_t table_take_slot(struct table *table)
 {
     uint32_t slot = table->free_list;
 
@@ -46,7 +46,7 @@ uint32_t table_add(struct table *table, const struct hash *key)
     if (table_is_full(table))
         return SLOT_NONE;
 
-    uint32_t slot = slot_take(table);
+    uint32_t slot = table_take_slot(table);
     table->keys[slot] = *key;
     slot_index_insert(&table->index, slot);
     table->n++;

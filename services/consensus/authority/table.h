@@ -11,7 +11,7 @@
 #include "common/pure/base/slot_index.h"
 #include "services/consensus/authority/arena.h"
 
-#define TABLE_COLUMNS_OF_SLOTS_MAX 12u
+#define TABLE_COLUMNS_OF_SLOTS_MAX 16u
 
 /* An array that grows with the slots of a table. */
 struct table_column {
@@ -40,6 +40,9 @@ struct table {
 bool table_reach(struct table *table, uint32_t n);
 
 uint32_t table_find(const struct table *table, const struct hash *key);
+
+/* A free slot, for a table that has no keys. One more is reserved (MUST). */
+uint32_t table_take_slot(struct table *table);
 
 /* A slot for a key that is not there (MUST). SLOT_NONE: full. */
 uint32_t table_add(struct table *table, const struct hash *key);

@@ -4,7 +4,7 @@
  * Pure, and not a part of the state: it changes no result and is never saved. All zero, it is
  * empty. An entry holds a row as it was before one of its facts changed, or says that a slot was
  * free. Details, such as the end of a lease, change without an entry. New entries overwrite the
- * oldest.
+ * oldest. Objects have a log of their own, so that large values do not push out leases.
  */
 #ifndef APM2_AUTHORITY_UNDO_LOG_H
 #define APM2_AUTHORITY_UNDO_LOG_H
@@ -17,6 +17,10 @@
 
 /* Instead of a table: the block has added records to the namespace. */
 #define UNDO_RECORDS ROW_TABLES
+
+/* Instead of a table in the log of objects. An entry there holds the object's fact, and its
+ * revision as the reference. Of a created object only the name counts. */
+enum undo_change { UNDO_CREATED, UNDO_REPLACED, UNDO_REMOVED };
 
 struct undo_entry {
     uint64_t height;    /* of the block that made the change */
@@ -45,11 +49,19 @@ void undo_note_row(struct authority *authority, enum row_table table, uint32_t s
 /* After table_add. */
 void undo_note_new(struct authority *authority, enum row_table table, uint32_t slot);
 
+/* After an object has got its name; before it changes or is removed. */
+void undo_note_object(struct authority *authority, uint32_t slot, enum undo_change change);
+
 uint64_t undo_reference(const struct hash *key);
 
 /* The newest entry is number 0. NULL: no entry above `height` has this number. */
 const struct undo_entry *undo_entry_above(const struct undo_log *log, uint64_t height,
                                           uint32_t number);
+static inline struct span undo_bytes(const struct undo_log *log, const struct undo_entry *entry)
+{
+    return span_of(log->bytes + entry->position % UNDO_BYTES, entry->size);
+}
+
 /* False: the slot was free. Borrows from the log. */
 bool undo_row(const struct undo_log *log, const struct undo_entry *entry, struct row *ret_row);
 

@@ -29,12 +29,14 @@ static _Noreturn void stop(const char *reason, const char *next)
 static void extend(void *bytes, size_t size)
 {
     if (!make_writable(bytes, size))
-        stop("the kernel refuses more memory for leases, capabilities and actors", MORE_MEMORY);
+        stop("the kernel refuses more memory for leases, capabilities, actors and objects",
+             MORE_MEMORY);
 }
 
 static void exhaust(void)
 {
-    stop("leases, capabilities or actors have outgrown the address space reserved for them",
+    stop("leases, capabilities, actors or objects have outgrown the address space reserved for "
+         "them",
          MORE_ADDRESS_SPACE);
 }
 
@@ -55,6 +57,8 @@ static bool reserve_half(struct authority_limits *limits)
     limits->leases_reserved /= 2;
     limits->capabilities_reserved /= 2;
     limits->actors_reserved /= 2;
+    limits->objects_reserved /= 2;
+    limits->object_cells_reserved /= 2;
     return limits->leases_reserved > 0;
 }
 
@@ -67,6 +71,8 @@ static void *reserve(struct authority_limits *limits)
     limits->leases_reserved = LEASES_HIGHEST;
     limits->capabilities_reserved = CAPABILITIES_HIGHEST;
     limits->actors_reserved = ACTORS_HIGHEST;
+    limits->objects_reserved = OBJECTS_HIGHEST;
+    limits->object_cells_reserved = OBJECT_CELLS_HIGHEST;
     while (can_halve && execution_tables_size(limits) > size_max)
         can_halve = reserve_half(limits);
     do

@@ -37,6 +37,11 @@ static void set_table_gauges(struct status *status)
     metric_set_for(metrics, METRIC_table_entries_max, LABEL_capabilities,
                    counts.limits.capabilities);
     metric_set_for(metrics, METRIC_table_entries_max, LABEL_actors, counts.limits.actors);
+    metric_set_for(metrics, METRIC_table_entries, LABEL_objects, counts.objects);
+    metric_set_for(metrics, METRIC_table_entries, LABEL_object_cells, counts.object_cells);
+    metric_set_for(metrics, METRIC_table_entries_max, LABEL_objects, counts.limits.objects);
+    metric_set_for(metrics, METRIC_table_entries_max, LABEL_object_cells,
+                   counts.limits.object_cells);
 }
 
 static void set_fill_gauges(struct status *status)

@@ -8,10 +8,13 @@ static bool read_kind(const json_t *args, enum stream_kind *ret_kind)
 {
     const char *name = json_string_value(json_object_get(args, "kind"));
 
-    *ret_kind = name != NULL && strcmp(name, stream_kind_name(STREAM_CHANGES)) == 0
-                    ? STREAM_CHANGES
-                    : STREAM_RECORDS;
-    return name != NULL && strcmp(name, stream_kind_name(*ret_kind)) == 0;
+    for (enum stream_kind kind = 0; name != NULL && kind < STREAM_KINDS; kind++) {
+        if (strcmp(name, stream_kind_name(kind)) == 0) {
+            *ret_kind = kind;
+            return true;
+        }
+    }
+    return false;
 }
 
 static bool read_filter(const json_t *args, struct stream_filter *ret_filter)
@@ -37,7 +40,7 @@ static const char *read_fields(const json_t *args, struct stream_question *quest
         !json_field_text(args, "namespace", question->space, sizeof(question->space)))
         return "namespace: must be a text of 1 to 64 bytes";
     if (!read_kind(args, &question->kind))
-        return "kind: must be \"changes\" or \"records\"";
+        return "kind: must be \"changes\", \"records\" or \"objects\"";
     if (!json_field_u64(args, "from", INT64_MAX, &question->from))
         return "from: must be a record's number";
     if (!read_optional(args, "wait_ms", STREAM_WAIT_MAX_MS, &question->wait_ms))

@@ -2,7 +2,7 @@
  * stream_question - the arguments of the question `stream`.
  *
  *   namespace   default "kernel"
- *   kind        "changes" or "records"
+ *   kind        "changes", "records" or "objects"
  *   from        the first position that is wanted
  *   filter      a stream_filter in hex; default: everything
  *   wait_ms     for how long the node may keep the question if it has no item; default 0

@@ -240,7 +240,7 @@ static json_t *name_schema(uint64_t min, uint64_t max)
                      "maxLength", (json_int_t)max, "pattern", "^[!-~]+$");
 }
 
-static json_t *field_schema(const struct event_field *field)
+static json_t *plain_schema(const struct event_field *field)
 {
     json_int_t min = (json_int_t)field->min;
     json_int_t max = (json_int_t)field->max;
@@ -258,8 +258,38 @@ static json_t *field_schema(const struct event_field *field)
     case EVENT_KIND_list:
         return json_pack("{s:s, s:I, s:I, s:o}", "type", "array", "minItems", min, "maxItems", max,
                          "items", name_schema(1, ID_BYTES_MAX));
+    case EVENT_KIND_edits:
+        break;
     }
     return NULL;
+}
+
+static json_t *edit_schema(void)
+{
+    static const struct event_field members[] = {
+        {.name = "name", .kind = EVENT_KIND_str, .min = 1, .max = OBJECT_NAME_MAX},
+        {.name = "value", .kind = EVENT_KIND_bytes, .max = OBJECT_VALUE_MAX},
+        {.name = "if_revision", .kind = EVENT_KIND_u64, .max = OBJECT_REVISION_MAX},
+        {.name = "delete", .kind = EVENT_KIND_u64, .min = 1, .max = 1},
+        {.name = "lease", .kind = EVENT_KIND_str, .min = 1, .max = EVENT_RESOURCE_MAX},
+        {.name = "lease_id", .kind = EVENT_KIND_hash, .min = 32, .max = 32},
+        {.name = "to", .kind = EVENT_KIND_str, .min = 1, .max = OBJECT_BOUND_MAX},
+        {.name = "count", .kind = EVENT_KIND_u64, .max = OBJECT_RANGE_MAX},
+    };
+    json_t *properties = json_object();
+
+    for (size_t i = 0; i < N_ELEMENTS(members); i++)
+        json_object_set_new(properties, members[i].name, plain_schema(&members[i]));
+    return json_pack("{s:s, s:o, s:[s], s:b}", "type", "object", "properties", properties,
+                     "required", "name", "additionalProperties", 0);
+}
+
+static json_t *field_schema(const struct event_field *field)
+{
+    if (field->kind != EVENT_KIND_edits)
+        return plain_schema(field);
+    return json_pack("{s:s, s:I, s:I, s:o}", "type", "array", "minItems", (json_int_t)field->min,
+                     "maxItems", (json_int_t)field->max, "items", edit_schema());
 }
 
 static json_t *type_schema(const struct event_info *info, const json_t *file)

@@ -1,0 +1,265 @@
+#include "common/pure/object/object_edit.h"
+
+#include "common/pure/base/must.h"
+
+#define TEXT(literal) span_of(literal, sizeof(literal) - 1)
+#define MALFORMED "must be a list of changes, each a map with a name"
+
+enum member { NAME, VALUE, IF_REVISION, DELETE, LEASE, LEASE_ID, TO, COUNT, MEMBERS };
+#define HAS(member) (1u << (member))
+
+static const struct {
+    const char *text;
+    size_t size;
+} members[MEMBERS] = {
+#define ROW(member, text) [member] = {text, sizeof(text) - 1}
+    ROW(NAME, "name"),     ROW(VALUE, "value"), ROW(IF_REVISION, "if_revision"),
+    ROW(DELETE, "delete"), ROW(LEASE, "lease"), ROW(LEASE_ID, "lease_id"),
+    ROW(TO, "to"),         ROW(COUNT, "count"),
+#undef ROW
+};
+
+static const struct {
+    uint32_t required, optional;
+} forms[] = {
+    [OBJECT_EXPECT] = {HAS(NAME) | HAS(IF_REVISION), 0},
+    [OBJECT_PUT] = {HAS(NAME) | HAS(VALUE), HAS(IF_REVISION) | HAS(LEASE) | HAS(LEASE_ID)},
+    [OBJECT_DELETE] = {HAS(NAME) | HAS(DELETE), HAS(IF_REVISION)},
+    [OBJECT_EXPECT_RANGE] = {HAS(NAME) | HAS(COUNT) | HAS(IF_REVISION), HAS(TO)},
+};
+
+static struct span name_of(enum member member)
+{
+    return span_of(members[member].text, members[member].size);
+}
+
+bool object_name_is_valid(struct span name, size_t max)
+{
+    for (size_t i = 0; i < name.size; i++)
+        if (name.data[i] < 0x21 || name.data[i] > 0x7e)
+            return false;
+    return name.size > 0 && name.size <= max;
+}
+
+int object_name_cmp(struct span a, struct span b)
+{
+    size_t size = a.size < b.size ? a.size : b.size;
+    int order = size > 0 ? memcmp(a.data, b.data, size) : 0;
+
+    return order != 0 ? order : u64_cmp(a.size, b.size);
+}
+
+/* ---- checks ---- */
+
+static const char *flaw_of(const struct object_edit *edit)
+{
+    if (!object_name_is_valid(edit->name, OBJECT_NAME_MAX))
+        return "a name must be 1 to 512 printable ASCII characters without blanks";
+    if (edit->value.size > OBJECT_VALUE_MAX)
+        return "a value has at most 32768 bytes";
+    if (edit->if_revision > OBJECT_REVISION_MAX)
+        return "if_revision must be below 2^53";
+    if (edit->lease.size > 0 && !object_name_is_valid(edit->lease, EVENT_RESOURCE_MAX))
+        return "a lease must be 1 to 256 printable ASCII characters without blanks";
+    if (edit->lease.size == 0 && !hash_is_zero(&edit->lease_id))
+        return "lease_id needs the lease's resource in `lease`";
+    if (edit->to.size > 0 && !object_name_is_valid(edit->to, OBJECT_BOUND_MAX))
+        return "the end of a range must be 1 to 513 printable ASCII characters without blanks";
+    return edit->count > OBJECT_RANGE_MAX ? "an expected range has at most 128 objects" : NULL;
+}
+
+static bool is_written_before(const struct object_edits *edits, uint32_t at)
+{
+    for (uint32_t i = 0; i < at; i++)
+        if (object_edit_writes(&edits->list[i]) &&
+            span_eq(edits->list[i].name, edits->list[at].name))
+            return true;
+    return false;
+}
+
+const char *object_edits_flaw(const struct object_edits *edits)
+{
+    uint32_t n_writes = 0, n_expectations = 0;
+
+    for (uint32_t i = 0; i < edits->n; i++) {
+        const struct object_edit *edit = &edits->list[i];
+        const char *flaw = flaw_of(edit);
+        if (flaw != NULL)
+            return flaw;
+        if (object_edit_writes(edit) && is_written_before(edits, i))
+            return "one event puts or deletes a name only once";
+        n_writes += object_edit_writes(edit);
+        n_expectations += edit->has_if_revision;
+    }
+    if (n_writes > OBJECT_WRITES_MAX)
+        return "one event has at most 16 puts and deletes";
+    return n_expectations > OBJECT_EXPECTATIONS_MAX ? "one event has at most 16 expectations"
+                                                    : NULL;
+}
+
+/* ---- reading ---- */
+
+/* False: the value cannot stand for a member that is given. */
+static bool read_member(struct reader *reader, enum member member, struct object_edit *edit)
+{
+    struct span id;
+
+    switch (member) {
+    case NAME:
+        edit->name = reader_str(reader, SIZE_MAX);
+        return true;
+    case VALUE:
+        edit->value = reader_bin(reader, SIZE_MAX);
+        return true;
+    case IF_REVISION:
+        edit->has_if_revision = true;
+        edit->if_revision = reader_u64(reader);
+        return true;
+    case DELETE:
+        return reader_u64(reader) == 1;
+    case LEASE:
+        edit->lease = reader_str(reader, SIZE_MAX);
+        return edit->lease.size > 0;
+    case LEASE_ID:
+        id = reader_bin(reader, sizeof(edit->lease_id));
+        if (id.size == sizeof(edit->lease_id))
+            memcpy(edit->lease_id.b, id.data, id.size);
+        return !hash_is_zero(&edit->lease_id);
+    case TO:
+        edit->to = reader_str(reader, SIZE_MAX);
+        return edit->to.size > 0;
+    case COUNT:
+        edit->count = reader_u64(reader);
+        return true;
+    case MEMBERS:
+        break;
+    }
+    return false;
+}
+
+static const char *read_edit(struct reader *reader, struct object_edit *edit)
+{
+    uint32_t seen = 0;
+
+    *edit = (struct object_edit){.action = OBJECT_EXPECT};
+    for (uint32_t n = reader_map(reader, MEMBERS); n > 0; n--) {
+        const struct span name = reader_str(reader, ID_BYTES_MAX);
+        enum member member = NAME;
+        while (member < MEMBERS && !span_eq(name, name_of(member)))
+            member++;
+        if ((seen & HAS(member)) != 0 || !read_member(reader, member, edit))
+            return "a change has a member that is unknown, repeated or out of range";
+        seen |= HAS(member);
+    }
+    if (reader->verdict != WIRE_OK)
+        return MALFORMED;
+    for (; edit->action < N_ELEMENTS(forms); edit->action++)
+        if ((seen & ~forms[edit->action].optional) == forms[edit->action].required)
+            return NULL;
+    return "a change needs a name and one of value, delete, if_revision, or count with if_revision";
+}
+
+static const char *read_edits(struct span bytes, struct object_edits *edits)
+{
+    struct reader reader = reader_of(bytes);
+
+    edits->n = 0;
+    if (bytes.size == 0)
+        return NULL;
+    uint32_t n = reader_array(&reader, UINT32_MAX);
+    if (n > OBJECT_EDITS_MAX)
+        return "one event has at most 16 expectations, and 16 puts and deletes";
+    while (edits->n < n) {
+        const char *flaw = read_edit(&reader, &edits->list[edits->n++]);
+        if (flaw != NULL)
+            return flaw;
+    }
+    return n > 0 && reader_is_done(&reader) ? NULL : MALFORMED;
+}
+
+const char *object_edits_decode(struct span bytes, struct object_edits *ret_edits)
+{
+    const char *flaw = read_edits(bytes, ret_edits);
+
+    return flaw != NULL ? flaw : object_edits_flaw(ret_edits);
+}
+
+void object_edits_reopen(struct span bytes, struct object_edits *ret_edits)
+{
+    MUST(read_edits(bytes, ret_edits) == NULL);
+}
+
+uint32_t object_edits_count(struct span payload)
+{
+    struct reader reader = reader_of(payload);
+
+    for (uint32_t n = reader_map(&reader, UINT32_MAX); n > 0 && reader.verdict == WIRE_OK; n--) {
+        if (span_eq(reader_str(&reader, SIZE_MAX), TEXT("changes")))
+            return reader_array(&reader, OBJECT_EDITS_MAX);
+        reader_skip(&reader, EVENT_DEPTH_MAX);
+    }
+    return 0;
+}
+
+/* ---- writing ---- */
+
+static void write_member(struct writer *writer, enum member member, const struct object_edit *edit)
+{
+    writer_str(writer, name_of(member));
+    if (member == NAME || member == LEASE || member == TO)
+        writer_str(writer, member == NAME ? edit->name : member == LEASE ? edit->lease : edit->to);
+    else if (member == VALUE || member == LEASE_ID)
+        writer_bin(writer, member == VALUE ? edit->value : hash_span(&edit->lease_id));
+    else
+        writer_u64(writer, member == DELETE  ? 1
+                           : member == COUNT ? edit->count
+                                             : edit->if_revision);
+}
+
+static void write_edit(struct writer *writer, const struct object_edit *edit)
+{
+    uint32_t given =
+        (edit->has_if_revision ? HAS(IF_REVISION) : 0) | (edit->lease.size > 0 ? HAS(LEASE) : 0) |
+        (hash_is_zero(&edit->lease_id) ? 0 : HAS(LEASE_ID)) | (edit->to.size > 0 ? HAS(TO) : 0);
+
+    given = forms[edit->action].required | (given & forms[edit->action].optional);
+    writer_map(writer, (uint32_t)__builtin_popcount(given));
+    for (enum member member = NAME; member < MEMBERS; member++)
+        if ((given & HAS(member)) != 0)
+            write_member(writer, member, edit);
+}
+
+void object_edits_write(const struct object_edits *edits, struct writer *writer)
+{
+    if (edits->n > 0)
+        writer_array(writer, edits->n);
+    for (uint32_t i = 0; i < edits->n; i++)
+        write_edit(writer, &edits->list[i]);
+}
+
+/* ---- history ---- */
+
+size_t object_history_encode(const struct object_history *history,
+                             uint8_t out[OBJECT_HISTORY_BYTES_MAX])
+{
+    struct writer writer = writer_of(out, OBJECT_HISTORY_BYTES_MAX);
+
+    for (uint32_t i = 0; i < history->n; i++) {
+        writer_u64(&writer, history->list[i].created);
+        writer_u64(&writer, history->list[i].n_changes);
+    }
+    MUST(!writer.overflow);
+    return writer.size;
+}
+
+bool object_history_decode(struct span bytes, struct object_history *ret_history)
+{
+    struct reader reader = reader_of(bytes);
+
+    for (ret_history->n = 0; ret_history->n < OBJECT_WRITES_MAX && !reader_is_done(&reader);) {
+        struct object_past *past = &ret_history->list[ret_history->n++];
+        past->created = reader_u64(&reader);
+        past->n_changes = reader_u64(&reader);
+    }
+    return reader_is_done(&reader);
+}

@@ -1,0 +1,80 @@
+/*
+ * object_edit - the list of expectations, puts and deletes in an ObjectsChanged.
+ *
+ * Pure. The list is a msgpack array of maps. Each map has a `name`, and is one of:
+ *
+ *   an expectation   if_revision (0: the object does not exist)
+ *   a put            value; optionally if_revision, lease and, with a lease, lease_id
+ *   a delete         delete = 1; optionally if_revision
+ *   a range          count, if_revision; optionally to. The names from `name` to below `to` are
+ *                    exactly `count` objects, and none has a revision above `if_revision`.
+ *
+ * Decoded spans borrow from the bytes.
+ */
+#ifndef APM2_OBJECT_EDIT_H
+#define APM2_OBJECT_EDIT_H
+
+#include "common/pure/wire/wire.h"
+#include "schemas/events.def"
+
+enum object_action { OBJECT_EXPECT, OBJECT_PUT, OBJECT_DELETE, OBJECT_EXPECT_RANGE };
+
+struct object_edit {
+    enum object_action action;
+    struct span name;
+    bool has_if_revision; /* always true for the two kinds of expectation */
+    uint64_t if_revision;
+    struct span value;
+    struct span lease;    /* its resource; empty: the object outlives all leases */
+    struct hash lease_id; /* zero: the lease that is held now */
+    struct span to;       /* empty: the range has no end */
+    uint64_t count;
+};
+
+struct object_edits {
+    uint32_t n;
+    struct object_edit list[OBJECT_EDITS_MAX];
+};
+
+static inline bool object_edit_writes(const struct object_edit *edit)
+{
+    return edit->action == OBJECT_PUT || edit->action == OBJECT_DELETE;
+}
+
+/* One to `max` bytes from 0x21 to 0x7e. */
+bool object_name_is_valid(struct span name, size_t max);
+/* By their bytes; a name comes before all longer ones that begin with it. */
+int object_name_cmp(struct span a, struct span b);
+
+/* What is wrong with the list, in words. NULL: nothing. */
+const char *object_edits_flaw(const struct object_edits *edits);
+
+/* The same for an encoded list, which may be empty. After a flaw, ret_edits is unusable. */
+const char *object_edits_decode(struct span bytes, struct object_edits *ret_edits);
+/* For bytes in which object_edits_decode has found no flaw (MUST). */
+void object_edits_reopen(struct span bytes, struct object_edits *ret_edits);
+/* Writes nothing for an empty list. The bytes are the field `changes` of the payload. */
+void object_edits_write(const struct object_edits *edits, struct writer *writer);
+
+/* How many edits the payload of an ObjectsChanged claims to have: at most OBJECT_EDITS_MAX. */
+uint32_t object_edits_count(struct span payload);
+
+/* ---- the field `history` of an ObjectsReplaced ---- */
+
+/* What a put or a delete found. All zero: the object did not exist. */
+struct object_past {
+    uint64_t created, n_changes;
+};
+
+/* One for each put and delete, in their order. */
+struct object_history {
+    uint32_t n;
+    struct object_past list[OBJECT_WRITES_MAX];
+};
+
+size_t object_history_encode(const struct object_history *history,
+                             uint8_t out[OBJECT_HISTORY_BYTES_MAX]);
+/* False: malformed, and ret_history is unusable. */
+bool object_history_decode(struct span bytes, struct object_history *ret_history);
+
+#endif

@@ -1,0 +1,121 @@
+#include "common/pure/stream/stream_objects.h"
+
+#include "common/pure/base/must.h"
+#include "common/pure/event/outcome.h"
+
+_Static_assert(EVENT_BYTES_MAX + OBJECT_WRITES_MAX * 64u + 64u <= STREAM_ITEM_BYTES_MAX,
+               "a change adds counters and a lease's id to its edit");
+
+/* False: the record is not of this type, or is malformed. */
+static bool open_payload(const struct stream_entry *entry, enum event_type type,
+                         union event_payload *ret_payload)
+{
+    struct wire_event event;
+
+    return entry->topic.type == type &&
+           wire_decode_as(WIRE_event, entry->record.event, &event) == WIRE_OK &&
+           event_payload_decode(type, event.payload, ret_payload).verdict == PAYLOAD_OK;
+}
+
+/* What the writes of the entry before `next` found. It is empty if they found nothing. */
+static void read_history(const struct stream_segment *segment, const struct stream_entry *next,
+                         struct object_history *ret_history)
+{
+    UNCLEARED union event_payload payload;
+
+    if (next == segment->entries + segment->n || next->record.bundle != NULL ||
+        !open_payload(next, EVENT_ObjectsReplaced, &payload) ||
+        !object_history_decode(payload.ObjectsReplaced.history, ret_history))
+        ret_history->n = 0;
+}
+
+static struct object_change change_of_put(const struct object_edit *edit,
+                                          const struct object_past *past, uint64_t revision)
+{
+    return (struct object_change){OBJECT_WAS_PUT,
+                                  {.name = edit->name,
+                                   .revision = revision,
+                                   .created = past->created != 0 ? past->created : revision,
+                                   .n_changes = past->n_changes + 1,
+                                   .value = edit->value,
+                                   .lease = edit->lease,
+                                   .lease_id = edit->lease_id}};
+}
+
+static void add_writes(const struct stream_segment *segment, const struct stream_entry *entry,
+                       uint64_t revision, struct object_changes *changes)
+{
+    static const struct object_past absent = {0, 0};
+    UNCLEARED struct object_edits edits;
+    UNCLEARED struct object_history history;
+    uint32_t n_writes = 0;
+
+    object_edits_reopen(entry->topic.objects, &edits);
+    read_history(segment, entry + 1, &history);
+    for (uint32_t i = 0; i < edits.n; i++) {
+        const struct object_edit *edit = &edits.list[i];
+        if (!object_edit_writes(edit))
+            continue;
+        const struct object_past *past = n_writes < history.n ? &history.list[n_writes] : &absent;
+        n_writes++;
+        if (edit->action == OBJECT_PUT)
+            changes->list[changes->n++] = change_of_put(edit, past, revision);
+        else if (past->created != 0)
+            changes->list[changes->n++] = (struct object_change){
+                OBJECT_WAS_DELETED,
+                {.name = edit->name, .revision = revision, .omits_value = true}};
+    }
+}
+
+void stream_object_changes(const struct stream_segment *segment, uint64_t position,
+                           uint64_t revision, struct object_changes *ret_changes)
+{
+    const struct stream_entry *entry = stream_entry_at(segment, STREAM_RECORDS, position);
+    UNCLEARED union event_payload payload;
+
+    ret_changes->n = 0;
+    if (entry->record.code != OUTCOME_APPLIED)
+        return;
+    if (entry->topic.type == EVENT_ObjectsChanged)
+        add_writes(segment, entry, revision, ret_changes);
+    else if (open_payload(entry, EVENT_ObjectExpired, &payload))
+        ret_changes->list[ret_changes->n++] =
+            (struct object_change){OBJECT_HAS_EXPIRED,
+                                   {.name = payload.ObjectExpired.name,
+                                    .revision = revision,
+                                    .omits_value = true,
+                                    .lease = payload.ObjectExpired.lease,
+                                    .lease_id = payload.ObjectExpired.lease_id}};
+}
+
+size_t stream_objects_encode(const struct stream_segment *segment, const struct eras *eras,
+                             uint64_t position, uint8_t out[STREAM_ITEM_BYTES_MAX])
+{
+    UNCLEARED uint8_t bytes[STREAM_ITEM_BYTES_MAX];
+    UNCLEARED struct object_changes changes;
+    struct writer writer = writer_of(bytes, sizeof(bytes));
+
+    stream_object_changes(segment, position, stream_revision_of(eras, position), &changes);
+    if (changes.n == 0)
+        return 0;
+    for (uint32_t i = 0; i < changes.n; i++)
+        object_change_write(&changes.list[i], &writer);
+    const struct wire_stream_objects item = {position, segment->epoch, segment->height,
+                                             segment->time_ms, span_of(bytes, writer.size)};
+    size_t size = wire_encode(WIRE_stream_objects, &item, out, STREAM_ITEM_BYTES_MAX);
+    MUST(!writer.overflow && size > 0);
+    return size;
+}
+
+uint64_t stream_position_of_revision(const struct eras *eras, uint64_t revision)
+{
+    uint64_t token = revision > 0 ? revision - 1 : 0, end = UINT64_MAX;
+
+    for (uint32_t i = eras->n; i > 0; i--) {
+        const struct era *era = &eras->list[i - 1];
+        if (token >= era->offset + era->first_seq)
+            return token - era->offset < end ? token - era->offset : end;
+        end = era->first_seq;
+    }
+    return 0; /* before all known eras: the node says that this is pruned */
+}
