@@ -73,7 +73,7 @@ subdir('services')
 install_data('deploy/systemd/apm2d.service', 'deploy/systemd/apm2@.service',
   'deploy/systemd/apm2-backup.service', 'deploy/systemd/apm2-backup.timer',
   'deploy/systemd/apm2-verify.service', 'deploy/systemd/apm2-verify.timer',
-  install_dir: 'lib/systemd/system')
+  'deploy/systemd/apm2-gateway.service', install_dir: 'lib/systemd/system')
 if get_option('tests')
   subdir('tests')
 endif

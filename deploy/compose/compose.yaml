@@ -575,12 +575,45 @@ services:
     environment: {ALERT_WEBHOOK: "${APM2_ALERT_WEBHOOK:-}"}
     volumes: ["alertmanager:/var/lib/apm2", "${APM2_ALERT_CONFIG:-alert-config}:/etc/apm2:ro"]
     tmpfs: ["/tmp:size=16m"]
+  gateway-setup: # docker-compose run --rm gateway-setup apm2 gateway add NAME
+    <<: *limits
+    image: ${APM2_TOOLBOX_IMAGE:-apm2-toolbox:gateway}
+    build: {context: ../.., dockerfile: deploy/image/Dockerfile, target: toolbox}
+    profiles: [gateway]
+    command: [prepare-gateway]
+    environment:
+      APM2_CLUSTER: /etc/apm2/cluster/genesis.json
+      APM2_KEY: /secure/operator.pem
+      APM2_GATEWAY_CALLERS: /var/lib/apm2-gateway/callers
+    volumes: ["gateway:/var/lib/apm2-gateway", "secure:/secure", "cluster:/etc/apm2/cluster:ro"]
+    tmpfs: [/tmp]
+    depends_on:
+      genesis: {condition: service_completed_successfully}
+  gateway:
+    <<: *service
+    profiles: [gateway]
+    command: [apm2-gateway]
+    ports: ["127.0.0.1:${APM2_HTTPS_PORT:-2379}:2379"]
+    environment:
+      APM2_RUN_DIR: /tmp/run
+      APM2_HEALTH_ADDRESS: "::"
+      APM2_GENESIS: /var/lib/apm2-gateway/genesis.json
+      APM2_GATEWAY_LISTEN: https://[::]:2379
+      APM2_GATEWAY_CALLERS: /var/lib/apm2-gateway/callers
+      APM2_GATEWAY_TLS_CERTIFICATE: /var/lib/apm2-gateway/tls.crt
+      APM2_GATEWAY_TLS_KEY: /var/lib/apm2-gateway/tls.key
+    volumes: ["gateway:/var/lib/apm2-gateway"]
+    tmpfs: ["/tmp:size=16m"]
+    depends_on:
+      gateway-setup: {condition: service_completed_successfully}
+    healthcheck: {<<: *health, test: [CMD, http-ok, "9475", /livez]}
 
 volumes:
   alert-config: {} # empty: APM2_ALERT_CONFIG puts a folder in its place
   alertmanager: {} # silences, and what was sent
   prometheus: {}
   cluster: {} # the genesis file
+  gateway: {} # its callers and its certificate
   operator: {} # the T0 keys, and the original of the genesis file
   secure: {} # the operator's key, and what the runbook keeps in /secure
   backups-n1: {}

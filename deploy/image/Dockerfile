@@ -1,6 +1,6 @@
 # The images of a node. Each target is one image:
 #
-#   node        the five services and the command apm2: what the Debian package installs
+#   node        the five services, the gateway and the command apm2: what the Debian package installs
 #   toolbox     node, and the programs that the runbook types
 #   postgres    the database of one node
 #   monitoring  Prometheus and Alertmanager with our rules
@@ -26,9 +26,10 @@ RUN apt-get update \
     && DEBIAN_FRONTEND=noninteractive apt-get install -y --no-install-recommends /tmp/apm2_*.deb \
     && apt-get clean && rm -rf /tmp/*.deb /var/lib/apt/lists/*
 # A new volume takes its owner from the folder that it covers.
-RUN install -d -o apm2 -g apm2 -m 0700 /etc/apm2/card /secure
+RUN install -d -o apm2 -g apm2 -m 0700 /etc/apm2/card /secure /var/lib/apm2-gateway
 COPY deploy/image/http-ok deploy/image/keep-backup deploy/image/prepare-cluster \
-    deploy/image/prepare-node deploy/image/start-consensus /usr/local/bin/
+    deploy/image/prepare-gateway deploy/image/prepare-node deploy/image/start-consensus \
+    deploy/image/sync-callers /usr/local/bin/
 ENV APM2_DATA_DIR=/var/lib/apm2
 USER apm2
 CMD ["apm2", "help"]

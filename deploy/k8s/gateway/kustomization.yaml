@@ -1,0 +1,3 @@
+# The gateway, for a namespace that has the ConfigMap genesis, and the Secrets gateway-tls and
+# gateway-callers. See docs/gateway.md.
+resources: [gateway.yaml]
