@@ -1,11 +1,26 @@
 #include <errno.h>
 #include <stdio.h>
+#include <stdlib.h>
 
+#include "common/platform/json/json_field.h"
 #include "common/platform/os/file.h"
 #include "services/cli/gateway/caller_folder.h"
 #include "services/cli/gateway/credential.h"
 #include "services/cli/output/output_json.h"
 #include "services/cli/output/output_text.h"
+#include "services/libapm2/apm2.h"
+
+static void add_public_key(const struct caller_folder *folder, const char *name, json_t *row)
+{
+    char *path = caller_path(folder->dir, name, CALLER_KEY);
+    struct apm2_key *key = NULL;
+
+    if (apm2_key_read(path, &key, NULL))
+        (void)json_object_set_new(row, "public_key",
+                                  json_of_hex(apm2_key_public(key), APM2_HASH_BYTES));
+    apm2_key_close(&key);
+    free(path);
+}
 
 static json_t *describe(const struct caller_folder *folder, const char *name, const char *ending)
 {
@@ -18,6 +33,7 @@ static json_t *describe(const struct caller_folder *folder, const char *name, co
         return json_pack("{s:s, s:s}", "name", name, "state", "unreadable");
     }
     json_t *row = credential_describe(&file);
+    add_public_key(folder, name, row);
     (void)json_object_set_new(
         row, "state", json_string(strcmp(ending, CALLER_OFF) == 0 ? "unfinished" : "active"));
     return row;

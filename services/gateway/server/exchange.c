@@ -198,6 +198,16 @@ const char *const *exchange_gateway_urls(const struct exchange *exchange)
     return exchange->server->url_list;
 }
 
+const struct conf *exchange_conf(const struct exchange *exchange)
+{
+    return exchange->server->env->conf;
+}
+
+bool exchange_is_ready(const struct exchange *exchange)
+{
+    return exchange->server->probe.is_ok;
+}
+
 struct apm2_cluster *exchange_cluster(const struct exchange *exchange)
 {
     return exchange->server->cluster;

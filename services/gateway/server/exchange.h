@@ -12,6 +12,7 @@
 
 #include <jansson.h>
 
+#include "common/platform/conf/conf.h"
 #include "common/platform/os/buf.h"
 #include "services/gateway/server/caller.h"
 
@@ -54,6 +55,10 @@ const char *exchange_base_url(const struct exchange *exchange);
 /* The base URLs of the organisation's gateways, up to a NULL: the setting gateway_urls. If there
  * are none, exchange_base_url is the only one. */
 const char *const *exchange_gateway_urls(const struct exchange *exchange);
+/* The settings in force. A reload replaces them, so do not keep the pointer. */
+const struct conf *exchange_conf(const struct exchange *exchange);
+/* As /readyz says: f + 1 validators have answered within the last seconds. */
+bool exchange_is_ready(const struct exchange *exchange);
 /* Of genesis, for the chain's id and for checking proofs. */
 struct apm2_cluster *exchange_cluster(const struct exchange *exchange);
 
@@ -90,7 +95,7 @@ struct stream_options {
 /* Sends the head, with status 200. False: the caller has too many watches, and was refused. The
  * server notices a hang-up by itself, so a stream needs no filler. */
 bool exchange_begin_stream(struct exchange *exchange, const struct stream_options *options);
-/* For a stream that carries several watches: counts one more, until the exchange is over. False:
+/* Counts one more watch until the exchange is over, as for a stream that carries several. False:
  * the caller has too many, and nothing was sent. */
 bool exchange_count_watch(struct exchange *exchange);
 
