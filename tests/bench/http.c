@@ -1,0 +1,209 @@
+/*
+ * http - measures etcd's JSON API, at a gateway or at etcd.
+ *
+ *   http lone HOST SECONDS [GENESIS KEY NODE]   one call at a time, in turn with libapm2's
+ *   http busy HOST SECONDS                      puts with 256 under way
+ *   http watches HOST PID                       the server's memory with 1,000 watches
+ */
+#include <poll.h>
+#include <sodium.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <sys/resource.h>
+
+#include "common/platform/os/file.h"
+#include "common/platform/os/mem.h"
+#include "common/pure/base/must.h"
+#include "services/libapm2/apm2_objects.h"
+#include "tests/bench/http_client.h"
+#include "tests/bench/sample.h"
+
+#define UNDER_WAY 256u
+#define WATCHES 1000u
+#define VALUE_BYTES 96u
+#define WARM_UP_US 1000000u
+
+static const uint8_t value[VALUE_BYTES] = {1};
+
+enum request { REQUEST_PUT, REQUEST_GET, REQUEST_WATCH };
+
+static void post(struct http_client *client, enum request request, unsigned i)
+{
+    char name[32], key[64], encoded[2 * VALUE_BYTES], body[512];
+
+    (void)snprintf(name, sizeof(name), "bench/%u", i);
+    (void)sodium_bin2base64(key, sizeof(key), (const uint8_t *)name, strlen(name),
+                            sodium_base64_VARIANT_ORIGINAL);
+    (void)sodium_bin2base64(encoded, sizeof(encoded), value, sizeof(value),
+                            sodium_base64_VARIANT_ORIGINAL);
+    if (request == REQUEST_PUT)
+        (void)snprintf(body, sizeof(body), "{\"key\":\"%s\",\"value\":\"%s\"}", key, encoded);
+    else if (request == REQUEST_GET)
+        (void)snprintf(body, sizeof(body), "{\"key\":\"%s\"}", key);
+    else
+        (void)snprintf(body, sizeof(body), "{\"create_request\":{\"key\":\"%s\"}}", key);
+    http_client_post(client, (const char *[]){"/v3/kv/put", "/v3/kv/range", "/v3/watch"}[request],
+                     body);
+}
+
+static void call(struct http_client *client, enum request request, unsigned i)
+{
+    post(client, request, i);
+    while (!http_client_read(client))
+        continue;
+}
+
+static double median_ms(struct sample *sample)
+{
+    return (double)sample_percentile_us(sample, 50) / 1000;
+}
+
+/* ---- one at a time ---- */
+
+static void check(bool holds, const struct apm2_error_detail *why)
+{
+    if (holds)
+        return;
+    (void)fprintf(stderr, "http: %s: %s\n", why->error, why->text);
+    exit(1);
+}
+
+static void call_library(struct apm2_session *session, enum request request)
+{
+    const struct apm2_change put = {.name = "direct", .value = value, .value_size = sizeof(value)};
+    struct apm2_error_detail why;
+    struct apm2_object *object = NULL;
+
+    check(request == REQUEST_PUT ? apm2_object_put(session, &put, APM2_ANY_REVISION, NULL, &why)
+                                 : apm2_object_get(session, put.name, &object, &why),
+          &why);
+    free(object);
+}
+
+static void lone(const char *host, uint64_t length_us, struct apm2_session *session,
+                 enum request request)
+{
+    struct sample over_http = {0}, direct = {0};
+    struct http_client client;
+
+    http_client_open(&client, host);
+    for (uint64_t until_us = bench_now_us() + length_us; bench_now_us() < until_us;) {
+        uint64_t began_us = bench_now_us();
+        call(&client, request, 0);
+        uint64_t between_us = bench_now_us();
+        sample_add(&over_http, between_us - began_us);
+        if (session != NULL)
+            call_library(session, request);
+        sample_add(&direct, bench_now_us() - between_us);
+    }
+    (void)printf("  a lone %s: %.2f ms", request == REQUEST_PUT ? "put" : "get",
+                 median_ms(&over_http));
+    if (session != NULL)
+        (void)printf("; through libapm2 %.2f ms; the gateway adds %.2f ms", median_ms(&direct),
+                     median_ms(&over_http) - median_ms(&direct));
+    (void)printf(" (medians of %zu)\n", over_http.n);
+    sample_release(&over_http);
+    sample_release(&direct);
+}
+
+static struct apm2_session *open_session(char **words)
+{
+    struct apm2_session *session = NULL;
+    struct apm2_error_detail why;
+
+    check(apm2_session_open(words[0], words[1], &session, &why), &why);
+    apm2_session_prefer(session, (uint32_t)strtoul(words[2], NULL, 10));
+    apm2_session_set_reads(session, APM2_READS_CONFIRMED);
+    return session;
+}
+
+/* ---- many at a time ---- */
+
+static void busy(const char *host, uint64_t length_us)
+{
+    struct http_client *clients = mem_new(UNDER_WAY, sizeof(*clients));
+    struct pollfd sockets[UNDER_WAY];
+    uint64_t sent_us[UNDER_WAY];
+    struct sample times = {0};
+
+    for (unsigned i = 0; i < UNDER_WAY; i++) {
+        http_client_open(&clients[i], host);
+        sockets[i] = (struct pollfd){.fd = clients[i].fd, .events = POLLIN};
+        sent_us[i] = bench_now_us();
+        post(&clients[i], REQUEST_PUT, i);
+    }
+    uint64_t from_us = bench_now_us() + WARM_UP_US;
+    while (bench_now_us() < from_us + length_us) {
+        MUST(poll(sockets, UNDER_WAY, 30000) > 0);
+        for (unsigned i = 0; i < UNDER_WAY; i++) {
+            if (sockets[i].revents == 0 || !http_client_read(&clients[i]))
+                continue;
+            uint64_t now_us = bench_now_us();
+            if (now_us >= from_us)
+                sample_add(&times, now_us - sent_us[i]);
+            sent_us[i] = now_us;
+            post(&clients[i], REQUEST_PUT, i);
+        }
+    }
+    (void)printf("  %u puts under way: %.0f a second, median %.1f ms\n", UNDER_WAY,
+                 (double)times.n * 1e6 / (double)(bench_now_us() - from_us), median_ms(&times));
+    sample_release(&times);
+    free(clients);
+}
+
+static double peak_mb(const char *pid)
+{
+    char *path = mem_printf("/proc/%s/status", pid);
+    struct buf status;
+
+    MUST(file_read(path, 1u << 16, &status) == APM_OK);
+    const char *line = strstr(buf_str(&status), "VmHWM:");
+    MUST(line != NULL);
+    double mb = strtod(line + strlen("VmHWM:"), NULL) * 1024 / 1e6;
+    buf_release(&status);
+    free(path);
+    return mb;
+}
+
+/* Each connection has had a request before, as in a client's pool, and each watch gets an event. */
+static void watches(const char *host, const char *pid)
+{
+    struct http_client *clients = mem_new(WATCHES, sizeof(*clients)), writer;
+    double before_mb = peak_mb(pid);
+
+    for (unsigned i = 0; i < WATCHES; i++) {
+        http_client_open(&clients[i], host);
+        call(&clients[i], REQUEST_GET, i);
+        post(&clients[i], REQUEST_WATCH, i);
+        http_client_await(&clients[i], "\"created\"");
+    }
+    http_client_open(&writer, host);
+    for (unsigned i = 0; i < WATCHES; i++) {
+        call(&writer, REQUEST_PUT, i);
+        http_client_await(&clients[i], "\"events\"");
+    }
+    (void)printf("  %u watches: the process peaks at %.1f MB, from %.1f MB before\n", WATCHES,
+                 peak_mb(pid), before_mb);
+    free(clients);
+}
+
+int main(int argc, char **argv)
+{
+    struct rlimit files;
+
+    MUST(argc >= 4 && sodium_init() >= 0 && getrlimit(RLIMIT_NOFILE, &files) == 0);
+    files.rlim_cur = files.rlim_max;
+    (void)setrlimit(RLIMIT_NOFILE, &files);
+    uint64_t length_us = strtoull(argv[3], NULL, 10) * 1000000;
+    if (strcmp(argv[1], "watches") == 0) {
+        watches(argv[2], argv[3]);
+    } else if (strcmp(argv[1], "busy") == 0) {
+        busy(argv[2], length_us);
+    } else {
+        struct apm2_session *session = argc == 7 ? open_session(argv + 4) : NULL;
+        lone(argv[2], length_us, session, REQUEST_PUT);
+        lone(argv[2], length_us, session, REQUEST_GET);
+        apm2_session_close(&session);
+    }
+    return 0;
+}
