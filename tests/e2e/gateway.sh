@@ -23,8 +23,8 @@ gateway_is_ready() { # HOST
 }
 
 # gateway_start NAME HOST [--SETTING VALUE]...: one more gateway, with the cluster's callers and
-# without a supervisor. It listens at http://HOST:2379 and needs credentials, unless the settings say
-# otherwise. Sets GATEWAY_PID; its log is $WORK/NAME.log. GATEWAY_WRAPPER is a command that runs it.
+# without a supervisor. It listens at http://HOST:2379 and needs credentials, unless the settings
+# differ. Sets GATEWAY_PID; its log is $WORK/NAME.log. GATEWAY_WRAPPER is a command that runs it.
 gateway_start() {
     local name=$1 host=$2
     shift 2
@@ -47,4 +47,40 @@ gateway_end() { # PID
 gateway_metric() {
     curl -sf --noproxy '*' -m 5 "http://$1:9475/metrics" | grep -v '^#' | grep -F -m 1 -- "$2" |
         awk '{ print $NF }'
+}
+
+# ---- requests ----
+
+# gateway_answers STATUS URL [option of curl]...: the body is left in $WORK/body.
+gateway_answers() {
+    local wanted=$1
+    shift
+    GATEWAY_STATUS=$(curl -s --noproxy '*' -m 30 -o "$WORK/body" -w '%{http_code}' "$@")
+    [[ $GATEWAY_STATUS == "$wanted" ]]
+}
+
+# gateway_expect STATUS WHAT URL [option of curl]...
+gateway_expect() {
+    gateway_answers "$1" "${@:3}" ||
+        fail "$2: status $GATEWAY_STATUS, not $1: $(head -c 300 "$WORK/body")"
+}
+
+# gateway_watch NAME URL [option of curl]...: watches etcd's key "k" into $WORK/NAME.stream. Once
+# the stream has ended, $WORK/NAME.ended has curl's exit code.
+gateway_watch() {
+    local name=$1 url=$2
+    shift 2
+    (
+        trap - EXIT
+        curl -sN --noproxy '*' -m 120 -d '{"create_request":{"key":"aw=="}}' "$url/v3/watch" "$@" \
+            >"$WORK/$name.stream"
+        publish "$WORK/$name.ended" $?
+    ) &
+    wait_until 30 "the watch $name has begun" grep -qs created "$WORK/$name.stream"
+}
+
+# Its stream ends without a final chunk, which is curl's error 18 or 56.
+gateway_expect_cut() { # NAME
+    wait_until 30 "the watch $1 ends" test -e "$WORK/$1.ended"
+    [[ $(<"$WORK/$1.ended") =~ ^(18|56)$ ]] || fail "the watch $1: exit $(<"$WORK/$1.ended")"
 }

@@ -1,0 +1,283 @@
+#!/usr/bin/python3
+"""One caller exceeds each limit of a gateway tenfold, while another one keeps reading."""
+
+import argparse
+import asyncio
+import base64
+import collections
+import json
+import resource
+import socket
+import time
+
+KIB = 1024
+BODY_MAX = 128 * KIB
+PATIENCE_S = 60
+# Far above a read on a busy machine, and below every timeout that could hide a blocked loop.
+DELAY_MAX_S = 3
+CLOSED = 0
+
+parser = argparse.ArgumentParser()
+for positional in ("host", "greedy", "modest"):
+    parser.add_argument(positional)
+for option in ("connections", "requests", "watches", "rate", "memory-mib"):
+    parser.add_argument(f"--{option}", type=int, required=True)
+args = parser.parse_args()
+
+
+def encoded(data):
+    return base64.b64encode(data).decode()
+
+
+def head(path, size, token=args.greedy, more=""):
+    length = "Transfer-Encoding: chunked" if size is None else f"Content-Length: {size}"
+    credentials = f"Authorization: {token}\r\n" if token else ""
+    lines = f"POST /v3/{path} HTTP/1.1\r\nHost: {args.host}\r\n{length}\r\n{credentials}{more}\r\n"
+    return lines.encode()
+
+
+def request(path, body, token=args.greedy):
+    text = json.dumps(body).encode()
+    return head(path, len(text), token) + text
+
+
+class Client:
+    """A connection that reads only when it is told to."""
+
+    def __init__(self):
+        self.socket = socket.socket()
+        self.socket.setblocking(False)
+        self.socket.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 16 * KIB)
+        self.unread = self.body = b""
+
+    async def send(self, data):
+        try:
+            await asyncio.get_running_loop().sock_sendall(self.socket, data)
+        except ConnectionError:
+            pass  # the answer, if there is one, can still be read
+
+    async def fill(self):
+        part = await asyncio.get_running_loop().sock_recv(self.socket, 64 * KIB)
+        if not part:
+            raise ConnectionResetError
+        self.unread += part
+
+    async def status(self):
+        try:
+            while b"\r\n\r\n" not in self.unread:
+                await self.fill()
+            lines, _, self.unread = self.unread.partition(b"\r\n\r\n")
+            size = int((lines.partition(b"Content-Length: ")[2].split() or [0])[0])
+            while len(self.unread) < size:
+                await self.fill()
+        except ConnectionError:
+            return CLOSED
+        self.body, self.unread = self.unread[:size], self.unread[size:]
+        return int(lines.split()[1])
+
+    def close(self):
+        self.socket.close()
+
+
+async def connect(data=b""):
+    client = Client()
+    await asyncio.get_running_loop().sock_connect(client.socket, (args.host, 2379))
+    await client.send(data)
+    return client
+
+
+async def status_of(data):
+    client = await connect(data)
+    status = await client.status()
+    client.close()
+    return status
+
+
+async def call(path, body, token=args.greedy):
+    while True:
+        client = await connect(request(path, body, token))
+        status = await client.status()
+        client.close()
+        if status != 429 or token != args.greedy:
+            assert status == 200, f"{path}: status {status}: {client.body[:200]}"
+            return json.loads(client.body)
+        await asyncio.sleep(0.2)
+
+
+async def metric(series):
+    reader, writer = await asyncio.open_connection(args.host, 9475)
+    writer.write(b"GET /metrics HTTP/1.0\r\n\r\n")
+    lines = (await reader.read()).decode().splitlines()
+    writer.close()
+    return next(float(line.split()[-1]) for line in lines if series in line and line[0] != "#")
+
+
+async def await_metric(series, holds):
+    while not holds(await metric(series)):
+        await asyncio.sleep(0.2)
+
+
+async def fill(limit, data, series):
+    """Opens `limit` requests that stay under way, slowly enough for the rate."""
+    clients = []
+    for _ in range(limit):
+        clients.append(await connect(data))
+        await asyncio.sleep(2 / args.rate)
+    await await_metric(series, lambda n: n >= limit)
+    return clients
+
+
+async def expect_refusals(n, data, setting):
+    client = await connect()
+    for _ in range(n):
+        await client.send(data)
+        status = await client.status()
+        assert status == 429, f"status {status} beyond {setting}"
+        assert setting.encode() in client.body or b"caller_rate" in client.body, client.body
+    client.close()
+
+
+async def close_all(clients):
+    for client in clients:
+        client.close()
+    await await_metric("apm2_gateway_connections{", lambda n: n <= 2)
+
+
+WATCH = request("watch", {"create_request": {"key": encoded(b"watched")}})
+
+
+# ---- the limits ----
+
+
+async def large_requests():
+    huge = b" " * (10 * BODY_MAX)
+    assert await status_of(head("kv/range", BODY_MAX) + b'{"key":"aw=="}'.ljust(BODY_MAX)) == 200
+    assert await status_of(head("kv/put", len(huge))) == 413, "it waits for an oversized body"
+    assert await status_of(head("kv/put", len(huge)) + huge) == 413
+    assert await status_of(head("kv/put", None) + b"%x\r\n" % len(huge) + huge) == 413
+    assert await status_of(head("auth/authenticate", 40 * KIB, None) + huge[: 40 * KIB]) == 413
+    assert await status_of(head("kv/put", 0, more=f"X: {'x' * 320 * KIB}\r\n")) == 431
+    assert await status_of(head("x" * 320 * KIB, 0)) == 414
+    for dense in (b"[" * BODY_MAX, b'{"a":[' + b"{}," * (BODY_MAX // 4) + b"{}]}"):
+        assert await status_of(head("kv/put", len(dense)) + dense) in (400, 413)
+
+
+async def slow_requests():
+    async def drip(first):
+        client = await connect(first)
+        answer = asyncio.create_task(client.status())
+        for _ in range(100):
+            if not (await asyncio.wait([answer], timeout=0.5))[0] and first:
+                await client.send(b"x")
+        client.close()
+        assert answer.done() and answer.result() == 408, f"a slow request got {answer}"
+
+    beginnings = (b"", b"POST /", head("kv/put", 1000)[:-4], head("kv/put", 1000))
+    await asyncio.gather(*(drip(first) for first in beginnings))
+
+
+async def many_connections():
+    watcher = await connect(WATCH)
+    assert await watcher.status() == 200
+    clients = collections.deque()
+    for _ in range(10 * args.connections):
+        clients.append(await connect(b"POST /v3/kv/put HTTP/1.1\r\nX: " + b"x" * 16 * KIB))
+        if len(clients) > 2 * args.connections:
+            oldest = clients.popleft()
+            assert await oldest.status() in (CLOSED, 408)
+            oldest.close()
+    assert await metric("apm2_gateway_connections{") <= args.connections
+    assert await metric("apm2_gateway_watches") == 1, "a watch made room for strangers"
+    await close_all([watcher, *clients])
+
+
+async def many_requests():
+    # Each of these stays under way until its body arrives, or for five seconds.
+    holders = await fill(args.requests, head("kv/range", 14), "apm2_gateway_requests")
+    data = request("kv/range", {"key": "aw=="})
+    await asyncio.gather(
+        *(expect_refusals(args.requests, data, "gateway_caller_requests") for _ in range(9))
+    )
+    await holders[0].send(b'{"key":"aw=="}')
+    assert await holders[0].status() == 200
+    await close_all(holders)
+
+
+async def many_watches():
+    watchers = await fill(args.watches, WATCH, "apm2_gateway_watches")
+    await expect_refusals(9 * args.watches, WATCH, "gateway_caller_watches")
+    await close_all(watchers)
+    await await_metric("apm2_gateway_watches", lambda n: n == 0)
+
+
+async def high_rate():
+    # A body of 100 KiB counts as 101 requests, so that one client can send ten times the rate.
+    data = head("cluster/member/list", 100 * KIB) + b"{}".ljust(100 * KIB)
+    client, statuses, began = await connect(), collections.Counter(), time.monotonic()
+    for _ in range(10 * args.rate // 100):
+        await client.send(data)
+        statuses[await client.status()] += 1
+    client.close()
+    assert set(statuses) == {200, 429}, statuses
+    assert statuses[200] * 101 <= args.rate * (time.monotonic() - began + 1), statuses
+
+
+async def unread_answers():
+    for i in range(32):
+        await call("kv/put", {"key": encoded(b"big%d" % i), "value": encoded(bytes(24 * KIB))})
+    data = request("kv/range", {"key": encoded(b"big"), "range_end": encoded(b"bih")})
+    before = await metric('"slow_reader"')
+    clients = [await connect(data) for _ in range(10 * args.memory_mib)]  # 1 MiB each
+    await await_metric('"slow_reader"', lambda n: n > before)
+    statuses = collections.Counter([await client.status() for client in clients])
+    assert statuses[429] + statuses[503] >= 8 * args.memory_mib, statuses
+    await close_all(clients)
+
+
+async def unread_watches():
+    before = await metric('"slow_reader"')
+    watchers = await fill(args.watches, WATCH, "apm2_gateway_watches")
+    for _ in range(10 * 256 // 32):
+        await call("kv/put", {"key": encoded(b"watched"), "value": encoded(bytes(24 * KIB))})
+    await await_metric("apm2_gateway_watches", lambda n: n == 0)
+    assert await metric('"slow_reader"') > before
+    await close_all(watchers)
+
+
+async def read_meanwhile(delays):
+    while True:
+        began = time.monotonic()
+        await call("kv/range", {"key": "aw=="}, args.modest)
+        delays.append(time.monotonic() - began)
+        await asyncio.sleep(0.05)
+
+
+async def main():
+    for case in (
+        large_requests,
+        slow_requests,
+        many_connections,
+        many_requests,
+        many_watches,
+        high_rate,
+        unread_answers,
+        unread_watches,
+    ):
+        delays = [0.0]
+        await call("kv/range", {"key": "aw=="})
+        await asyncio.sleep(1)  # the rate's bucket fills
+        try:
+            async with asyncio.timeout(PATIENCE_S * (1 + args.connections // KIB)):
+                async with asyncio.TaskGroup() as group:
+                    modest = group.create_task(read_meanwhile(delays))
+                    await case()
+                    modest.cancel()
+        except Exception as error:
+            raise AssertionError(f"{case.__name__}: {error!r}") from error
+        print(f"note gateway_limits {case.__name__}: other caller {max(delays) * 1000:.0f} ms")
+        assert max(delays) < DELAY_MAX_S, f"{case.__name__} delays the other caller"
+
+
+hard = resource.getrlimit(resource.RLIMIT_NOFILE)[1]
+resource.setrlimit(resource.RLIMIT_NOFILE, (hard, hard))
+asyncio.run(main())
