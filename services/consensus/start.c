@@ -256,7 +256,7 @@ static void keep_bodies(struct node *node, const struct store_block *block)
             .is_from_peer = true,
             .actor = view.body.actor,
             .nonce = view.body.nonce,
-            .cost = view.cost,
+            .cost = bundle_cost(&view, node->roster.genesis->parameters.block_cost_max),
             .is_config = view.is_config,
             .expiry_height = view.body.expiry_height,
             .received_ms = clock_mono_ms(),

@@ -30,6 +30,26 @@ static bool is_of_leases(const struct room_refusal *refusal)
            refusal->type == EVENT_LeaseAwaited;
 }
 
+static bool is_of_objects(const struct room_refusal *refusal)
+{
+    return refusal->code == OUTCOME_OBJECT_SHARE_FULL || refusal->type == EVENT_ObjectsChanged ||
+           (refusal->code == OUTCOME_STATE_FULL &&
+            (refusal->type == EVENT_NONE || event_info(refusal->type)->status == EVENT_LATER));
+}
+
+/* The refused event is not at hand: of the two limits, the one that allows fewer full events. */
+static enum limit limit_of_objects(const json_t *room)
+{
+    const unsigned long long cells_per_object =
+        EVENT_BYTES_MAX / OBJECT_CELL_BYTES / OBJECT_WRITES_MAX;
+    const unsigned long long n_free = number(room, LIMIT_objects_max, "free");
+
+    return n_free < OBJECT_WRITES_MAX &&
+                   n_free * cells_per_object <= number(room, LIMIT_object_cells_max, "free")
+               ? LIMIT_objects_max
+               : LIMIT_object_cells_max;
+}
+
 /* ---- STATE_FULL ---- */
 
 static void name_table(const json_t *room, enum limit limit, struct command_error *error)
@@ -48,7 +68,9 @@ static void name_full_table(const json_t *room, const struct room_refusal *refus
     const bool is_grant = type == EVENT_CapabilityGranted || type == EVENT_CapabilityDelegated;
     const enum limit of_grants = limit_of_grants(room);
 
-    if (is_of_leases(refusal)) {
+    if (is_of_objects(refusal)) {
+        name_table(room, limit_of_objects(room), error);
+    } else if (is_of_leases(refusal)) {
         name_table(room, LIMIT_leases_max, error);
     } else if (type == EVENT_KeyRotated) {
         name_table(room, LIMIT_actors_max, error);
@@ -93,13 +115,39 @@ static void name_quota(const json_t *share, bool is_lease, struct command_error 
                  2 * max < EVENT_ROOM_MAX ? 2 * max : EVENT_ROOM_MAX);
 }
 
+static void name_object_quota(const json_t *share, struct command_error *error)
+{
+    const unsigned long long max = json_u64(share, "quota"), leases = max / OBJECT_CELLS_PER_LEASE;
+
+    (void)command_fail(
+        error, error->err,
+        "OBJECT_SHARE_FULL: capability %s allows %llu cells of %u bytes, %u for each "
+        "of its %llu leases, and its objects take up %llu; delete some",
+        json_text(share, "id"), max, OBJECT_CELL_BYTES, OBJECT_CELLS_PER_LEASE, leases,
+        (unsigned long long)json_u64(share, "used"));
+    command_hint(error,
+                 "for more, its grantor grants a capability with a higher quota: "
+                 "apm2 capability grant ID --grantee KEY --right RIGHT --leases-max %llu",
+                 2 * leases < EVENT_ROOM_MAX ? 2 * leases : EVENT_ROOM_MAX);
+}
+
+static enum limit limit_of_share(const json_t *room, const json_t *share,
+                                 const struct room_refusal *refusal)
+{
+    if (!is_of_objects(refusal))
+        return is_of_leases(refusal) ? LIMIT_leases_max : limit_of_grants(room);
+    return strcmp(json_text(share, "limit"), limit_info(LIMIT_objects_max)->name) == 0
+               ? LIMIT_objects_max
+               : LIMIT_object_cells_max;
+}
+
 /* Without a quota, the share follows from the cluster's limit. */
 static void name_share(const json_t *room, const json_t *share, const struct room_refusal *refusal,
                        struct command_error *error)
 {
-    const bool is_lease = is_of_leases(refusal);
-    const enum limit limit = is_lease ? LIMIT_leases_max : limit_of_grants(room);
-    const char *what = is_lease ? "leases" : "capabilities";
+    const bool is_grant = !is_of_leases(refusal) && !is_of_objects(refusal);
+    const enum limit limit = limit_of_share(room, share, refusal);
+    const char *what = is_grant ? "capabilities" : limit_info(limit)->what;
 
     if (json_u64(share, "depth") == 0)
         (void)command_fail(error, error->err,
@@ -115,7 +163,7 @@ static void name_share(const json_t *room, const json_t *share, const struct roo
             "it leaves free of %s=%llu; have it granted with --%s, or raise the limit",
             outcome_name((uint8_t)refusal->code), json_text(share, "id"),
             (unsigned long long)json_u64(share, "used"), what, limit_info(limit)->name,
-            number(room, limit, "value"), is_lease ? "leases-max" : "actors-max");
+            number(room, limit, "value"), is_grant ? "actors-max" : "leases-max");
     command_hint(error, "%s", advise(room, limit).text);
 }
 
@@ -131,7 +179,8 @@ static void name_places(const json_t *room, struct command_error *error)
 bool full_room_is_cause(enum outcome code)
 {
     return code == OUTCOME_STATE_FULL || code == OUTCOME_LEASE_SHARE_FULL ||
-           code == OUTCOME_ACTOR_SHARE_FULL || code == OUTCOME_LEASE_QUEUE_FULL;
+           code == OUTCOME_ACTOR_SHARE_FULL || code == OUTCOME_LEASE_QUEUE_FULL ||
+           code == OUTCOME_OBJECT_SHARE_FULL;
 }
 
 void full_room_name(const json_t *room, const struct room_refusal *refusal,
@@ -145,6 +194,8 @@ void full_room_name(const json_t *room, const struct room_refusal *refusal,
         name_full_table(room, refusal, error);
     else if (refusal->code == OUTCOME_LEASE_QUEUE_FULL)
         name_places(room, error);
+    else if (json_u64(share, "quota") != 0 && is_of_objects(refusal))
+        name_object_quota(share, error);
     else if (json_u64(share, "quota") != 0)
         name_quota(share, is_of_leases(refusal), error);
     else if (share != NULL)
@@ -161,6 +212,12 @@ void full_room_explain(const struct invocation *invocation, const struct room_re
     hex_encode(refusal->actor, sizeof(struct key), actor);
     json_t *args = json_pack("{s:s*, s:s, s:b, s:s*}", "namespace", refusal->space, "key", actor,
                              "leases", is_of_leases(refusal), "resource", refusal->resource);
+    if (is_of_objects(refusal)) {
+        json_object_set_new(args, "objects", json_true());
+        (void)json_object_del(args, "resource"); /* a name may be longer than a resource */
+        if (refusal->resource != NULL)
+            json_object_set_new(args, "name", json_string(refusal->resource));
+    }
     if (ask(invocation, "room", args, &room, &ignored) == APM_OK)
         full_room_name(room, refusal, error);
     json_decref(args);

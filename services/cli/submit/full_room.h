@@ -16,7 +16,7 @@ struct room_refusal {
     enum event_type type;
     const uint8_t *actor; /* the signer's public key */
     const char *space;    /* NULL: kernel */
-    const char *resource; /* of a lease; NULL: unknown */
+    const char *resource; /* of a lease, or the name of an object; NULL: unknown */
 };
 
 bool full_room_is_cause(enum outcome code);

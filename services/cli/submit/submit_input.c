@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "common/platform/json/event_json.h"
 #include "common/platform/json/json_input.h"
 #include "common/platform/json/json_split.h"
 #include "common/platform/os/mem.h"
@@ -59,7 +60,8 @@ static void note_bad(struct reading *reading, const struct json_part *part, cons
         return;
     /* The library counts lines from the beginning of the event, but people from that of the file.
      */
-    if (part->text.size <= EVENT_BYTES_MAX && json_input_explain(part->text, part->line, &syntax))
+    if (part->text.size <= EVENT_JSON_BYTES_MAX &&
+        json_input_explain(part->text, part->line, &syntax))
         why = syntax.text;
     if (why == syntax.text && strstr(why, ": line ") != NULL)
         (void)snprintf(reading->bad, sizeof(reading->bad), ": %.390s", why);

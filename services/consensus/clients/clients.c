@@ -45,7 +45,7 @@ enum mempool_verdict clients_add(struct clients *clients, const struct verify_jo
         .is_from_peer = job->from == VERIFY_VALIDATOR,
         .actor = job->bundle.body.actor,
         .nonce = job->bundle.body.nonce,
-        .cost = job->bundle.cost,
+        .cost = bundle_cost(&job->bundle, clients->roster->genesis->parameters.block_cost_max),
         .is_config = job->bundle.is_config,
         .expiry_height = job->bundle.body.expiry_height,
         .received_ms = clock_mono_ms(),
@@ -337,7 +337,7 @@ void clients_expire(struct clients *clients)
         for (uint32_t i = 0; i < n; i++) {
             struct wire_outcome outcome = {.bundle = gone[i].id};
             metric_add(clients->env->metrics, METRIC_events_total, LABEL_expired, 1);
-            clients_outcome(clients, &outcome, NULL);
+            clients_outcome(clients, &outcome, NULL, NULL);
         }
     } while (n == N_ELEMENTS(gone));
 }

@@ -73,7 +73,7 @@ enum metric_label clients_refusal_label(enum outcome code);
 void clients_tell_block(struct clients *clients, const struct commit_running *block);
 /* To every client that waits for the bundle; NULL if it expired without being ordered. */
 void clients_outcome(struct clients *clients, const struct wire_outcome *outcome,
-                     const struct bundle_view *bundle);
+                     const struct bundle_view *bundle, const uint64_t *revisions);
 /* No later block may have the bundle. */
 bool clients_has_expired(const struct clients *clients, const struct bundle_view *bundle);
 /* If a bundle was sent again while this node was still catching up, it may be ordered twice. The
@@ -93,7 +93,7 @@ void clients_wait_again(struct clients *clients, struct waiter *waiter, const st
  * now. */
 void clients_send_earlier_outcome(struct clients *clients, const struct client_ref *client,
                                   const struct wire_outcome *outcome,
-                                  const struct bundle_view *bundle);
+                                  const struct bundle_view *bundle, const uint64_t *revisions);
 void clients_reply(struct clients *clients, const struct client_ref *client,
                    const struct hash *bundle, enum apm_err err, const char *detail);
 /* The answer to a question. */

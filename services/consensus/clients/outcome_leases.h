@@ -3,7 +3,7 @@
  * resource that it is about.
  *
  * The client that asked for a lease learns its grant from it, and one that was refused the holder,
- * without asking again.
+ * without asking again. The writer of an object learns its revision in the same place.
  */
 #ifndef APM2_OUTCOME_LEASES_H
 #define APM2_OUTCOME_LEASES_H
@@ -17,9 +17,18 @@ struct outcome_leases {
     uint8_t *bytes;
 };
 
+/* A bundle, and what became of each of its events. */
+struct outcome_events {
+    const struct bundle_view *bundle;
+    struct span codes;
+    const uint64_t *revisions; /* may be NULL unless outcome_needs_revisions */
+};
+
+bool outcome_needs_revisions(const struct bundle_view *bundle, struct span codes);
+
 /* Leases as they are now. */
 void outcome_leases_init(struct outcome_leases *leases, const struct authority *authority,
-                         const struct bundle_view *bundle);
+                         const struct outcome_events *events);
 void outcome_leases_release(struct outcome_leases *leases);
 
 #endif

@@ -6,11 +6,14 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "common/platform/ledger/ledger_view.h"
 #include "common/platform/os/clock.h"
 #include "common/platform/os/mem.h"
 #include "common/pure/event/outcome.h"
 #include "common/pure/event/pruned_refusal.h"
 #include "common/pure/ledger/replay.h"
+#include "services/consensus/clients/outcome_leases.h"
+#include "services/consensus/clients/past_revisions.h"
 
 /* The node's own operators count as one connection. */
 #define OPERATORS_CONNECTION UINT64_MAX
@@ -29,12 +32,18 @@ struct past_outcome {
     uint64_t height;
     uint64_t index;
     bool is_told;
+    /* Only for an outcome with revisions: its namespace, and that one's records before the block.
+     */
+    struct ledger *names;
+    bool has_first_seq;
+    uint64_t first_seq;
 };
 
 static void release(struct past_outcome *past)
 {
     past_line_remove(&past->clients->past_line, past);
     body_unref(&past->body);
+    free(past->names);
     free(past);
 }
 
@@ -177,6 +186,34 @@ static void refuse_unknown(struct past_outcome *past)
     tell(past, APM_ERR_REJECTED, detail);
 }
 
+static void note_namespace(struct past_outcome *past, struct span space)
+{
+    const struct ledger_head *head = ledger_find(replica_ledger(past->clients->replica), space);
+
+    if (head == NULL)
+        return;
+    past->names = mem_new(1, sizeof(*past->names));
+    past->names->heads[past->names->n++] = *head;
+}
+
+/* Sends nothing if the block has to be read again, once the number of its first record is known. */
+static void tell_outcome(struct past_outcome *past, const struct store_committed *row,
+                         const struct wire_outcome *outcome, const struct bundle_view *bundle)
+{
+    const struct past_bundle place = {&past->clients->roster->genesis->chain, row, past->index,
+                                      past->first_seq};
+    UNCLEARED uint64_t revisions[BUNDLE_EVENTS_MAX];
+
+    if (outcome_needs_revisions(bundle, outcome->codes)) {
+        if (past->names == NULL)
+            note_namespace(past, bundle->body.space);
+        if (!past->has_first_seq || !past_revisions_of(past->clients->replica, &place, revisions))
+            return;
+    }
+    tell(past, APM_OK, "");
+    clients_send_earlier_outcome(past->clients, &past->client, outcome, bundle, revisions);
+}
+
 /* As for a bundle that was just committed: accepted, and then its outcome. */
 static void on_row(void *context, const struct store_committed *row)
 {
@@ -208,13 +245,11 @@ static void on_row(void *context, const struct store_committed *row)
             return;
         }
     }
-    tell(past, APM_OK, "");
-    clients_send_earlier_outcome(past->clients, &past->client, &outcome, &bundle);
+    tell_outcome(past, row, &outcome, &bundle);
 }
 
-static void on_rows_done(void *context, enum apm_err err)
+static void end_reading(struct past_outcome *past, enum apm_err err)
 {
-    struct past_outcome *past = context;
     /* The first bundle's row may still be on the way to the store. */
     bool is_corrupt = err == APM_OK && !past->is_repeat;
 
@@ -225,6 +260,34 @@ static void on_rows_done(void *context, enum apm_err err)
              past->is_repeat ? "another bundle used its nonce, and cannot be read now"
                              : "committed, but its outcome cannot be read now");
     finish(past);
+}
+
+static enum apm_err read_block(struct past_outcome *past);
+
+static void on_heads(void *context, enum apm_err err, const struct ledger_view_heads *heads)
+{
+    struct past_outcome *past = context;
+
+    if (err == APM_OK) {
+        past->has_first_seq = true;
+        past->first_seq = heads->n > 0 ? heads->at[0].n_records : 0;
+        err = read_block(past);
+    }
+    if (err != APM_OK)
+        end_reading(past, err);
+}
+
+static void on_rows_done(void *context, enum apm_err err)
+{
+    struct past_outcome *past = context;
+    const struct store_heads_reader reader = {past, past->names, on_heads};
+
+    if (err == APM_OK && past->names != NULL && !past->has_first_seq) {
+        err = store_read_heads(past->clients->store, past->height - 1, &reader);
+        if (err == APM_OK)
+            return;
+    }
+    end_reading(past, err);
 }
 
 static enum apm_err read_block(struct past_outcome *past)

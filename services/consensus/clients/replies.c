@@ -96,12 +96,13 @@ static void send_outcome(struct clients *clients, const struct client_ref *clien
 
 void clients_send_earlier_outcome(struct clients *clients, const struct client_ref *client,
                                   const struct wire_outcome *outcome,
-                                  const struct bundle_view *bundle)
+                                  const struct bundle_view *bundle, const uint64_t *revisions)
 {
+    const struct outcome_events events = {bundle, outcome->codes, revisions};
     struct wire_outcome message = *outcome;
     struct outcome_leases leases;
 
-    outcome_leases_init(&leases, replica_authority(clients->replica), bundle);
+    outcome_leases_init(&leases, replica_authority(clients->replica), &events);
     message.leases = leases.blobs;
     send_outcome(clients, client, &message);
     outcome_leases_release(&leases);
@@ -189,15 +190,16 @@ static void tell(struct clients *clients, const struct client_ref *client,
 }
 
 void clients_outcome(struct clients *clients, const struct wire_outcome *outcome,
-                     const struct bundle_view *bundle)
+                     const struct bundle_view *bundle, const uint64_t *revisions)
 {
+    const struct outcome_events events = {bundle, outcome->codes, revisions};
     struct wire_outcome message = *outcome;
     struct outcome_leases leases = {0};
     struct waiter waiter;
 
     while (waiters_claim(clients->waiters, &outcome->bundle, &waiter)) {
         if (bundle != NULL && leases.items == NULL) {
-            outcome_leases_init(&leases, replica_authority(clients->replica), bundle);
+            outcome_leases_init(&leases, replica_authority(clients->replica), &events);
             message.leases = leases.blobs;
         }
         tell(clients, &waiter.client, &message);
@@ -222,7 +224,7 @@ void clients_tell_block(struct clients *clients, const struct commit_running *bl
             .block = entry->id,
             .codes = span_of(executed->codes.data + code, bundles[i].events.n),
         };
-        clients_outcome(clients, &outcome, &bundles[i]);
+        clients_outcome(clients, &outcome, &bundles[i], executed->revisions + code);
         code += bundles[i].events.n;
     }
 }

@@ -62,6 +62,7 @@ static inline bool block_ids_find(struct span ids, const struct hash *bundle, si
 struct executed_row {
     struct store_commit_row row;
     struct span codes;     /* one for each event */
+    uint64_t *revisions;   /* likewise; owned */
     uint32_t *first_codes; /* where each bundle's codes begin, and the last ones end; owned */
     uint8_t *bytes;        /* what the spans point into, owned */
     uint8_t *anchor;       /* likewise; mostly NULL */

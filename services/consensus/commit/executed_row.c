@@ -66,6 +66,9 @@ void executed_row_init(struct executed_row *row, const struct commit_entry *entr
     row->row.proof = copy(&at, proof);
     row->row.outcomes = copy(&at, executed->outcomes);
     row->codes = copy(&at, executed->codes);
+    row->revisions = mem_new(executed->codes.size + 1, sizeof(*row->revisions));
+    if (executed->n_applied > 0)
+        memcpy(row->revisions, executed->revisions, executed->codes.size * sizeof(*row->revisions));
     row->first_codes = list_first_codes(bundles, entry->n_bundles);
 }
 
@@ -107,6 +110,7 @@ bool executed_row_outcome(const struct executed_row *row, const struct hash *bun
 void executed_row_release(struct executed_row *row)
 {
     free(row->bytes);
+    free(row->revisions);
     free(row->first_codes);
     free(row->anchor);
     *row = (struct executed_row){0};

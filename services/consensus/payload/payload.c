@@ -3,6 +3,7 @@
 
 #include "common/platform/os/clock.h"
 #include "common/pure/base/must.h"
+#include "common/pure/governance/rules.h"
 
 /* Bodies usually overtake the proposal or follow at once: ask only for what stays away. While
  * bodies keep coming, those of the block may be among the next, but not for ever. */
@@ -28,6 +29,26 @@ static struct hash id_at(struct span ids, uint32_t i)
 
 /* ---- what may stand in a block (VOTE 4) ---- */
 
+/* The mempool has the costs of the newest rules. Those of older rules are never higher, so they are
+ * needed only for a block that seems too costly. */
+static bool fits_older_costs(const struct payloads *payloads, const struct pooled_block *block)
+{
+    const struct genesis *genesis = payloads->roster->genesis;
+    uint64_t cost = 0;
+
+    if (block->header.rules_version >= RULES_OBJECTS)
+        return false;
+    for (uint32_t i = 0; i < block->n_bundles; i++) {
+        struct hash id = id_at(block->ids, i);
+        struct mempool_item item;
+        struct bundle_view bundle;
+        MUST(mempool_look(payloads->mempool, &id, &item));
+        MUST(bundle_parse(body_span(item.body), &genesis->chain, &bundle) == BUNDLE_OK);
+        cost += bundle.cost;
+    }
+    return cost <= genesis->parameters.block_cost_max;
+}
+
 /* A function of the block and genesis alone, so that all honest voters agree whatever each
  * remembers. A bundle that an earlier block holds is legal: execution makes it a repeat.
  * Bodies were checked when they came in (form, chain, signature); what is left depends on
@@ -52,7 +73,8 @@ static bool is_legal(const struct payloads *payloads, const struct pooled_block 
     }
     if (n_config != is_config || (is_config && block->n_bundles != 1))
         return false; /* PROPOSE 5 */
-    return bytes <= parameters->block_bytes_max && cost <= parameters->block_cost_max &&
+    return bytes <= parameters->block_bytes_max &&
+           (cost <= parameters->block_cost_max || fits_older_costs(payloads, block)) &&
            block->n_bundles <= parameters->block_bundles_max &&
            block->n_bundles == mempool_n_listed(payloads->mempool, &block->id);
 }

@@ -18,6 +18,7 @@ static const struct readable {
     {"namespaces", READ_NAMESPACES, false},
     {"room", READ_ROOM, true},
     {"lease_proof", READ_LEASE_PROOF, true},
+    {"object_proof", READ_OBJECT_PROOF, true},
     {"record_proof", READ_RECORD_PROOF, false},
 };
 

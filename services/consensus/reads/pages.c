@@ -1,5 +1,6 @@
 /* The question `page`: a part of a list as it was at one height, which several validators can
- * therefore confirm. Without a height it tells the present one. */
+ * therefore confirm. Without a height it tells the present one. With "now" it answers for the
+ * present height, which saves a round trip for a short list of objects. */
 #include "services/consensus/reads/reads.h"
 
 #include <stdlib.h>
@@ -9,6 +10,7 @@
 #include "common/pure/base/must.h"
 #include "services/consensus/authority/row_walk.h"
 #include "services/consensus/query/query.h"
+#include "services/consensus/reads/object_page.h"
 
 /* About a millisecond of work. All versions have to end a page at the same row. */
 #define PAGE_ROWS 1024u
@@ -21,6 +23,8 @@ struct page_question {
     bool is_for_one;
     uint64_t height, time_ms;
     uint32_t cursor;
+    bool is_of_objects; /* then `table`, `name` and `cursor` mean nothing */
+    struct object_question objects;
 };
 
 struct page_room {
@@ -29,22 +33,38 @@ struct page_room {
     uint8_t details[PAGE_ROWS * ROW_DETAILS_BYTES_MAX];
 };
 
-static bool read_question(struct span args, struct page_question *ret_question)
+/* Returns what is wrong with the arguments. NULL: nothing. */
+static const char *read_question(struct span args, struct page_question *question)
 {
-    struct page_question question = {.space = NAMESPACE_KERNEL,
-                                     .height = query_u64(args, "at_height", 0),
-                                     .time_ms = query_u64(args, "time_ms", 0),
-                                     .cursor = (uint32_t)query_u64(args, "cursor", 0)};
-    char table[ID_BYTES_MAX + 1];
+    char table[ID_BYTES_MAX + 1] = "";
 
-    (void)query_text(args, "namespace", question.space);
-    question.is_for_one = query_resource(args, question.name);
-    if (!query_text(args, "table", table) || !row_table_named(table, &question.table) ||
-        (question.is_for_one && question.table != ROWS_LEASES) ||
-        (!question.is_for_one && query_has(args, "prefix") && !query_prefix(args, question.name)))
-        return false;
-    *ret_question = question;
-    return true;
+    *question = (struct page_question){.space = NAMESPACE_KERNEL,
+                                       .height = query_u64(args, "at_height", 0)};
+    (void)query_text(args, "namespace", question->space);
+    (void)query_text(args, "table", table);
+    question->is_of_objects = strcmp(table, "objects") == 0;
+    if (question->is_of_objects)
+        return object_question_read(args, &question->objects);
+
+    question->time_ms = query_u64(args, "time_ms", 0);
+    question->cursor = (uint32_t)query_u64(args, "cursor", 0);
+    question->is_for_one = query_resource(args, question->name);
+    if (!row_table_named(table, &question->table) ||
+        (question->is_for_one && question->table != ROWS_LEASES) ||
+        (!question->is_for_one && query_has(args, "prefix") && !query_prefix(args, question->name)))
+        return "table: must be leases, capabilities, actors or objects; prefix: must be a text of "
+               "at most 256 bytes; resource: only for leases";
+    return NULL;
+}
+
+static uint64_t records_at(const struct replica *replica, const struct page_question *question)
+{
+    const struct span space = log_text(question->space);
+    uint64_t n;
+
+    return authority_past_records(replica_authority(replica), space, question->height, &n)
+               ? n
+               : ledger_find(replica_ledger(replica), space)->n_records;
 }
 
 static void begin_walk(const struct authority *authority, const struct page_question *question,
@@ -64,7 +84,6 @@ static struct wire_page fill(const struct replica *replica, const struct page_qu
                              struct page_room *room)
 {
     const struct authority *authority = replica_authority(replica);
-    const struct span space = log_text(question->space);
     struct writer facts = writer_of(room->facts, sizeof(room->facts));
     struct writer details = writer_of(room->details, sizeof(room->details));
     struct wire_page page = {.n_rows = 0};
@@ -78,20 +97,35 @@ static struct wire_page fill(const struct replica *replica, const struct page_qu
         is_full = ++page.n_rows == PAGE_ROWS || facts.size >= PAGE_FACTS_BYTES;
     }
     MUST(!facts.overflow && !details.overflow);
-    if (row_layout(question->table)->is_in_namespace &&
-        !authority_past_records(authority, space, question->height, &page.n_records))
-        page.n_records = ledger_find(replica_ledger(replica), space)->n_records;
+    if (row_layout(question->table)->is_in_namespace)
+        page.n_records = records_at(replica, question);
     page.next = is_full ? room->walk.slot : question->is_for_one ? 0 : row_walk_cursor(&room->walk);
     page.facts = span_of(facts.out, facts.size);
     page.details = span_of(details.out, details.size);
     return page;
 }
 
+static struct wire_page fill_objects(const struct replica *replica,
+                                     const struct page_question *question,
+                                     struct object_page_room *room)
+{
+    const struct object_search place = {.space = log_text(question->space),
+                                        .height = question->height,
+                                        .n_records = records_at(replica, question)};
+
+    return object_page_fill(replica_authority(replica), &question->objects, &place, room);
+}
+
 static void send_page(struct reads *reads, const struct asker *asker,
                       const struct page_question *question, bool is_witness)
 {
-    struct page_room *room = mem_resize(NULL, sizeof(*room));
-    struct wire_page page = fill(reads->replica, question, room);
+    union {
+        struct page_room rows;
+        struct object_page_room objects;
+    } *room = mem_resize(NULL, sizeof(*room));
+    struct wire_page page = question->is_of_objects
+                                ? fill_objects(reads->replica, question, &room->objects)
+                                : fill(reads->replica, question, &room->rows);
 
     if (is_witness) {
         page.digest = row_facts_digest(page.facts);
@@ -128,24 +162,33 @@ static bool refuse_namespace(struct reads *reads, const struct asker *asker, con
     return err != APM_OK;
 }
 
+static bool is_remembered(const struct replica *replica, const struct page_question *question)
+{
+    const struct authority *authority = replica_authority(replica);
+
+    return question->is_of_objects
+               ? authority_remembers_objects(authority, question->height, replica_height(replica))
+               : authority_remembers(authority, question->height, replica_height(replica));
+}
+
 void pages_answer(struct reads *reads, const struct asker *asker, struct span args)
 {
     struct page_question question;
+    const char *flaw = read_question(args, &question);
 
-    if (!read_question(args, &question)) {
-        reads_refuse(reads, asker, APM_ERR_BAD_INPUT,
-                     "table: must be leases, capabilities or actors; prefix: must be a text of at "
-                     "most 256 bytes; resource: only for leases",
-                     NULL);
+    if (flaw != NULL) {
+        reads_refuse(reads, asker, APM_ERR_BAD_INPUT, flaw, NULL);
         return;
     }
-    if (row_layout(question.table)->is_in_namespace &&
+    if ((question.is_of_objects || row_layout(question.table)->is_in_namespace) &&
         refuse_namespace(reads, asker, question.space))
         return;
-    if (!query_has(args, "at_height"))
+    bool is_now = question.is_of_objects && query_flag(args, "now");
+    if (is_now)
+        question.height = replica_height(reads->replica);
+    if (!is_now && !query_has(args, "at_height"))
         tell_position(reads, asker);
-    else if (authority_remembers(replica_authority(reads->replica), question.height,
-                                 replica_height(reads->replica)))
+    else if (is_remembered(reads->replica, &question))
         send_page(reads, asker, &question, query_flag(args, "witness"));
     else
         reads_refuse(reads, asker, APM_ERR_TIMED_OUT,

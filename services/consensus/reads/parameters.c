@@ -17,15 +17,25 @@ static json_t *used_json(const struct authority *authority)
 {
     struct authority_counts counts = authority_count(authority);
 
-    return json_pack("{s:I, s:I, s:I}", "leases_max", (json_int_t)counts.leases, "capabilities_max",
-                     (json_int_t)counts.capabilities, "actors_max",
-                     (json_int_t)counts.actor_places);
+    return json_pack("{s:I, s:I, s:I, s:I, s:I}", "leases_max", (json_int_t)counts.leases,
+                     "capabilities_max", (json_int_t)counts.capabilities, "actors_max",
+                     (json_int_t)counts.actor_places, "objects_max", (json_int_t)counts.objects,
+                     "object_cells_max", (json_int_t)counts.object_cells);
+}
+
+/* Clients compare the parameters of several nodes, and those of older rules may have no objects. */
+static bool is_unknown_yet(const struct authority *authority, enum limit limit)
+{
+    return (limit == LIMIT_objects_max || limit == LIMIT_object_cells_max) &&
+           authority_parameters(authority)->rules_version < RULES_OBJECTS;
 }
 
 static void add_limits(const struct authority *authority, json_t *values, json_t *changeable)
 {
     for (enum limit limit = 0; limit < LIMITS; limit++) {
         const char *name = limit_info(limit)->name;
+        if (is_unknown_yet(authority, limit))
+            continue;
         json_object_set_new(values, name, json_integer(authority_limit(authority, limit)));
         if (authority_parameters(authority)->rules_version >= RULES_LIMITS)
             json_array_append_new(changeable, json_string(name));

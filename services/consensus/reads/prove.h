@@ -2,10 +2,12 @@
  * prove - this validator's part in a proof (docs/proofs.md): it signs a claim, and for a record it
  * may add a quorum's certificate.
  *
- * `lease_proof` takes "namespace", "resource" and "nonce". `record_proof` takes the arguments of
- * `event_get`, and "certificate": "small" or "any". Both answer {"signed": a proof with one
- * signature, "certified": a proof with a certificate}, without epochs. With "content_from": OFFSET,
- * `record_proof` answers {"size", "piece"} of the bundle or derived event instead.
+ * `lease_proof` takes "namespace", "resource" and "nonce", and `object_proof` has "name" instead of
+ * "resource". `record_proof` takes the arguments of `event_get`, and "certificate": "small" or
+ * "any". All answer {"signed": a proof with one signature}, without epochs. For a record there may
+ * be "certified", a proof with a certificate, and for an object its "value" in hex. With
+ * "content_from": OFFSET, `record_proof` answers {"size", "piece"} of the bundle or derived event
+ * instead.
  */
 #ifndef APM2_PROVE_H
 #define APM2_PROVE_H
@@ -15,19 +17,22 @@
 #include "common/pure/ledger/records.h"
 #include "services/consensus/reads/reads.h"
 
-/* Lease proofs wait while the signer has this many claims, because votes queue behind them. */
+/* Proofs of the state wait while the signer has this many claims, because votes queue behind them.
+ */
 #define PROVE_SIGNING_MAX 4u
 
 /* ---- prove_sign.c ---- */
 
-/* Signs and answers. `own` has the numbers of a lease. Consumes `certified`, which may be NULL. */
+/* Signs and answers. `own` has the numbers of a lease. Consumes `more`, the further members of the
+ * answer, which may be NULL. */
 void prove_sign(struct reads *reads, const struct asker *asker, const struct claim *claim,
-                const struct claim_signature *own, json_t *certified);
+                const struct claim_signature *own, json_t *more);
 
-/* ---- prove_lease.c ---- */
+/* ---- prove_state.c ---- */
 
-/* The read is current. */
-void prove_lease(struct reads *reads, const struct asker *asker, struct span args);
+/* Of a lease or an object. The read is current. */
+void prove_state(struct reads *reads, const struct asker *asker, enum claim_kind kind,
+                 struct span args);
 
 /* ---- prove_record.c ---- */
 

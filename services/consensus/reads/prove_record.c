@@ -42,7 +42,8 @@ void proving_end(struct proving *job, bool has_certificate)
 {
     job->proof.has_certificate = true;
     prove_sign(job->reads, &job->asker, &job->proof.claim, &(struct claim_signature){.height = 0},
-               has_certificate ? proof_to_json(&job->proof) : NULL);
+               has_certificate ? json_pack("{s:o}", "certified", proof_to_json(&job->proof))
+                               : NULL);
     release(job);
 }
 

@@ -10,7 +10,7 @@ struct signing {
     struct reads *reads;
     struct asker asker;
     struct proof proof;
-    json_t *certified;
+    json_t *more;
 };
 
 static void on_signed(void *context, uint64_t ticket, const struct sig *signature)
@@ -22,16 +22,17 @@ static void on_signed(void *context, uint64_t ticket, const struct sig *signatur
     signing->reads->n_signing--;
     signing->proof.signatures[0].sig = *signature;
     buf_init(&body, JSON_BYTES_MAX);
-    enum apm_err err = admin_body(json_pack("{s:o, s:o*}", "signed", proof_to_json(&signing->proof),
-                                            "certified", signing->certified),
-                                  &body);
+    json_t *json = json_pack("{s:o}", "signed", proof_to_json(&signing->proof));
+    if (signing->more != NULL)
+        (void)json_object_update_new(json, signing->more);
+    enum apm_err err = admin_body(json, &body);
     reads_answer(signing->reads, &signing->asker, err, buf_span(&body));
     buf_release(&body);
     free(signing);
 }
 
 void prove_sign(struct reads *reads, const struct asker *asker, const struct claim *claim,
-                const struct claim_signature *own, json_t *certified)
+                const struct claim_signature *own, json_t *more)
 {
     const struct validator_set *set = core_set(reads->driver->core);
     struct signing *signing = mem_new(1, sizeof(*signing));
@@ -41,7 +42,7 @@ void prove_sign(struct reads *reads, const struct asker *asker, const struct cla
 
     signing->reads = reads;
     signing->asker = *asker;
-    signing->certified = certified;
+    signing->more = more;
     proof->chain = set->chain;
     proof->epoch = set->epoch;
     proof->claim = *claim;
@@ -57,6 +58,6 @@ void prove_sign(struct reads *reads, const struct asker *asker, const struct cla
         reads->n_signing++;
         return;
     }
-    json_decref(certified);
+    json_decref(more);
     free(signing);
 }

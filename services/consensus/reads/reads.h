@@ -54,6 +54,7 @@ enum read_subject {
     READ_ROOM,
     READ_EVENT,
     READ_LEASE_PROOF,
+    READ_OBJECT_PROOF,
     READ_RECORD_PROOF,
     READ_AWAIT
 };

@@ -1,7 +1,8 @@
-/* Why an actor gets no further lease or grant: the limits, and the share that is full. */
+/* Why an actor gets no further lease, grant or object: the limits, and the share that is full. */
 #include "services/consensus/reads/reads.h"
 
 #include "common/platform/os/log.h"
+#include "services/consensus/authority/object_query.h"
 #include "services/consensus/query/query.h"
 
 static json_t *limits_json(const struct authority *authority)
@@ -24,7 +25,27 @@ static json_t *share_json(const struct capability_view *share, bool is_lease)
                      (json_int_t)(is_lease ? share->leases_max : share->actors_max));
 }
 
-/* With `leases` the question is about a lease, on `resource` or any; else about a grant. */
+static void add_object_share(const struct authority *authority, struct authority_question question,
+                             struct span args, json_t *body)
+{
+    json_t *json = admin_args(args);
+    const json_t *name = json_object_get(json, "name");
+    struct object_share_view share;
+
+    question.type = EVENT_ObjectsChanged;
+    question.resource = span_of(json_string_value(name), json_string_length(name));
+    if (authority_find_full_object_share(authority, &question, &share))
+        json_object_set_new(body, "full_share",
+                            json_pack("{s:s%, s:I, s:I, s:I, s:s}", "id",
+                                      (const char *)share.id.data, share.id.size, "depth",
+                                      (json_int_t)share.depth, "used", (json_int_t)share.used,
+                                      "quota", (json_int_t)share.quota, "limit",
+                                      limit_info(share.limit)->name));
+    json_decref(json);
+}
+
+/* With `leases` the question is about a lease, on `resource` or any. With `objects` it is about an
+ * object, of `name` or any. Otherwise it is about a grant. */
 enum apm_err query_room(const struct reads *reads, struct span args, struct buf *ret_body)
 {
     const struct authority *authority = replica_authority(reads->replica);
@@ -43,7 +64,9 @@ enum apm_err query_room(const struct reads *reads, struct span args, struct buf 
     }
     json_t *body = json_pack("{s:o, s:I}", "limits", limits_json(authority), "rules_version",
                              (json_int_t)authority_parameters(authority)->rules_version);
-    if (authority_find_full_share(authority, &question, &share))
+    if (query_flag(args, "objects"))
+        add_object_share(authority, question, args, body);
+    else if (authority_find_full_share(authority, &question, &share))
         json_object_set_new(body, "full_share", share_json(&share, is_lease));
     return admin_body(body, ret_body);
 }

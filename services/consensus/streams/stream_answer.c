@@ -4,6 +4,7 @@
 
 #include "common/platform/os/mem.h"
 #include "common/pure/base/must.h"
+#include "common/pure/stream/stream_objects.h"
 
 #define BLOB_HEAD_BYTES 5u
 #define ITEMS_BYTES_MAX (STREAM_PAGE_BYTES + BLOB_HEAD_BYTES + STREAM_ITEM_BYTES_MAX)
@@ -46,9 +47,13 @@ void stream_answer_add(struct stream_answer *answer, const struct stream_questio
 
     for (; *end < segment->first_seq + segment->n && !stream_answer_is_full(answer); ++*end) {
         const struct stream_entry *entry = stream_entry_at(segment, question->kind, *end);
-        if (entry != NULL && stream_filter_selects(&question->filter, &entry->topic))
-            add_item(answer,
-                     span_of(item, stream_item_encode(segment, question->kind, *end, item)));
+        if (entry == NULL || !stream_filter_selects(&question->filter, &entry->topic))
+            continue;
+        size_t size = question->kind == STREAM_OBJECTS
+                          ? stream_objects_encode(segment, answer->eras, *end, item)
+                          : stream_item_encode(segment, question->kind, *end, item);
+        if (size > 0)
+            add_item(answer, span_of(item, size));
     }
 }
 

@@ -5,6 +5,7 @@
 #define APM2_STREAM_ANSWER_H
 
 #include "common/platform/os/buf.h"
+#include "common/pure/stream/eras.h"
 #include "services/consensus/streams/stream_question.h"
 
 /* A page is full with this many bytes of items. With one more, and in hex, it still fits JSON. */
@@ -14,6 +15,7 @@ struct stream_answer {
     struct wire_stream_page page; /* stream_answer_print fills in its items */
     struct buf items;             /* encoded as blobs */
     uint32_t n_items;
+    const struct eras *eras; /* of the namespace; borrowed, and needed for objects */
 };
 
 /* An empty page that begins, and so far ends, at this position. */

@@ -153,13 +153,13 @@ static void send_page(struct streams *streams, const struct follower *follower,
     buf_release(&body);
 }
 
-/* Below it the records are pruned, or the tokens of their grants forgotten. */
+/* Below it the records are pruned, or their tokens and revisions forgotten. */
 static uint64_t first_served(const struct streams *streams, const struct stream_question *question,
                              const struct eras *eras)
 {
     const struct anchor *floor = store_floor(streams->reads->store);
     uint64_t stored = anchor_first_seq(floor, log_text(question->space));
-    uint64_t known = question->kind == STREAM_CHANGES ? eras->list[0].first_seq : 0;
+    uint64_t known = question->kind != STREAM_RECORDS ? eras->list[0].first_seq : 0;
 
     return stored > known ? stored : known;
 }
@@ -197,6 +197,7 @@ static bool tell_news(struct streams *streams, struct follower *follower, uint64
                         &eras);
     uint64_t first_seq = first_served(streams, question, &eras);
     stream_answer_init(&answer, follower->next);
+    answer.eras = &eras;
     answer.page.n_records = n_records;
     answer.page.first_seq = follower->next < first_seq ? first_seq : 0;
     bool is_missing = answer.page.first_seq == 0 && !fill(streams, question, &answer, until_ms);

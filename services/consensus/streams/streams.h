@@ -1,5 +1,5 @@
 /*
- * streams - answers clients that follow a namespace's records or changes of holder.
+ * streams - answers clients that follow a namespace's records, holders or objects.
  *
  * common/pure/stream/README.md describes the exchange. A question waits here until it has an item
  * or its time is over. The node keeps nothing else about a reader, so one that falls behind costs

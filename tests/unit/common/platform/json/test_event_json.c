@@ -164,7 +164,7 @@ END_TEST
 
 START_TEST(a_huge_line_is_too_large)
 {
-    static char line[EVENT_BYTES_MAX + 2];
+    static char line[EVENT_JSON_BYTES_MAX + 2];
     struct event_draft draft;
     struct error_detail detail;
 

@@ -1,0 +1,40 @@
+/*
+ * object_page - the question `page` about the table "objects".
+ *
+ *   name                  one object; or
+ *   prefix                all whose names begin with it; or
+ *   from, to              all from `from` to below `to`; either may be left out
+ *   after                 only names behind this one: the last of the page before
+ *   lease                 only objects on a lease of this resource
+ *   limit                 at most so many rows
+ *   keys_only             without their values
+ */
+#ifndef APM2_OBJECT_PAGE_H
+#define APM2_OBJECT_PAGE_H
+
+#include "services/consensus/authority/object_query.h"
+
+/* With one more row, a page still fits its message. All versions end a page at the same row. */
+#define OBJECT_PAGE_BYTES (256u * KIB)
+
+struct object_question {
+    char from[OBJECT_BOUND_MAX + 1], to[OBJECT_BOUND_MAX + 1];
+    char lease[EVENT_RESOURCE_MAX + 1];
+    uint64_t limit;
+    bool omits_values;
+};
+
+/* Returns what is wrong with the arguments. NULL: nothing, and `ret_question` is set. */
+const char *object_question_read(struct span args, struct object_question *ret_question);
+
+struct object_page_room {
+    struct object_walk walk;
+    uint8_t facts[OBJECT_PAGE_BYTES + OBJECT_FACT_BYTES_MAX];
+};
+
+/* `place` gives the namespace, the height and its records. The page borrows from the room. */
+struct wire_page object_page_fill(const struct authority *authority,
+                                  const struct object_question *question,
+                                  const struct object_search *place, struct object_page_room *room);
+
+#endif

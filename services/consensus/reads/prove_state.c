@@ -1,0 +1,101 @@
+/* lease_proof and object_proof: the holder of a resource or an object as it is now, signed
+ * for the asker's nonce. */
+#include "services/consensus/reads/prove.h"
+
+#include <stdlib.h>
+
+#include "common/platform/json/json_field.h"
+#include "common/platform/os/log.h"
+#include "common/platform/os/mem.h"
+#include "common/pure/base/must.h"
+#include "services/consensus/authority/object_query.h"
+#include "services/consensus/query/query.h"
+
+static bool read_word(const json_t *args, const char *name, char *ret_text, size_t capacity)
+{
+    return json_field_text(args, name, ret_text, capacity) &&
+           claim_is_word(log_text(ret_text), capacity - 1);
+}
+
+static bool read_question(struct span args, struct claim *claim)
+{
+    json_t *json = admin_args(args);
+    /* A signature on an old state would make the proof false. */
+    bool is_good =
+        json_object_get(json, "stale") == NULL &&
+        read_word(json, "namespace", claim->space, sizeof(claim->space)) &&
+        (claim->kind == CLAIM_LEASE
+             ? read_word(json, "resource", claim->resource, sizeof(claim->resource))
+             : read_word(json, "name", claim->object.name, sizeof(claim->object.name))) &&
+        read_word(json, "nonce", claim->nonce, sizeof(claim->nonce));
+
+    json_decref(json);
+    return is_good;
+}
+
+static void take_lease(const struct lease_view *lease, struct claim *claim,
+                       struct claim_signature *own)
+{
+    claim->state = lease->expires_at_ms > own->time_ms ? CLAIM_HELD : CLAIM_ENDING;
+    MUST(span_to_text(lease->holder, claim->holder, sizeof(claim->holder)));
+    claim->lease_id = lease->id;
+    claim->token = lease->token;
+    claim->issued_ms = lease->issued_at_ms;
+    own->expires_ms = lease->expires_at_ms;
+}
+
+/* Returns the member that carries the value. NULL: there is no such object. */
+static json_t *take_object(const struct authority *authority, struct claim *claim)
+{
+    struct claim_object *object = &claim->object;
+    UNCLEARED uint8_t value[OBJECT_VALUE_MAX];
+    struct object_fact fact;
+
+    if (!authority_find_object(authority, log_text(claim->space), log_text(object->name), value,
+                               &fact))
+        return NULL;
+    object->revision = fact.revision;
+    object->created = fact.created;
+    object->n_changes = fact.n_changes;
+    object->value = hash_bytes(fact.value);
+    claim->lease_id = fact.lease_id;
+    (void)span_to_text(fact.lease, object->lease, sizeof(object->lease));
+    (void)span_to_text(fact.typed.type, object->type, sizeof(object->type));
+    (void)span_to_text(fact.typed.state, object->state, sizeof(object->state));
+
+    char *hex = mem_new(2 * fact.value.size + 1, 1);
+    hex_encode(fact.value.data, fact.value.size, hex);
+    json_t *more = json_pack("{s:s}", "value", hex);
+    free(hex);
+    return more;
+}
+
+void prove_state(struct reads *reads, const struct asker *asker, enum claim_kind kind,
+                 struct span args)
+{
+    const struct authority *authority = replica_authority(reads->replica);
+    struct claim claim = {.kind = kind};
+    struct claim_signature own = {.height = replica_height(reads->replica),
+                                  .time_ms = reads_now_ms(reads)};
+    struct lease_view lease;
+    char message[ID_BYTES_MAX + 32];
+
+    if (!read_question(args, &claim)) {
+        reads_refuse(reads, asker, APM_ERR_BAD_INPUT,
+                     "this proof needs a namespace, a resource or an object's name, and a nonce "
+                     "in printable ASCII without spaces, and is never stale",
+                     NULL);
+        return;
+    }
+    if (!authority_has_space(authority, log_text(claim.space))) {
+        (void)snprintf(message, sizeof(message), "no namespace \"%s\"", claim.space);
+        reads_refuse(reads, asker, APM_ERR_NOT_FOUND, message, "apm2 namespace list");
+        return;
+    }
+    if (kind == CLAIM_LEASE &&
+        authority_find_lease(authority, log_text(claim.space), log_text(claim.resource), &lease) &&
+        lease.free_at_ms > own.time_ms) /* READ 6 */
+        take_lease(&lease, &claim, &own);
+    prove_sign(reads, asker, &claim, &own,
+               kind == CLAIM_OBJECT ? take_object(authority, &claim) : NULL);
+}
