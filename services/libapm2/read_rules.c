@@ -27,6 +27,10 @@ static const struct read_rule rules[] = {
      true},
     {"namespaces", no_names, "namespaces", NAMES("name", "made_at", "clock", "root_changes"),
      false},
+    {"definitions", no_names, "definitions",
+     NAMES("prefix", "name", "version", "digest", "registered_by", "registered_ms", "height", "seq",
+           "size", "newest", "definition"),
+     false},
     {"parameters", NAMES("parameters", "changeable", "changes"), NULL, NULL, false},
 };
 

@@ -27,6 +27,9 @@
  * that a stream of expiring leases cannot keep them alive. */
 #define BLOCK_OBJECT_ENDS_MAX 1000u
 
+/* So many typed objects lapse by time at the start of one block, at most. */
+#define BLOCK_LAPSES_MAX 500u
+
 /* What an event costs besides from RULES_OBJECTS on. Older rules do not know its type, and voters
  * of those rules have to accept every block that a released program may propose. */
 uint32_t cost_surcharge(enum event_type type, struct span payload);

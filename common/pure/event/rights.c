@@ -34,14 +34,14 @@ static bool split(struct span name, struct right *ret_right)
 }
 
 /* The name that begins at *cursor, which moves behind it. False after the last. */
-static bool next_name(const struct rights *rights, size_t *cursor, struct span *ret_name)
+static bool next_name(struct span text, size_t *cursor, struct span *ret_name)
 {
-    if (*cursor >= rights->size)
+    if (*cursor >= text.size)
         return false;
 
-    const char *at = rights->text + *cursor;
-    const char *blank = memchr(at, ' ', rights->size - *cursor);
-    size_t size = blank != NULL ? (size_t)(blank - at) : rights->size - *cursor;
+    const uint8_t *at = text.data + *cursor;
+    const uint8_t *blank = memchr(at, ' ', text.size - *cursor);
+    size_t size = blank != NULL ? (size_t)(blank - at) : text.size - *cursor;
     *ret_name = span_of(at, size);
     *cursor += size + 1;
     return true;
@@ -52,7 +52,7 @@ static bool half_covers(struct span whole, struct span part)
     return is_star(whole) || span_eq(whole, part);
 }
 
-static bool covers(const struct rights *whole, struct span name)
+bool rights_text_covers(struct span whole, struct span name)
 {
     struct right part, right;
     struct span at;
@@ -73,8 +73,8 @@ bool rights_cover(const struct rights *whole, const struct rights *part)
     struct span name;
     size_t cursor = 0;
 
-    while (next_name(part, &cursor, &name)) {
-        if (!covers(whole, name))
+    while (next_name(rights_text(part), &cursor, &name)) {
+        if (!rights_text_covers(rights_text(whole), name))
             return false;
     }
     return true;
@@ -109,7 +109,7 @@ static bool insert(struct rights *rights, struct span name)
     struct span other;
     size_t cursor = 0, at = 0;
 
-    while (next_name(rights, &cursor, &other)) {
+    while (next_name(rights_text(rights), &cursor, &other)) {
         int order = compare(name, other);
         if (order == 0)
             return true;
@@ -163,15 +163,13 @@ bool rights_parse(const struct event_list *texts, struct rights *ret_rights)
 
 bool rights_from_text(struct span text, struct rights *ret_rights)
 {
-    struct rights given = {.size = (uint32_t)text.size}, rights = {0};
+    struct rights rights = {0};
     struct span name;
     struct right right;
 
-    if (text.size > sizeof(given.text))
+    if (text.size > sizeof(rights.text))
         return false;
-    if (text.size > 0)
-        memcpy(given.text, text.data, text.size);
-    for (size_t cursor = 0; next_name(&given, &cursor, &name);)
+    for (size_t cursor = 0; next_name(text, &cursor, &name);)
         if (!split(name, &right) || !rights_add(&rights, right.family, right.verb))
             return false;
     if (!span_eq(rights_text(&rights), text))

@@ -22,6 +22,9 @@ struct rights {
 /* Does `whole` have every right of `part`, or a star in its place? */
 bool rights_cover(const struct rights *whole, const struct rights *part);
 
+/* The same for one right, and the text of `whole`. The rights of registered types have no bit. */
+bool rights_text_covers(struct span whole, struct span name);
+
 static inline bool rights_allow(const struct rights *rights, enum event_type type)
 {
     return (rights->types >> type & 1) != 0;

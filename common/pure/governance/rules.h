@@ -31,6 +31,9 @@
 /* From these rules on the state holds objects, and their events have a surcharge (cost.h). */
 #define RULES_OBJECTS 3u
 
+/* From these rules on, types can be registered, and their steps are executed (authority/type.h). */
+#define RULES_TYPES 3u
+
 extern const uint64_t rules_known;
 
 #endif

@@ -36,6 +36,7 @@ void object_fact_write(const struct object_fact *fact, struct writer *writer)
     writer_u64(writer, typed->request_revision);
     writer_u64(writer, typed->yes);
     writer_u64(writer, typed->no);
+    writer_u64(writer, typed->votes_version);
 }
 
 static bool read_32(struct reader *reader, uint8_t ret_bytes[32])
@@ -63,6 +64,7 @@ static bool read_typed(struct reader *reader, struct object_typed *typed)
     typed->request_revision = reader_u64(reader);
     typed->yes = reader_u64(reader);
     typed->no = reader_u64(reader);
+    typed->votes_version = reader_u64(reader);
     return is_typed(typed);
 }
 

@@ -16,6 +16,7 @@ struct object_typed {
     uint64_t lapses_ms;
     uint64_t request_revision; /* of its last change that was no vote */
     uint64_t yes, no;          /* a bit for each approver */
+    uint64_t votes_version;    /* the number of the version that lists those approvers */
 };
 
 struct object_fact {

@@ -2,6 +2,7 @@
 
 #include "common/pure/base/must.h"
 #include "common/pure/object/object_edit.h"
+#include "common/pure/step/step.h"
 
 /* A key is FNV-1a, which gives the hashes of all prefixes on its way, with its class in the lowest
  * two bits. */
@@ -46,17 +47,37 @@ uint32_t stream_key_of_type(enum event_type type)
     return key_of(type, KEY_TYPE);
 }
 
+static bool is_about_objects(enum event_type type)
+{
+    return type == EVENT_ObjectsChanged || type == EVENT_ObjectExpired ||
+           type == EVENT_ObjectStepped || type == EVENT_ObjectLapsed ||
+           type == EVENT_AdjudicationResolved || type == EVENT_AdjudicationTimeout ||
+           type == EVENT_ToolDecided;
+}
+
+static struct stream_topic topic_of_step(const struct wire_event *head, enum event_type type)
+{
+    struct stream_topic topic = {.type = type};
+    struct step_envelope envelope;
+
+    if (step_envelope_decode(head->payload, &envelope).verdict == PAYLOAD_OK)
+        topic.objects = envelope.resource;
+    return topic;
+}
+
 struct stream_topic stream_topic_of(struct span event)
 {
     struct stream_topic topic = {.type = EVENT_NONE};
     UNCLEARED union event_payload payload;
     struct wire_event head;
 
-    if (wire_decode_as(WIRE_event, event, &head) == WIRE_OK)
-        topic.type = event_type_of(head.type);
-    const struct event_field *first =
-        topic.type != EVENT_NONE ? event_info(topic.type)->fields : NULL;
-    bool is_of_objects = topic.type == EVENT_ObjectsChanged || topic.type == EVENT_ObjectExpired;
+    if (wire_decode_as(WIRE_event, event, &head) != WIRE_OK)
+        return topic;
+    topic.type = event_type_of(head.type);
+    if (topic.type == EVENT_NONE || event_info(topic.type)->status == EVENT_LATER)
+        return topic_of_step(&head, topic.type);
+    const struct event_field *first = event_info(topic.type)->fields;
+    bool is_of_objects = is_about_objects(topic.type);
     if (first == NULL || (!is_of_objects && strcmp(first->name, "resource") != 0) ||
         event_payload_decode(topic.type, head.payload, &payload).verdict != PAYLOAD_OK)
         return topic;

@@ -2,6 +2,7 @@
 
 #include "common/pure/base/must.h"
 #include "common/pure/event/outcome.h"
+#include "common/pure/step/step.h"
 
 _Static_assert(EVENT_BYTES_MAX + OBJECT_WRITES_MAX * 64u + 64u <= STREAM_ITEM_BYTES_MAX,
                "a change adds counters and a lease's id to its edit");
@@ -67,6 +68,50 @@ static void add_writes(const struct stream_segment *segment, const struct stream
     }
 }
 
+/* Without the value, and without the creator of a new object. */
+static struct object_change change_of_typed(const struct payload_ObjectStepped *told,
+                                            uint64_t revision)
+{
+    if (told->state.size == 0)
+        return (struct object_change){
+            OBJECT_WAS_DELETED,
+            {.name = told->resource, .revision = revision, .omits_value = true}};
+    return (struct object_change){
+        OBJECT_WAS_PUT,
+        {.name = told->resource,
+         .revision = revision,
+         .created = told->created != 0 ? told->created : revision,
+         .n_changes = told->changes != 0 ? told->changes : 1,
+         .omits_value = told->keeps_value != 0,
+         .lease = told->lease,
+         .lease_id = told->lease_id,
+         .typed = {told->type, told->state, told->creator, told->lapses_ms,
+                   told->request != 0 ? told->request : revision, told->yes, told->no,
+                   told->votes_version}}};
+}
+
+/* Only a step is followed by an ObjectStepped, and only if it has changed its object. */
+static void add_step(const struct stream_segment *segment, const struct stream_entry *entry,
+                     uint64_t revision, struct object_changes *changes)
+{
+    const struct stream_entry *next = entry + 1;
+    UNCLEARED union event_payload payload;
+    struct step_envelope envelope;
+    struct wire_event event;
+
+    if (next == segment->entries + segment->n || next->record.bundle != NULL ||
+        !open_payload(next, EVENT_ObjectStepped, &payload) ||
+        wire_decode_as(WIRE_event, entry->record.event, &event) != WIRE_OK ||
+        step_envelope_decode(event.payload, &envelope).verdict != PAYLOAD_OK)
+        return;
+    struct object_change *change = &changes->list[changes->n++];
+    *change = change_of_typed(&payload.ObjectStepped, revision);
+    if (!change->fact.omits_value)
+        change->fact.value = step_data(&envelope);
+    if (change->fact.n_changes == 1)
+        change->fact.typed.creator = entry->record.bundle->body.actor;
+}
+
 void stream_object_changes(const struct stream_segment *segment, uint64_t position,
                            uint64_t revision, struct object_changes *ret_changes)
 {
@@ -78,6 +123,10 @@ void stream_object_changes(const struct stream_segment *segment, uint64_t positi
         return;
     if (entry->topic.type == EVENT_ObjectsChanged)
         add_writes(segment, entry, revision, ret_changes);
+    else if (entry->record.bundle != NULL && entry->topic.objects.size > 0)
+        add_step(segment, entry, revision, ret_changes);
+    else if (open_payload(entry, EVENT_ObjectLapsed, &payload))
+        ret_changes->list[ret_changes->n++] = change_of_typed(&payload.ObjectStepped, revision);
     else if (open_payload(entry, EVENT_ObjectExpired, &payload))
         ret_changes->list[ret_changes->n++] =
             (struct object_change){OBJECT_HAS_EXPIRED,

@@ -2,8 +2,8 @@
  * stream_objects - what a record did to objects, as an item of a stream.
  *
  * Pure. An applied ObjectsChanged tells the names and values. If it found any of its objects, the
- * next record is an ObjectsReplaced that tells their past. So the items follow from the records
- * alone, also for a node that has not executed them.
+ * next record is an ObjectsReplaced that tells their past. A step is followed by an ObjectStepped.
+ * So the items follow from the records alone, also for a node that has not executed them.
  */
 #ifndef APM2_STREAM_OBJECTS_H
 #define APM2_STREAM_OBJECTS_H

@@ -31,7 +31,7 @@ static void warn_of_unknown(const char *name)
     struct rights rights;
 
     if (rights_parse(&list, &rights) && rights.types == 0)
-        (void)fprintf(stderr, "apm2: note: no event type needs the right %s yet%s\n", name,
+        (void)fprintf(stderr, "apm2: note: no built-in event type needs the right %s%s\n", name,
                       suggest_right(name).text);
 }
 

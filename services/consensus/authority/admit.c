@@ -3,6 +3,9 @@
 #include "common/pure/governance/electorate.h"
 #include "common/pure/governance/rules.h"
 #include "services/consensus/authority/actor.h"
+#include "services/consensus/authority/capability.h"
+#include "services/consensus/authority/step_admit.h"
+#include "services/consensus/authority/type_register.h"
 #include "services/consensus/authority/validator.h"
 
 /* Every node checks every approval, and anybody can make keys. A few are tolerated: their keys may
@@ -59,21 +62,20 @@ static struct admit_fault check_type(const struct authority *authority, enum eve
 {
     if (type == EVENT_NONE)
         return fault(OUTCOME_UNKNOWN_TYPE, "", "no such type");
-    if (event_rules(type) > 1 && event_rules(type) > authority_next_rules(authority))
+    if (event_info(type)->status == EVENT_LATER ||
+        (event_rules(type) > 1 && event_rules(type) > authority_next_rules(authority)))
         return fault(OUTCOME_UNKNOWN_TYPE, "",
                      "type needs newer rules than those in force; see `apm2 consensus status`");
     if (event_info(type)->status == EVENT_DERIVED)
         return fault(OUTCOME_DERIVED_TYPE, "", "type made by execution only");
     if (event_info(type)->status == EVENT_RETIRED)
         return fault(OUTCOME_UNKNOWN_TYPE, "", event_retirement(type));
-    if (event_info(type)->status == EVENT_LATER)
-        return fault(OUTCOME_UNKNOWN_TYPE, "", "type not yet supported");
     if (hash_is_zero(schema) || !hash_eq(schema, &authority->schemas[type]))
         return fault(OUTCOME_UNKNOWN_SCHEMA, "", "schema is not the one in force");
     return fault(OUTCOME_APPLIED, "", "");
 }
 
-static bool is_canonical(const struct wire_event *event)
+bool admit_is_canonical(const struct wire_event *event)
 {
     return span_eq(event->canonicalizer,
                    span_of(EVENT_CANONICALIZER, sizeof(EVENT_CANONICALIZER) - 1)) &&
@@ -112,21 +114,24 @@ static size_t count_stray_approvals(const struct validators *validators, struct 
 struct admit_fault admit_event(const struct authority *authority, struct span bytes,
                                struct admit_event *ret_event)
 {
-    struct wire_event event;
-    if (wire_decode_as(WIRE_event, bytes, &event) != WIRE_OK)
+    struct wire_event *event = &ret_event->record;
+
+    ret_event->is_step = false;
+    if (wire_decode_as(WIRE_event, bytes, event) != WIRE_OK)
         return fault(OUTCOME_BAD_PAYLOAD, "", "not an event record");
 
-    enum event_type type = event_type_of(event.type);
-    struct admit_fault found = check_type(authority, type, &event.schema);
+    enum event_type type = event_type_of(event->type);
+    struct admit_fault found = check_type(authority, type, &event->schema);
+    ret_event->is_step = found.code == OUTCOME_UNKNOWN_TYPE && step_is_meant(authority, event);
     if (found.code != OUTCOME_APPLIED)
         return found;
-    if (!is_canonical(&event))
-        return fault(OUTCOME_BAD_PAYLOAD, "", "canonicalizer must be apm2-msgpack, version 1");
+    if (!admit_is_canonical(event))
+        return fault(OUTCOME_BAD_PAYLOAD, "", ADMIT_NOT_CANONICAL);
 
     ret_event->type = type;
-    struct payload_fault payload = event_payload_decode(type, event.payload, &ret_event->payload);
+    struct payload_fault payload = event_payload_decode(type, event->payload, &ret_event->payload);
     if (payload.verdict != PAYLOAD_OK) {
-        const char *flaw = type == EVENT_ObjectsChanged ? event_edits_flaw(event.payload) : NULL;
+        const char *flaw = type == EVENT_ObjectsChanged ? event_edits_flaw(event->payload) : NULL;
         return fault(OUTCOME_BAD_PAYLOAD, flaw != NULL ? "changes" : payload.field,
                      flaw != NULL ? flaw : payload_verdict_text(payload.verdict));
     }
@@ -168,25 +173,69 @@ enum outcome authority_judge(const struct authority *authority, const struct wir
     return admit_bundle(authority, body, height, &actor);
 }
 
+/* A bundle at the door. */
+struct visit {
+    uint32_t actor, space;
+    bool has_read_definition;
+};
+
+/* Reading a definition takes long, so the door reads one for each bundle, and only for a signer
+ * with the right. Execution judges the others. */
+static bool is_worth_reading(const struct authority *authority, const struct visit *visit,
+                             const struct admit_event *event)
+{
+    if (event->type != EVENT_SchemaRegistered || visit->has_read_definition ||
+        visit->space == SLOT_NONE)
+        return false;
+    const struct capability_need need = {.actor = visit->actor,
+                                         .space = visit->space,
+                                         .type = event->type,
+                                         .resource = admit_resource(event),
+                                         .time_ms = authority->time_ms};
+    return capability_allows(authority, &need);
+}
+
+/* A step whose definition is not here yet is passed on: this node may be behind, or the
+ * registration may still be on its way. */
+static struct admit_fault admit_at_door(const struct authority *authority, struct visit *visit,
+                                        struct span bytes)
+{
+    UNCLEARED struct admit_event event;
+    struct admit_fault found = admit_event(authority, bytes, &event);
+
+    if (event.is_step) {
+        UNCLEARED struct admit_step step;
+        const struct step_verdict verdict =
+            step_admit(authority, visit->space, &event.record, true, &step);
+        found = verdict.is_final ? verdict.fault : fault(OUTCOME_APPLIED, "", "");
+    }
+    if (found.code != OUTCOME_APPLIED)
+        return found;
+    if (visit->actor == SLOT_NONE)
+        return !event.is_step && admit_needs_no_actor(event.type) ? found
+                                                                  : fault(OUTCOME_NO_RIGHT, "", "");
+    if (event.is_step || !is_worth_reading(authority, visit, &event))
+        return found;
+    visit->has_read_definition = true;
+    return schema_admit(authority, visit->space, &event.payload.SchemaRegistered);
+}
+
 struct authority_refusal authority_admit(const struct authority *authority,
                                          const struct bundle_view *bundle, uint64_t height)
 {
-    uint32_t actor;
-    enum outcome code = admit_bundle(authority, &bundle->body, height, &actor);
+    struct visit visit = {.space = authority_space(authority, bundle->body.space)};
+    enum outcome code = admit_bundle(authority, &bundle->body, height, &visit.actor);
     if (code != OUTCOME_APPLIED)
         return refuse_bundle(bundle, code, bundle_field(code));
-    if (authority_space(authority, bundle->body.space) == SLOT_NONE && !admit_makes_space(bundle))
+    if (visit.space == SLOT_NONE && !admit_makes_space(bundle))
         return refuse_bundle(bundle, OUTCOME_UNKNOWN_NAMESPACE, "namespace");
 
     size_t cursor = 0;
     struct span bytes;
     for (uint32_t i = 0; blobs_next(&bundle->events, &cursor, &bytes); i++) {
-        UNCLEARED struct admit_event event;
-        struct admit_fault found = admit_event(authority, bytes, &event);
+        const struct admit_fault found = admit_at_door(authority, &visit, bytes);
         if (found.code != OUTCOME_APPLIED)
             return (struct authority_refusal){found.code, i, found.field, found.reason};
-        if (actor == SLOT_NONE && !admit_needs_no_actor(event.type))
-            return (struct authority_refusal){OUTCOME_NO_RIGHT, i, "", ""};
     }
     return (struct authority_refusal){OUTCOME_APPLIED, bundle->events.n, "", ""};
 }

@@ -28,6 +28,8 @@ static inline bool admit_needs_no_actor(enum event_type type)
 struct admit_event {
     enum event_type type;
     union event_payload payload;
+    struct wire_event record;
+    bool is_step; /* set with the fault UNKNOWN_TYPE: step_admit.h judges the record instead */
 };
 
 struct admit_fault {
@@ -40,6 +42,9 @@ struct admit_fault {
  * APPLIED. */
 struct admit_fault admit_event(const struct authority *authority, struct span bytes,
                                struct admit_event *ret_event);
+
+#define ADMIT_NOT_CANONICAL "canonicalizer must be apm2-msgpack, version 1"
+bool admit_is_canonical(const struct wire_event *event);
 
 /* Size 0: the event is not about a resource. */
 struct span admit_resource(const struct admit_event *event);

@@ -77,7 +77,8 @@ struct authority;
 
 /* ---- what the door asks ---- */
 
-/* Why a bundle would certainly be rejected. The code APPLIED promises nothing. */
+/* Why a bundle would certainly be rejected. The code APPLIED promises nothing. The texts are valid
+ * until the next bundle is judged. */
 struct authority_refusal {
     enum outcome code;
     uint32_t event;     /* which of its events; n_events when the bundle itself */

@@ -34,6 +34,14 @@ bool capability_is_live(const struct authority *authority, uint32_t slot, uint64
            capability_state_of(authority, slot) == CAPABILITY_LIVE;
 }
 
+static bool has_right(const struct authority *authority, const struct capability *capability,
+                      const struct capability_need *need)
+{
+    if (need->right.size == 0)
+        return allows_type(capability, need->type);
+    return rights_text_covers(capability_rights_text(authority, capability), need->right);
+}
+
 bool capability_covers(const struct authority *authority, uint32_t slot,
                        const struct capability_need *need)
 {
@@ -41,7 +49,7 @@ bool capability_covers(const struct authority *authority, uint32_t slot,
     bool is_about = need->resource.size == 0 ||
                     starts_with(need->resource, capability_prefix(authority, capability));
 
-    return is_about && allows_type(capability, need->type) &&
+    return is_about && has_right(authority, capability, need) &&
            capability_is_live(authority, slot, need->time_ms);
 }
 

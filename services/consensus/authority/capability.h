@@ -44,6 +44,7 @@ struct capability_need {
     enum event_type type;
     struct span resource;
     uint64_t time_ms;
+    struct span right; /* of a step, in place of `type`; empty: none */
 };
 /* Neither it nor one above it was revoked, and its time is not over. */
 bool capability_is_live(const struct authority *authority, uint32_t slot, uint64_t time_ms);

@@ -20,6 +20,9 @@
 #include "services/consensus/authority/rewind.h"
 #include "services/consensus/authority/root.h"
 #include "services/consensus/authority/state_codec.h"
+#include "services/consensus/authority/step_lapse.h"
+#include "services/consensus/authority/step_take.h"
+#include "services/consensus/authority/type_register.h"
 #include "services/consensus/authority/undo_log.h"
 #include "services/consensus/authority/validator.h"
 
@@ -182,10 +185,11 @@ typedef enum outcome event_handler(const struct act *act);
 static event_handler *const handlers[EVENT_NONE] = {EVENTS_IMPLEMENTED(HANDLER)};
 
 /* An actor may replace its own key without any right. Changes of the validators have their
- * authority in themselves. */
+ * authority in themselves, and a type lists the keys that approve its versions. */
 static bool needs_right(const struct admit_event *event)
 {
-    if (event_changes_set(event->type) || event->type == EVENT_ValidatorAdded)
+    if (event_changes_set(event->type) || event->type == EVENT_ValidatorAdded ||
+        event->type == EVENT_SchemaApproved)
         return false;
     return event->type != EVENT_KeyRotated || !key_is_zero(&event->payload.KeyRotated.old_key);
 }
@@ -209,6 +213,7 @@ static bool may_act(const struct act *act, const struct admit_event *event)
 static enum outcome judge_event(const struct act *act, struct span bytes,
                                 struct admit_event *ret_event)
 {
+    ret_event->is_step = false;
     if (act->actor != SLOT_NONE && actor_is_rotated(act->authority, act->actor))
         return OUTCOME_KEY_ROTATED_AWAY; /* by an event before it in the bundle */
 
@@ -218,17 +223,37 @@ static enum outcome judge_event(const struct act *act, struct span bytes,
     return may_act(act, ret_event) ? OUTCOME_APPLIED : OUTCOME_NO_RIGHT;
 }
 
+/* What is derived from now on stands behind the event. */
+static void take_number(struct run *run, struct act *act)
+{
+    run->derived.after++;
+    act->number = run->derived.next_number[act->space]++;
+}
+
+static enum outcome execute_step(struct run *run, struct act *act, const struct wire_event *event)
+{
+    UNCLEARED struct admit_step step;
+    struct object_plan plan = {.slot = SLOT_NONE};
+    enum outcome outcome = step_admit(act->authority, act->space, event, false, &step).fault.code;
+
+    if (outcome == OUTCOME_APPLIED)
+        outcome = step_prepare(act, &step, &plan);
+    take_number(run, act);
+    return outcome == OUTCOME_APPLIED ? step_take(act, &step, &plan) : outcome;
+}
+
 static enum outcome execute_event(struct run *run, struct act *act, struct span bytes)
 {
     UNCLEARED struct admit_event event;
     enum outcome outcome = judge_event(act, bytes, &event);
 
-    act->payload = &event.payload;
     run->derived.after = run->n_events;
+    if (event.is_step)
+        return execute_step(run, act, &event.record);
+    act->payload = &event.payload;
     if (outcome == OUTCOME_APPLIED && event.type == EVENT_LeaseIssued)
         lease_clear_way(act);
-    run->derived.after++;
-    act->number = run->derived.next_number[act->space]++;
+    take_number(run, act);
     if (outcome == OUTCOME_APPLIED)
         outcome = handlers[event.type](act);
     act->payload = NULL;
@@ -358,6 +383,7 @@ static void do_upkeep(struct run *run)
     run->ends_left = left - lease_sweep(authority, &run->derived, left);
     run->object_ends_left =
         BLOCK_OBJECT_ENDS_MAX - object_lease_sweep(authority, &run->derived, BLOCK_OBJECT_ENDS_MAX);
+    (void)lapse_sweep(authority, &run->derived, BLOCK_LAPSES_MAX);
 }
 
 /* Ends the leases that lost their session or capability in this block, then their objects, and

@@ -5,6 +5,7 @@
 #include "services/consensus/authority/limit.h"
 #include "services/consensus/authority/recovered.h"
 #include "services/consensus/authority/token.h"
+#include "services/consensus/authority/typed.h"
 #include "services/consensus/authority/undo_log.h"
 #include "services/consensus/authority/validator.h"
 
@@ -48,6 +49,7 @@ void layout_fixed(struct authority *authority, struct arena *arena)
     authority->validators = arena_take(arena, 1, sizeof(*authority->validators));
     authority->recovered = arena_take(arena, 1, sizeof(*authority->recovered));
     authority->tokens = arena_take(arena, 1, sizeof(*authority->tokens));
+    authority->types = arena_take(arena, 1, sizeof(*authority->types));
     authority->undo = arena_take(arena, 1, sizeof(*authority->undo));
     authority->objects.undo = arena_take(arena, 1, sizeof(*authority->objects.undo));
 }
@@ -175,6 +177,23 @@ static void lay_out_capabilities(struct authority *authority, struct arena *aren
     end_table(&site);
 }
 
+/* `site` is that of the objects. While the arena only counts, there is no struct types yet. */
+static void lay_out_types(struct authority *authority, const struct site *site)
+{
+    struct type_pool pool = {.n_reserved = type_pool_size(&authority->limits),
+                             .host = site->arena->host};
+    struct typed *typed = column(site, sizeof(*typed));
+    struct expiry lapses;
+
+    lay_out_expiry(site, &lapses);
+    pool.bytes = arena_take(site->arena, pool.n_reserved, 1);
+    if (authority->types == NULL)
+        return;
+    authority->types->typed = typed;
+    authority->types->lapses = lapses;
+    authority->types->pool = pool;
+}
+
 static void lay_out_objects(struct authority *authority, struct arena *arena)
 {
     struct objects *objects = &authority->objects;
@@ -189,6 +208,7 @@ static void lay_out_objects(struct authority *authority, struct arena *arena)
     objects->order.bytes = objects->names.bytes;
     for (uint32_t space = 0; space < NAMESPACES_MAX; space++)
         objects->roots[space] = SLOT_NONE;
+    lay_out_types(authority, &site);
     end_table(&site);
 
     *cells = (struct table){.free_list = SLOT_NONE,

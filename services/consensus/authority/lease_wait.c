@@ -15,8 +15,11 @@ _Static_assert(DEAD_WAITER_MS > TIME_AHEAD_MAX_MS, "a provisional grant lasts a 
 
 static struct capability_need need_of(const struct act *act, struct span resource)
 {
-    return (struct capability_need){act->actor, act->space, EVENT_LeaseIssued, resource,
-                                    act->time_ms};
+    return (struct capability_need){.actor = act->actor,
+                                    .space = act->space,
+                                    .type = EVENT_LeaseIssued,
+                                    .resource = resource,
+                                    .time_ms = act->time_ms};
 }
 
 /* The signer has the right (MUST be checked before), but perhaps no room for a lease yet. */
@@ -35,8 +38,11 @@ static uint32_t find_waiter(const struct authority *authority, const struct plac
                             uint64_t time_ms)
 {
     const struct queue *queue = &authority->queues.all[place->queue];
-    const struct capability_need need = {actor_find_newest(authority, &place->issuer), queue->space,
-                                         EVENT_LeaseIssued, queue_resource(queue), time_ms};
+    const struct capability_need need = {.actor = actor_find_newest(authority, &place->issuer),
+                                         .space = queue->space,
+                                         .type = EVENT_LeaseIssued,
+                                         .resource = queue_resource(queue),
+                                         .time_ms = time_ms};
 
     if (need.actor != SLOT_NONE && capability_allows(authority, &need))
         return need.actor;

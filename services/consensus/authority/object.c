@@ -4,6 +4,7 @@
 #include "common/pure/base/must.h"
 #include "services/consensus/authority/object_lease.h"
 #include "services/consensus/authority/object_share.h"
+#include "services/consensus/authority/typed.h"
 #include "services/consensus/authority/undo_log.h"
 
 #define OBJECT_TAG "apm2/object/1"
@@ -50,6 +51,8 @@ struct object_fact object_fact_at(const struct authority *authority, uint32_t sl
         .lease_id = object->lease_id,
     };
 
+    if (object->is_typed)
+        fact.typed = typed_fact(authority, slot);
     if (buffer != NULL)
         fact.value =
             object_cells_read(&authority->objects.cells, object->first_cell, object->size, buffer);
@@ -196,6 +199,8 @@ static void drop(struct authority *authority, uint32_t slot)
     const struct object *object = &objects->all[slot];
 
     undo_note_object(authority, slot, UNDO_REMOVED);
+    if (object->is_typed)
+        typed_forget(authority, slot);
     object_lease_leave(authority, slot);
     name_order_remove(&objects->order, &objects->roots[object->space], slot);
     object_cells_remove(&objects->cells, object->first_cell);

@@ -3,6 +3,7 @@
 #include "services/consensus/authority/lease.h"
 #include "services/consensus/authority/lease_time.h"
 #include "services/consensus/authority/object.h"
+#include "services/consensus/authority/step_lapse.h"
 
 uint32_t object_lease_first(const struct authority *authority, uint32_t lease)
 {
@@ -62,8 +63,12 @@ uint32_t object_lease_sweep(struct authority *authority, struct derived *derived
     const struct object_ring *orphans = &authority->objects.orphans;
     uint32_t n = 0;
 
-    for (; n < max && orphans->n > 0; n++)
-        object_expire(authority, derived, orphans->first);
+    for (; n < max && orphans->n > 0; n++) {
+        if (authority->objects.all[orphans->first].is_typed)
+            lapse_take(authority, derived, orphans->first);
+        else
+            object_expire(authority, derived, orphans->first);
+    }
     return n;
 }
 

@@ -1,5 +1,7 @@
 #include "services/consensus/authority/object_write.h"
 
+#include "services/consensus/authority/type.h"
+
 /* An event on its way through the checks. */
 struct writing {
     struct object_edits edits;
@@ -20,6 +22,15 @@ static bool has_rights(const struct act *act, struct writing *writing)
             return false;
     }
     return true;
+}
+
+static bool writes_typed(const struct act *act, const struct object_edits *edits)
+{
+    for (uint32_t i = 0; i < edits->n; i++)
+        if (object_edit_writes(&edits->list[i]) &&
+            type_find(act->authority, act->space, edits->list[i].name) != NULL)
+            return true;
+    return false;
 }
 
 static bool range_holds(const struct act *act, const struct object_edit *edit)
@@ -118,6 +129,8 @@ enum outcome object_write(const struct act *act)
     object_edits_reopen(asked->changes, &writing.edits);
     if (!has_rights(act, &writing))
         return OUTCOME_NO_RIGHT;
+    if (writes_typed(act, &writing.edits))
+        return OUTCOME_OBJECT_TYPED;
     if (asked->before_ms != 0 && act->time_ms >= asked->before_ms)
         return OUTCOME_OBJECT_TOO_LATE;
     if (!plan_writes(act, &writing))

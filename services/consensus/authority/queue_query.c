@@ -3,6 +3,7 @@
 #include "common/pure/governance/rules.h"
 #include "services/consensus/authority/lease.h"
 #include "services/consensus/authority/lease_queue.h"
+#include "services/consensus/authority/step_lapse.h"
 
 static struct place_view view_place(const struct queues *queues, uint32_t slot)
 {
@@ -65,6 +66,8 @@ uint64_t authority_work_due_ms(const struct authority *authority)
     uint64_t due_ms = lease_ms < place_ms ? lease_ms : place_ms;
     uint64_t paced_ms = authority->time_ms + DUE_BLOCKS_PACE_MS;
 
+    if (lapse_next_ms(authority) < due_ms)
+        due_ms = lapse_next_ms(authority);
     if (authority->first_unmarked != SLOT_NONE)
         due_ms = 0; /* revoked capabilities still keep their actors' places */
     if (authority->objects.orphans.n > 0)

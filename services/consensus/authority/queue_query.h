@@ -36,7 +36,7 @@ uint32_t authority_changed_places(const struct authority *authority, const uint3
 #define DUE_BLOCKS_PACE_MS 200u
 
 /* The block time from which a block is needed even if nobody submits anything: a lease or a place
- * ends, or the newest block has left work undone (PROPOSE 4). 0: never. */
+ * ends, a state lapses, or the newest block has left work undone (PROPOSE 4). 0: never. */
 uint64_t authority_due_ms(const struct authority *authority);
 /* The same also under rules 1 and 2, which oblige no leader to propose that block. */
 uint64_t authority_work_due_ms(const struct authority *authority);

@@ -6,6 +6,7 @@
 #include "services/consensus/authority/lease_queue.h"
 #include "services/consensus/authority/lease_time.h"
 #include "services/consensus/authority/lease_wait.h"
+#include "services/consensus/authority/step_lapse.h"
 
 #define REWIND_TAG "apm2/rewind/1"
 
@@ -81,6 +82,13 @@ static bool step(struct authority *authority, struct rewind_walk *walk)
         if (table_is_used(&authority->lease_table, walk->next_lease))
             move_lease(authority, walk->next_lease, walk->from_ms);
         walk->next_lease++;
+        return true;
+    }
+    if (walk->next_object < authority->objects.table.n_touched) {
+        if (table_is_used(&authority->objects.table, walk->next_object) &&
+            authority->objects.all[walk->next_object].is_typed)
+            lapse_rewind(authority, walk->next_object, walk->from_ms);
+        walk->next_object++;
         return true;
     }
     if (walk->next_place == authority->queues.place_table.n_touched)

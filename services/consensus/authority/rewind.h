@@ -17,7 +17,7 @@
 /* The work of one block. */
 struct rewind_walk {
     uint64_t from_ms; /* the parent's time; 0: there is no work, or no more */
-    uint32_t next_lease, next_place;
+    uint32_t next_lease, next_object, next_place;
 };
 
 /* A block with this time begins; the state still has its parent's. */

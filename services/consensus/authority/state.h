@@ -231,6 +231,7 @@ struct rewind {
 
 struct recovered;
 struct tokens;
+struct types;
 struct validators;
 
 struct authority {
@@ -281,6 +282,7 @@ struct authority {
     struct validators *validators;
     struct recovered *recovered;
     struct tokens *tokens;
+    struct types *types;
     struct undo_log *undo; /* not a part of the state */
 
     struct hash root; /* without the changes that are still to be hashed */

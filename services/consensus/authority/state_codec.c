@@ -5,7 +5,7 @@
 #include "services/consensus/authority/recovered.h"
 #include "services/consensus/authority/token.h"
 
-CODEC_COVERS(struct authority, 18864);
+CODEC_COVERS(struct authority, 18968);
 CODEC_COVERS(struct tokens, 33296);
 CODEC_COVERS(struct ledger_head, 2176);
 
@@ -133,6 +133,7 @@ void state_codec(struct codec *codec, struct authority *authority, struct ledger
     capabilities_codec(codec, authority);
     leases_codec(codec, authority);
     objects_codec(codec, authority);
+    types_codec(codec, authority);
     nonces_codec(codec, &authority->nonces);
     (void)codec_expect(codec, authority->nonces.height == authority->validators->height,
                        "its parts are of different heights");

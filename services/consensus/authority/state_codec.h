@@ -49,6 +49,7 @@ struct span name_codec(struct codec *codec, struct span saved, uint8_t *buffer, 
 void capabilities_codec(struct codec *codec, struct authority *authority); /* and actors */
 void leases_codec(struct codec *codec, struct authority *authority);       /* and queues */
 void objects_codec(struct codec *codec, struct authority *authority);
+void types_codec(struct codec *codec, struct authority *authority);
 void validators_codec(struct codec *codec, struct validators *validators);
 
 #endif

@@ -36,6 +36,11 @@ static void read_room(void *state, uint64_t ticket, struct span args)
     read_for(state, ticket, READ_ROOM, args);
 }
 
+static void read_definitions(void *state, uint64_t ticket, struct span args)
+{
+    read_for(state, ticket, READ_DEFINITIONS, args);
+}
+
 static void read_event(void *state, uint64_t ticket, struct span args)
 {
     read_for(state, ticket, READ_EVENT, args);
@@ -82,6 +87,7 @@ const struct admin_query node_queries[] = {
      answer_full_share, NULL},
     {"room", "the limits, and which of them refuses an actor", NULL, read_room},
     {"actors", "actors' keys and their state", NULL, read_actors},
+    {"definitions", "the registered versions of types", NULL, read_definitions},
     {"approve", "approves a change of the validators with this node's key", NULL, approve},
     {"replace_root", "submits a new root that T0 has approved", NULL, replace_root},
     {"ignore", "takes no votes from a validator whose removal waits", answer_ignore, NULL},

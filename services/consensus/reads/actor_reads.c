@@ -16,6 +16,7 @@ static const struct readable {
     {"page", READ_PAGE, false},
     {"parameters", READ_PARAMETERS, true},
     {"namespaces", READ_NAMESPACES, false},
+    {"definitions", READ_DEFINITIONS, true},
     {"room", READ_ROOM, true},
     {"lease_proof", READ_LEASE_PROOF, true},
     {"object_proof", READ_OBJECT_PROOF, true},

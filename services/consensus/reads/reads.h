@@ -50,6 +50,7 @@ enum read_subject {
     READ_SCOPE,
     READ_NAMESPACES,
     READ_PARAMETERS,
+    READ_DEFINITIONS,
     READ_PAGE,
     READ_ROOM,
     READ_EVENT,
@@ -148,7 +149,11 @@ enum apm_err query_lease_scope(const struct reads *reads, struct span args, stru
 /* NOT_FOUND: there is no such namespace, and the body says so. */
 enum apm_err objects_check_space(const struct reads *reads, const char *name, struct buf *ret_body);
 
-/* namespaces.c, parameters.c: likewise. */
+/* definitions.c, namespaces.c, parameters.c: likewise. */
+enum apm_err query_definitions(const struct reads *reads, struct span args, struct buf *ret_body);
+/* Of all namespaces, so only for the node's operators. */
+enum apm_err query_definition_summary(const struct reads *reads, struct span args,
+                                      struct buf *ret_body);
 enum apm_err query_namespaces(const struct reads *reads, struct span args, struct buf *ret_body);
 enum apm_err query_parameters(const struct reads *reads, struct span args, struct buf *ret_body);
 

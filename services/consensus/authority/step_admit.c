@@ -1,0 +1,70 @@
+#include "services/consensus/authority/step_admit.h"
+
+#include "common/pure/governance/rules.h"
+
+bool step_is_meant(const struct authority *authority, const struct wire_event *event)
+{
+    return authority_next_rules(authority) >= RULES_TYPES && step_name_is_valid(event->type);
+}
+
+static struct step_verdict final(enum outcome code, const char *field, const char *reason)
+{
+    return (struct step_verdict){{code, field, reason}, true};
+}
+
+/* A registration that this node has not executed yet may change it. No definition has a digest of
+ * zero. */
+static struct step_verdict for_now(const struct wire_event *event, enum outcome code,
+                                   const char *reason)
+{
+    return (struct step_verdict){{code, "", reason}, hash_is_zero(&event->schema)};
+}
+
+static struct step_verdict check_payload(const struct definition *definition, uint32_t number,
+                                         const struct step_envelope *envelope,
+                                         struct schema_fault *fault)
+{
+    if (definition_step(definition, number).needs_approval != (envelope->vote != STEP_VOTE_NONE))
+        return final(OUTCOME_BAD_PAYLOAD, "vote",
+                     envelope->vote == STEP_VOTE_NONE ? "missing: this step is a vote"
+                                                      : "given, but this step needs no approval");
+    if (definition_check_payload(definition, number, step_data(envelope), fault))
+        return final(OUTCOME_APPLIED, "", "");
+    (void)schema_fault_in(fault, "data");
+    return final(OUTCOME_BAD_PAYLOAD, fault != NULL ? fault->where : "data",
+                 fault != NULL ? fault->why : "");
+}
+
+struct step_verdict step_admit(const struct authority *authority, uint32_t space,
+                               const struct wire_event *event, bool explains,
+                               struct admit_step *ret_step)
+{
+    const struct payload_fault flaw = step_envelope_decode(event->payload, &ret_step->envelope);
+    bool is_read = flaw.verdict == PAYLOAD_OK;
+
+    if (space == SLOT_NONE || hash_is_zero(&event->schema) ||
+        (!is_read && !type_is_known(authority, space, &event->schema)))
+        return for_now(event, OUTCOME_UNKNOWN_TYPE,
+                       "names no registered definition; see `apm2 schema list`");
+    if (!admit_is_canonical(event))
+        return final(OUTCOME_BAD_PAYLOAD, "", ADMIT_NOT_CANONICAL);
+    if (!is_read)
+        return final(OUTCOME_BAD_PAYLOAD, flaw.field, payload_verdict_text(flaw.verdict));
+
+    const struct type *type = type_find(authority, space, ret_step->envelope.resource);
+    if (type == NULL)
+        return for_now(event, OUTCOME_UNKNOWN_TYPE, "");
+    const struct type_version *named = type_find_version(type, &event->schema);
+    if (named == NULL)
+        return for_now(event, OUTCOME_UNKNOWN_SCHEMA, "");
+    uint32_t number = definition_find_step(named->definition, event->type);
+    if (number == DEFINITION_UNKNOWN)
+        return final(OUTCOME_UNKNOWN_TYPE, "", "is no step of the definition that it names");
+
+    ret_step->type = type;
+    ret_step->number = named == type->newest
+                           ? number
+                           : definition_find_step(type->newest->definition, event->type);
+    return check_payload(named->definition, number, &ret_step->envelope,
+                         explains ? &authority->types->fault : NULL);
+}

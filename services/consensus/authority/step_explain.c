@@ -1,0 +1,66 @@
+/* An outcome is one byte. This adds what the sender of a rejected step needs to know. */
+#include <stdio.h>
+
+#include "services/consensus/authority/object.h"
+#include "services/consensus/authority/step_admit.h"
+#include "services/consensus/authority/type_query.h"
+#include "services/consensus/authority/type_register.h"
+#include "services/consensus/authority/typed.h"
+
+static bool tell_fault(const struct admit_fault *fault, enum outcome code, char *ret_text)
+{
+    if (fault->code != code || fault->reason[0] == 0)
+        return false;
+    return snprintf(ret_text, STEP_NOTE_BYTES_MAX, "%s%s%s", fault->field,
+                    fault->field[0] != 0 ? ": " : "", fault->reason) > 0;
+}
+
+static bool tell_state(const struct authority *authority, uint32_t space, struct span name,
+                       char *ret_text)
+{
+    uint32_t slot = object_find(authority, space, name);
+
+    if (slot == SLOT_NONE)
+        return snprintf(ret_text, STEP_NOTE_BYTES_MAX, "%.*s does not exist", SCHEMA_NAME(name)) >
+               0;
+    const struct span state = typed_fact(authority, slot).state;
+    return snprintf(ret_text, STEP_NOTE_BYTES_MAX, "%.*s is in state \"%.*s\"", SCHEMA_NAME(name),
+                    SCHEMA_NAME(state)) > 0;
+}
+
+static bool explain_step(const struct authority *authority, uint32_t space,
+                         const struct wire_event *event, enum outcome code, char *ret_text)
+{
+    UNCLEARED struct admit_step step;
+    const struct admit_fault fault = step_admit(authority, space, event, true, &step).fault;
+
+    if (fault.code != OUTCOME_APPLIED)
+        return tell_fault(&fault, code, ret_text);
+    if (code == OUTCOME_NO_RIGHT) {
+        const struct span right = definition_step(step.type->newest->definition, step.number).right;
+        return right.size > 0 && snprintf(ret_text, STEP_NOTE_BYTES_MAX,
+                                          "the step needs the right %.*s", SCHEMA_NAME(right)) > 0;
+    }
+    bool is_about_state = code == OUTCOME_STEP_WRONG_STATE || code == OUTCOME_STEP_WRONG_TARGET ||
+                          code == OUTCOME_VOTE_TOO_LATE;
+    return is_about_state && tell_state(authority, space, step.envelope.resource, ret_text);
+}
+
+bool authority_explain(const struct authority *authority, struct span space, struct span event,
+                       enum outcome code, char ret_text[STEP_NOTE_BYTES_MAX])
+{
+    UNCLEARED struct admit_event admitted;
+    uint32_t at = authority_space(authority, space);
+    enum outcome first = admit_event(authority, event, &admitted).code;
+
+    if (at == SLOT_NONE)
+        return false;
+    if (admitted.is_step)
+        return explain_step(authority, at, &admitted.record, code, ret_text);
+    if (first != OUTCOME_APPLIED || admitted.type != EVENT_SchemaRegistered ||
+        !outcome_needs_definition(code))
+        return false;
+    const struct admit_fault fault =
+        schema_admit(authority, at, &admitted.payload.SchemaRegistered);
+    return tell_fault(&fault, code, ret_text);
+}
