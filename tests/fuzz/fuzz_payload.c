@@ -5,8 +5,8 @@
 static void check_again(enum event_type type, const union event_payload *payload)
 {
     const struct event_head head = {.type = type};
-    uint8_t bytes[EVENT_ENCODED_MAX];
-    uint8_t twice[EVENT_ENCODED_MAX];
+    uint8_t bytes[EVENT_BYTES_MAX];
+    uint8_t twice[EVENT_BYTES_MAX];
     struct wire_event event;
     union event_payload read;
 

@@ -1,10 +1,22 @@
 /* A saved state. One that loads saves to the same bytes, and every query of it comes to an end. */
 #include <sys/mman.h>
 
+#include "services/consensus/authority/object_query.h"
 #include "services/consensus/replica/replica_state.h"
 #include "tests/fuzz/fuzz.h"
 #include "tests/support/state_bytes.h"
 #include "tests/support/state_sample.h"
+
+static void list_objects(const struct authority *authority, struct span space)
+{
+    const struct object_search search = {.space = space, .n_records = UINT32_MAX};
+    UNCLEARED struct object_walk walk;
+    struct object_fact fact;
+
+    object_walk_begin(&walk, authority, &search);
+    while (object_walk_next(&walk, &fact))
+        MUST(fact.name.size > 0 && walk.count-- > 0);
+}
 
 static void ask_everything(const struct authority *authority, struct span space)
 {
@@ -12,6 +24,7 @@ static void ask_everything(const struct authority *authority, struct span space)
     struct capability_view capability;
     struct actor_view actor;
 
+    list_objects(authority, space);
     for (uint32_t cursor = 0; authority_next_lease(authority, space, &cursor, &lease);) {
         MUST(authority_find_lease(authority, space, lease.resource, &same));
         (void)authority_list_places(authority, &(struct queue_name){space, lease.resource}, NULL,

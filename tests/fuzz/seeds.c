@@ -12,6 +12,7 @@
 #include "common/platform/keys/pkcs8.h"
 #include "common/pure/base/hash.h"
 #include "common/pure/event/event.h"
+#include "common/pure/object/object_fact.h"
 #include "tests/fuzz/fuzz.h"
 #include "tests/fuzz/sample.h"
 #include "tests/support/safety_sample.h"
@@ -177,6 +178,27 @@ static void stream_seeds(const char *directory)
     put(&(struct out){directory, "stream"}, "page",
         span_of(bytes, wire_encode(WIRE_stream_page, &page, bytes, sizeof(bytes))));
     put(&(struct out){directory, "stream"}, "cursor", text_of("1-42-0-0123abcd"));
+}
+
+static void object_seeds(const char *directory)
+{
+    const struct span a = text_of("a/1");
+    const struct object_edits edits = {
+        4,
+        {{OBJECT_PUT, a, true, 7, a, a, {{1}}, .count = 0},
+         {OBJECT_DELETE, text_of("b"), .count = 0},
+         {OBJECT_EXPECT, a, .has_if_revision = true},
+         {OBJECT_EXPECT_RANGE, a, true, 9, .to = text_of("a0"), .count = 2}}};
+    const struct object_change change = {
+        OBJECT_WAS_PUT, {a, 9, 7, 2, false, a, a, {{1}}, {a, a, {{2}}, 1000, 7, 1, 2}}};
+    uint8_t bytes[KIB];
+    struct writer writer = writer_of(bytes, sizeof(bytes));
+
+    object_edits_write(&edits, &writer);
+    put(&(struct out){directory, "object"}, "edits", span_of(bytes, writer.size));
+    writer.size = 0;
+    object_change_write(&change, &writer);
+    put(&(struct out){directory, "object"}, "change", span_of(bytes, writer.size));
 }
 
 /* ---- messages and certificates ---- */
@@ -408,6 +430,7 @@ int main(int argc, char **argv)
     payload_seeds(argv[1]);
     outcomes_seeds(argv[1]);
     stream_seeds(argv[1]);
+    object_seeds(argv[1]);
     safety_seeds(argv[1]);
     intent_seeds(argv[1]);
     slot_file_seeds(argv[1]);

@@ -3,7 +3,7 @@ sim_sources = files(
   'sim.c', 'checkers/check_accuse.c', 'checkers/check_block.c', 'checkers/check_bounded.c',
   'checkers/check_cert.c', 'checkers/check_chain.c', 'checkers/check_cut.c',
   'checkers/check_epoch.c', 'checkers/check_lease.c', 'checkers/check_queue.c', 'checkers/check_sign.c',
-  'checkers/check_clock.c', 'plans/plan_clocks.c', 'world/clocks.c',
+  'checkers/check_clock.c', 'checkers/check_object.c', 'plans/plan_clocks.c', 'world/clocks.c',
   'faults/forge.c', 'faults/liar.c',
   'faults/mutate.c', 'faults/strike.c', 'faults/strike_text.c', 'faults/withhold.c',
   'plans/idle.c', 'plans/plan.c', 'plans/plan_draw.c', 'plans/plan_text.c', 'plans/report.c',

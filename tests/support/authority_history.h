@@ -1,6 +1,6 @@
 /*
  * authority_history - random steps of a cluster's life: authority_blocks.h, and with it waiters,
- * rotations, new namespaces, replaced roots and changes of the validators.
+ * objects, rotations, new namespaces, replaced roots and changes of the validators.
  *
  * The golden states of released rules are made from it. Add a new kind of step only for new rules.
  */
@@ -8,6 +8,7 @@
 #define APM2_TESTS_AUTHORITY_HISTORY_H
 
 #include "tests/support/authority_blocks.h"
+#include "tests/support/object_rig.h"
 #include "tests/support/queue_rig.h"
 #include "tests/support/validators_world.h"
 
@@ -118,6 +119,8 @@ static inline void history_step(struct world *world, struct history *history, ui
         add_random_block(world, world->random);
         if (world->rules >= RULES_QUEUES)
             add_waiters(world);
+        if (world->rules >= RULES_OBJECTS)
+            add_random_objects(world);
         if (roll(world, 3) == 0)
             add_rotation(world);
         (void)world_apply(world);

@@ -6,7 +6,11 @@
 #define APM2_TESTS_STATE_SAMPLE_H
 
 #define STATE_SAMPLE_LIMITS                                                                        \
-    ((struct authority_limits){                                                                    \
-        .leases = 32, .capabilities = 20, .actors = 16, .expiry_heights_max = 127})
+    ((struct authority_limits){.leases = 32,                                                       \
+                               .capabilities = 20,                                                 \
+                               .actors = 16,                                                       \
+                               .expiry_heights_max = 127,                                          \
+                               .objects = 12,                                                      \
+                               .object_cells = 12})
 
 #endif

@@ -29,6 +29,8 @@ void check_cut(struct world *world, uint32_t root)
     for (uint32_t i = 0; i < N_RESOURCES; i++)
         if (checkers->leases.resources[i].token > checkers->cut_token)
             checkers->cut_token = checkers->leases.resources[i].token;
+    if (checkers->leases.objects.revision > checkers->cut_revision)
+        checkers->cut_revision = checkers->leases.objects.revision;
     checkers->leases = checkers->past_leases[world->disaster.height % PAST_LEASES];
     world->stats->leases[LEASE_DISASTERS]++;
 }

@@ -26,6 +26,7 @@ struct walk {
     const struct request *request; /* being judged */
     uint32_t n_events;             /* judged so far */
     uint32_t n_repeats;
+    const uint64_t *revisions;
 };
 
 static void object(const struct walk *walk, enum check what, uint32_t resource, const char *why)
@@ -90,7 +91,38 @@ static void grant(struct walk *walk, const struct lease_call *call, uint32_t cli
     count(walk, call->type == EVENT_LeaseAwaited ? LEASE_HAND_OVERS : LEASE_GRANTS);
 }
 
+struct standings {
+    struct lease_standing of[N_RESOURCES];
+};
+
+static struct standings standings_of(const struct walk *walk)
+{
+    struct standings standings;
+
+    for (uint32_t i = 0; i < N_RESOURCES; i++) {
+        const struct checked_lease *lease = &walk->leases->resources[i];
+        standings.of[i] =
+            (struct lease_standing){is_in_force(walk, lease), lease->client, lease->grant};
+    }
+    return standings;
+}
+
+static void note_object_fault(const struct walk *walk, enum check what, const char *why)
+{
+    if (why != NULL)
+        check_fail(walk->world, what, "height %" PRIu64 ": %s", walk->height, why);
+}
+
 /* ---- derived facts ---- */
+
+static void judge_object_end(struct walk *walk, struct span name)
+{
+    const struct standings leases = standings_of(walk);
+
+    note_object_fault(walk, CHECK_OUTCOME,
+                      checked_objects_expire(&walk->leases->objects, name, leases.of));
+    count(walk, LEASE_OBJECT_ENDS);
+}
 
 static void judge_hand_over(struct walk *walk, const struct payload_LeaseIssued *issued)
 {
@@ -139,11 +171,14 @@ static void judge_derived(struct walk *walk, uint64_t n_events)
         if (wire_decode_as(WIRE_event, derived.event, &event) != WIRE_OK)
             continue;
         enum event_type type = event_type_of(event.type);
-        if ((type != EVENT_LeaseExpired && type != EVENT_LeaseIssued) ||
+        if ((type != EVENT_LeaseExpired && type != EVENT_LeaseIssued &&
+             type != EVENT_ObjectExpired) ||
             event_payload_decode(type, event.payload, &payload).verdict != PAYLOAD_OK)
             continue;
         if (type == EVENT_LeaseExpired)
             judge_expiry(walk, &payload.LeaseExpired.lease_id);
+        else if (type == EVENT_ObjectExpired)
+            judge_object_end(walk, payload.ObjectExpired.name);
         else
             judge_hand_over(walk, &payload.LeaseIssued);
     }
@@ -235,6 +270,22 @@ static void judge_call(struct walk *walk, const struct lease_call *call, uint32_
         count(walk, code == OUTCOME_LEASE_LOST ? LEASE_LOST : LEASE_NOT_HOLDER);
 }
 
+static void judge_objects(struct walk *walk, const struct request *request, enum outcome code)
+{
+    struct checked_objects *objects = &walk->leases->objects;
+    const struct standings leases = standings_of(walk);
+
+    expect(walk, code, checked_objects_due(objects, &request->objects, request->client, leases.of));
+    count(walk, code == OUTCOME_APPLIED ? LEASE_OBJECT_WRITES : LEASE_OBJECT_REFUSALS);
+    if (code != OUTCOME_APPLIED)
+        return;
+    uint64_t revision = walk->revisions[walk->n_events];
+    walk->world->stats->checks[CHECK_TOKENS]++;
+    if (revision <= objects->revision || revision <= walk->world->checkers.cut_revision)
+        note_object_fault(walk, CHECK_TOKENS, "a later change of objects has no higher revision");
+    checked_objects_apply(objects, &request->objects, revision, leases.of);
+}
+
 static void judge_request(struct walk *walk, const struct request *request)
 {
     const struct wire_bundle_body *body = &request->bundle.body;
@@ -255,6 +306,8 @@ static void judge_request(struct walk *walk, const struct request *request)
             expect(walk, code, has_expired ? OUTCOME_EXPIRED : OUTCOME_REPLAYED);
         else if (request->calls[i].type == EVENT_ParameterChanged)
             expect(walk, code, OUTCOME_APPLIED);
+        else if (request->calls[i].type == EVENT_ObjectsChanged)
+            judge_objects(walk, request, code);
         else
             judge_call(walk, &request->calls[i], request->client, code);
     }
@@ -324,7 +377,8 @@ static void judge_block(struct world *world, const struct block_result *result)
                         .leases = leases,
                         .block = result->block,
                         .height = header->height,
-                        .time_ms = header->time_ms};
+                        .time_ms = header->time_ms,
+                        .revisions = result->revisions};
     size_t n_events = 0;
 
     for (uint32_t i = 0; i < result->n_requests; i++)
@@ -342,6 +396,9 @@ static void judge_block(struct world *world, const struct block_result *result)
     judge_derived(&walk, n_events);
     for (uint32_t i = 0; i < N_RESOURCES; i++)
         judge_shown(&walk, i, &result->shown[i]);
+    const struct standings standings = standings_of(&walk);
+    note_object_fault(&walk, CHECK_OUTCOME,
+                      checked_objects_compare(&leases->objects, result->objects, standings.of));
     leases->block = result->block;
     leases->n_events += n_events;
     world->checkers.past_leases[walk.height % PAST_LEASES] = *leases;
@@ -367,6 +424,8 @@ static uint64_t digest_result(const struct block_result *result)
 
     digest = fake_mix(fake_mix(digest, result->n_blocks), result->n_events);
     digest = fake_mix(digest, result->saved_digest);
+    for (uint32_t i = 0; i < N_OBJECTS; i++)
+        digest = fake_mix(digest, result->objects[i].revision ^ result->objects[i].digest);
     return digest_shown(fake_mix(digest, result->n_repeats), result->shown);
 }
 

@@ -7,6 +7,7 @@
 #ifndef APM2_SIM_CHECK_LEASE_H
 #define APM2_SIM_CHECK_LEASE_H
 
+#include "tests/sim/checkers/check_object.h"
 #include "tests/sim/checkers/check_queue.h"
 #include "tests/sim/world/clients.h"
 
@@ -25,6 +26,9 @@ struct world;
     X(ABANDONED, "places and grants given up")                                                     \
     X(LOST, "calls for a lease that had ended")                                                    \
     X(NOT_HOLDER, "calls for a rival's lease")                                                     \
+    X(OBJECT_WRITES, "changes of objects")                                                         \
+    X(OBJECT_REFUSALS, "refused changes of objects")                                               \
+    X(OBJECT_ENDS, "objects that ended with a lease")                                              \
     X(REPEATS, "bundles that were ordered again")                                                  \
     X(BLOCKS_IN_PARTS, "blocks executed in parts")                                                 \
     X(BLOCKS_REPLAYED, "blocks replayed at a start")                                               \
@@ -58,6 +62,8 @@ struct block_result {
     uint64_t n_blocks, n_events; /* since genesis */
     uint64_t saved_digest;       /* of the saved state; 0: none is saved at this height */
     struct shown_lease shown[N_RESOURCES];
+    const uint64_t *revisions; /* by event: what its writer is told */
+    struct shown_object objects[N_OBJECTS];
 };
 
 /* A resource and its newest grant. */
@@ -80,6 +86,7 @@ struct checked_leases {
     uint64_t requests; /* that blocks have held, a bit each */
     uint64_t n_events;
     struct checked_lease resources[N_RESOURCES];
+    struct checked_objects objects;
 };
 
 /* A block that no host has executed yet has to follow the newest executed one. */

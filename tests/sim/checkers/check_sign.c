@@ -69,7 +69,7 @@ void checkers_reset(struct world *world)
         memset(checkers->votes[1][i], 0, sizeof(checkers->votes[1][i]));
     }
     checkers->leases = checkers->past_leases[0] = (struct checked_leases){.block = 0};
-    checkers->cut_token = 0;
+    checkers->cut_token = checkers->cut_revision = 0;
     checkers->must_accuse = false;
     for (uint32_t i = 0; i < VALIDATORS_MAX; i++)
         checkers->timed_out[i] = (struct term){0, 0};

@@ -54,7 +54,7 @@ enum check {
     CHECK_CONFIG,        /* VOTE 7, for certified blocks */
     CHECK_ONE_HOLDER,    /* a resource has at most one holder at a time */
     CHECK_PROMISE,       /* by the true time, no lease ends or passes on before its TTL is over */
-    CHECK_TOKENS,        /* a later grant of a resource has a higher fencing token */
+    CHECK_TOKENS,        /* a later grant of a resource has a higher token; so with revisions */
     CHECK_QUEUE,         /* waiters get a lease in order, as soon as its end is recorded */
     CHECK_OUTCOME,       /* each lease event gets the outcome that is due */
     CHECK_SAME_RESULT,   /* of a block: on all hosts, whole or in parts, and in a replay */
@@ -102,6 +102,7 @@ struct checkers {
     struct checked_leases leases;
     struct checked_leases past_leases[PAST_LEASES]; /* after the newest blocks, by height */
     uint64_t cut_token;                             /* the highest that a disaster has seen */
+    uint64_t cut_revision;                          /* likewise */
 
     uint32_t n_committed, n_certified, n_tcs;
     struct checked_cert {

@@ -4,6 +4,7 @@
 #include "common/pure/event/approval.h"
 #include "common/pure/event/lease_id.h"
 #include "common/pure/governance/parameter.h"
+#include "common/pure/object/object_edit.h"
 #include "tests/sim/world/world.h"
 #include "tests/support/fake_sig.h"
 
@@ -29,6 +30,22 @@ struct span resource_name(uint32_t resource)
     return span_of(names[resource], strlen(names[resource]));
 }
 
+struct span object_name_of(uint32_t object)
+{
+    static const char *const names[N_OBJECTS] = {"config", "leader", "member"};
+
+    return span_of(names[object], strlen(names[object]));
+}
+
+#define VALUE_BYTES_MAX 300u /* two cells */
+
+struct span object_value(const struct object_wish *wish)
+{
+    static const uint8_t bytes[VALUE_BYTES_MAX + 8] = {1, 2, 3, 4, 5, 6, 7, 8, [260] = 9};
+
+    return span_of(bytes + wish->from, wish->size);
+}
+
 struct span clients_namespace(void)
 {
     return span_of(NAMESPACE_KERNEL, strlen(NAMESPACE_KERNEL));
@@ -46,6 +63,7 @@ void clients_reset(struct clients *clients, uint64_t seed, bool has_queues)
 {
     clients->has_queues = has_queues;
     clients->rng.state = seed ^ UINT64_C(0xc11e);
+    clients->object_rng.state = seed ^ UINT64_C(0x0b1ec7);
     clients->grace_ms = rng_chance(&clients->rng, 500) ? 0 : rng_between(&clients->rng, 1, 100);
     clients->salt = rng_next(&clients->rng);
     clients->drawn = 0;
@@ -99,6 +117,58 @@ static struct lease_call draw_call(struct world *world, struct request *request)
     return call;
 }
 
+/* Most expectations name the newest revision, and most leases are the client's own. */
+static struct object_wish draw_wish(struct world *world, const struct request *request,
+                                    uint32_t object)
+{
+    struct rng *rng = &world->clients.object_rng;
+    const struct checked_leases *known = &world->checkers.leases;
+    struct object_wish wish = {.object = object, .is_delete = rng_chance(rng, 200)};
+
+    wish.has_if_revision = rng_chance(rng, 400);
+    wish.if_revision = rng_chance(rng, 850) ? known->objects.all[object].revision : 0;
+    wish.resource = rng_below(rng, N_RESOURCES);
+    const struct checked_lease *lease = &known->resources[wish.resource];
+    bool is_own = (lease->is_held && lease->client == request->client) ||
+                  request->calls[0].resource == wish.resource;
+    wish.has_lease = !wish.is_delete && rng_chance(rng, is_own ? 600 : 80);
+    wish.from = rng_below(rng, 8);
+    wish.size = rng_below(rng, rng_chance(rng, 800) ? 8 : VALUE_BYTES_MAX);
+    return wish;
+}
+
+static void draw_objects(struct world *world, struct request *request)
+{
+    struct rng *rng = &world->clients.object_rng;
+    uint32_t first = rng_below(rng, N_OBJECTS);
+
+    if (!world->clients.has_queues || !rng_chance(rng, 500))
+        return;
+    request->objects.n = 1 + rng_below(rng, N_ELEMENTS(request->objects.list));
+    for (uint32_t i = 0; i < request->objects.n; i++)
+        request->objects.list[i] = draw_wish(world, request, (first + i) % N_OBJECTS);
+    request->calls[request->n_calls++] = (struct lease_call){.type = EVENT_ObjectsChanged};
+}
+
+static struct span encode_wishes(const struct object_call *call, uint8_t out[REQUEST_BYTES_MAX])
+{
+    struct writer writer = writer_of(out, REQUEST_BYTES_MAX);
+    UNCLEARED struct object_edits edits;
+
+    for (edits.n = 0; edits.n < call->n; edits.n++) {
+        const struct object_wish *wish = &call->list[edits.n];
+        edits.list[edits.n] = (struct object_edit){
+            .action = wish->is_delete ? OBJECT_DELETE : OBJECT_PUT,
+            .name = object_name_of(wish->object),
+            .has_if_revision = wish->has_if_revision,
+            .if_revision = wish->if_revision,
+            .value = object_value(wish),
+            .lease = wish->has_lease ? resource_name(wish->resource) : span_of(NULL, 0)};
+    }
+    object_edits_write(&edits, &writer);
+    return span_of(out, writer.size);
+}
+
 /* Approved by two T0 keys; execution does not look at their signatures. */
 static struct payload_ParameterChanged rewind_of(uint64_t expires_at_ms,
                                                  struct approvals *approvals)
@@ -114,16 +184,21 @@ static struct payload_ParameterChanged rewind_of(uint64_t expires_at_ms,
 }
 
 static struct span encode_call(const struct clients *clients, const struct lease_call *call,
-                               uint32_t client, uint8_t out[REQUEST_BYTES_MAX])
+                               const struct request *request, uint8_t out[REQUEST_BYTES_MAX])
 {
+    const uint32_t client = request->client;
     const struct event_head head = {call->type, clients_schema(clients, call->type), WALL_START_MS,
                                     0};
     struct span resource = resource_name(call->resource);
     union event_payload payload;
     UNCLEARED struct approvals approvals;
+    UNCLEARED uint8_t edits[REQUEST_BYTES_MAX];
 
     if (call->type == EVENT_ParameterChanged)
         payload.ParameterChanged = rewind_of(call->ttl_ms, &approvals);
+    else if (call->type == EVENT_ObjectsChanged)
+        payload.ObjectsChanged =
+            (struct payload_ObjectsChanged){.changes = encode_wishes(&request->objects, edits)};
     else if (call->type == EVENT_LeaseIssued)
         payload.LeaseIssued = (struct payload_LeaseIssued){
             .resource = resource, .holder = client_name(client), .ttl_ms = call->ttl_ms};
@@ -160,7 +235,7 @@ static void encode(const struct world *world, struct request *request, uint32_t 
                                        .n_events = request->n_calls};
 
     for (uint32_t i = 0; i < request->n_calls; i++)
-        events[i] = encode_call(&world->clients, &request->calls[i], request->client, bytes[i]);
+        events[i] = encode_call(&world->clients, &request->calls[i], request, bytes[i]);
     size_t size = bundle_assemble(&draft, &(struct sig){{0}}, request->bytes, REQUEST_BYTES_MAX);
     enum bundle_verdict verdict =
         bundle_parse(span_of(request->bytes, size), &draft.chain, &request->bundle);
@@ -198,9 +273,10 @@ const struct request *clients_request(struct world *world, uint32_t number,
         return request;
     }
     request->client = rng_below(&clients->rng, N_CLIENTS);
-    uint32_t n_calls = rng_chance(&clients->rng, 150) ? REQUEST_EVENTS_MAX : 1;
+    uint32_t n_calls = rng_chance(&clients->rng, 150) ? REQUEST_LEASE_EVENTS_MAX : 1;
     for (; request->n_calls < n_calls; request->n_calls++)
         request->calls[request->n_calls] = draw_call(world, request);
+    draw_objects(world, request);
     encode(world, request, number, header->height);
     return request;
 }

@@ -2,6 +2,7 @@
 
 #include "common/pure/base/must.h"
 #include "common/pure/governance/rules.h"
+#include "services/consensus/authority/object_query.h"
 #include "services/consensus/replica/replica_state.h"
 #include "tests/sim/world/sparse.h"
 #include "tests/sim/world/world.h"
@@ -11,14 +12,18 @@
 #include <stdlib.h>
 
 /* Small, but with room for every client to hold every resource. */
-static const struct authority_limits limits = {
-    .leases = 16, .capabilities = 8, .actors = 8, .expiry_heights_max = 15};
+static const struct authority_limits limits = {.leases = 16,
+                                               .capabilities = 8,
+                                               .actors = 8,
+                                               .expiry_heights_max = 15,
+                                               .objects = 12,
+                                               .object_cells = 24};
 
-/* The last one is there only in runs with wrong clocks. */
+/* The last one is there only in runs with wrong clocks. Derived types need no digest. */
 static const enum event_type types[] = {
-    EVENT_LeaseIssued,  EVENT_LeaseRenewed,   EVENT_LeaseReleased,
-    EVENT_LeaseExpired, EVENT_LeaseConflict,  EVENT_LeaseAwaited,
-    EVENT_LeaseClaimed, EVENT_LeaseAbandoned, EVENT_ParameterChanged};
+    EVENT_LeaseIssued,    EVENT_LeaseRenewed,    EVENT_LeaseReleased, EVENT_LeaseExpired,
+    EVENT_LeaseConflict,  EVENT_LeaseAwaited,    EVENT_LeaseClaimed,  EVENT_LeaseAbandoned,
+    EVENT_ObjectsChanged, EVENT_ParameterChanged};
 
 /* All hosts save their state at the same heights, about one in so many. */
 #define SAVED_ONE_IN 12u
@@ -212,6 +217,19 @@ static void read_leases(const struct replica *replica, struct shown_lease ret_sh
     }
 }
 
+static void read_objects(const struct replica *replica, struct shown_object ret_shown[N_OBJECTS])
+{
+    const struct authority *authority = replica_authority(replica);
+    UNCLEARED uint8_t value[OBJECT_VALUE_MAX];
+    struct object_fact fact;
+
+    memset(ret_shown, 0, N_OBJECTS * sizeof(*ret_shown));
+    for (uint32_t i = 0; i < N_OBJECTS && authority_count(authority).objects > 0; i++)
+        if (authority_find_object(authority, clients_namespace(), object_name_of(i), value, &fact))
+            ret_shown[i] = (struct shown_object){fact.revision, fact.created, fact.n_changes,
+                                                 fake_digest(0, fact.value), fact.lease_id};
+}
+
 /* Returns the digest of the bytes; 0: no state is saved at this height. */
 static uint64_t save(struct world *world, const struct replica *replica)
 {
@@ -250,6 +268,8 @@ static void report(struct world *world, const struct host *host, const struct ap
     result->n_blocks = counts.n_blocks;
     result->n_events = counts.n_applied + counts.n_rejected;
     read_leases(executor->replica, result->shown);
+    read_objects(executor->replica, result->objects);
+    result->revisions = applied->executed->revisions;
     executor->roots[result->height % EXECUTED_ROOTS] = result->root;
     result->saved_digest = save(world, executor->replica);
     check_executed(world, host, result);

@@ -8,8 +8,8 @@
 static const struct row {
     enum outcome code;
     enum event_type type;
-    int free_actors, free_capabilities;
-    int depth, quota; /* of the full share */
+    int free_actors, free_capabilities; /* and as many objects and cells */
+    int depth, quota;                   /* of the full share */
     const char *message, *hint;
 } rows[] = {
     {OUTCOME_STATE_FULL, EVENT_LeaseIssued, 0, 0, NO_SHARE, 0, "100 leases (leases_max)",
@@ -38,6 +38,13 @@ static const struct row {
      "--actors-max 14"},
     {OUTCOME_LEASE_QUEUE_FULL, EVENT_LeaseAwaited, 0, 0, NO_SHARE, 0, "places for waiters",
      "leases_max=200"},
+    {OUTCOME_STATE_FULL, EVENT_ObjectsChanged, 0, 9, NO_SHARE, 0, "50 objects (objects_max)",
+     "objects_max=100"},
+    {OUTCOME_STATE_FULL, EVENT_ObjectsChanged, 9, 3, NO_SHARE, 0, "(object_cells_max)",
+     "object_cells_max=120"},
+    {OUTCOME_OBJECT_SHARE_FULL, EVENT_ObjectsChanged, 9, 9, 1, 0, "c has 7 objects",
+     "objects_max=100"},
+    {OUTCOME_OBJECT_SHARE_FULL, EVENT_NONE, 9, 9, 2, 32, "c allows 32 cells", "--leases-max 4"},
 };
 
 static json_t *room_of(const struct row *row, int rules, int leases_max)
@@ -47,10 +54,14 @@ static json_t *room_of(const struct row *row, int rules, int leases_max)
                              "actors_max", "value", 20, "free", row->free_actors,
                              "capabilities_max", "value", 30, "free", row->free_capabilities);
 
+    json_object_update_new(json_object_get(room, "limits"),
+                           json_pack("{s:{s:i, s:i}, s:{s:i, s:i}}", "objects_max", "value", 50,
+                                     "free", row->free_actors, "object_cells_max", "value", 60,
+                                     "free", row->free_capabilities));
     if (row->depth != NO_SHARE)
         json_object_set_new(room, "full_share",
-                            json_pack("{s:s, s:i, s:i, s:i}", "id", "c", "depth", row->depth,
-                                      "used", 7, "quota", row->quota));
+                            json_pack("{s:s, s:s, s:i, s:i, s:i}", "limit", "objects_max", "id",
+                                      "c", "depth", row->depth, "used", 7, "quota", row->quota));
     return room;
 }
 

@@ -1,0 +1,56 @@
+/* The edits of an ObjectsChanged, their history, and the facts and changes that validators send.
+ * Each is written again as it was read. */
+#include "common/pure/event/event.h"
+#include "common/pure/object/object_fact.h"
+#include "tests/fuzz/fuzz.h"
+
+/* Members may come in any order, so only the second encoding is fixed. */
+static void read_edits(struct span input)
+{
+    uint8_t once[FUZZ_BYTES_MAX], twice[FUZZ_BYTES_MAX];
+    struct writer first = writer_of(once, sizeof(once)), second = writer_of(twice, sizeof(twice));
+    struct object_edits edits;
+
+    MUST(object_edits_count(input) <= OBJECT_EDITS_MAX);
+    (void)event_edits_flaw(input);
+    if (object_edits_decode(input, &edits) != NULL)
+        return;
+    object_edits_write(&edits, &first);
+    MUST(first.size == input.size &&
+         object_edits_decode(span_of(once, first.size), &edits) == NULL);
+    object_edits_write(&edits, &second);
+    MUST(span_eq(span_of(once, first.size), span_of(twice, second.size)));
+}
+
+static void read_history(struct span input)
+{
+    uint8_t again[OBJECT_HISTORY_BYTES_MAX];
+    struct object_history history;
+
+    if (object_history_decode(input, &history))
+        MUST(span_eq(input, span_of(again, object_history_encode(&history, again))));
+}
+
+static void read_change(struct span input)
+{
+    uint8_t again[FUZZ_BYTES_MAX];
+    struct writer writer = writer_of(again, sizeof(again));
+    struct reader reader = reader_of(input);
+    struct object_change change;
+
+    if (!object_change_read(&reader, &change))
+        return;
+    object_change_write(&change, &writer);
+    MUST(span_eq(span_of(input.data, (size_t)(reader.at - input.data)),
+                 span_of(again, writer.size)));
+    MUST(writer.size <= 1 + OBJECT_FACT_HEAD_MAX + change.fact.value.size);
+}
+
+static void run(struct span input)
+{
+    read_edits(input);
+    read_history(input);
+    read_change(input);
+}
+
+const struct fuzz_target fuzz_target = {.run = run};
