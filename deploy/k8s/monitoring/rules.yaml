@@ -327,7 +327,7 @@ spec:
         - record: apm2:authority_fill:seen
           expr: |
             max by (cluster, instance, limit) (
-              apm2_authority_fill_ratio{limit=~"leases_max|capabilities_max|actors_max"})
+              apm2_authority_fill_ratio{limit=~"(leases|capabilities|actors|objects|object_cells)_max"})
         - alert: Apm2RoomLow
           expr: |
             min by (cluster, limit) (apm2:authority_fill:seen >= 0.8)
@@ -337,7 +337,7 @@ spec:
           labels: {severity: warning}
           annotations:
             summary: "{{ $value | humanizePercentage }} of the room under {{ $labels.limit }} is used"
-            description: "When none is left, new leases or grants are refused. T0 can raise the limit."
+            description: "When none is left, new leases, grants or objects are refused. T0 can raise the limit."
             command: apm2 consensus status
             runbook: apm2roomlow
         - alert: Apm2PruningStopped

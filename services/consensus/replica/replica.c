@@ -82,8 +82,8 @@ static uint64_t work_of(const struct replica *replica, const struct executed *ex
 static uint64_t work_between_points(const struct replica *replica)
 {
     const struct authority_counts counts = authority_count(replica_authority(replica));
-    uint64_t n_entries =
-        (uint64_t)counts.leases + counts.capabilities + counts.actors + counts.waiters;
+    uint64_t n_entries = (uint64_t)counts.leases + counts.capabilities + counts.actors +
+                         counts.waiters + counts.object_cells;
     uint64_t step = replica->state_interval;
 
     while (step <= n_entries / 2)
