@@ -1,6 +1,7 @@
 subdir('unit')
 subdir('fuzz')
 subdir('proof')
+subdir('schema')
 subdir('sim')
 subdir('exchange')
 subdir('integration')

@@ -68,6 +68,7 @@ declare -A arguments=(
     ["gateway rotate"]="none --callers callers"
     ["gateway revoke"]="none --callers callers"
     ["schema handshake"]="--peer n2"
+    ["schema check"]="work"
     ["schema show"]="LeaseIssued"
     ["observe put"]="{} --kind Test"
     ["observe get"]="$no_id 1"

@@ -2,7 +2,7 @@
 fuzz_targets = [
   [pure_dep, ['fuzz_frame.c', 'fuzz_message.c', 'fuzz_certificate.c', 'fuzz_bundle.c',
     'fuzz_client.c', 'fuzz_payload.c', 'fuzz_outcomes.c', 'fuzz_evidence.c', 'fuzz_feed.c',
-    'fuzz_object.c', 'fuzz_stream.c']],
+    'fuzz_definition.c', 'fuzz_object.c', 'fuzz_stream.c']],
   [core_dep, ['fuzz_safety.c', 'fuzz_intent.c']],
   [replica_dep, ['fuzz_state.c']],
   [platform_dep, ['fuzz_event_json.c', 'fuzz_card.c', 'fuzz_genesis.c', 'fuzz_slot_file.c',

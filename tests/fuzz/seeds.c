@@ -10,6 +10,8 @@
 
 #include "common/platform/keys/genesis.h"
 #include "common/platform/keys/pkcs8.h"
+#include "common/platform/schema/definition_json.h"
+#include "common/platform/schema/value_json.h"
 #include "common/pure/base/hash.h"
 #include "common/pure/event/event.h"
 #include "common/pure/object/object_fact.h"
@@ -418,6 +420,54 @@ static void genesis_seeds(const char *directory)
     genesis_destroy(&plan);
 }
 
+/* Each shipped definition, followed by a payload. */
+static void definition_seeds(const char *directory)
+{
+    static const struct key keys[] = {{{1}}, {{2}}};
+    static const struct definition_options approved = {keys, N_ELEMENTS(keys), 2, 0};
+    json_t *payload = json_pack("{s:s, s:[s,s], s:f}", "title", "t", "labels", "a", "b", "x", 0.5);
+
+    for (uint32_t i = 0; i < n_shipped_definitions; i++) {
+        const char *name = shipped_definitions[i].name;
+        struct definition *definition = NULL;
+        struct buf bytes;
+        MUST(definition_load(name, NULL, &definition, NULL) == APM_OK ||
+             definition_load(name, &approved, &definition, NULL) == APM_OK);
+        buf_init(&bytes, FUZZ_BYTES_MAX);
+        MUST(buf_append_span(&bytes, definition_bytes(definition)));
+        MUST(value_of_json(payload, &bytes, NULL) == APM_OK);
+        put(&(struct out){directory, "definition"}, name, buf_span(&bytes));
+        buf_release(&bytes);
+        definition_free(definition);
+    }
+    json_decref(payload);
+}
+
+static void keyword_seed(const char *directory)
+{
+    static const char version[] =
+        "{\"type\": \"t\", \"steps\": {\"t.s\": {\"to\": \"none\", \"payload\": {\"properties\": {"
+        "\"n\": {\"minimum\": -0.5, \"exclusiveMaximum\": 9, \"multipleOf\": 2},"
+        "\"e\": {\"enum\": [1, null, [true]], \"const\": 1}, \"h\": {\"x-apm2-bytes\": {\"max\": "
+        "2}},"
+        "\"i\": {\"type\": [\"integer\", \"null\"], \"exclusiveMinimum\": 0, \"maximum\": 1.5},"
+        "\"a\": {\"uniqueItems\": true, \"minItems\": 1, \"items\": {\"pattern\": \"^[^a]+a?$\"}}},"
+        "\"propertyNames\": {\"maxLength\": 1}, \"required\": [\"n\"], \"maxProperties\": 6}}}}";
+    static const char payload[] =
+        "{\"n\": 4, \"e\": 1, \"h\": \"0a\", \"i\": 1, \"a\": [\"b\", \"ca\"], \"z\": 1e30}";
+    const char *const parts[] = {version, payload, version};
+    struct buf bytes;
+
+    buf_init(&bytes, FUZZ_BYTES_MAX);
+    for (size_t i = 0; i < N_ELEMENTS(parts); i++) {
+        json_t *json = json_loads(parts[i], 0, NULL);
+        MUST(json != NULL && value_of_json(json, &bytes, NULL) == APM_OK);
+        json_decref(json);
+    }
+    put(&(struct out){directory, "definition"}, "keywords", buf_span(&bytes));
+    buf_release(&bytes);
+}
+
 int main(int argc, char **argv)
 {
     MUST(argc == 2 && sodium_init() >= 0);
@@ -437,6 +487,8 @@ int main(int argc, char **argv)
     key_file_seeds(argv[1]);
     text_seeds(argv[1]);
     genesis_seeds(argv[1]);
+    definition_seeds(argv[1]);
+    keyword_seed(argv[1]);
     evidence_seeds(argv[1]);
     epoch_seeds(argv[1]);
 }

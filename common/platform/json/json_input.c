@@ -92,6 +92,7 @@ static enum apm_err load(struct span text, uint64_t first_line, unsigned allowed
     json_error_t error;
 
     flags |= (allowed & JSON_INPUT_REPEATED) != 0 ? 0 : JSON_REJECT_DUPLICATES;
+    flags |= (allowed & JSON_INPUT_NUL) != 0 ? JSON_ALLOW_NUL : 0;
     text = text_without_mark(text);
     if (text.size == 0)
         return explain(detail, APM_ERR_BAD_INPUT, "not JSON: it is empty");

@@ -15,6 +15,7 @@ enum {
     JSON_INPUT_SCALAR = 1,   /* the whole text may be a string, a number or a constant */
     JSON_INPUT_DENSE = 2,    /* only its size limits the number of values: see json_read.h */
     JSON_INPUT_REPEATED = 4, /* a member may be given twice, and the last one counts */
+    JSON_INPUT_NUL = 8,      /* a string may contain \u0000, so it is no C string */
 };
 
 /* A new reference. BAD_INPUT or TOO_LARGE. */

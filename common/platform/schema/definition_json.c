@@ -50,7 +50,7 @@ void definition_free(struct definition *definition)
 static bool convert_duration(json_t *lapse, struct schema_fault *fault)
 {
     const json_t *after = json_object_get(lapse, "after");
-    const char *text = json_string_value(after);
+    const char *text = value_json_word(after);
     uint64_t ms = 0;
 
     if (after == NULL)
@@ -91,7 +91,7 @@ static void convert_keys(json_t *document)
     json_t *keys = json_object_get(json_object_get(document, "approvers"), "keys");
 
     for (size_t i = 0; i < json_array_size(keys); i++) {
-        const char *text = json_string_value(json_array_get(keys, i));
+        const char *text = value_json_word(json_array_get(keys, i));
         struct key key;
         if (text != NULL && text_hex_read(text, sizeof(key.b), key.b))
             MUST(json_array_set_new(keys, i, json_of_hex(key.b, sizeof(key.b))) == 0);
@@ -225,7 +225,7 @@ enum apm_err definition_load(const char *source, const struct definition_options
 
     if (err != APM_OK)
         return err;
-    err = json_input_parse(buf_span(&text), JSON_INPUT_DENSE, &json, &why);
+    err = json_input_parse(buf_span(&text), JSON_INPUT_DENSE | JSON_INPUT_NUL, &json, &why);
     buf_release(&text);
     if (err == APM_OK)
         err = definition_of_json(json, options, ret_definition, &why);

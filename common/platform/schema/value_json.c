@@ -156,6 +156,13 @@ json_t *json_of_value(struct span bytes)
     return value_check_document(bytes, NULL) ? read_value(&reader) : NULL;
 }
 
+const char *value_json_word(const json_t *json)
+{
+    const char *text = json_string_value(json);
+
+    return text != NULL && strlen(text) == json_string_length(json) ? text : NULL;
+}
+
 char *value_json_text(const json_t *json, size_t flags)
 {
     char *text = json_dumps(json, flags | JSON_ENCODE_ANY | JSON_REAL_PRECISION(15));

@@ -23,6 +23,9 @@ WARN_UNUSED enum apm_err value_of_json_document(const json_t *json, struct buf *
 /* A new reference. NULL: the bytes are not one canonical value. */
 json_t *json_of_value(struct span bytes);
 
+/* A string as a C string. NULL: it is no string, or contains a zero byte. */
+const char *value_json_word(const json_t *json);
+
 /* json_dumps, but 0.1 is printed as 0.1 unless some real needs all 17 digits. Free the text. */
 char *value_json_text(const json_t *json, size_t flags);
 

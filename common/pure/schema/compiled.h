@@ -14,7 +14,7 @@
 #include "common/pure/schema/piece.h"
 #include "common/pure/schema/value.h"
 
-/* In one definition: schemas other than true and false, the entries of all `properties`,
+/* In one definition: schemas other than true, false and {}, the entries of all `properties`,
  * `required` and `enum`, and the parts of all patterns. */
 #define NODES_MAX 512u
 #define ENTRIES_MAX 2048u

@@ -42,7 +42,8 @@ struct definition_room {
 const struct definition *definition_read(struct span bytes, struct definition_room *room,
                                          struct schema_fault *ret_fault);
 
-/* A multiple of 8. */
+/* A multiple of 8, and at most DEFINITION_SIZE_OF the number of its bytes. */
+#define DEFINITION_SIZE_OF(bytes) (10u * (bytes) + 5120u)
 size_t definition_size(const struct definition *definition);
 struct span definition_bytes(const struct definition *definition);
 /* What events name as their schema. */

@@ -168,15 +168,19 @@ __attribute__((noinline)) static bool fail_choice(const struct walk *walk, const
                     is_cut ? "..." : "");
 }
 
+bool node_lists(const struct definition *definition, const struct node *node, struct span value)
+{
+    return pieces_contain(definition_bytes(definition).data,
+                          compiled_at(definition, node->choices.at), node->choices.n, value);
+}
+
 /* The value lies between `start` and the reader. */
 static bool check_choice(const struct walk *walk, const struct node *node, const uint8_t *start)
 {
-    if (!node->has_choices ||
-        pieces_contain(definition_bytes(walk->definition).data,
-                       compiled_at(walk->definition, node->choices.at), node->choices.n,
-                       span_of(start, (size_t)(walk->reader.at - start))))
-        return true;
-    return fail_choice(walk, node);
+    const struct span value = span_of(start, (size_t)(walk->reader.at - start));
+
+    return !node->has_choices || node_lists(walk->definition, node, value) ||
+           fail_choice(walk, node);
 }
 
 static bool check_name(const struct walk *walk, const struct node *node, struct span name,

@@ -13,6 +13,9 @@
 bool node_check(const struct definition *definition, const struct node *node, struct span value,
                 struct schema_fault *ret_fault);
 
+/* Is the value among the node's choices? */
+bool node_lists(const struct definition *definition, const struct node *node, struct span value);
+
 /* `side` is 1 for a lower bound and -1 for an upper one. */
 bool node_bound_admits(const struct definition *definition, struct bound bound, int side,
                        struct value_number number);

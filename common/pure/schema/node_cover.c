@@ -29,13 +29,18 @@ static bool covers_value(struct cover *cover, const struct node *older, const st
                     reason.where[0] == 0 ? "it " : "", schema_fault_text(&reason).text);
 }
 
+/* A listed value stays listed, even one that the other keywords exclude: its author meant it. */
 static bool covers_choices(struct cover *cover, const struct node *older, const struct node *newer)
 {
     const struct piece *choices = compiled_at(cover->older, older->choices.at);
 
-    for (uint32_t i = 0; i < older->choices.n; i++)
-        if (!covers_value(cover, older, newer, compiled_piece(cover->older, choices[i])))
+    for (uint32_t i = 0; i < older->choices.n; i++) {
+        const struct span choice = compiled_piece(cover->older, choices[i]);
+        if (newer->has_choices && !node_lists(cover->newer, newer, choice))
+            return NARROWER(cover, "no longer lists %s", value_brief(choice).text);
+        if (!covers_value(cover, older, newer, choice))
             return false;
+    }
     return true;
 }
 

@@ -438,6 +438,10 @@ static bool read_schema(struct compiler *compiler, struct span schema, place *re
         *ret_node = reader_bool(&reader) ? NODE_ANY : never(compiler);
         return true;
     }
+    if (value_kind(schema) == READER_MAP && reader_map(&reader, UINT32_MAX) == 0) {
+        *ret_node = NODE_ANY;
+        return true;
+    }
     return may_add_node(compiler, schema) &&
            read_keywords(compiler, schema, add_node(compiler, ret_node));
 }

@@ -16,8 +16,11 @@
 int value_compare(struct span a, struct span b)
 {
     const size_t common = a.size < b.size ? a.size : b.size;
-    const int order = common > 0 ? memcmp(a.data, b.data, common) : 0;
 
+    if (common > 0 && a.data[0] != b.data[0]) /* most comparisons end here, without a call */
+        return a.data[0] < b.data[0] ? -1 : 1;
+
+    const int order = common > 1 ? memcmp(a.data, b.data, common) : 0;
     return order != 0 ? order : u64_cmp(a.size, b.size);
 }
 

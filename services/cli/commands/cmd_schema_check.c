@@ -7,6 +7,7 @@
 #include "services/cli/line/definition_flags.h"
 #include "services/cli/output/output_json.h"
 #include "services/cli/output/output_text.h"
+#include "common/platform/schema/value_json.h"
 #include "common/pure/base/hash.h"
 
 #define EVENTS_BYTES_MAX (256u * (size_t)MIB)
@@ -64,11 +65,33 @@ static enum apm_err check_target(const struct definition *definition, const char
     return explain(detail, APM_ERR_BAD_INPUT, "state: must be a state that %s leads to", name);
 }
 
+/* A misspelled "payload" must not pass for an empty one. */
+static enum apm_err check_members(json_t *event, struct error_detail *detail)
+{
+    static const char *const known[] = {"type",        "namespace", "object", "payload",  "state",
+                                        "if_revision", "if_digest", "lease",  "lease_id", "ttl_ms",
+                                        "before_ms",   "vote",      "request"};
+    const char *name;
+    json_t *value;
+
+    json_object_foreach(event, name, value)
+    {
+        size_t i = 0;
+        while (i < N_ELEMENTS(known) && strcmp(name, known[i]) != 0)
+            i++;
+        if (i == N_ELEMENTS(known))
+            return explain(detail, APM_ERR_BAD_INPUT,
+                           "%.64s: is not a member of an event; its data belongs in \"payload\"",
+                           name);
+    }
+    return APM_OK;
+}
+
 /* Only what the definition decides by itself: an object's state and the rights need a cluster. */
 static enum apm_err check_event(const struct definition *definition, const json_t *event,
                                 struct error_detail *detail)
 {
-    const char *name = json_string_value(json_object_get(event, "type"));
+    const char *name = value_json_word(json_object_get(event, "type"));
     const json_t *state = json_object_get(event, "state");
     struct buf bytes;
 
@@ -90,10 +113,12 @@ static enum apm_err check_part(const struct check *check, const struct json_part
 
     if (part->text.size > MIB)
         return explain(detail, APM_ERR_TOO_LARGE, "the event is larger than 1 MiB");
-    enum apm_err err = json_input_parse(part->text, JSON_INPUT_DENSE, &event, detail);
+    enum apm_err err =
+        json_input_parse(part->text, JSON_INPUT_DENSE | JSON_INPUT_NUL, &event, detail);
     if (err != APM_OK)
         (void)json_input_explain(part->text, part->line, detail);
-    else if (check_event(check->definition, event, detail) != APM_OK)
+    else if (check_members(event, detail) != APM_OK ||
+             check_event(check->definition, event, detail) != APM_OK)
         err = APM_ERR_REJECTED;
     json_decref(event);
     return err;

@@ -1,0 +1,145 @@
+"""Random schemas within the language, values near their edges, and changed versions of them."""
+
+import copy
+import re
+
+TYPES = ["null", "boolean", "integer", "number", "string", "array", "object"]
+NAMES = ["a", "b", "ab", "", "é", "type"]
+SMALL = [-2, -1, 0, 1, 2, 3, 4, 6, -1.5, -0.5, -0.0, 0.5, 1.0, 2.0, 2.5]
+LARGE = [2**53, 2**53 + 1, 2.0**53, 2**63 - 1, -(2**63), 2.0**63, -(2.0**63), 3 * 2.0**70, -1e300]
+LETTERS = "ab0-.Z_\n\0é😀"
+CLASSES = ["a", "b", "0", "-", r"\.", r"\d", r"\w", "[ab]", "[a-z0]", "[^a]", r"[^\w-]", r"[\d.-]"]
+COUNTS = ["", "", "?", "*", "+", "{2}", "{0,2}", "{1,3}", "{2,}"]
+
+
+def number(rng):
+    return rng.choice(SMALL if rng.random() < 0.85 else LARGE)
+
+
+def text(rng):
+    return "".join(rng.choices(LETTERS[: rng.choice([2, 5, 99])], k=rng.randrange(5)))
+
+
+def pattern(rng):
+    atoms = (rng.choice(CLASSES) + rng.choice(COUNTS) for _ in range(rng.choice([0, 1, 1, 2, 3])))
+    return "^" + "".join(atoms) + "$"
+
+
+def text_for(rng, source):
+    """Mostly a text that matches."""
+    result = ""
+    for atom, count in re.findall(r"(\[.*?\]|\\?.)([?*+]|\{.*?\})?", source[1:-1]):
+        letters = [c for c in LETTERS if re.fullmatch(atom, c, re.ASCII)]
+        result += "".join(rng.choices(letters, k=rng.randrange(4) if count else 1))
+    return result
+
+
+def value(rng, schema=True, depth=0):
+    """A value that the schema is likely to accept, but often only almost."""
+    if not isinstance(schema, dict) or rng.random() < 0.05:
+        schema = {}
+    listed = schema.get("enum", []) + ([schema["const"]] if "const" in schema else [])
+    if listed and rng.random() < 0.8:
+        return rng.choice(listed)
+    kinds = schema.get("type", TYPES if depth < 3 else TYPES[:5])
+    kind = kinds if isinstance(kinds, str) else rng.choice(kinds)
+    if kind == "string":
+        return text_for(rng, schema["pattern"]) if "pattern" in schema else text(rng)
+    if kind == "array":
+        return [value(rng, schema.get("items"), depth + 1) for _ in range(rng.randrange(4))]
+    if kind == "object":
+        fields, other = schema.get("properties", {}), schema.get("additionalProperties")
+        names = schema.get("required", []) + [name for name in fields if rng.random() < 0.6]
+        names += rng.sample(NAMES, rng.choice([0, 0, 1, 2]))
+        return {name: value(rng, fields.get(name, other), depth + 1) for name in names}
+    if kind in ("null", "boolean"):
+        return None if kind == "null" else rng.random() < 0.5
+    return number(rng)
+
+
+def count(rng, _):
+    return rng.choice([0, 1, 1, 2, 2.0, 3, 4, 70000, 1e30])
+
+
+def bound(rng, _):
+    return number(rng)
+
+
+def inner(rng, depth):
+    return schema(rng, depth + 1)
+
+
+def fields(rng, depth):
+    return {name: inner(rng, depth) for name in rng.sample(NAMES, rng.randrange(4))}
+
+
+NUMBER_KEYWORDS = {
+    "minimum": bound,
+    "maximum": bound,
+    "exclusiveMinimum": bound,
+    "exclusiveMaximum": bound,
+    "multipleOf": lambda rng, _: rng.choice([1, 2, 3, 4, 6, 2**40]),
+}
+KEYWORDS_OF = {
+    "integer": NUMBER_KEYWORDS,
+    "number": NUMBER_KEYWORDS,
+    "string": {"minLength": count, "maxLength": count, "pattern": lambda rng, _: pattern(rng)},
+    "array": {
+        "items": inner,
+        "minItems": count,
+        "maxItems": count,
+        "uniqueItems": lambda rng, _: rng.random() < 0.8,
+    },
+    "object": {
+        "properties": fields,
+        "required": lambda rng, _: rng.sample(NAMES, rng.randrange(3)),
+        "additionalProperties": lambda rng, depth: rng.random() < 0.5 and inner(rng, depth),
+        "propertyNames": lambda rng, depth: schema(rng, depth + 1, "string"),
+        "minProperties": count,
+        "maxProperties": count,
+    },
+}
+KEYWORDS = {
+    "type": lambda rng, _: rng.sample(TYPES, rng.randrange(1, 4)),
+    "enum": lambda rng, _: [value(rng, depth=2) for _ in range(rng.randrange(6))],
+    "const": lambda rng, _: value(rng, depth=2),
+    "description": lambda rng, _: text(rng),
+    "default": lambda rng, _: value(rng, depth=2),
+    **{name: make for keywords in KEYWORDS_OF.values() for name, make in keywords.items()},
+}
+
+
+def schema(rng, depth=0, kind=None):
+    if depth > 2 or (depth > 0 and rng.random() < 0.1):
+        return rng.random() < 0.8
+    kind = kind or rng.choice(TYPES + TYPES[2:])
+    result = {"type": kind} if rng.random() < 0.8 else {}
+    names = [name for name in KEYWORDS_OF.get(kind, {}) if rng.random() < 0.35]
+    names += rng.sample(sorted(KEYWORDS), rng.choice([0, 0, 1, 2]))
+    return result | {name: KEYWORDS[name](rng, depth) for name in names}
+
+
+def parts(whole):
+    """The schema and those inside it, except true and false."""
+    if isinstance(whole, dict):
+        yield whole
+        nested = [whole.get(name) for name in ("items", "additionalProperties", "propertyNames")]
+        for part in nested + list(whole.get("properties", {}).values()):
+            yield from parts(part)
+
+
+def changed(rng, older):
+    """A version in which a few keywords are removed, added or given new values."""
+    newer = copy.deepcopy(older)
+    for _ in range(rng.choice([1, 1, 2, 3])):
+        part = rng.choice(list(parts(newer)))
+        related = KEYWORDS_OF.get(str(part.get("type")), KEYWORDS)
+        name = rng.choice(sorted(rng.choice([part, part, related, related, KEYWORDS]) or KEYWORDS))
+        if name in part and rng.random() < 0.3:
+            del part[name]
+        elif name in part and name in ("properties", "enum") and rng.random() < 0.7:
+            more = KEYWORDS[name](rng, 1)
+            part[name] = more + part[name] if name == "enum" else more | part[name]
+        else:
+            part[name] = KEYWORDS[name](rng, 1)
+    return newer

@@ -1,0 +1,6 @@
+schema_judge = executable('schema_judge', 'judge.c', include_directories: root_inc,
+  dependencies: platform_dep)
+foreach name : ['official_suite', 'properties']
+  test('schema_' + name, find_program(name + '.py'), depends: schema_judge, suite: 'unit',
+    timeout: 120, env: ['SCHEMA_JUDGE=' + schema_judge.full_path(), 'PYTHONDONTWRITEBYTECODE=1'])
+endforeach
