@@ -62,7 +62,13 @@ static void print_header(const struct snapshot *snapshot, struct buf *html)
         (void)strftime(clock, sizeof(clock), "%Y-%m-%d %H:%M:%S UTC", &tm);
     buf_text(html, "<header><span>APM2 node <b>");
     html_text(html, snapshot->node);
-    buf_printf(html, "</b></span><span>%s, again every %u s</span></header>\n<main>\n", clock,
+    buf_text(html, "</b>");
+    if (snapshot->console_url[0] != 0) {
+        buf_text(html, "<a href=\"");
+        html_text(html, snapshot->console_url);
+        buf_text(html, "\">Console: who holds what</a>");
+    }
+    buf_printf(html, "</span><span>%s, again every %u s</span></header>\n<main>\n", clock,
                REFRESH_S);
 }
 

@@ -8,7 +8,9 @@
 #define HEIGHT 48u
 
 struct scale {
-    double max; /* shown at the top */
+    double max;       /* shown at the top */
+    const char *unit; /* of the labels */
+    double per_unit;  /* what one of them is worth */
 };
 
 /* NaN is no height. */
@@ -17,11 +19,26 @@ static double higher(double a, double b)
     return b > a ? b : a;
 }
 
+/* The next of 2, 4, 10, 20, 40, ... units, so that the middle of the axis is a round number too. */
+static double round_up(double value, double unit)
+{
+    static const double steps[] = {2, 4, 10};
+    double decade = unit;
+
+    for (unsigned i = 0;; i++) {
+        double top = steps[i % N_ELEMENTS(steps)] * decade;
+        if (top >= value)
+            return top;
+        decade *= i % N_ELEMENTS(steps) == N_ELEMENTS(steps) - 1 ? 10 : 1;
+    }
+}
+
+/* Anything above zero stays visible. */
 static unsigned y_of(const struct scale *scale, double value)
 {
-    double y = HEIGHT - value / scale->max * (HEIGHT - 2);
+    double y = HEIGHT - value / scale->max * HEIGHT;
 
-    return (unsigned)(y < 1 ? 1 : y);
+    return (unsigned)(y < 0 ? 0 : y > HEIGHT - 1 ? HEIGHT - 1 : y + 0.5);
 }
 
 /* The newest bin at the right edge. */
@@ -58,12 +75,28 @@ static void print_curve(struct buf *html, const struct history *history, double 
     buf_text(html, "\"/>");
 }
 
-static void print_open(struct buf *html, const char *class, const char *label)
+/* The labels are outside the picture, which is stretched to its width. */
+static void print_open(struct buf *html, const struct scale *scale, const char *class,
+                       const char *label)
 {
+    double top = scale->max / scale->per_unit;
+
+    buf_printf(html, "<div class=y><span>%.0f%s</span><span>%.0f%s</span><span>0</span></div>", top,
+               scale->unit, top / 2, scale->unit);
     buf_printf(html,
                "<svg class=\"spark%s\" viewBox=\"0 0 %u %u\" preserveAspectRatio=none role=img "
-               "aria-label=\"%s, last hour\">",
-               class, WIDTH, HEIGHT, label);
+               "aria-label=\"%s, last hour\"><path class=grid d=\"M0 0H%uM0 %uH%uM%u 0V%u\"/>",
+               class, WIDTH, HEIGHT, label, WIDTH, HEIGHT / 2, WIDTH, WIDTH / 2, HEIGHT);
+}
+
+static void print_close(struct buf *html)
+{
+    const unsigned minutes = HISTORY_BINS * HISTORY_BIN_MS / 60000u;
+
+    buf_printf(html,
+               "</svg><div class=x><span>%u min ago</span><span>%u min</span><span>now</span></div>"
+               "</figure>\n",
+               minutes, minutes / 2);
 }
 
 static void print_latency(struct buf *html, const struct history *history)
@@ -74,6 +107,9 @@ static void print_latency(struct buf *html, const struct history *history)
 
     for (uint32_t age = 0; age < history_n(history); age++)
         scale.max = higher(scale.max, latency_at(history, age, 0.99));
+    scale.max = round_up(scale.max, 0.001);
+    scale.unit = scale.max < 2 ? " ms" : " s";
+    scale.per_unit = scale.max < 2 ? 0.001 : 1;
     history_sum(history, HISTORY_BINS, &hour);
     page_latency(history_latency(&hour, 0.50), p50);
     page_latency(history_latency(&hour, 0.99), p99);
@@ -81,12 +117,12 @@ static void print_latency(struct buf *html, const struct history *history)
                "<figure><figcaption><span>Finalization</span><span><b>%s</b>, p99 <b>%s</b>"
                "</span></figcaption>",
                p50, p99);
-    print_open(html, "", "finalization latency");
+    print_open(html, &scale, "", "finalization latency");
     if (scale.max > 0.5)
         buf_printf(html, "<path class=line d=\"M0 %uH%u\"/>", y_of(&scale, 0.5), WIDTH);
     print_curve(html, history, 0.99, &scale, "p99");
     print_curve(html, history, 0.50, &scale, "p50");
-    buf_text(html, "</svg></figure>\n");
+    print_close(html);
 }
 
 struct bars {
@@ -112,7 +148,7 @@ static uint64_t elections_of(const struct history_bin *bin)
 
 static void print_bars(struct buf *html, const struct history *history, const struct bars *bars)
 {
-    struct scale scale = {.max = 1};
+    struct scale scale = {.max = 1, .unit = "", .per_unit = 1};
     uint64_t sum = 0;
 
     for (uint32_t age = 0; age < history_n(history); age++) {
@@ -120,9 +156,10 @@ static void print_bars(struct buf *html, const struct history *history, const st
         scale.max = higher(scale.max, (double)value);
         sum += value;
     }
+    scale.max = round_up(scale.max, 1);
     buf_printf(html, "<figure><figcaption><span>%s</span><b>%" PRIu64 "</b></figcaption>",
                bars->title, sum);
-    print_open(html, bars->class, bars->title);
+    print_open(html, &scale, bars->class, bars->title);
     if (sum > 0)
         buf_text(html, "<path d=\"");
     for (uint32_t age = history_n(history); age > 0; age--) {
@@ -130,7 +167,9 @@ static void print_bars(struct buf *html, const struct history *history, const st
         if (value > 0)
             buf_printf(html, "M%u %uV%u", x_of(age - 1), HEIGHT, y_of(&scale, (double)value));
     }
-    buf_text(html, sum > 0 ? "\"/></svg></figure>\n" : "</svg></figure>\n");
+    if (sum > 0)
+        buf_text(html, "\"/>");
+    print_close(html);
 }
 
 void page_print_lines(const struct history *history, struct buf *html)

@@ -34,6 +34,7 @@ void exporter_look(struct exporter *exporter, struct verdict *ret_verdict)
     snapshot->services[SIBLING_METRICS_EXPORTER].uptime_ms = clock_mono_ms() - exporter->started_ms;
     snapshot->has_schemas = snapshot->services[SIBLING_SCHEMA_REGISTRY].is_up;
     snapshot->n_schemas = (uint64_t)metric_value(registry, METRIC_schema_entries);
+    snapshot_read_gateways(snapshot, conf_str(exporter->env->conf, SETTING_gateway_urls));
     look_at_evidence(exporter, &snapshot->evidence);
     crash_count_read(exporter->env->run_dir, snapshot->crashes);
     snapshot_judge(snapshot, ret_verdict);

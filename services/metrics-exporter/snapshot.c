@@ -216,6 +216,17 @@ void snapshot_read_evidence(struct evidence_view *view, const json_t *body)
     }
 }
 
+void snapshot_read_gateways(struct snapshot *snapshot, const char *urls)
+{
+    const char *first = urls + strspn(urls, ", ");
+    bool is_http = strncmp(first, "http://", strlen("http://")) == 0 ||
+                   strncmp(first, "https://", strlen("https://")) == 0;
+
+    if (!is_http || !span_to_text(span_of(first, strcspn(first, ", ")), snapshot->console_url,
+                                  sizeof(snapshot->console_url)))
+        snapshot->console_url[0] = 0;
+}
+
 void snapshot_judge(const struct snapshot *snapshot, struct verdict *ret_verdict)
 {
     struct facts facts = {.host = snapshot->host,

@@ -95,6 +95,7 @@ struct snapshot {
     struct evidence_view evidence;
     bool has_schemas;
     uint64_t n_schemas;
+    char console_url[256]; /* "": no gateway is configured */
 };
 
 /* Each takes a body as the service answered it. */
@@ -104,6 +105,9 @@ void snapshot_read_validators(struct consensus_view *view, const json_t *body);
 void snapshot_read_votes(struct consensus_view *view, const json_t *body);
 void snapshot_read_why(struct consensus_view *view, const json_t *body);
 void snapshot_read_evidence(struct evidence_view *view, const json_t *body);
+
+/* Takes the first URL of the setting gateway_urls, if it is one of HTTP. */
+void snapshot_read_gateways(struct snapshot *snapshot, const char *urls);
 
 /* What consensus said, or, when it does not answer, what is known without it. */
 void snapshot_judge(const struct snapshot *snapshot, struct verdict *ret_verdict);

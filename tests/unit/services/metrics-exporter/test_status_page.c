@@ -61,6 +61,35 @@ START_TEST(a_healthy_node_says_so_in_words)
 }
 END_TEST
 
+START_TEST(it_links_to_the_first_gateway)
+{
+    snapshot_read_gateways(&snapshot, " https://gw1.example:2379, https://gw2.example:2379");
+    const char *html = page();
+    HAS("<a href=\"https://gw1.example:2379\">Console");
+    LACKS("gw2");
+    snapshot_read_gateways(&snapshot, "http://a\"><b>");
+    html = page();
+    HAS("<a href=\"http://a&quot;&gt;&lt;b&gt;\">");
+    snapshot_read_gateways(&snapshot, "javascript:alert(1)");
+    html = page();
+    LACKS("Console");
+}
+END_TEST
+
+START_TEST(charts_have_axes_with_round_numbers)
+{
+    struct history_sample sample = {.commits = 1 + 300};
+
+    history_add(&history, &sample, 1);
+    const char *html = page();
+    HAS("<div class=y><span>400</span><span>200</span><span>0</span></div>");
+    HAS("<path d=\"M239 48V12\"/>");
+    HAS("<div class=y><span>20 ms</span><span>10 ms</span><span>0</span></div>");
+    HAS("<div class=y><span>2</span><span>1</span><span>0</span></div>");
+    HAS("<div class=x><span>60 min ago</span><span>30 min</span><span>now</span></div>");
+}
+END_TEST
+
 static void consensus_says(enum health_level level, const char *what, const char *command)
 {
     struct verdict *said = &snapshot.consensus.verdict;
@@ -351,6 +380,8 @@ END_TEST
 
 UNIT_MAIN("status_page", well, NULL, {
     tcase_add_test(tc, a_healthy_node_says_so_in_words);
+    tcase_add_test(tc, it_links_to_the_first_gateway);
+    tcase_add_test(tc, charts_have_axes_with_round_numbers);
     tcase_add_test(tc, reasons_come_with_what_to_type);
     tcase_add_test(tc, a_short_wait_is_no_worry);
     tcase_add_test(tc, evidence_is_to_be_saved_and_looked_at);
