@@ -1,5 +1,7 @@
 # Each API's folder adds its sources to gateway_api_sources, and its row to `apis` in main.c.
 gateway_api_sources = []
+subdir('console')
+subdir('native')
 
 # Everything but main: unit tests link the same archive.
 gateway_deps = [apm2_client_dep, platform_dep, gnutls]

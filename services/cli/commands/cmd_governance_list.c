@@ -6,6 +6,7 @@
 
 static void print_json(const struct board *board)
 {
+    char support[CHANGE_TEXT_BYTES], change[CHANGE_TEXT_BYTES];
     json_t *all = json_array();
 
     for (uint32_t i = 0; i < board->n; i++) {
@@ -13,6 +14,10 @@ static void print_json(const struct board *board)
         (void)json_object_set_new(one, "state",
                                   json_string(proposal_state_text(board, &board->list[i])));
         (void)json_object_set_new(one, "proposed_by", json_string(board->list[i].author));
+        support_text(board->list[i].proposal, support);
+        change_text(board->list[i].proposal, change);
+        (void)json_object_set_new(one, "support", json_string(support));
+        (void)json_object_set_new(one, "change", json_string(change));
         (void)json_array_append_new(all, one);
     }
     json_t *body = json_pack("{s:o}", "proposals", all);

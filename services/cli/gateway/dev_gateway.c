@@ -42,8 +42,9 @@ static enum apm_err write_settings(const struct cluster *cluster, uint32_t index
         "gateway.\n"
         "gateway_listen: \"http://" DEV_GATEWAY_CALLER "@%s:%u\"\n"
         "gateway_callers: \"%s/" DEV_CALLERS "\"\n"
+        "gateway_proposals: \"%s\"\n"
         "gateway_urls: \"",
-        node->address, DEV_GATEWAY_PORT, cluster->dir);
+        node->address, DEV_GATEWAY_PORT, cluster->dir, cluster->dir);
     for (uint32_t i = 0; i < cluster->n; i++)
         (void)buf_printf(&text, "http://%s:%u%s", cluster->nodes[(index + i) % cluster->n].address,
                          DEV_GATEWAY_PORT, i + 1 < cluster->n ? ", " : "\"\n");

@@ -95,8 +95,8 @@ struct stream_options {
 /* Sends the head, with status 200. False: the caller has too many watches, and was refused. The
  * server notices a hang-up by itself, so a stream needs no filler. */
 bool exchange_begin_stream(struct exchange *exchange, const struct stream_options *options);
-/* Counts one more watch until the exchange is over, as for a stream that carries several. False:
- * the caller has too many, and nothing was sent. */
+/* Counts one more watch until the exchange is over, and no longer a request: for a long wait, or a
+ * stream that carries several. False: the caller has too many, and nothing was sent. */
 bool exchange_count_watch(struct exchange *exchange);
 
 /* Take the next item from a watch only while this is true; otherwise wait for `has_room`. */

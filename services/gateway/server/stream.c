@@ -13,6 +13,8 @@ bool exchange_count_watch(struct exchange *exchange)
         return false;
     caller->n_watches++;
     exchange->n_watches++;
+    caller->n_requests -= exchange->is_request;
+    exchange->is_request = false;
     return true;
 }
 
@@ -32,8 +34,6 @@ bool exchange_begin_stream(struct exchange *exchange, const struct stream_option
                             (unsigned long long)exchange->server->limits.n_watches);
             return false;
         }
-        exchange->caller->n_requests--;
-        exchange->is_request = false;
     }
     exchange->is_stream = true;
     exchange->has_room = options->has_room;

@@ -1,0 +1,81 @@
+#include "services/gateway/console/console.h"
+
+#include "services/gateway/server/exchange.h"
+
+/* Without a Trusted Types policy, the browser refuses to turn any string into markup or code. */
+#define POLICY                                                                                     \
+    "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; "                    \
+    "connect-src 'self'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'; "            \
+    "require-trusted-types-for 'script'; trusted-types 'none'"
+
+#define PLAIN_TEXT "text/plain; charset=utf-8"
+
+static const char *type_of(const char *name)
+{
+    static const char *const types[][2] = {{".html", "text/html; charset=utf-8"},
+                                           {".css", "text/css; charset=utf-8"},
+                                           {".js", "text/javascript; charset=utf-8"},
+                                           {".svg", "image/svg+xml"}};
+    const char *extension = strrchr(name, '.');
+
+    for (size_t i = 0; extension != NULL && i < N_ELEMENTS(types); i++)
+        if (strcmp(extension, types[i][0]) == 0)
+            return types[i][1];
+    return PLAIN_TEXT;
+}
+
+static void serve(struct exchange *exchange, const char *name)
+{
+    const struct console_file *file = console_files;
+
+    while (file->name != NULL && strcmp(file->name, name) != 0)
+        file++;
+    if (file->name == NULL) {
+        exchange_refuse(exchange, REFUSAL_NO_ROUTE, "the console has no such file");
+        return;
+    }
+    exchange_add_header(exchange, "Content-Security-Policy", POLICY);
+    exchange_answer_bytes(exchange, 200, type_of(name), span_of(file->bytes, file->size));
+}
+
+static void serve_page(struct exchange *exchange)
+{
+    serve(exchange, "index.html");
+}
+
+static void serve_file(struct exchange *exchange)
+{
+    serve(exchange, exchange_argument(exchange, 0));
+}
+
+/* The page is at the top, so that a browser sends its credentials to /v1/ without being asked. */
+static void redirect(struct exchange *exchange)
+{
+    exchange_add_header(exchange, "Location", exchange_route(exchange)->data);
+    exchange_answer_bytes(exchange, 302, PLAIN_TEXT, span_of("", 0));
+}
+
+/* A browser shows this when its user has cancelled the question for a password. */
+static void refuse(struct exchange *exchange, const struct refusal *refusal)
+{
+    struct buf text;
+
+    buf_init(&text, 4096);
+    buf_printf(&text, "%s: %s\n", refusal->error, refusal->message);
+    exchange_answer_bytes(exchange, refusal->status, PLAIN_TEXT, buf_span(&text));
+    buf_release(&text);
+}
+
+static const struct route routes[] = {
+    {"GET", "/", serve_page, 0, NULL},
+    {"GET", "/console", redirect, 0, "./"},
+    {"GET", "/console/", redirect, 0, "../"},
+    {"GET", "/console/{}", serve_file, 0, NULL},
+    {.path = NULL},
+};
+
+const struct api console_api = {
+    .routes = routes,
+    .realms = (const char *const[]){"/console/", NULL},
+    .refuse = refuse,
+};

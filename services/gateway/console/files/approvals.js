@@ -1,0 +1,179 @@
+// What waits for a decision: requests under approval policies, and proposals to change the cluster.
+
+import { get } from "./api.js";
+import { actions, command, quote } from "./command.js";
+import { el } from "./dom.js";
+import * as parts from "./parts.js";
+
+const { badge, facts, key, link, mono, quiet, section, table, when } = parts;
+
+const TONES = { pending: "warn", approved: "good", ended: "quiet" };
+const SUMMARY_LENGTH = 120;
+
+// Read before the requests, so that a watch from there misses no change of them.
+async function nextRevision(query, signal) {
+  return (await get("objects", { ...query, limit: 1, names_only: true }, signal)).revision + 1;
+}
+
+function votes({ yes, no, need }) {
+  const dots = Array.from({ length: need }, (_, i) => el("i", { class: i < yes ? "yes" : false }));
+  return [
+    el("span", { class: "votes", "aria-hidden": "true" }, dots),
+    ` ${yes} of ${need}`,
+    no > 0 && [" ", badge(`${no} against`, "bad")],
+  ];
+}
+
+// `apm2 approval run` asks for a command.
+function commandOf({ action }) {
+  const isCommand = Array.isArray(action?.command) && action.command.every((a) => typeof a === "string");
+  return isCommand ? action.command.map(quote).join(" ") : undefined;
+}
+
+function summaryOf(request) {
+  const text = commandOf(request) ?? JSON.stringify(request.action ?? request);
+  return mono(parts.shorten(text, SUMMARY_LENGTH).replace(/[\n\t]/g, " "));
+}
+
+export const approvals = {
+  tab: "approvals",
+  title: () => "Approvals",
+  intro:
+    "A request waits until enough of its policy's approvers agree. Its requester can then use " +
+    "it once.",
+  isSearchable: true,
+
+  async load({ params, signal }) {
+    const { prefix, after, all } = params;
+    const from = await nextRevision({ prefix }, signal);
+    const query = { prefix, after, all: all && true, limit: parts.PAGE_ROWS };
+    const page = await get("approvals", query, signal);
+    const rows = table(page.approvals, (approval) => approval.id, {
+      Request: ({ id }) => link("approval", id, parts.shorten(id, id.lastIndexOf("/") + 9)),
+      "Asks for": ({ request }) => summaryOf(request),
+      State: ({ state, stage }) => badge(state, TONES[stage]),
+      Approvals: votes,
+      Expires: (row) => (row.stage !== "ended" && row.lapses_ms > 0 ? when(row.lapses_ms) : quiet("–")),
+    });
+    const toggle = parts.address("approvals", { prefix, all: all ? undefined : "yes" });
+    const run = `${command("approval run", [], { policy: "POLICY" })} -- COMMAND`;
+    return {
+      content: [
+        parts.pager("approvals", params, page, page.approvals.length, all ? "request" : "open request"),
+        page.approvals.length > 0
+          ? rows
+          : parts.nothingFound(params, "Nothing waits", "New requests appear here by themselves."),
+        parts.note(el("a", { href: toggle }, all ? "Show only open requests" : "Show ended requests too")),
+        section(
+          "Commands",
+          actions(
+            ["Run a command once it is approved", run],
+            ["List the policies", command("approval policy")],
+          ),
+        ),
+      ],
+      watch: ["watch/objects", { prefix, from }],
+    };
+  },
+};
+
+// ---- one request ----
+
+function approversOf({ approvers }) {
+  const vote = { yes: badge("approved", "good"), no: badge("denied", "bad") };
+  return table(approvers, (approver) => approver.key, {
+    Key: (approver) => mono(approver.key),
+    Vote: (approver) => vote[approver.vote]?.cloneNode(true) ?? quiet("none"),
+  });
+}
+
+// The digest binds a vote to the request that this page shows.
+function requestActions({ id, stage, digest }) {
+  const vote = { digest, key: "approver.pem" };
+  return actions(
+    stage === "pending" && ["Approve it", command("approval approve", [id], vote)],
+    stage === "pending" && ["Deny it", command("approval deny", [id], vote)],
+    stage !== "ended" && ["Withdraw it, as its requester", command("approval withdraw", [id])],
+    ["Print it", command("approval show", [id])],
+  );
+}
+
+export const approval = {
+  tab: "approvals",
+  title: ({ name }) => name,
+
+  async load({ params: { name }, signal }) {
+    const from = await nextRevision({ prefix: name }, signal);
+    const found = await get("approval", { id: name }, signal);
+    const asked = commandOf(found.request);
+    return {
+      content: [
+        facts(
+          ["State", badge(found.state, TONES[found.stage])],
+          ["Approvals", votes(found)],
+          ["Policy", link("type", name, found.policy)],
+          ["Requester", key(found.requester)],
+          found.stage !== "ended" && found.lapses_ms > 0 && ["Expires", when(found.lapses_ms)],
+          ["History", link("object", name, "all its changes")],
+        ),
+        asked !== undefined && section("The command that is to run", el("pre", {}, asked)),
+        section("The whole request", parts.json(found.request)),
+        section("Approvers", approversOf(found)),
+        section("Commands", requestActions(found)),
+      ],
+      watch: ["watch/object", { name, from }],
+    };
+  },
+};
+
+// ---- proposals ----
+
+const OPEN_STATES = ["open", "approved", "joining", "void"];
+
+function proposalCard({ id, state, change, support, proposed_by: author, expires_ms: expires }) {
+  const short = id.slice(0, 12);
+  return el(
+    "section",
+    { "data-key": id },
+    el("h2", {}, change),
+    facts(
+      ["State", badge(state, state === "open" ? "warn" : "lead")],
+      ["Approved by", support],
+      ["Proposed by", author],
+      ["Expires", when(expires)],
+    ),
+    actions(
+      ["Print it", command("governance show", [short])],
+      state === "open" && ["Approve it with a T0 key", command("governance approve", [id, "T0.pem"])],
+      state === "approved" && ["Put it in force", command("governance submit", [short])],
+    ),
+  );
+}
+
+async function openProposals(signal) {
+  try {
+    const { proposals: all } = await get("proposals", {}, signal);
+    const open = all.filter(({ state }) => OPEN_STATES.includes(state));
+    if (open.length > 0) return open.map(proposalCard);
+    return parts.empty("No open proposal", "New ones appear here by themselves.");
+  } catch (failure) {
+    if (failure.status !== 403 && failure.status !== 404) throw failure;
+    return parts.empty("Proposals are not shown here", `The reason: ${failure.message}.`);
+  }
+}
+
+export const proposals = {
+  tab: "proposals",
+  title: () => "Proposals",
+  intro:
+    "A proposal changes the cluster itself: its validators, parameters or namespaces. Unlike the " +
+    "other pages, this one shows what a single node knows.",
+
+  async load({ signal }) {
+    const list = ["List them, on a node's host", command("governance list")];
+    return {
+      content: [await openProposals(signal), section("Commands", actions(list))],
+      pollMs: 5000,
+    };
+  },
+};

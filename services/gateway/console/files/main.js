@@ -1,0 +1,180 @@
+// Shows the view that the address names, and keeps it up to date.
+//
+// A view has a `tab`, a `title(params)` and `load({ params, signal, state })`, which returns its
+// `content`, and either a `watch` [path, query] whose first item means that it has changed, or
+// `pollMs`. With neither, it is loaded again at once.
+
+import { Failure, caller, get, lines } from "./api.js";
+import { approval, approvals, proposals } from "./approvals.js";
+import { capabilities } from "./capabilities.js";
+import { copy } from "./command.js";
+import { el, show } from "./dom.js";
+import { lease, leases } from "./leases.js";
+import { object, objects } from "./objects.js";
+import { address, mono, note, relative } from "./parts.js";
+import { type, types } from "./types.js";
+
+const VIEWS = new Map(
+  Object.entries({
+    ...{ leases, lease, objects, object, types, type },
+    ...{ approvals, approval, capabilities, proposals },
+  }),
+);
+
+const PAUSE_MIN_MS = 400;
+// After a load, the cluster is left alone for so many times its duration.
+const PAUSE_FACTOR = 3;
+const RETRY_MS = 2000;
+// For what changes without a record, such as a capability that expires.
+const REFRESH_MS = 30000;
+const SILENCE_MAX_MS = 6000;
+const TYPING_MS = 200;
+
+const byId = (id) => document.getElementById(id);
+const searchField = byId("search").querySelector("input");
+
+function sleep(ms) {
+  return new Promise((resolve) => setTimeout(resolve, ms));
+}
+
+async function untilVisible() {
+  while (document.hidden) {
+    await new Promise((resolve) => addEventListener("visibilitychange", resolve, { once: true }));
+  }
+}
+
+// ---- how current the page is ----
+
+function showLive(tone, text) {
+  byId("live").className = tone;
+  show(byId("live"), text);
+}
+
+function showProblem(failure) {
+  const isOurs = failure instanceof Failure;
+  const isRefusal = isOurs && failure.status >= 400 && failure.status < 500;
+  const title = isRefusal ? failure.code : isOurs ? "The cluster does not answer" : "No connection";
+  const cause = isOurs ? failure.message : `The gateway cannot be reached (${failure.message})`;
+  const isStale = byId("content").dataset.loaded === "yes";
+  show(byId("problem"), el("b", {}, title), " ", cause, isStale && ". This is the last known state.");
+  byId("content").classList.add("stale");
+  if (!isStale) show(byId("content"));
+  showLive("bad", isRefusal ? "Refused" : "Trying again");
+}
+
+function showContent(content) {
+  show(byId("problem"));
+  show(byId("content"), content);
+  byId("content").classList.remove("stale");
+  byId("content").dataset.loaded = "yes";
+  showLive("good", "Live");
+}
+
+// ---- keeping a view up to date ----
+
+async function learnCaller(signal) {
+  const answer = await get("caller", {}, signal);
+  Object.assign(caller, answer, { clock_offset_ms: answer.time_ms - Date.now() });
+  const scope = caller.prefix !== "" && [" · names below ", mono(caller.prefix)];
+  show(byId("caller"), el("b", {}, caller.name), ` · namespace ${caller.namespace}`, scope);
+}
+
+// Only the first item crosses the network, however busy the cluster is.
+async function untilChanged([path, query], signal) {
+  for await (const line of lines(path, { ...query, for_ms: REFRESH_MS }, signal)) {
+    if (line.notice === undefined) return;
+    if (line.silent_ms <= SILENCE_MAX_MS) showLive("good", "Live");
+    else showLive("warn", "No news from the validators");
+  }
+}
+
+async function loadOnce(view, context) {
+  const { signal } = context;
+  if (caller.name === undefined) await learnCaller(signal);
+  const began = performance.now();
+  const { content, watch, pollMs = 0 } = await view.load(context);
+  if (signal.aborted) return;
+  showContent(content);
+  const pauseMs = Math.max(PAUSE_MIN_MS, PAUSE_FACTOR * (performance.now() - began));
+  await Promise.all(watch ? [untilChanged(watch, signal), sleep(pauseMs)] : [sleep(pollMs)]);
+}
+
+async function follow(view, params, signal) {
+  const context = { params, signal, state: {} };
+  while (!signal.aborted) {
+    try {
+      await loadOnce(view, context);
+    } catch (failure) {
+      if (signal.aborted) return;
+      showProblem(failure);
+      if (failure.status === 401) return; // the browser would ask for the token again and again
+      await sleep(RETRY_MS);
+    }
+    await untilVisible();
+  }
+}
+
+// ---- the address ----
+
+let current = { controller: new AbortController() };
+
+function showFrame(view, params) {
+  const title = view.title(params) ?? "";
+  const isDetail = view.intro === undefined;
+  document.title = `${title} · APM2 console`;
+  for (const tab of document.querySelectorAll("nav a")) {
+    if (tab.hash === address(view.tab)) tab.setAttribute("aria-current", "page");
+    else tab.removeAttribute("aria-current");
+  }
+  show(
+    byId("heading"),
+    isDetail && el("a", { class: "back", href: address(view.tab) }, `← All ${view.tab}`),
+    el("h1", { class: isDetail && "name" }, title),
+    !isDetail && el("p", { class: "intro" }, view.intro),
+  );
+  byId("search").hidden = !view.isSearchable;
+  if (searchField.value.trim() !== (params.prefix ?? "")) searchField.value = params.prefix ?? "";
+}
+
+function route() {
+  const [, path = "", query = ""] = /^#\/([^?]*)\??(.*)$/.exec(location.hash) ?? [];
+  const name = VIEWS.has(path) ? path : "leases";
+  const params = Object.fromEntries(new URLSearchParams(query));
+  const view = VIEWS.get(name);
+  const staysOnPage = name === current.name && params.name === current.params.name;
+
+  current.controller.abort();
+  current = { name, params, controller: new AbortController() };
+  showFrame(view, params);
+  show(byId("problem"));
+  byId("content").dataset.loaded = "no";
+  byId("content").classList.toggle("stale", staysOnPage);
+  if (!staysOnPage) {
+    byId("content").replaceChildren(note("Loading…"));
+    scrollTo(0, 0);
+  }
+  follow(view, params, current.controller.signal);
+}
+
+let typing;
+
+function search() {
+  const params = { ...current.params, prefix: searchField.value.trim(), after: undefined };
+  location.replace(address(current.name, params));
+}
+
+searchField.addEventListener("input", () => {
+  clearTimeout(typing);
+  typing = setTimeout(search, TYPING_MS);
+});
+addEventListener("hashchange", () => {
+  clearTimeout(typing);
+  route();
+});
+addEventListener("click", ({ target }) => target.matches?.("button.copy") && copy(target));
+setInterval(() => {
+  for (const time of document.querySelectorAll("time[data-ms]")) {
+    show(time, relative(Number(time.dataset.ms)));
+  }
+}, 1000);
+route();

@@ -1,0 +1,131 @@
+// The list of objects, and one object with its value and its history.
+
+import { find, get } from "./api.js";
+import { actions, command } from "./command.js";
+import { el } from "./dom.js";
+import { History } from "./history.js";
+import * as parts from "./parts.js";
+import { stepActions } from "./types.js";
+
+const { badge, count, facts, link, mono, quiet, section } = parts;
+
+const PREVIEW_LENGTH = 80;
+
+function preview({ value, value_base64: base64, data }) {
+  if (base64 !== undefined) return quiet(`${count(atob(base64).length, "byte")}, not text`);
+  const text = data !== undefined ? JSON.stringify(data) : value;
+  if (text === undefined) return false;
+  if (text === "") return quiet("empty");
+  return mono(parts.shorten(text, PREVIEW_LENGTH).replace(/[\n\t]/g, " "));
+}
+
+function stateOf({ state }) {
+  return state !== undefined && [" ", badge(state, "lead")];
+}
+
+export const objects = {
+  tab: "objects",
+  title: () => "Objects",
+  intro:
+    "An object is a small named value, such as the leader's address. Its revision rises with " +
+    "each change, and it can end together with a lease.",
+  isSearchable: true,
+
+  async load({ params, signal }) {
+    const { prefix, after } = params;
+    const page = await get("objects", { prefix, after, limit: parts.PAGE_ROWS }, signal);
+    const rows = parts.table(page.objects, (object) => object.name, {
+      Name: (object) => [link("object", object.name), stateOf(object)],
+      Value: preview,
+      Revision: (object) => object.revision,
+      "Ends with": (object) => (object.lease ? link("lease", object.lease) : quiet("no lease")),
+    });
+    return {
+      content: [
+        parts.pager("objects", params, page, page.objects.length, "object"),
+        page.objects.length > 0
+          ? rows
+          : parts.nothingFound(params, "There are no objects", "New ones appear here by themselves."),
+        section(
+          "Commands",
+          actions(
+            ["Store a value", command("object put", [parts.example(params, "greeting"), "hello"])],
+            ["List these objects", command("object list", [], { prefix })],
+          ),
+        ),
+      ],
+      watch: ["watch/objects", { prefix, from: page.revision + 1 }],
+    };
+  },
+};
+
+// ---- one object ----
+
+function describe(change) {
+  const detail = `revision ${change.revision}`;
+  if (change.change === "deleted") return { tone: "lead", title: "Deleted", detail };
+  if (change.change === "expired") return { tone: "warn", title: "Expired", detail };
+  const isNew = change.revision === change.created_revision;
+  const title = [isNew ? "Created" : "Changed", stateOf(change), " ", preview(change)];
+  return { tone: isNew ? "good" : "quiet", title, detail };
+}
+
+function valueOf({ value, value_base64: base64, data }) {
+  if (data !== undefined) return section("Data", parts.json(data));
+  if (base64 !== undefined) return section("Value, in base64", el("pre", {}, base64));
+  return section("Value", value === "" ? parts.note("It is empty.") : el("pre", {}, value));
+}
+
+function summary(object) {
+  if (object === null) return parts.empty("Absent", "There is no object of this name.");
+  return [
+    facts(
+      object.type && ["Type", link("type", object.name, object.type)],
+      object.state && ["State", stateOf(object)],
+      ["Revision", object.revision],
+      ["Created at revision", object.created_revision],
+      ["Written", count(object.changes, "time")],
+      object.lease && ["Ends with the lease", link("lease", object.lease)],
+      object.lapses_ms > 0 && ["Lapses", parts.when(object.lapses_ms)],
+    ),
+    valueOf(object),
+  ];
+}
+
+function writeActions(name, object, type) {
+  if (type !== null) return stepActions(type.definition, name, object);
+  const condition = { "if-revision": object?.revision ?? 0 };
+  return [
+    [object ? "Replace its value" : "Create it", command("object put", [name, "VALUE"], condition)],
+    object && ["Delete it", command("object delete", [name], condition)],
+  ];
+}
+
+export const object = {
+  tab: "objects",
+  title: ({ name }) => name,
+
+  async load({ params: { name }, signal, state }) {
+    state.history ??= new History("watch/object", { name });
+    await state.history.advance(signal);
+    const [found, type] = await Promise.all([
+      find("object", { name }, signal),
+      find("type", { object: name }, signal),
+    ]);
+    return {
+      content: [
+        summary(found),
+        section("History", state.history.timeline(describe)),
+        section(
+          "Commands",
+          actions(
+            ...writeActions(name, found, type),
+            found && ["Print it", command("object get", [name])],
+            ["Follow its changes", command("object watch", [name])],
+          ),
+        ),
+      ],
+      watch: state.history.watch,
+    };
+  },
+};

@@ -1,0 +1,138 @@
+// The pieces of which the views are made.
+
+import { caller, queryOf } from "./api.js";
+import { el } from "./dom.js";
+
+export const PAGE_ROWS = 50;
+
+export function address(view, params = {}) {
+  const query = queryOf(params);
+  return `#/${view}${query === "" ? "" : "?"}${query}`;
+}
+
+export function link(view, name, text = name) {
+  return el("a", { class: "name", href: address(view, { name }) }, text);
+}
+
+export function count(n, one, many = `${one}s`) {
+  return `${n.toLocaleString("en")} ${n === 1 ? one : many}`;
+}
+
+// ---- time, by the gateway's clock ----
+
+export function now() {
+  return Date.now() + caller.clock_offset_ms;
+}
+
+export function duration(ms) {
+  const s = Math.round(ms / 1000);
+  if (ms < 1000) return `${ms} ms`;
+  if (s < 120) return `${s} s`;
+  if (s < 7200) return `${Math.round(s / 60)} min`;
+  if (s < 172800) return `${Math.round(s / 3600)} h`;
+  return `${Math.round(s / 86400)} days`;
+}
+
+export function relative(ms) {
+  const ahead = ms - now();
+  if (Math.abs(ahead) < 1000) return "now";
+  return ahead > 0 ? `in ${duration(ahead)}` : `${duration(-ahead)} ago`;
+}
+
+export function stamp(ms) {
+  const date = new Date(ms);
+  if (Number.isNaN(date.getTime())) return "far in the future";
+  return date.toISOString().replace("T", " ").replace(/\.\d+Z$/, " UTC");
+}
+
+// main.js keeps its text up to date.
+export function when(ms) {
+  return el("time", { "data-ms": ms, title: stamp(ms) }, relative(ms));
+}
+
+// ---- small things ----
+
+// Tones are "good", "warn", "bad" and "quiet".
+export function badge(text, tone = "quiet") {
+  return el("span", { class: `badge ${tone}` }, text);
+}
+
+export function mono(text) {
+  return el("code", {}, text);
+}
+
+export function quiet(...children) {
+  return el("span", { class: "quiet" }, children);
+}
+
+export function key(hex) {
+  const short = el("code", { title: hex }, `${hex.slice(0, 12)}…`);
+  return hex === caller.key ? [short, " ", badge("this caller")] : short;
+}
+
+export function shorten(text, length) {
+  return text.length <= length ? text : `${text.slice(0, length)}…`;
+}
+
+export function json(value) {
+  return el("pre", {}, JSON.stringify(value, null, 2));
+}
+
+// ---- blocks ----
+
+export function section(title, ...children) {
+  return el("section", { "data-key": title }, el("h2", {}, title), children);
+}
+
+export function note(...children) {
+  return el("p", { class: "note" }, children);
+}
+
+export function empty(title, ...children) {
+  return el("div", { class: "empty", "data-key": "empty" }, el("b", {}, title), el("p", {}, children));
+}
+
+// Each fact is [label, value], or false.
+export function facts(...list) {
+  const entries = list.filter(Boolean).map(([label, value]) => {
+    return el("div", { "data-key": label }, el("dt", {}, label), el("dd", {}, value));
+  });
+  return el("dl", { class: "facts card" }, entries);
+}
+
+// `columns` maps each heading to a function of a row. On a narrow screen, each row becomes a card.
+export function table(rows, keyOf, columns) {
+  const cells = (row) =>
+    Object.entries(columns).map(([label, cell]) => el("td", { "data-label": label }, cell(row)));
+  const head = el("tr", {}, Object.keys(columns).map((label) => el("th", { scope: "col" }, label)));
+  const body = rows.map((row) => el("tr", { "data-key": keyOf(row) }, cells(row)));
+  const whole = el("table", {}, el("thead", {}, head), el("tbody", {}, body));
+  return el("div", { class: "card", "data-key": "table" }, whole);
+}
+
+// For a page with `count`, `skipped` and `next`, of which `n` rows are shown.
+export function pager(view, params, page, n, ...noun) {
+  const first = (page.skipped + 1).toLocaleString("en");
+  const last = (page.skipped + n).toLocaleString("en");
+  const range = n === page.count || n === 0 ? "" : `${first}–${last} of `;
+  const button = (text, after) =>
+    el("a", { class: "button", "data-key": text, href: address(view, { ...params, after }) }, text);
+  return el(
+    "div",
+    { class: "pager", "data-key": "pager" },
+    el("span", { class: "total" }, range, count(page.count, ...noun)),
+    params.after !== undefined && button("First page"),
+    page.next !== undefined && button("Next page", page.next),
+  );
+}
+
+export function nothingFound(params, title, explanation) {
+  if (params.after !== undefined) return empty("No more", "Go back to the first page.");
+  if (!params.prefix) return empty(title, explanation);
+  return empty("No match", "No name begins with ", mono(params.prefix), ".");
+}
+
+// A name for examples, which this caller may use.
+export function example(params, name) {
+  return `${params.prefix?.startsWith(caller.prefix) ? params.prefix : caller.prefix}${name}`;
+}

@@ -1,0 +1,25 @@
+/*
+ * failure - how an error or an outcome is told over HTTP.
+ *
+ * A status from 400 to 499 says that the request has had no effect and will have none. Only what is
+ * known to be such a "no" gets one: every other error, also one of a later version, is 503.
+ */
+#ifndef APM2_NATIVE_FAILURE_H
+#define APM2_NATIVE_FAILURE_H
+
+#include <jansson.h>
+
+#include "services/libapm2/apm2.h"
+
+#define STATUS_NO_ANSWER 503u
+
+/* A node's refusal is the error REJECTED with a text that begins with an outcome's name. That name
+ * becomes the error, so that the door and execution give the same code. */
+struct apm2_error_detail failure_named(const struct apm2_error_detail *why);
+
+unsigned failure_status(const char *code);
+
+/* A new object of shape_error. The message may hold any bytes. */
+json_t *failure_json(const char *code, const char *message);
+
+#endif

@@ -1,0 +1,236 @@
+#include "services/gateway/native/job.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+
+#include "common/platform/os/log.h"
+#include "common/platform/os/mem.h"
+#include "common/pure/base/must.h"
+#include "common/pure/event/outcome.h"
+#include "services/gateway/native/failure.h"
+
+const struct shape shape_written = OBJECT_OF(
+    "Written", MUST_HAVE("revision", shape_number,
+                         "The revision of this write. It only grows, so it can serve as a fence."));
+
+/* ---- answers ---- */
+
+void job_answer(struct job *job, json_t *body)
+{
+    exchange_answer(job->exchange, 200, body);
+}
+
+/* Takes `more`, which may be NULL. */
+static void fail_with(struct job *job, const struct apm2_error_detail *why, json_t *more)
+{
+    const struct apm2_error_detail named = failure_named(why);
+    json_t *body = failure_json(named.error, named.text);
+    unsigned status = failure_status(named.error);
+
+    if (more != NULL)
+        (void)json_object_update_new(body, more);
+    if (status == STATUS_NO_ANSWER)
+        exchange_add_header(job->exchange, "Retry-After", "1");
+    exchange_answer(job->exchange, status, body);
+}
+
+void job_fail(struct job *job, const struct apm2_error_detail *why)
+{
+    fail_with(job, why, NULL);
+}
+
+void job_refuse(struct job *job, enum apm_err err, const char *format, ...)
+{
+    struct apm2_error_detail why;
+    va_list args;
+
+    (void)snprintf(why.error, sizeof(why.error), "%s", apm_err_name(err));
+    va_start(args, format);
+    (void)vsnprintf(why.text, sizeof(why.text), format, args);
+    va_end(args);
+    job_fail(job, &why);
+}
+
+json_t *job_json_of(const struct apm2_call *call)
+{
+    json_t *json = json_loads(apm2_call_json(call), 0, NULL);
+
+    return json != NULL ? json : json_object();
+}
+
+void job_pass_json(struct job *job, struct apm2_call *call)
+{
+    exchange_answer_bytes(job->exchange, 200, "application/json", log_text(apm2_call_json(call)));
+}
+
+void job_pass_revision(struct job *job, struct apm2_call *call)
+{
+    job_answer(job, json_pack("{s:I}", "revision", (json_int_t)apm2_call_revision(call)));
+}
+
+/* ---- calls ---- */
+
+/* NULL: the call has not failed because of a lease. */
+static json_t *blocker_of(const struct apm2_call *call, const struct apm2_error_detail *why)
+{
+    struct apm2_receipt receipt;
+
+    apm2_call_receipt(call, &receipt);
+    if (!receipt.has_lease || strcmp(why->error, outcome_name(OUTCOME_LEASE_CONFLICT)) != 0)
+        return NULL;
+    return json_pack("{s:{s:s, s:I, s:I}}", "lease", "holder", receipt.lease.holder, "token",
+                     (json_int_t)receipt.lease.token, "expires_ms",
+                     (json_int_t)receipt.lease.expires_ms);
+}
+
+static void on_call_done(void *state, struct apm2_call *call)
+{
+    struct job *job = state;
+
+    if (apm2_call_result(call, &job->why))
+        job->then(job, call);
+    else
+        fail_with(job, &job->why, blocker_of(call, &job->why));
+}
+
+void job_await(struct job *job, bool is_started, job_fn *then)
+{
+    if (!is_started) {
+        job_fail(job, &job->why);
+        return;
+    }
+    job->then = then;
+    pending_start(&job->pending, job->call, on_call_done, job);
+    job->call = NULL;
+}
+
+/* Takes the reference. */
+static char *text_of(json_t *json)
+{
+    char *text = json_dumps(json, JSON_COMPACT);
+
+    MUST(text != NULL);
+    json_decref(json);
+    return text;
+}
+
+void job_ask(struct job *job, const char *verb, json_t *args, job_fn *then)
+{
+    char *text = text_of(args);
+    const struct apm2_question question = {verb, text, job->timeout_ms};
+
+    job_await(job, apm2_call_ask(job->session, &question, &job->call, &job->why), then);
+    free(text);
+}
+
+void job_submit(struct job *job, const char *type, json_t *payload, job_fn *then)
+{
+    char *text = text_of(json_pack("{s:s, s:o}", "type", type, "payload", payload));
+    const struct apm2_event_options options = {.size = sizeof(options),
+                                               .json = text,
+                                               .timeout_ms = job->timeout_ms,
+                                               .request_id = job->request_id};
+
+    job_await(job, apm2_call_event(job->session, &options, &job->call, &job->why), then);
+    free(text);
+}
+
+/* ---- the input ---- */
+
+const char *job_text(const struct job *job, const char *name)
+{
+    return json_string_value(json_object_get(job->input, name));
+}
+
+uint64_t job_number(const struct job *job, const char *name, uint64_t fallback)
+{
+    const json_t *value = json_object_get(job->input, name);
+
+    return value != NULL ? (uint64_t)json_integer_value(value) : fallback;
+}
+
+bool job_flag(const struct job *job, const char *name)
+{
+    return json_is_true(json_object_get(job->input, name));
+}
+
+bool job_has(const struct job *job, const char *name)
+{
+    return json_object_get(job->input, name) != NULL;
+}
+
+const char *job_prefix(struct job *job)
+{
+    const char *asked = job_text(job, "prefix"), *own = caller_prefix(job->caller);
+
+    if (asked == NULL || strncmp(own, asked, strlen(asked)) == 0)
+        return own;
+    if (caller_covers(job->caller, asked))
+        return asked;
+    job_refuse(job, APM_ERR_DENIED, "prefix: this caller may only use names that begin with \"%s\"",
+               own);
+    return NULL;
+}
+
+/* ---- life ---- */
+
+static void release(void *state)
+{
+    struct job *job = state;
+
+    pending_cancel(&job->pending);
+    if (job->operation->release != NULL)
+        job->operation->release(job);
+    free(job->state);
+    json_decref(job->input);
+}
+
+/* False: the job has been refused. `where` begins the message. */
+static bool check(struct job *job, const struct shape *shape, const json_t *value,
+                  const char *where)
+{
+    struct error_detail detail;
+    enum shape_verdict verdict = shape_check(shape, value, caller_prefix(job->caller), &detail);
+
+    if (verdict != SHAPE_FITS)
+        job_refuse(job, verdict == SHAPE_FOREIGN ? APM_ERR_DENIED : APM_ERR_BAD_INPUT, "%s%s",
+                   where, detail.text);
+    return verdict == SHAPE_FITS;
+}
+
+static bool read_write(struct job *job)
+{
+    job->input = json_incref(exchange_json(job->exchange));
+    job->request_id = exchange_header(job->exchange, "Idempotency-Key");
+    if (job->request_id != NULL) {
+        json_t *key = json_string_nocheck(job->request_id);
+        bool is_valid = check(job, &shape_idempotency_key, key, "Idempotency-Key: ");
+        json_decref(key);
+        if (!is_valid)
+            return false;
+    }
+    return check(job, &shape_nothing, exchange_query(job->exchange), "query parameter ") &&
+           check(job, job->operation->input, job->input, "");
+}
+
+static bool read_query(struct job *job)
+{
+    job->input = shape_read_query(job->operation->input, exchange_query(job->exchange));
+    return check(job, job->operation->input, job->input, "query parameter ");
+}
+
+void job_begin(struct exchange *exchange)
+{
+    const struct route *route = exchange_route(exchange);
+    struct job *job = exchange_keep(exchange, sizeof(*job), release);
+
+    job->exchange = exchange;
+    job->caller = exchange_caller(exchange);
+    job->session = caller_session(job->caller);
+    job->operation = route->data;
+    job->timeout_ms = exchange_timeout_ms(exchange);
+    if (job->operation->state_size > 0)
+        job->state = mem_new(1, job->operation->state_size);
+    if (strcmp(route->method, "POST") == 0 ? read_write(job) : read_query(job))
+        job->operation->run(job);
+}

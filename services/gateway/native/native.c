@@ -1,0 +1,137 @@
+#include "services/gateway/native/native.h"
+
+#include "common/platform/json/json_field.h"
+#include "common/platform/os/clock.h"
+#include "services/gateway/native/failure.h"
+#include "services/gateway/native/openapi.h"
+#include "services/gateway/native/operations.h"
+#include "services/gateway/native/proposals.h"
+
+#define TAG "Gateway"
+
+/* ---- about the gateway ---- */
+
+static void describe_caller(struct job *job)
+{
+    const uint8_t *chain = apm2_cluster_chain(exchange_cluster(job->exchange));
+    uint8_t key[APM2_HASH_BYTES];
+
+    apm2_session_actor(job->session, key);
+    job_answer(job, json_pack("{s:s, s:o, s:s, s:s, s:o, s:I}", "name", caller_name(job->caller),
+                              "key", json_of_hex(key, sizeof(key)), "namespace",
+                              caller_namespace(job->caller), "prefix", caller_prefix(job->caller),
+                              "chain_id", json_of_hex(chain, APM2_HASH_BYTES), "time_ms",
+                              (json_int_t)clock_wall_ms()));
+}
+
+static const struct shape shape_caller =
+    OBJECT_OF("Caller", MUST_HAVE("name", shape_text, "As `apm2 gateway add` was given it."),
+              MUST_HAVE("key", shape_hash, "The public key with which the gateway signs for it."),
+              MUST_HAVE("namespace", shape_text, "The namespace of all its requests."),
+              MUST_HAVE("prefix", shape_text, "All names that it may use begin with this."),
+              MUST_HAVE("chain_id", shape_hash, "Identifies the cluster."),
+              MUST_HAVE("time_ms", shape_number, "The gateway's clock."));
+
+static const struct operation op_caller = {
+    .id = "getCaller",
+    .tag = TAG,
+    .summary = "Show whom the credentials stand for",
+    .input = &shape_nothing,
+    .output = &shape_caller,
+    .run = describe_caller,
+};
+
+static void serve_openapi(struct job *job)
+{
+    job_answer(job, openapi_of(native_api.routes));
+}
+
+static const struct operation op_openapi = {
+    .id = "getOpenApi",
+    .tag = TAG,
+    .summary = "Get this file",
+    .input = &shape_nothing,
+    .output = &shape_any_object,
+    .run = serve_openapi,
+};
+
+/* ---- the API ---- */
+
+/* clang-format off */
+#define GET(path, operation) {"GET", "/v1/" path, job_begin, 0, &(operation)}
+#define POST(path, operation) {"POST", "/v1/" path, job_begin, 0, &(operation)}
+/* clang-format on */
+
+static const struct route routes[] = {
+    POST("leases/acquire", op_lease_acquire),
+    POST("leases/renew", op_lease_renew),
+    POST("leases/release", op_lease_release),
+    GET("lease", op_lease_get),
+    GET("leases", op_lease_list),
+
+    POST("sessions/open", op_session_open),
+    POST("sessions/renew", op_session_renew),
+    POST("sessions/close", op_session_close),
+
+    POST("objects/put", op_object_put),
+    POST("objects/delete", op_object_delete),
+    POST("objects/change", op_object_change),
+    GET("object", op_object_get),
+    GET("objects", op_object_list),
+
+    POST("events", op_type_step),
+    GET("type", op_type_get),
+    GET("types", op_type_list),
+
+    POST("capabilities/grant", op_capability_grant),
+    POST("capabilities/revoke", op_capability_revoke),
+    GET("capabilities", op_capability_list),
+
+    POST("approvals/request", op_approval_request),
+    POST("approvals/approve", op_approval_approve),
+    POST("approvals/deny", op_approval_deny),
+    POST("approvals/use", op_approval_use),
+    POST("approvals/withdraw", op_approval_withdraw),
+    GET("approval", op_approval_get),
+    GET("approvals", op_approval_list),
+    GET("proposals", op_proposal_list),
+
+    GET("watch/lease", op_watch_lease),
+    GET("watch/leases", op_watch_leases),
+    GET("watch/object", op_watch_object),
+    GET("watch/objects", op_watch_objects),
+    GET("watch/records", op_watch_records),
+    GET("history", op_history),
+
+    GET("proofs/lease", op_proof_lease),
+    GET("proofs/object", op_proof_object),
+    GET("proofs/record", op_proof_record),
+
+    GET("caller", op_caller),
+    GET("openapi.json", op_openapi),
+    {.path = NULL},
+};
+
+static void refuse(struct exchange *exchange, const struct refusal *refusal)
+{
+    json_t *body = failure_json(refusal->error, refusal->message);
+
+    if (refusal->kind == REFUSAL_NO_ROUTE || refusal->kind == REFUSAL_WRONG_METHOD)
+        (void)json_object_set_new(body, "hint",
+                                  json_string("GET /v1/openapi.json lists all routes"));
+    exchange_answer(exchange, refusal->status, body);
+}
+
+static void close_caller(struct caller *caller, void *state)
+{
+    (void)caller;
+    proposal_reader_stop(state);
+}
+
+const struct api native_api = {
+    .routes = routes,
+    .realms = (const char *const[]){"/v1/", NULL},
+    .refuse = refuse,
+    .caller_state_size = sizeof(struct proposal_reader),
+    .close_caller = close_caller,
+};

@@ -1,0 +1,112 @@
+/* Proofs: files that anybody can check with genesis alone. */
+#include <stdlib.h>
+
+#include "services/gateway/native/operations.h"
+#include "services/gateway/native/scope.h"
+
+#define TAG "Proofs"
+
+static const struct shape shape_nonce = {
+    .kind = SHAPE_TEXT, .min = 1, .max = 128, .form = &form_word};
+static const struct shape shape_proof = {.kind = SHAPE_OBJECT, .title = "Proof"};
+
+#define NONCE_MEMBER                                                                               \
+    MAY_HAVE("nonce", shape_nonce, "The verifier's. The proof cannot be older than its choice.")
+#define VERIFY_TEXT "Save the answer, and check it with `apm2 proof verify`."
+
+static void prove(struct job *job, job_fn *then)
+{
+    const struct apm2_proof_options options = {.size = sizeof(options),
+                                               .resource = job_text(job, "resource"),
+                                               .object = job_text(job, "name"),
+                                               .nonce = job_text(job, "nonce"),
+                                               .seq = job_number(job, "seq", 0),
+                                               .with_content = job_flag(job, "content"),
+                                               .timeout_ms = job->timeout_ms};
+
+    job_await(job, apm2_call_proof(job->session, &options, &job->call, &job->why), then);
+}
+
+static void prove_name(struct job *job)
+{
+    prove(job, job_pass_json);
+}
+
+static const struct shape lease_input =
+    OBJECT_OF(NULL, MUST_HAVE("resource", shape_name, "The resource's name."), NONCE_MEMBER);
+static const struct shape object_input =
+    OBJECT_OF(NULL, MUST_HAVE("name", shape_object_name, "The object's name."), NONCE_MEMBER);
+
+const struct operation op_proof_lease = {
+    .id = "proveLease",
+    .tag = TAG,
+    .summary = "Prove who holds a resource, or that it is free",
+    .description = VERIFY_TEXT,
+    .input = &lease_input,
+    .output = &shape_proof,
+    .run = prove_name,
+};
+
+const struct operation op_proof_object = {
+    .id = "proveObject",
+    .tag = TAG,
+    .summary = "Prove an object's value, or that it does not exist",
+    .description = VERIFY_TEXT,
+    .input = &object_input,
+    .output = &shape_proof,
+    .run = prove_name,
+};
+
+/* ---- records ---- */
+
+/* A proof with content reveals the record's whole bundle. */
+static bool is_content_covered(const struct job *job, const char *proof)
+{
+    const struct apm2_proof_check check = {
+        .size = sizeof(check), .text = proof, .text_size = strlen(proof)};
+    char *text = NULL;
+
+    (void)apm2_proof_verify(exchange_cluster(job->exchange), &check, &text, NULL);
+    json_t *report = text != NULL ? json_loads(text, 0, NULL) : NULL;
+    const json_t *events = json_object_get(json_object_get(report, "content"), "events");
+    bool is_covered = json_array_size(events) > 0;
+    for (size_t i = 0; i < json_array_size(events); i++)
+        is_covered =
+            is_covered && scope_covers_event(caller_prefix(job->caller), json_array_get(events, i));
+    json_decref(report);
+    free(text);
+    return is_covered;
+}
+
+static void on_record_proved(struct job *job, struct apm2_call *call)
+{
+    const char *prefix = caller_prefix(job->caller);
+
+    if (!job_flag(job, "content") || prefix[0] == 0 ||
+        is_content_covered(job, apm2_call_json(call)))
+        job_pass_json(job, call);
+    else
+        job_refuse(job, APM_ERR_DENIED,
+                   "content: the record's bundle has events that are not below \"%s\"; ask for a "
+                   "proof without content",
+                   prefix);
+}
+
+static void prove_record(struct job *job)
+{
+    prove(job, on_record_proved);
+}
+
+static const struct shape record_input = OBJECT_OF(
+    NULL, MUST_HAVE("seq", shape_number, "The record's number, as a history or a watch tells it."),
+    MAY_HAVE("content", shape_flag, "Include the actor and the events of the record's bundle."));
+
+const struct operation op_proof_record = {
+    .id = "proveRecord",
+    .tag = TAG,
+    .summary = "Prove that a record of the ledger is final",
+    .description = VERIFY_TEXT,
+    .input = &record_input,
+    .output = &shape_proof,
+    .run = prove_record,
+};
