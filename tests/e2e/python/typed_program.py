@@ -16,6 +16,11 @@ def blocking() -> None:
         assert_type(session.holder("a"), str | None)
         assert_type(next(session.follow()), dict[str, Any])
         assert_type(session.election("a").run(lambda held: held.token), int)
+        assert_type(session.objects.put("a", b"1", if_revision=0, lease=lease), int)
+        assert_type(session.objects.get("a"), apm2.Object | None)
+        assert_type(session.objects.list("a/")[0].value, bytes)
+        assert_type(session.objects.watch(prefix="a/"), apm2.Watch)
+        session.objects.put("a", 1)  # type: ignore[arg-type]
     assert_type(apm2.Error("NAME", "text").name, str)
     apm2.lease(7)  # type: ignore[arg-type]
     apm2.leese("a")  # type: ignore[attr-defined]
@@ -30,4 +35,5 @@ async def asynchronous() -> None:
         assert_type(lease, apm2.aio.Lease)
         assert_type(await apm2.aio.lease("b"), apm2.aio.Lease)
         assert_type(await session.election("a").run(token_of), int)
+        assert_type(await session.objects.step("a", "order.Placed", {"n": 1}), int)
         lease.check()  # type: ignore[unused-coroutine]

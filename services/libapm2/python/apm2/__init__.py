@@ -1,4 +1,4 @@
-"""Leases and authority of an APM2 cluster, from Python.
+"""Leases, objects and authority of an APM2 cluster, from Python.
 
     import apm2
 
@@ -21,6 +21,7 @@ import typing as _typing
 
 from ._blocking import Election, Lease, Session, Watch, connect, lease
 from ._errors import Error
+from ._objects import Object, ObjectList
 from ._values import Duration as Duration
 
 if _typing.TYPE_CHECKING:
@@ -34,4 +35,14 @@ else:
         raise AttributeError(f"module {__name__!r} has no attribute {name!r}")
 
 
-__all__ = ["Election", "Error", "Lease", "Session", "Watch", "connect", "lease"]
+__all__ = [
+    "Election",
+    "Error",
+    "Lease",
+    "Object",
+    "ObjectList",
+    "Session",
+    "Watch",
+    "connect",
+    "lease",
+]

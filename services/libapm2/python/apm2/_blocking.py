@@ -16,6 +16,7 @@ from ._errors import Closed, Error
 from ._handles import Call, Held
 from ._library import LeaseOptions, ProofOptions
 from ._loss_watch import LossWatch
+from ._objects import Objects
 from ._values import Duration, Path
 from ._waiting import wait_for
 
@@ -172,6 +173,11 @@ class Watch(_watch.BaseWatch):
 class Session(BaseSession):
     """A connection to the cluster as one actor. All threads may use it; for a process that was
     forked meanwhile it is closed, and the leases stay the parent's."""
+
+    @property
+    def objects(self) -> Objects[Watch]:
+        """Named values with revisions, and the steps of registered types."""
+        return Objects(self, wait_for, Watch)
 
     def lease(
         self,

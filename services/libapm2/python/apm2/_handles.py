@@ -277,6 +277,12 @@ class Held:
     def token(self) -> int:
         return int(self.link.use(self.pointer, library.apm2_held_token, self.pointer))
 
+    def id(self) -> bytes:
+        def copy() -> bytes:
+            return bytes(library.apm2_held_id(self.pointer).contents.raw)
+
+        return bytes(self.link.use(self.pointer, copy))
+
     def left_ms(self) -> int:
         try:
             return int(self.link.use(self.pointer, library.apm2_held_left_ms, self.pointer))

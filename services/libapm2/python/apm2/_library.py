@@ -1,4 +1,4 @@
-"""The structures and functions of libapm2 that the package uses. apm2.h explains them."""
+"""The structures and functions of libapm2 that the package uses. Its headers explain them."""
 
 import ctypes
 import os
@@ -81,6 +81,68 @@ class ProofOptions(Structure):
         ("seq", c_uint64),
         ("with_content", c_bool),
         ("timeout_ms", c_uint64),
+        ("object", c_char_p),
+    ]
+
+
+class Expectation(Structure):
+    _fields_ = [("name", c_char_p), ("revision", c_uint64)]
+
+
+class Change(Structure):
+    _fields_ = [
+        ("name", c_char_p),
+        ("is_delete", c_bool),
+        ("value", c_char_p),
+        ("value_size", c_size_t),
+        ("lease", c_char_p),
+        ("lease_id", c_char_p),
+    ]
+
+
+class Transaction(Structure):
+    _fields_ = [
+        ("size", c_size_t),
+        ("space", c_char_p),
+        ("expectations", POINTER(Expectation)),
+        ("n_expectations", ctypes.c_uint32),
+        ("changes", POINTER(Change)),
+        ("n_changes", ctypes.c_uint32),
+        ("before_ms", c_uint64),
+        ("timeout_ms", c_uint64),
+        ("request_id", c_char_p),
+    ]
+
+
+class Step(Structure):
+    _fields_ = [
+        ("size", c_size_t),
+        ("space", c_char_p),
+        ("event", c_char_p),
+        ("name", c_char_p),
+        ("payload", c_char_p),
+        ("has_condition", c_bool),
+        ("if_revision", c_uint64),
+        ("lease", c_char_p),
+        ("lease_id", c_char_p),
+        ("timeout_ms", c_uint64),
+        ("request_id", c_char_p),
+    ]
+
+
+class Selection(Structure):
+    _fields_ = [
+        ("size", c_size_t),
+        ("space", c_char_p),
+        ("name", c_char_p),
+        ("prefix", c_char_p),
+        ("start", c_char_p),
+        ("stop", c_char_p),
+        ("lease", c_char_p),
+        ("limit", c_uint64),
+        ("omits_values", c_bool),
+        ("only_counts", c_bool),
+        ("timeout_ms", c_uint64),
     ]
 
 
@@ -104,6 +166,10 @@ _FUNCTIONS: dict[str, tuple[Any, list[Any]]] = {
     "apm2_call_release": (c_bool, [_SLOT, c_uint64, *_RESULTS]),
     "apm2_call_loss": (c_bool, [c_void_p, *_RESULTS]),
     "apm2_call_proof": (c_bool, [c_void_p, POINTER(ProofOptions), *_RESULTS]),
+    "apm2_call_change": (c_bool, [c_void_p, POINTER(Transaction), *_RESULTS]),
+    "apm2_call_step": (c_bool, [c_void_p, POINTER(Step), *_RESULTS]),
+    "apm2_call_list": (c_bool, [c_void_p, POINTER(Selection), *_RESULTS]),
+    "apm2_call_revision": (c_uint64, [c_void_p]),
     "apm2_call_is_done": (c_bool, [c_void_p]),
     "apm2_call_wait": (c_bool, [c_void_p, c_uint64]),
     "apm2_call_result": (c_bool, [c_void_p, POINTER(Detail)]),
@@ -112,12 +178,14 @@ _FUNCTIONS: dict[str, tuple[Any, list[Any]]] = {
     "apm2_call_close": (None, [_SLOT]),
     "apm2_watch_leases": (c_bool, [c_void_p, POINTER(WatchOptions), *_RESULTS]),
     "apm2_watch_records": (c_bool, [c_void_p, POINTER(WatchOptions), *_RESULTS]),
+    "apm2_watch_objects": (c_bool, [c_void_p, POINTER(WatchOptions), *_RESULTS]),
     "apm2_watch_next": (c_bool, [c_void_p, c_uint64, POINTER(POINTER(Item)), POINTER(Detail)]),
     "apm2_watch_cursor": (c_char_p, [c_void_p]),
     "apm2_watch_silence_ms": (c_uint64, [c_void_p]),
     "apm2_watch_close": (None, [_SLOT]),
     "apm2_call_watch": (c_bool, [c_void_p, *_RESULTS]),
     "apm2_held_token": (c_uint64, [c_void_p]),
+    "apm2_held_id": (POINTER(c_char * 32), [c_void_p]),
     "apm2_held_left_ms": (c_uint64, [c_void_p]),
 }
 

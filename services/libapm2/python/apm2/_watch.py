@@ -26,6 +26,7 @@ _FOLLOW_FALLBACK_S = 5
 class Plan(NamedTuple):
     open: Callable[..., Any]
     options: WatchOptions
+    finish: Callable[[dict[str, Any]], dict[str, Any]] = lambda item: item
 
 
 def _options(namespace: str, resource: str | None, start: int | str | None) -> WatchOptions:
@@ -73,6 +74,7 @@ def limited(plan: Plan, timeout: Duration | None, max_lag: Duration | None) -> P
 class BaseWatch:
     def __init__(self, link: Link, plan: Plan) -> None:
         self._link = link
+        self._finish = plan.finish
         self._pointer = ctypes.c_void_p()
         self._has_ended = False
         self._cursor: str = (plan.options.start or b"now").decode()
@@ -113,8 +115,7 @@ class BaseWatch:
             if not self._has_ended:  # else another thread has just closed the watch
                 raise
             return None
-        item: dict[str, Any] | None = None if text is None else json.loads(text)
-        return item
+        return None if text is None else self._finish(json.loads(text))
 
     def _may_wait(self, end: float) -> bool:
         return not self._has_ended and time.monotonic() < end

@@ -24,6 +24,7 @@ from ._base import BaseLease, BaseSession
 from ._errors import Closed, Error
 from ._handles import Call, Closing, Held
 from ._library import LeaseOptions, ProofOptions
+from ._objects import AsyncObjects
 from ._values import Duration, Path
 
 __all__ = ["Election", "Error", "Lease", "LeaseRequest", "Session", "Watch", "connect", "lease"]
@@ -259,6 +260,11 @@ class Watch(_watch.BaseWatch, _AsyncOnly):
 
 class Session(BaseSession, _AsyncOnly):
     """A connection to the cluster as one actor. It is not tied to one event loop."""
+
+    @property
+    def objects(self) -> AsyncObjects[Watch]:
+        """See apm2.Session.objects."""
+        return AsyncObjects(self, _wait_for, Watch)
 
     def lease(
         self,
