@@ -75,7 +75,7 @@ enum apm_err read_session_open(const struct invocation *invocation, const struct
     return open_as(invocation, cluster, (struct apm2_setup){.key = key}, ret_session, ret_error);
 }
 
-enum apm_err read_session_open_trusting(const struct invocation *invocation,
+static enum apm_err open_trusting(const struct invocation *invocation,
                                         const struct cluster *cluster,
                                         struct read_session *ret_session,
                                         struct command_error *ret_error)
@@ -84,6 +84,28 @@ enum apm_err read_session_open_trusting(const struct invocation *invocation,
                                      .is_only_node = has_option(invocation, OPTION_node)};
 
     return open_as(invocation, cluster, setup, ret_session, ret_error);
+}
+
+enum apm_err read_session_open_as_asked(const struct invocation *invocation, const struct cluster *cluster,
+                                 struct read_session *ret_session, struct command_error *ret_error)
+{
+    bool wants_one =
+        has_option(invocation, OPTION_stale) || has_option(invocation, OPTION_trust_node);
+    bool is_strict = has_option(invocation, OPTION_confirmed);
+
+    if (wants_one && is_strict)
+        return command_fail(ret_error, APM_ERR_USAGE,
+                            "--confirmed asks several validators, and --stale and --trust-node ask "
+                            "one: give only one of them");
+    wants_one |= has_option(invocation, OPTION_node) && !is_strict;
+    if (cluster->actor_key[0] == 0 && (!wants_one || cluster->nodes[0].run_dir[0] == 0)) {
+        (void)command_fail(ret_error, APM_ERR_DENIED, "validators tell this only to an actor");
+        command_hint(ret_error, "name an actor's key with --key or APM2_KEY; on a node's host, "
+                            "--trust-node takes that node's word without a key");
+        return APM_ERR_DENIED;
+    }
+    return wants_one ? open_trusting(invocation, cluster, ret_session, ret_error)
+                     : read_session_open(invocation, cluster, NULL, ret_session, ret_error);
 }
 
 void read_session_close(struct read_session *session)

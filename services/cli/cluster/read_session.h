@@ -22,9 +22,9 @@ WARN_UNUSED enum apm_err read_session_open(const struct invocation *invocation,
                                            const struct apm2_key *key,
                                            struct read_session *ret_session,
                                            struct command_error *ret_error);
-/* The same for a session that takes the word of that node alone. A node on this host needs no key.
- */
-WARN_UNUSED enum apm_err read_session_open_trusting(const struct invocation *invocation,
+/* The same, but with --node, --stale or --trust-node the session takes one node's word. A node on
+ * this host then needs no key. */
+WARN_UNUSED enum apm_err read_session_open_as_asked(const struct invocation *invocation,
                                                     const struct cluster *cluster,
                                                     struct read_session *ret_session,
                                                     struct command_error *ret_error);

@@ -3,7 +3,7 @@
 int cmd_lease_history(const struct invocation *invocation)
 {
     return watch_command_run(
-        invocation, &(struct watch_command){.is_of_records = true,
+        invocation, &(struct watch_command){.subject = WATCH_RECORDS,
                                             .resource = invocation->args[0],
                                             .from = "oldest",
                                             .absence = "no record is about this resource"});

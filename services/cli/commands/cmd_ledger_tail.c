@@ -6,7 +6,7 @@
 
 int cmd_ledger_tail(const struct invocation *invocation)
 {
-    struct watch_command command = {.is_of_records = true, .n_last = LINES_DEFAULT};
+    struct watch_command command = {.subject = WATCH_RECORDS, .n_last = LINES_DEFAULT};
     struct command_error error = {0};
 
     if (has_option(invocation, OPTION_lines) && has_option(invocation, OPTION_from))

@@ -19,28 +19,29 @@ static enum apm_err read_options(const struct invocation *invocation,
                                  struct apm2_proof_options *options, struct command_error *error)
 {
     bool is_lease = has_option(invocation, OPTION_lease);
+    bool is_object = has_option(invocation, OPTION_object);
     struct hash id;
 
     *options = (struct apm2_proof_options){
         .size = sizeof(*options),
         .space = invocation->option[OPTION_namespace],
         .resource = invocation->option[OPTION_lease],
+        .object = invocation->option[OPTION_object],
         .nonce = invocation->option[OPTION_nonce],
         .bundle = invocation->n_args > 0 ? invocation->args[0] : NULL,
         .with_content = has_option(invocation, OPTION_content),
     };
-    if (invocation->n_args + is_lease + has_option(invocation, OPTION_seq) != 1)
+    if (invocation->n_args + is_lease + is_object + has_option(invocation, OPTION_seq) != 1)
         return command_fail(error, APM_ERR_USAGE,
-                            "name one thing to prove: a BUNDLE, --seq N or --lease RESOURCE");
+                            "name one thing to prove: a BUNDLE, --seq N, --lease RESOURCE or --object NAME");
     if (options->bundle != NULL && !text_hex_read(options->bundle, sizeof(id.b), id.b))
         return command_fail(error, APM_ERR_USAGE,
                             "a BUNDLE is 64 hex digits; name a record with --seq N, and a lease "
                             "with --lease RESOURCE");
-    if (!is_lease && options->nonce != NULL)
+    if (!is_lease && !is_object && options->nonce != NULL)
         return command_fail(error, APM_ERR_USAGE,
-                            "--nonce goes with --lease: a record stays final, so its proof needs "
-                            "none");
-    if (is_lease && options->with_content)
+                            "--nonce goes with --lease or --object: a record stays final, so its proof needs none");
+    if ((is_lease || is_object) && options->with_content)
         return command_fail(error, APM_ERR_USAGE, "--content goes with --seq or a BUNDLE");
     enum apm_err err = parse_u64(invocation, OPTION_seq, (struct bounds){0, PROOF_NUMBER_MAX},
                                  &options->seq, error);

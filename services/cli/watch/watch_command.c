@@ -20,6 +20,24 @@
 /* Each search for the last records of a type goes back this many times as far. */
 #define SEARCH_GROWTH 16u
 
+static const struct {
+    bool (*open)(struct apm2_session *session, const struct apm2_watch_options *options,
+                 struct apm2_watch **ret_watch, struct apm2_error_detail *ret_detail);
+    const char *outage_hint, *anew_hint;
+} subjects[] = {
+    [WATCH_LEASES] = {apm2_watch_leases,
+                      "wait longer with --timeout, or see what one node knows: apm2 lease list "
+                      "--stale",
+                      "begin anew with the present holders: omit --from"},
+    [WATCH_RECORDS] = {apm2_watch_records,
+                       "wait longer with --timeout, or see what one node has with --stale",
+                       "begin anew, as with --from oldest"},
+    [WATCH_OBJECTS] = {apm2_watch_objects,
+                       "wait longer with --timeout, or see what one node has: apm2 object list "
+                       "--stale",
+                       "begin anew: omit --from"},
+};
+
 /* The newest lines, of which the oldest are dropped. */
 struct last_lines {
     char **lines;
@@ -165,9 +183,7 @@ static const char *outage_hint(const struct run *run, enum apm_err err)
         return "name another node, or leave --node out";
     if (has_option(run->invocation, OPTION_stale))
         return "apm2 consensus status";
-    return run->command->is_of_records
-               ? "wait longer with --timeout, or see what one node has with --stale"
-               : "wait longer with --timeout, or see what one node knows: apm2 lease list --stale";
+    return subjects[run->command->subject].outage_hint;
 }
 
 static enum apm_err explain(struct run *run, const struct apm2_error_detail *why)
@@ -176,9 +192,7 @@ static enum apm_err explain(struct run *run, const struct apm2_error_detail *why
 
     if (err == APM_ERR_PRUNED || err == APM_ERR_HISTORY_CUT)
         command_hint(&run->error, "%s",
-                     run->command->is_of_records
-                         ? "begin anew, as with --from oldest"
-                         : "begin anew with the present holders: omit --from");
+                     subjects[run->command->subject].anew_hint);
     else if (run->progress.has_begun && run->held == NULL)
         command_hint(&run->error, "to go on, repeat the command with --from %s", run->cursor);
     else if (err == APM_ERR_UNREACHABLE || err == APM_ERR_NOT_CURRENT)
@@ -225,8 +239,7 @@ static enum apm_err run_watch(struct run *run, const struct apm2_watch_options *
 
     run->progress.has_begun = false;
     run->progress_ms = clock_mono_ms() + PROGRESS_MS;
-    if (!(run->command->is_of_records ? apm2_watch_records
-                                      : apm2_watch_leases)(run->session, options, &watch, &why))
+    if (!subjects[run->command->subject].open(run->session, options, &watch, &why))
         return command_fail_detail(&run->error, &why);
     bool is_good = take_items(run, watch, &why);
     run->progress_ms = CLOCK_NEVER;
@@ -305,28 +318,6 @@ static char *join_types(const struct invocation *invocation)
     return types;
 }
 
-static enum apm_err open_session(const struct invocation *invocation, const struct cluster *cluster,
-                                 struct read_session *ret_session, struct command_error *error)
-{
-    bool wants_one =
-        has_option(invocation, OPTION_stale) || has_option(invocation, OPTION_trust_node);
-    bool is_strict = has_option(invocation, OPTION_confirmed);
-
-    if (wants_one && is_strict)
-        return command_fail(error, APM_ERR_USAGE,
-                            "--confirmed asks several validators, and --stale and --trust-node ask "
-                            "one: give only one of them");
-    wants_one |= has_option(invocation, OPTION_node) && !is_strict;
-    if (cluster->actor_key[0] == 0 && (!wants_one || cluster->nodes[0].run_dir[0] == 0)) {
-        (void)command_fail(error, APM_ERR_DENIED, "validators tell this only to an actor");
-        command_hint(error, "name an actor's key with --key or APM2_KEY; on a node's host, "
-                            "--trust-node takes that node's word without a key");
-        return APM_ERR_DENIED;
-    }
-    return wants_one ? read_session_open_trusting(invocation, cluster, ret_session, error)
-                     : read_session_open(invocation, cluster, NULL, ret_session, error);
-}
-
 int watch_command_run(const struct invocation *invocation, const struct watch_command *command)
 {
     struct run run = {.invocation = invocation, .command = command};
@@ -337,7 +328,7 @@ int watch_command_run(const struct invocation *invocation, const struct watch_co
         .resource = command->resource,
         .prefix = command->prefix,
         .from = from != NULL ? from : command->from,
-        .ends_at_newest = command->is_of_records && !has_option(invocation, OPTION_follow),
+        .ends_at_newest = (invocation->command->options & OPT(follow)) != 0 && !has_option(invocation, OPTION_follow),
         .is_stale = has_option(invocation, OPTION_stale),
     };
     struct read_session reading = {.session = NULL};
@@ -345,7 +336,7 @@ int watch_command_run(const struct invocation *invocation, const struct watch_co
 
     if (parse_timeout(invocation, TIMEOUT_DEFAULT_MS, &options.timeout_ms, &run.error) != APM_OK ||
         cluster_open(invocation, &cluster, &run.error) != APM_OK ||
-        open_session(invocation, &cluster, &reading, &run.error) != APM_OK)
+        read_session_open_as_asked(invocation, &cluster, &reading, &run.error) != APM_OK)
         return say_error(invocation, &run.error);
     if (options.ends_at_newest || has_option(invocation, OPTION_timeout))
         options.silence_max_ms = options.timeout_ms;

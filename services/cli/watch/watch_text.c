@@ -7,6 +7,7 @@
 #include "common/platform/os/mem.h"
 #include "common/pure/base/one_line.h"
 #include "services/cli/output/output_text.h"
+#include "services/cli/output/value_text.h"
 
 struct time_text {
     char text[32];
@@ -46,21 +47,44 @@ static char *holder_text(const struct apm2_item *item, const json_t *json)
                       json_flag(json, "ending") ? " (ending)" : "");
 }
 
+static char *object_text(const struct apm2_item *item, const json_t *json)
+{
+    const struct apm2_object *object = item->object;
+    bool is_change = item->kind != APM2_ITEM_OBJECT;
+    char *value = object->value != NULL ? value_text(json) : NULL;
+    char *text = mem_printf(
+        "%s %s, revision %llu%s%s%s%s%s%s%s%s", object->name, json_text(json, "change"),
+        (unsigned long long)object->revision, is_change ? ", at " : "",
+        is_change ? time_of(json).text : "", object->state != NULL ? ", state " : "",
+        object->state != NULL ? object->state : "", object->lease != NULL ? ", lease " : "",
+        object->lease != NULL ? object->lease : "", value != NULL ? ": " : "",
+        value != NULL ? value : "");
+
+    free(value);
+    return text;
+}
+
 static char *text_of(const struct apm2_item *item, const json_t *json)
 {
+    bool is_of_objects = json_object_get(json, "revision") != NULL;
+
     switch (item->kind) {
     case APM2_ITEM_HELD:
     case APM2_ITEM_GRANTED:
         return holder_text(item, json);
     case APM2_ITEM_FREE:
-        return mem_printf("%s free", item->resource);
+        return mem_printf("%s %s", item->resource, json_text(json, "change"));
     case APM2_ITEM_LISTED:
-        return mem_printf("(%llu held now; changes follow)",
-                          (unsigned long long)json_u64(json, "leases"));
+        return mem_printf("(%llu %s now; changes follow)",
+                          (unsigned long long)json_u64(json, is_of_objects ? "objects" : "leases"), is_of_objects ? "objects" : "held");
     case APM2_ITEM_RELEASED:
         return mem_printf("%s free, released at %s", item->resource, time_of(json).text);
     case APM2_ITEM_EXPIRED:
-        return mem_printf("%s free, expired at %s", item->resource, time_of(json).text);
+        return is_of_objects ? object_text(item, json) : mem_printf("%s free, expired at %s", item->resource, time_of(json).text);
+    case APM2_ITEM_OBJECT:
+    case APM2_ITEM_PUT:
+    case APM2_ITEM_DELETED:
+        return object_text(item, json);
     case APM2_ITEM_RECORD:
     case APM2_ITEM_END:
         break;

@@ -1,0 +1,83 @@
+#include <stdio.h>
+
+#include "services/cli/line/confirm.h"
+#include "services/cli/line/parse_value.h"
+#include "services/cli/object/object_write.h"
+
+/* Each object is expected as it was listed, so nothing is deleted that the user has not seen
+ * counted. */
+static enum apm_err delete_some(struct object_writer *writer, const struct apm2_objects *objects,
+                                size_t *n_deleted, struct command_error *error)
+{
+    struct apm2_expectation expectations[APM2_CHANGES_MAX];
+    struct apm2_change changes[APM2_CHANGES_MAX];
+    uint32_t n = 0;
+
+    for (; n < APM2_CHANGES_MAX && *n_deleted + n < objects->n; n++) {
+        const struct apm2_object *object = objects->list[*n_deleted + n];
+        expectations[n] = (struct apm2_expectation){object->name, object->revision};
+        changes[n] = (struct apm2_change){.name = object->name, .is_delete = true};
+    }
+    const struct apm2_transaction transaction = {
+        .expectations = expectations, .n_expectations = n, .changes = changes, .n_changes = n};
+    enum apm_err err = object_writer_change(writer, transaction, error);
+    *n_deleted += err == APM_OK ? n : 0;
+    return err;
+}
+
+static void delete_all(struct object_writer *writer, const struct apm2_objects *objects,
+                       struct command_error *error)
+{
+    size_t n_deleted = 0;
+    char what[80];
+
+    (void)snprintf(what, sizeof(what), "this deletes %zu objects", objects->n);
+    if (objects->n > 0 && confirm(writer->invocation, what, error) != APM_OK)
+        return;
+    while (n_deleted < objects->n && delete_some(writer, objects, &n_deleted, error) == APM_OK)
+        if (say_has_progress())
+            say_progress("%zu of %zu objects deleted", n_deleted, objects->n);
+    if (say_has_progress())
+        say_progress("%s", "");
+    if (say_is_json(writer->invocation))
+        (void)printf("{\"deleted\": %zu, \"listed\": %zu}\n", n_deleted, objects->n);
+    else
+        (void)printf("%zu of %zu objects deleted\n", n_deleted, objects->n);
+    if (writer->has_conflict)
+        command_hint(error, "an object has changed since it was listed; repeat the command");
+}
+
+static int delete_prefix(const struct invocation *invocation)
+{
+    struct apm2_selection selection = {.size = sizeof(selection),
+                                       .space = invocation->option[OPTION_namespace],
+                                       .prefix = parse_prefix(invocation),
+                                       .omits_values = true};
+    struct apm2_objects *objects = NULL;
+    struct command_error error = {0};
+    struct apm2_error_detail why;
+    struct object_writer writer;
+
+    if (object_writer_open(invocation, &writer, &error) != APM_OK)
+        return object_writer_close(&writer, &error);
+    selection.timeout_ms = writer.submit.plan.timeout_ms;
+    if (apm2_objects_list(writer.session, &selection, &objects, &why))
+        delete_all(&writer, objects, &error);
+    else
+        (void)command_fail_detail(&error, &why);
+    apm2_objects_free(&objects);
+    return object_writer_close(&writer, &error);
+}
+
+int cmd_object_delete(const struct invocation *invocation)
+{
+    if ((invocation->n_args == 1) == has_option(invocation, OPTION_prefix))
+        return say_usage(invocation, "name either an object, or a prefix with --prefix");
+    if (invocation->n_args == 1)
+        return object_write_one(
+            invocation, (struct apm2_change){.name = invocation->args[0], .is_delete = true});
+    if (has_option(invocation, OPTION_if_revision) || has_option(invocation, OPTION_request_id))
+        return say_usage(invocation, "--if-revision and --request-id go with one object, not with "
+                                     "--prefix");
+    return delete_prefix(invocation);
+}

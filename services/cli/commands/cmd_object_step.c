@@ -1,0 +1,34 @@
+#include "common/platform/os/text_file.h"
+#include "services/cli/object/object_write.h"
+
+#define FILE_BYTES_MAX (1u * MIB)
+
+int cmd_object_step(const struct invocation *invocation)
+{
+    const char *typed = invocation->n_args > 2 ? invocation->args[2] : NULL;
+    const char *path = invocation->option[OPTION_file];
+    struct apm2_step step = {
+        .name = invocation->args[0], .event = invocation->args[1], .payload = typed};
+    struct error_detail detail = {""};
+    struct command_error error = {0};
+    struct buf text = {0};
+
+    if (typed != NULL && path != NULL)
+        return say_usage(invocation, "give the data once: as JSON, with --file FILE, or as - for "
+                                     "standard input");
+    if (typed != NULL && strcmp(typed, "-") == 0)
+        path = typed;
+    if (path != NULL) {
+        enum apm_err err = strcmp(path, "-") == 0
+                               ? text_file_read_stdin(FILE_BYTES_MAX, &text, &detail)
+                               : text_file_read(path, FILE_BYTES_MAX, &text, &detail);
+        if (err != APM_OK) {
+            (void)command_fail(&error, err, "%s", detail.text);
+            return say_error(invocation, &error);
+        }
+        step.payload = buf_str(&text);
+    }
+    int code = object_write_step(invocation, step);
+    buf_release(&text);
+    return code;
+}

@@ -1,0 +1,14 @@
+#include "services/cli/line/parse_value.h"
+#include "services/cli/watch/watch_command.h"
+
+int cmd_object_watch(const struct invocation *invocation)
+{
+    if ((invocation->n_args == 1) == has_option(invocation, OPTION_prefix))
+        return say_usage(invocation, "name either an object, or a prefix with --prefix; "
+                                     "--prefix '' watches all objects");
+    return watch_command_run(
+        invocation,
+        &(struct watch_command){.subject = WATCH_OBJECTS,
+                                .resource = invocation->n_args == 1 ? invocation->args[0] : NULL,
+                                .prefix = parse_prefix(invocation)});
+}

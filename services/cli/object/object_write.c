@@ -1,0 +1,231 @@
+#include "services/cli/object/object_write.h"
+
+#include <stdio.h>
+
+#include "common/pure/base/text.h"
+#include "services/cli/line/parse_value.h"
+#include "services/cli/output/output_json.h"
+#include "services/cli/submit/account.h"
+#include "services/cli/submit/full_room.h"
+
+enum apm_err write_terms_read(const struct invocation *invocation, struct write_terms *ret_terms,
+                              struct command_error *ret_error)
+{
+    const char *id = invocation->option[OPTION_lease_id];
+    struct write_terms terms = {.has_condition = has_option(invocation, OPTION_if_revision),
+                                .lease = invocation->option[OPTION_lease],
+                                .has_lease_id = id != NULL};
+
+    if (id != NULL && terms.lease == NULL)
+        return command_fail(ret_error, APM_ERR_USAGE, "--lease-id goes with --lease RESOURCE");
+    if (id != NULL && !text_hex_read(id, sizeof(terms.lease_id), terms.lease_id))
+        return command_fail(ret_error, APM_ERR_USAGE, "--lease-id: must be 64 hex digits");
+    enum apm_err err = parse_u64(invocation, OPTION_if_revision,
+                                 (struct bounds){0, EVENT_TIME_MAX_MS}, &terms.if_revision,
+                                 ret_error);
+    if (err == APM_OK)
+        *ret_terms = terms;
+    return err;
+}
+
+/* ---- the session ---- */
+
+enum apm_err object_writer_open(const struct invocation *invocation, struct object_writer *writer,
+                                struct command_error *ret_error)
+{
+    struct account account;
+
+    *writer = (struct object_writer){.invocation = invocation};
+    enum apm_err err = parse_u64(invocation, OPTION_conflict_exit_code, (struct bounds){0, 255},
+                                 &writer->conflict_exit_code, ret_error);
+    if (err == APM_OK)
+        err = submit_session_open(invocation, &writer->submit, ret_error);
+    if (err != APM_OK)
+        return err;
+    writer->doubts = doubts_of(&writer->submit.plan);
+    err = account_ask(&writer->submit.plan, &account, ret_error);
+    if (err == APM_OK)
+        err = submitter_open(&writer->submit.plan, &account, &writer->session, ret_error);
+    return err;
+}
+
+int object_writer_close(struct object_writer *writer, const struct command_error *error)
+{
+    if (writer->session != NULL) {
+        apm2_session_close(&writer->session);
+        doubts_tell(&writer->submit.plan, &writer->doubts);
+    }
+    submit_session_close(&writer->submit);
+    if (writer->has_conflict && has_option(writer->invocation, OPTION_conflict_exit_code))
+        return (int)writer->conflict_exit_code;
+    return say_error(writer->invocation, error);
+}
+
+/* ---- failures ---- */
+
+static void hint_at_cause(const struct object_writer *writer, enum outcome code, const char *name,
+                          struct command_error *error)
+{
+    const char *lease = writer->invocation->option[OPTION_lease];
+
+    if (code == OUTCOME_NO_RIGHT)
+        command_hint(error, "apm2 capability list");
+    else if (code == OUTCOME_UNKNOWN_NAMESPACE)
+        command_hint(error, "apm2 namespace list");
+    else if (code == OUTCOME_OBJECT_TYPED)
+        command_hint(error, "apm2 help object step");
+    else if (code == OUTCOME_UNKNOWN_TYPE || code == OUTCOME_BAD_PAYLOAD)
+        command_hint(error, "apm2 schema list");
+    else if (code == OUTCOME_LEASE_LOST && lease != NULL)
+        command_hint(error, "apm2 lease get %s", lease);
+    else if (name != NULL)
+        command_hint(error, "apm2 object get %s --verbose", name);
+}
+
+static enum apm_err explain(struct object_writer *writer, const struct apm2_error_detail *why,
+                            const char *name, struct command_error *error)
+{
+    const struct invocation *invocation = writer->invocation;
+    char bundle[2 * APM2_HASH_BYTES + 1];
+    uint8_t code = 0;
+
+    if (!outcome_named(span_of(why->error, strlen(why->error)), &code)) {
+        hex_encode(writer->receipt.bundle, APM2_HASH_BYTES, bundle);
+        if (command_fail_detail(error, why) == APM_ERR_UNDECIDED && writer->receipt.sent_us != 0)
+            command_hint(error, "apm2 event get %s", bundle);
+        return error->err;
+    }
+    writer->has_conflict = code == OUTCOME_REVISION_MISMATCH;
+    (void)command_fail(error, code == OUTCOME_NO_RIGHT ? APM_ERR_DENIED : APM_ERR_REJECTED,
+                       "%s: %s", why->error, why->text);
+    hint_at_cause(writer, code, name, error);
+    if (full_room_is_cause(code))
+        full_room_explain(invocation,
+                          &(struct room_refusal){code, EVENT_ObjectsChanged,
+                                                 apm2_key_public(writer->submit.plan.key),
+                                                 invocation->option[OPTION_namespace], name},
+                          error);
+    return error->err;
+}
+
+/* Closes the call, which is NULL if it could not be started; `why` then says why. */
+static enum apm_err await(struct object_writer *writer, struct apm2_call *call,
+                          struct apm2_error_detail *why, const char *name,
+                          struct command_error *error)
+{
+    bool is_applied = call != NULL && apm2_call_wait(call, APM2_FOREVER) &&
+                      apm2_call_result(call, why);
+
+    if (call != NULL) {
+        apm2_call_receipt(call, &writer->receipt);
+        writer->revision = apm2_call_revision(call);
+    }
+    apm2_call_close(&call);
+    return is_applied ? APM_OK : explain(writer, why, name, error);
+}
+
+/* ---- writes ---- */
+
+static const char *first_name(const struct apm2_transaction *transaction)
+{
+    if (transaction->n_expectations > 0)
+        return transaction->expectations[0].name;
+    return transaction->n_changes > 0 ? transaction->changes[0].name : NULL;
+}
+
+enum apm_err object_writer_change(struct object_writer *writer, struct apm2_transaction transaction,
+                                  struct command_error *ret_error)
+{
+    struct apm2_error_detail why;
+    struct apm2_call *call = NULL;
+
+    transaction.size = sizeof(transaction);
+    transaction.space = writer->invocation->option[OPTION_namespace];
+    transaction.timeout_ms = writer->submit.plan.timeout_ms;
+    transaction.request_id = writer->submit.plan.request_id;
+    (void)apm2_call_change(writer->session, &transaction, &call, &why);
+    return await(writer, call, &why, first_name(&transaction), ret_error);
+}
+
+/* `name` is NULL for a transaction. `done` ends the sentence. */
+static void report(const struct object_writer *writer, const char *name, const char *done)
+{
+    const struct apm2_receipt *receipt = &writer->receipt;
+    const struct batch batch = {
+        .state = BATCH_FINAL, .height = receipt->height, .expiry_height = receipt->expiry_height};
+    char bundle[2 * APM2_HASH_BYTES + 1];
+
+    hex_encode(receipt->bundle, APM2_HASH_BYTES, bundle);
+    if (say_is_json(writer->invocation)) {
+        json_t *json = json_pack("{s:s*, s:I, s:s, s:s, s:I}", "name", name, "revision",
+                                 (json_int_t)writer->revision, "outcome", "APPLIED", "bundle",
+                                 bundle, "height", (json_int_t)receipt->height);
+        output_json(json);
+        json_decref(json);
+    } else {
+        (void)printf("%s%s%s at revision %llu\n", name != NULL ? name : "",
+                     name != NULL ? ": " : "", done, (unsigned long long)writer->revision);
+    }
+    submit_say_request(writer->invocation, &writer->submit, &batch);
+}
+
+static int run(const struct invocation *invocation, const struct apm2_transaction *transaction,
+               const char *name, const char *done)
+{
+    struct command_error error = {0};
+    struct object_writer writer;
+
+    if (object_writer_open(invocation, &writer, &error) == APM_OK &&
+        object_writer_change(&writer, *transaction, &error) == APM_OK)
+        report(&writer, name, done);
+    return object_writer_close(&writer, &error);
+}
+
+int object_write_transaction(const struct invocation *invocation,
+                             const struct apm2_transaction *transaction)
+{
+    return run(invocation, transaction, NULL, "changed");
+}
+
+int object_write_one(const struct invocation *invocation, struct apm2_change change)
+{
+    struct command_error error = {0};
+    struct write_terms terms;
+
+    if (write_terms_read(invocation, &terms, &error) != APM_OK)
+        return say_error(invocation, &error);
+    change.lease = terms.lease;
+    change.lease_id = write_terms_lease_id(&terms);
+    const struct apm2_expectation expectation = {change.name, terms.if_revision};
+    const struct apm2_transaction transaction = {.expectations = &expectation,
+                                                 .n_expectations = terms.has_condition,
+                                                 .changes = &change,
+                                                 .n_changes = 1};
+    return run(invocation, &transaction, change.name, change.is_delete ? "deleted" : "stored");
+}
+
+int object_write_step(const struct invocation *invocation, struct apm2_step step)
+{
+    struct command_error error = {0};
+    struct apm2_error_detail why;
+    struct apm2_call *call = NULL;
+    struct object_writer writer;
+    struct write_terms terms;
+
+    if (write_terms_read(invocation, &terms, &error) != APM_OK)
+        return say_error(invocation, &error);
+    if (object_writer_open(invocation, &writer, &error) != APM_OK)
+        return object_writer_close(&writer, &error);
+    step.size = sizeof(step);
+    step.space = invocation->option[OPTION_namespace];
+    step.has_condition = terms.has_condition;
+    step.if_revision = terms.if_revision;
+    step.lease = terms.lease;
+    step.lease_id = write_terms_lease_id(&terms);
+    step.timeout_ms = writer.submit.plan.timeout_ms;
+    step.request_id = writer.submit.plan.request_id;
+    (void)apm2_call_step(writer.session, &step, &call, &why);
+    if (await(&writer, call, &why, step.name, &error) == APM_OK)
+        report(&writer, step.name, step.event);
+    return object_writer_close(&writer, &error);
+}
