@@ -23,6 +23,7 @@ struct load {
     struct pace pace;
     uint32_t events;
     uint32_t n_keys; /* 0: KEYS, again and again */
+    uint32_t value_bytes; /* of each Put in a Txn */
     uint32_t n_failed;
     uint32_t turn;
     struct grpc_line lines[LINES];
@@ -49,14 +50,14 @@ static uint8_t *put_request(uint8_t *at, uint32_t serial, size_t value_bytes)
 }
 
 /* TxnRequest {2: RequestOp {2: PutRequest}, ...}: what it does if nothing is compared. */
-static uint8_t *put_txn(uint8_t *at, uint32_t serial, uint32_t n)
+static uint8_t *put_txn(uint8_t *at, uint32_t serial, uint32_t n, size_t value_bytes)
 {
-    size_t request_bytes = field_bytes(KEY_BYTES) + field_bytes(EVENT_BYTES);
+    size_t request_bytes = field_bytes(KEY_BYTES) + field_bytes(value_bytes);
 
     for (uint32_t i = 0; i < n; i++) {
         at = grpc_put_field(at, 2, field_bytes(request_bytes));
         at = grpc_put_field(at, 2, request_bytes);
-        at = put_request(at, serial * n + i, EVENT_BYTES);
+        at = put_request(at, serial * n + i, value_bytes);
     }
     return at;
 }
@@ -69,7 +70,7 @@ static bool submit(struct load *load, struct grpc_line *line, uint64_t started_u
         load->pace.n_sent % ((load->n_keys != 0 ? load->n_keys : KEYS) / load->events);
     bool is_single = load->events == 1;
     uint8_t *end = is_single ? put_request(message, serial, SINGLE_BYTES)
-                             : put_txn(message, serial, load->events);
+                             : put_txn(message, serial, load->events, load->value_bytes);
 
     if (!grpc_call(line, is_single ? "/etcdserverpb.KV/Put" : "/etcdserverpb.KV/Txn",
                    span_of(message, (size_t)(end - message)), started_us))
@@ -123,7 +124,7 @@ static void run(struct load *load)
 static _Noreturn void usage(void)
 {
     (void)fprintf(stderr, "usage: etcd (--rate N | --window N) [--seconds S] [--events N] "
-                          "[--keys N] ADDRESS...\n");
+                          "[--keys N] [--value-bytes N] ADDRESS...\n");
     exit(2);
 }
 
@@ -132,7 +133,7 @@ static void read_options(struct load *load, int argc, char **argv)
     static const struct option names[] = {
         {"rate", required_argument, NULL, 'r'},    {"window", required_argument, NULL, 'w'},
         {"seconds", required_argument, NULL, 's'}, {"events", required_argument, NULL, 'e'},
-        {"keys", required_argument, NULL, 'k'},    {NULL, 0, NULL, 0},
+        {"keys", required_argument, NULL, 'k'}, {"value-bytes", required_argument, NULL, 'v'},   {NULL, 0, NULL, 0},
     };
     int option;
 
@@ -148,6 +149,8 @@ static void read_options(struct load *load, int argc, char **argv)
             load->events = value;
         else if (option == 'k' && value >= 100)
             load->n_keys = value;
+        else if (option == 'v' && value <= EVENT_BYTES)
+            load->value_bytes = value;
         else
             usage();
     }
@@ -158,7 +161,7 @@ static void read_options(struct load *load, int argc, char **argv)
 
 int main(int argc, char **argv)
 {
-    static struct load load = {.pace = {.seconds = 10, .warmup_ms = 1000}, .events = 1};
+    static struct load load = {.pace = {.seconds = 10, .warmup_ms = 1000}, .events = 1, .value_bytes = EVENT_BYTES};
     struct pace *pace = &load.pace;
 
     read_options(&load, argc, argv);

@@ -1,5 +1,5 @@
 /*
- * load - bundles of lease events against a running cluster, by way of libapm2.
+ * load - bundles of lease events, puts or typed steps against a running cluster, by way of libapm2.
  *
  * Everything is signed before the clock starts. Open loop (--rate): each bundle has
  * its time, and its latency counts from then even if we were late. Closed loop
@@ -114,7 +114,8 @@ static _Noreturn void usage(void)
 {
     (void)fprintf(stderr,
                   "usage: load --genesis FILE --key PEM... (--rate N | --window N) [--seconds S]\n"
-                  "            [--events N] [--node I] [--ttl-ms MS] [--warmup-ms MS] [--json]\n");
+                  "            [--events N] [--node I] [--ttl-ms MS] [--warmup-ms MS] [--json]\n"
+"            [--kind lease|put|step] [--puts N]\n");
     exit(2);
 }
 
@@ -126,6 +127,17 @@ static uint64_t number(const char *text)
     if (*text == 0 || *end != 0)
         usage();
     return value;
+}
+
+static enum load_kind kind_named(const char *name)
+{
+    if (strcmp(name, "put") == 0)
+        return LOAD_PUTS;
+    if (strcmp(name, "step") == 0)
+        return LOAD_STEPS;
+    if (strcmp(name, "lease") != 0)
+        usage();
+    return LOAD_LEASES;
 }
 
 static void set_option(struct load *load, int option, const char *value)
@@ -163,6 +175,12 @@ static void set_option(struct load *load, int option, const char *value)
     case 'u':
         pace->warmup_ms = number(value);
         break;
+    case 'K':
+        options->kind = kind_named(value);
+        break;
+    case 'p':
+        options->puts = (uint32_t)number(value);
+        break;
     case 'j':
         options->is_json = true;
         break;
@@ -183,6 +201,8 @@ int main(int argc, char **argv)
         {"node", required_argument, NULL, 'n'},
         {"ttl-ms", required_argument, NULL, 't'},
         {"warmup-ms", required_argument, NULL, 'u'},
+        {"kind", required_argument, NULL, 'K'},
+        {"puts", required_argument, NULL, 'p'},
         {"json", no_argument, NULL, 'j'},
         {NULL, 0, NULL, 0},
     };
@@ -191,11 +211,11 @@ int main(int argc, char **argv)
 
     load.pace = (struct pace){.seconds = 10, .warmup_ms = 1000};
     /* Short leases: with longer ones the cluster's table is full before its cores are. */
-    load.options = (struct options){.events = 1, .ttl_ms = 100, .node = -1};
+    load.options = (struct options){.events = 1, .puts = 1, .ttl_ms = 100, .node = -1};
     while ((option = getopt_long(argc, argv, "", names, NULL)) != -1)
         set_option(&load, option, optarg);
     const struct options *options = &load.options;
-    if (options->genesis == NULL || options->n_keys == 0 || options->events == 0 ||
+    if (options->genesis == NULL || options->n_keys == 0 || options->events == 0 || options->puts == 0 || options->puts > APM2_CHANGES_MAX ||
         load.pace.seconds == 0 || (load.pace.rate == 0) == (load.pace.window == 0))
         usage();
     load_prepare(&load);

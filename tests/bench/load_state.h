@@ -10,17 +10,21 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "services/libapm2/apm2.h"
+#include "services/libapm2/apm2_command.h"
 #include "tests/bench/pace.h"
 
 #define CLIENTS_MAX 64u
 #define KEYS_MAX 16u
+
+enum load_kind { LOAD_LEASES, LOAD_PUTS, LOAD_STEPS };
 
 struct options {
     const char *genesis;
     const char *keys[KEYS_MAX];
     uint32_t n_keys;
     uint32_t events; /* per bundle */
+    enum load_kind kind;
+    uint32_t puts; /* per event */
     uint64_t ttl_ms;
     int node; /* -1: spread over all of them */
     bool is_json;

@@ -7,11 +7,16 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/platform/os/buf.h"
 #include "common/pure/base/hash.h"
 #include "common/pure/base/must.h"
 
 #define CLOSED_BUNDLES_PER_S 12000u /* stock for a closed loop of single events */
 #define CLOSED_EVENTS_PER_S 120000u /* and of larger bundles */
+#define CLOSED_PUTS_PER_S 400000u
+/* Objects are written again and again, as etcd's keys are. Puts and steps fit beside each other. */
+#define OBJECTS 30000u
+#define VALUE_BYTES 100
 #define EXPIRY_HEIGHTS 9000u
 #define CONNECT_MS 5000
 
@@ -59,6 +64,22 @@ static void look_up(struct load *load, uint32_t key)
     json_decref(body);
 }
 
+static void look_up_type(struct load *load)
+{
+    struct apm2_error_detail why = {"TIMED_OUT", "no answer"};
+    json_t *body = NULL;
+
+    apm2_client_sign_in(load->clients[0], load->keys[0]);
+    if (!apm2_client_query(load->clients[0], 2, "definitions", "{\"resource\":\"typed/\"}", &why) ||
+        !await_answer(load, &body))
+        die("definitions", &why);
+    char *answer = json_dumps(body, 0);
+    if (!apm2_cluster_learn_type(load->cluster, "kernel", answer, &why))
+        die("definitions", &why);
+    free(answer);
+    json_decref(body);
+}
+
 static void connect_all(struct load *load)
 {
     uint32_t n = apm2_cluster_n_nodes(load->cluster);
@@ -73,19 +94,44 @@ static void connect_all(struct load *load)
     MUST(load->n_clients > 0 && load->options.n_keys > 0);
 }
 
+static void write_puts(struct buf *json, uint64_t first, uint32_t n)
+{
+    buf_text(json, "{\"type\":\"ObjectsChanged\",\"payload\":{\"changes\":[");
+    for (uint64_t i = first; i < first + n; i++)
+        buf_printf(json, "%s{\"name\":\"%08" PRIu64 "\",\"value\":\"%0*" PRIu64 "\"}",
+                   i > first ? "," : "", i % OBJECTS, VALUE_BYTES, i);
+    buf_text(json, "]}}");
+}
+
 static struct apm2_event *make_event(const struct load *load, uint64_t run, uint64_t serial)
 {
-    char json[256];
+    const struct options *options = &load->options;
     struct apm2_event *event = NULL;
     struct apm2_error_detail why;
-    int n = snprintf(json, sizeof(json),
-                     "{\"type\":\"LeaseIssued\",\"namespace\":\"kernel\",\"payload\":{\"resource\":"
-                     "\"bench/%" PRIx64 "/%" PRIu64 "\",\"holder\":\"worker-%" PRIu64
-                     "\",\"ttl_ms\":%" PRIu64 "}}",
-                     run, serial, serial % 64, load->options.ttl_ms);
+    struct buf json;
 
-    if (!apm2_event_new(load->cluster, json, (size_t)n, &event, &why))
+    buf_init(&json, SIZE_MAX / 2);
+    switch (options->kind) {
+    case LOAD_LEASES:
+        buf_printf(&json,
+                   "{\"type\":\"LeaseIssued\",\"namespace\":\"kernel\",\"payload\":{\"resource\":"
+                   "\"bench/%" PRIx64 "/%" PRIu64 "\",\"holder\":\"worker-%" PRIu64
+                   "\",\"ttl_ms\":%" PRIu64 "}}",
+                   run, serial, serial % 64, options->ttl_ms);
+        break;
+    case LOAD_PUTS:
+        write_puts(&json, serial * options->puts, options->puts);
+        break;
+    case LOAD_STEPS:
+        buf_printf(&json,
+                   "{\"type\":\"bench.Set\",\"payload\":{\"resource\":\"typed/%" PRIu64
+                   "\",\"data\":{\"owner\":\"worker-%" PRIu64 "\",\"count\":%" PRIu64 "}}}",
+                   serial % OBJECTS, serial % 64, serial);
+        break;
+    }
+    if (!apm2_event_new(load->cluster, buf_str(&json), json.size, &event, &why))
         die("event", &why);
+    buf_release(&json);
     return event;
 }
 
@@ -110,13 +156,15 @@ static struct apm2_bundle *make_bundle(struct load *load, uint64_t run, uint32_t
     return bundle;
 }
 
-static uint32_t stock_size(const struct pace *pace, uint32_t events)
+static uint32_t stock_size(const struct pace *pace, const struct options *options)
 {
+    uint32_t n_writes = options->events * options->puts;
+
     if (pace->rate > 0)
         return (uint32_t)(pace->rate * pace->seconds);
-    if (events == 1)
+    if (n_writes == 1)
         return CLOSED_BUNDLES_PER_S * pace->seconds;
-    return CLOSED_EVENTS_PER_S / events * pace->seconds;
+    return (options->puts > 1 ? CLOSED_PUTS_PER_S : CLOSED_EVENTS_PER_S) / n_writes * pace->seconds;
 }
 
 void load_prepare(struct load *load)
@@ -132,7 +180,9 @@ void load_prepare(struct load *load)
             die(load->options.keys[i], &why);
         look_up(load, i);
     }
-    load->n_stock = stock_size(&load->pace, load->options.events);
+    if (load->options.kind == LOAD_STEPS)
+        look_up_type(load);
+    load->n_stock = stock_size(&load->pace, &load->options);
     load->stock = calloc(load->n_stock, sizeof(struct apm2_bundle *));
     load->started_us = calloc(load->n_stock, sizeof(uint64_t));
     MUST(load->stock != NULL && load->started_us != NULL);
