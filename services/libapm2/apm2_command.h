@@ -65,6 +65,8 @@ struct apm2_receipt {
     uint8_t code;        /* FINAL: the outcome of the first event */
     bool has_lease;      /* FINAL: the resource of the first event is leased */
     struct apm2_lease lease;
+    uint64_t revision; /* FINAL: that the first event wrote or granted; 0: none */
+    char note[200];    /* FINAL: why it was rejected, beyond its outcome's text; may be empty */
     struct apm2_error_detail detail; /* the last refusal, if there was one */
 };
 

@@ -12,19 +12,21 @@
 #include "common/pure/base/hlc.h"
 #include "common/pure/wire/wire.h"
 #include "services/libapm2/apm2.h"
+#include "services/libapm2/known_types.h"
 
 struct apm2_cluster {
     struct genesis *genesis;
-    struct membership members;       /* whom clients connect to; only its cards are ever newer */
-    struct succession *newest;       /* as far as nodes have told */
-    struct lineage lineage;          /* the epochs of the last proof; n = 0: there was none */
-    uint64_t epoch;                  /* of the cards */
-    char dir[256];                   /* where they are kept; "": nowhere */
-    void *zmq;                       /* context of all clients */
-    const char *local_socket;        /* of the only node that is asked; NULL: its client port */
-    pid_t process;                   /* that has opened clients; 0: none has */
-    enum client_queue queue;         /* of each client */
-    struct hlc hlc;                  /* stamps of the events made here: no two alike, in order */
+    struct membership members; /* whom clients connect to; only its cards are ever newer */
+    struct succession *newest; /* as far as nodes have told */
+    struct lineage lineage;    /* the epochs of the last proof; n = 0: there was none */
+    uint64_t epoch;            /* of the cards */
+    char dir[256];             /* where they are kept; "": nowhere */
+    void *zmq;                 /* context of all clients */
+    const char *local_socket;  /* of the only node that is asked; NULL: its client port */
+    pid_t process;             /* that has opened clients; 0: none has */
+    enum client_queue queue;   /* of each client */
+    struct hlc hlc;            /* stamps of the events made here: no two alike, in order */
+    struct known_types types;
     bool is_doubted[VALIDATORS_MAX]; /* of the members: see apm2_cluster_doubts */
     bool is_witness[VALIDATORS_MAX]; /* it had answered when a panel last agreed */
 };
@@ -54,6 +56,9 @@ bool apm2_fail(struct apm2_error_detail *ret_detail, enum apm_err err, const cha
 /* The same with a reason that is here already. */
 bool apm2_pass_on(struct apm2_error_detail *ret_detail, const struct apm2_error_detail *why);
 
+/* Copies an encoded event record. */
+struct apm2_event *event_of_record(const char *space, struct span record);
+
 bool apm2_fail_forked(struct apm2_error_detail *ret_detail);
 
 /* Its connections were opened before a fork, and libzmq's threads stayed with the parent. */
@@ -79,6 +84,11 @@ bool error_is_passing(const char *error);
  * signed at `signed_ms` (clock_boot_ms; 0: not known), after the pruned blocks were made, it was
  * not: then the reply becomes the refusal that a node with all blocks would give. */
 void reply_resolve_pruned(struct apm2_reply *reply, uint64_t signed_ms);
+
+/* Of an OUTCOME's event (from 0): the revision that it wrote or granted. 0: none. */
+uint64_t reply_revision(const struct apm2_reply *reply, uint32_t event);
+/* Likewise: why it was rejected, in words. Empty: the outcome says it all. */
+void reply_note(const struct apm2_reply *reply, uint32_t event, char *ret_text, size_t capacity);
 
 /* For so long one connection is read, at most, before others have their turn. */
 #define CLIENT_TURN_MS 2u

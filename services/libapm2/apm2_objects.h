@@ -35,15 +35,21 @@ extern "C" {
 /* Later versions append fields. */
 struct apm2_object {
     const char *name;
-    const void *value; /* a 0 follows it; NULL: only names were asked for, or it is gone */
+    const void *value; /* a 0 follows it; NULL: not asked for, gone, or kept by a step */
     size_t value_size;
     uint64_t revision; /* of its last change */
     uint64_t created_revision;
     uint64_t n_changes; /* 1 after its creation */
     const char *lease;  /* the resource of the lease with which it ends; NULL: none */
     uint8_t lease_id[APM2_HASH_BYTES];
-    const char *type;  /* NULL: it is no typed object */
-    const char *state; /* likewise */
+    const char *type;  /* NULL: it has none, or a watch's change does not tell */
+    const char *state; /* NULL: it is no typed object */
+
+    /* Only of a typed object that was read, not watched. Its value is its data in MessagePack. */
+    uint8_t creator[APM2_HASH_BYTES];
+    uint64_t lapses_ms;           /* 0: its state does not lapse by time */
+    uint64_t request_revision;    /* of its last change that was no vote */
+    uint64_t yes_votes, no_votes; /* a bit for each approver of its type */
 };
 
 /* As `apm2 object get --json` shows it, on one line. Free it with free(). */
@@ -54,6 +60,11 @@ APM2_API char *apm2_object_json(const struct apm2_object *object);
 struct apm2_expectation {
     const char *name;
     uint64_t revision; /* 0: the object does not exist */
+    /* Instead, the names from `name` to below `to` are `count` objects, 128 at most, and none of
+     * them has a revision above `revision`. */
+    bool is_range;
+    const char *to; /* NULL: to the end */
+    uint64_t count;
 };
 
 struct apm2_change {
@@ -103,6 +114,8 @@ struct apm2_step {
     const char *event;   /* as the type's definition names the step */
     const char *name;    /* of the object */
     const char *payload; /* a JSON object; NULL: {} */
+    const char *state;   /* that it leads to; NULL will do unless the step has several */
+    uint64_t ttl_ms;     /* the new state lapses sooner than the type says; 0: it does not */
     bool has_condition;
     uint64_t if_revision;    /* counts only with `has_condition` */
     const char *lease;       /* as in struct apm2_change */
@@ -131,8 +144,17 @@ APM2_API bool apm2_call_event(struct apm2_session *session,
                               const struct apm2_event_options *options, struct apm2_call **ret_call,
                               struct apm2_error_detail *ret_detail);
 
-/* Of a change, a step or an event that has succeeded: the revision of its record. Otherwise 0. */
+/* Of a change, a step or a grant of a lease that has succeeded: the revision of its record.
+ * Otherwise 0. */
 APM2_API uint64_t apm2_call_revision(const struct apm2_call *call);
+
+/* apm2_event_new can encode a step only with its type's definition. If that is what it lacks, this
+ * gives the arguments of the question "definitions", to be freed with free(). Otherwise NULL. */
+APM2_API char *apm2_event_needs_type(const struct apm2_cluster *cluster, const char *json,
+                                     size_t n);
+/* Takes the answer to that question. NOT_FOUND: no type is registered there. */
+APM2_API bool apm2_cluster_learn_type(struct apm2_cluster *cluster, const char *space,
+                                      const char *answer, struct apm2_error_detail *ret_detail);
 
 /* ---- reading ---- */
 
@@ -148,6 +170,9 @@ struct apm2_selection {
     uint64_t limit;    /* only the first so many; 0: all */
     bool omits_values;
     bool only_counts;
+    bool skips_revision; /* the result's is 0, which saves a round trip for one `name` */
+    bool is_stale;       /* needs no quorum, and may be out of date */
+    uint64_t bytes_max;  /* of names and values, or it fails with TOO_LARGE; 0: no limit */
     uint64_t timeout_ms; /* for each page of the list; 0: 30 s */
 };
 
@@ -159,8 +184,8 @@ struct apm2_objects {
     const struct apm2_object *const *list; /* ordered by the bytes of their names */
 };
 
-/* The list includes all that was committed before the call. An object whose lease has run out is
- * not in it. A `name` that does not exist gives an empty list. */
+/* The list includes all that was committed before the call. A `name` that does not exist gives an
+ * empty list. */
 APM2_API bool apm2_objects_list(struct apm2_session *session,
                                 const struct apm2_selection *selection,
                                 struct apm2_objects **ret_objects,
@@ -168,7 +193,8 @@ APM2_API bool apm2_objects_list(struct apm2_session *session,
 APM2_API void apm2_objects_free(struct apm2_objects **objects);
 APM2_API bool apm2_call_list(struct apm2_session *session, const struct apm2_selection *selection,
                              struct apm2_call **ret_call, struct apm2_error_detail *ret_detail);
-/* The result of apm2_call_list, which lives as long as the call. NULL: there is none. */
+/* The result of apm2_call_list, which lives as long as the call. NULL: there is none.
+ * apm2_call_json gives the same as `apm2 object list --json` prints it. */
 APM2_API const struct apm2_objects *apm2_call_objects(const struct apm2_call *call);
 
 /* *ret_object is NULL if the object does not exist. Otherwise free it with free(). */
@@ -182,7 +208,7 @@ APM2_API bool apm2_object_get(struct apm2_session *session, const char *name,
  * come first as APM2_ITEM_OBJECT, and APM2_ITEM_LISTED ends them; a single object that does not
  * exist is APM2_ITEM_FREE. Changes are APM2_ITEM_PUT, APM2_ITEM_DELETED and APM2_ITEM_EXPIRED. A
  * number in `from` is the first revision to be told. With "oldest" and `ends_at_newest`, the watch
- * is the history. */
+ * is the history. A cursor from inside a transaction repeats all of that transaction. */
 APM2_API bool apm2_watch_objects(struct apm2_session *session,
                                  const struct apm2_watch_options *options,
                                  struct apm2_watch **ret_watch,

@@ -3,18 +3,24 @@
 #include <unistd.h>
 
 #include "services/libapm2/call.h"
+#include "services/libapm2/object_pages.h"
 #include "services/libapm2/opinion.h"
 
 #define LOOK_EVERY_MS 250u
 #define LOOK_TIMEOUT_MS 30000u
+
+/* The call is NULL if it could not be started. */
+static bool succeeds(struct apm2_call *call, struct apm2_error_detail *ret_detail)
+{
+    return call != NULL && apm2_call_wait(call, APM2_FOREVER) && apm2_call_result(call, ret_detail);
+}
 
 /* Closes the call, which is NULL if it could not be started. `ret_json` and `ret_held` are NULL
  * for calls without such a result. */
 static bool finish(struct apm2_call *call, char **ret_json, struct apm2_held **ret_held,
                    struct apm2_error_detail *ret_detail)
 {
-    bool has_succeeded =
-        call != NULL && apm2_call_wait(call, APM2_FOREVER) && apm2_call_result(call, ret_detail);
+    bool has_succeeded = succeeds(call, ret_detail);
 
     if (has_succeeded && ret_json != NULL) {
         *ret_json = call->json;
@@ -105,5 +111,81 @@ bool apm2_lease_await(struct apm2_session *session, const char *resource, uint64
             return false;
         (void)usleep(LOOK_EVERY_MS * 1000u);
     }
+    return true;
+}
+
+/* ---- objects ---- */
+
+static bool finish_write(struct apm2_call *call, uint64_t *ret_revision,
+                         struct apm2_error_detail *ret_detail)
+{
+    bool has_succeeded = succeeds(call, ret_detail);
+
+    if (has_succeeded && ret_revision != NULL)
+        *ret_revision = apm2_call_revision(call);
+    apm2_call_close(&call);
+    return has_succeeded;
+}
+
+bool apm2_objects_change(struct apm2_session *session, const struct apm2_transaction *transaction,
+                         uint64_t *ret_revision, struct apm2_error_detail *ret_detail)
+{
+    return finish_write(call_change(session, transaction, CALL_BLOCKING, ret_detail), ret_revision,
+                        ret_detail);
+}
+
+bool apm2_object_put(struct apm2_session *session, const struct apm2_change *change,
+                     uint64_t if_revision, uint64_t *ret_revision,
+                     struct apm2_error_detail *ret_detail)
+{
+    const struct apm2_expectation expectation = {.name = change->name, .revision = if_revision};
+    const struct apm2_transaction transaction = {.size = sizeof(transaction),
+                                                 .expectations = &expectation,
+                                                 .n_expectations = if_revision != APM2_ANY_REVISION,
+                                                 .changes = change,
+                                                 .n_changes = 1};
+
+    return apm2_objects_change(session, &transaction, ret_revision, ret_detail);
+}
+
+bool apm2_object_delete(struct apm2_session *session, const char *name, uint64_t if_revision,
+                        struct apm2_error_detail *ret_detail)
+{
+    return apm2_object_put(session, &(struct apm2_change){.name = name, .is_delete = true},
+                           if_revision, NULL, ret_detail);
+}
+
+bool apm2_object_step(struct apm2_session *session, const struct apm2_step *step,
+                      uint64_t *ret_revision, struct apm2_error_detail *ret_detail)
+{
+    return finish_write(call_step(session, step, CALL_BLOCKING, ret_detail), ret_revision,
+                        ret_detail);
+}
+
+bool apm2_objects_list(struct apm2_session *session, const struct apm2_selection *selection,
+                       struct apm2_objects **ret_objects, struct apm2_error_detail *ret_detail)
+{
+    struct apm2_call *call = call_list(session, selection, CALL_BLOCKING, ret_detail);
+    bool has_succeeded = succeeds(call, ret_detail);
+
+    if (has_succeeded) {
+        *ret_objects = call->objects;
+        call->objects = NULL;
+    }
+    apm2_call_close(&call);
+    return has_succeeded;
+}
+
+bool apm2_object_get(struct apm2_session *session, const char *name,
+                     struct apm2_object **ret_object, struct apm2_error_detail *ret_detail)
+{
+    const struct apm2_selection selection = {
+        .size = sizeof(selection), .name = name != NULL ? name : "", .skips_revision = true};
+    struct apm2_objects *objects = NULL;
+
+    if (!apm2_objects_list(session, &selection, &objects, ret_detail))
+        return false;
+    *ret_object = objects_take_only(objects);
+    apm2_objects_free(&objects);
     return true;
 }

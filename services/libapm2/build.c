@@ -5,10 +5,11 @@
 #include "common/platform/os/clock.h"
 #include "common/platform/os/mem.h"
 #include "common/pure/base/hash.h"
+#include "common/pure/base/must.h"
 #include "common/pure/base/quantity.h"
 #include "common/pure/event/bundle.h"
 #include "services/libapm2/apm2_command.h"
-#include "services/libapm2/apm2_internal.h"
+#include "services/libapm2/build_objects.h"
 
 /* Body, signature and headers beside the events themselves. */
 #define BUNDLE_OVERHEAD_BYTES 1024u
@@ -24,6 +25,28 @@ static bool schema_of(const void *context, enum event_type type, struct hash *re
     return true;
 }
 
+struct apm2_event *event_of_record(const char *space, struct span record)
+{
+    struct apm2_event *event = mem_new(1, sizeof(*event) + record.size);
+
+    MUST(span_to_text(span_of(space, strlen(space)), event->space, sizeof(event->space)));
+    memcpy(event->bytes, record.data, record.size);
+    event->size = record.size;
+    return event;
+}
+
+/* Takes the JSON. */
+static bool new_step(struct apm2_cluster *cluster, json_t *step, struct apm2_event **ret_event,
+                     struct apm2_error_detail *ret_detail)
+{
+    struct apm2_event *event = step_event(cluster, step, ret_detail);
+
+    json_decref(step);
+    if (event != NULL)
+        *ret_event = event;
+    return event != NULL;
+}
+
 bool apm2_event_new(struct apm2_cluster *cluster, const char *json, size_t n,
                     struct apm2_event **ret_event, struct apm2_error_detail *ret_detail)
 {
@@ -37,14 +60,12 @@ bool apm2_event_new(struct apm2_cluster *cluster, const char *json, size_t n,
         .hlc_counter = stamp.counter,
     };
     enum apm_err err = event_json_parse(span_of(json, n), &context, &draft, &detail);
-    if (err != APM_OK)
-        return apm2_fail(ret_detail, err, detail.text);
-
-    struct apm2_event *event = mem_new(1, sizeof(*event) + draft.size);
-    memcpy(event->space, draft.space, sizeof(event->space));
-    memcpy(event->bytes, draft.bytes, draft.size);
-    event->size = draft.size;
-    *ret_event = event;
+    if (err != APM_OK) {
+        json_t *step = step_json_read(span_of(json, n));
+        return step != NULL ? new_step(cluster, step, ret_event, ret_detail)
+                            : apm2_fail(ret_detail, err, detail.text);
+    }
+    *ret_event = event_of_record(draft.space, span_of(draft.bytes, draft.size));
     return true;
 }
 

@@ -5,6 +5,7 @@
 #include "common/platform/os/mem.h"
 #include "common/pure/base/must.h"
 #include "services/libapm2/listing.h"
+#include "services/libapm2/object_pages.h"
 #include "services/libapm2/proof_fetch.h"
 
 /* Keeps what the caller may still ask for, and ends all work. */
@@ -23,6 +24,7 @@ static void stop(struct apm2_call *call)
     call_acquire_stop(call);
     request_free(&call->request);
     call_read_stop(call);
+    call_write_stop(call);
     take_free(&call->take);
     list_remove(&call->on_subject.link);
     proof_fetch_free(&call->proof);
@@ -155,7 +157,17 @@ bool apm2_call_result(const struct apm2_call *call, struct apm2_error_detail *re
 
 const char *apm2_call_json(const struct apm2_call *call)
 {
-    return apm2_call_result(call, NULL) ? call->json : NULL;
+    if (!apm2_call_result(call, NULL))
+        return NULL;
+    /* Few callers want it of a list, and the engine's thread has no time for it. */
+    if (call->json == NULL && call->objects != NULL)
+        ((struct apm2_call *)(uintptr_t)call)->json = objects_json(call->objects);
+    return call->json;
+}
+
+const struct apm2_objects *apm2_call_objects(const struct apm2_call *call)
+{
+    return apm2_call_result(call, NULL) ? call->objects : NULL;
 }
 
 const uint8_t *apm2_call_codes(const struct apm2_call *call)
@@ -221,6 +233,7 @@ void apm2_call_close(struct apm2_call **call)
     free(self->args);
     free(self->read.refusal);
     free(self->json);
+    apm2_objects_free(&self->objects);
     free(self->codes);
     free(self);
 }

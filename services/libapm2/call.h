@@ -46,6 +46,7 @@ struct apm2_call {
     struct request *request;
     struct take *take;
     struct acquisition *acquisition;
+    struct write *write;
     struct proof_fetch *proof;
     struct apm2_held *subject;
     struct task_link on_subject;
@@ -58,6 +59,7 @@ struct apm2_call {
     bool is_done, has_succeeded;
     struct apm2_error_detail why;
     char *json;
+    struct apm2_objects *objects;
     struct apm2_held *held; /* until it is collected */
     struct apm2_receipt receipt;
     struct apm2_take_state take_state;
@@ -88,6 +90,19 @@ struct apm2_call *call_ask(struct apm2_session *session, const struct apm2_quest
                            enum read_purpose purpose, struct apm2_error_detail *ret_detail);
 struct apm2_call *call_record(struct apm2_session *session, const struct apm2_place *place,
                               enum call_mode mode, struct apm2_error_detail *ret_detail);
+struct apm2_call *call_list(struct apm2_session *session, const struct apm2_selection *selection,
+                            enum call_mode mode, struct apm2_error_detail *ret_detail);
+
+/* ---- call_write.c ---- */
+
+void call_write_stop(struct apm2_call *call);
+struct apm2_call *call_change(struct apm2_session *session,
+                              const struct apm2_transaction *transaction, enum call_mode mode,
+                              struct apm2_error_detail *ret_detail);
+struct apm2_call *call_step(struct apm2_session *session, const struct apm2_step *options,
+                            enum call_mode mode, struct apm2_error_detail *ret_detail);
+struct apm2_call *call_event(struct apm2_session *session, const struct apm2_event_options *options,
+                             enum call_mode mode, struct apm2_error_detail *ret_detail);
 
 /* ---- call_request.c ---- */
 

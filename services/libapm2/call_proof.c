@@ -38,21 +38,25 @@ static bool take_word(const char *text, const char *what, char *ret_text, size_t
     return apm2_fail(ret_detail, APM_ERR_BAD_INPUT, message);
 }
 
-static bool name_lease(const struct apm2_proof_options *options, struct claim *claim,
-                       struct apm2_error_detail *ret_detail)
+static bool name_present(const struct apm2_proof_options *options, struct claim *claim,
+                         struct apm2_error_detail *ret_detail)
 {
     uint8_t random[NONCE_BYTES];
 
-    claim->kind = CLAIM_LEASE;
+    claim->kind = options->object != NULL ? CLAIM_OBJECT : CLAIM_LEASE;
     if (options->bundle != NULL || options->with_content)
         return apm2_fail(ret_detail, APM_ERR_BAD_INPUT,
-                         "the proof of a lease has neither a bundle nor content");
+                         "the proof of a lease or an object has neither a bundle nor content");
     randombytes_buf(random, sizeof(random));
     hex_encode(random, sizeof(random), claim->nonce);
+    if (options->nonce != NULL &&
+        !take_word(options->nonce, "a nonce", claim->nonce, sizeof(claim->nonce), ret_detail))
+        return false;
+    if (options->object != NULL)
+        return take_word(options->object, "an object's name", claim->object.name,
+                         sizeof(claim->object.name), ret_detail);
     return take_word(options->resource, "a resource's name", claim->resource,
-                     sizeof(claim->resource), ret_detail) &&
-           (options->nonce == NULL ||
-            take_word(options->nonce, "a nonce", claim->nonce, sizeof(claim->nonce), ret_detail));
+                     sizeof(claim->resource), ret_detail);
 }
 
 static bool name_claim(const struct apm2_proof_options *options, const char *space,
@@ -64,10 +68,11 @@ static bool name_claim(const struct apm2_proof_options *options, const char *spa
     if (!take_word(options->space != NULL ? options->space : space, "a namespace's name",
                    claim->space, sizeof(claim->space), ret_detail))
         return false;
-    if (options->resource != NULL)
-        return name_lease(options, claim, ret_detail);
+    if (options->resource != NULL || options->object != NULL)
+        return name_present(options, claim, ret_detail);
     if (options->nonce != NULL)
-        return apm2_fail(ret_detail, APM_ERR_BAD_INPUT, "only the proof of a lease has a nonce");
+        return apm2_fail(ret_detail, APM_ERR_BAD_INPUT,
+                         "only the proof of a lease or an object has a nonce");
     if (options->bundle != NULL) {
         claim->kind = CLAIM_BUNDLE;
         return text_hex_read(options->bundle, sizeof(claim->subject.b), claim->subject.b) ||

@@ -8,10 +8,12 @@
 #include "services/libapm2/call.h"
 #include "services/libapm2/inquiry.h"
 #include "services/libapm2/listing.h"
+#include "services/libapm2/object_pages.h"
 #include "services/libapm2/opinion.h"
 
 #define RECORD_TIMEOUT_MS 10000u
 #define RECORD_EVERY_MS 100u /* while it does not exist */
+#define OBJECTS_TIMEOUT_MS 30000u
 #define MARK_BYTES_MAX (8u * KIB)
 
 void call_read_stop(struct apm2_call *call)
@@ -148,6 +150,11 @@ static void end_listed(struct apm2_call *call, uint64_t now_ms)
 {
     struct call_read *read = &call->read;
 
+    call->objects = listing_take_objects(read->listing);
+    if (call->objects != NULL) {
+        call_end(call, NULL);
+        return;
+    }
     if (!read->is_for_command) {
         end_read(call, listing_take_json(read->listing), NULL, now_ms);
         return;
@@ -372,6 +379,38 @@ bool apm2_call_window(struct apm2_session *session, const struct apm2_window *wi
     call->read.listing = listing_start(&call->task, &plan);
     engine_unlock(session->engine);
     return call_hand_out(call, ret_call);
+}
+
+struct apm2_call *call_list(struct apm2_session *session, const struct apm2_selection *selection,
+                            enum call_mode mode, struct apm2_error_detail *ret_detail)
+{
+    struct apm2_call *call = NULL;
+
+    if (selection->size < sizeof(*selection)) {
+        (void)apm2_fail(ret_detail, APM_ERR_BAD_INPUT,
+                        "size: set it to sizeof(struct apm2_selection)");
+        return NULL;
+    }
+    if (!session_enter(session, ret_detail))
+        return NULL;
+    const struct listing_plan plan = {.space = selection->space != NULL ? selection->space
+                                                                        : session->space,
+                                      .objects = selection};
+    uint64_t timeout_ms = selection->timeout_ms != 0 ? selection->timeout_ms : OBJECTS_TIMEOUT_MS;
+    if (selection_check(selection, plan.space, ret_detail)) {
+        call = call_new(session, mode, step, timeout_ms);
+        call->read = (struct call_read){.trust = APM2_READS_CONFIRMED,
+                                        .timeout_ms = timeout_ms,
+                                        .listing = listing_start(&call->task, &plan)};
+    }
+    engine_unlock(session->engine);
+    return call;
+}
+
+bool apm2_call_list(struct apm2_session *session, const struct apm2_selection *selection,
+                    struct apm2_call **ret_call, struct apm2_error_detail *ret_detail)
+{
+    return call_hand_out(call_list(session, selection, CALL_PUBLIC, ret_detail), ret_call);
 }
 
 /* ---- for the command ---- */

@@ -1,6 +1,5 @@
 /* Calls that are one bundle. */
-#include <stdlib.h>
-
+#include "services/libapm2/build_objects.h"
 #include "services/libapm2/call.h"
 
 static void end_with_request(struct apm2_call *call, bool has_succeeded)
@@ -28,22 +27,32 @@ static void await_applied(struct apm2_call *call, uint64_t now_ms)
         end_with_request(call, request_had(call->request, OUTCOME_APPLIED));
 }
 
+static bool is_step(const char *text)
+{
+    json_t *json = step_json_read(span_of(text, strlen(text)));
+    bool is_one = json != NULL;
+
+    json_decref(json);
+    return is_one;
+}
+
 struct apm2_call *call_apply(struct apm2_session *session, const char *json, uint64_t timeout_ms,
                              enum call_mode mode, struct apm2_error_detail *ret_detail)
 {
+    const struct apm2_event_options as_step = {
+        .size = sizeof(as_step), .json = json, .timeout_ms = timeout_ms > 0 ? timeout_ms : 1};
     struct apm2_event *event = NULL;
     struct apm2_call *call = NULL;
 
+    if (is_step(json))
+        return call_event(session, &as_step, mode, ret_detail);
     if (!session_enter(session, ret_detail))
         return NULL;
-    char *completed = session_with_namespace(session, json);
-    const char *text = completed != NULL ? completed : json;
-    if (apm2_event_new(session->engine->cluster, text, strlen(text), &event, ret_detail)) {
+    if (session_event_new(session, json, &event, ret_detail)) {
         call = call_new(session, mode, await_applied, timeout_ms);
         call->request = request_event(&call->task, event, 0);
     }
     engine_unlock(session->engine);
-    free(completed);
     return call;
 }
 

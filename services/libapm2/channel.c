@@ -184,29 +184,6 @@ static bool is_served(const struct subscription *subscription)
     return subscription->is_covered && subscription->is_judged;
 }
 
-/* An item that an honest validator has sent is well formed. False: the only one is not honest. */
-static bool read_item(enum stream_kind kind, struct span bytes, struct stream_topic *ret_topic,
-                      uint64_t *ret_epoch)
-{
-    struct wire_stream_change change;
-    struct wire_stream_record record;
-
-    if (kind == STREAM_CHANGES && wire_decode_as(WIRE_stream_change, bytes, &change) == WIRE_OK) {
-        *ret_topic = (struct stream_topic){.type = EVENT_NONE, .resource = change.resource};
-        *ret_epoch = change.epoch;
-        return change.kind > CHANGE_NONE && change.kind <= CHANGE_EXPIRED &&
-               change.resource.size > 0 &&
-               (change.holder.size > 0) == (change.kind != CHANGE_RELEASED) &&
-               change.epoch <= INT64_MAX;
-    }
-    if (kind == STREAM_RECORDS && wire_decode_as(WIRE_stream_record, bytes, &record) == WIRE_OK) {
-        *ret_topic = stream_topic_of(record.event);
-        *ret_epoch = record.epoch;
-        return record.epoch <= INT64_MAX;
-    }
-    return false;
-}
-
 static void fail_all(struct channel *channel, const struct apm2_error_detail *why)
 {
     while (first_of(channel) != NULL)
@@ -218,17 +195,18 @@ static void deliver(struct channel *channel, struct span bytes, const struct era
     uint64_t next = stream_position(channel->stream);
     struct stream_cursor cursor = {.next = next, .offset = eras_offset_of(eras, next - 1)};
     struct apm2_error_detail why;
-    struct stream_topic topic;
+    UNCLEARED struct stream_item item;
 
-    if (!read_item(channel->kind, bytes, &topic, &cursor.epoch)) {
+    if (!stream_item_read(channel->kind, bytes, &item)) {
         (void)apm2_fail(&why, APM_ERR_CORRUPT, "the nodes have sent an item that cannot be read");
         fail_all(channel, &why);
         return;
     }
+    cursor.epoch = item.epoch;
     for (struct subscription *at = first_of(channel), *following; at != NULL; at = following) {
         following = after(at);
         if (is_served(at) && next > at->cursor.next && next <= at->plan.end &&
-            subscription_wants(at, &topic))
+            subscription_wants(at, &item))
             subscription_put(at, bytes, &cursor);
     }
 }
@@ -253,20 +231,34 @@ static void note_progress(struct channel *channel, const struct eras *eras)
     }
 }
 
+/* 0: it is not known, because no page has told the eras. */
+static uint64_t revision_at(const struct channel *channel, uint64_t seq)
+{
+    const struct eras *eras = stream_eras(channel->stream);
+
+    if (eras != NULL)
+        return stream_revision_of(eras, seq);
+    return apm2_cluster_recovered_at(channel->task.engine->cluster) == 0 ? seq + 1 : 0;
+}
+
 static void pass_pruned(struct channel *channel, uint64_t first_seq)
 {
+    uint64_t revision = revision_at(channel, first_seq);
+    bool is_in_revisions = channel->kind == STREAM_OBJECTS && revision != 0;
     struct apm2_error_detail why;
     char text[160];
 
     (void)snprintf(text, sizeof(text),
-                   "the validators have pruned the records below %llu; begin there or later",
-                   (unsigned long long)first_seq);
+                   "the validators have pruned the %s below %llu; begin there or later",
+                   is_in_revisions ? "revisions" : "records",
+                   (unsigned long long)(is_in_revisions ? revision : first_seq));
     (void)apm2_fail(&why, APM_ERR_PRUNED, text);
     for (struct subscription *at = first_of(channel), *next; at != NULL; at = next) {
         next = after(at);
         if (at->cursor.next >= first_seq)
             continue;
         if (!at->plan.skips_pruned || (at->has_begun && at->cursor.next > at->first)) {
+            at->oldest_revision = revision;
             subscription_fail(at, &why, true);
             continue;
         }

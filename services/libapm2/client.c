@@ -235,17 +235,50 @@ static void take_submit_reply(struct apm2_client *client, const struct wire_subm
     reply->kind = strcmp(reply->error, "OK") == 0 ? APM2_ACCEPTED : APM2_REFUSED;
 }
 
-bool apm2_reply_lease(const struct apm2_reply *reply, uint32_t event, struct apm2_lease *ret_lease)
+/* What the outcome tells of an event besides its code. Empty: nothing. */
+static struct span blob_of(const struct apm2_reply *reply, uint32_t event)
 {
-    struct wire_lease got;
     struct span bytes = {NULL, 0};
     size_t cursor = 0;
 
     if (reply->leases == NULL || event >= reply->leases->list.n)
-        return false;
+        return bytes;
     for (uint32_t i = 0; i <= event; i++)
         (void)blobs_next(&reply->leases->list, &cursor, &bytes);
-    if (wire_decode_as(WIRE_lease, bytes, &got) != WIRE_OK)
+    return bytes;
+}
+
+uint64_t reply_revision(const struct apm2_reply *reply, uint32_t event)
+{
+    struct wire_written written;
+    struct apm2_lease lease;
+    struct hash bundle;
+
+    if (wire_decode_as(WIRE_written, blob_of(reply, event), &written) == WIRE_OK)
+        return written.revision;
+    memcpy(bundle.b, reply->bundle, sizeof(bundle.b));
+    const struct hash own = lease_id(&bundle, event);
+    bool is_grant =
+        apm2_reply_lease(reply, event, &lease) && memcmp(lease.id, own.b, sizeof(own.b)) == 0;
+    return is_grant ? lease.token + 1 : 0;
+}
+
+void reply_note(const struct apm2_reply *reply, uint32_t event, char *ret_text, size_t capacity)
+{
+    struct wire_step_note note;
+
+    ret_text[0] = 0;
+    if (wire_decode_as(WIRE_step_note, blob_of(reply, event), &note) != WIRE_OK)
+        return;
+    (void)snprintf(ret_text, capacity, "%.*s", (int)note.text.size, (const char *)note.text.data);
+    make_printable(ret_text);
+}
+
+bool apm2_reply_lease(const struct apm2_reply *reply, uint32_t event, struct apm2_lease *ret_lease)
+{
+    struct wire_lease got;
+
+    if (wire_decode_as(WIRE_lease, blob_of(reply, event), &got) != WIRE_OK)
         return false;
 
     struct apm2_lease lease = {.token = got.token, .expires_ms = got.expires_at_ms};

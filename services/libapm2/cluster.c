@@ -105,6 +105,7 @@ void apm2_cluster_close(struct apm2_cluster **cluster)
     genesis_destroy(&(*cluster)->genesis);
     free((*cluster)->newest);
     lineage_release(&(*cluster)->lineage);
+    known_types_release(&(*cluster)->types);
     if ((*cluster)->zmq != NULL && !cluster_is_inherited(*cluster))
         (void)zmq_ctx_term((*cluster)->zmq);
     free(*cluster);

@@ -10,6 +10,7 @@
 #include "common/platform/os/thread.h"
 #include "common/pure/base/must.h"
 #include "services/libapm2/release.h"
+#include "services/libapm2/agreement.h"
 #include "services/libapm2/request.h"
 
 /* poll does not count the time for which the machine is suspended, and names are looked up only
@@ -39,6 +40,12 @@ void tasks_soon(const struct list *tasks)
 {
     for (struct list_link *link = tasks->first; link != NULL; link = link->next)
         task_soon(OWNER_OF(link, struct task_link, link)->task);
+}
+
+bool engine_confirms(const struct engine *engine)
+{
+    return panel_shape(engine->panel).n_needed >=
+           agreement_needed(engine->cluster->newest->members.n);
 }
 
 void engine_disown(struct engine *engine, const uint8_t id[APM2_HASH_BYTES])

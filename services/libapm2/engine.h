@@ -144,6 +144,9 @@ void task_cancel(struct task *task);
 /* A list of task_link. */
 void tasks_soon(const struct list *tasks);
 
+/* False: it takes one node's word. */
+bool engine_confirms(const struct engine *engine);
+
 void engine_disown(struct engine *engine, const uint8_t id[APM2_HASH_BYTES]);
 /* True only once for each time that it was disowned. */
 bool engine_take_disowned(struct engine *engine, const uint8_t id[APM2_HASH_BYTES]);

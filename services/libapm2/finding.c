@@ -228,7 +228,7 @@ static struct finding of_refusals(const struct agreeing *agreeing)
 
 /* ---- pages ---- */
 
-static struct finding of_pages(enum row_table table, const struct agreeing *agreeing)
+static struct finding of_pages(const struct read_context *context, const struct agreeing *agreeing)
 {
     struct span details[VALIDATORS_MAX];
     struct finding finding = {.text = NULL};
@@ -245,12 +245,14 @@ static struct finding of_pages(enum row_table table, const struct agreeing *agre
             finding.page = page;
     }
     const struct span facts = finding.page.facts;
-    size_t details_max = finding.page.n_rows * ROW_DETAILS_BYTES_MAX;
+    bool has_details = context->form == PAGE_OF_ROWS;
+    size_t details_max = has_details ? finding.page.n_rows * ROW_DETAILS_BYTES_MAX : 0;
     finding.page_bytes = mem_resize(NULL, facts.size + details_max + 1);
     if (facts.size > 0)
         memcpy(finding.page_bytes, facts.data, facts.size);
     struct writer writer = writer_of(finding.page_bytes + facts.size, details_max);
-    vouched_details(table, details, agreeing->n, agreeing->n_needed, &writer);
+    if (has_details)
+        vouched_details(context->table, details, agreeing->n, agreeing->n_needed, &writer);
     finding.page.facts = span_of(finding.page_bytes, facts.size);
     finding.page.details = span_of(writer.out, writer.size);
     return finding;
@@ -262,7 +264,7 @@ struct finding finding_of(const struct read_context *context, const struct agree
     if (strcmp(agreeing->statements[0].error, apm_err_name(APM_OK)) != 0)
         return of_refusals(agreeing);
     if (context->wants_page)
-        return of_pages(context->table, agreeing);
+        return of_pages(context, agreeing);
     return (struct finding){.text = merge_answers(context->rule, agreeing)};
 }
 

@@ -281,6 +281,16 @@ uint64_t apm2_held_token(const struct apm2_held *held)
     return held->token;
 }
 
+const char *apm2_held_resource(const struct apm2_held *held)
+{
+    return held->name.resource;
+}
+
+const uint8_t *apm2_held_id(const struct apm2_held *held)
+{
+    return held->name.id;
+}
+
 uint64_t apm2_held_left_ms(const struct apm2_held *held)
 {
     /* The handle is const for the program; what the engine knows of the lease is not. */

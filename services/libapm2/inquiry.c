@@ -296,6 +296,7 @@ static struct read_context context_of(const struct inquiry_plan *plan)
     const struct read_context context = {
         .rule = read_rule_for(plan->verb),
         .wants_page = plan->digest_args != NULL,
+        .form = plan->form,
         .table = plan->table,
         .is_stale = json_is_true(json_object_get(args, "stale")),
         .is_for_bundle = json_object_get(args, "bundle") != NULL,

@@ -18,7 +18,8 @@ struct inquiry;
 struct inquiry_plan {
     const char *verb;
     const char *args;        /* NULL: none */
-    const char *digest_args; /* not NULL: the answer is a page of `table`; a witness gets these */
+    const char *digest_args; /* not NULL: the answer is a page; a witness gets these */
+    enum page_form form;
     enum row_table table;
     bool may_fall_short;     /* else it only ends with APM2_READ_CONFIRMED */
     bool may_end_unanswered; /* else it waits until some validator answers */

@@ -7,6 +7,7 @@
 #include "common/platform/os/mem.h"
 #include "common/pure/base/must.h"
 #include "services/libapm2/inquiry.h"
+#include "services/libapm2/object_pages.h"
 #include "services/libapm2/opinion.h"
 #include "services/libapm2/row_window.h"
 
@@ -14,6 +15,7 @@
 #define ATTEMPTS_MAX 3u
 #define ROWS_BYTES_MAX (SIZE_MAX / 8)
 #define JSON_PAGE_ROWS 1000u
+#define UNREADABLE_TEXT "the validators sent a page that this version cannot read"
 
 struct listing {
     struct task task;
@@ -31,6 +33,8 @@ struct listing {
     struct listing_position position;
     struct buf rows; /* encoded, or as JSON */
     struct row_window *window;
+    enum page_form form;
+    struct object_pages *objects; /* NULL: it is of rows */
     struct apm2_error_detail why;
 };
 
@@ -58,10 +62,17 @@ static char *args_with(const struct listing *listing, json_t *more)
 
 static char *page_args(const struct listing *listing, bool is_witness)
 {
-    return args_with(listing, json_pack("{s:I, s:I, s:I, s:b}", "at_height",
-                                        (json_int_t)listing->position.height, "time_ms",
-                                        (json_int_t)listing->time_ms, "cursor",
-                                        (json_int_t)listing->cursor, "witness", is_witness));
+    json_t *args = listing->objects != NULL
+                       ? object_pages_next_args(listing->objects)
+                       : json_pack("{s:I, s:I}", "time_ms", (json_int_t)listing->time_ms, "cursor",
+                                   (json_int_t)listing->cursor);
+    json_t *height = listing->form == PAGE_OF_PRESENT_OBJECT
+                         ? json_pack("{s:b}", "now", true)
+                         : json_pack("{s:I}", "at_height", (json_int_t)listing->position.height);
+
+    MUST(json_object_update_new(args, height) == 0 &&
+         json_object_set_new(args, "witness", json_boolean(is_witness)) == 0);
+    return args_with(listing, args);
 }
 
 static void ask(struct listing *listing)
@@ -73,6 +84,7 @@ static void ask(struct listing *listing)
         .verb = "page",
         .args = args,
         .digest_args = digest_args,
+        .form = listing->form,
         .table = listing->plan.table,
         .may_fall_short = true,
         .may_end_unanswered = listing->plan.is_for_command,
@@ -88,12 +100,14 @@ static void ask(struct listing *listing)
 static void begin(struct listing *listing)
 {
     listing->epoch = listing->task.engine->epoch;
-    listing->has_position = false;
+    listing->has_position = listing->form == PAGE_OF_PRESENT_OBJECT;
     listing->cursor = 0;
     listing->position.n_rows = 0;
     buf_clear(&listing->rows);
     if (listing->window != NULL)
         row_window_clear(listing->window);
+    if (listing->objects != NULL)
+        object_pages_clear(listing->objects);
     if (listing->plan.wants_json)
         buf_printf(&listing->rows, "{\"%s\":[", row_layout(listing->plan.table)->name);
     ask(listing);
@@ -125,6 +139,32 @@ static void keep_row(struct listing *listing, const struct row *row)
     }
 }
 
+/* Counts a page that was read, and asks for the next one. */
+static void go_on(struct listing *listing, const struct wire_page *page, bool is_last)
+{
+    listing->position.n_records = page->n_records;
+    listing->position.n_rows += page->n_rows;
+    listing->position.n_pages++;
+    if (is_last) {
+        end(listing, LISTING_DONE);
+        return;
+    }
+    ask(listing);
+    task_soon(listing->owner);
+}
+
+static void take_objects(struct listing *listing, const struct wire_page *page)
+{
+    enum object_pages_verdict verdict = object_pages_take(listing->objects, page);
+
+    if (verdict == OBJECT_PAGES_UNREADABLE)
+        fail(listing, APM_ERR_FAILED, UNREADABLE_TEXT);
+    else if (verdict == OBJECT_PAGES_TOO_LARGE)
+        fail(listing, APM_ERR_TOO_LARGE, "the objects are too large for one answer; select fewer");
+    else
+        go_on(listing, page, verdict == OBJECT_PAGES_DONE);
+}
+
 static void take_page(struct listing *listing, const struct wire_page *page)
 {
     struct reader facts = reader_of(page->facts), details = reader_of(page->details);
@@ -134,19 +174,11 @@ static void take_page(struct listing *listing, const struct wire_page *page)
     for (; n_rows < page->n_rows && row_read(listing->plan.table, &facts, &details, &row); n_rows++)
         keep_row(listing, &row);
     if (n_rows < page->n_rows || (page->next != 0 && page->next <= listing->cursor)) {
-        fail(listing, APM_ERR_FAILED, "the validators sent a page that this version cannot read");
+        fail(listing, APM_ERR_FAILED, UNREADABLE_TEXT);
         return;
     }
-    listing->position.n_records = page->n_records;
-    listing->position.n_rows += n_rows;
-    listing->position.n_pages++;
     listing->cursor = page->next;
-    if (listing->cursor == 0) {
-        end(listing, LISTING_DONE);
-        return;
-    }
-    ask(listing);
-    task_soon(listing->owner);
+    go_on(listing, page, page->next == 0);
 }
 
 static void take_finding(struct listing *listing, const struct finding *finding)
@@ -162,6 +194,8 @@ static void take_finding(struct listing *listing, const struct finding *finding)
     } else if (!listing->has_position) {
         listing->epoch = listing->task.engine->epoch;
         take_position(listing, finding->text);
+    } else if (listing->objects != NULL) {
+        take_objects(listing, &finding->page);
     } else {
         take_page(listing, &finding->page);
     }
@@ -184,24 +218,40 @@ static void step(struct task *task, uint64_t now_ms)
         end(listing, LISTING_TOO_FEW);
 }
 
+/* NULL: a text is not valid. */
+static json_t *row_args(const struct listing_plan *plan)
+{
+    const char *name = plan->name != NULL ? plan->name : plan->prefix;
+
+    if (strlen(plan->space) > ID_BYTES_MAX || (name != NULL && strlen(name) > EVENT_RESOURCE_MAX))
+        return NULL;
+    return json_pack("{s:s, s:s, s:s}", "table", row_layout(plan->table)->name, "namespace",
+                     plan->space, plan->name != NULL ? "resource" : "prefix",
+                     name != NULL ? name : "");
+}
+
+/* One object needs no common height, unless the namespace's revision has to be confirmed too. */
+static enum page_form form_of(const struct apm2_selection *selection)
+{
+    return selection->name != NULL && selection->skips_revision && !selection->is_stale
+               ? PAGE_OF_PRESENT_OBJECT
+               : PAGE_OF_OBJECTS;
+}
+
 struct listing *listing_start(struct task *owner, const struct listing_plan *plan)
 {
     struct listing *listing = mem_new(1, sizeof(*listing));
-    const char *name = plan->name != NULL ? plan->name : plan->prefix;
 
     listing->task = (struct task){.engine = owner->engine, .step = step};
     listing->owner = owner;
     listing->plan = (struct listing_plan){.table = plan->table,
                                           .wants_json = plan->wants_json,
                                           .is_for_command = plan->is_for_command};
-    listing->args = json_pack("{s:s, s:s, s:s}", "table", row_layout(plan->table)->name,
-                              "namespace", plan->space, plan->name != NULL ? "resource" : "prefix",
-                              name != NULL ? name : "");
-    if (listing->args != NULL && (strlen(plan->space) > ID_BYTES_MAX ||
-                                  (name != NULL && strlen(name) > EVENT_RESOURCE_MAX))) {
-        json_decref(listing->args);
-        listing->args = NULL;
+    if (plan->objects != NULL) {
+        listing->form = form_of(plan->objects);
+        listing->objects = object_pages_new(plan->objects, plan->space);
     }
+    listing->args = plan->objects != NULL ? object_pages_args(listing->objects) : row_args(plan);
     (void)span_to_text(log_text(plan->space), listing->space, sizeof(listing->space));
     buf_init(&listing->rows, ROWS_BYTES_MAX);
     listing->window = plan->window != NULL ? row_window_new(plan->window) : NULL;
@@ -220,6 +270,7 @@ void listing_free(struct listing **listing)
     json_decref(self->args);
     buf_release(&self->rows);
     row_window_free(&self->window);
+    object_pages_free(&self->objects);
     free(self);
     *listing = NULL;
 }
@@ -255,6 +306,13 @@ void listing_explain(const struct listing *listing, struct apm2_error_detail *re
 struct listing_position listing_position(const struct listing *listing)
 {
     return listing->position;
+}
+
+struct apm2_objects *listing_take_objects(struct listing *listing)
+{
+    return listing->objects != NULL
+               ? object_pages_collect(listing->objects, engine_confirms(listing->task.engine))
+               : NULL;
 }
 
 /* ---- the rows ---- */

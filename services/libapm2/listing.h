@@ -26,6 +26,8 @@ struct listing_plan {
     bool is_for_command; /* see apm2_call_confirm */
     /* With `wants_json`: only this page of the rows. NULL: all. */
     const struct apm2_window *window;
+    /* Instead of a table's rows: a selection that has passed selection_check. */
+    const struct apm2_selection *objects;
 };
 
 struct listing *listing_start(struct task *owner, const struct listing_plan *plan);
@@ -48,7 +50,7 @@ void listing_explain(const struct listing *listing, struct apm2_error_detail *re
 
 struct listing_position {
     uint64_t height;    /* the list is the state after this block */
-    uint64_t n_records; /* of the namespace then: the first record that the list does not include */
+    uint64_t n_records; /* of the namespace then; in a list of objects, its revision */
     uint64_t n_rows;    /* so far */
     uint64_t n_pages;   /* so far, also of earlier attempts */
 };
@@ -66,6 +68,9 @@ struct listed_lease {
 /* Of a listing of ROWS_LEASES that is done, in no particular order. Start with *cursor = 0. */
 bool listing_next_lease(const struct listing *listing, size_t *cursor,
                         struct listed_lease *ret_lease);
+
+/* Of a listing that is done; free them with apm2_objects_free. NULL: it is one of rows. */
+struct apm2_objects *listing_take_objects(struct listing *listing);
 
 /* The answer to the table's question, without leases that are over. Free it with free(). */
 char *listing_take_json(struct listing *listing);

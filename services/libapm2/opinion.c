@@ -44,15 +44,16 @@ struct hash opinion_of_refusal(const struct apm2_reply *reply)
     return hash_tagged("apm2/refusal/1", parts, has_expired ? 0 : N_ELEMENTS(parts));
 }
 
-/* Errors about leases come only from outcomes: callers act on them. */
+/* Errors about leases and objects come only from outcomes: callers act on them. */
 void refusal_read(const char *error, const char *text, struct apm2_error_detail *ret_detail)
 {
     json_t *body = text[0] == '{' ? answer_read(text) : NULL;
     const char *message = json_string_value(json_object_get(body, "message"));
-    bool is_about_lease = strncmp(error, "LEASE_", strlen("LEASE_")) == 0;
+    bool is_outcome = strncmp(error, "LEASE_", strlen("LEASE_")) == 0 ||
+                      outcome_named(span_of(error, strlen(error)), &(uint8_t){0});
 
     (void)snprintf(ret_detail->error, sizeof(ret_detail->error), "%s",
-                   is_about_lease || error[0] == 0 ? apm_err_name(APM_ERR_REJECTED) : error);
+                   is_outcome || error[0] == 0 ? apm_err_name(APM_ERR_REJECTED) : error);
     (void)snprintf(ret_detail->text, sizeof(ret_detail->text), "%s",
                    message != NULL ? message : text);
     make_printable(ret_detail->text);

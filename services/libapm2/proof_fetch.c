@@ -128,7 +128,7 @@ static bool is_small(const struct proof *proof)
     return fits;
 }
 
-/* Of the seat's proof, only the claim and the evidence are kept. */
+/* Of the seat's proof, only the claim, the evidence and an object's value are kept. */
 static void begin_draft(struct proof_fetch *fetch, struct proof **proof, uint32_t seat,
                         uint64_t sources)
 {
@@ -136,6 +136,8 @@ static void begin_draft(struct proof_fetch *fetch, struct proof **proof, uint32_
 
     *proof = NULL;
     draft->chain = engine_of(fetch)->cluster->genesis->chain;
+    if (draft->claim.kind == CLAIM_OBJECT)
+        MUST(buf_append_span(&fetch->content, draft->content));
     draft->content = span_of(NULL, 0);
     json_decref(draft->epochs);
     draft->epochs = lineage_proofs(lineage_of(fetch, seat), draft->epoch, 0);
@@ -274,7 +276,7 @@ static bool gather(struct proof_fetch *fetch, uint64_t now_ms)
     const struct proof_pick picked = pick(fetch);
     if (picked.seats != 0 && (picked.is_close || is_late))
         draft_agreed(fetch, picked.seats);
-    else if (is_exhausted && question->claim.kind != CLAIM_LEASE)
+    else if (is_exhausted && !claim_is_of_present(&question->claim))
         draft_alone(fetch);
     /* A liar's signed answer must not put a refusal off for ever. */
     return fetch->draft != NULL ||
@@ -402,9 +404,10 @@ void proof_fetch_explain(const struct proof_fetch *fetch, struct apm2_error_deta
     } else if (count_heard(fetch, fetch->n_seats) == 0) {
         (void)apm2_fail(ret_detail, APM_ERR_UNREACHABLE, "no validator has answered in time");
     } else if (n_answers >= fetch->n_needed) {
-        (void)apm2_fail(ret_detail, APM_ERR_UNDECIDED,
-                        "too few validators signed the same: the holder keeps changing, their "
-                        "clocks differ, or one of them lies; try again");
+        (void)apm2_fail(
+            ret_detail, APM_ERR_UNDECIDED,
+            "too few validators signed the same: the holder or object keeps changing, their "
+            "clocks differ, or one of them lies; try again");
     } else {
         (void)snprintf(text, sizeof(text),
                        "%u of the %u validators that a proof needs have signed%s%.160s", n_answers,

@@ -1,5 +1,6 @@
 #include "services/libapm2/proof_witness.h"
 
+#include "common/platform/os/mem.h"
 #include "common/pure/base/hash.h"
 #include "common/pure/base/must.h"
 #include "services/libapm2/opinion.h"
@@ -9,7 +10,7 @@
 #define PAUSE_MIN_MS 5u
 #define PAUSE_MAX_MS 500u
 /* Between questions while the answers differ. A holder may change quickly, a record never. */
-#define LEASE_AGAIN_MS 100u
+#define PRESENT_AGAIN_MS 100u
 #define RECORD_AGAIN_MS 1000u
 
 json_t *proof_question_args(const struct proof_question *question)
@@ -19,6 +20,9 @@ json_t *proof_question_args(const struct proof_question *question)
     switch (claim->kind) {
     case CLAIM_LEASE:
         return json_pack("{s:s, s:s, s:s}", "namespace", claim->space, "resource", claim->resource,
+                         "nonce", claim->nonce);
+    case CLAIM_OBJECT:
+        return json_pack("{s:s, s:s, s:s}", "namespace", claim->space, "name", claim->object.name,
                          "nonce", claim->nonce);
     case CLAIM_RECORD:
         return json_pack("{s:s, s:I}", "namespace", claim->space, "seq", (json_int_t)claim->seq);
@@ -35,7 +39,9 @@ static bool is_about(const struct claim *claim, const struct claim *asked)
     if (claim->kind == CLAIM_BUNDLE)
         return hash_eq(&claim->subject, &asked->subject);
     return strcmp(claim->space, asked->space) == 0 && claim->seq == asked->seq &&
-           strcmp(claim->resource, asked->resource) == 0 && strcmp(claim->nonce, asked->nonce) == 0;
+           strcmp(claim->resource, asked->resource) == 0 &&
+           strcmp(claim->object.name, asked->object.name) == 0 &&
+           strcmp(claim->nonce, asked->nonce) == 0;
 }
 
 static void send(struct proof_witness *witness, const struct proof_question *question,
@@ -49,13 +55,14 @@ static void send(struct proof_witness *witness, const struct proof_question *que
 static void ask(struct proof_witness *witness, const struct proof_question *question)
 {
     json_t *args = proof_question_args(question);
-    bool is_lease = question->claim.kind == CLAIM_LEASE;
+    bool is_final = !claim_is_of_present(&question->claim);
+    const char *verb = question->claim.kind == CLAIM_LEASE ? "lease_proof" : "object_proof";
 
-    if (!is_lease && !witness->asks_current)
+    if (is_final && !witness->asks_current)
         MUST(json_object_set_new(args, "stale", json_true()) == 0);
-    if (!is_lease && witness->certificate != NULL)
+    if (is_final && witness->certificate != NULL)
         MUST(json_object_set_new(args, "certificate", json_string(witness->certificate)) == 0);
-    send(witness, question, is_lease ? "lease_proof" : "record_proof", args);
+    send(witness, question, is_final ? "record_proof" : verb, args);
 }
 
 static void pause_after_failure(struct proof_witness *witness, uint64_t now_ms)
@@ -90,7 +97,7 @@ const struct lineage *proof_witness_lineage(const struct proof_witness *witness,
 static void accept(struct proof_witness *witness, const struct proof_question *question,
                    uint64_t now_ms)
 {
-    uint64_t every_ms = question->claim.kind == CLAIM_LEASE ? LEASE_AGAIN_MS : RECORD_AGAIN_MS;
+    uint64_t every_ms = claim_is_of_present(&question->claim) ? PRESENT_AGAIN_MS : RECORD_AGAIN_MS;
 
     proof_destroy(&witness->answer);
     witness->answer = witness->unchecked;
@@ -120,6 +127,26 @@ static void check(struct proof_witness *witness, const struct proof_question *qu
         fail(witness, now_ms);
 }
 
+/* An object's value comes beside the claim, which has its digest. */
+static bool take_value(struct proof *proof, const json_t *hex)
+{
+    size_t size = json_string_length(hex) / 2;
+
+    if (proof->claim.object.revision == 0) {
+        proof->content = span_of(NULL, 0);
+        return true;
+    }
+    if (!json_is_string(hex) || size > OBJECT_VALUE_MAX)
+        return false;
+    MUST(proof->n_blobs < PROOF_BLOBS_MAX);
+    uint8_t *value = proof->blobs[proof->n_blobs++] = mem_new(size + 1, 1);
+    if (!hex_decode(json_string_value(hex), size, value))
+        return false;
+    proof->content = span_of(value, size);
+    const struct hash digest = hash_bytes(proof->content);
+    return hash_eq(&digest, &proof->claim.object.value);
+}
+
 /* Another validator's answer, passed on, may be from an earlier question with the same nonce. */
 static bool read_answer(struct proof_witness *witness, const struct proof_question *question,
                         const json_t *body)
@@ -132,7 +159,8 @@ static bool read_answer(struct proof_witness *witness, const struct proof_questi
     witness->certified = proof_from_json(json_object_get(body, "certified"), NULL);
     return proof != NULL && proof->n_signatures == 1 &&
            strcmp(proof->signatures[0].validator, node) == 0 &&
-           is_about(&proof->claim, &question->claim);
+           is_about(&proof->claim, &question->claim) &&
+           take_value(proof, json_object_get(body, "value"));
 }
 
 static bool read_epochs(struct proof_witness *witness, const json_t *body)
@@ -159,7 +187,7 @@ static void hear_refusal(struct proof_witness *witness, const struct proof_quest
     if (request->receipt.fate != APM2_FATE_REFUSED ||
         request->key_changes != question->owner->engine->key.n_changes) {
         pause_after_failure(witness, now_ms); /* not connected yet, silent, or with an old key */
-    } else if (is_absent && question->claim.kind != CLAIM_LEASE && !witness->asks_current) {
+    } else if (is_absent && !claim_is_of_present(&question->claim) && !witness->asks_current) {
         witness->asks_current = true;
     } else {
         witness->refusal = *detail;

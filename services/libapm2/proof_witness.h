@@ -13,8 +13,8 @@
 
 struct proof_question {
     struct task *owner;
-    /* Its kind and the names that select it: namespace, resource and nonce; namespace and seq; or
-     * the bundle's id as subject. */
+    /* Its kind and the names that select it: namespace, resource or object, and nonce; namespace
+     * and seq; or the bundle's id as subject. */
     struct claim claim;
     uint64_t began_ms;
 };
@@ -50,7 +50,7 @@ const struct lineage *proof_witness_lineage(const struct proof_witness *witness,
 /* Its answer has gone into a valid proof, so later calls may begin with its epochs. */
 void proof_witness_share_epochs(struct proof_witness *witness, struct apm2_cluster *cluster);
 
-/* The arguments that name the question's lease, record or bundle. A new reference. */
+/* The arguments that name the question's subject. A new reference. */
 json_t *proof_question_args(const struct proof_question *question);
 
 #endif

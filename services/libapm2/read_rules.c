@@ -218,16 +218,20 @@ static struct testimony of_refusal(const struct read_context *context,
     return testimony;
 }
 
-static struct testimony of_page(enum row_table table, struct span bytes)
+static struct testimony of_page(const struct read_context *context, struct span bytes)
 {
+    bool is_of_present = context->form == PAGE_OF_PRESENT_OBJECT;
     struct wire_page page;
 
     if (wire_decode_as(WIRE_page, bytes, &page) != WIRE_OK ||
-        !vouched_details_fit(table, page.details, page.n_rows))
+        !(context->form == PAGE_OF_ROWS
+              ? vouched_details_fit(context->table, page.details, page.n_rows)
+              : page.details.size == 0))
         return of_bytes(bytes);
-    struct testimony testimony = {
-        .is_told = true, .is_present = true, .lacks_content = !hash_is_zero(&page.digest)};
-    const uint64_t numbers[] = {page.n_records, page.n_rows, page.next};
+    struct testimony testimony = {.is_told = true,
+                                  .is_present = !is_of_present || page.n_rows > 0,
+                                  .lacks_content = !hash_is_zero(&page.digest)};
+    const uint64_t numbers[] = {is_of_present ? 0 : page.n_records, page.n_rows, page.next};
     const struct hash digest = testimony.lacks_content ? page.digest : row_facts_digest(page.facts);
     const struct span facts[] = {span_of(numbers, sizeof(numbers)), hash_span(&digest)};
 
@@ -240,7 +244,7 @@ struct testimony testimony_of(const struct read_context *context, const struct s
 {
     if (strcmp(statement->error, apm_err_name(APM_OK)) != 0)
         return of_refusal(context, statement);
-    return context->wants_page ? of_page(context->table, statement->page)
+    return context->wants_page ? of_page(context, statement->page)
                                : of_answer(context, statement->text);
 }
 

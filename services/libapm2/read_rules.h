@@ -34,10 +34,17 @@ struct statement {
     struct span page;  /* a message `page` instead; size 0: none */
 };
 
+enum page_form {
+    PAGE_OF_ROWS,
+    PAGE_OF_OBJECTS,
+    PAGE_OF_PRESENT_OBJECT, /* each validator answers at its own height, which is no fact */
+};
+
 struct read_context {
     const struct read_rule *rule;
     bool wants_page;
-    enum row_table table; /* of the page */
+    enum page_form form;
+    enum row_table table; /* of a page of rows */
     bool is_stale;        /* validators answer from memory, each at its own height */
     bool is_for_bundle;   /* one that has pruned its block cannot find it */
     uint64_t wall_ms;

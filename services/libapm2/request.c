@@ -474,6 +474,8 @@ void request_explain(struct request *request, struct apm2_error_detail *ret_deta
         return;
     case APM2_FATE_FINAL:
         outcome_explain(receipt->code, receipt->has_lease ? &receipt->lease : NULL, ret_detail);
+        if (receipt->note[0] != 0)
+            (void)snprintf(ret_detail->text, sizeof(ret_detail->text), "%s", receipt->note);
         return;
     case APM2_FATE_EXPIRED:
         (void)apm2_fail(ret_detail, APM_ERR_TIMED_OUT, "expired before it was ordered");

@@ -83,6 +83,8 @@ static void on_outcome(struct request *request, const struct apm2_reply *reply)
     receipt->height = reply->height;
     receipt->code = reply->codes[0];
     receipt->has_lease = apm2_reply_lease(reply, 0, &receipt->lease);
+    receipt->revision = reply_revision(reply, 0);
+    reply_note(reply, 0, receipt->note, sizeof(receipt->note));
     request->codes = mem_new(1, reply->n_codes);
     memcpy(request->codes, reply->codes, reply->n_codes);
     request_end(request, APM2_FATE_FINAL);

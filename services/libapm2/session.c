@@ -159,6 +159,18 @@ char *session_with_namespace(const struct apm2_session *session, const char *tex
     return result;
 }
 
+bool session_event_new(const struct apm2_session *session, const char *json,
+                       struct apm2_event **ret_event, struct apm2_error_detail *ret_detail)
+{
+    char *completed = session_with_namespace(session, json);
+    const char *text = completed != NULL ? completed : json;
+    bool is_made =
+        apm2_event_new(session->engine->cluster, text, strlen(text), ret_event, ret_detail);
+
+    free(completed);
+    return is_made;
+}
+
 bool apm2_session_set_namespace(struct apm2_session *session, const char *space,
                                 struct apm2_error_detail *ret_detail)
 {

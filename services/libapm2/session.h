@@ -41,6 +41,10 @@ void session_unref(struct apm2_session *session);
  * NULL: the text stays as it is, and whoever reads it says what is wrong with it. */
 char *session_with_namespace(const struct apm2_session *session, const char *text);
 
+/* As apm2_event_new, in the session's namespace unless the event names one. */
+bool session_event_new(const struct apm2_session *session, const char *json,
+                       struct apm2_event **ret_event, struct apm2_error_detail *ret_detail);
+
 /* After `finished` has changed. */
 void session_update_fd(struct apm2_session *session);
 /* For apm2_session_clear_news. */

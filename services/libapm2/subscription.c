@@ -172,21 +172,40 @@ void subscription_add_keys(const struct subscription *subscription, struct strea
     if (name.size > 0)
         stream_filter_add(filter, plan->is_prefix ? stream_key_of_prefix(name)
                                                   : stream_key_of_resource(name));
-    for (enum event_type type = 0; name.size == 0 && type < EVENT_NONE; type++)
+    for (enum event_type type = 0; name.size == 0 && type <= EVENT_NONE; type++)
         if ((plan->types >> type & 1) != 0)
             stream_filter_add(filter, stream_key_of_type(type));
 }
 
-bool subscription_wants(const struct subscription *subscription, const struct stream_topic *topic)
+bool subscription_plan_covers(const struct subscription_plan *plan, struct span name)
+{
+    const struct span wanted = span_of(plan->name, strlen(plan->name));
+
+    if (plan->is_prefix && name.size > wanted.size)
+        name.size = wanted.size;
+    return wanted.size == 0 || span_eq(wanted, name);
+}
+
+static bool has_type(const struct subscription_plan *plan, const struct stream_item *item)
+{
+    if (plan->types == 0 || item->topic.type != EVENT_NONE)
+        return plan->types == 0 || (plan->types >> item->topic.type & 1) != 0;
+    for (const char *at = plan->steps; *at != 0; at += strcspn(at, ",") + 1)
+        if (span_eq(span_of(at, strcspn(at, ",")), item->type_name))
+            return true;
+    return false;
+}
+
+bool subscription_wants(const struct subscription *subscription, const struct stream_item *item)
 {
     const struct subscription_plan *plan = &subscription->plan;
-    const struct span name = name_of(subscription);
-    struct span resource = topic->resource;
 
-    if (plan->is_prefix && resource.size > name.size)
-        resource.size = name.size;
-    return (name.size == 0 || span_eq(name, resource)) &&
-           (plan->types == 0 || (plan->types >> topic->type & 1) != 0);
+    if (plan->kind != STREAM_OBJECTS)
+        return subscription_plan_covers(plan, item->topic.resource) && has_type(plan, item);
+    for (uint32_t i = 0; i < item->changes.n; i++)
+        if (subscription_plan_covers(plan, item->changes.list[i].fact.name))
+            return true;
+    return false;
 }
 
 static void move_to(struct subscription *subscription, uint64_t next, const struct eras *eras)

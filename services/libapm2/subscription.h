@@ -12,8 +12,8 @@
 #include "common/platform/os/buf.h"
 #include "common/pure/stream/eras.h"
 #include "common/pure/stream/stream_cursor.h"
-#include "common/pure/stream/stream_entry.h"
 #include "services/libapm2/engine.h"
+#include "services/libapm2/stream_item.h"
 
 #define SUBSCRIPTION_BYTES_MAX (1u * MIB)
 /* Of one engine. Beyond it, a subscription has room for one item. */
@@ -21,14 +21,18 @@
 /* No namespace has so many records, so a higher number is a token. */
 #define SUBSCRIPTION_FAR (UINT64_C(1) << 48)
 
+#define SUBSCRIPTION_STEPS_BYTES 200u
+
 _Static_assert(EVENT_NONE < 64, "a set of event types is one bit each");
 
 struct subscription_plan {
     char space[ID_BYTES_MAX + 1];
     enum stream_kind kind;
-    char name[EVENT_RESOURCE_MAX + 1]; /* empty: any resource, or none */
+    char name[OBJECT_NAME_MAX + 1]; /* empty: any resource or object, or none */
     bool is_prefix;
     uint64_t types; /* a bit for each; 0: any */
+    /* With the bit of EVENT_NONE: names of registered steps, each followed by a comma. */
+    char steps[SUBSCRIPTION_STEPS_BYTES];
 
     struct stream_cursor from;
     bool has_era;      /* else `from.offset` says nothing */
@@ -52,6 +56,7 @@ struct subscription {
     uint64_t behind_ms; /* since when it has not caught up again; 0: it has, or never had */
     bool was_at_tip;
     struct apm2_error_detail error; /* empty: none */
+    uint64_t oldest_revision;       /* that the validators have, after PRUNED; 0: not known */
 
     /* channel.c's. */
     struct channel *channel; /* NULL: it is full, or has ended */
@@ -66,12 +71,15 @@ struct subscription *subscription_new(struct task *owner, const struct subscript
 void subscription_free(struct subscription **subscription);
 
 struct taken_item {
-    uint8_t *bytes; /* a stream_change or stream_record; the caller frees it */
+    uint8_t *bytes; /* the caller frees them */
     size_t size;
     struct stream_cursor cursor; /* after it */
 };
 /* False: nothing is unread. A failure counts only then. */
 bool subscription_take(struct subscription *subscription, struct taken_item *ret_item);
+
+/* Is this resource or object one of those that the plan names? */
+bool subscription_plan_covers(const struct subscription_plan *plan, struct span name);
 
 bool subscription_has_unread(const struct subscription *subscription);
 bool subscription_has_failed(const struct subscription *subscription);
@@ -91,7 +99,7 @@ void subscription_fail(struct subscription *subscription, const struct apm2_erro
 /* How many keys it adds to a filter; with 0, the filter has to select everything. */
 uint32_t subscription_n_keys(const struct subscription *subscription);
 void subscription_add_keys(const struct subscription *subscription, struct stream_filter *filter);
-bool subscription_wants(const struct subscription *subscription, const struct stream_topic *topic);
+bool subscription_wants(const struct subscription *subscription, const struct stream_item *item);
 
 /* Checks its cursor. False: it has failed, or has to wait for newer eras or validators. */
 bool subscription_judge(struct subscription *subscription, const struct eras *eras);

@@ -4,7 +4,6 @@
 
 #include "common/platform/os/mem.h"
 #include "common/pure/base/must.h"
-#include "services/libapm2/agreement.h"
 #include "services/libapm2/call.h"
 #include "services/libapm2/channel.h"
 #include "services/libapm2/stream_witness.h"
@@ -71,6 +70,7 @@ void watches_end_all(struct apm2_session *session)
 
 /* ---- finding the present ---- */
 
+/* After a list of objects, `n_records` is its revision, which is the next record's token. */
 static void subscribe(struct apm2_watch *watch, uint64_t n_records)
 {
     struct subscription_plan plan = watch->plan.subscription;
@@ -109,11 +109,18 @@ static bool is_of_leases(const struct apm2_watch *watch)
     return watch->plan.subscription.kind == STREAM_CHANGES;
 }
 
+static bool lists_objects(const struct apm2_watch *watch)
+{
+    return watch->plan.subscription.kind == STREAM_OBJECTS && watch->plan.is_from_now;
+}
+
 static void start_listing(struct apm2_watch *watch)
 {
     struct engine_watches *shared = &watch->task.engine->watches;
     const struct subscription_plan *of = &watch->plan.subscription;
     struct listing_plan plan = {.table = ROWS_LEASES, .space = of->space, .name = ANY_RESOURCE};
+    const struct apm2_selection selection = {.name = of->is_prefix ? NULL : of->name,
+                                             .prefix = of->is_prefix ? of->name : NULL};
 
     if (shared->n_listing >= LISTINGS_MAX) {
         if (watch->in_line.link.list == NULL)
@@ -125,6 +132,7 @@ static void start_listing(struct apm2_watch *watch)
         plan.name = of->is_prefix ? NULL : of->name;
         plan.prefix = of->is_prefix && of->name[0] != 0 ? of->name : NULL;
     }
+    plan.objects = lists_objects(watch) ? &selection : NULL;
     watch->listing = listing_start(&watch->task, &plan);
     watch->n_pages = 0;
     shared->n_listing++;
@@ -145,13 +153,15 @@ static void take_listing(struct apm2_watch *watch, uint64_t now_ms)
 {
     uint64_t n_records = listing_position(watch->listing).n_records;
 
-    watch->owes_holders = is_of_leases(watch);
+    watch->owes_present = is_of_leases(watch) || lists_objects(watch);
     holders_release(&watch->holders);
-    if (watch->owes_holders)
+    apm2_objects_free(&watch->objects);
+    watch->objects = listing_take_objects(watch->listing);
+    if (is_of_leases(watch))
         holders_copy(watch->listing, &watch->holders);
     stop_listing(watch);
     watch->listed_ms = now_ms;
-    if (watch->owes_holders && awaits_ends(watch)) {
+    if (is_of_leases(watch) && awaits_ends(watch)) {
         start_probe(watch);
         watch->list_ms = now_ms + LIST_AGAIN_MS;
         watch->begin_by_ms = after_ms(now_ms, watch->plan.timeout_ms);
@@ -207,7 +217,7 @@ static void await_beginning(struct apm2_watch *watch, uint64_t now_ms)
         end(watch, &watch->subscription->error);
     } else if (!watch->subscription->has_begun) {
         return;
-    } else if (watch->owes_holders && now_ms > watch->listed_ms + LIST_FRESH_MS) {
+    } else if (watch->owes_present && now_ms > watch->listed_ms + LIST_FRESH_MS) {
         start_probe(watch); /* keeps the stream, so that the next attempt begins at once */
         subscription_free(&watch->subscription);
         watch->phase = WATCH_LOCATING;
@@ -231,7 +241,7 @@ static void end_unbegun(struct apm2_watch *watch)
     else if (why.error[0] == 0 && watch->listing != NULL)
         listing_explain(watch->listing, &why);
     else if (why.error[0] == 0)
-        (void)apm2_fail(&why, APM_ERR_TIMED_OUT, "the present holders were not listed in time");
+        (void)apm2_fail(&why, APM_ERR_TIMED_OUT, "the present state was not listed in time");
     end(watch, &why);
 }
 
@@ -269,7 +279,7 @@ bool watch_is_ready(const struct apm2_watch *watch)
 
     if (watch->phase != WATCH_FOLLOWING)
         return watch->phase == WATCH_ENDED;
-    return watch->owes_holders || subscription_has_unread(subscription) ||
+    return watch->owes_present || watch->record != NULL || subscription_has_unread(subscription) ||
            subscription_has_failed(subscription) || subscription_is_complete(subscription);
 }
 
@@ -306,8 +316,7 @@ static struct apm2_watch *new_watch(struct apm2_session *session, const struct w
     watch->begin_by_ms = after_ms(watch->made_ms, plan->timeout_ms);
     watch->in_line.task = &watch->task;
     watch->item.space = watch->plan.subscription.space;
-    watch->item.is_confirmed =
-        panel_shape(engine->panel).n_needed >= agreement_needed(engine->cluster->newest->members.n);
+    watch->item.is_confirmed = engine_confirms(engine);
     MUST(pthread_cond_init(&watch->ready, NULL) == 0);
     list_append(&session->watches, &watch->link);
     engine->watches.n++;
@@ -345,6 +354,12 @@ bool apm2_watch_records(struct apm2_session *session, const struct apm2_watch_op
     return open_watch(session, options, STREAM_RECORDS, ret_watch, ret_detail);
 }
 
+bool apm2_watch_objects(struct apm2_session *session, const struct apm2_watch_options *options,
+                        struct apm2_watch **ret_watch, struct apm2_error_detail *ret_detail)
+{
+    return open_watch(session, options, STREAM_OBJECTS, ret_watch, ret_detail);
+}
+
 void apm2_watch_close(struct apm2_watch **watch)
 {
     struct apm2_watch *self = *watch;
@@ -361,6 +376,8 @@ void apm2_watch_close(struct apm2_watch **watch)
     engine_unlock(engine);
     (void)pthread_cond_destroy(&self->ready);
     holders_release(&self->holders);
+    apm2_objects_free(&self->objects);
+    record_in_hand_free(&self->record);
     watch_item_release(&self->item);
     free(self);
 }

@@ -1,5 +1,6 @@
 /*
- * watch - a program's watch (apm2.h): where it begins, its present holders, and who waits for it.
+ * watch - a program's watch (apm2.h): where it begins, its present holders or objects, and who
+ * waits for it.
  *
  * watch.c drives it in the engine's thread, and watch_read.c hands its items to the program. The
  * functions here need the engine's mutex.
@@ -15,6 +16,14 @@ enum watch_phase {
     WATCH_BEGINNING, /* its subscription waits for the first confirmation */
     WATCH_FOLLOWING,
     WATCH_ENDED, /* with `error` */
+};
+
+/* A record's changes of objects are told one by one. */
+struct record_in_hand {
+    struct taken_item taken;
+    struct stream_cursor before;
+    struct stream_item item; /* with only the watched changes */
+    uint32_t n_told;
 };
 
 struct apm2_watch {
@@ -42,8 +51,10 @@ struct apm2_watch {
 
     /* Once it is following, only the program's thread uses these. */
     struct holders holders;
-    size_t n_holders_told;
-    bool owes_holders; /* or the item that closes their list */
+    struct apm2_objects *objects;
+    size_t n_present_told;
+    bool owes_present;             /* holders or objects, or the item that closes their list */
+    struct record_in_hand *record; /* NULL: none has changes that are still to be told */
     struct watch_item item;
     struct stream_cursor_text cursor;
 };
@@ -51,6 +62,9 @@ struct apm2_watch {
 /* apm2_watch_next would return an item or a failure. */
 bool watch_is_ready(const struct apm2_watch *watch);
 uint64_t watch_silence_ms(const struct apm2_watch *watch, uint64_t now_ms);
+
+/* NULL is fine. */
+void record_in_hand_free(struct record_in_hand **record);
 
 /* With the error CLOSED. */
 void watches_end_all(struct apm2_session *session);

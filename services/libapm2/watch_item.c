@@ -3,10 +3,12 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "common/platform/schema/step_json.h"
 #include "common/pure/base/hash.h"
 #include "common/pure/base/must.h"
 #include "common/pure/event/outcome.h"
 #include "common/pure/stream/stream_entry.h"
+#include "services/libapm2/object_copy.h"
 
 /* A record's event is the only part without a small bound, and is below a MiB even if escaped. */
 #define JSON_LINE_BYTES_MAX (4u * MIB)
@@ -14,6 +16,8 @@
 void watch_item_release(struct watch_item *item)
 {
     buf_release(&item->json);
+    free(item->object);
+    item->object = NULL;
 }
 
 /* ---- members of the object: written directly, because a busy watch makes many ---- */
@@ -175,6 +179,61 @@ void watch_item_of_change(struct watch_item *item, struct span bytes, uint64_t o
     end(item);
 }
 
+/* ---- objects and their changes ---- */
+
+static void put_object(struct watch_item *item, const char *change,
+                       const struct apm2_object *object)
+{
+    item->shown.object = object;
+    item->shown.revision = object->revision;
+    put_text(item, "change", change);
+    put_text(item, "namespace", item->space);
+    (void)buf_char(&item->json, ',');
+    object_json_members(object, &item->json);
+}
+
+void watch_item_of_object(struct watch_item *item, const struct apm2_object *object)
+{
+    begin(item, APM2_ITEM_OBJECT, text_span(object->name));
+    put_object(item, "present", object);
+    end(item);
+}
+
+void watch_item_of_objects_end(struct watch_item *item, const struct apm2_objects *objects,
+                               const char *name, bool is_prefix)
+{
+    begin(item, is_prefix ? APM2_ITEM_LISTED : APM2_ITEM_FREE, text_span(is_prefix ? "" : name));
+    put_text(item, "change", is_prefix ? "listed" : "absent");
+    put_text(item, "namespace", item->space);
+    put_text(item, is_prefix ? "prefix" : "name", name);
+    if (is_prefix)
+        put_u64(item, "objects", objects->n);
+    put_u64(item, "revision", item->shown.revision = objects->revision);
+    end(item);
+}
+
+void watch_item_of_object_change(struct watch_item *item, const struct stream_item *of, uint32_t i)
+{
+    static const struct {
+        enum apm2_item_kind kind;
+        const char *name;
+    } kinds[] = {[OBJECT_WAS_PUT] = {APM2_ITEM_PUT, "put"},
+                 [OBJECT_WAS_DELETED] = {APM2_ITEM_DELETED, "deleted"},
+                 [OBJECT_HAS_EXPIRED] = {APM2_ITEM_EXPIRED, "expired"}};
+    const struct object_change *change = &of->changes.list[i];
+
+    MUST(change->kind >= OBJECT_WAS_PUT && change->kind < N_ELEMENTS(kinds));
+    begin(item, kinds[change->kind].kind, change->fact.name);
+    item->object = object_copy(&change->fact);
+    put_object(item, kinds[change->kind].name, item->object);
+    item->shown.n_following = of->changes.n - i - 1;
+    put_u64(item, "following", item->shown.n_following);
+    put_u64(item, "seq", item->shown.seq = of->record.position);
+    put_u64(item, "height", of->record.height);
+    put_u64(item, "time_ms", of->record.time_ms);
+    end(item);
+}
+
 /* ---- records ---- */
 
 /* The fields of the question `event_get`. */
@@ -183,7 +242,7 @@ void watch_item_of_record(struct watch_item *item, struct span bytes)
     struct wire_stream_record record;
 
     MUST(wire_decode_as(WIRE_stream_record, bytes, &record) == WIRE_OK);
-    json_t *event = event_json_of(record.event);
+    json_t *event = step_or_event_json(record.event);
     bool is_derived = hash_is_zero(&record.bundle);
 
     begin(item, APM2_ITEM_RECORD, stream_topic_of(record.event).resource);

@@ -2,6 +2,7 @@
 
 #include <stdio.h>
 
+#include "services/libapm2/build_objects.h"
 #include "services/libapm2/lease_event.h"
 
 #define TIMEOUT_DEFAULT_MS 30000u
@@ -26,7 +27,10 @@ static bool read_names(const struct apm2_session *session, const struct apm2_wat
 
     if (options->resource != NULL && options->prefix != NULL)
         return refuse(ret_detail, "watch either a resource or a prefix, not both");
-    if (!lease_options_check(session->engine, &like, ret_detail))
+    if (plan->kind == STREAM_OBJECTS
+            ? !space_name_check(like.space, ret_detail) ||
+                  !object_name_check(like.resource, OBJECT_NAME_MAX, "a name or prefix", ret_detail)
+            : !lease_options_check(session->engine, &like, ret_detail))
         return false;
     (void)snprintf(plan->space, sizeof(plan->space), "%s", like.space);
     (void)snprintf(plan->name, sizeof(plan->name), "%s", name != NULL ? name : "");
@@ -34,14 +38,26 @@ static bool read_names(const struct apm2_session *session, const struct apm2_wat
     return true;
 }
 
-static bool read_types(const char *list, uint64_t *ret_types, struct apm2_error_detail *ret_detail)
+static bool add_step(struct span name, struct subscription_plan *plan)
+{
+    size_t size = strlen(plan->steps);
+
+    if (size + name.size + 2 > sizeof(plan->steps))
+        return false;
+    memcpy(plan->steps + size, name.data, name.size);
+    plan->steps[size + name.size] = ',';
+    return true;
+}
+
+static bool read_types(const char *list, struct subscription_plan *plan,
+                       struct apm2_error_detail *ret_detail)
 {
     char text[200];
 
     for (const char *at = list; at != NULL; at = *at == ',' ? at + 1 : NULL) {
         size_t size = strcspn(at, ",");
         enum event_type type = event_type_of(span_of(at, size));
-        if (type == EVENT_NONE) {
+        if (type == EVENT_NONE && !step_name_is_valid(span_of(at, size))) {
             (void)snprintf(text, sizeof(text),
                            "no event type is named \"%.*s\"; `apm2 schema list` shows the names, "
                            "such as LeaseIssued",
@@ -49,10 +65,20 @@ static bool read_types(const char *list, uint64_t *ret_types, struct apm2_error_
             make_printable(text);
             return refuse(ret_detail, text);
         }
-        *ret_types |= UINT64_C(1) << type;
+        if (type == EVENT_NONE && !add_step(span_of(at, size), plan))
+            return refuse(ret_detail, "the names of steps may have 199 bytes together");
+        plan->types |= UINT64_C(1) << type;
         at += size;
     }
     return true;
+}
+
+/* A revision is a token plus one. A low one is from before all recoveries, which may have cut it.
+ */
+static void begin_at_revision(struct subscription_plan *place)
+{
+    place->from.next -= place->from.next > 0;
+    place->has_era = place->from.next < SUBSCRIPTION_FAR;
 }
 
 static bool read_from(const struct apm2_session *session, const char *from, struct watch_plan *plan,
@@ -71,6 +97,8 @@ static bool read_from(const struct apm2_session *session, const char *from, stru
         place->has_era = true;
         return true;
     case CURSOR_NUMBER:
+        if (place->kind == STREAM_OBJECTS)
+            begin_at_revision(place);
         return true;
     case CURSOR_MALFORMED:
         break;
@@ -78,7 +106,7 @@ static bool read_from(const struct apm2_session *session, const char *from, stru
         return refuse(ret_detail, "the cursor is damaged, or of another cluster or namespace");
     }
     return refuse(ret_detail, "where to begin must be a cursor as an item gave it, a record's "
-                              "number, \"oldest\" or \"now\"");
+                              "number or a revision, \"oldest\" or \"now\"");
 }
 
 bool watch_options_read(const struct apm2_session *session, const struct apm2_watch_options *given,
@@ -91,6 +119,11 @@ bool watch_options_read(const struct apm2_session *session, const struct apm2_wa
         (given->types != NULL || given->n_before != 0 || given->ends_at_newest || given->is_stale))
         return refuse(ret_detail,
                       "types, n_before, ends_at_newest and is_stale are only for records");
+    bool is_from_now = given->from == NULL || strcmp(given->from, WATCH_FROM_NOW) == 0;
+    if (kind == STREAM_OBJECTS && (given->types != NULL || given->n_before != 0 ||
+                                   (is_from_now && (given->ends_at_newest || given->is_stale))))
+        return refuse(ret_detail, "types and n_before are only for records, and a watch of objects "
+                                  "that is stale or ends at the newest cannot begin now");
     struct watch_plan plan = {
         .subscription = {.kind = kind,
                          .end = UINT64_MAX,
@@ -103,7 +136,7 @@ bool watch_options_read(const struct apm2_session *session, const struct apm2_wa
     };
 
     if (!read_names(session, given, &plan.subscription, ret_detail) ||
-        !read_types(given->types, &plan.subscription.types, ret_detail) ||
+        !read_types(given->types, &plan.subscription, ret_detail) ||
         !read_from(session, given->from != NULL ? given->from : WATCH_FROM_NOW, &plan, ret_detail))
         return false;
     *ret_plan = plan;

@@ -2,6 +2,8 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "common/platform/os/mem.h"
+#include "common/pure/base/must.h"
 #include "services/libapm2/call.h"
 #include "services/libapm2/watch.h"
 
@@ -20,23 +22,92 @@ static struct stream_cursor_text text_of(const struct apm2_watch *watch,
     return stream_cursor_print(cursor, &watch->chain, watch->plan.subscription.space);
 }
 
-/* Until all present holders are told, a new watch has to list them again. */
+/* After what has been told. Only a whole record moves it. */
+static struct stream_cursor place_of(const struct apm2_watch *watch)
+{
+    return watch->record != NULL ? watch->record->before : subscription_cursor(watch->subscription);
+}
+
+/* Until all present holders or objects are told, a new watch has to list them again. */
 static struct stream_cursor_text cursor_of(const struct apm2_watch *watch)
 {
-    if (!watch->has_begun || watch->owes_holders)
+    if (!watch->has_begun || watch->owes_present)
         return watch->plan.from;
-    const struct stream_cursor cursor = subscription_cursor(watch->subscription);
+    const struct stream_cursor cursor = place_of(watch);
     return text_of(watch, &cursor);
 }
 
-/* These four are called with the mutex, and release it. */
+void record_in_hand_free(struct record_in_hand **record)
+{
+    if (*record != NULL)
+        free((*record)->taken.bytes);
+    free(*record);
+    *record = NULL;
+}
+
+/* False: nothing is unread. */
+static bool take_record(struct apm2_watch *watch)
+{
+    if (!subscription_has_unread(watch->subscription))
+        return false;
+    struct record_in_hand *record = mem_new(1, sizeof(*record));
+    struct object_changes *changes = &record->item.changes;
+    uint32_t n_watched = 0;
+
+    record->before = place_of(watch);
+    MUST(subscription_take(watch->subscription, &record->taken) &&
+         stream_item_read(STREAM_OBJECTS, span_of(record->taken.bytes, record->taken.size),
+                          &record->item));
+    for (uint32_t i = 0; i < changes->n; i++)
+        if (subscription_plan_covers(&watch->plan.subscription, changes->list[i].fact.name))
+            changes->list[n_watched++] = changes->list[i];
+    changes->n = n_watched;
+    watch->record = record;
+    return true;
+}
+
+/* The functions that tell are called with the mutex, and release it. */
+static void tell_object_change(struct apm2_watch *watch)
+{
+    struct record_in_hand *record = watch->record;
+    uint32_t i = record->n_told++;
+    bool is_last = record->n_told == record->item.changes.n;
+
+    if (is_last)
+        watch->record = NULL;
+    engine_unlock(watch->task.engine);
+    watch->item.cursor = text_of(watch, is_last ? &record->taken.cursor : &record->before);
+    watch_item_of_object_change(&watch->item, &record->item, i);
+    if (is_last)
+        record_in_hand_free(&record);
+}
+
+static void tell_object(struct apm2_watch *watch)
+{
+    const struct subscription_plan *plan = &watch->plan.subscription;
+    const struct apm2_objects *objects = watch->objects;
+    size_t i = watch->n_present_told++;
+    bool is_last = i == objects->n || !plan->is_prefix;
+
+    watch->owes_present = !is_last;
+    watch->item.cursor = cursor_of(watch);
+    engine_unlock(watch->task.engine);
+    if (i < objects->n)
+        watch_item_of_object(&watch->item, objects->list[i]);
+    else
+        watch_item_of_objects_end(&watch->item, objects, plan->name, plan->is_prefix);
+    /* The last item of a single object borrows from the list, which stays until the end. */
+    if (i == objects->n)
+        apm2_objects_free(&watch->objects);
+}
+
 static void tell_holder(struct apm2_watch *watch)
 {
     const struct subscription_plan *plan = &watch->plan.subscription;
-    size_t i = watch->n_holders_told++, n = watch->holders.n;
+    size_t i = watch->n_present_told++, n = watch->holders.n;
     bool is_last = i == n || !plan->is_prefix;
 
-    watch->owes_holders = !is_last;
+    watch->owes_present = !is_last;
     watch->item.cursor = cursor_of(watch);
     engine_unlock(watch->task.engine);
     if (i == 0)
@@ -101,8 +172,11 @@ bool apm2_watch_next(struct apm2_watch *watch, uint64_t wait_ms, const struct ap
     }
     if (watch->phase == WATCH_ENDED)
         return tell_failure(watch, ret_detail);
-    if (watch->owes_holders)
-        tell_holder(watch);
+    bool is_of_objects = watch->plan.subscription.kind == STREAM_OBJECTS;
+    if (watch->owes_present)
+        (is_of_objects ? tell_object : tell_holder)(watch);
+    else if (is_of_objects && (watch->record != NULL || take_record(watch)))
+        tell_object_change(watch);
     else if (subscription_take(watch->subscription, &taken))
         tell_item(watch, &taken);
     else if (subscription_is_complete(watch->subscription))
@@ -142,6 +216,25 @@ const char *apm2_watch_cursor(struct apm2_watch *watch)
     watch->cursor = cursor_of(watch);
     engine_unlock(watch->task.engine);
     return watch->cursor.text;
+}
+
+uint64_t apm2_watch_revision(struct apm2_watch *watch)
+{
+    if (!lock(watch))
+        return 0;
+    const struct stream_cursor place =
+        watch->has_begun ? place_of(watch) : (struct stream_cursor){0};
+    engine_unlock(watch->task.engine);
+    return place.offset + place.next;
+}
+
+uint64_t apm2_watch_oldest_revision(struct apm2_watch *watch)
+{
+    if (!lock(watch))
+        return 0;
+    uint64_t revision = watch->subscription != NULL ? watch->subscription->oldest_revision : 0;
+    engine_unlock(watch->task.engine);
+    return revision;
 }
 
 uint64_t apm2_watch_silence_ms(struct apm2_watch *watch)

@@ -22,7 +22,7 @@
 struct load {
     struct pace pace;
     uint32_t events;
-    uint32_t n_keys; /* 0: KEYS, again and again */
+    uint32_t n_keys;      /* 0: KEYS, again and again */
     uint32_t value_bytes; /* of each Put in a Txn */
     uint32_t n_failed;
     uint32_t turn;
@@ -131,9 +131,13 @@ static _Noreturn void usage(void)
 static void read_options(struct load *load, int argc, char **argv)
 {
     static const struct option names[] = {
-        {"rate", required_argument, NULL, 'r'},    {"window", required_argument, NULL, 'w'},
-        {"seconds", required_argument, NULL, 's'}, {"events", required_argument, NULL, 'e'},
-        {"keys", required_argument, NULL, 'k'}, {"value-bytes", required_argument, NULL, 'v'},   {NULL, 0, NULL, 0},
+        {"rate", required_argument, NULL, 'r'},
+        {"window", required_argument, NULL, 'w'},
+        {"seconds", required_argument, NULL, 's'},
+        {"events", required_argument, NULL, 'e'},
+        {"keys", required_argument, NULL, 'k'},
+        {"value-bytes", required_argument, NULL, 'v'},
+        {NULL, 0, NULL, 0},
     };
     int option;
 
@@ -161,7 +165,8 @@ static void read_options(struct load *load, int argc, char **argv)
 
 int main(int argc, char **argv)
 {
-    static struct load load = {.pace = {.seconds = 10, .warmup_ms = 1000}, .events = 1, .value_bytes = EVENT_BYTES};
+    static struct load load = {
+        .pace = {.seconds = 10, .warmup_ms = 1000}, .events = 1, .value_bytes = EVENT_BYTES};
     struct pace *pace = &load.pace;
 
     read_options(&load, argc, argv);

@@ -115,7 +115,7 @@ static _Noreturn void usage(void)
     (void)fprintf(stderr,
                   "usage: load --genesis FILE --key PEM... (--rate N | --window N) [--seconds S]\n"
                   "            [--events N] [--node I] [--ttl-ms MS] [--warmup-ms MS] [--json]\n"
-"            [--kind lease|put|step] [--puts N]\n");
+                  "            [--kind lease|put|step] [--puts N]\n");
     exit(2);
 }
 
@@ -215,8 +215,9 @@ int main(int argc, char **argv)
     while ((option = getopt_long(argc, argv, "", names, NULL)) != -1)
         set_option(&load, option, optarg);
     const struct options *options = &load.options;
-    if (options->genesis == NULL || options->n_keys == 0 || options->events == 0 || options->puts == 0 || options->puts > APM2_CHANGES_MAX ||
-        load.pace.seconds == 0 || (load.pace.rate == 0) == (load.pace.window == 0))
+    if (options->genesis == NULL || options->n_keys == 0 || options->events == 0 ||
+        options->puts == 0 || options->puts > APM2_CHANGES_MAX || load.pace.seconds == 0 ||
+        (load.pace.rate == 0) == (load.pace.window == 0))
         usage();
     load_prepare(&load);
     run(&load);

@@ -99,6 +99,27 @@ static bool read_list(const json_t *value, struct event_list *out)
     return true;
 }
 
+static bool read_scalar(enum event_kind kind, const json_t *value, void *out)
+{
+    if (kind == EVENT_KIND_str && json_is_string(value))
+        *(struct span *)out = string_span(value);
+    else if (kind == EVENT_KIND_u64 && json_is_integer(value) && json_integer_value(value) >= 0)
+        *(uint64_t *)out = (uint64_t)json_integer_value(value);
+    else
+        return event_kind_bytes(kind) > 0 && read_hex(value, event_kind_bytes(kind), out);
+    return true;
+}
+
+enum apm_err event_json_read_scalar(const struct event_field *field, const json_t *value,
+                                    void *fields, struct error_detail *ret_detail)
+{
+    void *out = (uint8_t *)fields + field->offset;
+
+    return read_scalar(field->kind, value, out) && event_field_check(field, out) == PAYLOAD_OK
+               ? APM_OK
+               : refuse(field, "", ret_detail);
+}
+
 static bool read_value(struct reading *reading, const struct event_field *field,
                        const json_t *value)
 {
@@ -106,19 +127,11 @@ static bool read_value(struct reading *reading, const struct event_field *field,
 
     switch (field->kind) {
     case EVENT_KIND_str:
-        if (!json_is_string(value))
-            return false;
-        *(struct span *)out = string_span(value);
-        return true;
     case EVENT_KIND_u64:
-        if (!json_is_integer(value) || json_integer_value(value) < 0)
-            return false;
-        *(uint64_t *)out = (uint64_t)json_integer_value(value);
-        return true;
     case EVENT_KIND_key:
     case EVENT_KIND_hash:
     case EVENT_KIND_sig:
-        return read_hex(value, event_kind_bytes(field->kind), out);
+        return read_scalar(field->kind, value, out);
     case EVENT_KIND_bytes:
         return read_bytes(reading, value, out);
     case EVENT_KIND_list:
@@ -238,6 +251,14 @@ static enum apm_err check_keys(json_t *line, struct error_detail *ret_detail)
     return APM_OK;
 }
 
+enum apm_err event_json_read_frame(const json_t *line, char ret_space[ID_BYTES_MAX + 1],
+                                   struct error_detail *ret_detail)
+{
+    enum apm_err err = check_keys((json_t *)(uintptr_t)line, ret_detail);
+
+    return err == APM_OK ? read_space(line, ret_space, ret_detail) : err;
+}
+
 static enum apm_err read_line(json_t *line, const struct event_json_context *context,
                               struct event_draft *draft, struct error_detail *ret_detail)
 {
@@ -305,7 +326,7 @@ static json_t *string_of(struct span text)
     return json_stringn((const char *)text.data, text.size);
 }
 
-static json_t *value_of(enum event_kind kind, const void *value)
+json_t *event_json_of_field(enum event_kind kind, const void *value)
 {
     const struct event_list *list = value;
     json_t *array;
@@ -340,7 +361,7 @@ static json_t *payload_of(const struct event_info *info, const uint8_t *payload)
         const struct event_field *field = &info->fields[i];
         const void *value = payload + field->offset;
         if (event_field_is_given(field, value))
-            (void)json_object_set_new(object, field->name, value_of(field->kind, value));
+            (void)json_object_set_new(object, field->name, event_json_of_field(field->kind, value));
     }
     return object;
 }

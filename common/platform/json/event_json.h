@@ -50,4 +50,16 @@ WARN_UNUSED enum apm_err event_json_parse(struct span line,
  * EVENT_ENCODED_MAX bytes. NULL: the bytes are not an event record. */
 json_t *event_json_of(struct span event);
 
+/* ---- parts of this, for events whose payload is not in the table ---- */
+
+/* Checks the event's members, and copies its namespace. */
+WARN_UNUSED enum apm_err event_json_read_frame(const json_t *line, char ret_space[ID_BYTES_MAX + 1],
+                                               struct error_detail *ret_detail);
+/* A text, a number or a hash, into the struct that the field's offset refers to. */
+WARN_UNUSED enum apm_err event_json_read_scalar(const struct event_field *field,
+                                                const json_t *value, void *fields,
+                                                struct error_detail *ret_detail);
+/* A new reference. */
+json_t *event_json_of_field(enum event_kind kind, const void *value);
+
 #endif

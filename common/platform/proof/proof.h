@@ -32,7 +32,7 @@ struct proof {
     struct inclusion inclusion;
     uint32_t n_signatures;
     struct claim_signature signatures[VALIDATORS_MAX];
-    struct span content; /* the bundle or the derived event; empty: none */
+    struct span content; /* the bundle, the derived event or the value; empty: none */
     json_t *epochs;      /* owned, as lineage.h lists them; NULL: none */
 
     uint8_t *blobs[PROOF_BLOBS_MAX]; /* what the spans of a proof that was read point to */
@@ -50,7 +50,7 @@ json_t *proof_to_json(const struct proof *proof);
 /* The file's text, to be freed with free(). */
 char *proof_to_text(const struct proof *proof);
 
-/* The claim's member of the file: "lease", "record" or "bundle", and its value. */
+/* The claim's member of the file: "lease", "object", "record" or "bundle", and its value. */
 const char *proof_claim_name(enum claim_kind kind);
 json_t *proof_claim_json(const struct claim *claim);
 const char *proof_state_name(enum claim_state state);
@@ -67,7 +67,7 @@ bool proof_base64_read(const json_t *value, struct buf *ret_bytes);
 enum proof_verdict proof_check_evidence(const struct proof *proof,
                                         const struct lineage_epoch *epoch);
 
-/* What the content says of the claim's events, as a new reference. NULL: it is not the claim's. */
+/* What the content says of the claim, as a new reference. NULL: it is not the claim's. */
 json_t *proof_content_json(const struct proof *proof);
 
 /* What the verifier demands beyond a sound proof. */

@@ -1,5 +1,5 @@
-/* The bundle or derived event that a proof carries. Events are shown without the tables of event
- * types, so that every verifier shows them alike, also those of later versions. */
+/* The bundle, derived event or value that a proof carries. Events are shown without the tables of
+ * event types, so that every verifier shows them alike, also those of later versions. */
 #include "common/platform/proof/proof.h"
 
 #include "common/platform/json/json_field.h"
@@ -110,9 +110,27 @@ static bool add_derived(json_t *events, const struct proof *proof)
            add_event(events, proof->content);
 }
 
+/* Other text is left to base64, so that all verifiers print the same bytes. */
+static json_t *value_json(struct span value)
+{
+    json_t *json = json_pack("{s:o}", "value_base64", proof_base64_json(value));
+    bool is_plain = true;
+
+    for (size_t i = 0; i < value.size; i++)
+        is_plain &= (value.data[i] >= ' ' && value.data[i] <= '~') || value.data[i] == '\n';
+    if (is_plain)
+        MUST(json_object_set_new(
+                 json, "value",
+                 json_stringn(value.size > 0 ? (const char *)value.data : "", value.size)) == 0);
+    return json;
+}
+
 json_t *proof_content_json(const struct proof *proof)
 {
     const struct hash id = hash_bytes(proof->content);
+
+    if (proof->claim.kind == CLAIM_OBJECT)
+        return hash_eq(&id, &proof->claim.object.value) ? value_json(proof->content) : NULL;
     json_t *json = json_object(), *events = json_array();
     bool is_own = hash_eq(&id, &proof->claim.subject) ? add_bundle(json, events, proof)
                                                       : add_derived(events, proof);

@@ -123,17 +123,6 @@ static struct span take_blob(struct object *object, const char *member, size_t m
 
 /* ---- claims ---- */
 
-static bool code_of(struct span name, uint8_t *ret_code)
-{
-    for (unsigned code = 0; code <= UINT8_MAX; code++) {
-        if (outcome_is_known((uint8_t)code) && is_text(name, outcome_name((uint8_t)code))) {
-            *ret_code = (uint8_t)code;
-            return true;
-        }
-    }
-    return false;
-}
-
 static bool read_outcomes(const json_t *value, struct claim *claim)
 {
     const char *at = json_is_string(value) ? json_string_value(value) : "";
@@ -144,7 +133,7 @@ static bool read_outcomes(const json_t *value, struct claim *claim)
         size_t size = strcspn(name, ",");
         uint8_t code = 0;
         if (count == 0 || count > BUNDLE_EVENTS_MAX - claim->n_codes || size == 0 ||
-            !code_of(span_of(name + 1, size - 1), &code))
+            !outcome_named(span_of(name + 1, size - 1), &code))
             return false;
         memset(claim->codes + claim->n_codes, code, count);
         claim->n_codes += (uint32_t)count;
@@ -174,6 +163,32 @@ static void read_lease(struct object *object, struct claim *claim)
     claim->issued_ms = take_number(object, "issued_ms", PROOF_TIME_MAX_MS);
 }
 
+static void take_optional_word(struct object *object, const char *member, char *ret_text,
+                               size_t capacity)
+{
+    if (has(object, member))
+        take_word(object, member, ret_text, capacity);
+}
+
+static void read_object(struct object *object, struct claim *claim)
+{
+    struct claim_object *own = &claim->object;
+
+    take_word(object, "name", own->name, sizeof(own->name));
+    take_word(object, "nonce", claim->nonce, sizeof(claim->nonce));
+    own->revision = take_number(object, "revision", PROOF_NUMBER_MAX);
+    if (own->revision == 0)
+        return;
+    own->created = take_number(object, "created_revision", PROOF_NUMBER_MAX);
+    own->n_changes = take_number(object, "changes", PROOF_NUMBER_MAX);
+    own->value = take_hash(object, "value_digest");
+    take_optional_word(object, "lease", own->lease, sizeof(own->lease));
+    if (has(object, "lease"))
+        claim->lease_id = take_hash(object, "lease_id");
+    take_optional_word(object, "type", own->type, sizeof(own->type));
+    take_optional_word(object, "state", own->state, sizeof(own->state));
+}
+
 static void read_record(struct object *object, struct claim *claim)
 {
     claim->seq = take_number(object, "seq", PROOF_NUMBER_MAX);
@@ -181,7 +196,7 @@ static void read_record(struct object *object, struct claim *claim)
     claim->subject = take_hash(object, "subject");
     claim->position = take_number(object, "position", BUNDLE_EVENTS_MAX - 1);
     claim->n_codes = 1;
-    if (!code_of(text_of(take(object, "outcome")), &claim->codes[0]))
+    if (!outcome_named(text_of(take(object, "outcome")), &claim->codes[0]))
         refuse(object, "outcome");
 }
 
@@ -196,10 +211,13 @@ static void read_bundle(struct object *object, struct claim *claim)
 
 static void read_claim(struct object *file, struct claim *claim)
 {
-    static void (*const readers[])(struct object *, struct claim *) = {
-        [CLAIM_LEASE] = read_lease, [CLAIM_RECORD] = read_record, [CLAIM_BUNDLE] = read_bundle};
+    static void (*const readers[])(struct object *,
+                                   struct claim *) = {[CLAIM_LEASE] = read_lease,
+                                                      [CLAIM_RECORD] = read_record,
+                                                      [CLAIM_BUNDLE] = read_bundle,
+                                                      [CLAIM_OBJECT] = read_object};
 
-    while (claim->kind < CLAIM_BUNDLE && !has(file, proof_claim_name(claim->kind)))
+    while (claim->kind < CLAIM_OBJECT && !has(file, proof_claim_name(claim->kind)))
         claim->kind++;
     struct object object = {take(file, proof_claim_name(claim->kind)), "the claim", 0, file->fault};
     take_word(&object, "namespace", claim->space, sizeof(claim->space));
@@ -215,7 +233,7 @@ static void read_signature(struct object *object, const struct claim *claim,
     struct buf bytes;
 
     take_word(object, "validator", own->validator, sizeof(own->validator));
-    if (claim->kind == CLAIM_LEASE) {
+    if (claim_is_of_present(claim)) {
         own->height = take_number(object, "height", PROOF_NUMBER_MAX);
         own->time_ms = take_number(object, "time_ms", PROOF_TIME_MAX_MS);
     }
@@ -282,12 +300,11 @@ static void read_file(struct object *file, struct proof *proof)
     proof->chain = take_hash(file, "chain");
     proof->epoch = take_number(file, "epoch", PROOF_NUMBER_MAX);
     read_claim(file, &proof->claim);
-    bool is_lease = proof->claim.kind == CLAIM_LEASE;
-    if (!is_lease && has(file, "certificate"))
+    if (!claim_is_of_present(&proof->claim) && has(file, "certificate"))
         read_certificate(file, proof);
     else
         read_signatures(file, proof);
-    if (!is_lease && has(file, "content")) {
+    if (proof->claim.kind != CLAIM_LEASE && has(file, "content")) {
         proof->content = take_blob(file, "content", BUNDLE_BYTES_MAX, proof);
         if (proof->content.size == 0)
             refuse(file, "content");

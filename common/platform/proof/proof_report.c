@@ -48,6 +48,28 @@ static void say_lease(struct buf *out, const struct claim *claim, const struct c
         say_time(out, ", due to expire no earlier than ", times->expires_ms);
 }
 
+static void say_object(struct buf *out, const struct claim *claim, const json_t *content,
+                       const struct claim_times *times)
+{
+    const struct claim_object *object = &claim->object;
+    char *value = json_dumps(json_object_get(content, "value"), JSON_ENCODE_ANY);
+
+    buf_printf(out, "the object %s in namespace %s", object->name, claim->space);
+    if (object->revision == 0)
+        buf_text(out, " did not exist");
+    else
+        buf_printf(out, " had revision %" PRIu64, object->revision);
+    if (object->state[0] != 0)
+        buf_printf(out, ", the state %s", object->state);
+    if (value != NULL && strlen(value) <= QUOTED_BYTES_MAX)
+        buf_printf(out, " and the value %s", value);
+    else if (object->revision != 0)
+        buf_printf(out, " and a value with the digest %s", hash_to_text(&object->value).text);
+    say_time(out, " at some time from ", times->earliest_ms);
+    say_time(out, " to ", times->latest_ms);
+    free(value);
+}
+
 static void say_event(struct buf *out, const json_t *content)
 {
     const json_t *event = json_array_get(json_object_get(content, "events"), 0);
@@ -112,7 +134,7 @@ static void say_evidence(struct buf *out, const struct proof *proof, const struc
     uint32_t n_validators = lineage->epochs[lineage->n - 1].set.n;
 
     buf_text(out, proof->has_certificate ? ", as certified by a quorum" : ", as signed");
-    if (proof->claim.kind == CLAIM_LEASE)
+    if (claim_is_of_present(&proof->claim))
         buf_printf(out, " for nonce %s", proof->claim.nonce);
     for (uint32_t i = 0; i < proof->n_signatures; i++) {
         const char *joint = i + 1 < proof->n_signatures ? "," : " and";
@@ -132,9 +154,12 @@ static json_t *sentence_of(const struct proof *proof, const struct lineage *line
 
     buf_init(&out, SENTENCE_BYTES_MAX);
     buf_text(&out, "valid: ");
-    if (claim->kind == CLAIM_LEASE) {
+    if (claim_is_of_present(claim)) {
         const struct claim_times times = claim_times_of(proof->signatures, proof->n_signatures);
-        say_lease(&out, claim, &times);
+        if (claim->kind == CLAIM_LEASE)
+            say_lease(&out, claim, &times);
+        else
+            say_object(&out, claim, content, &times);
     } else {
         (claim->kind == CLAIM_RECORD ? say_record : say_bundle)(&out, claim, content);
     }
@@ -149,7 +174,7 @@ static json_t *claim_json(const struct proof *proof)
 {
     json_t *json = proof_claim_json(&proof->claim);
 
-    if (proof->claim.kind != CLAIM_LEASE)
+    if (!claim_is_of_present(&proof->claim))
         return json;
     const struct claim_times times = claim_times_of(proof->signatures, proof->n_signatures);
     set(json, "earliest_ms", json_integer((json_int_t)times.earliest_ms));

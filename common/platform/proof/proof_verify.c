@@ -60,13 +60,14 @@ static enum proof_verdict check(const struct proof *proof, struct lineage *linea
     enum proof_verdict verdict = proof_check_evidence(proof, &lineage->epochs[lineage->n - 1]);
     if (verdict != PROOF_VALID)
         return verdict;
-    if (proof->content.size > 0 || (proof->has_certificate && claim->kind == CLAIM_BUNDLE)) {
-        *ret_content = proof->content.size > 0 ? proof_content_json(proof) : NULL;
-        if (*ret_content == NULL)
-            return PROOF_OTHER_CONTENT;
-    }
+    /* An empty value needs no content. */
+    if (proof->content.size > 0 || claim->kind == CLAIM_OBJECT)
+        *ret_content = proof_content_json(proof);
+    if (*ret_content == NULL &&
+        (proof->content.size > 0 || (proof->has_certificate && claim->kind == CLAIM_BUNDLE)))
+        return PROOF_OTHER_CONTENT;
     if (demands->nonce != NULL &&
-        (claim->kind != CLAIM_LEASE || strcmp(demands->nonce, claim->nonce) != 0))
+        (!claim_is_of_present(claim) || strcmp(demands->nonce, claim->nonce) != 0))
         return PROOF_WRONG_NONCE;
     return proof->epoch < demands->min_epoch ? PROOF_EPOCH_TOO_OLD : PROOF_VALID;
 }
@@ -85,8 +86,8 @@ json_t *proof_verify(struct span text, const struct genesis *genesis,
     enum proof_verdict verdict = check(proof, &lineage, demands, &content);
     if (verdict == PROOF_EPOCH_TOO_OLD)
         (void)explain(&detail, APM_OK, "it is of epoch %" PRIu64 "; get a new proof", proof->epoch);
-    if (verdict == PROOF_WRONG_NONCE && proof->claim.kind != CLAIM_LEASE)
-        (void)explain(&detail, APM_OK, "only the proof of a lease has one");
+    if (verdict == PROOF_WRONG_NONCE && !claim_is_of_present(&proof->claim))
+        (void)explain(&detail, APM_OK, "only the proof of a lease or an object has one");
     json_t *report = verdict == PROOF_VALID ? proof_report_valid(proof, &lineage, content)
                                             : proof_report_invalid(verdict, detail.text);
     json_decref(content);

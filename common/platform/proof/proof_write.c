@@ -39,8 +39,10 @@ json_t *proof_base64_json(struct span bytes)
 
 const char *proof_claim_name(enum claim_kind kind)
 {
-    static const char *const names[] = {
-        [CLAIM_LEASE] = "lease", [CLAIM_RECORD] = "record", [CLAIM_BUNDLE] = "bundle"};
+    static const char *const names[] = {[CLAIM_LEASE] = "lease",
+                                        [CLAIM_RECORD] = "record",
+                                        [CLAIM_BUNDLE] = "bundle",
+                                        [CLAIM_OBJECT] = "object"};
 
     return names[kind];
 }
@@ -82,6 +84,31 @@ static void set_lease(json_t *json, const struct claim *claim)
     set_number(json, "issued_ms", claim->issued_ms);
 }
 
+static void set_word(json_t *json, const char *name, const char *word)
+{
+    if (word[0] != 0)
+        set(json, name, json_string(word));
+}
+
+static void set_object(json_t *json, const struct claim *claim)
+{
+    const struct claim_object *object = &claim->object;
+
+    set(json, "name", json_string(object->name));
+    set(json, "nonce", json_string(claim->nonce));
+    set_number(json, "revision", object->revision);
+    if (object->revision == 0)
+        return;
+    set_number(json, "created_revision", object->created);
+    set_number(json, "changes", object->n_changes);
+    set_hash(json, "value_digest", &object->value);
+    set_word(json, "lease", object->lease);
+    if (object->lease[0] != 0)
+        set_hash(json, "lease_id", &claim->lease_id);
+    set_word(json, "type", object->type);
+    set_word(json, "state", object->state);
+}
+
 json_t *proof_claim_json(const struct claim *claim)
 {
     json_t *json = json_object();
@@ -90,6 +117,9 @@ json_t *proof_claim_json(const struct claim *claim)
     switch (claim->kind) {
     case CLAIM_LEASE:
         set_lease(json, claim);
+        break;
+    case CLAIM_OBJECT:
+        set_object(json, claim);
         break;
     case CLAIM_RECORD:
         set_number(json, "seq", claim->seq);
@@ -116,7 +146,7 @@ static json_t *signatures_json(const struct proof *proof)
         const struct claim_signature *own = &proof->signatures[i];
         json_t *json = json_object();
         set(json, "validator", json_string(own->validator));
-        if (proof->claim.kind == CLAIM_LEASE) {
+        if (claim_is_of_present(&proof->claim)) {
             set_number(json, "height", own->height);
             set_number(json, "time_ms", own->time_ms);
         }

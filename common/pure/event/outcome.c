@@ -24,3 +24,15 @@ const char *outcome_text(uint8_t code)
 {
     return outcome_is_known(code) ? rows[code].text : "unknown outcome code, from a later version";
 }
+
+bool outcome_named(struct span name, uint8_t *ret_code)
+{
+    for (unsigned code = 0; code <= UINT8_MAX; code++) {
+        const char *known = rows[code].name;
+        if (known != NULL && span_eq(name, span_of(known, strlen(known)))) {
+            *ret_code = (uint8_t)code;
+            return true;
+        }
+    }
+    return false;
+}

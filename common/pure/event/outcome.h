@@ -10,6 +10,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "common/pure/base/ids.h"
 #include "schemas/outcomes.def"
 
 #define OUTCOME_ENUM(code, name, text) OUTCOME_##name = (code),
@@ -22,5 +23,8 @@ bool outcome_is_known(uint8_t code);
 /* "LEASE_CONFLICT" and its text. For an unknown code, "UNKNOWN" and a text that says so. */
 const char *outcome_name(uint8_t code);
 const char *outcome_text(uint8_t code);
+
+/* False: no outcome has this name. */
+bool outcome_named(struct span name, uint8_t *ret_code);
 
 #endif

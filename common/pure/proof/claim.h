@@ -62,6 +62,12 @@ struct claim_signature {
 /* One to `max` bytes from 0x21 to 0x7e, as all names in a claim are. */
 bool claim_is_word(struct span text, size_t max);
 
+/* A lease or an object may change, so its claim has a nonce, and each signer gives its time. */
+static inline bool claim_is_of_present(const struct claim *claim)
+{
+    return claim->kind == CLAIM_LEASE || claim->kind == CLAIM_OBJECT;
+}
+
 bool claim_eq(const struct claim *a, const struct claim *b);
 
 /* What the signer signs; `own->validator` and `own->sig` are not read. */

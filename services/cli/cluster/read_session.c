@@ -76,9 +76,8 @@ enum apm_err read_session_open(const struct invocation *invocation, const struct
 }
 
 static enum apm_err open_trusting(const struct invocation *invocation,
-                                        const struct cluster *cluster,
-                                        struct read_session *ret_session,
-                                        struct command_error *ret_error)
+                                  const struct cluster *cluster, struct read_session *ret_session,
+                                  struct command_error *ret_error)
 {
     const struct apm2_setup setup = {.trusts_node = true,
                                      .is_only_node = has_option(invocation, OPTION_node)};
@@ -86,8 +85,10 @@ static enum apm_err open_trusting(const struct invocation *invocation,
     return open_as(invocation, cluster, setup, ret_session, ret_error);
 }
 
-enum apm_err read_session_open_as_asked(const struct invocation *invocation, const struct cluster *cluster,
-                                 struct read_session *ret_session, struct command_error *ret_error)
+enum apm_err read_session_open_as_asked(const struct invocation *invocation,
+                                        const struct cluster *cluster,
+                                        struct read_session *ret_session,
+                                        struct command_error *ret_error)
 {
     bool wants_one =
         has_option(invocation, OPTION_stale) || has_option(invocation, OPTION_trust_node);
@@ -101,7 +102,7 @@ enum apm_err read_session_open_as_asked(const struct invocation *invocation, con
     if (cluster->actor_key[0] == 0 && (!wants_one || cluster->nodes[0].run_dir[0] == 0)) {
         (void)command_fail(ret_error, APM_ERR_DENIED, "validators tell this only to an actor");
         command_hint(ret_error, "name an actor's key with --key or APM2_KEY; on a node's host, "
-                            "--trust-node takes that node's word without a key");
+                                "--trust-node takes that node's word without a key");
         return APM_ERR_DENIED;
     }
     return wants_one ? open_trusting(invocation, cluster, ret_session, ret_error)

@@ -36,8 +36,9 @@ static enum apm_err submit(const struct invocation *invocation, struct submit_se
 {
     struct batches batches = {0};
     struct submit_totals totals;
-    enum apm_err err =
-        submit_input_read(invocation->args[0], session->plan.chain, per_bundle, &batches, error);
+    const struct submit_input input = {invocation->args[0], session->plan.chain, per_bundle,
+                                       invocation, session->plan.key};
+    enum apm_err err = submit_input_read(&input, &batches, error);
     if (err != APM_OK)
         return err;
     session->plan.progress = submit_progress;

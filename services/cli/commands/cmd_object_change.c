@@ -1,6 +1,6 @@
 #include "common/platform/json/json_input.h"
-#include "common/platform/json/value_json.h"
 #include "common/platform/os/text_file.h"
+#include "common/platform/proof/proof.h"
 #include "services/cli/object/object_write.h"
 
 #define FILE_BYTES_MAX (1u * MIB)
@@ -25,8 +25,8 @@ static enum apm_err read_expectations(json_t *expect, struct plan *plan,
         if (!json_is_integer(revision) || json_integer_value(revision) < 0)
             return command_fail(error, APM_ERR_BAD_INPUT,
                                 "expect: %s: must be a revision, or 0 for an absent object", name);
-        plan->expectations[plan->transaction.n_expectations++] =
-            (struct apm2_expectation){name, (uint64_t)json_integer_value(revision)};
+        plan->expectations[plan->transaction.n_expectations++] = (struct apm2_expectation){
+            .name = name, .revision = (uint64_t)json_integer_value(revision)};
     }
     return APM_OK;
 }
@@ -43,7 +43,7 @@ static enum apm_err read_puts(json_t *put, struct plan *plan, struct command_err
         if (json_is_string(value))
             (void)buf_append(bytes, json_string_value(value), json_string_length(value));
         else if (json_object_size(value) != 1 ||
-                 !json_base64_read(json_object_get(value, "base64"), bytes))
+                 !proof_base64_read(json_object_get(value, "base64"), bytes))
             return command_fail(error, APM_ERR_BAD_INPUT,
                                 "put: %s: must be a string, or {\"base64\": ...} with padding",
                                 name);
@@ -110,7 +110,8 @@ static enum apm_err read_json(const char *path, json_t **ret_json, struct comman
 
 int cmd_object_change(const struct invocation *invocation)
 {
-    struct plan plan = {.transaction = {.expectations = plan.expectations, .changes = plan.changes}};
+    struct plan plan = {
+        .transaction = {.expectations = plan.expectations, .changes = plan.changes}};
     struct command_error error = {0};
     json_t *json = NULL;
 

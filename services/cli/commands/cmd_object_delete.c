@@ -15,7 +15,8 @@ static enum apm_err delete_some(struct object_writer *writer, const struct apm2_
 
     for (; n < APM2_CHANGES_MAX && *n_deleted + n < objects->n; n++) {
         const struct apm2_object *object = objects->list[*n_deleted + n];
-        expectations[n] = (struct apm2_expectation){object->name, object->revision};
+        expectations[n] =
+            (struct apm2_expectation){.name = object->name, .revision = object->revision};
         changes[n] = (struct apm2_change){.name = object->name, .is_delete = true};
     }
     const struct apm2_transaction transaction = {

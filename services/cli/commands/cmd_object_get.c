@@ -79,5 +79,7 @@ static void print(const struct invocation *invocation, const struct apm2_call *c
 
 int cmd_object_get(const struct invocation *invocation)
 {
-    return object_read(invocation, (struct apm2_selection){.name = invocation->args[0]}, print);
+    return object_read(invocation,
+                       (struct apm2_selection){.name = invocation->args[0], .skips_revision = true},
+                       print);
 }

@@ -1,4 +1,5 @@
 #include "common/platform/os/text_file.h"
+#include "services/cli/line/parse_value.h"
 #include "services/cli/object/object_write.h"
 
 #define FILE_BYTES_MAX (1u * MIB)
@@ -7,8 +8,10 @@ int cmd_object_step(const struct invocation *invocation)
 {
     const char *typed = invocation->n_args > 2 ? invocation->args[2] : NULL;
     const char *path = invocation->option[OPTION_file];
-    struct apm2_step step = {
-        .name = invocation->args[0], .event = invocation->args[1], .payload = typed};
+    struct apm2_step step = {.name = invocation->args[0],
+                             .event = invocation->args[1],
+                             .payload = typed,
+                             .state = invocation->option[OPTION_state]};
     struct error_detail detail = {""};
     struct command_error error = {0};
     struct buf text = {0};
@@ -16,6 +19,10 @@ int cmd_object_step(const struct invocation *invocation)
     if (typed != NULL && path != NULL)
         return say_usage(invocation, "give the data once: as JSON, with --file FILE, or as - for "
                                      "standard input");
+    if (parse_ms(invocation, OPTION_ttl, &step.ttl_ms, &error) != APM_OK)
+        return say_error(invocation, &error);
+    if (has_option(invocation, OPTION_ttl) && step.ttl_ms == 0)
+        return say_usage(invocation, "--ttl: must be longer than 0s");
     if (typed != NULL && strcmp(typed, "-") == 0)
         path = typed;
     if (path != NULL) {

@@ -32,15 +32,17 @@ static enum apm_err read_options(const struct invocation *invocation,
         .with_content = has_option(invocation, OPTION_content),
     };
     if (invocation->n_args + is_lease + is_object + has_option(invocation, OPTION_seq) != 1)
-        return command_fail(error, APM_ERR_USAGE,
-                            "name one thing to prove: a BUNDLE, --seq N, --lease RESOURCE or --object NAME");
+        return command_fail(
+            error, APM_ERR_USAGE,
+            "name one thing to prove: a BUNDLE, --seq N, --lease RESOURCE or --object NAME");
     if (options->bundle != NULL && !text_hex_read(options->bundle, sizeof(id.b), id.b))
         return command_fail(error, APM_ERR_USAGE,
                             "a BUNDLE is 64 hex digits; name a record with --seq N, and a lease "
                             "with --lease RESOURCE");
     if (!is_lease && !is_object && options->nonce != NULL)
-        return command_fail(error, APM_ERR_USAGE,
-                            "--nonce goes with --lease or --object: a record stays final, so its proof needs none");
+        return command_fail(
+            error, APM_ERR_USAGE,
+            "--nonce goes with --lease or --object: a record stays final, so its proof needs none");
     if ((is_lease || is_object) && options->with_content)
         return command_fail(error, APM_ERR_USAGE, "--content goes with --seq or a BUNDLE");
     enum apm_err err = parse_u64(invocation, OPTION_seq, (struct bounds){0, PROOF_NUMBER_MAX},

@@ -20,9 +20,9 @@ enum apm_err write_terms_read(const struct invocation *invocation, struct write_
         return command_fail(ret_error, APM_ERR_USAGE, "--lease-id goes with --lease RESOURCE");
     if (id != NULL && !text_hex_read(id, sizeof(terms.lease_id), terms.lease_id))
         return command_fail(ret_error, APM_ERR_USAGE, "--lease-id: must be 64 hex digits");
-    enum apm_err err = parse_u64(invocation, OPTION_if_revision,
-                                 (struct bounds){0, EVENT_TIME_MAX_MS}, &terms.if_revision,
-                                 ret_error);
+    enum apm_err err =
+        parse_u64(invocation, OPTION_if_revision, (struct bounds){0, EVENT_TIME_MAX_MS},
+                  &terms.if_revision, ret_error);
     if (err == APM_OK)
         *ret_terms = terms;
     return err;
@@ -113,8 +113,8 @@ static enum apm_err await(struct object_writer *writer, struct apm2_call *call,
                           struct apm2_error_detail *why, const char *name,
                           struct command_error *error)
 {
-    bool is_applied = call != NULL && apm2_call_wait(call, APM2_FOREVER) &&
-                      apm2_call_result(call, why);
+    bool is_applied =
+        call != NULL && apm2_call_wait(call, APM2_FOREVER) && apm2_call_result(call, why);
 
     if (call != NULL) {
         apm2_call_receipt(call, &writer->receipt);
@@ -196,7 +196,8 @@ int object_write_one(const struct invocation *invocation, struct apm2_change cha
         return say_error(invocation, &error);
     change.lease = terms.lease;
     change.lease_id = write_terms_lease_id(&terms);
-    const struct apm2_expectation expectation = {change.name, terms.if_revision};
+    const struct apm2_expectation expectation = {.name = change.name,
+                                                 .revision = terms.if_revision};
     const struct apm2_transaction transaction = {.expectations = &expectation,
                                                  .n_expectations = terms.has_condition,
                                                  .changes = &change,

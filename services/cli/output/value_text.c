@@ -6,8 +6,8 @@
 char *value_text(const json_t *object)
 {
     const json_t *data = json_object_get(object, "data");
-    char *text =
-        json_dumps(data != NULL ? data : json_object_get(object, "value"), JSON_COMPACT | JSON_ENCODE_ANY);
+    char *text = json_dumps(data != NULL ? data : json_object_get(object, "value"),
+                            JSON_COMPACT | JSON_ENCODE_ANY);
 
     return text != NULL ? text : mem_printf("base64:%s", json_text(object, "value_base64"));
 }

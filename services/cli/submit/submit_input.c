@@ -9,6 +9,8 @@
 #include "common/platform/os/mem.h"
 #include "common/platform/os/text_file.h"
 #include "common/pure/base/must.h"
+#include "services/cli/cluster/reading.h"
+#include "services/cli/output/output_text.h"
 
 /* About ten million events. */
 #define INPUT_BYTES_MAX (1024u * (size_t)MIB)
@@ -17,8 +19,9 @@
 /* Room for body, signature and headers. */
 #define BUNDLE_OVERHEAD_BYTES (1u * KIB)
 
-struct reading {
-    struct apm2_cluster *chain;
+struct intake {
+    const struct submit_input *input;
+    struct command_error *error; /* of a definition that could not be read */
     uint32_t per_bundle;
     size_t bundle_bytes_max;
     struct batches batches;
@@ -28,35 +31,35 @@ struct reading {
     char bad[400]; /* the first, as it follows the file's name */
 };
 
-static struct batch *open_batch(struct reading *reading)
+static struct batch *open_batch(struct intake *intake)
 {
-    if (reading->batches.n == reading->capacity) {
-        reading->capacity = reading->capacity == 0 ? 256 : reading->capacity * 2;
-        reading->batches.list =
-            mem_resize(reading->batches.list, sizeof(struct batch) * reading->capacity);
+    if (intake->batches.n == intake->capacity) {
+        intake->capacity = intake->capacity == 0 ? 256 : intake->capacity * 2;
+        intake->batches.list =
+            mem_resize(intake->batches.list, sizeof(struct batch) * intake->capacity);
     }
-    MUST(reading->batches.list != NULL);
-    struct batch *batch = &reading->batches.list[reading->batches.n++];
+    MUST(intake->batches.list != NULL);
+    struct batch *batch = &intake->batches.list[intake->batches.n++];
     *batch = (struct batch){0};
-    batch->events = mem_new(reading->per_bundle, sizeof(*batch->events));
-    reading->open_bytes = 0;
+    batch->events = mem_new(intake->per_bundle, sizeof(*batch->events));
+    intake->open_bytes = 0;
     return batch;
 }
 
-static bool fits(const struct reading *reading, const struct batch *batch,
+static bool fits(const struct intake *intake, const struct batch *batch,
                  const struct apm2_event *event)
 {
-    return batch->n_events < reading->per_bundle &&
-           reading->open_bytes + apm2_event_size(event) + BUNDLE_OVERHEAD_BYTES <=
-               reading->bundle_bytes_max &&
+    return batch->n_events < intake->per_bundle &&
+           intake->open_bytes + apm2_event_size(event) + BUNDLE_OVERHEAD_BYTES <=
+               intake->bundle_bytes_max &&
            strcmp(apm2_event_namespace(batch->events[0].event), apm2_event_namespace(event)) == 0;
 }
 
-static void note_bad(struct reading *reading, const struct json_part *part, const char *why)
+static void note_bad(struct intake *intake, const struct json_part *part, const char *why)
 {
     struct error_detail syntax;
 
-    if (reading->n_bad++ > 0)
+    if (intake->n_bad++ > 0)
         return;
     /* The library counts lines from the beginning of the event, but people from that of the file.
      */
@@ -64,49 +67,77 @@ static void note_bad(struct reading *reading, const struct json_part *part, cons
         json_input_explain(part->text, part->line, &syntax))
         why = syntax.text;
     if (why == syntax.text && strstr(why, ": line ") != NULL)
-        (void)snprintf(reading->bad, sizeof(reading->bad), ": %.390s", why);
+        (void)snprintf(intake->bad, sizeof(intake->bad), ": %.390s", why);
     else
-        (void)snprintf(reading->bad, sizeof(reading->bad), ", line %llu: %s",
+        (void)snprintf(intake->bad, sizeof(intake->bad), ", line %llu: %s",
                        (unsigned long long)part->line, why);
 }
 
-static void take_event(struct reading *reading, const struct json_part *part)
+/* Replaces `why` only if the event is a step whose definition was missing, and cannot be had. */
+static bool learn_type(struct intake *intake, struct span event, struct apm2_error_detail *why)
+{
+    const struct submit_input *input = intake->input;
+    char *text = apm2_event_needs_type(input->chain, (const char *)event.data, event.size);
+    json_t *args = text != NULL ? json_loads(text, 0, NULL) : NULL, *body = NULL;
+    const struct reading question = {
+        .invocation = input->invocation, .request = {NULL, "definitions", args}, .key = input->key};
+    bool is_learnt = false;
+
+    if (args != NULL && read_quietly(question, &body, intake->error) == APM_OK) {
+        char *answer = json_dumps(body, JSON_COMPACT);
+        is_learnt =
+            apm2_cluster_learn_type(input->chain, json_text(args, "namespace"), answer, why);
+        free(answer);
+    }
+    json_decref(body);
+    json_decref(args);
+    free(text);
+    return is_learnt;
+}
+
+static void take_event(struct intake *intake, const struct json_part *part)
 {
     struct apm2_event *event = NULL;
     struct apm2_error_detail why;
-    if (!apm2_event_new(reading->chain, (const char *)part->text.data, part->text.size, &event,
-                        &why)) {
-        note_bad(reading, part, why.text);
+    const char *text = (const char *)part->text.data;
+    struct apm2_cluster *chain = intake->input->chain;
+
+    if (!apm2_event_new(chain, text, part->text.size, &event, &why) &&
+        !(learn_type(intake, part->text, &why) &&
+          apm2_event_new(chain, text, part->text.size, &event, &why))) {
+        note_bad(intake, part, why.text);
         return;
     }
-    uint32_t n = reading->batches.n;
-    struct batch *batch = n > 0 ? &reading->batches.list[n - 1] : NULL;
-    if (batch == NULL || !fits(reading, batch, event))
-        batch = open_batch(reading);
+    uint32_t n = intake->batches.n;
+    struct batch *batch = n > 0 ? &intake->batches.list[n - 1] : NULL;
+    if (batch == NULL || !fits(intake, batch, event))
+        batch = open_batch(intake);
     batch->events[batch->n_events++] = (struct batch_event){event, part->line};
-    reading->open_bytes += apm2_event_size(event);
+    intake->open_bytes += apm2_event_size(event);
 }
 
-static enum apm_err read_events(struct reading *reading, const char *name, struct span text,
+static enum apm_err read_events(struct intake *intake, const char *name, struct span text,
                                 struct command_error *error)
 {
     struct json_split split = json_split_begin(text);
     struct json_part part;
     bool is_line_by_line = true;
 
-    for (uint64_t last_line = 0; reading->n_bad < BAD_EVENTS_MAX && json_split_next(&split, &part);
+    for (uint64_t last_line = 0; intake->n_bad < BAD_EVENTS_MAX && json_split_next(&split, &part);
          last_line = split.line) {
-        reading->n_events++;
+        intake->n_events++;
         is_line_by_line = is_line_by_line && part.line > last_line && part.line == split.line;
-        take_event(reading, &part);
+        take_event(intake, &part);
+        if (error->err != APM_OK)
+            return error->err;
     }
-    if (reading->n_bad > 0) {
-        (void)command_fail(error, APM_ERR_BAD_INPUT, "%s%s", name, reading->bad);
+    if (intake->n_bad > 0) {
+        (void)command_fail(error, APM_ERR_BAD_INPUT, "%s%s", name, intake->bad);
         command_hint(error, "correct the file: nothing was sent; %llu of %s%llu %s %s bad",
-                     (unsigned long long)reading->n_bad,
-                     reading->n_bad == BAD_EVENTS_MAX ? "the first " : "",
-                     (unsigned long long)reading->n_events, is_line_by_line ? "lines" : "events",
-                     reading->n_bad == 1 ? "is" : "are");
+                     (unsigned long long)intake->n_bad,
+                     intake->n_bad == BAD_EVENTS_MAX ? "the first " : "",
+                     (unsigned long long)intake->n_events, is_line_by_line ? "lines" : "events",
+                     intake->n_bad == 1 ? "is" : "are");
         return APM_ERR_BAD_INPUT;
     }
     if (split.flaw != NULL) {
@@ -115,17 +146,20 @@ static enum apm_err read_events(struct reading *reading, const char *name, struc
         command_hint(error, "correct the file: nothing was sent");
         return APM_ERR_BAD_INPUT;
     }
-    return reading->n_events > 0
+    return intake->n_events > 0
                ? APM_OK
                : command_fail(error, APM_ERR_BAD_INPUT, "%s holds no events", name);
 }
 
-enum apm_err submit_input_read(const char *path, struct apm2_cluster *chain, uint32_t per_bundle,
-                               struct batches *ret_batches, struct command_error *ret_error)
+enum apm_err submit_input_read(const struct submit_input *input, struct batches *ret_batches,
+                               struct command_error *ret_error)
 {
-    const struct apm2_limits limits = apm2_cluster_limits(chain);
-    struct reading reading = {
-        .chain = chain,
+    const struct apm2_limits limits = apm2_cluster_limits(input->chain);
+    const uint32_t per_bundle = input->per_bundle;
+    const char *path = input->path;
+    struct intake intake = {
+        .input = input,
+        .error = ret_error,
         .per_bundle =
             per_bundle < limits.bundle_events_max ? per_bundle : (uint32_t)limits.bundle_events_max,
         .bundle_bytes_max = limits.bundle_bytes_max,
@@ -141,13 +175,14 @@ enum apm_err submit_input_read(const char *path, struct apm2_cluster *chain, uin
                             "%s: No such file or directory (\"-\" reads standard input)", path);
     if (err != APM_OK)
         return command_fail(ret_error, err, "%s", detail.text);
-    err = read_events(&reading, is_stdin ? "standard input" : path, buf_span(&text), ret_error);
+    *ret_error = (struct command_error){0};
+    err = read_events(&intake, is_stdin ? "standard input" : path, buf_span(&text), ret_error);
     buf_release(&text);
     if (err != APM_OK) {
-        batches_release(&reading.batches);
+        batches_release(&intake.batches);
         return err;
     }
-    *ret_batches = reading.batches;
+    *ret_batches = intake.batches;
     return APM_OK;
 }
 
@@ -161,6 +196,7 @@ void batches_release(struct batches *batches)
         free(batch->bundle);
         free(batch->codes);
         free(batch->lease);
+        free(batch->note);
     }
     free(batches->list);
     *batches = (struct batches){0};

@@ -6,11 +6,20 @@
 
 #include "services/cli/submit/submitter.h"
 
+struct submit_input {
+    const char *path;
+    struct apm2_cluster *chain;
+    uint32_t per_bundle;
+    /* Only for steps, whose definitions are read from the cluster. */
+    const struct invocation *invocation;
+    const struct apm2_key *key;
+};
+
 /* Reads FILE or "-" to its end. json_split.h says which layouts it takes. Every event is checked;
  * the error names the first bad one and how many more there are. `per_bundle` events
  * of one namespace, in order, make a batch. */
-WARN_UNUSED enum apm_err submit_input_read(const char *path, struct apm2_cluster *chain,
-                                           uint32_t per_bundle, struct batches *ret_batches,
+WARN_UNUSED enum apm_err submit_input_read(const struct submit_input *input,
+                                           struct batches *ret_batches,
                                            struct command_error *ret_error);
 /* Also what was made of them. */
 void batches_release(struct batches *batches);

@@ -70,9 +70,13 @@ bool batch_has_outcome(const struct batch *batch, uint8_t code)
 
 /* ---- text ---- */
 
-static void print_event_failure(const struct batch_event *event, uint8_t code)
+static void print_event_failure(const struct batch *batch, uint32_t i, uint8_t code)
 {
-    if (code == OUTCOME_UNKNOWN_NAMESPACE)
+    const struct batch_event *event = &batch->events[i];
+
+    if (i == 0 && batch->note != NULL)
+        (void)printf("  line %llu: %s\n", (unsigned long long)event->line, batch->note);
+    else if (code == OUTCOME_UNKNOWN_NAMESPACE)
         (void)printf("  line %llu: UNKNOWN_NAMESPACE: no namespace \"%s\"\n",
                      (unsigned long long)event->line, apm2_event_namespace(event->event));
     else
@@ -82,7 +86,7 @@ static void print_event_failure(const struct batch_event *event, uint8_t code)
 static void print_batch_failure(const struct batch *batch)
 {
     if (batch_has_outcome(batch, OUTCOME_UNKNOWN_NAMESPACE))
-        print_event_failure(&batch->events[0], OUTCOME_UNKNOWN_NAMESPACE);
+        print_event_failure(batch, 0, OUTCOME_UNKNOWN_NAMESPACE);
     else if (batch->state == BATCH_REFUSED)
         (void)printf("  line %llu: %s: %s\n", (unsigned long long)batch->events[0].line,
                      batch->detail.error, batch->detail.text);
@@ -111,7 +115,7 @@ void submit_print_failures(const struct batch *batches, uint32_t n, uint32_t max
             if (batch->codes[j] == 0)
                 continue;
             if (max_lines > 0)
-                print_event_failure(&batch->events[j], batch->codes[j]);
+                print_event_failure(batch, j, batch->codes[j]);
             n_more += max_lines == 0;
             max_lines -= max_lines > 0;
         }
@@ -186,6 +190,8 @@ static json_t *batch_json(const struct batch *batch)
                   (json_int_t)batch->events[0].line, "events", (json_int_t)batch->n_events, "state",
                   state_text(batch->state), "height", (json_int_t)batch->height, "outcomes", codes,
                   "latency_ms", (double)batch->latency_us / 1e3);
+    if (batch->note != NULL)
+        (void)json_object_set_new(object, "detail", json_string(batch->note));
     if (batch->detail.error[0] != 0 && batch->state != BATCH_FINAL) {
         (void)json_object_set_new(object, "error", json_string(batch->detail.error));
         (void)json_object_set_new(object, "detail", json_string(batch->detail.text));

@@ -200,7 +200,8 @@ static int report_rejected(const struct invocation *invocation, const char *type
     char list[64];
 
     (void)command_fail(&error, code == OUTCOME_NO_RIGHT ? APM_ERR_DENIED : APM_ERR_REJECTED,
-                       "%s: %s", apm2_outcome_name(code), apm2_outcome_text(code));
+                       "%s: %s", apm2_outcome_name(code),
+                       batch->note != NULL ? batch->note : apm2_outcome_text(code));
     name_list(type, list);
     command_hint(&error, "apm2 %s", code == OUTCOME_NO_RIGHT ? "capability list" : list);
     if (code == OUTCOME_NO_RIGHT && strcmp(type, "CapabilityRevoked") == 0)

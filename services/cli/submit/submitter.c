@@ -85,6 +85,8 @@ void batch_take_receipt(struct batch *batch, const struct apm2_receipt *receipt,
         return;
     batch->codes = mem_new(1, batch->n_events);
     memcpy(batch->codes, codes, batch->n_events);
+    if (receipt->note[0] != 0)
+        batch->note = mem_strdup(receipt->note);
     if (receipt->has_lease) {
         batch->lease = mem_new(1, sizeof(*batch->lease));
         *batch->lease = receipt->lease;

@@ -191,8 +191,7 @@ static enum apm_err explain(struct run *run, const struct apm2_error_detail *why
     enum apm_err err = command_fail_detail(&run->error, why);
 
     if (err == APM_ERR_PRUNED || err == APM_ERR_HISTORY_CUT)
-        command_hint(&run->error, "%s",
-                     subjects[run->command->subject].anew_hint);
+        command_hint(&run->error, "%s", subjects[run->command->subject].anew_hint);
     else if (run->progress.has_begun && run->held == NULL)
         command_hint(&run->error, "to go on, repeat the command with --from %s", run->cursor);
     else if (err == APM_ERR_UNREACHABLE || err == APM_ERR_NOT_CURRENT)
@@ -328,7 +327,8 @@ int watch_command_run(const struct invocation *invocation, const struct watch_co
         .resource = command->resource,
         .prefix = command->prefix,
         .from = from != NULL ? from : command->from,
-        .ends_at_newest = (invocation->command->options & OPT(follow)) != 0 && !has_option(invocation, OPTION_follow),
+        .ends_at_newest = (invocation->command->options & OPT(follow)) != 0 &&
+                          !has_option(invocation, OPTION_follow),
         .is_stale = has_option(invocation, OPTION_stale),
     };
     struct read_session reading = {.session = NULL};

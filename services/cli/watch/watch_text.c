@@ -76,11 +76,14 @@ static char *text_of(const struct apm2_item *item, const json_t *json)
         return mem_printf("%s %s", item->resource, json_text(json, "change"));
     case APM2_ITEM_LISTED:
         return mem_printf("(%llu %s now; changes follow)",
-                          (unsigned long long)json_u64(json, is_of_objects ? "objects" : "leases"), is_of_objects ? "objects" : "held");
+                          (unsigned long long)json_u64(json, is_of_objects ? "objects" : "leases"),
+                          is_of_objects ? "objects" : "held");
     case APM2_ITEM_RELEASED:
         return mem_printf("%s free, released at %s", item->resource, time_of(json).text);
     case APM2_ITEM_EXPIRED:
-        return is_of_objects ? object_text(item, json) : mem_printf("%s free, expired at %s", item->resource, time_of(json).text);
+        return is_of_objects
+                   ? object_text(item, json)
+                   : mem_printf("%s free, expired at %s", item->resource, time_of(json).text);
     case APM2_ITEM_OBJECT:
     case APM2_ITEM_PUT:
     case APM2_ITEM_DELETED:

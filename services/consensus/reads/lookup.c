@@ -3,9 +3,9 @@
 
 #include <stdlib.h>
 
-#include "common/platform/json/event_json.h"
 #include "common/platform/os/clock.h"
 #include "common/platform/os/mem.h"
+#include "common/platform/schema/step_json.h"
 #include "common/pure/event/outcome.h"
 #include "common/pure/ledger/records.h"
 #include "services/consensus/query/query.h"
@@ -124,7 +124,7 @@ static json_t *events_json(struct records *records, const struct bundle_view *bu
     while (records_next(records, &record)) {
         if (record.bundle != bundle)
             continue;
-        json_t *json = event_json_of(record.event);
+        json_t *json = step_or_event_json(record.event);
         if (json == NULL)
             json = json_object();
         set_outcome(json, record.code);
@@ -168,7 +168,7 @@ static json_t *record_json(const struct lookup *lookup, const struct looked_up *
                            const struct record *record)
 {
     json_t *json = json_object();
-    json_t *event = event_json_of(record->event);
+    json_t *event = step_or_event_json(record->event);
 
     json_object_set_new(json, "namespace", json_string(lookup->space));
     set_u64(json, "seq", lookup->seq);

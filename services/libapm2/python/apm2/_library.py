@@ -86,7 +86,13 @@ class ProofOptions(Structure):
 
 
 class Expectation(Structure):
-    _fields_ = [("name", c_char_p), ("revision", c_uint64)]
+    _fields_ = [
+        ("name", c_char_p),
+        ("revision", c_uint64),
+        ("is_range", c_bool),
+        ("to", c_char_p),
+        ("count", c_uint64),
+    ]
 
 
 class Change(Structure):
@@ -121,6 +127,8 @@ class Step(Structure):
         ("event", c_char_p),
         ("name", c_char_p),
         ("payload", c_char_p),
+        ("state", c_char_p),
+        ("ttl_ms", c_uint64),
         ("has_condition", c_bool),
         ("if_revision", c_uint64),
         ("lease", c_char_p),
@@ -142,6 +150,9 @@ class Selection(Structure):
         ("limit", c_uint64),
         ("omits_values", c_bool),
         ("only_counts", c_bool),
+        ("skips_revision", c_bool),
+        ("is_stale", c_bool),
+        ("bytes_max", c_uint64),
         ("timeout_ms", c_uint64),
     ]
 

@@ -232,6 +232,8 @@ class Requests:
         event: str,
         data: Mapping[str, object] | None = None,
         *,
+        state: str | None = None,
+        ttl: Duration | None = None,
         if_revision: int | None = None,
         lease: BaseLease | str | None = None,
         request_id: str | None = None,
@@ -239,10 +241,15 @@ class Requests:
         timeout: Duration | None = 30,
     ) -> Request[int]:
         """Takes a step of the object's registered type, and returns its revision. The text of a
-        rejection names the field, or the state that the object is in."""
+        rejection names the field, or the state that the object is in.
+
+        `state` chooses among the step's targets, and `ttl` makes the new state lapse sooner.
+        """
         options = self._options(Step, namespace, timeout)
         options.name, options.event = _name(name), _values.text(event, "event")
         options.payload = json.dumps(dict(data or {}), default=_hex, ensure_ascii=False).encode()
+        options.state = _values.optional_text(state, "state")
+        options.ttl_ms = 0 if ttl is None else max(_values.milliseconds(ttl, "ttl"), 1)
         options.has_condition = if_revision is not None
         options.if_revision = _number(if_revision or 0, "a revision")
         options.request_id = _values.optional_text(request_id, "request_id")
@@ -255,7 +262,7 @@ class Requests:
     ) -> Request[Object | None]:
         """The object, or None if it does not exist."""
         options = self._options(Selection, namespace, timeout)
-        options.name = _name(name)
+        options.name, options.skips_revision = _name(name), True
         return Request(library.apm2_call_list, options, _first_of)
 
     def list(

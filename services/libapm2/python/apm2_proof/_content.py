@@ -1,4 +1,4 @@
-"""The bundle or derived event that a proof carries."""
+"""The bundle, derived event or value that a proof carries."""
 
 import re
 from base64 import b64decode
@@ -65,8 +65,20 @@ def _content(proof: Object, data: bytes) -> Object:
     return {"actor": body["actor"].hex(), "events": list(map(_event, events[claim.position : end]))}
 
 
+def _object_value(proof: Object) -> Object | None:
+    encoded = proof.get("content", "")
+    value = b64decode(encoded)
+    if digest(value).hex() != proof["object"].get("value_digest"):
+        require(not value, "OTHER_CONTENT")
+        return None
+    is_plain = re.fullmatch(b"[ -~\n]*", value) is not None
+    return {"value_base64": encoded, **({"value": value.decode()} if is_plain else {})}
+
+
 def check_content(proof: Object) -> Object | None:
-    """What the content says of the claim's events; None if the proof has no content."""
+    """What the content says of the claim; None if the proof has no content."""
+    if "object" in proof:
+        return _object_value(proof)
     if "content" not in proof:
         require("bundle" not in proof or "certificate" not in proof, "OTHER_CONTENT")
         return None

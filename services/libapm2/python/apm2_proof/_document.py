@@ -83,6 +83,15 @@ _CLAIMS: dict[str, dict[str, Check]] = {
         "outcome": tuple(CODES).__contains__,
     },
     "bundle": {"id": _HASH, "first_seq": _number(), "height": _number(), "outcomes": _are_outcomes},
+    "object": {"name": _word(512), "nonce": _word(128), "revision": _number()},
+}
+# What these claim may change, so they have a nonce, and each signer gives its time.
+OF_PRESENT = ("lease", "object")
+_EXISTING = {"created_revision": _number(), "changes": _number(), "value_digest": _HASH}
+_OPTIONAL: dict[str, dict[str, Check]] = {
+    "lease": {"lease": _word(256), "lease_id": _HASH},
+    "type": {"type": _word(64)},
+    "state": {"state": _word(64)},
 }
 _HOLDER = {"holder": _word(128), "lease_id": _HASH, "token": _number(), "issued_ms": _TIME}
 _CERTIFICATE = {
@@ -108,13 +117,20 @@ def _check(value: Any, name: str, members: dict[str, Check]) -> None:
 
 
 def kind_of(proof: Object) -> str:
-    return next((kind for kind in _CLAIMS if kind in proof), "bundle")
+    return next((kind for kind in _CLAIMS if kind in proof), "object")
+
+
+def _object_members(claim: Object) -> dict[str, Check]:
+    if claim.get("revision") == 0:
+        return {}
+    groups = [_EXISTING, *(group for name, group in _OPTIONAL.items() if name in claim)]
+    return {name: check for group in groups for name, check in group.items()}
 
 
 def _check_members(proof: Object) -> None:
     kind = kind_of(proof)
     members = {"format": FORMAT.__eq__, "chain": _HASH, "epoch": _number(), kind: _is_object}
-    if kind != "lease" and "certificate" in proof:
+    if kind not in OF_PRESENT and "certificate" in proof:
         members["certificate"] = _is_object
     else:
         members["signatures"] = lambda value: isinstance(value, list) and len(value) <= 64
@@ -124,11 +140,12 @@ def _check_members(proof: Object) -> None:
 
     has_holder = kind == "lease" and proof[kind].get("state") != "free"
     claim = {"namespace": _word(64), **_CLAIMS[kind], **(_HOLDER if has_holder else {})}
+    claim |= _object_members(proof[kind]) if kind == "object" else {}
     _check(proof[kind], "the claim", claim)
     if "certificate" in proof:
         _check(proof["certificate"], "the certificate", _CERTIFICATE)
     own = {"validator": _word(64), "signature": _blob(64, 64)}
-    own |= {"height": _number(), "time_ms": _TIME} if kind == "lease" else {}
+    own |= {"height": _number(), "time_ms": _TIME} if kind in OF_PRESENT else {}
     own |= {"expires_ms": _TIME} if has_holder else {}
     for signature in proof.get("signatures", []):
         _check(signature, "a signature", own)

@@ -48,6 +48,13 @@ def statement(proof: Object, own: Object) -> bytes:
         fields += _counted(claim.get("holder", "")) + bytes.fromhex(claim.get("lease_id", "0" * 64))
         fields += u64(claim.get("token", 0), claim.get("issued_ms", 0))
         fields += u64(own["height"], own["time_ms"], own.get("expires_ms", 0))
+    elif kind == "object":
+        fields += _counted(claim["name"], claim["nonce"])
+        fields += u64(claim["revision"], claim.get("created_revision", 0), claim.get("changes", 0))
+        fields += bytes.fromhex(claim.get("value_digest", "0" * 64))
+        fields += _counted(claim.get("lease", "")) + bytes.fromhex(claim.get("lease_id", "0" * 64))
+        fields += _counted(claim.get("type", ""), claim.get("state", ""))
+        fields += u64(own["height"], own["time_ms"])
     else:
         records = records_of(proof)
         fields += u64(records.height, records.seq) + records.subject + u64(records.position)

@@ -28,6 +28,18 @@ def _lease(lease: Object) -> str:
     return text
 
 
+def _object(claim: Object, content: Object) -> str:
+    text = f"the object {claim['name']} in namespace {claim['namespace']} "
+    text += f"had revision {claim['revision']}" if claim["revision"] else "did not exist"
+    if "state" in claim:
+        text += f", the state {claim['state']}"
+    if "value" in content and len(json.dumps(content["value"])) <= _QUOTED_BYTES_MAX:
+        text += f" and the value {json.dumps(content['value'])}"
+    elif claim["revision"]:
+        text += f" and a value with the digest {claim['value_digest']}"
+    return f"{text} at some time from {_time(claim['earliest_ms'])} to {_time(claim['latest_ms'])}"
+
+
 def _event(content: Object) -> str:
     event = content["events"][0]
     words = ["the event" if "actor" in content else "the derived event"]
@@ -67,7 +79,8 @@ def _evidence(report: Object, epoch: Epoch) -> str:
     text = "as certified by a quorum"
     if "signers" in report:
         *others, last = report["signers"]
-        nonce = f" for nonce {report['lease']['nonce']}" if "lease" in report else ""
+        present = report.get("lease", report.get("object"))
+        nonce = "" if present is None else f" for nonce {present['nonce']}"
         text = f"as signed{nonce} by {', '.join(others)}{' and ' if others else ''}{last}"
     plural = "s" if len(epoch.keys) > 1 else ""
     text += f" of the {len(epoch.keys)} validator{plural} of epoch {epoch.number}"
@@ -79,6 +92,8 @@ def _evidence(report: Object, epoch: Epoch) -> str:
 def sentence(report: Object, epoch: Epoch) -> str:
     if "lease" in report:
         claim = _lease(report["lease"])
+    elif "object" in report:
+        claim = _object(report["object"], report.get("content", {}))
     elif "record" in report:
         claim = _record(report["record"], report.get("content"))
     else:

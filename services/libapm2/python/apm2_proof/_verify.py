@@ -4,7 +4,7 @@ from typing import Any
 
 from . import _document
 from ._content import check_content
-from ._document import Object
+from ._document import OF_PRESENT, Object
 from ._epochs import Epoch, follow_epochs
 from ._evidence import check_certificate, check_signatures
 from ._genesis import Genesis
@@ -27,7 +27,7 @@ def _report(proof: Object, epoch: Epoch, content: Object | None) -> Object:
     report["evidence"] = "certificate" if "certificate" in proof else "signatures"
     if "signatures" in proof:
         report["signers"] = [own["validator"] for own in proof["signatures"]]
-    report[kind] = proof[kind] | (_times(proof["signatures"]) if kind == "lease" else {})
+    report[kind] = proof[kind] | (_times(proof["signatures"]) if kind in OF_PRESENT else {})
     if content is not None:
         report["content"] = content
     return {"valid": True, "sentence": sentence(report, epoch), **report}
@@ -39,8 +39,8 @@ def verify(
     """Checks the text of a proof's file, and returns what it proves, as `apm2 proof verify --json`
     prints it. Raises NotValid with the cause.
 
-    With `nonce`, it has to be a lease proof that was made for this nonce. With `min_epoch`, the
-    validators of older epochs are not trusted.
+    With `nonce`, it has to be the proof of a lease or an object that was made for this nonce. With
+    `min_epoch`, the validators of older epochs are not trusted.
     """
     if not isinstance(proof, bytes | str) or not isinstance(genesis, Genesis):
         raise TypeError("verify() takes the text of a proof, and a Genesis; see Genesis.read()")
@@ -50,9 +50,10 @@ def verify(
     epoch = follow_epochs(genesis._epoch, epochs, document["epoch"])
     (check_certificate if "certificate" in document else check_signatures)(document, epoch)
     content = check_content(document)
-    if nonce is not None and "lease" not in document:
-        raise NotValid("WRONG_NONCE", "only the proof of a lease has one")
-    require(nonce is None or str(nonce) == document["lease"]["nonce"], "WRONG_NONCE")
+    kind = _document.kind_of(document)
+    if nonce is not None and kind not in OF_PRESENT:
+        raise NotValid("WRONG_NONCE", "only the proof of a lease or an object has one")
+    require(nonce is None or str(nonce) == document[kind]["nonce"], "WRONG_NONCE")
     if epoch.number < min_epoch:
         raise NotValid("EPOCH_TOO_OLD", f"it is of epoch {epoch.number}; get a new proof")
     return _report(document, epoch, content)

@@ -74,7 +74,9 @@ static enum apm_err read_text(const char *text, uint32_t per_bundle)
     ck_assert_ptr_nonnull(file);
     (void)fputs(text, file);
     (void)fclose(file);
-    return submit_input_read(path, chain, per_bundle, &batches, &error);
+    return submit_input_read(
+        &(struct submit_input){.path = path, .chain = chain, .per_bundle = per_bundle}, &batches,
+        &error);
 }
 
 START_TEST(events_are_grouped_in_order)
