@@ -42,14 +42,15 @@ struct apm2_object {
     uint64_t n_changes; /* 1 after its creation */
     const char *lease;  /* the resource of the lease with which it ends; NULL: none */
     uint8_t lease_id[APM2_HASH_BYTES];
-    const char *type;  /* NULL: it has none, or a watch's change does not tell */
-    const char *state; /* NULL: it is no typed object */
+    const char *type;  /* NULL: it is no typed object */
+    const char *state; /* likewise */
 
-    /* Only of a typed object that was read, not watched. Its value is its data in MessagePack. */
+    /* Only of a typed object, whose value is its data in MessagePack. */
     uint8_t creator[APM2_HASH_BYTES];
     uint64_t lapses_ms;           /* 0: its state does not lapse by time */
     uint64_t request_revision;    /* of its last change that was no vote */
-    uint64_t yes_votes, no_votes; /* a bit for each approver of its type */
+    uint64_t yes_votes, no_votes; /* a bit for each approver */
+    uint64_t votes_version;       /* of the definition that lists these approvers */
 };
 
 /* As `apm2 object get --json` shows it, on one line. Free it with free(). */
@@ -60,11 +61,14 @@ APM2_API char *apm2_object_json(const struct apm2_object *object);
 struct apm2_expectation {
     const char *name;
     uint64_t revision; /* 0: the object does not exist */
-    /* Instead, the names from `name` to below `to` are `count` objects, 128 at most, and none of
-     * them has a revision above `revision`. */
-    bool is_range;
+};
+
+/* The names from `from` to below `to` are `count` objects, and none has a higher `revision`. */
+struct apm2_range_expectation {
+    const char *from;
     const char *to; /* NULL: to the end */
-    uint64_t count;
+    uint64_t count; /* 128 at most */
+    uint64_t revision;
 };
 
 struct apm2_change {
@@ -80,12 +84,14 @@ struct apm2_change {
 APM2_API const char *apm2_held_resource(const struct apm2_held *held);
 APM2_API const uint8_t *apm2_held_id(const struct apm2_held *held);
 
-/* All changes take effect with one revision, or none does. Both lists may be empty. */
+/* All changes take effect with one revision, or none does. The lists may be empty. */
 struct apm2_transaction {
     size_t size;       /* sizeof(struct apm2_transaction): later versions append fields */
     const char *space; /* NULL: the session's */
     const struct apm2_expectation *expectations;
     uint32_t n_expectations;
+    const struct apm2_range_expectation *ranges; /* they count among the 16 expectations */
+    uint32_t n_ranges;
     const struct apm2_change *changes;
     uint32_t n_changes;
     uint64_t before_ms;     /* it takes effect only in a block before this Unix time; 0: in any */

@@ -77,16 +77,11 @@ static struct object_edit *edit_for(const struct apm2_expectation *expectation,
 {
     const struct span name = log_text(expectation->name);
 
-    for (uint32_t i = 0; i < edits->n && !expectation->is_range; i++)
+    for (uint32_t i = 0; i < edits->n; i++)
         if (!edits->list[i].has_if_revision && span_eq(edits->list[i].name, name))
             return &edits->list[i];
     struct object_edit *edit = &edits->list[edits->n++];
     *edit = (struct object_edit){.action = OBJECT_EXPECT, .name = name};
-    if (expectation->is_range) {
-        edit->action = OBJECT_EXPECT_RANGE;
-        edit->to = log_text(expectation->to);
-        edit->count = expectation->count;
-    }
     return edit;
 }
 
@@ -99,8 +94,17 @@ static bool add_expectation(const struct apm2_expectation *expectation, struct o
     edit->if_revision = expectation->revision;
     if (expectation->revision > OBJECT_REVISION_MAX)
         return apm2_fail(ret_detail, APM_ERR_BAD_INPUT, "a revision is below 2^53");
-    return expectation->is_range ||
-           object_name_check(expectation->name, OBJECT_NAME_MAX, "an object's name", ret_detail);
+    return object_name_check(expectation->name, OBJECT_NAME_MAX, "an object's name", ret_detail);
+}
+
+static struct object_edit edit_of_range(const struct apm2_range_expectation *range)
+{
+    return (struct object_edit){.action = OBJECT_EXPECT_RANGE,
+                                .name = log_text(range->from),
+                                .has_if_revision = true,
+                                .if_revision = range->revision,
+                                .to = log_text(range->to),
+                                .count = range->count};
 }
 
 static bool list_edits(const struct apm2_transaction *transaction, struct object_edits *edits,
@@ -108,7 +112,8 @@ static bool list_edits(const struct apm2_transaction *transaction, struct object
 {
     bool is_good = true;
 
-    if (transaction->n_changes > APM2_CHANGES_MAX || transaction->n_expectations > APM2_CHANGES_MAX)
+    if (transaction->n_changes > APM2_CHANGES_MAX ||
+        (uint64_t)transaction->n_expectations + transaction->n_ranges > APM2_CHANGES_MAX)
         return apm2_fail(ret_detail, APM_ERR_TOO_LARGE,
                          "a transaction may have 16 expectations and 16 changes at most");
     if (transaction->before_ms > EVENT_TIME_MAX_MS)
@@ -118,6 +123,8 @@ static bool list_edits(const struct apm2_transaction *transaction, struct object
         is_good = add_change(&transaction->changes[i], edits, ret_detail);
     for (uint32_t i = 0; is_good && i < transaction->n_expectations; i++)
         is_good = add_expectation(&transaction->expectations[i], edits, ret_detail);
+    for (uint32_t i = 0; i < transaction->n_ranges; i++)
+        edits->list[edits->n++] = edit_of_range(&transaction->ranges[i]);
     const char *flaw = is_good ? object_edits_flaw(edits) : NULL;
     return is_good && (flaw == NULL || apm2_fail(ret_detail, APM_ERR_BAD_INPUT, flaw));
 }
@@ -165,7 +172,9 @@ static json_t *parse(struct span text, struct error_detail *ret_detail)
         (void)explain(ret_detail, APM_ERR_TOO_LARGE, "more than 1 MiB of text");
         return NULL;
     }
-    return json_input_parse(text, JSON_INPUT_DENSE, &json, ret_detail) == APM_OK ? json : NULL;
+    return json_input_parse(text, JSON_INPUT_DENSE | JSON_INPUT_NUL, &json, ret_detail) == APM_OK
+               ? json
+               : NULL;
 }
 
 static bool check_step(const char *space, const struct apm2_step *step,

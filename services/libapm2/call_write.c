@@ -190,7 +190,7 @@ static char *describe_expectation(const struct apm2_transaction *transaction)
 {
     const struct apm2_expectation *only = transaction->expectations;
 
-    if (transaction->n_expectations != 1 || only->is_range)
+    if (transaction->n_expectations != 1 || transaction->n_ranges > 0)
         return NULL;
     return only->revision == 0 ? mem_printf("%.256s exists already", only->name)
                                : mem_printf("%.256s does not have revision %llu", only->name,

@@ -49,7 +49,8 @@ struct apm2_object *object_copy(const struct object_fact *fact)
                                    .lapses_ms = typed->lapses_ms,
                                    .request_revision = typed->request_revision,
                                    .yes_votes = typed->yes,
-                                   .no_votes = typed->no};
+                                   .no_votes = typed->no,
+                                   .votes_version = typed->votes_version};
     object->name = at;
     (void)put_text(&at, fact->name);
     object->lease = put_text(&at, fact->lease);
@@ -123,6 +124,12 @@ void object_json_members(const struct apm2_object *object, struct buf *json)
     add_hex(json, "creator", object->creator);
     if (object->lapses_ms != 0)
         add_number(json, "lapses_ms", object->lapses_ms);
+    if (object->yes_votes != 0 || object->no_votes != 0) {
+        add_number(json, "request_revision", object->request_revision);
+        add_number(json, "yes", object->yes_votes);
+        add_number(json, "no", object->no_votes);
+        add_number(json, "votes_version", object->votes_version);
+    }
     if (object->value != NULL)
         add_value(json, object);
 }

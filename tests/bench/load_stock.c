@@ -99,7 +99,7 @@ static void write_puts(struct buf *json, uint64_t first, uint32_t n)
     buf_text(json, "{\"type\":\"ObjectsChanged\",\"payload\":{\"changes\":[");
     for (uint64_t i = first; i < first + n; i++)
         buf_printf(json, "%s{\"name\":\"%08" PRIu64 "\",\"value\":\"%0*" PRIu64 "\"}",
-                   i > first ? "," : "", i % OBJECTS, VALUE_BYTES, i);
+                   i > first ? "," : "", i % OBJECTS, 2 * VALUE_BYTES, i); /* in hex */
     buf_text(json, "]}}");
 }
 

@@ -26,7 +26,7 @@ objects_memory() {
     ours_begin
     empty=$(objects_memory_mb VmRSS)
     jq -cn --argjson n "$OBJECTS" 'range($n / 16) as $i | {type: "ObjectsChanged", payload:
-        {changes: [range(16) | {name: "bench/\($i * 16 + .)", value: ("v" * 100)}]}}' |
+        {changes: [range(16) | {name: "bench/\($i * 16 + .)", value: ("76" * 100)}]}}' |
         apm2 event submit - --bundle 4 --window 4 >&2
     printf 'memory of consensus\t%s MB empty, %s MB with %s objects of 100 bytes, %s MB at most\n' \
         "$empty" "$(objects_memory_mb VmRSS)" "$(apm2 object list --limit 1 --json | jq .count)" \

@@ -21,14 +21,14 @@ expect 9 apm2 object put app/a two --if-revision $((first + 1)) --conflict-exit-
 expect 0 apm2 object put app/a two --if-revision "$first" --json
 second=$(jq .revision out)
 expect 0 apm2 object get app/a --json
-shows ". | .value == \"two\" and .revision == $second and .created_revision == $first and
+shows ".value == \"two\" and .revision == $second and .created_revision == $first and
     .changes == 2 and .confirmed"
 
 head -c 32768 /dev/urandom >largest
 expect 0 apm2 object put app/b - <largest
 expect 0 apm2 object get app/b
 cmp -s out largest || fail "a binary value came back changed"
-prove largest ".object.value_base64 == \"$(base64 -w0 largest)\"" --object app/b
+prove largest ".content.value_base64 == \"$(base64 -w0 largest)\"" --object app/b
 
 expect 0 apm2 object change - <<<"{\"expect\": {\"app/a\": $second}, \"delete\": [\"app/b\"],
     \"put\": {\"app/c\": \"\"}}"
@@ -38,7 +38,7 @@ shows '[.objects[] | [.name, .value, .lease]] ==
     [["app/a", "two", null], ["app/c", "", null], ["app/d", "address", "app/leader"]]'
 must apm2 lease release app/leader --holder a
 expect 1 apm2 object get app/d
-prove absent '.object.exists == false' --object app/d --nonce 1
+prove absent '.object.revision == 0' --object app/d --nonce 1
 expect_changes changes listed: put: put: put: put: deleted: put: expired:
 [[ $(jq -s '.[2].revision' changes) == "$second" ]] || fail "the watch tells another revision"
 

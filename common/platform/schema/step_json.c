@@ -92,9 +92,17 @@ static enum apm_err read_envelope(json_t *payload, struct step_envelope *envelop
     return APM_OK;
 }
 
+/* The data may hold zeros, so the parser allows them in every string. */
+static bool has_zero(const json_t *text)
+{
+    return json_is_string(text) && strlen(json_string_value(text)) != json_string_length(text);
+}
+
 bool step_json_is_step(const json_t *event)
 {
-    return step_name_is_valid(text_of(json_object_get(event, "type")));
+    const json_t *type = json_object_get(event, "type");
+
+    return step_name_is_valid(text_of(type)) && !has_zero(type);
 }
 
 enum apm_err step_json_address(const json_t *event, struct step_address *ret_address,
@@ -105,6 +113,8 @@ enum apm_err step_json_address(const json_t *event, struct step_address *ret_add
     char checked[ID_BYTES_MAX + 1];
     struct step_envelope envelope;
 
+    if (has_zero(space))
+        return explain(ret_detail, APM_ERR_BAD_INPUT, "namespace: must not contain a zero");
     enum apm_err err = event_json_read_frame(event, checked, ret_detail);
     if (err == APM_OK)
         err = read_envelope(payload, &envelope, ret_detail);
@@ -115,18 +125,6 @@ enum apm_err step_json_address(const json_t *event, struct step_address *ret_add
             .resource = json_string_value(json_object_get(payload, "resource")),
         };
     return err;
-}
-
-/* With it, the record tells all that happened, and execution need not derive another. */
-static struct span only_target(const struct definition *definition, const json_t *name)
-{
-    const struct definition_step step =
-        definition_step(definition, definition_find_step(definition, text_of(name)));
-
-    if (step.needs_approval || step.only_target == DEFINITION_UNKNOWN ||
-        step.only_target == DEFINITION_NONE)
-        return span_of(NULL, 0);
-    return definition_state(definition, step.only_target).name;
 }
 
 static bool append_envelope(const struct step_envelope *envelope, struct buf *ret_bytes)
@@ -155,8 +153,6 @@ enum apm_err step_json_envelope(const json_t *event, const struct definition *de
                                          json_object_get(payload, "data"), &data, ret_detail);
     if (err == APM_OK) {
         envelope.data = buf_span(&data);
-        if (envelope.state.size == 0)
-            envelope.state = only_target(definition, name);
         if (!append_envelope(&envelope, ret_bytes))
             err = explain(ret_detail, APM_ERR_TOO_LARGE, "payload: too large for one event");
     }

@@ -24,8 +24,8 @@ bool step_json_is_step(const json_t *event);
 WARN_UNUSED enum apm_err step_json_address(const json_t *event, struct step_address *ret_address,
                                            struct error_detail *ret_detail);
 
-/* Appends the encoded envelope of an event that has passed that check. If the step has only one
- * target, the envelope names it. BAD_INPUT or TOO_LARGE names the field. */
+/* Appends the encoded envelope of an event that has passed that check.
+ * BAD_INPUT or TOO_LARGE names the field. */
 WARN_UNUSED enum apm_err step_json_envelope(const json_t *event,
                                             const struct definition *definition,
                                             struct buf *ret_bytes, struct error_detail *ret_detail);

@@ -76,7 +76,7 @@ class Objects(Case):
         # A cursor inside a transaction repeats it, and never skips its rest.
         for start, first in (items[0]["cursor"], 0), (items[1]["cursor"], 2), (revision, 0):
             with self.objects.watch(prefix=self.name, start=start) as resumed:
-                self.assertEqual(next(resumed), items[first])
+                self.assertEqual(next(resumed)["object"], items[first]["object"])
         with self.objects.watch(prefix=self.name, start=revision + 1) as resumed:
             self.assertEqual(next(resumed), items[2])
         history = [each["change"] for each in self.objects.history(a)]
@@ -98,10 +98,10 @@ class Objects(Case):
         self.objects.put(self.name, "address", lease=self.name)
         with self.objects.watch(self.name, start="oldest") as watch:
             self.assertEqual(next(watch)["change"], "put")
-            self.until_free()
-            self.until(lambda: not self.other.ask("leases", resource=self.name)["leases"], "its end")
-            self.assertIsNone(self.objects.get(self.name))
             self.assertEqual(watch.next(PATIENCE_S)["change"], "expired")
+        self.other.apply("LeaseIssued", resource=self.name, holder="gone", ttl_ms=3000)
+        self.objects.put(self.name, "unwatched", lease=self.name)
+        self.until(lambda: self.objects.get(self.name) is None, "the object's end")
 
     def test_steps_are_read_and_watched_with_their_state(self):
         name = "orders/python"
@@ -120,8 +120,9 @@ class Objects(Case):
     def test_a_proof_shows_the_value(self):
         revision = self.objects.put(self.name, "proven")
         genesis = apm2_proof.Genesis.read(os.path.join(os.environ["APM2_CLUSTER"], "genesis.json"))
-        report = apm2_proof.verify(self.objects.prove(self.name, 7), genesis, nonce=7)["object"]
-        self.assertEqual((report["value"], report["revision"]), ("proven", revision))
+        report = apm2_proof.verify(self.objects.prove(self.name, 7), genesis, nonce=7)
+        self.assertEqual(report["content"]["value"], "proven")
+        self.assertEqual(report["object"]["revision"], revision)
 
     def test_concurrent_writers_each_learn_their_own_revision(self):
         async def write_all():

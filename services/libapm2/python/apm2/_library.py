@@ -86,13 +86,7 @@ class ProofOptions(Structure):
 
 
 class Expectation(Structure):
-    _fields_ = [
-        ("name", c_char_p),
-        ("revision", c_uint64),
-        ("is_range", c_bool),
-        ("to", c_char_p),
-        ("count", c_uint64),
-    ]
+    _fields_ = [("name", c_char_p), ("revision", c_uint64)]
 
 
 class Change(Structure):
@@ -112,6 +106,8 @@ class Transaction(Structure):
         ("space", c_char_p),
         ("expectations", POINTER(Expectation)),
         ("n_expectations", ctypes.c_uint32),
+        ("ranges", c_void_p),
+        ("n_ranges", ctypes.c_uint32),
         ("changes", POINTER(Change)),
         ("n_changes", ctypes.c_uint32),
         ("before_ms", c_uint64),
