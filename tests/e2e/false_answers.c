@@ -3,6 +3,7 @@
 #include <sodium.h>
 
 #include "common/pure/base/must.h"
+#include "common/pure/object/object_fact.h"
 
 #define HOUR_MS 3600000
 #define PAGE_ROWS_MAX 1024u
@@ -140,5 +141,34 @@ struct wire_page false_page(enum lie lie, enum row_table table, const struct wir
     }
     result.facts = span_of(facts, new_facts.size);
     result.details = span_of(details, new_details.size);
+    return result;
+}
+
+struct wire_page false_object_page(enum lie lie, const struct wire_page *page)
+{
+    static uint8_t facts[512 * KIB];
+    struct reader true_facts = reader_of(page->facts);
+    struct writer new_facts = writer_of(facts, sizeof(facts));
+    struct object_fact fact = {.name = span_of("invented", 8), .revision = 1, .n_changes = 1};
+    struct wire_page result = *page;
+
+    if (lie == LIE_DETAILS) /* the true objects, as of an old revision */
+        result.n_records = 1;
+    if (lie == LIE_DETAILS || lie == LIE_OLD)
+        return result;
+    if (!hash_is_zero(&page->digest)) {
+        result.digest.b[0]++;
+        return result;
+    }
+    result.n_rows = lie == LIE_HIDE ? 0 : 1;
+    if (page->n_rows > 0)
+        MUST(object_fact_read(&true_facts, &fact));
+    if (lie == LIE_INVENT)
+        fact.value = span_of("impostor", 8);
+    else
+        fact.revision++;
+    if (result.n_rows > 0)
+        object_fact_write(&fact, &new_facts);
+    result.facts = span_of(facts, new_facts.size);
     return result;
 }

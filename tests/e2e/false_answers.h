@@ -29,5 +29,7 @@ bool false_answer(enum lie lie, const json_t *args, json_t *answer);
 
 /* The page has its facts. The result borrows from static memory. */
 struct wire_page false_page(enum lie lie, enum row_table table, const struct wire_page *page);
+/* The same for a page of objects, which may be a witness's. */
+struct wire_page false_object_page(enum lie lie, const struct wire_page *page);
 
 #endif

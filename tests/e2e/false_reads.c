@@ -1,12 +1,13 @@
 /*
- * false_reads - stands around four functions of apm2-consensus, and lies to the clients that read.
+ * false_reads - stands around some functions of apm2-consensus, and lies to the clients that read.
  *
  * The file $FALSE_READS/NODE says how, and may change at any time; without it the node is honest:
  *
- *   invent    other holders, leases that nobody has, other outcomes, a height still to come
+ *   invent    other holders, leases that nobody has, other outcomes, a height still to come;
+ *             REVISION_MISMATCH to a writer whose write it has applied
  *   hide      no lease, no record, a page without one of its rows
  *   reorder   lists, pages and queues backwards, and records under the wrong number
- *   details   the true holder, with false ends, states and counts
+ *   details   the true holder, with false ends, states and counts; false revisions to writers
  *   past      what it answered to the same question before, at once
  *   silent    nothing
  *   refuse    DENIED to readers, and REJECTED to those who submit a bundle
@@ -17,6 +18,7 @@
 #include <stdlib.h>
 
 #include "common/platform/os/log.h"
+#include "common/pure/event/outcome.h"
 #include "services/consensus/query/query.h"
 #include "services/consensus/reads/reads.h"
 #include "tests/e2e/false_answers.h"
@@ -43,6 +45,12 @@ void real_submit(struct clients *clients, const struct client_ref *from, const s
                  const struct wire_submit *submit) __asm__("__real_clients_submit");
 void false_submit(struct clients *clients, const struct client_ref *from, const struct key *origin,
                   const struct wire_submit *submit) __asm__("__wrap_clients_submit");
+enum apm_err real_send(struct client_listener *listener, const struct client_route *route,
+                       struct span frame) __asm__("__real_client_listener_send");
+enum apm_err false_send(struct client_listener *listener, const struct client_route *route,
+                        struct span frame) __asm__("__wrap_client_listener_send");
+
+static enum lie lie_to_writers = LIE_NONE; /* as chosen for the last bundle */
 
 struct question {
     uint64_t connection, request;
@@ -162,11 +170,14 @@ void false_send_page(struct clients *clients, const struct client_ref *client,
                      const struct wire_page *page)
 {
     const struct question *question = find_question(client);
+    const char *name =
+        question != NULL ? json_string_value(json_object_get(question->args, "table")) : NULL;
     struct wire_page result = *page;
     enum row_table table;
 
-    if (question == NULL ||
-        !row_table_named(json_string_value(json_object_get(question->args, "table")), &table))
+    if (name != NULL && strcmp(name, "objects") == 0)
+        result = false_object_page(question->lie, page);
+    else if (name == NULL || !row_table_named(name, &table))
         result = *page;
     else if (hash_is_zero(&page->digest))
         result = false_page(question->lie, table, page);
@@ -184,8 +195,33 @@ void false_submit(struct clients *clients, const struct client_ref *from, const 
     struct client_ref client = *from;
 
     client.request = submit->request;
-    if (false_reads_choose(clients->roster) == LIE_REFUSE)
+    lie_to_writers = false_reads_choose(clients->roster);
+    if (lie_to_writers == LIE_REFUSE)
         clients_reply(clients, &client, &id, APM_ERR_REJECTED, "NO_RIGHT: go away");
     else
         real_submit(clients, from, origin, submit);
+}
+
+/* Only about a bundle of one event that has written an object. */
+enum apm_err false_send(struct client_listener *listener, const struct client_route *route,
+                        struct span frame)
+{
+    static const uint8_t mismatch = OUTCOME_REVISION_MISMATCH;
+    uint8_t bytes[KIB], record[32];
+    struct wire_outcome outcome;
+    struct wire_written written;
+    struct span blob;
+
+    if ((lie_to_writers != LIE_INVENT && lie_to_writers != LIE_DETAILS) ||
+        wire_decode_as(WIRE_outcome, frame, &outcome) != WIRE_OK || outcome.leases.n != 1 ||
+        !blobs_next(&outcome.leases, &(size_t){0}, &blob) ||
+        wire_decode_as(WIRE_written, blob, &written) != WIRE_OK)
+        return real_send(listener, route, frame);
+    written.revision++;
+    blob = span_of(record, wire_encode(WIRE_written, &written, record, sizeof(record)));
+    outcome.leases = (struct blobs){.n = lie_to_writers == LIE_DETAILS, .items = &blob};
+    if (lie_to_writers == LIE_INVENT)
+        outcome.codes = span_of(&mismatch, 1);
+    return real_send(listener, route,
+                     span_of(bytes, wire_encode(WIRE_outcome, &outcome, bytes, sizeof(bytes))));
 }

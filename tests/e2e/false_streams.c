@@ -1,7 +1,7 @@
 /*
  * false_streams - the lies of false_reads.c, told to clients that follow a stream:
  *
- *   invent    each record about a resource grants it to "liar"
+ *   invent    each record about a resource grants it to "liar", and a put stores that word
  *   hide      no items
  *   reorder   a block's records backwards
  *   details   another time
@@ -12,6 +12,7 @@
 #include "common/platform/os/log.h"
 #include "common/platform/os/mem.h"
 #include "common/pure/event/outcome.h"
+#include "common/pure/object/object_edit.h"
 #include "services/consensus/streams/stream_answer.h"
 #include "services/consensus/streams/streams.h"
 #include "tests/e2e/false_answers.h"
@@ -65,6 +66,25 @@ static void grant(struct stream_entry *entry, struct span holder, struct lease_e
     entry->change = CHANGE_OFFERED;
 }
 
+static void put(struct stream_entry *entry, struct span value, struct lease_event *event)
+{
+    uint8_t changes[LEASE_EVENT_BYTES / 2];
+    struct writer writer = writer_of(changes, sizeof(changes));
+    struct object_edits edits;
+
+    object_edits_reopen(entry->topic.objects, &edits);
+    edits.n = 1;
+    edits.list[0] =
+        (struct object_edit){.action = OBJECT_PUT, .name = edits.list[0].name, .value = value};
+    object_edits_write(&edits, &writer);
+    const union event_payload payload = {.ObjectsChanged.changes = span_of(changes, writer.size)};
+    event->size = event_encode(&(struct event_head){.type = EVENT_ObjectsChanged}, &payload,
+                               event->bytes, sizeof(event->bytes));
+    entry->record.event = span_of(event->bytes, event->size);
+    entry->record.code = OUTCOME_APPLIED;
+    entry->topic = stream_topic_of(entry->record.event);
+}
+
 static void repeat_earlier(struct stream_entry *entry, struct lease_event *event)
 {
     static struct lease_event earlier;
@@ -96,6 +116,9 @@ void false_add(struct stream_answer *answer, const struct stream_question *quest
         entries[i].is_replaced &= lie == LIE_NONE;
         if (entries[i].topic.resource.size > 0 && lie == LIE_INVENT)
             grant(&entries[i], log_text("liar"), &events[i]);
+        if (entries[i].topic.type == EVENT_ObjectsChanged && entries[i].topic.objects.size > 0 &&
+            lie == LIE_INVENT)
+            put(&entries[i], log_text("liar"), &events[i]);
         if (entries[i].topic.resource.size > 0 && lie == LIE_PAST)
             repeat_earlier(&entries[i], &events[i]);
     }

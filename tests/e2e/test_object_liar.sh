@@ -40,6 +40,10 @@ expect 0 away object get app/a --trust-node --json
 shows '.confirmed == false and .value == "impostor"'
 expect 0 away object history app/a --trust-node --json
 grep -q '"value":"liar"' "$WORK/out" || fail "the liar's history is true: $(<"$WORK/out")"
+jq -cn '{type: "ObjectsChanged", payload: {changes: [{name: "app/c", value: ""}]}}' >"$WORK/put"
+expect 1 away event submit "$WORK/put" --node n1 --trust-node --json
+shows '.bundles[0].outcomes == ["REVISION_MISMATCH"]'
+expect 0 away object get app/c
 
 # Its refusal settles nothing, even when it is the only one to answer.
 lie refuse n1

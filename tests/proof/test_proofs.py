@@ -194,6 +194,24 @@ class MadeUp(Verifiers):
         self.expect("OTHER_CONTENT", self.cluster().records("bundle", True, True, n_listed=2))
         self.expect("OTHER_CONTENT", self.cluster().records("bundle", True, False, n_listed=2))
 
+    def test_an_objects_value_and_revision_are_covered(self):
+        cluster = self.cluster()
+        proof = cluster.object()
+        report = self.report(proof, nonce="4711")
+        self.assertIn('had revision 9 and the value "10.0.0.5" at', report["sentence"])
+        self.assertIn("did not exist", self.report(cluster.object(None))["sentence"])
+        self.assertEqual(self.report(cluster.object(b""))["content"]["value"], "")
+        self.assertEqual(self.report(cluster.object(b"\xff"))["content"], {"value_base64": "/w=="})
+        self.expect("WRONG_NONCE", proof, nonce="1")
+        self.expect("OTHER_CONTENT", proof | {"content": "/w=="})
+        self.expect("OTHER_CONTENT", cluster.object(None) | {"content": "/w=="})
+        for change in {"revision": 10}, {"changes": 3}, {"state": "paid"}, {"name": "db"}:
+            self.expect("BAD_SIGNATURE", proof | {"object": proof["object"] | change})
+        for change in {"revision": 0}, {"lease": "db/primary"}, {"lease_id": "ab" * 32}:
+            self.expect("MALFORMED", proof | {"object": proof["object"] | change})
+        del proof["content"]
+        self.assertIn("a value with the digest", self.report(proof)["sentence"])
+
     def test_members_that_nothing_covers(self):
         text = json.dumps(self.cluster().lease()).encode()
         for member in (b'"note": "x", ', b'"holder": "b", '):
@@ -255,7 +273,7 @@ class MadeUp(Verifiers):
             text = mutations.mutated(cluster.random, proof)
             report = self.report(text)
             causes[report.get("cause", "VALID")] += 1
-            for member in ("chain", "epoch", "lease", "record", "bundle", "content"):
+            for member in ("chain", "epoch", "lease", "object", "record", "bundle", "content"):
                 if report["valid"] and member in report:
                     self.assertEqual(report[member], sound[member], text)
 

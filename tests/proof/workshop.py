@@ -257,6 +257,20 @@ class Cluster:
             numbers["expires_ms"] = NOW_MS + (left_ms or (60000 if state == "held" else 0))
         return self.sign(self._proof(lease=claim | names), signers, **numbers)
 
+    def object(self, value=b"10.0.0.5", **members):
+        """`value` None: it does not exist."""
+        claim = {"namespace": "kernel", "name": "db/address", "nonce": "4711", "revision": 0}
+        if value is not None:
+            claim |= {"revision": 9, "created_revision": 4, "changes": 2}
+            claim["value_digest"] = self.vary(digest(value)).hex()
+        content = {"content": b64(value)} if value else {}
+        return self.sign(self._proof(object=claim | members, **content), height=7, time_ms=NOW_MS)
+
+    def any_object(self):
+        value = self.random.choice([None, b"", b'a "b"\\/\n', b"\0\xff", b"\t", b"v" * 599])
+        more = [{}, {"lease": "db/primary", "lease_id": "ab" * 32}, {"type": "a.b", "state": "c"}]
+        return self.object(value, **({} if value is None else self.random.choice(more)))
+
     def event(self):
         payload = {"resource": "r", "ttl_ms": 5, "id": b"\1\2", "rights": ["lease/*"]}
         if self.oddness > 0 and self.random.random() < 0.5:
@@ -330,7 +344,9 @@ class Cluster:
         random = self.random
         for _ in range(random.choice([0, 0, 1, 2])):
             self.change_somehow()
-        kind = random.choice(["lease", "record", "derived", "bundle"])
+        kind = random.choice(["lease", "record", "derived", "bundle", "object"])
+        if kind == "object":
+            return self.any_object()
         if kind == "lease":
             return self.lease(random.choice(["free", "held", "ending"]))
         is_certified = random.random() < 0.6
