@@ -1,7 +1,8 @@
-/* The edits of an ObjectsChanged, their history, and the facts and changes that validators send.
- * Each is written again as it was read. */
+/* The edits of an ObjectsChanged, their history, the envelope of a step, and the facts and changes
+ * that validators send. Each is written again as it was read. */
 #include "common/pure/event/event.h"
 #include "common/pure/object/object_fact.h"
+#include "common/pure/step/step.h"
 #include "tests/fuzz/fuzz.h"
 
 /* Members may come in any order, so only the second encoding is fixed. */
@@ -20,6 +21,19 @@ static void read_edits(struct span input)
          object_edits_decode(span_of(once, first.size), &edits) == NULL);
     object_edits_write(&edits, &second);
     MUST(span_eq(span_of(once, first.size), span_of(twice, second.size)));
+}
+
+static void read_envelope(struct span input)
+{
+    uint8_t once[FUZZ_BYTES_MAX], twice[FUZZ_BYTES_MAX];
+    struct step_envelope envelope;
+
+    if (step_envelope_decode(input, &envelope).verdict != PAYLOAD_OK)
+        return;
+    const struct span first = span_of(once, step_envelope_encode(&envelope, once, sizeof(once)));
+    MUST(first.size == input.size && first.size <= STEP_ENVELOPE_BYTES_MAX + envelope.data.size &&
+         step_envelope_decode(first, &envelope).verdict == PAYLOAD_OK);
+    MUST(span_eq(first, span_of(twice, step_envelope_encode(&envelope, twice, sizeof(twice)))));
 }
 
 static void read_history(struct span input)
@@ -49,6 +63,7 @@ static void read_change(struct span input)
 static void run(struct span input)
 {
     read_edits(input);
+    read_envelope(input);
     read_history(input);
     read_change(input);
 }

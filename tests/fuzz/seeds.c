@@ -15,6 +15,7 @@
 #include "common/pure/base/hash.h"
 #include "common/pure/event/event.h"
 #include "common/pure/object/object_fact.h"
+#include "common/pure/step/step.h"
 #include "tests/fuzz/fuzz.h"
 #include "tests/fuzz/sample.h"
 #include "tests/support/safety_sample.h"
@@ -201,6 +202,13 @@ static void object_seeds(const char *directory)
     writer.size = 0;
     object_change_write(&change, &writer);
     put(&(struct out){directory, "object"}, "change", span_of(bytes, writer.size));
+    const struct step_envelope envelope = {.resource = span_of("o/1", 3),
+                                           .data = span_of("\x81\xa1n\x01", 4),
+                                           .has_if_revision = true,
+                                           .vote = STEP_VOTE_YES,
+                                           .request = 7};
+    put(&(struct out){directory, "object"}, "envelope",
+        span_of(bytes, step_envelope_encode(&envelope, bytes, sizeof(bytes))));
 }
 
 /* ---- messages and certificates ---- */

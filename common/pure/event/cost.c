@@ -7,9 +7,11 @@
 /* A step may find an overdue state, and then derives three records. */
 #define COST_OF_STEP 10u
 /* The version before, with which it is compared, may be as large as a definition can be. */
-#define COST_OF_REGISTRATION 2000u
-/* Of a step's payload, or of a definition. */
-#define CHECKED_BYTES_PER_UNIT 16u
+#define COST_OF_REGISTRATION 5000u
+#define DEFINITION_BYTES_PER_UNIT 4u
+/* The slowest payloads consist of small values, and the limit on values ends them at this size. */
+#define CHECKED_BYTES_PER_UNIT 8u
+#define CHECKED_BYTES_MAX (12u * KIB)
 /* Decoding and hashing; the default covers the first few hundred bytes. */
 #define BYTES_PER_UNIT 256u
 
@@ -32,11 +34,12 @@ uint32_t cost_of_event(enum event_type type, size_t bytes)
 
 uint32_t cost_surcharge(enum event_type type, struct span payload)
 {
-    uint32_t for_bytes = (uint32_t)(payload.size / CHECKED_BYTES_PER_UNIT);
+    uint32_t size = (uint32_t)payload.size;
 
     if (type == EVENT_NONE || event_info(type)->status == EVENT_LATER)
-        return COST_OF_STEP + for_bytes;
+        return COST_OF_STEP +
+               (size < CHECKED_BYTES_MAX ? size : CHECKED_BYTES_MAX) / CHECKED_BYTES_PER_UNIT;
     if (type == EVENT_SchemaRegistered)
-        return COST_OF_REGISTRATION + for_bytes;
+        return COST_OF_REGISTRATION + size / DEFINITION_BYTES_PER_UNIT;
     return type == EVENT_ObjectsChanged ? COST_OF_EDIT * object_edits_count(payload) : 0;
 }

@@ -5,6 +5,7 @@
 #include "services/consensus/authority/actor.h"
 #include "services/consensus/authority/capability.h"
 #include "services/consensus/authority/step_admit.h"
+#include "services/consensus/authority/type_query.h"
 #include "services/consensus/authority/type_register.h"
 #include "services/consensus/authority/validator.h"
 
@@ -176,23 +177,29 @@ enum outcome authority_judge(const struct authority *authority, const struct wir
 /* A bundle at the door. */
 struct visit {
     uint32_t actor, space;
-    bool has_read_definition;
+    size_t n_checked; /* bytes of steps and definitions */
 };
 
-/* Reading a definition takes long, so the door reads one for each bundle, and only for a signer
- * with the right. Execution judges the others. */
-static bool is_worth_reading(const struct authority *authority, const struct visit *visit,
-                             const struct admit_event *event)
+/* Without the right, the outcome is NO_RIGHT whatever the definition is. */
+static bool may_register(const struct authority *authority, const struct visit *visit,
+                         const struct admit_event *event)
 {
-    if (event->type != EVENT_SchemaRegistered || visit->has_read_definition ||
-        visit->space == SLOT_NONE)
-        return false;
     const struct capability_need need = {.actor = visit->actor,
                                          .space = visit->space,
                                          .type = event->type,
                                          .resource = admit_resource(event),
                                          .time_ms = authority->time_ms};
-    return capability_allows(authority, &need);
+
+    return visit->space != SLOT_NONE && capability_allows(authority, &need);
+}
+
+/* Nobody pays for a bundle that is refused here, so the rest of a long one is left to execution. */
+static bool has_time_for(struct visit *visit, struct span bytes)
+{
+    bool has_time = visit->n_checked < TYPE_UNPAID_BYTES;
+
+    visit->n_checked += bytes.size;
+    return has_time;
 }
 
 /* A step whose definition is not here yet is passed on: this node may be behind, or the
@@ -203,7 +210,9 @@ static struct admit_fault admit_at_door(const struct authority *authority, struc
     UNCLEARED struct admit_event event;
     struct admit_fault found = admit_event(authority, bytes, &event);
 
-    if (event.is_step) {
+    if (event.is_step && !has_time_for(visit, bytes)) {
+        found = fault(OUTCOME_APPLIED, "", "");
+    } else if (event.is_step) {
         UNCLEARED struct admit_step step;
         const struct step_verdict verdict =
             step_admit(authority, visit->space, &event.record, true, &step);
@@ -214,9 +223,10 @@ static struct admit_fault admit_at_door(const struct authority *authority, struc
     if (visit->actor == SLOT_NONE)
         return !event.is_step && admit_needs_no_actor(event.type) ? found
                                                                   : fault(OUTCOME_NO_RIGHT, "", "");
-    if (event.is_step || !is_worth_reading(authority, visit, &event))
+    if (event.is_step || event.type != EVENT_SchemaRegistered ||
+        visit->n_checked >= TYPE_UNPAID_BYTES || !may_register(authority, visit, &event))
         return found;
-    visit->has_read_definition = true;
+    visit->n_checked = TYPE_UNPAID_BYTES;
     return schema_admit(authority, visit->space, &event.payload.SchemaRegistered);
 }
 

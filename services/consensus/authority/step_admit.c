@@ -12,12 +12,10 @@ static struct step_verdict final(enum outcome code, const char *field, const cha
     return (struct step_verdict){{code, field, reason}, true};
 }
 
-/* A registration that this node has not executed yet may change it. No definition has a digest of
- * zero. */
-static struct step_verdict for_now(const struct wire_event *event, enum outcome code,
-                                   const char *reason)
+/* A registration that this node has not executed yet may change it. */
+static struct step_verdict for_now(enum outcome code, const char *reason)
 {
-    return (struct step_verdict){{code, "", reason}, hash_is_zero(&event->schema)};
+    return (struct step_verdict){{code, "", reason}, false};
 }
 
 static struct step_verdict check_payload(const struct definition *definition, uint32_t number,
@@ -40,23 +38,24 @@ struct step_verdict step_admit(const struct authority *authority, uint32_t space
                                struct admit_step *ret_step)
 {
     const struct payload_fault flaw = step_envelope_decode(event->payload, &ret_step->envelope);
-    bool is_read = flaw.verdict == PAYLOAD_OK;
 
-    if (space == SLOT_NONE || hash_is_zero(&event->schema) ||
-        (!is_read && !type_is_known(authority, space, &event->schema)))
-        return for_now(event, OUTCOME_UNKNOWN_TYPE,
-                       "names no registered definition; see `apm2 schema list`");
+    if (space == SLOT_NONE || hash_is_zero(&event->schema))
+        return final(OUTCOME_UNKNOWN_TYPE, "", "names no definition; see `apm2 schema list`");
+    if (flaw.verdict == PAYLOAD_UNKNOWN_FIELD)
+        return final(OUTCOME_UNKNOWN_TYPE, "",
+                     "is not built in, and is no step: a step has its own fields in `data`");
     if (!admit_is_canonical(event))
         return final(OUTCOME_BAD_PAYLOAD, "", ADMIT_NOT_CANONICAL);
-    if (!is_read)
+    if (flaw.verdict != PAYLOAD_OK)
         return final(OUTCOME_BAD_PAYLOAD, flaw.field, payload_verdict_text(flaw.verdict));
 
     const struct type *type = type_find(authority, space, ret_step->envelope.resource);
     if (type == NULL)
-        return for_now(event, OUTCOME_UNKNOWN_TYPE, "");
+        return for_now(OUTCOME_UNKNOWN_TYPE,
+                       "no type is registered for this object; see `apm2 schema list`");
     const struct type_version *named = type_find_version(type, &event->schema);
     if (named == NULL)
-        return for_now(event, OUTCOME_UNKNOWN_SCHEMA, "");
+        return for_now(OUTCOME_UNKNOWN_SCHEMA, "the object's type has no such version");
     uint32_t number = definition_find_step(named->definition, event->type);
     if (number == DEFINITION_UNKNOWN)
         return final(OUTCOME_UNKNOWN_TYPE, "", "is no step of the definition that it names");

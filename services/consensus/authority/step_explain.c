@@ -58,7 +58,8 @@ bool authority_explain(const struct authority *authority, struct span space, str
     if (admitted.is_step)
         return explain_step(authority, at, &admitted.record, code, ret_text);
     if (first != OUTCOME_APPLIED || admitted.type != EVENT_SchemaRegistered ||
-        !outcome_needs_definition(code))
+        (code != OUTCOME_SCHEMA_INVALID && code != OUTCOME_SCHEMA_INCOMPATIBLE &&
+         code != OUTCOME_SCHEMA_OVERLAPS))
         return false;
     const struct admit_fault fault =
         schema_admit(authority, at, &admitted.payload.SchemaRegistered);

@@ -88,16 +88,6 @@ const struct type_version *type_find_version(const struct type *type, const stru
     return version;
 }
 
-bool type_is_known(const struct authority *authority, uint32_t space, const struct hash *digest)
-{
-    const struct type_shelf *shelf = &authority->types->shelves[space];
-
-    for (uint32_t i = 0; i < shelf->n_versions; i++)
-        if (hash_eq(&shelf->versions[i]->digest, digest))
-            return true;
-    return false;
-}
-
 static struct type *find_or_make(struct authority *authority, const struct type_plan *plan)
 {
     struct type_shelf *shelf = &authority->types->shelves[plan->space];

@@ -93,8 +93,6 @@ struct type *type_find_overlap(const struct authority *authority, uint32_t space
                                struct span prefix);
 /* The newest one with this digest; NULL: none. */
 const struct type_version *type_find_version(const struct type *type, const struct hash *digest);
-/* Is it a version of any type in the namespace? */
-bool type_is_known(const struct authority *authority, uint32_t space, const struct hash *digest);
 
 struct type_plan {
     uint32_t space;

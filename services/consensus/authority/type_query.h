@@ -41,11 +41,8 @@ bool authority_find_version(const struct authority *authority, const struct vers
 bool authority_explain(const struct authority *authority, struct span space, struct span event,
                        enum outcome code, char ret_text[STEP_NOTE_BYTES_MAX]);
 
-/* Explaining such an outcome reads the definition again, which takes long. */
-static inline bool outcome_needs_definition(enum outcome code)
-{
-    return code == OUTCOME_SCHEMA_INVALID || code == OUTCOME_SCHEMA_INCOMPATIBLE ||
-           code == OUTCOME_SCHEMA_OVERLAPS;
-}
+/* Of one bundle, the door checks and an outcome explains about so many bytes of steps, or one
+ * definition. Only execution is paid for. */
+#define TYPE_UNPAID_BYTES (16u * KIB)
 
 #endif

@@ -4,9 +4,10 @@
 
 #include "common/platform/os/mem.h"
 #include "common/pure/base/must.h"
+#include "services/consensus/authority/type_query.h"
 
-/* No lease record is larger: two hashes, two numbers and a holder's name. */
-#define LEASE_BYTES_MAX 256u
+/* No record is larger. That of a lease has two hashes, two numbers and a holder's name. */
+#define LEASE_BYTES_MAX (STEP_NOTE_BYTES_MAX + 16u)
 
 static struct span encode(const struct lease_view *lease, uint8_t *out)
 {
@@ -29,17 +30,32 @@ static struct span encode_revision(uint64_t revision, uint8_t *out)
         out, wire_encode(WIRE_written, &(struct wire_written){revision}, out, LEASE_BYTES_MAX));
 }
 
+/* Empty: there is nothing to add to the code. */
+static struct span encode_note(const struct authority *authority, struct span space,
+                               struct span event, uint8_t code, uint8_t *out)
+{
+    char text[STEP_NOTE_BYTES_MAX];
+
+    if (!authority_explain(authority, space, event, (enum outcome)code, text))
+        return span_of(NULL, 0);
+    const struct wire_step_note note = {span_of(text, strlen(text))};
+    return span_of(out, wire_encode(WIRE_step_note, &note, out, LEASE_BYTES_MAX));
+}
+
 /* An ObjectsChanged, or a step of a registered type. Released clients send neither, so they never
  * meet a record that they do not know. */
-static bool is_about_objects(struct span bytes)
+static bool is_about_objects(enum event_type type)
 {
-    struct wire_event event;
-    if (wire_decode_as(WIRE_event, bytes, &event) != WIRE_OK)
-        return false;
-
-    enum event_type type = event_type_of(event.type);
     return type == EVENT_ObjectsChanged || type == EVENT_NONE ||
            event_info(type)->status == EVENT_LATER;
+}
+
+static enum event_type type_of(struct span bytes)
+{
+    struct wire_event event;
+
+    return wire_decode_as(WIRE_event, bytes, &event) == WIRE_OK ? event_type_of(event.type)
+                                                                : EVENT_NONE;
 }
 
 bool outcome_needs_revisions(const struct bundle_view *bundle, struct span codes)
@@ -48,7 +64,7 @@ bool outcome_needs_revisions(const struct bundle_view *bundle, struct span codes
     size_t cursor = 0;
 
     for (size_t i = 0; i < codes.size && blobs_next(&bundle->events, &cursor, &event); i++)
-        if (codes.data[i] == OUTCOME_APPLIED && is_about_objects(event))
+        if (codes.data[i] == OUTCOME_APPLIED && is_about_objects(type_of(event)))
             return true;
     return false;
 }
@@ -60,17 +76,25 @@ void outcome_leases_init(struct outcome_leases *leases, const struct authority *
     uint32_t n = bundle->events.n;
     struct lease_view lease;
     struct span event;
-    size_t cursor = 0;
+    size_t cursor = 0, n_explained = 0;
 
     *leases = (struct outcome_leases){.items = mem_new(n, sizeof(struct span)),
                                       .bytes = mem_resize(NULL, (size_t)n * LEASE_BYTES_MAX)};
     for (uint32_t i = 0; i < n && blobs_next(&bundle->events, &cursor, &event); i++) {
         uint8_t *out = leases->bytes + (size_t)i * LEASE_BYTES_MAX;
-        if (!is_about_objects(event)) {
+        enum event_type type = type_of(event);
+        if (!is_about_objects(type) && type != EVENT_SchemaRegistered) {
             if (authority_find_lease_of(authority, bundle->body.space, event, &lease))
                 leases->items[i] = encode(&lease, out);
-        } else if (i < events->codes.size && events->codes.data[i] == OUTCOME_APPLIED) {
-            leases->items[i] = encode_revision(events->revisions[i], out);
+        } else if (i >= events->codes.size) {
+            continue;
+        } else if (events->codes.data[i] == OUTCOME_APPLIED) {
+            if (type != EVENT_SchemaRegistered)
+                leases->items[i] = encode_revision(events->revisions[i], out);
+        } else if (n_explained < TYPE_UNPAID_BYTES && type != EVENT_ObjectsChanged) {
+            n_explained += type == EVENT_SchemaRegistered ? TYPE_UNPAID_BYTES : event.size;
+            leases->items[i] =
+                encode_note(authority, bundle->body.space, event, events->codes.data[i], out);
         }
         if (leases->items[i].size > 0)
             leases->blobs = (struct blobs){.n = n, .items = leases->items};
