@@ -45,9 +45,9 @@ void real_submit(struct clients *clients, const struct client_ref *from, const s
                  const struct wire_submit *submit) __asm__("__real_clients_submit");
 void false_submit(struct clients *clients, const struct client_ref *from, const struct key *origin,
                   const struct wire_submit *submit) __asm__("__wrap_clients_submit");
-enum apm_err real_send(struct client_listener *listener, const struct client_route *route,
+enum apm_err real_send(struct client_listener *listener, const struct client_listener_route *route,
                        struct span frame) __asm__("__real_client_listener_send");
-enum apm_err false_send(struct client_listener *listener, const struct client_route *route,
+enum apm_err false_send(struct client_listener *listener, const struct client_listener_route *route,
                         struct span frame) __asm__("__wrap_client_listener_send");
 
 static enum lie lie_to_writers = LIE_NONE; /* as chosen for the last bundle */
@@ -203,7 +203,7 @@ void false_submit(struct clients *clients, const struct client_ref *from, const 
 }
 
 /* Only about a bundle of one event that has written an object. */
-enum apm_err false_send(struct client_listener *listener, const struct client_route *route,
+enum apm_err false_send(struct client_listener *listener, const struct client_listener_route *route,
                         struct span frame)
 {
     static const uint8_t mismatch = OUTCOME_REVISION_MISMATCH;
