@@ -193,7 +193,7 @@ static void object_seeds(const char *directory)
          {OBJECT_EXPECT, a, .has_if_revision = true},
          {OBJECT_EXPECT_RANGE, a, true, 9, .to = text_of("a0"), .count = 2}}};
     const struct object_change change = {
-        OBJECT_WAS_PUT, {a, 9, 7, 2, false, a, a, {{1}}, {a, a, {{2}}, 1000, 7, 1, 2}}};
+        OBJECT_WAS_PUT, {a, 9, 7, 2, false, a, a, {{1}}, {a, a, {{2}}, 1000, 7, 1, 2, 1}}};
     uint8_t bytes[KIB];
     struct writer writer = writer_of(bytes, sizeof(bytes));
 

@@ -22,7 +22,8 @@
 
 /* Sizes that no block's outcomes exceed. An event record has at least 46 bytes, and a derived one
  * less than 700. The bundles derive at most three records for 20 units of cost, and the upkeep and
- * the queues 4,000 in all (cost.h). */
+ * the queues 4,000 in all (cost.h). Records about objects may be longer. Steps still derive fewer
+ * bytes for their cost, and the 1,500 ends and lapses of a block less than 2 KiB each. */
 #define BLOCK_EVENTS_MAX (BLOCK_BYTES_MAX / 46u)
 #define OUTCOMES_BYTES_MAX (32u * MIB)
 

@@ -5,7 +5,6 @@
 #include "services/consensus/authority/object.h"
 #include "services/consensus/authority/rewind.h"
 #include "services/consensus/authority/step_vote.h"
-#include "services/consensus/authority/undo_log.h"
 
 static void move_to(struct authority *authority, struct derived *derived, uint32_t slot,
                     uint32_t state)
@@ -75,7 +74,8 @@ uint64_t lapse_next_ms(const struct authority *authority)
 }
 
 /* A state that was entered in what is now the future keeps its duration. One that was overdue stays
- * overdue, or an expired approval would come back. */
+ * overdue, or an expired approval would come back. The revision stays, since no record tells of
+ * this change. */
 void lapse_rewind(struct authority *authority, uint32_t slot, uint64_t from_ms)
 {
     struct typed *typed = typed_at(authority, slot);
@@ -84,7 +84,6 @@ void lapse_rewind(struct authority *authority, uint32_t slot, uint64_t from_ms)
 
     if (typed->lapses_ms <= authority->time_ms || (!was_overdue && typed->entered_ms <= latest_ms))
         return;
-    undo_note_object(authority, slot, UNDO_REPLACED);
     typed->lapses_ms =
         was_overdue ? authority->time_ms : latest_ms + (typed->lapses_ms - typed->entered_ms);
     typed->entered_ms = was_overdue ? authority->time_ms : latest_ms;
