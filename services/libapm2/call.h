@@ -96,6 +96,9 @@ struct apm2_call *call_list(struct apm2_session *session, const struct apm2_sele
 /* ---- call_write.c ---- */
 
 void call_write_stop(struct apm2_call *call);
+/* The door says REJECTED, and "NO_RIGHT: ...". That name becomes the error, if it can be believed.
+ */
+void call_name_refusal(struct apm2_error_detail *why);
 struct apm2_call *call_change(struct apm2_session *session,
                               const struct apm2_transaction *transaction, enum call_mode mode,
                               struct apm2_error_detail *ret_detail);

@@ -96,6 +96,8 @@ static void end_refused(struct apm2_call *call)
     struct apm2_error_detail why;
 
     request_explain(call->request, &why);
+    if (call->request->receipt.fate == APM2_FATE_REFUSED)
+        call_name_refusal(&why);
     if (call->acquisition->state == ACQUIRE_ASKING)
         end(call, &why);
     else if (request_had(call->request, OUTCOME_LEASE_LOST))

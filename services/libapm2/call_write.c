@@ -48,8 +48,7 @@ static bool may_come_from_door(const char *name)
     return true;
 }
 
-/* The door says REJECTED, and "NO_RIGHT: ...". */
-static void name_refusal(struct apm2_error_detail *why)
+void call_name_refusal(struct apm2_error_detail *why)
 {
     const char *colon = strstr(why->text, ": ");
     uint8_t code = 0;
@@ -73,7 +72,7 @@ static void end_with_outcome(struct apm2_call *call)
     }
     request_explain(request, &why);
     if (request->receipt.fate == APM2_FATE_REFUSED)
-        name_refusal(&why);
+        call_name_refusal(&why);
     else if (request_had(request, OUTCOME_REVISION_MISMATCH) && write->expected != NULL)
         (void)snprintf(why.text, sizeof(why.text), "%.319s", write->expected);
     if (write->step != NULL) /* a newer version may be the reason, or a recovery has cut this one */

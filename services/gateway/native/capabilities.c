@@ -47,7 +47,7 @@ static void grant(struct job *job)
     rename_member(payload, "id", "capability_id");
     rename_member(payload, "parent", "from");
     job_submit(job, job_has(job, "parent") ? "CapabilityDelegated" : "CapabilityGranted", payload,
-               job_pass_revision);
+               job_pass_outcome);
 }
 
 static const struct shape grant_input = OBJECT_OF(
@@ -66,7 +66,7 @@ const struct operation op_capability_grant = {
     .summary = "Give a part of the caller's rights to a key",
     .description = "Needs the right capability/grant, or with `parent` capability/delegate.",
     .input = &grant_input,
-    .output = &shape_written,
+    .output = &shape_applied,
     .run = grant,
 };
 
@@ -78,7 +78,7 @@ static void revoke_capability(struct job *job)
 
     if (job_flag(job, "release_leases"))
         (void)json_object_set_new(payload, "release_leases", json_integer(1));
-    job_submit(job, "CapabilityRevoked", payload, job_pass_revision);
+    job_submit(job, "CapabilityRevoked", payload, job_pass_outcome);
 }
 
 static const struct shape revoke_input =
@@ -91,7 +91,7 @@ const struct operation op_capability_revoke = {
     .summary = "End a capability and its descendants",
     .description = "Needs the right capability/revoke.",
     .input = &revoke_input,
-    .output = &shape_written,
+    .output = &shape_applied,
     .run = revoke_capability,
 };
 

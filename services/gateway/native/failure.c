@@ -1,7 +1,5 @@
 #include "services/gateway/native/failure.h"
 
-#include <stdio.h>
-
 #include "common/platform/os/buf.h"
 #include "common/platform/os/log.h"
 #include "common/pure/base/limits.h"
@@ -56,34 +54,15 @@ static const struct rule *find_rule(const char *code)
     return NULL;
 }
 
-static bool is_rejection(struct span name)
-{
-    for (unsigned code = OUTCOME_APPLIED + 1; code <= UINT8_MAX; code++)
-        if (outcome_is_known((uint8_t)code) && span_eq(log_text(outcome_name((uint8_t)code)), name))
-            return true;
-    return false;
-}
-
-struct apm2_error_detail failure_named(const struct apm2_error_detail *why)
-{
-    const struct span name = span_of(why->text, strcspn(why->text, ":"));
-    struct apm2_error_detail named = *why;
-
-    if (strcmp(why->error, "REJECTED") == 0 && is_rejection(name) &&
-        span_to_text(name, named.error, sizeof(named.error))) {
-        const char *rest = why->text + name.size;
-        (void)snprintf(named.text, sizeof(named.text), "%s", rest + strspn(rest, ": "));
-    }
-    return named;
-}
-
 unsigned failure_status(const char *code)
 {
     const struct rule *rule = find_rule(code);
+    uint8_t outcome = OUTCOME_APPLIED;
 
     if (rule != NULL)
         return rule->status;
-    return is_rejection(log_text(code)) ? 409 : STATUS_NO_ANSWER;
+    return outcome_named(log_text(code), &outcome) && outcome != OUTCOME_APPLIED ? 409
+                                                                                 : STATUS_NO_ANSWER;
 }
 
 /* A message that was cut may end within a character. */

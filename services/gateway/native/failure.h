@@ -9,13 +9,7 @@
 
 #include <jansson.h>
 
-#include "services/libapm2/apm2.h"
-
 #define STATUS_NO_ANSWER 503u
-
-/* A node's refusal is the error REJECTED with a text that begins with an outcome's name. That name
- * becomes the error, so that the door and execution give the same code. */
-struct apm2_error_detail failure_named(const struct apm2_error_detail *why);
 
 unsigned failure_status(const char *code);
 

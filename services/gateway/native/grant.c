@@ -139,5 +139,5 @@ void grant_renew(struct job *job, const struct grant_name *name, job_fn *then)
 
 void grant_release(struct job *job, const struct grant_name *name)
 {
-    job_submit(job, "LeaseReleased", payload_of(name), job_pass_revision);
+    job_submit(job, "LeaseReleased", payload_of(name), job_pass_outcome);
 }

@@ -13,6 +13,10 @@ const struct shape shape_written = OBJECT_OF(
     "Written", MUST_HAVE("revision", shape_number,
                          "The revision of this write. It only grows, so it can serve as a fence."));
 
+static const struct shape shape_applied_outcome = ONE_OF("APPLIED");
+const struct shape shape_applied =
+    OBJECT_OF("Applied", MUST_HAVE("outcome", shape_applied_outcome, "It has taken effect."));
+
 /* ---- answers ---- */
 
 void job_answer(struct job *job, json_t *body)
@@ -23,9 +27,8 @@ void job_answer(struct job *job, json_t *body)
 /* Takes `more`, which may be NULL. */
 static void fail_with(struct job *job, const struct apm2_error_detail *why, json_t *more)
 {
-    const struct apm2_error_detail named = failure_named(why);
-    json_t *body = failure_json(named.error, named.text);
-    unsigned status = failure_status(named.error);
+    json_t *body = failure_json(why->error, why->text);
+    unsigned status = failure_status(why->error);
 
     if (more != NULL)
         (void)json_object_update_new(body, more);
@@ -68,6 +71,12 @@ void job_pass_revision(struct job *job, struct apm2_call *call)
     job_answer(job, json_pack("{s:I}", "revision", (json_int_t)apm2_call_revision(call)));
 }
 
+void job_pass_outcome(struct job *job, struct apm2_call *call)
+{
+    (void)call;
+    job_answer(job, json_pack("{s:s}", "outcome", outcome_name(OUTCOME_APPLIED)));
+}
+
 /* ---- calls ---- */
 
 /* NULL: the call has not failed because of a lease. */
@@ -83,6 +92,16 @@ static json_t *blocker_of(const struct apm2_call *call, const struct apm2_error_
                      (json_int_t)receipt.lease.expires_ms);
 }
 
+/* The request has the form of the OpenAPI file. So what the library finds wrong with it is its
+ * content, and gets the code that the validators would have given. */
+static void fail_call(struct job *job, json_t *more)
+{
+    if (strcmp(job->why.error, apm_err_name(APM_ERR_BAD_INPUT)) == 0)
+        (void)snprintf(job->why.error, sizeof(job->why.error), "%s",
+                       outcome_name(OUTCOME_BAD_PAYLOAD));
+    fail_with(job, &job->why, more);
+}
+
 static void on_call_done(void *state, struct apm2_call *call)
 {
     struct job *job = state;
@@ -90,13 +109,13 @@ static void on_call_done(void *state, struct apm2_call *call)
     if (apm2_call_result(call, &job->why))
         job->then(job, call);
     else
-        fail_with(job, &job->why, blocker_of(call, &job->why));
+        fail_call(job, blocker_of(call, &job->why));
 }
 
 void job_await(struct job *job, bool is_started, job_fn *then)
 {
     if (!is_started) {
-        job_fail(job, &job->why);
+        fail_call(job, NULL);
         return;
     }
     job->then = then;

@@ -85,9 +85,10 @@ void job_refuse(struct job *job, enum apm_err err, const char *format, ...)
 
 /* The call's JSON, parsed: a new reference. */
 json_t *job_json_of(const struct apm2_call *call);
-/* Ends of a job: with the call's JSON as it is, and with {"revision"}. */
+/* Ends of a job: with the call's JSON as it is, with shape_written, and with shape_applied. */
 void job_pass_json(struct job *job, struct apm2_call *call);
 void job_pass_revision(struct job *job, struct apm2_call *call);
-extern const struct shape shape_written; /* what job_pass_revision answers */
+void job_pass_outcome(struct job *job, struct apm2_call *call);
+extern const struct shape shape_written, shape_applied;
 
 #endif

@@ -111,7 +111,7 @@ const struct operation op_lease_release = {
     .description =
         "The resource is free at once. LEASE_LOST means that the lease had ended before.",
     .input = &shape_grant_name,
-    .output = &shape_written,
+    .output = &shape_applied,
     .run = release,
 };
 

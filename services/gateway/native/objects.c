@@ -231,7 +231,9 @@ static void on_got(struct job *job, struct apm2_call *call)
 
 static void get(struct job *job)
 {
-    select_objects(job, (struct apm2_selection){.name = job_text(job, "name")}, on_got);
+    select_objects(job,
+                   (struct apm2_selection){.name = job_text(job, "name"), .skips_revision = true},
+                   on_got);
 }
 
 static const struct shape get_input = OBJECT_OF(NULL, NAME_MEMBER);

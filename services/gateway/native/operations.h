@@ -32,12 +32,18 @@ extern const struct operation op_proof_lease, op_proof_object, op_proof_record;
     MAY_HAVE("value", shape_text, "Its value, if that is UTF-8."),                                 \
         MAY_HAVE("value_base64", shape_text, "Its value otherwise."),                              \
         MAY_HAVE("data", shape_any_object, "Of a typed object: what its steps have stored."),      \
-        MAY_HAVE("size", shape_number, "Of its value, in bytes."),                                 \
         MAY_HAVE("created_revision", shape_number, "The revision at which it was created."),       \
         MAY_HAVE("changes", shape_number, "How often it was written, including its creation."),    \
         MAY_HAVE("lease", shape_text, "The resource of the lease with which it ends."),            \
         MAY_HAVE("lease_id", shape_hash, "The id of that lease."),                                 \
         MAY_HAVE("type", shape_text, "Of a typed object: its type."),                              \
-        MAY_HAVE("state", shape_text, "Of a typed object: its state.")
+        MAY_HAVE("state", shape_text, "Of a typed object: its state."),                            \
+        MAY_HAVE("creator", shape_hash, "Of a typed object: the key that created it."),            \
+        MAY_HAVE("lapses_ms", shape_number, "Of a typed object: when its state lapses."),          \
+        MAY_HAVE("request_revision", shape_number, "With votes: its last change that was none."),  \
+        MAY_HAVE("yes", shape_number, "With votes: a bit for each approver that agrees."),         \
+        MAY_HAVE("no", shape_number, "With votes: a bit for each approver that does not."),        \
+        MAY_HAVE("votes_version", shape_number,                                                    \
+                 "With votes: the version that lists the approvers.")
 
 #endif

@@ -104,6 +104,6 @@ const struct operation op_session_close = {
     .tag = TAG,
     .summary = "Close a session, and end its leases and objects",
     .input = &close_input,
-    .output = &shape_written,
+    .output = &shape_applied,
     .run = close_session,
 };

@@ -20,6 +20,8 @@ static void step(struct job *job)
                                       .event = job_text(job, "type"),
                                       .name = job_text(job, "object"),
                                       .payload = payload,
+                                      .state = job_text(job, "state"),
+                                      .ttl_ms = job_number(job, "ttl_ms", 0),
                                       .has_condition = job_has(job, "if_revision"),
                                       .if_revision = job_number(job, "if_revision", 0),
                                       .lease = has_lease ? lease.resource : NULL,
@@ -36,6 +38,8 @@ static const struct shape step_input = OBJECT_OF(
     "Event", MUST_HAVE("type", shape_id, "The step's name in the type's definition."),
     MUST_HAVE("object", shape_name, "The object's name. Its prefix selects the type."),
     MAY_HAVE("payload", shape_any_object, "As the step's schema demands; {} by default."),
+    MAY_HAVE("state", shape_id, "The state that it leads to, if the step has several."),
+    MAY_HAVE("ttl_ms", shape_ttl, "That state lapses sooner than the type says."),
     MAY_HAVE("if_revision", shape_number, "Only if this is the object's revision."),
     MAY_HAVE("lease", shape_grant_name, "For a state that lapses with a lease: that lease."),
     MAY_HAVE_UNLESS("lease", "session", shape_session, "Or this session."));

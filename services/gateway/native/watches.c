@@ -74,6 +74,15 @@ static void fail(struct job *job)
     end_feed(job, notice);
 }
 
+/* All that was committed before the request has been sent. */
+static void complete(struct job *job)
+{
+    json_t *notice = notice_of(job->state, "end");
+
+    (void)json_object_set_new(notice, "complete", json_true());
+    end_feed(job, notice);
+}
+
 /* ---- the pump ---- */
 
 static void pump(void *state);
@@ -146,7 +155,7 @@ static bool pass_item(struct job *job)
     if (item == NULL)
         rest(job);
     else if (item->kind == APM2_ITEM_END)
-        end_feed(job, notice_of(feed, "end"));
+        complete(job);
     else
         send_item(job, item);
     return item != NULL && item->kind != APM2_ITEM_END;
@@ -160,7 +169,8 @@ static void pump(void *state)
     for (uint32_t i = 0; i < ITEMS_PER_TURN; i++)
         if ((feed->is_streaming && !exchange_has_room(job->exchange)) || !pass_item(job))
             return;
-    if (clock_mono_ms() >= feed->end_ms)
+    /* Until the present state is told, there is no cursor from which to go on. */
+    if (clock_mono_ms() >= feed->end_ms && strcmp(apm2_watch_cursor(feed->watch), "now") != 0)
         end_feed(job, notice_of(feed, "end"));
     else
         timer_start(&feed->timer, job->caller, 0, pump, job);
@@ -210,9 +220,13 @@ static void watch_leases(struct job *job)
 
 static void watch_objects(struct job *job)
 {
-    bool follows = !job_has(job, "follow") || job_flag(job, "follow");
+    bool ends = job_has(job, "follow") && !job_flag(job, "follow");
+    bool is_from_now = !job_has(job, "from") || strcmp(job_text(job, "from"), "now") == 0;
 
-    open_feed(job, apm2_watch_objects, (struct apm2_watch_options){.ends_at_newest = !follows});
+    if (ends && is_from_now) /* the present objects are all that it has to tell */
+        (void)json_object_set_new(job->input, "for_ms", json_integer(0));
+    open_feed(job, apm2_watch_objects,
+              (struct apm2_watch_options){.ends_at_newest = ends && !is_from_now});
 }
 
 static void open_records(struct job *job, const char *from, bool follows)
@@ -280,6 +294,7 @@ static const struct shape shape_notice = ONE_OF("progress", "end", "error");
         MAY_HAVE("notice", shape_notice,                                                           \
                  "The line is about the stream itself. `progress` comes when all is told, and "    \
                  "then every 3 s. `end` and `error` are last lines."),                             \
+        MAY_HAVE("complete", shape_flag, "With the notice `end`: the newest record was reached."), \
         MAY_HAVE("error", shape_error, "With the notice `error`: why the stream has failed."),     \
         MAY_HAVE("silent_ms", shape_number,                                                        \
                  "With a notice: how long ago the validators confirmed that nothing is missing. "  \
@@ -315,6 +330,7 @@ static const struct shape object_line = OBJECT_OF(
              "`deleted` and `expired`."),
     MAY_HAVE("name", shape_text, "The object's name."),
     MAY_HAVE("revision", shape_number, "The revision of the change."), OBJECT_DETAIL_MEMBERS,
+    MAY_HAVE("following", shape_number, "How many changes of the same transaction follow."),
     MAY_HAVE("prefix", shape_text, "With `listed`: all objects below this prefix were told."),
     MAY_HAVE("objects", shape_number, "With `listed`: how many they were."));
 

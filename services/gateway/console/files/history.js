@@ -19,7 +19,7 @@ export class History {
   }
 
   get isComplete() {
-    return this.position.next_seq >= this.position.records;
+    return this.position.complete === true;
   }
 
   // Where the view's watch begins. undefined: it is to be loaded again at once.
