@@ -1,7 +1,7 @@
 // A client of the HTTP API for Node.js 18 or later, without any package.
 //
-// APM2_GATEWAYS lists the gateways' URLs with commas. APM2_TOKEN is the caller's token, if they need
-// one.
+// APM2_GATEWAYS lists the gateways' URLs with commas. APM2_TOKEN is the caller's token, if they
+// need one.
 
 import { randomUUID } from "node:crypto";
 import { setTimeout as sleep } from "node:timers/promises";

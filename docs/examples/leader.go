@@ -94,7 +94,8 @@ func safeUntil(lease grant) time.Time {
 
 func lead(name string) error {
 	var lease grant
-	wish := object{"resource": resource, "holder": name, "ttl_ms": ttl.Milliseconds(), "wait_ms": 60000}
+	wish := object{"resource": resource, "holder": name, "ttl_ms": ttl.Milliseconds()}
+	wish["wait_ms"] = 60000
 	if err := post("leases/acquire", wish, time.Now().Add(75*time.Second), &lease); err != nil {
 		return err
 	}
@@ -102,7 +103,8 @@ func lead(name string) error {
 	mine := object{"resource": resource, "lease_id": lease.LeaseID}
 
 	// The object ends with the lease, so it never names a former leader.
-	if err := post("objects/put", object{"name": resource, "value": name, "lease": mine}, end, &object{}); err != nil {
+	notice := object{"name": resource, "value": name, "lease": mine}
+	if err := post("objects/put", notice, end, &object{}); err != nil {
 		return err
 	}
 	for step := 1; step <= 3; step++ {

@@ -2,6 +2,7 @@
 # The commands of docs/http-api.md work as they stand. Its programs in Go and JavaScript lead one
 # after the other with rising tokens, although their first gateway is down, and the follower sees
 # both although its gateway is killed. GO_BIN and NODE_BIN name the tools.
+# shellcheck disable=SC2317 # functions are called by wait_until
 . "$(dirname "$0")/lib.sh"
 . "$E2E_HERE/gateway.sh"
 

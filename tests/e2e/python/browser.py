@@ -26,7 +26,7 @@ FLAGS = [
 
 
 class Browser:
-    """One page. `problems` collects its errors, and `requests` the method and URL of each request."""
+    """One page. `problems` collects its errors, and `requests` each request's method and URL."""
 
     def __init__(self):
         self.problems, self.requests = [], []

@@ -26,7 +26,8 @@ function votes({ yes, no, need }) {
 
 // `apm2 approval run` asks for a command.
 function commandOf({ action }) {
-  const isCommand = Array.isArray(action?.command) && action.command.every((a) => typeof a === "string");
+  const isCommand =
+    Array.isArray(action?.command) && action.command.every((a) => typeof a === "string");
   return isCommand ? action.command.map(quote).join(" ") : undefined;
 }
 
@@ -53,17 +54,26 @@ export const approvals = {
       "Asks for": ({ request }) => summaryOf(request),
       State: ({ state, stage }) => badge(state, TONES[stage]),
       Approvals: votes,
-      Expires: (row) => (row.stage !== "ended" && row.lapses_ms > 0 ? when(row.lapses_ms) : quiet("–")),
+      Expires: (row) =>
+        row.stage !== "ended" && row.lapses_ms > 0 ? when(row.lapses_ms) : quiet("–"),
     });
     const toggle = parts.address("approvals", { prefix, all: all ? undefined : "yes" });
     const run = `${command("approval run", [], { policy: "POLICY" })} -- COMMAND`;
     return {
       content: [
-        parts.pager("approvals", params, page, page.approvals.length, all ? "request" : "open request"),
+        parts.pager(
+          "approvals",
+          params,
+          page,
+          page.approvals.length,
+          all ? "request" : "open request",
+        ),
         page.approvals.length > 0
           ? rows
           : parts.nothingFound(params, "Nothing waits", "New requests appear here by themselves."),
-        parts.note(el("a", { href: toggle }, all ? "Show only open requests" : "Show ended requests too")),
+        parts.note(
+          el("a", { href: toggle }, all ? "Show only open requests" : "Show ended requests too"),
+        ),
         section(
           "Commands",
           actions(
@@ -144,7 +154,10 @@ function proposalCard({ id, state, change, support, proposed_by: author, expires
     ),
     actions(
       ["Print it", command("governance show", [short])],
-      state === "open" && ["Approve it with a T0 key", command("governance approve", [id, "T0.pem"])],
+      state === "open" && [
+        "Approve it with a T0 key",
+        command("governance approve", [id, "T0.pem"]),
+      ],
       state === "approved" && ["Put it in force", command("governance submit", [short])],
     ),
   );

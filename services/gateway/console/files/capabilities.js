@@ -41,7 +41,10 @@ function capabilityActions({ id, parent, state, rights, resource_prefix: prefix 
   return actions(
     state === "live" && ["Delegate a part", command("capability delegate", ["NAME"], delegation)],
     parent !== "" && state === "live" && ["Revoke it", command("capability revoke", [id])],
-    parent !== "" && ["Revoke it and end its leases", command("capability revoke", [id], revocation)],
+    parent !== "" && [
+      "Revoke it and end its leases",
+      command("capability revoke", [id], revocation),
+    ],
   );
 }
 
@@ -56,9 +59,18 @@ function tree(rows) {
       { "data-key": row.id },
       isTop && row.parent !== "" && el("div", {}, quiet("delegated from ", mono(row.parent))),
       el("details", { class: "card" }, heading(row), capabilityActions(row)),
-      children.get(row.id).length > 0 && el("ul", {}, children.get(row.id).map((c) => branch(c))),
+      children.get(row.id).length > 0 &&
+        el(
+          "ul",
+          {},
+          children.get(row.id).map((c) => branch(c)),
+        ),
     );
-  return el("ul", { class: "tree", "data-key": "tree" }, tops.map((row) => branch(row, true)));
+  return el(
+    "ul",
+    { class: "tree", "data-key": "tree" },
+    tops.map((row) => branch(row, true)),
+  );
 }
 
 export const capabilities = {

@@ -25,7 +25,9 @@ export function command(words, args = [], options = {}) {
     .map(option);
   const quoted = args.map(quote);
   const hasDash = args.some((arg) => String(arg).startsWith("-"));
-  return ["apm2", words, ...(hasDash ? [...flags, "--", ...quoted] : [...quoted, ...flags])].join(" ");
+  return ["apm2", words, ...(hasDash ? [...flags, "--", ...quoted] : [...quoted, ...flags])].join(
+    " ",
+  );
 }
 
 // Each action is [what it does, command], or false.
@@ -33,19 +35,21 @@ export function actions(...list) {
   return el(
     "dl",
     { class: "actions" },
-    list.filter(Boolean).map(([what, text]) =>
-      el(
-        "div",
-        { "data-key": what },
-        el("dt", {}, what),
+    list
+      .filter(Boolean)
+      .map(([what, text]) =>
         el(
-          "dd",
-          {},
-          el("code", { class: "command" }, text),
-          el("button", { type: "button", class: "copy", "aria-label": `Copy: ${what}` }, "Copy"),
+          "div",
+          { "data-key": what },
+          el("dt", {}, what),
+          el(
+            "dd",
+            {},
+            el("code", { class: "command" }, text),
+            el("button", { type: "button", class: "copy", "aria-label": `Copy: ${what}` }, "Copy"),
+          ),
         ),
       ),
-    ),
   );
 }
 

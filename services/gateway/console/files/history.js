@@ -70,7 +70,8 @@ export class History {
       !this.isComplete && note("Searching the ledger ", el("progress", { value, max })),
       entries.length > 0 && el("ol", { class: "timeline", "data-key": "timeline" }, entries),
       entries.length === 0 && this.isComplete && note("The ledger has no record of it."),
-      this.dropped > 0 && note(`Not shown: ${count(this.dropped, "older entry", "older entries")}.`),
+      this.dropped > 0 &&
+        note(`Not shown: ${count(this.dropped, "older entry", "older entries")}.`),
       this.isPruned && note("Older records were pruned from the ledger."),
     ];
   }

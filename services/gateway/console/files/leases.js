@@ -37,7 +37,11 @@ export const leases = {
 
   async load({ params, signal }) {
     const { prefix, after } = params;
-    const page = await get("leases", { prefix, after, limit: parts.PAGE_ROWS, queues: true }, signal);
+    const page = await get(
+      "leases",
+      { prefix, after, limit: parts.PAGE_ROWS, queues: true },
+      signal,
+    );
     const rows = parts.table(page.leases, (lease) => lease.resource, {
       Resource: (lease) => [link("lease", lease.resource), marks(lease)],
       Holder: (lease) => lease.holder,
@@ -52,7 +56,11 @@ export const leases = {
         parts.pager("leases", params, page, page.leases.length, "lease"),
         page.leases.length > 0
           ? rows
-          : parts.nothingFound(params, "Nobody holds a lease", "New ones appear here by themselves."),
+          : parts.nothingFound(
+              params,
+              "Nobody holds a lease",
+              "New ones appear here by themselves.",
+            ),
         section(
           "Commands",
           actions(
@@ -136,7 +144,11 @@ function chart(records) {
       shown.filter((tenure) => tenure.holder === holder).map(bar),
     ),
   ]);
-  const axis = el("div", { class: "axis" }, [start, (start + end) / 2, end].map(Math.round).map(when));
+  const axis = el(
+    "div",
+    { class: "axis" },
+    [start, (start + end) / 2, end].map(Math.round).map(when),
+  );
   return el("figure", { class: "chart card", "data-key": "chart" }, lanes, axis);
 }
 
@@ -162,7 +174,11 @@ function queue({ waiters = 0, queue: places = [] }) {
     Asked: (place) => when(place.since_ms),
   });
   const rest = waiters - places.length;
-  return section("Queue", rows, rest > 0 && parts.note(`${count(rest, "more waiter")} behind these.`));
+  return section(
+    "Queue",
+    rows,
+    rest > 0 && parts.note(`${count(rest, "more waiter")} behind these.`),
+  );
 }
 
 function resourceActions(name, lease) {

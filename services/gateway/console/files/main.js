@@ -56,7 +56,13 @@ function showProblem(failure) {
   const title = isRefusal ? failure.code : isOurs ? "The cluster does not answer" : "No connection";
   const cause = isOurs ? failure.message : `The gateway cannot be reached (${failure.message})`;
   const isStale = byId("content").dataset.loaded === "yes";
-  show(byId("problem"), el("b", {}, title), " ", cause, isStale && ". This is the last known state.");
+  show(
+    byId("problem"),
+    el("b", {}, title),
+    " ",
+    cause,
+    isStale && ". This is the last known state.",
+  );
   byId("content").classList.add("stale");
   if (!isStale) show(byId("content"));
   showLive("bad", isRefusal ? "Refused" : "Trying again");

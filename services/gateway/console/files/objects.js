@@ -45,7 +45,11 @@ export const objects = {
         parts.pager("objects", params, page, page.objects.length, "object"),
         page.objects.length > 0
           ? rows
-          : parts.nothingFound(params, "There are no objects", "New ones appear here by themselves."),
+          : parts.nothingFound(
+              params,
+              "There are no objects",
+              "New ones appear here by themselves.",
+            ),
         section(
           "Commands",
           actions(

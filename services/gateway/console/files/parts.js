@@ -42,7 +42,10 @@ export function relative(ms) {
 export function stamp(ms) {
   const date = new Date(ms);
   if (Number.isNaN(date.getTime())) return "far in the future";
-  return date.toISOString().replace("T", " ").replace(/\.\d+Z$/, " UTC");
+  return date
+    .toISOString()
+    .replace("T", " ")
+    .replace(/\.\d+Z$/, " UTC");
 }
 
 // main.js keeps its text up to date.
@@ -89,7 +92,12 @@ export function note(...children) {
 }
 
 export function empty(title, ...children) {
-  return el("div", { class: "empty", "data-key": "empty" }, el("b", {}, title), el("p", {}, children));
+  return el(
+    "div",
+    { class: "empty", "data-key": "empty" },
+    el("b", {}, title),
+    el("p", {}, children),
+  );
 }
 
 // Each fact is [label, value], or false.
@@ -104,7 +112,11 @@ export function facts(...list) {
 export function table(rows, keyOf, columns) {
   const cells = (row) =>
     Object.entries(columns).map(([label, cell]) => el("td", { "data-label": label }, cell(row)));
-  const head = el("tr", {}, Object.keys(columns).map((label) => el("th", { scope: "col" }, label)));
+  const head = el(
+    "tr",
+    {},
+    Object.keys(columns).map((label) => el("th", { scope: "col" }, label)),
+  );
   const body = rows.map((row) => el("tr", { "data-key": keyOf(row) }, cells(row)));
   const whole = el("table", {}, el("thead", {}, head), el("tbody", {}, body));
   return el("div", { class: "card", "data-key": "table" }, whole);

@@ -11,7 +11,8 @@ const WATCH = ["watch/records", { types: ["SchemaRegistered"] }];
 
 // [from, targets] for each state in which the step can be taken. "none" stands for no object.
 function movesOf({ moves, from = "none", to }) {
-  if (moves !== undefined) return Object.entries(moves).map(([state, ends]) => [state, [ends].flat()]);
+  if (moves !== undefined)
+    return Object.entries(moves).map(([state, ends]) => [state, [ends].flat()]);
   return [from].flat().map((state) => [state, [to ?? state].flat()]);
 }
 
@@ -56,7 +57,10 @@ export const types = {
         section(
           "Commands",
           actions(
-            ["Register a type that comes with APM2", command("schema register", ["work"], { prefix })],
+            [
+              "Register a type that comes with APM2",
+              command("schema register", ["work"], { prefix }),
+            ],
             ["List the types", command("schema list")],
           ),
         ),
@@ -87,12 +91,21 @@ function statesOf({ states = {} }) {
 
 function whoMay({ approval, right, by }, approvers) {
   if (approval !== undefined) return `${approvers.need} of ${approvers.keys.length} approvers`;
-  return [right ? mono(right) : quiet("the default right"), by === "creator" && ", only the creator"];
+  return [
+    right ? mono(right) : quiet("the default right"),
+    by === "creator" && ", only the creator",
+  ];
 }
 
 function stepsOf({ steps, approvers }) {
   const move = ([from, ends]) =>
-    el("div", { class: "move" }, stateBadge(from), " → ", ends.map((end) => [stateBadge(end), " "]));
+    el(
+      "div",
+      { class: "move" },
+      stateBadge(from),
+      " → ",
+      ends.map((end) => [stateBadge(end), " "]),
+    );
   return table(Object.entries(steps), ([name]) => name, {
     Step: ([name, step]) => [mono(name), " ", quiet(step.description)],
     Moves: ([, step]) => movesOf(step).map(move),
@@ -115,16 +128,28 @@ export const type = {
   title: ({ name }) => name,
 
   async load({ params: { name }, signal }) {
-    const { prefix, definition, version, name: typeName } = await get("type", { object: name }, signal);
+    const {
+      prefix,
+      definition,
+      version,
+      name: typeName,
+    } = await get("type", { object: name }, signal);
     const versions = (await get("types", { prefix }, signal)).types;
-    const itsObjects = el("a", { class: "name", href: parts.address("objects", { prefix }) }, prefix);
+    const itsObjects = el(
+      "a",
+      { class: "name", href: parts.address("objects", { prefix }) },
+      prefix,
+    );
     return {
       content: [
         facts(
           ["Type", el("b", {}, typeName)],
           ["Version", version],
           ["Its objects", itsObjects],
-          definition.approvers && ["Approvers", definition.approvers.keys.map((k) => [key(k), " "])],
+          definition.approvers && [
+            "Approvers",
+            definition.approvers.keys.map((k) => [key(k), " "]),
+          ],
         ),
         definition.description && parts.note(definition.description),
         Object.keys(definition.states ?? {}).length > 0 && section("States", statesOf(definition)),
