@@ -10,6 +10,7 @@ static const struct service schema_registry = {
     .queries = registry_queries,
     .start = registry_start,
     .turn = registry_turn,
+    .deadline_ms = registry_deadline_ms,
     .stop = registry_stop,
     .health = registry_health,
 };

@@ -213,7 +213,7 @@ spec:
           labels: {severity: warning}
           annotations:
             summary: "{{ $labels.node_id }} has no schemas"
-            description: "A restart registers them again."
+            description: "Its table was emptied or dropped. A restart or apm2 schema handshake rebuilds it."
             command: apm2 ledger verify-chain
             runbook: schemaregistryempty
 
