@@ -31,8 +31,9 @@ struct apm2_approval_task {
     const char *id;      /* all other verbs */
     const char *payload; /* REQUEST: a JSON object, as in {"action": {...}, "reason": "..."} */
     uint64_t ttl_ms;     /* REQUEST: it expires sooner than the policy says; 0: it does not */
+    bool needs_use;      /* REQUEST: NOT_FOUND unless the policy has a step that uses an approval */
     /* REQUEST: the same key, payload and request id give the same request, as long as that exists.
-     * NULL: a new one. */
+     * For the other writes it is as in struct apm2_event_options. NULL: every call is new. */
     const char *request_id;
     const char *reason; /* of a vote; may be NULL */
     /* Of a vote or a use: the `digest` of the request that is meant. With NULL, the id has to be

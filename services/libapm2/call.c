@@ -25,6 +25,7 @@ static void stop(struct apm2_call *call)
     request_free(&call->request);
     call_read_stop(call);
     call_write_stop(call);
+    call_approval_stop(call);
     take_free(&call->take);
     list_remove(&call->on_subject.link);
     proof_fetch_free(&call->proof);

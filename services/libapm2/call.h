@@ -47,6 +47,7 @@ struct apm2_call {
     struct take *take;
     struct acquisition *acquisition;
     struct write *write;
+    struct approval *approval;
     struct proof_fetch *proof;
     struct apm2_held *subject;
     struct task_link on_subject;
@@ -99,6 +100,8 @@ void call_write_stop(struct apm2_call *call);
 /* The door says REJECTED, and "NO_RIGHT: ...". That name becomes the error, if it can be believed.
  */
 void call_name_refusal(struct apm2_error_detail *why);
+/* As request_explain, but a refusal at the door has the name of its outcome. */
+void call_write_explain(struct request *request, struct apm2_error_detail *ret_detail);
 struct apm2_call *call_change(struct apm2_session *session,
                               const struct apm2_transaction *transaction, enum call_mode mode,
                               struct apm2_error_detail *ret_detail);
@@ -106,6 +109,10 @@ struct apm2_call *call_step(struct apm2_session *session, const struct apm2_step
                             enum call_mode mode, struct apm2_error_detail *ret_detail);
 struct apm2_call *call_event(struct apm2_session *session, const struct apm2_event_options *options,
                              enum call_mode mode, struct apm2_error_detail *ret_detail);
+
+/* ---- call_approval.c ---- */
+
+void call_approval_stop(struct apm2_call *call);
 
 /* ---- call_request.c ---- */
 
