@@ -1,3 +1,4 @@
+#include <stdarg.h>
 #include <stdio.h>
 #include <time.h>
 
@@ -7,6 +8,7 @@
 #include "services/cli/cluster/peer_name.h"
 #include "services/cli/output/output_json.h"
 #include "services/cli/output/output_text.h"
+#include "services/cli/schema/schema_copy.h"
 
 /* A registry whose table was dropped ends, and comes back once the table is there again. */
 #define RENEW_MS 25000u
@@ -16,111 +18,298 @@
 #define EXIT_DIVERGENT 4
 #define EXIT_INCOMPATIBLE 5
 #define EXIT_UNCERTIFIED 6
+#define EXIT_PEER_DAMAGED 7
 
-static enum apm_err renew(const struct invocation *invocation, json_t **ret_body,
-                          struct command_error *error)
+struct handshake {
+    struct invocation invocation; /* with --node */
+    struct cluster cluster;
+    const char *node;
+    char peer[ID_BYTES_MAX + 1];
+    uint64_t n_in_force, n_stored, n_new, n_copied;
+
+    /* The verdict so far. Each comparison can only make it worse. */
+    const char *word;
+    int code;
+    char text[512];
+    char next[256]; /* a command; may be empty */
+};
+
+__attribute__((format(printf, 4, 5))) static void
+conclude(struct handshake *handshake, const char *word, int code, const char *format, ...)
+{
+    va_list args;
+
+    handshake->word = word;
+    handshake->code = code;
+    va_start(args, format);
+    (void)vsnprintf(handshake->text, sizeof(handshake->text), format, args);
+    va_end(args);
+}
+
+static void conclude_agreement(struct handshake *handshake, const char *word)
+{
+    conclude(handshake, word, 0, "%s: %s has the same genesis and ledgers, and %s", word,
+             handshake->peer,
+             strcmp(word, "identical") == 0
+                 ? "the same schemas in force"
+                 : "the same schemas in force up to the height that both nodes have");
+}
+
+/* ---- this node's table ---- */
+
+static enum apm_err renew(struct handshake *handshake, struct command_error *error)
 {
     const struct request request = {"schema-registry", "renew", NULL};
     const struct timespec pause = {0, PAUSE_MS * 1000000};
     uint64_t deadline_ms = clock_mono_ms() + RENEW_MS;
+    json_t *body = NULL;
     enum apm_err err;
-    while ((err = ask_service(invocation, &request, ret_body, error)) != APM_OK) {
+
+    while ((err = ask_service(&handshake->invocation, &request, &body, error)) != APM_OK) {
         bool may_pass =
             err == APM_ERR_BUSY || err == APM_ERR_UNREACHABLE || err == APM_ERR_TIMED_OUT;
         if (!may_pass || clock_mono_ms() > deadline_ms)
             return err;
         (void)nanosleep(&pause, NULL);
     }
+    *error = (struct command_error){0};
+    handshake->n_in_force = json_u64(body, "in_force");
+    handshake->n_stored = json_u64(body, "stored");
+    handshake->n_new = json_u64(body, "new");
+    json_decref(body);
     return APM_OK;
 }
 
-struct verdict {
-    const char *word;
-    int code;
-};
+/* ---- the ledgers ---- */
 
-/* Genesis and ledger say which schemas are in force, so nodes with one ledger have the same. */
-static struct verdict judge(const json_t *diff)
+static void judge_difference(struct handshake *handshake, const json_t *diff, const char *space)
 {
-    const char *result = json_text(diff, "result");
-    const json_t *own = json_object_get(diff, "own"), *peer = json_object_get(diff, "peer");
-    if (strcmp(result, "unreachable") == 0)
-        return (struct verdict){"unreachable", apm_err_exit(APM_ERR_UNREACHABLE)};
-    if (strcmp(result, "incompatible") == 0)
-        return (struct verdict){result, EXIT_INCOMPATIBLE};
-    if (strcmp(result, "damaged") == 0)
-        return (struct verdict){result, EXIT_DAMAGED};
-    if (strcmp(result, "different") != 0)
-        return (struct verdict){strcmp(result, "equal") == 0 ? "identical" : result, 0};
-    bool is_certified = json_flag(own, "is_proven") || json_flag(peer, "is_proven");
-    return is_certified ? (struct verdict){"divergent", EXIT_DIVERGENT}
-                        : (struct verdict){"uncertified", EXIT_UNCERTIFIED};
+    bool is_certified = json_flag(json_object_get(diff, "own"), "is_proven") ||
+                        json_flag(json_object_get(diff, "peer"), "is_proven");
+    const char *word = is_certified ? "divergent" : "uncertified";
+
+    conclude(handshake, word, is_certified ? EXIT_DIVERGENT : EXIT_UNCERTIFIED,
+             "%s: the ledger of %s differs in %s, and with it perhaps the schemas in force", word,
+             handshake->peer, space);
+    (void)snprintf(handshake->next, sizeof(handshake->next),
+                   "apm2 ledger diff --peer %s --namespace %s", handshake->peer, space);
 }
 
-static void print_peer(const struct invocation *invocation, const char *peer, const json_t *diff,
-                       const struct verdict *verdict)
+static void judge_ledger(struct handshake *handshake, const json_t *diff, const char *space)
 {
-    char command[192];
-    if (strcmp(verdict->word, "unreachable") == 0) {
-        (void)printf("%s is unreachable: %s\n", peer, json_text(diff, "why"));
-        return;
+    const char *result = json_text(diff, "result"), *peer = handshake->peer;
+
+    if (strcmp(result, "unreachable") == 0) {
+        /* A node that is behind is silent about the namespaces that it does not know yet. */
+        if (strcmp(handshake->word, "behind") != 0)
+            conclude(handshake, "unreachable", apm_err_exit(APM_ERR_UNREACHABLE),
+                     "%s is unreachable: %s", peer, json_text(diff, "why"));
+    } else if (strcmp(result, "incompatible") == 0) {
+        conclude(handshake, "incompatible", EXIT_INCOMPATIBLE,
+                 "incompatible: the genesis file of %s is that of another cluster, with other "
+                 "schemas",
+                 peer);
+    } else if (strcmp(result, "damaged") == 0) {
+        conclude(handshake, "damaged", EXIT_DAMAGED,
+                 "damaged: the ledger of %s agrees, but %s lacks blocks that say so", peer,
+                 handshake->node);
+        (void)snprintf(handshake->next, sizeof(handshake->next), "apm2 ledger verify-chain");
+    } else if (strcmp(result, "different") == 0) {
+        judge_difference(handshake, diff, space);
+    } else if (strcmp(result, "equal") != 0) {
+        conclude_agreement(handshake, strcmp(result, "behind") == 0 ? "behind" : "ahead");
     }
-    if (verdict->code == 0) {
-        (void)printf("%s: %s has the same genesis and ledger, and so the same schemas in force\n",
-                     verdict->word, peer);
-        return;
-    }
-    if (verdict->code == EXIT_INCOMPATIBLE) {
-        (void)printf("%s: the genesis file of %s is that of another cluster, with other schemas\n",
-                     verdict->word, peer);
-        return;
-    }
-    if (verdict->code == EXIT_DAMAGED) {
-        (void)printf("damaged: %s has the same schemas in force, but %s lacks blocks that say so\n"
-                     "next: %s\n",
-                     peer, invocation->option[OPTION_node],
-                     say_next(invocation, "apm2 ledger verify-chain").text);
-        return;
-    }
-    (void)snprintf(command, sizeof(command), "apm2 ledger diff --peer %s", peer);
-    (void)printf("%s: the ledger of %s differs, and with it perhaps the schemas in force\n"
-                 "next: %s\n",
-                 verdict->word, peer, say_next(invocation, command).text);
 }
 
-static int report(const struct invocation *invocation, const char *peer, const json_t *diff,
-                  const json_t *renewed)
+static enum apm_err compare_ledger(struct handshake *handshake, const char *space,
+                                   struct command_error *error)
 {
-    const struct verdict verdict = judge(diff);
-    unsigned long long stored = json_u64(renewed, "stored"), added = json_u64(renewed, "new");
-    if (say_is_json(invocation)) {
-        (void)printf("{\"peer\": \"%s\", \"result\": \"%s\", \"stored\": %llu, \"new\": %llu}\n",
-                     peer, verdict.word, stored, added);
-        return verdict.code;
+    json_t *diff = NULL;
+    enum apm_err err = ask_diff(&handshake->invocation, handshake->peer, space, &diff, error);
+
+    if (err == APM_OK)
+        judge_ledger(handshake, diff, space);
+    json_decref(diff);
+    return err;
+}
+
+static enum apm_err compare_ledgers(struct handshake *handshake, struct command_error *error)
+{
+    const struct request request = {"anti-entropy", "namespaces", NULL};
+    json_t *body = NULL;
+    enum apm_err err = compare_ledger(handshake, NAMESPACE_KERNEL, error);
+
+    if (err == APM_OK && handshake->code == 0)
+        err = ask_service(&handshake->invocation, &request, &body, error);
+    const json_t *spaces = json_object_get(body, "namespaces");
+    for (size_t i = 0; err == APM_OK && handshake->code == 0 && i < json_array_size(spaces); i++) {
+        const char *space = json_string_value(json_array_get(spaces, i));
+        if (space != NULL && strcmp(space, NAMESPACE_KERNEL) != 0)
+            err = compare_ledger(handshake, space, error);
     }
-    (void)printf("%s stores %llu schemas", invocation->option[OPTION_node], stored);
+    json_decref(body);
+    return err;
+}
+
+/* ---- the registries ---- */
+
+/* False: the verdict says why the two cannot be compared. */
+static bool are_comparable(struct handshake *handshake, const struct schema_source *own,
+                           const struct schema_source *theirs)
+{
+    const char *peer = handshake->peer;
+
+    if (theirs->n == 0)
+        conclude(handshake, "peer_empty", EXIT_PEER_DAMAGED,
+                 "peer_empty: %s has no schemas in force; check its genesis file, and name another "
+                 "peer here",
+                 peer);
+    else if (!hash_eq(&own->chain, &theirs->chain))
+        conclude(handshake, "incompatible", EXIT_INCOMPATIBLE,
+                 "incompatible: the registries of %s and %s were started with different genesis "
+                 "files",
+                 handshake->node, peer);
+    return handshake->code == 0;
+}
+
+static const struct schema_row *first_missing(const struct schema_source *from,
+                                              const struct schema_source *in)
+{
+    for (size_t i = 0; i < from->n; i++)
+        if (schema_source_find(in, &from->list[i].row) == NULL)
+            return &from->list[i].row;
+    return NULL;
+}
+
+static const struct schema_row *first_contradicted(const struct schema_source *theirs,
+                                                   const struct schema_source *own)
+{
+    for (size_t i = 0; i < theirs->n; i++) {
+        const struct schema_row *row = &theirs->list[i].row;
+        if (schema_source_find(own, row) == NULL && schema_source_in_place_of(own, row) != NULL)
+            return row;
+    }
+    return NULL;
+}
+
+static void judge_registries(struct handshake *handshake, const struct schema_source *own,
+                             const struct schema_source *theirs)
+{
+    const struct schema_row *contradicted = first_contradicted(theirs, own);
+    const struct schema_row *missing = first_missing(theirs, own);
+    const char *peer = handshake->peer;
+
+    if (contradicted != NULL)
+        conclude(handshake, "divergent", EXIT_DIVERGENT,
+                 "divergent: %s has another version %llu of %s in %s", peer,
+                 (unsigned long long)contradicted->version, contradicted->type,
+                 contradicted->space);
+    else if (missing != NULL)
+        conclude(handshake, "uncertified", EXIT_UNCERTIFIED,
+                 "uncertified: %s lists version %llu of %s in %s, which is not copied because too "
+                 "few other validators confirm it",
+                 peer, (unsigned long long)missing->version, missing->type, missing->space);
+    else if (theirs->n_stored == 0 || theirs->has_loss)
+        conclude(handshake, "peer_empty", EXIT_PEER_DAMAGED,
+                 "peer_empty: %s stores %llu of its %zu schemas; run this command there, too", peer,
+                 (unsigned long long)theirs->n_stored, theirs->n);
+    else if (first_missing(own, theirs) != NULL)
+        conclude_agreement(handshake, "behind");
+}
+
+static enum apm_err copy_missing(struct handshake *handshake, struct schema_source *own,
+                                 struct schema_source *theirs, struct command_error *error)
+{
+    if (first_missing(theirs, own) == NULL || first_contradicted(theirs, own) != NULL)
+        return APM_OK;
+    enum apm_err err = schema_copy(&handshake->cluster, own, theirs, &handshake->n_copied, error);
+    const uint64_t n_new = handshake->n_new;
+
+    if (err == APM_OK)
+        err = renew(handshake, error);
+    handshake->n_new = n_new; /* copies are counted apart */
+    schema_source_release(own);
+    return err == APM_OK ? schema_source_read_registry(&handshake->invocation, NULL, own, error)
+                         : err;
+}
+
+/* The peer is asked first, so that this node has had time to learn what the peer lists. */
+static enum apm_err compare_registries(struct handshake *handshake, struct command_error *error)
+{
+    const struct invocation *invocation = &handshake->invocation;
+    struct schema_source own = {.n = 0}, theirs;
+    enum apm_err err = schema_source_read_registry(invocation, handshake->peer, &theirs, error);
+
+    if (err == APM_ERR_UNREACHABLE) {
+        conclude(handshake, "unreachable", apm_err_exit(err), "%.400s", error->message);
+        schema_source_release(&theirs);
+        return APM_OK;
+    }
+    if (err == APM_OK)
+        err = schema_source_read_registry(invocation, NULL, &own, error);
+    if (err == APM_OK && are_comparable(handshake, &own, &theirs))
+        err = copy_missing(handshake, &own, &theirs, error);
+    if (err == APM_OK && handshake->code == 0)
+        judge_registries(handshake, &own, &theirs);
+    schema_source_release(&own);
+    schema_source_release(&theirs);
+    return err;
+}
+
+/* ---- the command ---- */
+
+static enum apm_err compare(struct handshake *handshake, struct command_error *error)
+{
+    if (handshake->n_in_force == 0) {
+        conclude(
+            handshake, "empty", EXIT_DAMAGED,
+            "empty: %s has no schemas in force, because the genesis file of its registry binds "
+            "none; put this cluster's genesis file in its place, and restart the node",
+            handshake->node);
+        (void)snprintf(handshake->next, sizeof(handshake->next), "apm2 config show");
+        return APM_OK;
+    }
+    conclude_agreement(handshake, "identical");
+    enum apm_err err = compare_ledgers(handshake, error);
+    if (err != APM_OK || handshake->code != 0 ||
+        schema_peer_is_too_old(&handshake->invocation, handshake->peer))
+        return err;
+    return compare_registries(handshake, error);
+}
+
+static int report(const struct handshake *handshake)
+{
+    const unsigned long long stored = handshake->n_stored, added = handshake->n_new;
+    const unsigned long long copied = handshake->n_copied;
+
+    if (say_is_json(&handshake->invocation)) {
+        (void)printf("{\"peer\": \"%s\", \"result\": \"%s\", \"stored\": %llu, \"new\": %llu, "
+                     "\"copied\": %llu}\n",
+                     handshake->peer, handshake->word, stored, added + copied, copied);
+        return handshake->code;
+    }
+    (void)printf("%s stores %llu schemas", handshake->node, stored);
     if (added > 0)
         (void)printf("; %llu of them were missing, and are written again", added);
-    (void)printf("\n");
-    print_peer(invocation, peer, diff, &verdict);
-    return verdict.code;
+    if (copied > 0)
+        (void)printf("; %llu are copied from %s", copied, handshake->peer);
+    (void)printf("\n%s\n", handshake->text);
+    if (handshake->next[0] != 0)
+        (void)printf("next: %s\n", say_next(&handshake->invocation, handshake->next).text);
+    return handshake->code;
 }
 
 int cmd_schema_handshake(const struct invocation *invocation)
 {
-    struct invocation chosen = *invocation;
-    struct cluster cluster;
+    struct handshake handshake = {.invocation = *invocation};
     struct command_error error = {0};
-    char peer[ID_BYTES_MAX + 1];
-    json_t *renewed = NULL, *diff = NULL;
+    enum apm_err err =
+        peer_name_choose(&handshake.invocation, &handshake.cluster, handshake.peer, &error);
 
-    if (peer_name_choose(&chosen, &cluster, peer, &error) != APM_OK)
-        return say_error(invocation, &error);
-    enum apm_err err = renew(&chosen, &renewed, &error);
+    handshake.node = handshake.invocation.option[OPTION_node];
     if (err == APM_OK)
-        err = ask_diff(&chosen, peer, "kernel", &diff, &error);
-    int code = err == APM_OK ? report(&chosen, peer, diff, renewed) : say_error(invocation, &error);
-    json_decref(diff);
-    json_decref(renewed);
-    return code;
+        err = renew(&handshake, &error);
+    if (err == APM_OK)
+        err = compare(&handshake, &error);
+    return err == APM_OK ? report(&handshake) : say_error(invocation, &error);
 }

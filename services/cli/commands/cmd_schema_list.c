@@ -1,11 +1,52 @@
-#include "services/cli/cluster/list_objects.h"
+#include <stdio.h>
 
-static const char *const columns[] = {"type", "namespace", "version", "state", "bytes", "digest"};
+#include "services/cli/cluster/list_objects.h"
+#include "services/cli/output/output_json.h"
+#include "services/cli/schema/schema_choice.h"
+
+static const char *const columns[] = {"type",  "namespace", "version", "state",
+                                      "bytes", "digest",    "prefix"};
+
+static void print(const struct schema_source *source)
+{
+    const struct invocation *invocation = source->invocation;
+    json_t *list = json_array();
+    bool has_prefix = false;
+
+    for (size_t i = 0; i < source->n; i++) {
+        const struct listed_schema *listed = &source->list[i];
+        if (!schema_is_in_scope(invocation, &listed->row) ||
+            (!listed->is_newest && !has_option(invocation, OPTION_all)))
+            continue;
+        (void)json_array_append_new(list, listed_schema_json(listed));
+        has_prefix |= listed->row.is_registered;
+    }
+    json_t *body = json_pack("{s:o}", "schemas", list);
+    if (source->is_registry)
+        (void)json_object_set_new(body, "stored", json_boolean(source->is_stored));
+    if (say_is_json(invocation))
+        output_json(body);
+    else
+        list_objects_table(
+            &(struct object_list){.columns = columns,
+                                  .n_columns = (uint32_t)N_ELEMENTS(columns) - !has_prefix},
+            list);
+    json_decref(body);
+}
 
 int cmd_schema_list(const struct invocation *invocation)
 {
-    return list_objects(invocation, &(struct object_list){.service = "schema-registry",
-                                                          .verb = "schemas",
-                                                          .columns = columns,
-                                                          .n_columns = N_ELEMENTS(columns)});
+    struct command_error error = {0};
+    struct schema_source source;
+
+    if (schema_source_read(invocation, &source, &error) == APM_OK)
+        print(&source);
+    (void)fflush(stdout);
+    if (error.err == APM_OK && source.has_loss && !say_is_json(invocation))
+        (void)fprintf(stderr,
+                      "apm2: note: the node's database holds %llu of these %zu schemas; see `%s`\n",
+                      (unsigned long long)source.n_stored, source.n,
+                      say_next(invocation, "apm2 consensus status").text);
+    schema_source_release(&source);
+    return say_error(invocation, &error);
 }

@@ -1,19 +1,22 @@
-#include "services/cli/cluster/ask.h"
 #include "services/cli/output/output_json.h"
+#include "services/cli/schema/schema_choice.h"
 
-/* The schema itself; with --json all that the registry knows of it. */
+/* The schema itself; with --json all that is known of it. */
 int cmd_schema_show(const struct invocation *invocation)
 {
     struct command_error error = {0};
-    json_t *args = json_pack("{s:s}", "schema", invocation->args[0]);
-    json_t *body = NULL;
-    const struct request request = {"schema-registry", "schema", args};
+    const struct listed_schema *listed = NULL;
+    struct schema_source source;
+    json_t *schema = NULL;
 
-    enum apm_err err = ask_service(invocation, &request, &body, &error);
-    json_decref(args);
-    if (err != APM_OK)
-        return say_error(invocation, &error);
-    output_json(say_is_json(invocation) ? body : json_object_get(body, "schema"));
-    json_decref(body);
-    return 0;
+    if (schema_source_read(invocation, &source, &error) == APM_OK &&
+        schema_choose(&source, invocation->args[0], &listed, &error) == APM_OK &&
+        schema_source_json(&source, &listed->row, &schema, &error) == APM_OK) {
+        json_t *body = listed_schema_json(listed);
+        (void)json_object_set_new(body, "schema", schema);
+        output_json(say_is_json(invocation) ? body : schema);
+        json_decref(body);
+    }
+    schema_source_release(&source);
+    return say_error(invocation, &error);
 }

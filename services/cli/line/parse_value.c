@@ -75,7 +75,7 @@ static bool is_name_option(enum option option)
 {
     static const enum option names[] = {OPTION_namespace, OPTION_holder, OPTION_prefix,
                                         OPTION_right,     OPTION_parent, OPTION_reason,
-                                        OPTION_name};
+                                        OPTION_name,      OPTION_policy};
 
     for (size_t i = 0; i < N_ELEMENTS(names); i++)
         if (option == names[i])
@@ -85,7 +85,8 @@ static bool is_name_option(enum option option)
 
 static bool begins_with_name(const struct command *command)
 {
-    static const char *const names[] = {"RESOURCE", "ID", "NAME", "TYPE|DIGEST"};
+    static const char *const names[] = {"RESOURCE", "ID",       "NAME",
+                                        "POLICY",   "[POLICY]", "TYPE|DIGEST"};
     const size_t size = strcspn(command->positionals, " ");
 
     for (size_t i = 0; i < N_ELEMENTS(names); i++)

@@ -1,6 +1,7 @@
 #include "services/cli/object/object_write.h"
 
 #include <stdio.h>
+#include <stdlib.h>
 
 #include "common/pure/base/text.h"
 #include "services/cli/line/parse_value.h"
@@ -95,6 +96,7 @@ static enum apm_err explain(struct object_writer *writer, const struct apm2_erro
             command_hint(error, "apm2 event get %s", bundle);
         return error->err;
     }
+    writer->code = code;
     writer->has_conflict = code == OUTCOME_REVISION_MISMATCH;
     (void)command_fail(error, code == OUTCOME_NO_RIGHT ? APM_ERR_DENIED : APM_ERR_REJECTED,
                        "%s: %s", why->error, why->text);
@@ -116,6 +118,7 @@ static enum apm_err await(struct object_writer *writer, struct apm2_call *call,
     bool is_applied =
         call != NULL && apm2_call_wait(call, APM2_FOREVER) && apm2_call_result(call, why);
 
+    writer->code = OUTCOME_APPLIED;
     if (call != NULL) {
         apm2_call_receipt(call, &writer->receipt);
         writer->revision = apm2_call_revision(call);
@@ -145,6 +148,22 @@ enum apm_err object_writer_change(struct object_writer *writer, struct apm2_tran
     transaction.request_id = writer->submit.plan.request_id;
     (void)apm2_call_change(writer->session, &transaction, &call, &why);
     return await(writer, call, &why, first_name(&transaction), ret_error);
+}
+
+enum apm_err object_writer_event(struct object_writer *writer, const char *type, json_t *payload,
+                                 struct command_error *ret_error)
+{
+    json_t *event = submit_event_json(writer->invocation, type, payload);
+    char *text = json_dumps(event, JSON_COMPACT);
+    const struct apm2_event_options options = {
+        .size = sizeof(options), .json = text, .timeout_ms = writer->submit.plan.timeout_ms};
+    struct apm2_error_detail why;
+    struct apm2_call *call = NULL;
+
+    (void)apm2_call_event(writer->session, &options, &call, &why);
+    free(text);
+    json_decref(event);
+    return await(writer, call, &why, NULL, ret_error);
 }
 
 /* `name` is NULL for a transaction. `done` ends the sentence. */

@@ -5,6 +5,7 @@
 #ifndef APM2_CLI_OBJECT_WRITE_H
 #define APM2_CLI_OBJECT_WRITE_H
 
+#include "common/pure/event/outcome.h"
 #include "services/cli/submit/doubts.h"
 #include "services/cli/submit/submit_session.h"
 
@@ -36,6 +37,7 @@ struct object_writer {
     /* Of the last write. */
     struct apm2_receipt receipt;
     uint64_t revision;
+    uint8_t code; /* the outcome that rejected it; 0: none did */
     bool has_conflict;
 };
 
@@ -50,6 +52,10 @@ int object_writer_close(struct object_writer *writer, const struct command_error
 WARN_UNUSED enum apm_err object_writer_change(struct object_writer *writer,
                                               struct apm2_transaction transaction,
                                               struct command_error *ret_error);
+
+/* Any built-in event, in --namespace. Consumes the payload. */
+WARN_UNUSED enum apm_err object_writer_event(struct object_writer *writer, const char *type,
+                                             json_t *payload, struct command_error *ret_error);
 
 /* Whole commands, which print the revision and return the exit code. */
 int object_write_transaction(const struct invocation *invocation,

@@ -1,0 +1,183 @@
+#include "services/cli/approval/approval_call.h"
+
+#include <stdio.h>
+#include <unistd.h>
+
+#include "common/platform/os/log.h"
+#include "services/cli/approval/approval_text.h"
+#include "services/cli/cluster/read_session.h"
+#include "services/cli/line/confirm.h"
+#include "services/cli/line/parse_value.h"
+#include "services/cli/output/output_text.h"
+
+#define READ_TIMEOUT_MS 10000u
+
+struct namespace_flag namespace_flag(const struct invocation *invocation)
+{
+    const char *space = invocation->option[OPTION_namespace];
+    struct namespace_flag flag = {""};
+
+    if (space != NULL)
+        (void)snprintf(flag.text, sizeof(flag.text), " --namespace %.64s", space);
+    return flag;
+}
+
+static enum apm_err explain_failure(const struct apm2_approval_task *task,
+                                    const struct apm2_error_detail *why,
+                                    struct command_error *error)
+{
+    const char *flag = task->space != NULL ? " --namespace " : "";
+    const char *space = task->space != NULL ? task->space : "";
+    uint8_t code = OUTCOME_APPLIED;
+
+    if (outcome_named(log_text(why->error), &code))
+        (void)command_fail(error, code == OUTCOME_NO_RIGHT ? APM_ERR_DENIED : APM_ERR_REJECTED,
+                           "%s: %s", why->error, why->text);
+    else
+        (void)command_fail_detail(error, why);
+    if (code == OUTCOME_NO_RIGHT && task->policy != NULL)
+        command_hint(error, "have this key named with: apm2 approval policy %s --requester KEY%s%s",
+                     task->policy, flag, space);
+    else if (code == OUTCOME_VOTE_NOT_APPROVER)
+        command_hint(error, "add --key with a key that `apm2 approval show %s%s%s` lists", task->id,
+                     flag, space);
+    else if (error->err == APM_ERR_NOT_FOUND)
+        command_hint(error, "apm2 approval %s%s%s", task->id != NULL ? "list --all" : "policy",
+                     flag, space);
+    else if (error->err == APM_ERR_DENIED && code == OUTCOME_APPLIED)
+        command_hint(error, READ_SESSION_DENIED_HINT);
+    else if (task->id != NULL)
+        command_hint(error, "apm2 approval show %s%s%s", task->id, flag, space);
+    return error->err;
+}
+
+enum apm_err approval_result(const struct apm2_approval_task *task, const struct apm2_call *call,
+                             json_t **ret_json, struct command_error *ret_error)
+{
+    struct apm2_error_detail why;
+
+    if (!apm2_call_result(call, &why))
+        return explain_failure(task, &why, ret_error);
+    *ret_json = json_loads(apm2_call_json(call), JSON_ALLOW_NUL, NULL);
+    return *ret_json != NULL ? APM_OK
+                             : command_fail(ret_error, APM_ERR_CORRUPT,
+                                            "the request holds a name that cannot be shown");
+}
+
+static enum apm_err call_and_wait(struct apm2_session *session,
+                                  const struct apm2_approval_task *task, json_t **ret_json,
+                                  struct command_error *error)
+{
+    struct apm2_error_detail why;
+    struct apm2_call *call = NULL;
+
+    if (!apm2_call_approval(session, task, &call, &why))
+        return explain_failure(task, &why, error);
+    (void)apm2_call_wait(call, APM2_FOREVER);
+    enum apm_err err = approval_result(task, call, ret_json, error);
+    apm2_call_close(&call);
+    return err;
+}
+
+enum apm_err approval_call(const struct object_writer *writer, struct apm2_approval_task task,
+                           json_t **ret_json, struct command_error *ret_error)
+{
+    task.space = writer->invocation->option[OPTION_namespace];
+    task.timeout_ms = writer->submit.plan.timeout_ms;
+    return call_and_wait(writer->session, &task, ret_json, ret_error);
+}
+
+/* ---- reading ---- */
+
+/* JSON may go to a terminal, too, so it is ASCII. */
+static void print_json(const json_t *json)
+{
+    (void)json_dumpf(json, stdout, JSON_INDENT(2) | JSON_ENSURE_ASCII);
+    (void)putchar('\n');
+}
+
+int approval_read_command(const struct invocation *invocation, struct apm2_approval_task task,
+                          void (*print)(const json_t *json))
+{
+    struct read_session reading = {.session = NULL};
+    struct command_error error = {0};
+    struct cluster cluster;
+    json_t *json = NULL;
+
+    task.space = invocation->option[OPTION_namespace];
+    if (parse_timeout(invocation, READ_TIMEOUT_MS, &task.timeout_ms, &error) == APM_OK &&
+        cluster_open(invocation, &cluster, &error) == APM_OK &&
+        read_session_open(invocation, &cluster, NULL, &reading, &error) == APM_OK &&
+        call_and_wait(reading.session, &task, &json, &error) == APM_OK)
+        (say_is_json(invocation) ? print_json : print)(json);
+    json_decref(json);
+    read_session_close(&reading);
+    return say_error(invocation, &error);
+}
+
+/* ---- voting ---- */
+
+/* An id that is bound to its content names exactly one request, so a script needs nothing more. A
+ * person is asked all the same, and any other id needs a person, --digest or --yes. */
+static enum apm_err make_sure(const struct invocation *invocation, const json_t *shown,
+                              struct command_error *error)
+{
+    bool is_exact = json_flag(shown, "bound") || has_option(invocation, OPTION_digest);
+    bool has_person =
+        !say_is_json(invocation) && isatty(STDIN_FILENO) == 1 && isatty(STDERR_FILENO) == 1;
+
+    (void)fflush(stdout);
+    if (has_person || has_option(invocation, OPTION_yes))
+        return confirm(invocation, "This approves the request above", error);
+    if (is_exact)
+        return APM_OK;
+    (void)command_fail(error, APM_ERR_USAGE,
+                       "this id does not determine its request, which may have been replaced since "
+                       "you read it");
+    command_hint(error, "add --digest with the digest that `apm2 approval show` printed");
+    return error->err;
+}
+
+static enum apm_err vote(const struct object_writer *writer, enum apm2_approval_verb verb,
+                         struct command_error *error)
+{
+    const struct invocation *invocation = writer->invocation;
+    struct apm2_approval_task task = {.verb = APM2_APPROVAL_GET, .id = invocation->args[0]};
+    struct hash_text digest = {""};
+    json_t *shown = NULL, *after = NULL;
+    enum apm_err err =
+        has_option(invocation, OPTION_digest)
+            ? parse_hash(invocation->option[OPTION_digest], "--digest", &digest, error)
+            : APM_OK;
+
+    if (err == APM_OK)
+        err = approval_call(writer, task, &shown, error);
+    if (err == APM_OK && !say_is_json(invocation))
+        approval_print(shown);
+    if (err == APM_OK && verb == APM2_APPROVAL_APPROVE &&
+        strcmp(json_text(shown, "stage"), "pending") == 0)
+        err = make_sure(invocation, shown, error);
+    task.verb = verb;
+    task.reason = invocation->option[OPTION_reason];
+    task.digest = digest.text[0] != 0 ? digest.text : json_text(shown, "digest");
+    if (err == APM_OK)
+        err = approval_call(writer, task, &after, error);
+    if (err == APM_OK && say_is_json(invocation))
+        print_json(after);
+    else if (err == APM_OK)
+        (void)printf("\nyou voted %s; the request is %s\n",
+                     verb == APM2_APPROVAL_APPROVE ? "yes" : "no", approval_standing(after).text);
+    json_decref(shown);
+    json_decref(after);
+    return err;
+}
+
+int approval_vote_command(const struct invocation *invocation, enum apm2_approval_verb verb)
+{
+    struct command_error error = {0};
+    struct object_writer writer;
+
+    if (object_writer_open(invocation, &writer, &error) == APM_OK)
+        error.err = vote(&writer, verb, &error);
+    return object_writer_close(&writer, &error);
+}

@@ -1,0 +1,30 @@
+/*
+ * approval_call - one call of the library about approvals, for a command.
+ */
+#ifndef APM2_CLI_APPROVAL_CALL_H
+#define APM2_CLI_APPROVAL_CALL_H
+
+#include "services/cli/object/object_write.h"
+
+/* The result of a call that is done, as a new reference, or its failure with a next step. */
+WARN_UNUSED enum apm_err approval_result(const struct apm2_approval_task *task,
+                                         const struct apm2_call *call, json_t **ret_json,
+                                         struct command_error *ret_error);
+
+/* Fills in the task's namespace and timeout from the writer, and waits. */
+WARN_UNUSED enum apm_err approval_call(const struct object_writer *writer,
+                                       struct apm2_approval_task task, json_t **ret_json,
+                                       struct command_error *ret_error);
+
+/* Whole commands, which return the exit code. */
+int approval_read_command(const struct invocation *invocation, struct apm2_approval_task task,
+                          void (*print)(const json_t *json));
+int approval_vote_command(const struct invocation *invocation, enum apm2_approval_verb verb);
+
+/* " --namespace NS" for a command that is suggested, or "". */
+struct namespace_flag {
+    char text[ID_BYTES_MAX + 16];
+};
+struct namespace_flag namespace_flag(const struct invocation *invocation);
+
+#endif

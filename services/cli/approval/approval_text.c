@@ -1,0 +1,268 @@
+#include "services/cli/approval/approval_text.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+
+#include "common/platform/os/log.h"
+#include "common/platform/os/mem.h"
+#include "common/pure/base/hash.h"
+#include "common/pure/base/must.h"
+#include "services/cli/lease/lease_text.h"
+#include "services/cli/output/output_text.h"
+
+/* Far more than 4,096 values can need, each with a path of 32 KiB that is all escapes. */
+#define TEXT_BYTES_MAX (1024u * (size_t)MIB)
+#define NAME_COLUMNS 18
+
+#define LETTERS "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789_-"
+
+/* ---- words ---- */
+
+static bool consists_of(struct span word, const char *characters)
+{
+    for (size_t i = 0; i < word.size; i++)
+        if (word.data[i] == 0 || strchr(characters, word.data[i]) == NULL)
+            return false;
+    return word.size > 0;
+}
+
+/* A run of blanks could push the rest of a line out of sight. */
+static bool needs_escape(struct span word, size_t i)
+{
+    const uint8_t c = word.data[i];
+
+    return c < ' ' || c > '~' || c == '\'' || (c == ' ' && i > 0 && word.data[i - 1] == ' ');
+}
+
+static void put_quoted(struct span word, struct buf *text)
+{
+    bool has_escape = false;
+
+    for (size_t i = 0; i < word.size; i++)
+        has_escape |= needs_escape(word, i);
+    (void)buf_text(text, has_escape ? "$'" : "'");
+    for (size_t i = 0; i < word.size; i++) {
+        const uint8_t c = word.data[i];
+        if (c == '\n' || c == '\t')
+            (void)buf_text(text, c == '\n' ? "\\n" : "\\t");
+        else if (c == '\'' || (c == '\\' && has_escape))
+            (void)buf_printf(text, "\\%c", c);
+        else if (needs_escape(word, i))
+            (void)buf_printf(text, "\\x%02x", c);
+        else
+            (void)buf_char(text, (char)c);
+    }
+    (void)buf_char(text, '\'');
+}
+
+void approval_word(struct span word, struct buf *text)
+{
+    if (consists_of(word, LETTERS "./:=,+@%"))
+        (void)buf_append_span(text, word);
+    else
+        put_quoted(word, text);
+}
+
+static struct span span_of_string(const json_t *string)
+{
+    return span_of(json_string_value(string), json_string_length(string));
+}
+
+/* ---- commands ---- */
+
+json_t *approval_command_json(char *const *argv)
+{
+    json_t *command = json_array();
+
+    for (; *argv != NULL; argv++) {
+        json_t *word = json_string(*argv);
+        if (word == NULL) {
+            char *hex = mem_new(2 * strlen(*argv) + 1, 1);
+            hex_encode(*argv, strlen(*argv), hex);
+            word = json_pack("{s:s}", "hex", hex);
+            free(hex);
+        }
+        MUST(json_array_append_new(command, word) == 0);
+    }
+    return command;
+}
+
+/* False: it is no argument as approval_command_json makes them. */
+static bool put_argument(const json_t *word, struct buf *text)
+{
+    const json_t *hex = json_object_get(word, "hex");
+    const size_t size = json_string_length(hex) / 2;
+
+    if (json_is_string(word)) {
+        approval_word(span_of_string(word), text);
+        return true;
+    }
+    if (json_object_size(word) != 1 || !consists_of(span_of_string(hex), "0123456789abcdef"))
+        return false;
+    char *bytes = mem_new(size + 1, 1);
+    bool is_read = hex_decode(json_string_value(hex), size, bytes);
+    json_t *as_text = json_stringn(bytes, size);
+    bool is_argument = is_read && as_text == NULL;
+
+    if (is_argument)
+        approval_word(span_of(bytes, size), text);
+    json_decref(as_text);
+    free(bytes);
+    return is_argument;
+}
+
+/* False, and nothing is appended: it is no command. */
+static bool put_command(const json_t *command, struct buf *text)
+{
+    bool is_command = json_array_size(command) > 0;
+    struct buf line;
+
+    buf_init(&line, TEXT_BYTES_MAX);
+    for (size_t i = 0; is_command && i < json_array_size(command); i++) {
+        (void)buf_text(&line, i > 0 ? " " : "");
+        is_command = put_argument(json_array_get(command, i), &line);
+    }
+    if (is_command)
+        (void)buf_append_span(text, buf_span(&line));
+    buf_release(&line);
+    return is_command;
+}
+
+/* ---- values ---- */
+
+struct walk {
+    struct buf *text;
+    struct buf path;
+    bool is_one_line;
+};
+
+static void put_scalar(const json_t *value, struct buf *text)
+{
+    char *dumped = json_is_string(value) ? NULL : json_dumps(value, JSON_ENCODE_ANY);
+
+    if (dumped != NULL)
+        (void)buf_text(text, dumped);
+    else
+        put_quoted(span_of_string(value), text);
+    free(dumped);
+}
+
+static void put_line(struct walk *walk, struct span value)
+{
+    if (walk->is_one_line)
+        (void)buf_printf(walk->text, "%s%s=", walk->text->size > 0 ? " " : "",
+                         buf_str(&walk->path));
+    else
+        (void)buf_printf(walk->text, "  %-*s ", NAME_COLUMNS, buf_str(&walk->path));
+    (void)buf_append_span(walk->text, value);
+    (void)buf_text(walk->text, walk->is_one_line ? "" : "\n");
+}
+
+static void cut_path(struct walk *walk, size_t size)
+{
+    char *kept = mem_printf("%.*s", (int)size, buf_str(&walk->path));
+
+    buf_clear(&walk->path);
+    (void)buf_text(&walk->path, kept);
+    free(kept);
+}
+
+/* A payload is at most 16 levels deep. */
+static void put_value(struct walk *walk, json_t *value)
+{
+    const size_t path_size = walk->path.size;
+    const char *name;
+    size_t size;
+    json_t *member;
+    struct buf shown;
+
+    buf_init(&shown, TEXT_BYTES_MAX);
+    if (json_array_size(value) == 0 && json_object_size(value) == 0)
+        put_scalar(value, &shown);
+    else if (strcmp(buf_str(&walk->path), "action.command") == 0 && put_command(value, &shown))
+        value = NULL;
+    if (shown.size > 0)
+        put_line(walk, buf_span(&shown));
+    buf_release(&shown);
+
+    for (size_t i = 0; i < json_array_size(value); i++) {
+        (void)buf_printf(&walk->path, "[%zu]", i);
+        put_value(walk, json_array_get(value, i));
+        cut_path(walk, path_size);
+    }
+    json_object_keylen_foreach(value, name, size, member)
+    {
+        (void)buf_text(&walk->path, path_size > 0 ? "." : "");
+        if (consists_of(span_of(name, size), LETTERS))
+            (void)buf_append(&walk->path, name, size);
+        else
+            put_quoted(span_of(name, size), &walk->path);
+        put_value(walk, member);
+        cut_path(walk, path_size);
+    }
+}
+
+static void put_request(const json_t *request, bool is_one_line, struct buf *text)
+{
+    struct walk walk = {.text = text, .is_one_line = is_one_line};
+    json_t *copy = json_deep_copy(request); /* jansson iterates only over what may change */
+
+    buf_init(&walk.path, TEXT_BYTES_MAX);
+    if (copy != NULL)
+        put_value(&walk, copy);
+    buf_release(&walk.path);
+    json_decref(copy);
+}
+
+void approval_request_text(const json_t *request, struct buf *text)
+{
+    put_request(request, false, text);
+}
+
+void approval_request_summary(const json_t *request, struct buf *text)
+{
+    if (!put_command(json_object_get(json_object_get(request, "action"), "command"), text))
+        put_request(request, true, text);
+}
+
+/* ---- a whole approval ---- */
+
+struct approval_standing approval_standing(const json_t *approval)
+{
+    const unsigned long long yes = json_u64(approval, "yes"), no = json_u64(approval, "no");
+    struct approval_standing standing;
+    char against[32] = "";
+
+    if (no > 0)
+        (void)snprintf(against, sizeof(against), ", %llu against", no);
+    (void)snprintf(standing.text, sizeof(standing.text), "%.32s: %llu of %llu approvals%s",
+                   json_text(approval, "state"), yes,
+                   (unsigned long long)json_u64(approval, "need"), against);
+    return standing;
+}
+
+void approval_print(const json_t *approval)
+{
+    const json_t *approvers = json_object_get(approval, "approvers");
+    char when[LEASE_TIME_BYTES];
+    struct buf text;
+
+    (void)printf("id         %s\nnamespace  %s\npolicy     %s\nstate      %s\n",
+                 json_text(approval, "id"), json_text(approval, "namespace"),
+                 json_text(approval, "policy"), approval_standing(approval).text);
+    lease_time_text(json_u64(approval, "lapses_ms"), when);
+    if (json_u64(approval, "lapses_ms") != 0)
+        (void)printf("%-10s %s\n",
+                     strcmp(json_text(approval, "stage"), "ended") == 0 ? "kept until" : "expires",
+                     when);
+    for (size_t i = 0; i < json_array_size(approvers); i++) {
+        const char *vote = json_text(json_array_get(approvers, i), "vote");
+        (void)printf("%-10s %s%s%s\n", i == 0 ? "approvers" : "",
+                     json_text(json_array_get(approvers, i), "key"), vote[0] != 0 ? " " : "", vote);
+    }
+    buf_init(&text, TEXT_BYTES_MAX);
+    approval_request_text(json_object_get(approval, "request"), &text);
+    (void)printf("requester  %s\ndigest     %s\nrequest\n%s", json_text(approval, "requester"),
+                 json_text(approval, "digest"), buf_str(&text));
+    buf_release(&text);
+}

@@ -1,0 +1,34 @@
+/*
+ * approval_text - a request as its approvers read it.
+ *
+ * The requester chooses every byte of a request, and may want it to look harmless. So the text is
+ * printable ASCII, everything in the request is shown, nothing is shortened, and different requests
+ * look different. Strings are quoted as bash reads them.
+ */
+#ifndef APM2_CLI_APPROVAL_TEXT_H
+#define APM2_CLI_APPROVAL_TEXT_H
+
+#include <jansson.h>
+
+#include "common/platform/os/buf.h"
+
+/* A new array of the arguments. One that is not UTF-8 becomes {"hex": ...}. */
+json_t *approval_command_json(char *const *argv);
+
+/* Appends one word of a command line, in quotes if it needs them. */
+void approval_word(struct span word, struct buf *text);
+
+/* Appends a line "name   value" for each value in the request's payload. */
+void approval_request_text(const json_t *request, struct buf *text);
+/* Appends the command, or else the values, on one line. */
+void approval_request_summary(const json_t *request, struct buf *text);
+
+/* An approval as apm2_call_approval gives it. */
+void approval_print(const json_t *approval);
+/* "pending: 1 of 2 approvals" */
+struct approval_standing {
+    char text[128];
+};
+struct approval_standing approval_standing(const json_t *approval);
+
+#endif

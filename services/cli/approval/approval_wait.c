@@ -1,0 +1,402 @@
+#include "services/cli/approval/approval_wait.h"
+
+#include <poll.h>
+#include <signal.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <sys/signalfd.h>
+#include <unistd.h>
+
+#include "common/platform/os/clock.h"
+#include "common/pure/base/must.h"
+#include "common/pure/event/event.h"
+#include "services/cli/approval/approval_call.h"
+#include "services/cli/approval/approval_text.h"
+#include "services/cli/lease/lease_text.h"
+#include "services/cli/line/parse_value.h"
+#include "services/cli/output/output_text.h"
+#include "services/cli/submit/account.h"
+
+#define TICK_MS 500u
+/* The request is read again this often, even if its watch tells nothing. */
+#define LOOK_MS 10000u
+/* A call that takes longer is reported as an outage. */
+#define SILENCE_MS 5000u
+/* After an interruption: for the call under way, and again for the withdrawal. */
+#define PARTING_MS 4000u
+
+struct waiter {
+    const struct invocation *invocation;
+    struct object_writer writer;
+    sigset_t mask_before;
+    int signals;
+    int heard;         /* a signal; 0: none */
+    uint64_t until_ms; /* of --timeout, or of the parting */
+    bool is_parting;   /* a signal has come, or the time is over */
+
+    json_t *approval; /* as it was read last */
+    bool has_used;
+    struct apm2_watch *watch;
+    char said[256]; /* the last line of progress */
+};
+
+/* ---- progress ---- */
+
+static void say(struct waiter *waiter, const char *line)
+{
+    if (say_is_json(waiter->invocation) || strcmp(line, waiter->said) == 0)
+        return;
+    (void)snprintf(waiter->said, sizeof(waiter->said), "%s", line);
+    say_progress("apm2: %s", line);
+}
+
+static void end_line(struct waiter *waiter)
+{
+    if (waiter->said[0] != 0)
+        say_progress_end();
+    waiter->said[0] = 0;
+}
+
+/* A log gets a line for each change, and a terminal a countdown. */
+static void say_standing(struct waiter *waiter)
+{
+    char line[256], when[LEASE_TIME_BYTES];
+
+    lease_time_text(json_u64(waiter->approval, "lapses_ms"), when);
+    (void)snprintf(line, sizeof(line), "%s%s%s", approval_standing(waiter->approval).text,
+                   say_has_progress() ? "; expires " : "", say_has_progress() ? when : "");
+    say(waiter, line);
+}
+
+static void say_asked(struct waiter *waiter)
+{
+    const struct invocation *invocation = waiter->invocation;
+    const char *id = json_text(waiter->approval, "id");
+    char command[sizeof(struct next_command)];
+
+    end_line(waiter);
+    if (say_is_json(invocation)) {
+        (void)json_dumpf(waiter->approval, stderr, JSON_COMPACT | JSON_ENSURE_ASCII);
+        (void)fputc('\n', stderr);
+        return;
+    }
+    (void)snprintf(command, sizeof(command), "apm2 approval approve %s%s --key PEM", id,
+                   namespace_flag(invocation).text);
+    (void)fprintf(stderr, "apm2: request %s\napm2: approvers type: %s\n", id,
+                  say_next(invocation, command).text);
+}
+
+/* ---- waiting for calls and signals ---- */
+
+static void hold_signals(struct waiter *waiter)
+{
+    static const int ending[] = {SIGINT, SIGTERM, SIGHUP, SIGQUIT};
+    sigset_t held;
+
+    (void)sigemptyset(&held);
+    (void)sigprocmask(SIG_BLOCK, NULL, &waiter->mask_before);
+    for (size_t i = 0; i < N_ELEMENTS(ending); i++) {
+        struct sigaction action;
+        if (sigaction(ending[i], NULL, &action) == 0 && action.sa_handler != SIG_IGN &&
+            sigismember(&waiter->mask_before, ending[i]) == 0)
+            (void)sigaddset(&held, ending[i]);
+    }
+    waiter->signals = signalfd(-1, &held, SFD_NONBLOCK | SFD_CLOEXEC);
+    if (waiter->signals >= 0)
+        (void)sigprocmask(SIG_BLOCK, &held, NULL);
+}
+
+/* A second signal ends the parting at once. */
+static void look_for_end(struct waiter *waiter)
+{
+    struct signalfd_siginfo info;
+    bool has_signal = read(waiter->signals, &info, sizeof(info)) == (ssize_t)sizeof(info);
+
+    if (has_signal)
+        waiter->heard = (int)info.ssi_signo;
+    if (waiter->is_parting && has_signal) {
+        waiter->until_ms = 0;
+    } else if (!waiter->is_parting && (has_signal || clock_boot_ms() >= waiter->until_ms)) {
+        waiter->is_parting = true;
+        waiter->until_ms = clock_boot_ms() + PARTING_MS;
+    }
+}
+
+static void pause_briefly(struct waiter *waiter)
+{
+    struct pollfd fds[] = {{.fd = apm2_session_fd(waiter->writer.session), .events = POLLIN},
+                           {.fd = waiter->signals, .events = POLLIN}};
+
+    (void)poll(fds, N_ELEMENTS(fds), TICK_MS);
+    look_for_end(waiter);
+}
+
+static bool is_over(const struct waiter *waiter)
+{
+    return waiter->is_parting && clock_boot_ms() >= waiter->until_ms;
+}
+
+/* UNDECIDED if the parting is over first. A read is not waited for once the parting has begun. */
+static enum apm_err call_once(struct waiter *waiter, const struct apm2_approval_task *task,
+                              struct command_error *error)
+{
+    const uint64_t began_ms = clock_boot_ms();
+    struct apm2_error_detail why;
+    struct apm2_call *call = NULL;
+    json_t *approval = NULL;
+
+    *error = (struct command_error){0};
+    if (!apm2_call_approval(waiter->writer.session, task, &call, &why))
+        return command_fail_detail(error, &why);
+    while (!apm2_call_is_done(call) && !is_over(waiter) &&
+           !(waiter->is_parting && task->verb == APM2_APPROVAL_GET)) {
+        pause_briefly(waiter);
+        if (clock_boot_ms() > began_ms + SILENCE_MS)
+            say(waiter, "the cluster does not answer; still trying");
+    }
+    enum apm_err err = apm2_call_is_done(call)
+                           ? approval_result(task, call, &approval, error)
+                           : command_fail(error, APM_ERR_UNDECIDED, "the cluster does not answer");
+    apm2_call_close(&call);
+    if (err == APM_OK) {
+        json_decref(waiter->approval);
+        waiter->approval = approval;
+    }
+    return err;
+}
+
+/* After these errors nothing has taken effect, so the call is made again. */
+static bool may_pass(enum apm_err err)
+{
+    return err == APM_ERR_UNREACHABLE || err == APM_ERR_TIMED_OUT || err == APM_ERR_NOT_CURRENT ||
+           err == APM_ERR_BUSY;
+}
+
+static enum apm_err call(struct waiter *waiter, struct apm2_approval_task task,
+                         struct command_error *error)
+{
+    char id[EVENT_RESOURCE_MAX + 1];
+    struct hash_text digest;
+    enum apm_err err;
+
+    (void)snprintf(id, sizeof(id), "%s", json_text(waiter->approval, "id"));
+    (void)snprintf(digest.text, sizeof(digest.text), "%s", json_text(waiter->approval, "digest"));
+    task.space = waiter->invocation->option[OPTION_namespace];
+    task.timeout_ms = APM2_FOREVER;
+    if (task.verb != APM2_APPROVAL_REQUEST) {
+        task.id = id;
+        task.digest = digest.text;
+    }
+    while (may_pass(err = call_once(waiter, &task, error)) && !waiter->is_parting) {
+        say(waiter, "the cluster does not answer; still trying");
+        pause_briefly(waiter);
+    }
+    return err;
+}
+
+/* ---- the decision ---- */
+
+static bool is_at(const struct waiter *waiter, const char *stage)
+{
+    return strcmp(json_text(waiter->approval, "stage"), stage) == 0;
+}
+
+/* The watch only says when to read again. One that has failed is begun anew by the next look. */
+static bool has_news(struct waiter *waiter)
+{
+    const struct apm2_item *item = NULL;
+    bool has_item = false;
+
+    while (waiter->watch != NULL) {
+        if (!apm2_watch_next(waiter->watch, 0, &item, NULL))
+            apm2_watch_close(&waiter->watch);
+        else if (item == NULL)
+            break;
+        else
+            has_item = true;
+    }
+    return has_item;
+}
+
+static void await_news(struct waiter *waiter)
+{
+    const struct apm2_watch_options options = {.size = sizeof(options),
+                                               .space =
+                                                   waiter->invocation->option[OPTION_namespace],
+                                               .resource = json_text(waiter->approval, "id")};
+    const uint64_t look_ms = clock_boot_ms() + LOOK_MS;
+
+    if (waiter->watch == NULL)
+        (void)apm2_watch_objects(waiter->writer.session, &options, &waiter->watch, NULL);
+    while (!has_news(waiter) && !waiter->is_parting && clock_boot_ms() < look_ms) {
+        struct apm2_call *ready = NULL;
+        say_standing(waiter);
+        if (waiter->watch != NULL)
+            (void)apm2_call_watch(waiter->watch, &ready, NULL);
+        pause_briefly(waiter);
+        apm2_call_close(&ready);
+    }
+}
+
+static enum apm_err fail_ended(const struct waiter *waiter, struct command_error *error)
+{
+    const char *id = json_text(waiter->approval, "id"), *end = json_text(waiter->approval, "end");
+    const char *program = waiter->invocation->program[0];
+
+    if (strcmp(end, "denied") == 0)
+        (void)command_fail(error, APM_ERR_APPROVAL_DENIED, "the request was denied: %s is not run",
+                           program);
+    else if (strcmp(end, "expired") == 0)
+        (void)command_fail(error, APM_ERR_APPROVAL_EXPIRED,
+                           "the request has expired: %s is not run", program);
+    else
+        (void)command_fail(error, APM_ERR_APPROVAL_SPENT,
+                           "the request is %s, by another command: %s is not run",
+                           json_text(waiter->approval, "state"), program);
+    command_hint(error, "apm2 approval show %s%s", id, namespace_flag(waiter->invocation).text);
+    return error->err;
+}
+
+/* A type may delete a request that is denied or has expired. */
+static enum apm_err look(struct waiter *waiter, struct command_error *error)
+{
+    enum apm_err err = call(waiter, (struct apm2_approval_task){.verb = APM2_APPROVAL_GET}, error);
+
+    if (err == APM_ERR_NOT_FOUND || err == APM_ERR_REJECTED)
+        return command_fail(error, APM_ERR_APPROVAL_SPENT, "the request is gone: %s is not run",
+                            waiter->invocation->program[0]);
+    return err;
+}
+
+static enum apm_err use(struct waiter *waiter, struct command_error *error)
+{
+    struct command_error later = {0};
+    enum apm_err err = call(waiter, (struct apm2_approval_task){.verb = APM2_APPROVAL_USE}, error);
+
+    waiter->has_used = err == APM_OK;
+    if ((err == APM_ERR_REJECTED || err == APM_ERR_NOT_FOUND) && look(waiter, &later) == APM_OK &&
+        is_at(waiter, "ended"))
+        return fail_ended(waiter, error);
+    return err;
+}
+
+static enum apm_err decide(struct waiter *waiter, struct command_error *error)
+{
+    enum apm_err err = APM_OK;
+
+    while (err == APM_OK && !waiter->is_parting && is_at(waiter, "pending")) {
+        await_news(waiter);
+        err = look(waiter, error);
+    }
+    if (err != APM_OK || waiter->is_parting)
+        return err;
+    return is_at(waiter, "approved") ? use(waiter, error) : fail_ended(waiter, error);
+}
+
+/* ---- giving up ---- */
+
+static enum apm_err part(struct waiter *waiter, struct command_error *error)
+{
+    const char *program = waiter->invocation->program[0];
+    const char *fate = "a request that still takes effect expires by itself";
+    struct command_error ignored = {0};
+
+    if (waiter->until_ms != 0)
+        waiter->until_ms = clock_boot_ms() + PARTING_MS;
+    if (waiter->approval != NULL && is_at(waiter, "ended"))
+        fate = "the request has ended";
+    else if (waiter->approval != NULL)
+        fate = call(waiter, (struct apm2_approval_task){.verb = APM2_APPROVAL_WITHDRAW},
+                    &ignored) == APM_OK
+                   ? "the request is withdrawn"
+                   : "the request could not be withdrawn, and expires by itself";
+    if (waiter->heard != 0)
+        return command_fail(error, APM_ERR_FAILED, "interrupted: %s is not run; %s", program, fate);
+    return command_fail(
+        error, waiter->approval != NULL ? APM_ERR_APPROVAL_EXPIRED : APM_ERR_UNREACHABLE,
+        "no %s within --timeout: %s is not run; %s",
+        waiter->approval != NULL ? "decision" : "answer from the cluster", program, fate);
+}
+
+/* ---- the course of things ---- */
+
+/* A requester outlasts nodes that are down or loading. */
+static enum apm_err open_session(struct waiter *waiter, struct command_error *error)
+{
+    struct object_writer *writer = &waiter->writer;
+    enum apm_err err = submit_session_open(waiter->invocation, &writer->submit, error);
+    if (err != APM_OK)
+        return err;
+    struct submitter_plan plan = writer->submit.plan;
+    struct account account = {.node = plan.first_node};
+
+    plan.timeout_ms = 0;
+    writer->doubts = doubts_of(&plan);
+    if (account_ask(&plan, &account, error) == APM_ERR_DENIED)
+        return error->err;
+    hold_signals(waiter);
+    *error = (struct command_error){0};
+    return submitter_open(&writer->submit.plan, &account, &writer->session, error);
+}
+
+static enum apm_err ask_and_decide(struct waiter *waiter, const char *payload,
+                                   struct command_error *error)
+{
+    const struct invocation *invocation = waiter->invocation;
+    struct apm2_approval_task task = {.verb = APM2_APPROVAL_REQUEST,
+                                      .policy = invocation->option[OPTION_policy],
+                                      .payload = payload,
+                                      .needs_use = true,
+                                      .request_id = invocation->option[OPTION_request_id]};
+    uint64_t timeout_ms = CLOCK_NEVER;
+
+    if (parse_ms(invocation, OPTION_ttl, &task.ttl_ms, error) != APM_OK ||
+        parse_ms(invocation, OPTION_timeout, &timeout_ms, error) != APM_OK)
+        return error->err;
+    if (has_option(invocation, OPTION_ttl) && task.ttl_ms == 0)
+        return command_fail(error, APM_ERR_USAGE, "--ttl: must be longer than 0");
+    enum apm_err err = open_session(waiter, error);
+    if (err != APM_OK)
+        return err;
+    waiter->until_ms = timeout_ms == CLOCK_NEVER ? CLOCK_NEVER : clock_boot_ms() + timeout_ms;
+    err = call(waiter, task, error);
+    if (err == APM_OK) {
+        say_asked(waiter);
+        err = decide(waiter, error);
+    }
+    /* An approval that was used as the time ran out still counts. */
+    if (err == APM_OK && waiter->has_used && waiter->heard == 0)
+        return APM_OK;
+    return waiter->is_parting ? part(waiter, error) : err;
+}
+
+enum apm_err approval_wait(const struct invocation *invocation, json_t *payload,
+                           json_t **ret_approval, struct command_error *ret_error)
+{
+    struct waiter waiter = {
+        .invocation = invocation, .writer = {.invocation = invocation}, .signals = -1};
+    char *text = json_dumps(payload, JSON_COMPACT);
+
+    MUST(text != NULL);
+    json_decref(payload);
+    enum apm_err err = ask_and_decide(&waiter, text, ret_error);
+    free(text);
+    end_line(&waiter);
+    apm2_watch_close(&waiter.watch);
+    (void)object_writer_close(&waiter.writer, &(struct command_error){0});
+    if (waiter.heard != 0) {
+        (void)say_error(invocation, ret_error);
+        (void)raise(waiter.heard);
+    }
+    if (waiter.signals >= 0) {
+        (void)close(waiter.signals);
+        (void)sigprocmask(SIG_SETMASK, &waiter.mask_before, NULL);
+    }
+    if (waiter.heard != 0) /* process 1 does not die of its own signals */
+        _exit(128 + waiter.heard);
+    if (err == APM_OK)
+        *ret_approval = waiter.approval;
+    else
+        json_decref(waiter.approval);
+    return err;
+}

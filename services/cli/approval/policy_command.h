@@ -1,0 +1,26 @@
+/*
+ * policy_command - what `approval policy` and `approval approve-policy` share: a policy's prefix,
+ * and the definition that the options make of it.
+ */
+#ifndef APM2_CLI_POLICY_COMMAND_H
+#define APM2_CLI_POLICY_COMMAND_H
+
+#include "services/cli/schema/schema_change.h"
+
+struct policy_change {
+    char prefix[EVENT_RESOURCE_MAX + 2];
+    struct schema_change change;
+};
+
+/* The name with a final slash. */
+WARN_UNUSED enum apm_err policy_prefix(const char *name, char ret_prefix[EVENT_RESOURCE_MAX + 2],
+                                       struct command_error *ret_error);
+
+/* In place. The wanted version is the one in force, or else the shipped `adjudication`, with
+ * --approver, --need and --expires filled in. End with schema_change_close, also after a failure.
+ */
+WARN_UNUSED enum apm_err policy_change_open(const struct invocation *invocation,
+                                            struct policy_change *policy,
+                                            struct command_error *ret_error);
+
+#endif

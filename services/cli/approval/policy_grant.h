@@ -1,0 +1,31 @@
+/*
+ * policy_grant - lets a policy's approvers and requesters act.
+ *
+ * Nodes listen only to actors, so even an approver, whose vote needs no right, needs a capability.
+ * Each gets one that is limited to the policy's prefix. Its id follows from the prefix and the key,
+ * so that a repeat grants nothing twice.
+ */
+#ifndef APM2_CLI_POLICY_GRANT_H
+#define APM2_CLI_POLICY_GRANT_H
+
+#include "services/cli/schema/schema_change.h"
+
+#define POLICY_REQUESTERS_MAX 64u
+
+struct policy_requesters {
+    struct key keys[POLICY_REQUESTERS_MAX];
+    uint32_t n;
+};
+
+/* From --requester. */
+WARN_UNUSED enum apm_err policy_requesters_read(const struct invocation *invocation,
+                                                struct policy_requesters *ret_requesters,
+                                                struct command_error *ret_error);
+
+/* For the wanted version, which is in force. Appends {"capability", "subject", "role"} to `granted`
+ * for each new capability. */
+WARN_UNUSED enum apm_err policy_grant(struct schema_change *change,
+                                      const struct policy_requesters *requesters, json_t *granted,
+                                      struct command_error *ret_error);
+
+#endif

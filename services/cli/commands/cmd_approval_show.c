@@ -1,0 +1,9 @@
+#include "services/cli/approval/approval_call.h"
+#include "services/cli/approval/approval_text.h"
+
+int cmd_approval_show(const struct invocation *invocation)
+{
+    const struct apm2_approval_task task = {.verb = APM2_APPROVAL_GET, .id = invocation->args[0]};
+
+    return approval_read_command(invocation, task, approval_print);
+}

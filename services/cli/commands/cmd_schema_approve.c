@@ -1,0 +1,18 @@
+#include "services/cli/line/definition_flags.h"
+#include "services/cli/line/parse_value.h"
+#include "services/cli/schema/schema_change.h"
+
+int cmd_schema_approve(const struct invocation *invocation)
+{
+    struct command_error error = {0};
+    struct definition *wanted = NULL;
+    struct schema_change change;
+
+    if (definition_flags_load(invocation, invocation->args[0], &wanted, &error) != APM_OK)
+        return say_error(invocation, &error);
+    enum apm_err err = schema_change_open(invocation, parse_prefix(invocation), &change, &error);
+    change.wanted = wanted;
+    if (err == APM_OK)
+        error.err = schema_change_approve(&change, &error);
+    return schema_change_close(&change, &error);
+}

@@ -1,0 +1,58 @@
+#include "services/cli/cluster/list_objects.h"
+#include "services/cli/output/output_json.h"
+#include "services/cli/schema/schema_choice.h"
+
+static const char *const columns[] = {"registered_ms", "namespace", "prefix",        "type",
+                                      "version",       "seq",       "registered_by", "digest"};
+
+static void print(const struct invocation *invocation, json_t *versions)
+{
+    json_t *body = json_pack("{s:O}", "versions", versions);
+
+    if (say_is_json(invocation))
+        output_json(body);
+    else
+        list_objects_table(
+            &(struct object_list){.columns = columns, .n_columns = N_ELEMENTS(columns)}, versions);
+    json_decref(body);
+}
+
+/* A step that a later version added still names the whole type. */
+static bool is_meant(const struct schema_source *source, const struct schema_row *row,
+                     const char *name)
+{
+    for (size_t i = 0; i < source->n; i++) {
+        const struct schema_row *other = &source->list[i].row;
+        if (other->is_registered && strcmp(other->prefix, row->prefix) == 0 &&
+            strcmp(other->space, row->space) == 0 && schema_is_named(&source->list[i], name))
+            return true;
+    }
+    return false;
+}
+
+int cmd_schema_history(const struct invocation *invocation)
+{
+    const char *name = invocation->n_args > 0 ? invocation->args[0] : NULL;
+    struct command_error error = {0};
+    const struct listed_schema *listed = NULL;
+    struct schema_source source;
+    json_t *versions = json_array();
+    enum apm_err err = schema_source_read(invocation, &source, &error);
+
+    for (size_t i = 0; err == APM_OK && i < source.n; i++) {
+        const struct schema_row *row = &source.list[i].row;
+        if (row->is_registered && schema_is_in_scope(invocation, row) &&
+            (name == NULL || is_meant(&source, row, name)))
+            (void)json_array_append_new(versions, listed_schema_json(&source.list[i]));
+    }
+    if (err == APM_OK && (name == NULL || json_array_size(versions) > 0)) {
+        print(invocation, versions);
+    } else if (err == APM_OK && schema_choose(&source, name, &listed, &error) == APM_OK) {
+        (void)command_fail(&error, APM_ERR_NOT_FOUND, "%s is built in, so nobody has registered it",
+                           listed->row.type);
+        command_hint(&error, "apm2 schema show %s", listed->row.type);
+    }
+    json_decref(versions);
+    schema_source_release(&source);
+    return say_error(invocation, &error);
+}

@@ -1,0 +1,45 @@
+#include <stdio.h>
+
+#include "common/pure/base/hash.h"
+#include "services/cli/line/definition_flags.h"
+#include "services/cli/line/parse_value.h"
+#include "services/cli/output/output_json.h"
+#include "services/cli/schema/schema_change.h"
+
+static void print(const struct schema_change *change)
+{
+    const struct schema_row *row = &change->row;
+
+    if (say_is_json(change->writer.invocation)) {
+        json_t *json = schema_row_json(row, true);
+        (void)json_object_set_new(json, "prefix", json_string(change->prefix));
+        (void)json_object_set_new(json, "changed", json_boolean(!change->is_unchanged));
+        output_json(json);
+        json_decref(json);
+        return;
+    }
+    (void)printf("%s version %llu %s for %s in %s, digest %s\n", row->type,
+                 (unsigned long long)row->version,
+                 change->is_unchanged ? "was in force already" : "is in force", change->prefix,
+                 row->space, hash_to_text(&row->digest).text);
+}
+
+int cmd_schema_register(const struct invocation *invocation)
+{
+    struct command_error error = {0};
+    struct definition *wanted = NULL;
+    struct schema_change change;
+
+    if (definition_flags_load(invocation, invocation->args[0], &wanted, &error) != APM_OK)
+        return say_error(invocation, &error);
+    enum apm_err err = schema_change_open(invocation, parse_prefix(invocation), &change, &error);
+    change.wanted = wanted;
+    if (err == APM_OK && schema_change_register(&change, &error) == APM_OK)
+        print(&change);
+    if (change.lacks_approval)
+        command_hint(&error,
+                     "%u of its approvers first run `apm2 schema approve` with the same file and "
+                     "options, and their own --key; then repeat this",
+                     definition_approvers(change.present).need);
+    return schema_change_close(&change, &error);
+}

@@ -1,0 +1,237 @@
+#include "services/cli/schema/schema_change.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+
+#include "common/platform/schema/definition_diff.h"
+#include "common/pure/base/hash.h"
+#include "services/cli/cluster/reading.h"
+#include "services/cli/output/output_json.h"
+
+static const char *space_of(const struct invocation *invocation)
+{
+    const char *space = invocation->option[OPTION_namespace];
+
+    return space != NULL ? space : NAMESPACE_KERNEL;
+}
+
+/* ---- what is in force ---- */
+
+static enum apm_err take_version(const char *space, const json_t *version,
+                                 struct schema_row *ret_row, struct definition **ret_definition,
+                                 struct command_error *error)
+{
+    struct error_detail detail = {"it does not match its digest"};
+    uint8_t *bytes = schema_row_of_version(space, version, ret_row)
+                         ? schema_row_take_definition(ret_row, version)
+                         : NULL;
+    bool is_read = bytes != NULL && definition_of_bytes(span_of(bytes, ret_row->size),
+                                                        ret_definition, &detail) == APM_OK;
+
+    free(bytes);
+    return is_read ? APM_OK
+                   : command_fail(error, APM_ERR_CORRUPT,
+                                  "the definition in force cannot be read: %s", detail.text);
+}
+
+static enum apm_err read_in_force(struct reading reading, const char *prefix,
+                                  struct schema_row *ret_row, struct definition **ret_definition,
+                                  struct command_error *error)
+{
+    const char *space = space_of(reading.invocation);
+    json_t *body = NULL;
+
+    *ret_row = (struct schema_row){.version = 0};
+    *ret_definition = NULL;
+    if (prefix[0] == 0 || strlen(prefix) > EVENT_RESOURCE_MAX)
+        return command_fail(error, APM_ERR_USAGE, "a prefix has 1 to %u characters, as in orders/",
+                            EVENT_RESOURCE_MAX);
+    json_t *args = json_pack("{s:s, s:s}", "namespace", space, "resource", prefix);
+    reading.request = (struct request){NULL, "definitions", args};
+    enum apm_err err = read_quietly(reading, &body, error);
+    const json_t *version = json_array_get(json_object_get(body, "definitions"), 0);
+
+    if (err == APM_OK && version != NULL)
+        err = take_version(space, version, ret_row, ret_definition, error);
+    json_decref(body);
+    json_decref(args);
+    return err;
+}
+
+enum apm_err schema_in_force(const struct invocation *invocation, const char *prefix,
+                             struct schema_row *ret_row, struct definition **ret_definition,
+                             struct command_error *ret_error)
+{
+    return read_in_force((struct reading){.invocation = invocation}, prefix, ret_row,
+                         ret_definition, ret_error);
+}
+
+static enum apm_err read_present(struct schema_change *change, struct command_error *error)
+{
+    const struct reading reading = {.invocation = change->writer.invocation,
+                                    .key = change->writer.submit.plan.key};
+
+    definition_free(change->present);
+    return read_in_force(reading, change->prefix, &change->row, &change->present, error);
+}
+
+enum apm_err schema_change_open(const struct invocation *invocation, const char *prefix,
+                                struct schema_change *change, struct command_error *ret_error)
+{
+    *change = (struct schema_change){.prefix = prefix};
+    enum apm_err err = object_writer_open(invocation, &change->writer, ret_error);
+
+    if (err == APM_OK)
+        err = read_present(change, ret_error);
+    if (err != APM_OK || change->present == NULL || strcmp(change->row.prefix, prefix) == 0)
+        return err;
+    (void)command_fail(ret_error, APM_ERR_REJECTED,
+                       "SCHEMA_OVERLAPS: %s lies within %s, the prefix of the type %s", prefix,
+                       change->row.prefix, change->row.type);
+    command_hint(ret_error, "choose another prefix; `apm2 schema list` shows those in use");
+    return ret_error->err;
+}
+
+int schema_change_close(struct schema_change *change, const struct command_error *error)
+{
+    definition_free(change->present);
+    definition_free(change->wanted);
+    return object_writer_close(&change->writer, error);
+}
+
+/* ---- changing it ---- */
+
+static struct hash wanted_digest(const struct schema_change *change)
+{
+    return definition_digest(definition_bytes(change->wanted));
+}
+
+static bool is_in_force(const struct schema_change *change)
+{
+    const struct hash digest = wanted_digest(change);
+
+    return change->present != NULL && hash_eq(&digest, &change->row.digest);
+}
+
+static enum apm_err check_compatible(const struct schema_change *change,
+                                     struct command_error *error)
+{
+    struct schema_fault fault;
+
+    if (change->present == NULL ||
+        definition_is_compatible(change->present, change->wanted, &fault))
+        return APM_OK;
+    (void)command_fail(error, APM_ERR_REJECTED,
+                       "SCHEMA_INCOMPATIBLE: this does not accept all that version %llu of %s "
+                       "does: %s",
+                       (unsigned long long)change->row.version, change->row.type,
+                       schema_fault_text(&fault).text);
+    command_hint(error, "keep what version %llu accepts, or register this for a new prefix",
+                 (unsigned long long)change->row.version);
+    return error->err;
+}
+
+/* Adds the prefix and the version in force to the payload, and consumes it. */
+static enum apm_err submit(struct schema_change *change, const char *type, json_t *payload,
+                           struct command_error *error)
+{
+    (void)json_object_set_new(payload, "resource", json_string(change->prefix));
+    if (change->present != NULL)
+        (void)json_object_set_new(payload, "replaces",
+                                  json_string(hash_to_text(&change->row.digest).text));
+    *error = (struct command_error){0};
+    return object_writer_event(&change->writer, type, payload, error);
+}
+
+static void advise(struct schema_change *change, struct command_error *error)
+{
+    const uint8_t code = change->writer.code;
+
+    change->lacks_approval = code == OUTCOME_SCHEMA_NOT_APPROVED;
+    if (code == OUTCOME_SCHEMA_CHANGED)
+        command_hint(error, "see the other change with `apm2 schema diff %s`, and register again",
+                     change->prefix);
+    else if (code == OUTCOME_SCHEMA_PREFIX_IN_USE)
+        command_hint(error, "choose another prefix, or delete what `apm2 object list %s` shows",
+                     change->prefix);
+    else if (code == OUTCOME_SCHEMA_OVERLAPS)
+        command_hint(error, "choose another prefix; `apm2 schema list` shows those in use");
+    else if (code == OUTCOME_UNKNOWN_TYPE)
+        command_hint(error, "types need version 3 of the rules: apm2 governance parameters");
+    else if (code == OUTCOME_VOTE_NOT_APPROVER)
+        command_hint(error, "add --key with the key of an approver");
+}
+
+enum apm_err schema_change_register(struct schema_change *change, struct command_error *ret_error)
+{
+    struct command_error ignored = {0};
+
+    change->is_unchanged = is_in_force(change);
+    enum apm_err err = change->is_unchanged ? APM_OK : check_compatible(change, ret_error);
+    if (err != APM_OK || change->is_unchanged)
+        return err;
+    const uint64_t version = change->row.version + 1;
+    json_t *payload = json_object();
+    schema_row_put_definition(payload, definition_bytes(change->wanted));
+    err = submit(change, "SchemaRegistered", payload, ret_error);
+    if (err != APM_OK) {
+        advise(change, ret_error);
+        return err;
+    }
+    /* It is registered, also if this read fails or already finds a later version. */
+    if (read_present(change, &ignored) == APM_OK && is_in_force(change))
+        return APM_OK;
+    change->row = (struct schema_row){.digest = wanted_digest(change),
+                                      .version = version,
+                                      .size = definition_bytes(change->wanted).size};
+    (void)snprintf(change->row.space, sizeof(change->row.space), "%s",
+                   space_of(change->writer.invocation));
+    (void)snprintf(change->row.type, sizeof(change->row.type), "%.*s",
+                   SCHEMA_NAME(definition_name(change->wanted)));
+    return APM_OK;
+}
+
+static void print_approved(const struct schema_change *change)
+{
+    const struct hash digest = wanted_digest(change);
+    json_t *changes = definition_diff(change->present, change->wanted);
+    json_t *json = json_pack("{s:s, s:s, s:s, s:o}", "prefix", change->prefix, "digest",
+                             hash_to_text(&digest).text, "replaces",
+                             hash_to_text(&change->row.digest).text, "changes", changes);
+    struct buf text;
+
+    buf_init(&text, JSON_BYTES_MAX);
+    definition_diff_text(changes, &text);
+    if (say_is_json(change->writer.invocation))
+        output_json(json);
+    else
+        (void)printf("%sapproved as the next version of %s, digest %s\n"
+                     "it can be registered once %u approvers have done this\n",
+                     buf_str(&text), change->prefix, hash_to_text(&digest).text,
+                     definition_approvers(change->present).need);
+    buf_release(&text);
+    json_decref(json);
+}
+
+enum apm_err schema_change_approve(struct schema_change *change, struct command_error *ret_error)
+{
+    const struct hash digest = wanted_digest(change);
+
+    if (change->present == NULL || definition_approvers(change->present).need == 0)
+        return command_fail(ret_error, APM_ERR_NOT_FOUND,
+                            "%s has no approvers, so a new version needs no approval",
+                            change->prefix);
+    if (is_in_force(change))
+        return command_fail(ret_error, APM_ERR_REJECTED, "this version of %s is in force already",
+                            change->prefix);
+    enum apm_err err = check_compatible(change, ret_error);
+    if (err != APM_OK)
+        return err;
+    err = submit(change, "SchemaApproved", json_pack("{s:s}", "digest", hash_to_text(&digest).text),
+                 ret_error);
+    if (err == APM_OK)
+        print_approved(change);
+    else
+        advise(change, ret_error);
+    return err;
+}
