@@ -148,18 +148,12 @@ def clock_is_ahead(hosts):
 
 
 @contextlib.contextmanager
-def genesis_is_another(hosts):
-    """The registry of n3 starts with a genesis file that binds no schemas."""
-    genesis = "/etc/apm2/genesis.json"
-    hosts["n3"].do(f"cp -p {genesis} ~")
-    hosts["n1"].do("jq '.schemas = []' genesis.json >other.json; "
-                   "apm2 consensus genesis sign other.json --t0-key=t0-{1..3}.pem && "
-                   f"scp -q other.json n3:{genesis}")
-    hosts["n3"].do("systemctl restart apm2@schema-registry")
-    try:
-        yield
-    finally:
-        hosts["n3"].do(f"cat ~/genesis.json >{genesis}")
+def table_is_emptied(hosts):
+    """A type is registered, and then somebody empties the table of schemas on n3."""
+    hosts["n1"].do("apm2 schema register work --prefix work/ --key ~/operator.pem")
+    hosts["n3"].do("apm2 schema show work && cd / && "
+                   "runuser -u postgres -- psql apm2 -c 'DELETE FROM schema_text'")
+    yield
 
 
 FAULTS = {
@@ -170,5 +164,5 @@ FAULTS = {
     "AntiEntropyDivergence": both_sides_write,
     "ConsensusStalled": proposals_vanish,
     "HighProposalRejectionRate": clock_is_ahead,
-    "SchemaRegistryEmpty": genesis_is_another,
+    "SchemaRegistryEmpty": table_is_emptied,
 }
