@@ -100,8 +100,6 @@ void call_write_stop(struct apm2_call *call);
 /* The door says REJECTED, and "NO_RIGHT: ...". That name becomes the error, if it can be believed.
  */
 void call_name_refusal(struct apm2_error_detail *why);
-/* As request_explain, but a refusal at the door has the name of its outcome. */
-void call_write_explain(struct request *request, struct apm2_error_detail *ret_detail);
 struct apm2_call *call_change(struct apm2_session *session,
                               const struct apm2_transaction *transaction, enum call_mode mode,
                               struct apm2_error_detail *ret_detail);

@@ -180,7 +180,9 @@ static bool take_outcome(struct apm2_call *call)
         request_had(request, OUTCOME_APPLIED) ||
         (verb == APM2_APPROVAL_REQUEST && request_had(request, OUTCOME_STEP_WRONG_STATE));
     if (!approval->has_written) {
-        call_write_explain(request, &why);
+        request_explain(request, &why);
+        if (request->receipt.fate == APM2_FATE_REFUSED)
+            call_name_refusal(&why);
         call_end(call, &why);
         return false;
     }

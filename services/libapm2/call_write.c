@@ -60,13 +60,6 @@ void call_name_refusal(struct apm2_error_detail *why)
     memmove(why->text, colon + 2, strlen(colon + 2) + 1);
 }
 
-void call_write_explain(struct request *request, struct apm2_error_detail *ret_detail)
-{
-    request_explain(request, ret_detail);
-    if (request->receipt.fate == APM2_FATE_REFUSED)
-        name_refusal(ret_detail);
-}
-
 static void end_with_outcome(struct apm2_call *call)
 {
     const struct write *write = call->write;
@@ -81,8 +74,6 @@ static void end_with_outcome(struct apm2_call *call)
     if (request->receipt.fate == APM2_FATE_REFUSED)
         call_name_refusal(&why);
     else if (request_had(request, OUTCOME_REVISION_MISMATCH) && write->expected != NULL)
-    call_write_explain(request, &why);
-    if (request_had(request, OUTCOME_REVISION_MISMATCH) && write->expected != NULL)
         (void)snprintf(why.text, sizeof(why.text), "%.319s", write->expected);
     if (write->step != NULL) /* a newer version may be the reason, or a recovery has cut this one */
         known_types_forget(&call->task.engine->cluster->types, &write->address);

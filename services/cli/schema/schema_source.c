@@ -24,11 +24,15 @@ static enum apm_err fail_malformed(const struct schema_source *source, struct co
                         name_of(source));
 }
 
-/* False: it is out of order, or one too many. */
+/* False: it is out of order, or one too many. Built-in schemas may come in any order. */
 static bool add(struct schema_source *source, const struct schema_row *row, json_t *events)
 {
-    if (source->n == ROWS_MAX ||
-        (source->n > 0 && schema_row_order(&source->list[source->n - 1].row, row) >= 0))
+    size_t at = source->n;
+
+    while (!row->is_registered && at > 0 && schema_row_order(&source->list[at - 1].row, row) > 0)
+        at--;
+    if (source->n >= (row->is_registered ? ROWS_MAX : GENESIS_SCHEMAS_MAX) ||
+        (at > 0 && schema_row_order(&source->list[at - 1].row, row) >= 0))
         return false;
     if ((source->n & (source->n - 1)) == 0)
         source->list = mem_resize(source->list, (2 * source->n + 1) * sizeof(*source->list));
@@ -38,7 +42,8 @@ static bool add(struct schema_source *source, const struct schema_row *row, json
             break;
         earlier->is_newest &= strcmp(earlier->row.prefix, row->prefix) != 0;
     }
-    source->list[source->n++] = (struct listed_schema){*row, true, json_incref(events)};
+    memmove(&source->list[at + 1], &source->list[at], (source->n++ - at) * sizeof(*source->list));
+    source->list[at] = (struct listed_schema){*row, true, json_incref(events)};
     return true;
 }
 
