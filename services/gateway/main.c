@@ -1,9 +1,10 @@
 /* apm2-gateway: the cluster over HTTP and JSON, for programs that do not link libapm2. */
 #include "services/gateway/console/console.h"
+#include "services/gateway/etcd/etcd.h"
 #include "services/gateway/native/native.h"
 #include "services/gateway/server/server.h"
 
-static const struct api *const apis[] = {&native_api, &console_api, NULL};
+static const struct api *const apis[] = {&etcd_api, &native_api, &console_api, NULL};
 _Static_assert(N_ELEMENTS(apis) <= APIS_MAX + 1, "a caller has room for the state of each API");
 
 static enum apm_err start(void *state, struct service_env *env)

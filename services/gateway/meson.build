@@ -1,6 +1,7 @@
 # Each API's folder adds its sources to gateway_api_sources, and its row to `apis` in main.c.
 gateway_api_sources = []
 subdir('console')
+subdir('etcd')
 subdir('native')
 
 # Everything but main: unit tests link the same archive.

@@ -1,0 +1,265 @@
+#include "services/gateway/etcd/etcd_grant.h"
+
+#include <inttypes.h>
+#include <sodium.h>
+#include <stdlib.h>
+
+#include "common/platform/os/clock.h"
+#include "common/pure/base/hash.h"
+#include "common/pure/base/must.h"
+
+void etcd_grant_cancel(struct etcd_grant *grant)
+{
+    pending_cancel(&grant->pending);
+}
+
+static struct etcd_lease *place_of(const struct etcd_grant *grant)
+{
+    return &grant->request->memory->leases[(uint64_t)grant->lease.id % ETCD_LEASES_KEPT];
+}
+
+static bool begin(struct etcd_grant *grant, int64_t id)
+{
+    grant->lease = (struct etcd_lease){.id = id};
+    grant->is_guess = false;
+    grant->asked_ms = clock_wall_ms();
+    (void)etcd_parse_lease(&grant->request->parser, id, &grant->resource);
+    return etcd_request_is_valid(grant->request);
+}
+
+static void end(struct etcd_grant *grant, bool is_there)
+{
+    grant->is_there = is_there;
+    if (is_there)
+        *place_of(grant) = grant->lease;
+    grant->done(grant->state);
+}
+
+static char *dump(json_t *json)
+{
+    char *text = json_dumps(json, JSON_COMPACT);
+
+    MUST(text != NULL);
+    json_decref(json);
+    return text;
+}
+
+/* Takes the payload, and adds the resource. */
+static void submit(struct etcd_grant *grant, const char *type, json_t *payload, pending_fn *done)
+{
+    struct etcd_request *request = grant->request;
+    struct apm2_error_detail why;
+    struct apm2_call *call;
+
+    MUST(json_object_set_new(payload, "resource", json_string(grant->resource.text)) == 0);
+    char *text = dump(json_pack("{s:s, s:o}", "type", type, "payload", payload));
+    const struct apm2_event_options options = {
+        .size = sizeof(options), .json = text, .timeout_ms = etcd_request_left_ms(request)};
+    if (apm2_call_event(caller_session(request->caller), &options, &call, &why))
+        pending_start(&grant->pending, call, done, grant);
+    else
+        etcd_request_fail_for(request, &why);
+    free(text);
+}
+
+static json_t *payload_with_id(const struct etcd_grant *grant)
+{
+    char id[2 * APM2_HASH_BYTES + 1];
+
+    hex_encode(grant->lease.grant, sizeof(grant->lease.grant), id);
+    return json_pack("{s:s}", "lease_id", id);
+}
+
+/* ---- finding ---- */
+
+static bool read_row(struct etcd_grant *grant, const json_t *row)
+{
+    const char *id = json_string_value(json_object_get(row, "id"));
+    const json_t *token = json_object_get(row, "token");
+
+    grant->lease.ttl_s = etcd_term_ttl_of(json_string_value(json_object_get(row, "holder")));
+    etcd_memory_see(grant->request->memory,
+                    token != NULL ? (uint64_t)json_integer_value(token) + 1 : 0);
+    grant->expires_ms = (uint64_t)json_integer_value(json_object_get(row, "expires_ms"));
+    return grant->lease.ttl_s > 0 && id != NULL &&
+           hex_decode(id, sizeof(grant->lease.grant), grant->lease.grant);
+}
+
+static void on_found(void *state, struct apm2_call *call)
+{
+    struct etcd_grant *grant = state;
+    struct etcd_error error;
+
+    if (!etcd_request_check(grant->request, call))
+        return;
+    json_t *body = json_loads(apm2_call_json(call), 0, NULL);
+    const json_t *rows = json_object_get(body, "leases");
+    bool is_gone = json_is_array(rows) && json_array_size(rows) == 0;
+    bool is_there = read_row(grant, json_array_get(rows, 0));
+    json_decref(body);
+    grant->is_guess = false;
+    if (is_gone) {
+        end(grant, false);
+    } else if (is_there) {
+        grant->found(grant);
+    } else {
+        (void)etcd_error_explain(&error, ETCD_DENIED, "%s was not granted through the etcd API",
+                                 grant->resource.text);
+        etcd_request_fail(grant->request, &error);
+    }
+}
+
+static void find(struct etcd_grant *grant, void (*found)(struct etcd_grant *grant))
+{
+    struct etcd_request *request = grant->request;
+    char *args = dump(json_pack("{s:s}", "resource", grant->resource.text));
+    const struct apm2_question question = {"leases", args, etcd_request_left_ms(request)};
+    struct apm2_error_detail why;
+    struct apm2_call *call;
+
+    grant->found = found;
+    if (apm2_call_ask(caller_session(request->caller), &question, &call, &why))
+        pending_start(&grant->pending, call, on_found, grant);
+    else
+        etcd_request_fail_for(request, &why);
+    free(args);
+}
+
+static void end_as_found(struct etcd_grant *grant)
+{
+    end(grant, true);
+}
+
+void etcd_grant_find(struct etcd_grant *grant, int64_t id)
+{
+    if (begin(grant, id))
+        find(grant, end_as_found);
+}
+
+/* ---- granting and renewing ---- */
+
+static void on_renewed(void *state, struct apm2_call *call);
+
+static void renew(struct etcd_grant *grant)
+{
+    json_t *payload = payload_with_id(grant);
+    json_t *ttl_ms = json_integer((json_int_t)etcd_term_ttl_ms(&grant->term));
+
+    MUST(json_object_set_new(payload, "ttl_ms", ttl_ms) == 0);
+    submit(grant, "LeaseRenewed", payload, on_renewed);
+}
+
+static void begin_renewal(struct etcd_grant *grant)
+{
+    grant->term = etcd_term_begin(grant->asked_ms, grant->lease.ttl_s);
+    renew(grant);
+}
+
+/* The receipt shows the resource as it was when the validators answered. If this grant is not there
+ * any more, the next renewal finds that out. */
+static void settle(struct etcd_grant *grant, const struct apm2_call *call)
+{
+    struct apm2_receipt receipt;
+
+    apm2_call_receipt(call, &receipt);
+    if (receipt.has_lease && memcmp(receipt.lease.id, grant->lease.grant, APM2_HASH_BYTES) == 0 &&
+        etcd_term_settle(&grant->term, receipt.lease.expires_ms))
+        end(grant, true);
+    else
+        renew(grant);
+}
+
+static void on_renewed(void *state, struct apm2_call *call)
+{
+    struct etcd_grant *grant = state;
+
+    if (!etcd_call_failed_with(call, "LEASE_LOST")) {
+        if (etcd_request_check(grant->request, call))
+            settle(grant, call);
+    } else if (grant->is_guess) { /* the ID may have been granted again */
+        *place_of(grant) = (struct etcd_lease){0};
+        find(grant, begin_renewal);
+    } else {
+        end(grant, false);
+    }
+}
+
+void etcd_grant_renew(struct etcd_grant *grant, int64_t id)
+{
+    if (!begin(grant, id))
+        return;
+    grant->is_guess = id != 0 && place_of(grant)->id == id;
+    if (!grant->is_guess) {
+        find(grant, begin_renewal);
+        return;
+    }
+    grant->lease = *place_of(grant);
+    begin_renewal(grant);
+}
+
+static void on_issued(void *state, struct apm2_call *call)
+{
+    struct etcd_grant *grant = state;
+    struct apm2_receipt receipt;
+
+    if (etcd_call_failed_with(call, "LEASE_CONFLICT")) {
+        etcd_request_refuse(grant->request, ETCD_LEASE_EXISTS);
+        return;
+    }
+    if (!etcd_request_check(grant->request, call))
+        return;
+    apm2_call_receipt(call, &receipt);
+    if (!receipt.has_lease || etcd_term_ttl_of(receipt.lease.holder) != grant->lease.ttl_s) {
+        end(grant, false);
+        return;
+    }
+    memcpy(grant->lease.grant, receipt.lease.id, APM2_HASH_BYTES);
+    settle(grant, call);
+}
+
+void etcd_grant_issue(struct etcd_grant *grant, int64_t id, int64_t ttl_s)
+{
+    struct etcd_fields *fields = &grant->request->fields;
+
+    if (ttl_s > ETCD_TTL_TOO_LARGE_S)
+        etcd_fields_fail(fields, ETCD_TTL_TOO_LARGE);
+    else if (ttl_s > ETCD_TTL_MAX_S)
+        (void)etcd_error_explain(&fields->error, ETCD_UNIMPLEMENTED,
+                                 "a TTL can be at most %" PRId64 " seconds",
+                                 (int64_t)ETCD_TTL_MAX_S);
+    while (id == 0) {
+        randombytes_buf(&id, sizeof(id));
+        id &= INT64_MAX;
+    }
+    if (!begin(grant, id))
+        return;
+    grant->lease.ttl_s = ttl_s > ETCD_TTL_MIN_S ? ttl_s : ETCD_TTL_MIN_S;
+    grant->term = etcd_term_begin(grant->asked_ms, grant->lease.ttl_s);
+    submit(grant, "LeaseIssued",
+           json_pack("{s:s, s:I}", "holder", etcd_term_holder(grant->lease.ttl_s).text, "ttl_ms",
+                     (json_int_t)etcd_term_ttl_ms(&grant->term)),
+           on_issued);
+}
+
+/* ---- releasing ---- */
+
+static void on_released(void *state, struct apm2_call *call)
+{
+    struct etcd_grant *grant = state;
+
+    if (etcd_call_failed_with(call, "LEASE_LOST"))
+        end(grant, false);
+    else if (etcd_request_check(grant->request, call))
+        end(grant, true);
+}
+
+static void release(struct etcd_grant *grant)
+{
+    submit(grant, "LeaseReleased", payload_with_id(grant), on_released);
+}
+
+void etcd_grant_release(struct etcd_grant *grant, int64_t id)
+{
+    if (begin(grant, id))
+        find(grant, release);
+}

@@ -1,0 +1,38 @@
+/*
+ * etcd_memory - what the etcd API remembers of one caller between requests.
+ *
+ * All of it may be lost or out of date, so another gateway can take over at any time.
+ */
+#ifndef APM2_GATEWAY_ETCD_MEMORY_H
+#define APM2_GATEWAY_ETCD_MEMORY_H
+
+#include "services/gateway/etcd/etcd.h"
+#include "services/gateway/server/caller.h"
+#include "services/libapm2/list.h"
+
+#define ETCD_LEASES_KEPT 1024u
+
+struct etcd_lease {
+    int64_t id, ttl_s;
+    uint8_t grant[APM2_HASH_BYTES];
+};
+
+struct etcd_memory {
+    /* The newest that was seen. Answers about leases carry it, as etcd's carry their member's. */
+    uint64_t revision;
+    struct etcd_lease leases[ETCD_LEASES_KEPT]; /* so that a renewal needs no read */
+    uint32_t n_large;                           /* requests under way that may read much */
+    struct list withdrawals;                    /* of waiters for a lock that have hung up */
+};
+
+static inline struct etcd_memory *etcd_memory_of(struct caller *caller)
+{
+    return caller_state(caller, &etcd_api);
+}
+
+static inline void etcd_memory_see(struct etcd_memory *memory, uint64_t revision)
+{
+    memory->revision = revision > memory->revision ? revision : memory->revision;
+}
+
+#endif
