@@ -1,6 +1,9 @@
-# shellcheck shell=bash disable=SC2154 # scripts/bench sets build dir net seconds
+# shellcheck shell=bash disable=SC2154 # scripts/bench sets root build dir net seconds
 # scripts/bench --gateway. Both systems get the same requests from the same program. etcd is asked
 # at its leader, and our cluster at a gateway whose node does not lead.
+
+# shellcheck source=patroni.sh
+source "$root/tests/bench/patroni.sh"
 
 http_load() { "$build/tests/bench/http" "$@"; }
 
@@ -16,6 +19,7 @@ gateway() {
     http_load lone "$net.$node" "$seconds" "$dir/c/genesis.json" "$dir/c/callers/dev.pem" \
         "$((node - 1))"
     http_load busy "$net.$node" "$seconds"
+    patroni_failover "$net.$node:2379"
     ours_end
 
     etcd_begin || return 0
@@ -24,4 +28,5 @@ gateway() {
     http_load watches "$net.$node" "${started[node - 1]}"
     http_load lone "$net.$node" "$seconds"
     http_load busy "$net.$node" "$seconds"
+    patroni_failover "$net.$node:2379"
 }

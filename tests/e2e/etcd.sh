@@ -1,0 +1,83 @@
+# shellcheck shell=bash
+# For tests of the gateway's etcd API, with the programs in etcd/.
+
+# shellcheck source=gateway.sh
+. "$E2E_HERE/gateway.sh"
+
+export PYTHONDONTWRITEBYTECODE=1 no_proxy='*'
+PATRONI=$E2E_DIR/patroni
+
+must "$E2E_HERE/../../scripts/packages" etcd-clients
+
+# etcd_program NAME ARGUMENT...: its output goes to $WORK/NAME.out.
+etcd_program() {
+    local name=$1
+    shift
+    /usr/bin/python3 "$E2E_HERE/etcd/$name.py" "$@" >"$WORK/$name.out" 2>"$WORK/$name.err" ||
+        fail "$name $*: $(tail -n 3 "$WORK/$name.err" | cut -c 1-300 | paste -sd ' ');" \
+            "see $WORK/$name.err"
+}
+
+# One member of Debian's etcd, at ETCD_URL.
+etcd_start() {
+    local etcd peer=http://$E2E_NET.40:2380
+    export ETCD_URL=http://$E2E_NET.40:2379
+    etcd=$("$E2E_HERE/../../scripts/debian-tool" etcd) || fail "Debian's etcd cannot be had"
+    env -u ETCD_URL "$etcd" --data-dir "$WORK/etcd" --initial-cluster "default=$peer" \
+        --listen-peer-urls "$peer" --initial-advertise-peer-urls "$peer" \
+        --listen-client-urls "$ETCD_URL" --advertise-client-urls "$ETCD_URL" \
+        >"$WORK/etcd.log" 2>&1 &
+    at_exit kill -9 $!
+    wait_until 60 "etcd answers" curl -sf -o /dev/null "$ETCD_URL/health"
+}
+
+# v3 URL PATH BODY [curl option...]: prints the status. The answer is in $WORK/answer.
+v3() {
+    curl -s -m 60 -o "$WORK/answer" -w '%{http_code}' -d "$3" "${@:4}" "$1/v3/$2"
+}
+
+# answers STATUS FILTER URL PATH BODY [curl option...]: and jq finds the filter true of its lines.
+answers() {
+    local status
+    status=$(v3 "${@:3}")
+    [[ $status == "$1" && $(jq -s "last | $2" "$WORK/answer") == true ]] ||
+        fail "$4 $5: not $1 and $2, but $status $(head -c 400 "$WORK/answer")"
+}
+
+# patroni_do COMMAND ARGUMENT...: see etcd/patroni_cluster.py. Its output is in $said.
+patroni_do() {
+    etcd_program patroni_cluster "$PATRONI" "$@"
+    said=$(<"$WORK/patroni_cluster.out")
+}
+
+# patroni_up HOSTS: three members, which an observer watches until patroni_down.
+patroni_up() {
+    at_exit /usr/bin/python3 "$E2E_HERE/etcd/patroni_cluster.py" "$PATRONI" down
+    patroni_do up "$E2E_NET" "$1" "${PATRONI_TTL_S:-10}"
+    /usr/bin/python3 "$E2E_HERE/etcd/patroni_cluster.py" "$PATRONI" observe >"$WORK/looks" &
+    patroni_observer=$!
+    patroni_do settle
+}
+
+patroni_down() {
+    patroni_do down
+    wait "$patroni_observer" || fail "the observer has failed"
+    (($(<"$WORK/looks") > 0)) || fail "the observer never saw a primary"
+    [[ ! -e $PATRONI/both ]] || fail "two primaries at once: $(head -n 1 "$PATRONI/both")"
+    note "one primary at each of $(<"$WORK/looks") looks"
+}
+
+# Kills the primary. Sets `killed`, once another member has taken over.
+patroni_fail_over() {
+    patroni_do settle
+    killed=$said
+    patroni_do failover
+    note "failover_ms=$said"
+    patroni_do settle
+    [[ $said != "$killed" ]] || fail "$killed is still the primary"
+}
+
+# The supervisor starts it again.
+kill_our_leader() {
+    kill_service "$(leader)" consensus >/dev/null
+}

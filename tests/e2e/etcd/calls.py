@@ -1,0 +1,253 @@
+"""What random sequences do not reach: waiting, expiry, streams, bad input and the limits.
+
+`Common` states etcd's behaviour, and runs against both $ETCD_URL and $GATEWAY_URL.
+"""
+
+import concurrent.futures
+import json
+import os
+import select
+import time
+import unittest
+
+from client import Client, b64, prefix, revision, unb64
+
+
+def until(condition):
+    end = time.monotonic() + 60
+    while not condition():
+        assert time.monotonic() < end, "not in time"
+        time.sleep(0.05)
+
+
+class Case:
+    url = None
+
+    def setUp(self):
+        self.client = Client(self.url)
+        self.addCleanup(self.client.close)
+        self.call = self.client.call
+        self.name = self.id().rsplit(".", 1)[1]
+        self.all = prefix(self.name + "/")
+
+    def key(self, rest=""):
+        return b64(f"{self.name}/{rest}")
+
+    def lease(self, ttl=600):
+        return self.call("lease/grant", TTL=ttl)["ID"]
+
+    def count(self):
+        return int(self.call("kv/range", **self.all, count_only=True).get("count", 0))
+
+    def begin(self, path, body):
+        stream = self.client.begin(path, body)
+        self.addCleanup(stream.close)
+        return stream
+
+    def refused(self, path, body, status, code, text=""):
+        found, answer = self.client.send(path, body)
+        self.assertEqual((found, answer.get("code")), (status, code), f"{path}: {answer}")
+        self.assertIn(text, answer["error"])
+
+
+class Common(Case):
+    def test_server(self):
+        version = json.loads(self.client.text("GET", "/version", {})[1])
+        self.assertEqual(version["etcdcluster"], "3.4.0")
+        until(lambda: self.client.text("GET", "/health") == (200, '{"health":"true"}'))
+        members = self.call("cluster/member/list")["members"]
+        status = self.call("maintenance/status")
+        own = [member["ID"] for member in members if member["clientURLs"] == [self.url]]
+        self.assertEqual(own, [status["header"]["member_id"]])
+        self.assertIn(status["leader"], [member["ID"] for member in members])
+        self.assertEqual(self.client.text("POST", "/v3beta/kv/range", self.all)[0], 200)
+        self.assertEqual(self.client.text("GET", "/v3/kv/range")[0], 405)
+        self.assertEqual(self.client.text("POST", "/v3/kv/nothing", {})[0], 404)
+        self.refused("auth/authenticate", {"name": "a", "password": "b"}, 412, 9, "not enabled")
+
+    def test_malformed(self):
+        for body in ['{"key":', "[1]", {"key": "YQ"}, {"key": "-_-_"}, {"key": 1}]:
+            self.refused("kv/put", body, 400, 3)
+        for extra in [{"lease": "x"}, {"lease": 1.5}, {"lease": "9" * 20}, {"prev_kv": "true"}]:
+            self.refused("kv/put", {"key": self.key()} | extra, 400, 3)
+        self.refused("kv/range", self.all | {"sort_order": "UP"}, 400, 3)
+        self.refused("kv/txn", {"success": {}}, 400, 3)
+        self.refused("kv/txn", {"success": [{}]}, 400, 3)
+        self.refused("lock/unlock", {}, 500, 2, "key is not provided")
+        self.assertEqual(self.count(), 0)
+
+    def test_long_transactions(self):
+        gets = [{"request_range": {"key": self.key(i)}} for i in range(129)]
+        self.assertEqual(len(self.call("kv/txn", success=gets[:128])["responses"]), 128)
+        self.refused("kv/txn", {"success": gets}, 400, 3, "too many operations")
+        nested = {}
+        for _ in range(129):
+            nested = {"success": [{"request_txn": nested}]}
+        self.refused("kv/txn", nested, 400, 3, "too many operations")
+
+    def test_every_byte_in_order(self):
+        keys = [f"{self.name}/".encode() + bytes([byte]) for byte in range(256)]
+        for i in range(0, 256, 16):
+            self.call(
+                "kv/txn", success=[{"request_put": {"key": b64(k)}} for k in keys[i : i + 16]]
+            )
+        found = self.call("kv/range", **self.all)
+        self.assertEqual([unb64(kv["key"]) for kv in found["kvs"]], keys)
+        page = self.call("kv/range", **self.all, limit=3)
+        self.assertEqual((page["count"], page["more"], len(page["kvs"])), ("256", True, 3))
+
+    def test_present_revision(self):
+        put = revision(self.call("kv/put", key=self.key()))
+        self.assertEqual(self.call("kv/range", **self.all, revision=put)["count"], "1")
+
+    def test_expiry(self):
+        self.assertEqual(self.call("lease/grant", TTL=1)["TTL"], "2")
+        lease = self.lease(4)
+        put = self.call("kv/put", key=self.key(), lease=lease)
+        stream = self.client.watch(**self.all, start_revision=revision(put) + 1)
+        self.addCleanup(stream.close)
+        asked = time.monotonic()
+        self.assertEqual(self.call("lease/keepalive", ID=lease)["result"]["TTL"], "4")
+        self.assertEqual(stream.next()["events"][0]["type"], "DELETE")
+        self.assertGreaterEqual(time.monotonic() - asked, 4)
+        self.assertNotIn("TTL", self.call("lease/keepalive", ID=lease)["result"])
+        self.assertEqual(self.call("lease/timetolive", ID=lease)["TTL"], "-1")
+        self.refused("kv/put", {"key": self.key(), "lease": lease}, 404, 5, "lease not found")
+
+    def test_revoke_of_many_keys(self):
+        lease = self.lease()
+        for i in range(0, 160, 16):
+            puts = [{"request_put": {"key": self.key(i + k), "lease": lease}} for k in range(16)]
+            self.call("kv/txn", success=puts)
+        self.assertEqual(len(self.call("lease/timetolive", ID=lease, keys=True)["keys"]), 160)
+        self.call("lease/revoke", ID=lease)
+        self.assertEqual(self.count(), 0)
+
+    def test_several_keep_alives(self):
+        status, text = self.client.text(
+            "POST", "/v3/lease/keepalive", [{"ID": self.lease(77)}, {"ID": 404}]
+        )
+        results = [json.loads(line)["result"].get("TTL") for line in text.splitlines()]
+        self.assertEqual((status, results), (200, ["77", None]))
+
+    def test_several_watches(self):
+        a, b = ({"key": self.key(name)} for name in "ab")
+        wishes = [a, b | {"watch_id": 9}, a | {"watch_id": 9}, b | {"range_end": a["key"]}, b]
+        messages = [{"create_request": wish} for wish in wishes]
+        stream = self.begin("watch", [*messages, {"cancel_request": {"watch_id": 1}}])
+        results = [stream.next() for _ in range(6)]
+        self.assertEqual([r.get("watch_id") for r in results], [None, "9", "-1", "-1", "1", "1"])
+        self.assertEqual([i for i, r in enumerate(results) if r.get("canceled")], [2, 3, 5])
+        for request, watch_id in [(b, "9"), (a, None)]:
+            self.call("kv/put", **request)
+            result = stream.next()
+            self.assertEqual(result.get("watch_id"), watch_id)
+            self.assertEqual(result["events"][0]["kv"]["key"], request["key"])
+
+    def test_watch_from_the_future(self):
+        begin = revision(self.call("kv/put", key=self.key())) + 3
+        stream = self.client.watch(**self.all, start_revision=begin)
+        self.addCleanup(stream.close)
+        puts = [revision(self.call("kv/put", key=self.key())) for _ in range(4)]
+        first = int(stream.next()["events"][0]["kv"]["mod_revision"])
+        self.assertEqual(first, min(put for put in puts if put >= begin))
+
+    def test_waiters_in_order(self):
+        name, leases = b64(self.name), [self.lease() for _ in range(4)]
+        held = self.call("lock/lock", name=name, lease=leases[0])["key"]
+        self.assertEqual(unb64(held).decode(), f"{self.name}/{int(leases[0]):x}")
+        self.assertEqual(self.call("lock/lock", name=name, lease=leases[0])["key"], held)
+        waiters = []
+        for lease in leases[1:]:
+            waiters.append(self.begin("lock/lock", {"name": name, "lease": lease}))
+            until(lambda: self.count() == 1 + len(waiters))
+        waiters[0].close()
+        until(lambda: self.count() == 3)
+        self.assertEqual(select.select([waiter.socket for waiter in waiters[1:]], [], [], 0)[0], [])
+        self.call("lock/unlock", key=held)
+        self.assertTrue(unb64(waiters[1].next()["key"]).endswith(b"/%x" % int(leases[2])))
+        self.call("lease/revoke", ID=leases[2])
+        self.assertTrue(unb64(waiters[2].next()["key"]).endswith(b"/%x" % int(leases[3])))
+        self.refused("lock/lock", {"name": name, "lease": 404}, 500, 2, "lease not found")
+
+    def test_lock_excludes(self):
+        def increment(_):
+            client = Client(self.url)
+            held = client.call("lock/lock", name=b64(self.name + "/lock"))["key"]
+            kvs = client.call("kv/range", key=self.key()).get("kvs", [{}])
+            client.call("kv/put", key=self.key(), value=b64(unb64(kvs[0].get("value", "")) + b"x"))
+            client.call("lock/unlock", key=held)
+            client.close()
+
+        with concurrent.futures.ThreadPoolExecutor(6) as pool:
+            list(pool.map(increment, range(12)))
+        self.assertEqual(self.call("kv/range", key=self.key())["kvs"][0]["value"], b64("x" * 12))
+
+
+class OnEtcd(Common, unittest.TestCase):
+    url = os.environ["ETCD_URL"]
+
+
+class OnGateway(Common, unittest.TestCase):
+    url = os.environ["GATEWAY_URL"]
+
+    def unimplemented(self, path, body, text):
+        before = self.call("kv/range", **self.all).get("kvs")
+        self.refused(path, body, 501, 12, text)
+        self.assertEqual(self.call("kv/range", **self.all).get("kvs"), before)
+
+    def test_unimplemented(self):
+        old = revision(self.call("kv/put", key=self.key()))
+        self.call("kv/put", key=self.key())
+        self.unimplemented("kv/range", self.all | {"revision": old}, "old revisions")
+        self.unimplemented("kv/txn", {"compare": [self.all]}, "range_end")
+        self.unimplemented("watch", {"create_request": self.all | {"prev_kv": True}}, "prev_kv")
+        self.unimplemented("lease/grant", {"TTL": 10**9}, "at most")
+        for path in ["kv/compaction", "election/campaign", "auth/user/add", "cluster/member/add"]:
+            self.unimplemented(path, {}, "")
+
+    def test_limits(self):
+        self.call("kv/put", key=self.key(), value=b64(bytes(32768)))
+        self.unimplemented("kv/put", {"key": self.key(), "value": b64(bytes(32769))}, "32768")
+        self.unimplemented("kv/put", {"key": self.key("k" * 2000)}, "three times")
+        large = [
+            {"request_put": {"key": self.key(i), "value": b64(bytes(30000))}} for i in range(3)
+        ]
+        self.unimplemented("kv/txn", {"success": large}, "")
+        puts = [{"request_put": {"key": self.key(i)}} for i in range(17)]
+        self.unimplemented("kv/txn", {"success": puts}, "at most 16 keys")
+        compares = [{"key": self.key(i)} for i in range(17)]
+        self.unimplemented("kv/txn", {"compare": compares, "success": puts[:1]}, "at most 16 keys")
+        self.call("kv/txn", compare=compares[:16], success=puts[:16])
+        self.unimplemented("kv/deleterange", self.all, "in parts")
+        self.call("kv/deleterange", key=self.key())
+        self.assertEqual(self.call("kv/deleterange", **self.all)["deleted"], "16")
+
+    def test_waiter_without_lease(self):
+        name, lease = b64(self.name), self.lease()
+        held = self.call("lock/lock", name=name)["key"]
+        waiter = self.begin("lock/lock", {"name": name, "lease": lease})
+        until(lambda: self.count() == 2)
+        self.call("lease/revoke", ID=lease)
+        self.call("lock/unlock", key=held)
+        self.assertEqual(waiter.next()["error"], "mutex: session is expired")
+
+    def test_another_gateway_takes_over(self):
+        other = Client(os.environ["OTHER_GATEWAY_URL"])
+        self.addCleanup(other.close)
+        self.call("lease/grant", ID=4711, TTL=300)
+        self.assertEqual(other.call("lease/keepalive", ID=4711)["result"]["TTL"], "300")
+        self.call("lease/revoke", ID=4711)
+        self.call("lease/grant", ID=4711, TTL=500)
+        self.assertEqual(other.call("lease/keepalive", ID=4711)["result"]["TTL"], "500")
+
+    def test_progress(self):
+        stream = self.client.watch(key=self.key("quiet"), progress_notify=True)
+        self.addCleanup(stream.close)
+        put = revision(self.call("kv/put", key=self.key("other")))
+        while revision(result := stream.next()) < put:
+            self.assertNotIn("events", result)
+
+
+if __name__ == "__main__":
+    unittest.main()

@@ -1,0 +1,46 @@
+#!/usr/bin/env bash
+# The gateway answers as Debian's etcd does: to ETCD_SEEDS random sequences from ETCD_SEED on, and
+# in the cases of etcd/calls.py. tooz and etcd3gw work. Callers see only their own keys and leases.
+. "$(dirname "$0")/lib.sh"
+. "$(dirname "$0")/etcd.sh"
+
+gateways_up
+etcd_start
+GATEWAY_URL=$(gateway_url n1) OTHER_GATEWAY_URL=$(gateway_url n2)
+export GATEWAY_URL OTHER_GATEWAY_URL
+
+etcd_program differential "$ETCD_URL" "$GATEWAY_URL" "${ETCD_SEED:-1}" \
+    "${ETCD_SEEDS:-$(small_or_full 4 200)}" 150
+note "$(<"$WORK/differential.out")"
+etcd_program tooz_users -v &
+tooz=$!
+etcd_program calls -v
+wait "$tooz" || fail "tooz: see $WORK/tooz_users.err"
+
+# ---- callers ----
+
+red=$(caller_add red --prefix red/) blue=$(caller_add blue --prefix blue/)
+gateway_start guarded "$E2E_NET.31"
+url=http://$E2E_NET.31:2379
+all='{"key": "AA==", "range_end": "AA=="}'
+
+answers 200 '.members | length > 0' "$url" cluster/member/list '{}'
+answers 401 '.error == "etcdserver: user name is empty"' "$url" kv/range "$all"
+answers 401 '.error == "etcdserver: invalid auth token"' "$url" kv/range "$all" \
+    -H 'Authorization: wrong'
+answers 400 '.error | test("authentication failed")' "$url" auth/authenticate \
+    "{\"name\": \"red\", \"password\": \"$blue\"}"
+answers 200 '.token != null' "$url" auth/authenticate "{\"name\": \"red\", \"password\": \"$red\"}"
+as_red=(-H "Authorization: $(jq -r .token "$WORK/answer")") as_blue=(-H "Authorization: $blue")
+
+answers 200 '.ID == "5"' "$url" lease/grant '{"ID": 5, "TTL": 600}' "${as_red[@]}"
+answers 200 true "$url" kv/put '{"key": "YSBi", "value": "eA==", "lease": 5}' "${as_red[@]}"
+answers 200 '.kvs == null' "$url" kv/range "$all" "${as_blue[@]}"
+answers 200 '.deleted == null' "$url" kv/deleterange "$all" "${as_blue[@]}"
+answers 200 '.leases == null' "$url" lease/leases '{}' "${as_blue[@]}"
+answers 404 '.code == 5' "$url" lease/revoke '{"ID": 5}' "${as_blue[@]}"
+answers 200 '[.kvs[].key] == ["YSBi"]' "$url" kv/range "$all" "${as_red[@]}"
+must apm2 object get 'red/a!20b'
+must apm2 lease get 'red/#etcd/0000000000000005'
+answers 200 '.deleted == "1"' "$url" kv/deleterange "$all" "${as_red[@]}"
+pass

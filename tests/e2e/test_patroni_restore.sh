@@ -1,0 +1,31 @@
+#!/usr/bin/env bash
+# APM2 goes back to a backup that names an earlier primary. Patroni finds one primary again, with all
+# its rows, and can fail over. Its gateway runs throughout.
+# shellcheck disable=SC2317 # functions are called by wait_until
+. "$(dirname "$0")/lib.sh"
+. "$(dirname "$0")/hosts.sh"
+. "$(dirname "$0")/etcd.sh"
+
+gateways_up
+gateway_start apart "$E2E_NET.31" --gateway-listen "http://dev@$E2E_NET.31:2379"
+patroni_up "$E2E_NET.31:2379"
+must apm2 --node n1 ledger export "$WORK/ledger.db"
+patroni_do switchover
+patroni_do settle
+
+stop_nodes "${NODES[@]}"
+lose_data "${NODES[@]}"
+for node in "${NODES[@]}"; do
+    cp "$WORK/ledger.db" "$DIR/$node/data/"
+done
+apm2 dev restart --timeout 2s >"$WORK/said" 2>&1
+for node in "${NODES[@]}"; do
+    wait_until 60 "$node has read its blocks" status_has "$node" loading false
+done
+must apm2 consensus recover --yes --approve-with "${T0[@]}"
+wait_until 60 "all four work" all_healthy
+
+patroni_do settle
+patroni_fail_over
+patroni_down
+pass
