@@ -91,6 +91,9 @@ static bool learn(struct epochs *epochs, const json_t *news)
              F_U64("own_epoch", core_set(epochs->driver->core)->epoch));
     next_keys_look(epochs, &newest->list);
     seating_reach(epochs);
+    /* Peers that refused this node so far may know its card by now. */
+    for (uint32_t place = 0; place < VALIDATORS_MAX; place++)
+        bus_dial_again(epochs->peers->bus, place);
     epochs_give_next(epochs);
     return is_good;
 }
