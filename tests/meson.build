@@ -1,3 +1,6 @@
+# For the tests' own code, which takes longer to optimise than to run. The product stays optimised.
+unoptimised = ['-O0', '-U_FORTIFY_SOURCE']
+
 subdir('unit')
 subdir('fuzz')
 subdir('proof')

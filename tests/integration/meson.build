@@ -20,7 +20,7 @@ integration_tests = {
 foreach name, parts : integration_tests
   test(name, executable('test_integration_' + name, ['test_@0@.c'.format(name)] + parts[0],
       include_directories: root_inc, dependencies: parts[1] + [check, threads, pq],
-      c_args: ['-DPG_SCRIPT="@0@"'.format(meson.project_source_root() / 'tests/support/pg.sh'),
+      c_args: [unoptimised, '-DPG_SCRIPT="@0@"'.format(meson.project_source_root() / 'tests/support/pg.sh'),
         '-DFENCE_SQL="@0@"'.format(meson.project_source_root() / 'deploy/fences/postgresql.sql')]),
-    suite: 'integration', timeout: 300, is_parallel: false)
+    suite: 'integration', timeout: 300)
 endforeach

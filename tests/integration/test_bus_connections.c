@@ -1,4 +1,6 @@
 /* bus: how many connections it holds, and whose. */
+#define PORT 29180
+
 #include "common/platform/net/bus_socket.h"
 #include "tests/support/buses.h"
 #include "tests/support/raw_curve.h"

@@ -9,7 +9,10 @@
 #include "common/platform/net/bus.h"
 #include "tests/support/site.h"
 
+/* Test programs run at the same time, so each has a port of its own. */
+#ifndef PORT
 #define PORT 29190
+#endif
 
 static struct bus *buses[2];
 
