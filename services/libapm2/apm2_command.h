@@ -57,6 +57,7 @@ struct apm2_receipt {
     enum apm2_fate fate;
     bool is_signed;
     uint8_t bundle[APM2_HASH_BYTES];
+    uint32_t position; /* of the first event in the bundle, which other calls may share */
     uint64_t expiry_height;
     uint64_t sent_us;    /* the first time, by clock_mono_us; 0: never */
     uint64_t latency_us; /* from then to the outcome */

@@ -30,15 +30,6 @@ struct acquisition {
     uint64_t claimed_ms, claim_ms; /* when the place was last claimed, and is to be again */
 };
 
-/* A repeat learns the id of the first bundle with its outcome. */
-static void note_id(struct acquisition *acquisition, const struct request *request)
-{
-    struct apm2_bundle bundle = {.size = 0};
-
-    memcpy(bundle.id, request->receipt.bundle, sizeof(bundle.id));
-    apm2_lease_id(&bundle, 0, acquisition->name.id);
-}
-
 static void take_back(struct apm2_call *call, enum event_type type, struct request *undecided)
 {
     const struct release_plan plan = {
@@ -63,7 +54,7 @@ void call_acquire_stop(struct apm2_call *call)
         if (request_was_sent(call->request)) /* a claim may still meet the grant */
             take_back(call, EVENT_LeaseReleased, NULL);
     } else if (!is_wanted && request_was_sent(call->request)) {
-        note_id(acquisition, call->request);
+        request_lease_id(call->request, acquisition->name.id);
         take_back(call,
                   acquisition->wait_until_ms != 0 ? EVENT_LeaseAbandoned : EVENT_LeaseReleased,
                   call->request);
@@ -190,7 +181,7 @@ static void step(struct apm2_call *call, uint64_t now_ms)
     if (!request_is_done(call->request))
         return;
     if (acquisition->state == ACQUIRE_ASKING)
-        note_id(acquisition, call->request);
+        request_lease_id(call->request, acquisition->name.id);
     bool is_applied = request_had(call->request, OUTCOME_APPLIED);
     if (acquisition->state == ACQUIRE_LEAVING &&
         (is_applied || request_had(call->request, OUTCOME_LEASE_LOST)))

@@ -52,9 +52,11 @@ struct engine_requests {
     struct number_map by_number;
     uint64_t last_number;
     struct list unsigned_ones; /* they wait for the chain's height */
+    struct list gathered;      /* they wait for others to share a bundle with (merge.h) */
     struct list unsent;
     struct list sent;                    /* also those that pause after a refusal */
     uint32_t n_owed;                     /* by the present node */
+    uint32_t n_under_way;                /* bundles of gathered requests */
     struct apm2_error_detail send_error; /* of the last attempt; empty: it worked */
 };
 

@@ -8,8 +8,10 @@
 #include "common/platform/os/mem.h"
 #include "common/pure/base/hash.h"
 #include "common/pure/base/must.h"
+#include "common/pure/event/lease_id.h"
 #include "common/pure/event/pruned_refusal.h"
 #include "services/libapm2/inquiry.h"
+#include "services/libapm2/merge.h"
 #include "services/libapm2/opinion.h"
 #include "services/libapm2/take_rules.h"
 
@@ -37,6 +39,10 @@ static void move(struct request *request, enum request_state state, struct list 
     engine->requests.n_owed -= is_owed(request);
     request->state = state;
     engine->requests.n_owed += is_owed(request);
+    if (request->is_under_way && !is_owed(request)) {
+        request->is_under_way = false;
+        engine->requests.n_under_way--;
+    }
     list_remove(&request->link);
     if (list != NULL)
         list_append(list, &request->link);
@@ -95,11 +101,20 @@ static void drop_number(struct request *request)
     number_map_remove(&engine->requests.by_number, &request->entry);
 }
 
+void request_lease_id(const struct request *request, uint8_t ret_id[APM2_HASH_BYTES])
+{
+    struct hash id;
+
+    memcpy(id.b, request->receipt.bundle, sizeof(id.b));
+    id = lease_id(&id, request->receipt.position);
+    memcpy(ret_id, id.b, sizeof(id.b));
+}
+
 void request_sign_again(struct request *request, uint64_t pause_ms)
 {
     uint8_t id[APM2_HASH_BYTES];
 
-    apm2_lease_id(request->bundle, 0, id);
+    request_lease_id(request, id);
     engine_disown(request->task.engine, id);
     free(request->bundle);
     request->bundle = NULL;
@@ -120,9 +135,9 @@ static enum refusal_rule refusal_rule_of(const struct request *request)
 
 /* ---- signing ---- */
 
-static void sign(struct request *request, uint64_t now_ms)
+void request_sign(struct request *request, uint64_t now_ms)
 {
-    const struct engine *engine = request->task.engine;
+    struct engine *engine = request->task.engine;
     const struct apm2_draft draft = {request->nonce, engine->height.newest + engine->expiry_heights,
                                      request->events, request->n_events};
     struct apm2_error_detail why;
@@ -138,7 +153,38 @@ static void sign(struct request *request, uint64_t now_ms)
     memcpy(request->receipt.bundle, request->bundle->id, APM2_HASH_BYTES);
     request->began_ms = request->since_ms = now_ms;
     request->signed_ms = has_flag(request, REQUEST_NAMED) ? 0 : now_ms;
+    request->is_under_way = request->state == REQUEST_GATHERED || request->carries != NULL;
+    engine->requests.n_under_way += request->is_under_way;
     put_in_line(request);
+}
+
+void request_join(struct request *request, const struct request *carrier, uint32_t position)
+{
+    request->n_signatures++;
+    request->key_changes = carrier->key_changes;
+    request->began_ms = carrier->began_ms;
+    request->receipt = carrier->receipt;
+    request->receipt.fate = APM2_FATE_OPEN;
+    request->receipt.position = position;
+    move(request, REQUEST_MERGED, NULL);
+}
+
+void request_unsign(struct request *request)
+{
+    request->n_signatures--;
+    request->receipt = (struct apm2_receipt){.fate = APM2_FATE_OPEN};
+    move(request, REQUEST_NEW, NULL);
+    task_soon(&request->task);
+}
+
+static void sign(struct request *request, uint64_t now_ms)
+{
+    if (!merge_takes(request)) {
+        request_sign(request, now_ms);
+        return;
+    }
+    request->since_ms = now_ms;
+    move(request, REQUEST_GATHERED, &request->task.engine->requests.gathered);
 }
 
 /* A bundle's expiry counts from the chain's height, which may have moved without us. */
@@ -231,6 +277,8 @@ static bool transmit(struct request *request, struct apm2_error_detail *ret_deta
         return false;
     if (request->receipt.sent_us == 0)
         request->receipt.sent_us = clock_mono_us();
+    if (request->carries != NULL)
+        merge_note_sent(request->carries);
     if (request->verb != NULL)
         request->key_changes = engine->signed_in;
     move(request, REQUEST_SENT, &engine->requests.sent);
@@ -241,6 +289,7 @@ void requests_flush(struct engine *engine)
 {
     struct engine_requests *requests = &engine->requests;
 
+    merge_flush(engine);
     while (requests->unsent.first != NULL &&
            transmit(OWNER_OF(requests->unsent.first, struct request, link), &requests->send_error))
         requests->send_error.error[0] = 0;
@@ -254,6 +303,8 @@ const struct apm2_receipt *request_receipt(struct request *request)
 
     if (n_told > request->receipt.n_told)
         request->receipt.n_told = n_told;
+    if (request->merge != NULL)
+        merge_inform(request);
     return &request->receipt;
 }
 
@@ -381,6 +432,7 @@ struct request *request_event(struct task *owner, struct apm2_event *event, unsi
     struct request *request = request_bundle(owner, &submission, flags);
 
     request->own_event = event;
+    request->own_type = apm2_event_type(event);
     return request;
 }
 
@@ -398,6 +450,8 @@ void request_free(struct request **request)
     if (self == NULL)
         return;
 
+    if (self->merge != NULL)
+        merge_leave(self);
     drop_number(self);
     move(self, REQUEST_DONE, NULL);
     task_cancel(&self->task);
@@ -447,6 +501,9 @@ static void explain_open(struct request *request, struct apm2_error_detail *ret_
 
     if (request->inquiry != NULL)
         inquiry_explain(request->inquiry, ret_detail);
+    else if (strcmp(receipt->detail.error, apm_err_name(APM_ERR_UNDECIDED)) == 0 &&
+             request_is_done(request))
+        *ret_detail = receipt->detail;
     else if (receipt->n_told > 0)
         (void)apm2_fail(ret_detail, APM_ERR_UNDECIDED, TOO_FEW_TEXT);
     else if (request->verb == NULL && request_was_sent(request))
@@ -456,7 +513,8 @@ static void explain_open(struct request *request, struct apm2_error_detail *ret_
                             : NULL);
     else if (receipt->detail.error[0] != 0)
         *ret_detail = receipt->detail;
-    else if (request_was_sent(request) || request->state == REQUEST_NEW)
+    else if (request_was_sent(request) || request->state == REQUEST_NEW ||
+             request->state == REQUEST_GATHERED)
         (void)apm2_fail(ret_detail, APM_ERR_TIMED_OUT, NO_ANSWER_TEXT);
     else
         requests_explain_unsent(request->task.engine, ret_detail);

@@ -32,6 +32,8 @@ enum request_state {
     REQUEST_NEW, /* to be signed, or put in line */
     REQUEST_INQUIRING,
     REQUEST_UNSIGNED,
+    REQUEST_GATHERED,
+    REQUEST_MERGED, /* its merge's carrier is sent in its place */
     REQUEST_UNSENT,
     REQUEST_SENT,
     REQUEST_PAUSED,
@@ -62,8 +64,12 @@ struct request {
     const struct apm2_event **events;
     uint32_t n_events;
     struct apm2_event *own_event;
+    uint32_t own_type;
     uint64_t nonce;
     struct apm2_bundle *bundle;
+    struct merge *merge;   /* of which it is a member */
+    struct merge *carries; /* of which it is the carrier */
+    bool is_under_way;     /* counted in the engine's n_under_way */
 
     /* The result. A question is FINAL when it has an answer. */
     struct apm2_receipt receipt;
@@ -82,7 +88,7 @@ struct request *request_question_json(struct task *owner, const char *verb, json
                                       unsigned flags);
 struct request *request_bundle(struct task *owner, const struct apm2_submission *submission,
                                unsigned flags);
-/* Takes the event over. */
+/* Takes the event over. It may share a bundle with other requests. */
 struct request *request_event(struct task *owner, struct apm2_event *event, unsigned flags);
 /* One that is done already, because it could not be made. */
 struct request *request_refused(struct task *owner, const struct apm2_error_detail *why);
@@ -105,6 +111,8 @@ static inline bool request_had(const struct request *request, enum outcome outco
     return request->receipt.fate == APM2_FATE_FINAL && request->receipt.code == outcome;
 }
 
+/* The id that a lease gets if the request, which has been signed, is granted. */
+void request_lease_id(const struct request *request, uint8_t ret_id[APM2_HASH_BYTES]);
 /* As far as it has come. */
 const struct apm2_receipt *request_receipt(struct request *request);
 /* Why it is not done yet, or has no answer, or was not applied. */
@@ -124,8 +132,18 @@ void requests_hear(struct engine *engine, const struct apm2_reply *reply);
 /* Before the panel turns to another node. */
 void requests_send_again(struct engine *engine);
 
-/* ---- between request.c and request_reply.c ---- */
+/* ---- between request.c, request_reply.c and merge.c ---- */
 
+/* In a bundle of its own. */
+void request_sign(struct request *request, uint64_t now_ms);
+/* It counts as signed, at that position of the carrier's bundle. */
+void request_join(struct request *request, const struct request *carrier, uint32_t position);
+/* Undoes request_join: the carrier never left. */
+void request_unsign(struct request *request);
+/* Its bundle was ordered. */
+void request_settle(struct request *request, const struct apm2_reply *reply);
+/* Its bundle was refused, or has expired. */
+void request_fail(struct request *request, enum apm2_fate fate);
 void request_end(struct request *request, enum apm2_fate fate);
 void request_pause(struct request *request, uint64_t pause_ms);
 /* The bundle is certain never to take effect. Its events are signed again after the pause. */

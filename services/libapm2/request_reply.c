@@ -2,6 +2,7 @@
 #include <stdlib.h>
 
 #include "common/platform/os/mem.h"
+#include "services/libapm2/merge.h"
 #include "services/libapm2/opinion.h"
 #include "services/libapm2/request.h"
 #include "services/libapm2/take_rules.h"
@@ -36,7 +37,7 @@ static void sign_again(struct request *request)
 
 /* A refusal may be one node's word, and so may the height that caused it. The node may also have
  * passed the bundle on, so its events are signed again only once f + 1 validators have refused. */
-static void on_bundle_failed(struct request *request, enum apm2_fate fate)
+void request_fail(struct request *request, enum apm2_fate fate)
 {
     struct engine *engine = request->task.engine;
     bool has_expired = fate == APM2_FATE_EXPIRED ||
@@ -57,6 +58,27 @@ static void on_bundle_failed(struct request *request, enum apm2_fate fate)
     }
 }
 
+void request_settle(struct request *request, const struct apm2_reply *reply)
+{
+    struct apm2_receipt *receipt = &request->receipt;
+    const uint8_t *codes = reply->codes + receipt->position;
+
+    if (codes[0] == OUTCOME_KEY_ROTATED_AWAY && may_sign_again(request, false)) {
+        sign_again(request);
+        return;
+    }
+    memcpy(receipt->bundle, reply->bundle, sizeof(reply->bundle));
+    receipt->latency_us = clock_mono_us() - receipt->sent_us;
+    receipt->height = reply->height;
+    receipt->code = codes[0];
+    receipt->has_lease = apm2_reply_lease(reply, receipt->position, &receipt->lease);
+    receipt->revision = reply_revision(reply, receipt->position);
+    reply_note(reply, receipt->position, receipt->note, sizeof(receipt->note));
+    request->codes = mem_new(1, request->n_events);
+    memcpy(request->codes, codes, request->n_events);
+    request_end(request, APM2_FATE_FINAL);
+}
+
 static void on_outcome(struct request *request, const struct apm2_reply *reply)
 {
     struct engine_height *height = &request->task.engine->height;
@@ -65,9 +87,9 @@ static void on_outcome(struct request *request, const struct apm2_reply *reply)
     if ((request->flags & REQUEST_NAMED) == 0 &&
         memcmp(receipt->bundle, reply->bundle, sizeof(reply->bundle)) != 0)
         return;
-    receipt->latency_us = clock_mono_us() - receipt->sent_us;
     if (reply->height == 0) {
-        on_bundle_failed(request, APM2_FATE_EXPIRED);
+        receipt->latency_us = clock_mono_us() - receipt->sent_us;
+        request_fail(request, APM2_FATE_EXPIRED);
         return;
     }
     if (reply->n_codes != request->n_events)
@@ -75,19 +97,10 @@ static void on_outcome(struct request *request, const struct apm2_reply *reply)
     if (reply->height > height->agreed)
         height->newest = height->agreed = reply->height;
     height->told_ms = clock_boot_ms();
-    if (reply->codes[0] == OUTCOME_KEY_ROTATED_AWAY && may_sign_again(request, false)) {
-        sign_again(request);
-        return;
-    }
-    memcpy(receipt->bundle, reply->bundle, sizeof(reply->bundle));
-    receipt->height = reply->height;
-    receipt->code = reply->codes[0];
-    receipt->has_lease = apm2_reply_lease(reply, 0, &receipt->lease);
-    receipt->revision = reply_revision(reply, 0);
-    reply_note(reply, 0, receipt->note, sizeof(receipt->note));
-    request->codes = mem_new(1, reply->n_codes);
-    memcpy(request->codes, reply->codes, reply->n_codes);
-    request_end(request, APM2_FATE_FINAL);
+    if (request->carries != NULL)
+        merge_settle(request->carries, reply);
+    else
+        request_settle(request, reply);
 }
 
 static void on_answer(struct request *request, const struct apm2_reply *reply)
@@ -133,7 +146,7 @@ static void on_refusal(struct request *request, struct apm2_reply *reply)
     } else if (request->verb != NULL) {
         on_question_refused(request);
     } else {
-        on_bundle_failed(request, APM2_FATE_REFUSED);
+        request_fail(request, APM2_FATE_REFUSED);
     }
 }
 

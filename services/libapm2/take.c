@@ -68,7 +68,7 @@ static void take_back(struct take *take)
     list_remove(&take->on_held.link);
     held_take_back(&take->held);
     if (take->state == TAKE_ASKING && may_count) {
-        apm2_lease_id(take->request->bundle, 0, take->name.id);
+        request_lease_id(take->request, take->name.id);
         start_release(take,
                       take->type == EVENT_LeaseAwaited ? EVENT_LeaseAbandoned : EVENT_LeaseReleased,
                       take->request);
@@ -308,8 +308,8 @@ static bool on_asking(struct take *take, uint64_t now_ms)
     if (!request_is_done(request))
         return false;
     note_failure(take, request);
-    if (request->bundle != NULL)
-        apm2_lease_id(request->bundle, 0, take->name.id);
+    if (request->receipt.is_signed)
+        request_lease_id(request, take->name.id);
     if (request_had(request, OUTCOME_APPLIED) && lease_name_is(&take->name, receipt))
         return settle(take, &receipt->lease, request->began_ms + granted_ttl_ms(take), 0);
     if (take->outcome == OUTCOME_LEASE_CONFLICT && receipt->has_lease &&

@@ -19,6 +19,7 @@
 
 #define PATIENCE_MS 60000u
 #define N_WAITERS 8u
+#define N_MERGED 200u
 #define EXPECT(condition) expect(condition, #condition, __LINE__)
 
 static const char *genesis, *key, *argument;
@@ -315,6 +316,45 @@ static void descriptors(void)
     try_limits();
 }
 
+/* Calls that are under way together share bundles, and each gets its own outcome and lease. Of
+ * every ten, one meets a lease that is held, and one is given up. */
+static void merged(void)
+{
+    struct apm2_session *session = open_session(0);
+    struct apm2_held *held[N_MERGED] = {NULL};
+    struct apm2_call *calls[N_MERGED];
+    char name[32], args[64], token[64];
+
+    EXPECT(take(session, "merged-busy", 0) != NULL);
+    for (uint32_t i = 0; i < N_MERGED; i++) {
+        (void)snprintf(name, sizeof(name), "merged/%u", i);
+        calls[i] =
+            start(session, (struct apm2_lease_options){.resource = i % 10 ? name : "merged-busy",
+                                                       .ttl_ms = 3600000,
+                                                       .is_standalone = true});
+    }
+    for (uint32_t i = 5; i < N_MERGED; i += 10)
+        apm2_call_close(&calls[i]);
+    for (uint32_t i = 0; i < N_MERGED; i++) {
+        if (calls[i] == NULL)
+            continue;
+        held[i] = collect(calls[i]);
+        EXPECT(i % 10 ? held[i] != NULL : held[i] == NULL && is("LEASE_CONFLICT"));
+    }
+    for (uint32_t i = 0; i < N_MERGED; i++) {
+        if (held[i] == NULL)
+            continue;
+        (void)snprintf(args, sizeof(args), "{\"resource\":\"merged/%u\"}", i);
+        (void)snprintf(token, sizeof(token), "\"token\":%llu,",
+                       (unsigned long long)apm2_held_token(held[i]));
+        EXPECT(leases_have(session, args, token));
+    }
+    apm2_session_close(&session);
+    session = open_session(0);
+    await_leases(session, "{\"prefix\":\"merged/\"}", "\"resource\"", false);
+    apm2_session_close(&session);
+}
+
 /* Without a quorum. It ends with a request for an hour still undecided. */
 static void outage(void)
 {
@@ -351,7 +391,8 @@ int main(int argc, char **argv)
                      {"cancel", cancel},   {"loss", loss},
                      {"many", many},       {"forked", forked},
                      {"outage", outage},   {"descriptors", descriptors},
-                     {"standby", standby}, {"lasting", lasting}};
+                     {"standby", standby}, {"lasting", lasting},
+                     {"merged", merged}};
 
     EXPECT(argc >= 4);
     genesis = argv[1];

@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # The library's calls from C: a fair queue through one descriptor, cancelling, notice of a loss,
-# another namespace, a fork, too few descriptors, and many sessions on few descriptors and threads.
+# another namespace, a fork, too few descriptors, calls that share bundles, and many sessions on
+# few descriptors and threads.
 . "$(dirname "$0")/lib.sh"
 
 caller=${E2E_BUILT:-$(dirname "$APM2_BIN")/../../tests/e2e}/caller
@@ -16,6 +17,15 @@ scenario() {
 for name in cancel queue lasting loss forked descriptors; do
     scenario $name
 done
+
+n_bundles() {
+    await_rows "$(highest)"
+    query n1 'SELECT count(*) FROM bundle_index'
+}
+before=$(n_bundles)
+scenario merged
+made=$(($(n_bundles) - before))
+((made < 150)) || fail "200 takes and their releases made $made bundles"
 
 at_exit rm -f "$WORK/team.pem"
 must apm2 key new --output "$WORK/team.pem"

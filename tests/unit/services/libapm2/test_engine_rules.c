@@ -1,5 +1,7 @@
 #include "common/pure/base/ids.h"
+#include "common/pure/event/cost.h"
 #include "services/libapm2/lease_term.h"
+#include "services/libapm2/merge_rules.h"
 #include "services/libapm2/place_tally.h"
 #include "services/libapm2/retry.h"
 #include "services/libapm2/take_rules.h"
@@ -148,7 +150,49 @@ START_TEST(only_a_key_that_may_renew_begins_short)
 }
 END_TEST
 
+START_TEST(only_a_busy_caller_waits_for_a_merge)
+{
+    ck_assert(merge_is_due(MERGE_UNDER_WAY - 1, NOW, NOW));
+    ck_assert(!merge_is_due(MERGE_UNDER_WAY, NOW, NOW + MERGE_WAIT_MS - 1));
+    ck_assert(merge_is_due(1000, NOW, NOW + MERGE_WAIT_MS));
+    ck_assert(!merge_takes_type(EVENT_KeyRotated) && !merge_takes_type(EVENT_NONE));
+}
+END_TEST
+
+static uint32_t n_merged(struct merge_size allowed, size_t bytes)
+{
+    struct merge_size room = merge_room(allowed);
+    uint32_t n = 0;
+
+    while (merge_room_take(&room, EVENT_LeaseIssued, bytes))
+        n++;
+    return n;
+}
+
+START_TEST(a_merged_bundle_keeps_to_what_genesis_allows)
+{
+    ck_assert_uint_eq(n_merged((struct merge_size){1000, MIB, 240000}, 200), MERGE_EVENTS_MAX);
+    ck_assert_uint_eq(n_merged((struct merge_size){7, MIB, 240000}, 200), 7);
+    ck_assert_uint_eq(n_merged((struct merge_size){1000, 2000, 240000}, 200), 5);
+    ck_assert_uint_eq(n_merged((struct merge_size){1000, MIB, 240000}, 30000), 2);
+    ck_assert_uint_eq(n_merged((struct merge_size){1000, MIB, 1000}, 200),
+                      500 / cost_of_event(EVENT_LeaseIssued, 200));
+}
+END_TEST
+
+START_TEST(a_refusal_of_one_event_is_not_that_of_the_others)
+{
+    ck_assert_uint_eq(merge_refused_position("BAD_PAYLOAD: no (event 12, payload.x)"), 11);
+    ck_assert_uint_eq(merge_refused_position("UNKNOWN_TYPE: no (event 1 type)"), MERGE_ALL);
+    ck_assert_uint_eq(merge_refused_position("EXPIRED: too late"), MERGE_ALL);
+    ck_assert_uint_eq(merge_refused_position("BAD_PAYLOAD: no (event x)"), BUNDLE_EVENTS_MAX);
+}
+END_TEST
+
 UNIT_MAIN("engine_rules", NULL, NULL, {
+    tcase_add_test(tc, only_a_busy_caller_waits_for_a_merge);
+    tcase_add_test(tc, a_merged_bundle_keeps_to_what_genesis_allows);
+    tcase_add_test(tc, a_refusal_of_one_event_is_not_that_of_the_others);
     tcase_add_loop_test(tc, a_failing_node_is_left, 0, N_ELEMENTS(failovers));
     tcase_add_test(tc, limits_and_pauses_stay_in_bounds);
     tcase_add_loop_test(tc, work_begins_only_with_a_fresh_grant, 0, N_ELEMENTS(grants));

@@ -1,0 +1,56 @@
+#include "services/libapm2/merge_rules.h"
+
+#include <string.h>
+
+#include "common/pure/event/cost.h"
+#include "services/libapm2/retry.h"
+#include "services/libapm2/take_rules.h"
+
+bool merge_takes_type(enum event_type type)
+{
+    return type == EVENT_LeaseIssued || type == EVENT_LeaseRenewed || type == EVENT_LeaseReleased ||
+           type == EVENT_LeaseAwaited || type == EVENT_LeaseClaimed ||
+           type == EVENT_LeaseAbandoned || type == EVENT_ObjectsChanged;
+}
+
+bool merge_is_due(uint32_t n_under_way, uint64_t oldest_ms, uint64_t now_ms)
+{
+    return n_under_way < MERGE_UNDER_WAY || now_ms >= after_ms(oldest_ms, MERGE_WAIT_MS);
+}
+
+static uint64_t least(uint64_t a, uint64_t b)
+{
+    return a < b ? a : b;
+}
+
+/* The other half is for the bundle's own head and signature. */
+struct merge_size merge_room(struct merge_size allowed)
+{
+    return (struct merge_size){least(allowed.n_events, MERGE_EVENTS_MAX),
+                               least(allowed.bytes / 2, MERGE_BYTES_MAX), allowed.cost / 2};
+}
+
+bool merge_room_take(struct merge_size *room, enum event_type type, size_t bytes)
+{
+    uint32_t cost = cost_of_event(type, bytes);
+
+    if (room->n_events == 0 || bytes > room->bytes || cost > room->cost)
+        return false;
+    *room = (struct merge_size){room->n_events - 1, room->bytes - bytes, room->cost - cost};
+    return true;
+}
+
+uint32_t merge_refused_position(const char *text)
+{
+    static const char mark[] = " (event ";
+    const char *at = strstr(text, mark);
+    enum outcome outcome = take_refusal_outcome(text);
+    uint32_t number = 0;
+
+    /* All events have the same type and schema, so what is said of one holds for all. */
+    if (at == NULL || outcome == OUTCOME_UNKNOWN_TYPE || outcome == OUTCOME_UNKNOWN_SCHEMA)
+        return MERGE_ALL;
+    for (at += sizeof(mark) - 1; *at >= '0' && *at <= '9' && number <= BUNDLE_EVENTS_MAX; at++)
+        number = 10 * number + (uint32_t)(*at - '0');
+    return number > 0 ? number - 1 : BUNDLE_EVENTS_MAX;
+}
