@@ -2,6 +2,8 @@
 
 /* Of one statement, so that none holds a snapshot for long. */
 #define BLOCKS_AT_A_TIME 16384u
+/* A statement sizes all its blocks, even if the first few have the bytes that are looked for. */
+#define BLOCKS_AT_FIRST 1024u
 
 static const struct db_statement sum_bytes = {
     .sql = "SELECT max(height), sum(bytes)::bigint FROM (SELECT height, bytes,"
@@ -28,9 +30,10 @@ static const struct db_statement file_bytes = {
 enum apm_err ledger_measure_extend(struct db_console *console, uint64_t last, uint64_t bytes,
                                    struct ledger_extent *extent, struct ledger_error *ret_error)
 {
+    uint64_t n_blocks = BLOCKS_AT_FIRST;
+
     while (extent->last < last && extent->bytes < bytes) {
-        uint64_t end =
-            last - extent->last < BLOCKS_AT_A_TIME ? last : extent->last + BLOCKS_AT_A_TIME;
+        uint64_t end = last - extent->last < n_blocks ? last : extent->last + n_blocks;
         uint64_t found[2];
         enum apm_err err =
             ledger_console_numbers(console,
@@ -41,6 +44,7 @@ enum apm_err ledger_measure_extend(struct db_console *console, uint64_t last, ui
             return err;
         extent->bytes += found[1];
         extent->last = extent->bytes < bytes ? end : found[0];
+        n_blocks *= n_blocks < BLOCKS_AT_A_TIME ? 2 : 1;
     }
     return APM_OK;
 }
