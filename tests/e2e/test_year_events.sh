@@ -8,6 +8,7 @@
 CYCLE=224000 # renewals from one saved state to the next
 renew() { age_renew "$1" 100 128; }
 
-year_begin 128 10000
+# The retention is reached well before the first measurement: 3 million events take about 65 MiB.
+year_begin 40 10000
 year_compare 3000000 "${YEAR_EVENTS:-30000000}"
 pass
