@@ -88,11 +88,11 @@ static enum apm_err judge_by_size(struct raise *raise, struct prune_facts *facts
     enum apm_err err =
         ledger_measure_extend(raise->plan->console, facts->tip, UINT64_MAX, kept, raise->error);
     facts->allowed[PRUNE_BY_RETENTION] = facts->tip;
-    if (err == APM_OK && kept->bytes > keep_bytes) {
+    facts->is_overdue =
+        kept->bytes > keep_bytes && kept->bytes - keep_bytes > keep_bytes / PRUNE_SLACK;
+    if (err == APM_OK && kept->bytes > keep_bytes && (facts->is_overdue || facts->is_eager))
         err = ledger_measure_extend(raise->plan->console, prune_goal_of(facts).height + 1,
                                     kept->bytes - keep_bytes, &excess, raise->error);
-        facts->is_overdue = kept->bytes - keep_bytes > keep_bytes / PRUNE_SLACK;
-    }
     facts->allowed[PRUNE_BY_RETENTION] = excess.last;
     return err;
 }
