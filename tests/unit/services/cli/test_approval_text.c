@@ -119,7 +119,7 @@ START_TEST(steps_are_found_by_what_they_do)
 }
 END_TEST
 
-UNIT_MAIN("approval", NULL, NULL, {
+UNIT_MAIN("approval_text", NULL, NULL, {
     tcase_add_loop_test(tc, a_request_is_shown_whole_and_unambiguously, 0, N_ELEMENTS(requests));
     tcase_add_test(tc, an_id_fits_one_requester_and_content);
     tcase_add_test(tc, steps_are_found_by_what_they_do);
