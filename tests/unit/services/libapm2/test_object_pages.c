@@ -27,7 +27,7 @@ static struct wire_page page_of(const char *letters, uint64_t n_following)
 }
 
 /* The second page of a list whose first had "a" and "b". */
-static const struct row {
+static const struct second_page {
     const char *letters;
     uint64_t n_following, limit, bytes_max;
     enum object_pages_verdict verdict;
@@ -40,7 +40,7 @@ static const struct row {
 
 START_TEST(every_list_ends)
 {
-    const struct row *row = &rows[_i];
+    const struct second_page *row = &rows[_i];
     struct object_pages *pages = object_pages_new(
         &(struct apm2_selection){.limit = row->limit, .bytes_max = row->bytes_max}, "kernel");
     struct wire_page page = page_of("ab", 2);
