@@ -101,6 +101,8 @@ static inline enum outcome do_register(struct world *world, unsigned int actor, 
 {
     const struct version_view present = version_for(world, prefix);
 
+    if (world->height == 0)
+        (void)world_apply(world); /* it brings the rules */
     (void)world_bundle(world, actor);
     add_registration(world, prefix, canonical(definition),
                      span_eq(present.prefix, text(prefix)) ? present.digest : (struct hash){{0}});

@@ -83,7 +83,7 @@ START_TEST(rights_are_delegated_and_narrowed_as_text)
     EXPECT(STEP(world, 2, "shop.Placed", "o/eu/1", CENTS(5)), APPLIED);
     EXPECT(STEP(world, 2, "shop.Placed", "o/eu/2", CENTS(5)), APPLIED);
     EXPECT(STEP(world, 3, "shop.Paid", "o/eu/1"), APPLIED);
-    EXPECT(do_revoke(world, 2, "till"), APPLIED);
+    EXPECT(do_revoke(world, 0, "till"), APPLIED);
     EXPECT(STEP(world, 3, "shop.Paid", "o/eu/2"), UNKNOWN_ACTOR);
 
     EXPECT(STEP(world, 0, "shop.Cancelled", "o/eu/2"), STEP_NOT_CREATOR);
