@@ -22,14 +22,21 @@ expect 0 "3 states, 3 steps, digest $digest" saved.json
 expect 0 "the same as" saved.json --against order.json
 expect 0 "$digest" - <order.json
 
-good='{"type": "shop.Placed", "object": "o/1", "payload": {"sku": "TEA-0042", "cents": 4.0}}'
+# event STEP MEMBERS
+event() {
+    echo "{\"type\": \"shop.$1\", \"payload\": {\"resource\": \"o/1\"${2:+, $2}}}"
+}
+
+good=$(event Placed '"data": {"sku": "TEA-0042", "cents": 4.0}')
 expect 0 "1 event is accepted" order.json "$good"
-printf '%s\n' "$good" "${good/4.0/4.5}" '{"type": "shop.Lost"}' >events
-expect 1 "events, line 2: payload.cents: must be an integer" order.json events
+printf '%s\n' "$good" "${good/4.0/4.5}" "$(event Lost)" >events
+expect 1 "events, line 2: data.cents: must be an integer" order.json events
 expect 1 "2 of 3 events are refused" order.json - <events
-expect 1 "not a step of shop.order" order.json '{"type": "shop.Lost"}'
-expect 1 "state: must be" order.json '{"type": "shop.Paid", "state": "expired"}'
-expect 1 "paylaod" order.json '{"type": "shop.Paid", "paylaod": {"late": true}}'
+expect 1 "not a step of shop.order" order.json "$(event Lost)"
+expect 1 "state: must be" order.json "$(event Paid '"state": "expired"')"
+expect 1 "go into payload.data" order.json "$(event Paid '"late": true')"
+expect 1 "an event is" order.json '{"sku": "TEA-0042"}'
+expect 1 "data.sku: must match" order.json "${good/0042/0042\\u0000}"
 expect 64 "not JSON" order.json '{"type": '
 expect 64 "holds no events" order.json - </dev/null
 

@@ -333,12 +333,12 @@ enum apm_err definition_payload_of_json(const struct definition *definition, con
     enum apm_err err = payload != NULL ? value_of_json_document(payload, &bytes, &why) : APM_OK;
     const struct span value = payload != NULL ? buf_span(&bytes) : span_of(empty_map, 1);
     if (err != APM_OK) {
-        (void)explain(ret_detail, err, "payload: %s", why.text);
+        (void)explain(ret_detail, err, "data: %s", why.text);
     } else if (!definition_check_payload(definition, step, value, &fault)) {
-        (void)schema_fault_in(&fault, "payload");
+        (void)schema_fault_in(&fault, "data");
         err = refuse(&fault, ret_detail);
     } else if (!buf_append_span(ret_bytes, value)) {
-        err = explain(ret_detail, APM_ERR_TOO_LARGE, "payload: takes more than %zu bytes",
+        err = explain(ret_detail, APM_ERR_TOO_LARGE, "data: takes more than %zu bytes",
                       ret_bytes->max);
     }
     buf_release(&bytes);

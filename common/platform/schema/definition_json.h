@@ -45,7 +45,7 @@ void definition_free(struct definition *definition);
 json_t *definition_json(const struct definition *definition);
 
 /* Appends the payload of the step `name` in canonical form, if its schema accepts it. A NULL
- * payload is {}. The detail names the field, as in "payload.cents: must be at least 1". */
+ * payload is {}. The detail names the field, as in "data.cents: must be at least 1". */
 WARN_UNUSED enum apm_err definition_payload_of_json(const struct definition *definition,
                                                     const char *name, const json_t *payload,
                                                     struct buf *ret_bytes,

@@ -7,6 +7,7 @@
 #include "services/cli/line/definition_flags.h"
 #include "services/cli/output/output_json.h"
 #include "services/cli/output/output_text.h"
+#include "common/platform/schema/step_json.h"
 #include "common/platform/schema/value_json.h"
 #include "common/pure/base/hash.h"
 
@@ -62,47 +63,30 @@ static enum apm_err check_target(const struct definition *definition, const char
     for (uint32_t from = 0; from <= DEFINITION_NONE && target != DEFINITION_UNKNOWN; from++)
         if ((step.to[from] & DEFINITION_BIT(target)) != 0)
             return APM_OK;
-    return explain(detail, APM_ERR_BAD_INPUT, "state: must be a state that %s leads to", name);
-}
-
-/* A misspelled "payload" must not pass for an empty one. */
-static enum apm_err check_members(json_t *event, struct error_detail *detail)
-{
-    static const char *const known[] = {"type",        "namespace", "object", "payload",  "state",
-                                        "if_revision", "if_digest", "lease",  "lease_id", "ttl_ms",
-                                        "before_ms",   "vote",      "request"};
-    const char *name;
-    json_t *value;
-
-    json_object_foreach(event, name, value)
-    {
-        size_t i = 0;
-        while (i < N_ELEMENTS(known) && strcmp(name, known[i]) != 0)
-            i++;
-        if (i == N_ELEMENTS(known))
-            return explain(detail, APM_ERR_BAD_INPUT,
-                           "%.64s: is not a member of an event; its data belongs in \"payload\"",
-                           name);
-    }
-    return APM_OK;
+    return explain(detail, APM_ERR_BAD_INPUT, "payload.state: must be a state that %s leads to",
+                   name);
 }
 
 /* Only what the definition decides by itself: an object's state and the rights need a cluster. */
 static enum apm_err check_event(const struct definition *definition, const json_t *event,
                                 struct error_detail *detail)
 {
-    const char *name = value_json_word(json_object_get(event, "type"));
-    const json_t *state = json_object_get(event, "state");
+    const json_t *state = json_object_get(json_object_get(event, "payload"), "state");
+    struct step_address address;
     struct buf bytes;
 
-    if (name == NULL)
+    if (value_json_word(json_object_get(event, "type")) == NULL)
         return explain(detail, APM_ERR_BAD_INPUT,
-                       "an event is {\"type\": STEP, \"object\": NAME, \"payload\": {...}}");
+                       "an event is {\"type\": STEP, \"payload\": {\"resource\": OBJECT, "
+                       "\"data\": {...}}}");
+    enum apm_err err = step_json_address(event, &address, detail);
+    if (err != APM_OK)
+        return err;
     buf_init(&bytes, EVENT_BYTES_MAX);
-    enum apm_err err = definition_payload_of_json(
-        definition, name, json_object_get(event, "payload"), &bytes, detail);
+    err = step_json_envelope(event, definition, &bytes, detail);
     buf_release(&bytes);
-    return err == APM_OK && state != NULL ? check_target(definition, name, state, detail) : err;
+    return err == APM_OK && state != NULL ? check_target(definition, address.event, state, detail)
+                                          : err;
 }
 
 /* REJECTED: the event is JSON, but does not fit. */
@@ -117,8 +101,7 @@ static enum apm_err check_part(const struct check *check, const struct json_part
         json_input_parse(part->text, JSON_INPUT_DENSE | JSON_INPUT_NUL, &event, detail);
     if (err != APM_OK)
         (void)json_input_explain(part->text, part->line, detail);
-    else if (check_members(event, detail) != APM_OK ||
-             check_event(check->definition, event, detail) != APM_OK)
+    else if (check_event(check->definition, event, detail) != APM_OK)
         err = APM_ERR_REJECTED;
     json_decref(event);
     return err;

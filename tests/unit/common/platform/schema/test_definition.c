@@ -326,14 +326,14 @@ START_TEST(each_reserved_name_is_a_step_of_one_shipped_definition)
 END_TEST
 
 static const char *const payloads[][3] = {
-    {FIELD("{'maximum': 9}"), "{'v': 10}", "payload.v: must be at most 9"},
-    {FIELD("{'exclusiveMinimum': 0.5}"), "{'v': 0.5}", "payload.v: must be above 0.5"},
+    {FIELD("{'maximum': 9}"), "{'v': 10}", "data.v: must be at most 9"},
+    {FIELD("{'exclusiveMinimum': 0.5}"), "{'v': 0.5}", "data.v: must be above 0.5"},
     {FIELD("{'type': ['integer', 'null']}"), "{'v': 1.5}", "an integer or null, not a fraction"},
-    {FIELD("{'enum': ['a', 1]}"), "{'v': 'b'}", "payload.v: must be one of 1, \"a\""},
+    {FIELD("{'enum': ['a', 1]}"), "{'v': 'b'}", "data.v: must be one of 1, \"a\""},
     {FIELD("{'maxLength': 1}"), "{'v': 'ab'}", "must have at most 1 character, not 2"},
-    {FIELD("{'pattern': '^a$'}"), "{'v': 'a\\n'}", "payload.v: must match ^a$"},
+    {FIELD("{'pattern': '^a$'}"), "{'v': 'a\\n'}", "data.v: must match ^a$"},
     {FIELD("{'items': {'required': ['b', 'a', 'c']}}"), "{'v': [1, {'a': 0, 'c': 0}]}",
-     "payload.v[1].b: is required"},
+     "data.v[1].b: is required"},
     {FIELD("{'uniqueItems': true}"), "{'v': [{'a': 1, 'b': 2}, 0, {'b': 2.0, 'a': 1}]}", "twice"},
     {FIELD("{'propertyNames': {'enum': ['a']}}"), "{'v': {'b': 0}}", "v.b.(its name): must be"},
     {FIELD("{'x-apm2-bytes': {'min': 2, 'max': 2}}"), "{'v': '0aF1'}", NULL},
@@ -341,11 +341,11 @@ static const char *const payloads[][3] = {
     {FIELD("{'x-apm2-bytes': {}}"), "{'v': '0a1'}", "pairs of hex digits"},
     {FIELD("{'x-apm2-bytes': {}}"), "{'v': '0g'}", "pairs of hex digits"},
     {FIELD("{'x-apm2-bytes': {}}"), "{'v': 10}", "must be a string"},
-    {FIELD("{}"), "[]", "payload: must be an object, not an array"},
+    {FIELD("{}"), "[]", "data: must be an object, not an array"},
     {FIELD("{}"), "{'v': [[[[[[[[[[[[[[[]]]]]]]]]]]]]]]}", NULL},
     {FIELD("{}"), "{'v': [[[[[[[[[[[[[[[0]]]]]]]]]]]]]]]}", "more than 16 levels"},
     {STEP("'from': 'a'"), "{}", NULL},
-    {STEP("'from': 'a'"), "{'\\u001b': 1}", "payload.?: is an unknown field"},
+    {STEP("'from': 'a'"), "{'\\u001b': 1}", "data.?: is an unknown field"},
     {TYPE("'a': {}", MAKE), "{}", "t.Go is not a step of t, which has t.Make"},
 };
 
