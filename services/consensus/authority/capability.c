@@ -39,7 +39,8 @@ static bool has_right(const struct authority *authority, const struct capability
 {
     if (need->right.size == 0)
         return allows_type(capability, need->type);
-    return rights_text_covers(capability_rights_text(authority, capability), need->right);
+    return capability->types == UINT64_MAX || /* both halves are stars */
+           rights_text_covers(capability_rights_text(authority, capability), need->right);
 }
 
 bool capability_covers(const struct authority *authority, uint32_t slot,

@@ -44,11 +44,12 @@ void typed_enter(const struct authority *authority, struct typed *typed, uint32_
     typed->lapses_ms = lapse_ms != 0 ? authority->time_ms + lapse_ms : 0;
 }
 
-/* Under the object's own key: the root is a hash of all changes, so both entries count. */
+/* Under the object's own key: the root is a hash of all changes, so both entries count, and
+ * the creator has to be put only once. */
 static void put(struct authority *authority, uint32_t slot)
 {
     const struct typed *typed = typed_at(authority, slot);
-    uint8_t bytes[160];
+    UNCLEARED uint8_t bytes[160];
     struct writer writer = writer_of(bytes, sizeof(bytes));
 
     writer_str(&writer, state_name(typed));
@@ -59,8 +60,7 @@ static void put(struct authority *authority, uint32_t slot)
     writer_u64(&writer, typed->request_revision);
     writer_u64(&writer, typed->entered_ms);
     writer_u64(&writer, typed->lapses_ms);
-    writer_bin(&writer, span_of(typed->creator.b, sizeof(typed->creator.b)));
-    if (!key_eq(&typed->requester, &typed->creator))
+    if (authority->objects.all[slot].n_changes == 1 || !key_eq(&typed->requester, &typed->creator))
         writer_bin(&writer, span_of(typed->requester.b, sizeof(typed->requester.b)));
     authority_put(authority, &authority->objects.table.keys[slot], &writer);
 }
