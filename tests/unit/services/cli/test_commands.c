@@ -206,7 +206,9 @@ START_TEST(the_table_is_sound)
         ck_assert_msg(command->max < WORDS_MAX - 4, "%s", command->words);
         ck_assert_msg(command->summary[0] != 0, "%s", command->words);
         ck_assert_msg((command->options & COMMON_OPTIONS) == 0, "%s", command->words);
-        ck_assert_msg((command->max > 0) == (command->positionals[0] != 0), "%s", command->words);
+        /* What follows "--" is a program, and no positional. */
+        ck_assert_msg((command->max > 0) == (strcspn(command->positionals, "-") > 0), "%s",
+                      command->words);
         ck_assert_ptr_eq(command_find(command->words), command);
     }
     for (uint32_t i = 0; i < OPTION_END; i++) {
