@@ -34,7 +34,8 @@ expect 0 apm2 approval list --json
 shows '[.approvals[] | [.state, .yes]] | sort == [["pending", 0], ["pending", 1]]'
 [[ ! -e ran ]] || fail "the command ran with one approval"
 
-vote 0 approve first carol
+vote 0 approve first carol --json
+decided=$(jq .seq out)
 end_of first
 codes=$code
 end_of twin
@@ -49,7 +50,10 @@ ends_with other 80
 read -r _ _ used seq <ran
 [[ $(<ran) == "v 1 ${id[first]} $seq" ]] || fail "what ran: $(<ran)"
 
-prove use "tostring | contains(\"adjudication.Used\") and contains(\"$used\")" \
-    --seq "$seq" --content
-prove request 'tostring | contains("used") and contains("v 1")' --object "$used"
+prove use ".record.outcome == \"APPLIED\" and (.content.events[0] |
+    .type == \"adjudication.Used\" and .payload.resource == \"$used\")" --seq "$seq" --content
+prove decision '.content.events[0].payload | .decision == "approved" and (.yes | length) == 128' \
+    --seq "$((decided + 2))" --content
+prove request '.object.state == "used" and .content.data.action.command[-1] == "v 1"' \
+    --object "$used"
 pass

@@ -194,6 +194,16 @@ class MadeUp(Verifiers):
         self.expect("OTHER_CONTENT", self.cluster().records("bundle", True, True, n_listed=2))
         self.expect("OTHER_CONTENT", self.cluster().records("bundle", True, False, n_listed=2))
 
+    def test_a_typed_objects_data_is_shown_if_it_is_plain(self):
+        def shown(data):
+            proof = self.cluster().object(workshop.pack(data), type="a.b", state="c")
+            return self.report(proof)["content"].get("data")
+
+        data = {"action": {"command": ["rm", "a b", ""]}, "n": 1}
+        self.assertEqual(shown(data), data)
+        self.assertIsNone(shown({"a": "\x1b"}))
+        self.assertTrue(any([shown(odd) for odd in workshop.ODD_DATA]))
+
     def test_an_objects_value_and_revision_are_covered(self):
         cluster = self.cluster()
         proof = cluster.object()

@@ -123,6 +123,13 @@ ODD_VALUES = [
     Raw(bytes.fromhex("d40100")),
     *(0, 2**53 - 1, 2**53, 2**64 - 1, "", "a b", 'a"\\/', "\0", "é", b"", [], [1], ["a"] * 33, {}),
 ]
+# The data of steps and typed objects, up to the deepest that is shown and one level beyond.
+ODD_DATA = [
+    *({"a": value, "b": [value]} for value in ODD_VALUES),
+    *({key: 1, "a": 2} for key in ("", "a b", 1, Raw(pack("a")))),
+    *({"a": Raw(b"\x91" * depth + b"\xc2")} for depth in (15, 16)),
+]
+ODD_VALUES += ODD_DATA
 
 
 class Cluster:
@@ -269,6 +276,8 @@ class Cluster:
     def any_object(self):
         value = self.random.choice([None, b"", b'a "b"\\/\n', b"\0\xff", b"\t", b"v" * 599])
         more = [{}, {"lease": "db/primary", "lease_id": "ab" * 32}, {"type": "a.b", "state": "c"}]
+        if self.random.random() < 0.3:
+            return self.object(pack(self.random.choice(ODD_DATA)), **more[2])
         return self.object(value, **({} if value is None else self.random.choice(more)))
 
     def event(self):

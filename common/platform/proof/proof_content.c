@@ -6,6 +6,9 @@
 #include "common/pure/base/hash.h"
 #include "common/pure/base/must.h"
 
+#define DATA_DEPTH_MAX 16u
+#define DATA_ITEMS_MAX 4096u
+
 static json_t *hex_json(struct span bytes)
 {
     return succession_proof_json(bytes);
@@ -30,10 +33,56 @@ static json_t *read_words(struct reader *reader)
     return list;
 }
 
+static json_t *text_json(struct span text)
+{
+    for (size_t i = 0; i < text.size; i++)
+        if ((text.data[i] < ' ' || text.data[i] > '~') && text.data[i] != '\n')
+            return NULL;
+    return json_stringn(text.size > 0 ? (const char *)text.data : "", text.size);
+}
+
+static json_t *read_data(struct reader *reader, uint32_t depth);
+
+static json_t *read_data_items(struct reader *reader, bool is_map, uint32_t depth)
+{
+    const uint32_t n = (is_map ? reader_map : reader_array)(reader, DATA_ITEMS_MAX);
+    json_t *json = is_map ? json_object() : json_array();
+    bool is_plain = depth > 0;
+
+    for (uint32_t i = 0; i < n && is_plain; i++) {
+        const struct span key = is_map ? reader_str(reader, SIZE_MAX) : (struct span){0};
+        is_plain = is_map ? claim_is_word(key, SIZE_MAX) &&
+                                json_object_setn_new(json, (const char *)key.data, key.size,
+                                                     read_data(reader, depth - 1)) == 0
+                          : json_array_append_new(json, read_data(reader, depth - 1)) == 0;
+    }
+    if (is_plain && (!is_map || json_object_size(json) == n))
+        return json;
+    json_decref(json);
+    return NULL;
+}
+
+/* The data of a step or a typed object, if all verifiers print it alike. */
+static json_t *read_data(struct reader *reader, uint32_t depth)
+{
+    enum reader_type type = reader_peek(reader);
+
+    if (type == READER_MAP || type == READER_ARRAY)
+        return read_data_items(reader, type == READER_MAP, depth);
+    if (type == READER_STR)
+        return text_json(reader_str(reader, SIZE_MAX));
+    if (type == READER_BOOL)
+        return json_boolean(reader_bool(reader));
+    uint64_t number = reader_u64(reader);
+    return number <= PROOF_NUMBER_MAX ? json_integer((json_int_t)number) : NULL;
+}
+
 static json_t *read_value(struct reader *reader)
 {
     enum reader_type type = reader_peek(reader);
 
+    if (type == READER_MAP)
+        return read_data(reader, DATA_DEPTH_MAX);
     if (type == READER_STR)
         return word_json(reader_str(reader, SIZE_MAX));
     if (type == READER_BIN)
@@ -111,17 +160,14 @@ static bool add_derived(json_t *events, const struct proof *proof)
 }
 
 /* Other text is left to base64, so that all verifiers print the same bytes. */
-static json_t *value_json(struct span value)
+static json_t *value_json(struct span value, bool is_typed)
 {
-    json_t *json = json_pack("{s:o}", "value_base64", proof_base64_json(value));
-    bool is_plain = true;
+    struct reader reader = reader_of(value);
+    json_t *data = is_typed ? read_data(&reader, DATA_DEPTH_MAX) : NULL;
+    json_t *json = json_pack("{s:o, s:o*, s:O*}", "value_base64", proof_base64_json(value), "value",
+                             text_json(value), "data", reader_is_done(&reader) ? data : NULL);
 
-    for (size_t i = 0; i < value.size; i++)
-        is_plain &= (value.data[i] >= ' ' && value.data[i] <= '~') || value.data[i] == '\n';
-    if (is_plain)
-        MUST(json_object_set_new(
-                 json, "value",
-                 json_stringn(value.size > 0 ? (const char *)value.data : "", value.size)) == 0);
+    json_decref(data);
     return json;
 }
 
@@ -130,7 +176,9 @@ json_t *proof_content_json(const struct proof *proof)
     const struct hash id = hash_bytes(proof->content);
 
     if (proof->claim.kind == CLAIM_OBJECT)
-        return hash_eq(&id, &proof->claim.object.value) ? value_json(proof->content) : NULL;
+        return hash_eq(&id, &proof->claim.object.value)
+                   ? value_json(proof->content, proof->claim.object.state[0] != 0)
+                   : NULL;
     json_t *json = json_object(), *events = json_array();
     bool is_own = hash_eq(&id, &proof->claim.subject) ? add_bundle(json, events, proof)
                                                       : add_derived(events, proof);

@@ -34,6 +34,7 @@ def pieces(data: bytes, size: int) -> list[bytes]:
 # each with the size of its number.
 _FORMS: dict[str, tuple[int, int, dict[int, int]]] = {
     "uint": (0x00, 128, {0xCC: 1, 0xCD: 2, 0xCE: 4, 0xCF: 8}),
+    "bool": (0xC2, 2, {}),
     "str": (0xA0, 32, {0xD9: 1, 0xDA: 2, 0xDB: 4}),
     "bin": (0xC4, 0, {0xC4: 1, 0xC5: 2, 0xC6: 4}),
     "array": (0x90, 16, {0xDC: 2, 0xDD: 4}),

@@ -2,6 +2,7 @@
 
 import re
 from base64 import b64decode
+from contextlib import suppress
 from typing import Any
 
 from ._binary import Reader, Unreadable, digest, hashed, record
@@ -11,6 +12,8 @@ from ._text import NUMBER_MAX
 from ._verdicts import NotValid, require
 
 _ITEMS_MAX = 32
+_DATA_DEPTH_MAX = 16
+_DATA_ITEMS_MAX = 4096
 
 
 def _word(data: bytes) -> str:
@@ -19,7 +22,33 @@ def _word(data: bytes) -> str:
     return data.decode()
 
 
+def _is_plain(data: bytes) -> bool:
+    return re.fullmatch(b"[ -~\n]*", data) is not None
+
+
+def _data(reader: Reader, depth: int = _DATA_DEPTH_MAX) -> Any:
+    """The data of a step or a typed object, if all verifiers print it alike."""
+    if reader.is_at("str"):
+        text = reader.text()
+        if not _is_plain(text):
+            raise Unreadable
+        return text.decode()
+    if reader.is_at("array") and depth > 0:
+        return [_data(reader, depth - 1) for _ in range(reader.number("array", _DATA_ITEMS_MAX))]
+    if reader.is_at("map") and depth > 0:
+        n_members = reader.number("map", _DATA_ITEMS_MAX)
+        members = dict((_word(reader.text()), _data(reader, depth - 1)) for _ in range(n_members))
+        if len(members) != n_members:
+            raise Unreadable
+        return members
+    if reader.is_at("bool"):
+        return reader.number("bool") == 1
+    return reader.number("uint", NUMBER_MAX)
+
+
 def _value(reader: Reader) -> Any:
+    if reader.is_at("map"):
+        return _data(reader)
     if reader.is_at("str"):
         return _word(reader.text())
     if reader.is_at("bin"):
@@ -71,8 +100,16 @@ def _object_value(proof: Object) -> Object | None:
     if digest(value).hex() != proof["object"].get("value_digest"):
         require(not value, "OTHER_CONTENT")
         return None
-    is_plain = re.fullmatch(b"[ -~\n]*", value) is not None
-    return {"value_base64": encoded, **({"value": value.decode()} if is_plain else {})}
+    shown: Object = {"value_base64": encoded}
+    if _is_plain(value):
+        shown["value"] = value.decode()
+    if "state" in proof["object"]:
+        with suppress(Unreadable):
+            reader = Reader(value)
+            data = _data(reader)
+            reader.finish()
+            shown["data"] = data
+    return shown
 
 
 def check_content(proof: Object) -> Object | None:
