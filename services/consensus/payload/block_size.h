@@ -11,7 +11,8 @@
 
 #include "common/pure/base/limits.h"
 
-/* Two of the most expensive bundles fit, so a block counts as full if more waits (TIMER 3). */
+/* Two of the most expensive bundles without a surcharge fit, so a block counts as full if more of
+ * them wait (TIMER 3). One that costs more gets a block of its own (mempool_pick). */
 #define BLOCK_COST_LEAST (BLOCK_COST_MAX / 4)
 
 /* Of the leader's last block; all zero: it has made none. */

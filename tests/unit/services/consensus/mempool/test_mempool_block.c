@@ -175,11 +175,28 @@ START_TEST(a_small_bundle_does_not_wait_behind_many_floods)
 }
 END_TEST
 
+/* A leader's budget may be far below what a block can hold. */
+START_TEST(a_bundle_above_the_budget_gets_a_block_when_it_is_the_oldest)
+{
+    for (uint32_t i = 1; i <= 3; i++) {
+        struct mempool_item item = item_of(i);
+        item.cost = i == 2 ? 500 : 10;
+        item.actor = key_of(1000);
+        ck_assert_int_eq(add_item(item, BODY_BYTES), MEMPOOL_ADDED);
+    }
+    const struct mempool_budget budget = {9, 10000, 100, 1};
+    expect_pick("", &budget, "1");
+    commit('A', "1");
+    expect_pick("", &budget, "2");
+}
+END_TEST
+
 UNIT_MAIN("mempool_block", mempool_fixture, mempool_cleanup, {
     tcase_add_test(tc, a_change_of_validators_is_picked_by_nobody_else);
     tcase_add_test(tc, picks_by_arrival_within_the_budget);
     tcase_add_test(tc, others_have_their_turn_before_a_flood);
     tcase_add_test(tc, a_small_bundle_does_not_wait_behind_many_floods);
+    tcase_add_test(tc, a_bundle_above_the_budget_gets_a_block_when_it_is_the_oldest);
     tcase_add_test(tc, picks_no_more_work_than_a_block_may_do);
     tcase_add_test(tc, what_is_pending_depends_on_the_branch);
     tcase_add_test(tc, a_block_wants_what_is_not_here);

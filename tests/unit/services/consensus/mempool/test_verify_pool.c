@@ -1,4 +1,5 @@
 /* verify_pool: every job comes out once with its own verdict, and a full pool says so. */
+#include "common/pure/event/cost.h"
 #include "tests/support/unit.h"
 
 #include <poll.h>
@@ -45,13 +46,12 @@ static void start(uint32_t n_threads, uint64_t bytes_max)
     ck_assert_int_eq(verify_pool_start(&config, &pool), APM_OK);
 }
 
-/* A good bundle of one event; its id in ret_id. */
-static struct body *bundle(uint64_t nonce, struct hash *ret_id)
+static struct body *bundle_of(const char *type, uint64_t nonce, struct hash *ret_id)
 {
-    static const char type[] = "LeaseIssued", canonicalizer[] = "msgpack", space[] = "kernel";
+    static const char canonicalizer[] = "msgpack", space[] = "kernel";
     static const uint8_t payload[] = {0x80};
     struct wire_event event = {
-        .type = span_of(type, sizeof(type) - 1),
+        .type = span_of(type, strlen(type)),
         .canonicalizer = span_of(canonicalizer, sizeof(canonicalizer) - 1),
         .canonicalizer_version = 1,
         .payload = span_of(payload, sizeof(payload)),
@@ -68,6 +68,12 @@ static struct body *bundle(uint64_t nonce, struct hash *ret_id)
     size_t size = bundle_sign(&draft, secret, out, sizeof(out), ret_id);
     ck_assert_uint_gt(size, 0);
     return body_new(span_of(out, size));
+}
+
+/* A good bundle of one event; its id in ret_id. */
+static struct body *bundle(uint64_t nonce, struct hash *ret_id)
+{
+    return bundle_of("LeaseIssued", nonce, ret_id);
 }
 
 static enum apm_err submit(struct body *body, uint64_t tag)
@@ -262,6 +268,23 @@ START_TEST(genesis_limits_are_kept)
 }
 END_TEST
 
+/* A validator of older rules counts no surcharge, and may have put the bundle into a block. */
+START_TEST(only_a_client_is_refused_for_a_surcharge)
+{
+    struct verify_job job = {.origin = actor, .from = _i == 0 ? VERIFY_CLIENT : VERIFY_VALIDATOR};
+    struct verify_pool_config config = config_of(1, MIB);
+
+    job.body = bundle_of("shop.Placed", 1, &job.id);
+    config.limits.block_cost_max = cost_of_event(EVENT_NONE, 0);
+    ck_assert_int_eq(verify_pool_start(&config, &pool), APM_OK);
+    ck_assert_int_eq(verify_pool_submit(pool, &job), APM_OK);
+    ck_assert_uint_eq(await(&job, 1), 1);
+    ck_assert_int_eq(job.verdict, _i == 0 ? BUNDLE_TOO_COSTLY : BUNDLE_OK);
+    ck_assert_uint_eq(bundle_cost(&job.bundle, config.limits.block_cost_max), job.bundle.cost);
+    body_unref(&job.body);
+}
+END_TEST
+
 START_TEST(stops_with_work_inside)
 {
     struct hash id;
@@ -280,5 +303,6 @@ UNIT_MAIN("verify_pool", fixture, cleanup, {
     tcase_add_loop_test(tc, a_flood_leaves_room_for_newcomers, 0, 2);
     tcase_add_test(tc, what_is_inside_is_found_by_its_id);
     tcase_add_loop_test(tc, genesis_limits_are_kept, 0, 3);
+    tcase_add_loop_test(tc, only_a_client_is_refused_for_a_surcharge, 0, 2);
     tcase_add_test(tc, stops_with_work_inside);
 })
