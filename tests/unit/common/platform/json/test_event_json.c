@@ -126,6 +126,7 @@ static const struct bad {
     {"{\"type\":\"Nothing\"}", "type: Nothing: no such"},
     {"{\"type\":\"LeaseExpired\"}", "derived by execution"},
     {"{\"type\":\"WorkOpened\"}", "not yet supported"},
+    {"{\"type\":\"ActorRetired\"}", "retired; revoke the actor's capabilities"},
     {"{\"type\":\"LeaseIssued\",\"namespace\":\"\"}", "namespace: must be"},
     {"{\"type\":\"LeaseIssued\",\"namespace\":1}", "namespace: must be"},
     {"{\"type\":\"LeaseIssued\"}", "payload: must be an object"},

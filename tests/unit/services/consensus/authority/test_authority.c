@@ -76,6 +76,7 @@ static const struct type_row {
     {"LeaseExpired", EVENT_LeaseExpired, OUTCOME_DERIVED_TYPE},
     {"LeaseConflict", EVENT_LeaseConflict, OUTCOME_DERIVED_TYPE},
     {"WorkOpened", EVENT_WorkOpened, OUTCOME_UNKNOWN_TYPE},
+    {"ActorRetired", EVENT_ActorRetired, OUTCOME_UNKNOWN_TYPE},
     {"LeaseIssue", EVENT_LeaseIssued, OUTCOME_UNKNOWN_TYPE},
     {"", EVENT_LeaseIssued, OUTCOME_UNKNOWN_TYPE},
 };
