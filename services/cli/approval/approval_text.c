@@ -10,7 +10,7 @@
 #include "services/cli/lease/lease_text.h"
 #include "services/cli/output/output_text.h"
 
-/* Far more than 4,096 values can need, each with a path of 32 KiB that is all escapes. */
+/* Enough for 4,096 values, each with a path of 32 KiB that is all escapes. */
 #define TEXT_BYTES_MAX (1024u * (size_t)MIB)
 #define NAME_COLUMNS 18
 
@@ -55,7 +55,7 @@ static void put_quoted(struct span word, struct buf *text)
     (void)buf_char(text, '\'');
 }
 
-void approval_word(struct span word, struct buf *text)
+static void put_word(struct span word, struct buf *text)
 {
     if (consists_of(word, LETTERS "./:=,+@%"))
         (void)buf_append_span(text, word);
@@ -66,6 +66,17 @@ void approval_word(struct span word, struct buf *text)
 static struct span span_of_string(const json_t *string)
 {
     return span_of(json_string_value(string), json_string_length(string));
+}
+
+char *approval_id_word(const json_t *approval)
+{
+    struct buf word;
+
+    buf_init(&word, TEXT_BYTES_MAX);
+    put_word(log_text(json_text(approval, "id")), &word);
+    char *text = mem_strdup(buf_str(&word));
+    buf_release(&word);
+    return text;
 }
 
 /* ---- commands ---- */
@@ -94,7 +105,7 @@ static bool put_argument(const json_t *word, struct buf *text)
     const size_t size = json_string_length(hex) / 2;
 
     if (json_is_string(word)) {
-        approval_word(span_of_string(word), text);
+        put_word(span_of_string(word), text);
         return true;
     }
     if (json_object_size(word) != 1 || !consists_of(span_of_string(hex), "0123456789abcdef"))
@@ -105,7 +116,7 @@ static bool put_argument(const json_t *word, struct buf *text)
     bool is_argument = is_read && as_text == NULL;
 
     if (is_argument)
-        approval_word(span_of(bytes, size), text);
+        put_word(span_of(bytes, size), text);
     json_decref(as_text);
     free(bytes);
     return is_argument;
@@ -244,12 +255,13 @@ struct approval_standing approval_standing(const json_t *approval)
 void approval_print(const json_t *approval)
 {
     const json_t *approvers = json_object_get(approval, "approvers");
-    char when[LEASE_TIME_BYTES];
+    char when[LEASE_TIME_BYTES], *id = approval_id_word(approval);
     struct buf text;
 
-    (void)printf("id         %s\nnamespace  %s\npolicy     %s\nstate      %s\n",
-                 json_text(approval, "id"), json_text(approval, "namespace"),
-                 json_text(approval, "policy"), approval_standing(approval).text);
+    (void)printf("id         %s\nnamespace  %s\npolicy     %s\nstate      %s\n", id,
+                 json_text(approval, "namespace"), json_text(approval, "policy"),
+                 approval_standing(approval).text);
+    free(id);
     lease_time_text(json_u64(approval, "lapses_ms"), when);
     if (json_u64(approval, "lapses_ms") != 0)
         (void)printf("%-10s %s\n",

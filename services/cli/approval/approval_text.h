@@ -15,8 +15,8 @@
 /* A new array of the arguments. One that is not UTF-8 becomes {"hex": ...}. */
 json_t *approval_command_json(char *const *argv);
 
-/* Appends one word of a command line, in quotes if it needs them. */
-void approval_word(struct span word, struct buf *text);
+/* An approval's id as a shell has to read it: a plain step may give a request any name. Free it. */
+char *approval_id_word(const json_t *approval);
 
 /* Appends a line "name   value" for each value in the request's payload. */
 void approval_request_text(const json_t *request, struct buf *text);

@@ -68,6 +68,18 @@ static void say_standing(struct waiter *waiter)
     say(waiter, line);
 }
 
+/* A requester's own vote never counts. */
+static bool lacks_approvers(const json_t *approval)
+{
+    const json_t *approvers = json_object_get(approval, "approvers");
+    uint64_t n_others = 0;
+
+    for (size_t i = 0; i < json_array_size(approvers); i++)
+        n_others += !json_equal(json_object_get(json_array_get(approvers, i), "key"),
+                                json_object_get(approval, "requester"));
+    return n_others < json_u64(approval, "need");
+}
+
 static void say_asked(struct waiter *waiter)
 {
     const struct invocation *invocation = waiter->invocation;
@@ -84,6 +96,9 @@ static void say_asked(struct waiter *waiter)
                    namespace_flag(invocation).text);
     (void)fprintf(stderr, "apm2: request %s\napm2: approvers type: %s\n", id,
                   say_next(invocation, command).text);
+    if (lacks_approvers(waiter->approval))
+        (void)fprintf(stderr, "apm2: warning: this policy needs every approver, and your own vote "
+                              "does not count; somebody else has to ask\n");
 }
 
 /* ---- waiting for calls and signals ---- */
@@ -251,7 +266,7 @@ static enum apm_err fail_ended(const struct waiter *waiter, struct command_error
                            "the request has expired: %s is not run", program);
     else
         (void)command_fail(error, APM_ERR_APPROVAL_SPENT,
-                           "the request is %s, by another command: %s is not run",
+                           "the request is %s already: %s is not run",
                            json_text(waiter->approval, "state"), program);
     command_hint(error, "apm2 approval show %s%s", id, namespace_flag(waiter->invocation).text);
     return error->err;

@@ -1,4 +1,5 @@
 #include <stdio.h>
+#include <stdlib.h>
 
 #include "services/cli/approval/approval_call.h"
 #include "services/cli/approval/approval_text.h"
@@ -14,21 +15,24 @@ static void print(const json_t *body)
     struct buf summary;
 
     for (size_t i = 0; i < json_array_size(approvals); i++) {
-        const int size = (int)strlen(json_text(json_array_get(approvals, i), "id"));
-        width = size > width ? size : width;
+        char *id = approval_id_word(json_array_get(approvals, i));
+        width = (int)strlen(id) > width ? (int)strlen(id) : width;
+        free(id);
     }
     (void)printf("%-*s  %-9s  %-5s  %-9s  %s\n", width, "ID", "STATE", "VOTES", "REQUESTER",
                  "REQUEST");
     buf_init(&summary, JSON_BYTES_MAX);
     for (size_t i = 0; i < json_array_size(approvals); i++) {
         const json_t *approval = json_array_get(approvals, i);
+        char *id = approval_id_word(approval);
         buf_clear(&summary);
         approval_request_summary(json_object_get(approval, "request"), &summary);
-        (void)printf("%-*s  %-9s  %2llu/%-2llu  %-9.8s  %.*s%s\n", width, json_text(approval, "id"),
+        (void)printf("%-*s  %-9s  %2llu/%-2llu  %-9.8s  %.*s%s\n", width, id,
                      json_text(approval, "state"), (unsigned long long)json_u64(approval, "yes"),
                      (unsigned long long)json_u64(approval, "need"),
                      json_text(approval, "requester"), (int)SUMMARY_COLUMNS, buf_str(&summary),
                      summary.size > SUMMARY_COLUMNS ? " [more]" : "");
+        free(id);
     }
     buf_release(&summary);
 }
