@@ -8,13 +8,14 @@ JOIN_LEASES=${JOIN_LEASES:-1500}
 . "$(dirname "$0")/joining.sh"
 . "$(dirname "$0")/types.sh"
 
-# As the node's consensus has them: who registered what, and when.
-versions_of() { # NODE
-    apm2 schema history orders/ --node "$1" --trust-node --json 2>/dev/null | jq -c .versions
+# With their registrants and times.
+versions_of() { # OPTION...
+    apm2 schema history orders/ --json "$@" 2>"$WORK/said" | jq -c '.versions | map(del(.events))'
 }
 
+# The node's registry answers, which copies them from its own consensus.
 has_the_versions() { # NODE
-    [[ $(versions_of "$1") == "$versions" ]]
+    [[ $(versions_of --node "$1") == "$versions" ]]
 }
 
 assert_lasting() { # WHEN
@@ -30,7 +31,7 @@ register_orders
 assert_enforced n3 1
 must apm2 object step orders/first shop.Placed "$(order_of 5)"
 change_orders
-versions=$(versions_of n1)
+versions=$(versions_of --confirmed)
 [[ $(jq -c 'map(.version)' <<<"$versions") == "[1,2]" ]] || fail "the history: $versions"
 
 must apm2 dev restart
