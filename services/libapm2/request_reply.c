@@ -63,7 +63,11 @@ void request_settle(struct request *request, const struct apm2_reply *reply)
     struct apm2_receipt *receipt = &request->receipt;
     const uint8_t *codes = reply->codes + receipt->position;
 
-    if (codes[0] == OUTCOME_KEY_ROTATED_AWAY && may_sign_again(request, false)) {
+    /* Another bundle with the request's nonce was ordered just before this one. Nodes tell the
+     * first one's outcome only for bytes that they have not ordered, which a later expiry gives. */
+    bool is_second = codes[0] == OUTCOME_REPLAYED && (request->flags & REQUEST_NAMED) != 0;
+
+    if (is_second || (codes[0] == OUTCOME_KEY_ROTATED_AWAY && may_sign_again(request, false))) {
         sign_again(request);
         return;
     }
