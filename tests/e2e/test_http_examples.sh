@@ -20,6 +20,7 @@ gateways_up
 mkdir "$WORK/page"
 ln -s "$root/docs" "$WORK/page/docs"
 {
+    echo "genesis=$DIR/genesis.json"
     # shellcheck disable=SC2016 # for the page's shell
     echo 'curl() { command curl --fail-with-body --noproxy "*" -m 60 "$@"; }'
     awk '/^```/ { is_inside = $0 == "```sh"; next } is_inside' "$root/docs/http-api.md" |

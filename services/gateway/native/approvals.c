@@ -21,6 +21,7 @@ static const struct shape shape_approval = OBJECT_OF(
         "state", shape_text,
         "As the type names it: usually pending, approved, used, denied, withdrawn or expired."),
     MUST_HAVE("stage", shape_stage, "What the state means, for any type."),
+    MAY_HAVE("end", shape_text, "Once it has ended: used, denied, withdrawn, expired or other."),
     MUST_HAVE("requester", shape_hash, "The key that asked."),
     MUST_HAVE("request", shape_any_object, "Exactly what is to be approved."),
     MUST_HAVE("digest", shape_hash, "Of `request`."),

@@ -2,7 +2,6 @@
 #include <stdlib.h>
 
 #include "services/gateway/native/operations.h"
-#include "services/gateway/native/scope.h"
 
 #define TAG "Proofs"
 
@@ -59,6 +58,28 @@ const struct operation op_proof_object = {
 
 /* ---- records ---- */
 
+static bool is_below(const char *prefix, const json_t *object, const char *member)
+{
+    const char *name = json_string_value(json_object_get(object, member));
+
+    return name != NULL && strncmp(name, prefix, strlen(prefix)) == 0;
+}
+
+/* The event names resources or objects, and all of them begin with the prefix. */
+static bool is_event_below(const char *prefix, const json_t *event)
+{
+    const json_t *payload = json_object_get(event, "payload");
+    const json_t *changes = json_object_get(payload, "changes");
+    const char *type = json_string_value(json_object_get(event, "type"));
+
+    for (size_t i = 0; i < json_array_size(changes); i++)
+        if (!is_below(prefix, json_array_get(changes, i), "name"))
+            return false;
+    return json_array_size(changes) > 0 || is_below(prefix, payload, "resource") ||
+           (type != NULL && strcmp(type, "ObjectExpired") == 0 &&
+            is_below(prefix, payload, "name"));
+}
+
 /* A proof with content reveals the record's whole bundle. */
 static bool is_content_covered(const struct job *job, const char *proof)
 {
@@ -72,7 +93,7 @@ static bool is_content_covered(const struct job *job, const char *proof)
     bool is_covered = json_array_size(events) > 0;
     for (size_t i = 0; i < json_array_size(events); i++)
         is_covered =
-            is_covered && scope_covers_event(caller_prefix(job->caller), json_array_get(events, i));
+            is_covered && is_event_below(caller_prefix(job->caller), json_array_get(events, i));
     json_decref(report);
     free(text);
     return is_covered;

@@ -5,7 +5,6 @@
 #include "common/pure/event/event.h"
 #include "services/gateway/native/failure.h"
 #include "services/gateway/native/operations.h"
-#include "services/gateway/native/scope.h"
 
 #define TAG "Watches"
 #define PROGRESS_EVERY_MS 3000u
@@ -26,16 +25,8 @@ struct feed {
 
 static void send_item(struct job *job, const struct apm2_item *item)
 {
-    const char *prefix = caller_prefix(job->caller);
     struct buf line;
 
-    if (item->kind == APM2_ITEM_RECORD && prefix[0] != 0) {
-        json_t *record = json_loads(item->json, JSON_ALLOW_NUL, NULL);
-        scope_trim_event(prefix, json_object_get(record, "event"));
-        if (record != NULL)
-            (void)exchange_send_json(job->exchange, record);
-        return;
-    }
     buf_init(&line, LINE_BYTES_MAX);
     buf_text(&line, item->json);
     buf_char(&line, '\n');
@@ -355,8 +346,11 @@ static const struct shape object_input =
 static const struct shape objects_input =
     OBJECT_OF(NULL, MAY_HAVE("prefix", shape_object_prefix, "Only names that begin with this."),
               STREAM_MEMBERS, FOLLOW_MEMBER);
-static const struct shape records_input =
-    OBJECT_OF(NULL, PREFIX_MEMBER, TYPES_MEMBER, STREAM_MEMBERS, FOLLOW_MEMBER);
+static const struct shape records_input = OBJECT_OF(
+    NULL,
+    MAY_HAVE("prefix", shape_prefix,
+             "Only records about resources with this beginning. That leaves out objects."),
+    TYPES_MEMBER, STREAM_MEMBERS, FOLLOW_MEMBER);
 static const struct shape history_input =
     OBJECT_OF(NULL, RESOURCE_MEMBER, TYPES_MEMBER, STREAM_MEMBERS, FOLLOW_MEMBER);
 

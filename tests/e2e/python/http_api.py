@@ -17,6 +17,7 @@ def tearDownModule():
 
 
 def verify(proof, *options):
+    options = ["--genesis", f"{os.environ['APM2_CLUSTER']}/genesis.json", *options]
     return json.loads(command("proof", "verify", "-", "--json", *options, stdin=json.dumps(proof)))
 
 
@@ -102,15 +103,16 @@ class Repeats(Case):
     def test_concurrent_repeats_take_effect_once(self):
         clients = [Client(url) for url in gateway_client.GATEWAYS] * 2
 
-        def put(client):
-            return client.post("objects/put", self.name, name=self.name, value="x")["revision"]
+        def put(client, key):
+            return client.post("objects/put", key, name=self.name, value="x")["revision"]
 
         with concurrent.futures.ThreadPoolExecutor(len(clients)) as pool:
-            (revision,) = set(pool.map(put, clients))
-        stored = self.one.get("object", name=self.name)
-        self.assertEqual((stored["revision"], stored["changes"]), (revision, 1))
+            for n in range(1, 6):
+                (revision,) = set(pool.map(put, clients, [f"put-{n}"] * len(clients)))
+                stored = self.one.get("object", name=self.name)
+                self.assertEqual((stored["revision"], stored["changes"]), (revision, n))
         other = {"name": self.name, "value": "y"}
-        self.refused(409, "REPLAYED", self.two.post, "objects/put", self.name, **other)
+        self.refused(409, "REPLAYED", self.two.post, "objects/put", "put-1", **other)
 
     def test_a_repeat_never_tells_of_another_grant(self):
         wish = {"resource": self.name, "ttl_ms": FOREVER_MS}
@@ -306,7 +308,7 @@ class Callers(Case):
         seen += team.watch("watch/leases", for_ms=0).items()
         self.assertNotIn("secret", json.dumps(seen))
         self.assertEqual([page["count"] for page in seen[:3]], [1, 1, 1])
-        self.assertIn("ObjectsChanged", [item.get("type") for item in seen])
+        self.assertEqual(sum("team/a" in json.dumps(item) for item in seen[3:]), 3)
 
     def test_rights_come_from_capabilities(self):
         reader = self.caller("reader", "--read-only", "--prefix", "")

@@ -5,7 +5,6 @@
 #include "services/gateway/native/native.h"
 #include "services/gateway/native/openapi.h"
 #include "services/gateway/native/operations.h"
-#include "services/gateway/native/scope.h"
 #include "services/libapm2/row_window.h"
 #include "tests/support/golden.h"
 #include "tests/support/unit.h"
@@ -136,20 +135,6 @@ START_TEST(a_message_may_be_cut_anywhere)
 }
 END_TEST
 
-START_TEST(events_of_others_are_kept_back)
-{
-    json_t *mixed = parse("{\"payload\": {\"changes\": [{\"name\": \"b\"}, {\"name\": \"a/1\"}]}}");
-    json_t *named = parse("{\"type\": \"NamespaceCreated\", \"payload\": {\"name\": \"a/1\"}}");
-
-    ck_assert(!scope_covers_event("a/", named));
-    ck_assert(!scope_covers_event("a/", mixed));
-    scope_trim_event("a/", mixed);
-    ck_assert(scope_covers_event("a/", mixed));
-    json_decref(mixed);
-    json_decref(named);
-}
-END_TEST
-
 /* ---- sorted pages ---- */
 
 #define N_ROWS 101u
@@ -221,6 +206,5 @@ UNIT_MAIN("native", NULL, NULL, {
     tcase_add_test(tc, a_query_gets_the_types_of_its_shape);
     tcase_add_test(tc, only_a_known_no_is_a_client_error);
     tcase_add_test(tc, a_message_may_be_cut_anywhere);
-    tcase_add_test(tc, events_of_others_are_kept_back);
     tcase_add_loop_test(tc, pages_give_each_row_once_and_in_order, 0, N_ELEMENTS(limits));
 })
