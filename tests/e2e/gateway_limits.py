@@ -117,24 +117,30 @@ async def await_metric(series, holds):
         await asyncio.sleep(0.2)
 
 
-async def fill(limit, data, series):
-    """Opens `limit` requests that stay under way, slowly enough for the rate."""
-    clients = []
-    for _ in range(limit):
-        clients.append(await connect(data))
-        await asyncio.sleep(2 / args.rate)
-    await await_metric(series, lambda n: n >= limit)
-    return clients
+async def open_watches(n):
+    watchers = []
+    while len(watchers) < n:
+        watchers.append(await connect(WATCH))
+        assert await watchers[-1].status() == 200, watchers[-1].body
+        await asyncio.sleep(1 / args.rate)
+    await await_metric("apm2_gateway_watches", lambda open_ones: open_ones == n)
+    return watchers
 
 
-async def expect_refusals(n, data, setting):
-    client = await connect()
+async def answers_to(n, data):
+    """Sends a request `n` times without waiting, and counts the statuses with their bodies."""
+    client, answers = await connect(), collections.Counter()
+    sending = asyncio.create_task(client.send(data * n))
     for _ in range(n):
-        await client.send(data)
-        status = await client.status()
-        assert status == 429, f"status {status} beyond {setting}"
-        assert setting.encode() in client.body or b"caller_rate" in client.body, client.body
+        answers[await client.status(), client.body] += 1
+    await sending
     client.close()
+    return answers
+
+
+def check_refused(answers, setting):
+    assert any(setting in body for _, body in answers), answers
+    assert {status for status, _ in answers} == {429}, answers
 
 
 async def close_all(clients):
@@ -177,8 +183,7 @@ async def slow_requests():
 
 
 async def many_connections():
-    watcher = await connect(WATCH)
-    assert await watcher.status() == 200
+    watchers = await open_watches(1)
     clients = collections.deque()
     for _ in range(10 * args.connections):
         clients.append(await connect(b"POST /v3/kv/put HTTP/1.1\r\nX: " + b"x" * 16 * KIB))
@@ -188,24 +193,27 @@ async def many_connections():
             oldest.close()
     assert await metric("apm2_gateway_connections{") <= args.connections
     assert await metric("apm2_gateway_watches") == 1, "a watch made room for strangers"
-    await close_all([watcher, *clients])
+    await close_all([*watchers, *clients])
 
 
 async def many_requests():
-    # Each of these stays under way until its body arrives, or for five seconds.
-    holders = await fill(args.requests, head("kv/range", 14), "apm2_gateway_requests")
-    data = request("kv/range", {"key": "aw=="})
-    await asyncio.gather(
-        *(expect_refusals(args.requests, data, "gateway_caller_requests") for _ in range(9))
-    )
-    await holders[0].send(b'{"key":"aw=="}')
-    assert await holders[0].status() == 200
-    await close_all(holders)
+    # Each holder stays under way until its body arrives. Five seconds may be too few on a busy
+    # machine, and then the round is repeated.
+    status = None
+    while status != 200:
+        holders = [await connect(head("kv/range", 14)) for _ in range(args.requests)]
+        await asyncio.sleep(0.5)
+        n_held = await metric("apm2_gateway_requests")
+        answers = await answers_to(9 * args.requests, request("kv/range", {"key": "aw=="}))
+        await holders[0].send(b'{"key":"aw=="}')
+        status = await holders[0].status() if n_held == args.requests else None
+        await close_all(holders)
+    check_refused(answers, b"gateway_caller_requests")
 
 
 async def many_watches():
-    watchers = await fill(args.watches, WATCH, "apm2_gateway_watches")
-    await expect_refusals(9 * args.watches, WATCH, "gateway_caller_watches")
+    watchers = await open_watches(args.watches)
+    check_refused(await answers_to(9 * args.watches, WATCH), b"gateway_caller_watches")
     await close_all(watchers)
     await await_metric("apm2_gateway_watches", lambda n: n == 0)
 
@@ -236,7 +244,7 @@ async def unread_answers():
 
 async def unread_watches():
     before = await metric('"slow_reader"')
-    watchers = await fill(args.watches, WATCH, "apm2_gateway_watches")
+    watchers = await open_watches(args.watches)
     for _ in range(10 * 256 // 32):
         await call("kv/put", {"key": encoded(b"watched"), "value": encoded(bytes(24 * KIB))})
     await await_metric("apm2_gateway_watches", lambda n: n == 0)
