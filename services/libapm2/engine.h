@@ -78,6 +78,12 @@ struct engine_watches {
     struct list unlisted; /* of task_link: watches that wait for their turn to list */
 };
 
+/* The lists that have got a page and want more. */
+struct engine_listings {
+    struct list unfinished; /* the oldest first */
+    uint64_t n_bytes;       /* of their pages */
+};
+
 struct engine {
     /* Never change. */
     pid_t process;
@@ -118,6 +124,7 @@ struct engine {
     struct engine_requests requests;
     struct list releases;
     struct engine_watches watches;
+    struct engine_listings listings;
     /* The newest ids of leases that nobody here wants any more, and that may still exist. */
     uint8_t disowned[ENGINE_DISOWNED_MAX][APM2_HASH_BYTES];
     uint64_t n_disowned;

@@ -15,6 +15,8 @@
 #define ATTEMPTS_MAX 3u
 #define ROWS_BYTES_MAX (SIZE_MAX / 8)
 #define JSON_PAGE_ROWS 1000u
+/* Beyond this only the oldest list goes on, so that many large ones are not all held at once. */
+#define UNFINISHED_BYTES_MAX (32u * MIB)
 #define UNREADABLE_TEXT "the validators sent a page that this version cannot read"
 
 struct listing {
@@ -36,10 +38,38 @@ struct listing {
     enum page_form form;
     struct object_pages *objects; /* NULL: it is of rows */
     struct apm2_error_detail why;
+
+    struct list_link in_unfinished;
+    uint64_t n_bytes; /* counted in the engine's listings */
+    bool is_paused;   /* between two pages */
 };
+
+static bool may_go_on(const struct listing *listing)
+{
+    const struct engine_listings *all = &listing->task.engine->listings;
+
+    return all->n_bytes <= UNFINISHED_BYTES_MAX || all->unfinished.first == &listing->in_unfinished;
+}
+
+static void leave_unfinished(struct listing *listing)
+{
+    struct engine_listings *all = &listing->task.engine->listings;
+
+    if (listing->in_unfinished.list == NULL)
+        return;
+    list_remove(&listing->in_unfinished);
+    all->n_bytes -= listing->n_bytes;
+    listing->n_bytes = 0;
+    for (struct list_link *link = all->unfinished.first; link != NULL; link = link->next) {
+        struct listing *other = OWNER_OF(link, struct listing, in_unfinished);
+        if (other->is_paused && may_go_on(other))
+            task_soon(&other->task);
+    }
+}
 
 static void end(struct listing *listing, enum listing_state state)
 {
+    leave_unfinished(listing);
     listing->state = state;
     task_soon(listing->owner);
 }
@@ -99,6 +129,7 @@ static void ask(struct listing *listing)
 
 static void begin(struct listing *listing)
 {
+    leave_unfinished(listing);
     listing->epoch = listing->task.engine->epoch;
     listing->has_position = listing->form == PAGE_OF_PRESENT_OBJECT;
     listing->cursor = 0;
@@ -139,6 +170,15 @@ static void keep_row(struct listing *listing, const struct row *row)
     }
 }
 
+static void ask_or_pause(struct listing *listing)
+{
+    listing->is_paused = !may_go_on(listing);
+    if (listing->is_paused)
+        inquiry_free(&listing->inquiry);
+    else
+        ask(listing);
+}
+
 /* Counts a page that was read, and asks for the next one. */
 static void go_on(struct listing *listing, const struct wire_page *page, bool is_last)
 {
@@ -149,7 +189,14 @@ static void go_on(struct listing *listing, const struct wire_page *page, bool is
         end(listing, LISTING_DONE);
         return;
     }
-    ask(listing);
+    struct engine_listings *all = &listing->task.engine->listings;
+    if (listing->in_unfinished.list == NULL)
+        list_append(&all->unfinished, &listing->in_unfinished);
+    if (listing->window == NULL) { /* a window keeps few of the rows */
+        listing->n_bytes += page->facts.size + page->details.size;
+        all->n_bytes += page->facts.size + page->details.size;
+    }
+    ask_or_pause(listing);
     task_soon(listing->owner);
 }
 
@@ -210,6 +257,8 @@ static void step(struct task *task, uint64_t now_ms)
         return;
     if (listing->args == NULL)
         fail(listing, APM_ERR_BAD_INPUT, "a namespace, prefix or name is no valid text");
+    else if (listing->is_paused)
+        ask_or_pause(listing);
     else if (listing->inquiry == NULL)
         begin(listing);
     else if (inquiry_end(listing->inquiry) == APM2_READ_CONFIRMED)
@@ -265,6 +314,7 @@ void listing_free(struct listing **listing)
     if (self == NULL)
         return;
 
+    leave_unfinished(self);
     inquiry_free(&self->inquiry);
     task_cancel(&self->task);
     json_decref(self->args);
