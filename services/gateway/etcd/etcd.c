@@ -59,7 +59,7 @@ static const struct route routes[] = {
     CALL("/kv/put", etcd_kv_put, 0),
     CALL("/kv/deleterange", etcd_kv_delete, 0),
     CALL("/kv/txn", etcd_kv_txn, ROUTE_RAW_BODY),
-    CALL("/watch", etcd_watch, ROUTE_RAW_BODY),
+    CALL("/watch", etcd_watch, ROUTE_RAW_BODY | ROUTE_WATCH),
     CALL("/lease/grant", etcd_lease_grant, 0),
     CALL("/lease/keepalive", etcd_lease_keep_alive, ROUTE_RAW_BODY),
     CALL("/lease/revoke", etcd_lease_revoke, 0),

@@ -59,6 +59,7 @@ static const struct operation op_openapi = {
 
 /* clang-format off */
 #define GET(path, operation) {"GET", "/v1/" path, job_begin, 0, &(operation)}
+#define WATCH(path, operation) {"GET", "/v1/watch/" path, job_begin, ROUTE_WATCH, &(operation)}
 #define POST(path, operation) {"POST", "/v1/" path, job_begin, 0, &(operation)}
 /* clang-format on */
 
@@ -96,11 +97,11 @@ static const struct route routes[] = {
     GET("approvals", op_approval_list),
     GET("proposals", op_proposal_list),
 
-    GET("watch/lease", op_watch_lease),
-    GET("watch/leases", op_watch_leases),
-    GET("watch/object", op_watch_object),
-    GET("watch/objects", op_watch_objects),
-    GET("watch/records", op_watch_records),
+    WATCH("lease", op_watch_lease),
+    WATCH("leases", op_watch_leases),
+    WATCH("object", op_watch_object),
+    WATCH("objects", op_watch_objects),
+    WATCH("records", op_watch_records),
     GET("history", op_history),
 
     GET("proofs/lease", op_proof_lease),

@@ -132,6 +132,8 @@ static bool admit(struct exchange *exchange, struct caller *caller)
                         "this caller has %llu requests under way: wait for their answers, or raise "
                         "gateway_caller_requests",
                         (unsigned long long)caller->n_requests);
+    else if ((exchange->route->flags & ROUTE_WATCH) != 0 && caller->n_watches >= limits->n_watches)
+        stream_refuse_watch(exchange);
     else if (caller->n_bytes >= limits->n_bytes)
         exchange_refuse(exchange, REFUSAL_TOO_MANY,
                         "this caller's requests and unread answers fill gateway_caller_memory: "

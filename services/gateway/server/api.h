@@ -39,6 +39,7 @@ struct refusal {
 enum route_flag {
     ROUTE_OPEN = 1,     /* needs no credentials: exchange_caller may be NULL */
     ROUTE_RAW_BODY = 2, /* the body is not parsed: see exchange_body */
+    ROUTE_WATCH = 4,    /* a caller with too many watches is refused before the handler runs */
 };
 
 /* In a path, "{}" matches one segment and a final "{*}" the rest, with its slashes. Neither matches

@@ -74,6 +74,11 @@ void answer_give(struct exchange *exchange, unsigned status, const char *content
 /* Appends compact JSON and a newline, and drops the reference. */
 void answer_print(json_t *json, struct buf *text);
 
+/* ---- stream.c ---- */
+
+/* Its caller has too many. */
+void stream_refuse_watch(struct exchange *exchange);
+
 /* ---- backlog.c ---- */
 
 /* A response that delivers the backlog: `size` bytes, or MHD_SIZE_UNKNOWN for a stream. */

@@ -18,6 +18,14 @@ bool exchange_count_watch(struct exchange *exchange)
     return true;
 }
 
+void stream_refuse_watch(struct exchange *exchange)
+{
+    exchange_refuse(exchange, REFUSAL_TOO_MANY,
+                    "this caller has %llu watches and waits open: close some, or raise "
+                    "gateway_caller_watches",
+                    (unsigned long long)exchange->server->limits.n_watches);
+}
+
 bool exchange_begin_stream(struct exchange *exchange, const struct stream_options *options)
 {
     if (exchange->is_over)
@@ -26,14 +34,9 @@ bool exchange_begin_stream(struct exchange *exchange, const struct stream_option
         exchange_answer_bytes(exchange, MHD_HTTP_OK, options->content_type, span_of("", 0));
         return false;
     }
-    if (!options->is_not_watch) {
-        if (!exchange_count_watch(exchange)) {
-            exchange_refuse(exchange, REFUSAL_TOO_MANY,
-                            "this caller has %llu watches open: close some, or raise "
-                            "gateway_caller_watches",
-                            (unsigned long long)exchange->server->limits.n_watches);
-            return false;
-        }
+    if (!options->is_not_watch && !exchange_count_watch(exchange)) {
+        stream_refuse_watch(exchange);
+        return false;
     }
     exchange->is_stream = true;
     exchange->has_room = options->has_room;
