@@ -77,7 +77,10 @@ void request_settle(struct request *request, const struct apm2_reply *reply)
     receipt->code = codes[0];
     receipt->has_lease = apm2_reply_lease(reply, receipt->position, &receipt->lease);
     receipt->revision = reply_revision(reply, receipt->position);
-    reply_note(reply, receipt->position, receipt->note, sizeof(receipt->note));
+    uint32_t rejected = 0;
+    while (rejected + 1 < request->n_events && codes[rejected] == OUTCOME_APPLIED)
+        rejected++;
+    reply_note(reply, receipt->position + rejected, receipt->note, sizeof(receipt->note));
     request->codes = mem_new(1, request->n_events);
     memcpy(request->codes, codes, request->n_events);
     request_end(request, APM2_FATE_FINAL);

@@ -201,7 +201,9 @@ bool subscription_wants(const struct subscription *subscription, const struct st
     const struct subscription_plan *plan = &subscription->plan;
 
     if (plan->kind != STREAM_OBJECTS)
-        return subscription_plan_covers(plan, item->topic.resource) && has_type(plan, item);
+        return has_type(plan, item) &&
+               (subscription_plan_covers(plan, item->topic.resource) ||
+                stream_topic_has_object(&item->topic, name_of(subscription), plan->is_prefix));
     for (uint32_t i = 0; i < item->changes.n; i++)
         if (subscription_plan_covers(plan, item->changes.list[i].fact.name))
             return true;

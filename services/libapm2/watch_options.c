@@ -27,7 +27,7 @@ static bool read_names(const struct apm2_session *session, const struct apm2_wat
 
     if (options->resource != NULL && options->prefix != NULL)
         return refuse(ret_detail, "watch either a resource or a prefix, not both");
-    if (plan->kind == STREAM_OBJECTS
+    if (plan->kind != STREAM_CHANGES
             ? !space_name_check(like.space, ret_detail) ||
                   !object_name_check(like.resource, OBJECT_NAME_MAX, "a name or prefix", ret_detail)
             : !lease_options_check(session->engine, &like, ret_detail))

@@ -67,8 +67,14 @@ expect 0 apm2 event get --seq $((placed - 1)) --json
 shows '.type == "shop.Placed" and .event.payload.data.cents == 7'
 expect 0 apm2 ledger tail --type shop.Placed --lines 1
 grep -q 'shop.Placed APPLIED.*orders/shown.*"cents":7' out || fail "ledger tail: $(<out)"
+printf '{"type": "shop.Paid", "payload": {"resource": "orders/shown"}}\n%.0s' 1 2 >twice
+expect 1 apm2 event submit twice --bundle 2
+grep -q 'line 2: orders/shown is in state "paid"' out || fail "event submit: $(<out)"
+expect 0 apm2 object history orders/shown --all
+[[ $(grep -o 'shop\.[A-Za-z]* [A-Z_]*' out | paste -sd ,) == \
+    "shop.Placed APPLIED,shop.Paid APPLIED,shop.Paid STEP_WRONG_STATE" ]] || fail "history: $(<out)"
 expect 0 apm2 object get orders/shown
-grep -q '^state  *open' out || fail "object get: $(<out)"
+grep -q '^state  *paid' out || fail "object get: $(<out)"
 
 # ---- repeats, and deleting many ----
 

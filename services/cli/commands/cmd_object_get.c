@@ -21,8 +21,7 @@ static void print_fields(json_t *json)
         scalar_text(member, text);
         print_field(name, "%s", json_is_string(member) ? json_string_value(member) : text);
     }
-    print_field(json_object_get(json, "data") != NULL ? "data" : "value", "%s", "");
-    (void)printf("  %s\n", value);
+    print_field(json_object_get(json, "data") != NULL ? "data" : "value", "%s", value);
     free(value);
 }
 

@@ -2,9 +2,12 @@
 
 int cmd_object_history(const struct invocation *invocation)
 {
-    return watch_command_run(invocation,
-                             &(struct watch_command){.subject = WATCH_OBJECTS,
-                                                     .resource = invocation->args[0],
-                                                     .from = "oldest",
-                                                     .absence = "no record changes this object"});
+    bool wants_records = has_option(invocation, OPTION_all);
+
+    return watch_command_run(
+        invocation,
+        &(struct watch_command){.subject = wants_records ? WATCH_RECORDS : WATCH_OBJECTS,
+                                .resource = invocation->args[0],
+                                .from = "oldest",
+                                .absence = "no record is about this object"});
 }

@@ -70,11 +70,18 @@ bool batch_has_outcome(const struct batch *batch, uint8_t code)
 
 /* ---- text ---- */
 
+static bool is_first_rejected(const struct batch *batch, uint32_t i)
+{
+    while (i > 0 && batch->codes[i - 1] == OUTCOME_APPLIED)
+        i--;
+    return i == 0;
+}
+
 static void print_event_failure(const struct batch *batch, uint32_t i, uint8_t code)
 {
     const struct batch_event *event = &batch->events[i];
 
-    if (i == 0 && batch->note != NULL)
+    if (batch->note != NULL && is_first_rejected(batch, i))
         (void)printf("  line %llu: %s\n", (unsigned long long)event->line, batch->note);
     else if (code == OUTCOME_UNKNOWN_NAMESPACE)
         (void)printf("  line %llu: UNKNOWN_NAMESPACE: no namespace \"%s\"\n",

@@ -38,7 +38,7 @@ struct batch {
     uint64_t height;
     uint8_t *codes;           /* FINAL: one per event */
     struct apm2_lease *lease; /* FINAL: of the first event's resource; NULL: free */
-    char *note; /* FINAL: why the first event was rejected; NULL: its outcome says it */
+    char *note; /* FINAL: why the first rejected event was; NULL: its outcome says it */
     struct apm2_error_detail detail; /* REFUSED */
 };
 
