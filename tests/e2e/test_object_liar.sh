@@ -38,7 +38,7 @@ wait_until 30 "the watch has all changes" has_lines changes ${#written[@]}
 lie invent n1
 expect 0 away object get app/a --trust-node --json
 shows '.confirmed == false and .value == "impostor"'
-expect 0 away object history app/a --trust-node --json
+expect 0 away object history app/a --stale --json
 grep -q '"value":"liar"' "$WORK/out" || fail "the liar's history is true: $(<"$WORK/out")"
 jq -cn '{type: "ObjectsChanged", payload: {changes: [{name: "app/c", value: ""}]}}' >"$WORK/put"
 expect 1 away event submit "$WORK/put" --node n1 --trust-node --json
