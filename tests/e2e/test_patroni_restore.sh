@@ -12,6 +12,8 @@ patroni_up "$E2E_NET.31:2379"
 must apm2 --node n1 ledger export "$WORK/ledger.db"
 patroni_do switchover
 patroni_do settle
+answers 200 true "http://$E2E_NET.31:2379" kv/put '{"key": "YQ=="}'
+lost=$(jq -r .header.revision "$WORK/answer")
 
 stop_nodes "${NODES[@]}"
 lose_data "${NODES[@]}"
@@ -24,6 +26,10 @@ for node in "${NODES[@]}"; do
 done
 must apm2 consensus recover --yes --approve-with "${T0[@]}"
 wait_until 60 "all four work" all_healthy
+
+# A client that has seen the lost history has to read again.
+answers 200 ".result.compact_revision | tonumber > $lost" "http://$E2E_NET.31:2379" watch \
+    "{\"create_request\": {\"key\": \"YQ==\", \"start_revision\": $((lost + 1))}}"
 
 patroni_do settle
 patroni_fail_over
