@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# Debian's Patroni runs on the gateways with three members: bootstrap, switchover, and failover after
-# kill -9. It never has two primaries.
+# Debian's Patroni runs on the gateways with three members: bootstrap, switchover, and failover
+# after kill -9. It never has two primaries.
 . "$(dirname "$0")/lib.sh"
 . "$(dirname "$0")/etcd.sh"
 

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# APM2 goes back to a backup that names an earlier primary. Patroni finds one primary again, with all
-# its rows, and can fail over. Its gateway runs throughout.
+# APM2 goes back to a backup that names an earlier primary. Patroni finds one primary again, with
+# all its rows, and can fail over. Its gateway runs throughout.
 # shellcheck disable=SC2317 # functions are called by wait_until
 . "$(dirname "$0")/lib.sh"
 . "$(dirname "$0")/hosts.sh"
