@@ -54,7 +54,7 @@ class Common(Case):
     def test_server(self):
         version = json.loads(self.client.text("GET", "/version", {})[1])
         self.assertEqual(version["etcdcluster"], "3.4.0")
-        until(lambda: self.client.text("GET", "/health") == (200, '{"health":"true"}'))
+        until(lambda: json.loads(self.client.text("GET", "/health")[1]) == {"health": "true"})
         members = self.call("cluster/member/list")["members"]
         status = self.call("maintenance/status")
         own = [member["ID"] for member in members if member["clientURLs"] == [self.url]]

@@ -1,4 +1,4 @@
-"""OpenStack's tooz and its client etcd3gw, unmodified, on the gateway at $GATEWAY_URL."""
+"""OpenStack's tooz and its client etcd3gw, on the gateway at $GATEWAY_URL."""
 
 import os
 import threading
@@ -9,6 +9,9 @@ import etcd3gw
 from tooz import coordination
 
 PLACE = urllib.parse.urlsplit(os.environ["GATEWAY_URL"])
+
+# Debian 12's tooz passes api_path, which its etcd3gw takes only in the class. See docs/etcd.md.
+etcd3gw.client = etcd3gw.Etcd3Client
 
 
 class Tooz(unittest.TestCase):
