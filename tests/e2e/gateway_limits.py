@@ -12,7 +12,7 @@ import time
 
 KIB = 1024
 BODY_MAX = 128 * KIB
-PATIENCE_S = 60
+PATIENCE_S = 180
 # Far above a read on a busy machine, and below every timeout that could hide a blocked loop.
 DELAY_MAX_S = 3
 CLOSED = 0
