@@ -110,7 +110,7 @@ static struct apm2_event *make_event(const struct load *load, uint64_t run, uint
     struct apm2_error_detail why;
     struct buf json;
 
-    buf_init(&json, SIZE_MAX / 2);
+    buf_init(&json, SIZE_MAX / 8);
     switch (options->kind) {
     case LOAD_LEASES:
         buf_printf(&json,
