@@ -32,6 +32,7 @@ must apm2 key new --output stranger.pem
 must apm2 capability grant stranger --grantee stranger.pem --right 'lease/*'
 expect 77 apm2 schema register work --prefix work/ --key stranger.pem
 
+expect 1 apm2 schema list --namespace shoop
 expect 64 apm2 schema show shop.order
 expect 0 apm2 schema show shop.Placed --prefix orders/ --namespace kernel
 shows '.steps["shop.Placed"].payload.properties.cents.maximum == 500000'

@@ -7,6 +7,7 @@
 #include "common/platform/os/log.h"
 #include "common/platform/os/mem.h"
 #include "common/pure/base/hash.h"
+#include "services/cli/cluster/known_namespace.h"
 #include "services/cli/cluster/reading.h"
 #include "services/cli/output/output_text.h"
 
@@ -201,8 +202,11 @@ enum apm_err schema_source_read(const struct invocation *invocation,
     uint32_t i = node != NULL ? cluster_index_of(&cluster, node) : 0;
     if (i == cluster.n)
         return cluster_no_node(&cluster, node != NULL ? node : "", ret_error);
-    if (cluster.nodes[i].run_dir[0] != 0 && !has_option(invocation, OPTION_confirmed))
-        return schema_source_read_registry(invocation, NULL, ret_source, ret_error);
+    if (cluster.nodes[i].run_dir[0] != 0 && !has_option(invocation, OPTION_confirmed)) {
+        err = known_namespace_check(invocation, ret_error);
+        return err == APM_OK ? schema_source_read_registry(invocation, NULL, ret_source, ret_error)
+                             : err;
+    }
 
     err = add_built_in(ret_source, cluster.genesis, ret_error);
     if (err != APM_OK || !ret_source->has_types)
