@@ -36,10 +36,21 @@ bool reads_are_for_actors(struct span verb)
     return find_readable(verb) != NULL;
 }
 
+/* A node that is loading may not have replayed the actor's capability yet. After an outage, f + 1
+ * such nodes would confirm a false refusal. */
+static void deny(struct reads *reads, const struct asker *asker, const char *why, const char *hint)
+{
+    if (reads->driver->phase == NODE_LOADING)
+        reads_refuse(reads, asker, APM_ERR_NOT_CURRENT, "this node is still loading its blocks",
+                     "try again shortly, or ask another node");
+    else
+        reads_refuse(reads, asker, APM_ERR_DENIED, why, hint);
+}
+
 void reads_refuse_namespace(struct reads *reads, const struct asker *asker)
 {
-    reads_refuse(reads, asker, APM_ERR_DENIED, "this actor may not read the namespace",
-                 "check the name of the namespace; the actor needs a capability there");
+    deny(reads, asker, "this actor may not read the namespace",
+         "check the name of the namespace; the actor needs a capability there");
 }
 
 static bool may_read_all(const struct reads *reads, const struct asker *asker)
@@ -78,8 +89,8 @@ bool reads_admit_actor(struct reads *reads, const struct asker *asker, const str
     /* Reject unknown keys before verifying the signature, which is expensive. */
     if (!authority_find_actor(replica_authority(reads->replica), &asker->actor, &actor) ||
         actor.is_rotated)
-        reads_refuse(reads, asker, APM_ERR_DENIED, "only actors of this cluster may read",
-                     "name an actor's key with --key");
+        deny(reads, asker, "only actors of this cluster may read",
+             "name an actor's key with --key");
     else if (!reader_proofs_check(&reads->proofs, connection, &asker->actor, proof))
         reads_refuse(reads, asker, APM_ERR_DENIED,
                      "the signature does not prove that this connection is the actor's",
