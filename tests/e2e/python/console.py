@@ -106,7 +106,7 @@ class Console(Case):
         wish = {"resource": self.name, "wait_ms": HOUR_MS, "ttl_ms": HOUR_MS}
         for i, holder in enumerate(["pg-1", "pg-2"]):
             self.enterContext(self.two.start("leases/acquire", holder=holder, **wish))
-            self.shows("td[data-label=Waiting]", ["1 pg-1", "2 pg-1 and 1 more"][i])
+            self.shows("td[data-label=Waiting]", f"{i + 1} next: pg-1")
         self.assertEqual(self.browser.run("getSelection().toString()"), self.name)
 
         session = self.one.post("sessions/open", holder="worker-7", ttl_ms=HOUR_MS)["session"]
@@ -115,7 +115,7 @@ class Console(Case):
         self.open("leases")
         self.look("leases")
         self.browser.click("a[href*='db%2Fprimary']")
-        self.shows("td[data-label=Waiter]", "pg-1", "pg-2")
+        self.shows("td[data-label=Waiter]", "1. pg-1", "2. pg-2")
         self.shows(".chart .holder", "pg-1", "pg-2", "pg-3")
         self.look("lease")
         self.look("lease-dark", is_dark=True)

@@ -4,6 +4,7 @@ GATEWAYS lists the gateways' URLs with blanks. APM2_BIN and APM2_CLUSTER name th
 cluster.
 """
 
+import functools
 import http.client
 import json
 import os
@@ -58,6 +59,12 @@ def strict(part):
     return schema
 
 
+@functools.cache
+def validator_of(method, path, status, media_type):
+    response = strict(OPENAPI["paths"][path][method.lower()]["responses"][str(status)])
+    return jsonschema.Draft4Validator(response["content"][media_type]["schema"])
+
+
 class Refused(Exception):
     def __init__(self, status, body):
         super().__init__(status, body)
@@ -68,15 +75,13 @@ class Request:
     """A request that has been sent."""
 
     def __init__(self, connection, method, path):
-        self.connection, self.path = connection, path
-        self.responses = OPENAPI["paths"][path][method.lower()]["responses"]
+        self.connection, self.method, self.path = connection, method, path
         self.response = self.validator = None
 
     def _begin(self):
         self.response = self.connection.getresponse()
-        content = strict(self.responses[str(self.response.status)])["content"]
-        schema = content[self.response.getheader("Content-Type")]["schema"]
-        self.validator = jsonschema.Draft4Validator(schema)
+        media_type = self.response.getheader("Content-Type")
+        self.validator = validator_of(self.method, self.path, self.response.status, media_type)
         if self.response.status != 200:
             with self:
                 raise Refused(self.response.status, self._checked(self.response.read()))

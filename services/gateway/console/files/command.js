@@ -30,6 +30,11 @@ export function command(words, args = [], options = {}) {
   );
 }
 
+// A line is broken between words if it can be, and not at the dashes of an option.
+function wordsOf(text) {
+  return text.split(" ").map((word, i) => [i > 0 && " ", el("span", {}, word)]);
+}
+
 // Each action is [what it does, command], or false.
 export function actions(...list) {
   return el(
@@ -45,7 +50,7 @@ export function actions(...list) {
           el(
             "dd",
             {},
-            el("code", { class: "command" }, text),
+            el("code", { class: "command" }, wordsOf(text)),
             el("button", { type: "button", class: "copy", "aria-label": `Copy: ${what}` }, "Copy"),
           ),
         ),

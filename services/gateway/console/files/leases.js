@@ -23,8 +23,7 @@ function marks(lease) {
 
 function waiting({ waiters = 0, queue = [] }) {
   if (waiters === 0) return quiet("nobody");
-  const more = waiters > 1 ? ` and ${waiters - 1} more` : "";
-  return [badge(waiters, "warn"), " ", queue[0]?.holder, quiet(more)];
+  return [badge(waiters, "warn"), queue.length > 0 && [quiet(" next: "), queue[0].holder]];
 }
 
 export const leases = {
@@ -144,11 +143,8 @@ function chart(records) {
       shown.filter((tenure) => tenure.holder === holder).map(bar),
     ),
   ]);
-  const axis = el(
-    "div",
-    { class: "axis" },
-    [start, (start + end) / 2, end].map(Math.round).map(when),
-  );
+  const last = shown.at(-1).to === undefined ? el("span", {}, "now") : when(end);
+  const axis = el("div", { class: "axis" }, when(start), when(Math.round((start + end) / 2)), last);
   return el("figure", { class: "chart card", "data-key": "chart" }, lanes, axis);
 }
 
@@ -169,8 +165,7 @@ function holding(lease) {
 function queue({ waiters = 0, queue: places = [] }) {
   if (waiters === 0) return false;
   const rows = parts.table(places, (place) => place.lease_id, {
-    Place: (place) => places.indexOf(place) + 1,
-    Waiter: (place) => place.holder,
+    Waiter: (place) => [quiet(`${places.indexOf(place) + 1}. `), place.holder],
     Asked: (place) => when(place.since_ms),
   });
   const rest = waiters - places.length;

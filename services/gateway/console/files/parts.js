@@ -70,7 +70,7 @@ export function quiet(...children) {
 
 export function key(hex) {
   const short = el("code", { title: hex }, `${hex.slice(0, 12)}…`);
-  return hex === caller.key ? [short, " ", badge("this caller")] : short;
+  return hex === caller.key ? [short, quiet(` (${caller.name})`)] : short;
 }
 
 export function shorten(text, length) {
