@@ -115,14 +115,14 @@ static void list(struct job *job)
 static const struct shape shape_capability_state = ONE_OF("live", "revoked", "expired");
 static const struct shape shape_capability = OBJECT_OF(
     "Capability", MUST_HAVE("id", shape_text, "Its name."),
-    MUST_HAVE("parent", shape_text, "Its parent's name; empty for a root."),
+    MUST_HAVE("parent", shape_text, "Its parent's name; empty for a root, and after its end."),
     MUST_HAVE("subject", shape_hash, "The key that holds it."),
     MUST_HAVE("granter", shape_hash, "The key that gave it."),
     MUST_HAVE("rights", shape_text, "Separated by blanks."),
     MUST_HAVE("resource_prefix", shape_text, "It covers the names that begin with this."),
     MUST_HAVE("expires_ms", shape_number, "When it ends; 0: never."),
     MUST_HAVE("depth", shape_number, "How many capabilities are above it."),
-    MUST_HAVE("state", shape_capability_state, "One that has ended is listed while it has leases."),
+    MUST_HAVE("state", shape_capability_state, "One that has ended may still be listed."),
     MUST_HAVE("leases", shape_number, "How many leases count for it."),
     MAY_HAVE("leases_max", shape_number, "Its quota of leases."),
     MUST_HAVE("actors", shape_number, "How many descendants count for it."),

@@ -217,7 +217,7 @@ class Console(Case):
         self.browser.type("input", "team/0")
         self.shows(".tree .name", "builds")
         self.type_command("Revoke it")
-        self.shows(".tree .name")
+        self.shows(".tree .badge.bad", "revoked")
 
     def test_7_it_needs_the_callers_token(self):
         viewer = self.caller("viewer", "--read-only", "--prefix", "jobs/")

@@ -121,7 +121,14 @@ export const approval = {
         facts(
           ["State", badge(found.state, TONES[found.stage])],
           ["Approvals", votes(found)],
-          ["Policy", link("type", name, found.policy)],
+          [
+            "Policy",
+            link(
+              "type",
+              name.startsWith(`${found.policy}/`) ? `${found.policy}/` : name,
+              found.policy,
+            ),
+          ],
           ["Requester", key(found.requester)],
           found.stage !== "ended" && found.lapses_ms > 0 && ["Expires", when(found.lapses_ms)],
           ["History", link("object", name, "all its changes")],

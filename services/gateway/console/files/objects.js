@@ -80,11 +80,11 @@ function valueOf({ value, value_base64: base64, data }) {
   return section("Value", value === "" ? parts.note("It is empty.") : el("pre", {}, value));
 }
 
-function summary(object) {
+function summary(object, type) {
   if (object === null) return parts.empty("Absent", "There is no object of this name.");
   return [
     facts(
-      object.type && ["Type", link("type", object.name, object.type)],
+      object.type && ["Type", link("type", type?.prefix ?? object.name, object.type)],
       object.state && ["State", stateOf(object)],
       ["Revision", object.revision],
       ["Created at revision", object.created_revision],
@@ -118,7 +118,7 @@ export const object = {
     ]);
     return {
       content: [
-        summary(found),
+        summary(found, type),
         section("History", state.history.timeline(describe)),
         section(
           "Commands",
