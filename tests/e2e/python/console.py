@@ -241,7 +241,7 @@ class Console(Case):
         names = [f"fleet/host-{i * 7919 % LEASES:06}" for i in range(LEASES)]
         payloads = ({"resource": n, "holder": f"agent-{n[-3:]}", "ttl_ms": HOUR_MS} for n in names)
         events = (json.dumps({"type": "LeaseIssued", "payload": payload}) for payload in payloads)
-        command("event", "submit", "-", "--timeout", "3m", stdin="\n".join(events))
+        command("event", "submit", "-", "--bundle=1000", "--timeout=3m", stdin="\n".join(events))
         names.sort()
         began = time.monotonic()
         self.open("leases", prefix="fleet/")
