@@ -68,16 +68,18 @@ static void check(bool holds, const struct apm2_error_detail *why)
     exit(1);
 }
 
+/* etcd's range tells the revision, so the same call in libapm2 is a list of one name. */
 static void call_library(struct apm2_session *session, enum request request)
 {
     const struct apm2_change put = {.name = "direct", .value = value, .value_size = sizeof(value)};
     struct apm2_error_detail why;
-    struct apm2_object *object = NULL;
+    const struct apm2_selection get = {.size = sizeof(get), .name = put.name};
+    struct apm2_objects *objects = NULL;
 
     check(request == REQUEST_PUT ? apm2_object_put(session, &put, APM2_ANY_REVISION, NULL, &why)
-                                 : apm2_object_get(session, put.name, &object, &why),
+                                 : apm2_objects_list(session, &get, &objects, &why),
           &why);
-    free(object);
+    apm2_objects_free(&objects);
 }
 
 static void lone(const char *host, uint64_t length_us, struct apm2_session *session,
