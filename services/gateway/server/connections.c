@@ -13,8 +13,9 @@
 #include "services/gateway/server/request.h"
 #include "services/gateway/server/server.h"
 
-/* It holds a request's head, and then one chunk of a stream. */
-#define CONNECTION_BYTES (32u * 1024u)
+/* It holds a request's head, and then one chunk of a stream. libmicrohttpd clears all of it after
+ * each request, so it is most of what a watch costs. */
+#define CONNECTION_BYTES (28u * 1024u)
 /* The kernel doubles it. Left alone, it grows to megabytes for a client that never reads. */
 #define SEND_BUFFER_BYTES (64 * 1024)
 #define EVENTS_PER_TURN 64

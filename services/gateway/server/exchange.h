@@ -101,7 +101,7 @@ bool exchange_count_watch(struct exchange *exchange);
 
 /* Take the next item from a watch only while this is true; otherwise wait for `has_room`. */
 bool exchange_has_room(const struct exchange *exchange);
-/* One message, which is one HTTP chunk unless it exceeds about 28 KiB. False: the exchange is over,
+/* One message, which is one HTTP chunk unless it exceeds about 26 KiB. False: the exchange is over,
  * perhaps because EXCHANGE_BACKLOG_BYTES_MAX were unread before this message. */
 bool exchange_send(struct exchange *exchange, struct span message);
 /* Compact, and followed by a newline. Takes the reference. */
