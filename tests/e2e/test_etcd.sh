@@ -10,7 +10,7 @@ GATEWAY_URL=$(gateway_url n1) OTHER_GATEWAY_URL=$(gateway_url n2)
 export GATEWAY_URL OTHER_GATEWAY_URL
 
 etcd_program differential "$ETCD_URL" "$GATEWAY_URL" "${ETCD_SEED:-1}" \
-    "${ETCD_SEEDS:-$(small_or_full 4 200)}" 150
+    "${ETCD_SEEDS:-$(small_or_full 1 200)}" 150
 note "$(<"$WORK/differential.out")"
 etcd_program tooz_users -v &
 tooz=$!

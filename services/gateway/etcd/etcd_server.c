@@ -40,6 +40,16 @@ void etcd_server_health(struct exchange *exchange)
                     json_pack("{s:s}", "health", is_ready ? "true" : "false"));
 }
 
+/* NULL: there are no more. */
+static const char *member_url(const struct exchange *exchange, size_t i)
+{
+    const char *const *urls = exchange_gateway_urls(exchange);
+
+    if (urls[0] == NULL)
+        return i == 0 ? exchange_base_url(exchange) : NULL;
+    return urls[i];
+}
+
 /* Clients move to the members that are named here, so these are never other organisations'. */
 void etcd_server_members(struct exchange *exchange)
 {
@@ -48,14 +58,15 @@ void etcd_server_members(struct exchange *exchange)
 
     etcd_request_begin_answer(request, ETCD_NO_REVISION);
     etcd_json_open(json, "members", '[');
-    for (const char *const *url = exchange_gateway_urls(exchange); *url != NULL; url++) {
-        const char *host = strstr(*url, "://");
+    for (size_t i = 0; member_url(exchange, i) != NULL; i++) {
+        const char *url = member_url(exchange, i);
+        const char *host = strstr(url, "://");
         etcd_json_open(json, NULL, '{');
-        etcd_json_id(json, "ID", etcd_member_id(*url));
-        etcd_json_text(json, "name", host != NULL ? host + 3 : *url);
+        etcd_json_id(json, "ID", etcd_member_id(url));
+        etcd_json_text(json, "name", host != NULL ? host + 3 : url);
         buf_text(&json->text, ",\"peerURLs\":[]");
         etcd_json_open(json, "clientURLs", '[');
-        etcd_json_text(json, NULL, *url);
+        etcd_json_text(json, NULL, url);
         buf_text(&json->text, "]}");
     }
     etcd_json_close(json, ']');
@@ -74,7 +85,7 @@ static void on_revision(void *state, struct apm2_call *call)
     etcd_request_begin_answer(request, revision);
     etcd_json_text(json, "version", ETCD_VERSION_TEXT);
     etcd_json_id(json, "dbSize", 0);
-    etcd_json_id(json, "leader", etcd_member_id(exchange_gateway_urls(request->exchange)[0]));
+    etcd_json_id(json, "leader", etcd_member_id(member_url(request->exchange, 0)));
     etcd_json_id(json, "raftIndex", revision);
     etcd_json_id(json, "raftTerm", ETCD_RAFT_TERM);
     etcd_json_id(json, "raftAppliedIndex", revision);

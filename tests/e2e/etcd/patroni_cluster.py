@@ -43,7 +43,7 @@ def configuration(home, address, hosts, ttl):
                 "retry_timeout": (ttl - loop_wait) // 2,
                 "postgresql": {"use_pg_rewind": True},
             },
-            "initdb": ["no-sync", {"wal-segsize": 1}],
+            "initdb": ["no-sync", {"wal-segsize": "1"}],
         },
         "postgresql": {
             "listen": f"{address}:5432",
