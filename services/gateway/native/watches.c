@@ -23,10 +23,31 @@ struct feed {
 
 /* ---- lines ---- */
 
+/* A transaction's record is selected by any one of its names, and may hold those of others. */
+static void send_own_part(struct job *job, const struct apm2_item *item)
+{
+    json_t *record = json_loads(item->json, JSON_ALLOW_NUL, NULL);
+    const json_t *payload = json_object_get(json_object_get(record, "event"), "payload");
+    json_t *changes = json_object_get(payload, "changes");
+
+    for (size_t i = json_array_size(changes); i > 0; i--) {
+        const char *name =
+            json_string_value(json_object_get(json_array_get(changes, i - 1), "name"));
+        if (name == NULL || !caller_covers(job->caller, name))
+            (void)json_array_remove(changes, i - 1);
+    }
+    if (record != NULL)
+        (void)exchange_send_json(job->exchange, record);
+}
+
 static void send_item(struct job *job, const struct apm2_item *item)
 {
     struct buf line;
 
+    if (item->kind == APM2_ITEM_RECORD && caller_prefix(job->caller)[0] != 0) {
+        send_own_part(job, item);
+        return;
+    }
     buf_init(&line, LINE_BYTES_MAX);
     buf_text(&line, item->json);
     buf_char(&line, '\n');
@@ -346,11 +367,11 @@ static const struct shape object_input =
 static const struct shape objects_input =
     OBJECT_OF(NULL, MAY_HAVE("prefix", shape_object_prefix, "Only names that begin with this."),
               STREAM_MEMBERS, FOLLOW_MEMBER);
-static const struct shape records_input = OBJECT_OF(
-    NULL,
-    MAY_HAVE("prefix", shape_prefix,
-             "Only records about resources with this beginning. That leaves out objects."),
-    TYPES_MEMBER, STREAM_MEMBERS, FOLLOW_MEMBER);
+static const struct shape records_input =
+    OBJECT_OF(NULL,
+              MAY_HAVE("prefix", shape_prefix,
+                       "Only records about resources and objects with this beginning."),
+              TYPES_MEMBER, STREAM_MEMBERS, FOLLOW_MEMBER);
 static const struct shape history_input =
     OBJECT_OF(NULL, RESOURCE_MEMBER, TYPES_MEMBER, STREAM_MEMBERS, FOLLOW_MEMBER);
 

@@ -308,7 +308,7 @@ class Callers(Case):
         seen += team.watch("watch/leases", for_ms=0).items()
         self.assertNotIn("secret", json.dumps(seen))
         self.assertEqual([page["count"] for page in seen[:3]], [1, 1, 1])
-        self.assertEqual(sum("team/a" in json.dumps(item) for item in seen[3:]), 3)
+        self.assertEqual(sum("team/a" in json.dumps(item) for item in seen[3:]), 4)
 
     def test_rights_come_from_capabilities(self):
         reader = self.caller("reader", "--read-only", "--prefix", "")
