@@ -28,6 +28,30 @@ static bool tell_state(const struct authority *authority, uint32_t space, struct
                     SCHEMA_NAME(state)) > 0;
 }
 
+/* Adds the states among which the event has to choose. */
+static void tell_targets(const struct authority *authority, uint32_t space,
+                         const struct admit_step *step, char *text)
+{
+    const struct definition *definition = step->type->newest->definition;
+    const uint32_t slot = object_find(authority, space, step->envelope.resource);
+    const uint32_t from =
+        slot == SLOT_NONE ? DEFINITION_NONE
+                          : definition_find_state(definition, typed_fact(authority, slot).state);
+    const uint32_t targets =
+        from == DEFINITION_UNKNOWN ? 0 : definition_step(definition, step->number).to[from];
+    const char *lead = "; from there, the step leads to";
+
+    for (uint32_t to = 0; to <= DEFINITION_NONE; to++) {
+        if ((targets & DEFINITION_BIT(to)) == 0)
+            continue;
+        const struct span name = definition_state(definition, to).name;
+        const size_t used = strlen(text), left = STEP_NOTE_BYTES_MAX - used;
+        if ((size_t)snprintf(text + used, left, "%s \"%.*s\"", lead, SCHEMA_NAME(name)) >= left)
+            return;
+        lead = " or";
+    }
+}
+
 static bool explain_step(const struct authority *authority, uint32_t space,
                          const struct wire_event *event, enum outcome code, char *ret_text)
 {
@@ -43,7 +67,11 @@ static bool explain_step(const struct authority *authority, uint32_t space,
     }
     bool is_about_state = code == OUTCOME_STEP_WRONG_STATE || code == OUTCOME_STEP_WRONG_TARGET ||
                           code == OUTCOME_VOTE_TOO_LATE;
-    return is_about_state && tell_state(authority, space, step.envelope.resource, ret_text);
+    if (!is_about_state || !tell_state(authority, space, step.envelope.resource, ret_text))
+        return false;
+    if (code == OUTCOME_STEP_WRONG_TARGET)
+        tell_targets(authority, space, &step, ret_text);
+    return true;
 }
 
 bool authority_explain(const struct authority *authority, struct span space, struct span event,
