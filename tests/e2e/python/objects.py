@@ -30,6 +30,7 @@ class Objects(Case):
         self.assert_fails("BAD_INPUT", self.objects.put, "a b", b"")
         self.assert_fails("BAD_INPUT", self.objects.put, self.name, b"", if_revision=-1)
         self.assertRaises(TypeError, self.objects.put, self.name, 7)
+        self.assertRaises(TypeError, self.objects.step, self.name, "shop.Placed", "{}")
         self.assertGreater(self.objects.delete(self.name), revision)
         self.assertIsNone(self.objects.get(self.name))
 

@@ -245,6 +245,8 @@ class Requests:
 
         `state` chooses among the step's targets, and `ttl` makes the new state lapse sooner.
         """
+        if isinstance(data, (str, bytes)):
+            raise TypeError("a step's data have to be a dict; read JSON text with json.loads")
         options = self._options(Step, namespace, timeout)
         options.name, options.event = _name(name), _values.text(event, "event")
         options.payload = json.dumps(dict(data or {}), default=_hex, ensure_ascii=False).encode()
