@@ -42,12 +42,22 @@ prove absent '.object.revision == 0' --object app/d --nonce 1
 expect_changes changes listed: put: put: put: put: deleted: put: expired:
 [[ $(jq -s '.[2].revision' changes) == "$second" ]] || fail "the watch tells another revision"
 
+expect 0 apm2 object change '{"put": {"other/a": "1"}}'
+expect 0 apm2 object delete other/
+says "use --prefix"
+
 # ---- a registered type ----
 
 must apm2 schema register "$E2E_HERE/../../docs/examples/order.json" --prefix orders/
 expect 64 apm2 object step orders/1 shop.Placed '{"sku": "ABC-1234", "cents": 0}'
 says cents
 expect 0 apm2 object step orders/1 shop.Placed '{"sku": "ABC-1234", "cents": 5}'
+expect 64 apm2 object step shop.Paid orders/1
+says "give the object, the step and then the data"
+expect 64 apm2 object step orders/1 shop.Paid largest
+says "use --file largest"
+expect 1 apm2 object step orders/1 shop.Paid --state expired
+says 'STEP_WRONG_TARGET.*the step leads to "paid"$'
 expect 0 apm2 event submit - <<<'{"type": "shop.Paid", "payload": {"resource": "orders/1"}}'
 expect 1 apm2 object step orders/1 shop.Cancelled
 says 'STEP_WRONG_STATE.*paid'

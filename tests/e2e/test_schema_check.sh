@@ -46,6 +46,8 @@ expect 1 "states.lost: is missing" order.json --against more.json
 jq '.steps["shop.Paid"].payload = {"oneOf": []}' order.json >bad.json
 expect 64 "bad.json: steps.shop.Paid.payload.oneOf: is not a supported keyword" bad.json
 expect 64 "bad.json: " order.json --against bad.json
+jq '.steps["shop.Placed"].payload.required = ["cnets"]' order.json >typo.json
+expect 0 '"cnets" is required but not among' typo.json
 expect 1 "missing.json" missing.json
 expect 1 "for a file, write ./order" order
 

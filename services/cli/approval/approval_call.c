@@ -12,16 +12,6 @@
 
 #define READ_TIMEOUT_MS 10000u
 
-struct namespace_flag namespace_flag(const struct invocation *invocation)
-{
-    const char *space = invocation->option[OPTION_namespace];
-    struct namespace_flag flag = {""};
-
-    if (space != NULL)
-        (void)snprintf(flag.text, sizeof(flag.text), " --namespace %.64s", space);
-    return flag;
-}
-
 static enum apm_err explain_failure(const struct apm2_approval_task *task,
                                     const struct apm2_error_detail *why,
                                     struct command_error *error)

@@ -21,10 +21,4 @@ int approval_read_command(const struct invocation *invocation, struct apm2_appro
                           void (*print)(const json_t *json));
 int approval_vote_command(const struct invocation *invocation, enum apm2_approval_verb verb);
 
-/* " --namespace NS" for a command that is suggested, or "". */
-struct namespace_flag {
-    char text[ID_BYTES_MAX + 16];
-};
-struct namespace_flag namespace_flag(const struct invocation *invocation);
-
 #endif

@@ -74,6 +74,7 @@ int cmd_object_delete(const struct invocation *invocation)
 {
     if ((invocation->n_args == 1) == has_option(invocation, OPTION_prefix))
         return say_usage(invocation, "name either an object, or a prefix with --prefix");
+    note_name_like_prefix(invocation);
     if (invocation->n_args == 1)
         return object_write_one(
             invocation, (struct apm2_change){.name = invocation->args[0], .is_delete = true});

@@ -3,6 +3,7 @@
 #include <unistd.h>
 
 #include "services/cli/object/object_read.h"
+#include "services/cli/object/object_write.h"
 #include "services/cli/output/output_json.h"
 #include "services/cli/output/output_text.h"
 #include "services/cli/output/value_text.h"
@@ -59,7 +60,7 @@ static void print(const struct invocation *invocation, const struct apm2_call *c
 
     if (objects->n == 0) {
         (void)command_fail(error, APM_ERR_NOT_FOUND, "no object is named %s", invocation->args[0]);
-        command_hint(error, "apm2 object list");
+        command_hint(error, "apm2 object list%s", namespace_flag(invocation).text);
         return;
     }
     json_t *answer = json_loads(apm2_call_json(call), JSON_ALLOW_NUL, NULL);

@@ -1,8 +1,20 @@
+#include <unistd.h>
+
 #include "common/platform/os/text_file.h"
+#include "common/pure/step/step.h"
 #include "services/cli/line/parse_value.h"
 #include "services/cli/object/object_write.h"
 
 #define FILE_BYTES_MAX (1u * MIB)
+
+/* The object's name or the data stand where the step's name belongs. */
+static bool is_out_of_order(const struct apm2_step *step)
+{
+    return strpbrk(step->event, "/{") != NULL ||
+           (!step_name_is_valid(span_of(step->event, strlen(step->event))) &&
+            strchr(step->name, '/') == NULL &&
+            step_name_is_valid(span_of(step->name, strlen(step->name))));
+}
 
 int cmd_object_step(const struct invocation *invocation)
 {
@@ -16,6 +28,12 @@ int cmd_object_step(const struct invocation *invocation)
     struct command_error error = {0};
     struct buf text = {0};
 
+    if (is_out_of_order(&step))
+        return say_usage(invocation, "the second argument is no step's name: give the object, the "
+                                     "step and then the data, as in orders/1 shop.Placed '{...}'");
+    if (typed != NULL && strchr("{[-", typed[0]) == NULL && access(typed, F_OK) == 0)
+        return say_usage(invocation, "the data is JSON; to read it from a file, use --file %s",
+                         typed);
     if (typed != NULL && path != NULL)
         return say_usage(invocation, "give the data once: as JSON, with --file FILE, or as - for "
                                      "standard input");

@@ -1,4 +1,5 @@
 #include "services/cli/line/parse_value.h"
+#include "services/cli/object/object_write.h"
 #include "services/cli/watch/watch_command.h"
 
 int cmd_object_watch(const struct invocation *invocation)
@@ -6,6 +7,7 @@ int cmd_object_watch(const struct invocation *invocation)
     if ((invocation->n_args == 1) == has_option(invocation, OPTION_prefix))
         return say_usage(invocation, "name either an object, or a prefix with --prefix; "
                                      "--prefix '' watches all objects");
+    note_name_like_prefix(invocation);
     return watch_command_run(
         invocation,
         &(struct watch_command){.subject = WATCH_OBJECTS,

@@ -1,6 +1,8 @@
 #include "services/cli/line/definition_flags.h"
 
 #include <sodium.h>
+#include <stdio.h>
+#include <stdlib.h>
 
 #include "services/cli/line/key_file.h"
 #include "services/cli/line/parse_value.h"
@@ -44,6 +46,42 @@ enum apm_err definition_flags_read(const struct invocation *invocation,
     return err;
 }
 
+/* JSON Schema allows a required field that the schema forbids, but it is almost always a typo. */
+/* NOLINTNEXTLINE(misc-no-recursion): a payload's schema has at most 8 levels */
+static void note_forbidden_fields(const char *step, json_t *schema)
+{
+    json_t *properties = json_object_get(schema, "properties"), *field;
+    const json_t *required = json_object_get(schema, "required");
+    const bool is_closed = json_is_false(json_object_get(schema, "additionalProperties"));
+    const char *name;
+
+    if (!json_is_object(schema))
+        return;
+    for (size_t i = 0; is_closed && i < json_array_size(required); i++) {
+        field = json_array_get(required, i);
+        if (json_object_getn(properties, json_string_value(field), json_string_length(field)))
+            continue;
+        char *quoted = json_dumps(field, JSON_ENCODE_ANY | JSON_ENSURE_ASCII);
+        (void)fprintf(stderr,
+                      "apm2: note: steps.%s.payload: %s is required but not among the "
+                      "`properties`, so no value can fit; check its spelling\n",
+                      step, quoted != NULL ? quoted : "a field");
+        free(quoted);
+    }
+    json_object_foreach(properties, name, field) note_forbidden_fields(step, field);
+    note_forbidden_fields(step, json_object_get(schema, "items"));
+}
+
+static void note_doubts(const struct definition *definition)
+{
+    json_t *json = definition_json(definition), *step;
+    const char *name;
+
+    json_object_foreach(json_object_get(json, "steps"), name, step)
+        note_forbidden_fields(name, json_object_get(step, "payload"));
+    json_decref(json);
+}
+
 enum apm_err definition_flags_load(const struct invocation *invocation, const char *source,
                                    struct definition **ret_definition,
                                    struct command_error *ret_error)
@@ -55,5 +93,7 @@ enum apm_err definition_flags_load(const struct invocation *invocation, const ch
     if (err != APM_OK)
         return err;
     err = definition_load(source, &flags.options, ret_definition, &detail);
+    if (err == APM_OK && !say_is_json(invocation))
+        note_doubts(*ret_definition);
     return err == APM_OK ? APM_OK : command_fail(ret_error, err, "%s", detail.text);
 }

@@ -242,6 +242,9 @@ struct suggestion suggest_command(const char *const *typed, uint32_t n, uint32_t
     bool is_first_right = false;
 
     consider_synonyms(&guesses, typed[0]);
+    if (n > 1 && strcmp(typed[0], "object") == 0 && strcmp(typed[1], "set") == 0)
+        consider(&guesses,
+                 (struct guess){span_of("object put", strlen("object put")), 0, 2, false});
     for (uint32_t i = 0; i < n_commands; i++) {
         const char *words = command_table[i].words;
         is_first_right = is_first_right || begins_with_word(words, typed[0], strlen(typed[0]));

@@ -64,13 +64,34 @@ int object_writer_close(struct object_writer *writer, const struct command_error
 
 /* ---- failures ---- */
 
+struct namespace_flag namespace_flag(const struct invocation *invocation)
+{
+    const char *space = invocation->option[OPTION_namespace];
+    struct namespace_flag flag = {""};
+
+    if (space != NULL)
+        (void)snprintf(flag.text, sizeof(flag.text), " --namespace %.64s", space);
+    return flag;
+}
+
+void note_name_like_prefix(const struct invocation *invocation)
+{
+    const char *name = invocation->n_args == 1 ? invocation->args[0] : "";
+    const size_t size = strlen(name);
+
+    if (size > 0 && strchr("/*", name[size - 1]) != NULL && !say_is_json(invocation))
+        (void)fputs("apm2: note: this names one object; for all below a prefix, use --prefix\n",
+                    stderr);
+}
+
 static void hint_at_cause(const struct object_writer *writer, enum outcome code, const char *name,
                           struct command_error *error)
 {
     const char *lease = writer->invocation->option[OPTION_lease];
+    const struct namespace_flag flag = namespace_flag(writer->invocation);
 
     if (code == OUTCOME_NO_RIGHT)
-        command_hint(error, "apm2 capability list");
+        command_hint(error, "apm2 capability list%s", flag.text);
     else if (code == OUTCOME_UNKNOWN_NAMESPACE)
         command_hint(error, "apm2 namespace list");
     else if (code == OUTCOME_OBJECT_TYPED)
@@ -78,9 +99,14 @@ static void hint_at_cause(const struct object_writer *writer, enum outcome code,
     else if (code == OUTCOME_UNKNOWN_TYPE || code == OUTCOME_BAD_PAYLOAD)
         command_hint(error, "apm2 schema list");
     else if (code == OUTCOME_LEASE_LOST && lease != NULL)
-        command_hint(error, "apm2 lease get %s", lease);
+        command_hint(error, "apm2 lease get %s%s", lease, flag.text);
+    else if (code == OUTCOME_STEP_WRONG_TARGET)
+        command_hint(error, "name a state that the step leads to with --state");
+    else if (code == OUTCOME_STEP_WRONG_LAPSE)
+        command_hint(error, "give --lease exactly if the new state lapses with a lease, and --ttl "
+                            "only if it lapses by time");
     else if (name != NULL)
-        command_hint(error, "apm2 object get %s --verbose", name);
+        command_hint(error, "apm2 object get %s --verbose%s", name, flag.text);
 }
 
 static enum apm_err explain(struct object_writer *writer, const struct apm2_error_detail *why,
@@ -147,7 +173,15 @@ enum apm_err object_writer_change(struct object_writer *writer, struct apm2_tran
     transaction.timeout_ms = writer->submit.plan.timeout_ms;
     transaction.request_id = writer->submit.plan.request_id;
     (void)apm2_call_change(writer->session, &transaction, &call, &why);
-    return await(writer, call, &why, first_name(&transaction), ret_error);
+    enum apm_err err = await(writer, call, &why, first_name(&transaction), ret_error);
+    if (writer->code == OUTCOME_NO_RIGHT) {
+        (void)command_fail(ret_error, err,
+                           "NO_RIGHT: the key needs the right object/write in %s, on a prefix "
+                           "that covers every name in the write",
+                           transaction.space != NULL ? transaction.space : NAMESPACE_KERNEL);
+        hint_at_cause(writer, OUTCOME_NO_RIGHT, NULL, ret_error);
+    }
+    return err;
 }
 
 enum apm_err object_writer_event(struct object_writer *writer, const char *type, json_t *payload,

@@ -146,16 +146,19 @@ static enum apm_err submit(struct schema_change *change, const char *type, json_
 static void advise(struct schema_change *change, struct command_error *error)
 {
     const uint8_t code = change->writer.code;
+    const struct namespace_flag flag = namespace_flag(change->writer.invocation);
 
     change->lacks_approval = code == OUTCOME_SCHEMA_NOT_APPROVED;
     if (code == OUTCOME_SCHEMA_CHANGED)
-        command_hint(error, "see the other change with `apm2 schema diff %s`, and register again",
-                     change->prefix);
+        command_hint(error, "see the other change with `apm2 schema diff %s%s`, and register again",
+                     change->prefix, flag.text);
     else if (code == OUTCOME_SCHEMA_PREFIX_IN_USE)
-        command_hint(error, "choose another prefix, or delete what `apm2 object list %s` shows",
-                     change->prefix);
+        command_hint(error, "choose another prefix, or delete what `apm2 object list %s%s` shows",
+                     change->prefix, flag.text);
     else if (code == OUTCOME_SCHEMA_OVERLAPS)
         command_hint(error, "choose another prefix; `apm2 schema list` shows those in use");
+    else if (code == OUTCOME_NO_RIGHT)
+        command_hint(error, "apm2 capability list%s", flag.text);
     else if (code == OUTCOME_UNKNOWN_TYPE)
         command_hint(error, "types need version 3 of the rules: apm2 governance parameters");
     else if (code == OUTCOME_VOTE_NOT_APPROVER)
@@ -175,6 +178,10 @@ enum apm_err schema_change_register(struct schema_change *change, struct command
     schema_row_put_definition(payload, definition_bytes(change->wanted));
     err = submit(change, "SchemaRegistered", payload, ret_error);
     if (err != APM_OK) {
+        if (change->writer.code == OUTCOME_NO_RIGHT)
+            (void)command_fail(ret_error, err,
+                               "NO_RIGHT: the key needs the right schema/register for %s in %s",
+                               change->prefix, space_of(change->writer.invocation));
         advise(change, ret_error);
         return err;
     }

@@ -75,6 +75,7 @@ static const struct wrong {
     {"backup", "unknown command \"backup\"; did you mean \"ledger export\"?"},
     {"leas", "unknown command \"leas\"; did you mean \"lease\"?"},
     {"lease isue db/a", "unknown command \"lease isue\"; did you mean \"lease issue\"?"},
+    {"object set a", "unknown command \"object set\"; did you mean \"object put\"?"},
     {"lease ls", "unknown command \"lease ls\"; did you mean \"lease list\"?"},
     {"Lease list", "unknown command \"Lease list\"; did you mean \"lease list\"?"},
     {"list keys", "unknown command \"list keys\"; did you mean \"key list\"?"},
