@@ -61,7 +61,7 @@ enum event_type event_right(enum event_type type)
 
 const char *event_retirement(enum event_type type)
 {
-#define INSTEAD(number, name, family, verb) [number] = "retired; " EVENT_INSTEAD_##name,
+#define INSTEAD(number, name, family, verb) [number] = ("retired; " EVENT_INSTEAD_##name),
     static const char *const texts[EVENT_NONE] = {EVENTS_RETIRED(INSTEAD)};
 #undef INSTEAD
 

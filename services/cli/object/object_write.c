@@ -243,7 +243,7 @@ int object_write_transaction(const struct invocation *invocation,
 int object_write_one(const struct invocation *invocation, struct apm2_change change)
 {
     struct command_error error = {0};
-    struct write_terms terms;
+    struct write_terms terms = {0};
 
     if (write_terms_read(invocation, &terms, &error) != APM_OK)
         return say_error(invocation, &error);
@@ -264,7 +264,7 @@ int object_write_step(const struct invocation *invocation, struct apm2_step step
     struct apm2_error_detail why;
     struct apm2_call *call = NULL;
     struct object_writer writer;
-    struct write_terms terms;
+    struct write_terms terms = {0};
 
     if (write_terms_read(invocation, &terms, &error) != APM_OK)
         return say_error(invocation, &error);
