@@ -48,6 +48,11 @@ static bool read_port(struct span digits, uint16_t *ret_port)
     return true;
 }
 
+static char lower(uint8_t c)
+{
+    return (char)(c >= 'A' && c <= 'Z' ? c - 'A' + 'a' : c);
+}
+
 static bool read_name(struct span name, bool is_ipv6, char host[URL_HOST_MAX + 1])
 {
     struct in6_addr address;
@@ -58,7 +63,7 @@ static bool read_name(struct span name, bool is_ipv6, char host[URL_HOST_MAX + 1
         uint8_t c = name.data[i];
         if (!isalnum(c) && c != '.' && c != '-' && c != '_' && c != ':')
             return false;
-        host[i] = (char)tolower(c);
+        host[i] = lower(c);
     }
     return !is_ipv6 || (inet_pton(AF_INET6, host, &address) == 1 &&
                         inet_ntop(AF_INET6, &address, host, URL_HOST_MAX + 1) != NULL);
@@ -156,8 +161,7 @@ char *url_decode(struct span text)
         if (c == '%' && text.size - i < 3) {
             is_good = false;
         } else if (c == '%') {
-            const char digits[] = {(char)tolower(text.data[i + 1]), (char)tolower(text.data[i + 2]),
-                                   0};
+            const char digits[] = {lower(text.data[i + 1]), lower(text.data[i + 2]), 0};
             is_good = hex_decode(digits, 1, &c);
             i += 2;
         }

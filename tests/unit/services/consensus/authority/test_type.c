@@ -260,10 +260,10 @@ static uint32_t fill(struct world *world, unsigned int actor, struct span defini
         }
         const struct executed *executed = world_apply(world);
         n += executed->n_applied;
-        if (executed->n_rejected > 0) {
-            EXPECT(executed->codes.data[31], SCHEMA_FULL);
-            return n;
-        }
+        if (executed->n_rejected == 0)
+            continue;
+        EXPECT(executed->codes.data[31], SCHEMA_FULL);
+        return n;
     }
 }
 
