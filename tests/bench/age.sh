@@ -28,20 +28,24 @@ age_saving_ticks() {
         awk '{ sum += $16 + $17 } END { print sum }'
 }
 
-# One cycle of renewals each: without saving, with it twice, and without again.
+# One cycle of renewals each: without saving, with it twice, and without again. Short cycles differ
+# by a fifth among themselves, so they are repeated.
 age_saving() { # CYCLE
-    local interval rates=() all saving
+    local interval rates=() all saving n_renewed
     all=$(ours_ticks) saving=$(age_saving_ticks)
-    for interval in 1000000000 250000 250000 1000000000; do
-        age_set state_interval "$interval"
-        rates+=("$(age_renew "$1" 100 128)")
+    for ((n_renewed = 0; n_renewed < 2500000; n_renewed += 4 * $1)); do
+        for interval in 1000000000 250000 250000 1000000000; do
+            age_set state_interval "$interval"
+            rates+=("$(age_renew "$1" 100 128)")
+        done
     done
     age_set state_interval 250000
     all=$(($(ours_ticks) - all)) saving=$(($(age_saving_ticks) - saving))
     awk -v rates="${rates[*]}" -v all="$all" -v saving="$saving" 'BEGIN {
-        split(rates, r); off = r[1] + r[4]; on = r[2] + r[3]
-        printf "throughput lost to saving\t%.1f %% (%d and %d a second without, %d and %d with)\n",
-            100 * (1 - on / off), r[1], r[4], r[2], r[3]
+        n = split(rates, r)
+        for (i = 1; i <= n; i++) if (i % 4 < 2) off += r[i]; else on += r[i]
+        printf "throughput lost to saving\t%.1f %% (%d a second without, %d with; %d cycles)\n",
+            100 * (1 - on / off), 2 * off / n, 2 * on / n, n
         printf "CPU of the saving processes\t%.1f %% of all\n", 100 * saving / (all / 2)
     }'
 }
