@@ -14,6 +14,8 @@
 #define ASK_TIMEOUT_MS 10000u
 /* When the validators change, anti-entropy begins anew on all nodes at once. */
 #define ANEW_MS 4000u
+/* A request that reaches the service while it begins anew is never answered. */
+#define FIRST_TRY_MS 2000u
 #define PAUSE_NS 100000000L
 
 static enum apm_err exchange(const struct cluster_node *node, struct admin_exchange *what,
@@ -85,6 +87,28 @@ static enum apm_err exchange_patiently(const struct invocation *invocation,
     }
 }
 
+static bool may_repeat(const struct observation_question *question)
+{
+    return question->id != WIRE_observe_put ||
+           ((const struct wire_observe_put *)question->message)->once != 0;
+}
+
+/* Both tries together keep to the timeout. */
+static enum apm_err exchange_twice(const struct invocation *invocation,
+                                   const struct cluster *cluster, struct admin_exchange *what,
+                                   struct buf *ret_frame, struct command_error *error)
+{
+    const uint64_t timeout_ms = what->timeout_ms;
+
+    what->timeout_ms = FIRST_TRY_MS;
+    enum apm_err err = exchange_patiently(invocation, cluster, what, ret_frame, error);
+    if (err != APM_ERR_TIMED_OUT)
+        return err;
+    buf_clear(ret_frame);
+    what->timeout_ms = timeout_ms - FIRST_TRY_MS;
+    return exchange_patiently(invocation, cluster, what, ret_frame, error);
+}
+
 /* Whose run directory the exchange went to. */
 static void tell_node(const struct cluster *cluster, const struct admin_exchange *what,
                       char *ret_node)
@@ -110,10 +134,14 @@ enum apm_err observation_ask(const struct invocation *invocation,
     uint8_t *out = mem_new(1, max);
     size_t size = wire_encode(question->id, question->message, out, max);
     what.frame = span_of(out, size);
-    err = size == 0 ? command_fail(ret_error, APM_ERR_TOO_LARGE,
-                                   "too large: a payload has %u bytes at most, a name %u",
-                                   OBSERVATION_BYTES_MAX, ID_BYTES_MAX)
-                    : exchange_patiently(invocation, &cluster, &what, ret_frame, ret_error);
+    if (size == 0)
+        err = command_fail(ret_error, APM_ERR_TOO_LARGE,
+                           "too large: a payload has %u bytes at most, a name %u",
+                           OBSERVATION_BYTES_MAX, ID_BYTES_MAX);
+    else if (may_repeat(question) && what.timeout_ms >= ASK_TIMEOUT_MS)
+        err = exchange_twice(invocation, &cluster, &what, ret_frame, ret_error);
+    else
+        err = exchange_patiently(invocation, &cluster, &what, ret_frame, ret_error);
     free(out);
     if (err == APM_OK)
         tell_node(&cluster, &what, question->ret_node);
