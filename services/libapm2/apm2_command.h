@@ -178,6 +178,8 @@ struct apm2_watch_progress {
     uint64_t first; /* it began here */
     uint64_t next;
     uint64_t n_records; /* of the namespace, as far as the nodes have told */
+    /* About the memory that its present holders or objects take; 0 once they are told. */
+    uint64_t present_bytes;
     bool has_begun;
     bool has_skipped;  /* the records before `first` were wanted too, but are pruned */
     char doubted[200]; /* the nodes that have contradicted the others, separated by blanks */

@@ -134,6 +134,7 @@ static void begin(struct listing *listing)
     listing->has_position = listing->form == PAGE_OF_PRESENT_OBJECT;
     listing->cursor = 0;
     listing->position.n_rows = 0;
+    listing->position.n_bytes = 0;
     buf_clear(&listing->rows);
     if (listing->window != NULL)
         row_window_clear(listing->window);
@@ -185,6 +186,7 @@ static void go_on(struct listing *listing, const struct wire_page *page, bool is
     listing->position.n_records = page->n_records;
     listing->position.n_rows += page->n_rows;
     listing->position.n_pages++;
+    listing->position.n_bytes += page->facts.size + page->details.size;
     if (is_last) {
         end(listing, LISTING_DONE);
         return;
@@ -192,10 +194,10 @@ static void go_on(struct listing *listing, const struct wire_page *page, bool is
     struct engine_listings *all = &listing->task.engine->listings;
     if (listing->in_unfinished.list == NULL)
         list_append(&all->unfinished, &listing->in_unfinished);
-    if (listing->window == NULL) { /* a window keeps few of the rows */
-        listing->n_bytes += page->facts.size + page->details.size;
-        all->n_bytes += page->facts.size + page->details.size;
-    }
+    all->n_bytes -= listing->n_bytes;
+    listing->n_bytes =
+        listing->window != NULL ? row_window_bytes(listing->window) : listing->position.n_bytes;
+    all->n_bytes += listing->n_bytes;
     ask_or_pause(listing);
     task_soon(listing->owner);
 }

@@ -52,6 +52,7 @@ struct listing_position {
     uint64_t height;    /* the list is the state after this block */
     uint64_t n_records; /* of the namespace then; in a list of objects, its revision */
     uint64_t n_rows;    /* so far */
+    uint64_t n_bytes;   /* of those rows, as the validators sent them */
     uint64_t n_pages;   /* so far, also of earlier attempts */
 };
 struct listing_position listing_position(const struct listing *listing);

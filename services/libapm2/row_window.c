@@ -141,6 +141,15 @@ void row_window_take(struct row_window *window, const struct row *row)
         sort_and_trim(window);
 }
 
+uint64_t row_window_bytes(const struct row_window *window)
+{
+    uint64_t n_bytes = 0;
+
+    for (uint32_t i = 0; i < window->n; i++)
+        n_bytes += sizeof(struct kept_row) + window->rows[i]->size;
+    return n_bytes;
+}
+
 void row_window_print_rows(struct row_window *window, struct buf *array)
 {
     sort_and_trim(window);

@@ -21,6 +21,8 @@ void row_window_free(struct row_window **window);
 /* Forgets all rows, because the list is read again. */
 void row_window_clear(struct row_window *window);
 void row_window_take(struct row_window *window, const struct row *row);
+/* Of the rows that it keeps. */
+uint64_t row_window_bytes(const struct row_window *window);
 
 /* Appends the page's rows to an open JSON array. */
 void row_window_print_rows(struct row_window *window, struct buf *array);

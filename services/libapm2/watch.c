@@ -154,6 +154,7 @@ static void take_listing(struct apm2_watch *watch, uint64_t now_ms)
     uint64_t n_records = listing_position(watch->listing).n_records;
 
     watch->owes_present = is_of_leases(watch) || lists_objects(watch);
+    watch->present_bytes = listing_position(watch->listing).n_bytes;
     holders_release(&watch->holders);
     apm2_objects_free(&watch->objects);
     watch->objects = listing_take_objects(watch->listing);

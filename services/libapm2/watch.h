@@ -53,6 +53,7 @@ struct apm2_watch {
     struct holders holders;
     struct apm2_objects *objects;
     size_t n_present_told;
+    uint64_t present_bytes;
     bool owes_present;             /* holders or objects, or the item that closes their list */
     struct record_in_hand *record; /* NULL: none has changes that are still to be told */
     struct watch_item item;

@@ -267,6 +267,7 @@ struct apm2_watch_progress apm2_watch_progress(struct apm2_watch *watch)
             .first = subscription->first,
             .next = subscription_cursor(subscription).next,
             .n_records = subscription->n_records,
+            .present_bytes = watch->owes_present ? watch->present_bytes : 0,
             .has_begun = true,
             .has_skipped = subscription->first > subscription->plan.from.next,
         };
