@@ -143,6 +143,12 @@ APM2_API void apm2_client_close(struct apm2_client **client);
 APM2_API bool apm2_client_submit(struct apm2_client *client, uint64_t request,
                                  const struct apm2_bundle *bundle,
                                  struct apm2_error_detail *ret_detail);
+/* The same for `n` bundles, numbered from `first_request` on. Small ones share a message, and so do
+ * their replies, which saves client and node much work. Each has its own outcome. Returns how many
+ * were sent; if they are fewer than `n`, `ret_detail` says why. */
+APM2_API size_t apm2_client_submit_many(struct apm2_client *client, uint64_t first_request,
+                                        const struct apm2_bundle *const *bundles, size_t n,
+                                        struct apm2_error_detail *ret_detail);
 /* From now on queries are the actor's, and the node tells more. The key is not kept. */
 APM2_API void apm2_client_sign_in(struct apm2_client *client, const struct apm2_key *key);
 

@@ -33,7 +33,7 @@ static uint32_t *hash_at(const struct slot_index *index, uint32_t slot)
     return next_of(index, slot) + 1;
 }
 
-static uint32_t hash_of(const struct slot_index *index, const void *key)
+uint32_t slot_index_hash(const struct slot_index *index, const void *key)
 {
     uint8_t hash[crypto_shorthash_BYTES];
     uint32_t word;
@@ -60,15 +60,34 @@ static uint32_t *link_to(const struct slot_index *index, const void *key, uint32
     return link;
 }
 
-uint32_t slot_index_find(const struct slot_index *index, const void *key)
+uint32_t slot_index_find_hashed(const struct slot_index *index, const void *key, uint32_t hash)
 {
-    uint32_t link = *link_to(index, key, hash_of(index, key));
+    uint32_t link = *link_to(index, key, hash);
     return link == END ? SLOT_NONE : link - 1;
 }
 
-void slot_index_prefetch_key(const struct slot_index *index, const void *key)
+uint32_t slot_index_find(const struct slot_index *index, const void *key)
 {
-    __builtin_prefetch(&index->config.links[bucket_of(index, hash_of(index, key))]);
+    if (index->n == 0)
+        return SLOT_NONE;
+    return slot_index_find_hashed(index, key, slot_index_hash(index, key));
+}
+
+void slot_index_prefetch_bucket(const struct slot_index *index, uint32_t hash)
+{
+    __builtin_prefetch(&index->config.links[bucket_of(index, hash)]);
+}
+
+void slot_index_prefetch_chain(const struct slot_index *index, uint32_t hash)
+{
+    uint32_t link = index->config.links[bucket_of(index, hash)];
+
+    __builtin_prefetch(next_of(index, link == END ? 0 : link - 1));
+}
+
+void slot_index_prefetch_link(const struct slot_index *index, uint32_t slot)
+{
+    __builtin_prefetch(next_of(index, slot));
 }
 
 void slot_index_prefetch_slot(const struct slot_index *index, uint32_t slot)
@@ -98,19 +117,24 @@ static void add_bucket(struct slot_index *index)
     }
 }
 
-void slot_index_insert(struct slot_index *index, uint32_t slot)
+void slot_index_insert_hashed(struct slot_index *index, uint32_t slot, uint32_t hash)
 {
     MUST(slot < index->config.slots_max && index->n < index->config.slots_max);
     while (index->n_buckets < (index->n + 1) * SLOT_INDEX_BUCKETS_PER_SLOT)
         add_bucket(index);
 
-    uint32_t hash = hash_of(index, key_of(index, slot));
     uint32_t *link = link_to(index, key_of(index, slot), hash);
     MUST(*link == END);
     *hash_at(index, slot) = hash;
     *link = slot + 1;
     *next_of(index, slot) = END;
     index->n++;
+}
+
+void slot_index_insert(struct slot_index *index, uint32_t slot)
+{
+    MUST(slot < index->config.slots_max);
+    slot_index_insert_hashed(index, slot, slot_index_hash(index, key_of(index, slot)));
 }
 
 void slot_index_remove(struct slot_index *index, uint32_t slot)

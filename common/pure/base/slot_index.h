@@ -56,9 +56,17 @@ void slot_index_init(struct slot_index *index, const struct slot_index_config *c
 /* SLOT_NONE: no slot has this key. */
 uint32_t slot_index_find(const struct slot_index *index, const void *key);
 
-/* Hints that change nothing: the bucket that will be needed soon is fetched from memory while the
- * caller does other work. One is for a key to find or insert, one for a slot to remove. */
-void slot_index_prefetch_key(const struct slot_index *index, const void *key);
+/* For a caller that looks ahead, and hashes each key only once. */
+uint32_t slot_index_hash(const struct slot_index *index, const void *key);
+uint32_t slot_index_find_hashed(const struct slot_index *index, const void *key, uint32_t hash);
+void slot_index_insert_hashed(struct slot_index *index, uint32_t slot, uint32_t hash);
+
+/* Hints that change nothing: memory is fetched while the caller does other work. The second of each
+ * pair reads what the first has fetched. Before a key is found or inserted: */
+void slot_index_prefetch_bucket(const struct slot_index *index, uint32_t hash);
+void slot_index_prefetch_chain(const struct slot_index *index, uint32_t hash);
+/* Before a slot is removed: */
+void slot_index_prefetch_link(const struct slot_index *index, uint32_t slot);
 void slot_index_prefetch_slot(const struct slot_index *index, uint32_t slot);
 
 /* The slot's key must be in place, and no other slot with the same key in the index (MUST). */

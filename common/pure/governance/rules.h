@@ -34,6 +34,9 @@
 /* From these rules on, types can be registered, and their steps are executed (authority/type.h). */
 #define RULES_TYPES 3u
 
+/* Every node reads the message `batch`. */
+#define RULES_BATCHES 3u
+
 extern const uint64_t rules_known;
 
 #endif

@@ -77,6 +77,7 @@ const struct ledger_head *ledger_find(const struct ledger *ledger, struct span s
 void ledger_append(struct ledger_head *head, uint64_t height, struct span records);
 
 struct hash ledger_derived_subject(struct span event);
+void ledger_derived_subjects(const struct span *events, size_t n, struct hash *ret_subjects);
 
 /* A head as it is hashed into ledger_root: without the edge of its tree. */
 struct ledger_position {

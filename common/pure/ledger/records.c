@@ -112,13 +112,15 @@ enum records_verdict records_begin(struct records *records, const struct ledger 
 /* An event that was applied stands in its namespace, and the first one there has made it. Rejected
  * ones of a namespace that the chain did not have stand in kernel: no stranger can make the ledger
  * grow a namespace. The ledger may be newer than the block. */
-static struct span recorded_in(const struct records *records, struct span space, uint8_t code)
+static struct span recorded_in(struct records *records, struct span space, uint8_t code)
 {
-    const struct ledger_head *head = ledger_find(records->ledger, space);
-
-    if (head != NULL && (head->made_at < records->block->height || code == 0))
+    if (code == 0 && records->is_at_home)
         return space;
-    if (head == NULL && code == 0 && ledger_has_room_for(records->ledger, space))
+
+    const struct ledger_head *head = ledger_find(records->ledger, space);
+    if (code == 0)
+        records->is_at_home = head != NULL || ledger_has_room_for(records->ledger, space);
+    if (code == 0 ? records->is_at_home : head != NULL && head->made_at < records->block->height)
         return space;
     return span_of(NAMESPACE_KERNEL, sizeof(NAMESPACE_KERNEL) - 1);
 }
@@ -144,6 +146,7 @@ static bool next_event(struct records *records, struct record *ret_record)
         }
         records->event_cursor = 0;
         records->position = 0;
+        records->is_at_home = false;
     }
     return false;
 }

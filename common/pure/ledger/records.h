@@ -86,6 +86,7 @@ struct records {
     uint64_t position; /* of the next event in its bundle */
     uint64_t n_events; /* walked so far */
     uint64_t index;    /* of the next record */
+    bool is_at_home;   /* the bundle's applied events stand in the namespace that it names */
 };
 
 /* Checks all of the outcomes before the first record. Of the ledger only the names

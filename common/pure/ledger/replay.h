@@ -35,6 +35,9 @@ struct replay {
     struct ledger_head *head; /* of the records that are not yet appended */
     uint32_t n_in_leaf;
     uint8_t leaf[LEDGER_LEAF_RECORDS * LEDGER_RECORD_BYTES];
+    uint32_t n_derived; /* of them: their subjects are hashed together when the leaf ends */
+    struct span derived[LEDGER_LEAF_RECORDS];
+    uint8_t derived_at[LEDGER_LEAF_RECORDS];
 };
 
 /* Borrows the ledger, the block and its outcomes to the end. Nothing changes unless RECORDS_OK. */

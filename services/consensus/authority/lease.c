@@ -360,7 +360,7 @@ enum outcome lease_issue(const struct act *act)
     struct authority *authority = act->authority;
     const struct hash id = lease_id(act->bundle, act->position);
 
-    slot_index_prefetch_key(&authority->lease_ids, &id);
+    slot_index_prefetch_bucket(&authority->lease_ids, slot_index_hash(&authority->lease_ids, &id));
     struct hash key = lease_key(authority, act->space, act->payload->LeaseIssued.resource);
     uint32_t slot = table_find(&authority->lease_table, &key);
 

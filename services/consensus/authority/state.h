@@ -289,6 +289,8 @@ struct authority {
     struct changes changes;
 };
 
+struct lease_hint;
+
 /* One event being executed. */
 struct act {
     struct authority *authority;
@@ -303,6 +305,7 @@ struct act {
     uint64_t bundle_number; /* that of the bundle's first event */
     bool is_config;         /* alone in a block that names the next set */
     const union event_payload *payload;
+    const struct lease_hint *hint; /* NULL: none (lease_ahead.h) */
     struct derived *derived;
 };
 

@@ -43,7 +43,8 @@ struct clients {
     struct hash forced; /* the change that the operator exempts from the quorum guard */
     uint64_t forced_until_ms;
     struct root_change *root_change; /* waits for the signer; NULL: none does */
-    uint8_t *frame;                  /* FRAME_BYTES_MAX: messages are encoded here */
+    struct reply_batches *batches;
+    uint8_t *frame; /* FRAME_BYTES_MAX: messages are encoded here */
 };
 
 WARN_UNUSED enum apm_err clients_start(struct clients *clients,
@@ -56,6 +57,9 @@ void clients_stop(struct clients *clients);
  * a bit for each validator that works; it matters only for a bundle with is_config. */
 void clients_submit(struct clients *clients, const struct client_ref *from,
                     const struct key *origin, const struct wire_submit *submit);
+/* The same for all bundles of a batch. False: it holds something else, and the rest is dropped. */
+bool clients_submit_batch(struct clients *clients, const struct client_ref *from,
+                          const struct key *origin, const struct wire_batch *batch);
 void clients_take(struct clients *clients, const struct verify_job *job, uint64_t working);
 /* Takes a waiting bundle out, and tells its clients, if its signer or nonce is spent, or its
  * signer's share of the ledger. False: it stays. */
@@ -102,6 +106,9 @@ void clients_answer(struct clients *clients, const struct client_ref *client, en
 void clients_answer_page(struct clients *clients, const struct client_ref *client,
                          const struct wire_page *page);
 void clients_send(struct clients *clients, const struct client_ref *client, struct span frame);
+/* Sends what has been collected for clients that read batches. Each turn ends with it. */
+void clients_flush(struct clients *clients);
+bool clients_owe_flush(const struct clients *clients);
 
 /* overload.c: why a bundle of this size is answered with "busy" before it is hashed. NULL: it is
  * not. */

@@ -18,6 +18,7 @@ struct client_ref {
     enum client_kind kind;
     struct client_listener_route route; /* of an admin client too: its identity */
     uint64_t request;                   /* its own number for what it asked */
+    bool reads_batches;                 /* it asked in a batch */
 };
 
 struct waiter {
