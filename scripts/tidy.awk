@@ -111,6 +111,9 @@ function check_static(text) {
     # Its functions have libc's parameters, so nothing can be handed down to them.
     if (FILENAME == "common/platform/net/zmq_hooks.c")
         return
+    # Pure code calls it without a context, and its answers do not depend on that state.
+    if (FILENAME == "common/platform/signature/sig_check.c")
+        return
     # Sessions that know nothing of one another find their common engine there.
     if (FILENAME == "services/libapm2/engine_pool.c")
         return

@@ -4,6 +4,7 @@ unoptimised = ['-O0', '-U_FORTIFY_SOURCE']
 subdir('unit')
 subdir('fuzz')
 subdir('proof')
+subdir('signature')
 subdir('schema')
 subdir('sim')
 subdir('exchange')

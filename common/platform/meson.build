@@ -79,7 +79,7 @@ if is_python_package
   client_deps = [sodium, crypto, zmq, jansson, threads]
   client_platform = static_library('client_platform', platform_sources, kernel_schemas_c,
     include_directories: root_inc, dependencies: client_deps)
-  platform_dep = declare_dependency(link_with: [client_platform, common_pure],
+  platform_dep = declare_dependency(link_with: [client_platform, common_pure, common_signature],
     include_directories: root_inc, dependencies: client_deps)
   subdir_done()
 endif
@@ -99,5 +99,5 @@ common_platform = static_library('common_platform', platform_sources, node_platf
   kernel_schemas_c, migrations,
   c_args: ['-DAPM2_VERSION="' + meson.project_version() + '"'],
   include_directories: root_inc, dependencies: platform_deps, link_with: common_pure)
-platform_dep = declare_dependency(link_with: [common_platform, common_pure],
+platform_dep = declare_dependency(link_with: [common_platform, common_pure, common_signature],
   include_directories: root_inc, dependencies: platform_deps)

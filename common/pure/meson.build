@@ -5,6 +5,7 @@ pure_sources = files(
   'wire/reader.c', 'wire/wire.c', 'wire/wire_decode.c', 'wire/wire_encode.c',
   'wire/wire_print.c', 'wire/writer.c',
   'merkle/merkle.c',
+  'ed25519/curve.c', 'ed25519/ed25519.c', 'ed25519/field.c', 'ed25519/field_invert.c',
   'object/object_edit.c', 'object/object_fact.c', 'stream/stream_objects.c',
   'read/row.c', 'read/vouched.c',
   'event/bundle.c', 'event/bundle_check.c', 'event/cost.c', 'event/event.c', 'event/event_payload.c', 'event/outcome.c', 'event/reader.c', 'event/rights.c',
@@ -29,8 +30,6 @@ pure_sources = files(
 )
 common_pure = static_library('common_pure', pure_sources,
   include_directories: root_inc, dependencies: [sodium, msgpack])
-pure_dep = declare_dependency(link_with: common_pure, include_directories: root_inc,
-  dependencies: [sodium])
 
 # For people who read the code: no file includes it.
 custom_target('wire_structs',

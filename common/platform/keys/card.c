@@ -9,6 +9,7 @@
 #include "common/platform/json/json_field.h"
 #include "common/platform/os/clock.h"
 #include "common/pure/base/must.h"
+#include "common/pure/cert/cert.h"
 
 #define CARD_TAG "apm2/card/1"
 #define CARD_FILE_BYTES_MAX (16u * KIB)
@@ -175,7 +176,7 @@ bool card_verify(const struct card *card)
 {
     size_t size;
     uint8_t *statement = statement_of(card, &size);
-    bool good = crypto_sign_verify_detached(card->signature.b, statement, size, card->key.b) == 0;
+    bool good = sig_check_ed25519(&card->key, span_of(statement, size), &card->signature);
     free(statement);
     return good;
 }

@@ -92,8 +92,7 @@ static bool is_signed_by(const json_t *json, const struct key *key,
         struct sig sig;
         if (json_field_hex(entry, "key", sizeof(signer.b), signer.b) && key_eq(&signer, key) &&
             json_field_hex(entry, "signature", sizeof(sig.b), sig.b) &&
-            crypto_sign_verify_detached(sig.b, statement->bytes, sizeof(statement->bytes),
-                                        key->b) == 0)
+            sig_check_ed25519(key, span_of(statement->bytes, sizeof(statement->bytes)), &sig))
             return true;
     }
     return false;

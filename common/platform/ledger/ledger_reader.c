@@ -2,7 +2,6 @@
 
 #include <endian.h>
 #include <errno.h>
-#include <sodium.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/stat.h>
@@ -11,6 +10,7 @@
 #include "common/platform/os/buf.h"
 #include "common/platform/os/mem.h"
 #include "common/pure/base/hash.h"
+#include "common/pure/cert/cert.h"
 
 #define READ_BYTES (1u * MIB)
 
@@ -195,8 +195,8 @@ static enum apm_err check_end(struct ledger_reader *reader, const struct wire_ba
     if (reader->height != reader->source.height)
         return is_short(reader, error);
     if (!reader->is_archive &&
-        crypto_sign_verify_detached(end->signature.b, statement, sizeof(statement),
-                                    reader->source.card.feed.b) != 0)
+        !sig_check_ed25519(&reader->source.card.feed, span_of(statement, sizeof(statement)),
+                           &end->signature))
         return ledger_fail(error, APM_ERR_CORRUPT, "its signature is not that of %s",
                            reader->source.card.id);
     if (fgetc(reader->file) != EOF)

@@ -110,7 +110,7 @@ size_t statement_proposal(const struct hash *chain, const struct hash *block,
 /* Signature check, replaceable so that a simulator need not pay for ed25519. */
 typedef bool (*sig_check_fn)(const struct key *key, struct span message, const struct sig *sig);
 
-/* The real check. */
+/* The real check, for every signature (MESSAGE 4). common/platform/signature defines it. */
 bool sig_check_ed25519(const struct key *key, struct span message, const struct sig *sig);
 
 /* Who may end an epoch without its validators (epoch_proof.h). */

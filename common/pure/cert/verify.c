@@ -1,16 +1,9 @@
 #include "common/pure/cert/cert.h"
 
-#include <sodium.h>
-
 /*
  * Cheap checks come first and signatures last, so that one flipped bit does not cost us a
  * quorum of signature checks.
  */
-
-bool sig_check_ed25519(const struct key *key, struct span message, const struct sig *sig)
-{
-    return crypto_sign_verify_detached(sig->b, message.data, message.size, key->b) == 0;
-}
 
 static bool is_signed_by(const struct validator_set *set, uint64_t voter, struct span statement,
                          const struct sig *sig)

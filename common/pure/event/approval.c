@@ -1,9 +1,8 @@
 #include "common/pure/event/approval.h"
 
-#include <sodium.h>
-
 #include "common/pure/base/hash.h"
 #include "common/pure/base/must.h"
+#include "common/pure/cert/cert.h"
 
 #define CONTENT_TAG "apm2/approved-content/1"
 
@@ -81,8 +80,8 @@ bool approval_verify(const struct approval *approval, const struct hash *chain,
     uint8_t statement[APPROVAL_STATEMENT_BYTES];
 
     approval_statement(chain, content, statement);
-    return crypto_sign_verify_detached(approval->signature.b, statement, sizeof(statement),
-                                       approval->key.b) == 0;
+    return sig_check_ed25519(&approval->key, span_of(statement, sizeof(statement)),
+                             &approval->signature);
 }
 
 bool approvals_add(struct approvals *approvals, const struct approval *approval)

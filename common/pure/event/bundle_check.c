@@ -1,6 +1,4 @@
 /* What a bundle must pass beyond its form and its own signature. */
-#include <sodium.h>
-
 #include "common/pure/cert/epoch_proof.h"
 #include "common/pure/event/approval.h"
 #include "common/pure/event/bundle.h"
@@ -33,8 +31,8 @@ static bool is_proved(const struct payload_KeyRotated *asked, const struct key *
     uint8_t statement[ROTATION_BYTES];
 
     rotation_statement(&rotation, statement);
-    return crypto_sign_verify_detached(asked->possession.b, statement, sizeof(statement),
-                                       asked->new_key.b) == 0;
+    return sig_check_ed25519(&asked->new_key, span_of(statement, sizeof(statement)),
+                             &asked->possession);
 }
 
 static enum bundle_verdict check_approvals(enum event_type type, union event_payload *payload,

@@ -1,10 +1,9 @@
 #include "common/pure/feed/feed.h"
 
-#include <sodium.h>
-
 #include "common/pure/base/hash.h"
 #include "common/pure/base/hlc.h"
 #include "common/pure/base/must.h"
+#include "common/pure/cert/cert.h"
 
 #define FEED_ID_TAG "apm2/feed/1"
 #define FEED_HEAD_TAG "apm2/head/1"
@@ -131,10 +130,10 @@ enum feed_verdict feed_head_verify(const struct hash *chain, const struct key *a
 {
     uint8_t statement[FEED_STATEMENT_BYTES];
     size_t size = feed_head_statement(chain, bytes, statement);
-    const uint8_t *sig = bytes.data + bytes.size - sizeof(struct sig);
+    struct sig sig;
 
-    return crypto_sign_verify_detached(sig, statement, size, author->b) == 0 ? FEED_OK
-                                                                             : FEED_BAD_SIGNATURE;
+    memcpy(sig.b, bytes.data + bytes.size - sizeof(sig), sizeof(sig));
+    return sig_check_ed25519(author, span_of(statement, size), &sig) ? FEED_OK : FEED_BAD_SIGNATURE;
 }
 
 struct feed_name feed_head_name(const struct wire_feed_head *head)

@@ -1,6 +1,5 @@
 #include "services/cli/governance/recovery.h"
 
-#include <sodium.h>
 #include <stdlib.h>
 
 #include "common/platform/json/canonical_json.h"
@@ -224,11 +223,6 @@ static bool read_plan(const json_t *json, struct recovery_plan *plan)
            (!has_cards(plan) || read_summary(json_object_get(json, "summary"), &plan->summary));
 }
 
-static bool check_signature(const struct key *key, struct span statement, const struct sig *sig)
-{
-    return crypto_sign_verify_detached(sig->b, statement.data, statement.size, key->b) == 0;
-}
-
 static bool read_signatures(const json_t *rows, struct recovery_plan *plan)
 {
     struct recovery *recovery = &plan->proof.recovery;
@@ -240,7 +234,7 @@ static bool read_signatures(const json_t *rows, struct recovery_plan *plan)
         if (row == NULL || json_is_null(row))
             continue;
         if (!json_hex(row, sizeof(struct sig), recovery->sigs[i].b) ||
-            !check_signature(&plan->t0.keys[i], span_of(statement, size), &recovery->sigs[i]))
+            !sig_check_ed25519(&plan->t0.keys[i], span_of(statement, size), &recovery->sigs[i]))
             return false;
         recovery->signers |= UINT64_C(1) << i;
     }

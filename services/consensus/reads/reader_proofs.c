@@ -2,6 +2,7 @@
 
 #include <sodium.h>
 
+#include "common/pure/cert/cert.h"
 #include "common/pure/event/reader.h"
 
 _Static_assert(sizeof(struct slot_seed) == crypto_shorthash_KEYBYTES, "the seed is a hash's key");
@@ -27,8 +28,7 @@ bool reader_proofs_check(struct reader_proofs *proofs, const struct key *connect
     *proof = (struct reader_proof){
         .connection = *connection,
         .actor = *actor,
-        .is_good =
-            crypto_sign_verify_detached(signature->b, statement, sizeof(statement), actor->b) == 0,
+        .is_good = sig_check_ed25519(actor, span_of(statement, sizeof(statement)), signature),
     };
     return proof->is_good;
 }

@@ -5,6 +5,7 @@
 
 #include "common/platform/keys/keygen.h"
 #include "common/platform/os/mem.h"
+#include "common/platform/signature/sig_check.h"
 
 #define NAMES_SHOWN 6u
 
@@ -51,6 +52,15 @@ static bool supersedes(const struct card *card, const struct card *first)
            (card_has_keys_of(card, first) && !hash_eq(&card->instance, &first->instance));
 }
 
+static void pin_keys(const struct membership *members)
+{
+    struct key keys[VALIDATORS_MAX] = {0};
+
+    for (uint32_t i = 0; i < members->n; i++)
+        keys[i] = members->cards[i].key;
+    sig_check_pin(keys, members->n);
+}
+
 bool roster_open(struct roster *roster, const struct roster_config *config,
                  struct error_detail *ret_detail)
 {
@@ -69,6 +79,7 @@ bool roster_open(struct roster *roster, const struct roster_config *config,
     }
     roster->self = find_self(roster, roster->members);
     roster->members->cards[roster->self] = roster->card;
+    pin_keys(roster->members);
     return true;
 }
 
@@ -84,6 +95,7 @@ void roster_replace(struct roster *roster, const struct membership *members)
     roster->self = find_self(roster, members);
     if (roster->self >= members->n)
         roster->members->cards[roster->self] = roster->card;
+    pin_keys(members);
 }
 
 void roster_begin_epoch(struct roster *roster, uint64_t now_ms)

@@ -2,6 +2,7 @@
 #include "services/consensus/status/status.h"
 
 #include "common/platform/os/clock.h"
+#include "common/platform/signature/sig_check.h"
 
 #define GAUGES_PERIOD_MS 1000u
 
@@ -56,6 +57,17 @@ static void set_fill_gauges(struct status *status)
     }
 }
 
+static void set_signature_gauges(struct metrics *metrics)
+{
+    const struct sig_check_counts counts = sig_check_count();
+
+    metric_count_to(metrics, METRIC_signature_checks_total, LABEL_with_table, counts.with_table);
+    metric_count_to(metrics, METRIC_signature_checks_total, LABEL_without_table,
+                    counts.without_table);
+    metric_count_to(metrics, METRIC_checks_overruled_total, LABEL_none, counts.overruled);
+    metric_set(metrics, METRIC_key_tables, counts.tables);
+}
+
 static void set_gauges(struct status *status, uint64_t now_ms)
 {
     struct metrics *metrics = status->env->metrics;
@@ -78,6 +90,7 @@ static void set_gauges(struct status *status, uint64_t now_ms)
     metric_set(metrics, METRIC_block_time_ahead, (double)status_ahead_ms(status) / 1e3);
     set_table_gauges(status);
     set_fill_gauges(status);
+    set_signature_gauges(metrics);
     saved_set_gauges(status);
     verified_set_gauges(status);
     show_status(status, &verdict);

@@ -1,4 +1,4 @@
-"""Ed25519 verification that accepts exactly the signatures that libsodium accepts.
+"""Ed25519 verification that accepts exactly the signatures of the protocol's MESSAGE 4.
 
 All inputs are public, so nothing here has to take constant time.
 """

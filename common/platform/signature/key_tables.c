@@ -1,0 +1,221 @@
+#include "common/platform/signature/key_tables.h"
+
+#include <sodium.h>
+#include <stdlib.h>
+
+#include "common/pure/base/must.h"
+
+_Static_assert(sizeof((struct key_tables_config){0}.seed) == crypto_shorthash_KEYBYTES,
+               "the seed is a hash's key");
+
+void key_tables_init(struct key_tables *tables, const struct key_tables_config *config)
+{
+    MUST(config->n_places <= KEY_TABLES_MAX);
+    memset(tables, 0, sizeof(*tables));
+    tables->config = *config;
+    MUST(pthread_mutex_init(&tables->lock, NULL) == 0);
+}
+
+void key_tables_release(struct key_tables *tables)
+{
+    for (uint32_t i = 0; i < key_tables_count(tables); i++)
+        free(tables->places[i].table);
+    free(tables->base);
+    MUST(pthread_mutex_destroy(&tables->lock) == 0);
+}
+
+uint32_t key_tables_count(const struct key_tables *tables)
+{
+    return atomic_load(&tables->n_tables);
+}
+
+static uint32_t tag_of(const struct key *key)
+{
+    uint32_t tag;
+
+    memcpy(&tag, key->b, sizeof(tag));
+    return tag;
+}
+
+/* ---- readers ---- */
+
+/* The key's place, whose table stays as it is until leave(). NULL: it has none. */
+static struct key_place *enter(struct key_tables *tables, const struct key *key)
+{
+    const uint32_t n = key_tables_count(tables), tag = tag_of(key);
+
+    for (uint32_t i = 0; i < n; i++) {
+        if (atomic_load_explicit(&tables->tags[i], memory_order_relaxed) != tag)
+            continue;
+        struct key_place *place = &tables->places[i];
+        if (atomic_fetch_add(&place->users, 1) < KEY_PLACE_REWRITING &&
+            key_eq(&place->table->key, key))
+            return place;
+        atomic_fetch_sub(&place->users, 1);
+    }
+    return NULL;
+}
+
+static void leave(struct key_place *place)
+{
+    atomic_fetch_sub(&place->users, 1);
+}
+
+static void mark_used(struct key_tables *tables, struct key_place *place)
+{
+    atomic_store_explicit(&place->used_at, atomic_load(&tables->clock), memory_order_relaxed);
+}
+
+enum table_verdict key_tables_check(struct key_tables *tables, const struct key *key,
+                                    struct span message, const struct sig *sig)
+{
+    struct key_place *place = enter(tables, key);
+
+    if (place == NULL)
+        return TABLE_MISSING;
+    bool is_valid = ed25519_verify_by_table(tables->base, place->table, message, sig);
+    if (is_valid)
+        mark_used(tables, place);
+    leave(place);
+    return is_valid ? TABLE_VALID : TABLE_INVALID;
+}
+
+/* ---- writers, which hold the lock ---- */
+
+static struct key_place *find(struct key_tables *tables, const struct key *key)
+{
+    struct key_place *place = enter(tables, key);
+
+    if (place != NULL)
+        leave(place);
+    return place;
+}
+
+static bool ensure_base(struct key_tables *tables)
+{
+    if (tables->base != NULL)
+        return true;
+    tables->base = aligned_alloc(_Alignof(struct ed25519_base), sizeof(*tables->base));
+    if (tables->base != NULL)
+        ed25519_base_init(tables->config.path, tables->base);
+    return tables->base != NULL;
+}
+
+static struct key_place *append(struct key_tables *tables, const struct key *key)
+{
+    const uint32_t at = key_tables_count(tables);
+    struct ed25519_table *table = aligned_alloc(_Alignof(struct ed25519_table), sizeof(*table));
+
+    if (table == NULL || !ensure_base(tables) ||
+        !ed25519_table_init(tables->config.path, key, table)) {
+        free(table);
+        return NULL;
+    }
+    tables->places[at].table = table;
+    atomic_store(&tables->tags[at], tag_of(key));
+    atomic_store(&tables->n_tables, at + 1);
+    return &tables->places[at];
+}
+
+/* The least recently used place without a pin or a reader, if its last use was before `since`. */
+static struct key_place *idlest(struct key_tables *tables, uint64_t since)
+{
+    struct key_place *found = NULL;
+
+    for (uint32_t i = 0; i < key_tables_count(tables); i++) {
+        struct key_place *place = &tables->places[i];
+        uint64_t used_at = atomic_load(&place->used_at);
+        if (!place->is_pinned && used_at < since && atomic_load(&place->users) == 0) {
+            found = place;
+            since = used_at;
+        }
+    }
+    return found;
+}
+
+static struct key_place *replace(struct key_tables *tables, const struct key *key, uint64_t since)
+{
+    struct key_place *place;
+    unsigned nobody;
+
+    do {
+        place = idlest(tables, since);
+        if (place == NULL)
+            return NULL;
+        nobody = 0;
+    } while (!atomic_compare_exchange_strong(&place->users, &nobody, KEY_PLACE_REWRITING));
+    bool is_built = ed25519_table_init(tables->config.path, key, place->table);
+    atomic_store(&tables->tags[place - tables->places], tag_of(&place->table->key));
+    atomic_fetch_sub(&place->users, KEY_PLACE_REWRITING);
+    return is_built ? place : NULL;
+}
+
+/* The key's place, if it has or gets one. */
+static struct key_place *admit(struct key_tables *tables, const struct key *key, uint64_t since)
+{
+    struct key_place *place = find(tables, key);
+
+    if (place == NULL)
+        place = key_tables_count(tables) < tables->config.n_places ? append(tables, key)
+                                                                   : replace(tables, key, since);
+    if (place != NULL)
+        mark_used(tables, place);
+    return place;
+}
+
+/* In a full bucket, a newcomer takes one signature from each candidate. Keys that sign often
+ * outlast that, and the others make room. */
+static struct key_candidate *candidate_for(struct key_tables *tables, const struct key *key,
+                                           uint64_t now)
+{
+    struct key_candidate *vacant = NULL;
+    uint64_t hash;
+
+    (void)crypto_shorthash((uint8_t *)&hash, key->b, sizeof(key->b), tables->config.seed);
+    struct key_candidate *bucket = tables->candidates[hash % KEY_TABLES_BUCKETS];
+    for (unsigned i = 0; i < KEY_TABLES_WAYS; i++) {
+        if (bucket[i].count == 0)
+            vacant = &bucket[i];
+        else if (bucket[i].hash == hash)
+            return &bucket[i];
+    }
+    if (vacant != NULL) {
+        *vacant = (struct key_candidate){.hash = hash, .since = now};
+        return vacant;
+    }
+    for (unsigned i = 0; i < KEY_TABLES_WAYS; i++)
+        bucket[i].count--;
+    return NULL;
+}
+
+void key_tables_credit(struct key_tables *tables, const struct key *key)
+{
+    if (pthread_mutex_trylock(&tables->lock) != 0)
+        return; /* a lost count only delays the table */
+    struct key_candidate *candidate =
+        candidate_for(tables, key, atomic_fetch_add(&tables->clock, 1) + 1);
+    if (candidate != NULL && ++candidate->count == KEY_TABLES_EARNED) {
+        candidate->count = 0;
+        (void)admit(tables, key, candidate->since);
+    }
+    MUST(pthread_mutex_unlock(&tables->lock) == 0);
+}
+
+static void pin(struct key_place *place)
+{
+    if (place != NULL)
+        place->is_pinned = true;
+}
+
+void key_tables_pin(struct key_tables *tables, const struct key *keys, uint32_t n)
+{
+    MUST(pthread_mutex_lock(&tables->lock) == 0);
+    for (uint32_t i = 0; i < key_tables_count(tables); i++)
+        tables->places[i].is_pinned = false;
+    /* Existing tables first, so that no new one replaces them. */
+    for (uint32_t i = 0; i < n; i++)
+        pin(find(tables, &keys[i]));
+    for (uint32_t i = 0; i < n; i++)
+        pin(admit(tables, &keys[i], UINT64_MAX));
+    MUST(pthread_mutex_unlock(&tables->lock) == 0);
+}

@@ -1,0 +1,45 @@
+/*
+ * ed25519 - the rule for valid signatures (MESSAGE 4), with or without a table for the key.
+ *
+ * A table holds multiples of a point for each window of a scalar's bits, so that a check needs 75
+ * additions and no doubling. The caller owns the tables, and any number of threads may read them.
+ * Everything else checks signatures with sig_check_ed25519, which decides when to use this module.
+ */
+#ifndef APM2_ED25519_H
+#define APM2_ED25519_H
+
+#include "common/pure/base/ids.h"
+#include "common/pure/ed25519/curve.h"
+
+/* Bits in a window. One more makes a table nearly twice as large. */
+#define ED25519_KEY_BITS 6u
+#define ED25519_BASE_BITS 8u
+
+/* Scalars have 253 bits, and signed digits carry into one more. */
+#define ED25519_WINDOWS(bits) ((253u + (bits)) / (bits))
+#define ED25519_MULTIPLES(bits) (1u << ((bits)-1))
+#define ED25519_ADDENDS(bits) (ED25519_WINDOWS(bits) * ED25519_MULTIPLES(bits))
+
+/* Allocate both with their alignment: an addend then lies in two cache lines, never in three. */
+struct ed25519_base { /* 393 kB */
+    _Alignas(32) struct curve_addend addends[ED25519_ADDENDS(ED25519_BASE_BITS)];
+    enum field_path path;
+};
+
+struct ed25519_table { /* 132 kB */
+    _Alignas(32) struct curve_addend addends[ED25519_ADDENDS(ED25519_KEY_BITS)];
+    struct key key;
+};
+
+bool ed25519_verify(enum field_path path, const struct key *key, struct span message,
+                    const struct sig *sig);
+
+void ed25519_base_init(enum field_path path, struct ed25519_base *ret_base);
+/* False: no signature is valid under this key. */
+bool ed25519_table_init(enum field_path path, const struct key *key,
+                        struct ed25519_table *ret_table);
+/* The same answer as ed25519_verify for the table's key. */
+bool ed25519_verify_by_table(const struct ed25519_base *base, const struct ed25519_table *table,
+                             struct span message, const struct sig *sig);
+
+#endif

@@ -1,0 +1,15 @@
+# The tests choose k, and stand in for a libsodium that accepts more.
+forge = static_library('forge', 'forge.c', include_directories: root_inc, dependencies: pure_dep)
+chosen_challenge = '-Wl,--wrap=crypto_core_ed25519_scalar_reduce'
+
+differential = executable('differential', 'differential.c', 'field_cases.c', 'point_cases.c',
+  'signature_cases.c', include_directories: root_inc, link_with: forge, link_args: chosen_challenge,
+  dependencies: [pure_dep, crypto])
+test('ed25519_differential', differential, suite: 'unit', timeout: 240)
+
+foreach name : ['key_tables', 'sig_check']
+  test(name, executable('test_' + name, 'test_@0@.c'.format(name), c_args: unoptimised,
+      include_directories: root_inc, link_with: forge, dependencies: [pure_dep, check, threads],
+      link_args: name == 'sig_check' ? ['-Wl,--wrap=crypto_sign_verify_detached'] : []),
+    suite: 'unit', timeout: 120)
+endforeach
