@@ -8,15 +8,17 @@
 /* No message is known whose hash has an awkward value, so scalar cases replace the hash. */
 static const struct bytes32 *chosen_challenge;
 
-void __real_crypto_core_ed25519_scalar_reduce(uint8_t *ret_scalar, const uint8_t *wide);
-void __wrap_crypto_core_ed25519_scalar_reduce(uint8_t *ret_scalar, const uint8_t *wide);
+void real_reduce(uint8_t *ret_scalar,
+                 const uint8_t *wide) __asm__("__real_crypto_core_ed25519_scalar_reduce");
+void false_reduce(uint8_t *ret_scalar,
+                  const uint8_t *wide) __asm__("__wrap_crypto_core_ed25519_scalar_reduce");
 
-void __wrap_crypto_core_ed25519_scalar_reduce(uint8_t *ret_scalar, const uint8_t *wide)
+void false_reduce(uint8_t *ret_scalar, const uint8_t *wide)
 {
     if (chosen_challenge != NULL)
         memcpy(ret_scalar, chosen_challenge->b, sizeof(chosen_challenge->b));
     else
-        __real_crypto_core_ed25519_scalar_reduce(ret_scalar, wide);
+        real_reduce(ret_scalar, wide);
 }
 
 static void take_key(struct trial *trial, struct forged_point key)

@@ -73,17 +73,17 @@ static bool deviant_accepts(const uint8_t *sig, struct span message, const uint8
     return field_eq(&rest.y, &rest.z);
 }
 
-int __real_crypto_sign_verify_detached(const uint8_t *sig, const uint8_t *message,
-                                       unsigned long long size, const uint8_t *key);
-int __wrap_crypto_sign_verify_detached(const uint8_t *sig, const uint8_t *message,
-                                       unsigned long long size, const uint8_t *key);
+int real_verify(const uint8_t *sig, const uint8_t *message, unsigned long long size,
+                const uint8_t *key) __asm__("__real_crypto_sign_verify_detached");
+int false_verify(const uint8_t *sig, const uint8_t *message, unsigned long long size,
+                 const uint8_t *key) __asm__("__wrap_crypto_sign_verify_detached");
 
-int __wrap_crypto_sign_verify_detached(const uint8_t *sig, const uint8_t *message,
-                                       unsigned long long size, const uint8_t *key)
+int false_verify(const uint8_t *sig, const uint8_t *message, unsigned long long size,
+                 const uint8_t *key)
 {
     n_asked++;
     if (deviations == 0)
-        return __real_crypto_sign_verify_detached(sig, message, size, key);
+        return real_verify(sig, message, size, key);
     if (deviations == TAKES_EVERYTHING)
         return 0;
     return deviant_accepts(sig, span_of(message, size), key) ? 0 : -1;
