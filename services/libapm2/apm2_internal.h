@@ -35,7 +35,12 @@ struct apm2_cluster {
 struct apm2_leases {
     struct blobs list;
     struct span page; /* of an answer: the message, if it is a page */
+    uint32_t first;   /* the event whose blob is at `cursor`; those before it are out of reach */
+    size_t cursor;
 };
+
+/* Moves on by one event, so that reading all of them in order does not begin anew each time. */
+void leases_skip(struct apm2_leases *leases);
 
 struct apm2_key {
     struct sign_pair pair;

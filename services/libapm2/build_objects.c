@@ -18,6 +18,9 @@ _Static_assert(APM2_VALUE_BYTES_MAX == OBJECT_VALUE_MAX && APM2_CHANGES_MAX == O
                "apm2_objects.h states the limits");
 
 #define STEP_TEXT_BYTES_MAX (1u * MIB)
+/* What an ObjectsChanged and each of its edits take beside names and values, generously. */
+#define EVENT_HEAD_BYTES_MAX 256u
+#define EDIT_HEAD_BYTES_MAX 192u
 
 bool object_name_check(const char *name, size_t max, const char *what,
                        struct apm2_error_detail *ret_detail)
@@ -129,6 +132,17 @@ static bool list_edits(const struct apm2_transaction *transaction, struct object
     return is_good && (flaw == NULL || apm2_fail(ret_detail, APM_ERR_BAD_INPUT, flaw));
 }
 
+/* Asking for 64 KiB each time would make the allocator sort and trim its heap. */
+static size_t event_bytes_at_most(const struct object_edits *edits)
+{
+    size_t size = EVENT_HEAD_BYTES_MAX;
+
+    for (const struct object_edit *edit = edits->list; edit < edits->list + edits->n; edit++)
+        size += EDIT_HEAD_BYTES_MAX + edit->name.size + edit->value.size + edit->lease.size +
+                edit->to.size;
+    return size < EVENT_BYTES_MAX ? size : EVENT_BYTES_MAX;
+}
+
 struct apm2_event *transaction_event(struct apm2_cluster *cluster, const char *space,
                                      const struct apm2_transaction *transaction,
                                      struct apm2_error_detail *ret_detail)
@@ -141,12 +155,13 @@ struct apm2_event *transaction_event(struct apm2_cluster *cluster, const char *s
 
     if (!space_name_check(space, ret_detail) || !list_edits(transaction, &edits, ret_detail))
         return NULL;
-    uint8_t *room = mem_resize(NULL, 2 * (size_t)EVENT_BYTES_MAX), *out = room + EVENT_BYTES_MAX;
-    struct writer writer = writer_of(room, EVENT_BYTES_MAX);
+    size_t capacity = event_bytes_at_most(&edits);
+    uint8_t *room = mem_resize(NULL, 2 * capacity), *out = room + capacity;
+    struct writer writer = writer_of(room, capacity);
     object_edits_write(&edits, &writer);
     const union event_payload payload = {
         .ObjectsChanged = {span_of(room, writer.size), transaction->before_ms}};
-    size_t size = writer.overflow ? 0 : event_encode(&head, &payload, out, EVENT_BYTES_MAX);
+    size_t size = writer.overflow ? 0 : event_encode(&head, &payload, out, capacity);
     struct apm2_event *event = size > 0 ? event_of_record(space, span_of(out, size)) : NULL;
     free(room);
     if (event == NULL)

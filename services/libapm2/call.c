@@ -3,7 +3,6 @@
 #include <stdlib.h>
 
 #include "common/platform/os/mem.h"
-#include "common/pure/base/must.h"
 #include "services/libapm2/listing.h"
 #include "services/libapm2/object_pages.h"
 #include "services/libapm2/proof_fetch.h"
@@ -48,7 +47,7 @@ void call_end(struct apm2_call *call, const struct apm2_error_detail *why)
     if (call->mode == CALL_PUBLIC)
         list_append(&call->session->finished, &call->link);
     session_update_fd(call->session);
-    MUST(pthread_cond_broadcast(&call->done) == 0);
+    list_append(&call->task.engine->latches, &call->done.link);
 }
 
 void calls_end_all(struct apm2_session *session)
@@ -99,10 +98,17 @@ struct apm2_call *call_new(struct apm2_session *session, enum call_mode mode,
     call->mode = mode;
     call->step = own_step;
     call->deadline_ms = after_ms(clock_boot_ms(), timeout_ms);
-    MUST(pthread_cond_init(&call->done, NULL) == 0);
     list_append(&session->calls, &call->link);
     task_soon(&call->task);
     return call;
+}
+
+void call_await_request(struct apm2_call *call)
+{
+    if (request_is_done(call->request))
+        return;
+    task_cancel(&call->task);
+    task_at(&call->task, call->deadline_ms);
 }
 
 bool call_hand_out(struct apm2_call *call, struct apm2_call **ret_call)
@@ -125,25 +131,13 @@ static bool lock(const struct apm2_call *call)
 
 bool apm2_call_is_done(const struct apm2_call *call)
 {
-    if (!lock(call))
-        return true;
-    bool is_done = call->is_done;
-    engine_unlock(call->task.engine);
-    return is_done;
+    return latch_is_open(&call->done) || engine_is_inherited(call->task.engine);
 }
 
 bool apm2_call_wait(struct apm2_call *call, uint64_t timeout_ms)
 {
-    uint64_t until_ms = after_ms(clock_mono_ms(), timeout_ms);
-
-    if (!lock(call))
-        return true;
-    while (!call->is_done && timeout_ms > 0 &&
-           engine_wait(call->task.engine, &call->done, until_ms))
-        continue;
-    bool is_done = call->is_done;
-    engine_unlock(call->task.engine);
-    return is_done;
+    return apm2_call_is_done(call) ||
+           (timeout_ms > 0 && latch_wait(&call->done, after_ms(clock_mono_ms(), timeout_ms)));
 }
 
 /* The result of a call that is done never changes, so it is read without the lock. */
@@ -151,7 +145,7 @@ bool apm2_call_result(const struct apm2_call *call, struct apm2_error_detail *re
 {
     if (engine_is_inherited(call->task.engine))
         return apm2_fail_forked(ret_detail);
-    if (!apm2_call_is_done(call))
+    if (!latch_is_open(&call->done))
         return apm2_fail(ret_detail, APM_ERR_BUSY, "the call is not done yet");
     return call->has_succeeded || apm2_pass_on(ret_detail, &call->why);
 }
@@ -230,7 +224,6 @@ void apm2_call_close(struct apm2_call **call)
     session_update_fd(self->session);
     session_unref(self->session);
     engine_unlock(engine);
-    (void)pthread_cond_destroy(&self->done);
     free(self->args);
     free(self->read.refusal);
     free(self->json);

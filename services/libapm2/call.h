@@ -7,6 +7,7 @@
 #ifndef APM2_LIBAPM2_CALL_H
 #define APM2_LIBAPM2_CALL_H
 
+#include "services/libapm2/latch.h"
 #include "services/libapm2/session.h"
 #include "services/libapm2/take.h"
 
@@ -56,7 +57,7 @@ struct apm2_call {
     char *args; /* of a read */
     struct call_read read;
 
-    pthread_cond_t done;
+    struct latch done; /* once it is open, the result is read without the mutex */
     bool is_done, has_succeeded;
     struct apm2_error_detail why;
     char *json;
@@ -70,6 +71,8 @@ struct apm2_call {
 struct apm2_call *call_new(struct apm2_session *session, enum call_mode mode,
                            void (*step)(struct apm2_call *call, uint64_t now_ms),
                            uint64_t timeout_ms);
+/* Its step has nothing to do until its request is done, so the thread is not woken for it. */
+void call_await_request(struct apm2_call *call);
 /* `why` NULL: it has succeeded. */
 void call_end(struct apm2_call *call, const struct apm2_error_detail *why);
 /* With the error CLOSED. */

@@ -51,6 +51,7 @@ struct apm2_call *call_apply(struct apm2_session *session, const char *json, uin
     if (session_event_new(session, json, &event, ret_detail)) {
         call = call_new(session, mode, await_applied, timeout_ms);
         call->request = request_event(&call->task, event, 0);
+        call_await_request(call);
     }
     engine_unlock(session->engine);
     return call;

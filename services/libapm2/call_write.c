@@ -142,8 +142,10 @@ static struct apm2_call *start_event(struct apm2_session *session, struct apm2_e
 {
     struct apm2_call *call = event != NULL ? new_write(session, terms) : NULL;
 
-    if (call != NULL)
-        send_event(call, event);
+    if (call == NULL)
+        return NULL;
+    send_event(call, event);
+    call_await_request(call);
     return call;
 }
 

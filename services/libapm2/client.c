@@ -235,15 +235,22 @@ static void take_submit_reply(struct apm2_client *client, const struct wire_subm
     reply->kind = strcmp(reply->error, "OK") == 0 ? APM2_ACCEPTED : APM2_REFUSED;
 }
 
+void leases_skip(struct apm2_leases *leases)
+{
+    if (leases->first < leases->list.n)
+        (void)blobs_next(&leases->list, &leases->cursor, &(struct span){NULL, 0});
+    leases->first++;
+}
+
 /* What the outcome tells of an event besides its code. Empty: nothing. */
 static struct span blob_of(const struct apm2_reply *reply, uint32_t event)
 {
     struct span bytes = {NULL, 0};
-    size_t cursor = 0;
 
     if (reply->leases == NULL || event >= reply->leases->list.n)
         return bytes;
-    for (uint32_t i = 0; i <= event; i++)
+    size_t cursor = reply->leases->cursor;
+    for (uint32_t i = reply->leases->first; i <= event; i++)
         (void)blobs_next(&reply->leases->list, &cursor, &bytes);
     return bytes;
 }

@@ -9,8 +9,9 @@
 #include "common/platform/os/mem.h"
 #include "common/platform/os/thread.h"
 #include "common/pure/base/must.h"
-#include "services/libapm2/release.h"
 #include "services/libapm2/agreement.h"
+#include "services/libapm2/latch.h"
+#include "services/libapm2/release.h"
 #include "services/libapm2/request.h"
 
 /* poll does not count the time for which the machine is suspended, and names are looked up only
@@ -18,6 +19,7 @@
 #define SLEEP_MAX_MS 250u
 #define BLOCKED_SLEEP_MS 20u
 #define YIELDS_MAX 100u
+#define WAKER_PAUSE_US 100u
 
 /* ---- tasks ---- */
 
@@ -76,21 +78,33 @@ void engine_lock(struct engine *engine)
     atomic_fetch_sub(&engine->n_at_mutex, 1);
 }
 
-static void wake_if_needed(struct engine *engine)
+/* True: the caller has to wake the thread. */
+static bool claim_waking(struct engine *engine)
 {
     bool is_needed = agenda_next_ms(&engine->agenda) < engine->asleep_until_ms ||
                      engine->is_stopping || engine->preferred > 0;
 
     if (engine->asleep_until_ms == 0 || !is_needed)
-        return;
+        return false;
     engine->asleep_until_ms = 0;
+    atomic_fetch_add(&engine->n_waking, 1);
+    return true;
+}
+
+/* Needs no lock. */
+static void wake(struct engine *engine)
+{
     (void)eventfd_write(engine->wake_fd, 1);
+    atomic_fetch_sub(&engine->n_waking, 1);
 }
 
 void engine_unlock(struct engine *engine)
 {
-    wake_if_needed(engine);
-    MUST(pthread_mutex_unlock(&engine->mutex) == 0);
+    bool must_wake = claim_waking(engine);
+
+    latches_open_and_unlock(&engine->latches, &engine->mutex);
+    if (must_wake) /* only now, or it would wake up to a locked mutex */
+        wake(engine);
     engine_unref(engine);
 }
 
@@ -100,7 +114,9 @@ bool engine_wait(struct engine *engine, pthread_cond_t *condition, uint64_t unti
     const struct timespec until = {(time_t)(bounded_ms / 1000),
                                    (long)(bounded_ms % 1000) * 1000000};
 
-    wake_if_needed(engine);
+    if (claim_waking(engine))
+        wake(engine);
+    latches_open(&engine->latches);
     int error = pthread_cond_clockwait(condition, &engine->mutex, CLOCK_MONOTONIC, &until);
     MUST(error == 0 || error == ETIMEDOUT);
     return error == 0;
@@ -204,7 +220,7 @@ static void rest(struct engine *engine, bool has_work)
     eventfd_t count;
 
     engine->asleep_until_ms = sleep_ms > 0 ? now_ms + sleep_ms : 0;
-    MUST(pthread_mutex_unlock(&engine->mutex) == 0);
+    latches_open_and_unlock(&engine->latches, &engine->mutex);
     if (zmq_poll(items, (int)n + 1, (long)sleep_ms) > 0 && items[0].revents != 0)
         (void)eventfd_read(engine->wake_fd, &count);
     for (uint32_t i = 0; i < YIELDS_MAX && atomic_load(&engine->n_at_mutex) > 0; i++)
@@ -261,6 +277,8 @@ static struct engine *new_engine(const struct apm2_setup *setup)
 static void disconnect(struct engine *engine)
 {
     apm2_panel_close(&engine->panel);
+    while (atomic_load(&engine->n_waking) > 0)
+        (void)usleep(WAKER_PAUSE_US);
     if (engine->wake_fd >= 0)
         (void)close(engine->wake_fd);
     sign_pair_wipe(&engine->key.key.pair);

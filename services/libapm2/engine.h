@@ -17,6 +17,7 @@
 #include "services/libapm2/agenda.h"
 #include "services/libapm2/apm2_command.h"
 #include "services/libapm2/list.h"
+#include "services/libapm2/merge_rules.h"
 #include "services/libapm2/number_map.h"
 #include "services/libapm2/panel.h"
 #include "services/libapm2/retry.h"
@@ -56,7 +57,8 @@ struct engine_requests {
     struct list unsent;
     struct list sent;                    /* also those that pause after a refusal */
     uint32_t n_owed;                     /* by the present node */
-    uint32_t n_under_way;                /* bundles of gathered requests */
+    struct merge_line line;              /* of the gathered ones */
+    struct task departure;               /* wakes the thread when they are due */
     struct apm2_error_detail send_error; /* of the last attempt; empty: it worked */
 };
 
@@ -104,10 +106,12 @@ struct engine {
 
     atomic_uint n_references; /* sessions that have not been freed */
     atomic_uint n_at_mutex;   /* other threads that wait for it */
+    atomic_uint n_waking;     /* those that are about to write to wake_fd */
     pthread_mutex_t mutex;
     bool is_stopping;
     uint64_t asleep_until_ms; /* 0: the thread is awake, or has been woken */
     struct agenda agenda;
+    struct list latches; /* they open when the mutex is unlocked */
 
     struct apm2_panel *panel;
     uint32_t node;

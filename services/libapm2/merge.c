@@ -63,10 +63,16 @@ void merge_note_sent(struct merge *merge)
 
 void merge_settle(struct merge *merge, const struct apm2_reply *reply)
 {
+    struct apm2_reply rest = *reply;
+    struct apm2_leases leases = reply->leases != NULL ? *reply->leases : (struct apm2_leases){0};
+
+    rest.leases = &leases;
+    merge_line_answer(&merge->task.engine->requests.line, merge->n_left, clock_boot_ms());
     for (uint32_t i = 0; i < merge->n; i++) {
         struct request *member = detach(merge, i);
         if (member != NULL)
-            request_settle(member, reply);
+            request_settle(member, &rest);
+        leases_skip(&leases);
     }
     merge_free(merge);
 }
@@ -162,24 +168,34 @@ static void sign_together(struct request *const *members, uint32_t n, uint64_t n
     }
 }
 
+static uint64_t due_ms(const struct engine_requests *requests)
+{
+    struct list_link *oldest = requests->gathered.first;
+
+    if (oldest == NULL)
+        return CLOCK_NEVER;
+    return merge_line_due_ms(&requests->line, OWNER_OF(oldest, struct request, link)->since_ms);
+}
+
+void merge_greet(struct engine *engine, uint64_t now_ms)
+{
+    merge_line_greet(&engine->requests.line, now_ms);
+    task_at(&engine->requests.departure, due_ms(&engine->requests));
+}
+
 void merge_flush(struct engine *engine)
 {
-    const struct list *gathered = &engine->requests.gathered;
-    struct request *members[MERGE_EVENTS_MAX];
+    struct engine_requests *requests = &engine->requests;
+    UNCLEARED struct request *members[MERGE_EVENTS_MAX];
     uint64_t now_ms = clock_boot_ms();
 
-    if (gathered->first == NULL)
-        return;
-    struct request *oldest = OWNER_OF(gathered->first, struct request, link);
-    if (!merge_is_due(engine->requests.n_under_way, oldest->since_ms, now_ms)) {
-        task_at(&oldest->task, oldest->since_ms + MERGE_WAIT_MS);
-        return;
-    }
-    while (gathered->first != NULL) {
+    while (due_ms(requests) <= now_ms) {
         uint32_t n = pick(engine, members);
         if (n == 1)
             request_sign(members[0], now_ms);
         else
             sign_together(members, n, now_ms);
     }
+    task_cancel(&requests->departure);
+    task_at(&requests->departure, due_ms(requests));
 }

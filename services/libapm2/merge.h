@@ -13,7 +13,9 @@
 
 /* It is one event of a type that may share a bundle, and its nonce means nothing. */
 bool merge_takes(const struct request *request);
-/* Signs the gathered requests if they have waited long enough. */
+/* A request has been gathered. Any thread may call this. */
+void merge_greet(struct engine *engine, uint64_t now_ms);
+/* Signs the gathered requests that have waited long enough. */
 void merge_flush(struct engine *engine);
 
 /* The carrier has left for the first time. */

@@ -13,9 +13,37 @@ bool merge_takes_type(enum event_type type)
            type == EVENT_LeaseAbandoned || type == EVENT_ObjectsChanged;
 }
 
-bool merge_is_due(uint32_t n_under_way, uint64_t oldest_ms, uint64_t now_ms)
+static uint32_t n_still_expected(const struct merge_line *line, uint64_t now_ms)
 {
-    return n_under_way < MERGE_UNDER_WAY || now_ms >= after_ms(oldest_ms, MERGE_WAIT_MS);
+    return now_ms < after_ms(line->stirred_ms, MERGE_WAIT_MS) ? line->n_expected : 0;
+}
+
+void merge_line_answer(struct merge_line *line, uint32_t n_requests, uint64_t now_ms)
+{
+    if (n_requests < MERGE_CROWD)
+        return;
+    line->n_expected = n_still_expected(line, now_ms) + n_requests;
+    line->stirred_ms = now_ms;
+}
+
+void merge_line_greet(struct merge_line *line, uint64_t now_ms)
+{
+    line->n_expected = n_still_expected(line, now_ms);
+    if (line->n_expected == 0)
+        return;
+    line->n_expected--;
+    line->stirred_ms = now_ms;
+}
+
+uint64_t merge_line_due_ms(const struct merge_line *line, uint64_t oldest_ms)
+{
+    uint64_t due_ms = after_ms(oldest_ms, line->n_under_way >= MERGE_UNDER_WAY ? MERGE_WAIT_MS : 0);
+    uint64_t crowd_ms = earlier_ms(after_ms(line->stirred_ms, MERGE_WAIT_MS),
+                                   after_ms(oldest_ms, MERGE_CROWD_WAIT_MS));
+
+    if (line->n_waiting >= MERGE_EVENTS_MAX)
+        return oldest_ms;
+    return line->n_expected > 0 && crowd_ms > due_ms ? crowd_ms : due_ms;
 }
 
 static uint64_t least(uint64_t a, uint64_t b)

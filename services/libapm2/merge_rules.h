@@ -11,6 +11,9 @@
 /* While fewer bundles are under way, a request leaves at once: a quiet caller never waits. */
 #define MERGE_UNDER_WAY 3u
 #define MERGE_WAIT_MS 2u
+/* The callers of a bundle with so many requests are expected to come back with further ones. */
+#define MERGE_CROWD 8u
+#define MERGE_CROWD_WAIT_MS 5u
 #define MERGE_EVENTS_MAX 100u
 #define MERGE_BYTES_MAX (64u * KIB)
 
@@ -22,7 +25,21 @@ struct merge_size {
  * and a renewal must not wait until the validators agree on a contended lease beside it. */
 bool merge_takes_type(enum event_type type);
 
-bool merge_is_due(uint32_t n_under_way, uint64_t oldest_ms, uint64_t now_ms);
+/* Zeroed: the key is quiet. */
+struct merge_line {
+    uint32_t n_waiting;   /* requests */
+    uint32_t n_under_way; /* bundles of such requests */
+    uint32_t n_expected;  /* callers of a crowd that have not come back yet */
+    uint64_t stirred_ms;  /* a crowd was answered, or one of it came back */
+};
+
+/* A bundle with so many requests has its outcome. */
+void merge_line_answer(struct merge_line *line, uint32_t n_requests, uint64_t now_ms);
+/* Notes a new request. The caller counts `n_waiting` and `n_under_way`. */
+void merge_line_greet(struct merge_line *line, uint64_t now_ms);
+/* When the request that has waited since `oldest_ms` leaves, with those behind it. The first of a
+ * crowd waits for the rest: alone, it would start a block that they all have to wait for. */
+uint64_t merge_line_due_ms(const struct merge_line *line, uint64_t oldest_ms);
 
 /* What a merged bundle may hold, given what genesis allows any bundle. */
 struct merge_size merge_room(struct merge_size allowed);

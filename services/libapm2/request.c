@@ -37,11 +37,13 @@ static void move(struct request *request, enum request_state state, struct list 
     if (engine->requests.n_owed == 0)
         engine->failover.heard_ms = clock_boot_ms();
     engine->requests.n_owed -= is_owed(request);
+    engine->requests.line.n_waiting -= request->state == REQUEST_GATHERED;
     request->state = state;
     engine->requests.n_owed += is_owed(request);
+    engine->requests.line.n_waiting += state == REQUEST_GATHERED;
     if (request->is_under_way && !is_owed(request)) {
         request->is_under_way = false;
-        engine->requests.n_under_way--;
+        engine->requests.line.n_under_way--;
     }
     list_remove(&request->link);
     if (list != NULL)
@@ -138,10 +140,12 @@ static enum refusal_rule refusal_rule_of(const struct request *request)
 void request_sign(struct request *request, uint64_t now_ms)
 {
     struct engine *engine = request->task.engine;
-    const struct apm2_draft draft = {request->nonce, engine->height.newest + engine->expiry_heights,
-                                     request->events, request->n_events};
     struct apm2_error_detail why;
 
+    while (request->own_event != NULL && !has_flag(request, REQUEST_NAMED) && request->nonce == 0)
+        request->nonce = apm2_nonce();
+    const struct apm2_draft draft = {request->nonce, engine->height.newest + engine->expiry_heights,
+                                     request->events, request->n_events};
     if (!apm2_bundle_new(engine->cluster, &engine->key.key, &draft, &request->bundle, &why)) {
         refuse(request, &why);
         return;
@@ -154,7 +158,7 @@ void request_sign(struct request *request, uint64_t now_ms)
     request->began_ms = request->since_ms = now_ms;
     request->signed_ms = has_flag(request, REQUEST_NAMED) ? 0 : now_ms;
     request->is_under_way = request->state == REQUEST_GATHERED || request->carries != NULL;
-    engine->requests.n_under_way += request->is_under_way;
+    engine->requests.line.n_under_way += request->is_under_way;
     put_in_line(request);
 }
 
@@ -185,6 +189,7 @@ static void sign(struct request *request, uint64_t now_ms)
     }
     request->since_ms = now_ms;
     move(request, REQUEST_GATHERED, &request->task.engine->requests.gathered);
+    merge_greet(request->task.engine, now_ms);
 }
 
 /* A bundle's expiry counts from the chain's height, which may have moved without us. */
@@ -251,8 +256,15 @@ static void height_step(struct task *task, uint64_t now_ms)
     }
 }
 
+/* Each turn of the thread ends with requests_flush, when the other steps have added theirs. */
+static void departure_step(struct task *task, uint64_t now_ms)
+{
+    (void)task, (void)now_ms;
+}
+
 void requests_init(struct engine *engine, const struct apm2_setup *setup)
 {
+    engine->requests.departure = (struct task){.engine = engine, .step = departure_step};
     engine->height = (struct engine_height){.task = {.engine = engine, .step = height_step},
                                             .newest = setup->height,
                                             .told_ms = setup->knows_height ? clock_boot_ms() : 0};
@@ -428,11 +440,15 @@ struct request *request_bundle(struct task *owner, const struct apm2_submission 
 struct request *request_event(struct task *owner, struct apm2_event *event, unsigned flags)
 {
     const struct apm2_event *events[] = {event};
-    const struct apm2_submission submission = {events, 1, apm2_nonce(), false};
+    const struct apm2_submission submission = {events, 1, 0, false};
     struct request *request = request_bundle(owner, &submission, flags);
 
     request->own_event = event;
     request->own_type = apm2_event_type(event);
+    if (merge_takes(request)) { /* at once, so that the thread is woken only for the whole bundle */
+        task_cancel(&request->task);
+        sign_when_height_is_known(request, request->began_ms);
+    }
     return request;
 }
 

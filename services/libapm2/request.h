@@ -65,11 +65,11 @@ struct request {
     uint32_t n_events;
     struct apm2_event *own_event;
     uint32_t own_type;
-    uint64_t nonce;
+    uint64_t nonce; /* of an own event without a name: 0 until it is signed alone */
     struct apm2_bundle *bundle;
     struct merge *merge;   /* of which it is a member */
     struct merge *carries; /* of which it is the carrier */
-    bool is_under_way;     /* counted in the engine's n_under_way */
+    bool is_under_way;     /* counted in the line's n_under_way */
 
     /* The result. A question is FINAL when it has an answer. */
     struct apm2_receipt receipt;

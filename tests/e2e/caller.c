@@ -6,6 +6,7 @@
  */
 #include <dirent.h>
 #include <poll.h>
+#include <pthread.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -15,11 +16,13 @@
 
 #include "common/platform/os/clock.h"
 #include "common/pure/base/ids.h"
-#include "services/libapm2/apm2.h"
+#include "services/libapm2/apm2_objects.h"
 
 #define PATIENCE_MS 60000u
 #define N_WAITERS 8u
 #define N_MERGED 200u
+#define N_THREADS 32u
+#define N_PUTS 10u
 #define EXPECT(condition) expect(condition, #condition, __LINE__)
 
 static const char *genesis, *key, *argument;
@@ -355,6 +358,38 @@ static void merged(void)
     apm2_session_close(&session);
 }
 
+/* Each put expects the revision that the one before has returned. */
+static void *put_in_turn(void *name)
+{
+    struct apm2_session *session = NULL;
+    const struct apm2_change put = {.name = name, .value = "x", .value_size = 1};
+    struct apm2_error_detail detail;
+    uint64_t revision = 0;
+
+    EXPECT(apm2_session_open(genesis, key, &session, NULL));
+    for (uint32_t i = 0; i < N_PUTS; i++) {
+        EXPECT(!apm2_object_put(session, &put, revision + 1000000, NULL, &detail) &&
+               strcmp(detail.error, "REVISION_MISMATCH") == 0);
+        EXPECT(apm2_object_put(session, &put, revision, &revision, NULL));
+    }
+    apm2_session_close(&session);
+    return NULL;
+}
+
+/* Blocking calls of many threads share bundles, and each gets its own outcome. */
+static void crowd(void)
+{
+    pthread_t threads[N_THREADS];
+    char names[N_THREADS][32];
+
+    for (uint32_t i = 0; i < N_THREADS; i++) {
+        (void)snprintf(names[i], sizeof(names[i]), "crowd/%u", i);
+        EXPECT(pthread_create(&threads[i], NULL, put_in_turn, names[i]) == 0);
+    }
+    for (uint32_t i = 0; i < N_THREADS; i++)
+        EXPECT(pthread_join(threads[i], NULL) == 0);
+}
+
 /* Without a quorum. It ends with a request for an hour still undecided. */
 static void outage(void)
 {
@@ -392,7 +427,7 @@ int main(int argc, char **argv)
                      {"many", many},       {"forked", forked},
                      {"outage", outage},   {"descriptors", descriptors},
                      {"standby", standby}, {"lasting", lasting},
-                     {"merged", merged}};
+                     {"merged", merged},   {"crowd", crowd}};
 
     EXPECT(argc >= 4);
     genesis = argv[1];

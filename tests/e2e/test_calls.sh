@@ -26,6 +26,7 @@ before=$(n_bundles)
 scenario merged
 made=$(($(n_bundles) - before))
 ((made < 150)) || fail "200 takes and their releases made $made bundles"
+scenario crowd
 
 at_exit rm -f "$WORK/team.pem"
 must apm2 key new --output "$WORK/team.pem"

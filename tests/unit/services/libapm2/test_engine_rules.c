@@ -152,10 +152,49 @@ END_TEST
 
 START_TEST(only_a_busy_caller_waits_for_a_merge)
 {
-    ck_assert(merge_is_due(MERGE_UNDER_WAY - 1, NOW, NOW));
-    ck_assert(!merge_is_due(MERGE_UNDER_WAY, NOW, NOW + MERGE_WAIT_MS - 1));
-    ck_assert(merge_is_due(1000, NOW, NOW + MERGE_WAIT_MS));
+    struct merge_line line = {.n_waiting = 1, .n_under_way = MERGE_UNDER_WAY - 1};
+
+    merge_line_answer(&line, MERGE_CROWD - 1, NOW);
+    merge_line_greet(&line, NOW);
+    ck_assert_uint_eq(merge_line_due_ms(&line, NOW), NOW);
+    line.n_under_way = MERGE_UNDER_WAY;
+    ck_assert_uint_eq(merge_line_due_ms(&line, NOW), NOW + MERGE_WAIT_MS);
+    line.n_under_way = 1000;
+    ck_assert_uint_eq(merge_line_due_ms(&line, NOW), NOW + MERGE_WAIT_MS);
+    line.n_waiting = MERGE_EVENTS_MAX;
+    ck_assert_uint_eq(merge_line_due_ms(&line, NOW), NOW);
     ck_assert(!merge_takes_type(EVENT_KeyRotated) && !merge_takes_type(EVENT_NONE));
+}
+END_TEST
+
+START_TEST(a_crowd_leaves_when_its_last_caller_is_back)
+{
+    struct merge_line line = {0};
+
+    merge_line_answer(&line, 10, NOW);
+    merge_line_answer(&line, 20, NOW);
+    for (uint32_t i = 1; i <= 30; i++) {
+        merge_line_greet(&line, NOW);
+        ck_assert_uint_eq(merge_line_due_ms(&line, NOW), i < 30 ? NOW + MERGE_WAIT_MS : NOW);
+    }
+}
+END_TEST
+
+START_TEST(a_slow_or_absent_crowd_delays_little)
+{
+    struct merge_line line = {0};
+
+    merge_line_answer(&line, 64, NOW);
+    for (uint64_t now_ms = NOW; now_ms < NOW + 20; now_ms++)
+        merge_line_greet(&line, now_ms);
+    ck_assert_uint_eq(merge_line_due_ms(&line, NOW), NOW + MERGE_CROWD_WAIT_MS);
+
+    merge_line_greet(&line, NOW + 30);
+    ck_assert_uint_eq(merge_line_due_ms(&line, NOW + 30), NOW + 30);
+
+    merge_line_answer(&line, 64, NOW + 40);
+    merge_line_answer(&line, MERGE_CROWD, NOW + 50);
+    ck_assert_uint_eq(line.n_expected, MERGE_CROWD);
 }
 END_TEST
 
@@ -191,6 +230,8 @@ END_TEST
 
 UNIT_MAIN("engine_rules", NULL, NULL, {
     tcase_add_test(tc, only_a_busy_caller_waits_for_a_merge);
+    tcase_add_test(tc, a_crowd_leaves_when_its_last_caller_is_back);
+    tcase_add_test(tc, a_slow_or_absent_crowd_delays_little);
     tcase_add_test(tc, a_merged_bundle_keeps_to_what_genesis_allows);
     tcase_add_test(tc, a_refusal_of_one_event_is_not_that_of_the_others);
     tcase_add_loop_test(tc, a_failing_node_is_left, 0, N_ELEMENTS(failovers));

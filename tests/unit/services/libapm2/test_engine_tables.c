@@ -1,6 +1,9 @@
+#include <unistd.h>
+
 #include "common/platform/os/clock.h"
 #include "common/pure/base/ids.h"
 #include "services/libapm2/agenda.h"
+#include "services/libapm2/latch.h"
 #include "services/libapm2/number_map.h"
 #include "tests/support/unit.h"
 
@@ -60,8 +63,42 @@ START_TEST(numbers_are_found_while_the_map_grows)
 }
 END_TEST
 
+static void *wait_for_latch(void *latch)
+{
+    return latch_wait(latch, CLOCK_NEVER) ? latch : NULL;
+}
+
+/* More latches than are woken after unlocking, and two waiters for the first one. */
+START_TEST(unlocking_wakes_every_waiter_of_a_listed_latch)
+{
+    pthread_mutex_t mutex = PTHREAD_MUTEX_INITIALIZER;
+    struct latch latches[N] = {0}, other = {0};
+    struct list list = {0};
+    pthread_t threads[N + 1];
+    void *result;
+
+    ck_assert_int_eq(pthread_mutex_lock(&mutex), 0);
+    for (uint32_t i = 0; i <= N; i++) {
+        struct latch *latch = &latches[i % N];
+        list_append(&list, &latch->link);
+        ck_assert_int_eq(pthread_create(&threads[i], NULL, wait_for_latch, latch), 0);
+    }
+    for (uint32_t i = 0; i < N; i++)
+        while (atomic_load(&latches[i].state) == 0)
+            (void)usleep(1000);
+    ck_assert(!latch_wait(&latches[0], clock_mono_ms() + 2));
+
+    latches_open_and_unlock(&list, &mutex);
+    for (uint32_t i = 0; i <= N; i++)
+        ck_assert(pthread_join(threads[i], &result) == 0 && result == &latches[i % N]);
+    ck_assert(list.first == NULL && pthread_mutex_trylock(&mutex) == 0);
+    ck_assert(latch_wait(&latches[0], 0) && !latch_wait(&other, 0));
+}
+END_TEST
+
 UNIT_MAIN("engine_tables", NULL, NULL, {
     tcase_add_test(tc, alarms_ring_by_time_and_then_in_the_order_of_setting);
     tcase_add_test(tc, advancing_never_puts_off);
+    tcase_add_test(tc, unlocking_wakes_every_waiter_of_a_listed_latch);
     tcase_add_test(tc, numbers_are_found_while_the_map_grows);
 })
