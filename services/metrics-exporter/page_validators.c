@@ -130,7 +130,8 @@ static void print_key(struct buf *html)
 
     buf_text(html, "<p class=key>");
     for (size_t i = 0; i < N_ELEMENTS(keys); i++)
-        buf_printf(html, "<svg class=strip viewBox=\"0 0 6 16\" aria-hidden=true>%s</svg>%s",
+        buf_printf(html,
+                   "<span><svg class=strip viewBox=\"0 0 6 16\" aria-hidden=true>%s</svg>%s</span>",
                    keys[i][0], keys[i][1]);
     buf_text(html, "</p>\n");
 }

@@ -250,8 +250,10 @@ class Console(Case):
         self.shows("td a", *names[:50])
         self.assertLess(self.browser.run("document.querySelectorAll('*').length"), 1000)
         self.look("many-leases")
-        self.browser.click("[data-key='Next page']")
-        self.shows("td a", *names[50:100])
+        for button, first in ("Next", 50), ("Next", 100), ("Previous", 50):
+            self.browser.click(f"[data-key=again] [data-key={button}]")
+            self.shows("td a", *names[first : first + 50])
+        self.look("many-leases-later")
         self.acquire("fleet/a")
         self.shows(".total", f"52–101 of {LEASES + 1:,} leases")
         self.browser.type("input", names[-1][:-1])

@@ -61,16 +61,10 @@ export const approvals = {
     const run = `${command("approval run", [], { policy: "POLICY" })} -- COMMAND`;
     return {
       content: [
-        parts.pager(
-          "approvals",
-          params,
-          page,
-          page.approvals.length,
-          all ? "request" : "open request",
+        parts.paged(
+          { view: "approvals", params, page, noun: [all ? "request" : "open request"] },
+          page.approvals.length > 0 ? rows : parts.nothingFound(params, "Nothing waits"),
         ),
-        page.approvals.length > 0
-          ? rows
-          : parts.nothingFound(params, "Nothing waits", "New requests appear here by themselves."),
         parts.note(
           el("a", { href: toggle }, all ? "Show only open requests" : "Show ended requests too"),
         ),

@@ -88,8 +88,10 @@ export const capabilities = {
     const grant = { grantee: "KEY.pub.pem", right: "lease/*", prefix: parts.example({}, "jobs/") };
     return {
       content: [
-        parts.pager("capabilities", params, page, rows.length, "capability", "capabilities"),
-        rows.length > 0 ? tree(rows) : parts.nothingFound(params, "There are none", ""),
+        parts.paged(
+          { view: "capabilities", params, page, noun: ["capability", "capabilities"] },
+          rows.length > 0 ? tree(rows) : parts.nothingFound(params, "There are none"),
+        ),
         section(
           "Commands",
           actions(

@@ -52,14 +52,10 @@ export const leases = {
     const hold = `${command("lease hold", [], { wait: true })} RESOURCE -- COMMAND`;
     return {
       content: [
-        parts.pager("leases", params, page, page.leases.length, "lease"),
-        page.leases.length > 0
-          ? rows
-          : parts.nothingFound(
-              params,
-              "Nobody holds a lease",
-              "New ones appear here by themselves.",
-            ),
+        parts.paged(
+          { view: "leases", params, page, noun: ["lease"] },
+          page.leases.length > 0 ? rows : parts.nothingFound(params, "Nobody holds a lease"),
+        ),
         section(
           "Commands",
           actions(

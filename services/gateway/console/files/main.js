@@ -148,6 +148,7 @@ function route() {
   const params = Object.fromEntries(new URLSearchParams(query));
   const view = VIEWS.get(name);
   const staysOnPage = name === current.name && params.name === current.params.name;
+  const turnsPage = staysOnPage && params.after !== current.params.after;
 
   current.controller.abort();
   current = { name, params, controller: new AbortController() };
@@ -155,10 +156,8 @@ function route() {
   show(byId("problem"));
   byId("content").dataset.loaded = "no";
   byId("content").classList.toggle("stale", staysOnPage);
-  if (!staysOnPage) {
-    byId("content").replaceChildren(note("Loading…"));
-    scrollTo(0, 0);
-  }
+  if (!staysOnPage) byId("content").replaceChildren(note("Loading…"));
+  if (!staysOnPage || turnsPage) scrollTo(0, 0);
   follow(view, params, current.controller.signal);
 }
 

@@ -42,14 +42,10 @@ export const objects = {
     });
     return {
       content: [
-        parts.pager("objects", params, page, page.objects.length, "object"),
-        page.objects.length > 0
-          ? rows
-          : parts.nothingFound(
-              params,
-              "There are no objects",
-              "New ones appear here by themselves.",
-            ),
+        parts.paged(
+          { view: "objects", params, page, noun: ["object"] },
+          page.objects.length > 0 ? rows : parts.nothingFound(params, "There are no objects"),
+        ),
         section(
           "Commands",
           actions(

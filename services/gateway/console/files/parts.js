@@ -122,23 +122,33 @@ export function table(rows, keyOf, columns) {
   return el("div", { class: "card", "data-key": "table" }, whole);
 }
 
-// For a page with `count`, `skipped` and `next`, of which `n` rows are shown.
-export function pager(view, params, page, n, ...noun) {
-  const first = (page.skipped + 1).toLocaleString("en");
-  const last = (page.skipped + n).toLocaleString("en");
+// The API pages only forwards. This maps a page's address to that of the page which led to it.
+const earlier = new Map();
+
+// Puts the total and the buttons above `content`, and repeats the buttons below it. `page` has
+// `count`, `skipped` and `next`, and its rows are the member that is named like the view.
+export function paged({ view, params, page, noun }, content) {
+  const n = page[view].length;
+  const [first, last] = [1, n].map((i) => ((page.skipped ?? 0) + i).toLocaleString("en"));
   const range = n === page.count || n === 0 ? "" : `${first}–${last} of `;
-  const button = (text, after) =>
-    el("a", { class: "button", "data-key": text, href: address(view, { ...params, after }) }, text);
-  return el(
-    "div",
-    { class: "pager", "data-key": "pager" },
-    el("span", { class: "total" }, range, count(page.count, ...noun)),
-    params.after !== undefined && button("First page"),
-    page.next !== undefined && button("Next page", page.next),
-  );
+  const at = (after) => address(view, { ...params, after });
+  if (page.next !== undefined) earlier.set(at(page.next), at(params.after));
+  const targets = [
+    ["First", params.after !== undefined && at(undefined)],
+    ["Previous", earlier.get(at(params.after))],
+    ["Next", page.next !== undefined && at(page.next)],
+  ].filter(([, href]) => href);
+  const buttons = () =>
+    targets.map(([text, href]) => el("a", { class: "button", "data-key": text, href }, text));
+  const total = el("span", { class: "total" }, range, count(page.count, ...noun));
+  return [
+    el("div", { class: "pager", "data-key": "pager" }, total, buttons()),
+    content,
+    n > 0 && targets.length > 0 && el("div", { class: "pager", "data-key": "again" }, buttons()),
+  ];
 }
 
-export function nothingFound(params, title, explanation) {
+export function nothingFound(params, title, explanation = "New ones appear here by themselves.") {
   if (params.after !== undefined) return empty("No more", "Go back to the first page.");
   if (!params.prefix) return empty(title, explanation);
   return empty("No match", "No name begins with ", mono(params.prefix), ".");

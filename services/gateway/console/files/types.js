@@ -50,10 +50,12 @@ export const types = {
     const prefix = parts.example({}, "work/");
     return {
       content: [
-        parts.pager("types", params, { count: newest.length, skipped: 0 }, newest.length, "type"),
-        newest.length > 0
-          ? rows
-          : parts.nothingFound(params, "No type is registered", "All objects are plain values."),
+        parts.paged(
+          { view: "types", params, page: { types: newest, count: newest.length }, noun: ["type"] },
+          newest.length > 0
+            ? rows
+            : parts.nothingFound(params, "No type is registered", "All objects are plain values."),
+        ),
         section(
           "Commands",
           actions(
