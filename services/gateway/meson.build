@@ -9,9 +9,9 @@ gateway_deps = [apm2_client_dep, platform_dep, gnutls]
 gateway_core = static_library('gateway_core', gateway_api_sources,
   'server/admission_caller.c', 'server/admission_site.c', 'server/answer.c', 'server/backlog.c',
   'server/caller.c', 'server/callers.c', 'server/connection.c', 'server/connections.c',
-  'server/exchange.c', 'server/listeners.c', 'server/pending.c', 'server/probe.c',
-  'server/request.c', 'server/router.c', 'server/server.c', 'server/stream.c', 'server/tls.c',
-  'server/url.c',
+  'server/exchange.c', 'server/handshakes.c', 'server/listeners.c', 'server/pending.c',
+  'server/probe.c', 'server/request.c', 'server/router.c', 'server/server.c', 'server/stream.c',
+  'server/tls.c', 'server/url.c',
   c_args: ['-DAPM2_VERSION="' + meson.project_version() + '"'],
   include_directories: root_inc, dependencies: gateway_deps)
 gateway_dep = declare_dependency(link_with: gateway_core, dependencies: gateway_deps,

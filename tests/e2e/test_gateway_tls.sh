@@ -65,6 +65,17 @@ for version in 1.2 1.3; do
 done
 gateway_expect 401 "another certificate of the same name" "$url/v1/leases" "${trust[@]}" \
     --cert stranger.crt --key stranger.key
+# A stranger cannot choose what would make its handshake expensive.
+gateway_expect 200 "a curve" "$url/version" "${trust[@]}" --tlsv1.3 --curves P-256
+gateway_expect 000 "a finite field" "$url/version" "${trust[@]}" --tlsv1.3 --curves ffdhe2048
+for answer in 401:0x10001 000:0x100000000000000000001; do
+    must openssl req -x509 -newkey rsa:2048 -pkeyopt "rsa_keygen_pubexp:${answer#*:}" -nodes \
+        -days 1 -subj /CN=client -keyout rsa.key -out rsa.crt
+    for version in 1.2 1.3; do
+        gateway_expect "${answer%:*}" "the exponent ${answer#*:} with TLS $version" \
+            "$url/v1/caller" "${trust[@]}" --cert rsa.crt --key rsa.key --tls-max "$version"
+    done
+done
 gateway_expect 200 "a name in its certificate" "$url/version" "${trust[@]}" -H 'Host: gw.example'
 gateway_expect 403 "another name" "$url/version" "${trust[@]}" -H 'Host: other.example'
 gateway_expect 200 "the bound listener" "http://$host:2381/v1/caller"

@@ -54,6 +54,7 @@ static void cut_open(struct connection *connection)
 {
     connection_set_rank(connection, RANK_CUT);
     timer_cancel(&connection->deadline);
+    handshake_abandon(connection);
     if (connection->exchange != NULL)
         exchange_finish(connection->exchange);
     (void)shutdown(connection->fd, SHUT_RDWR);
@@ -88,8 +89,9 @@ gnutls_session_t connection_tls_session(const struct connection *connection)
 void connection_send_last(struct connection *connection, unsigned status, enum apm_err err,
                           const char *message)
 {
-    if (connection->listener->url.is_tls && connection->phase == PHASE_NEW)
-        return; /* the handshake may not be over */
+    if (connection->listener->url.is_tls &&
+        (connection->tls == NULL || connection->handshake.is_open))
+        return;
     char *body = mem_printf("{\"code\":\"%s\",\"message\":\"%s\"}\n", apm_err_name(err), message);
     char *text = mem_printf("HTTP/1.1 %u %s\r\nConnection: close\r\n"
                             "Content-Type: application/json\r\nContent-Length: %zu\r\n\r\n%s",
@@ -151,11 +153,13 @@ static bool drop_input(int fd)
     return n > 0 || (n < 0 && errno == EAGAIN);
 }
 
-void connection_hear(struct connection *connection)
+void connection_hear(struct connection *connection, uint32_t events)
 {
-    if (connection->phase != PHASE_LINGERING) {
+    if (connection->handshake.is_open && (events & (EPOLLRDHUP | EPOLLHUP | EPOLLERR)) == 0) {
+        handshake_line_up(connection);
+    } else if (connection->phase != PHASE_LINGERING) {
         connection->has_hung_up = true;
-        if (connection->phase == PHASE_WAITING)
+        if (connection->phase == PHASE_WAITING || connection->handshake.is_open)
             cut_open(connection);
     } else if (!drop_input(connection->fd)) {
         connection_free(connection);
@@ -167,6 +171,7 @@ void connection_linger(struct connection *connection)
     int peers_fd = connection->server->connections.peers_fd;
     struct epoll_event event = {.events = EPOLLIN, .data.ptr = connection};
 
+    handshake_abandon(connection);
     (void)epoll_ctl(peers_fd, EPOLL_CTL_DEL, connection->fd, NULL);
     int fd = connection->rank != RANK_CUT && drop_input(connection->fd)
                  ? fcntl(connection->fd, F_DUPFD_CLOEXEC, 0)

@@ -7,6 +7,7 @@
 #include <sys/resource.h>
 #include <unistd.h>
 
+#include "common/platform/os/clock.h"
 #include "common/platform/os/log.h"
 #include "common/platform/os/mem.h"
 #include "services/gateway/server/exchange_state.h"
@@ -21,6 +22,8 @@
 #define EVENTS_PER_TURN 64
 /* An answer to a suspended request takes one run to be queued, and more to be written. */
 #define RUNS_PER_TURN 3u
+/* After this, and the step that is under way, the requests have their turn. */
+#define HANDSHAKES_SLICE_US 500u
 /* For the callers' sessions, the probes and files. */
 #define DESCRIPTORS_SPARE 512u
 
@@ -83,7 +86,10 @@ void connections_add(const struct listener *listener, int fd, const union socket
     }
     set_options(fd);
     connections->added = &fresh;
-    (void)MHD_add_connection(http->daemon, fd, &peer->any, peer_size); /* or it closes `fd` */
+    /* If it fails, it closes `fd`. */
+    if (MHD_add_connection(http->daemon, fd, &peer->any, peer_size) == MHD_YES &&
+        connections->added->tls != NULL && connections->added->rank != RANK_CUT)
+        handshake_begin(connections->added);
     connections->added = NULL;
     http->is_due = true;
 }
@@ -100,6 +106,7 @@ static void on_connection(void *state, struct MHD_Connection *http, void **conte
     struct connection *connection = mem_new(1, sizeof(*connection));
     struct epoll_event event = {.events = EPOLLRDHUP | EPOLLONESHOT, .data.ptr = connection};
     *connection = *server->connections.added;
+    server->connections.added = connection;
     connection->http = http;
     *context = connection;
     if (connection->listener->url.is_tls)
@@ -121,7 +128,7 @@ static bool on_peers(void *state, short revents)
 
     (void)revents;
     for (int i = 0; i < n; i++)
-        connection_hear(events[i].data.ptr);
+        connection_hear(events[i].data.ptr, events[i].events);
     exchanges_release(server);
     return false;
 }
@@ -144,15 +151,29 @@ static void run(struct http_daemon *http)
     }
 }
 
+static void run_handshakes(struct connections *connections)
+{
+    uint64_t until_us = clock_mono_us() + HANDSHAKES_SLICE_US;
+
+    while (handshakes_resume_next(&connections->handshakes)) {
+        (void)MHD_run(connections->secure.daemon);
+        handshakes_pause(&connections->handshakes);
+        if (clock_mono_us() >= until_us)
+            return;
+    }
+}
+
 void connections_turn(struct connections *connections)
 {
     run(&connections->plain);
     run(&connections->secure);
+    run_handshakes(connections);
 }
 
 bool connections_are_due(const struct connections *connections)
 {
-    return connections->plain.is_due || connections->secure.is_due;
+    return connections->plain.is_due || connections->secure.is_due ||
+           connections->handshakes.lines.first != NULL;
 }
 
 /* ---- start and stop ---- */

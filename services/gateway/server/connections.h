@@ -11,6 +11,7 @@
 #include <microhttpd.h>
 #include <netinet/in.h>
 
+#include "services/gateway/server/handshakes.h"
 #include "services/gateway/server/listeners.h"
 #include "services/gateway/server/tls.h"
 #include "services/libapm2/list.h"
@@ -48,6 +49,7 @@ struct connection {
     int fd;
     struct MHD_Connection *http; /* NULL while it lingers */
     struct tls *tls;             /* NULL: plain */
+    struct handshake handshake;
     union socket_address peer;
     struct exchange *exchange; /* NULL between requests */
     bool is_suspended, has_hung_up;
@@ -61,7 +63,8 @@ struct http_daemon {
 
 struct connections {
     struct http_daemon plain, secure;
-    int peers_fd; /* epoll, for hang-ups and lingering connections */
+    int peers_fd; /* epoll, for hang-ups, handshakes and lingering connections */
+    struct handshakes handshakes;
     struct list ranks[RANK_END];
     uint64_t n[RANK_END];
     uint64_t max;
@@ -93,7 +96,7 @@ void connection_cut(struct connection *connection);
 void connection_send_last(struct connection *connection, unsigned status, enum apm_err err,
                           const char *message);
 /* What epoll has reported on `peers_fd`. It may free the connection. */
-void connection_hear(struct connection *connection);
+void connection_hear(struct connection *connection, uint32_t events);
 /* libmicrohttpd is about to close it. Closing a socket with unread input would reset it, and the
  * client might lose the refusal of its oversized request. So the input is dropped for a while. */
 void connection_linger(struct connection *connection);

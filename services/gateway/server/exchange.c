@@ -76,6 +76,7 @@ void exchange_finish(struct exchange *exchange)
     if (!exchange->is_over)
         list_append(&exchange->server->over, &exchange->in_over);
     exchange->is_over = true;
+    list_remove(&exchange->in_unparsed);
 }
 
 void exchanges_release(struct server *server)

@@ -22,6 +22,7 @@ struct exchange {
     struct buf body;
     uint64_t n_received; /* bytes of the body, also those that were dropped */
     uint64_t arrived_us; /* 0: its handler has not run */
+    struct list_link in_unparsed;
 
     /* What it takes of its caller's limits. */
     struct caller *caller;

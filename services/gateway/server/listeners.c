@@ -12,9 +12,7 @@
 #include "services/gateway/server/timers.h"
 
 #define BACKLOG 4096
-/* A TLS handshake takes up to milliseconds, and all that were accepted are done in one turn. */
 #define ACCEPTS_PER_TURN 32u
-#define TLS_ACCEPTS_PER_TURN 4u
 #define PAUSE_MS 100u
 
 /* 0: the host is no address. */
@@ -103,10 +101,9 @@ static void pause_for_shortage(struct listener *listener)
 static bool on_connections(void *state, short revents)
 {
     struct listener *listener = state;
-    uint32_t n = listener->url.is_tls ? TLS_ACCEPTS_PER_TURN : ACCEPTS_PER_TURN;
 
     (void)revents;
-    for (uint32_t i = 0; i < n; i++) {
+    for (uint32_t i = 0; i < ACCEPTS_PER_TURN; i++) {
         union socket_address peer = {0};
         socklen_t size = sizeof(peer);
         int fd = accept4(listener->fd, &peer.any, &size, SOCK_NONBLOCK | SOCK_CLOEXEC);

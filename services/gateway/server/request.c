@@ -12,6 +12,9 @@
 
 /* About what jansson allocates for a value beside its text. */
 #define JSON_VALUE_BYTES 128u
+/* A larger body takes up to milliseconds to parse, and hundreds may be complete at one moment. */
+#define PARSED_AT_ONCE_BYTES_MAX (4u * KIB)
+#define PARSING_SLICE_US 1000u
 
 static struct connection *connection_of(struct MHD_Connection *http)
 {
@@ -201,6 +204,28 @@ static void handle(struct exchange *exchange)
     exchange->route->handle(exchange);
 }
 
+static void handle_or_line_up(struct exchange *exchange)
+{
+    if (exchange->body.size <= PARSED_AT_ONCE_BYTES_MAX)
+        handle(exchange);
+    else
+        list_append(&exchange->server->unparsed, &exchange->in_unparsed);
+}
+
+void requests_turn(struct server *server)
+{
+    if (server->unparsed.first == NULL)
+        return;
+    uint64_t until_us = clock_mono_us() + PARSING_SLICE_US;
+
+    do {
+        struct exchange *exchange = OWNER_OF(server->unparsed.first, struct exchange, in_unparsed);
+        list_remove(&exchange->in_unparsed);
+        handle(exchange);
+        exchanges_release(server);
+    } while (server->unparsed.first != NULL && clock_mono_us() < until_us);
+}
+
 /* ---- the answer ---- */
 
 static enum MHD_Result answer_or_wait(struct exchange *exchange)
@@ -224,7 +249,7 @@ static enum MHD_Result go_on(struct exchange *exchange, struct span part)
     if (part.size > 0)
         return read_body(exchange, part) ? MHD_YES : MHD_NO;
     if (!exchange->is_over && exchange->arrived_us == 0)
-        handle(exchange);
+        handle_or_line_up(exchange);
     return exchange->connection->rank == RANK_CUT ? MHD_NO : answer_or_wait(exchange);
 }
 

@@ -20,4 +20,9 @@ enum MHD_Result request_on_data(void *unused, struct MHD_Connection *http, const
 void request_on_end(void *unused, struct MHD_Connection *http, void **context,
                     enum MHD_RequestTerminationCode code);
 
+struct server;
+
+/* Parses large bodies and runs their handlers, for about a millisecond. */
+void requests_turn(struct server *server);
+
 #endif

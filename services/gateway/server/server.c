@@ -5,6 +5,7 @@
 #include "common/platform/os/log.h"
 #include "common/platform/os/mem.h"
 #include "services/gateway/server/exchange_state.h"
+#include "services/gateway/server/request.h"
 #include "services/gateway/server/timers.h"
 
 #define GAUGES_MS 250u
@@ -103,6 +104,7 @@ void server_turn(void *state, uint64_t now_ms)
     struct server *server = state;
 
     connections_turn(&server->connections);
+    requests_turn(server);
     timers_turn(server, now_ms);
     heap_trim_turn(&server->trim, now_ms);
 }
@@ -111,7 +113,9 @@ uint64_t server_deadline_ms(void *state)
 {
     const struct server *server = state;
 
-    return connections_are_due(&server->connections) ? 0 : agenda_next_ms(&server->agenda);
+    if (connections_are_due(&server->connections) || server->unparsed.first != NULL)
+        return 0;
+    return agenda_next_ms(&server->agenda);
 }
 
 void server_health(void *state, struct health *health)

@@ -35,7 +35,8 @@ struct server {
     struct listeners listeners;
     struct connections connections;
     struct probe probe;
-    struct list over; /* exchanges whose state has yet to be released */
+    struct list unparsed; /* exchanges whose large bodies wait for requests_turn */
+    struct list over;     /* exchanges whose state has yet to be released */
 
     struct timer gauges;
     struct heap_trim trim;

@@ -1,6 +1,7 @@
 #include "services/gateway/server/tls.h"
 
 #include <errno.h>
+#include <gnutls/abstract.h>
 #include <gnutls/x509.h>
 #include <stdlib.h>
 #include <unistd.h>
@@ -10,6 +11,9 @@
 #include "common/platform/os/log.h"
 #include "common/platform/os/mem.h"
 #include "common/pure/base/must.h"
+
+#define CLIENT_KEY_BITS_MAX 8192u
+#define CLIENT_EXPONENT_BYTES_MAX 8u
 
 struct tls {
     uint32_t n_references;
@@ -79,13 +83,54 @@ void tls_unref(struct tls **tls)
     free(self);
 }
 
+static bool is_cheap(gnutls_pubkey_t key)
+{
+    unsigned n_bits = 0;
+    gnutls_datum_t exponent = {NULL, 0};
+
+    (void)gnutls_pubkey_get_pk_algorithm(key, &n_bits);
+    if (gnutls_pubkey_export_rsa_raw(key, NULL, &exponent) == 0)
+        gnutls_free(exponent.data);
+    return n_bits <= CLIENT_KEY_BITS_MAX && exponent.size <= CLIENT_EXPONENT_BYTES_MAX;
+}
+
+/* A stranger chooses the key, and with a huge one the check of its signature takes seconds. */
+static int check_client_key(gnutls_session_t session, unsigned type, unsigned when,
+                            unsigned is_incoming, const gnutls_datum_t *message)
+{
+    unsigned n = 0;
+    const gnutls_datum_t *chain = gnutls_certificate_get_peers(session, &n);
+    gnutls_pubkey_t key;
+
+    (void)type, (void)when, (void)message;
+    if (!is_incoming || chain == NULL || n == 0)
+        return 0;
+    MUST(gnutls_pubkey_init(&key) == 0);
+    bool is_usable =
+        gnutls_pubkey_import_x509_raw(key, chain, GNUTLS_X509_FMT_DER, 0) == 0 && is_cheap(key);
+    gnutls_pubkey_deinit(key);
+    return is_usable ? 0 : GNUTLS_E_CERTIFICATE_ERROR;
+}
+
 struct tls *tls_serve(struct tls *tls, gnutls_session_t session, bool asks_for_certificate)
 {
     MUST(gnutls_credentials_set(session, GNUTLS_CRD_CERTIFICATE, tls->credentials) == 0);
     if (asks_for_certificate)
         gnutls_certificate_server_set_request(session, GNUTLS_CERT_REQUEST);
+    gnutls_handshake_set_hook_function(session, GNUTLS_HANDSHAKE_CERTIFICATE_VERIFY,
+                                       GNUTLS_HOOK_PRE, check_client_key);
     tls->n_references++;
     return tls;
+}
+
+/* GnuTLS describes a session only once its handshake is over. */
+bool tls_is_established(gnutls_session_t session)
+{
+    char *description = gnutls_session_get_desc(session);
+    bool is_established = description != NULL;
+
+    gnutls_free(description);
+    return is_established;
 }
 
 bool tls_names_host(const struct tls *tls, const char *host)

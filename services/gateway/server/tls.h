@@ -11,7 +11,9 @@
 #include "common/platform/os/explain.h"
 #include "common/pure/base/ids.h"
 
-#define TLS_PRIORITIES "NORMAL:-VERS-ALL:+VERS-TLS1.3:+VERS-TLS1.2"
+/* Keys are exchanged on elliptic curves only. A client could otherwise choose a finite field in
+ * which its one handshake takes a tenth of a second. */
+#define TLS_PRIORITIES "NORMAL:-VERS-ALL:+VERS-TLS1.3:+VERS-TLS1.2:-GROUP-DH-ALL:-DHE-RSA:-RSA"
 
 struct tls;
 
@@ -22,6 +24,7 @@ void tls_unref(struct tls **tls);
 
 /* Before the handshake. Returns a new reference, which has to outlive the session. */
 struct tls *tls_serve(struct tls *tls, gnutls_session_t session, bool asks_for_certificate);
+bool tls_is_established(gnutls_session_t session);
 
 /* The certificate is for this name or address. */
 bool tls_names_host(const struct tls *tls, const char *host);

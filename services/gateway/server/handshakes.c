@@ -1,0 +1,153 @@
+#include "services/gateway/server/handshakes.h"
+
+#include <errno.h>
+#include <stdlib.h>
+#include <sys/epoll.h>
+
+#include "common/platform/os/mem.h"
+#include "services/gateway/server/server.h"
+
+#define NETWORK_BYTES 8u /* of an IPv6 address: one host can use all that begin alike */
+
+struct line {
+    struct list_link link;
+    struct in6_addr address;
+    struct list waiting;
+};
+
+/* ---- lines ---- */
+
+static struct in6_addr address_of(const union socket_address *peer)
+{
+    struct in6_addr address = {.s6_addr = {[10] = 0xff, [11] = 0xff}};
+
+    if (peer->any.sa_family == AF_INET) {
+        memcpy(&address.s6_addr[12], &peer->v4.sin_addr, sizeof(peer->v4.sin_addr));
+        return address;
+    }
+    address = peer->v6.sin6_addr;
+    if (!IN6_IS_ADDR_V4MAPPED(&address))
+        memset(&address.s6_addr[NETWORK_BYTES], 0, sizeof(address) - NETWORK_BYTES);
+    return address;
+}
+
+static struct line *line_of(struct handshakes *handshakes, struct in6_addr address)
+{
+    for (struct list_link *link = handshakes->lines.first; link != NULL; link = link->next) {
+        struct line *line = OWNER_OF(link, struct line, link);
+        if (memcmp(line->address.s6_addr, address.s6_addr, sizeof(address.s6_addr)) == 0)
+            return line;
+    }
+    struct line *line = mem_new(1, sizeof(*line));
+    line->address = address;
+    list_append(&handshakes->lines, &line->link);
+    return line;
+}
+
+void handshake_line_up(struct connection *connection)
+{
+    struct handshakes *handshakes = &connection->server->connections.handshakes;
+
+    list_append(&line_of(handshakes, address_of(&connection->peer))->waiting,
+                &connection->handshake.in_line);
+}
+
+static void leave_line(struct handshake *handshake)
+{
+    struct list *waiting = handshake->in_line.list;
+
+    list_remove(&handshake->in_line);
+    if (waiting == NULL || waiting->first != NULL)
+        return;
+    struct line *line = OWNER_OF(waiting, struct line, waiting);
+    list_remove(&line->link);
+    free(line);
+}
+
+/* ---- one handshake ---- */
+
+/* A connection that was cut may still have input, which must not cost a step. */
+static ssize_t receive(gnutls_transport_ptr_t state, void *bytes, size_t capacity)
+{
+    struct connection *connection = state;
+    struct handshake *handshake = &connection->handshake;
+
+    if (connection->rank == RANK_CUT ||
+        (handshake->is_open && handshake->n_received > HANDSHAKE_BYTES_MAX)) {
+        errno = ECONNRESET;
+        return -1;
+    }
+    ssize_t n = recv(connection->fd, bytes, capacity, 0);
+    handshake->n_received += n > 0 ? (uint64_t)n : 0;
+    return n;
+}
+
+static void listen_for(struct connection *connection, uint32_t events)
+{
+    struct epoll_event event = {.events = events | EPOLLRDHUP | EPOLLONESHOT,
+                                .data.ptr = connection};
+
+    (void)epoll_ctl(connection->server->connections.peers_fd, EPOLL_CTL_MOD, connection->fd,
+                    &event);
+}
+
+/* libmicrohttpd's manual allows this only in a request's callbacks, so that the connection cannot
+ * be in use or freed. Between two runs of our one thread it is neither. */
+static void suspend(struct connection *connection, uint32_t events)
+{
+    MHD_suspend_connection(connection->http);
+    connection->is_suspended = true;
+    listen_for(connection, events);
+}
+
+void handshake_begin(struct connection *connection)
+{
+    gnutls_session_t session = connection_tls_session(connection);
+    gnutls_transport_ptr_t receiver, sender;
+
+    gnutls_transport_get_ptr2(session, &receiver, &sender);
+    gnutls_transport_set_ptr2(session, connection, sender);
+    gnutls_transport_set_pull_function(session, receive);
+    connection->handshake.is_open = true;
+    suspend(connection, EPOLLIN);
+}
+
+void handshake_abandon(struct connection *connection)
+{
+    struct handshakes *handshakes = &connection->server->connections.handshakes;
+
+    leave_line(&connection->handshake);
+    connection->handshake.is_open = false;
+    if (handshakes->resumed == connection)
+        handshakes->resumed = NULL;
+}
+
+/* ---- steps ---- */
+
+bool handshakes_resume_next(struct handshakes *handshakes)
+{
+    if (handshakes->lines.first == NULL)
+        return false;
+    struct line *line = OWNER_OF(handshakes->lines.first, struct line, link);
+
+    list_append(&handshakes->lines, &line->link);
+    handshakes->resumed = OWNER_OF(line->waiting.first, struct connection, handshake.in_line);
+    leave_line(&handshakes->resumed->handshake);
+    connection_wake(handshakes->resumed);
+    return true;
+}
+
+void handshakes_pause(struct handshakes *handshakes)
+{
+    struct connection *connection = handshakes->resumed;
+
+    handshakes->resumed = NULL;
+    if (connection == NULL)
+        return;
+    gnutls_session_t session = connection_tls_session(connection);
+    connection->handshake.is_open = !tls_is_established(session);
+    if (connection->handshake.is_open)
+        suspend(connection, gnutls_record_get_direction(session) == 0 ? EPOLLIN : EPOLLOUT);
+    else
+        listen_for(connection, 0);
+}

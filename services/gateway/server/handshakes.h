@@ -1,0 +1,44 @@
+/*
+ * handshakes - the order in which TLS handshakes take their steps.
+ *
+ * A step can take milliseconds, and anybody can ask for one. libmicrohttpd would take all that are
+ * possible at once, and would spin while a client is silent. So a connection stays suspended during
+ * its handshake, except for one run after input has arrived. Peers' addresses take turns.
+ */
+#ifndef APM2_GATEWAY_HANDSHAKES_H
+#define APM2_GATEWAY_HANDSHAKES_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "services/libapm2/list.h"
+
+/* GnuTLS would collect a message of up to 16 MiB. */
+#define HANDSHAKE_BYTES_MAX (32u * 1024u)
+
+struct connection;
+
+/* A connection's part. */
+struct handshake {
+    bool is_open;
+    uint64_t n_received;
+    struct list_link in_line; /* while it has input and waits for its turn */
+};
+
+struct handshakes {
+    struct list lines;          /* one for each address that waits */
+    struct connection *resumed; /* between handshakes_resume_next and handshakes_pause */
+};
+
+/* libmicrohttpd has just taken the connection, and has not run since. */
+void handshake_begin(struct connection *connection);
+/* Its socket is ready for the next step. */
+void handshake_line_up(struct connection *connection);
+/* The connection is being closed. May be repeated. */
+void handshake_abandon(struct connection *connection);
+
+/* False: none waits. Otherwise run libmicrohttpd once, and call handshakes_pause. */
+bool handshakes_resume_next(struct handshakes *handshakes);
+void handshakes_pause(struct handshakes *handshakes);
+
+#endif
