@@ -5,9 +5,15 @@ import argparse
 import asyncio
 import base64
 import collections
+import contextlib
 import json
+import os
+import pathlib
 import resource
+import select
+import signal
 import socket
+import ssl
 import time
 
 KIB = 1024
@@ -16,13 +22,18 @@ PATIENCE_S = 180
 # Far above a read on a busy machine, and below every timeout that could hide a blocked loop.
 DELAY_MAX_S = 3
 CLOSED = 0
+PLAIN_PORT, TLS_PORT = 2379, 2380
 
 parser = argparse.ArgumentParser()
 for positional in ("host", "greedy", "modest"):
     parser.add_argument(positional)
-for option in ("connections", "requests", "watches", "rate", "memory-mib"):
+for option in ("connections", "requests", "watches", "rate", "memory-mib", "pid"):
     parser.add_argument(f"--{option}", type=int, required=True)
+parser.add_argument("--other-address", required=True, help="the modest caller's, over TLS")
 args = parser.parse_args()
+
+tls = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
+tls.check_hostname, tls.verify_mode = False, ssl.CERT_NONE
 
 
 def encoded(data):
@@ -39,6 +50,18 @@ def head(path, size, token=args.greedy, more=""):
 def request(path, body, token=args.greedy):
     text = json.dumps(body).encode()
     return head(path, len(text), token) + text
+
+
+def native_get(target, token=args.greedy):
+    lines = f"GET /v1/{target} HTTP/1.1\r\nHost: {args.host}\r\nAuthorization: {token}\r\n\r\n"
+    return lines.encode()
+
+
+def client_hello():
+    output = ssl.MemoryBIO()
+    with contextlib.suppress(ssl.SSLWantReadError):
+        tls.wrap_bio(ssl.MemoryBIO(), output).do_handshake()
+    return output.read()
 
 
 class Client:
@@ -79,9 +102,11 @@ class Client:
         self.socket.close()
 
 
-async def connect(data=b""):
+async def connect(data=b"", port=PLAIN_PORT, source=None):
     client = Client()
-    await asyncio.get_running_loop().sock_connect(client.socket, (args.host, 2379))
+    if source is not None:
+        client.socket.bind((source, 0))
+    await asyncio.get_running_loop().sock_connect(client.socket, (args.host, port))
     await client.send(data)
     return client
 
@@ -196,6 +221,71 @@ async def many_connections():
     await close_all([*watchers, *clients])
 
 
+def loop_cpu_s():
+    fields = pathlib.Path(f"/proc/{args.pid}/task/{args.pid}/stat").read_text().split()
+    return (int(fields[13]) + int(fields[14])) / os.sysconf("SC_CLK_TCK")
+
+
+async def slow_handshakes():
+    before = loop_cpu_s()
+    clients = [await connect(first, TLS_PORT) for first in (b"", b"\x16", client_hello())]
+    assert [await client.status() for client in clients] == 3 * [CLOSED]
+    assert loop_cpu_s() - before < 0.5, "it spins while a client is silent"
+    await close_all(clients)
+
+
+async def large_handshakes():
+    before = await metric('"slow_request"')
+    hello = b"\x01\xff\xff\xff".ljust(10 * 32 * KIB, b"\0")
+    records = (b"\x16\x03\x03\x04\x00" + hello[at : at + KIB] for at in range(0, len(hello), KIB))
+    client = await connect(b"".join(records), TLS_PORT)
+    assert await client.status() == CLOSED
+    assert await metric('"slow_request"') == before, "it waits for an oversized handshake"
+    await close_all([client])
+
+
+async def addresses_take_turns():
+    """epoll reports the answers in the order in which they arrived, however late it is asked."""
+    hello, n = client_hello(), 200
+    with select.epoll() as answers:
+        os.kill(args.pid, signal.SIGSTOP)
+        try:
+            clients = [await connect(hello, TLS_PORT) for _ in range(n)]
+            clients.append(await connect(hello, TLS_PORT, args.other_address))
+            for client in clients:
+                answers.register(client.socket, select.EPOLLIN | select.EPOLLONESHOT)
+        finally:
+            os.kill(args.pid, signal.SIGCONT)
+        order = []
+        while (last := clients[-1].socket.fileno()) not in order:
+            await asyncio.sleep(0.01)
+            order += [fd for fd, _ in answers.poll(0, n + 1)]
+    assert order.index(last) < n / 2, f"another address waited for {order.index(last)} handshakes"
+    await close_all(clients)
+
+
+async def many_handshakes():
+    hello, clients = client_hello(), collections.deque()
+    for _ in range(10 * args.connections):
+        clients.append(await connect(hello, TLS_PORT))
+        await asyncio.sleep(0)
+        if len(clients) > 2 * args.connections:
+            clients.popleft().close()
+    await close_all(clients)
+
+
+async def many_bodies():
+    """They are completed at the same moment, and are as costly to parse as they can be."""
+    body = (b'{"a":[' + b"12345678901," * (BODY_MAX // 13) + b"0]}").ljust(BODY_MAX)
+    data = head("cluster/member/list", BODY_MAX) + body
+    clients = [await connect(data[:-1]) for _ in range(10 * args.memory_mib * 8)]
+    for client in clients:
+        await client.send(data[-1:])
+    statuses = collections.Counter([await client.status() for client in clients])
+    assert statuses[200] < len(clients) / 2 and set(statuses) <= {200, 408, 429}, statuses
+    await close_all(clients)
+
+
 async def many_requests():
     # Each holder stays under way until its body arrives. Five seconds may be too few on a busy
     # machine, and then the round is repeated.
@@ -252,10 +342,41 @@ async def unread_watches():
     await close_all(watchers)
 
 
-async def read_meanwhile(delays):
+async def unread_lists():
+    """Each watch begins with all leases, of which its client reads none."""
+    clients, answers = [], collections.Counter()
+    for _ in range(5):
+        clients += [await connect(native_get("watch/leases")) for _ in range(10)]
+        for client in clients[-10:]:
+            answers[await client.status(), b"watches begin" in client.body] += 1
+    assert answers[200, False] > 0 and answers[429, True] > 0, answers
+    await call("kv/put", {"key": "aw=="})
+    await close_all(clients)
+    assert await status_of(native_get("watch/leases")) == 200
+
+
+async def many_pages():
+    data = native_get("leases?limit=5000&prefix=greedy/0")
+    clients = [await connect(data) for _ in range(args.requests)]
+    statuses = collections.Counter([await client.status() for client in clients])
+    assert statuses[200] > 0 and set(statuses) <= {200, 429, 503}, statuses
+    await close_all(clients)
+
+
+async def read_over_tls():
+    reader, writer = await asyncio.open_connection(
+        args.host, TLS_PORT, ssl=tls, local_addr=(args.other_address, 0)
+    )
+    writer.write(native_get("object?name=modest/absent", args.modest))
+    status = await reader.readline()
+    writer.transport.abort()
+    assert b" 404 " in status, status
+
+
+async def read_meanwhile(delays, is_over_tls):
     while True:
         began = time.monotonic()
-        await call("kv/range", {"key": "aw=="}, args.modest)
+        await (read_over_tls() if is_over_tls else call("kv/range", {"key": "aw=="}, args.modest))
         delays.append(time.monotonic() - began)
         await asyncio.sleep(0.05)
 
@@ -265,19 +386,28 @@ async def main():
         large_requests,
         slow_requests,
         many_connections,
+        slow_handshakes,
+        large_handshakes,
+        addresses_take_turns,
+        many_handshakes,
+        many_bodies,
         many_requests,
         many_watches,
         high_rate,
         unread_answers,
         unread_watches,
+        unread_lists,
+        many_pages,
     ):
+        if case.__name__ not in os.environ.get("LIMITS_ONLY", case.__name__).split():
+            continue
         delays = [0.0]
         await call("kv/range", {"key": "aw=="})
         await asyncio.sleep(1)  # the rate's bucket fills
         try:
             async with asyncio.timeout(PATIENCE_S * (1 + args.connections // KIB)):
                 async with asyncio.TaskGroup() as group:
-                    modest = group.create_task(read_meanwhile(delays))
+                    modest = group.create_task(read_meanwhile(delays, case is many_handshakes))
                     await case()
                     modest.cancel()
         except Exception as error:

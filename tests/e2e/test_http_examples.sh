@@ -36,7 +36,7 @@ has_followed() { # TEXT
     grep -qx "$1" "$WORK/followed"
 }
 
-must env GOCACHE="$WORK/go-cache" GOPROXY=off GOTOOLCHAIN=local CGO_ENABLED=0 \
+must env GOCACHE="$root/build/go-cache" GOPROXY=off GOTOOLCHAIN=local CGO_ENABLED=0 \
     "$GO_BIN" build -o "$WORK/leader" "$examples/leader.go"
 APM2_TOKEN=$(caller_add jobs)
 APM2_GATEWAYS=http://$E2E_NET.11:2379,$(gateway_url n2)

@@ -20,6 +20,11 @@ fi
 # Without a prefix, so that random names reach the cluster.
 token=$(caller_add tester --prefix '' --right '*/*')
 must apm2 schema register "$root/docs/examples/order.json" --prefix orders/
+# What the file's examples name.
+must apm2 lease issue jobs/report --holder worker-1 --ttl 1h
+must apm2 object put jobs/leader 10.0.0.7:5432
+must apm2 approval policy deploy --need 1 \
+    --approver "$(apm2 gateway list --json | jq -r '.callers[0].public_key')"
 gateway_start tested "$E2E_NET.11" --gateway-proposals "$DIR"
 
 cd "$WORK" || fail "no folder to work in"
@@ -28,6 +33,6 @@ SCHEMATHESIS_HOOKS=$E2E_HERE/python/schema_hooks.py PYTHONDONTWRITEBYTECODE=1 no
     --checks all --max-examples "${SCHEMA_EXAMPLES:-100}" --seed "${SCHEMA_SEED:-$RANDOM}" \
     --request-timeout 60 --no-color >schemathesis.log 2>&1 ||
     fail "$(tail -n 1 schemathesis.log): see $WORK/schemathesis.log"
-gateway_is_ready "$E2E_NET.11" || fail "the gateway is no longer ready"
+gateway_expect 200 "the caller has kept its rights" "$url/v1/objects" -u "tester:$token"
 note "$(grep -m 1 ' generated, ' schemathesis.log | xargs)"
 pass

@@ -114,6 +114,7 @@ const struct operation op_approval_request = {
     .description = "To wait for the decision, watch the object that has the request's id.",
     .input = &request_input,
     .output = &shape_approval,
+    .has_payload = true,
     .run = request,
 };
 

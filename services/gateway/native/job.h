@@ -22,7 +22,8 @@ struct operation {
     const char *summary;
     const char *description; /* may be NULL */
     const struct shape *input, *output;
-    bool is_stream; /* `output` is one line of it */
+    bool is_stream;   /* `output` is one line of it */
+    bool has_payload; /* `input` has a member that may hold any JSON */
 
     void (*run)(struct job *job);
     size_t state_size;

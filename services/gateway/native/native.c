@@ -1,11 +1,16 @@
 #include "services/gateway/native/native.h"
 
+#include <stdlib.h>
+
 #include "common/platform/json/json_field.h"
 #include "common/platform/os/clock.h"
+#include "common/platform/os/log.h"
+#include "common/pure/base/must.h"
+#include "common/pure/event/outcome.h"
 #include "services/gateway/native/failure.h"
+#include "services/gateway/native/native_caller.h"
 #include "services/gateway/native/openapi.h"
 #include "services/gateway/native/operations.h"
-#include "services/gateway/native/proposals.h"
 
 #define TAG "Gateway"
 
@@ -43,7 +48,15 @@ static const struct operation op_caller = {
 
 static void serve_openapi(struct job *job)
 {
-    job_answer(job, openapi_of(native_api.routes));
+    struct native_caller *self = native_caller_of(job);
+
+    if (self->openapi == NULL) {
+        json_t *file = openapi_of(native_api.routes);
+        self->openapi = json_dumps(file, JSON_COMPACT);
+        MUST(self->openapi != NULL);
+        json_decref(file);
+    }
+    exchange_answer_bytes(job->exchange, 200, "application/json", log_text(self->openapi));
 }
 
 static const struct operation op_openapi = {
@@ -113,8 +126,39 @@ static const struct route routes[] = {
     {.path = NULL},
 };
 
+/* NULL: the text is no JSON at all, or has another fault. */
+static const char *why_unstorable(struct span text)
+{
+    json_error_t error;
+    json_t *json = json_loadb((const char *)text.data, text.size, 0, &error);
+    enum json_error_code code = json == NULL ? json_error_code(&error) : json_error_unknown;
+
+    json_decref(json);
+    if (code == json_error_numeric_overflow)
+        return "a number does not fit into 64 bits; send it as a string";
+    if (code == json_error_null_character || code == json_error_null_byte_in_key)
+        return "a string has the character U+0000; send it in base64";
+    return NULL;
+}
+
+/* Such a request has the form of the OpenAPI file, so it is rejected like any other payload. */
+static bool reject_payload(struct exchange *exchange)
+{
+    const struct route *route = exchange_route(exchange);
+    const char *code = outcome_name(OUTCOME_BAD_PAYLOAD);
+
+    if (route == NULL || !((const struct operation *)route->data)->has_payload)
+        return false;
+    const char *why = why_unstorable(exchange_body(exchange));
+    if (why != NULL)
+        exchange_answer(exchange, failure_status(code), failure_json(code, why));
+    return why != NULL;
+}
+
 static void refuse(struct exchange *exchange, const struct refusal *refusal)
 {
+    if (refusal->kind == REFUSAL_MALFORMED && reject_payload(exchange))
+        return;
     json_t *body = failure_json(refusal->error, refusal->message);
 
     if (refusal->kind == REFUSAL_NO_ROUTE || refusal->kind == REFUSAL_WRONG_METHOD)
@@ -125,14 +169,17 @@ static void refuse(struct exchange *exchange, const struct refusal *refusal)
 
 static void close_caller(struct caller *caller, void *state)
 {
+    struct native_caller *self = state;
+
     (void)caller;
-    proposal_reader_stop(state);
+    proposal_reader_stop(&self->proposals);
+    free(self->openapi);
 }
 
 const struct api native_api = {
     .routes = routes,
     .realms = (const char *const[]){"/v1/", NULL},
     .refuse = refuse,
-    .caller_state_size = sizeof(struct proposal_reader),
+    .caller_state_size = sizeof(struct native_caller),
     .close_caller = close_caller,
 };

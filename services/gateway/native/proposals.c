@@ -12,7 +12,7 @@
 #include "common/platform/os/clock.h"
 #include "common/platform/service/program.h"
 #include "common/pure/base/limits.h"
-#include "services/gateway/native/native.h"
+#include "services/gateway/native/native_caller.h"
 #include "services/gateway/native/operations.h"
 
 #define POLL_MS 20u
@@ -156,7 +156,7 @@ void proposal_reader_stop(struct proposal_reader *reader)
 static void answer_when_read(void *state)
 {
     struct job *job = state;
-    const struct proposal_reader *reader = caller_state(job->caller, &native_api);
+    const struct proposal_reader *reader = &native_caller_of(job)->proposals;
 
     if (reader->process != 0)
         timer_start(job->state, job->caller, POLL_MS, answer_when_read, job);
@@ -168,7 +168,7 @@ static void answer_when_read(void *state)
 
 static void list(struct job *job)
 {
-    struct proposal_reader *reader = caller_state(job->caller, &native_api);
+    struct proposal_reader *reader = &native_caller_of(job)->proposals;
     const char *cluster = conf_str(exchange_conf(job->exchange), SETTING_gateway_proposals);
 
     if (caller_prefix(job->caller)[0] != 0) {

@@ -51,6 +51,7 @@ const struct operation op_type_step = {
     .description = "A rejection names the field, or the state that the object is in.",
     .input = &step_input,
     .output = &shape_written,
+    .has_payload = true,
     .run = step,
 };
 

@@ -4,6 +4,7 @@
 #include "common/pure/base/limits.h"
 #include "common/pure/event/event.h"
 #include "services/gateway/native/failure.h"
+#include "services/gateway/native/native_caller.h"
 #include "services/gateway/native/operations.h"
 
 #define TAG "Watches"
@@ -12,6 +13,7 @@
 #define BEGIN_POLL_MS 10u
 #define ITEMS_PER_TURN 256u
 #define LINE_BYTES_MAX (8u * MIB)
+#define PRESENT_FREE_BYTES (64u * KIB)
 
 struct feed {
     struct apm2_watch *watch;
@@ -19,7 +21,40 @@ struct feed {
     bool is_streaming;
     uint64_t progress_ms; /* when the next line of progress is due; all by clock_mono_ms */
     uint64_t end_ms;
+    uint64_t present_bytes; /* its part of its caller's */
 };
+
+/* ---- the list with which a watch begins ---- */
+
+/* The library holds the whole list until the client has read it. These lists have a count of their
+ * own, so that a long one does not keep its caller from renewing. False: the job was refused. */
+static bool admit_present(struct job *job)
+{
+    struct feed *feed = job->state;
+    struct native_caller *caller = native_caller_of(job);
+    uint64_t n_bytes = apm2_watch_progress(feed->watch).present_bytes;
+    uint64_t max = conf_bytes(exchange_conf(job->exchange), SETTING_gateway_caller_memory);
+
+    if (n_bytes <= PRESENT_FREE_BYTES)
+        return true;
+    if (caller->present_bytes > 0 && caller->present_bytes + n_bytes > max) {
+        exchange_refuse(job->exchange, REFUSAL_TOO_MANY,
+                        "the lists with which this caller's watches begin fill "
+                        "gateway_caller_memory: read them, or give a cursor as `from`");
+        return false;
+    }
+    feed->present_bytes = n_bytes;
+    caller->present_bytes += n_bytes;
+    return true;
+}
+
+static void forget_present(struct job *job)
+{
+    struct feed *feed = job->state;
+
+    native_caller_of(job)->present_bytes -= feed->present_bytes;
+    feed->present_bytes = 0;
+}
 
 /* ---- lines ---- */
 
@@ -124,6 +159,8 @@ static bool begin_stream(struct job *job)
 
     if (feed->is_streaming)
         return true;
+    if (!admit_present(job))
+        return false;
     exchange_add_header(job->exchange, "X-Accel-Buffering", "no");
     feed->is_streaming = exchange_begin_stream(job->exchange, &options);
     feed->end_ms =
@@ -164,6 +201,8 @@ static bool pass_item(struct job *job)
     }
     if (!begin_stream(job))
         return false;
+    if (item != NULL && item->kind == APM2_ITEM_LISTED)
+        forget_present(job);
     if (item == NULL)
         rest(job);
     else if (item->kind == APM2_ITEM_END)
@@ -192,6 +231,7 @@ static void release(struct job *job)
 {
     struct feed *feed = job->state;
 
+    forget_present(job);
     timer_cancel(&feed->timer);
     apm2_watch_close(&feed->watch);
 }

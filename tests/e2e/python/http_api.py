@@ -336,6 +336,11 @@ class Callers(Case):
             self.refused(400, "BAD_INPUT", self.one.post, "objects/put", key, name="a")
         self.refused(400, "BAD_INPUT", self.one.post, "objects/put", name="a", value_base64="a=b")
         self.refused(400, "BAD_INPUT", self.one.send("POST", "objects/put", body="{").answer)
+        for odd in {"n": 2**64}, {"text": "\0"}, {"\0": 1}:
+            post = self.one.post
+            self.refused(409, "BAD_PAYLOAD", post, "events", type="a.B", object="a", payload=odd)
+            self.refused(409, "BAD_PAYLOAD", post, "approvals/request", policy="a", request=odd)
+            self.refused(400, "BAD_INPUT", post, "objects/put", name="a", **odd)
         self.refused(400, "BAD_INPUT", self.one.get, "leases", prefx="a")
         self.refused(400, "BAD_INPUT", self.one.get, "leases", limit=-1)
 

@@ -1,4 +1,7 @@
-"""For schemathesis: ends watches and waits at once, which would otherwise last up to a day."""
+"""For schemathesis: ends watches and waits at once, which would otherwise last up to a day, and
+keeps the caller from revoking itself."""
+
+import json
 
 import schemathesis
 
@@ -16,7 +19,16 @@ def is_long_wait(value):
 def before_call(context, case, kwargs):
     if isinstance(case.body, dict) and is_long_wait(case.body.get("wait_ms")):
         case.body["wait_ms"] = 20 if type(case.body["wait_ms"]) is int else "20"
+    if case.path == "/v1/capabilities/revoke" and isinstance(case.body, dict):
+        if str(case.body.get("id")).startswith("gateway-tester-"):
+            case.body["id"] = "another"
     is_stream = case.path.startswith(("/v1/watch/", "/v1/history"))
     query = case.query or {}
     if is_stream and (query.get("for_ms") in (None, []) or is_long_wait(query["for_ms"])):
         case.query = {**query, "for_ms": 0}
+
+
+@schemathesis.deserializer("application/x-ndjson")
+def first_line(context, response):
+    """The file describes one line of a stream."""
+    return [json.loads(line) for line in response.content.splitlines()][0]
