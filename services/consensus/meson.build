@@ -13,7 +13,7 @@ core_dep = declare_dependency(link_with: consensus_core, dependencies: pure_dep)
 authority_sources = files(
   'authority/authority.c', 'authority/execute.c', 'authority/admit.c', 'authority/query.c', 'authority/root.c',
   'authority/actor.c', 'authority/key.c', 'authority/nonce.c', 'authority/capability.c', 'authority/capability_tree.c',
-  'authority/lease.c', 'authority/lease_session.c',
+  'authority/lease.c', 'authority/lease_ahead.c', 'authority/lease_session.c',
   'authority/lease_queue.c', 'authority/lease_wait.c', 'authority/place_share.c',
   'authority/queue_query.c',
   'authority/row_walk.c', 'authority/rows.c', 'authority/undo_log.c',

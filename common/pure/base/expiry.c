@@ -4,13 +4,34 @@
 
 #include "common/pure/base/must.h"
 
-static bool is_before(const struct expiry *expiry, struct expiry_entry a, struct expiry_entry b)
+/* Half as deep as a binary heap, and the children share a cache line or two. */
+#define CHILDREN 4u
+
+/* Only the rare tie branches: the order of keys cannot be predicted. */
+static inline bool is_before(const struct expiry *expiry, struct expiry_entry a,
+                             struct expiry_entry b)
 {
-    if (a.when_ms != b.when_ms)
-        return a.when_ms < b.when_ms;
-    if (a.key != b.key)
-        return a.key < b.key;
-    return memcmp(expiry->keys[a.slot].b, expiry->keys[b.slot].b, sizeof(struct hash)) < 0;
+    if (((a.when_ms ^ b.when_ms) | (a.key ^ b.key)) == 0)
+        return memcmp(expiry->keys[a.slot].b, expiry->keys[b.slot].b, sizeof(struct hash)) < 0;
+    return (a.when_ms < b.when_ms) | ((a.when_ms == b.when_ms) & (a.key < b.key));
+}
+
+static inline uint32_t earlier(const struct expiry *expiry, uint32_t a, uint32_t b)
+{
+    return a + (b - a) * is_before(expiry, expiry->heap[b], expiry->heap[a]);
+}
+
+/* Of the children that begin at `first`. */
+static uint32_t earliest(const struct expiry *expiry, uint32_t first)
+{
+    uint32_t found = first;
+
+    if (expiry->n - first >= CHILDREN)
+        return earlier(expiry, earlier(expiry, first, first + 1),
+                       earlier(expiry, first + 2, first + 3));
+    for (uint32_t at = first + 1; at < expiry->n; at++)
+        found = earlier(expiry, found, at);
+    return found;
 }
 
 static void place(struct expiry *expiry, uint32_t index, struct expiry_entry entry)
@@ -23,7 +44,7 @@ static void place(struct expiry *expiry, uint32_t index, struct expiry_entry ent
 static uint32_t sift_up(struct expiry *expiry, uint32_t index, struct expiry_entry entry)
 {
     while (index > 0) {
-        uint32_t above = (index - 1) / 2;
+        uint32_t above = (index - 1) / CHILDREN;
         if (!is_before(expiry, entry, expiry->heap[above]))
             break;
         place(expiry, index, expiry->heap[above]);
@@ -35,12 +56,10 @@ static uint32_t sift_up(struct expiry *expiry, uint32_t index, struct expiry_ent
 static uint32_t sift_down(struct expiry *expiry, uint32_t index, struct expiry_entry entry)
 {
     for (;;) {
-        uint32_t child = 2 * index + 1;
-        if (child >= expiry->n)
+        uint64_t first = (uint64_t)CHILDREN * index + 1;
+        if (first >= expiry->n)
             return index;
-        if (child + 1 < expiry->n &&
-            is_before(expiry, expiry->heap[child + 1], expiry->heap[child]))
-            child++;
+        uint32_t child = earliest(expiry, (uint32_t)first);
         if (!is_before(expiry, expiry->heap[child], entry))
             return index;
         place(expiry, index, expiry->heap[child]);

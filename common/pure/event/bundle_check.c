@@ -16,7 +16,8 @@ enum bundle_verdict bundle_check_limits(const struct bundle_view *bundle,
         return BUNDLE_TOO_LARGE;
     if (bundle->cost > limits->block_cost_max)
         return BUNDLE_TOO_COSTLY;
-    while (blobs_next(&bundle->events, &cursor, &event)) {
+    while (bundle->bytes.size > limits->event_bytes_max &&
+           blobs_next(&bundle->events, &cursor, &event)) {
         if (event.size > limits->event_bytes_max)
             return BUNDLE_TOO_LARGE;
     }
@@ -98,7 +99,7 @@ bool bundle_has_many_approvals(const struct bundle_view *bundle)
     size_t cursor = 0;
     struct span bytes;
     struct wire_event event;
-    union event_payload payload;
+    UNCLEARED union event_payload payload;
 
     if (bundle->events.n != 1 || !blobs_next(&bundle->events, &cursor, &bytes) ||
         bytes.size <= FEW_APPROVALS * APPROVAL_BYTES)

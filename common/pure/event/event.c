@@ -1,6 +1,7 @@
 #include "common/pure/event/event.h"
 
 #include "common/pure/base/must.h"
+#include "common/pure/wire/wire_quick.h"
 
 #define NEED_REQUIRED true
 #define NEED_OPTIONAL false
@@ -80,7 +81,7 @@ bool event_changes_set(enum event_type type)
 enum event_type event_type_of(struct span name)
 {
     for (unsigned int i = 0; i < EVENT_NONE; i++) {
-        if (name_sizes[i] == name.size && memcmp(infos[i].name, name.data, name.size) == 0)
+        if (name_sizes[i] == name.size && quick_eq(span_of(infos[i].name, name.size), name))
             return (enum event_type)i;
     }
     return EVENT_NONE;

@@ -1,6 +1,7 @@
 #include "common/pure/base/must.h"
 #include "common/pure/event/event.h"
 #include "common/pure/object/object_edit.h"
+#include "common/pure/wire/wire_quick.h"
 
 const char *payload_verdict_text(enum payload_verdict verdict)
 {
@@ -47,16 +48,25 @@ static struct payload_fault fault(enum payload_verdict verdict, const char *fiel
     return (struct payload_fault){verdict, field};
 }
 
+/* A high bit is set if a byte is outside 0x21 to 0x7e. Only such a byte causes a carry. */
+static uint64_t unprintable_in(uint64_t word)
+{
+    const uint64_t ones = UINT64_C(0x0101010101010101);
+
+    return (word | (word + ones) | (word - 0x21 * ones)) & QUICK_HIGH_BITS;
+}
+
 /* Printable and without blanks, so that characters are bytes. */
-static bool is_name(struct span text, uint64_t min, uint64_t max)
+static inline bool is_name(struct span text, uint64_t min, uint64_t max)
 {
     if (text.size < min || text.size > max)
         return false;
-    for (size_t i = 0; i < text.size; i++) {
-        if (text.data[i] < 0x21 || text.data[i] > 0x7e)
-            return false;
-    }
-    return true;
+    if (text.size <= 8)
+        return text.size == 0 || unprintable_in(quick_fold(text.data, text.size)) == 0;
+    uint64_t found = unprintable_in(quick_load(text.data + text.size - 8, 8));
+    for (size_t i = 0; i + 8 < text.size; i += 8)
+        found |= unprintable_in(quick_load(text.data + i, 8));
+    return found == 0;
 }
 
 static bool is_list(const struct event_list *list, uint64_t min, uint64_t max)
@@ -77,11 +87,13 @@ static const char *flaw_of_edits(struct span bytes)
     return object_edits_decode(bytes, &edits);
 }
 
-static bool is_zero(const void *value, size_t size)
+/* Each kind of fixed size consists of whole words. */
+static bool is_zero(const uint8_t *value, size_t size)
 {
-    static const struct sig zero; /* no other kind of fixed size is longer */
-
-    return memcmp(value, &zero, size) == 0;
+    for (size_t i = 0; i < size; i += 8)
+        if (quick_load(value + i, 8) != 0)
+            return false;
+    return true;
 }
 
 enum payload_verdict event_field_check(const struct event_field *field, const void *value)
@@ -234,15 +246,62 @@ enum payload_verdict event_field_read(struct reader *reader, const struct event_
     return verdict == PAYLOAD_OK ? event_field_check(field, out) : verdict;
 }
 
+static struct span name_of(const struct event_field *field)
+{
+    return span_of(field->name, field->name_size);
+}
+
 /* n_fields when there is none. */
 static uint32_t field_index(const struct event_info *info, struct span name)
 {
     uint32_t i = 0;
 
-    while (i < info->n_fields &&
-           !span_eq(name, span_of(info->fields[i].name, info->fields[i].name_size)))
+    while (i < info->n_fields && !span_eq(name, name_of(&info->fields[i])))
         i++;
     return i;
+}
+
+/* Takes the field's name, if that comes next. */
+QUICK bool take_name(struct reader *reader, const struct event_field *field)
+{
+    size_t size = field->name_size;
+
+    if (size > QUICK_FIXSTR_MAX || quick_left(reader) <= size ||
+        reader->at[0] != QUICK_FIXSTR + size ||
+        !quick_eq(span_of(reader->at + 1, size), name_of(field)))
+        return false;
+    reader->at += 1 + size;
+    return true;
+}
+
+/* False: the value is no good. */
+QUICK bool take_value(struct reader *reader, const struct event_field *field, void *out)
+{
+    if (field->kind == EVENT_KIND_str) {
+        const struct span text = *(struct span *)out = quick_read_str(reader, SIZE_MAX);
+        return is_name(text, field->min, field->max);
+    }
+    if (field->kind == EVENT_KIND_u64) {
+        const uint64_t number = *(uint64_t *)out = quick_read_u64(reader);
+        return number >= field->min && number <= field->max;
+    }
+    return event_field_read(reader, field, out) == PAYLOAD_OK;
+}
+
+/* A good payload with its fields in the table's order, as we write it. False: it is any other. */
+static bool read_in_order(const struct event_info *info, struct span bytes, uint8_t *out)
+{
+    struct reader reader = quick_reader(bytes);
+    uint32_t n_left = reader_map(&reader, UINT32_MAX);
+
+    for (uint32_t i = 0; i < info->n_fields; i++) {
+        const struct event_field *field = &info->fields[i];
+        bool is_given = n_left > 0 && take_name(&reader, field);
+        if (is_given ? !take_value(&reader, field, out + field->offset) : field->is_required)
+            return false;
+        n_left -= is_given;
+    }
+    return n_left == 0 && reader.verdict == WIRE_OK && reader.at == reader.end;
 }
 
 struct decoding {
@@ -283,29 +342,39 @@ static struct payload_fault find_missing(const struct decoding *decoding)
     return fault(PAYLOAD_OK, "");
 }
 
-struct payload_fault event_payload_decode(enum event_type type, struct span bytes,
-                                          union event_payload *ret_payload)
+static struct payload_fault read_in_any_order(const struct event_info *info, struct span bytes,
+                                              uint8_t *out)
 {
-    struct decoding decoding = {reader_of(bytes), event_info(type), 0};
-    UNCLEARED union event_payload payload;
+    struct decoding decoding = {reader_of(bytes), info, 0};
 
-    MUST(decoding.info->fields != NULL);
-    memset(&payload, 0, decoding.info->payload_size);
     if (reader_peek(&decoding.reader) != READER_MAP)
         return fault(PAYLOAD_MALFORMED, "");
 
     uint32_t n = reader_map(&decoding.reader, UINT32_MAX);
     for (uint32_t i = 0; i < n; i++) {
-        struct payload_fault found = read_field(&decoding, (uint8_t *)&payload);
+        struct payload_fault found = read_field(&decoding, out);
         if (found.verdict != PAYLOAD_OK)
             return found;
     }
     if (!reader_is_done(&decoding.reader))
         return fault(PAYLOAD_MALFORMED, "");
+    return find_missing(&decoding);
+}
 
-    struct payload_fault found = find_missing(&decoding);
+struct payload_fault event_payload_decode(enum event_type type, struct span bytes,
+                                          union event_payload *ret_payload)
+{
+    const struct event_info *info = event_info(type);
+    struct payload_fault found = fault(PAYLOAD_OK, "");
+    UNCLEARED union event_payload payload;
+
+    MUST(info->fields != NULL);
+    memset(&payload, 0, info->payload_size);
+    /* What the first way has set before it gives up, the second sets again. */
+    if (!read_in_order(info, bytes, (uint8_t *)&payload))
+        found = read_in_any_order(info, bytes, (uint8_t *)&payload);
     if (found.verdict == PAYLOAD_OK)
-        memcpy(ret_payload, &payload, decoding.info->payload_size);
+        memcpy(ret_payload, &payload, info->payload_size);
     return found;
 }
 
@@ -315,15 +384,15 @@ void event_field_write(struct writer *writer, enum event_kind kind, const void *
 
     switch (kind) {
     case EVENT_KIND_str:
-        writer_str(writer, *(const struct span *)value);
+        quick_write_str(writer, *(const struct span *)value);
         return;
     case EVENT_KIND_u64:
-        writer_u64(writer, *(const uint64_t *)value);
+        quick_write_u64(writer, *(const uint64_t *)value);
         return;
     case EVENT_KIND_key:
     case EVENT_KIND_hash:
     case EVENT_KIND_sig:
-        writer_bin(writer, span_of(value, event_kind_bytes(kind)));
+        quick_write_bin(writer, span_of(value, event_kind_bytes(kind)));
         return;
     case EVENT_KIND_bytes:
         writer_bin(writer, *(const struct span *)value);
@@ -354,7 +423,7 @@ static struct writer write_payload(const struct event_info *info, const uint8_t 
         const void *value = payload + field->offset;
         if (!event_field_is_given(field, value))
             continue;
-        writer_str(&writer, span_of(field->name, field->name_size));
+        quick_write_str(&writer, name_of(field));
         event_field_write(&writer, field->kind, value);
     }
     return writer;
@@ -372,19 +441,23 @@ size_t event_encode(const struct event_head *head, const union event_payload *pa
                     size_t capacity)
 {
     const struct event_info *info = event_info(head->type);
-    UNCLEARED uint8_t bytes[EVENT_BYTES_MAX];
-    size_t size = event_payload_encode(head->type, payload, bytes, sizeof(bytes));
-    if (size == 0)
-        return 0;
-
-    struct wire_event event = {
+    const struct wire_event event = {
         .type = span_of(info->name, strlen(info->name)),
         .schema = head->schema,
         .canonicalizer = span_of(EVENT_CANONICALIZER, sizeof(EVENT_CANONICALIZER) - 1),
         .canonicalizer_version = EVENT_CANONICALIZER_VERSION,
         .hlc_wall_ms = head->hlc_wall_ms,
         .hlc_counter = head->hlc_counter,
-        .payload = span_of(bytes, size),
     };
-    return wire_encode(WIRE_event, &event, out, capacity);
+    /* The payload is the record's last field, and is written in place. */
+    struct writer writer = {out, capacity, wire_encode(WIRE_event, &event, out, capacity), false};
+    if (writer.size == 0)
+        return 0;
+
+    size_t size =
+        event_payload_encode(head->type, payload, out + writer.size, capacity - writer.size);
+    if (size == 0 || size > EVENT_BYTES_MAX)
+        return 0;
+    writer_fill_bin(&writer, size);
+    return writer.overflow ? 0 : writer.size;
 }

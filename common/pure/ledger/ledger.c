@@ -2,11 +2,12 @@
 
 #include <endian.h>
 
-#include "common/pure/base/hash.h"
+#include "common/pure/base/hash_many.h"
 #include "common/pure/base/must.h"
 
 /* In an encoded record, behind its subject. */
 #define INDEX_AT sizeof(struct hash)
+#define DERIVED_TAG "apm2/derived/1"
 
 struct be64 {
     uint8_t b[8];
@@ -126,8 +127,9 @@ struct ledger_head *ledger_head_of(struct ledger *ledger, struct span space)
 
 static void put_number(uint64_t value, unsigned int size, uint8_t *out)
 {
-    for (unsigned int i = 0; i < size; i++)
-        out[i] = (uint8_t)(value >> (8 * (size - 1 - i)));
+    const uint64_t bytes = htobe64(value << (64 - 8 * size));
+
+    memcpy(out, &bytes, size);
 }
 
 void ledger_record_encode(const struct ledger_record *record,
@@ -207,7 +209,12 @@ void ledger_append(struct ledger_head *head, uint64_t height, struct span record
 
 struct hash ledger_derived_subject(struct span event)
 {
-    return hash_tagged("apm2/derived/1", &event, 1);
+    return hash_tagged(DERIVED_TAG, &event, 1);
+}
+
+void ledger_derived_subjects(const struct span *events, size_t n, struct hash *ret_subjects)
+{
+    hash_many(span_of(DERIVED_TAG, sizeof(DERIVED_TAG)), events, n, ret_subjects);
 }
 
 struct hash ledger_position_hash(const struct ledger_position *position)

@@ -2,6 +2,7 @@
 
 #include "common/pure/base/must.h"
 #include "common/pure/event/event.h"
+#include "common/pure/wire/wire_quick.h"
 
 const char *records_verdict_text(enum records_verdict verdict)
 {
@@ -24,13 +25,13 @@ static struct outcomes_derived read_derived(struct reader *reader)
 {
     struct outcomes_derived derived = {0};
 
-    if (reader_array(reader, 3) != 3) {
+    if (quick_read_array(reader, 3) != 3) {
         reader->verdict = WIRE_BAD_TYPE;
         return derived;
     }
-    derived.after = reader_u64(reader);
-    derived.space = reader_str(reader, ID_BYTES_MAX);
-    derived.event = reader_bin(reader, EVENT_BYTES_MAX);
+    derived.after = quick_read_u64(reader);
+    derived.space = quick_read_str(reader, ID_BYTES_MAX);
+    derived.event = quick_read_bin(reader, EVENT_BYTES_MAX);
     return derived;
 }
 
@@ -62,7 +63,7 @@ bool outcomes_next(const struct outcomes_view *view, size_t *cursor,
         return false;
 
     struct span rest = span_of(view->derived.data + *cursor, view->derived.size - *cursor);
-    struct reader reader = reader_of(rest);
+    struct reader reader = quick_reader(rest);
     struct outcomes_derived derived = read_derived(&reader);
     /* outcomes_parse has walked these bytes before. */
     MUST(reader.verdict == WIRE_OK);
@@ -85,10 +86,13 @@ static enum records_verdict check(const struct ledger *ledger, const struct ledg
     uint64_t after = 0;
     size_t cursor = 0;
     struct outcomes_derived derived;
+    struct span known = {NULL, 0}; /* the namespace of the fact before */
     while (outcomes_next(outcomes, &cursor, &derived)) {
         bool is_in_place = derived.after >= after && derived.after <= n_events;
-        if (!is_in_place || ledger_find(ledger, derived.space) == NULL)
+        bool is_known = known.size > 0 && quick_eq(known, derived.space);
+        if (!is_in_place || (!is_known && ledger_find(ledger, derived.space) == NULL))
             return RECORDS_DERIVED;
+        known = derived.space;
         after = derived.after;
     }
     return RECORDS_OK;

@@ -2,6 +2,7 @@
 
 #include "common/pure/base/must.h"
 #include "common/pure/event/event.h"
+#include "common/pure/wire/wire_quick.h"
 
 static struct span kernel_span(void)
 {
@@ -34,8 +35,21 @@ static struct ledger_head *head_of(struct ledger *ledger, uint64_t height, struc
     return head;
 }
 
+/* The subject stands first in a record. */
+static void fill_in_subjects(struct replay *replay)
+{
+    UNCLEARED struct hash subjects[LEDGER_LEAF_RECORDS];
+
+    ledger_derived_subjects(replay->derived, replay->n_derived, subjects);
+    for (uint32_t i = 0; i < replay->n_derived; i++)
+        memcpy(&replay->leaf[replay->derived_at[i] * LEDGER_RECORD_BYTES], &subjects[i],
+               sizeof(subjects[i]));
+    replay->n_derived = 0;
+}
+
 static void end_leaf(struct replay *replay)
 {
+    fill_in_subjects(replay);
     if (replay->n_in_leaf > 0)
         ledger_append(replay->head, replay->records.block->height,
                       span_of(replay->leaf, replay->n_in_leaf * LEDGER_RECORD_BYTES));
@@ -44,18 +58,27 @@ static void end_leaf(struct replay *replay)
 
 static bool goes_on(const struct replay *replay, struct span space)
 {
+    /* A name has no zero byte, and the head has room for any name and one more. */
     return replay->n_in_leaf > 0 && replay->n_in_leaf < LEDGER_LEAF_RECORDS &&
-           span_eq(space, span_of(replay->head->space, strlen(replay->head->space)));
+           replay->head->space[space.size] == 0 &&
+           quick_eq(space, span_of(replay->head->space, space.size));
 }
 
 static void append(struct replay *replay, const struct record *record)
 {
-    const struct ledger_record entry = record_entry(record);
+    struct ledger_record entry = {
+        .index = record->index, .position = record->position, .code = record->code};
 
     if (!goes_on(replay, record->space)) {
         end_leaf(replay);
         replay->head =
             head_of(replay->ledger, replay->records.block->height, record->space, replay->n_before);
+    }
+    if (record->bundle != NULL) {
+        entry.subject = record->bundle->id;
+    } else {
+        replay->derived[replay->n_derived] = record->event;
+        replay->derived_at[replay->n_derived++] = (uint8_t)replay->n_in_leaf;
     }
     ledger_record_encode(&entry, &replay->leaf[replay->n_in_leaf++ * LEDGER_RECORD_BYTES]);
 }
@@ -87,7 +110,7 @@ enum records_verdict replay_begin(struct replay *replay, struct ledger *ledger,
 
     MUST(ledger_find(ledger, kernel_span()) != NULL);
     replay->ledger = ledger;
-    replay->n_in_leaf = 0;
+    replay->n_in_leaf = replay->n_derived = 0;
     memset(replay->n_before, 0, sizeof(replay->n_before));
     for (uint32_t i = 0; i < ledger->n; i++)
         replay->n_before[i] = ledger->heads[i].n_records;

@@ -1,7 +1,10 @@
 #include "common/pure/merkle/merkle.h"
 
-#include "common/pure/base/hash.h"
+#include "common/pure/base/hash_many.h"
 #include "common/pure/base/must.h"
+
+/* A power of two, so that so many neighbouring leaves form a subtree. */
+#define CHUNK_LEAVES 64u
 
 struct hash merkle_leaf(struct span data)
 {
@@ -50,14 +53,40 @@ struct hash merkle_frontier_root(const struct merkle_frontier *frontier)
     return root;
 }
 
+/* Hashes `n` pieces of `size` bytes that stand one behind the other. */
+static void hash_pieces(uint8_t prefix, const void *pieces, size_t size, size_t n,
+                        struct hash *ret_hashes)
+{
+    UNCLEARED struct span inputs[CHUNK_LEAVES];
+
+    for (size_t i = 0; i < n; i++)
+        inputs[i] = span_of((const uint8_t *)pieces + i * size, size);
+    hash_many(span_of(&prefix, 1), inputs, n, ret_hashes);
+}
+
+/* Level by level. A node without a right sibling stands in its parent's place. */
+static struct hash root_of_chunk(const struct hash *data, size_t n)
+{
+    struct hash levels[2][CHUNK_LEAVES];
+    unsigned int at = 0;
+
+    hash_pieces(0x00, data, sizeof(*data), n, levels[at]);
+    for (; n > 1; n = (n + 1) / 2, at = 1 - at) {
+        hash_pieces(0x01, levels[at], 2 * sizeof(*data), n / 2, levels[1 - at]);
+        if (n % 2 == 1)
+            levels[1 - at][n / 2] = levels[at][n - 1];
+    }
+    return levels[at][0];
+}
+
 struct hash merkle_root_of_hashes(const struct hash *data, size_t n)
 {
     struct merkle_frontier frontier;
 
     merkle_frontier_init(&frontier);
-    for (size_t i = 0; i < n; i++) {
-        struct hash leaf = merkle_leaf(span_of(data[i].b, sizeof(data[i].b)));
-        merkle_frontier_append(&frontier, &leaf);
+    for (size_t i = 0; i < n; i += CHUNK_LEAVES) {
+        struct hash root = root_of_chunk(data + i, n - i < CHUNK_LEAVES ? n - i : CHUNK_LEAVES);
+        merkle_frontier_append(&frontier, &root);
     }
     return merkle_frontier_root(&frontier);
 }

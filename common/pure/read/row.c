@@ -1,6 +1,7 @@
 #include "common/pure/read/row.h"
 
 #include "common/pure/base/hash.h"
+#include "common/pure/wire/wire_quick.h"
 
 static const char *const lease_states[] = {"held", "ending", "over", NULL};
 static const char *const capability_states[] = {"live", "revoked", "expired", NULL};
@@ -88,9 +89,9 @@ void row_write(const struct row *row, struct writer *facts, struct writer *detai
     for (uint32_t i = 0; i < layout->n_fields; i++) {
         const struct row_field *field = &layout->fields[i];
         if (field->kind == ROW_TEXT || field->kind == ROW_HEX)
-            writer_bin(facts, row->values[i].bytes);
+            quick_write_bin(facts, row->values[i].bytes);
         else
-            writer_u64(field->role == ROLE_FACT ? facts : details, row->values[i].number);
+            quick_write_u64(field->role == ROLE_FACT ? facts : details, row->values[i].number);
     }
 }
 

@@ -2,6 +2,7 @@
 
 #include "common/pure/base/utf8.h"
 #include "common/pure/wire/wire_desc.h"
+#include "common/pure/wire/wire_quick.h"
 
 /* msgpack's first bytes (its specification, "Formats"); fix* are ranges. */
 enum tag {
@@ -122,8 +123,10 @@ static int64_t take_negative(struct reader *reader, size_t size, int64_t most)
     return reader->verdict == WIRE_OK ? value : 0;
 }
 
-static enum reader_type type_of(uint8_t tag)
+static inline enum reader_type type_of(uint8_t tag)
 {
+    if (tag >= TAG_FIXSTR && tag < TAG_NIL)
+        return READER_STR;
     if (tag < TAG_FIXMAP || (tag >= TAG_UINT8 && tag <= TAG_UINT64))
         return READER_UINT;
     if (tag >= TAG_NEGATIVE_FIXINT || (tag >= TAG_INT8 && tag <= TAG_INT64))
@@ -132,7 +135,7 @@ static enum reader_type type_of(uint8_t tag)
         return READER_MAP;
     if (tag < TAG_FIXSTR || tag == TAG_ARRAY16 || tag == TAG_ARRAY32)
         return READER_ARRAY;
-    if (tag < TAG_NIL || (tag >= TAG_STR8 && tag <= TAG_STR32))
+    if (tag >= TAG_STR8 && tag <= TAG_STR32)
         return READER_STR;
     if (tag >= TAG_BIN8 && tag <= TAG_BIN32)
         return READER_BIN;
@@ -342,8 +345,13 @@ static void skip_other(struct reader *reader)
 
 static void skip_elements(struct reader *reader, uint64_t n, uint32_t depth)
 {
-    for (uint64_t i = 0; i < n && reader->verdict == WIRE_OK; i++)
-        reader_skip(reader, depth);
+    for (uint64_t i = 0; i < n && reader->verdict == WIRE_OK; i++) {
+        enum reader_type type = depth > 0 ? reader_peek(reader) : READER_OTHER;
+        if (type == READER_STR)
+            (void)quick_read_str(reader, SIZE_MAX);
+        else
+            reader_skip(reader, depth);
+    }
 }
 
 void reader_skip(struct reader *reader, uint32_t depth)

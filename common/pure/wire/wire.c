@@ -2,6 +2,7 @@
 
 #include "common/pure/base/must.h"
 #include "common/pure/wire/wire_desc.h"
+#include "common/pure/wire/wire_quick.h"
 
 #define FIELD_ROW(S, kind, field, limit)                                                           \
     {#field, WIRE_KIND_##kind, offsetof(struct wire_##S, field), limit},
@@ -92,8 +93,8 @@ bool blobs_next(const struct blobs *blobs, size_t *cursor, struct span *ret_blob
         return false;
 
     struct span rest = span_of(blobs->raw.data + *cursor, blobs->raw.size - *cursor);
-    struct reader reader = reader_of(rest);
-    struct span blob = reader_bin(&reader, SIZE_MAX);
+    struct reader reader = quick_reader(rest);
+    struct span blob = quick_read_bin(&reader, SIZE_MAX);
     /* The decoder, or blobs_stored, has walked these bytes before. */
     MUST(reader.verdict == WIRE_OK);
     *cursor += (size_t)(reader.at - rest.data);

@@ -2,11 +2,12 @@
 
 #include "common/pure/base/must.h"
 #include "common/pure/wire/wire_desc.h"
+#include "common/pure/wire/wire_quick.h"
 
 /* A bin of exactly `size` bytes: a hash of 31 is no hash. */
-static void decode_fixed(struct reader *reader, size_t size, void *out)
+QUICK void decode_fixed(struct reader *reader, size_t size, void *out)
 {
-    struct span bytes = reader_bin(reader, SIZE_MAX);
+    struct span bytes = quick_read_bin(reader, SIZE_MAX);
 
     if (bytes.size != size)
         reader_fail(reader, WIRE_BAD_TYPE);
@@ -16,35 +17,35 @@ static void decode_fixed(struct reader *reader, size_t size, void *out)
 
 static void decode_rank(struct reader *reader, struct rank *out)
 {
-    if (reader_array(reader, UINT32_MAX) != 3)
+    if (quick_read_array(reader, UINT32_MAX) != 3)
         reader_fail(reader, WIRE_BAD_TYPE);
-    out->epoch = reader_u64(reader);
-    out->term = reader_u64(reader);
-    out->seq = reader_u64(reader);
+    out->epoch = quick_read_u64(reader);
+    out->term = quick_read_u64(reader);
+    out->seq = quick_read_u64(reader);
 }
 
 static void decode_hashes(struct reader *reader, uint32_t limit, struct span *out)
 {
-    *out = reader_bin(reader, limit * sizeof(struct hash));
+    *out = quick_read_bin(reader, limit * sizeof(struct hash));
     if (out->size % sizeof(struct hash) != 0)
         reader_fail(reader, WIRE_BAD_TYPE);
 }
 
 static void decode_blobs(struct reader *reader, uint32_t limit, struct blobs *out)
 {
-    uint32_t n = reader_array(reader, limit);
+    uint32_t n = quick_read_array(reader, limit);
     const uint8_t *start = reader->at;
 
     for (uint32_t i = 0; i < n && reader->verdict == WIRE_OK; i++)
-        (void)reader_bin(reader, SIZE_MAX);
+        (void)quick_read_bin(reader, SIZE_MAX);
     *out = (struct blobs){n, NULL, span_of(start, (size_t)(reader->at - start))};
 }
 
-static void decode_field(struct reader *reader, const struct wire_field *field, void *out)
+QUICK void decode_field(struct reader *reader, enum wire_kind kind, uint32_t limit, void *out)
 {
-    switch (field->kind) {
+    switch (kind) {
     case WIRE_KIND_u64:
-        *(uint64_t *)out = reader_u64(reader);
+        *(uint64_t *)out = quick_read_u64(reader);
         return;
     case WIRE_KIND_hash:
         decode_fixed(reader, sizeof(struct hash), out);
@@ -59,30 +60,30 @@ static void decode_field(struct reader *reader, const struct wire_field *field, 
         decode_rank(reader, out);
         return;
     case WIRE_KIND_str:
-        *(struct span *)out = reader_str(reader, field->limit);
+        *(struct span *)out = quick_read_str(reader, limit);
         return;
     case WIRE_KIND_bytes:
-        *(struct span *)out = reader_bin(reader, field->limit);
+        *(struct span *)out = quick_read_bin(reader, limit);
         return;
     case WIRE_KIND_hashes:
-        decode_hashes(reader, field->limit, out);
+        decode_hashes(reader, limit, out);
         return;
     case WIRE_KIND_blobs:
-        decode_blobs(reader, field->limit, out);
+        decode_blobs(reader, limit, out);
         return;
     }
 }
 
 /* The array's head and the id. Returns the number of fields that follow. */
-static uint32_t decode_head(struct reader *reader, uint64_t *ret_id)
+QUICK uint32_t decode_head(struct reader *reader, uint64_t *ret_id)
 {
-    uint32_t n = reader_array(reader, UINT32_MAX);
+    uint32_t n = quick_read_array(reader, UINT32_MAX);
 
     if (n == 0) {
         reader_fail(reader, WIRE_FIELD_COUNT);
         return 0;
     }
-    *ret_id = reader_u64(reader);
+    *ret_id = quick_read_u64(reader);
     return n - 1;
 }
 
@@ -93,7 +94,7 @@ static enum wire_verdict decode_fields(struct reader *reader, uint32_t n_fields,
         reader_fail(reader, WIRE_FIELD_COUNT);
     for (uint32_t i = 0; i < desc->n_fields && reader->verdict == WIRE_OK; i++) {
         const struct wire_field *field = &desc->fields[i];
-        decode_field(reader, field, (uint8_t *)out + field->offset);
+        decode_field(reader, field->kind, field->limit, (uint8_t *)out + field->offset);
     }
     if (reader->at != reader->end)
         reader_fail(reader, WIRE_TRAILING);
@@ -102,7 +103,7 @@ static enum wire_verdict decode_fields(struct reader *reader, uint32_t n_fields,
 
 enum wire_verdict wire_decode(struct span bytes, struct wire_message *ret_message)
 {
-    struct reader reader = reader_of(bytes);
+    struct reader reader = quick_reader(bytes);
     uint64_t id = 0;
     uint32_t n_fields = decode_head(&reader, &id);
     if (reader.verdict != WIRE_OK)
@@ -120,12 +121,35 @@ enum wire_verdict wire_decode(struct span bytes, struct wire_message *ret_messag
     return verdict;
 }
 
+#define COUNT_FIELD(S, kind, field, limit) +1
+#define DECODE_FIELD(S, kind, field, limit)                                                        \
+    decode_field(&reader, WIRE_KIND_##kind, limit, &event.field);
+
+/* Every node reads each event several times, so its fields are spelled out. False: the table's
+ * decoder tells what is wrong. */
+static bool decode_event(struct span bytes, struct wire_event *ret_event)
+{
+    struct reader reader = quick_reader(bytes);
+    struct wire_event event = {.hlc_counter = 0};
+    uint64_t id = 0;
+
+    if (decode_head(&reader, &id) != 0 FIELDS_event(COUNT_FIELD, event) || id != WIRE_event)
+        return false;
+    FIELDS_event(DECODE_FIELD,
+                 event) if (reader.verdict != WIRE_OK || reader.at != reader.end) return false;
+    *ret_event = event;
+    return true;
+}
+
 enum wire_verdict wire_decode_as(enum wire_id id, struct span bytes, void *ret_msg)
 {
+    if (id == WIRE_event && decode_event(bytes, ret_msg))
+        return WIRE_OK;
+
     const struct wire_desc *desc = wire_desc_of((uint64_t)id);
     MUST(desc != NULL);
 
-    struct reader reader = reader_of(bytes);
+    struct reader reader = quick_reader(bytes);
     uint64_t seen_id = 0;
     uint32_t n_fields = decode_head(&reader, &seen_id);
     if (reader.verdict != WIRE_OK)

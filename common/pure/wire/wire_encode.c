@@ -3,6 +3,7 @@
 #include "common/pure/base/must.h"
 #include "common/pure/base/utf8.h"
 #include "common/pure/wire/wire_desc.h"
+#include "common/pure/wire/wire_quick.h"
 
 /* What a head of an array, a bin or a str, and a u64 take at most. */
 #define HEAD_BYTES_MAX 5u
@@ -33,7 +34,8 @@ static bool is_encodable(const struct wire_field *field, const void *value)
     case WIRE_KIND_rank:
         return true;
     case WIRE_KIND_str:
-        return span->size <= field->limit && utf8_is_valid(*span);
+        return span->size <= field->limit &&
+               (quick_is_ascii(span->data, span->size) || utf8_is_valid(*span));
     case WIRE_KIND_bytes:
         return span->size <= field->limit;
     case WIRE_KIND_hashes:
@@ -47,48 +49,48 @@ static bool is_encodable(const struct wire_field *field, const void *value)
 
 static void encode_rank(struct writer *writer, const struct rank *rank)
 {
-    writer_array(writer, 3);
-    writer_u64(writer, rank->epoch);
-    writer_u64(writer, rank->term);
-    writer_u64(writer, rank->seq);
+    quick_write_array(writer, 3);
+    quick_write_u64(writer, rank->epoch);
+    quick_write_u64(writer, rank->term);
+    quick_write_u64(writer, rank->seq);
 }
 
 static void encode_blobs(struct writer *writer, const struct blobs *blobs)
 {
-    writer_array(writer, blobs->n);
+    quick_write_array(writer, blobs->n);
     if (is_raw(blobs)) {
         MUST(blobs->n == 0 || blobs->raw.size > 0);
         writer_raw(writer, blobs->raw);
         return;
     }
     for (uint32_t i = 0; i < blobs->n; i++)
-        writer_bin(writer, blobs->items[i]);
+        quick_write_bin(writer, blobs->items[i]);
 }
 
 static void encode_field(struct writer *writer, enum wire_kind kind, const void *value)
 {
     switch (kind) {
     case WIRE_KIND_u64:
-        writer_u64(writer, *(const uint64_t *)value);
+        quick_write_u64(writer, *(const uint64_t *)value);
         return;
     case WIRE_KIND_hash:
-        writer_bin(writer, span_of(value, sizeof(struct hash)));
+        quick_write_bin(writer, span_of(value, sizeof(struct hash)));
         return;
     case WIRE_KIND_key:
-        writer_bin(writer, span_of(value, sizeof(struct key)));
+        quick_write_bin(writer, span_of(value, sizeof(struct key)));
         return;
     case WIRE_KIND_sig:
-        writer_bin(writer, span_of(value, sizeof(struct sig)));
+        quick_write_bin(writer, span_of(value, sizeof(struct sig)));
         return;
     case WIRE_KIND_rank:
         encode_rank(writer, value);
         return;
     case WIRE_KIND_str:
-        writer_str(writer, *(const struct span *)value);
+        quick_write_str(writer, *(const struct span *)value);
         return;
     case WIRE_KIND_bytes:
     case WIRE_KIND_hashes:
-        writer_bin(writer, *(const struct span *)value);
+        quick_write_bin(writer, *(const struct span *)value);
         return;
     case WIRE_KIND_blobs:
         encode_blobs(writer, value);
@@ -101,9 +103,9 @@ size_t wire_encode(enum wire_id id, const void *msg, uint8_t *out, size_t capaci
     const struct wire_desc *desc = wire_desc_of((uint64_t)id);
     MUST(desc != NULL);
 
-    struct writer writer = writer_of(out, capacity);
-    writer_array(&writer, desc->n_fields + 1);
-    writer_u64(&writer, (uint64_t)id);
+    struct writer writer = {out, capacity, 0, false};
+    quick_write_array(&writer, desc->n_fields + 1);
+    quick_write_u64(&writer, (uint64_t)id);
     for (uint32_t i = 0; i < desc->n_fields; i++) {
         const struct wire_field *field = &desc->fields[i];
         const void *value = field_at(field, msg);

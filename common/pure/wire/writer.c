@@ -4,7 +4,9 @@
 
 #include <msgpack/pack.h>
 
+#include "common/pure/base/must.h"
 #include "common/pure/wire/wire_desc.h"
+#include "common/pure/wire/wire_quick.h"
 
 /* msgpack-c chooses the shortest forms and hands its bytes to this function. */
 static inline int append(void *data, const char *bytes, size_t size)
@@ -84,6 +86,30 @@ void writer_bin(struct writer *writer, struct span bytes)
     msgpack_packer packer = packer_of(writer);
     (void)msgpack_pack_bin(&packer, bytes.size);
     writer_raw(writer, bytes);
+}
+
+void writer_fill_bin(struct writer *writer, size_t size)
+{
+    enum { EMPTY_BYTES = 2, HEAD_BYTES_MAX = 5 };
+
+    MUST(writer->size >= EMPTY_BYTES && quick_has_room(writer, size));
+    if (size <= UINT8_MAX) {
+        writer->out[writer->size - 1] = (uint8_t)size;
+        writer->size += size;
+        return;
+    }
+    uint8_t bytes[HEAD_BYTES_MAX];
+    struct writer head = writer_of(bytes, sizeof(bytes));
+    msgpack_packer packer = packer_of(&head);
+    (void)msgpack_pack_bin(&packer, size);
+    if (is_too_long(writer, size) || !quick_has_room(writer, head.size - EMPTY_BYTES + size)) {
+        writer->overflow = true;
+        return;
+    }
+    uint8_t *out = writer->out + writer->size - EMPTY_BYTES;
+    memmove(out + head.size, out + EMPTY_BYTES, size);
+    memcpy(out, bytes, head.size);
+    writer->size += head.size - EMPTY_BYTES + size;
 }
 
 void writer_array(struct writer *writer, uint32_t n)

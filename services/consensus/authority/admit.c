@@ -2,6 +2,7 @@
 
 #include "common/pure/governance/electorate.h"
 #include "common/pure/governance/rules.h"
+#include "common/pure/wire/wire_quick.h"
 #include "services/consensus/authority/actor.h"
 #include "services/consensus/authority/capability.h"
 #include "services/consensus/authority/step_admit.h"
@@ -63,13 +64,14 @@ static struct admit_fault check_type(const struct authority *authority, enum eve
 {
     if (type == EVENT_NONE)
         return fault(OUTCOME_UNKNOWN_TYPE, "", "no such type");
-    if (event_info(type)->status == EVENT_LATER ||
-        (event_rules(type) > 1 && event_rules(type) > authority_next_rules(authority)))
+    const enum event_status status = event_info(type)->status;
+    const uint64_t rules = event_rules(type);
+    if (status == EVENT_LATER || (rules > 1 && rules > authority_next_rules(authority)))
         return fault(OUTCOME_UNKNOWN_TYPE, "",
                      "type needs newer rules than those in force; see `apm2 consensus status`");
-    if (event_info(type)->status == EVENT_DERIVED)
+    if (status == EVENT_DERIVED)
         return fault(OUTCOME_DERIVED_TYPE, "", "type made by execution only");
-    if (event_info(type)->status == EVENT_RETIRED)
+    if (status == EVENT_RETIRED)
         return fault(OUTCOME_UNKNOWN_TYPE, "", event_retirement(type));
     if (hash_is_zero(schema) || !hash_eq(schema, &authority->schemas[type]))
         return fault(OUTCOME_UNKNOWN_SCHEMA, "", "schema is not the one in force");
@@ -78,15 +80,15 @@ static struct admit_fault check_type(const struct authority *authority, enum eve
 
 bool admit_is_canonical(const struct wire_event *event)
 {
-    return span_eq(event->canonicalizer,
-                   span_of(EVENT_CANONICALIZER, sizeof(EVENT_CANONICALIZER) - 1)) &&
+    return quick_eq(event->canonicalizer,
+                    span_of(EVENT_CANONICALIZER, sizeof(EVENT_CANONICALIZER) - 1)) &&
            event->canonicalizer_version == EVENT_CANONICALIZER_VERSION;
 }
 
 /* Checks that the field tables cannot express. */
 static bool has_good_rights(const struct admit_event *event)
 {
-    struct rights rights;
+    UNCLEARED struct rights rights;
 
     if (event->type == EVENT_CapabilityGranted)
         return rights_parse(&event->payload.CapabilityGranted.rights, &rights);
@@ -112,36 +114,51 @@ static size_t count_stray_approvals(const struct validators *validators, struct 
     return n > n_known ? n - n_known : 0;
 }
 
+void admit_read(struct span bytes, struct admit_event *ret_event)
+{
+    struct wire_event *record = &ret_event->record;
+
+    ret_event->is_step = false;
+    ret_event->is_record = wire_decode_as(WIRE_event, bytes, record) == WIRE_OK;
+    ret_event->type = ret_event->is_record ? event_type_of(record->type) : EVENT_NONE;
+    ret_event->decoded = (struct payload_fault){PAYLOAD_MALFORMED, ""};
+    if (ret_event->type != EVENT_NONE && event_info(ret_event->type)->status == EVENT_IMPLEMENTED)
+        ret_event->decoded =
+            event_payload_decode(ret_event->type, record->payload, &ret_event->payload);
+}
+
+struct admit_fault admit_judge(const struct authority *authority, struct admit_event *event)
+{
+    const struct wire_event *record = &event->record;
+    const enum event_type type = event->type;
+
+    if (!event->is_record)
+        return fault(OUTCOME_BAD_PAYLOAD, "", "not an event record");
+
+    struct admit_fault found = check_type(authority, type, &record->schema);
+    event->is_step = found.code == OUTCOME_UNKNOWN_TYPE && step_is_meant(authority, record);
+    if (found.code != OUTCOME_APPLIED)
+        return found;
+    if (!admit_is_canonical(record))
+        return fault(OUTCOME_BAD_PAYLOAD, "", ADMIT_NOT_CANONICAL);
+    if (event->decoded.verdict != PAYLOAD_OK) {
+        const char *flaw = type == EVENT_ObjectsChanged ? event_edits_flaw(record->payload) : NULL;
+        return fault(OUTCOME_BAD_PAYLOAD, flaw != NULL ? "changes" : event->decoded.field,
+                     flaw != NULL ? flaw : payload_verdict_text(event->decoded.verdict));
+    }
+    if (!has_good_rights(event))
+        return fault(OUTCOME_BAD_PAYLOAD, "rights", "must be names like lease/issue");
+    if (approval_is_needed(type) &&
+        count_stray_approvals(authority->validators, event) > STRAY_APPROVALS_MAX)
+        return fault(OUTCOME_NOT_APPROVED, "approvals", "has too many by keys that decide nothing");
+    return fault(OUTCOME_APPLIED, "", "");
+}
+
 struct admit_fault admit_event(const struct authority *authority, struct span bytes,
                                struct admit_event *ret_event)
 {
-    struct wire_event *event = &ret_event->record;
-
-    ret_event->is_step = false;
-    if (wire_decode_as(WIRE_event, bytes, event) != WIRE_OK)
-        return fault(OUTCOME_BAD_PAYLOAD, "", "not an event record");
-
-    enum event_type type = event_type_of(event->type);
-    struct admit_fault found = check_type(authority, type, &event->schema);
-    ret_event->is_step = found.code == OUTCOME_UNKNOWN_TYPE && step_is_meant(authority, event);
-    if (found.code != OUTCOME_APPLIED)
-        return found;
-    if (!admit_is_canonical(event))
-        return fault(OUTCOME_BAD_PAYLOAD, "", ADMIT_NOT_CANONICAL);
-
-    ret_event->type = type;
-    struct payload_fault payload = event_payload_decode(type, event->payload, &ret_event->payload);
-    if (payload.verdict != PAYLOAD_OK) {
-        const char *flaw = type == EVENT_ObjectsChanged ? event_edits_flaw(event->payload) : NULL;
-        return fault(OUTCOME_BAD_PAYLOAD, flaw != NULL ? "changes" : payload.field,
-                     flaw != NULL ? flaw : payload_verdict_text(payload.verdict));
-    }
-    if (!has_good_rights(ret_event))
-        return fault(OUTCOME_BAD_PAYLOAD, "rights", "must be names like lease/issue");
-    if (approval_is_needed(type) &&
-        count_stray_approvals(authority->validators, ret_event) > STRAY_APPROVALS_MAX)
-        return fault(OUTCOME_NOT_APPROVED, "approvals", "has too many by keys that decide nothing");
-    return fault(OUTCOME_APPLIED, "", "");
+    admit_read(bytes, ret_event);
+    return admit_judge(authority, ret_event);
 }
 
 struct span admit_resource(const struct admit_event *event)
@@ -149,7 +166,8 @@ struct span admit_resource(const struct admit_event *event)
     const struct event_info *info = event_info(event->type);
 
     /* A resource is always the first field: the tables and a test say so. */
-    if (strcmp(info->fields[0].name, "resource") != 0)
+    if (!quick_eq(span_of(info->fields[0].name, info->fields[0].name_size),
+                  span_of("resource", strlen("resource"))))
         return (struct span){NULL, 0};
     return *(const struct span *)((const uint8_t *)&event->payload + info->fields[0].offset);
 }

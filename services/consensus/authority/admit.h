@@ -26,9 +26,11 @@ static inline bool admit_needs_no_actor(enum event_type type)
 }
 
 struct admit_event {
-    enum event_type type;
-    union event_payload payload;
+    bool is_record;
     struct wire_event record;
+    enum event_type type;
+    struct payload_fault decoded; /* what became of the payload */
+    union event_payload payload;
     bool is_step; /* set with the fault UNKNOWN_TYPE: step_admit.h judges the record instead */
 };
 
@@ -42,6 +44,9 @@ struct admit_fault {
  * APPLIED. */
 struct admit_fault admit_event(const struct authority *authority, struct span bytes,
                                struct admit_event *ret_event);
+/* The same in two steps. The first does not depend on the state, so it may run ahead. */
+void admit_read(struct span bytes, struct admit_event *ret_event);
+struct admit_fault admit_judge(const struct authority *authority, struct admit_event *event);
 
 #define ADMIT_NOT_CANONICAL "canonicalizer must be apm2-msgpack, version 1"
 bool admit_is_canonical(const struct wire_event *event);

@@ -1,22 +1,24 @@
 #include "services/consensus/authority/derived.h"
 
 #include "common/pure/base/must.h"
+#include "common/pure/wire/wire_quick.h"
 
 void derived_add(struct derived *derived, const struct derived_space *space,
                  const struct event_head *head, const union event_payload *payload)
 {
-    UNCLEARED uint8_t event[EVENT_ENCODED_MAX];
-    size_t size = event_encode(head, payload, event, sizeof(event));
-    MUST(size > 0);
+    struct writer writer = {derived->bytes, derived->capacity, derived->size, false};
 
-    struct writer writer =
-        writer_of(derived->bytes + derived->size, derived->capacity - derived->size);
-    writer_array(&writer, 3);
-    writer_u64(&writer, derived->after);
-    writer_str(&writer, space->name);
-    writer_bin(&writer, span_of(event, size));
+    quick_write_array(&writer, 3);
+    quick_write_u64(&writer, derived->after);
+    quick_write_str(&writer, space->name);
+    quick_write_bin(&writer, span_of(NULL, 0));
     MUST(!writer.overflow);
-    derived->size += writer.size;
+    size_t size =
+        event_encode(head, payload, writer.out + writer.size, writer.capacity - writer.size);
+    MUST(size > 0 && size <= EVENT_ENCODED_MAX);
+    writer_fill_bin(&writer, size);
+    MUST(!writer.overflow);
+    derived->size = writer.size;
     derived->n++;
     derived->next_number[space->index]++;
 }

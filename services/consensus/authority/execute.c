@@ -9,6 +9,7 @@
 #include "services/consensus/authority/key.h"
 #include "services/consensus/authority/layout.h"
 #include "services/consensus/authority/lease.h"
+#include "services/consensus/authority/lease_ahead.h"
 #include "services/consensus/authority/lease_queue.h"
 #include "services/consensus/authority/lease_wait.h"
 #include "services/consensus/authority/limit.h"
@@ -210,17 +211,15 @@ static bool may_act(const struct act *act, const struct admit_event *event)
 }
 
 /* APPLIED: the event is for its handler to decide. */
-static enum outcome judge_event(const struct act *act, struct span bytes,
-                                struct admit_event *ret_event)
+static enum outcome judge_event(const struct act *act, struct admit_event *event)
 {
-    ret_event->is_step = false;
     if (act->actor != SLOT_NONE && actor_is_rotated(act->authority, act->actor))
         return OUTCOME_KEY_ROTATED_AWAY; /* by an event before it in the bundle */
 
-    struct admit_fault fault = admit_event(act->authority, bytes, ret_event);
+    struct admit_fault fault = admit_judge(act->authority, event);
     if (fault.code != OUTCOME_APPLIED)
         return fault.code;
-    return may_act(act, ret_event) ? OUTCOME_APPLIED : OUTCOME_NO_RIGHT;
+    return may_act(act, event) ? OUTCOME_APPLIED : OUTCOME_NO_RIGHT;
 }
 
 /* What is derived from now on stands behind the event. */
@@ -242,20 +241,19 @@ static enum outcome execute_step(struct run *run, struct act *act, const struct 
     return outcome == OUTCOME_APPLIED ? step_take(act, &step, &plan) : outcome;
 }
 
-static enum outcome execute_event(struct run *run, struct act *act, struct span bytes)
+static enum outcome execute_event(struct run *run, struct act *act, struct admit_event *event)
 {
-    UNCLEARED struct admit_event event;
-    enum outcome outcome = judge_event(act, bytes, &event);
+    enum outcome outcome = judge_event(act, event);
 
     run->derived.after = run->n_events;
-    if (event.is_step)
-        return execute_step(run, act, &event.record);
-    act->payload = &event.payload;
-    if (outcome == OUTCOME_APPLIED && event.type == EVENT_LeaseIssued)
+    if (event->is_step)
+        return execute_step(run, act, &event->record);
+    act->payload = &event->payload;
+    if (outcome == OUTCOME_APPLIED && event->type == EVENT_LeaseIssued)
         lease_clear_way(act);
     take_number(run, act);
     if (outcome == OUTCOME_APPLIED)
-        outcome = handlers[event.type](act);
+        outcome = handlers[event->type](act);
     act->payload = NULL;
     return outcome;
 }
@@ -267,17 +265,36 @@ static void note(struct run *run, enum outcome code)
     run->n_applied += code == OUTCOME_APPLIED;
 }
 
-static void execute_events(struct run *run, const struct bundle_view *bundle, struct act *act)
+static void execute_group(struct run *run, struct act *act, struct admit_event *events, uint32_t n)
 {
-    size_t cursor = 0;
-    struct span bytes;
+    UNCLEARED struct lease_hint hints[LEASE_AHEAD_MAX];
 
-    while (blobs_next(&bundle->events, &cursor, &bytes)) {
-        note(run, execute_event(run, act, bytes));
+    lease_ahead_prepare(act, events, n, hints);
+    for (uint32_t i = 0; i < n; i++) {
+        if (i + 1 < n)
+            lease_ahead_prefetch(act->authority, &hints[i + 1]);
+        act->hint = &hints[i];
+        note(run, execute_event(run, act, &events[i]));
         run->execution->pages.revisions[run->n_events - 1] =
             object_revision(act->authority, act->number);
         act->position++;
     }
+    act->hint = NULL;
+}
+
+static void execute_events(struct run *run, const struct bundle_view *bundle, struct act *act)
+{
+    UNCLEARED struct admit_event events[LEASE_AHEAD_MAX];
+    size_t cursor = 0;
+    struct span bytes;
+    uint32_t n;
+
+    do {
+        for (n = 0; n < LEASE_AHEAD_MAX && blobs_next(&bundle->events, &cursor, &bytes); n++)
+            admit_read(bytes, &events[n]);
+        if (n > 0)
+            execute_group(run, act, events, n);
+    } while (n == LEASE_AHEAD_MAX);
 }
 
 /* Whatever the outcomes are: what stands in a block takes no effect later. */

@@ -3,8 +3,10 @@
 #include "common/pure/base/hash.h"
 #include "common/pure/event/lease_id.h"
 #include "common/pure/governance/rules.h"
+#include "common/pure/wire/wire_quick.h"
 #include "services/consensus/authority/actor.h"
 #include "services/consensus/authority/capability.h"
+#include "services/consensus/authority/lease_ahead.h"
 #include "services/consensus/authority/lease_queue.h"
 #include "services/consensus/authority/lease_session.h"
 #include "services/consensus/authority/lease_time.h"
@@ -15,7 +17,6 @@
 #include "services/consensus/authority/token.h"
 #include "services/consensus/authority/undo_log.h"
 
-#define LEASE_TAG "apm2/lease/1"
 /* In one block, to find leases whose capability or session has ended. */
 #define SLOTS_SEARCHED_MAX 8192u
 /* For each new lease. */
@@ -33,6 +34,21 @@ uint32_t lease_find(const struct authority *authority, uint32_t space, struct sp
     return table_find(&authority->lease_table, &key);
 }
 
+/* The slot of the resource's lease in the act's namespace, and its key. */
+static uint32_t find_for(const struct act *act, struct span resource, struct hash *ret_key)
+{
+    const struct table *table = &act->authority->lease_table;
+    const struct lease_hint *hint = act->hint;
+
+    if (hint == NULL || hint->resource.size == 0 || hint->space != act->space ||
+        !quick_eq(hint->resource, resource)) {
+        *ret_key = lease_key(act->authority, act->space, resource);
+        return table_find(table, ret_key);
+    }
+    *ret_key = hint->key;
+    return slot_index_find_hashed(&table->index, &hint->key, hint->key_hash);
+}
+
 uint32_t lease_find_id(const struct authority *authority, const struct hash *id)
 {
     return hash_is_zero(id) ? SLOT_NONE : slot_index_find(&authority->lease_ids, id);
@@ -41,21 +57,21 @@ uint32_t lease_find_id(const struct authority *authority, const struct hash *id)
 static void put(struct authority *authority, uint32_t slot)
 {
     const struct lease *lease = &authority->leases[slot];
-    uint8_t bytes[512];
-    struct writer writer = writer_of(bytes, sizeof(bytes));
+    UNCLEARED uint8_t bytes[512];
+    struct writer writer = {bytes, sizeof(bytes), 0, false};
 
-    writer_bin(&writer, span_of(lease->id.b, sizeof(lease->id.b)));
-    writer_bin(&writer, span_of(lease->issuer.b, sizeof(lease->issuer.b)));
-    writer_u64(&writer, lease->token);
-    writer_bin(&writer, span_of(lease->session.b, sizeof(lease->session.b)));
-    writer_str(&writer, lease_holder(authority, lease));
-    writer_u64(&writer, lease->issued_at_ms);
-    writer_u64(&writer, lease->renewed_at_ms);
-    writer_u64(&writer, lease->expires_at_ms);
-    writer_u64(&writer, lease->n_renewals);
-    writer_str(&writer, capability_id(authority, &authority->capabilities[lease->payer]));
+    quick_write_bin(&writer, span_of(lease->id.b, sizeof(lease->id.b)));
+    quick_write_bin(&writer, span_of(lease->issuer.b, sizeof(lease->issuer.b)));
+    quick_write_u64(&writer, lease->token);
+    quick_write_bin(&writer, span_of(lease->session.b, sizeof(lease->session.b)));
+    quick_write_str(&writer, lease_holder(authority, lease));
+    quick_write_u64(&writer, lease->issued_at_ms);
+    quick_write_u64(&writer, lease->renewed_at_ms);
+    quick_write_u64(&writer, lease->expires_at_ms);
+    quick_write_u64(&writer, lease->n_renewals);
+    quick_write_str(&writer, capability_id(authority, &authority->capabilities[lease->payer]));
     if (lease->claim_ttl_ms != 0)
-        writer_u64(&writer, lease->claim_ttl_ms);
+        quick_write_u64(&writer, lease->claim_ttl_ms);
     authority_put(authority, &authority->lease_table.keys[slot], &writer);
 }
 
@@ -90,40 +106,57 @@ static void expire(struct authority *authority, struct derived *derived, uint32_
     const struct lease *lease = &authority->leases[slot];
     uint64_t expired_at_ms =
         lease->expires_at_ms < derived->time_ms ? lease->expires_at_ms : derived->time_ms;
-    const union event_payload payload = {
-        .LeaseExpired = {.resource = lease_resource(authority, lease),
-                         .lease_id = lease->id,
-                         .holder = lease_holder(authority, lease),
-                         .expired_at_ms = expired_at_ms}};
+    UNCLEARED union event_payload payload;
 
+    payload.LeaseExpired = (struct payload_LeaseExpired){
+        .resource = lease_resource(authority, lease),
+        .lease_id = lease->id,
+        .holder = lease_holder(authority, lease),
+        .expired_at_ms = expired_at_ms,
+    };
     authority_derive(authority, derived, lease->space, EVENT_LeaseExpired, &payload);
     drop(authority, slot);
 }
 
 /* Leases run out in an order that has nothing to do with their places in memory. */
-static void prefetch_next_to_expire(const struct authority *authority)
+static void prefetch_lease(const struct authority *authority, uint32_t slot)
 {
-    uint32_t slot;
-
-    if (!expiry_due(&authority->lease_expiry, UINT64_MAX, &slot))
-        return;
     const struct lease *lease = &authority->leases[slot];
+
     __builtin_prefetch(&lease->id);
-    __builtin_prefetch(&lease->session);
-    __builtin_prefetch(&lease->expires_at_ms);
+    __builtin_prefetch(&lease->number);
+    __builtin_prefetch(&lease->payer);
+    __builtin_prefetch(&lease->claim_ttl_ms);
     __builtin_prefetch(&authority->lease_table.keys[slot]);
+    __builtin_prefetch(&authority->lease_table.next_free[slot]);
+    __builtin_prefetch(&authority->lease_expiry.places[slot]);
+    slot_index_prefetch_link(&authority->lease_table.index, slot);
+    slot_index_prefetch_link(&authority->lease_ids, slot);
+}
+
+/* What can be found only once that has arrived. */
+static void prefetch_behind_lease(const struct authority *authority, uint32_t slot)
+{
+    const struct lease *lease = &authority->leases[slot];
+    const struct span holder = lease_holder(authority, lease);
+
+    __builtin_prefetch(lease_resource(authority, lease).data);
+    __builtin_prefetch(holder.data + holder.size);
     slot_index_prefetch_slot(&authority->lease_table.index, slot);
     slot_index_prefetch_slot(&authority->lease_ids, slot);
 }
 
 uint32_t lease_sweep(struct authority *authority, struct derived *derived, uint32_t max)
 {
-    uint32_t slot, n = 0;
+    uint32_t slot, next, n = 0;
 
     for (; n < max && expiry_due(&authority->lease_expiry, derived->time_ms, &slot); n++) {
         expiry_remove(&authority->lease_expiry, slot);
-        prefetch_next_to_expire(authority);
+        if (expiry_due(&authority->lease_expiry, derived->time_ms, &next))
+            prefetch_lease(authority, next);
         expire(authority, derived, slot);
+        if (expiry_due(&authority->lease_expiry, derived->time_ms, &next))
+            prefetch_behind_lease(authority, next);
     }
     return n;
 }
@@ -266,7 +299,10 @@ static void make(const struct act *act, uint32_t slot, uint32_t payer, uint64_t 
         .first_place = SLOT_NONE,
     };
     lease_name(authority, lease, asked->resource, asked->holder);
-    slot_index_insert(&authority->lease_ids, slot);
+    if (act->hint != NULL && !hash_is_zero(&lease->id) && hash_eq(&act->hint->id, &lease->id))
+        slot_index_insert_hashed(&authority->lease_ids, slot, act->hint->id_hash);
+    else
+        slot_index_insert(&authority->lease_ids, slot);
     share_take(authority, payer);
     lease_session_enter(authority, slot);
     expiry_set(&authority->lease_expiry, slot, lease_free_after(authority, lease->expires_at_ms));
@@ -338,10 +374,11 @@ static enum outcome find_room(const struct act *act, const struct hash *key, uin
 void lease_clear_way(const struct act *act)
 {
     struct authority *authority = act->authority;
+    struct hash key;
 
     if (authority->rules < RULES_QUEUES)
         return;
-    uint32_t slot = lease_find(authority, act->space, act->payload->LeaseIssued.resource);
+    uint32_t slot = find_for(act, act->payload->LeaseIssued.resource, &key);
     if (slot != SLOT_NONE && lease_is_over(authority, &authority->leases[slot], act->time_ms))
         expire(authority, act->derived, slot);
 }
@@ -358,11 +395,8 @@ static bool would_overtake(const struct act *act, const struct hash *key)
 enum outcome lease_issue(const struct act *act)
 {
     struct authority *authority = act->authority;
-    const struct hash id = lease_id(act->bundle, act->position);
-
-    slot_index_prefetch_bucket(&authority->lease_ids, slot_index_hash(&authority->lease_ids, &id));
-    struct hash key = lease_key(authority, act->space, act->payload->LeaseIssued.resource);
-    uint32_t slot = table_find(&authority->lease_table, &key);
+    struct hash key;
+    uint32_t slot = find_for(act, act->payload->LeaseIssued.resource, &key);
 
     if (slot != SLOT_NONE) {
         if (!lease_is_over(authority, &authority->leases[slot], act->time_ms)) {
@@ -400,7 +434,8 @@ static enum outcome look_up(const struct act *act, struct span resource, const s
                             uint32_t *ret_slot)
 {
     const struct authority *authority = act->authority;
-    uint32_t slot = lease_find(authority, act->space, resource);
+    struct hash key;
+    uint32_t slot = find_for(act, resource, &key);
     const struct lease *lease = slot == SLOT_NONE ? NULL : &authority->leases[slot];
 
     if (hash_is_zero(id) && (lease == NULL || lease->number < act->bundle_number))

@@ -1,3 +1,4 @@
+#include "common/pure/event/lease_id.h"
 #include "services/consensus/authority/actor.h"
 #include "services/consensus/authority/admit.h"
 #include "services/consensus/authority/capability.h"
@@ -166,12 +167,24 @@ bool authority_find_lease(const struct authority *authority, struct span space,
 bool authority_find_lease_of(const struct authority *authority, struct span space,
                              struct span event, struct lease_view *ret_lease)
 {
-    struct admit_event admitted;
+    UNCLEARED struct admit_event admitted;
 
     if (admit_event(authority, event, &admitted).code != OUTCOME_APPLIED)
         return false;
     struct span resource = admit_resource(&admitted);
     return resource.size > 0 && authority_find_lease(authority, space, resource, ret_lease);
+}
+
+bool authority_find_lease_at(const struct authority *authority, const struct bundle_view *bundle,
+                             uint32_t position, struct span event, struct lease_view *ret_lease)
+{
+    const struct hash id = lease_id(&bundle->id, position);
+    uint32_t slot = lease_find_id(authority, &id);
+
+    if (slot == SLOT_NONE)
+        return authority_find_lease_of(authority, bundle->body.space, event, ret_lease);
+    *ret_lease = view_lease(authority, slot);
+    return true;
 }
 
 bool authority_find_capability(const struct authority *authority, struct span space, struct span id,

@@ -145,7 +145,7 @@ static bool find_next_key(const struct bundle_view *bundle, const uint8_t *codes
 {
     struct span bytes, last = {NULL, 0};
     struct wire_event event;
-    union event_payload payload;
+    UNCLEARED union event_payload payload;
     size_t cursor = 0;
 
     for (uint32_t i = 0; blobs_next(&bundle->events, &cursor, &bytes); i++)

@@ -1,6 +1,7 @@
 #include "common/pure/base/hash.h"
 
 #include "common/pure/base/err.h"
+#include "common/pure/base/hash_many.h"
 #include "tests/support/unit.h"
 
 /* BLAKE2b-256 of the empty string and of "abc", from an implementation apart. */
@@ -73,9 +74,38 @@ START_TEST(no_such_error_is_our_bug)
 }
 END_TEST
 
+/* Lanes end at different times, around every border of a block, and some are idle at the end. */
+START_TEST(many_hashes_are_those_of_libsodium)
+{
+    static const size_t prefix_sizes[] = {0, 1, 15, 127, HASH_MANY_PREFIX_MAX};
+    enum { SIZES = 400, GROUP_MAX = 11 };
+    uint8_t bytes[2 * SIZES] = {0}, whole[HASH_MANY_PREFIX_MAX + SIZES];
+    const struct span prefix = span_of(bytes + SIZES, prefix_sizes[_i]);
+
+    randombytes_buf_deterministic(bytes, sizeof(bytes), (uint8_t[randombytes_SEEDBYTES]){1});
+    memcpy(whole, prefix.data, prefix.size);
+    for (size_t first = 0; first < SIZES; first++) {
+        struct span inputs[GROUP_MAX];
+        struct hash got[GROUP_MAX + 1] = {{{0}}};
+        size_t n = first % (GROUP_MAX + 1);
+        for (size_t i = 0; i < n; i++)
+            inputs[i] = span_of(bytes + i, (first + 37 * i) % SIZES);
+        hash_many(prefix, inputs, n, got);
+        for (size_t i = 0; i < n; i++) {
+            memcpy(whole + prefix.size, inputs[i].data, inputs[i].size);
+            const struct hash want = hash_bytes(span_of(whole, prefix.size + inputs[i].size));
+            if (!hash_eq(&got[i], &want))
+                ck_abort_msg("input %zu of %zu, of %zu bytes", i, n, inputs[i].size);
+        }
+        ck_assert(hash_is_zero(&got[n]));
+    }
+}
+END_TEST
+
 UNIT_MAIN("hash", NULL, NULL, {
     tcase_add_loop_test(tc, known_hashes, 0, N_ELEMENTS(rows));
     tcase_add_test(tc, a_tag_is_hashed_with_its_zero);
+    tcase_add_loop_test(tc, many_hashes_are_those_of_libsodium, 0, 5);
     tcase_add_test(tc, hex_both_ways);
     tcase_add_loop_test(tc, bad_hex_is_refused, 0, N_ELEMENTS(bad_hex));
     tcase_add_test(tc, errors_have_names_texts_and_codes);

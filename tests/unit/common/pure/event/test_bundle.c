@@ -3,6 +3,7 @@
 #include <sodium.h>
 
 #include "common/pure/base/hash.h"
+#include "common/pure/event/event.h"
 #include "common/pure/merkle/merkle.h"
 #include "tests/support/unit.h"
 
@@ -327,6 +328,70 @@ START_TEST(too_many_events_on_the_wire)
 }
 END_TEST
 
+/* ---- the quick ways through an event ---- */
+
+/* wire_decode interprets the table, and wire_decode_as has the fields spelled out. */
+START_TEST(both_decoders_judge_an_event_alike)
+{
+    const union event_payload payload = {
+        .LeaseIssued = {.resource = span_of("r", 1), .holder = span_of("h", 1), .ttl_ms = 1}};
+    const struct event_head head = {EVENT_LeaseIssued, {{7}}, UINT64_C(1) << 40, 300};
+    uint8_t good[200] = {0}, bytes[sizeof(good)];
+    size_t size = event_encode(&head, &payload, good, sizeof(good));
+
+    for (size_t i = 0; i < 256 * size; i++) {
+        struct wire_message message = {.id = WIRE_END};
+        struct wire_event event;
+        memcpy(bytes, good, sizeof(good));
+        bytes[i / 256] = (uint8_t)i;
+        bool is_event =
+            wire_decode(span_of(bytes, size), &message) == WIRE_OK && message.id == WIRE_event;
+        if (is_event != (wire_decode_as(WIRE_event, span_of(bytes, size), &event) == WIRE_OK) ||
+            (is_event && memcmp(&event, &message.event, sizeof(event)) != 0))
+            ck_abort_msg("byte %zu is %02zx", i / 256, i % 256);
+    }
+    ck_assert_int_eq(wire_decode_as(WIRE_event, span_of(good, size + 1), &(struct wire_event){0}),
+                     WIRE_TRAILING);
+}
+END_TEST
+
+static enum payload_verdict judge_resource(struct span resource, bool is_first)
+{
+    uint8_t bytes[100];
+    struct writer writer = writer_of(bytes, sizeof(bytes));
+    union event_payload payload;
+
+    writer_map(&writer, 3);
+    for (unsigned i = 0; i < 2; i++) {
+        bool is_resource = (i == 0) == is_first;
+        writer_str(&writer, is_resource ? span_of("resource", 8) : span_of("holder", 6));
+        writer_str(&writer, is_resource ? resource : span_of("h", 1));
+    }
+    writer_str(&writer, span_of("ttl_ms", 6));
+    writer_u64(&writer, 1);
+    return event_payload_decode(EVENT_LeaseIssued, span_of(bytes, writer.size), &payload).verdict;
+}
+
+START_TEST(a_name_is_printable_at_every_place_in_any_order_of_fields)
+{
+    uint8_t name[18];
+
+    for (size_t size = 1; size <= sizeof(name); size++) {
+        for (size_t i = 0; i < 256 * size; i++) {
+            const uint8_t byte = (uint8_t)i;
+            memset(name, size % 2 == 0 ? '!' : '~', sizeof(name));
+            name[i / 256] = byte;
+            enum payload_verdict want = byte >= 0x80                ? PAYLOAD_MALFORMED
+                                        : byte > ' ' && byte < 0x7f ? PAYLOAD_OK
+                                                                    : PAYLOAD_OUT_OF_RANGE;
+            if (judge_resource(span_of(name, size), true) != want ||
+                judge_resource(span_of(name, size), false) != want)
+                ck_abort_msg("byte %zu of %zu is %02x", i / 256, size, byte);
+        }
+    }
+}
+END_TEST
+
 UNIT_MAIN("bundle", sign_a_bundle, NULL, {
     tcase_add_test(tc, a_signed_bundle_is_good);
     tcase_add_test(tc, a_reopened_bundle_is_the_parsed_one);
@@ -344,4 +409,6 @@ UNIT_MAIN("bundle", sign_a_bundle, NULL, {
     tcase_add_test(tc, an_event_that_is_no_event);
     tcase_add_test(tc, sizes_are_bounded);
     tcase_add_test(tc, too_many_events_on_the_wire);
+    tcase_add_test(tc, both_decoders_judge_an_event_alike);
+    tcase_add_test(tc, a_name_is_printable_at_every_place_in_any_order_of_fields);
 })

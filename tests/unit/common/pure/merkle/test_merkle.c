@@ -77,6 +77,20 @@ START_TEST(a_root_of_hashes_hashes_each_as_a_leaf)
 }
 END_TEST
 
+START_TEST(a_root_of_many_hashes_is_the_same_tree)
+{
+    static struct hash data[330], as_leaves[N_ELEMENTS(data)];
+
+    for (size_t n = 1; n <= N_ELEMENTS(data); n++) {
+        data[n - 1] = hash_bytes(span_of(&n, sizeof(n)));
+        as_leaves[n - 1] = merkle_leaf(hash_span(&data[n - 1]));
+        struct hash want = root_by_definition(as_leaves, n);
+        struct hash got = merkle_root_of_hashes(data, n);
+        ck_assert_msg(hash_eq(&got, &want), "%zu hashes", n);
+    }
+}
+END_TEST
+
 START_TEST(every_path_verifies_at_its_own_place_only)
 {
     size_t n = (size_t)_i;
@@ -151,6 +165,7 @@ UNIT_MAIN("merkle", some_leaves, NULL, {
     tcase_add_test(tc, prefixes_are_those_of_the_rfc);
     tcase_add_loop_test(tc, the_frontier_gives_the_root_of_the_definition, 0, LEAVES_MAX + 1);
     tcase_add_loop_test(tc, a_root_of_hashes_hashes_each_as_a_leaf, 0, LEAVES_MAX + 1);
+    tcase_add_test(tc, a_root_of_many_hashes_is_the_same_tree);
     tcase_add_loop_test(tc, every_path_verifies_at_its_own_place_only, 1, LEAVES_MAX + 1);
     tcase_add_loop_test(tc, a_flipped_bit_or_a_step_more_or_less_fails, 1, 24);
     tcase_add_loop_test(tc, an_index_past_the_tree_fails, 0, N_ELEMENTS(places));

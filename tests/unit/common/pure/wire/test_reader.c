@@ -1,6 +1,7 @@
 #include "common/pure/wire/wire.h"
 
 #include "common/pure/base/hash.h"
+#include "common/pure/wire/wire_quick.h"
 #include "tests/support/unit.h"
 
 /* What is read, and what it is worth as a number: the value, a size or a count. */
@@ -220,10 +221,124 @@ START_TEST(overflow_is_sticky)
 }
 END_TEST
 
+/* ---- the inline forms do the same ---- */
+
+static bool are_same_spans(struct span a, struct span b)
+{
+    return a.data == b.data && a.size == b.size;
+}
+
+static bool read_alike(struct span bytes, uint32_t max)
+{
+    struct reader slow[4], quick[4];
+
+    for (size_t i = 0; i < N_ELEMENTS(slow); i++) {
+        slow[i] = reader_of(bytes);
+        quick[i] = quick_reader(bytes);
+    }
+    bool is_same = reader_u64(&slow[0]) == quick_read_u64(&quick[0]) &&
+                   are_same_spans(reader_str(&slow[1], max), quick_read_str(&quick[1], max)) &&
+                   are_same_spans(reader_bin(&slow[2], max), quick_read_bin(&quick[2], max)) &&
+                   reader_array(&slow[3], max) == quick_read_array(&quick[3], max);
+    for (size_t i = 0; i < N_ELEMENTS(slow); i++)
+        is_same = is_same && slow[i].at == quick[i].at && slow[i].verdict == quick[i].verdict;
+    return is_same;
+}
+
+/* Every first byte, then zeros with one other byte anywhere, cut at every length. */
+START_TEST(quick_reads_give_the_same_values_and_verdicts)
+{
+    static const uint8_t odd[] = {0x01, 0x08, 0x7f, 0x80};
+    uint8_t bytes[34];
+
+    for (size_t at = 1; at < sizeof(bytes); at++) {
+        for (size_t i = 0; i < 256 * N_ELEMENTS(odd); i++) {
+            memset(bytes, 0, sizeof(bytes));
+            bytes[0] = (uint8_t)i;
+            bytes[at] = odd[i / 256];
+            for (size_t size = at - 1; size <= sizeof(bytes); size++)
+                if (!read_alike(span_of(bytes, size), size % 3 == 0 ? 7 : MAX))
+                    ck_abort_msg("%02x, %02x at %zu, of %zu", bytes[0], bytes[at], at, size);
+        }
+    }
+}
+END_TEST
+
+static bool write_alike(uint64_t number, struct span bytes, size_t capacity)
+{
+    uint8_t slow_bytes[700], quick_bytes[sizeof(slow_bytes) + 1] = {0};
+    struct writer slow = writer_of(slow_bytes, capacity), quick = writer_of(quick_bytes, capacity);
+
+    quick_bytes[capacity] = 0x5a;
+    writer_array(&slow, (uint32_t)bytes.size);
+    writer_u64(&slow, number);
+    writer_str(&slow, bytes);
+    writer_bin(&slow, bytes);
+    quick_write_array(&quick, (uint32_t)bytes.size);
+    quick_write_u64(&quick, number);
+    quick_write_str(&quick, bytes);
+    quick_write_bin(&quick, bytes);
+    return quick_bytes[capacity] == 0x5a && slow.overflow == quick.overflow &&
+           span_eq(span_of(slow_bytes, slow.size), span_of(quick_bytes, quick.size));
+}
+
+START_TEST(quick_writes_give_the_same_bytes)
+{
+    uint8_t bytes[260];
+
+    for (size_t i = 0; i < sizeof(bytes); i++)
+        bytes[i] = (uint8_t)(i + 1);
+    for (size_t size = 0; size < sizeof(bytes); size++) {
+        uint64_t number = (UINT64_C(1) << size / 2 % 64) - size % 2;
+        for (size_t capacity = 0; capacity < 2 * size + 24; capacity++)
+            if (!write_alike(number, span_of(bytes, size), capacity))
+                ck_abort_msg("%zu bytes into %zu", size, capacity);
+    }
+}
+END_TEST
+
+START_TEST(quick_comparisons_see_every_byte)
+{
+    uint8_t a[20] = {0}, b[sizeof(a)] = {0};
+
+    for (size_t size = 0; size <= sizeof(a); size++) {
+        for (size_t at = 0; at < sizeof(a); b[at++] = 0) {
+            b[at] = 1;
+            ck_assert_int_eq(quick_eq(span_of(a, size), span_of(b, size)), at >= size);
+        }
+    }
+    ck_assert(!quick_eq(span_of(a, 3), span_of(a, 4)));
+}
+END_TEST
+
+START_TEST(a_bin_written_in_place_gets_its_shortest_head)
+{
+    static const size_t sizes[] = {0, 1, 255, 256, 65535, 65536};
+    static uint8_t content[65536], want[sizeof(content) + 5], got[sizeof(want)];
+    const size_t size = sizes[_i];
+    struct writer slow = writer_of(want, sizeof(want));
+
+    randombytes_buf_deterministic(content, sizeof(content), (uint8_t[randombytes_SEEDBYTES]){1});
+    writer_bin(&slow, span_of(content, size));
+    for (size_t capacity = size + 2; capacity <= slow.size; capacity++) {
+        struct writer writer = writer_of(got, capacity);
+        writer_bin(&writer, span_of(NULL, 0));
+        memcpy(got + writer.size, content, size);
+        writer_fill_bin(&writer, size);
+        ck_assert_int_eq(writer.overflow, capacity < slow.size);
+        ck_assert(writer.overflow || span_eq(span_of(got, writer.size), span_of(want, slow.size)));
+    }
+}
+END_TEST
+
 UNIT_MAIN("reader", NULL, NULL, {
     tcase_add_loop_test(tc, values_and_verdicts, 0, N_ELEMENTS(rows));
     tcase_add_test(tc, the_first_verdict_stays);
     tcase_add_test(tc, integers_come_back);
     tcase_add_test(tc, lengths_come_back);
     tcase_add_test(tc, overflow_is_sticky);
+    tcase_add_test(tc, quick_reads_give_the_same_values_and_verdicts);
+    tcase_add_test(tc, quick_writes_give_the_same_bytes);
+    tcase_add_test(tc, quick_comparisons_see_every_byte);
+    tcase_add_loop_test(tc, a_bin_written_in_place_gets_its_shortest_head, 0, 6);
 })
