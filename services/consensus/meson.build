@@ -65,6 +65,7 @@ consensus_parts = files(
   'verify/author_checks.c', 'verify/verify.c',
   'commit/commit_log.c', 'commit/committer.c', 'commit/executed_row.c', 'commit/persist.c',
   'commit/waste.c',
+  'clients/reply_batches.c',
   'clients/clients.c', 'clients/outcome_leases.c', 'clients/overload.c', 'clients/past_line.c',
   'clients/past_outcome.c', 'clients/quorum_guard.c', 'clients/recent_outcome.c', 'clients/replies.c',
   'clients/root_change.c', 'clients/waiters.c',

@@ -12,6 +12,7 @@
 #include "common/pure/event/lease_id.h"
 #include "common/pure/event/pruned_refusal.h"
 #include "common/pure/event/reader.h"
+#include "common/pure/governance/rules.h"
 #include "services/libapm2/apm2_internal.h"
 
 #define DETAIL_BYTES_MAX (JSON_BYTES_MAX + 1u)
@@ -35,6 +36,9 @@ struct apm2_client {
     char error[ID_BYTES_MAX + 1];
     zmq_msg_t frame; /* what the last reply borrows from */
     bool has_frame;
+    struct blobs batch; /* in that frame; none: it is no batch */
+    size_t batch_cursor;
+    uint8_t *staged; /* the messages of a batch under construction; NULL until the first */
 };
 
 bool apm2_client_new(struct apm2_cluster *cluster, uint32_t node, struct apm2_client **ret_client,
@@ -77,6 +81,8 @@ static void drop_frame(struct apm2_client *client)
     if (client->has_frame)
         (void)zmq_msg_close(&client->frame);
     client->has_frame = false;
+    client->batch = (struct blobs){.n = 0};
+    client->batch_cursor = 0;
 }
 
 void apm2_client_close(struct apm2_client **client)
@@ -88,6 +94,7 @@ void apm2_client_close(struct apm2_client **client)
         client_connection_destroy(&(*client)->door);
     }
     free((*client)->out);
+    free((*client)->staged);
     free((*client)->detail);
     free(*client);
     *client = NULL;
@@ -140,6 +147,60 @@ bool apm2_client_submit(struct apm2_client *client, uint64_t request,
                          "request: this number is the library's own");
     client_follow(client);
     return transmit(client, WIRE_submit, &submit, ret_detail);
+}
+
+/* Encodes as many as fit one batch, and returns their number. */
+static uint32_t stage(struct apm2_client *client, uint64_t first_request,
+                      const struct apm2_bundle *const *bundles, size_t n, struct span *ret_messages)
+{
+    uint32_t i = 0;
+
+    if (client->staged == NULL)
+        client->staged = mem_new(1, BATCH_BYTES_MAX);
+    for (size_t used = 0; i < n && i < BATCH_MESSAGES_MAX; used += ret_messages[i++].size) {
+        const struct wire_submit submit = {first_request + i,
+                                           span_of(bundles[i]->bytes, bundles[i]->size)};
+        size_t size =
+            wire_encode(WIRE_submit, &submit, client->staged + used, BATCH_BYTES_MAX - used);
+        if (size == 0)
+            break;
+        ret_messages[i] = span_of(client->staged + used, size);
+    }
+    return i;
+}
+
+/* One frame. Returns how many bundles it took. */
+static size_t submit_some(struct apm2_client *client, uint64_t first_request,
+                          const struct apm2_bundle *const *bundles, size_t n,
+                          struct apm2_error_detail *ret_detail)
+{
+    UNCLEARED struct span messages[BATCH_MESSAGES_MAX];
+    struct wire_batch batch = {{.items = messages}};
+
+    /* Under older rules the node may be a release that knows no batches. */
+    if (n > 1 && client->cluster->newest->members.set.rules >= RULES_BATCHES)
+        batch.messages.n = stage(client, first_request, bundles, n, messages);
+    if (batch.messages.n < 2)
+        return apm2_client_submit(client, first_request, bundles[0], ret_detail) ? 1 : 0;
+    client_follow(client);
+    return transmit(client, WIRE_batch, &batch, ret_detail) ? batch.messages.n : 0;
+}
+
+size_t apm2_client_submit_many(struct apm2_client *client, uint64_t first_request,
+                               const struct apm2_bundle *const *bundles, size_t n,
+                               struct apm2_error_detail *ret_detail)
+{
+    size_t n_sent = 0, n_taken = 1;
+
+    if (n > FOLLOW_REQUEST - first_request) {
+        (void)apm2_fail(ret_detail, APM_ERR_BAD_INPUT,
+                        "first_request: the numbers have to stay below UINT64_MAX");
+        return 0;
+    }
+    for (; n_sent < n && n_taken > 0; n_sent += n_taken)
+        n_taken =
+            submit_some(client, first_request + n_sent, bundles + n_sent, n - n_sent, ret_detail);
+    return n_sent;
 }
 
 void apm2_client_sign_in(struct apm2_client *client, const struct apm2_key *key)
@@ -324,10 +385,10 @@ static void take_outcome(struct apm2_client *client, const struct wire_outcome *
 }
 
 /* False if this is no reply to a client, as from a newer or a broken node. */
-static bool take(struct apm2_client *client, struct apm2_reply *reply)
+static bool take(struct apm2_client *client, struct span bytes, struct apm2_reply *reply)
 {
     struct wire_message message;
-    struct span bytes = span_of(zmq_msg_data(&client->frame), zmq_msg_size(&client->frame));
+
     if (wire_decode(bytes, &message) != WIRE_OK)
         return false;
     if (message.id == WIRE_submit_reply) {
@@ -360,6 +421,31 @@ static bool take(struct apm2_client *client, struct apm2_reply *reply)
     return false;
 }
 
+/* The next message of the present batch, or else of the next frame. */
+static bool receive(struct apm2_client *client, struct span *ret_bytes)
+{
+    struct wire_batch batch;
+
+    if (blobs_next(&client->batch, &client->batch_cursor, ret_bytes))
+        return true;
+    drop_frame(client);
+    if (!client_connection_receive(client->door, &client->frame))
+        return false;
+    client->has_frame = true;
+    *ret_bytes = span_of(zmq_msg_data(&client->frame), zmq_msg_size(&client->frame));
+    if (wire_decode_as(WIRE_batch, *ret_bytes, &batch) != WIRE_OK)
+        return true;
+    client->batch = batch.messages;
+    (void)blobs_next(&client->batch, &client->batch_cursor, ret_bytes);
+    return true;
+}
+
+/* Such replies make no descriptor readable. */
+static bool has_batched_replies(const struct apm2_client *client)
+{
+    return client->batch_cursor < client->batch.raw.size;
+}
+
 bool apm2_client_next(struct apm2_client *client, struct apm2_reply *ret_reply)
 {
     uint64_t until_ms = clock_mono_ms() + CLIENT_TURN_MS;
@@ -369,11 +455,10 @@ bool apm2_client_next(struct apm2_client *client, struct apm2_reply *ret_reply)
     /* A node may send without end what is no reply. An honest one does so once in a while. */
     for (uint32_t n_dropped = 0; n_dropped < 2 || clock_mono_ms() < until_ms; n_dropped++) {
         struct apm2_reply reply = {0};
-        drop_frame(client);
-        if (!client_connection_receive(client->door, &client->frame))
+        struct span bytes;
+        if (!receive(client, &bytes))
             return false;
-        client->has_frame = true;
-        if (take(client, &reply)) {
+        if (take(client, bytes, &reply)) {
             *ret_reply = reply;
             return true;
         }
@@ -401,7 +486,7 @@ void apm2_client_wait(struct apm2_client *const *clients, uint32_t n, int timeou
     zmq_pollitem_t items[VALIDATORS_MAX];
     MUST(n <= VALIDATORS_MAX);
     for (uint32_t i = 0; i < n; i++) {
-        if (cluster_is_inherited(clients[i]->cluster))
+        if (cluster_is_inherited(clients[i]->cluster) || has_batched_replies(clients[i]))
             return;
         items[i] = client_poll_item(clients[i]);
     }

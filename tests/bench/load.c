@@ -3,7 +3,8 @@
  *
  * Everything is signed before the clock starts. Open loop (--rate): each bundle has
  * its time, and its latency counts from then even if we were late. Closed loop
- * (--window): so many bundles under way at once. Prints one line, or JSON.
+ * (--window): so many bundles under way at once. Bundles that are due together share messages,
+ * unless --one-by-one is given. Prints one line, or JSON.
  */
 #include "tests/bench/load_state.h"
 
@@ -49,16 +50,31 @@ static void take_all(struct load *load)
             take(load, &reply);
 }
 
-/* Until a node takes nothing more now. */
+static uint32_t count_due(struct load *load, uint64_t now_us)
+{
+    struct pace ahead = load->pace;
+
+    while (ahead.n_sent < load->n_stock &&
+           pace_is_due(&ahead, now_us, &load->started_us[ahead.n_sent]))
+        ahead.n_sent++;
+    return ahead.n_sent - load->pace.n_sent;
+}
+
+/* The nodes get equal parts in turn, until one takes nothing more now. */
 static void submit_due(struct load *load, uint64_t now_us)
 {
-    uint32_t i;
+    uint32_t n_due = count_due(load, now_us);
+    uint32_t part =
+        load->options.is_one_by_one ? 1 : (n_due + load->n_clients - 1) / load->n_clients;
 
-    while ((i = load->pace.n_sent) < load->n_stock &&
-           pace_is_due(&load->pace, now_us, &load->started_us[i])) {
-        if (!apm2_client_submit(load->clients[i % load->n_clients], i, load->stock[i], NULL))
-            return;
-        load->pace.n_sent++;
+    while (n_due > 0) {
+        uint32_t first = load->pace.n_sent, n = part < n_due ? part : n_due;
+        uint32_t n_sent = (uint32_t)apm2_client_submit_many(
+            load->clients[load->n_parts % load->n_clients], first,
+            (const struct apm2_bundle *const *)&load->stock[first], n, NULL);
+        load->pace.n_sent += n_sent;
+        load->n_parts += n_sent > 0;
+        n_due = n_sent < n ? 0 : n_due - n;
     }
 }
 
@@ -115,7 +131,7 @@ static _Noreturn void usage(void)
     (void)fprintf(stderr,
                   "usage: load --genesis FILE --key PEM... (--rate N | --window N) [--seconds S]\n"
                   "            [--events N] [--node I] [--ttl-ms MS] [--warmup-ms MS] [--json]\n"
-                  "            [--kind lease|put|step] [--puts N]\n");
+                  "            [--kind lease|put|step] [--puts N] [--one-by-one]\n");
     exit(2);
 }
 
@@ -181,6 +197,9 @@ static void set_option(struct load *load, int option, const char *value)
     case 'p':
         options->puts = (uint32_t)number(value);
         break;
+    case 'o':
+        options->is_one_by_one = true;
+        break;
     case 'j':
         options->is_json = true;
         break;
@@ -203,6 +222,7 @@ int main(int argc, char **argv)
         {"warmup-ms", required_argument, NULL, 'u'},
         {"kind", required_argument, NULL, 'K'},
         {"puts", required_argument, NULL, 'p'},
+        {"one-by-one", no_argument, NULL, 'o'},
         {"json", no_argument, NULL, 'j'},
         {NULL, 0, NULL, 0},
     };

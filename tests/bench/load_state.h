@@ -27,6 +27,7 @@ struct options {
     uint32_t puts; /* per event */
     uint64_t ttl_ms;
     int node; /* -1: spread over all of them */
+    bool is_one_by_one;
     bool is_json;
 };
 
@@ -39,6 +40,7 @@ struct load {
     uint64_t height;
     struct apm2_client *clients[CLIENTS_MAX];
     uint32_t n_clients;
+    uint32_t n_parts; /* sent so far: the clients take turns */
     struct apm2_bundle **stock;
     uint64_t *started_us;
     uint32_t n_stock;

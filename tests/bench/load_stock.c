@@ -11,8 +11,8 @@
 #include "common/pure/base/hash.h"
 #include "common/pure/base/must.h"
 
-#define CLOSED_BUNDLES_PER_S 12000u /* stock for a closed loop of single events */
-#define CLOSED_EVENTS_PER_S 120000u /* and of larger bundles */
+#define CLOSED_BUNDLES_PER_S 24000u /* stock for a closed loop of single events */
+#define CLOSED_EVENTS_PER_S 160000u /* and of larger bundles */
 #define CLOSED_PUTS_PER_S 400000u
 /* Objects are written again and again, as etcd's keys are. Puts and steps fit beside each other. */
 #define OBJECTS 30000u

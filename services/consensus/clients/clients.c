@@ -6,7 +6,9 @@
 
 #include "common/platform/os/clock.h"
 #include "common/platform/os/mem.h"
+#include "common/pure/base/hash_many.h"
 #include "common/pure/event/outcome.h"
+#include "services/consensus/clients/reply_batches.h"
 
 /* Clients that may wait at a time: every pending bundle's, and those being verified. */
 #define WAITERS_MAX (2u * MEMPOOL_BUNDLES_MAX)
@@ -26,6 +28,8 @@ enum apm_err clients_start(struct clients *clients, const struct client_listener
 void clients_stop(struct clients *clients)
 {
     past_outcome_stop(clients);
+    clients_flush(clients);
+    reply_batches_destroy(&clients->batches);
     client_listener_destroy(&clients->listener);
     waiters_destroy(&clients->waiters);
     free(clients->root_change);
@@ -198,15 +202,16 @@ void clients_take(struct clients *clients, const struct verify_job *job, uint64_
 /* What can be said without checking a signature: not a bundle, here already, signed by a key
  * that is no actor's, or approved by many that decide nothing. */
 static bool is_settled_early(struct clients *clients, struct waiter *waiter, struct span bytes,
-                             struct bundle_view *ret_bundle)
+                             const struct hash *id, struct bundle_view *ret_bundle)
 {
-    enum bundle_verdict verdict = bundle_peek(bytes, &clients->roster->genesis->chain, ret_bundle);
+    enum bundle_verdict verdict = bundle_skim(bytes, &clients->roster->genesis->chain, ret_bundle);
     struct actor_view actor;
 
     if (verdict != BUNDLE_OK) {
         refuse_bad(clients, waiter, &(struct hash){{0}}, verdict);
         return true;
     }
+    ret_bundle->id = id != NULL ? *id : hash_bytes(bytes);
     enum mempool_verdict seen = mempool_seen(clients->mempool, &ret_bundle->id);
     if (seen == MEMPOOL_DUPLICATE) {
         clients_wait_again(clients, waiter, &ret_bundle->id);
@@ -231,11 +236,11 @@ static enum verify_class class_of(const struct clients *clients, const struct cl
 }
 
 static void check_bundle(struct clients *clients, struct waiter *waiter, const struct key *origin,
-                         struct span bytes)
+                         struct span bytes, const struct hash *id)
 {
     struct bundle_view bundle;
 
-    if (is_settled_early(clients, waiter, bytes, &bundle))
+    if (is_settled_early(clients, waiter, bytes, id, &bundle))
         return;
     struct verify_job job = {
         .id = bundle.id,
@@ -259,8 +264,10 @@ static void check_bundle(struct clients *clients, struct waiter *waiter, const s
     finish(clients, waiter, &bundle.id, APM_ERR_BUSY, "too many signature checks are queued");
 }
 
-void clients_submit(struct clients *clients, const struct client_ref *from,
-                    const struct key *origin, const struct wire_submit *submit)
+/* `id` is the bundle's; NULL: it is not hashed yet. */
+static void take_submit(struct clients *clients, const struct client_ref *from,
+                        const struct key *origin, const struct wire_submit *submit,
+                        const struct hash *id)
 {
     static const struct hash unknown = {{0}};
     struct client_ref client = *from;
@@ -276,7 +283,35 @@ void clients_submit(struct clients *clients, const struct client_ref *from,
     }
     waiter->client = client;
     waiter->arrived_us = clock_mono_us();
-    check_bundle(clients, waiter, origin, submit->bundle);
+    check_bundle(clients, waiter, origin, submit->bundle, id);
+}
+
+void clients_submit(struct clients *clients, const struct client_ref *from,
+                    const struct key *origin, const struct wire_submit *submit)
+{
+    take_submit(clients, from, origin, submit, NULL);
+}
+
+bool clients_submit_batch(struct clients *clients, const struct client_ref *from,
+                          const struct key *origin, const struct wire_batch *batch)
+{
+    UNCLEARED struct wire_submit submits[BATCH_MESSAGES_MAX];
+    UNCLEARED struct hash ids[BATCH_MESSAGES_MAX];
+    struct span bundles[BATCH_MESSAGES_MAX], bytes;
+    struct client_ref client = *from;
+    size_t cursor = 0, n = 0, n_bytes = 0;
+
+    for (; n < BATCH_MESSAGES_MAX && blobs_next(&batch->messages, &cursor, &bytes); n++) {
+        n_bytes += bytes.size;
+        if (n_bytes > BATCH_BYTES_MAX || wire_decode_as(WIRE_submit, bytes, &submits[n]) != WIRE_OK)
+            return false;
+        bundles[n] = submits[n].bundle;
+    }
+    hash_many(span_of(NULL, 0), bundles, n, ids);
+    client.reads_batches = true;
+    for (size_t i = 0; i < n; i++)
+        take_submit(clients, &client, origin, &submits[i], &ids[i]);
+    return n > 0;
 }
 
 enum outcome clients_judge(const struct clients *clients, const struct wire_bundle_body *body)

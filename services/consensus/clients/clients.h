@@ -57,7 +57,7 @@ void clients_stop(struct clients *clients);
  * a bit for each validator that works; it matters only for a bundle with is_config. */
 void clients_submit(struct clients *clients, const struct client_ref *from,
                     const struct key *origin, const struct wire_submit *submit);
-/* The same for all bundles of a batch. False: it holds something else, and the rest is dropped. */
+/* The same for all bundles of a batch. False, and none is taken: it is no good batch. */
 bool clients_submit_batch(struct clients *clients, const struct client_ref *from,
                           const struct key *origin, const struct wire_batch *batch);
 void clients_take(struct clients *clients, const struct verify_job *job, uint64_t working);

@@ -80,11 +80,11 @@ void outcome_leases_init(struct outcome_leases *leases, const struct authority *
 
     *leases = (struct outcome_leases){.items = mem_new(n, sizeof(struct span)),
                                       .bytes = mem_resize(NULL, (size_t)n * LEASE_BYTES_MAX)};
+    uint8_t *out = leases->bytes;
     for (uint32_t i = 0; i < n && blobs_next(&bundle->events, &cursor, &event); i++) {
-        uint8_t *out = leases->bytes + (size_t)i * LEASE_BYTES_MAX;
         enum event_type type = type_of(event);
         if (!is_about_objects(type) && type != EVENT_SchemaRegistered) {
-            if (authority_find_lease_of(authority, bundle->body.space, event, &lease))
+            if (authority_find_lease_at(authority, bundle, i, event, &lease))
                 leases->items[i] = encode(&lease, out);
         } else if (i >= events->codes.size) {
             continue;
@@ -96,6 +96,7 @@ void outcome_leases_init(struct outcome_leases *leases, const struct authority *
             leases->items[i] =
                 encode_note(authority, bundle->body.space, event, events->codes.data[i], out);
         }
+        out += leases->items[i].size;
         if (leases->items[i].size > 0)
             leases->blobs = (struct blobs){.n = n, .items = leases->items};
     }

@@ -7,11 +7,40 @@
 #include "common/pure/base/must.h"
 #include "common/pure/event/outcome.h"
 #include "services/consensus/clients/outcome_leases.h"
+#include "services/consensus/clients/reply_batches.h"
 
-static void count_drop(struct clients *clients)
+static void count_drops(struct clients *clients, uint32_t n)
 {
-    metric_add(clients->env->metrics, METRIC_notification_drops_total, LABEL_none, 1);
-    metric_add(clients->env->metrics, METRIC_apm2_notification_drops_total, LABEL_none, 1);
+    metric_add(clients->env->metrics, METRIC_notification_drops_total, LABEL_none, n);
+    metric_add(clients->env->metrics, METRIC_apm2_notification_drops_total, LABEL_none, n);
+}
+
+static void send_by_door(void *context, const struct client_listener_route *route,
+                         struct span frame, uint32_t n_messages)
+{
+    struct clients *clients = context;
+
+    if (client_listener_send(clients->listener, route, frame) == APM_ERR_BUSY)
+        count_drops(clients, n_messages);
+}
+
+static void add_to_batch(struct clients *clients, const struct client_listener_route *route,
+                         struct span frame)
+{
+    if (clients->batches == NULL)
+        clients->batches = reply_batches_new((struct reply_sender){send_by_door, clients});
+    reply_batches_add(clients->batches, route, frame);
+}
+
+bool clients_owe_flush(const struct clients *clients)
+{
+    return clients->batches != NULL && !reply_batches_are_empty(clients->batches);
+}
+
+void clients_flush(struct clients *clients)
+{
+    if (clients->batches != NULL)
+        reply_batches_flush(clients->batches);
 }
 
 void clients_send(struct clients *clients, const struct client_ref *client, struct span frame)
@@ -20,13 +49,15 @@ void clients_send(struct clients *clients, const struct client_ref *client, stru
     case CLIENT_NONE:
         break;
     case CLIENT_DOOR:
-        if (client_listener_send(clients->listener, &client->route, frame) == APM_ERR_BUSY)
-            count_drop(clients);
+        if (client->reads_batches)
+            add_to_batch(clients, &client->route, frame);
+        else
+            send_by_door(clients, &client->route, frame, 1);
         break;
     case CLIENT_ADMIN:
         if (!admin_send(clients->env->admin, span_of(client->route.bytes, client->route.size),
                         frame))
-            count_drop(clients);
+            count_drops(clients, 1);
         break;
     }
 }

@@ -112,6 +112,13 @@ static void refuse_frame(struct node *node, const struct client_ref *client)
         client_listener_blame(node->clients.listener, &client->route);
 }
 
+static void on_batch(struct node *node, const struct client_ref *client, const struct key *origin,
+                     const struct wire_batch *batch)
+{
+    if (!clients_submit_batch(&node->clients, client, origin, batch))
+        refuse_frame(node, client);
+}
+
 static void on_frame(struct node *node, const struct client_ref *client, const struct key *origin,
                      struct span frame)
 {
@@ -121,6 +128,8 @@ static void on_frame(struct node *node, const struct client_ref *client, const s
         refuse_frame(node, client);
     else if (message.id == WIRE_submit)
         clients_submit(&node->clients, client, origin, &message.submit);
+    else if (message.id == WIRE_batch)
+        on_batch(node, client, origin, &message.batch);
     else if (message.id == WIRE_query)
         on_query(node, client, &message.query);
     else if (message.id == WIRE_read)

@@ -5,6 +5,10 @@
 #include "services/consensus/payload/payload.h"
 
 #include "common/platform/os/clock.h"
+#include "common/pure/base/hash_many.h"
+
+/* Bundles whose ids are hashed together. */
+#define GROUP_MAX 32u
 
 static void count_refused(struct payloads *payloads, enum outcome code, uint32_t n)
 {
@@ -132,15 +136,16 @@ static void sort(struct payloads *payloads, struct kept_bundle bundle,
     }
 }
 
-static void take(struct payloads *payloads, uint32_t peer, struct span bytes)
+static void take(struct payloads *payloads, uint32_t peer, struct span bytes, const struct hash *id)
 {
     struct bundle_view bundle;
-    enum bundle_verdict verdict = bundle_peek(bytes, &payloads->roster->genesis->chain, &bundle);
+    enum bundle_verdict verdict = bundle_skim(bytes, &payloads->roster->genesis->chain, &bundle);
 
     if (verdict != BUNDLE_OK) {
         peers_refuse(payloads->peers, peer, LABEL_malformed, bundle_verdict_text(verdict));
         return;
     }
+    bundle.id = *id;
     mempool_note_holder(payloads->mempool, &bundle.id, peer);
     if (!is_known(payloads, &bundle.id, bytes))
         sort(payloads,
@@ -151,12 +156,18 @@ static void take(struct payloads *payloads, uint32_t peer, struct span bytes)
 
 void passed_on_arrived(struct payloads *payloads, uint32_t peer, const struct blobs *bundles)
 {
-    size_t cursor = 0;
-    struct span bytes;
+    struct span group[GROUP_MAX];
+    UNCLEARED struct hash ids[GROUP_MAX];
+    size_t cursor = 0, n;
 
     payloads->bodies_ms = clock_mono_ms();
-    while (blobs_next(bundles, &cursor, &bytes))
-        take(payloads, peer, bytes);
+    do {
+        for (n = 0; n < GROUP_MAX && blobs_next(bundles, &cursor, &group[n]);)
+            n++;
+        hash_many(span_of(NULL, 0), group, n, ids);
+        for (size_t i = 0; i < n; i++)
+            take(payloads, peer, group[i], &ids[i]);
+    } while (n == GROUP_MAX);
 }
 
 /* ---- kept aside ---- */

@@ -8,6 +8,12 @@
 /* How often a full queue of a validator is checked for room. */
 #define ROOM_MS 5u
 
+/* Behind a backlog, a new bundle waits far longer than this for its block. It then leaves with
+ * others: a message costs sender and receivers more than the bundles in it. */
+#define PACE_MS 4u
+#define BACKLOG_BUNDLES 128u
+#define BACKLOG_BYTES (512u * KIB)
+
 /* Small, because every turn clears arrays of this size and mostly finds nothing for them. What
  * does not fit waits for the next turn, which also paces the offers. */
 #define OFFER_BATCH 256u
@@ -94,12 +100,14 @@ static struct batch gather(struct outbox *outbox, uint64_t peers, uint64_t next)
     return batch;
 }
 
-static void send_bodies(struct outbox *outbox)
+/* False: there was nothing to do. */
+static bool send_bodies(struct outbox *outbox)
 {
     uint64_t next;
     uint64_t peers;
+    bool has_sent = false;
 
-    while ((peers = pick_peers(outbox, &next)) != 0) {
+    for (; (peers = pick_peers(outbox, &next)) != 0; has_sent = true) {
         struct batch batch = gather(outbox, peers, next);
         /* A peer that does not take it now is not connected, and gets an offer later. */
         if (batch.message.bundles.n > 0)
@@ -108,13 +116,14 @@ static void send_bodies(struct outbox *outbox)
         for (; peers != 0; peers &= peers - 1)
             outbox->next[__builtin_ctzll(peers)] = batch.end;
     }
+    return has_sent;
 }
 
 uint64_t outbox_deadline(const struct outbox *outbox, uint64_t now_ms)
 {
     for (uint32_t i = 0; i < outbox->roster->members->n; i++) {
         if (i != outbox->roster->self && outbox->next[i] < outbox->end)
-            return now_ms + ROOM_MS;
+            return now_ms < outbox->paced_until_ms ? outbox->paced_until_ms : now_ms + ROOM_MS;
     }
     return CLOCK_NEVER;
 }
@@ -154,8 +163,14 @@ static void offer_old(struct outbox *outbox, uint64_t now_ms)
 
 void outbox_turn(struct outbox *outbox, uint64_t now_ms)
 {
+    const struct mempool_size size = mempool_size(outbox->mempool);
+    bool has_backlog = size.bundles >= BACKLOG_BUNDLES || size.bytes >= BACKLOG_BYTES;
+
     offer_old(outbox, now_ms);
-    send_bodies(outbox);
+    if (has_backlog && now_ms < outbox->paced_until_ms)
+        return;
+    if (send_bodies(outbox))
+        outbox->paced_until_ms = has_backlog ? now_ms + PACE_MS : 0;
 }
 
 /* ---- bodies on request ---- */

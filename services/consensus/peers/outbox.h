@@ -34,6 +34,7 @@ struct outbox {
     struct hash *ids;                     /* a ring of MEMPOOL_BUNDLES_MAX */
     uint64_t end;                         /* as many were put in since the start */
     uint64_t next[VALIDATORS_MAX];        /* the first that this validator has not been sent */
+    uint64_t paced_until_ms;              /* behind a backlog, nothing new is sent before */
     struct span spans[BLOCK_BUNDLES_MAX]; /* scratch: the bodies of one message */
 };
 
@@ -50,7 +51,7 @@ void outbox_put(struct outbox *outbox, const struct hash *id);
 void outbox_answer(struct outbox *outbox, uint32_t to, struct span ids, bool is_lost);
 /* The end of a turn: offers what is old, and sends what is new. */
 void outbox_turn(struct outbox *outbox, uint64_t now_ms);
-/* When it wants the next turn because a validator has no room for more now. */
+/* When it wants the next turn because something could not be sent yet. */
 uint64_t outbox_deadline(const struct outbox *outbox, uint64_t now_ms);
 
 #endif
