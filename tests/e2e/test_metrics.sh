@@ -93,7 +93,17 @@ is_not_voting() {
         jq -e ".consensus.validators[$2].votes | endswith(\"..\")" >/dev/null
 }
 
+has_tables() {
+    [[ $(value_of "$1" apm2_consensus_key_tables node_id) -ge ${#NODES[@]} &&
+        $(value_of "$1" apm2_consensus_signature_checks_total '"with_table"') -gt 0 ]]
+}
+
 submit warm 200
+for node in "${NODES[@]}"; do
+    wait_until 30 "$node checks the validators' signatures with tables" has_tables "$node"
+    [[ $(value_of "$node" apm2_consensus_checks_overruled_total node_id) == 0 ]] ||
+        fail "$node: libsodium accepted a signature that a table refused"
+done
 
 for node in "${NODES[@]}"; do
     wait_until 30 "the page of $node says healthy: $(get "$node" /status.json |
