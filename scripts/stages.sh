@@ -116,15 +116,18 @@ note_missing_commands() {
     export -f command_not_found_handle
 }
 
-# A virtual machine that is suspended or moved stands still for a while. To a test that looks like a
-# node that does not answer, so a failure during a standstill proves nothing and is tried again.
-STANDSTILL_S=10
+# A virtual machine or its disk may stand still for a while. To a test that looks like a node that
+# does not answer, and a second of it replaces a leader. A failure during a standstill therefore
+# proves nothing, and is tried once more. Only this loop's own delay counts, never the product's.
+STANDSTILL_MS=1000
 watch_for_standstills() {
-    local last=$EPOCHSECONDS
-    while sleep 1; do
-        ((EPOCHSECONDS - last < STANDSTILL_S)) ||
-            echo "the machine stood still for $((EPOCHSECONDS - last)) s" >>"$APM2_STANDSTILLS"
-        last=$EPOCHSECONDS
+    local last_ms=$((${EPOCHREALTIME/[.,]/} / 1000)) now_ms
+    while sleep 0.25; do
+        dd if=/dev/zero of="$results/disk" count=1 conv=notrunc,fdatasync status=none || true
+        now_ms=$((${EPOCHREALTIME/[.,]/} / 1000))
+        ((now_ms - last_ms < STANDSTILL_MS)) ||
+            echo "the machine stood still for $((now_ms - last_ms)) ms" >>"$APM2_STANDSTILLS"
+        last_ms=$now_ms
     done
 }
 
@@ -172,6 +175,7 @@ run_stage() {
     standstills=$(wc -l <"$APM2_STANDSTILLS")
     printf '\n== %s\n' "$1"
     try_stage "$1" && return
+    [[ $1 != e2e* ]] || return 1 # tests/e2e/run has repeated the tests that met a standstill
     (($(wc -l <"$APM2_STANDSTILLS") > standstills)) || return 1
     echo "$me: $(tail -n 1 "$APM2_STANDSTILLS"): $1 once more"
     try_stage "$1"
