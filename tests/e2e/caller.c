@@ -19,6 +19,8 @@
 #include "services/libapm2/apm2_objects.h"
 
 #define PATIENCE_MS 60000u
+/* Short, but it outlasts a stall of 5 s. */
+#define BRIEF_TTL_MS 8000u
 #define N_WAITERS 8u
 #define N_MERGED 200u
 #define N_THREADS 32u
@@ -181,10 +183,10 @@ static void cancel(void)
 /* Leases outlast the ttl of their session, whether they came through the queue or not. */
 static void lasting(void)
 {
-    struct apm2_session *session = open_session(4000);
+    struct apm2_session *session = open_session(BRIEF_TTL_MS);
     struct apm2_held *leases[] = {take(session, "lasting/0", 0),
                                   take(session, "lasting/1", PATIENCE_MS)};
-    uint64_t until_ms = clock_mono_ms() + 4500;
+    uint64_t until_ms = clock_mono_ms() + BRIEF_TTL_MS + 500;
 
     EXPECT(leases[0] != NULL && leases[1] != NULL);
     while (clock_mono_ms() + apm2_held_left_ms(leases[0]) < until_ms ||
@@ -196,7 +198,7 @@ static void lasting(void)
 
 static void loss(void)
 {
-    struct apm2_session *session = open_session(4000), *other = open_session(0);
+    struct apm2_session *session = open_session(BRIEF_TTL_MS), *other = open_session(0);
     struct apm2_held *lost = take(session, "lost", 0), *kept = take(session, "kept", 0);
     struct apm2_held *others = take(other, "others", 0);
     struct apm2_call *on_lost = NULL, *on_kept = NULL, *on_others = NULL;

@@ -19,7 +19,8 @@ from signal import (
 
 from holding import PATIENCE_S, children, is_alive, is_stopped, main, until
 
-TTL = "--ttl=6s"
+# A job is ended when its renewal is late by about a third of this.
+TTL = "--ttl=10s"
 
 # Every process inherits the lock on the file `alive`, which is therefore free exactly when the
 # whole job has ended. The processes ignore TERM and HUP, and leave the group in different ways.
@@ -271,7 +272,8 @@ def wait_spoils_no_output(case):
 def at_least_beyond_the_ttl(case):
     began_ms = time.time() * 1000
     assert case.run("exit 3", TTL, "--at-least=10m") == (3, "")
-    assert began_ms + 599_000 < case.lease()["expires_ms"] < time.time() * 1000 + 601_000
+    until("the extension", lambda: case.lease()["expires_ms"] > began_ms + 599_000)
+    assert case.lease()["expires_ms"] < time.time() * 1000 + 601_000
 
 
 def at_least_needs_a_start(case):

@@ -148,7 +148,7 @@ def command_suspends_itself(case):
 
 def stopped_past_the_lease(case):
     terminal = Terminal(case)
-    terminal.type(terminal.hold(f"trap 'touch woke' TERM CONT HUP; {ASKS}", "--ttl 6s") + "\n")
+    terminal.type(terminal.hold(f"trap 'touch woke' TERM CONT HUP; {ASKS}", "--ttl=10s") + "\n")
     terminal.expect("asks")
     terminal.type(CTRL_Z)
     assert terminal.status() == 148

@@ -13,7 +13,7 @@ from pathlib import Path
 
 APM2 = os.environ["APM2_BIN"]
 PATIENCE_S = 60
-CASES_AT_ONCE = 8
+CASES_AT_ONCE = 12
 MARK = "HOLD_CASE"
 
 

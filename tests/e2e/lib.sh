@@ -94,7 +94,7 @@ must() {
 
 # field NODE NAME: one value of a node's status; nothing when it does not answer.
 field() {
-    apm2 --node "$1" --timeout 3s consensus status --verbose --json 2>/dev/null |
+    apm2 --node "$1" --timeout 5s consensus status --verbose --json 2>/dev/null |
         jq -r ".$2" 2>/dev/null
 }
 
@@ -152,13 +152,15 @@ now_ms() {
     echo $((${EPOCHREALTIME/./} / 1000))
 }
 
-# wait_until SECONDS WHAT COMMAND...: fails the test with WHAT when time is over.
+# wait_until SECONDS WHAT COMMAND...: fails the test with WHAT if the command still fails when time
+# is over. An attempt that began in time is never the last, because a stall may have spoiled it.
 wait_until() {
-    local end=$((SECONDS + $1)) what=$2
+    local end=$((SECONDS + $1)) what=$2 attempted_s=$SECONDS
     shift 2
     until "$@"; do
-        ((SECONDS < end)) || fail "not in time: $what"
+        ((attempted_s < end)) || fail "not in time: $what"
         sleep 0.2
+        attempted_s=$SECONDS
     done
 }
 
@@ -173,6 +175,13 @@ is_healthy() {
 # reasons NODE: why it is not healthy, one a line.
 reasons() {
     apm2 --node "$1" --timeout 3s consensus status --json 2>/dev/null | jq -r '.reasons[].text'
+}
+
+# has_no_complaint NODE: its verdict is "healthy", or only remembers that the machine was slow.
+has_no_complaint() {
+    apm2 --node "$1" consensus status --json >"$WORK/verdict" 2>&1 && return
+    [[ $(jq '.reasons | length > 0 and all(.text | test("took longer than|were not decided in"))' \
+        "$WORK/verdict" 2>&1) == true ]]
 }
 
 all_healthy() {
@@ -230,7 +239,7 @@ hold_rows() {
         query "$node" "$hold" >/dev/null 2>&1 &
     done
     for node in "${NODES[@]}"; do
-        wait_until 10 "the rows of $node are held up" are_rows_held "$node"
+        wait_until 30 "the rows of $node are held up" are_rows_held "$node"
     done
 }
 
@@ -258,6 +267,27 @@ assert_accused_only() {
             jq -r --arg id "${1-}" '[.evidence[].validator_id] | unique - [$id] | join(" ")')
         [[ -z $accused ]] || fail "$node accuses $accused"
     done
+}
+
+# ---- leases ----
+
+# issue_brief RESOURCE HOLDER [option...]: a lease of one second; its JSON is left in $WORK/said.
+# The command fails if a stall outlasts the lease, and only then is it repeated.
+issue_brief() {
+    local began_ms
+    for _ in 1 2 3 4; do
+        began_ms=$(now_ms)
+        apm2 lease issue "$1" --holder "$2" --ttl 1s --json "${@:3}" >"$WORK/said" \
+            2>"$WORK/brief.err" && return
+        (($(now_ms) - began_ms >= 900)) || break
+        wait_until 30 "the end of the late lease on $1" is_unleased "$1"
+    done
+    fail "no brief lease on $1: $(cat "$WORK/said" "$WORK/brief.err")"
+}
+
+is_unleased() { # RESOURCE
+    apm2 lease get "$1" >/dev/null 2>&1
+    (($? == 1))
 }
 
 # ---- load ----

@@ -13,7 +13,7 @@ set_interval() {
         sed -i '/^state_interval:/d' "$DIR/$node/apm2.yaml"
         echo "state_interval: $units" >>"$DIR/$node/apm2.yaml"
         kill -HUP "$(service_pid "$node" consensus)"
-        wait_until 10 "$node has the new interval" has_interval "$node" "$units"
+        wait_until 30 "$node has the new interval" has_interval "$node" "$units"
     done
 }
 

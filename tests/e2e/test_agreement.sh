@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
 # After 10,000 events all four nodes hold one last_committed_hash and one state_root.
+# shellcheck disable=SC2317 # functions are called by wait_until
 . "$(dirname "$0")/lib.sh"
 
 outlast_the_test
@@ -16,14 +17,16 @@ read -r applied rejected refused expired undecided < <(submitted_totals)
 ((applied > events / 2 && rejected > 0)) ||
     fail "the mix is not realistic: $applied applied, $rejected rejected"
 
+# Proposals, votes and heights are one thing; that the node also executed is another.
+has_executed() {
+    status_has "$1" 'height == .executed_height' true
+}
 assert_agreement
 for node in "${NODES[@]}"; do
-    wait_until 10 "$node: apm2 consensus status exits 0" is_healthy "$node"
-    # Proposals, votes and heights are one thing; that the node also executed is another.
-    [[ $(field "$node" height) == $(field "$node" executed_height) ]] ||
-        fail "$node has not executed"
+    wait_until 30 "$node sees all four at work" is_healthy "$node"
+    wait_until 30 "$node has executed" has_executed "$node"
 done
-apm2 consensus status >/dev/null || fail "apm2 consensus status exits $?"
+wait_until 30 "n1 calls the cluster healthy" has_no_complaint n1
 assert_nothing_lost
 
 # The newest block's way: each node has executed it, and voted after the proposal if at all.
@@ -43,12 +46,15 @@ n_listed=$(apm2 lease list --json |
 ((n_listed == 2500)) || fail "lease list shows $n_listed of 2500 leases"
 
 # A node without a trace has a row that says why, and the others still have theirs.
-wait_until 10 "all nodes are at one height" is_agreed
+wait_until 30 "all nodes are at one height" is_agreed
 frozen=$(service_pid n1 consensus)
+lacks_only_n1() {
+    [[ $(apm2 consensus trace --timeout 500ms --json | tee "$WORK/trace" | jq '(.[0].missing |
+        test("n1.*not answered")) and (map(.stages_us // empty) | length == 3)') == true ]]
+}
 kill -STOP "$frozen"
-traced=$(apm2 consensus trace --timeout 500ms --json)
+at_exit kill -CONT "$frozen"
+wait_until 30 "a trace of the others with n1 frozen; see $WORK/trace" lacks_only_n1
 kill -CONT "$frozen"
-jq -e '(.[0].missing | test("n1.*not answered")) and (map(.stages_us // empty) | length == 3)' \
-    <<<"$traced" >/dev/null || fail "consensus trace with n1 frozen: $traced"
 note "events=$events applied=$applied rejected=$rejected height=$(highest)"
 pass

@@ -55,7 +55,7 @@ is_watched() {
     curl -s "http://$E2E_NET.1:9470/metrics" |
         grep -qE '^apm2_backup_time_seconds\{.*\} 1[0-9.e+]+$'
 }
-wait_until 10 "the time of the backup is told" is_watched
+wait_until 30 "the time of the backup is told" is_watched
 
 # ---- of no use ----
 
@@ -69,7 +69,7 @@ has_said() {
 arrived() {
     wait_until 60 "$1 is put away" test -e "$data/ledger.db.$2"
     [[ ! -e $data/ledger.db ]] || fail "$1: it is still there"
-    wait_until 10 "$1: $log says '$3'" has_said "$3"
+    wait_until 30 "$1: $log says '$3'" has_said "$3"
     rm -f "$data/ledger.db.$2"
 }
 

@@ -77,7 +77,7 @@ come_back() {
         fail "dev restart $away: $(tail -n 1 "$WORK/restart")"
     wait_until 120 "$away at height $target" has_caught_up "$away"
     caught_up_ms=$(($(now_ms) - began_ms))
-    wait_until 10 "$away's anti-entropy saying that it has caught up" says event=caught_up
+    wait_until 30 "$away's anti-entropy saying that it has caught up" says event=caught_up
     line=$(new_lines | grep event=caught_up | tail -n 1)
     line=${line#*event=caught_up }
 }
@@ -133,7 +133,7 @@ APM2_LIMIT_S=30 apm2 --node "$liar" service stop anti-entropy >"$WORK/liar" 2>&1
 lie forge
 come_back
 note "$line"
-wait_until 10 "$away naming $liar a liar" says "event=peer_struck peer=$liar "
+wait_until 30 "$away naming $liar a liar" says "event=peer_struck peer=$liar "
 note "$(new_lines | grep event=peer_struck | grep -m 1 -o 'peer=.*')"
 assert_no_honest_peer_struck
 
@@ -172,7 +172,7 @@ make_blocks spoiled "$spoiled"
 lie spoil
 come_back
 note "$line"
-wait_until 10 "$away naming $liar a liar" says "event=peer_struck peer=$liar "
+wait_until 30 "$away naming $liar a liar" says "event=peer_struck peer=$liar "
 assert_no_honest_peer_struck
 kill "$false_pid" && wait "$false_pid" 2>/dev/null
 
@@ -190,7 +190,7 @@ send_away
 make_blocks unproven "$unproven"
 for node in "${NODES[@]}"; do
     [[ $node != "$away" ]] || continue
-    wait_until 10 "$node's rows" has_recorded "$node"
+    wait_until 30 "$node's rows" has_recorded "$node"
     query_as_admin "$node" "UPDATE committed SET proof = NULL
         WHERE height > $height AND height < $target" || fail "$node keeps its proofs"
 done

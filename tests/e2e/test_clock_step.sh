@@ -11,7 +11,7 @@ for step_ms in "$HOUR_MS" "$YEAR_MS"; do
     since_ms=$(now_ms)
     must apm2 lease issue "long/$step_ms" --holder a --ttl 20m
     set_clocks "$step_ms"
-    must apm2 lease issue "short/$step_ms" --holder a --ttl 1s
+    issue_brief "short/$step_ms" a
     wait_until 20 "n1 says that its clock has jumped" says n1 'consensus accept-clock'
     sleep "${CLOCK_STEP_S:-0}"
     ! is_issued "long/$step_ms" rival 1s || fail "the step has ended a lease"

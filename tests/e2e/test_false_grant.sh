@@ -29,7 +29,8 @@ is_named() {
     grep -q "$liar told another outcome" "$WORK/second"
 }
 wait_until 30 "the liar is named" is_named
-over=$(apm2 lease issue db/over --holder a --ttl 1s --node n2 --json | jq -r .lease_id)
+issue_brief db/over a --node n2
+over=$(jq -r .lease_id "$WORK/said")
 taken() { apm2 lease issue db/over --holder b --ttl 60s --node n2 >/dev/null 2>&1; }
 wait_until 20 "the end of the first lease" taken
 refused renewal LEASE_LOST lease renew db/over --lease-id "$over" --ttl 60s --node "$liar"
@@ -61,6 +62,6 @@ PYTHON
 
 apm2 dev down n3 n4 >"$WORK/down" 2>&1 || fail "dev down: $(tail -n 1 "$WORK/down")"
 code=0
-apm2 lease issue db/prime --holder b --ttl 60s --timeout 3s >"$WORK/few" 2>&1 || code=$?
+apm2 lease issue db/prime --holder b --ttl 60s --timeout 6s >"$WORK/few" 2>&1 || code=$?
 ((code == 4)) || fail "two of four answer: exit $code: $(<"$WORK/few")"
 pass

@@ -45,10 +45,15 @@ is_named() {
 wait_until 30 "the liar is named in a read" is_named lease get db/primary
 wait_until 30 "the liar is named in a list" is_named lease list
 
+# While it stalls, the next node is asked.
+is_believed() {
+    expect 0 away lease get db/primary --json "$@"
+    shows '.confirmed == false'
+    [[ $(jq -r '.leases[0].holder' "$WORK/out") == impostor ]]
+}
 for option in --trust-node --stale '--node n1'; do
     # shellcheck disable=SC2086 # its words
-    expect 0 away lease get db/primary --json $option
-    shows '.confirmed == false and .leases[0].holder == "impostor"'
+    wait_until 30 "the liar is believed with $option" is_believed $option
 done
 expect 0 away lease get db/primary --json --node n1 --confirmed
 shows '.confirmed and .leases[0].holder == "alice"'

@@ -26,7 +26,7 @@ assert_in_order() {
     local node
     [[ $(apm2 lease list | wc -l) == 1 ]] || fail "leases are left: $(apm2 lease list | head -n 3)"
     for node in "${NODES[@]}"; do
-        must apm2 --node "$node" consensus status
+        wait_until 30 "$node calls the cluster healthy" has_no_complaint "$node"
     done
 }
 

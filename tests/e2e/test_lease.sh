@@ -6,7 +6,8 @@
 
 # ---- a late holder ----
 
-late=$(apm2 lease issue lease/late --holder a --ttl 1s --json | jq -r .lease_id)
+issue_brief lease/late a
+late=$(jq -r .lease_id "$WORK/said")
 taken() { apm2 lease issue lease/late --holder b --ttl 60s >/dev/null 2>&1; }
 wait_until 20 "the end of the first lease" taken
 # too_late VERB [option...]
@@ -23,7 +24,7 @@ grep -q "that is you" "$WORK/again" || fail "asking twice: $(<"$WORK/again")"
 apm2 lease release lease/late >/dev/null || fail "the grant was not remembered: exit $?"
 
 # By commands of one user, without naming the grant: whose renewal is it?
-apm2 lease issue lease/unnamed --holder a --ttl 1s >/dev/null
+issue_brief lease/unnamed a
 taken() { apm2 lease issue lease/unnamed --holder b --ttl 60s >/dev/null 2>&1; }
 wait_until 20 "the end of the unnamed lease" taken
 apm2 lease renew lease/unnamed --ttl 1s >"$WORK/unnamed" 2>&1
@@ -61,8 +62,8 @@ echo >"$WORK/works"
 while :; do sleep 0.1; done
 END
 chmod +x "$WORK/worker"
-(trap - EXIT; exec "$APM2_BIN" --cluster "$DIR" lease hold lease/recalled --holder worker --ttl 9s \
-    -- "$WORK/worker" 2>"$WORK/hold-recalled") &
+(trap - EXIT; exec "$APM2_BIN" --cluster "$DIR" lease hold lease/recalled --holder worker \
+    --ttl 10s -- "$WORK/worker" 2>"$WORK/hold-recalled") &
 recalled=$!
 at_exit kill "$recalled"
 wait_until 20 "the worker" test -s "$WORK/works"
@@ -114,7 +115,7 @@ done
 END
 chmod +x "$WORK/writer"
 hold_on() {
-    exec "$APM2_BIN" --cluster "$DIR" --node "$1" lease hold lease/shared --wait --ttl 4s \
+    exec "$APM2_BIN" --cluster "$DIR" --node "$1" lease hold lease/shared --wait --ttl 10s \
         --holder "$1" -- "$WORK/writer" 2>>"$WORK/hold-$1"
 }
 # All that belongs to a holder, as when its host is paused.
@@ -143,7 +144,7 @@ is_paused_between_writes() {
 }
 wait_until 20 "a pause between two writes" is_paused_between_writes
 changed() { (($(n_tokens) == 2)); }
-wait_until 30 "the second writer" changed
+wait_until 60 "the second writer" changed
 sleep "$(small_or_full 0 60)"
 # Its guard has woken itself and ended the job. On a suspended host, only the fence would help.
 apm2 fence run "$WORK/shared" --token "$(head -n 1 "$WORK/shared/log")" -- true 2>/dev/null

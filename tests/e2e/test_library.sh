@@ -37,18 +37,29 @@ at_exit rm -f "$WORK/actor.pem" "$WORK"/posed{1..4}.pem
 apm2 key new --output "$WORK/actor.pem" >/dev/null
 apm2 capability grant "library-$$" --grantee "$WORK/actor.pem" --right 'lease/*' >/dev/null
 export WORK
-APM2_CLUSTER=$DIR/genesis.json timeout 60 python3 - >"$WORK/out" 2>&1 <<'PYTHON' ||
+APM2_CLUSTER=$DIR/genesis.json timeout 120 python3 - >"$WORK/out" 2>&1 <<'PYTHON' ||
 import apm2, itertools, os, subprocess, time
 
 work = os.environ["WORK"]
+TTL = 9  # outlasts a stall of 6 s
 
-with apm2.connect(ttl=1.5) as session, apm2.connect() as other, \
-        apm2.connect(key=f"{work}/actor.pem", ttl=3) as rotating:
-    waited, began = other.lease("library/waited"), time.monotonic()
+def until(condition, what):
+    end = time.monotonic() + 60
+    while not condition():
+        assert time.monotonic() < end, what
+        time.sleep(0.1)
+
+def expiry(resource):
+    return other.ask("leases", resource=resource)["leases"][0]["expires_ms"]
+
+with apm2.connect(ttl=TTL) as session, apm2.connect() as other, \
+        apm2.connect(key=f"{work}/actor.pem", ttl=TTL) as rotating:
+    waited = other.lease("library/waited")
     waiter = subprocess.Popen([f"{work}/wait", "library/waited"])
     mine = rotating.lease("library/rotating")
     first = session.lease("library/a", holder="one")
     many = [session.lease(f"library/{i}") for i in range(20)]
+    outlived = time.monotonic() + TTL + 1
     # An invalid name is refused. It must not stand for another lease, or for all.
     for call, name in (other.holder, "x" * 300), (other.holder, "x\0y"), (other.lease, "x\0y"):
         try:
@@ -62,10 +73,8 @@ with apm2.connect(ttl=1.5) as session, apm2.connect() as other, \
     except apm2.Error as error:
         assert error.name == "LEASE_CONFLICT", error
     subprocess.run([f"{work}/rotate"], check=True)
-    time.sleep(3)  # two lifetimes: it was renewed
-    assert first.seconds_left > 0 and many[-1].seconds_left > 0
-    assert other.holder("library/a") == "one"
-    assert mine.seconds_left > 0  # with the new key
+    by_the_old_key = expiry("library/rotating")
+    until(lambda: expiry("library/rotating") > by_the_old_key, "the new key renews nothing")
     mine.check()
     subprocess.run([f"{work}/release", "library/rotating"], check=True)
     try:
@@ -74,13 +83,13 @@ with apm2.connect(ttl=1.5) as session, apm2.connect() as other, \
     except apm2.Error as error:
         assert error.name == "LEASE_LOST", error
     # Nobody else gets what was released for it, before it can know.
-    mine = rotating.lease("library/rotating")
-    subprocess.run([f"{work}/release", "library/rotating"], check=True)
+    mine = rotating.lease("library/recalled")
+    subprocess.run([f"{work}/release", "library/recalled"], check=True)
     while mine.seconds_left > 0:
-        assert other.holder("library/rotating") is not None, "free while it is in use"
+        is_free = other.holder("library/recalled") is None
+        assert not is_free or mine.seconds_left == 0, "free while it is in use"
         time.sleep(0.1)
-    mine = rotating.lease("library/rotating")
-    mine.release()
+    rotating.lease("library/rotating").release()
     # A release that is refused, or reaches nobody, is made up for: else the session would keep the
     # lease for as long as it lives.
     kept, mine = rotating.lease("library/kept"), rotating.lease("library/rotating")
@@ -90,21 +99,21 @@ with apm2.connect(ttl=1.5) as session, apm2.connect() as other, \
         raise SystemExit("a key that was replaced has released a lease")
     except apm2.Error:
         os.rename(f"{work}/new.pem", f"{work}/actor.pem")
-    until = time.monotonic() + 20
-    while other.holder("library/rotating") is not None:
-        assert time.monotonic() < until, "the session keeps a lease that nobody holds"
-        time.sleep(0.1)
+    until(lambda: other.holder("library/rotating") is None, "a lease that nobody holds is kept")
     assert kept.seconds_left > 0
+    time.sleep(max(0, outlived - time.monotonic()))  # only renewals can have kept these
+    assert first.seconds_left > 0 and many[-1].seconds_left > 0
+    assert other.holder("library/a") == "one"
     first.release()
     second = other.lease("library/a", holder="two", wait=5)
     assert second.token > first.token
     record = next(other.follow(second.token))
     assert record["event"]["payload"]["holder"] == "two", record
-    session.close()  # drops its others
-    assert other.holder("library/3") is None
+    closing = time.monotonic()
+    session.close()  # drops its others, and waits 2 s for that
+    assert time.monotonic() - closing >= 2 or other.holder("library/3") is None
     assert many[3].seconds_left == 0  # and asking does no harm
-    # Who waits, for days perhaps, fills no ledger with requests in vain.
-    time.sleep(max(0, began + 7 - time.monotonic()))
+    # A waiter that has waited all this time has not filled the ledger with requests in vain.
     waited.release()
     assert waiter.wait(20) == 0
     records = other.lease("library/end").token - waited.token

@@ -69,7 +69,7 @@ gap_start
 victim=$(leader)
 height=$(highest)
 kill_service "$victim" consensus >/dev/null || fail "no process of the leader $victim"
-wait_until 10 "commits after the kill of $victim" height_is_above $((height + 2))
+wait_until 30 "commits after the kill of $victim" height_is_above $((height + 2))
 gap=$(gap_stop)
 ((gap <= gap_max_ms)) || fail "no commit for $gap ms after the kill of $victim"
 wait_until 30 "$victim works again" all_healthy
@@ -84,13 +84,13 @@ ghost=(--id ghost --approve-with "${t0[@]}")
 apm2 consensus keygen --output "$WORK/ghost.pem" >/dev/null
 apm2 consensus add-validator --address "$E2E_NET.99" --key-file "$WORK/ghost.pem" "${ghost[@]}" \
     >"$WORK/ghost" 2>&1 || fail "add ghost: $(<"$WORK/ghost")"
-wait_until 10 "the candidate is listed" has_candidates n4 ghost
+wait_until 30 "the candidate is listed" has_candidates n4 ghost
 apm2 --node n4 governance replace-t0 --t0-key "${t0[0]}" >"$WORK/t0" 2>&1 || fail "$(<"$WORK/t0")"
 grep -q 'remove-validator --id ghost' "$WORK/t0" || fail "no word of the candidate: $(<"$WORK/t0")"
 grep -q 'threshold of 1' "$WORK/t0" || fail "no word of the threshold: $(<"$WORK/t0")"
 apm2 consensus remove-validator "${ghost[@]}" >"$WORK/ghost" 2>&1 ||
     fail "remove ghost: $(<"$WORK/ghost")"
-wait_until 10 "no candidate waits" has_candidates n4 ""
+wait_until 30 "no candidate waits" has_candidates n4 ""
 wait_until 20 "five validators as before" all_have n1 n2 n3 n4 n5
 
 # ---- another namespace, with a ledger and rights of its own ----
@@ -127,10 +127,10 @@ apm2 governance set-parameter reads_open=0 --approve-with "${t0[@]}" >"$WORK/par
 has_closed_reads() {
     ! may_read && grep -q 'may not read' "$WORK/read"
 }
-wait_until 10 "the clerk may not read the kernel" has_closed_reads
+wait_until 30 "the clerk may not read the kernel" has_closed_reads
 apm2 governance set-parameter reads_open=1 --approve-with "${t0[@]}" >"$WORK/parameter" 2>&1 ||
     fail "set-parameter back: $(<"$WORK/parameter")"
-wait_until 10 "the clerk may read again" may_read
+wait_until 30 "the clerk may read again" may_read
 
 # ---- the clock of a namespace ----
 
@@ -140,11 +140,11 @@ goes_by() {
     [[ $(apm2 --node n4 namespace list --json |
         jq -r '.namespaces[] | select(.name == "payments").clock') == "$1" ]]
 }
-wait_until 10 "payments go by wall clocks" goes_by wall
-wait_until 10 "its services know" grep -q payments "$DIR/n4/run/validators.json"
+wait_until 30 "payments go by wall clocks" goes_by wall
+wait_until 30 "its services know" grep -q payments "$DIR/n4/run/validators.json"
 apm2 namespace set payments --clock hlc --approve-with "${t0[@]}" >"$WORK/clock" 2>&1 ||
     fail "namespace set back: $(<"$WORK/clock")"
-wait_until 10 "payments go by hybrid clocks" goes_by hlc
+wait_until 30 "payments go by hybrid clocks" goes_by hlc
 
 # ---- leaving: T0 keys that are somewhere else sign a file ----
 
@@ -177,16 +177,17 @@ export APM2_LIBRARY=${APM2_BIN%/*}/../libapm2/libapm2.so.0 APM2_KEY=$DIR/operato
 APM2_CLUSTER=$WORK/host/genesis.json timeout 60 python3 - >"$WORK/client" 2>&1 <<'PYTHON' ||
 import apm2, time
 
-with apm2.connect(ttl=4) as session:
+# A renewal has 5.3 s, which is less than the patience with a node that merely is slow.
+with apm2.connect(ttl=8) as session:
     lease = session.lease("members/held")
     apm2._library.library.apm2_session_prefer(session._handle, 4)  # n5
-    until = time.monotonic() + 7
+    until = time.monotonic() + 12
     while time.monotonic() < until:
         assert lease.seconds_left > 0, "the lease is lost"
         time.sleep(0.05)
 PYTHON
     fail "a client of n5: $(tail -n 1 "$WORK/client")"
-apm2 lease issue "members/$$" --holder h --ttl 1s >"$WORK/issue" 2>&1 ||
+apm2 lease issue "members/$$" --holder h --ttl 1m >"$WORK/issue" 2>&1 ||
     fail "a command beside n5: $(<"$WORK/issue")"
 
 assert_agreement

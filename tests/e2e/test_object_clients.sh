@@ -93,7 +93,7 @@ shows '.count == 0'
 # ---- without a quorum, nothing is a "no" ----
 
 must apm2 dev down n3 n4
-expect 4 apm2 object put late 1 --if-revision 0 --timeout 2s
+expect 4 apm2 object put late 1 --if-revision 0 --timeout 6s
 expect 0 apm2 object get once --stale --json
 shows '.value == "1" and .confirmed == false'
 apm2 object get late --timeout 2s --json >out 2>said && fail "a read without a quorum succeeded"

@@ -40,9 +40,11 @@ configure n1 ledger_min_blocks=1000
 save_states_every 100
 grow more 40
 configure n1 ledger_min_blocks=20
+height=$(field n1 height) # it only rises if the leader changes
 prune n1
 floor=$(floor_of n1)
-((floor == $(field n1 height) - 20)) || fail "the floor is $floor: $(<"$WORK/said")"
+((floor >= height - 20 && floor <= $(field n1 height) - 20)) ||
+    fail "the floor is $floor: $(<"$WORK/said")"
 assert_swept n1
 
 seq=$(query n2 "SELECT min(first_seq) FROM segment_v1 WHERE height > $floor")

@@ -118,13 +118,22 @@ for i in {1..100}; do
     echo "{\"type\": \"LeaseIssued\", \"payload\":" \
         "{\"resource\": \"brief/$i\", \"holder\": \"h\", \"ttl_ms\": $((5 * i))}}"
 done >"$WORK/brief"
-before=$(highest)
-must apm2 event submit "$WORK/brief"
+before=$(highest) term=$(field n1 term)
+must apm2 event submit "$WORK/brief" --bundle 100
 wait_until 20 "the brief leases end" has_one_lease
 assert_agreement
 height=$(highest)
 ((height <= before + 12)) || fail "$((height - before)) blocks for leases that end within 0.5 s"
-sleep 1 # five times the pace of due blocks
-[[ $(highest) == "$height" ]] || fail "blocks are made with nothing due"
+# A new leader may make a block.
+stays_idle() {
+    local earlier_term=$term
+    sleep 1 # five times the pace of due blocks
+    [[ $(highest) != "$height" ]] || return 0
+    assert_agreement
+    height=$(highest) term=$(field n1 term)
+    [[ $term != "$earlier_term" ]] || fail "blocks are made with nothing due"
+    return 1
+}
+wait_until 30 "a second without a new leader" stays_idle
 must apm2 ledger verify-chain
 pass

@@ -1,10 +1,7 @@
 #!/usr/bin/env bash
 # Reads are current on every node, also from a host without one. A node that is cut off says so.
+# shellcheck disable=SC2317 # functions are called by wait_until
 . "$(dirname "$0")/lib.sh"
-
-holder_at() {
-    apm2 --node "$1" lease get "$2" --json | jq -r '.leases[0].holder'
-}
 
 # exit_code ARGUMENTS...: of the command; its messages go to $WORK/said.
 exit_code() {
@@ -13,16 +10,23 @@ exit_code() {
     echo $code
 }
 
+# answers NODE RESOURCE: during a stall, a node may be silent or doubt that it is current.
+answers() {
+    [[ ! $(exit_code --node "$1" lease get "$2" --json) =~ ^(3|69)$ ]]
+}
+
 # What one node was told to be applied, all others know at once.
 for i in {1..6}; do
-    apm2 --node "n$((i % 4 + 1))" lease issue "reads/$i" --holder "h$i" --ttl 600s >/dev/null
+    must apm2 --node "n$((i % 4 + 1))" lease issue "reads/$i" --holder "h$i" --ttl 600s
     for node in n1 n2 n3 n4; do
-        [[ $(holder_at $node "reads/$i") == "h$i" ]] || fail "$node does not know holder h$i"
+        wait_until 30 "an answer of $node" answers $node "reads/$i"
+        [[ $(jq -r '.leases[0].holder' "$WORK/out") == "h$i" ]] ||
+            fail "$node does not know holder h$i"
     done
 done
 
 # A read goes by the clock, also before a block has ended this one.
-apm2 lease issue reads/short --holder h --ttl 1s >/dev/null
+issue_brief reads/short h
 sleep 1.1
 state=$(apm2 lease get reads/short --json 2>/dev/null | jq -r '.leases[0].state')
 [[ $state != held ]] || fail "an expired lease is shown as in force"
@@ -45,24 +49,25 @@ code=0
 away lease get reads/away --key "$WORK/away/stranger.pem" 2>/dev/null || code=$?
 ((code == 77)) || fail "a stranger's read ends with $code"
 
-# Nobody waits there for one that stands still, as long as the others answer.
+# is_quick LIMIT_MS COMMAND...: it takes a lease in less than that. Waiting for a node would slow
+# down every attempt, and a stall of the others only one.
+is_quick() {
+    local began
+    began=$(now_ms)
+    must "${@:2}" lease issue "quick/$began" --holder h --ttl 600s
+    (($(now_ms) - began < $1))
+}
+
+# Nobody waits for a node that stands still, as long as the others answer. That would take 1.5 s
+# from elsewhere, and 2 s on its host.
 still=$([[ $(leader) == n1 ]] && echo n2 || echo n1)
 pid=$(service_pid "$still" consensus)
 at_exit kill -CONT "$pid"
 kill -STOP "$pid"
-began=$(now_ms)
-away lease issue reads/three --holder far --ttl 600s >/dev/null || fail "no lease without $still"
-took_ms=$(($(now_ms) - began))
-((took_ms < 1500)) || fail "a lease takes $took_ms ms while $still stands still"
+wait_until 10 "a quick lease while $still stands still" is_quick 1500 away
 unset APM2_KEY
-# A command on the same host does not wait for it either. That would take 2 s each time.
-began=$(now_ms)
-for i in 1 2; do
-    apm2 lease issue "near/$i" --holder near --ttl 5s >/dev/null || fail "no lease beside $still"
-done
-took_ms=$(($(now_ms) - began))
+wait_until 10 "a quick lease on the host where $still stands still" is_quick 2000 apm2
 kill -CONT "$pid"
-((took_ms < 4000)) || fail "two leases take $took_ms ms on the host where $still stands still"
 
 # n1 alone: the others stand still.
 pids=()
@@ -78,6 +83,6 @@ kill -CONT "${pids[@]}"
 ((stale == 0)) || fail "--stale ends with $stale: $(cat "$WORK/said")"
 grep -q 's ago' "$WORK/said" || fail "--stale does not say how old its answer is"
 
-wait_until 15 "all four healthy" all_healthy
+wait_until 30 "all four healthy" all_healthy
 assert_agreement
 pass

@@ -16,7 +16,7 @@ awaits_n4() {
     apm2 --node "$1" consensus status | grep -q '3; 4 is known to all but n4'
 }
 for node in n1 n4; do
-    wait_until 10 "$node names who does not know the next rules" awaits_n4 "$node"
+    wait_until 30 "$node names who does not know the next rules" awaits_n4 "$node"
 done
 
 # ---- approved by those who know them ----

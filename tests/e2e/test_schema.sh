@@ -43,7 +43,7 @@ replaces() {
     query n4 "UPDATE schema_text SET $1 = $2 WHERE type = 'LeaseIssued'"
     apm2 service restart schema-registry --node n4 >/dev/null 2>&1
     wait_until 30 "the registry of n4" serves_schemas n4
-    wait_until 10 "its row again" has_row
+    wait_until 30 "its row again" has_row
     (($(grep -c event=schema_texts_replaced "$log") == before + 1)) || fail "a changed $1 unsaid"
     [[ $(query n4 "SELECT count(*) FROM schema_text WHERE text LIKE '%257%'") == 0 ]] ||
         fail "the changed text of n4 stays"

@@ -29,7 +29,7 @@ signs_with "$program" || fail "n4 does not run $program"
 apm2 --node n3 service stop consensus >"$WORK/stop" 2>&1 || fail "$(<"$WORK/stop")"
 decide with_its_votes
 apm2 consensus transfer-leadership --to n4 >"$WORK/transfer" 2>&1 || fail "$(<"$WORK/transfer")"
-wait_until 10 "n4 leads" status_has n4 leader_id n4
+wait_until 30 "n4 leads" status_has n4 leader_id n4
 decide with_its_proposals
 apm2 --node n3 service start consensus >"$WORK/start" 2>&1 || fail "$(<"$WORK/start")"
 

@@ -15,8 +15,11 @@ for node in "${NODES[@]}"; do
     apm2 --node "$node" ledger states --json | jq -r '.states[0].state'
 done | sort -u >"$WORK/ids"
 [[ $(<"$WORK/ids") =~ ^[0-9a-f]{64}$ ]] || fail "the newest states are: $(<"$WORK/ids")"
-files=("$DIR"/n2/data/states/*)
-((${#files[@]} == 2)) || fail "n2 keeps ${files[*]}"
+keeps_two() {
+    local files=("$DIR"/n2/data/states/*)
+    ((${#files[@]} == 2))
+}
+wait_until 30 "n2 keeps two states" keeps_two
 apm2 --node n2 consensus status | grep -qE "^saved state +height $height; certified at $height" ||
     fail "the status does not show the state"
 
@@ -35,5 +38,5 @@ must apm2 --node n1 ledger verify-chain
 (($(field n1 verified.whole_ms) > 0)) || fail "n1 has not noted the verification"
 apm2 --node n2 ledger verify-chain >"$WORK/verify" && fail "the damage is not found"
 apm2 --node n2 doctor | grep -q 'found damage at height 1' || fail "doctor does not name the damage"
-wait_until 10 "the metric shows the damage" metric_is n2 apm2_ledger_damaged 1
+wait_until 30 "the metric shows the damage" metric_is n2 apm2_ledger_damaged 1
 pass

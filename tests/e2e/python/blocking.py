@@ -11,7 +11,7 @@ import queue
 import threading
 
 import apm2
-from support import PATIENCE_S, Case, command
+from support import BRIEF_TTL_S, PATIENCE_S, Case, command
 
 
 class Refused(apm2.Error):
@@ -79,7 +79,7 @@ class Blocking(Case):
 
     def test_on_lost_tells_of_a_loss_and_of_nothing_else(self):
         told = queue.Queue()
-        with apm2.connect(ttl=3) as session:
+        with apm2.connect(ttl=BRIEF_TTL_S) as session:
             session.lease(f"{self.name}/released", on_lost=told.put).release()
             with apm2.connect() as closed:
                 kept = closed.lease(f"{self.name}/closed", on_lost=told.put)
@@ -104,7 +104,7 @@ class Blocking(Case):
 
     def test_a_leader_that_campaigns_keeps_its_lease(self):
         told = queue.Queue()
-        with apm2.connect(ttl=3) as session:
+        with apm2.connect(ttl=BRIEF_TTL_S) as session:
             election = session.election(self.name)
             lease = election.campaign()
             self.assertIs(election.campaign(on_lost=lambda _: told.put("replaced")), lease)
@@ -153,6 +153,6 @@ class Blocking(Case):
             lease.check()
             return "finished"
 
-        with apm2.connect(ttl=3) as session:
+        with apm2.connect(ttl=BRIEF_TTL_S) as session:
             self.assertEqual(session.election(self.name).run(work), "finished")
         self.assertLess(*tokens)

@@ -6,7 +6,7 @@ import itertools
 import os
 
 import apm2
-from support import PATIENCE_S, Case
+from support import BRIEF_TTL_S, PATIENCE_S, Case
 
 GREENLETS = """
 import gevent
@@ -67,7 +67,7 @@ class Asyncio(Case):
 
     @in_loop
     async def test_every_call_of_a_session(self):
-        async with apm2.aio.connect() as session:
+        async with apm2.aio.connect(ttl=600) as session:
             lease = await asyncio.create_task(session.lease(self.name, "task"))
             self.assertEqual(await session.holder(self.name), "task")
             record = await anext(session.follow(lease.token))
@@ -77,7 +77,7 @@ class Asyncio(Case):
             await asyncio.to_thread(self.until_waiters, 1)
         with self.assertRaisesRegex(apm2.Error, "CLOSED"):
             await waiter
-        self.assertIsNone(self.other.holder(self.name))
+        self.until_free()
 
     @in_loop
     async def test_cancelling_at_any_moment_leaves_nothing(self):
@@ -117,7 +117,7 @@ class Asyncio(Case):
     @in_loop
     async def test_a_leader_that_campaigns_keeps_its_lease(self):
         told = asyncio.Queue()
-        async with apm2.aio.connect(ttl=3) as session:
+        async with apm2.aio.connect(ttl=BRIEF_TTL_S) as session:
             election = session.election(self.name)
             lease = await election.campaign(on_lost=lambda _: told.put("replaced"))
             self.assertIs(await election.campaign(on_lost=told.put), lease)
@@ -146,7 +146,7 @@ class Asyncio(Case):
     @in_loop
     async def test_on_lost_may_be_a_coroutine(self):
         told = asyncio.Queue()
-        lease = await apm2.aio.lease(self.name, ttl=3, on_lost=told.put)
+        lease = await apm2.aio.lease(self.name, ttl=BRIEF_TTL_S, on_lost=told.put)
         self.take_away()
         self.assertIs(await told.get(), lease)
 
@@ -164,7 +164,7 @@ class Asyncio(Case):
             finally:
                 steps.append("ends")
 
-        async with apm2.aio.connect(ttl=3) as session:
+        async with apm2.aio.connect(ttl=BRIEF_TTL_S) as session:
             election = session.election(self.name, "candidate")
             self.assertEqual(await election.run(work), "candidate")
             self.assertIsNone(await election.leader())

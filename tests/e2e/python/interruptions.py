@@ -12,7 +12,7 @@ import warnings
 
 import apm2
 import apm2.aio
-from support import Case, command
+from support import BRIEF_TTL_S, Case, command
 
 PACKAGE = os.path.dirname(apm2.__file__)
 
@@ -111,7 +111,7 @@ class Interruptions(Case):
 
     def test_a_lease_without_a_reference_or_a_session_object_lasts_too(self):
         lost = threading.Event()
-        apm2.lease(self.name, ttl=3, on_lost=lambda _: lost.set())
+        apm2.lease(self.name, ttl=BRIEF_TTL_S, on_lost=lambda _: lost.set())
         gc.collect()
         self.assert_fails("LEASE_CONFLICT", self.other.lease, self.name, wait=1)
         held = self.other.ask("leases", resource=self.name)["leases"][0]

@@ -6,7 +6,7 @@ import os
 
 import apm2
 import apm2_proof
-from support import PATIENCE_S, Case
+from support import BRIEF_TTL_S, PATIENCE_S, Case
 
 ORDER = {"sku": "ABC-1234", "cents": 5}
 
@@ -95,12 +95,13 @@ class Objects(Case):
         self.assert_fails("LEASE_LOST", self.objects.put, self.name, "late", lease=self.name)
 
     def test_nothing_lingers_on_an_idle_chain(self):
-        self.other.apply("LeaseIssued", resource=self.name, holder="gone", ttl_ms=3000)
+        ttl_ms = 1000 * BRIEF_TTL_S
+        self.other.apply("LeaseIssued", resource=self.name, holder="gone", ttl_ms=ttl_ms)
         self.objects.put(self.name, "address", lease=self.name)
         with self.objects.watch(self.name, start="oldest") as watch:
             self.assertEqual(next(watch)["change"], "put")
             self.assertEqual(watch.next(PATIENCE_S)["change"], "expired")
-        self.other.apply("LeaseIssued", resource=self.name, holder="gone", ttl_ms=3000)
+        self.other.apply("LeaseIssued", resource=self.name, holder="gone", ttl_ms=ttl_ms)
         self.objects.put(self.name, "unwatched", lease=self.name)
         self.until(lambda: self.objects.get(self.name) is None, "the object's end")
 

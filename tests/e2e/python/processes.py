@@ -57,7 +57,7 @@ class Processes(Case):
         for ending in "", "sys.exit(0)", "import atexit; atexit.register(lease.check)":
             source = f"import apm2, sys\nlease = apm2.lease(name, wait=0, ttl=600)\n{ending}"
             self.assertEqual(self.program(source), "")
-            self.assertIsNone(self.other.holder(self.name))
+            self.until_free()
 
     def test_waiting_threads_do_not_disturb_the_exit(self):
         said = self.program("""

@@ -10,6 +10,8 @@ import unittest
 import apm2
 
 PATIENCE_S = 60
+# Short, so that a loss shows soon, but it outlasts a stall of 5 s.
+BRIEF_TTL_S = 8
 
 
 def command(*words):
