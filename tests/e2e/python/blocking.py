@@ -136,7 +136,7 @@ class Blocking(Case):
     def test_a_ttl_that_is_too_short_is_no_conflict(self):
         for ttl in 0.001, 0.01, 0.03:
             try:
-                lease = apm2.lease(f"{self.name}/{ttl}", ttl=ttl, wait=1)
+                lease = apm2.lease(f"{self.name}/{ttl}", ttl=ttl, wait=1, timeout=PATIENCE_S)
             except apm2.Error as error:
                 self.assertIn("longer ttl", error.text)
             else:  # a fast machine

@@ -113,7 +113,7 @@ class Interruptions(Case):
         lost = threading.Event()
         apm2.lease(self.name, ttl=BRIEF_TTL_S, on_lost=lambda _: lost.set())
         gc.collect()
-        self.assert_fails("LEASE_CONFLICT", self.other.lease, self.name, wait=1)
+        self.assert_fails("LEASE_CONFLICT", self.other.lease, self.name, wait=1, timeout=60)
         held = self.other.ask("leases", resource=self.name)["leases"][0]
         command("lease", "release", self.name, "--lease-id", held["id"], "--now")
         self.until(lost.is_set, "the call of on_lost")
