@@ -23,7 +23,8 @@ static enum crash_mode at_statement(const PGconn *conn, const char *statement)
 
     bool is_read = strncmp(statement, "get_", 4) == 0 || strncmp(statement, "find_", 5) == 0;
     const char *room = is_read ? "read" : is_writer ? "store" : "rows";
-    (void)snprintf(site, sizeof(site), "%s.%s", room, statement);
+    /* Variants of a statement, named after a slash, share its site. */
+    (void)snprintf(site, sizeof(site), "%s.%.*s", room, (int)strcspn(statement, "/"), statement);
     return shim_at(site, NULL);
 }
 

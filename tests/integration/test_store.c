@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "common/platform/os/loop.h"
+#include "common/pure/base/hash.h"
 #include "tests/support/store_rig.h"
 
 #define DATABASE "store_test"
@@ -236,6 +237,25 @@ START_TEST(losers_go_and_repeats_are_harmless)
 }
 END_TEST
 
+START_TEST(a_stray_row_in_the_index_stops_no_commit)
+{
+    for (uint64_t height = 1; height <= 4; height++)
+        rig_persist(&rig, height, BLOCK_BYTES);
+    rig_commit(&rig, 1, 1);
+    rig_commit(&rig, 2, 2);
+    const struct hash stray = rig_id(1000000 + 2 * 3);
+    char sql[200];
+    (void)snprintf(sql, sizeof(sql), "INSERT INTO bundle_index VALUES (decode('%s', 'hex'), 1, 7)",
+                   hash_to_text(&stray).text);
+    pg_exec(&pg, DATABASE, sql, NULL);
+    rig_commit(&rig, 3, 3);
+    rig_commit(&rig, 4, 4);
+    ck_assert_uint_eq(rig.committed, 4);
+    ck_assert_int_eq(value("SELECT count(*) FROM bundle_index"), 8);
+    ck_assert_int_eq(value("SELECT count(*) FROM bundle_index WHERE position = 7"), 1);
+}
+END_TEST
+
 START_TEST(a_committed_block_is_never_replaced)
 {
     rig_persist(&rig, 1, BLOCK_BYTES);
@@ -313,6 +333,7 @@ static Suite *suite(void)
     tcase_add_test(tc, a_refused_record_that_is_ours_is_completed);
     tcase_add_test(tc, another_row_than_ours_is_not_taken_for_it);
     tcase_add_test(tc, losers_go_and_repeats_are_harmless);
+    tcase_add_test(tc, a_stray_row_in_the_index_stops_no_commit);
     tcase_add_test(tc, a_committed_block_is_never_replaced);
     tcase_add_test(tc, a_service_user_can_do_its_work);
     tcase_add_test(tc, it_turns_in_a_loop);

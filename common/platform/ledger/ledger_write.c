@@ -3,6 +3,9 @@
 #include "common/pure/base/must.h"
 
 #define IF_FENCED DB_IF_FENCED(LEDGER_FENCE)
+#define INSERT_BUNDLES                                                                             \
+    "INSERT INTO bundle_index (bundle, height, position)"                                          \
+    " SELECT * FROM unnest($2::bytea[], $3::bigint[], $4::bigint[]) WHERE " IF_FENCED
 
 enum {
     ADOPT_CHAIN,
@@ -10,6 +13,7 @@ enum {
     PUT_COMMITTED,
     PUT_SEGMENTS,
     PUT_BUNDLES,
+    PUT_NEW_BUNDLES,
     PUT_ANCHORS,
     DROP_LOSERS,
     PUT_EPOCH
@@ -40,9 +44,8 @@ static const struct db_statement statements[] = {
                       " tree_root) SELECT * FROM unnest($2::bigint[], $3::text[],"
                       " $4::bigint[], $5::bigint[], $6::bytea[], $7::bytea[])"
                       " WHERE " IF_FENCED " ON CONFLICT (namespace, height) DO NOTHING"},
-    [PUT_BUNDLES] = {"put_bundles", "INSERT INTO bundle_index (bundle, height, position)"
-                                    " SELECT * FROM unnest($2::bytea[], $3::bigint[], $4::bigint[])"
-                                    " WHERE " IF_FENCED " ON CONFLICT (bundle) DO NOTHING"},
+    [PUT_BUNDLES] = {"put_bundles", INSERT_BUNDLES " ON CONFLICT (bundle) DO NOTHING"},
+    [PUT_NEW_BUNDLES] = {"put_bundles/new", INSERT_BUNDLES},
     [PUT_ANCHORS] = {"put_anchors", "INSERT INTO ledger_anchor (height, anchor)"
                                     " SELECT * FROM unnest($2::bigint[], $3::bytea[])"
                                     " WHERE " IF_FENCED " ON CONFLICT (height) DO NOTHING"},
@@ -129,6 +132,7 @@ void ledger_batch_init(struct ledger_batch *batch)
 {
     for (uint32_t i = 0; i < COLUMNS; i++)
         db_array_init(&batch->columns[i], elements[i]);
+    batch->are_bundles_new = false;
 }
 
 void ledger_batch_release(struct ledger_batch *batch)
@@ -197,6 +201,17 @@ uint32_t ledger_batch_n_blocks(const struct ledger_batch *batch)
     return batch->columns[COMMITTED_HEIGHT].n;
 }
 
+uint32_t ledger_batch_n_bundles(const struct ledger_batch *batch)
+{
+    return batch->columns[INDEX_BUNDLE].n;
+}
+
+bool ledger_query_puts_bundles(const struct db_query *query)
+{
+    return query->statement == &statements[PUT_BUNDLES] ||
+           query->statement == &statements[PUT_NEW_BUNDLES];
+}
+
 size_t ledger_batch_bytes(const struct ledger_batch *batch)
 {
     size_t bytes = 0;
@@ -222,7 +237,9 @@ uint32_t ledger_batch_queries(const struct ledger_batch *batch, uint64_t fence,
         if (batch->columns[tables[i].first_column].n == 0)
             continue;
         struct db_query *query = &ret_queries[n++];
-        *query = DB_QUERY(&statements[tables[i].statement], db_u64(fence));
+        bool is_plain = tables[i].statement == PUT_BUNDLES && batch->are_bundles_new;
+        *query =
+            DB_QUERY(&statements[is_plain ? PUT_NEW_BUNDLES : tables[i].statement], db_u64(fence));
         for (uint32_t j = tables[i].first_column; j < tables[i].end_column; j++)
             query->params[query->n_params++] = db_array_param(&batch->columns[j]);
     }

@@ -37,6 +37,9 @@ struct db_query ledger_write_drop_losers(uint64_t fence, uint64_t first, uint64_
 /* Copies what is added. */
 struct ledger_batch {
     struct db_array columns[LEDGER_BATCH_COLUMNS];
+    /* The owner may set it: the index is then searched once for each bundle instead of twice, and a
+     * bundle that has a row already fails the transaction. */
+    bool are_bundles_new;
 };
 
 void ledger_batch_init(struct ledger_batch *batch);
@@ -51,11 +54,14 @@ void ledger_batch_add_segment(struct ledger_batch *batch, const struct ledger_se
 /* `anchor`: an anchor record of that height. */
 void ledger_batch_add_anchor(struct ledger_batch *batch, uint64_t height, struct span anchor);
 uint32_t ledger_batch_n_blocks(const struct ledger_batch *batch);
+uint32_t ledger_batch_n_bundles(const struct ledger_batch *batch);
 size_t ledger_batch_bytes(const struct ledger_batch *batch);
 /* Returns the number of queries, which belong in one transaction. The first changes
  * ledger_batch_n_blocks rows, unless the fence is lost or a height has another block. */
 uint32_t ledger_batch_queries(const struct ledger_batch *batch, uint64_t fence,
                               struct db_query ret_queries[LEDGER_BATCH_QUERIES_MAX]);
+/* That query changes one row for each bundle that had none. */
+bool ledger_query_puts_bundles(const struct db_query *query);
 
 /* ---- for ledger_restore, whose transaction holds the fence ---- */
 

@@ -3,10 +3,15 @@
  *
  * The parameters are built when needed and kept until the server has confirmed COMMIT. Every
  * statement may be repeated, so a lost connection needs no further question.
+ *
+ * One exception saves much time: bundles that cannot have a row yet are inserted without a search
+ * for one. If a damaged table has one after all, the connection fails, and a new one searches.
  */
 #include "services/consensus/store/store_state.h"
 
 #include "common/pure/base/must.h"
+#include "common/pure/event/outcome.h"
+#include "common/pure/ledger/records.h"
 
 static void keep_row(struct ledger_batch *batch, const struct store_commit_row *row)
 {
@@ -37,7 +42,23 @@ static void keep_row(struct ledger_batch *batch, const struct store_commit_row *
     }
 }
 
+/* A bundle that is ordered again finds its nonce used. */
+static bool has_replays(const struct store_commit_row *row)
+{
+    struct outcomes_view outcomes;
+
+    return outcomes_parse(row->outcomes, &outcomes) && outcomes.codes.size > 0 &&
+           memchr(outcomes.codes.data, OUTCOME_REPLAYED, outcomes.codes.size) != NULL;
+}
+
 /* ---- one transaction ---- */
+
+static void on_bundles(void *context, enum apm_err err, const struct db_rows *rows)
+{
+    struct commit *commit = &((struct store *)context)->commit;
+    commit->is_index_calm =
+        err == APM_OK && db_rows_changed(rows) == ledger_batch_n_bundles(&commit->batch);
+}
 
 static void on_stored(void *context, enum apm_err err, const struct db_rows *rows)
 {
@@ -72,9 +93,14 @@ static void on_commit(void *context, enum apm_err err, const struct db_rows *row
 static void put_batch(struct store *store, uint64_t fence)
 {
     struct db_query queries[LEDGER_BATCH_QUERIES_MAX];
-    uint32_t n = ledger_batch_queries(&store->commit.batch, fence, queries);
-    for (uint32_t i = 0; i < n; i++)
-        db_send(store->projector, queries[i], i == 0 ? on_stored : NULL, store);
+    struct commit *commit = &store->commit;
+
+    commit->batch.are_bundles_new = commit->is_index_calm && !commit->may_repeat;
+    uint32_t n = ledger_batch_queries(&commit->batch, fence, queries);
+    db_send(store->projector, queries[0], on_stored, store);
+    for (uint32_t i = 1; i < n; i++)
+        db_send(store->projector, queries[i],
+                ledger_query_puts_bundles(&queries[i]) ? on_bundles : NULL, store);
 }
 
 /* A losing block may have been stored after its height was committed, though not
@@ -118,9 +144,11 @@ void store_commit(struct store *store, const struct store_commit_row *rows, uint
     MUST(!commit->is_active && n_rows > 0);
 
     ledger_batch_clear(&commit->batch);
+    commit->may_repeat = rows[0].height <= commit->last_height;
     for (uint32_t i = 0; i < n_rows; i++) {
         MUST(rows[i].height == rows[0].height + i);
         keep_row(&commit->batch, &rows[i]);
+        commit->may_repeat = commit->may_repeat || has_replays(&rows[i]);
     }
     commit->is_active = true;
     commit->is_sent = false;

@@ -47,6 +47,7 @@ static void on_projector_up(void *context)
 {
     struct store *store = context;
     store->commit.is_sent = false;
+    store->commit.is_index_calm = false;
     commit_resume(store);
 }
 

@@ -72,6 +72,8 @@ struct commit {
     uint64_t after;     /* the write that brings its blocks into the database */
     bool is_fence_held; /* what the server said so far in this transaction */
     uint64_t n_stored;
+    bool may_repeat;    /* the batch has a bundle or a height that was committed before */
+    bool is_index_calm; /* on this connection, the last bundles that were put had no rows yet */
     struct ledger_batch batch;
 };
 
