@@ -2,10 +2,14 @@
 #define PORT 29180
 
 #include "common/platform/net/bus_socket.h"
+#include "common/platform/net/zmq_hooks.h"
+#include "common/platform/os/clock.h"
 #include "tests/support/buses.h"
 #include "tests/support/raw_curve.h"
 #include "tests/support/unit.h"
 
+#include <poll.h>
+#include <sys/eventfd.h>
 #include <sys/resource.h>
 
 #define SILENT (BUS_CONNECTIONS_MAX + 200u)
@@ -106,6 +110,98 @@ START_TEST(a_peers_unfinished_messages_are_cut_off_whatever_its_address)
     ck_assert_uint_eq(n_cut, 3); /* two fit */
     send_soon(1, 0, text("its own"));
     expect(buses[0], 1, text("its own"));
+}
+END_TEST
+
+static void await_no_deadline(int alarm_fd)
+{
+    eventfd_t n_rings;
+
+    for (unsigned i = 0; i < 1000 && bus_deadline_ms(buses[0]) != CLOCK_NEVER; i++)
+        (void)turn(buses[0], 1);
+    (void)eventfd_read(alarm_fd, &n_rings);
+}
+
+static void await_alarm(int alarm_fd)
+{
+    ck_assert_int_eq(poll(&(struct pollfd){.fd = alarm_fd, .events = POLLIN}, 1, PATIENCE_MS), 1);
+}
+
+/* Connected, and nothing under way that could ring the alarm. */
+static int open_quiet_buses(void)
+{
+    int alarm_fd = zmq_hooks_open_alarm();
+
+    ck_assert_int_ge(alarm_fd, 0);
+    open_both();
+    for (uint32_t from = 0; from < 2; from++) {
+        send_soon(from, 1 - from, text("urgent"));
+        expect(buses[1 - from], from, text("urgent"));
+        while (bus_send_bulk(buses[from], UINT64_C(1) << (1 - from), text("bulk")) == 0)
+            usleep(10000);
+        expect(buses[1 - from], from, text("bulk"));
+    }
+    await_no_deadline(alarm_fd);
+    ck_assert_uint_eq(bus_deadline_ms(buses[0]), CLOCK_NEVER);
+    return alarm_fd;
+}
+
+START_TEST(a_quiet_bus_is_woken_by_a_connection_and_by_an_unfinished_message)
+{
+    int alarm_fd = open_quiet_buses();
+    const struct raw_curve curve = connect_as_peer(INADDR_ANY);
+
+    await_alarm(alarm_fd);
+    ck_assert_uint_ne(bus_deadline_ms(buses[0]), CLOCK_NEVER);
+    await_no_deadline(alarm_fd);
+
+    ck_assert(raw_curve_begin(&curve, (size_t)2 * ZMQ_HOOKS_ALARM_BYTES));
+    await_alarm(alarm_fd);
+    ck_assert_uint_ne(bus_deadline_ms(buses[0]), CLOCK_NEVER);
+    (void)turn(buses[0], 5);
+    ck_assert_uint_ne(bus_deadline_ms(buses[0]), CLOCK_NEVER); /* the bytes are still there */
+}
+END_TEST
+
+START_TEST(a_bus_wants_turns_while_a_peer_is_away)
+{
+    (void)open_quiet_buses();
+    bus_destroy(&buses[1]);
+    for (unsigned i = 0; i < 1000 && bus_deadline_ms(buses[0]) == CLOCK_NEVER; i++)
+        (void)turn(buses[0], 1);
+    (void)turn(buses[0], 5);
+    ck_assert_uint_ne(bus_deadline_ms(buses[0]), CLOCK_NEVER);
+}
+END_TEST
+
+static bool count_frames(void *arg, short revents)
+{
+    unsigned *n_frames = arg;
+    struct bus_message message;
+
+    (void)revents;
+    for (; bus_receive(buses[0], &message) == BUS_MESSAGE; ++*n_frames)
+        bus_message_release(&message);
+    return false;
+}
+
+/* The loop does not look at a socket that was emptied, so its descriptor has to tell. */
+START_TEST(a_frame_after_the_last_one_wakes_the_loop)
+{
+    unsigned n_frames = 0;
+    struct loop *loop = loop_new();
+
+    open_both();
+    bus_attach(buses[0], loop, (struct loop_fn){count_frames, &n_frames});
+    for (unsigned n_sent = 1; n_sent <= 300; n_sent++) {
+        uint64_t until_ms = clock_mono_ms() + PATIENCE_MS;
+        send_soon(1, 0, text("one"));
+        while (n_sent % 3 == 0 && n_frames < n_sent) {
+            loop_turn(loop, PATIENCE_MS);
+            ck_assert_uint_lt(clock_mono_ms(), until_ms);
+        }
+    }
+    loop_destroy(&loop);
 }
 END_TEST
 
@@ -245,6 +341,9 @@ UNIT_MAIN("bus connections", two_sites, close_bus, {
     tcase_add_test(tc, silent_connections_make_room_for_peers);
     tcase_add_test(tc, a_peer_holds_a_few_connections_only);
     tcase_add_test(tc, a_peers_unfinished_messages_are_cut_off_whatever_its_address);
+    tcase_add_test(tc, a_quiet_bus_is_woken_by_a_connection_and_by_an_unfinished_message);
+    tcase_add_test(tc, a_bus_wants_turns_while_a_peer_is_away);
+    tcase_add_test(tc, a_frame_after_the_last_one_wakes_the_loop);
     tcase_add_loop_test(tc, a_part_or_a_command_ends_the_connection, 0, N_ELEMENTS(forbidden));
     tcase_add_test(tc, a_peer_that_answered_is_dialled_again);
     tcase_add_test(tc, a_handshake_with_an_identity_or_other_properties_fails);

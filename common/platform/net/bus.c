@@ -17,6 +17,8 @@
  * so that a slow handshake gets its time. */
 #define RETRY_MIN_MS 500u
 #define RETRY_MAX_MS 8000u
+/* Between turns while a peer is being dialled or has frames waiting. */
+#define UNSETTLED_TURN_MS 100u
 
 enum line { LINE_URGENT, LINE_BULK, LINES };
 
@@ -27,6 +29,7 @@ struct slot {
     struct bus_peer peer;
     struct bus_line lines[LINES];
     uint64_t retry_ms, retry_pause_ms; /* when it is dialled anew if it is not connected */
+    bool is_settled; /* it was connected, with empty queues, when retry_ms last came */
     struct bucket messages;
     struct bucket bytes;
     struct bus_counters counters;
@@ -42,6 +45,7 @@ struct bus {
     struct bus_rate rate;
     char domain[ZAP_DOMAIN_BYTES_MAX + 1];
     uint64_t strangers;
+    uint64_t turned_ms;
     struct slot *slots[VALIDATORS_MAX]; /* by index; NULL: no peer */
 };
 
@@ -230,15 +234,18 @@ void bus_destroy(struct bus **bus)
 static void turn_slot(struct slot *slot, uint64_t now_ms)
 {
     bool may_retry = slot->retry_ms != 0 && now_ms >= slot->retry_ms, has_retried = false;
+    bool may_be_settled = may_retry;
 
     for (unsigned i = 0; i < LINES; i++) {
         struct bus_line *line = &slot->lines[i];
         bus_line_turn(line, now_ms);
-        if (may_retry && bus_line_room(line) == line_bytes_max[i])
-            has_retried |= dialer_retry(&line->dialer);
+        bool may_dial = may_retry && bus_line_room(line) == line_bytes_max[i];
+        has_retried |= may_dial && dialer_retry(&line->dialer);
+        may_be_settled &= may_dial && line->dialer.number[0] != '\0';
     }
     if (!may_retry && slot->retry_ms != 0)
         return;
+    slot->is_settled = may_be_settled && !has_retried;
     uint64_t pause_ms = has_retried ? 2 * slot->retry_pause_ms : RETRY_MIN_MS;
     slot->retry_pause_ms = pause_ms > RETRY_MAX_MS ? RETRY_MAX_MS : pause_ms;
     slot->retry_ms = now_ms + slot->retry_pause_ms;
@@ -249,12 +256,14 @@ void bus_dial_again(struct bus *bus, uint32_t peer)
     MUST(peer < VALIDATORS_MAX);
     if (bus->slots[peer] == NULL)
         return;
+    bus->slots[peer]->is_settled = false;
     bus->slots[peer]->retry_ms = 1;
     bus->slots[peer]->retry_pause_ms = RETRY_MIN_MS;
 }
 
 uint32_t bus_turn(struct bus *bus, uint64_t now_ms)
 {
+    bus->turned_ms = now_ms;
     for (uint32_t i = 0; i < VALIDATORS_MAX; i++) {
         if (bus->slots[i] != NULL)
             turn_slot(bus->slots[i], now_ms);
@@ -262,9 +271,21 @@ uint32_t bus_turn(struct bus *bus, uint64_t now_ms)
     return guard_turn(bus->guard, now_ms);
 }
 
+static bool is_settled(const struct bus *bus)
+{
+    for (uint32_t i = 0; i < VALIDATORS_MAX; i++) {
+        if (bus->slots[i] != NULL && !bus->slots[i]->is_settled)
+            return false;
+    }
+    return true;
+}
+
 uint64_t bus_deadline_ms(const struct bus *bus)
 {
-    return guard_deadline_ms(bus->guard);
+    uint64_t guard_ms = guard_deadline_ms(bus->guard);
+    uint64_t peers_ms = is_settled(bus) ? CLOCK_NEVER : bus->turned_ms + UNSETTLED_TURN_MS;
+
+    return guard_ms < peers_ms ? guard_ms : peers_ms;
 }
 
 void *bus_socket(struct bus *bus)
@@ -311,7 +332,7 @@ enum bus_got bus_receive(struct bus *bus, struct bus_message *ret_message)
     zmq_msg_t body;
     zmq_msg_init(&route);
     zmq_msg_init(&body);
-    int form = bus_socket_receive(bus->router, &route, &body);
+    int form = bus_socket_receive(bus->router, &bus->is_router_used, &route, &body);
     struct slot *slot = form != 0 ? admit(bus, &body, form > 0) : NULL;
     if (slot != NULL) {
         slot->counters.received++;

@@ -78,8 +78,8 @@ void bus_destroy(struct bus **bus);
 WARN_UNUSED enum apm_err bus_set_peers(struct bus *bus, const struct bus_peer *peers, uint32_t n,
                                        struct error_detail *ret_detail);
 
-/* By bus_deadline_ms, however quiet: also follows peers whose names lead elsewhere now.
- * Returns how many connections were cut off. */
+/* By bus_deadline_ms, and at least once a second: also follows peers whose names lead elsewhere
+ * now. Returns how many connections were cut off. */
 uint32_t bus_turn(struct bus *bus, uint64_t now_ms);
 uint64_t bus_deadline_ms(const struct bus *bus);
 

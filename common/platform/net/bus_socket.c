@@ -181,10 +181,13 @@ bool bus_socket_has_message(void *socket)
     return zmq_getsockopt(socket, ZMQ_EVENTS, &events, &size) != 0 || (events & ZMQ_POLLIN) != 0;
 }
 
-int bus_socket_receive(void *router, zmq_msg_t *route, zmq_msg_t *body)
+int bus_socket_receive(void *router, bool *is_used, zmq_msg_t *route, zmq_msg_t *body)
 {
-    if (zmq_msg_recv(route, router, ZMQ_DONTWAIT) < 0)
+    if (zmq_msg_recv(route, router, ZMQ_DONTWAIT) < 0) {
+        *is_used = errno != EAGAIN;
         return 0;
+    }
+    *is_used = true;
     if (!zmq_msg_more(route) || zmq_msg_recv(body, router, ZMQ_DONTWAIT) < 0)
         return -1;
     if (!zmq_msg_more(body))

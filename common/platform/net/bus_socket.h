@@ -46,8 +46,10 @@ void *bus_socket_monitor(void *context, void *watched, int events);
 void bus_socket_monitor_end(void *watched, void *monitor);
 
 /* Takes [route][body] off a ROUTER without blocking. Both are zmq_msg_init'ed by
- * the caller. 0: nothing there. -1: taken, but not of this form. 1: here it is. */
-int bus_socket_receive(void *router, zmq_msg_t *route, zmq_msg_t *body);
+ * the caller. 0: nothing there. -1: taken, but not of this form. 1: here it is.
+ * *is_used is the loop's (loop_add_socket). It is cleared when nothing was there: libzmq has then
+ * handled all its commands, so the next message makes the descriptor readable. */
+int bus_socket_receive(void *router, bool *is_used, zmq_msg_t *route, zmq_msg_t *body);
 
 /* The monitor's next event and the descriptor that it is about. False: none waits. */
 bool bus_socket_next_event(void *monitor, uint16_t *ret_event, int *ret_fd);

@@ -132,7 +132,7 @@ enum client_listener_got client_listener_receive(struct client_listener *listene
     zmq_msg_t body;
     zmq_msg_init(&route);
     zmq_msg_init(&body);
-    int form = bus_socket_receive(listener->router, &route, &body);
+    int form = bus_socket_receive(listener->router, &listener->is_router_used, &route, &body);
     struct curve_key origin;
     bool has_key = form != 0 && zap_message_key(&body, &origin);
     uint64_t connection =

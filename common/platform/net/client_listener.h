@@ -50,7 +50,7 @@ WARN_UNUSED enum apm_err client_listener_new(const struct client_listener_config
                                              struct error_detail *ret_detail);
 void client_listener_destroy(struct client_listener **listener);
 
-/* Several times a second, however quiet the socket. Returns how many were cut off. */
+/* By the deadline, and at least once a second. Returns how many were cut off. */
 uint32_t client_listener_turn(struct client_listener *listener, uint64_t now_ms);
 
 /* As guard_deadline_ms and guard_has_backlog. */

@@ -70,7 +70,8 @@ bool guard_is_faulty(struct connection_guard *guard, uint64_t ticket);
 
 /* Returns how many connections were cut off. */
 uint32_t guard_turn(struct connection_guard *guard, uint64_t now_ms);
-/* When the next turn is due; sooner during a flood. */
+/* When the next turn is due; sooner during a flood. CLOCK_NEVER while next to nothing waits and
+ * the alarm of zmq_hooks.h watches: a turn after each alarm and one a second are then enough. */
 uint64_t guard_deadline_ms(const struct connection_guard *guard);
 
 #endif

@@ -5,8 +5,10 @@
 #include <semaphore.h>
 #include <sodium.h>
 #include <stdatomic.h>
+#include <sys/eventfd.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
+#include <unistd.h>
 #include <zmq.h>
 
 #include "common/platform/net/zmq_probe.h"
@@ -111,6 +113,65 @@ static int create_thread(pthread_t *ret_id, const pthread_attr_t *attributes, vo
     return 0;
 }
 
+/* ---- the process id ---- */
+
+/* libzmq asks for it around each use of a mailbox, to notice a fork. */
+static _Atomic pid_t process_id;
+
+static void note_process_id(void)
+{
+    atomic_store(&process_id, getpid());
+}
+
+static pid_t recall_process_id(void)
+{
+    return atomic_load_explicit(&process_id, memory_order_relaxed);
+}
+
+/* ---- the alarm ---- */
+
+static bool sees_accepts;
+static int alarm_fd = -1; /* set before n_alarms leaves 0 */
+static _Atomic uint64_t n_alarms;
+static _Atomic uint64_t read_bytes;
+
+static void ring_alarm(void)
+{
+    if (atomic_load(&n_alarms) == 0)
+        return;
+    atomic_fetch_add(&n_alarms, 1);
+    (void)eventfd_write(alarm_fd, 1);
+}
+
+static void count_read(size_t size)
+{
+    if (atomic_fetch_add(&read_bytes, size) % ZMQ_HOOKS_ALARM_BYTES + size >= ZMQ_HOOKS_ALARM_BYTES)
+        ring_alarm();
+}
+
+static int accept_and_ring(int listener, struct sockaddr *address, socklen_t *size, int flags)
+{
+    int fd = accept4(listener, address, size, flags);
+
+    if (fd >= 0 && is_our_thread)
+        ring_alarm();
+    return fd;
+}
+
+int zmq_hooks_open_alarm(void)
+{
+    if (alarm_fd >= 0 || !sees_accepts)
+        return alarm_fd;
+    alarm_fd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
+    atomic_store(&n_alarms, alarm_fd >= 0);
+    return alarm_fd;
+}
+
+uint64_t zmq_hooks_n_alarms(void)
+{
+    return atomic_load(&n_alarms);
+}
+
 /* ---- what stands outside the encryption ---- */
 
 struct stream {
@@ -141,7 +202,10 @@ static bool allows(int fd, struct span bytes)
         *stream = (struct stream){.inode = status.st_ino,
                                   .is_local = probed_hooks == NULL && is_local(fd)};
     note_call(HOOK_RECV);
-    return stream->is_local || zmtp_filter_allows(&stream->filter, bytes);
+    if (stream->is_local)
+        return true;
+    count_read(bytes.size);
+    return zmtp_filter_allows(&stream->filter, bytes);
 }
 
 static ssize_t filtered_recv(int fd, void *bytes, size_t size, int flags)
@@ -235,10 +299,21 @@ static bool is_libzmq_shared(void)
     return strncmp(import_table_soname(inside_libzmq()), "libzmq", strlen("libzmq")) == 0;
 }
 
+/* These only save time, so a libzmq that does not import them is no error. */
+static void set_optional_hooks(void)
+{
+    note_process_id();
+    if (pthread_atfork(NULL, NULL, note_process_id) == 0)
+        (void)import_table_replace(inside_libzmq(), "getpid", (void *)recall_process_id);
+    sees_accepts = import_table_replace(inside_libzmq(), "accept4", (void *)accept_and_ring) ==
+                   IMPORT_REPLACED;
+}
+
 __attribute__((constructor)) static void set_hooks(void)
 {
     if (!is_libzmq_shared())
         return;
+    set_optional_hooks();
     for (enum hook hook = 0; hook < HOOK_END; hook++)
         imports[hook] =
             import_table_replace(inside_libzmq(), hooks[hook].name, hooks[hook].replacement);

@@ -11,6 +11,7 @@
 #define APM2_ZMQ_HOOKS_H
 
 #include <stdbool.h>
+#include <stdint.h>
 
 #include "common/platform/os/explain.h"
 
@@ -26,5 +27,16 @@ WARN_UNUSED enum apm_err zmq_hooks_context_new(unsigned n_io_threads, void **ret
 
 /* For assertions: false for a context that plain zmq_ctx_new has made. */
 bool zmq_hooks_hold_for(void *context);
+
+/* libzmq's threads accept connections and read unfinished messages without waking anybody. The
+ * alarm tells of that, so that connection_guard need not poll while nothing happens. It rings for
+ * each connection that a context of ours accepts, and after every ZMQ_HOOKS_ALARM_BYTES that they
+ * read from the network. */
+#define ZMQ_HOOKS_ALARM_BYTES (256u * 1024)
+/* An eventfd, which stays open until the process ends. The caller reads it, and gives its guards a
+ * turn after each read. -1: there is no alarm, and the guards poll. */
+int zmq_hooks_open_alarm(void);
+/* Grows with each ring, before the descriptor becomes readable. 0: no alarm is open. */
+uint64_t zmq_hooks_n_alarms(void);
 
 #endif

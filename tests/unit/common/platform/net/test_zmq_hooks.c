@@ -6,6 +6,8 @@
 #include <sodium.h>
 #include <sys/resource.h>
 #include <sys/socket.h>
+#include <sys/wait.h>
+#include <unistd.h>
 #include <zmq.h>
 
 #include "common/platform/net/zmq_hooks.h"
@@ -129,7 +131,25 @@ START_TEST(a_thread_that_cannot_be_started_is_an_error)
 }
 END_TEST
 
+/* libzmq ignores its mailboxes in a process that has not made them. */
+START_TEST(libzmq_notices_a_fork)
+{
+    void *context = zmq_ctx_new(), *socket = zmq_socket(context, ZMQ_PAIR);
+    int status = 0;
+
+    pid_t child = fork();
+    if (child == 0)
+        _exit(zmq_recv(socket, NULL, 0, ZMQ_DONTWAIT) < 0 && zmq_errno() == EINTR ? 0 : 1);
+    ck_assert_int_eq(waitpid(child, &status, 0), child);
+    ck_assert_int_eq(status, 0);
+    ck_assert(zmq_recv(socket, NULL, 0, ZMQ_DONTWAIT) < 0 && zmq_errno() == EAGAIN);
+    zmq_close(socket);
+    zmq_ctx_term(context);
+}
+END_TEST
+
 UNIT_MAIN("zmq_hooks", NULL, NULL, {
+    tcase_add_test(tc, libzmq_notices_a_fork);
     tcase_add_test(tc, the_proof_leaves_no_descriptor_behind);
     tcase_add_test(tc, a_context_of_the_program_is_not_filtered);
     tcase_add_test(tc, threads_without_names_are_filtered);
