@@ -302,6 +302,7 @@ enum apm_err node_start(void *state, struct service_env *env)
         .n_threads = (uint32_t)conf_u64(conf, SETTING_verify_threads),
         .jobs_max = MEMPOOL_BUNDLES_MAX,
         .bytes_max = MEMPOOL_BYTES_MAX / 2,
+        .at_once_bytes_max = VERIFY_AT_ONCE_BYTES_MAX,
         .seed = random_seed(),
     };
     err = verify_pool_start(&pool, &node->verify_pool);

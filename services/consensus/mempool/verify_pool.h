@@ -22,10 +22,15 @@ struct verify_pool_config {
     uint32_t n_threads; /* 1..VERIFY_THREADS_MAX */
     uint32_t jobs_max;  /* queued, running and not yet drained; half of them validators' */
     uint64_t bytes_max; /* of their bodies; likewise */
+    /* A bundle of up to this size that finds the pool empty is checked at once, by the caller.
+     * Waking a thread and being woken by it would take longer. */
+    uint32_t at_once_bytes_max;
     struct slot_seed seed;
 };
 
 #define VERIFY_THREADS_MAX 64u
+/* A few events, and too small for more than a few signatures. */
+#define VERIFY_AT_ONCE_BYTES_MAX 1024u
 
 enum apm_err verify_pool_start(const struct verify_pool_config *config,
                                struct verify_pool **ret_pool) WARN_UNUSED;
@@ -36,6 +41,10 @@ enum apm_err verify_pool_submit(struct verify_pool *pool, const struct verify_jo
 
 /* Readable while results wait. */
 int verify_pool_fd(const struct verify_pool *pool);
+
+/* The result of such a check waits, so the caller need not poll first. No other bundle is checked
+ * at once until it is drained. */
+bool verify_pool_has_checked_at_once(const struct verify_pool *pool);
 
 /* Moves up to `max` results out, with their bodies; returns how many. */
 size_t verify_pool_drain(struct verify_pool *pool, struct verify_job *ret_jobs, size_t max);

@@ -296,7 +296,35 @@ START_TEST(stops_with_work_inside)
 }
 END_TEST
 
+START_TEST(only_a_small_bundle_in_an_empty_pool_is_checked_at_once)
+{
+    struct hash id;
+    struct verify_job done;
+    struct body *first = bundle(1, &id), *second = bundle(2, &id);
+    struct verify_pool_config config = config_of(1, MIB);
+
+    config.at_once_bytes_max = first->size;
+    ck_assert_int_eq(verify_pool_start(&config, &pool), APM_OK);
+    spoil_signature(first);
+    ck_assert_int_eq(submit(first, 1), APM_OK);
+    ck_assert(verify_pool_has_checked_at_once(pool) && is_readable());
+    ck_assert_int_eq(submit(second, 2), APM_OK);
+    for (uint64_t tag = 1; tag <= 2; tag++) {
+        ck_assert_uint_eq(await(&done, 1), 1);
+        ck_assert_uint_eq(done.tag, tag);
+        ck_assert_int_eq(done.verdict, tag == 1 ? BUNDLE_BAD_SIGNATURE : BUNDLE_OK);
+        ck_assert(!verify_pool_has_checked_at_once(pool));
+        body_unref(&done.body);
+    }
+
+    ck_assert_int_eq(submit(bundle(UINT64_MAX, &id), 3), APM_OK); /* a longer nonce */
+    ck_assert_int_eq(submit(bundle(4, &id), 4), APM_OK);
+    ck_assert(!verify_pool_has_checked_at_once(pool));
+}
+END_TEST
+
 UNIT_MAIN("verify_pool", fixture, cleanup, {
+    tcase_add_test(tc, only_a_small_bundle_in_an_empty_pool_is_checked_at_once);
     tcase_add_loop_test(tc, verdicts, 0, N_ELEMENTS(rows));
     tcase_add_loop_test(tc, each_job_comes_out_once, 1, 5);
     tcase_add_loop_test(tc, full_says_busy, 0, 2);
