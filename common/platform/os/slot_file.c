@@ -166,7 +166,11 @@ static enum apm_err check_and_load(struct slot_file *file)
         return errno == EWOULDBLOCK ? APM_ERR_FENCED : err_of_errno(errno);
     if (fdatasync(file->fd) != 0)
         return err_of_errno(errno);
-    return load(file);
+    enum apm_err err = load(file);
+    /* Linux has cached the file in large pieces, and would go through a whole piece at each write
+     * and sync. From now on it caches only the pages that are written. */
+    (void)posix_fadvise(file->fd, 0, 0, POSIX_FADV_DONTNEED);
+    return err;
 }
 
 enum apm_err slot_file_open(const char *path, struct slot_file **ret_file)

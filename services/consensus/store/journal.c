@@ -14,6 +14,9 @@
 #include "common/pure/base/hash.h"
 #include "common/pure/base/must.h"
 
+/* The largest piece in which Linux caches a file. */
+#define FOLIO_BYTES_MAX ((off_t)2 * MIB)
+
 struct half {
     uint64_t newest; /* 0: it holds no entry */
     size_t end;      /* where the next entry begins */
@@ -36,6 +39,7 @@ struct journal {
     uint8_t *image; /* of the entry under way; the thread's while it writes */
     size_t image_size;
     off_t image_at;
+    off_t dropped_at;         /* the thread's: the piece last dropped from the cache; -1: none */
     struct error_detail loss; /* the thread's, until the journal is dead */
     pthread_t thread;
     pthread_mutex_t lock;
@@ -51,7 +55,7 @@ static void continue_from(struct journal *journal, const struct journal_image *i
 {
     journal->label = image->label;
     journal->next_pending = journal_image_first_pending(image);
-    journal->previous_at = -1;
+    journal->previous_at = journal->dropped_at = -1;
     for (uint32_t i = 0; i < image->n_entries; i++) {
         const struct journal_entry *entry = &image->entries[i];
         journal->newest = entry->head.number;
@@ -132,6 +136,18 @@ static bool holds_previous(struct journal *journal)
     return is_there || lose(journal, "it was overwritten", 0);
 }
 
+/* A file that was read or written in large pieces is cached in large pieces, and Linux goes through
+ * a whole piece at each write and sync of one page. That doubles their cost. So each piece is
+ * dropped before the first write to it. Entries fill their pages, so nothing is read back. */
+static void drop_cached_piece(struct journal *journal)
+{
+    off_t at = journal->image_at - journal->image_at % FOLIO_BYTES_MAX;
+
+    if (at != journal->dropped_at)
+        (void)posix_fadvise(journal->file.fd, at, FOLIO_BYTES_MAX, POSIX_FADV_DONTNEED);
+    journal->dropped_at = at;
+}
+
 static bool write_image(struct journal *journal)
 {
     size_t done = 0;
@@ -139,6 +155,7 @@ static bool write_image(struct journal *journal)
     /* The file may now be a copy that an operator put back, and a write would damage it. */
     if (!holds_previous(journal))
         return false;
+    drop_cached_piece(journal);
     while (done < journal->image_size) {
         ssize_t n = pwrite(journal->file.fd, journal->image + done, journal->image_size - done,
                            journal->image_at + (off_t)done);
@@ -153,34 +170,41 @@ static bool write_image(struct journal *journal)
     return holds_previous(journal);
 }
 
+/* Both sides wake each other after they have unlocked. Otherwise the other side would wake up only
+ * to wait for the lock. */
 static void finish(struct journal *journal, bool is_written)
 {
     const uint64_t one = 1;
 
+    MUST(pthread_mutex_lock(&journal->lock) == 0);
     journal->state = is_written ? JOURNAL_WRITTEN : JOURNAL_DEAD;
+    MUST(pthread_mutex_unlock(&journal->lock) == 0);
     MUST(write(journal->event, &one, sizeof(one)) == sizeof(one));
+}
+
+/* False: the journal is being closed. */
+static bool await_entry(struct journal *journal)
+{
+    MUST(pthread_mutex_lock(&journal->lock) == 0);
+    while (!journal->is_stopping && journal->state != JOURNAL_WRITING)
+        MUST(pthread_cond_wait(&journal->changed, &journal->lock) == 0);
+    bool has_entry = !journal->is_stopping;
+    MUST(pthread_mutex_unlock(&journal->lock) == 0);
+    return has_entry;
 }
 
 static void *thread_main(void *argument)
 {
     struct journal *journal = argument;
 
-    MUST(pthread_mutex_lock(&journal->lock) == 0);
-    while (!journal->is_stopping) {
-        if (journal->state != JOURNAL_WRITING) {
-            MUST(pthread_cond_wait(&journal->changed, &journal->lock) == 0);
-            continue;
-        }
-        MUST(pthread_mutex_unlock(&journal->lock) == 0);
+    while (await_entry(journal)) {
         struct hash checksum =
             journal_entry_finish(&journal->label, (size_t)journal->image_at, journal->image);
         bool is_written = write_image(journal);
-        MUST(pthread_mutex_lock(&journal->lock) == 0);
         journal->previous = checksum;
         journal->previous_at = journal->image_at;
         finish(journal, is_written);
     }
-    MUST(pthread_mutex_unlock(&journal->lock) == 0);
     return NULL;
 }
 
@@ -264,14 +288,16 @@ bool journal_write(struct journal *journal, uint64_t number, const struct span p
     free(journal->file.image);
     journal->file.image = NULL;
     journal->newest = number;
-    journal->image_size = journal_entry_begin(&head, parts, n_parts, journal->image);
+    size_t used = journal_entry_begin(&head, parts, n_parts, journal->image);
+    memset(journal->image + used, 0, whole - used);
+    journal->image_size = whole;
     journal->image_at = (off_t)((size_t)journal->current * JOURNAL_HALF_BYTES + half->end);
     half->newest = journal->newest;
     half->end += whole;
     MUST(pthread_mutex_lock(&journal->lock) == 0);
     journal->state = JOURNAL_WRITING;
-    MUST(pthread_cond_signal(&journal->changed) == 0);
     MUST(pthread_mutex_unlock(&journal->lock) == 0);
+    MUST(pthread_cond_signal(&journal->changed) == 0);
     return true;
 }
 
@@ -310,9 +336,7 @@ enum apm_err journal_open(const char *path, const struct journal_owner *owner,
     }
     if (journal->file.report.barrier.text[0] != 0) {
         journal->loss = journal->file.report.barrier;
-        MUST(pthread_mutex_lock(&journal->lock) == 0);
         finish(journal, false);
-        MUST(pthread_mutex_unlock(&journal->lock) == 0);
     }
     *ret_journal = journal;
     return APM_OK;
