@@ -124,6 +124,12 @@ static void list(struct anti_entropy *entropy, const struct asker *asker,
     const struct store_reader reader = {page, on_record, on_listed};
 
     page->next = list->after;
+    /* The monitor asks every second, and mostly nothing has arrived. */
+    if (list->after == page->arrived && store_is_up(entropy->store) &&
+        store_is_idle(entropy->store)) {
+        on_listed(page, APM_OK, 0);
+        return;
+    }
     finish_start(page, list->after > INT64_MAX ? APM_ERR_BAD_INPUT
                                                : store_list(entropy->store, &filter, &reader));
 }

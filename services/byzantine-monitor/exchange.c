@@ -2,6 +2,7 @@
 
 #include <stdlib.h>
 
+#include "common/platform/os/beat.h"
 #include "common/platform/os/clock.h"
 #include "common/platform/os/log.h"
 #include "common/platform/os/mem.h"
@@ -230,8 +231,10 @@ static void on_page(void *context, uint64_t request, enum apm_err err, uint64_t 
     if (request != exchange->list)
         return;
     exchange->list = 0;
-    if (err != APM_OK || is_end)
-        exchange->list_ms = clock_mono_ms() + (err != APM_OK ? RETRY_MS : POLL_MS);
+    if (err != APM_OK)
+        exchange->list_ms = clock_mono_ms() + RETRY_MS;
+    else if (is_end)
+        exchange->list_ms = beat_next_ms(monitor->env->node, clock_mono_ms(), POLL_MS);
     if (err != APM_OK || next == monitor->cursor)
         return;
     if (exchange->page->n_lost > 0) {

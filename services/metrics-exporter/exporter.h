@@ -47,6 +47,8 @@ WARN_UNUSED enum apm_err polls_start(struct exporter *exporter);
 void polls_stop(struct exporter *exporter);
 void polls_turn(struct exporter *exporter, uint64_t now_ms);
 uint64_t polls_deadline_ms(const struct exporter *exporter);
+/* Somebody looks at the snapshot. If nobody has for a while, it waits for fresh answers. */
+void polls_note_look(struct exporter *exporter);
 
 /* backup.c: when the backup was made, in seconds since 1970; 0: there is no usable one. */
 double backup_time_s(struct exporter *exporter);

@@ -3,6 +3,7 @@
 
 #include <stdlib.h>
 
+#include "common/platform/os/beat.h"
 #include "common/platform/os/clock.h"
 #include "common/platform/os/log.h"
 #include "common/pure/base/must.h"
@@ -96,15 +97,21 @@ static void take_nothing(struct poll *poll, const json_t *body)
 
 /* What only the snapshot shows: in each round while somebody looks at it. */
 #define LOOKING_MS 10000u
-#define UNSEEN_MS 3000u
+#define UNSEEN_MS 30000u
+/* The first look after a pause waits this long for fresh answers. */
+#define FIRST_LOOK_MS 500u
+
+static bool is_looked_at(const struct exporter *exporter)
+{
+    return exporter->looked_ms != 0 && exporter->round_ms < exporter->looked_ms + LOOKING_MS;
+}
 
 static bool is_shown(const struct poll *poll)
 {
     const struct exporter *exporter = poll->exporter;
-    bool is_looked_at =
-        exporter->looked_ms != 0 && exporter->round_ms < exporter->looked_ms + LOOKING_MS;
 
-    return is_looked_at || exporter->asked_ms == exporter->round_ms ||
+    return is_looked_at(exporter) || !exporter->snapshot.consensus.is_known ||
+           exporter->asked_ms == exporter->round_ms ||
            exporter->round_ms >= exporter->asked_ms + UNSEEN_MS;
 }
 
@@ -193,6 +200,36 @@ static void answered(void *arg, enum apm_err err, const json_t *body)
         ask_from(poll, poll->question + 1);
 }
 
+static void ask_and_wait(struct poll *poll, const struct question *question, uint64_t timeout_ms)
+{
+    const struct admin_question asked = {poll->exporter->env->run_dir,
+                                         sibling_table[poll->which].process, question->verb,
+                                         question->args_json, timeout_ms};
+    struct buf text;
+
+    buf_init(&text, JSON_BYTES_MAX);
+    json_t *body = admin_ask(&asked, &text) == APM_OK
+                       ? json_loadb((const char *)text.data, text.size, 0, NULL)
+                       : NULL;
+    if (body != NULL)
+        question->take(poll, body);
+    json_decref(body);
+    buf_release(&text);
+}
+
+void polls_note_look(struct exporter *exporter)
+{
+    uint64_t now_ms = clock_mono_ms(), until_ms = now_ms + FIRST_LOOK_MS;
+    bool is_old = !is_looked_at(exporter) && exporter->snapshot.services[SIBLING_CONSENSUS].is_up;
+
+    for (size_t i = 0; is_old && i < N_ELEMENTS(questions) && now_ms < until_ms; i++) {
+        if (questions[i].is_due == is_shown)
+            ask_and_wait(&exporter->polls[questions[i].which], &questions[i], until_ms - now_ms);
+        now_ms = clock_mono_ms();
+    }
+    exporter->looked_ms = now_ms;
+}
+
 /* ---- history ---- */
 
 static uint64_t count(const struct metrics *metrics, enum metric metric, enum metric_label label)
@@ -237,7 +274,8 @@ static void sample(struct exporter *exporter, uint64_t now_ms)
 
 static uint64_t next_round_ms(const struct exporter *exporter)
 {
-    return exporter->round_ms + conf_ms(exporter->env->conf, SETTING_poll_interval);
+    return beat_next_ms(exporter->env->node, exporter->round_ms,
+                        conf_ms(exporter->env->conf, SETTING_poll_interval));
 }
 
 /* A service still busy with the last round sits this one out. */

@@ -29,7 +29,7 @@ void exporter_look(struct exporter *exporter, struct verdict *ret_verdict)
     struct snapshot *snapshot = &exporter->snapshot;
     const struct metrics *registry = exporter->polls[SIBLING_SCHEMA_REGISTRY].mirror;
 
-    exporter->looked_ms = clock_mono_ms();
+    polls_note_look(exporter);
     snapshot->taken_ms = clock_wall_ms();
     snapshot->services[SIBLING_METRICS_EXPORTER].uptime_ms = clock_mono_ms() - exporter->started_ms;
     snapshot->has_schemas = snapshot->services[SIBLING_SCHEMA_REGISTRY].is_up;

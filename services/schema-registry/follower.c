@@ -3,6 +3,7 @@
 #include <stdlib.h>
 
 #include "common/platform/json/json_field.h"
+#include "common/platform/os/beat.h"
 #include "common/platform/os/clock.h"
 #include "common/platform/os/log.h"
 #include "common/pure/base/hash.h"
@@ -32,7 +33,7 @@ static void end_pass(struct follower *follower, bool is_complete)
     /* A consensus that was away may come back with another history. */
     follower->n_changes = is_complete ? follower->catalogue->n_changes : 0;
     follower->n_ended = follower->n_begun;
-    follower->next_ms = clock_mono_ms() + PERIOD_MS;
+    follower->next_ms = beat_next_ms(follower->node, clock_mono_ms(), PERIOD_MS);
 }
 
 static const char *space_now(const struct follower *follower)
@@ -213,7 +214,7 @@ enum apm_err follower_start(struct follower *follower, struct catalogue *catalog
                                         .arg = follower,
                                         .budget_ms = ANSWER_MS};
 
-    *follower = (struct follower){.catalogue = catalogue};
+    *follower = (struct follower){.catalogue = catalogue, .node = env->node};
     return probe_init(&follower->probe, &config);
 }
 

@@ -18,6 +18,7 @@
 
 struct follower {
     struct catalogue *catalogue;
+    const char *node;
     struct probe probe;
     uint64_t n_begun, n_ended; /* passes */
     bool is_hurried;

@@ -3,6 +3,7 @@
 #include <sodium.h>
 #include <stdlib.h>
 
+#include "common/platform/os/beat.h"
 #include "common/platform/os/clock.h"
 #include "common/platform/os/log.h"
 #include "common/platform/os/mem.h"
@@ -21,7 +22,7 @@ static void end_round(struct keeper *keeper)
     keeper->is_busy = keeper->is_checking = false;
     keeper->n_changes = keeper->catalogue->n_changes;
     keeper->n_ended = keeper->n_begun;
-    keeper->next_ms = clock_mono_ms() + COUNT_PERIOD_MS;
+    keeper->next_ms = beat_next_ms(keeper->env->node, clock_mono_ms(), COUNT_PERIOD_MS);
 }
 
 /* ---- writing ---- */

@@ -11,7 +11,8 @@
 #include "common/pure/base/must.h"
 
 #define FILE_BYTES_MAX (256u * KIB)
-#define LOOK_MS 1000u
+/* Under a second, so that a service with one turn a second looks in each. */
+#define LOOK_MS 900u
 
 void membership_of_genesis(const struct genesis *genesis, struct membership *ret_membership)
 {

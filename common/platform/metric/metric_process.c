@@ -4,6 +4,7 @@
 #include <dirent.h>
 #include <inttypes.h>
 #include <sys/resource.h>
+#include <sys/stat.h>
 #include <time.h>
 #include <unistd.h>
 
@@ -33,6 +34,11 @@ static uint64_t resident_bytes(void)
 
 static uint64_t open_descriptors(void)
 {
+    struct stat status;
+
+    /* Since Linux 6.2 the directory's size is their number, which saves reading it. */
+    if (stat("/proc/self/fd", &status) == 0 && status.st_size > 0)
+        return (uint64_t)status.st_size;
     DIR *dir = opendir("/proc/self/fd");
     if (dir == NULL) {
         return 0;

@@ -111,6 +111,8 @@ static enum apm_err configure(const struct cluster_node *node, struct command_er
                    "work_mem = 2MB\n"
                    "maintenance_work_mem = 16MB\n"
                    "autovacuum_max_workers = 1\n"
+                   "bgwriter_delay = 10s\n"
+                   "max_logical_replication_workers = 0\n"
                    "max_parallel_workers = 0\n"
                    "max_parallel_workers_per_gather = 0\n"
                    "jit = off\n"

@@ -1,6 +1,7 @@
 /* The gauges of the node's state, and its status line. */
 #include "services/consensus/status/status.h"
 
+#include "common/platform/os/beat.h"
 #include "common/platform/os/clock.h"
 #include "common/platform/signature/sig_check.h"
 
@@ -97,10 +98,15 @@ static void set_gauges(struct status *status, uint64_t now_ms)
     status->gauges_ms = now_ms;
 }
 
+static uint64_t next_gauges_ms(const struct status *status)
+{
+    return beat_next_ms(status->env->node, status->gauges_ms, GAUGES_PERIOD_MS);
+}
+
 /* Gauges may lag, but not for ever: a change is published even if nothing else happens. */
 bool gauges_turn(struct status *status, uint64_t now_ms)
 {
-    status->are_gauges_stale = now_ms < status->gauges_ms + GAUGES_PERIOD_MS;
+    status->are_gauges_stale = now_ms < next_gauges_ms(status);
     if (!status->are_gauges_stale)
         set_gauges(status, now_ms);
     return !status->are_gauges_stale;
@@ -108,7 +114,7 @@ bool gauges_turn(struct status *status, uint64_t now_ms)
 
 uint64_t gauges_deadline(const struct status *status)
 {
-    return status->are_gauges_stale ? status->gauges_ms + GAUGES_PERIOD_MS : CLOCK_NEVER;
+    return status->are_gauges_stale ? next_gauges_ms(status) : CLOCK_NEVER;
 }
 
 void gauges_name_validators(struct status *status)
