@@ -51,7 +51,7 @@ size_t header_encode(const struct wire_header *header, uint8_t out[HEADER_BYTES_
 
 size_t qc_encode(const struct qc *qc, uint8_t *out, size_t capacity)
 {
-    uint8_t sigs[VALIDATORS_MAX * sizeof(struct sig)];
+    UNCLEARED uint8_t sigs[VALIDATORS_MAX * sizeof(struct sig)];
     size_t size = sigs_pack(qc->signers, qc->sigs, sigs);
     const struct wire_qc_record record = {.rank = qc->rank,
                                           .block = qc->block,
@@ -82,7 +82,7 @@ enum cert_verdict qc_decode(struct span bytes, struct qc *ret_qc)
 
 size_t cc_encode(const struct cc *cc, uint8_t *out, size_t capacity)
 {
-    uint8_t sigs[VALIDATORS_MAX * sizeof(struct sig)];
+    UNCLEARED uint8_t sigs[VALIDATORS_MAX * sizeof(struct sig)];
     size_t size = sigs_pack(cc->signers, cc->sigs, sigs);
     const struct wire_cc_record record = {
         .rank = cc->rank, .block = cc->block, .signers = cc->signers, .sigs = span_of(sigs, size)};
@@ -154,8 +154,8 @@ static void timeouts_unpack(const uint8_t *bytes, struct tc *tc)
 
 size_t tc_encode(const struct tc *tc, uint8_t *out, size_t capacity)
 {
-    uint8_t timeouts[VALIDATORS_MAX * TIMEOUT_BYTES];
-    uint8_t high_qc[QC_BYTES_MAX];
+    UNCLEARED uint8_t timeouts[VALIDATORS_MAX * TIMEOUT_BYTES];
+    UNCLEARED uint8_t high_qc[QC_BYTES_MAX];
     size_t timeouts_size = timeouts_pack(tc, timeouts);
     size_t high_qc_size = qc_encode(&tc->high_qc, high_qc, sizeof(high_qc));
     const struct wire_tc_record record = {.epoch = tc->term.epoch,
@@ -186,7 +186,7 @@ enum cert_verdict tc_decode(struct span bytes, struct tc *ret_tc)
 
 size_t entry_encode(const struct entry *entry, uint8_t *out, size_t capacity)
 {
-    uint8_t certificate[TC_BYTES_MAX];
+    UNCLEARED uint8_t certificate[TC_BYTES_MAX];
     uint8_t header[HEADER_BYTES_MAX];
     struct wire_entry_record record = {.kind = (uint64_t)entry->kind};
 
@@ -255,7 +255,7 @@ enum { PROOF_CC = 1, PROOF_CHILD_QC = 2 };
 
 size_t commit_proof_encode(const struct commit_proof *proof, uint8_t *out, size_t capacity)
 {
-    uint8_t body[QC_BYTES_MAX];
+    UNCLEARED uint8_t body[QC_BYTES_MAX];
     size_t size = proof->is_child_qc ? qc_encode(&proof->qc, body, sizeof(body))
                                      : cc_encode(&proof->cc, body, sizeof(body));
     const struct wire_commit_proof record = {.kind = proof->is_child_qc ? PROOF_CHILD_QC : PROOF_CC,

@@ -363,7 +363,7 @@ bool clients_drop_if_useless(struct clients *clients, const struct hash *id)
 
 void clients_expire(struct clients *clients)
 {
-    struct mempool_item gone[EXPIRY_BATCH];
+    UNCLEARED struct mempool_item gone[EXPIRY_BATCH];
     uint32_t n;
 
     do {

@@ -41,7 +41,7 @@ static void keep_bodies(struct committer *committer, struct commit_entry *entry)
 
 static void keep_proof(struct commit_entry *entry, const struct commit_proof *proof)
 {
-    uint8_t bytes[QC_BYTES_MAX];
+    UNCLEARED uint8_t bytes[QC_BYTES_MAX];
 
     if (proof == NULL)
         return;
@@ -346,7 +346,7 @@ uint64_t commit_rows_due(const struct committer *committer, bool is_awaited, uin
 
 void commit_send_rows(struct committer *committer, uint64_t now_ms)
 {
-    struct store_commit_row rows[ROWS_BATCH];
+    UNCLEARED struct store_commit_row rows[ROWS_BATCH];
     uint32_t n = commit_log_rows_due(committer->log);
 
     for (uint32_t i = 0; i < n; i++)

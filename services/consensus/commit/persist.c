@@ -40,7 +40,7 @@ static struct persist_job *enqueue(struct persister *persister)
 /* A block of our own: its message goes into the pool without a signature for now. */
 static void pool_own(struct persister *persister, const struct proposal *own, struct span ids)
 {
-    uint8_t header[HEADER_BYTES_MAX], justify[QC_BYTES_MAX], entry[ENTRY_BYTES_MAX];
+    UNCLEARED uint8_t header[HEADER_BYTES_MAX], justify[QC_BYTES_MAX], entry[ENTRY_BYTES_MAX];
     struct wire_proposal message = {
         .header = span_of(header, header_encode(&own->header, header)),
         .justify = span_of(justify, qc_encode(&own->justify, justify, sizeof(justify))),
@@ -144,7 +144,7 @@ static uint32_t batch_size(struct persister *persister)
 /* ---- the blocks of a write, each once, wherever they are now ---- */
 
 struct write_list {
-    struct store_block blocks[PERSIST_JOBS_MAX];
+    struct store_block *blocks; /* room for PERSIST_JOBS_MAX */
     uint32_t n;
     struct span *bodies; /* of all of them, one after the other */
     uint32_t n_bodies;
@@ -214,9 +214,15 @@ static void list_blocks(struct persister *persister, struct write_list *list)
 
 /* ---- the write ---- */
 
+static void watch_signer(struct persister *persister)
+{
+    loop_set_events(persister->env->loop, signer_fd(persister->signer),
+                    (short)(POLLIN | (signer_has_queued(persister->signer) ? POLLOUT : 0)));
+}
+
 static void send_to_signer(struct persister *persister, struct span record)
 {
-    struct intent intents[SIGN_INTENTS_MAX];
+    UNCLEARED struct intent intents[SIGN_INTENTS_MAX];
     struct sign_job job = {.token = persister->token, .record = record, .intents = intents};
 
     for (uint32_t i = 0; i < persister->n_flight; i++) {
@@ -231,8 +237,7 @@ static void send_to_signer(struct persister *persister, struct span record)
         LOG_ERROR("signer_gone", F_STR("meaning", "the signer child ended: nothing can be signed"));
         service_fail(persister->env, APM_ERR_FAILED);
     }
-    loop_set_events(persister->env->loop, signer_fd(persister->signer),
-                    (short)(POLLIN | (signer_has_queued(persister->signer) ? POLLOUT : 0)));
+    watch_signer(persister);
 }
 
 static bool has_record(const struct persister *persister)
@@ -289,7 +294,8 @@ static void store_record(struct persister *persister)
 
 static void store_blocks(struct persister *persister)
 {
-    struct write_list list = {.bodies = persister->spans};
+    UNCLEARED struct store_block blocks[PERSIST_JOBS_MAX];
+    struct write_list list = {.blocks = blocks, .bodies = persister->spans};
 
     list_blocks(persister, &list);
     MUST(list.n_bodies <= SPANS_MAX);
@@ -471,6 +477,7 @@ static void on_signed(struct persister *persister, const struct sign_result *res
     land(persister);
 }
 
+/* One answer in a turn: the descriptor stays readable if there is another. */
 bool persist_on_signer(void *arg, short revents)
 {
     struct persister *persister = arg;
@@ -478,26 +485,24 @@ bool persist_on_signer(void *arg, short revents)
 
     if ((revents & POLLOUT) && signer_flush(persister->signer) != APM_OK)
         service_fail(persister->env, APM_ERR_FAILED);
-    for (;;) {
-        switch (signer_receive(persister->signer, &result)) {
-        case SIGNER_NOTHING:
-            loop_set_events(persister->env->loop, signer_fd(persister->signer),
-                            (short)(POLLIN | (signer_has_queued(persister->signer) ? POLLOUT : 0)));
-            return false;
-        case SIGNER_SIGNED:
-            on_signed(persister, &result);
-            break;
-        case SIGNER_REFUSED:
-            /* The signer refused what our own record permits: two copies of one rule disagree, so
-             * the node stops. */
-            LOG_ERROR("signature_refused", F_U64("intent", result.refused),
-                      F_STR("verdict", safety_verdict_text(result.verdict)));
-            service_fail(persister->env, APM_ERR_FAILED);
-            return false;
-        case SIGNER_GONE:
-            LOG_ERROR("signer_gone", F_STR("meaning", "the signer child ended: exiting"));
-            service_fail(persister->env, APM_ERR_FAILED);
-            return false;
-        }
+    switch (signer_receive(persister->signer, &result)) {
+    case SIGNER_NOTHING:
+        break;
+    case SIGNER_SIGNED:
+        on_signed(persister, &result);
+        break;
+    case SIGNER_REFUSED:
+        /* The signer refused what our own record permits: two copies of one rule disagree, so
+         * the node stops. */
+        LOG_ERROR("signature_refused", F_U64("intent", result.refused),
+                  F_STR("verdict", safety_verdict_text(result.verdict)));
+        service_fail(persister->env, APM_ERR_FAILED);
+        return false;
+    case SIGNER_GONE:
+        LOG_ERROR("signer_gone", F_STR("meaning", "the signer child ended: exiting"));
+        service_fail(persister->env, APM_ERR_FAILED);
+        return false;
     }
+    watch_signer(persister);
+    return false;
 }

@@ -150,8 +150,8 @@ static bool decode_qc(struct span bytes, struct qc *qc)
 
 size_t safety_encode(const struct safety_record *record, uint8_t *out, size_t capacity)
 {
-    uint8_t high_qc[QC_BYTES_MAX], timeout_qc[QC_BYTES_MAX], entry[ENTRY_BYTES_MAX];
-    uint8_t proof[EPOCH_PROOF_BYTES_MAX];
+    UNCLEARED uint8_t high_qc[QC_BYTES_MAX], timeout_qc[QC_BYTES_MAX], entry[ENTRY_BYTES_MAX];
+    UNCLEARED uint8_t proof[EPOCH_PROOF_BYTES_MAX];
     struct wire_safety wire = {
         .counter = record->counter,
         .instance = record->instance,

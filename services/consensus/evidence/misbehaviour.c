@@ -127,7 +127,7 @@ static struct rank reach(const struct misbehaviour *misbehaviour)
 static enum signed_history_verdict see(struct misbehaviour *misbehaviour,
                                        const struct signed_statement *seen)
 {
-    struct evidence_bytes evidence;
+    UNCLEARED struct evidence_bytes evidence;
     struct span earlier;
 
     signed_history_reach(misbehaviour->history, reach(misbehaviour));

@@ -196,7 +196,7 @@ static void take_from_client(struct node *node, const struct verify_job *job)
 bool client_frames_on_verified(void *arg, short revents)
 {
     struct node *node = arg;
-    struct verify_job jobs[64];
+    UNCLEARED struct verify_job jobs[64];
     size_t total = 0;
     size_t n;
 

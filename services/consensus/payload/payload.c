@@ -152,7 +152,7 @@ static void report_whole(struct payloads *payloads, struct pooled_block *block, 
 
 static void hurry(struct payloads *payloads, const struct pooled_block *block)
 {
-    struct hash ids[BLOCK_BUNDLES_MAX];
+    UNCLEARED struct hash ids[BLOCK_BUNDLES_MAX];
     uint32_t n = mempool_missing(payloads->mempool, &block->id, ids, N_ELEMENTS(ids));
 
     verify_pool_hurry(payloads->verify_pool, span_of(ids, n * sizeof(*ids)), NULL);

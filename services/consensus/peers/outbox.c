@@ -14,8 +14,7 @@
 #define BACKLOG_BUNDLES 128u
 #define BACKLOG_BYTES (512u * KIB)
 
-/* Small, because every turn clears arrays of this size and mostly finds nothing for them. What
- * does not fit waits for the next turn, which also paces the offers. */
+/* What does not fit waits for the next turn, which paces the offers. */
 #define OFFER_BATCH 256u
 
 void outbox_start(struct outbox *outbox)
@@ -149,7 +148,7 @@ static void offer_to(struct outbox *outbox, uint32_t peer, const struct hash *id
 /* After half of the stall timeout, and then at doubling intervals (RESEND 1). */
 static void offer_old(struct outbox *outbox, uint64_t now_ms)
 {
-    struct hash ids[OFFER_BATCH];
+    UNCLEARED struct hash ids[OFFER_BATCH];
     uint64_t half_ms = outbox->driver->config.stall_timeout_ms / 2;
 
     if (now_ms < half_ms)

@@ -120,7 +120,7 @@ int signer_pid(const struct signer *signer)
 
 static size_t encode_request(struct signer *signer, const struct sign_job *job)
 {
-    uint8_t bytes[SIGN_INTENTS_MAX][INTENT_BYTES_MAX];
+    UNCLEARED uint8_t bytes[SIGN_INTENTS_MAX][INTENT_BYTES_MAX];
     struct span intents[SIGN_INTENTS_MAX];
     for (uint32_t i = 0; i < job->n_intents; i++)
         intents[i] = span_of(bytes[i], intent_encode(&job->intents[i], bytes[i]));
@@ -242,7 +242,7 @@ enum signer_event signer_receive(struct signer *signer, struct sign_result *ret_
 {
     if (signer->is_gone)
         return SIGNER_GONE;
-    uint8_t bytes[SIGN_REPLY_BYTES_MAX];
+    UNCLEARED uint8_t bytes[SIGN_REPLY_BYTES_MAX];
     ssize_t size;
     do {
         size = recv(signer->socket, bytes, sizeof(bytes), MSG_DONTWAIT);

@@ -286,7 +286,7 @@ static enum apm_err write_record(struct child *child, const struct safety_record
 
 static bool reply(const struct child *child, const struct wire_sign_reply *wire)
 {
-    uint8_t bytes[SIGN_REPLY_BYTES_MAX];
+    UNCLEARED uint8_t bytes[SIGN_REPLY_BYTES_MAX];
     size_t size = wire_encode(WIRE_sign_reply, wire, bytes, sizeof(bytes));
     MUST(size > 0);
     return send_message(child, span_of(bytes, size));

@@ -165,7 +165,7 @@ void states_write(struct states *states, uint64_t height, struct db_query query)
 /* False: the database has every certificate. */
 static bool record_next(struct states *states)
 {
-    uint8_t certificate[STATE_CERTIFICATE_BYTES_MAX];
+    UNCLEARED uint8_t certificate[STATE_CERTIFICATE_BYTES_MAX];
     uint64_t lowest = 0;
 
     for (uint32_t i = 0; i < states->book.n; i++) {

@@ -121,9 +121,9 @@ static struct span encode_block(const struct kept_block *kept, uint8_t out[BLOCK
 bool lot_to_journal(const struct lot *lot, uint32_t n_blocks, bool has_record,
                     struct journal *journal)
 {
-    uint8_t block_heads[RANGE_BLOCKS_MAX][BLOCK_HEAD_MAX];
-    struct span blocks[RANGE_BLOCKS_MAX];
-    uint8_t head[sizeof(uint64_t) + HEAD_BYTES_MAX];
+    UNCLEARED uint8_t block_heads[RANGE_BLOCKS_MAX][BLOCK_HEAD_MAX];
+    UNCLEARED struct span blocks[RANGE_BLOCKS_MAX];
+    UNCLEARED uint8_t head[sizeof(uint64_t) + HEAD_BYTES_MAX];
     const struct kept_block *first = lot->blocks + lot->n_blocks - n_blocks;
 
     MUST(n_blocks <= RANGE_BLOCKS_MAX);
