@@ -1,32 +1,69 @@
-# shellcheck shell=bash disable=SC2154 # scripts/bench sets root build dir net seconds
-# scripts/bench --gateway. Both systems get the same requests from the same program. etcd is asked
-# at its leader, and our cluster at a gateway whose node does not lead.
+# shellcheck shell=bash disable=SC2154 # scripts/bench sets root build dir net seconds runs json
+# scripts/bench --gateway. Both systems get the same requests from the same program, in turn. etcd
+# is asked at its leader, and our cluster at a gateway whose node does not lead.
 
 # shellcheck source=patroni.sh
 source "$root/tests/bench/patroni.sh"
 
-http_load() { "$build/tests/bench/http" "$@"; }
+# Both run at once and use port 2379, so etcd gets the next network.
+declare -A net_of=([ours]=$net [etcd]=${net%.*}.$(((${net##*.} + 1) % 256)))
+declare -A host_of pid_of # of the server that is asked
+library=()                # how the same node is asked without the gateway
 
-gateway() {
-    local node pid
-    apm2 dev up --gateway >&2
+# The default of time_ahead_max_ms applies, because every failover waits for it.
+gateway_begin_ours() {
+    local node
+    APM2_GATEWAY_CALLER_RATE=1000000 \
+        "$build/services/cli/apm2" dev up --gateway --dir "$dir/c" --net "$net" >&2
     await ours_leader
     node=$(ours_leader)
     node=$((${node#n} % 4 + 1))
-    pid=$(tr -dc 0-9 <"$dir/c/n$node/run/apm2-gateway.lock")
-    echo "APM2:"
-    http_load watches "$net.$node" "$pid"
-    http_load lone "$net.$node" "$seconds" "$dir/c/genesis.json" "$dir/c/callers/dev.pem" \
-        "$((node - 1))"
-    http_load busy "$net.$node" "$seconds"
-    patroni_failover "$net.$node:2379"
-    ours_end
+    host_of[ours]=$net.$node
+    pid_of[ours]=$(tr -dc 0-9 <"$dir/c/n$node/run/apm2-gateway.lock")
+    library=("$dir/c/genesis.json" "$dir/c/callers/dev.pem" "$((node - 1))")
+}
 
+gateway_begin_etcd() {
+    local net=${net_of[etcd]} member
     etcd_begin || return 0
-    node=$(etcd_leader)
-    echo "etcd:"
-    http_load watches "$net.$node" "${started[node - 1]}"
-    http_load lone "$net.$node" "$seconds"
-    http_load busy "$net.$node" "$seconds"
-    patroni_failover "$net.$node:2379"
+    member=$(etcd_leader)
+    host_of[etcd]=$net.$member
+    pid_of[etcd]=${started[member - 1]}
+}
+
+is_wanted() { [[ -v host_of[$1] ]] && has_cell "$1" "$2"; } # SYSTEM PHASE
+
+# http_measure SYSTEM PHASE ARGUMENT...
+http_measure() {
+    local result
+    is_wanted "$1" "$2" || return 0
+    result=$("$build/tests/bench/http" "$2" "${host_of[$1]}" "${@:3}")
+    record "$1" "$2" "$result"
+}
+
+gateway_measure() {
+    local system phase run
+    for system in ours etcd; do
+        for phase in "${gateway_phases[@]}"; do
+            [[ -v host_of[$system] ]] || ! has_cell "$system" "$phase" || "gateway_begin_$system"
+        done
+    done
+    for system in ours etcd; do # first, because a process remembers only its highest peak
+        http_measure "$system" watches "${pid_of[$system]-}"
+    done
+    http_measure ours lone "${library[@]}"
+    http_measure etcd lone
+    for ((run = 1; run <= runs; run++)); do
+        http_measure ours busy "$seconds"
+        http_measure etcd busy "$seconds"
+    done
+    patroni_failovers
+}
+
+gateway() {
+    touch "$dir/results"
+    gateway_measure
+    [[ -s $dir/results ]] || refuse "nothing was measured"
+    jq -rs --arg json "$json" -f "$root/tests/bench/gateway.jq" "$dir/results" |
+        column -t -s $'\t'
 }

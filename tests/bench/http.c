@@ -1,9 +1,11 @@
 /*
  * http - measures etcd's JSON API, at a gateway or at etcd.
  *
- *   http lone HOST SECONDS [GENESIS KEY NODE]   one call at a time, in turn with libapm2's
- *   http busy HOST SECONDS                      puts with 256 under way
- *   http watches HOST PID                       the server's memory with 1,000 watches
+ *   http lone HOST [GENESIS KEY NODE]   one call at a time, in turn with libapm2's
+ *   http busy HOST SECONDS              puts with 256 under way; the first second warms up
+ *   http watches HOST PID               the server's memory with 1,000 watches
+ *
+ * Each prints one line of JSON.
  */
 #include <poll.h>
 #include <sodium.h>
@@ -20,6 +22,8 @@
 
 #define UNDER_WAY 256u
 #define WATCHES 1000u
+#define WATCHES_AT_ONCE 25u
+#define LONE_US 3000000u
 #define VALUE_BYTES 96u
 #define WARM_UP_US 1000000u
 
@@ -46,9 +50,8 @@ static void post(struct http_client *client, enum request request, unsigned i)
                      body);
 }
 
-static void call(struct http_client *client, enum request request, unsigned i)
+static void await_answer(struct http_client *client)
 {
-    post(client, request, i);
     while (!http_client_read(client))
         continue;
 }
@@ -82,28 +85,28 @@ static void call_library(struct apm2_session *session, enum request request)
     apm2_objects_free(&objects);
 }
 
-static void lone(const char *host, uint64_t length_us, struct apm2_session *session,
-                 enum request request)
+/* Prints members of a JSON object. */
+static void lone(const char *host, struct apm2_session *session, enum request request)
 {
+    const char *name = request == REQUEST_PUT ? "put" : "get";
     struct sample over_http = {0}, direct = {0};
     struct http_client client;
 
     http_client_open(&client, host);
-    for (uint64_t until_us = bench_now_us() + length_us; bench_now_us() < until_us;) {
+    for (uint64_t until_us = bench_now_us() + LONE_US; bench_now_us() < until_us;) {
         uint64_t began_us = bench_now_us();
-        call(&client, request, 0);
+        post(&client, request, 0);
+        await_answer(&client);
         uint64_t between_us = bench_now_us();
         sample_add(&over_http, between_us - began_us);
         if (session != NULL)
             call_library(session, request);
         sample_add(&direct, bench_now_us() - between_us);
     }
-    (void)printf("  a lone %s: %.2f ms", request == REQUEST_PUT ? "put" : "get",
-                 median_ms(&over_http));
+    (void)printf("\"%s_ms\": %.3f", name, median_ms(&over_http));
     if (session != NULL)
-        (void)printf("; through libapm2 %.2f ms; the gateway adds %.2f ms", median_ms(&direct),
-                     median_ms(&over_http) - median_ms(&direct));
-    (void)printf(" (medians of %zu)\n", over_http.n);
+        (void)printf(", \"%s_direct_ms\": %.3f, \"%s_added_ms\": %.3f", name, median_ms(&direct),
+                     name, median_ms(&over_http) - median_ms(&direct));
     sample_release(&over_http);
     sample_release(&direct);
 }
@@ -135,7 +138,7 @@ static void busy(const char *host, uint64_t length_us)
         post(&clients[i], REQUEST_PUT, i);
     }
     uint64_t from_us = bench_now_us() + WARM_UP_US;
-    while (bench_now_us() < from_us + length_us) {
+    while (bench_now_us() < from_us - WARM_UP_US + length_us) {
         MUST(poll(sockets, UNDER_WAY, 30000) > 0);
         for (unsigned i = 0; i < UNDER_WAY; i++) {
             if (sockets[i].revents == 0 || !http_client_read(&clients[i]))
@@ -147,7 +150,7 @@ static void busy(const char *host, uint64_t length_us)
             post(&clients[i], REQUEST_PUT, i);
         }
     }
-    (void)printf("  %u puts under way: %.0f a second, median %.1f ms\n", UNDER_WAY,
+    (void)printf("{\"per_s\": %.0f, \"p50_ms\": %.1f}\n",
                  (double)times.n * 1e6 / (double)(bench_now_us() - from_us), median_ms(&times));
     sample_release(&times);
     free(clients);
@@ -167,25 +170,42 @@ static double peak_mb(const char *pid)
     return mb;
 }
 
+static void open_together(struct http_client *clients, const char *host)
+{
+    for (unsigned i = 0; i < WATCHES_AT_ONCE; i++)
+        http_client_open(&clients[i], host);
+}
+
+/* For WATCHES_AT_ONCE clients, whose keys begin at `first`. */
+static void call_together(struct http_client *clients, enum request request, unsigned first)
+{
+    for (unsigned i = 0; i < WATCHES_AT_ONCE; i++)
+        post(&clients[i], request, first + i);
+    for (unsigned i = 0; i < WATCHES_AT_ONCE; i++) {
+        if (request == REQUEST_WATCH)
+            http_client_await(&clients[i], "\"created\"");
+        else
+            await_answer(&clients[i]);
+    }
+}
+
 /* Each connection has had a request before, as in a client's pool, and each watch gets an event. */
 static void watches(const char *host, const char *pid)
 {
-    struct http_client *clients = mem_new(WATCHES, sizeof(*clients)), writer;
+    struct http_client *clients = mem_new(WATCHES + WATCHES_AT_ONCE, sizeof(*clients));
     double before_mb = peak_mb(pid);
 
-    for (unsigned i = 0; i < WATCHES; i++) {
-        http_client_open(&clients[i], host);
-        call(&clients[i], REQUEST_GET, i);
-        post(&clients[i], REQUEST_WATCH, i);
-        http_client_await(&clients[i], "\"created\"");
+    for (unsigned i = 0; i < WATCHES; i += WATCHES_AT_ONCE) {
+        open_together(clients + i, host);
+        call_together(clients + i, REQUEST_GET, i);
+        call_together(clients + i, REQUEST_WATCH, i);
     }
-    http_client_open(&writer, host);
-    for (unsigned i = 0; i < WATCHES; i++) {
-        call(&writer, REQUEST_PUT, i);
+    open_together(clients + WATCHES, host);
+    for (unsigned i = 0; i < WATCHES; i += WATCHES_AT_ONCE)
+        call_together(clients + WATCHES, REQUEST_PUT, i);
+    for (unsigned i = 0; i < WATCHES; i++)
         http_client_await(&clients[i], "\"events\"");
-    }
-    (void)printf("  %u watches: the process peaks at %.1f MB, from %.1f MB before\n", WATCHES,
-                 peak_mb(pid), before_mb);
+    (void)printf("{\"peak_mb\": %.1f, \"before_mb\": %.1f}\n", peak_mb(pid), before_mb);
     free(clients);
 }
 
@@ -193,18 +213,21 @@ int main(int argc, char **argv)
 {
     struct rlimit files;
 
-    MUST(argc >= 4 && sodium_init() >= 0 && getrlimit(RLIMIT_NOFILE, &files) == 0);
+    MUST(argc >= 3 && sodium_init() >= 0 && getrlimit(RLIMIT_NOFILE, &files) == 0);
     files.rlim_cur = files.rlim_max;
     (void)setrlimit(RLIMIT_NOFILE, &files);
-    uint64_t length_us = strtoull(argv[3], NULL, 10) * 1000000;
-    if (strcmp(argv[1], "watches") == 0) {
+    if (strcmp(argv[1], "watches") == 0 && argc == 4) {
         watches(argv[2], argv[3]);
-    } else if (strcmp(argv[1], "busy") == 0) {
-        busy(argv[2], length_us);
+    } else if (strcmp(argv[1], "busy") == 0 && argc == 4) {
+        busy(argv[2], strtoull(argv[3], NULL, 10) * 1000000);
     } else {
-        struct apm2_session *session = argc == 7 ? open_session(argv + 4) : NULL;
-        lone(argv[2], length_us, session, REQUEST_PUT);
-        lone(argv[2], length_us, session, REQUEST_GET);
+        MUST(strcmp(argv[1], "lone") == 0);
+        struct apm2_session *session = argc == 6 ? open_session(argv + 3) : NULL;
+        (void)printf("{");
+        lone(argv[2], session, REQUEST_PUT);
+        (void)printf(", ");
+        lone(argv[2], session, REQUEST_GET);
+        (void)printf("}\n");
         apm2_session_close(&session);
     }
     return 0;
