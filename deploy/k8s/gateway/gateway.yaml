@@ -35,7 +35,7 @@ spec:
         - name: genesis # a copy, because the library notes the present validators beside it
           image: apm2
           imagePullPolicy: IfNotPresent
-          command: [cp, /genesis/genesis.json, /run/apm2/]
+          command: [sh, -c, "cp /genesis/*.json /run/apm2/"]
           resources: &small {requests: {cpu: 10m, memory: 16Mi}}
           securityContext: &limits
             allowPrivilegeEscalation: false
