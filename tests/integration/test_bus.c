@@ -227,14 +227,15 @@ START_TEST(what_is_over_rate_is_refused)
         send_soon(1, 0, text("flood"));
     struct bus_message message;
     unsigned got[3] = {0};
-    enum bus_got one;
-    while ((one = next(buses[0], &message, SILENCE_MS)) != BUS_NOTHING) {
+    for (int i = 0; i < 200; i++) {
+        enum bus_got one = next(buses[0], &message, PATIENCE_MS);
+        ck_assert_int_ne(one, BUS_NOTHING);
         got[one]++;
         if (one == BUS_MESSAGE)
             bus_message_release(&message);
     }
     uint64_t passed_s = (clock_mono_ms() - start_ms) / 1000 + 1;
-    ck_assert_uint_eq(got[BUS_MESSAGE] + got[BUS_REFUSED], 200);
+    ck_assert_int_eq(next(buses[0], &message, SILENCE_MS), BUS_NOTHING);
     ck_assert_uint_ge(got[BUS_MESSAGE], 20);
     ck_assert_uint_le(got[BUS_MESSAGE], 20 + 20 * passed_s);
     ck_assert_uint_eq(bus_counters(buses[0], 1).over_rate, got[BUS_REFUSED]);

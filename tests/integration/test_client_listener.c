@@ -144,7 +144,7 @@ START_TEST(an_answer_to_a_client_that_went_is_said)
     client_listener_message_release(&message);
     client_connection_destroy(&client);
     enum apm_err err = APM_OK;
-    for (int i = 0; i < 100 && err != APM_ERR_NOT_FOUND; i++) {
+    for (int i = 0; i < PATIENCE_MS / 20 && err != APM_ERR_NOT_FOUND; i++) {
         usleep(20000);
         ck_assert_int_eq(door_next(listener, &message, 0), CLIENT_LISTENER_NOTHING);
         err = client_listener_send(listener, &route, text("where are you"));
@@ -315,7 +315,7 @@ START_TEST(connections_beyond_the_bound_are_shut_and_the_rest_stay)
         fds[i] = tcp_to(PORT);
         n_cut += i % 32 == 0 ? turn_for(listener, 1) : 0;
     }
-    for (int i = 0; i < 20 && n_cut < 21; i++)
+    for (int i = 0; i < PATIENCE_MS / 100 && n_cut < 21; i++)
         n_cut += turn_for(listener, 100);
     ck_assert_uint_eq(n_cut, 21); /* the client is one of those that stay */
     must_serve(listener, client);

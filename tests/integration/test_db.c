@@ -52,7 +52,7 @@ static struct db_setup setup_of(void)
         .n_statements = N_STATEMENTS,
         .schema_min = 1,
         .schema_max = n_migrations,
-        .timeout_ms = 1000,
+        .timeout_ms = PATIENCE_MS / 2,
         .seed = 5,
     };
 }
@@ -67,10 +67,11 @@ static void turn(struct db *db)
     db_ready(db, clock_mono_ms());
 }
 
-static struct db *connected(void)
+static struct db *connected_with(uint64_t timeout_ms)
 {
     char given[512];
     struct db_setup setup = setup_of();
+    setup.timeout_ms = timeout_ms;
     (void)snprintf(given, sizeof(given), "%s", setup.conninfo);
     setup.conninfo = given;
     struct db *db = db_new(&setup);
@@ -80,6 +81,11 @@ static struct db *connected(void)
         turn(db);
     ck_assert_msg(db_is_up(db), "%s", db_detail(db));
     return db;
+}
+
+static struct db *connected(void)
+{
+    return connected_with(setup_of().timeout_ms);
 }
 
 /* Turns until the connection has come to a final error. */
@@ -337,14 +343,14 @@ END_TEST
 START_TEST(a_silent_server_is_dropped_and_tried_again)
 {
     migrated();
-    struct db *db = connected();
+    struct db *db = connected_with(1000);
     struct answer answer = {.is_there = false}, after = {.is_there = false};
     uint64_t before = clock_mono_ms();
     run(db, SLEEP, &answer);
     db_flush(db);
     await(db, &answer);
     ck_assert_int_eq(answer.err, APM_ERR_DB_UNREACHABLE);
-    ck_assert_uint_lt(clock_mono_ms() - before, 2000);
+    ck_assert_uint_lt(clock_mono_ms() - before, 5000); /* when the server would answer */
 
     while (!db_is_up(db) && clock_mono_ms() - before < PATIENCE_MS)
         turn(db);
@@ -359,7 +365,7 @@ END_TEST
 START_TEST(idle_time_is_not_silence)
 {
     migrated();
-    struct db *db = connected();
+    struct db *db = connected_with(1000);
     turn(db);
     poll(NULL, 0, 1200);
     struct answer answer = {.is_there = false};

@@ -12,6 +12,9 @@
 #include <unistd.h>
 #include <zmq.h>
 
+#define PATIENCE_MS 20000u
+#define ASKED_MS 1000u
+
 static char dir[64];
 static void *context;
 static struct loop *loop;
@@ -105,15 +108,25 @@ static void ended(void)
     ck_assert_int_eq(rmdir(dir), 0);
 }
 
-/* Turns until `n` answers came or two seconds are over. */
+/* Turns until `n` answers came. The probe is not told the time, so no stall makes it give up. */
 static void wait_for(unsigned n)
 {
-    uint64_t until_ms = clock_mono_ms() + 2000;
-    while (n_answers < n && clock_mono_ms() < until_ms) {
+    uint64_t until_ms = clock_mono_ms() + PATIENCE_MS;
+    while (n_answers < n && clock_mono_ms() < until_ms)
         loop_turn(loop, 10);
-        probe_turn(&probe, clock_mono_ms());
-    }
     ck_assert_uint_eq(n_answers, n);
+}
+
+/* The question stays open for exactly its budget. */
+static void expect_time_out(void)
+{
+    for (int i = 0; i < 20; i++)
+        loop_turn(loop, 10);
+    probe_turn(&probe, ASKED_MS + PROBE_BUDGET_MS - 1);
+    ck_assert(probe_is_asking(&probe));
+    probe_turn(&probe, ASKED_MS + PROBE_BUDGET_MS);
+    ck_assert(!probe_is_asking(&probe));
+    ck_assert_int_eq(last_err, APM_ERR_TIMED_OUT);
 }
 
 static enum apm_err ask(const char *verb)
@@ -149,9 +162,10 @@ END_TEST
 
 START_TEST(silence_is_given_up)
 {
-    uint64_t before_ms = clock_mono_ms();
-    ck_assert_int_eq(ask("never"), APM_ERR_TIMED_OUT);
-    ck_assert_uint_ge(clock_mono_ms() - before_ms, PROBE_BUDGET_MS);
+    probe_ask(&probe, "never", "{}", ASKED_MS);
+    for (unsigned i = 0; i < PATIENCE_MS / 10 && n_asked == 0; i++)
+        loop_turn(loop, 10);
+    expect_time_out();
     ck_assert_uint_eq(n_asked, 1);
     ck_assert_int_eq(ask("count"), APM_OK); /* over a new connection */
     ck_assert_int_eq(last_n, 2);
@@ -162,10 +176,11 @@ START_TEST(nobody_there_is_known_at_once)
 {
     ck_assert_int_eq(ask("count"), APM_OK);
     admin_destroy(&admin);
-    ck_assert_int_eq(ask("count"), APM_ERR_TIMED_OUT); /* the connection had been good */
-    uint64_t before_ms = clock_mono_ms();
-    ck_assert_int_eq(ask("count"), APM_ERR_UNREACHABLE);
-    ck_assert_uint_lt(clock_mono_ms() - before_ms, PROBE_BUDGET_MS);
+    probe_ask(&probe, "count", "{}", ASKED_MS);
+    expect_time_out(); /* the connection had been good */
+    probe_ask(&probe, "count", "{}", ASKED_MS);
+    ck_assert(!probe_is_asking(&probe));
+    ck_assert_int_eq(last_err, APM_ERR_UNREACHABLE);
     start_admin();
     ck_assert_int_eq(ask("count"), APM_OK);
 }
@@ -198,7 +213,7 @@ static int take_question(uint8_t from[256], uint64_t *ret_request)
 {
     uint8_t frame[512];
     int from_size = -1;
-    for (int i = 0; i < 200 && from_size < 0; i++) {
+    for (unsigned i = 0; i < PATIENCE_MS / 5 && from_size < 0; i++) {
         loop_turn(loop, 5);
         from_size = zmq_recv(liar, from, 256, ZMQ_DONTWAIT);
     }
@@ -234,7 +249,7 @@ START_TEST(lies_are_not_answers)
     static uint8_t huge[ADMIN_FRAME_BYTES_MAX + 1];
 
     replace_by_liar();
-    probe_ask(&probe, "count", NULL, clock_mono_ms());
+    probe_ask(&probe, "count", NULL, ASKED_MS);
     int size = take_question(from, &request);
     reply(from, size, "garbage", 7, 0);
     reply(from, size, "", 0, 0);
@@ -252,8 +267,7 @@ START_TEST(lies_are_not_answers)
         ck_assert_uint_eq(n_answers, 1);
     } else {
         reply(from, size, huge, sizeof(huge), 0); /* the connection is cut */
-        wait_for(1);
-        ck_assert_int_eq(last_err, APM_ERR_TIMED_OUT);
+        expect_time_out();
     }
     zmq_close(liar);
     char *path = mem_printf("%s/x.sock", dir);
