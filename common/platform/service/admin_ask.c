@@ -1,7 +1,8 @@
+#include "common/platform/service/admin_ask.h"
+
 #include "common/platform/os/clock.h"
 #include "common/platform/os/log.h"
 #include "common/platform/os/mem.h"
-#include "common/platform/service/admin.h"
 #include "common/pure/base/must.h"
 #include "common/pure/wire/wire.h"
 
@@ -13,6 +14,7 @@
 #include <zmq.h>
 
 #define REQUEST 1u /* one question per connection */
+#define MONITOR "inproc://monitor"
 
 /* ZeroMQ would wait for a listener to appear, so ask the kernel whether there is one. */
 enum apm_err admin_probe(const char *path)
@@ -50,8 +52,26 @@ static void set_wait(void *socket, int option, uint64_t wait_ms)
     MUST(failed == 0);
 }
 
-/* The first message of the id that is waited for; others are not for us. */
-static enum apm_err receive(void *socket, uint64_t deadline_ms, enum wire_id id,
+/* Keeps the socket from connecting a second time. The monitor becomes readable when the first
+ * connection has failed or ended. NULL: no descriptors are left. */
+static void *monitor_new(void *context, void *socket)
+{
+    const int never = -1;
+    int failed = zmq_setsockopt(socket, ZMQ_RECONNECT_IVL, &never, sizeof(never));
+    MUST(failed == 0);
+    if (zmq_socket_monitor(socket, MONITOR, ZMQ_EVENT_CLOSED | ZMQ_EVENT_DISCONNECTED) != 0) {
+        return NULL;
+    }
+    void *monitor = zmq_socket(context, ZMQ_PAIR);
+    if (monitor != NULL) {
+        failed = zmq_connect(monitor, MONITOR);
+        MUST(failed == 0);
+    }
+    return monitor;
+}
+
+/* The first message of the id that is waited for; others are not for us. `monitor` may be NULL. */
+static enum apm_err receive(void *socket, void *monitor, uint64_t deadline_ms, enum wire_id id,
                             struct buf *ret_frame)
 {
     for (;;) {
@@ -59,12 +79,18 @@ static enum apm_err receive(void *socket, uint64_t deadline_ms, enum wire_id id,
         if (now_ms >= deadline_ms) {
             return APM_ERR_TIMED_OUT;
         }
-        set_wait(socket, ZMQ_RCVTIMEO, deadline_ms - now_ms);
+        zmq_pollitem_t items[] = {{.socket = socket, .events = ZMQ_POLLIN},
+                                  {.socket = monitor, .events = ZMQ_POLLIN}};
+        uint64_t wait_ms = deadline_ms - now_ms;
+        (void)zmq_poll(items, monitor != NULL ? 2 : 1, wait_ms > INT_MAX ? INT_MAX : (long)wait_ms);
+        if (items[0].revents == 0 && items[1].revents != 0) {
+            return APM_ERR_CLOSED;
+        }
         zmq_msg_t frame;
         zmq_msg_init(&frame);
         struct wire_message message;
         bool is_reply =
-            zmq_msg_recv(&frame, socket, 0) >= 0 &&
+            zmq_msg_recv(&frame, socket, ZMQ_DONTWAIT) >= 0 &&
             wire_decode(span_of(zmq_msg_data(&frame), zmq_msg_size(&frame)), &message) == WIRE_OK &&
             message.id == id;
         bool fits = !is_reply || buf_append(ret_frame, zmq_msg_data(&frame), zmq_msg_size(&frame));
@@ -75,7 +101,7 @@ static enum apm_err receive(void *socket, uint64_t deadline_ms, enum wire_id id,
     }
 }
 
-static enum apm_err exchange_over(void *socket, const char *path,
+static enum apm_err exchange_over(void *socket, void *monitor, const char *path,
                                   const struct admin_exchange *exchange, struct buf *ret_frame)
 {
     char endpoint[ADMIN_PATH_MAX + 8];
@@ -86,13 +112,15 @@ static enum apm_err exchange_over(void *socket, const char *path,
         return APM_ERR_UNREACHABLE;
     }
     uint64_t deadline_ms = clock_mono_ms() + exchange->timeout_ms;
-    if (zmq_send(socket, exchange->frame.data, exchange->frame.size, 0) < 0) {
-        return APM_ERR_TIMED_OUT;
+    int flags = monitor != NULL ? ZMQ_DONTWAIT : 0; /* only an ended connection has no room */
+    if (zmq_send(socket, exchange->frame.data, exchange->frame.size, flags) < 0) {
+        return monitor != NULL ? APM_ERR_CLOSED : APM_ERR_TIMED_OUT;
     }
-    return receive(socket, deadline_ms, exchange->reply, ret_frame);
+    return receive(socket, monitor, deadline_ms, exchange->reply, ret_frame);
 }
 
-enum apm_err admin_exchange(const struct admin_exchange *exchange, struct buf *ret_frame)
+static enum apm_err connect_and_exchange(const struct admin_exchange *exchange, bool is_once,
+                                         struct buf *ret_frame)
 {
     char path[ADMIN_PATH_MAX + 1];
     enum apm_err err = admin_path(exchange->run_dir, exchange->service, path);
@@ -104,15 +132,32 @@ enum apm_err admin_exchange(const struct admin_exchange *exchange, struct buf *r
     }
     void *context = zmq_ctx_new();
     void *socket = context == NULL ? NULL : zmq_socket(context, ZMQ_DEALER);
+    void *monitor = socket != NULL && is_once ? monitor_new(context, socket) : NULL;
     err = APM_ERR_IO; /* no descriptors left */
+    if (socket != NULL && (monitor != NULL || !is_once)) {
+        err = exchange_over(socket, monitor, path, exchange, ret_frame);
+    }
+    if (monitor != NULL) {
+        (void)zmq_socket_monitor(socket, NULL, 0); /* or libzmq would wait to tell a closed one */
+        zmq_close(monitor);
+    }
     if (socket != NULL) {
-        err = exchange_over(socket, path, exchange, ret_frame);
         zmq_close(socket);
     }
     if (context != NULL) {
         zmq_ctx_term(context);
     }
     return err;
+}
+
+enum apm_err admin_exchange(const struct admin_exchange *exchange, struct buf *ret_frame)
+{
+    return connect_and_exchange(exchange, false, ret_frame);
+}
+
+enum apm_err admin_exchange_once(const struct admin_exchange *exchange, struct buf *ret_frame)
+{
+    return connect_and_exchange(exchange, true, ret_frame);
 }
 
 enum apm_err admin_ask(const struct admin_question *question, struct buf *ret_body)

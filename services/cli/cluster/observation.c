@@ -5,8 +5,9 @@
 
 #include "common/platform/json/msgpack_json.h"
 #include "common/platform/os/clock.h"
+#include "common/platform/os/log.h"
 #include "common/platform/os/mem.h"
-#include "common/platform/service/admin.h"
+#include "common/platform/service/admin_ask.h"
 #include "common/pure/base/hash.h"
 #include "common/pure/feed/feed.h"
 #include "services/cli/line/parse_value.h"
@@ -14,8 +15,7 @@
 #define ASK_TIMEOUT_MS 10000u
 /* When the validators change, anti-entropy begins anew on all nodes at once. */
 #define ANEW_MS 4000u
-/* A request that reaches the service while it begins anew is never answered. */
-#define FIRST_TRY_MS 2000u
+#define TRIES_MAX 4u
 #define PAUSE_NS 100000000L
 
 static enum apm_err exchange(const struct cluster_node *node, struct admin_exchange *what,
@@ -23,12 +23,16 @@ static enum apm_err exchange(const struct cluster_node *node, struct admin_excha
 {
     what->run_dir = node->run_dir;
     what->service = "apm2-anti-entropy";
-    enum apm_err err = admin_exchange(what, ret_frame);
+    enum apm_err err = admin_exchange_once(what, ret_frame);
     if (err == APM_ERR_UNREACHABLE) {
         (void)command_fail(
             error, err,
             "%s: apm2-anti-entropy is not running (nothing listens on its socket in %s)",
             node->name, node->run_dir);
+        command_hint(error, "%s", cluster_remedy(node, REMEDY_LOOK).text);
+    } else if (err == APM_ERR_CLOSED) {
+        (void)command_fail(error, err, "%s: apm2-anti-entropy ended before it answered",
+                           node->name);
         command_hint(error, "%s", cluster_remedy(node, REMEDY_LOOK).text);
     } else if (err != APM_OK) {
         (void)command_fail(error, err, "%s: %s", node->name, apm_err_text(err));
@@ -87,26 +91,18 @@ static enum apm_err exchange_patiently(const struct invocation *invocation,
     }
 }
 
-static bool may_repeat(const struct observation_question *question)
+/* The service may end before it answers. Only a read can then simply be repeated. */
+static enum apm_err exchange_across_restarts(const struct invocation *invocation,
+                                             const struct cluster *cluster,
+                                             struct admin_exchange *what, struct buf *ret_frame,
+                                             struct command_error *error)
 {
-    return question->id != WIRE_observe_put ||
-           ((const struct wire_observe_put *)question->message)->once != 0;
-}
+    uint32_t n_left = what->reply == WIRE_observe_put_reply ? 1 : TRIES_MAX;
+    enum apm_err err = APM_ERR_CLOSED;
 
-/* Both tries together keep to the timeout. */
-static enum apm_err exchange_twice(const struct invocation *invocation,
-                                   const struct cluster *cluster, struct admin_exchange *what,
-                                   struct buf *ret_frame, struct command_error *error)
-{
-    const uint64_t timeout_ms = what->timeout_ms;
-
-    what->timeout_ms = FIRST_TRY_MS;
-    enum apm_err err = exchange_patiently(invocation, cluster, what, ret_frame, error);
-    if (err != APM_ERR_TIMED_OUT)
-        return err;
-    buf_clear(ret_frame);
-    what->timeout_ms = timeout_ms - FIRST_TRY_MS;
-    return exchange_patiently(invocation, cluster, what, ret_frame, error);
+    while (err == APM_ERR_CLOSED && n_left-- > 0)
+        err = exchange_patiently(invocation, cluster, what, ret_frame, error);
+    return err;
 }
 
 /* Whose run directory the exchange went to. */
@@ -138,12 +134,10 @@ enum apm_err observation_ask(const struct invocation *invocation,
         err = command_fail(ret_error, APM_ERR_TOO_LARGE,
                            "too large: a payload has %u bytes at most, a name %u",
                            OBSERVATION_BYTES_MAX, ID_BYTES_MAX);
-    else if (may_repeat(question) && what.timeout_ms >= ASK_TIMEOUT_MS)
-        err = exchange_twice(invocation, &cluster, &what, ret_frame, ret_error);
     else
-        err = exchange_patiently(invocation, &cluster, &what, ret_frame, ret_error);
+        err = exchange_across_restarts(invocation, &cluster, &what, ret_frame, ret_error);
     free(out);
-    if (err == APM_OK)
+    if (err == APM_OK || err == APM_ERR_CLOSED)
         tell_node(&cluster, &what, question->ret_node);
     return err;
 }
@@ -250,12 +244,21 @@ enum apm_err observation_list(const struct invocation *invocation, struct wire_o
     return observation_each(invocation, list, &visitor, ret_error);
 }
 
-enum apm_err observation_put(const struct invocation *invocation,
-                             const struct wire_observe_put *put,
-                             struct observation_place *ret_place, struct command_error *ret_error)
+/* ---- writing ---- */
+
+struct writing {
+    const struct wire_observe_put *put;
+    uint64_t began_ms;           /* by the wall clock, which the service shares */
+    char node[ID_BYTES_MAX + 1]; /* that was asked */
+    bool is_written;
+    struct observation_place place;
+};
+
+static enum apm_err send_put(const struct invocation *invocation, struct writing *writing,
+                             struct command_error *ret_error)
 {
-    const struct observation_question question = {WIRE_observe_put, put, WIRE_observe_put_reply,
-                                                  NULL};
+    const struct observation_question question = {WIRE_observe_put, writing->put,
+                                                  WIRE_observe_put_reply, writing->node};
     struct wire_observe_put_reply reply;
     struct buf frame;
 
@@ -267,7 +270,62 @@ enum apm_err observation_put(const struct invocation *invocation,
     if (err == APM_OK)
         err = observation_error(reply.error, reply.detail, ret_error);
     if (err == APM_OK)
-        *ret_place = (struct observation_place){reply.feed, reply.seq};
+        writing->place = (struct observation_place){reply.feed, reply.seq};
+    writing->is_written = err == APM_OK;
     buf_release(&frame);
+    return err;
+}
+
+static void recognise(void *context, const struct observation_record *observed, struct span bytes)
+{
+    struct writing *writing = context;
+    const struct wire_feed_record *record = &observed->record;
+
+    (void)bytes;
+    if (feed_hlc_ms(record->hlc) < writing->began_ms ||
+        !span_eq(record->author, log_text(writing->node)) ||
+        !span_eq(record->key, writing->put->key) ||
+        !span_eq(record->payload, writing->put->payload))
+        return;
+    writing->is_written = true;
+    writing->place = (struct observation_place){observed->feed, record->seq};
+}
+
+/* Asks the service's next process whether the last one wrote the record before it ended. */
+static enum apm_err look_for_record(const struct invocation *invocation, struct writing *writing,
+                                    struct command_error *error)
+{
+    const struct wire_observe_put *put = writing->put;
+    struct wire_observe_list list = {
+        .limit = INT64_MAX, .space = put->space, .kind = put->kind, .key = put->key};
+    const struct observation_visitor visitor = {writing, recognise, NULL};
+
+    enum apm_err err = observation_each(invocation, &list, &visitor, error);
+    if (err != APM_OK) {
+        const struct command_error cause = *error;
+        /* Not the cause's own error, which would say that nothing was sent. */
+        err = command_fail(error, APM_ERR_TIMED_OUT, "the record may have been written; %.400s",
+                           cause.message);
+        command_hint(error, "apm2 --node %s observe list", writing->node);
+    }
+    return err;
+}
+
+enum apm_err observation_put(const struct invocation *invocation,
+                             const struct wire_observe_put *put,
+                             struct observation_place *ret_place, struct command_error *ret_error)
+{
+    struct writing writing = {.put = put, .began_ms = clock_wall_ms()};
+    struct invocation same = *invocation;
+    enum apm_err err = APM_OK;
+
+    for (uint32_t i = 1; err == APM_OK && !writing.is_written; i++) {
+        err = send_put(&same, &writing, ret_error);
+        same.option[OPTION_node] = writing.node;
+        if (err == APM_ERR_CLOSED && i < TRIES_MAX)
+            err = look_for_record(&same, &writing, ret_error);
+    }
+    if (err == APM_OK)
+        *ret_place = writing.place;
     return err;
 }

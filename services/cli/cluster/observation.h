@@ -23,7 +23,7 @@ WARN_UNUSED enum apm_err observation_ask(const struct invocation *invocation,
                                          const struct observation_question *question,
                                          struct buf *ret_frame, struct command_error *ret_error);
 
-/* Which record it became. */
+/* Which record it became. It is written once, also if the service restarts meanwhile. */
 struct observation_place {
     struct hash feed;
     uint64_t seq;
