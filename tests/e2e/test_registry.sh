@@ -88,7 +88,9 @@ for node in n1 n4; do
 done
 handshake 6 uncertified n3 n2
 shows '.copied == 0'
-handshake 69 unreachable n3 n1
+handshake 0 unchecked n3 n1
+expect 0 apm2 --node n3 schema handshake --peer n1
+grep -q '^unchecked: .*no schemas were compared' out || fail "a peer without registry: $(<out)"
 must apm2 service start schema-registry --node n1
 must apm2 schema register work --prefix work/
 expect 0 apm2 --node n3 schema handshake --peer n2 --json

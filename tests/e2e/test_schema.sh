@@ -24,6 +24,8 @@ jq -r '.[] | "\(.type) \(.digest)"' "$WORK/n1" | sort >"$WORK/listed"
 jq -r '.schemas[] | "\(.type) \(.digest)"' "$DIR/genesis.json" | sort >"$WORK/bound"
 [[ -s $WORK/listed ]] || fail "no schemas"
 diff "$WORK/listed" "$WORK/bound" >&2 || fail "not what genesis binds"
+[[ $(jq -r '.[11:16] | map(.type) | join(" ")' "$WORK/n1") == "ParameterChanged ValidatorAdded \
+RootSetChanged ValidatorKeyRotated ValidatorReinstated" ]] || fail "not in the order of version 0.1"
 
 digest=$(awk '$1 == "LeaseIssued" { print $2 }' "$WORK/listed")
 by_type=$(apm2 schema show LeaseIssued) || fail "schema show LeaseIssued: exit $?"

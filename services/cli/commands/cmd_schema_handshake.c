@@ -233,6 +233,17 @@ static enum apm_err copy_missing(struct handshake *handshake, struct schema_sour
                          : err;
 }
 
+/* The ledgers agree, and they decide which schemas are in force, so this is no failure. */
+static void conclude_unchecked(struct handshake *handshake, const char *why)
+{
+    const char *word = strcmp(handshake->word, "identical") == 0 ? "unchecked" : handshake->word;
+
+    conclude(handshake, word, 0,
+             "%s: the genesis and ledgers of %s agree, but no schemas were compared or copied, "
+             "because its registry does not answer (%.200s); name another peer for that",
+             word, handshake->peer, why);
+}
+
 /* The peer is asked first, so that this node has had time to learn what the peer lists. */
 static enum apm_err compare_registries(struct handshake *handshake, struct command_error *error)
 {
@@ -241,7 +252,7 @@ static enum apm_err compare_registries(struct handshake *handshake, struct comma
     enum apm_err err = schema_source_read_registry(invocation, handshake->peer, &theirs, error);
 
     if (err == APM_ERR_UNREACHABLE) {
-        conclude(handshake, "unreachable", apm_err_exit(err), "%.400s", error->message);
+        conclude_unchecked(handshake, error->message);
         schema_source_release(&theirs);
         return APM_OK;
     }

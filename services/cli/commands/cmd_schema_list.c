@@ -1,5 +1,7 @@
 #include <stdio.h>
+#include <stdlib.h>
 
+#include "common/platform/keys/kernel_schema.h"
 #include "services/cli/cluster/list_objects.h"
 #include "services/cli/output/output_json.h"
 #include "services/cli/schema/schema_choice.h"
@@ -7,12 +9,33 @@
 static const char *const columns[] = {"type",  "namespace", "version", "state",
                                       "bytes", "digest",    "prefix"};
 
-static void print(const struct schema_source *source)
+/* Built-in schemas keep their places from release to release: those of later rules follow them, and
+ * then those that only the registry knows. */
+static uint64_t rank_of(const struct listed_schema *listed)
+{
+    const struct kernel_schema *schema = kernel_schema_of(listed->row.type);
+
+    if (listed->row.is_registered || schema == NULL)
+        return UINT64_MAX;
+    return kernel_schema_rules(schema) * n_kernel_schemas + (uint64_t)(schema - kernel_schemas);
+}
+
+static int compare(const void *first, const void *second)
+{
+    const struct listed_schema *a = first, *b = second;
+    int order = u64_cmp(rank_of(a), rank_of(b));
+
+    return order != 0 ? order : schema_row_order(&a->row, &b->row);
+}
+
+static void print(struct schema_source *source)
 {
     const struct invocation *invocation = source->invocation;
     json_t *list = json_array();
     bool has_prefix = false;
 
+    if (source->n > 0)
+        qsort(source->list, source->n, sizeof(*source->list), compare);
     for (size_t i = 0; i < source->n; i++) {
         const struct listed_schema *listed = &source->list[i];
         if (!schema_is_in_scope(invocation, &listed->row) ||
