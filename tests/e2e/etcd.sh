@@ -6,6 +6,8 @@
 
 export PYTHONDONTWRITEBYTECODE=1 no_proxy='*'
 PATRONI=$E2E_DIR/patroni
+# A primary steps down after 45 % of this without an answer. A slow machine must not cause that.
+: "${PATRONI_TTL_S:=20}"
 
 must "$E2E_HERE/../../scripts/packages" etcd-clients
 
@@ -50,10 +52,10 @@ patroni_do() {
     said=$(<"$WORK/patroni_cluster.out")
 }
 
-# patroni_up HOSTS: three members, which an observer watches until patroni_down.
+# patroni_up HOSTS [NAME=VALUE...]: three members, which an observer watches until patroni_down.
 patroni_up() {
     at_exit /usr/bin/python3 "$E2E_HERE/etcd/patroni_cluster.py" "$PATRONI" down
-    patroni_do up "$E2E_NET" "$1" "${PATRONI_TTL_S:-10}"
+    patroni_do up "$E2E_NET" "$1" "$PATRONI_TTL_S" "${@:2}"
     /usr/bin/python3 "$E2E_HERE/etcd/patroni_cluster.py" "$PATRONI" observe >"$WORK/looks" &
     patroni_observer=$!
     patroni_do settle

@@ -27,7 +27,7 @@ for ((round = 0; round < ${PATRONI_ROUNDS:-$(small_or_full 2 14)}; round++)); do
     fi
     kill_our_leader
     patroni_do switchover
-    { sleep "$((${PATRONI_TTL_S:-10} - 1))" && kill_our_leader; } & # as the lease ends
+    { sleep "$((PATRONI_TTL_S - 1))" && kill_our_leader; } & # as the lease ends
     killer=$!
     patroni_fail_over
     wait "$killer"

@@ -1,18 +1,28 @@
 #!/usr/bin/env bash
 # APM2 goes back to a backup that names an earlier primary. Patroni finds one primary again, with
-# all its rows, and can fail over. Its gateway runs throughout.
+# all its rows, and can fail over. Its gateway runs throughout, and needs TLS and a password.
 # shellcheck disable=SC2317 # functions are called by wait_until
 . "$(dirname "$0")/lib.sh"
 . "$(dirname "$0")/hosts.sh"
 . "$(dirname "$0")/etcd.sh"
 
 gateways_up
-gateway_start apart "$E2E_NET.31" --gateway-listen "http://dev@$E2E_NET.31:2379"
-patroni_up "$E2E_NET.31:2379"
+url=https://$E2E_NET.31:2379 certificate=$E2E_DIR/gateway.crt
+must openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -days 1 \
+    -subj /CN=gateway -addext "subjectAltName=IP:$E2E_NET.31" \
+    -keyout "$WORK/gateway.key" -out "$certificate"
+chmod 644 "$certificate"
+token=$(caller_add patroni)
+as_patroni=(--cacert "$certificate" -H "Authorization: $token")
+gateway_start apart "$E2E_NET.31" --gateway-listen "$url" \
+    --gateway-tls-certificate "$certificate" --gateway-tls-key "$WORK/gateway.key"
+patroni_up "$E2E_NET.31:2379" protocol=https "cacert=$certificate" \
+    username=patroni "password=$token"
+must apm2 object get patroni//service/test/leader
 must apm2 --node n1 ledger export "$WORK/ledger.db"
 patroni_do switchover
 patroni_do settle
-answers 200 true "http://$E2E_NET.31:2379" kv/put '{"key": "YQ=="}'
+answers 200 true "$url" kv/put '{"key": "YQ=="}' "${as_patroni[@]}"
 lost=$(jq -r .header.revision "$WORK/answer")
 
 stop_nodes "${NODES[@]}"
@@ -28,8 +38,9 @@ must apm2 consensus recover --yes --approve-with "${T0[@]}"
 wait_until 60 "all four work" all_healthy
 
 # A client that has seen the lost history has to read again.
-answers 200 ".result.compact_revision | tonumber > $lost" "http://$E2E_NET.31:2379" watch \
-    "{\"create_request\": {\"key\": \"YQ==\", \"start_revision\": $((lost + 1))}}"
+answers 200 ".result.compact_revision | tonumber > $lost" "$url" watch \
+    "{\"create_request\": {\"key\": \"YQ==\", \"start_revision\": $((lost + 1))}}" \
+    "${as_patroni[@]}"
 
 patroni_do settle
 patroni_fail_over

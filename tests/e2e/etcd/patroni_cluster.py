@@ -1,12 +1,15 @@
 """Runs three members of Debian's Patroni, p1 to p3, each with its PostgreSQL.
 
-    patroni_cluster.py DIR up NET HOSTS TTL   HOSTS: etcd's or the gateways', as HOST:PORT,...
+    patroni_cluster.py DIR up NET HOSTS TTL [NAME=VALUE...]
+                                              HOSTS: etcd's or the gateways', as HOST:PORT,...
+                                              NAME=VALUE: more settings for the section etcd3
     patroni_cluster.py DIR settle             waits for a primary with streaming replicas; names it
     patroni_cluster.py DIR switchover
     patroni_cluster.py DIR failover           kills the primary; prints the ms until another one
     patroni_cluster.py DIR start NAME
     patroni_cluster.py DIR observe            until `down`; notes in DIR/both two primaries at once
     patroni_cluster.py DIR down
+    patroni_cluster.py DIR remove LEADER      after `down`: patronictl deletes the cluster's keys
 
 Member pI listens on NET.2I. As root, the members run as the user postgres.
 """
@@ -26,15 +29,17 @@ import psycopg2
 NAMES = ["p1", "p2", "p3"]
 USER = {"user": "postgres", "group": "postgres", "extra_groups": []} if os.getuid() == 0 else {}
 PATIENCE_S = 180
+# Patroni's HTTP server looks up the name of its address. With no attempts, no query is sent.
+ENVIRONMENT = {"PATH": "/usr/bin:/bin", "LANG": "C.UTF-8", "RES_OPTIONS": "attempts:0"}
 
 
-def configuration(home, address, hosts, ttl):
+def configuration(home, address, etcd3, ttl):
     loop_wait = max(1, ttl // 10) if ttl < 30 else 10
     return {
         "scope": "test",
         "name": home.name,
         "restapi": {"listen": f"{address}:8008", "connect_address": f"{address}:8008"},
-        "etcd3": {"hosts": hosts},
+        "etcd3": etcd3,
         "watchdog": {"mode": "off"},
         "bootstrap": {
             "dcs": {
@@ -80,8 +85,8 @@ def is_alive(pid):
 
 
 def end(pid_file, how):
-    with contextlib.suppress(FileNotFoundError, ProcessLookupError):
-        pid = int(pid_file.read_text().split()[0])
+    with contextlib.suppress(FileNotFoundError, IndexError, ProcessLookupError):
+        pid = abs(int(pid_file.read_text().split()[0]))  # negative in PostgreSQL's single-user mode
         os.kill(pid, how)
         until(f"the end of process {pid}", lambda: not is_alive(pid))
 
@@ -102,7 +107,7 @@ class Member:
                 stdout=log,
                 stderr=log,
                 cwd=self.home,
-                env={"PATH": "/usr/bin:/bin", "HOME": str(self.home), "LANG": "C.UTF-8"},
+                env=ENVIRONMENT | {"HOME": str(self.home)},
                 **USER,
             )
         self.pid_file.write_text(str(process.pid))
@@ -112,6 +117,13 @@ class Member:
         end(self.pid_file, signal.SIGKILL)
         self.pid_file.unlink(missing_ok=True)
         end(self.home / "data/postmaster.pid", signal.SIGQUIT)
+
+    def control(self, *arguments, typed=""):
+        command = ["/usr/bin/patronictl", "-c", self.config, *arguments]
+        environment = ENVIRONMENT | {"HOME": str(self.home)}
+        return subprocess.run(
+            command, input=typed, text=True, stdout=sys.stderr, env=environment, check=False
+        )
 
     def ask(self, sql):
         """The first value, or None if PostgreSQL does not answer."""
@@ -142,10 +154,12 @@ class Cluster:
     def primaries(self):
         return [member for member in self.running() if member.is_primary()]
 
-    def up(self, net, hosts, ttl):
+    def up(self, net, hosts, ttl, *settings):
+        etcd3 = {"hosts": hosts} | dict(setting.split("=", 1) for setting in settings)
+        os.umask(0o022)
         for i, member in enumerate(self.members.values(), 1):
             member.home.mkdir(parents=True)
-            config = configuration(member.home, f"{net}.2{i}", hosts, int(ttl))
+            config = configuration(member.home, f"{net}.2{i}", etcd3, int(ttl))
             member.config.write_text(json.dumps(config))
             if USER:
                 shutil.chown(member.home, USER["user"])
@@ -179,10 +193,9 @@ class Cluster:
     def switchover(self):
         old = self.settled_primary()
         new = next(member for member in self.running() if member is not old)
-        command = ["/usr/bin/patronictl", "-c", old.config, "switchover", "--force"]
 
         def has_switched():
-            subprocess.run([*command, "--candidate", new.name], stdout=sys.stderr, check=False)
+            old.control("switchover", "--force", "--candidate", new.name)
             return new.is_primary()
 
         until(f"a switchover to {new.name}", has_switched)
@@ -219,6 +232,11 @@ class Cluster:
         (self.dir / "down").touch()
         for member in self.members.values():
             member.kill()
+
+    def remove(self, leader):
+        """patronictl asks for the leader's name only while its key is there."""
+        typed = f"test\nYes I am aware\n{leader}\n"
+        self.members[leader].control("remove", "test", typed=typed).check_returncode()
 
 
 if __name__ == "__main__":
