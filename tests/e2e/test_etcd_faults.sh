@@ -1,7 +1,8 @@
 #!/usr/bin/env bash
 # Calls of the etcd API are linearizable for ETCD_HISTORY_S seconds, while one validator lies, and
 # our leader and the gateways are killed. Without a quorum every call gets 503, and none a "no". A
-# watch from below the pruned floor is cancelled as compacted.
+# watch from below the pruned floor is cancelled as compacted, and so is one that needs a pruned
+# earlier value.
 . "$(dirname "$0")/lib.sh"
 . "$(dirname "$0")/false_reads.sh"
 . "$(dirname "$0")/pruning.sh"
@@ -61,6 +62,7 @@ answers 200 '.result.TTL == "3000"' "$url" lease/keepalive '{"ID": 5}'
 
 # ---- pruned ----
 
+answers 200 true "$url" kv/put '{"key": "Yg==", "value": "b2xk"}'
 save_states_every 100
 grow more 40
 for node in "${NODES[@]}"; do
@@ -71,10 +73,18 @@ answers 200 '.result | .canceled and (.compact_revision | tonumber > 1)' "$url" 
     '{"create_request": {"key": "YQ==", "start_revision": 1}}'
 oldest=$(jq -sr 'last.result.compact_revision' "$WORK/answer")
 answers 200 true "$url" kv/put '{"key": "YQ=="}'
-/usr/bin/python3 - "$url" "$oldest" <<PYTHON || fail "no watch from compact_revision $oldest"
+/usr/bin/python3 - "$url" "$oldest" <<PYTHON || fail "watches above the floor at $oldest"
 import sys
 sys.path.insert(0, "$E2E_HERE/etcd")
-from client import Client
-assert Client(sys.argv[1]).watch(key="YQ==", start_revision=sys.argv[2]).next()["events"]
+from client import Client, revision
+client = Client(sys.argv[1])
+assert client.watch(key="YQ==", start_revision=sys.argv[2]).next()["events"]
+
+live = client.watch(key="Yg==", prev_kv=True)
+puts = [revision(client.call("kv/put", key="Yg==", value=value)) for value in ("MQ==", "Mg==")]
+assert live.next()["events"][0]["prev_kv"]["value"] == "b2xk"
+first, second = (client.watch(key="Yg==", prev_kv=True, start_revision=put).next() for put in puts)
+assert int(first["compact_revision"]) > puts[1], first
+assert second["events"][0]["prev_kv"]["value"] == "MQ==", second
 PYTHON
 pass

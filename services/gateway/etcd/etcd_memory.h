@@ -22,6 +22,7 @@ struct etcd_memory {
     uint64_t revision;
     struct etcd_lease leases[ETCD_LEASES_KEPT]; /* so that a renewal needs no read */
     uint32_t n_large;                           /* requests under way that may read much */
+    size_t n_mirrored_bytes;                    /* for watches with "prev_kv" */
     struct list withdrawals;                    /* of waiters for a lock that have hung up */
 };
 

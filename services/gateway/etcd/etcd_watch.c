@@ -3,10 +3,16 @@
  *
  * A stream ends when its last watcher is cancelled. etcd keeps it open, but Patroni ignores a
  * cancellation, and would then go on believing what it has cached.
+ *
+ * The ledger's changes carry no earlier values. For "prev_kv", a watcher therefore lists its keys
+ * before it is created, and keeps that mirror up to date. If it starts in the past, it may meet a
+ * change whose earlier value the list no longer had. It then replays the history before that change
+ * into the mirror.
  */
 #include <inttypes.h>
 
 #include "services/gateway/etcd/etcd_handlers.h"
+#include "services/gateway/etcd/etcd_mirror.h"
 
 #define MESSAGES_MAX 128u
 #define NO_WATCH_ID (-1)
@@ -18,6 +24,8 @@
 
 enum wish { WISH_NOTHING, WISH_CREATE, WISH_CANCEL, WISH_PROGRESS };
 
+enum replay { REPLAY_NONE, REPLAY_ASKED, REPLAY_BEGUN };
+
 /* One message of the request. Only WISH_CREATE uses more than `id`. */
 struct watcher {
     struct job *job;
@@ -25,11 +33,16 @@ struct watcher {
     int64_t id, first_revision;
     struct etcd_range range;
     bool is_backwards; /* an empty range that is not merely too long to exist */
-    bool drops_puts, drops_deletes, wants_progress;
+    bool drops_puts, drops_deletes, wants_progress, wants_previous;
+
+    struct etcd_mirror mirror;
+    uint64_t listed_revision;
+    enum replay replay;
 
     bool is_live;
     bool has_sent; /* since the last look for progress */
     struct apm2_watch *watch;
+    uint64_t from_revision; /* of `watch`; changes before `first_revision` only fill the mirror */
     struct pending pending;
     struct timer turn;
 };
@@ -37,7 +50,7 @@ struct watcher {
 struct job {
     struct etcd_request request;
     struct watcher *watchers;
-    size_t n, n_created, first_turn;
+    size_t n, n_listed, n_created, first_turn;
     bool needs_leader;
     uint64_t revision; /* when the stream began */
     int64_t next_id;
@@ -57,8 +70,10 @@ static void release(void *state)
 {
     struct job *job = state;
 
-    for (size_t i = 0; i < job->n; i++)
+    for (size_t i = 0; i < job->n; i++) {
         stop(&job->watchers[i]);
+        etcd_mirror_clear(&job->watchers[i].mirror);
+    }
     pending_cancel(&job->read);
     timer_cancel(&job->progress);
     etcd_request_release(&job->request);
@@ -96,7 +111,46 @@ static void end_if_idle(struct job *job)
     exchange_end_stream(job->request.exchange);
 }
 
+static void refuse_mirror(struct job *job)
+{
+    struct etcd_error error;
+
+    (void)etcd_error_explain(&error, ETCD_UNIMPLEMENTED,
+                             "one caller's watches with \"prev_kv\" can cover at most %u MiB; "
+                             "watch fewer keys, or keep the earlier values in the client",
+                             ETCD_MIRROR_MIB_MAX);
+    etcd_request_fail(&job->request, &error);
+}
+
 /* ---- following ---- */
+
+static void follow(void *state);
+
+static bool start_at(struct watcher *watcher, uint64_t revision)
+{
+    struct etcd_request *request = &watcher->job->request;
+    bool is_one = watcher->range.kind == ETCD_RANGE_ONE;
+    const struct etcd_name stem = is_one ? watcher->range.from : etcd_range_stem(&watcher->range);
+    char from[24];
+    const struct apm2_watch_options options = {
+        .size = sizeof(options),
+        .resource = is_one ? stem.text : NULL,
+        .prefix = is_one ? NULL : stem.text,
+        .from = from,
+        .lag_max_ms = APM2_FOREVER,
+    };
+    struct apm2_error_detail why;
+
+    stop(watcher);
+    watcher->from_revision = revision;
+    (void)snprintf(from, sizeof(from), "%" PRIu64, revision);
+    if (!apm2_watch_objects(caller_session(request->caller), &options, &watcher->watch, &why)) {
+        etcd_request_fail_for(request, &why);
+        return false;
+    }
+    timer_start(&watcher->turn, request->caller, 0, follow, watcher);
+    return true;
+}
 
 /* As after a compaction in etcd: the client reads the keys again, and watches from there. */
 static void cancel_as_compacted(struct watcher *watcher, uint64_t oldest_revision)
@@ -107,6 +161,8 @@ static void cancel_as_compacted(struct watcher *watcher, uint64_t oldest_revisio
     etcd_json_number(json, "compact_revision", (int64_t)oldest_revision);
     send_result(watcher->job);
     watcher->is_live = false;
+    stop(watcher);
+    etcd_mirror_clear(&watcher->mirror);
     end_if_idle(watcher->job);
 }
 
@@ -125,7 +181,10 @@ static void fail(struct watcher *watcher, const struct apm2_error_detail *why)
     uint64_t oldest_revision = is_pruned ? apm2_watch_oldest_revision(watcher->watch) : 0;
 
     stop(watcher);
-    if (oldest_revision != 0) {
+    if (watcher->replay == REPLAY_ASKED && oldest_revision > watcher->from_revision &&
+        oldest_revision <= (uint64_t)watcher->first_revision) {
+        (void)start_at(watcher, oldest_revision);
+    } else if (oldest_revision != 0) {
         cancel_as_compacted(watcher, oldest_revision);
     } else if (is_pruned || strcmp(why->error, "HISTORY_CUT") == 0) {
         etcd_request_extend(request);
@@ -136,14 +195,24 @@ static void fail(struct watcher *watcher, const struct apm2_error_detail *why)
     }
 }
 
-static void add_event(struct watcher *watcher, const struct apm2_item *item, size_t *n_events)
+/* If a replay has not found the earlier value either, it is pruned. */
+static void look_back(struct watcher *watcher, uint64_t revision)
+{
+    if (watcher->replay != REPLAY_NONE) {
+        cancel_as_compacted(watcher, watcher->listed_revision + 1);
+        return;
+    }
+    watcher->replay = REPLAY_ASKED;
+    watcher->first_revision = (int64_t)revision;
+    (void)start_at(watcher, 1);
+}
+
+static void add_event(struct watcher *watcher, const struct apm2_item *item,
+                      const struct apm2_object *previous, size_t *n_events)
 {
     struct etcd_json *json = &watcher->job->request.json;
     bool is_put = item->kind == APM2_ITEM_PUT;
 
-    if (item->object == NULL || !etcd_range_has(&watcher->range, item->object->name) ||
-        (is_put ? watcher->drops_puts : watcher->drops_deletes))
-        return;
     if ((*n_events)++ == 0)
         etcd_json_open(begin_result(watcher->job, item->revision, watcher->id), "events", '[');
     const struct apm2_object gone = {.name = item->object->name, .revision = item->revision};
@@ -151,10 +220,44 @@ static void add_event(struct watcher *watcher, const struct apm2_item *item, siz
     if (!is_put)
         etcd_json_text(json, "type", "DELETE");
     etcd_json_object(json, "kv", is_put ? item->object : &gone, true);
+    if (previous != NULL)
+        etcd_json_object(json, "prev_kv", previous, true);
     etcd_json_close(json, '}');
 }
 
-enum step { STEP_DONE, STEP_NOTHING, STEP_FAILED };
+/* STEP_LEFT: the watcher has ended, or starts again. */
+enum step { STEP_DONE, STEP_NOTHING, STEP_FAILED, STEP_LEFT };
+
+/* False: as STEP_LEFT, and the revision's message is dropped. */
+static bool take_change(struct watcher *watcher, const struct apm2_item *item, size_t *n_events)
+{
+    const struct apm2_object *object = item->object;
+    bool is_put = item->kind == APM2_ITEM_PUT;
+
+    if (object == NULL || !etcd_range_has(&watcher->range, object->name))
+        return true;
+    if (watcher->replay == REPLAY_ASKED)
+        watcher->replay = REPLAY_BEGUN;
+    if (item->revision >= (uint64_t)watcher->first_revision &&
+        !(is_put ? watcher->drops_puts : watcher->drops_deletes)) {
+        bool needs_previous = watcher->wants_previous && (!is_put || object->n_changes > 1);
+        const struct apm2_object *previous =
+            needs_previous ? etcd_mirror_find(&watcher->mirror, object->name) : NULL;
+        if (needs_previous && previous == NULL) {
+            buf_clear(&watcher->job->request.json.text);
+            look_back(watcher, item->revision);
+            return false;
+        }
+        add_event(watcher, item, previous, n_events);
+    }
+    if (!is_put) {
+        etcd_mirror_remove(&watcher->mirror, object->name);
+    } else if (watcher->wants_previous && !etcd_mirror_put(&watcher->mirror, object)) {
+        refuse_mirror(watcher->job);
+        return false;
+    }
+    return true;
+}
 
 /* The changes of one revision are one message, so that a client never resumes between them. */
 static enum step send_revision(struct watcher *watcher, struct apm2_error_detail *ret_why)
@@ -168,8 +271,8 @@ static enum step send_revision(struct watcher *watcher, struct apm2_error_detail
             buf_clear(text);
             return STEP_FAILED;
         }
-        if (item != NULL)
-            add_event(watcher, item, &n_events);
+        if (item != NULL && !take_change(watcher, item, &n_events))
+            return STEP_LEFT;
     } while (item != NULL && item->n_following > 0);
     if (n_events > 0) {
         buf_char(text, ']');
@@ -198,6 +301,8 @@ static void follow(void *state)
         }
         step = send_revision(watcher, &why);
     }
+    if (step == STEP_LEFT)
+        return;
     if (step == STEP_NOTHING && apm2_call_watch(watcher->watch, &call, &why))
         pending_start(&watcher->pending, call, on_news, watcher);
     else
@@ -237,7 +342,9 @@ static void on_progress(void *state)
             return;
         }
         uint64_t revision = apm2_watch_revision(watcher->watch);
-        if (watcher->wants_progress && !watcher->has_sent && revision != 0 &&
+        bool is_replaying =
+            watcher->replay != REPLAY_NONE && revision < (uint64_t)watcher->first_revision;
+        if (watcher->wants_progress && !watcher->has_sent && revision != 0 && !is_replaying &&
             apm2_watch_silence_ms(watcher->watch) < PROGRESS_EVERY_MS &&
             exchange_has_room(job->request.exchange)) {
             (void)begin_result(job, revision, watcher->id);
@@ -250,26 +357,11 @@ static void on_progress(void *state)
 
 static bool start(struct watcher *watcher)
 {
-    struct etcd_request *request = &watcher->job->request;
-    bool is_one = watcher->range.kind == ETCD_RANGE_ONE;
-    const struct etcd_name stem = is_one ? watcher->range.from : etcd_range_stem(&watcher->range);
-    char from[24];
-    const struct apm2_watch_options options = {
-        .size = sizeof(options),
-        .resource = is_one ? stem.text : NULL,
-        .prefix = is_one ? NULL : stem.text,
-        .from = from,
-        .lag_max_ms = APM2_FOREVER,
-    };
-    struct apm2_error_detail why;
+    uint64_t revision = (uint64_t)watcher->first_revision;
 
-    (void)snprintf(from, sizeof(from), "%" PRId64, watcher->first_revision);
-    if (!apm2_watch_objects(caller_session(request->caller), &options, &watcher->watch, &why)) {
-        etcd_request_fail_for(request, &why);
-        return false;
-    }
-    timer_start(&watcher->turn, request->caller, 0, follow, watcher);
-    return true;
+    if (watcher->wants_previous && watcher->listed_revision < revision)
+        revision = watcher->listed_revision + 1;
+    return start_at(watcher, revision);
 }
 
 /* ---- the request's messages ---- */
@@ -362,6 +454,47 @@ static void on_revision(void *state, struct apm2_call *call)
     end_if_idle(job);
 }
 
+static void list_next(struct job *job);
+
+static void on_listed(void *state, struct apm2_call *call)
+{
+    struct watcher *watcher = state;
+    struct job *job = watcher->job;
+    bool fits = !etcd_call_failed_with(call, "TOO_LARGE");
+
+    if (fits && !etcd_request_check(&job->request, call))
+        return;
+    const struct apm2_objects *found = apm2_call_objects(call);
+    watcher->mirror.n_bytes = &job->request.memory->n_mirrored_bytes;
+    for (size_t i = 0; fits && i < found->n; i++)
+        if (watcher->first_revision == 0 ||
+            found->list[i]->revision < (uint64_t)watcher->first_revision)
+            fits = etcd_mirror_put(&watcher->mirror, found->list[i]);
+    if (!fits) {
+        refuse_mirror(job);
+        return;
+    }
+    watcher->listed_revision = found->revision;
+    list_next(job);
+}
+
+/* The stream's revision is read last, so that a watcher from "now" never needs a replay. */
+static void list_next(struct job *job)
+{
+    struct etcd_request *request = &job->request;
+
+    while (job->n_listed < job->n) {
+        struct watcher *watcher = &job->watchers[job->n_listed++];
+        if (!watcher->wants_previous || watcher->range.kind == ETCD_RANGE_EMPTY)
+            continue;
+        struct apm2_selection selection = etcd_selection_of(&watcher->range);
+        selection.bytes_max = ETCD_MIRROR_BYTES_MAX - request->memory->n_mirrored_bytes + 1;
+        etcd_request_list(request, selection, (struct etcd_sequel){&job->read, on_listed, watcher});
+        return;
+    }
+    etcd_request_probe(request, (struct etcd_sequel){&job->read, on_revision, job});
+}
+
 /* "fragment" only allows the server to split a revision, which is never necessary. */
 static void read_create(struct etcd_parser *parser, const json_t *body, struct watcher *watcher)
 {
@@ -377,15 +510,13 @@ static void read_create(struct etcd_parser *parser, const json_t *body, struct w
         end.size > 0 && !span_eq(end, span_of("", 1)) && etcd_value_cmp(key, end) >= 0;
     watcher->first_revision = etcd_field_number(fields, body, "start_revision");
     watcher->wants_progress = etcd_field_flag(fields, body, "progress_notify");
+    watcher->wants_previous = etcd_field_flag(fields, body, "prev_kv");
     for (size_t i = 0; i < json_array_size(filters); i++) {
         unsigned filter =
             etcd_item_choice(fields, json_array_get(filters, i), "filters", filter_names);
         *(filter == 0 ? &watcher->drops_puts : &watcher->drops_deletes) = true;
     }
-    if (etcd_field_flag(fields, body, "prev_kv"))
-        (void)etcd_error_explain(&fields->error, ETCD_UNIMPLEMENTED,
-                                 "a watch with \"prev_kv\"; keep the earlier values in the client");
-    else if (watcher->first_revision < 0)
+    if (watcher->first_revision < 0)
         (void)etcd_error_explain(&fields->error, ETCD_MALFORMED,
                                  "\"start_revision\" must not be negative");
 }
@@ -423,5 +554,5 @@ void etcd_watch(struct exchange *exchange)
         read_message(job, json_array_get(messages, i), &job->watchers[i]);
     json_decref(messages);
     if (etcd_request_is_valid(&job->request))
-        etcd_request_probe(&job->request, (struct etcd_sequel){&job->read, on_revision, job});
+        list_next(job);
 }

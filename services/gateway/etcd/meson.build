@@ -7,6 +7,7 @@ gateway_api_sources += files(
   'etcd_kv.c',
   'etcd_lease.c',
   'etcd_lock.c',
+  'etcd_mirror.c',
   'etcd_name.c',
   'etcd_op.c',
   'etcd_parse.c',

@@ -15,9 +15,10 @@ from client import Client, b64, prefix, revision, unb64
 
 def until(condition):
     end = time.monotonic() + 60
-    while not condition():
+    while not (result := condition()):
         assert time.monotonic() < end, "not in time"
         time.sleep(0.05)
+    return result
 
 
 class Case:
@@ -97,17 +98,28 @@ class Common(Case):
         self.assertEqual((page["count"], page["more"], len(page["kvs"])), ("256", True, 3))
 
     def test_present_revision(self):
-        put = revision(self.call("kv/put", key=self.key()))
-        self.assertEqual(self.call("kv/range", **self.all, revision=put)["count"], "1")
+        def read_before_another_write():
+            put = revision(self.call("kv/put", key=self.key()))
+            status, answer = self.client.send("kv/range", self.all | {"revision": put})
+            return status != 501 and answer
+
+        self.assertEqual(until(read_before_another_write)["count"], "1")
 
     def test_expiry(self):
-        self.assertEqual(self.call("lease/grant", TTL=1)["TTL"], "2")
-        lease = self.lease(4)
-        put = self.call("kv/put", key=self.key(), lease=lease)
+        def renew_in_time():
+            lease = self.client.send("lease/grant", {"TTL": 4})[1].get("ID", 404)
+            status, put = self.client.send("kv/put", {"key": self.key(), "lease": lease})
+            asked = time.monotonic()
+            ttl = self.call("lease/keepalive", ID=lease)["result"].get("TTL")
+            return status == 200 and ttl and (lease, put, asked, ttl)
+
+        self.assertEqual(
+            until(lambda: self.client.send("lease/grant", {"TTL": 1})[1].get("TTL")), "2"
+        )
+        lease, put, asked, ttl = until(renew_in_time)
+        self.assertEqual(ttl, "4")
         stream = self.client.watch(**self.all, start_revision=revision(put) + 1)
         self.addCleanup(stream.close)
-        asked = time.monotonic()
-        self.assertEqual(self.call("lease/keepalive", ID=lease)["result"]["TTL"], "4")
         self.assertEqual(stream.next()["events"][0]["type"], "DELETE")
         self.assertGreaterEqual(time.monotonic() - asked, 4)
         self.assertNotIn("TTL", self.call("lease/keepalive", ID=lease)["result"])
@@ -151,6 +163,35 @@ class Common(Case):
         puts = [revision(self.call("kv/put", key=self.key())) for _ in range(4)]
         first = int(stream.next()["events"][0]["kv"]["mod_revision"])
         self.assertEqual(first, min(put for put in puts if put >= begin))
+
+    def test_previous_values(self):
+        def put(name, value, **more):
+            return revision(self.call("kv/put", key=self.key(name), value=b64(value), **more))
+
+        def previous_of(stream):
+            return [
+                "prev_kv" in event and unb64(event["prev_kv"]["value"]).decode()
+                for event in stream.next()["events"]
+            ]
+
+        lease = self.lease()
+        put("quiet", "q1")
+        put("busy", "b1")
+        start = put("new", "n1", lease=lease)
+        put("busy", "b2")
+        watch = self.all | {"prev_kv": True}
+        now, past = self.client.watch(**watch), self.client.watch(**watch, start_revision=start)
+        put("quiet", "q2")
+        self.call("lease/revoke", ID=lease)
+        put("new", "n2")
+        self.call("kv/deleterange", **self.all)
+        later = ["q1", "n1", False, "b2", "n2", "q2"]
+        for stream, wanted in [(now, later), (past, [False, "b1", *later])]:
+            self.addCleanup(stream.close)
+            found = []
+            while len(found) < len(wanted):
+                found += previous_of(stream)
+            self.assertEqual(found, wanted)
 
     def test_waiters_in_order(self):
         name, leases = b64(self.name), [self.lease() for _ in range(4)]
@@ -201,7 +242,6 @@ class OnGateway(Common, unittest.TestCase):
         self.call("kv/put", key=self.key())
         self.unimplemented("kv/range", self.all | {"revision": old}, "old revisions")
         self.unimplemented("kv/txn", {"compare": [self.all]}, "range_end")
-        self.unimplemented("watch", {"create_request": self.all | {"prev_kv": True}}, "prev_kv")
         self.unimplemented("lease/grant", {"TTL": 10**9}, "at most")
         for path in ["kv/compaction", "election/campaign", "auth/user/add", "cluster/member/add"]:
             self.unimplemented(path, {}, "")
@@ -222,6 +262,24 @@ class OnGateway(Common, unittest.TestCase):
         self.unimplemented("kv/deleterange", self.all, "in parts")
         self.call("kv/deleterange", key=self.key())
         self.assertEqual(self.call("kv/deleterange", **self.all)["deleted"], "16")
+
+    def test_room_for_previous_values(self):
+        """Each watch of the key takes 32 KiB of the caller's 8 MiB."""
+        self.call("kv/put", key=self.key(), value=b64(bytes(32768)))
+        watches = [{"create_request": self.all | {"prev_kv": True}}] * 100
+        streams = []
+        for _ in range(2):
+            streams.append(self.begin("watch", watches))
+            self.assertTrue(all(streams[-1].next()["created"] for _ in watches))
+        self.refused("watch", watches, 501, 12, "8 MiB")
+        streams[0].close()
+        stream = until(lambda: (s := self.begin("watch", watches)).next().get("created") and s)
+        streams[1].close()
+        for name in "ab":
+            self.call("kv/put", key=self.key(name), value=b64(bytes(32768)))
+        while "error" not in (message := stream.next()):
+            pass
+        self.assertIn("8 MiB", message["error"]["message"])
 
     def test_waiter_without_lease(self):
         name, lease = b64(self.name), self.lease()

@@ -156,7 +156,8 @@ class Generator:
         low, high = sorted(self.random.choices(self.keys, k=2))
         end = self.random.choice([b"", b"\0", high + b"\0"])
         dropped = self.random.choice([[], [], ["NOPUT"], [1]])
-        return {"key": b64(low), "range_end": b64(end), "filters": dropped}
+        request = {"key": b64(low), "range_end": b64(end), "filters": dropped}
+        return request | self.options(prev_kv=(0.6, True))
 
 
 def rewrite(value, change):
@@ -279,7 +280,7 @@ def run_seed(pair, seed, n_steps):
     pair.both("kv/deleterange", ALL)
 
     pair.compare_watches(live, streams)
-    for _ in range(3):
+    for _ in range(5):
         i = generator.random.randrange(first, len(pair.theirs) - 1)
         request = generator.watch()
         begin = pair.ours[i - 1] + 1 if pair.theirs[i] in pair.revokes else pair.ours[i]

@@ -34,7 +34,7 @@ class Tooz(unittest.TestCase):
         self.assertTrue(first.acquire(blocking=False))
 
     def test_lock_of_a_silent_member(self):
-        self.assertTrue(self.member(b"a", "?lock_timeout=3").get_lock(b"silent").acquire())
+        self.assertTrue(self.member(b"a", "?lock_timeout=8").get_lock(b"silent").acquire())
         self.assertTrue(self.member(b"b").get_lock(b"silent").acquire(blocking=60))
 
     def test_group(self):
