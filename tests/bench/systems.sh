@@ -82,9 +82,10 @@ apm2() { "$build/services/cli/apm2" --cluster "$dir/c" "$@"; }
 
 # A lease that has run out keeps its place for time_ahead_max_ms. With a whole second the table
 # would fill, and events would be rejected, which is less work: such a run gives no figure.
+# The default table would be full at 109,000 events a second.
 ours_begin() {
     "$build/services/cli/apm2" dev up --dir "$dir/c" --net "$net" \
-        --parameter time_ahead_max_ms=500 >&2
+        --parameter time_ahead_max_ms=500 --parameter leases_max=262144 >&2
 }
 
 ours_end() { "$build/services/cli/apm2" dev down --dir "$dir/c" >/dev/null 2>&1 || true; }

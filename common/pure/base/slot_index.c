@@ -49,13 +49,20 @@ static uint32_t bucket_of(const struct slot_index *index, uint32_t hash)
     return bucket < index->n_buckets ? bucket : bucket & index->mask >> 1;
 }
 
+/* Most keys are digests, which are compared without a call. */
+static bool has_key(const struct slot_index *index, uint32_t slot, const void *key)
+{
+    if (index->config.key_size == sizeof(struct hash))
+        return memcmp(key_of(index, slot), key, sizeof(struct hash)) == 0;
+    return memcmp(key_of(index, slot), key, index->config.key_size) == 0;
+}
+
 /* The link that leads to the key's slot, or the END of its chain. */
 static uint32_t *link_to(const struct slot_index *index, const void *key, uint32_t hash)
 {
     uint32_t *link = &index->config.links[bucket_of(index, hash)];
 
-    while (*link != END && (*hash_at(index, *link - 1) != hash ||
-                            memcmp(key_of(index, *link - 1), key, index->config.key_size) != 0))
+    while (*link != END && (*hash_at(index, *link - 1) != hash || !has_key(index, *link - 1, key)))
         link = next_of(index, *link - 1);
     return link;
 }

@@ -135,8 +135,9 @@ static bool decode_event(struct span bytes, struct wire_event *ret_event)
 
     if (decode_head(&reader, &id) != 0 FIELDS_event(COUNT_FIELD, event) || id != WIRE_event)
         return false;
-    FIELDS_event(DECODE_FIELD,
-                 event) if (reader.verdict != WIRE_OK || reader.at != reader.end) return false;
+    FIELDS_event(DECODE_FIELD, event);
+    if (reader.verdict != WIRE_OK || reader.at != reader.end)
+        return false;
     *ret_event = event;
     return true;
 }

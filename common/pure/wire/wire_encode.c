@@ -21,7 +21,7 @@ static bool is_raw(const struct blobs *blobs)
 }
 
 /* True unless the decoder would refuse the value. */
-static bool is_encodable(const struct wire_field *field, const void *value)
+QUICK bool is_encodable(const struct wire_field *field, const void *value)
 {
     const struct span *span = value;
     const struct blobs *blobs = value;
@@ -67,7 +67,7 @@ static void encode_blobs(struct writer *writer, const struct blobs *blobs)
         quick_write_bin(writer, blobs->items[i]);
 }
 
-static void encode_field(struct writer *writer, enum wire_kind kind, const void *value)
+QUICK void encode_field(struct writer *writer, enum wire_kind kind, const void *value)
 {
     switch (kind) {
     case WIRE_KIND_u64:
@@ -98,20 +98,40 @@ static void encode_field(struct writer *writer, enum wire_kind kind, const void 
     }
 }
 
+QUICK void put_field(struct writer *writer, const struct wire_field *field, const void *value)
+{
+    if (is_encodable(field, value))
+        encode_field(writer, field->kind, value);
+    else
+        writer->overflow = true;
+}
+
+#define COUNT_FIELD(S, kind, field, limit) +1
+#define PUT_FIELD(S, kind, field, limit)                                                           \
+    put_field(writer, &(struct wire_field){#field, WIRE_KIND_##kind, 0, limit}, &event->field);
+
+/* Every lease that runs out derives an event, so its fields are spelled out. */
+static size_t encode_event(struct writer *writer, const struct wire_event *event)
+{
+    quick_write_array(writer, 1 FIELDS_event(COUNT_FIELD, event));
+    quick_write_u64(writer, WIRE_event);
+    FIELDS_event(PUT_FIELD, event);
+    return writer->overflow ? 0 : writer->size;
+}
+
 size_t wire_encode(enum wire_id id, const void *msg, uint8_t *out, size_t capacity)
 {
+    struct writer writer = {out, capacity, 0, false};
+    if (id == WIRE_event)
+        return encode_event(&writer, msg);
+
     const struct wire_desc *desc = wire_desc_of((uint64_t)id);
     MUST(desc != NULL);
-
-    struct writer writer = {out, capacity, 0, false};
     quick_write_array(&writer, desc->n_fields + 1);
     quick_write_u64(&writer, (uint64_t)id);
     for (uint32_t i = 0; i < desc->n_fields; i++) {
         const struct wire_field *field = &desc->fields[i];
-        const void *value = field_at(field, msg);
-        if (!is_encodable(field, value))
-            return 0;
-        encode_field(&writer, field->kind, value);
+        put_field(&writer, field, field_at(field, msg));
     }
     return writer.overflow ? 0 : writer.size;
 }

@@ -56,6 +56,8 @@ struct mempool *mempool_new(const struct mempool_limits *limits, const struct de
         .key_size = sizeof(struct hash),
     };
     slot_index_init(&pool->index, &index);
+    pool->last_id = mem_new(1, sizeof(*pool->last_id));
+    pool->last_id->hash = slot_index_hash(&pool->index, &pool->last_id->id);
     mempool_shares_init(&pool->origins, live_max, seed);
     mempool_shares_init(&pool->actors, live_max, seed);
     pool->debts = debts;
@@ -91,6 +93,7 @@ void mempool_destroy(struct mempool **pool)
     mempool_shares_release(&it->origins);
     mempool_shares_release(&it->actors);
     free(it->index.config.links);
+    free(it->last_id);
     free(it->listed);
     free(it->turns);
     free(it->entries);

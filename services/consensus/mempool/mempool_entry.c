@@ -54,9 +54,18 @@ static void wheel_remove(struct mempool *pool, uint32_t slot)
 
 /* ---- entries from one state to the next ---- */
 
+static uint32_t hash_of(const struct mempool *pool, const struct hash *id)
+{
+    struct last_id *last = pool->last_id;
+
+    if (!hash_eq(&last->id, id))
+        *last = (struct last_id){*id, slot_index_hash(&pool->index, id)};
+    return last->hash;
+}
+
 uint32_t mempool_entry_find(const struct mempool *pool, const struct hash *id)
 {
-    return slot_index_find(&pool->index, id);
+    return slot_index_find_hashed(&pool->index, id, hash_of(pool, id));
 }
 
 uint32_t mempool_entry_new(struct mempool *pool, const struct hash *id, enum entry_state state)
@@ -69,7 +78,7 @@ uint32_t mempool_entry_new(struct mempool *pool, const struct hash *id, enum ent
         pool->free = pool->entries[slot].order.next;
     }
     pool->entries[slot] = (struct mempool_entry){.id = *id, .state = state};
-    slot_index_insert(&pool->index, slot);
+    slot_index_insert_hashed(&pool->index, slot, hash_of(pool, id));
     return slot;
 }
 

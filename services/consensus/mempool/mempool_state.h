@@ -72,12 +72,19 @@ struct mempool_turn {
     struct mempool_load load;
 };
 
+/* A bundle is looked up many times in a row, and hashed only the first time. */
+struct last_id {
+    struct hash id;
+    uint32_t hash; /* in the index */
+};
+
 struct mempool {
     struct mempool_limits limits;
     uint32_t committed_max; /* ids remembered */
 
     struct mempool_entry *entries;
     struct slot_index index;
+    struct last_id *last_id; /* apart, because lookups change it */
     struct mempool_shares origins;
     struct mempool_shares actors;
     struct mempool_share clients; /* all of them together */
