@@ -14,6 +14,7 @@ import select
 import signal
 import socket
 import ssl
+import sys
 import time
 
 KIB = 1024
@@ -382,6 +383,8 @@ async def read_meanwhile(delays, is_over_tls):
 
 
 async def main():
+    delaying = []
+    sys.stdout.reconfigure(line_buffering=True)
     for case in (
         large_requests,
         slow_requests,
@@ -413,7 +416,9 @@ async def main():
         except Exception as error:
             raise AssertionError(f"{case.__name__}: {error!r}") from error
         print(f"note gateway_limits {case.__name__}: other caller {max(delays) * 1000:.0f} ms")
-        assert max(delays) < DELAY_MAX_S, f"{case.__name__} delays the other caller"
+        if max(delays) >= DELAY_MAX_S:
+            delaying.append(case.__name__)
+    assert not delaying, f"the other caller is delayed by {delaying}"
 
 
 hard = resource.getrlimit(resource.RLIMIT_NOFILE)[1]

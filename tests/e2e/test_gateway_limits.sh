@@ -28,10 +28,12 @@ GATEWAY_WRAPPER="prlimit --data=$((cap_mib << 20))" gateway_start capped "$host"
 "$E2E_HERE/gateway_limits.py" "$host" "$greedy" "$modest" --connections "$connections" \
     --requests "$requests" --watches "$watches" --rate "$rate" --memory-mib "$memory_mib" \
     --pid "$GATEWAY_PID" --other-address "$E2E_NET.12" \
-    2>"$WORK/limits.err" || fail "$(tail -n 1 "$WORK/limits.err")"
+    2>"$WORK/limits.err"
+code=$?
 
 peak_kib=$(awk '/^VmHWM/ { print $2 }' "/proc/$GATEWAY_PID/status")
 note "peak_mib=$((peak_kib / 1024))"
+((code == 0)) || fail "$(tail -n 1 "$WORK/limits.err")"
 ((peak_kib <= peak_mib * 1024)) || fail "the gateway took $((peak_kib / 1024)) MiB"
 kill "$GATEWAY_PID"
 wait "$GATEWAY_PID" || fail "the gateway stops with exit code $?"

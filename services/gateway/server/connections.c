@@ -34,9 +34,12 @@ uint64_t connections_count(const struct connections *connections)
 
 /* ---- new connections ---- */
 
-/* Strangers keep a small share, so that a new client has the time to show its credentials. */
-static bool make_room(struct connections *connections)
+/* Strangers keep a small share, so that a new client has the time to show its credentials. An
+ * address whose handshakes fill that share gets no more room. */
+static bool make_room(struct connections *connections, const union socket_address *peer)
 {
+    if (handshakes_count_waiting(&connections->handshakes, peer) > connections->max / 8)
+        return false;
     bool takes_stranger =
         connections->n[RANK_IDLE] == 0 || connections->n[RANK_STRANGER] > connections->max / 8;
     struct list_link *oldest = connections->ranks[takes_stranger ? RANK_STRANGER : RANK_IDLE].first;
@@ -65,7 +68,7 @@ static void set_options(int fd)
         (void)setsockopt(fd, options[i].level, options[i].name, &options[i].value, sizeof(int));
 }
 
-void connections_add(const struct listener *listener, int fd, const union socket_address *peer,
+bool connections_add(const struct listener *listener, int fd, const union socket_address *peer,
                      socklen_t peer_size)
 {
     struct server *server = listener->server;
@@ -75,12 +78,12 @@ void connections_add(const struct listener *listener, int fd, const union socket
 
     if (connections_count(connections) >= connections->max) {
         metric_add(server->env->metrics, METRIC_gateway_cut_total, LABEL_crowded, 1);
-        if (!make_room(connections)) {
+        if (!make_room(connections, peer)) {
             connection_send_last(&fresh, MHD_HTTP_SERVICE_UNAVAILABLE, APM_ERR_BUSY,
                                  "all connections of this gateway are in use: try another one, or "
                                  "raise gateway_connections");
             (void)close(fd);
-            return;
+            return false;
         }
         exchanges_release(server);
     }
@@ -92,6 +95,7 @@ void connections_add(const struct listener *listener, int fd, const union socket
         handshake_begin(connections->added);
     connections->added = NULL;
     http->is_due = true;
+    return true;
 }
 
 static void on_connection(void *state, struct MHD_Connection *http, void **context,

@@ -73,8 +73,8 @@ struct connections {
 
 WARN_UNUSED enum apm_err connections_start(struct server *server, struct error_detail *ret_detail);
 void connections_stop(struct server *server);
-/* Takes the descriptor. */
-void connections_add(const struct listener *listener, int fd, const union socket_address *peer,
+/* Takes the descriptor. False: it was turned away, which costs next to nothing. */
+bool connections_add(const struct listener *listener, int fd, const union socket_address *peer,
                      socklen_t peer_size);
 /* Reads requests, runs their handlers, and writes answers. */
 void connections_turn(struct connections *connections);

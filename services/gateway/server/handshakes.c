@@ -13,6 +13,7 @@ struct line {
     struct list_link link;
     struct in6_addr address;
     struct list waiting;
+    uint64_t n_waiting;
 };
 
 /* ---- lines ---- */
@@ -31,35 +32,48 @@ static struct in6_addr address_of(const union socket_address *peer)
     return address;
 }
 
-static struct line *line_of(struct handshakes *handshakes, struct in6_addr address)
+static struct line *find_line(const struct handshakes *handshakes, struct in6_addr address)
 {
     for (struct list_link *link = handshakes->lines.first; link != NULL; link = link->next) {
         struct line *line = OWNER_OF(link, struct line, link);
         if (memcmp(line->address.s6_addr, address.s6_addr, sizeof(address.s6_addr)) == 0)
             return line;
     }
-    struct line *line = mem_new(1, sizeof(*line));
-    line->address = address;
-    list_append(&handshakes->lines, &line->link);
-    return line;
+    return NULL;
+}
+
+uint64_t handshakes_count_waiting(const struct handshakes *handshakes,
+                                  const union socket_address *peer)
+{
+    const struct line *line = find_line(handshakes, address_of(peer));
+
+    return line != NULL ? line->n_waiting : 0;
 }
 
 void handshake_line_up(struct connection *connection)
 {
     struct handshakes *handshakes = &connection->server->connections.handshakes;
+    const struct in6_addr address = address_of(&connection->peer);
+    struct line *line = find_line(handshakes, address);
 
-    list_append(&line_of(handshakes, address_of(&connection->peer))->waiting,
-                &connection->handshake.in_line);
+    if (line == NULL) {
+        line = mem_new(1, sizeof(*line));
+        line->address = address;
+        list_append(&handshakes->lines, &line->link);
+    }
+    list_append(&line->waiting, &connection->handshake.in_line);
+    line->n_waiting++;
 }
 
 static void leave_line(struct handshake *handshake)
 {
-    struct list *waiting = handshake->in_line.list;
+    if (handshake->in_line.list == NULL)
+        return;
+    struct line *line = OWNER_OF(handshake->in_line.list, struct line, waiting);
 
     list_remove(&handshake->in_line);
-    if (waiting == NULL || waiting->first != NULL)
+    if (--line->n_waiting > 0)
         return;
-    struct line *line = OWNER_OF(waiting, struct line, waiting);
     list_remove(&line->link);
     free(line);
 }

@@ -17,6 +17,7 @@
 #define HANDSHAKE_BYTES_MAX (32u * 1024u)
 
 struct connection;
+union socket_address;
 
 /* A connection's part. */
 struct handshake {
@@ -36,6 +37,9 @@ void handshake_begin(struct connection *connection);
 void handshake_line_up(struct connection *connection);
 /* The connection is being closed. May be repeated. */
 void handshake_abandon(struct connection *connection);
+
+uint64_t handshakes_count_waiting(const struct handshakes *handshakes,
+                                  const union socket_address *peer);
 
 /* False: none waits. Otherwise run libmicrohttpd once, and call handshakes_pause. */
 bool handshakes_resume_next(struct handshakes *handshakes);

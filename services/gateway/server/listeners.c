@@ -13,6 +13,8 @@
 
 #define BACKLOG 4096
 #define ACCEPTS_PER_TURN 32u
+/* A flood must not fill the backlog, where the kernel drops everybody's connections alike. */
+#define REFUSALS_PER_TURN 512u
 #define PAUSE_MS 100u
 
 /* 0: the host is no address. */
@@ -103,7 +105,7 @@ static bool on_connections(void *state, short revents)
     struct listener *listener = state;
 
     (void)revents;
-    for (uint32_t i = 0; i < ACCEPTS_PER_TURN; i++) {
+    for (uint32_t i = 0, n_added = 0; n_added < ACCEPTS_PER_TURN && i < REFUSALS_PER_TURN; i++) {
         union socket_address peer = {0};
         socklen_t size = sizeof(peer);
         int fd = accept4(listener->fd, &peer.any, &size, SOCK_NONBLOCK | SOCK_CLOEXEC);
@@ -111,7 +113,7 @@ static bool on_connections(void *state, short revents)
             pause_for_shortage(listener);
         if (fd < 0)
             break;
-        connections_add(listener, fd, &peer, size);
+        n_added += connections_add(listener, fd, &peer, size);
     }
     return false;
 }
