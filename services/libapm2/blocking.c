@@ -9,10 +9,12 @@
 #define LOOK_EVERY_MS 250u
 #define LOOK_TIMEOUT_MS 30000u
 
-/* The call is NULL if it could not be started. */
+/* The call is NULL if it could not be started. This thread has just started it, so the public
+ * functions' test for a fork, which is a system call, is not needed. */
 static bool succeeds(struct apm2_call *call, struct apm2_error_detail *ret_detail)
 {
-    return call != NULL && apm2_call_wait(call, APM2_FOREVER) && apm2_call_result(call, ret_detail);
+    return call != NULL && latch_wait(&call->done, CLOCK_NEVER) &&
+           (call->has_succeeded || apm2_pass_on(ret_detail, &call->why));
 }
 
 /* Closes the call, which is NULL if it could not be started. `ret_json` and `ret_held` are NULL
@@ -122,7 +124,7 @@ static bool finish_write(struct apm2_call *call, uint64_t *ret_revision,
     bool has_succeeded = succeeds(call, ret_detail);
 
     if (has_succeeded && ret_revision != NULL)
-        *ret_revision = apm2_call_revision(call);
+        *ret_revision = call->receipt.revision;
     apm2_call_close(&call);
     return has_succeeded;
 }

@@ -115,13 +115,13 @@ static bool list_edits(const struct apm2_transaction *transaction, struct object
 {
     bool is_good = true;
 
+    edits->n = 0;
     if (transaction->n_changes > APM2_CHANGES_MAX ||
         (uint64_t)transaction->n_expectations + transaction->n_ranges > APM2_CHANGES_MAX)
         return apm2_fail(ret_detail, APM_ERR_TOO_LARGE,
                          "a transaction may have 16 expectations and 16 changes at most");
     if (transaction->before_ms > EVENT_TIME_MAX_MS)
         return apm2_fail(ret_detail, APM_ERR_BAD_INPUT, "before_ms is below 2^53");
-    edits->n = 0;
     for (uint32_t i = 0; is_good && i < transaction->n_changes; i++)
         is_good = add_change(&transaction->changes[i], edits, ret_detail);
     for (uint32_t i = 0; is_good && i < transaction->n_expectations; i++)
