@@ -85,6 +85,8 @@ static void run(struct load *load)
     pace_begin(&load->pace);
     while (now_us = bench_now_us(), !pace_is_over(&load->pace, now_us)) {
         submit_due(load, now_us);
+        if (load->pace.n_sent == load->n_stock)
+            pace_end_early(&load->pace, now_us);
         apm2_client_wait(load->clients, load->n_clients, pace_wait_ms(&load->pace, now_us));
         take_all(load);
     }

@@ -14,6 +14,7 @@
 #define CLOSED_BUNDLES_PER_S 24000u /* stock for a closed loop of single events */
 #define CLOSED_EVENTS_PER_S 160000u /* and of larger bundles */
 #define CLOSED_PUTS_PER_S 400000u
+#define CLOSED_ROUNDS_PER_S 1000u /* of a small window */
 /* Objects are written again and again, as etcd's keys are. Puts and steps fit beside each other. */
 #define OBJECTS 30000u
 #define VALUE_BYTES 100
@@ -162,6 +163,8 @@ static uint32_t stock_size(const struct pace *pace, const struct options *option
 
     if (pace->rate > 0)
         return (uint32_t)(pace->rate * pace->seconds);
+    if (n_writes == 1 && pace->window < CLOSED_BUNDLES_PER_S / CLOSED_ROUNDS_PER_S)
+        return CLOSED_ROUNDS_PER_S * pace->window * pace->seconds;
     if (n_writes == 1)
         return CLOSED_BUNDLES_PER_S * pace->seconds;
     return (options->puts > 1 ? CLOSED_PUTS_PER_S : CLOSED_EVENTS_PER_S) / n_writes * pace->seconds;

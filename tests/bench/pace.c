@@ -32,6 +32,12 @@ int pace_wait_ms(const struct pace *pace, uint64_t now_us)
     return due > now_us ? (int)((due - now_us + 999) / 1000) : 0;
 }
 
+void pace_end_early(struct pace *pace, uint64_t now_us)
+{
+    if (pace->rate == 0 && pace->first_us < now_us && now_us < pace->end_us)
+        pace->end_us = now_us;
+}
+
 bool pace_is_over(const struct pace *pace, uint64_t now_us)
 {
     return now_us >= pace->end_us &&

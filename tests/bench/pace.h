@@ -30,6 +30,8 @@ void pace_begin(struct pace *pace);
 bool pace_is_due(const struct pace *pace, uint64_t now_us, uint64_t *ret_started_us);
 /* No longer than this until something may be due. */
 int pace_wait_ms(const struct pace *pace, uint64_t now_us);
+/* Nothing is left to send. A closed loop ends here, or its idle rest would lower the rate. */
+void pace_end_early(struct pace *pace, uint64_t now_us);
 /* All have ended, or nobody will say how. */
 bool pace_is_over(const struct pace *pace, uint64_t now_us);
 /* It ended as it should; the user counts n_done, of these and the others. */

@@ -1,10 +1,12 @@
 # shellcheck shell=bash disable=SC2154 # scripts/bench sets root build dir net seconds
-# What scripts/bench compares. A SYSTEM is five functions:
+# What scripts/bench compares. A SYSTEM is these functions:
 #
 #   SYSTEM_begin               starts its servers; false: it cannot be had here, and has said why
 #   SYSTEM_ticks               CPU that its servers have used, in the kernel's ticks
-#   SYSTEM_load EVENTS ...     one run of bundles of so many events (--rate N | --window N,
-#                              --seconds S), as JSON: per_s p50_ms p99_ms longest_gap_ms sent
+#   SYSTEM_pids                the processes that they descend from
+#   SYSTEM_load EVENTS ...     one run of bundles of so many events (--rate N, --window N or
+#                              --threads N; --seconds S), as JSON: per_s p50_ms p99_ms
+#                              longest_gap_ms sent
 #   SYSTEM_leader, SYSTEM_kill WHICH   who leads, and its end
 #
 # While `victim` is set, loads ask others. All of it lives below $dir and on the addresses $net.1
@@ -63,6 +65,30 @@ ticks_below() {
         }'
 }
 
+# The threads of these processes and of all below them, as files that begin with their CPU in ns.
+threads_below() {
+    local children
+    (($# > 0)) || return 0
+    printf '/proc/%s/task\n' "$@" | xargs -I{} find {} -mindepth 2 -maxdepth 2 -name schedstat
+    mapfile -t children < <(IFS=, && pgrep -P "$*")
+    threads_below "${children[@]}"
+}
+
+# idle_percent SYSTEM: of a core, while nothing is asked of it. Ticks are too coarse here, because
+# most of its processes use less than one.
+idle_percent() {
+    local pids threads before start_us
+    mapfile -t pids < <("$1_pids")
+    mapfile -t threads < <(threads_below "${pids[@]}" 2>/dev/null)
+    before=$(grep -sH . "${threads[@]}" || true) start_us=${EPOCHREALTIME/./}
+    sleep "$seconds"
+    { echo "$before" && { grep -sH . "${threads[@]}" || true; }; } |
+        awk -F '[: ]' -v us=$((${EPOCHREALTIME/./} - start_us)) '
+            $1 in first { ns += $2 - first[$1] }
+            { first[$1] = $2 }
+            END { if (ns > 0) printf "%.2f\n", ns / us / 10; else print "null" }'
+}
+
 # ---- the floor: the same parts without the protocol ----
 
 floor_begin() { :; }
@@ -83,18 +109,24 @@ apm2() { "$build/services/cli/apm2" --cluster "$dir/c" "$@"; }
 # A lease that has run out keeps its place for time_ahead_max_ms. With a whole second the table
 # would fill, and events would be rejected, which is less work: such a run gives no figure.
 # The default table would be full at 109,000 events a second.
-ours_begin() {
+# shellcheck disable=SC2120 # validators.sh gives options
+ours_begin() { # [OPTION OF DEV UP]...
     "$build/services/cli/apm2" dev up --dir "$dir/c" --net "$net" \
-        --parameter time_ahead_max_ms=500 --parameter leases_max=262144 >&2
+        --parameter time_ahead_max_ms=500 --parameter leases_max=262144 "$@" >&2
 }
 
 ours_end() { "$build/services/cli/apm2" dev down --dir "$dir/c" >/dev/null 2>&1 || true; }
 
-ours_ticks() { ticks_below "$(pgrep -f -- "apm2d --dir $dir/c " | head -n 1)"; }
+ours_pids() { pgrep -f -- "apm2d --dir $dir/c " | head -n 1; }
+ours_ticks() { ticks_below "$(ours_pids)"; }
 
 ours_load() {
     local events=$1 node=()
     shift
+    if [[ " $* " == *' --threads '* ]]; then
+        "$build/tests/bench/calls" --genesis "$dir/c/genesis.json" --key "$dir/c/operator.pem" "$@"
+        return
+    fi
     [[ " $* " != *' --window 1 '* ]] || node=(--node 1) # one that does not lead
     [[ -z $victim ]] || node=(--node $((${victim#n} % 4)))
     "$build/tests/bench/load" --genesis "$dir/c/genesis.json" --key "$dir/c/operator.pem" \
@@ -130,6 +162,7 @@ etcd_begin() {
     await etcd_leader
 }
 
+etcd_pids() { printf '%s\n' "${started[@]}"; }
 etcd_ticks() { ticks_below "${started[@]}"; }
 
 etcd_leader() {
@@ -146,7 +179,7 @@ etcd_load() {
     shift
     doors=("$net.$(etcd_leader)")
     [[ -z $victim ]] || doors=("$net.$((victim % 3 + 1))" "$net.$(((victim + 1) % 3 + 1))")
-    "$build/tests/bench/etcd" --events "$events" "$@" "${doors[@]}"
+    "$build/tests/bench/etcd" --events "$events" "${@/#--threads/--window}" "${doors[@]}"
 }
 
 etcd_kill() { kill -9 "${started[$1 - 1]}"; }
@@ -155,17 +188,21 @@ etcd_kill() { kill -9 "${started[$1 - 1]}"; }
 
 cometbft() { "$build/tests/bench/cometbft" "$@"; }
 
+# The first time this takes minutes; Go's cache then serves every clone.
 cometbft_build() {
+    [[ ! -e $dir/built-cometbft ]] || return 0
     command -v go >/dev/null || {
         say "bench: no column for CometBFT: there is no go in PATH (https://go.dev/dl)"
         return 1
     }
+    say "bench: building CometBFT"
     (cd "$root/tests/bench/cometbft" &&
         go build -buildvcs=false -o "$build/tests/bench/cometbft" .) >"$dir/go.log" 2>&1 || {
         tail -n 3 "$dir/go.log" >&2
         say "bench: no column for CometBFT: go build failed, as above"
         return 1
     }
+    touch "$dir/built-cometbft"
 }
 
 cometbft_begin() {
@@ -180,6 +217,7 @@ cometbft_begin() {
     done
 }
 
+cometbft_pids() { printf '%s\n' "${started[@]}"; }
 cometbft_ticks() { ticks_below "${started[@]}"; }
 cometbft_load() {
     local bytes=$((214 + 130 * $1)) # as many as one of our bundles has

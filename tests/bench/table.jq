@@ -10,7 +10,7 @@ def row($title; $phase; $key):
         + (["floor", "etcd", "cometbft"]
            | map($of[.][$key] | figure, ratio($ours; $key == "per_s")))
       end;
-([ "", "ours", "floor", "", "etcd", "", "CometBFT", ""],
+(["2x: ours is twice as good", "ours", "floor", "", "etcd", "", "CometBFT", ""],
  row("one at a time, p50 ms"; "one_at_a_time"; "p50_ms"),
  row("  p99 ms"; "one_at_a_time"; "p99_ms"),
  row("  CPU of all servers, us"; "one_at_a_time"; "cpu_us"),
@@ -23,6 +23,9 @@ def row($title; $phase; $key):
  row("saturated, hundreds, events a second"; "saturated_100"; "per_s"),
  row("  p99 ms"; "saturated_100"; "p99_ms"),
  row("  CPU of all servers, us an event"; "saturated_100"; "cpu_us"),
+ row("64 callers, single calls a second"; "threads_64"; "per_s"),
+ row("  p50 ms"; "threads_64"; "p50_ms"),
+ row("  CPU of all servers, us each"; "threads_64"; "cpu_us"),
  row("leader killed, ms without outcome"; "leader_killed"; "gap_ms"),
  row("leader changed, ms without outcome"; "leader_changed"; "gap_ms"),
  row("idle, % of a core for all servers"; "idle"; "cpu_percent")

@@ -21,6 +21,8 @@ const (
 	drain       = 10 * time.Second
 	stockBytes  = 256 << 20
 	mostASecond = 10000
+
+	mostBlocksASecond = 500
 )
 
 // A run: like tests/bench/load it signs everything first, and says the same things in the end.
@@ -202,7 +204,7 @@ func load(net string, words []string) {
 	n := *rate * *seconds
 	if *window > 0 {
 		b.slots = make(chan struct{}, *window)
-		n = mostASecond * *seconds
+		n = min(mostASecond, mostBlocksASecond**window) * *seconds
 	}
 	b.stock = makeStock(n, *bytes)
 	b.started, b.isDone = make([]time.Time, len(b.stock)), make([]bool, len(b.stock))
