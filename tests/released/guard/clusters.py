@@ -1,9 +1,11 @@
 """The clusters of the guard: one made by `apm2 dev up`, and one restored from a fixture."""
 
+import contextlib
 import os
 import shutil
 import signal
 import subprocess
+import threading
 from pathlib import Path
 
 from harness import PATIENCE_S, TODAY, Failure, execute, expect, json_documents, wait_until
@@ -96,6 +98,23 @@ class Cluster:
                 return done
         return self.work.run(argv, self.env, **options)
 
+    @contextlib.contextmanager
+    def running(self, *args):
+        """A command that runs within a `with` block. If it hangs, its output ends."""
+        argv = [str(word) for word in (self.build.apm2, *args)]
+        options = {"env": self.work.env | self.env, "cwd": self.work.dir, "text": True}
+        with open(self.work.dir / "running.log", "a") as log:
+            pipes = {"stdin": subprocess.DEVNULL, "stdout": subprocess.PIPE, "stderr": log}
+            process = subprocess.Popen(argv, **pipes, **options)
+        limit = threading.Timer(2 * PATIENCE_S, process.kill)
+        limit.start()
+        try:
+            yield process
+        finally:
+            limit.cancel()
+            stop_processes([process])
+            process.stdout.close()
+
     def ask(self, *args, **options):
         documents = json_documents(self.run("--json", *args, **options).stdout)
         expect(documents, f"apm2 {' '.join(map(str, args))} printed nothing")
@@ -130,7 +149,7 @@ class Cluster:
 
         def verify():
             result = self.ask("ledger", "verify-chain", "--node", node)
-            expect(result["ok"] and result["blocks"] >= height, f"{node}: {result}")
+            expect(result["ok"] and result.get("height", result["blocks"]) >= height, f"{node}: {result}")
 
         wait_until(verify, 10)
 
@@ -155,7 +174,7 @@ class RestoredCluster(Cluster):
         self.nodes = fixture.nodes
         self.supervisors = {}
         self.env_of_today = {}  # settings that a release does not know
-        work.claim([fixture.net])
+        self.net = work.claim([fixture.net])
         self.postgres = Postgres(work)
         fixture.unpack(work.dir)
         for path in (self.dir / "cluster.json", *self.dir.glob("*/apm2.yaml")):

@@ -20,6 +20,7 @@ class Fixture:
         self.net = about["net"]
         self.nodes = about["nodes"]
         self.made_s = about["made_s"]
+        self.is_of_0_2 = name != DEVELOPMENT and is_of_0_2(name)
 
     def unpack(self, into, folders=("cluster", "databases")):
         """The files belong to the caller, and only the caller can read them."""
@@ -46,6 +47,11 @@ def releases():
 
 def version_key(name):
     return [int(number) for number in name.split(".")]
+
+
+def is_of_0_2(name):
+    """Whether this release has what 0.2.0 has added, and its fixture is under rules 3."""
+    return version_key(name) >= [0, 2, 0]
 
 
 def pack(directory, archive_path):

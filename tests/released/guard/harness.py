@@ -97,6 +97,10 @@ class Build:
         return self.source / "services/libapm2"
 
     @property
+    def headers(self):
+        return [self.include_dir / "apm2.h", self.include_dir / "apm2_objects.h"]
+
+    @property
     def python_dir(self):
         return self.source / "services/libapm2/python"
 

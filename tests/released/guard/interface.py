@@ -180,9 +180,15 @@ def accepted_flags(work, build, promised):
 
 PYTHON_FACTS = """
 import inspect
+import typing
+
 import apm2
+import apm2.aio
+import apm2_proof
 
 def describe(name, function):
+    if inspect.iscoroutinefunction(function):
+        print(f"python {name} is awaited")
     parameters = list(inspect.signature(function).parameters.values())
     named = [p for p in parameters if p.kind not in (p.VAR_POSITIONAL, p.VAR_KEYWORD)]
     required = sum(p.default is p.empty for p in named)
@@ -197,11 +203,21 @@ def describe(name, function):
         if p.default is not p.empty:
             print(f"python {name} has default {p.name}={p.default!r}")
 
-for name in apm2.__all__:
-    thing = getattr(apm2, name)
+things = {}
+for prefix, module in (("", apm2), ("aio.", apm2.aio), ("apm2_proof.", apm2_proof)):
+    things |= {prefix + name: getattr(module, name) for name in module.__all__}
+    if module is not apm2_proof:
+        objects = typing.get_type_hints(module.Session.objects.fget)["return"]
+        things[prefix + "Session.objects"] = typing.get_origin(objects)
+
+for name, thing in things.items():
     print(f"python {name}")
-    if callable(thing) and name != "Lease":  # only the package makes a Lease
+    # Only the packages make objects of the other classes.
+    if inspect.isfunction(thing) or name.split(".")[-1] in ("Error", "Genesis", "Session"):
         describe(name, thing)
+    for field in inspect.get_annotations(thing) if inspect.isclass(thing) else []:
+        if not field.startswith("_"):
+            print(f"python {name}.{field}")
     for member, value in inspect.getmembers(thing) if inspect.isclass(thing) else []:
         if not member.startswith("_") or member in ("__enter__", "__exit__"):
             print(f"python {name}.{member}")
@@ -220,11 +236,12 @@ def python_facts(work, build):
 
 
 def write_abi(build, path):
-    """The exported functions and the types of apm2.h, without paths."""
+    """The exported functions and the types of the headers, without paths."""
     options = "--drop-private-types --exported-interfaces-only --no-corpus-path --no-comp-dir-path"
     options += " --short-locs --no-architecture --no-elf-needed"
     with tempfile.TemporaryDirectory() as public:
-        shutil.copy(build.include_dir / "apm2.h", public)
+        for header in build.headers:
+            shutil.copy(header, public)
         options = [*options.split(), "--headers-dir", public, "--out-file", path]
         execute(["abidw", *options, build.library])
     has_layout = "<class-decl name='apm2_reply' size-in-bits=" in path.read_text()
@@ -232,12 +249,12 @@ def write_abi(build, path):
 
 
 def header_facts(build, abi_path):
-    """Names in apm2.h: changing one breaks a program's source, but not the ABI."""
-    header = build.include_dir / "apm2.h"
-    macros = execute(["cc", "-E", "-dM", header]).stdout
+    """Names in the headers: changing one breaks a program's source, but not the ABI."""
+    macros = execute(["cc", "-E", "-dM", *build.headers]).stdout
     constants = re.findall(r"#define (APM2_\w+) (\d+)$", macros, re.MULTILINE)
     facts = {f"c {name} is {value}" for name, value in constants}
-    public = set(re.findall(r"(?:struct|enum) (apm2_\w+) \{", header.read_text()))
+    text = "".join(header.read_text() for header in build.headers)
+    public = set(re.findall(r"(?:struct|enum) (apm2_\w+) \{", text))
     for element in ElementTree.parse(abi_path).iter():
         name = element.get("name")
         if element.tag == "elf-symbol" and name.startswith("apm2_"):

@@ -12,8 +12,9 @@ from pathlib import Path
 import interface
 import run
 from clusters import DevCluster, dump, psql
-from fixtures import DEVELOPMENT, FIXTURES, Fixture, pack, releases, version_key
+from fixtures import DEVELOPMENT, FIXTURES, Fixture, is_of_0_2, pack, releases, version_key
 from harness import PROGRAMS, Build, Report, Workspace, execute, expect, wait_until
+from openapi import api_facts
 from scenario import NODES, Scenario
 from stored import JOURNAL_LEASE, record_answers
 
@@ -97,10 +98,10 @@ def expect_no_paths(contents, *paths):
             expect(not any(form in data for form in forms), f"{file.name} holds the path {path}")
 
 
-def steady_facts(build):
+def steady_facts(build, name):
     """The facts of the scenario that every one of several readings shows."""
     with Workspace() as work:
-        scenario = Scenario(DevCluster(work, build))
+        scenario = Scenario(DevCluster(work, build), is_of_0_2(name))
         scenario.play()
         played = scenario.facts - scenario.read_facts
         readings = []
@@ -115,7 +116,7 @@ def build_facts(work, build, abi):
     interface.write_abi(build, abi)
     facts = interface.table_facts(build) | interface.header_facts(build, abi)
     facts |= interface.declared_flags(build) | interface.argument_facts(build)
-    return facts | interface.python_facts(work, build)
+    return facts | interface.python_facts(work, build) | api_facts(build)
 
 
 def make_release(report, name, build):
@@ -123,13 +124,13 @@ def make_release(report, name, build):
     with Workspace() as work:
         contents = work.dir / "contents"
         (contents / "programs").mkdir(parents=True)
-        for path in (PROGRAMS / "client.c", PROGRAMS / "client.py", build.include_dir / "apm2.h"):
+        for path in (*PROGRAMS.glob("client.*"), *PROGRAMS.glob("calls.*"), *build.headers):
             shutil.copy(path, contents / "programs")
         with report.step("the build's interface is recorded"):
             facts = build_facts(work, build, contents / "libapm2.abi")
         with report.step("the cluster is made"), Workspace() as other:
             cluster = DevCluster(other, build, [f"127.0.{200 + len(earlier)}"])
-            scenario = Scenario(cluster)
+            scenario = Scenario(cluster, is_of_0_2(name))
             scenario.play(lambda: make_evidence(cluster))
             stopped = crash_after_a_grant(cluster)
             try:
@@ -145,7 +146,7 @@ def make_release(report, name, build):
             expect_no_paths(contents, work.dir.parent / "apm2-released-")
             pack(contents, fixture.archive)
         with report.step("a second cluster shows which facts are steady"):
-            facts |= scenario.facts & steady_facts(build)
+            facts |= scenario.facts & steady_facts(build, name)
         facts -= set().union(*(old.interface() for old in earlier))
         (fixture.dir / "interface.txt").write_text("".join(f"{fact}\n" for fact in sorted(facts)))
     # The release has to pass its own guard.

@@ -135,6 +135,8 @@ def use_old_command(old):
 
 
 def move_to_rules_3(cluster):
+    if cluster.status(cluster.nodes[0])["rules_version"] >= 3:
+        return
     cluster.run("governance", "set-parameter", "rules_version=3")
     proposals = cluster.ask("governance", "list")["proposals"]
     (proposal,) = (row["id"] for row in proposals if "rules_version=3" in json.dumps(row))
@@ -207,8 +209,8 @@ def check_release(report, fixture):
             take = ["lease", "issue", "db/primary", "--holder", "later", "--ttl", "1h"]
             wait_until(lambda: cluster.run(*take))
             height = cluster.wait_for_agreement(cluster.nodes)
-        with report.check(f"{name}: two new nodes start from states that nobody can certify"):
-            expect_states(cluster, [first, second], False)
+        with report.check(f"{name}: two new nodes start from states, which 0.1 does not certify"):
+            expect_states(cluster, [first, second], fixture.is_of_0_2)
             expect(cluster.status(first)["saved_states"]["started_from"] > 0, "it replayed all")
         old = Cluster(work, release)
         with report.check(f"{name}: the old command verifies an old node's mixed ledger"):
@@ -260,7 +262,8 @@ def main():
     for name in names:
         report.part(check_release, known[name])
         report.part(check_old_client_after_recovery, known[name])
-        report.part(check_upgrade_and_pruning, known[name])
+        if not known[name].is_of_0_2:  # later fixtures are pruned already
+            report.part(check_upgrade_and_pruning, known[name])
     report.finish()
 
 

@@ -18,13 +18,15 @@ def compile_c(source, include_dir, build, output):
 
 
 def run_c(cluster, folder, include_dir, build):
-    program = compile_c(folder / "client.c", include_dir, build, cluster.work.dir / "client")
-    run_dir = cluster.dir / "n1/run"
-    cluster.work.run([program, cluster.genesis, cluster.operator, run_dir, f"c/{next(_numbers)}"])
+    files = [cluster.genesis, cluster.operator, cluster.dir / "n1/run"]
+    for source in sorted(folder.glob("*.c")):
+        program = compile_c(source, include_dir, build, cluster.work.dir / "client")
+        cluster.work.run([program, *files, f"c/{next(_numbers)}"])
 
 
 def run_python(cluster, folder, build):
-    run_python_code(cluster, build, folder / "client.py", f"python/{next(_numbers)}")
+    for source in sorted(folder.glob("*.py")):
+        run_python_code(cluster, build, source, f"python/{next(_numbers)}")
 
 
 def run_python_code(cluster, build, *args):

@@ -7,6 +7,7 @@ from clusters import DevCluster
 from development import check_development
 from fixtures import releases
 from harness import TODAY, Report, Workspace, execute, wait_until
+from openapi import api_facts
 from programs import run_c, run_python
 from scenario import Scenario
 from stored import check_release
@@ -15,6 +16,12 @@ from stored import check_release
 NOT_PUBLIC = """
 [suppress_function]
   name = crypto_box_beforenm
+"""
+# The headers announce that these grow: they begin with their size, or only the library makes them.
+MAY_GROW = """
+[suppress_type]
+  name_regexp = ^apm2_(.*_options|proof_check|transaction|step|selection|item|object|objects)$
+  has_data_member_inserted_at = end
 """
 
 
@@ -34,6 +41,9 @@ def check_lists(report, build, fixtures):
         for kind in ("error", "outcome", "event", "message", "setting", "migration"):
             with report.check(f"{kind}s"):
                 interface.expect_kept(promised(fixtures, kind), tables)
+        if fixtures[-1].is_of_0_2:
+            with report.check("the HTTP API"):
+                interface.expect_kept(promised(fixtures, "api"), api_facts(build))
 
 
 def check_library(report, build, fixtures):
@@ -49,7 +59,7 @@ def check_library(report, build, fixtures):
             with report.check(f"{fixture.name}: abidiff"):
                 fixture.unpack(work.dir, ["libapm2.abi"])
                 options = ["--no-added-syms", "--no-default-suppression", "--leaf-changes-only"]
-                (work.dir / "private").write_text(NOT_PUBLIC)
+                (work.dir / "private").write_text(NOT_PUBLIC + MAY_GROW)
                 options += ["--suppressions", work.dir / "private"]
                 execute(["abidiff", *options, work.dir / "libapm2.abi", abi])
 
@@ -59,7 +69,7 @@ def check_programs(report, build, fixtures):
     with Workspace() as work:
         with report.step("the scenario plays on a new cluster"):
             cluster = DevCluster(work, build)
-            scenario = Scenario(cluster)
+            scenario = Scenario(cluster, fixtures[-1].is_of_0_2)
             scenario.play()
 
         def are_kept(facts):
@@ -73,11 +83,11 @@ def check_programs(report, build, fixtures):
             folder = work.dir / fixture.name / "programs"
             folder.parent.mkdir()
             fixture.unpack(folder.parent, ["programs"])
-            with report.check(f"{fixture.name}: its C program, with its own header"):
+            with report.check(f"{fixture.name}: its C programs, with its own headers"):
                 run_c(cluster, folder, folder, build)
-            with report.check(f"{fixture.name}: its C program, with today's header"):
+            with report.check(f"{fixture.name}: its C programs, with today's headers"):
                 run_c(cluster, folder, build.include_dir, build)
-            with report.check(f"{fixture.name}: its Python program"):
+            with report.check(f"{fixture.name}: its Python programs"):
                 run_python(cluster, folder, build)
 
 

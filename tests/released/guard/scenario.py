@@ -7,6 +7,7 @@
 import json
 import re
 
+import scenario_0_2
 from harness import expect, json_documents, wait_until
 from interface import json_facts, route_facts
 from programs import run_python_code
@@ -60,13 +61,16 @@ READS = [
 # Facts that depend on the machine or on timing: its load, its disk, the minute that has begun.
 UNSTEADY = re.compile(
     r"^exit (doctor|top|dev status)|^json doctor.*\.next|\.history\.\w+\[\]"
-    r"|\.last_replaced_ago_ms|\.rejoined_ms"
+    r"|\.last_replaced_ago_ms|\.rejoined_ms|\.disk\.\w+ is a|\.notices\[\]"
 )
 
 
 class Scenario:
-    def __init__(self, cluster):
+    """With `is_of_0_2`, it also plays the steps that only releases from 0.2.0 on have facts of."""
+
+    def __init__(self, cluster, is_of_0_2):
         self.cluster = cluster
+        self.is_of_0_2 = is_of_0_2
         self.facts = set()
         self.read_facts = set()  # of the last read()
 
@@ -83,10 +87,21 @@ class Scenario:
                 self.facts |= json_facts(f"{label} (stderr)", json_documents(text)[0])
         return documents[-1] if documents else None
 
+    def watch(self, line, *more, n_lines=1):
+        """As `type`, for a command that never ends. Returns the last of its first lines."""
+        with self.cluster.running("--json", *line.split(), *more) as command:
+            documents = json_documents("".join(command.stdout.readline() for _ in range(n_lines)))
+        expect(len(documents) == n_lines, f"apm2 {line} printed only {documents}")
+        for document in documents:
+            self.facts |= json_facts(line, document)
+        return documents[-1]
+
     def path(self, name):
         return self.cluster.dir / name
 
     def play(self, while_n4_is_down=lambda: None):
+        if self.is_of_0_2:
+            self.cluster.env |= scenario_0_2.SETTINGS
         self.type("dev up", "--dir", self.cluster.dir, "--net", self.cluster.net)
         self.path("passphrase").write_text("the passphrase of a test\n")
         self.path("passphrase").chmod(0o600)
@@ -97,6 +112,8 @@ class Scenario:
         self.validators(while_n4_is_down)
         self.namespaces()
         self.observations()
+        if self.is_of_0_2:
+            scenario_0_2.play(self, NODES)
         self.files()
         self.cluster.wait_for_agreement(NODES)
         self.read()
@@ -229,8 +246,8 @@ class Scenario:
 
     def read(self):
         """Changes nothing, so it can be repeated until every field has been seen."""
-        reader = Scenario(self.cluster)
-        for line in READS:
+        reader = Scenario(self.cluster, self.is_of_0_2)
+        for line in READS + (scenario_0_2.READS if self.is_of_0_2 else []):
             reader.type(line, code=None)
         facts = reader.facts | route_facts(f"{self.cluster.net}.1")
         self.read_facts = {fact for fact in facts if not UNSTEADY.search(fact)}

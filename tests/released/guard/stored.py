@@ -4,6 +4,7 @@ import json
 import re
 import shutil
 
+import stored_0_2
 from clusters import RestoredCluster
 from harness import Failure, Workspace, expect, wait_until
 
@@ -50,6 +51,7 @@ class Opening:
         # Leases, capabilities and proposals expire, so the fixture is always a minute old.
         work.set_clock(fixture.made_s + 60)
         self.cluster = RestoredCluster(work, build, fixture)
+        self.is_of_0_2 = fixture.is_of_0_2
 
     def ask(self, line):
         """A path in the line is relative to the workspace."""
@@ -65,13 +67,15 @@ class Opening:
                 "consensus genesis verify cluster/genesis.json",
                 f"{evidence} --genesis cluster/genesis.json",
                 "ledger verify-chain cluster/backup.db",
+                *(stored_0_2.FILE_QUESTIONS if self.is_of_0_2 else []),
             ]
         )
 
     def databases(self):
         for node in self.cluster.nodes:
             self.cluster.run("db", "migrate", "--node", node)
-        return self.answers(f"ledger verify-chain --node {node}" for node in self.cluster.nodes)
+        lines = [f"ledger verify-chain --node {node}" for node in self.cluster.nodes]
+        return self.answers(lines + (stored_0_2.DATABASE_QUESTIONS if self.is_of_0_2 else []))
 
     def backup(self):
         """An empty database takes the backup in."""
@@ -90,6 +94,9 @@ class Opening:
 
     def replay(self, height):
         """One node alone commits nothing, so its state is that of the stored blocks."""
+        # Without their files, n1 executes every block, and the pruned node starts from its base.
+        for node in ("n1", stored_0_2.PRUNED_NODE) if self.is_of_0_2 else ():
+            shutil.rmtree(self.cluster.dir / node / "data/states")
         self.cluster.start("n1", self.cluster.build)
 
         def replayed():
@@ -127,6 +134,7 @@ class Opening:
             "namespace list",
             "key list",
             "schema list",
+            *stored_0_2.CLUSTER_QUESTIONS,
         ]
         for space in self.ask("namespace list --node n1")["namespaces"]:
             where = f"--namespace {space['name']}"
@@ -215,6 +223,9 @@ def check_release(report, build, fixture):
             wait_until(
                 lambda: compare(released["cluster"], opening.answers(released["cluster"])), 5
             )
+        for title, check in stored_0_2.CHECKS.items() if fixture.is_of_0_2 else ():
+            with report.check(f"{name}: {title}"):
+                check(cluster)
         with report.check(f"{name}: its records have proofs"):
             prove_old_records(cluster)
         with report.check(f"{name}: the stored keys commit"):
