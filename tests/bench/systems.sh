@@ -111,7 +111,7 @@ apm2() { "$build/services/cli/apm2" --cluster "$dir/c" "$@"; }
 # The default table would be full at 109,000 events a second.
 # shellcheck disable=SC2120 # validators.sh gives options
 ours_begin() { # [OPTION OF DEV UP]...
-    "$build/services/cli/apm2" dev up --dir "$dir/c" --net "$net" \
+    XDG_CONFIG_HOME=$dir/config "$build/services/cli/apm2" dev up --dir "$dir/c" --net "$net" \
         --parameter time_ahead_max_ms=500 --parameter leases_max=262144 "$@" >&2
 }
 
