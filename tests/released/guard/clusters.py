@@ -149,7 +149,8 @@ class Cluster:
 
         def verify():
             result = self.ask("ledger", "verify-chain", "--node", node)
-            expect(result["ok"] and result.get("height", result["blocks"]) >= height, f"{node}: {result}")
+            reached = result.get("height", result["blocks"])  # 0.1 tells no height
+            expect(result["ok"] and reached >= height, f"{node}: {result}")
 
         wait_until(verify, 10)
 

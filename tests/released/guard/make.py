@@ -54,7 +54,8 @@ def crash_after_a_grant(cluster):
         session = cluster.work.enter_context(
             subprocess.Popen(psql(cluster.conninfo(node)), **pipes)
         )
-        session.stdin.write("BEGIN; LOCK block, committed, safety IN SHARE MODE; SELECT 1;\n")
+        # Only this table: a node whose probe cannot write its safety record stops voting.
+        session.stdin.write("BEGIN; LOCK block IN SHARE MODE; SELECT 1;\n")
         session.stdin.flush()
         expect(session.stdout.readline() == "1\n", f"the database of {node} cannot be locked")
     cluster.run("lease", "issue", JOURNAL_LEASE, "--holder", "svc-a", "--ttl", "24h")
