@@ -102,7 +102,8 @@ class Cluster:
     def running(self, *args):
         """A command that runs within a `with` block. If it hangs, its output ends."""
         argv = [str(word) for word in (self.build.apm2, *args)]
-        options = {"env": self.work.env | self.env, "cwd": self.work.dir, "text": True}
+        # `approval run` writes its directory into the ledger, and a fixture may hold no such path.
+        options = {"env": self.work.env | self.env, "cwd": "/", "text": True}
         with open(self.work.dir / "running.log", "a") as log:
             pipes = {"stdin": subprocess.DEVNULL, "stdout": subprocess.PIPE, "stderr": log}
             process = subprocess.Popen(argv, **pipes, **options)

@@ -261,6 +261,10 @@ def header_facts(build, abi_path):
             facts.add(f"c {name}()")
         elif element.tag == "class-decl" and name in public:
             facts |= {f"c struct {name} has {m.get('name')}" for m in element.iter("var-decl")}
+            # In a struct that may grow, abidiff overlooks members that a new one has moved.
+            for member in element.iter("data-member"):
+                offset = member.get("layout-offset-in-bits")
+                facts.add(f"c struct {name} has {member[0].get('name')} at bit {offset}")
         elif element.tag == "enum-decl" and name in public:
             facts |= {f"c {e.get('name')} is {e.get('value')}" for e in element.iter("enumerator")}
     return facts
