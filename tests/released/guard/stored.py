@@ -13,7 +13,7 @@ JOURNAL_LEASE = "db/only-in-the-journal"
 
 # Fields that describe the running program or are text for people, and not what was stored.
 NOT_STORED = {
-    *("seconds", "read_from", "end_checked", "details", "age_ms", "next"),
+    *("seconds", "read_from", "end_checked", "details", "age_ms", "next", "next_block_ms"),
     *("last_seen_ms", "missed_votes", "has_voted", "role", "newcomer"),
 }
 
