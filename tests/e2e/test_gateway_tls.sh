@@ -49,13 +49,32 @@ files=(--gateway-tls-certificate "$WORK/tls.crt" --gateway-tls-key "$WORK/tls.ke
 cp server.crt tls.crt
 cp stranger.key tls.key
 refuses_to_start "needs the setting gateway_tls_certificate" --gateway-listen "$url"
-refuses_to_start "must be a certificate and its" --gateway-listen "$url" "${files[@]}"
+refuses_to_start "is not the key of the first certificate" --gateway-listen "$url" "${files[@]}"
+must openssl pkey -in server.key -aes128 -passout pass:secret -out tls.key
+refuses_to_start "tls.key is encrypted" --gateway-listen "$url" "${files[@]}"
+cp server.crt tls.key
+refuses_to_start "tls.key has no usable private key" --gateway-listen "$url" "${files[@]}"
+cp server.key tls.crt
+refuses_to_start "tls.crt has no certificate" --gateway-listen "$url" "${files[@]}"
+refuses_to_start "tls.crt: Not a directory" --gateway-listen "http://$host:2379" \
+    --gateway-callers "$WORK/tls.crt"
+mkdir -p blocked/apm2-gateway.lock
+! "$GATEWAY_BIN" --config empty.yaml --run-dir "$WORK/blocked" >said 2>&1 || fail "it took no lock"
+grep -q run_dir_unusable said || fail "a lock that cannot be opened: $(<said)"
+cp server.crt tls.crt
 cp server.key tls.key
-gateway_start tls "$host" --gateway-listen "$url, http://alice@$host:2381" "${files[@]}"
+chmod 644 tls.key
+gateway_start tls "$host" --gateway-listen "$url, http://alice@$host:2381" "${files[@]}" --node n9
+grep -q tls_key_exposed tls.log || fail "no warning about a key that everybody can read"
+grep -q node_unknown tls.log || fail "no warning about a mistyped node"
 refuses_to_start "Address already in use" --gateway-listen "http://$host:2381"
 
 trust=(--cacert server.crt)
 gateway_expect 200 "a token" "$url/v1/leases" "${trust[@]}" -u "alice:$token"
+gateway_expect 200 "a token from a file with CRLF" "$url/v1/leases" "${trust[@]}" \
+    -u "alice:$token"$'\r\n'
+gateway_expect 404 "a probe at the wrong port" "$url/readyz" "${trust[@]}"
+grep -q gateway_health_port body || fail "the right port is not named: $(<body)"
 gateway_expect 401 "no credentials" "$url/v1/leases" "${trust[@]}"
 gateway_expect 000 "plain HTTP" "http://$host:2379/v1/leases" -u "alice:$token"
 for version in 1.2 1.3; do
@@ -114,4 +133,6 @@ gateway_watch last "$url" "${trust[@]}" --cert stranger.crt --key stranger.key
 kill "$GATEWAY_PID"
 wait "$GATEWAY_PID" || fail "the gateway stops with exit code $?"
 gateway_expect_cut last
+apm2 gateway rotate tooz 2>said >/dev/null || fail "cannot change to a token: $(<said)"
+grep -q "certificate no longer works" said || fail "a certificate was dropped silently"
 pass

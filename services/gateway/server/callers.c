@@ -1,5 +1,6 @@
 #include "services/gateway/server/callers.h"
 
+#include <ctype.h>
 #include <errno.h>
 #include <poll.h>
 #include <sodium.h>
@@ -49,6 +50,9 @@ static struct caller *find_credential(const struct callers *callers, bool is_cer
 
 struct caller *callers_find_token(const struct callers *callers, struct span token)
 {
+    /* A token that was read from a file may bring its line's end along. */
+    while (token.size > 0 && isspace(token.data[token.size - 1]))
+        token.size--;
     const struct hash hash = caller_token_hash(token);
 
     return find_credential(callers, false, &hash);
@@ -222,11 +226,15 @@ static bool on_change(void *server, short revents)
 enum apm_err callers_start(struct server *server, const char *dir, struct error_detail *ret_detail)
 {
     struct callers *callers = &server->callers;
+    DIR *folder = opendir(dir);
 
-    if (access(dir, R_OK | X_OK) != 0)
-        return explain(ret_detail, APM_ERR_CONFIG,
-                       "gateway_callers: cannot read %s: %s; `apm2 gateway add` creates it", dir,
-                       strerror(errno));
+    if (folder != NULL)
+        (void)closedir(folder);
+    if (folder == NULL || access(dir, X_OK) != 0)
+        return explain(ret_detail, APM_ERR_CONFIG, "gateway_callers: cannot read %s: %s; %s", dir,
+                       strerror(errno),
+                       errno == EACCES ? "give it and its files to the gateway's user with chown -R"
+                                       : "name the folder that `apm2 gateway add` creates");
     callers->dir = mem_strdup(dir);
     callers->inotify_fd = inotify_init1(IN_NONBLOCK | IN_CLOEXEC);
     if (callers->inotify_fd >= 0)

@@ -37,11 +37,18 @@ size_t request_keep_escapes(void *unused, struct MHD_Connection *http, char *tex
 
 /* ---- the head ---- */
 
+static bool is_for_monitoring(const char *path)
+{
+    return strcmp(path, "/livez") == 0 || strcmp(path, "/readyz") == 0 ||
+           strcmp(path, "/metrics") == 0;
+}
+
 static bool check_route(struct exchange *exchange, const struct route_match *match,
                         const char *method, const char *path)
 {
     if (match->route == NULL && match->allowed[0] == 0) {
-        exchange_refuse(exchange, REFUSAL_NO_ROUTE, "this gateway has no route %.200s", path);
+        exchange_refuse(exchange, REFUSAL_NO_ROUTE, "this gateway has no route %.200s%s", path,
+                        is_for_monitoring(path) ? " at this port; see gateway_health_port" : "");
     } else if (match->route == NULL) {
         exchange_add_header(exchange, "Allow", match->allowed);
         exchange_refuse(exchange, REFUSAL_WRONG_METHOD, "%.200s takes %s, not %.20s", path,

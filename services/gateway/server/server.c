@@ -125,6 +125,16 @@ void server_health(void *state, struct health *health)
 
 /* ---- start and stop ---- */
 
+static void warn_if_node_unknown(const struct server *server)
+{
+    for (uint32_t i = 0; i < apm2_cluster_n_nodes(server->cluster); i++)
+        if (strcmp(apm2_cluster_node(server->cluster, i), server->env->node) == 0)
+            return;
+    LOG_WARN("node_unknown",
+             F_STR("hint", "no known validator has this name, so another is asked first: "
+                           "check the setting node"));
+}
+
 static enum apm_err open_cluster(struct server *server, struct error_detail *ret_detail)
 {
     struct apm2_error_detail why;
@@ -134,6 +144,7 @@ static enum apm_err open_cluster(struct server *server, struct error_detail *ret
         return explain(ret_detail, APM_ERR_CONFIG, "set genesis to the cluster's genesis file");
     if (!apm2_cluster_open(server->genesis, &server->cluster, &why))
         return explain(ret_detail, APM_ERR_GENESIS, "%.255s", why.text);
+    warn_if_node_unknown(server);
     return APM_OK;
 }
 

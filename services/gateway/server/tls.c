@@ -4,6 +4,7 @@
 #include <gnutls/abstract.h>
 #include <gnutls/x509.h>
 #include <stdlib.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "common/platform/os/clock.h"
@@ -40,6 +41,53 @@ static enum apm_err check_readable(const char *setting, const char *path,
     return APM_OK;
 }
 
+static bool has_certificate(const char *path)
+{
+    gnutls_datum_t text = {NULL, 0};
+    gnutls_x509_crt_t certificate;
+
+    if (gnutls_load_file(path, &text) < 0)
+        return false;
+    MUST(gnutls_x509_crt_init(&certificate) == 0);
+    bool is_found = gnutls_x509_crt_import(certificate, &text, GNUTLS_X509_FMT_PEM) == 0;
+    gnutls_x509_crt_deinit(certificate);
+    gnutls_memset(text.data, 0, text.size); /* it may be the key */
+    gnutls_free(text.data);
+    return is_found;
+}
+
+/* GnuTLS does not say which of the two files it could not use. */
+static enum apm_err explain_pair(const char *certificate_path, const char *key_path, int result,
+                                 struct error_detail *ret_detail)
+{
+    if (!has_certificate(certificate_path))
+        return explain(ret_detail, APM_ERR_CONFIG,
+                       "gateway_tls_certificate: %s has no certificate in PEM; give the file with "
+                       "BEGIN CERTIFICATE, or convert it with `openssl x509 -inform der`",
+                       certificate_path);
+    if (result == GNUTLS_E_CERTIFICATE_KEY_MISMATCH)
+        return explain(ret_detail, APM_ERR_CONFIG,
+                       "gateway_tls_key: %s is not the key of the first certificate in %s",
+                       key_path, certificate_path);
+    if (result == GNUTLS_E_DECRYPTION_FAILED)
+        return explain(ret_detail, APM_ERR_CONFIG,
+                       "gateway_tls_key: %s is encrypted; `openssl pkey` writes a plain copy",
+                       key_path);
+    return explain(ret_detail, APM_ERR_CONFIG,
+                   "gateway_tls_key: %s has no usable private key in PEM, or the chain in %s is "
+                   "damaged: %s",
+                   key_path, certificate_path, gnutls_strerror(result));
+}
+
+static void warn_if_exposed(const char *key_path)
+{
+    struct stat status;
+
+    if (stat(key_path, &status) == 0 && (status.st_mode & S_IROTH) != 0)
+        LOG_WARN("tls_key_exposed", F_STR("path", key_path),
+                 F_STR("hint", "its mode lets every user read it: chmod o-r"));
+}
+
 enum apm_err tls_read(const char *certificate_path, const char *key_path, struct tls **ret_tls,
                       struct error_detail *ret_detail)
 {
@@ -60,10 +108,9 @@ enum apm_err tls_read(const char *certificate_path, const char *key_path, struct
         result = gnutls_x509_crt_import(tls->certificate, &first, GNUTLS_X509_FMT_DER);
     if (result < 0) {
         tls_unref(&tls);
-        return explain(ret_detail, APM_ERR_CONFIG,
-                       "%s and %s must be a certificate and its unencrypted key, in PEM: %s",
-                       certificate_path, key_path, gnutls_strerror(result));
+        return explain_pair(certificate_path, key_path, result, ret_detail);
     }
+    warn_if_exposed(key_path);
     if (!is_in_date(tls->certificate))
         LOG_WARN("certificate_out_of_date", F_STR("path", certificate_path),
                  F_STR("hint", "clients will refuse it: replace it, then reload the gateway"));
