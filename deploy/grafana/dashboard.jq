@@ -42,8 +42,8 @@ def panel($i; $limits):
         },
         targets: [{
             refId: "A", legendFormat: $legend,
-            expr: ($query | sub("CLUSTER"; "cluster=\"$cluster\"")
-                | sub("NODE"; "cluster=\"$cluster\", node_id=\"$node\""))
+            expr: ($query | gsub("CLUSTER"; "cluster=\"$cluster\"")
+                | gsub("NODE"; "cluster=\"$cluster\", node_id=\"$node\""))
         }]
     };
 
