@@ -310,15 +310,15 @@ async def many_watches():
 
 
 async def high_rate():
-    # A body of 100 KiB counts as 101 requests, so that one client can send ten times the rate.
-    data = head("cluster/member/list", 100 * KIB) + b"{}".ljust(100 * KIB)
-    client, statuses, began = await connect(), collections.Counter(), time.monotonic()
-    for _ in range(10 * args.rate // 100):
-        await client.send(data)
-        statuses[await client.status()] += 1
-    client.close()
-    assert set(statuses) == {200, 429}, statuses
-    assert statuses[200] * 101 <= args.rate * (time.monotonic() - began + 1), statuses
+    # A body of 100 KiB counts as 101 requests, so that one client can send ten times the rate. It
+    # is no JSON, because a busy machine cannot parse that much in a second.
+    data = head("cluster/member/list", 100 * KIB) + b"x" * 100 * KIB
+    statuses, began = collections.Counter(), time.monotonic()
+    for answers in await asyncio.gather(*(answers_to(args.rate // 100, data) for _ in range(10))):
+        statuses.update(status for status, _ in answers.elements())
+    took_s = time.monotonic() - began
+    assert set(statuses) == {400, 429}, (statuses, took_s)
+    assert statuses[400] * 101 <= args.rate * (took_s + 1), (statuses, took_s)
 
 
 async def unread_answers():
