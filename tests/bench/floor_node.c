@@ -31,16 +31,19 @@ void floor_make_keys(struct node *node)
 
 /* ---- durable ---- */
 
-/* Written once before: an fdatasync has no sizes or extents to change then. */
+/* The file is written once in advance, so that a sync has no sizes or extents to change. That is
+ * done page by page, because Linux caches a large write in large pieces, which are dearer to sync.
+ */
 void floor_open_journal(struct node *node)
 {
-    uint8_t *zeros = mem_new(1, JOURNAL_BYTES);
+    static const uint8_t page[4096];
 
     node->journal = open(node->options.dir, O_TMPFILE | O_RDWR | O_CLOEXEC, 0600);
-    if (node->journal < 0 || write(node->journal, zeros, JOURNAL_BYTES) != JOURNAL_BYTES ||
-        fdatasync(node->journal) != 0)
+    bool is_written = node->journal >= 0;
+    for (size_t at = 0; is_written && at < JOURNAL_BYTES; at += sizeof(page))
+        is_written = write(node->journal, page, sizeof(page)) == sizeof(page);
+    if (!is_written || fdatasync(node->journal) != 0)
         floor_die(node->options.dir, strerror(errno));
-    free(zeros);
 }
 
 void floor_persist(struct node *node, const void *block, size_t size)
