@@ -23,7 +23,10 @@ done
 
 set_clocks "$HOUR_MS"
 must apm2 consensus accept-clock
-grep -q 'n4 accepts that its clock has jumped 60 min ahead' "$WORK/said" || fail "$(<"$WORK/said")"
+# Once two nodes have accepted the step, the others may follow them before they are told (CLOCK 2).
+accepts='accepts that its clock has jumped 60 min ahead'
+(($(grep -cE "^(n[1-4] $accepts|n[34] trusts its clock already)$" "$WORK/said") == 4)) ||
+    fail "$(paste -sd ';' "$WORK/said")"
 wait_until 30 "block time follows the step" is_issued "long/$HOUR_MS" rival 1s
 lead_s=$(block_lead_s)
 ((lead_s > 3500 && lead_s < 3700)) || fail "block time is $lead_s s ahead after the accepted step"
