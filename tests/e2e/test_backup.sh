@@ -77,7 +77,11 @@ consensus=$(service_pid $node consensus)
 head -c $(($(stat -c %s "$backup") / 2)) "$backup" >"$data/ledger.db"
 arrived "a file cut short" refused "cut short: it ends after block [0-9]+ of $height"
 cp "$backup" "$data/next"
-printf 'x' | dd of="$data/next" bs=1 seek=$(($(stat -c %s "$backup") / 2)) conv=notrunc status=none
+middle=$(($(stat -c %s "$backup") / 2))
+printf 'x' | dd of="$data/next" bs=1 seek="$middle" conv=notrunc status=none
+if cmp -s "$backup" "$data/next"; then # that byte was an x already
+    printf 'y' | dd of="$data/next" bs=1 seek="$middle" conv=notrunc status=none
+fi
 mv "$data/next" "$data/ledger.db"
 arrived "a changed file" refused "it was changed after block [0-9]+ of $height"
 echo nothing >"$data/ledger.db"

@@ -65,7 +65,11 @@ while read -r line <&3; do
         for host in "${NODES[@]}"; do type_on "$host" "${line/--id n1/--id $host}"; done
         ;;
     '# with each T0 key'*) for i in 1 2 3; do type_on n1 "${line/t0-1/t0-$i}"; done ;;
-    '# on n1') type_on n1 "$line" ;;
+    '# on n1')
+        # systemctl returns once the node is up, but start_host returns at once.
+        wait_until 60 "the new n1 answers" host_has n1 node_id n1
+        type_on n1 "$line"
+        ;;
     '# on each client') type_on client "$line" ;;
     *) fail "where is this typed: $where" ;;
     esac

@@ -13,6 +13,8 @@ awk '/^## / { is_here = /^## Run it/ } /^```/ { n += is_here; next } is_here && 
 says_healthy() {
     apm2 consensus status >"$WORK/status"
 }
+# `dev up` does not wait for a verdict that a slow start has spoiled.
+wait_until 90 "consensus status exits 0 after the start" says_healthy
 export -f apm2
 export DIR
 (cd "$WORK" && bash -eo pipefail page >said 2>&1) || fail "README.md: $(tail -n 3 "$WORK/said")"

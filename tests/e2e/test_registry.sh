@@ -50,11 +50,22 @@ shows '.compatible == false and (.why | contains("cents"))'
 
 # ---- each loss, each cure ----
 
+# Only while it is paused: a registry that counts its rows during a DROP ends, and its restart
+# refills the table before the loss can be seen.
+lose_rows() { # SQL
+    local pid
+    pid=$(service_pid n3 schema-registry)
+    ((pid > 1)) || fail "the registry of n3 does not run"
+    kill -STOP "$pid"
+    query n3 "$1" 2>/dev/null
+    kill -CONT "$pid"
+}
+
 wait_until 30 "n1 stores all" gauge_is n1 "$n_all"
 wait_until 30 "n3 stores all" stores_all n3
 for loss in "DELETE FROM schema_text" "DROP TABLE schema_text CASCADE"; do
     for cure in restart handshake; do
-        query n3 "$loss" 2>/dev/null
+        lose_rows "$loss"
         wait_until 30 "the gauge after $loss" gauge_is n3 0
         handshake 7 peer_empty n2 n3
         gauge_is n3 0 || fail "the table was refilled unasked after $loss"
@@ -76,6 +87,10 @@ done
 
 # ---- without its consensus ----
 
+# A leader that stops hands off with further blocks, and its peers' ledgers would be "ahead".
+[[ $(leader) != n3 ]] || must apm2 consensus transfer-leadership --to n1
+must apm2 lease issue settled --holder h --ttl 1h # ordered behind the blocks of a handoff
+assert_agreement
 must apm2 service stop consensus --node n3
 must apm2 service restart schema-registry --node n3
 wait_until 30 "n3 has read its table" stores_all n3
@@ -95,7 +110,7 @@ must apm2 service start schema-registry --node n1
 must apm2 schema register work --prefix work/
 expect 0 apm2 --node n3 schema handshake --peer n2 --json
 shows '.copied == 5'
-stores_all n3 || fail "n3 has not copied all"
+wait_until 30 "n3 has copied all" stores_all n3
 must apm2 service start consensus --node n3
 assert_agreement
 handshake 0 identical n3 n2

@@ -40,7 +40,6 @@ wait_until 20 "version 4 is in force" status_has n1 rules_version 4
 # ---- n4 stays behind and says so, also after a restart ----
 
 submit after 500 --bundle 10
-height=$(field n4 height)
 says_old() {
     apm2 --node "$1" consensus status >"$WORK/status.$1" 2>&1
     grep -q 'the program of n4 is too old' "$WORK/status.$1"
@@ -48,6 +47,7 @@ says_old() {
 for node in n1 n4; do
     wait_until 20 "$node says that n4 is too old" says_old "$node"
 done
+height=$(field n4 height) # only now is it known to have reached the last block of the old rules
 grep -q 'no quorum' "$WORK/status.n4" && fail "n4 judges the others: $(<"$WORK/status.n4")"
 kill_service n4 consensus >/dev/null || fail "n4 does not run"
 wait_until 30 "n4 says so after a restart" says_old n4

@@ -38,6 +38,10 @@ grep -q "^next: apm2 .*schema list" "$WORK/none" || fail "no next command: $(<"$
 
 # ---- a tampered row ----
 
+has_reported() { # LOG TIMES
+    (($(grep -c event=schema_texts_replaced "$1") == $2))
+}
+
 # replaces COLUMN EXPRESSION: the registry puts right what this makes of a row, and says so.
 replaces() {
     local log=$DIR/n4/log/schema-registry.log before
@@ -46,7 +50,7 @@ replaces() {
     apm2 service restart schema-registry --node n4 >/dev/null 2>&1
     wait_until 30 "the registry of n4" serves_schemas n4
     wait_until 30 "its row again" has_row
-    (($(grep -c event=schema_texts_replaced "$log") == before + 1)) || fail "a changed $1 unsaid"
+    wait_until 30 "a changed $1 is reported" has_reported "$log" $((before + 1))
     [[ $(query n4 "SELECT count(*) FROM schema_text WHERE text LIKE '%257%'") == 0 ]] ||
         fail "the changed text of n4 stays"
 }
