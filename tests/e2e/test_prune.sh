@@ -39,8 +39,10 @@ said 'nothing to prune: the node has no certified state yet'
 configure n1 ledger_min_blocks=1000
 save_states_every 100
 grow more 40
-configure n1 ledger_min_blocks=20
 height=$(field n1 height) # it only rises if the leader changes
+# The floor cannot pass the certified state. The last one is within ten blocks, but may come late.
+wait_until 60 "n1 has a state among its last 20 blocks" is_certified_above n1 $((height - 20))
+configure n1 ledger_min_blocks=20
 prune n1
 floor=$(floor_of n1)
 ((floor >= height - 20 && floor <= $(field n1 height) - 20)) ||
