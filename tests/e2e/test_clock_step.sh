@@ -28,6 +28,11 @@ accepts='accepts that its clock has jumped 60 min ahead'
 (($(grep -cE "^(n[1-4] $accepts|n[34] trusts its clock already)$" "$WORK/said") == 4)) ||
     fail "$(paste -sd ';' "$WORK/said")"
 wait_until 30 "block time follows the step" is_issued "long/$HOUR_MS" rival 1s
-lead_s=$(block_lead_s)
-((lead_s > 3500 && lead_s < 3700)) || fail "block time is $lead_s s ahead after the accepted step"
+# Two other nodes may have confirmed that grant before n1 has its block.
+has_followed() {
+    lead_s=$(block_lead_s)
+    ((lead_s > 3500))
+}
+wait_until 30 "n1 has a block from after the step" has_followed
+((lead_s < 3700)) || fail "block time is $lead_s s ahead after the accepted step"
 pass

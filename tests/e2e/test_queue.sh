@@ -39,10 +39,10 @@ ask() {
         "{\"resource\": \"r\", \"lease_id\": \"$2\", \"height\": $(highest), \"wait_ms\": $3}"
 }
 
-# answers_are STATE LEASE_ID
+# answers_are STATE LEASE_ID WAIT_MS: a node that is still behind after that time says "waiting".
 answers_are() {
     local answer
-    answer=$(ask 1 "$2" 50 | sed -n 's/^OK //p')
+    answer=$(ask 1 "$2" "$3" | sed -n 's/^OK //p')
     [[ $(jq -r .state <<<"$answer") == "$1" ]] || fail "not $1: $answer"
 }
 
@@ -81,7 +81,7 @@ last=$(shown '.queue[2].lease_id')
 
 must apm2 lease release r --lease-id "$(shown '.leases[0].id')"
 is_held_by recalled:first || fail "after a recall: $(shown .)"
-answers_are waiting "$second"
+answers_are waiting "$second" 50
 
 # ---- 200 processes of one host wait, and the block that frees the lease tells them ----
 
@@ -104,7 +104,7 @@ apm2 event get --seq "$token" --json >"$WORK/grant"
 must apm2 lease release r --lease-id "$second" --now
 wait_until 20 "the waiter behind the dead one" is_held_by last
 must send LeaseClaimed "{\"resource\": \"r\", \"lease_id\": \"$last\"}"
-answers_are gone "$dead"
+answers_are gone "$dead" 10000
 
 # ---- a hundred leases end in a few blocks, and then nothing is due ----
 
