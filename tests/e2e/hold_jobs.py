@@ -1,5 +1,6 @@
 """`lease hold` without a terminal: watchers that are killed or stopped, signals, cron."""
 
+import contextlib
 import json
 import os
 import subprocess
@@ -46,6 +47,14 @@ def start_sprawling(case):
     return wrapper, keeper, guard
 
 
+def kill_in_turn(first, *others):
+    """The others notice the first one's death, and may have ended before their turn."""
+    os.kill(first, SIGKILL)
+    for pid in others:
+        with contextlib.suppress(ProcessLookupError):
+            os.kill(pid, SIGKILL)
+
+
 def succeed(case):
     code, said = case.run(SUCCESSOR, "--wait")
     assert code == 0, f"the next holder met the old job: {code} {said}"
@@ -85,8 +94,7 @@ def keeper_stopped(case):
 
 def only_the_wrapper_survives(case):
     wrapper, keeper, guard = start_sprawling(case)
-    os.kill(keeper, SIGKILL)
-    os.kill(guard, SIGKILL)
+    kill_in_turn(keeper, guard)
     succeed(case)
     assert wrapper.wait(PATIENCE_S) in (75, -SIGKILL)
 
@@ -123,8 +131,7 @@ def all_watchers_killed(case):
     wrapper = case.start("trap '' TERM; echo $$ >up; exec sleep 600", TTL)
     command = int(case.await_text("up"))
     (keeper,) = children(wrapper.pid)
-    for pid in (*children(keeper), keeper, wrapper.pid):
-        os.kill(pid, SIGKILL)
+    kill_in_turn(*children(keeper), keeper, wrapper.pid)
     until("the command's end", lambda: not is_alive(command))
 
 
