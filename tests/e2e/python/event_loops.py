@@ -115,7 +115,7 @@ class Asyncio(Case):
             self.until_free()
 
     @in_loop
-    async def test_a_leader_that_campaigns_keeps_its_lease(self):
+    async def test_a_leading_task_that_campaigns_keeps_its_lease(self):
         told = asyncio.Queue()
         async with apm2.aio.connect(ttl=BRIEF_TTL_S) as session:
             election = session.election(self.name)
