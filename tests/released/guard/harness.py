@@ -33,13 +33,17 @@ def expect(condition, message):
 
 
 def wait_until(condition, seconds=PATIENCE_S):
-    """Calls `condition` until it raises no Failure, and returns its result."""
+    """Calls `condition` until it raises no Failure, and returns its result.
+
+    An attempt that began in time is never the last: it may have looked too early and ended late.
+    """
     deadline = time.monotonic() + seconds
     while True:
+        is_last = time.monotonic() > deadline
         try:
             return condition()
         except Failure as failure:
-            if time.monotonic() > deadline:
+            if is_last:
                 raise Failure(f"after {seconds} s: {failure}") from None
         time.sleep(0.1)
 
