@@ -183,19 +183,29 @@ void merge_greet(struct engine *engine, uint64_t now_ms)
     task_at(&engine->requests.departure, due_ms(&engine->requests));
 }
 
+static void sign_oldest(struct engine *engine, uint64_t now_ms)
+{
+    UNCLEARED struct request *members[MERGE_EVENTS_MAX];
+    uint32_t n = pick(engine, members);
+
+    if (n == 1)
+        request_sign(members[0], now_ms);
+    else
+        sign_together(members, n, now_ms);
+    merge_line_depart(&engine->requests.line, n, now_ms);
+}
+
+/* Requests of other types leave with the oldest, so that they get into the same block. */
 void merge_flush(struct engine *engine)
 {
     struct engine_requests *requests = &engine->requests;
-    UNCLEARED struct request *members[MERGE_EVENTS_MAX];
     uint64_t now_ms = clock_boot_ms();
 
-    while (due_ms(requests) <= now_ms) {
-        uint32_t n = pick(engine, members);
-        if (n == 1)
-            request_sign(members[0], now_ms);
-        else
-            sign_together(members, n, now_ms);
-    }
+    while (requests->line.n_waiting >= MERGE_EVENTS_MAX)
+        sign_oldest(engine, now_ms);
+    if (due_ms(requests) <= now_ms)
+        while (requests->gathered.first != NULL)
+            sign_oldest(engine, now_ms);
     task_cancel(&requests->departure);
     task_at(&requests->departure, due_ms(requests));
 }

@@ -18,12 +18,18 @@ static uint32_t n_still_expected(const struct merge_line *line, uint64_t now_ms)
     return now_ms < after_ms(line->stirred_ms, MERGE_WAIT_MS) ? line->n_expected : 0;
 }
 
+void merge_line_depart(struct merge_line *line, uint32_t n_requests, uint64_t now_ms)
+{
+    if (n_requests >= MERGE_CROWD)
+        line->left_ms = now_ms;
+}
+
 void merge_line_answer(struct merge_line *line, uint32_t n_requests, uint64_t now_ms)
 {
     if (n_requests < MERGE_CROWD)
         return;
     line->n_expected = n_still_expected(line, now_ms) + n_requests;
-    line->stirred_ms = now_ms;
+    line->answered_ms = line->stirred_ms = now_ms;
 }
 
 void merge_line_greet(struct merge_line *line, uint64_t now_ms)
@@ -35,15 +41,29 @@ void merge_line_greet(struct merge_line *line, uint64_t now_ms)
     line->stirred_ms = now_ms;
 }
 
+static uint64_t later_ms(uint64_t a, uint64_t b)
+{
+    return a > b ? a : b;
+}
+
+static uint64_t crowd_back_ms(const struct merge_line *line, uint64_t oldest_ms)
+{
+    return earlier_ms(after_ms(line->stirred_ms, MERGE_WAIT_MS),
+                      after_ms(later_ms(oldest_ms, line->answered_ms), MERGE_CROWD_WAIT_MS));
+}
+
 uint64_t merge_line_due_ms(const struct merge_line *line, uint64_t oldest_ms)
 {
     uint64_t due_ms = after_ms(oldest_ms, line->n_under_way >= MERGE_UNDER_WAY ? MERGE_WAIT_MS : 0);
-    uint64_t crowd_ms = earlier_ms(after_ms(line->stirred_ms, MERGE_WAIT_MS),
-                                   after_ms(oldest_ms, MERGE_CROWD_WAIT_MS));
+    uint64_t longest_ms = line->n_urgent > 0 ? MERGE_CROWD_WAIT_MS : MERGE_BUSY_WAIT_MS;
 
     if (line->n_waiting >= MERGE_EVENTS_MAX)
         return oldest_ms;
-    return line->n_expected > 0 && crowd_ms > due_ms ? crowd_ms : due_ms;
+    if (line->n_expected > 0)
+        due_ms = later_ms(due_ms, crowd_back_ms(line, oldest_ms));
+    if (line->n_merged >= MERGE_BUSY)
+        due_ms = later_ms(due_ms, after_ms(line->left_ms, MERGE_BUSY_WAIT_MS));
+    return earlier_ms(due_ms, after_ms(oldest_ms, longest_ms));
 }
 
 static uint64_t least(uint64_t a, uint64_t b)

@@ -29,6 +29,20 @@ static bool is_owed(const struct request *request)
            !has_flag(request, REQUEST_ONCE);
 }
 
+/* `change` is 1 when it enters its state, and -1 when it leaves it. */
+static void count(const struct request *request, int change)
+{
+    struct engine_requests *requests = &request->task.engine->requests;
+    uint32_t one = (uint32_t)change;
+
+    requests->n_owed += is_owed(request) ? one : 0;
+    requests->line.n_merged += request->state == REQUEST_MERGED ? one : 0;
+    if (request->state != REQUEST_GATHERED)
+        return;
+    requests->line.n_waiting += one;
+    requests->line.n_urgent += has_flag(request, REQUEST_URGENT) ? one : 0;
+}
+
 /* `list` may be NULL. */
 static void move(struct request *request, enum request_state state, struct list *list)
 {
@@ -36,11 +50,9 @@ static void move(struct request *request, enum request_state state, struct list 
 
     if (engine->requests.n_owed == 0)
         engine->failover.heard_ms = clock_boot_ms();
-    engine->requests.n_owed -= is_owed(request);
-    engine->requests.line.n_waiting -= request->state == REQUEST_GATHERED;
+    count(request, -1);
     request->state = state;
-    engine->requests.n_owed += is_owed(request);
-    engine->requests.line.n_waiting += state == REQUEST_GATHERED;
+    count(request, 1);
     if (request->is_under_way && !is_owed(request)) {
         request->is_under_way = false;
         engine->requests.line.n_under_way--;

@@ -198,6 +198,39 @@ START_TEST(a_slow_or_absent_crowd_delays_little)
 }
 END_TEST
 
+START_TEST(a_busy_key_waits_for_its_last_crowd)
+{
+    struct merge_line line = {.n_waiting = 1, .n_under_way = 1, .n_merged = MERGE_BUSY - 1};
+
+    merge_line_depart(&line, MERGE_CROWD, NOW);
+    ck_assert_uint_eq(merge_line_due_ms(&line, NOW + 1), NOW + 1);
+    line.n_merged = MERGE_BUSY;
+    ck_assert_uint_eq(merge_line_due_ms(&line, NOW + 1), NOW + MERGE_BUSY_WAIT_MS);
+
+    line.n_merged = line.n_under_way = 0;
+    merge_line_answer(&line, MERGE_BUSY, NOW + 10);
+    ck_assert_uint_eq(merge_line_due_ms(&line, NOW + 1), NOW + 10 + MERGE_WAIT_MS);
+    for (uint32_t i = 0; i < MERGE_BUSY; i++)
+        merge_line_greet(&line, NOW + 10);
+    ck_assert_uint_le(merge_line_due_ms(&line, NOW + 1), NOW + 10);
+}
+END_TEST
+
+START_TEST(the_wait_of_a_busy_key_is_bounded)
+{
+    struct merge_line line = {.n_waiting = 1, .n_under_way = 1, .n_merged = MERGE_BUSY};
+
+    merge_line_depart(&line, MERGE_BUSY, NOW + 10);
+    ck_assert_uint_eq(merge_line_due_ms(&line, NOW), NOW + MERGE_BUSY_WAIT_MS);
+    line.n_urgent = 1;
+    ck_assert_uint_eq(merge_line_due_ms(&line, NOW + 10), NOW + 10 + MERGE_CROWD_WAIT_MS);
+
+    line.n_urgent = 0; /* the crowd is stuck, and single calls pass it */
+    merge_line_depart(&line, 1, NOW + 100);
+    ck_assert_uint_eq(merge_line_due_ms(&line, NOW + 101), NOW + 101);
+}
+END_TEST
+
 static uint32_t n_merged(struct merge_size allowed, size_t bytes)
 {
     struct merge_size room = merge_room(allowed);
@@ -232,6 +265,8 @@ UNIT_MAIN("engine_rules", NULL, NULL, {
     tcase_add_test(tc, only_a_busy_caller_waits_for_a_merge);
     tcase_add_test(tc, a_crowd_leaves_when_its_last_caller_is_back);
     tcase_add_test(tc, a_slow_or_absent_crowd_delays_little);
+    tcase_add_test(tc, a_busy_key_waits_for_its_last_crowd);
+    tcase_add_test(tc, the_wait_of_a_busy_key_is_bounded);
     tcase_add_test(tc, a_merged_bundle_keeps_to_what_genesis_allows);
     tcase_add_test(tc, a_refusal_of_one_event_is_not_that_of_the_others);
     tcase_add_loop_test(tc, a_failing_node_is_left, 0, N_ELEMENTS(failovers));
