@@ -26,7 +26,10 @@ bool approval_is_needed(enum event_type type)
 {
     const struct event_info *info = event_info(type);
 
-    return info->n_fields > 0 && strcmp(info->fields[info->n_fields - 1].name, "approvals") == 0;
+    if (info->n_fields == 0)
+        return false;
+    const struct event_field *last = &info->fields[info->n_fields - 1];
+    return span_eq(span_of(last->name, last->name_size), span_of("approvals", strlen("approvals")));
 }
 
 struct span *approvals_of(enum event_type type, union event_payload *payload)

@@ -14,7 +14,8 @@
      max,                                                                                          \
      offsetof(struct payload_##T, field)},
 #define FIELD_TABLE(number, name, family, verb)                                                    \
-    static const struct event_field fields_##name[] = {EVENT_FIELDS_##name(FIELD_ROW, name)};
+    static const struct event_field fields_##name[] = {EVENT_FIELDS_##name(FIELD_ROW, name)};      \
+    _Static_assert(N_ELEMENTS(fields_##name) <= QUICK_FIXMAP_MAX, "a payload's head is one byte");
 EVENTS_IMPLEMENTED(FIELD_TABLE)
 EVENTS_DERIVED(FIELD_TABLE)
 

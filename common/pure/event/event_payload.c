@@ -128,7 +128,7 @@ enum payload_verdict event_field_check(const struct event_field *field, const vo
     return is_good ? PAYLOAD_OK : PAYLOAD_OUT_OF_RANGE;
 }
 
-bool event_field_is_given(const struct event_field *field, const void *value)
+QUICK bool is_given(const struct event_field *field, const void *value)
 {
     switch (field->kind) {
     case EVENT_KIND_str:
@@ -145,6 +145,11 @@ bool event_field_is_given(const struct event_field *field, const void *value)
         return ((const struct event_list *)value)->n > 0;
     }
     MUST(!"a field kind");
+}
+
+bool event_field_is_given(const struct event_field *field, const void *value)
+{
+    return is_given(field, value);
 }
 
 static enum reader_type type_on_wire(enum event_kind kind)
@@ -285,21 +290,26 @@ QUICK bool take_value(struct reader *reader, const struct event_field *field, vo
         const uint64_t number = *(uint64_t *)out = quick_read_u64(reader);
         return number >= field->min && number <= field->max;
     }
-    return event_field_read(reader, field, out) == PAYLOAD_OK;
+    struct reader copy = *reader; /* as in wire_quick.h */
+    const enum payload_verdict verdict = event_field_read(&copy, field, out);
+    *reader = copy;
+    return verdict == PAYLOAD_OK;
 }
 
 /* A good payload with its fields in the table's order, as we write it. False: it is any other. */
 static bool read_in_order(const struct event_info *info, struct span bytes, uint8_t *out)
 {
     struct reader reader = quick_reader(bytes);
-    uint32_t n_left = reader_map(&reader, UINT32_MAX);
 
+    if (bytes.size == 0 || (bytes.data[0] & ~QUICK_FIXMAP_MAX) != QUICK_FIXMAP)
+        return false;
+    uint32_t n_left = *reader.at++ & QUICK_FIXMAP_MAX;
     for (uint32_t i = 0; i < info->n_fields; i++) {
         const struct event_field *field = &info->fields[i];
-        bool is_given = n_left > 0 && take_name(&reader, field);
-        if (is_given ? !take_value(&reader, field, out + field->offset) : field->is_required)
+        bool is_next = n_left > 0 && take_name(&reader, field);
+        if (is_next ? !take_value(&reader, field, out + field->offset) : field->is_required)
             return false;
-        n_left -= is_given;
+        n_left -= is_next;
     }
     return n_left == 0 && reader.verdict == WIRE_OK && reader.at == reader.end;
 }
@@ -378,10 +388,15 @@ struct payload_fault event_payload_decode(enum event_type type, struct span byte
     return found;
 }
 
-void event_field_write(struct writer *writer, enum event_kind kind, const void *value)
+static void write_list(struct writer *writer, const struct event_list *list)
 {
-    const struct event_list *list = value;
+    writer_array(writer, list->n);
+    for (uint32_t i = 0; i < list->n; i++)
+        writer_str(writer, list->items[i]);
+}
 
+QUICK void write_field(struct writer *writer, enum event_kind kind, const void *value)
+{
     switch (kind) {
     case EVENT_KIND_str:
         quick_write_str(writer, *(const struct span *)value);
@@ -395,46 +410,51 @@ void event_field_write(struct writer *writer, enum event_kind kind, const void *
         quick_write_bin(writer, span_of(value, event_kind_bytes(kind)));
         return;
     case EVENT_KIND_bytes:
-        writer_bin(writer, *(const struct span *)value);
+        quick_write_bin(writer, *(const struct span *)value);
         return;
     case EVENT_KIND_list:
-        writer_array(writer, list->n);
-        for (uint32_t i = 0; i < list->n; i++)
-            writer_str(writer, list->items[i]);
-        return;
     case EVENT_KIND_edits:
-        writer_raw(writer, *(const struct span *)value);
-        return;
+        break;
     }
+    struct writer copy = *writer; /* as in wire_quick.h */
+    if (kind == EVENT_KIND_list)
+        write_list(&copy, value);
+    else
+        writer_raw(&copy, *(const struct span *)value);
+    *writer = copy;
 }
 
-static struct writer write_payload(const struct event_info *info, const uint8_t *payload,
-                                   uint8_t *out, size_t capacity)
+void event_field_write(struct writer *writer, enum event_kind kind, const void *value)
 {
-    struct writer writer = writer_of(out, capacity);
+    write_field(writer, kind, value);
+}
+
+/* The map's head is one byte, which is filled in last. Returns the size; 0: it does not fit. */
+static size_t write_payload(const struct event_info *info, const uint8_t *payload, uint8_t *out,
+                            size_t capacity)
+{
+    struct writer writer = {out, capacity, 1, false};
     uint32_t n_given = 0;
 
-    for (uint32_t i = 0; i < info->n_fields; i++)
-        n_given += event_field_is_given(&info->fields[i], payload + info->fields[i].offset);
-    writer_map(&writer, n_given);
-
+    if (capacity == 0)
+        return 0;
     for (uint32_t i = 0; i < info->n_fields; i++) {
         const struct event_field *field = &info->fields[i];
         const void *value = payload + field->offset;
-        if (!event_field_is_given(field, value))
+        if (!is_given(field, value))
             continue;
         quick_write_str(&writer, name_of(field));
-        event_field_write(&writer, field->kind, value);
+        write_field(&writer, field->kind, value);
+        n_given++;
     }
-    return writer;
+    out[0] = (uint8_t)(QUICK_FIXMAP + n_given);
+    return writer.overflow ? 0 : writer.size;
 }
 
 size_t event_payload_encode(enum event_type type, const union event_payload *payload, uint8_t *out,
                             size_t capacity)
 {
-    struct writer writer = write_payload(event_info(type), (const uint8_t *)payload, out, capacity);
-
-    return writer.overflow ? 0 : writer.size;
+    return write_payload(event_info(type), (const uint8_t *)payload, out, capacity);
 }
 
 size_t event_encode(const struct event_head *head, const union event_payload *payload, uint8_t *out,

@@ -21,10 +21,11 @@ const char *records_verdict_text(enum records_verdict verdict)
 
 /* ---- outcomes ---- */
 
-static struct outcomes_derived read_derived(struct reader *reader)
+QUICK struct outcomes_derived read_derived(struct reader *reader)
 {
     struct outcomes_derived derived = {0};
 
+    quick_read_ahead(reader);
     if (quick_read_array(reader, 3) != 3) {
         reader->verdict = WIRE_BAD_TYPE;
         return derived;
@@ -44,12 +45,12 @@ bool outcomes_parse(struct span bytes, struct outcomes_view *ret_view)
 
     struct outcomes_view view = {.codes = reader_bin(&reader, BLOCK_EVENTS_MAX)};
     view.n_derived = reader_array(&reader, UINT32_MAX);
-    const uint8_t *start = reader.at;
-    for (uint32_t i = 0; i < view.n_derived && reader.verdict == WIRE_OK; i++)
-        (void)read_derived(&reader);
-    view.derived = span_of(start, (size_t)(reader.at - start));
+    struct reader rest = reader;
+    for (uint32_t i = 0; i < view.n_derived && rest.verdict == WIRE_OK; i++)
+        (void)read_derived(&rest);
+    view.derived = span_of(reader.at, (size_t)(rest.at - reader.at));
 
-    if (!reader_is_done(&reader))
+    if (rest.verdict != WIRE_OK || rest.at != rest.end)
         return false;
     *ret_view = view;
     return true;

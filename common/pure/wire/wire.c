@@ -97,6 +97,7 @@ bool blobs_next(const struct blobs *blobs, size_t *cursor, struct span *ret_blob
     struct span blob = quick_read_bin(&reader, SIZE_MAX);
     /* The decoder, or blobs_stored, has walked these bytes before. */
     MUST(reader.verdict == WIRE_OK);
+    quick_read_ahead(&reader);
     *cursor += (size_t)(reader.at - rest.data);
     *ret_blob = blob;
     return true;

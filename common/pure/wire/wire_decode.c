@@ -4,6 +4,15 @@
 #include "common/pure/wire/wire_desc.h"
 #include "common/pure/wire/wire_quick.h"
 
+/* On a copy, as in wire_quick.h. */
+QUICK void quick_fail(struct reader *reader, enum wire_verdict verdict)
+{
+    struct reader copy = *reader;
+
+    reader_fail(&copy, verdict);
+    *reader = copy;
+}
+
 /* A bin of exactly `size` bytes: a hash of 31 is no hash. */
 QUICK void decode_fixed(struct reader *reader, size_t size, void *out)
 {
@@ -36,8 +45,10 @@ static void decode_blobs(struct reader *reader, uint32_t limit, struct blobs *ou
     uint32_t n = quick_read_array(reader, limit);
     const uint8_t *start = reader->at;
 
-    for (uint32_t i = 0; i < n && reader->verdict == WIRE_OK; i++)
+    for (uint32_t i = 0; i < n && reader->verdict == WIRE_OK; i++) {
+        quick_read_ahead(reader);
         (void)quick_read_bin(reader, SIZE_MAX);
+    }
     *out = (struct blobs){n, NULL, span_of(start, (size_t)(reader->at - start))};
 }
 
@@ -80,7 +91,7 @@ QUICK uint32_t decode_head(struct reader *reader, uint64_t *ret_id)
     uint32_t n = quick_read_array(reader, UINT32_MAX);
 
     if (n == 0) {
-        reader_fail(reader, WIRE_FIELD_COUNT);
+        quick_fail(reader, WIRE_FIELD_COUNT);
         return 0;
     }
     *ret_id = quick_read_u64(reader);
@@ -121,32 +132,48 @@ enum wire_verdict wire_decode(struct span bytes, struct wire_message *ret_messag
     return verdict;
 }
 
+QUICK const struct hash *read_hash(struct reader *reader)
+{
+    const struct span bytes = quick_read_bin(reader, SIZE_MAX);
+
+    if (bytes.size != sizeof(struct hash))
+        quick_fail(reader, WIRE_BAD_TYPE);
+    return (const struct hash *)bytes.data;
+}
+
+/* A field waits in a variable of its own until all are good. A struct would be cleared, filled word
+ * by word and copied, which takes as long as the decoding. */
+#define READ_u64(field, limit) const uint64_t field = quick_read_u64(&reader);
+#define READ_hash(field, limit) const struct hash *field = read_hash(&reader);
+#define READ_str(field, limit) const struct span field = quick_read_str(&reader, limit);
+#define READ_bytes(field, limit) const struct span field = quick_read_bin(&reader, limit);
+#define VALUE_u64(field) (field)
+#define VALUE_hash(field) (*(field))
+#define VALUE_str(field) (field)
+#define VALUE_bytes(field) (field)
+
 #define COUNT_FIELD(S, kind, field, limit) +1
-#define DECODE_FIELD(S, kind, field, limit)                                                        \
-    decode_field(&reader, WIRE_KIND_##kind, limit, &event.field);
+#define READ_FIELD(S, kind, field, limit) READ_##kind(field, limit)
+#define STORE_FIELD(S, kind, field, limit) ret_event->field = VALUE_##kind(field);
 
 /* Every node reads each event several times, so its fields are spelled out. False: the table's
  * decoder tells what is wrong. */
 static bool decode_event(struct span bytes, struct wire_event *ret_event)
 {
     struct reader reader = quick_reader(bytes);
-    struct wire_event event = {.hlc_counter = 0};
     uint64_t id = 0;
 
     if (decode_head(&reader, &id) != 0 FIELDS_event(COUNT_FIELD, event) || id != WIRE_event)
         return false;
-    FIELDS_event(DECODE_FIELD, event);
+    FIELDS_event(READ_FIELD, event);
     if (reader.verdict != WIRE_OK || reader.at != reader.end)
         return false;
-    *ret_event = event;
+    FIELDS_event(STORE_FIELD, event);
     return true;
 }
 
-enum wire_verdict wire_decode_as(enum wire_id id, struct span bytes, void *ret_msg)
+static enum wire_verdict decode_by_table(enum wire_id id, struct span bytes, void *ret_msg)
 {
-    if (id == WIRE_event && decode_event(bytes, ret_msg))
-        return WIRE_OK;
-
     const struct wire_desc *desc = wire_desc_of((uint64_t)id);
     MUST(desc != NULL);
 
@@ -163,4 +190,11 @@ enum wire_verdict wire_decode_as(enum wire_id id, struct span bytes, void *ret_m
     if (verdict == WIRE_OK)
         memcpy(ret_msg, &message.proposal, desc->size);
     return verdict;
+}
+
+enum wire_verdict wire_decode_as(enum wire_id id, struct span bytes, void *ret_msg)
+{
+    if (id == WIRE_event && decode_event(bytes, ret_msg))
+        return WIRE_OK;
+    return decode_by_table(id, bytes, ret_msg);
 }

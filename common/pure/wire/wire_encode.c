@@ -108,23 +108,25 @@ QUICK void put_field(struct writer *writer, const struct wire_field *field, cons
 
 #define COUNT_FIELD(S, kind, field, limit) +1
 #define PUT_FIELD(S, kind, field, limit)                                                           \
-    put_field(writer, &(struct wire_field){#field, WIRE_KIND_##kind, 0, limit}, &event->field);
+    put_field(&writer, &(struct wire_field){#field, WIRE_KIND_##kind, 0, limit}, &event->field);
 
 /* Every lease that runs out derives an event, so its fields are spelled out. */
-static size_t encode_event(struct writer *writer, const struct wire_event *event)
+static size_t encode_event(const struct wire_event *event, uint8_t *out, size_t capacity)
 {
-    quick_write_array(writer, 1 FIELDS_event(COUNT_FIELD, event));
-    quick_write_u64(writer, WIRE_event);
+    struct writer writer = {out, capacity, 0, false};
+
+    quick_write_array(&writer, 1 FIELDS_event(COUNT_FIELD, event));
+    quick_write_u64(&writer, WIRE_event);
     FIELDS_event(PUT_FIELD, event);
-    return writer->overflow ? 0 : writer->size;
+    return writer.overflow ? 0 : writer.size;
 }
 
 size_t wire_encode(enum wire_id id, const void *msg, uint8_t *out, size_t capacity)
 {
-    struct writer writer = {out, capacity, 0, false};
     if (id == WIRE_event)
-        return encode_event(&writer, msg);
+        return encode_event(msg, out, capacity);
 
+    struct writer writer = {out, capacity, 0, false};
     const struct wire_desc *desc = wire_desc_of((uint64_t)id);
     MUST(desc != NULL);
     quick_write_array(&writer, desc->n_fields + 1);

@@ -3,6 +3,8 @@
  *
  * Pure. Each function handles the usual short value itself, and leaves every other case, and every
  * error, to its namesake in wire.h. So both forms give the same values, bytes and verdicts.
+ * The namesake works on a copy, so that the compiler can keep the caller's reader or writer in
+ * registers.
  */
 #ifndef APM2_WIRE_QUICK_H
 #define APM2_WIRE_QUICK_H
@@ -24,6 +26,7 @@ enum {
 };
 #define QUICK_FIXSTR_MAX 31u
 #define QUICK_FIXARRAY_MAX 15u
+#define QUICK_FIXMAP_MAX 15u
 #define QUICK_U64_BYTES 9u
 #define QUICK_HIGH_BITS UINT64_C(0x8080808080808080)
 
@@ -99,6 +102,19 @@ QUICK size_t quick_left(const struct reader *reader)
     return (size_t)(reader->end - reader->at);
 }
 
+/* For a walk over many short elements. Each is found through the head of the one before, so the
+ * processor cannot read ahead by itself. */
+QUICK void quick_read_ahead(const struct reader *reader)
+{
+    enum { LINE = 64, AHEAD = 16 * LINE };
+
+    if (quick_left(reader) <= AHEAD + 2 * LINE)
+        return;
+    __builtin_prefetch(reader->at + AHEAD);
+    __builtin_prefetch(reader->at + AHEAD + LINE);
+    __builtin_prefetch(reader->at + AHEAD + LINE + LINE);
+}
+
 QUICK struct span quick_take(struct reader *reader, size_t head_size, size_t size)
 {
     const struct span bytes = {reader->at + head_size, size};
@@ -121,7 +137,10 @@ QUICK uint64_t quick_read_u64(struct reader *reader)
             return value;
         }
     }
-    return reader_u64(reader);
+    struct reader copy = *reader;
+    const uint64_t value = reader_u64(&copy);
+    *reader = copy;
+    return value;
 }
 
 QUICK struct span quick_read_str(struct reader *reader, size_t max)
@@ -132,7 +151,10 @@ QUICK struct span quick_read_str(struct reader *reader, size_t max)
     if (size <= QUICK_FIXSTR_MAX && size < left && size <= max &&
         quick_is_ascii(reader->at + 1, size))
         return quick_take(reader, 1, size);
-    return reader_str(reader, max);
+    struct reader copy = *reader;
+    const struct span text = reader_str(&copy, max);
+    *reader = copy;
+    return text;
 }
 
 QUICK struct span quick_read_bin(struct reader *reader, size_t max)
@@ -142,7 +164,10 @@ QUICK struct span quick_read_bin(struct reader *reader, size_t max)
     if (left >= 2 && reader->at[0] == QUICK_BIN8 && reader->at[1] <= left - 2 &&
         reader->at[1] <= max)
         return quick_take(reader, 2, reader->at[1]);
-    return reader_bin(reader, max);
+    struct reader copy = *reader;
+    const struct span bytes = reader_bin(&copy, max);
+    *reader = copy;
+    return bytes;
 }
 
 QUICK uint32_t quick_read_array(struct reader *reader, uint32_t max)
@@ -150,9 +175,13 @@ QUICK uint32_t quick_read_array(struct reader *reader, uint32_t max)
     size_t left = quick_left(reader);
     uint32_t n = left > 0 ? (uint32_t)reader->at[0] - QUICK_FIXARRAY : UINT32_MAX;
 
-    if (n > QUICK_FIXARRAY_MAX || n >= left || n > max)
-        return reader_array(reader, max);
-    reader->at++;
+    if (n <= QUICK_FIXARRAY_MAX && n < left && n <= max) {
+        reader->at++;
+        return n;
+    }
+    struct reader copy = *reader;
+    n = reader_array(&copy, max);
+    *reader = copy;
     return n;
 }
 
@@ -167,7 +196,9 @@ QUICK bool quick_has_room(const struct writer *writer, size_t size)
 QUICK void quick_write_u64(struct writer *writer, uint64_t value)
 {
     if (!quick_has_room(writer, QUICK_U64_BYTES)) {
-        writer_u64(writer, value);
+        struct writer copy = *writer;
+        writer_u64(&copy, value);
+        *writer = copy;
         return;
     }
     uint8_t *out = writer->out + writer->size;
@@ -186,7 +217,9 @@ QUICK void quick_write_u64(struct writer *writer, uint64_t value)
 QUICK void quick_write_str(struct writer *writer, struct span text)
 {
     if (text.size > QUICK_FIXSTR_MAX || !quick_has_room(writer, 1 + text.size)) {
-        writer_str(writer, text);
+        struct writer copy = *writer;
+        writer_str(&copy, text);
+        *writer = copy;
         return;
     }
     uint8_t *out = writer->out + writer->size;
@@ -198,7 +231,9 @@ QUICK void quick_write_str(struct writer *writer, struct span text)
 QUICK void quick_write_bin(struct writer *writer, struct span bytes)
 {
     if (bytes.size > UINT8_MAX || !quick_has_room(writer, 2 + bytes.size)) {
-        writer_bin(writer, bytes);
+        struct writer copy = *writer;
+        writer_bin(&copy, bytes);
+        *writer = copy;
         return;
     }
     uint8_t *out = writer->out + writer->size;
@@ -210,10 +245,13 @@ QUICK void quick_write_bin(struct writer *writer, struct span bytes)
 
 QUICK void quick_write_array(struct writer *writer, uint32_t n)
 {
-    if (n > QUICK_FIXARRAY_MAX || !quick_has_room(writer, 1))
-        writer_array(writer, n);
-    else
-        writer->out[writer->size++] = (uint8_t)(QUICK_FIXARRAY + n);
+    if (n > QUICK_FIXARRAY_MAX || !quick_has_room(writer, 1)) {
+        struct writer copy = *writer;
+        writer_array(&copy, n);
+        *writer = copy;
+        return;
+    }
+    writer->out[writer->size++] = (uint8_t)(QUICK_FIXARRAY + n);
 }
 
 /* A bin that is encoded where it will stand. The writer ends with an empty bin, and the caller has
