@@ -145,7 +145,19 @@ static void begin_input(struct lanes *lanes, unsigned lane, size_t number)
     lanes->inputs[lane] = number;
 }
 
-static void take_block(struct lanes *lanes, unsigned lane, struct span prefix, struct span input)
+/* gcc makes a string instruction of memset, which is slow to start. */
+AVX2_INLINE void clear_block(uint8_t block[BLOCK_BYTES])
+{
+    words zero = {0};
+
+    __asm__("" : "+x"(zero));
+#pragma GCC unroll 4
+    for (size_t at = 0; at < BLOCK_BYTES; at += sizeof(zero))
+        memcpy(block + at, &zero, sizeof(zero));
+}
+
+AVX2_INLINE void take_block(struct lanes *lanes, unsigned lane, struct span prefix,
+                            struct span input)
 {
     size_t done = lanes->n_bytes[lane], left = prefix.size + input.size - done;
     size_t size = left < BLOCK_BYTES ? left : BLOCK_BYTES;
@@ -158,7 +170,7 @@ static void take_block(struct lanes *lanes, unsigned lane, struct span prefix, s
         lanes->blocks[lane] = input.data + at;
         return;
     }
-    memset(staged, 0, BLOCK_BYTES);
+    clear_block(staged);
     if (of_prefix > 0)
         memcpy(staged, prefix.data, of_prefix);
     if (size > of_prefix)

@@ -3,6 +3,7 @@
 #include <sodium.h>
 
 #include "common/pure/base/hash.h"
+#include "common/pure/event/bundle_many.h"
 #include "common/pure/event/event.h"
 #include "common/pure/merkle/merkle.h"
 #include "tests/support/unit.h"
@@ -392,6 +393,57 @@ START_TEST(a_name_is_printable_at_every_place_in_any_order_of_fields)
 }
 END_TEST
 
+#define ROOM_BYTES ((size_t)96 * KIB)
+
+enum flaw { NO_FLAW, CHANGED_EVENT, NO_EVENT, FLAWS };
+
+/* Returns the verdict that it deserves. */
+static enum bundle_verdict skim_one(uint32_t n_events, enum flaw flaw, uint8_t out[ROOM_BYTES],
+                                    struct bundle_view *ret_bundle)
+{
+    static struct span events[BUNDLE_EVENTS_MAX];
+    struct bundle_draft draft = fix.draft;
+
+    for (uint32_t i = 0; i < n_events; i++)
+        events[i] = fix.events[i % 3];
+    if (flaw == NO_EVENT)
+        events[n_events / 2] = span_of("none", 4);
+    draft.events = events;
+    draft.n_events = n_events;
+    size_t size = bundle_sign(&draft, fix.secret, out, ROOM_BYTES, NULL);
+    ck_assert_uint_gt(size, 0);
+    if (flaw == CHANGED_EVENT)
+        out[size - 1] ^= 4;
+    ck_assert_int_eq(bundle_skim(span_of(out, size), &draft.chain, ret_bundle), BUNDLE_OK);
+    return flaw == NO_FLAW ? BUNDLE_OK : flaw == NO_EVENT ? BUNDLE_BAD_EVENT : BUNDLE_OTHER_EVENTS;
+}
+
+/* Groups end by their number and by their bytes, and the longest bundles are in none. */
+START_TEST(bundles_checked_together_get_their_own_verdicts)
+{
+    static const uint32_t n_events[] = {1, 2,   3,   100, 1,    7, 1,   2,   5,   1, 1, 9,
+                                        4, 700, 700, 700, 1000, 3, 690, 710, 720, 1, 2};
+    enum { N = N_ELEMENTS(n_events) };
+    static uint8_t bytes[N][ROOM_BYTES];
+    struct bundle_view views[N], *bundles[N];
+    enum bundle_verdict wanted[N], verdicts[N];
+
+    for (uint32_t i = 0; i < N; i++) {
+        uint32_t turn = (i + (uint32_t)_i) % 5;
+        bundles[i] = &views[i];
+        wanted[i] =
+            skim_one(n_events[i], turn < FLAWS ? (enum flaw)turn : NO_FLAW, bytes[i], &views[i]);
+    }
+    bundle_check_events_many(bundles, N, verdicts);
+    for (uint32_t i = 0; i < N; i++) {
+        struct bundle_view alone;
+        ck_assert_int_eq(verdicts[i], wanted[i]);
+        ck_assert_int_eq(bundle_parse(views[i].bytes, &fix.draft.chain, &alone), wanted[i]);
+        ck_assert(wanted[i] != BUNDLE_OK || views[i].cost == alone.cost);
+    }
+}
+END_TEST
+
 UNIT_MAIN("bundle", sign_a_bundle, NULL, {
     tcase_add_test(tc, a_signed_bundle_is_good);
     tcase_add_test(tc, a_reopened_bundle_is_the_parsed_one);
@@ -409,6 +461,7 @@ UNIT_MAIN("bundle", sign_a_bundle, NULL, {
     tcase_add_test(tc, an_event_that_is_no_event);
     tcase_add_test(tc, sizes_are_bounded);
     tcase_add_test(tc, too_many_events_on_the_wire);
+    tcase_add_loop_test(tc, bundles_checked_together_get_their_own_verdicts, 0, 5);
     tcase_add_test(tc, both_decoders_judge_an_event_alike);
     tcase_add_test(tc, a_name_is_printable_at_every_place_in_any_order_of_fields);
 })
