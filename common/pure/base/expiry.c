@@ -6,6 +6,7 @@
 
 /* Half as deep as a binary heap, and the children share a cache line or two. */
 #define CHILDREN 4u
+#define GRANDCHILDREN 16u
 
 /* Only the rare tie branches: the order of keys cannot be predicted. */
 static inline bool is_before(const struct expiry *expiry, struct expiry_entry a,
@@ -53,12 +54,26 @@ static uint32_t sift_up(struct expiry *expiry, uint32_t index, struct expiry_ent
     return index;
 }
 
+/* The way down is known only step by step. All that the next step may read is fetched meanwhile. */
+static inline __attribute__((always_inline)) void prefetch_below(const struct expiry *expiry,
+                                                                 uint64_t first_child)
+{
+    const uint64_t first = CHILDREN * first_child + 1;
+
+    if (first + GRANDCHILDREN >= expiry->n)
+        return;
+#pragma GCC unroll 5
+    for (uint32_t i = 0; i <= GRANDCHILDREN; i += CHILDREN)
+        __builtin_prefetch(&expiry->heap[first + i]);
+}
+
 static uint32_t sift_down(struct expiry *expiry, uint32_t index, struct expiry_entry entry)
 {
     for (;;) {
         uint64_t first = (uint64_t)CHILDREN * index + 1;
         if (first >= expiry->n)
             return index;
+        prefetch_below(expiry, first);
         uint32_t child = earliest(expiry, (uint32_t)first);
         if (!is_before(expiry, expiry->heap[child], entry))
             return index;

@@ -8,6 +8,7 @@ _Static_assert(sizeof(struct slot_seed) == crypto_shorthash_KEYBYTES, "the hash'
 
 /* A link is a slot + 1, so that memory of zeros is an empty index. */
 #define END 0u
+#define BUCKETS_AHEAD 4u
 
 void slot_index_init(struct slot_index *index, const struct slot_index_config *config)
 {
@@ -108,6 +109,10 @@ static void add_bucket(struct slot_index *index)
     uint32_t added = index->n_buckets++;
     if (added > index->mask)
         index->mask = 2 * index->mask + 1;
+
+    /* Chains are split in the order of their buckets, so the next ones are known. */
+    uint32_t ahead = index->config.links[(added + BUCKETS_AHEAD) & index->mask >> 1];
+    __builtin_prefetch(next_of(index, ahead == END ? 0 : ahead - 1));
 
     uint32_t *link = &index->config.links[added & index->mask >> 1];
     uint32_t *end = &index->config.links[added];

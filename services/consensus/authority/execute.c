@@ -27,12 +27,14 @@
 #include "services/consensus/authority/undo_log.h"
 #include "services/consensus/authority/validator.h"
 
+/* In the outcomes, before the derived facts: the version, the codes, and three heads. */
+#define OUTCOMES_HEAD_MAX (BLOCK_EVENTS_MAX + 32u)
+
 /* Where a block's results are put together. */
 struct pages {
     uint8_t *codes;      /* BLOCK_EVENTS_MAX */
     uint64_t *revisions; /* likewise */
-    uint8_t *derived;    /* OUTCOMES_BYTES_MAX */
-    uint8_t *outcomes;   /* OUTCOMES_BYTES_MAX */
+    uint8_t *outcomes;   /* OUTCOMES_HEAD_MAX, then OUTCOMES_BYTES_MAX for the derived facts */
 };
 
 /* One way through a block. */
@@ -70,8 +72,7 @@ static void lay_out(struct authority *authority, struct pages *pages, struct are
     layout_fixed(authority, arena);
     pages->codes = arena_take(arena, BLOCK_EVENTS_MAX, 1);
     pages->revisions = arena_take(arena, BLOCK_EVENTS_MAX, sizeof(*pages->revisions));
-    pages->derived = arena_take(arena, OUTCOMES_BYTES_MAX, 1);
-    pages->outcomes = arena_take(arena, OUTCOMES_BYTES_MAX, 1);
+    pages->outcomes = arena_take(arena, OUTCOMES_HEAD_MAX + OUTCOMES_BYTES_MAX, 1);
     layout_tables(authority, arena);
 }
 
@@ -374,17 +375,18 @@ static void check_numbers(const struct run *run)
              ledger_find(&run->execution->ledger, name_span(&authority->spaces[i]))->n_records);
 }
 
+/* The head is moved up to the derived facts, which are many times as long. */
 static struct span write_outcomes(const struct run *run)
 {
-    struct writer writer = writer_of(run->execution->pages.outcomes, OUTCOMES_BYTES_MAX);
+    struct writer writer = writer_of(run->execution->pages.outcomes, OUTCOMES_HEAD_MAX);
 
     writer_array(&writer, 3);
     writer_u64(&writer, OUTCOMES_VERSION);
     writer_bin(&writer, span_of(run->execution->pages.codes, run->n_events));
     writer_array(&writer, run->derived.n);
-    MUST(!writer.overflow && run->derived.size <= writer.capacity - writer.size);
-    memcpy(writer.out + writer.size, run->derived.bytes, run->derived.size);
-    return span_of(writer.out, writer.size + run->derived.size);
+    MUST(!writer.overflow && run->derived.size <= OUTCOMES_BYTES_MAX - writer.size);
+    uint8_t *start = memmove(run->derived.bytes - writer.size, writer.out, writer.size);
+    return span_of(start, writer.size + run->derived.size);
 }
 
 /* Work that earlier blocks left, or that time brings: a bounded part of it. Leases whose capability
@@ -428,7 +430,7 @@ void execution_begin(struct execution *execution, const struct wire_header *head
         .header = *header,
         .bundles = bundles,
         .n_bundles = n_bundles,
-        .derived = {.bytes = execution->pages.derived,
+        .derived = {.bytes = execution->pages.outcomes + OUTCOMES_HEAD_MAX,
                     .capacity = OUTCOMES_BYTES_MAX,
                     .time_ms = header->time_ms},
         .is_config = !hash_is_zero(&header->next_set) && n_bundles == 1,

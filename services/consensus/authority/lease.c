@@ -350,6 +350,16 @@ bool lease_is_session(const struct act *act, const struct hash *id)
            is_its_own(act, &authority->leases[slot]);
 }
 
+static uint32_t add_slot(const struct act *act, const struct hash *key)
+{
+    struct table *table = &act->authority->lease_table;
+    const struct lease_hint *hint = act->hint;
+
+    if (hint == NULL || hint->resource.size == 0 || !hash_eq(&hint->key, key))
+        return table_add(table, key);
+    return table_add_hashed(table, key, hint->key_hash);
+}
+
 /* A slot and a payer for the act's LeaseIssued. */
 static enum outcome find_room(const struct act *act, const struct hash *key, uint32_t *ret_slot,
                               uint32_t *ret_payer)
@@ -362,7 +372,7 @@ static enum outcome find_room(const struct act *act, const struct hash *key, uin
     uint32_t payer = find_payer(act);
     if (payer == SLOT_NONE)
         return OUTCOME_LEASE_SHARE_FULL;
-    uint32_t slot = table_add(&act->authority->lease_table, key);
+    uint32_t slot = add_slot(act, key);
     if (slot == SLOT_NONE)
         return OUTCOME_STATE_FULL;
     undo_note_new(act->authority, ROWS_LEASES, slot);

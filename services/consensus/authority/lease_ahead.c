@@ -3,6 +3,7 @@
 #include "common/pure/base/hash_many.h"
 #include "common/pure/base/must.h"
 #include "common/pure/event/lease_id.h"
+#include "services/consensus/authority/lease_prefetch.h"
 
 #define PREFIX_BYTES_MAX (sizeof(LEASE_TAG) + 1 + ID_BYTES_MAX)
 
@@ -45,10 +46,11 @@ void lease_ahead_prepare(const struct act *act, const struct admit_event *events
 
     MUST(n <= LEASE_AHEAD_MAX);
     for (uint32_t i = 0; i < n; i++) {
-        ret_hints[i] =
-            (struct lease_hint){.resource = resource_of(&events[i]), .space = act->space};
-        resources[n_keys] = ret_hints[i].resource;
-        n_keys += ret_hints[i].resource.size > 0;
+        const struct span resource = resource_of(&events[i]);
+        ret_hints[i].resource = resources[n_keys] = resource;
+        ret_hints[i].space = act->space;
+        ret_hints[i].id = (struct hash){{0}};
+        n_keys += resource.size > 0;
     }
     if (n_keys == 0)
         return;
@@ -74,4 +76,31 @@ void lease_ahead_prefetch(const struct authority *authority, const struct lease_
     slot_index_prefetch_chain(&authority->lease_table.index, hint->key_hash);
     if (!hash_is_zero(&hint->id))
         slot_index_prefetch_chain(&authority->lease_ids, hint->id_hash);
+}
+
+/* Each pass reads what the one before has fetched. */
+void authority_prefetch_leases(const struct authority *authority, const struct bundle_view *bundle,
+                               uint32_t first)
+{
+    const struct slot_index *index = &authority->lease_ids;
+    const uint32_t n_left = bundle->events.n - first;
+    const uint32_t n = n_left < LEASE_PREFETCH_EVENTS ? n_left : LEASE_PREFETCH_EVENTS;
+    UNCLEARED struct hash ids[LEASE_PREFETCH_EVENTS];
+    UNCLEARED uint32_t hashes[LEASE_PREFETCH_EVENTS];
+
+    for (uint32_t i = 0; i < n; i++) {
+        ids[i] = lease_id(&bundle->id, first + i);
+        hashes[i] = locate(index, &ids[i]);
+    }
+    for (uint32_t i = 0; i < n; i++)
+        slot_index_prefetch_chain(index, hashes[i]);
+    for (uint32_t i = 0; i < n; i++) {
+        uint32_t slot = slot_index_find_hashed(index, &ids[i], hashes[i]);
+        if (slot == SLOT_NONE)
+            continue;
+        const struct lease *lease = &authority->leases[slot];
+        __builtin_prefetch(&lease->number);
+        __builtin_prefetch(&lease->claim_ttl_ms);
+        __builtin_prefetch(lease_holder(authority, lease).data);
+    }
 }

@@ -14,7 +14,7 @@
 #define LEASE_AHEAD_MAX 16u
 
 struct lease_hint {
-    struct span resource; /* size 0: the event has no hint */
+    struct span resource; /* size 0: the event has no hint, and the key is not set */
     uint32_t space;
     struct hash key;   /* lease_key of these two */
     uint32_t key_hash; /* in the index of lease_table */

@@ -1,5 +1,7 @@
 #include "services/consensus/authority/rows.h"
 
+#include "common/pure/wire/wire_quick.h"
+
 #define NUMBER(field, value) [ROW_##field] = {.number = (value)}
 #define BYTES(field, value) [ROW_##field] = {.bytes = (value)}
 
@@ -13,7 +15,7 @@ static struct span key_or_none(const struct key *key)
     return key_is_zero(key) ? span_of(NULL, 0) : span_of(key->b, sizeof(key->b));
 }
 
-struct row row_of_lease(const struct lease_view *lease)
+QUICK struct row lease_row(const struct lease_view *lease)
 {
     return (struct row){ROWS_LEASES,
                         {
@@ -35,6 +37,11 @@ struct row row_of_lease(const struct lease_view *lease)
                             NUMBER(LEASE_MEMBERS, lease->n_members),
                             NUMBER(LEASE_PROVISIONAL, lease->is_provisional),
                         }};
+}
+
+struct row row_of_lease(const struct lease_view *lease)
+{
+    return lease_row(lease);
 }
 
 struct row row_of_capability(const struct capability_view *capability)
@@ -104,4 +111,45 @@ struct row rows_at(const struct authority *authority, enum row_table table, uint
     }
     room->actor = view_actor(authority, slot);
     return row_of_actor(&room->actor);
+}
+
+QUICK void write_value(struct writer *writer, bool is_bytes, struct row_value value)
+{
+    if (is_bytes)
+        quick_write_bin(writer, value.bytes);
+    else
+        quick_write_u64(writer, value.number);
+}
+
+#define WRITE_FIELD(constant, name, kind, role, presence, choices)                                 \
+    write_value(&writer, ROW_##kind == ROW_TEXT || ROW_##kind == ROW_HEX,                          \
+                row.values[ROW_##constant]);
+
+/* Every lease that ends is written, so its fields are spelled out and no row is built in memory. */
+static size_t write_lease(const struct lease_view *lease, uint8_t *out, size_t capacity)
+{
+    const struct row row = lease_row(lease);
+    struct writer writer = {out, capacity, 0, false};
+
+    LEASE_FIELDS(WRITE_FIELD)
+    return writer.overflow ? 0 : writer.size;
+}
+
+static size_t write_any(struct row row, uint8_t *out, size_t capacity)
+{
+    struct writer writer = writer_of(out, capacity);
+
+    row_write(&row, &writer, &writer);
+    return writer.overflow ? 0 : writer.size;
+}
+
+size_t rows_write(const struct authority *authority, enum row_table table, uint32_t slot,
+                  uint8_t out[ROWS_BYTES_MAX])
+{
+    UNCLEARED union row_view room;
+
+    if (table != ROWS_LEASES)
+        return write_any(rows_at(authority, table, slot, &room), out, ROWS_BYTES_MAX);
+    const struct lease_view lease = view_lease(authority, slot);
+    return write_lease(&lease, out, ROWS_BYTES_MAX);
 }

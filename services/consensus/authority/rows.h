@@ -19,4 +19,10 @@ uint32_t rows_space(const struct authority *authority, enum row_table table, uin
 struct row rows_at(const struct authority *authority, enum row_table table, uint32_t slot,
                    union row_view *room);
 
+#define ROWS_BYTES_MAX (ROW_FACTS_BYTES_MAX + ROW_DETAILS_BYTES_MAX)
+
+/* What row_write makes of that row with a single writer. Returns the size; 0: too long. */
+size_t rows_write(const struct authority *authority, enum row_table table, uint32_t slot,
+                  uint8_t out[ROWS_BYTES_MAX]);
+
 #endif

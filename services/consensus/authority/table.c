@@ -43,12 +43,17 @@ uint32_t table_take_slot(struct table *table)
 
 uint32_t table_add(struct table *table, const struct hash *key)
 {
+    return table_add_hashed(table, key, slot_index_hash(&table->index, key));
+}
+
+uint32_t table_add_hashed(struct table *table, const struct hash *key, uint32_t hash)
+{
     if (table_is_full(table))
         return SLOT_NONE;
 
     uint32_t slot = table_take_slot(table);
     table->keys[slot] = *key;
-    slot_index_insert(&table->index, slot);
+    slot_index_insert_hashed(&table->index, slot, hash);
     table->n++;
     return slot;
 }

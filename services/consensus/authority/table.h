@@ -46,6 +46,8 @@ uint32_t table_take_slot(struct table *table);
 
 /* A slot for a key that is not there (MUST). SLOT_NONE: full. */
 uint32_t table_add(struct table *table, const struct hash *key);
+/* The same, given slot_index_hash of the key. */
+uint32_t table_add_hashed(struct table *table, const struct hash *key, uint32_t hash);
 void table_remove(struct table *table, uint32_t slot);
 
 /* The first slot in use at or after `slot`, SLOT_NONE after the last. */

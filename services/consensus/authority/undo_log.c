@@ -5,7 +5,10 @@
 #include "services/consensus/authority/recovered.h"
 #include "services/consensus/authority/rows.h"
 
-#define ROW_BYTES_MAX (ROW_FACTS_BYTES_MAX + ROW_DETAILS_BYTES_MAX)
+/* The log is larger than the cache, so its next places are fetched early. */
+#define ENTRIES_AHEAD 16u
+#define BYTES_AHEAD 1024u
+#define CACHE_LINE_BYTES 64u
 
 static void drop_oldest(struct undo_log *log)
 {
@@ -25,6 +28,8 @@ static struct undo_entry *add_entry(struct undo_log *log, size_t bytes_max)
                                         log->position + bytes_max)
         drop_oldest(log);
 
+    __builtin_prefetch(&log->entries[(log->first + ENTRIES_AHEAD) % UNDO_ENTRIES]);
+    __builtin_prefetch(&log->entries[(log->end + ENTRIES_AHEAD) % UNDO_ENTRIES]);
     struct undo_entry *entry = &log->entries[log->end++ % UNDO_ENTRIES];
     *entry = (struct undo_entry){.height = log->height, .position = log->position};
     return entry;
@@ -52,7 +57,7 @@ void undo_end_block(struct authority *authority, const struct derived *derived)
     for (uint32_t space = 0; space < authority->n_spaces; space++) {
         if (derived->next_number[space] == log->n_records[space])
             continue;
-        struct undo_entry *entry = add_entry(log, ROW_BYTES_MAX);
+        struct undo_entry *entry = add_entry(log, ROWS_BYTES_MAX);
         entry->table = UNDO_RECORDS;
         entry->space = (uint8_t)space;
         entry->reference = log->n_records[space];
@@ -69,7 +74,7 @@ uint64_t undo_reference(const struct hash *key)
 
 static struct undo_entry *add_slot(struct authority *authority, enum row_table table, uint32_t slot)
 {
-    struct undo_entry *entry = add_entry(authority->undo, ROW_BYTES_MAX);
+    struct undo_entry *entry = add_entry(authority->undo, ROWS_BYTES_MAX);
 
     entry->table = (uint8_t)table;
     entry->slot = slot;
@@ -86,18 +91,17 @@ void undo_note_new(struct authority *authority, enum row_table table, uint32_t s
 void undo_note_row(struct authority *authority, enum row_table table, uint32_t slot)
 {
     struct undo_log *log = authority->undo;
-    union row_view view;
 
     if (log->height == 0)
         return;
     struct undo_entry *entry = add_slot(authority, table, slot);
-    struct writer writer = writer_of(log->bytes + log->position % UNDO_BYTES, ROW_BYTES_MAX);
-    const struct row row = rows_at(authority, table, slot, &view);
-    row_write(&row, &writer, &writer);
-    MUST(!writer.overflow);
+    size_t size = rows_write(authority, table, slot, log->bytes + log->position % UNDO_BYTES);
+    MUST(size > 0);
     entry->space = (uint8_t)rows_space(authority, table, slot);
-    entry->size = (uint16_t)writer.size;
-    log->position += writer.size;
+    entry->size = (uint16_t)size;
+    for (size_t at = 0; at < size; at += CACHE_LINE_BYTES)
+        __builtin_prefetch(&log->bytes[(log->position + BYTES_AHEAD + at) % UNDO_BYTES]);
+    log->position += size;
 }
 
 void undo_note_object(struct authority *authority, uint32_t slot, enum undo_change change)

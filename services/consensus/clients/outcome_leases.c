@@ -4,6 +4,7 @@
 
 #include "common/platform/os/mem.h"
 #include "common/pure/base/must.h"
+#include "services/consensus/authority/lease_prefetch.h"
 #include "services/consensus/authority/type_query.h"
 
 /* No record is larger. That of a lease has two hashes, two numbers and a holder's name. */
@@ -83,6 +84,8 @@ void outcome_leases_init(struct outcome_leases *leases, const struct authority *
     uint8_t *out = leases->bytes;
     for (uint32_t i = 0; i < n && blobs_next(&bundle->events, &cursor, &event); i++) {
         enum event_type type = type_of(event);
+        if (type == EVENT_LeaseIssued && i % LEASE_PREFETCH_EVENTS == 0 && n - i > 1)
+            authority_prefetch_leases(authority, bundle, i);
         if (!is_about_objects(type) && type != EVENT_SchemaRegistered) {
             if (authority_find_lease_at(authority, bundle, i, event, &lease))
                 leases->items[i] = encode(&lease, out);
