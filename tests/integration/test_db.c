@@ -16,7 +16,7 @@
 static struct pg pg;
 static char conninfo[160];
 
-enum { ONE, DIVIDE_BY_ZERO, ROLLBACK, SLEEP, SAME, PUT, N_STATEMENTS };
+enum { ONE, DIVIDE_BY_ZERO, ROLLBACK, SLEEP, SAME, PUT, SIZE, N_STATEMENTS };
 
 static const struct db_statement statements[] = {
     [ONE] = {"one", "SELECT 1::bigint"},
@@ -27,6 +27,7 @@ static const struct db_statement statements[] = {
                       " ($5::bigint[])[2], (($6::bytea[])[2] IS NULL)::int::bigint,"
                       " array_length($6::bytea[], 1)::bigint"},
     [PUT] = {"put", "INSERT INTO fence VALUES ('test', 1)"},
+    [SIZE] = {"size", "SELECT octet_length($1::bytea)::bigint"},
 };
 
 static void fresh(void)
@@ -314,6 +315,34 @@ START_TEST(values_come_back_as_sent)
 }
 END_TEST
 
+static void on_size(void *context, enum apm_err err, const struct db_rows *rows)
+{
+    ck_assert_int_eq(err, APM_OK);
+    *(uint64_t *)context = db_get_u64(rows, 0, 0);
+}
+
+/* The first of them makes the connection send a statement of its own. */
+START_TEST(large_values_get_their_own_answers)
+{
+    static const uint8_t large[3 * 1024 * 1024];
+    const struct db_param param = db_bytes(span_of(large, sizeof(large)));
+    uint64_t sizes[2] = {0, 0};
+    struct answer answer = {.is_there = false};
+
+    migrated();
+    struct db *db = connected();
+    db_begin(db);
+    for (size_t i = 0; i < N_ELEMENTS(sizes); i++)
+        db_run(db, &(struct db_call){SIZE, 1, &param, on_size, &sizes[i]});
+    db_commit(db, on_answer, &answer);
+    await(db, &answer);
+    ck_assert_int_eq(answer.err, APM_OK);
+    for (size_t i = 0; i < N_ELEMENTS(sizes); i++)
+        ck_assert_uint_eq(sizes[i], sizeof(large));
+    db_destroy(&db);
+}
+END_TEST
+
 START_TEST(a_commit_is_what_the_server_says)
 {
     static const struct row {
@@ -395,6 +424,7 @@ static Suite *suite(void)
     tcase_add_loop_test(tc, a_server_that_forgets_is_refused, 0, 2);
     tcase_add_test(tc, a_role_cannot_weaken_the_session);
     tcase_add_test(tc, values_come_back_as_sent);
+    tcase_add_test(tc, large_values_get_their_own_answers);
     tcase_add_loop_test(tc, a_commit_is_what_the_server_says, 0, 3);
     tcase_add_test(tc, a_silent_server_is_dropped_and_tried_again);
     tcase_add_test(tc, idle_time_is_not_silence);

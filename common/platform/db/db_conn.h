@@ -64,6 +64,7 @@ struct db {
     enum apm_err error; /* why it must be, or was, dropped */
     bool must_drop;
     bool commit_warned; /* the server warned while committing */
+    bool is_heap_wide;  /* of the session's server process: see db_pipeline.c */
     char detail[DB_DETAIL_MAX];
 
     uint32_t first_pending;

@@ -5,12 +5,15 @@
 #include "common/platform/db/db_conn.h"
 
 #include <stdlib.h>
+#include <sys/socket.h>
 
 #include "common/platform/db/db_open.h"
 #include "common/platform/os/mem.h"
 
 /* For what DB_OPEN_HOST_S does not bound. */
 #define CONNECT_TIMEOUT_MS 30000u
+/* Linux grants twice that, or twice net.core.wmem_max if that is less. */
+#define SEND_BUFFER_BYTES (1024 * 1024)
 
 void db_connect_start(struct db *db)
 {
@@ -28,6 +31,18 @@ void db_connect_start(struct db *db)
 uint64_t db_connect_deadline_ms(const struct db *db)
 {
     return db->started_ms + CONNECT_TIMEOUT_MS;
+}
+
+/* After each partial send, libpq moves all the rest to the front of its buffer. So the socket
+ * should take a whole batch. TCP's buffer grows by itself. */
+static void widen_socket(int fd)
+{
+    const int size = SEND_BUFFER_BYTES;
+    int domain = AF_UNSPEC;
+    socklen_t domain_size = sizeof(domain);
+
+    if (getsockopt(fd, SOL_SOCKET, SO_DOMAIN, &domain, &domain_size) == 0 && domain == AF_UNIX)
+        (void)setsockopt(fd, SOL_SOCKET, SO_SNDBUF, &size, sizeof(size));
 }
 
 bool db_connect_step(struct db *db)
@@ -49,6 +64,7 @@ bool db_connect_step(struct db *db)
         db_give_up(db, APM_ERR_DB_FAILED, PQerrorMessage(db->conn));
         return false;
     }
+    widen_socket(PQsocket(db->conn));
     PQsetNoticeReceiver(db->conn, db_on_notice, db);
     return true;
 }

@@ -3,6 +3,8 @@
 
 #include "common/pure/base/must.h"
 
+#define LARGE_PARAM_BYTES (256 * 1024)
+
 static struct db_pending *head(struct db *db)
 {
     return &db->pending[db->first_pending];
@@ -30,12 +32,29 @@ static void sent(struct db *db, int is_queued)
         db_give_up(db, APM_ERR_DB_UNREACHABLE, PQerrorMessage(db->conn));
 }
 
+/* The server copies a large parameter several times. Its malloc returns the copies to the kernel
+ * after each statement, and faults them in again for the next. But glibc keeps twice the size of
+ * the largest piece that was ever freed, so a busy session builds and drops one value of 8 MiB. */
+static void widen_heap(struct db *db)
+{
+    /* A constant count would make the planner build the value, and copy it. */
+    static const char sql[] = "SELECT octet_length(repeat(repeat(' ', 1024), n))"
+                              " FROM generate_series(8192, 8192) n";
+
+    db->is_heap_wide = true;
+    db_expect(db, DB_ASKED_STATEMENT, NULL, NULL);
+    sent(db, PQsendQueryParams(db->conn, sql, 0, NULL, NULL, NULL, NULL, 1));
+}
+
 static void send_prepared(struct db *db, const char *name, const struct db_call *call)
 {
     struct db_bound bound;
 
     MUST(db->state == DB_UP);
     db_bind(call->params, call->n_params, &bound);
+    for (uint32_t i = 0; i < call->n_params; i++)
+        if (bound.lengths[i] >= LARGE_PARAM_BYTES && !db->is_heap_wide)
+            widen_heap(db);
     db_expect(db, DB_ASKED_STATEMENT, call->done, call->context);
     sent(db, PQsendQueryPrepared(db->conn, name, (int)call->n_params, bound.values, bound.lengths,
                                  bound.formats, 1));

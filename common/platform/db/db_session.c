@@ -35,6 +35,7 @@ static void ask(struct db *db, enum db_pending_kind kind, const char *sql, const
  * for that of a long query, and would compile it first: a third of a second, for one row. */
 void db_session_start(struct db *db)
 {
+    db->is_heap_wide = false;
     ask(db, DB_ASKED_SETTINGS,
         "SELECT current_setting('synchronous_commit'),"
         " current_setting('fsync'), current_setting('full_page_writes'),"
