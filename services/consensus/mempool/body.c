@@ -7,9 +7,8 @@
 struct body *body_new(struct span bytes)
 {
     MUST(bytes.size <= BUNDLE_BYTES_MAX);
-    struct body *body = mem_new(1, sizeof(*body) + bytes.size);
-    body->refs = 1;
-    body->size = (uint32_t)bytes.size;
+    struct body *body = mem_resize(NULL, sizeof(*body) + bytes.size);
+    *body = (struct body){.refs = 1, .size = (uint32_t)bytes.size};
     if (bytes.size > 0)
         memcpy(body->data, bytes.data, bytes.size);
     return body;

@@ -46,6 +46,7 @@ static void drop_oldest(struct shelf *shelf)
     free(block);
 }
 
+/* The outcomes are only counted. */
 static void keep_bytes(struct shelf_block *block, const struct shelf_delivery *delivery)
 {
     uint32_t n = delivery->block.n_bundles;
@@ -59,8 +60,6 @@ static void keep_bytes(struct shelf_block *block, const struct shelf_delivery *d
         block->bytes += sizeof(*block->views) + block->bodies[i]->size;
     }
     block->outcomes_size = delivery->outcomes.size;
-    block->outcomes = mem_new(1, block->outcomes_size);
-    memcpy(block->outcomes, delivery->outcomes.data, block->outcomes_size);
     block->bytes += block->outcomes_size;
 }
 
@@ -81,6 +80,23 @@ static void keep_ranges(struct shelf_block *block, const struct shelf_delivery *
     }
 }
 
+/* Returns memory for the block's outcomes. That of a dropped block is used again, because fresh
+ * pages cost far more than the copy. */
+static uint8_t *make_room(struct shelf *shelf, const struct shelf_block *block)
+{
+    uint8_t *memory = NULL;
+
+    while (shelf->n == SHELF_BLOCKS_MAX ||
+           (shelf->n > 0 && shelf->bytes + block->bytes > SHELF_BYTES_MAX)) {
+        if (memory == NULL) {
+            memory = block_at(shelf, 0)->outcomes;
+            block_at(shelf, 0)->outcomes = NULL;
+        }
+        drop_oldest(shelf);
+    }
+    return mem_resize(memory, block->outcomes_size);
+}
+
 void shelf_put(struct shelf *shelf, const struct shelf_delivery *delivery, uint64_t now_ms)
 {
     if (delivery->n_ranges == 0)
@@ -91,9 +107,8 @@ void shelf_put(struct shelf *shelf, const struct shelf_delivery *delivery, uint6
     block->put_ms = now_ms;
     keep_bytes(block, delivery);
     keep_ranges(block, delivery);
-    while (shelf->n == SHELF_BLOCKS_MAX ||
-           (shelf->n > 0 && shelf->bytes + block->bytes > SHELF_BYTES_MAX))
-        drop_oldest(shelf);
+    block->outcomes = make_room(shelf, block);
+    memcpy(block->outcomes, delivery->outcomes.data, block->outcomes_size);
     shelf->blocks[(shelf->first + shelf->n++) % SHELF_BLOCKS_MAX] = block;
     shelf->bytes += block->bytes;
 }
