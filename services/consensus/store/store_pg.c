@@ -28,7 +28,7 @@ static const struct db_statement statements[STORE_STATEMENTS] = {
                           " record = $4::bytea WHERE id = 1"
                           " AND (counter < $2::bigint OR instance <> $3::bytea) AND " DB_IF_FENCED(
                               FENCE)},
-    [STORE_MEASURE] = {"measure", "SELECT pg_database_size(current_database())"},
+    [STORE_MEASURE] = {"get_size", "SELECT pg_database_size(current_database())"},
 };
 
 /* ---- connections ---- */
