@@ -376,12 +376,11 @@ static uint64_t min_u64(uint64_t a, uint64_t b)
     return a < b ? a : b;
 }
 
-uint64_t core_deadline_ms(const struct core *core)
+static uint64_t first_due_ms(const struct core *core, uint64_t heartbeat_due_ms)
 {
     if (!core->is_started || epoch_is_due(core))
         return 0;
-    uint64_t due =
-        min_u64(core->heartbeat_sent_ms + core->config.heartbeat_ms, admission_deadline(core));
+    uint64_t due = min_u64(heartbeat_due_ms, admission_deadline(core));
 
     /* While persists pile up nothing may be signed, so the next heartbeat is early enough. */
     if (core_may_sign(core))
@@ -391,4 +390,22 @@ uint64_t core_deadline_ms(const struct core *core)
     if (owes_checkpoint && !core->any_pending && checkpoint_ms > core->now_ms)
         due = min_u64(due, checkpoint_ms);
     return due;
+}
+
+uint64_t core_deadline_ms(const struct core *core)
+{
+    return first_due_ms(core, core->heartbeat_sent_ms + core->config.heartbeat_ms);
+}
+
+/* Each wait moves a follower's tick on, until it falls on the leader's heartbeat, which then brings
+ * it about. A heartbeat that came just too early for the tick is not waited for again. */
+uint64_t core_wake_ms(const struct core *core)
+{
+    const uint64_t period_ms = core->config.heartbeat_ms;
+    const uint64_t tick_ms = core->heartbeat_sent_ms + period_ms;
+    bool may_wait = core->leader != core->config.self &&
+                    tick_ms > core->leader_seen_ms + period_ms / 32 &&
+                    tick_ms <= core->leader_seen_ms + period_ms;
+
+    return first_due_ms(core, may_wait ? tick_ms + period_ms / 4 : tick_ms);
 }

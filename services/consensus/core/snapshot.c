@@ -57,6 +57,14 @@ bool core_knows_commit_vote(const struct core *core, const struct wire_commit_vo
            hash_eq(&vote->block, &committed);
 }
 
+/* The last two conditions are those under which observe_qc changes nothing. */
+bool core_has_outgrown(const struct core *core, const struct qc *qc)
+{
+    return qc->rank.epoch == core->cur.epoch && rank_cmp(qc->rank, core->committed.rank) <= 0 &&
+           rank_cmp(qc->rank, core->record.high_qc.rank) <= 0 &&
+           rank_cmp(qc->parent_rank, commit_proof_rank(&core->best_proof)) <= 0;
+}
+
 const struct validator_set *core_set(const struct core *core)
 {
     return &core->config.set;

@@ -8,18 +8,12 @@
 /* Peers send their newest QC whenever a heartbeat shows us a step behind, so under load several a
  * second arrive from each, mostly after we have gone on. Checking them would cost a quorum of
  * signatures for each peer. */
-static bool is_outgrown(const struct core_view *view, const struct qc *qc)
-{
-    return rank_cmp(qc->rank, view->high_qc) <= 0 && rank_cmp(qc->rank, view->committed.rank) <= 0;
-}
-
 static void on_qc(struct node *node, uint32_t from, struct span body)
 {
     struct qc qc;
     struct input input = {.kind = INPUT_QC, .from = from, .qc = &qc};
 
-    if (qc_decode(body, &qc) == CERT_OK && qc.rank.epoch == node->driver.view.term.epoch &&
-        is_outgrown(&node->driver.view, &qc))
+    if (qc_decode(body, &qc) == CERT_OK && core_has_outgrown(node->driver.core, &qc))
         return;
     if (verify_qc(&node->verifier, from, body, &qc))
         driver_input(&node->driver, &input);

@@ -341,6 +341,47 @@ START_TEST(what_a_certificate_says_is_known)
 }
 END_TEST
 
+/* The node drops such a QC unverified, so the core must have no use for it. */
+static void expect_outgrown(const struct qc *qc)
+{
+    const struct input input = {.kind = INPUT_QC, .from = VALIDATOR_NONE, .qc = qc};
+    uint8_t *before = malloc(core_size());
+
+    ck_assert(core_has_outgrown(solo.core, qc));
+    solo_tick(0);
+    memcpy(before, solo.core, core_size());
+    solo_say(&input);
+    ck_assert_uint_eq(solo.n_log, 0);
+    ck_assert(memcmp(before, solo.core, core_size()) == 0);
+    free(before);
+}
+
+START_TEST(a_qc_is_outgrown_once_it_can_change_nothing)
+{
+    struct proposal first = solo_first(), child = solo_child(&first);
+    struct qc of_first = solo_qc(&first), of_child = solo_qc(&child);
+
+    solo_give(&first);
+    solo_commit(&first);
+    ck_assert(!core_has_outgrown(solo.core, &of_first)); /* it would become the highest */
+    solo_certify(&first);
+    expect_outgrown(&of_first);
+
+    solo_give(&child);
+    solo_certify(&child);
+    ck_assert(!core_has_outgrown(solo.core, &of_child));
+    solo_commit(&child);
+    expect_outgrown(&of_child);
+    expect_outgrown(&of_first);
+
+    struct qc rival = of_first, of_other_epoch = of_first;
+    rival.block.b[0]++;
+    expect_outgrown(&rival);
+    of_other_epoch.rank.epoch--; /* its sender has to be told of this epoch */
+    ck_assert(!core_has_outgrown(solo.core, &of_other_epoch));
+}
+END_TEST
+
 START_TEST(a_certified_block_that_is_not_here_is_missed)
 {
     struct proposal first = solo_first(), child = solo_child(&first);
@@ -372,5 +413,6 @@ UNIT_MAIN("core_late", solo_start, solo_end, {
     tcase_add_test(tc, an_outsider_s_answer_is_not_answered);
     tcase_add_loop_test(tc, a_checkpoint_goes_to_who_lacks_it, 0, N_ELEMENTS(lack_rows));
     tcase_add_test(tc, what_a_certificate_says_is_known);
+    tcase_add_test(tc, a_qc_is_outgrown_once_it_can_change_nothing);
     tcase_add_test(tc, a_certified_block_that_is_not_here_is_missed);
 })

@@ -269,6 +269,50 @@ START_TEST(full_blocks_hide_no_censor)
 }
 END_TEST
 
+/* Sleeps as a node does, and returns how often it had to wake up by itself. */
+static uint32_t sleep_until(uint64_t end_ms)
+{
+    uint32_t n_wakeups = 0;
+
+    for (; core_wake_ms(solo.core) < end_ms; n_wakeups++) {
+        ck_assert_uint_le(core_wake_ms(solo.core), core_deadline_ms(solo.core) + SOLO_BEAT_MS / 4);
+        solo_tick(core_wake_ms(solo.core) - solo.now_ms);
+    }
+    solo.now_ms = end_ms;
+    return n_wakeups;
+}
+
+static uint32_t follow_heartbeats(uint32_t n)
+{
+    uint32_t n_wakeups = 0;
+
+    while (n-- > 0) {
+        n_wakeups += sleep_until(solo.now_ms + SOLO_BEAT_MS);
+        hear_leader();
+    }
+    return n_wakeups;
+}
+
+START_TEST(the_leader_s_heartbeat_becomes_a_follower_s_only_wakeup)
+{
+    (void)sleep_until(solo.now_ms + 10 + 35 * (uint64_t)_i);
+    hear_leader();
+    (void)follow_heartbeats(5);
+    ck_assert_uint_eq(follow_heartbeats(20), 0);
+}
+END_TEST
+
+START_TEST(a_sleeping_follower_gives_up_a_silent_leader_in_time)
+{
+    (void)follow_heartbeats(5);
+    uint64_t heard_ms = solo.now_ms;
+    while (solo_noted(NOTE_TIMED_OUT) == REASON_END)
+        solo_tick(core_wake_ms(solo.core) - solo.now_ms);
+    ck_assert_int_eq(solo_noted(NOTE_TIMED_OUT), REASON_LEADER_SILENT);
+    ck_assert_uint_eq(solo.now_ms, heard_ms + SOLO_PATIENCE_MS);
+}
+END_TEST
+
 UNIT_MAIN("core_timers", solo_start, solo_end, {
     tcase_add_loop_test(tc, a_leader_that_gives_up_is_followed_at_once, 0, 2);
     tcase_add_loop_test(tc, the_stall_timer_backs_off, 0, 3);
@@ -282,4 +326,6 @@ UNIT_MAIN("core_timers", solo_start, solo_end, {
     tcase_add_test(tc, a_leader_that_passes_over_what_waits_is_ended);
     tcase_add_test(tc, a_queue_ends_no_term);
     tcase_add_test(tc, full_blocks_hide_no_censor);
+    tcase_add_loop_test(tc, the_leader_s_heartbeat_becomes_a_follower_s_only_wakeup, 0, 6);
+    tcase_add_test(tc, a_sleeping_follower_gives_up_a_silent_leader_in_time);
 })
