@@ -33,9 +33,11 @@ struct exporter {
     struct service_env *env;
     struct poll polls[SIBLINGS_ASKED];
     uint64_t started_ms;
-    uint64_t round_ms;  /* when the last round began */
-    uint64_t looked_ms; /* when somebody last looked at the snapshot; 0: never */
-    uint64_t asked_ms;  /* when consensus was last asked for what only the snapshot shows */
+    uint64_t round_ms;    /* when the last round began */
+    uint64_t looked_ms;   /* when somebody last looked at the snapshot; 0: never */
+    uint64_t asked_ms;    /* when consensus was last asked for what only the snapshot shows */
+    char *report;         /* on the other services, as last sent to consensus; NULL: none was */
+    uint64_t reported_ms; /* the round in which consensus took it; 0: it has not */
     struct snapshot snapshot;
     struct history history;
     struct hash chain; /* zero until genesis has been read */

@@ -1,14 +1,22 @@
 /* Questions to each service, one after the other, round by round. */
 #include "services/metrics-exporter/exporter.h"
 
+#include <inttypes.h>
 #include <stdlib.h>
 
+#include "common/platform/metric/metric_changes.h"
 #include "common/platform/os/beat.h"
 #include "common/platform/os/clock.h"
 #include "common/platform/os/log.h"
+#include "common/platform/os/mem.h"
 #include "common/pure/base/must.h"
 
 /* ---- what the answers do ---- */
+
+static char *service_args(struct poll *poll)
+{
+    return mem_printf("{\"metrics_since\":%" PRIu64 "}", metrics_loaded_serial(poll->mirror));
+}
 
 static void take_service(struct poll *poll, const json_t *body)
 {
@@ -89,10 +97,39 @@ static char *siblings_json(const struct exporter *exporter)
     return text;
 }
 
-static void take_nothing(struct poll *poll, const json_t *body)
+/* An unchanged report is repeated this often, to show that the exporter is still there. */
+#define REPORT_AGAIN_MS 3000u
+
+static bool is_report_due(const struct poll *poll)
 {
-    (void)poll;
+    const struct exporter *exporter = poll->exporter;
+    bool may_have_restarted =
+        exporter->snapshot.services[SIBLING_CONSENSUS].uptime_ms <= REPORT_AGAIN_MS;
+
+    if (exporter->reported_ms == 0 || may_have_restarted ||
+        exporter->round_ms >= exporter->reported_ms + REPORT_AGAIN_MS)
+        return true;
+    char *report = siblings_json(exporter);
+    bool has_changed =
+        report == NULL || exporter->report == NULL || strcmp(report, exporter->report) != 0;
+    free(report);
+    return has_changed;
+}
+
+static char *report_args(struct poll *poll)
+{
+    struct exporter *exporter = poll->exporter;
+
+    free(exporter->report);
+    exporter->report = siblings_json(exporter);
+    exporter->reported_ms = 0;
+    return exporter->report != NULL ? mem_strdup(exporter->report) : NULL;
+}
+
+static void take_receipt(struct poll *poll, const json_t *body)
+{
     (void)body;
+    poll->exporter->reported_ms = poll->exporter->round_ms;
 }
 
 /* What only the snapshot shows: in each round while somebody looks at it. */
@@ -120,15 +157,16 @@ static const struct question {
     enum sibling which; /* SIBLINGS_N: everybody */
     const char *verb;
     const char *args_json;
-    char *(*make_args)(const struct exporter *exporter); /* instead; to be freed */
+    char *(*make_args)(struct poll *poll); /* instead; to be freed */
     void (*take)(struct poll *poll, const json_t *body);
     bool (*is_due)(const struct poll *poll); /* NULL: in each round */
 } questions[] = {
-    {.which = SIBLINGS_N, .verb = "service", .take = take_service},
+    {.which = SIBLINGS_N, .verb = "service", .make_args = service_args, .take = take_service},
     {.which = SIBLING_CONSENSUS,
      .verb = "siblings",
-     .make_args = siblings_json,
-     .take = take_nothing},
+     .make_args = report_args,
+     .take = take_receipt,
+     .is_due = is_report_due},
     {.which = SIBLING_CONSENSUS, .verb = "validators", .take = take_validators, .is_due = is_shown},
     {.which = SIBLING_CONSENSUS,
      .verb = "status",
@@ -162,7 +200,7 @@ static void ask_from(struct poll *poll, uint32_t question)
     if (question == N_ELEMENTS(questions))
         return;
     const struct question *next = &questions[question];
-    char *made = next->make_args != NULL ? next->make_args(poll->exporter) : NULL;
+    char *made = next->make_args != NULL ? next->make_args(poll) : NULL;
     probe_ask(&poll->probe, next->verb, made != NULL ? made : next->args_json, clock_mono_ms());
     free(made);
 }
@@ -337,4 +375,6 @@ void polls_stop(struct exporter *exporter)
         probe_release(&exporter->polls[i].probe);
         metrics_destroy(&exporter->polls[i].mirror);
     }
+    free(exporter->report);
+    exporter->report = NULL;
 }

@@ -146,6 +146,7 @@ void metrics_destroy(struct metrics **metrics)
     for (enum metric i = 0; i < METRIC_END; i++)
         free((*metrics)->samples[i]);
     free((*metrics)->cells);
+    free((*metrics)->dumped);
     free((*metrics)->ring);
     free((*metrics)->origin);
     free(*metrics);
@@ -183,6 +184,7 @@ void metrics_name_series(struct metrics *metrics, const char *const *names, size
         (void)snprintf(metrics->names[i], sizeof(metrics->names[i]), "%s", names[i]);
     }
     metrics->n_names = n;
+    metrics->serial = 0; /* the next dump has to carry the names */
     for (enum metric i = 0; i < METRIC_END; i++) {
         if (family_is_by_name(family_of(i))) {
             move_series(old, metrics, metrics->first[i]);

@@ -56,6 +56,9 @@ struct metrics {
     bool is_loaded;                /* another process's: `process` came with it */
     struct metric_process process; /* else only its start time means something */
 
+    uint64_t serial;          /* of the last dump of changes, made or loaded; 0: none */
+    _Atomic uint64_t *dumped; /* the cells as that dump left them; NULL before the first */
+
     _Atomic uint64_t *cells;
     size_t first[METRIC_END]; /* each family's first cell */
     size_t n_cells;

@@ -1,5 +1,8 @@
 /* One process's registry in another: the dump, and what is made of it. */
+#include "common/platform/metric/metric_changes.h"
 #include "common/platform/metric/metric_family.h"
+#include "common/platform/os/clock.h"
+#include "common/platform/os/mem.h"
 
 #include <inttypes.h>
 #include <math.h>
@@ -26,10 +29,9 @@ static void dump_histogram(const struct family *family, const _Atomic uint64_t *
     buf_char(ret_json, '}');
 }
 
-static void dump_family(const struct metrics *metrics, enum metric metric, struct buf *ret_json)
+static void dump_family(const struct metrics *metrics, const struct family *family,
+                        const _Atomic uint64_t *cells, struct buf *ret_json)
 {
-    const struct family *family = family_of(metric);
-    const _Atomic uint64_t *cells = &metrics->cells[metrics->first[metric]];
     if (family->kind == METRIC_KIND_histogram) {
         dump_histogram(family, cells, ret_json);
     } else if (!family_has_label(family)) {
@@ -55,25 +57,79 @@ static void dump_process(const struct metrics *metrics, struct buf *ret_json)
                process.resident_bytes, process.open_fds);
 }
 
-void metrics_dump(const struct metrics *metrics, struct buf *ret_json)
+static void dump_names(const struct metrics *metrics, struct buf *ret_json)
 {
-    buf_text(ret_json, "{\"names\":[");
+    buf_text(ret_json, "\"names\":[");
     for (size_t i = 0; i < metrics->n_names; i++) {
         buf_printf(ret_json, "%s\"%s\"", i > 0 ? "," : "", metrics->names[i]);
     }
-    buf_text(ret_json, "],\"process\":");
+    buf_text(ret_json, "],");
+}
+
+/* The process and the families that are not left out, to the end of the dump. */
+static void dump_values(const struct metrics *metrics, const _Atomic uint64_t *cells,
+                        const bool is_left_out[METRIC_END], struct buf *ret_json)
+{
+    buf_text(ret_json, "\"process\":");
     dump_process(metrics, ret_json);
     buf_text(ret_json, ",\"families\":{");
     bool is_first = true;
     for (enum metric i = 0; i < METRIC_END; i++) {
         const struct family *family = family_of(i);
-        if ((family->set & metrics->sets) != 0) {
+        if ((family->set & metrics->sets) != 0 && !is_left_out[i]) {
             buf_printf(ret_json, "%s\"%s\":", is_first ? "" : ",", family->id);
-            dump_family(metrics, i, ret_json);
+            dump_family(metrics, family, &cells[metrics->first[i]], ret_json);
             is_first = false;
         }
     }
     buf_text(ret_json, "}}");
+}
+
+void metrics_dump(const struct metrics *metrics, struct buf *ret_json)
+{
+    const bool is_left_out[METRIC_END] = {false};
+
+    buf_char(ret_json, '{');
+    dump_names(metrics, ret_json);
+    dump_values(metrics, metrics->cells, is_left_out, ret_json);
+}
+
+/* Copies a family's cells, which other threads may be changing. False: the copy was up to date. */
+static bool copy_changes(struct metrics *metrics, enum metric metric)
+{
+    const struct family *family = family_of(metric);
+    size_t n = family_is_by_name(family) ? metrics->n_names : family_n_cells(family);
+    bool has_changed = false;
+
+    for (size_t i = metrics->first[metric]; i < metrics->first[metric] + n; i++) {
+        uint64_t cell = metrics->cells[i];
+        if (metrics->dumped[i] != cell) {
+            metrics->dumped[i] = cell;
+            has_changed = true;
+        }
+    }
+    return has_changed;
+}
+
+void metrics_dump_changes(struct metrics *metrics, uint64_t since, struct buf *ret_json)
+{
+    const bool is_partial = since != 0 && since == metrics->serial;
+    const uint64_t now_us = clock_mono_us();
+    bool is_left_out[METRIC_END] = {false};
+
+    if (metrics->dumped == NULL)
+        metrics->dumped = mem_new(metrics->n_cells, sizeof(*metrics->dumped));
+    for (enum metric i = 0; i < METRIC_END; i++)
+        if ((family_of(i)->set & metrics->sets) != 0)
+            is_left_out[i] = !copy_changes(metrics, i) && is_partial;
+    /* By the clock, so that a process does not repeat the serials of its predecessor. */
+    metrics->serial = now_us > metrics->serial ? now_us : metrics->serial + 1;
+    buf_printf(ret_json, "{\"serial\":%" PRIu64 ",", metrics->serial);
+    if (is_partial)
+        buf_text(ret_json, "\"partial\":true,");
+    else
+        dump_names(metrics, ret_json);
+    dump_values(metrics, metrics->dumped, is_left_out, ret_json);
 }
 
 /* ---- loading ---- */
@@ -156,14 +212,27 @@ static void load_process(struct metrics *metrics, const json_t *value)
 void metrics_load(struct metrics *metrics, const json_t *dump)
 {
     const json_t *families = json_object_get(dump, "families");
-    load_names(metrics, json_object_get(dump, "names"));
+    bool is_partial = json_is_true(json_object_get(dump, "partial"));
+    if (!is_partial) {
+        load_names(metrics, json_object_get(dump, "names"));
+    }
     load_process(metrics, json_object_get(dump, "process"));
     metrics->is_loaded = true;
+    metrics->serial = u64_of(json_object_get(dump, "serial"));
     for (enum metric i = 0; i < METRIC_END; i++) {
-        if ((family_of(i)->set & metrics->sets) != 0) {
-            load_family(metrics, i, json_object_get(families, family_of(i)->id));
+        if ((family_of(i)->set & metrics->sets) == 0) {
+            continue;
+        }
+        const json_t *value = json_object_get(families, family_of(i)->id);
+        if (value != NULL || !is_partial) {
+            load_family(metrics, i, value);
         }
     }
+}
+
+uint64_t metrics_loaded_serial(const struct metrics *mirror)
+{
+    return mirror->serial;
 }
 
 void metrics_show(struct metrics *metrics, uint32_t sets)

@@ -1,4 +1,5 @@
 #include "common/platform/service/service_health.h"
+#include "common/platform/metric/metric_changes.h"
 #include "common/platform/os/clock.h"
 #include "common/platform/os/log.h"
 #include "common/platform/os/supervisor.h"
@@ -169,11 +170,23 @@ static void put_checks(struct buf *json, const struct health *checks)
     buf_char(json, ']');
 }
 
+static void put_metrics(struct buf *json, struct metrics *metrics, struct span args_json)
+{
+    json_t *args = admin_args(args_json);
+    const json_t *since = json_object_get(args, "metrics_since");
+
+    buf_text(json, "\"metrics\":");
+    if (json_is_integer(since))
+        metrics_dump_changes(metrics, (uint64_t)json_integer_value(since), json);
+    else
+        metrics_dump(metrics, json);
+    json_decref(args);
+}
+
 static enum apm_err query_service(void *state, struct span args_json, struct buf *ret_body)
 {
     const struct service_health *health = state;
     struct health checks;
-    (void)args_json;
     collect(health, &checks);
     buf_char(ret_body, '{');
     put_text(ret_body, "service", service_short_name(health->service));
@@ -185,8 +198,8 @@ static enum apm_err query_service(void *state, struct span args_json, struct buf
                (int)getpid(), clock_mono_ms() - health->started_ms,
                health->is_draining ? "true" : "false", health_is_ok(&checks) ? "true" : "false");
     put_checks(ret_body, &checks);
-    buf_text(ret_body, ",\"metrics\":");
-    metrics_dump(health->env->metrics, ret_body);
+    buf_char(ret_body, ',');
+    put_metrics(ret_body, health->env->metrics, args_json);
     buf_char(ret_body, '}');
     return APM_OK;
 }

@@ -1,4 +1,5 @@
 #include "common/platform/metric/metric.h"
+#include "common/platform/metric/metric_changes.h"
 #include "common/platform/os/clock.h"
 #include "common/platform/os/file.h"
 #include "tests/support/golden.h"
@@ -291,6 +292,63 @@ START_TEST(a_mirror_prints_the_same)
 }
 END_TEST
 
+/* The dump's text is returned, and is to be freed. */
+static char *bring_up_to_date(struct metrics *mirror)
+{
+    buf_clear(&text);
+    metrics_dump_changes(metrics, metrics_loaded_serial(mirror), &text);
+    char *sent = strdup(buf_str(&text));
+    json_t *dump = json_loads(sent, JSON_REJECT_DUPLICATES, NULL);
+    ck_assert_msg(dump != NULL, "%s", sent);
+    metrics_load(mirror, dump);
+    json_decref(dump);
+    char *want = printed(metrics), *got = printed(mirror);
+    ck_assert_str_eq(got, want);
+    free(want);
+    free(got);
+    return sent;
+}
+
+START_TEST(a_mirror_is_sent_only_what_has_changed)
+{
+    struct metrics *mirror = mirror_of(metrics);
+
+    metric_set(metrics, METRIC_quorum_size, 3);
+    metric_set(metrics, METRIC_pg_up, 1);
+    free(bring_up_to_date(mirror));
+    metric_set(metrics, METRIC_pg_up, 0);
+    metric_observe(metrics, METRIC_finalization_latency, 0.3);
+    metric_set_at(metrics, METRIC_clock_offset, 1, -0.25);
+    char *sent = bring_up_to_date(mirror);
+    ck_assert_ptr_null(strstr(sent, "quorum_size"));
+    free(sent);
+    sent = bring_up_to_date(mirror);
+    ck_assert_ptr_nonnull(strstr(sent, "\"families\":{}"));
+    free(sent);
+    metrics_destroy(&mirror);
+}
+END_TEST
+
+START_TEST(a_mirror_that_is_out_of_step_is_sent_everything)
+{
+    static const char *const names[] = {"n2", "n5"};
+    struct metrics *mirror = mirror_of(metrics);
+
+    free(bring_up_to_date(mirror));
+    metric_set(metrics, METRIC_quorum_size, 3);
+    metrics_dump_changes(metrics, metrics_loaded_serial(mirror), &text); /* it is lost */
+    free(bring_up_to_date(mirror));
+
+    metrics_name_series(metrics, names, 2);
+    free(bring_up_to_date(mirror));
+
+    metrics_destroy(&metrics); /* the service starts again */
+    metrics = metrics_new(&(struct metric_owner){CONF_SET_CONSENSUS, "n1", "consensus"});
+    free(bring_up_to_date(mirror));
+    metrics_destroy(&mirror);
+}
+END_TEST
+
 static const char *const foreign_dumps[] = {
     "{}",
     "[]",
@@ -430,6 +488,8 @@ UNIT_MAIN("metric", consensus_of_two, NULL, {
     tcase_add_test(tc, threads_lose_nothing);
     tcase_add_test(tc, json_is_json);
     tcase_add_test(tc, a_mirror_prints_the_same);
+    tcase_add_test(tc, a_mirror_is_sent_only_what_has_changed);
+    tcase_add_test(tc, a_mirror_that_is_out_of_step_is_sent_everything);
     tcase_add_loop_test(tc, a_foreign_dump_does_no_harm, 0, N_ELEMENTS(foreign_dumps));
     tcase_add_test(tc, two_services_share_a_head);
     tcase_add_test(tc, durable_counts_are_taken_over);
