@@ -3,6 +3,7 @@
 
 #include <poll.h>
 
+#include "common/platform/os/beat.h"
 #include "common/platform/os/clock.h"
 #include "common/platform/os/log.h"
 #include "common/platform/os/mem.h"
@@ -173,6 +174,7 @@ static bool on_consensus(void *arg, short revents)
         input.reply.is_refused = admin_err_named(reply.error) == APM_ERR_REJECTED;
         input.reply.committed = reply.committed_height;
         input.reply.tip = reply.tip_height;
+        input.reply.beat_ms = beat_next_ms(entropy->env->node, clock_mono_ms(), CATCH_UP_REST_MS);
         take(entropy, &input);
     }
     zmq_msg_close(&frame);

@@ -8,7 +8,9 @@
 #include "common/platform/os/log.h"
 #include "common/pure/base/hash.h"
 
-#define PERIOD_MS 1000u
+/* Between passes that nobody waits for. A query starts a pass of its own. */
+#define PERIOD_MS 2000u
+#define RETRY_MS 1000u
 /* A current answer costs a round among the validators. */
 #define CURRENT_PERIOD_MS 10000u
 /* Longer than a node needs to find that it reaches no quorum. */
@@ -33,7 +35,8 @@ static void end_pass(struct follower *follower, bool is_complete)
     /* A consensus that was away may come back with another history. */
     follower->n_changes = is_complete ? follower->catalogue->n_changes : 0;
     follower->n_ended = follower->n_begun;
-    follower->next_ms = beat_next_ms(follower->node, clock_mono_ms(), PERIOD_MS);
+    follower->next_ms =
+        beat_next_ms(follower->node, clock_mono_ms(), is_complete ? PERIOD_MS : RETRY_MS);
 }
 
 static const char *space_now(const struct follower *follower)

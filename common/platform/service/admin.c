@@ -32,6 +32,7 @@ struct admin {
     void *socket;
     bool is_socket_used; /* for the loop */
     char path[ADMIN_PATH_MAX + 1];
+    uint32_t n_owed; /* tickets that are out */
     struct ticket tickets[ADMIN_TICKETS_MAX];
     uint64_t last_ticket;
 };
@@ -167,6 +168,7 @@ static uint64_t issue_ticket(struct admin *admin, struct asker asker)
     for (size_t i = 0; i < ADMIN_TICKETS_MAX; i++) {
         struct ticket *ticket = &admin->tickets[i];
         if (ticket->number == 0) {
+            admin->n_owed++;
             admin->last_ticket++;
             ticket->number = admin->last_ticket;
             ticket->request = asker.request;
@@ -212,6 +214,7 @@ static void end_ticket(struct admin *admin, struct ticket *ticket, enum apm_err 
     finish(admin, asker, err, &body);
     buf_release(&body);
     ticket->number = 0;
+    admin->n_owed--;
 }
 
 void admin_answer(struct admin *admin, uint64_t ticket, enum apm_err err, struct span body)
@@ -298,7 +301,7 @@ static bool on_readable(void *arg, short revents)
 static void turn(void *arg, uint64_t now_ms)
 {
     struct admin *admin = arg;
-    for (size_t i = 0; i < ADMIN_TICKETS_MAX; i++) {
+    for (size_t i = 0; admin->n_owed > 0 && i < ADMIN_TICKETS_MAX; i++) {
         struct ticket *ticket = &admin->tickets[i];
         if (ticket->number != 0 && ticket->deadline_ms <= now_ms)
             end_ticket(admin, ticket, APM_ERR_TIMED_OUT, span_of("", 0));
@@ -309,7 +312,7 @@ static uint64_t deadline_ms(void *arg)
 {
     const struct admin *admin = arg;
     uint64_t first = CLOCK_NEVER;
-    for (size_t i = 0; i < ADMIN_TICKETS_MAX; i++) {
+    for (size_t i = 0; admin->n_owed > 0 && i < ADMIN_TICKETS_MAX; i++) {
         const struct ticket *ticket = &admin->tickets[i];
         if (ticket->number != 0 && ticket->deadline_ms < first)
             first = ticket->deadline_ms;

@@ -286,11 +286,19 @@ static void drop_passed(struct catch_up *run)
     }
 }
 
+static bool is_at_rest(const struct catch_up *run, const struct catch_up_input *input)
+{
+    return !run->is_active && !input->reply.is_busy && input->reply.committed == run->committed &&
+           input->reply.tip == run->committed;
+}
+
 static void on_reply(struct catch_up *run, const struct catch_up_input *input)
 {
     if (!run->is_asking || input->reply.request != run->question)
         return;
     run->is_asking = false;
+    if (input->reply.beat_ms != 0 && is_at_rest(run, input))
+        run->poll_ms = input->reply.beat_ms;
     if (input->reply.committed < run->committed)
         stop(run); /* consensus has started again */
     run->committed = input->reply.committed;

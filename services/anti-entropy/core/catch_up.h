@@ -18,6 +18,8 @@
 #include "common/pure/fetch/planner.h"
 
 #define CATCH_UP_SLOTS 12u
+/* Between two beats. Consensus takes a longer silence for our absence (planner.c). */
+#define CATCH_UP_REST_MS 1000u
 
 /* ---- what comes in ---- */
 
@@ -44,6 +46,7 @@ struct catch_up_input {
             bool is_busy;    /* it had no time for the range: offer it again */
             bool is_refused; /* it found a lie in it */
             uint64_t committed, tip;
+            uint64_t beat_ms; /* the next question, if the chain is at rest; 0: the usual time */
         } reply;
     };
 };

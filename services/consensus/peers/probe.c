@@ -3,6 +3,7 @@
  * being decided. Heartbeats carry the probe. */
 #include "services/consensus/peers/peers.h"
 
+#include "common/platform/os/beat.h"
 #include "common/platform/os/clock.h"
 #include "common/pure/governance/rules.h"
 
@@ -31,10 +32,16 @@ static bool may_probe(const struct peers *peers)
            !peers->prober.is_under_way;
 }
 
+static uint64_t next_probe_ms(const struct peers *peers)
+{
+    if (peers->prober.asked_ms == 0)
+        return 0;
+    return beat_next_ms(peers->roster->card.id, peers->prober.asked_ms, period_ms(peers));
+}
+
 bool probe_is_due(const struct peers *peers, uint64_t now_ms)
 {
-    return may_probe(peers) &&
-           (peers->prober.asked_ms == 0 || now_ms >= peers->prober.asked_ms + period_ms(peers));
+    return may_probe(peers) && now_ms >= next_probe_ms(peers);
 }
 
 void probe_asked(struct peers *peers, uint64_t now_ms, bool is_under_way)
@@ -45,7 +52,7 @@ void probe_asked(struct peers *peers, uint64_t now_ms, bool is_under_way)
 
 uint64_t probe_deadline(const struct peers *peers)
 {
-    return may_probe(peers) ? peers->prober.asked_ms + period_ms(peers) : CLOCK_NEVER;
+    return may_probe(peers) ? next_probe_ms(peers) : CLOCK_NEVER;
 }
 
 uint64_t probe_ask(struct peers *peers)

@@ -75,7 +75,7 @@ static void set_gauges(struct status *status, uint64_t now_ms)
     struct mempool_size size = mempool_size(status->mempool);
     struct verdict verdict;
 
-    status_judge(status, &verdict);
+    status_judge_work(status, &verdict);
     metric_set(metrics, METRIC_validators_active, verdict.n_working);
     metric_set(metrics, METRIC_round_current, (double)status->driver->view.term.term);
     metric_set(metrics, METRIC_epoch_current, (double)status->driver->view.term.epoch);

@@ -18,7 +18,7 @@
 /* A mean of fewer says nothing. */
 #define TIMES_LEAST 10u
 
-/* The exporter reports once a second. */
+/* The exporter reports each change, and otherwise every three seconds. */
 #define SIBLINGS_STALE_MS 10000u
 #define CRASHES_READ_MS 2000u
 
@@ -330,12 +330,15 @@ static bool find_full_disk(const struct status *status, char *ret_dir, size_t ca
     return disk_room_of(ret_dir, &room) && disk_is_full(&room);
 }
 
-void status_judge(const struct status *status, struct verdict *ret_verdict)
+/* Without the disks and the history, which are costly and do not decide which
+ * validators work. */
+static void describe_node(const struct status *status, char replaced[REPLACED_BYTES],
+                          struct facts *facts)
 {
-    char full_disk[PATH_BYTES], replaced[REPLACED_BYTES];
     uint64_t now_ms = clock_mono_ms();
     struct mempool_size size = mempool_size(status->mempool);
-    struct facts facts = {
+
+    *facts = (struct facts){
         .host = status->host,
         .is_consensus_up = true,
         .is_loading = status->driver->phase == NODE_LOADING,
@@ -350,7 +353,6 @@ void status_judge(const struct status *status, struct verdict *ret_verdict)
         .observing = status->driver->view.is_observing ? status_why_observing(status) : NULL,
         .database = store_is_up(status->store) ? NULL : store_detail(status->store),
         .lacks_journal = !store_has_journal(status->store),
-        .full_disk = find_full_disk(status, full_disk, sizeof(full_disk)) ? full_disk : NULL,
         .other_recovery = recovery_disputed_epoch(status->epochs),
         .has_expired_recovery = recovery_has_expired(status->epochs),
         .is_paused = driver_is_paused(status->driver),
@@ -360,7 +362,7 @@ void status_judge(const struct status *status, struct verdict *ret_verdict)
         .have_outcasts_quorum = outcasts_have_quorum(status->epochs),
         .has_rival = recovery_has_rival(status->epochs),
         .is_on_dead_branch = epochs_is_on_dead_branch(status->epochs),
-        .last_replaced = status_last_replaced(status, replaced, sizeof(replaced)),
+        .last_replaced = status_last_replaced(status, replaced, REPLACED_BYTES),
         .height = status->driver->view.executed_height,
         .tip_height = peers_tip_height(status->peers),
         .state = state_intake_facts(status->sync->intake),
@@ -374,19 +376,38 @@ void status_judge(const struct status *status, struct verdict *ret_verdict)
         .clock_wait_ms = steady_clock_wait_ms(&status->driver->clock),
     };
 
-    for (uint32_t i = 0; i < facts.n; i++)
-        describe_validator(status, i, now_ms, &facts.validators[i]);
-    if (status->roster->self >= facts.n)
+    for (uint32_t i = 0; i < facts->n; i++)
+        describe_validator(status, i, now_ms, &facts->validators[i]);
+    if (status->roster->self >= facts->n)
         describe_validator(status, status->roster->self, now_ms,
-                           &facts.validators[status->roster->self]);
-    facts.differing = state_book_differing(&status->states->book, &facts.differing_height);
-    if (facts.is_loading) {
-        facts.height = replica_height(status->replica);
-        facts.stored_height = status->stored_height;
+                           &facts->validators[status->roster->self]);
+    facts->differing = state_book_differing(&status->states->book, &facts->differing_height);
+    if (facts->is_loading) {
+        facts->height = replica_height(status->replica);
+        facts->stored_height = status->stored_height;
     }
+    add_siblings(status, now_ms, facts);
+    memcpy(facts->crashes, status->crashes, sizeof(facts->crashes));
+}
+
+void status_judge(const struct status *status, struct verdict *ret_verdict)
+{
+    char full_disk[PATH_BYTES], replaced[REPLACED_BYTES];
+    struct facts facts;
+
+    describe_node(status, replaced, &facts);
+    if (find_full_disk(status, full_disk, sizeof(full_disk)))
+        facts.full_disk = full_disk;
     add_history(status, &facts);
-    add_siblings(status, now_ms, &facts);
-    memcpy(facts.crashes, status->crashes, sizeof(facts.crashes));
+    verdict_reach(&facts, ret_verdict);
+}
+
+void status_judge_work(const struct status *status, struct verdict *ret_verdict)
+{
+    char replaced[REPLACED_BYTES];
+    struct facts facts;
+
+    describe_node(status, replaced, &facts);
     verdict_reach(&facts, ret_verdict);
 }
 
@@ -399,7 +420,7 @@ void status_health(const struct status *status, struct health *health)
     uint64_t height = status->driver->view.executed_height;
     struct verdict verdict;
 
-    status_judge(status, &verdict);
+    status_judge_work(status, &verdict);
     bool works = verdict.working & (UINT64_C(1) << status->roster->self);
     if (status->driver->phase == NODE_LOADING)
         health_add(health, "loaded", false, "replaying stored blocks: height %llu of %llu",

@@ -120,6 +120,8 @@ void status_turn(struct status *status, uint64_t now_ms);
 enum duty status_duty(const struct status *status);
 enum seat status_seat(const struct status *status);
 void status_judge(const struct status *status, struct verdict *ret_verdict);
+/* Cheaper, for callers that need only `working`, `n_working` and `quorum` of the verdict. */
+void status_judge_work(const struct status *status, struct verdict *ret_verdict);
 void status_health(const struct status *status, struct health *health);
 /* Only while it observes. */
 const char *status_why_observing(const struct status *status);

@@ -385,8 +385,45 @@ START_TEST(whatever_peers_do_consensus_gets_to_the_tip)
 }
 END_TEST
 
+static const struct rest_row {
+    const char *label;
+    uint64_t committed, tip;
+    bool is_busy;
+    bool is_at_rest;
+} rest_rows[] = {
+    {"nothing has happened", 7, 7, false, true},
+    {"a block was committed", 8, 8, false, false},
+    {"the others are ahead", 7, 8, false, false},
+    {"the others are not heard yet", 7, 0, false, false},
+    {"consensus is starting", 7, 7, true, false},
+};
+
+START_TEST(a_chain_at_rest_is_asked_about_on_the_beat)
+{
+    const struct rest_row *row = &rest_rows[_i];
+    struct catch_up_input input = {.kind = CATCH_UP_REPLY};
+
+    tick();
+    input.reply.request = run.question;
+    input.reply.committed = input.reply.tip = 7;
+    step(input);
+    now_ms = catch_up_deadline_ms(&run);
+    tick();
+    input.reply.request = run.question;
+    input.reply.committed = row->committed;
+    input.reply.tip = row->tip;
+    input.reply.is_busy = row->is_busy;
+    input.reply.beat_ms = now_ms + CATCH_UP_REST_MS;
+    step(input);
+    ck_assert_msg(catch_up_deadline_ms(&run) ==
+                      (row->is_at_rest ? input.reply.beat_ms : now_ms + CATCH_UP_REST_MS / 2),
+                  "%s", row->label);
+}
+END_TEST
+
 UNIT_MAIN("catch_up", setup, NULL, {
     tcase_add_test(tc, a_short_gap_is_left_to_consensus);
+    tcase_add_loop_test(tc, a_chain_at_rest_is_asked_about_on_the_beat, 0, N_ELEMENTS(rest_rows));
     tcase_add_test(tc, ranges_are_offered_in_order);
     tcase_add_test(tc, a_request_that_cannot_leave_goes_to_another_at_once);
     tcase_add_test(tc, who_sends_what_does_not_link_is_struck);
