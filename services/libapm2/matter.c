@@ -4,6 +4,8 @@
 
 #include "common/platform/os/mem.h"
 
+#define SHOW_MS 2u
+
 struct matter *matter_find(const struct matters *matters, uint64_t request)
 {
     struct number_entry *entry = number_map_find(&matters->by_request, request);
@@ -52,6 +54,30 @@ void matters_end_all(struct matters *matters)
     }
     number_map_release(&matters->by_request);
     agenda_release(&matters->agenda);
+}
+
+void matter_spread(struct matter *matter, uint32_t n_asked)
+{
+    if (matter->is_spread)
+        return;
+    matter->is_spread = true;
+    for (uint32_t i = 1; i < n_asked; i++)
+        if ((matter->shown >> i & 1) == 0)
+            matter->ask_ms[i] = 0;
+}
+
+void matter_show_early(struct matter *matter, uint32_t n_asked)
+{
+    for (uint32_t i = 1; i < n_asked; i++)
+        matter->ask_ms[i] = clock_mono_ms() + SHOW_MS;
+}
+
+void matter_hear_early(struct matter *matter, uint32_t seat, const struct apm2_reply *reply)
+{
+    if (reply->kind == APM2_OUTCOME && reply->height != 0)
+        matter->opinions[seat] = opinion_of_outcome(reply);
+    if (reply->kind != APM2_ACCEPTED)
+        matter->shown &= ~(UINT64_C(1) << seat);
 }
 
 void matter_schedule(struct matters *matters, struct matter *matter)

@@ -24,6 +24,8 @@ struct matter {
     enum refusal_rule refusal_rule;
     uint64_t refusers;     /* one bit for each seat */
     struct hash *refusals; /* by seat */
+    bool is_shown_early;   /* as in struct panel_request */
+    uint64_t shown;        /* the seats that got it early, and have not answered */
     bool is_spread;        /* others are asked, too */
     uint64_t
         spread_ms; /* when they are if the first does not tell more; CLOCK_NEVER: not for that */
@@ -49,6 +51,16 @@ struct matter *matter_add(struct matters *matters, uint32_t n_seats, uint64_t re
 /* NULL is fine. */
 void matter_end(struct matters *matters, struct matter *matter);
 void matters_end_all(struct matters *matters);
+
+/* The other seats below `n_asked` are shown a bundle once it has an outcome, so that it costs them
+ * no more than a look at its id. Earlier, they might take it for new, and pass it on once more. */
+void matter_spread(struct matter *matter, uint32_t n_asked);
+/* The exception for a crowd, which saves it a round trip. A short delay lets the first node pass
+ * the bundle on before that. */
+void matter_show_early(struct matter *matter, uint32_t n_asked);
+/* Such a seat's reply settles nothing before the matter is spread, so that the first node is not
+ * behind what its client knows. After a refusal, the seat is asked again at the usual time. */
+void matter_hear_early(struct matter *matter, uint32_t seat, const struct apm2_reply *reply);
 
 /* After one of its times has changed. */
 void matter_schedule(struct matters *matters, struct matter *matter);

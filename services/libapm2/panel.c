@@ -255,17 +255,6 @@ uint32_t apm2_panel_told(struct apm2_panel *panel, uint64_t request)
 
 /* ---- out ---- */
 
-/* The others are shown a bundle once it has an outcome, so that it costs them no more than a look
- * at its id. Earlier, they might take it for new, and pass it on once more. */
-static void spread(const struct apm2_panel *panel, struct matter *matter)
-{
-    if (matter->is_spread)
-        return;
-    matter->is_spread = true;
-    for (uint32_t i = 1; i < n_first_asked(panel); i++)
-        matter->ask_ms[i] = 0;
-}
-
 static void note_attempt(struct seat *seat, bool is_sent)
 {
     uint64_t now_ms = is_sent ? 0 : clock_mono_ms();
@@ -300,6 +289,7 @@ static struct matter *add_matter(struct apm2_panel *panel, const struct panel_re
         matter->bundle = mem_new(1, sizeof(*bundle) + bundle->size);
         memcpy(matter->bundle, bundle, sizeof(*bundle) + bundle->size);
         matter->signed_ms = request->signed_ms;
+        matter->is_shown_early = request->is_shown_early;
     }
     return matter;
 }
@@ -336,6 +326,8 @@ static void ask_seat(struct apm2_panel *panel, struct matter *matter, uint32_t i
     bool is_connecting = now_ms < panel->seats[i].opened_ms + CONNECTING_MS;
 
     matter->ask_ms[i] = is_sent ? CLOCK_NEVER : now_ms + (is_connecting ? CONNECT_MS : ABSENT_MS);
+    if (is_sent && !matter->is_spread)
+        matter->shown |= UINT64_C(1) << i;
 }
 
 /* Some are silent, or honest ones have seen different moments. */
@@ -356,10 +348,12 @@ static void begin_round(const struct apm2_panel *panel, struct matter *matter, u
 static void spread_unless_in_line(const struct apm2_panel *panel, struct matter *matter,
                                   uint64_t now_ms)
 {
-    if (panel->progress_rank < matter->age_rank && now_ms < panel->progress_ms + SILENT_MS)
+    if (panel->progress_rank < matter->age_rank && now_ms < panel->progress_ms + SILENT_MS) {
         matter->spread_ms = panel->progress_ms + SILENT_MS;
-    else
-        spread(panel, matter);
+        return;
+    }
+    matter->shown = 0; /* what they were shown may have been lost */
+    matter_spread(matter, n_first_asked(panel));
 }
 
 static void ask_due(struct apm2_panel *panel)
@@ -397,7 +391,7 @@ static void ask_others(const struct apm2_panel *panel, struct matter *matter)
 {
     if (matter->round_ms == CLOCK_NEVER)
         matter->round_ms = clock_mono_ms() + ROUND_MS;
-    spread(panel, matter);
+    matter_spread(matter, n_first_asked(panel));
 }
 
 /* True: enough say it now. */
@@ -477,11 +471,18 @@ static bool hear_reply(struct apm2_panel *panel, struct matter *matter, uint32_t
 {
     struct opinion opinion;
 
+    if (!matter->is_spread && (matter->shown >> seat & 1) != 0) {
+        matter_hear_early(matter, seat, reply);
+        return false;
+    }
     switch (reply->kind) {
     case APM2_ACCEPTED:
-        if (seat == 0 && matter->spread_ms == CLOCK_NEVER)
-            matter->spread_ms = clock_mono_ms() + SILENT_MS;
-        return seat == 0;
+        if (seat != 0 || matter->spread_ms != CLOCK_NEVER)
+            return seat == 0;
+        matter->spread_ms = clock_mono_ms() + SILENT_MS;
+        if (matter->is_shown_early && !matter->is_spread)
+            matter_show_early(matter, n_first_asked(panel));
+        return true;
     case APM2_REFUSED:
         return hear_refusal(panel, matter, seat, reply);
     case APM2_OUTCOME:

@@ -26,6 +26,8 @@ struct panel_request {
     enum refusal_rule refusal_rule;
     uint64_t signed_ms; /* for reply_resolve_pruned */
     uint32_t seat;      /* of a question; 0 is the first node */
+    /* Many callers wait for the bundle, so the other nodes get it before it has an outcome. */
+    bool is_shown_early;
 };
 
 /* False: nothing was sent, because the node is not connected or its queue is full. */

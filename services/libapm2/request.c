@@ -295,6 +295,7 @@ static bool transmit(struct request *request, struct apm2_error_detail *ret_deta
         .refusal_rule = refusal_rule_of(request),
         .signed_ms = request->signed_ms,
         .seat = request->seat,
+        .is_shown_early = request->carries != NULL && request->n_events >= MERGE_CROWD,
     };
 
     if (!panel_send(engine->panel, &message, ret_detail))
