@@ -19,10 +19,12 @@ gateway_start apart "$E2E_NET.31" --gateway-listen "$url" \
 patroni_up "$E2E_NET.31:2379" protocol=https "cacert=$certificate" \
     username=patroni "password=$token"
 must apm2 object get patroni//service/test/leader
+answers 200 true "$url" lease/grant '{"ID": 7, "TTL": 3600}' "${as_patroni[@]}"
+answers 200 true "$url" kv/put '{"key": "Yg==", "lease": 7}' "${as_patroni[@]}"
 must apm2 --node n1 ledger export "$WORK/ledger.db"
 patroni_do switchover
 patroni_do settle
-answers 200 true "$url" kv/put '{"key": "YQ=="}' "${as_patroni[@]}"
+answers 200 true "$url" kv/put '{"key": "YQ==", "lease": 7}' "${as_patroni[@]}"
 lost=$(jq -r .header.revision "$WORK/answer")
 
 stop_nodes "${NODES[@]}"
@@ -41,6 +43,13 @@ wait_until 60 "all four work" all_healthy
 answers 200 ".result.compact_revision | tonumber > $lost" "$url" watch \
     "{\"create_request\": {\"key\": \"YQ==\", \"start_revision\": $((lost + 1))}}" \
     "${as_patroni[@]}"
+
+# The backup has the lease and only one of its keys. A renewal would promise both.
+answers 200 '.result.TTL == null' "$url" lease/keepalive '{"ID": 7}' "${as_patroni[@]}"
+answers 200 '.keys == ["Yg=="]' "$url" lease/timetolive '{"ID": 7, "keys": true}' "${as_patroni[@]}"
+answers 200 true "$url" lease/revoke '{"ID": 7}' "${as_patroni[@]}"
+answers 200 true "$url" lease/grant '{"ID": 7, "TTL": 3600}' "${as_patroni[@]}"
+answers 200 '.result.TTL == "3600"' "$url" lease/keepalive '{"ID": 7}' "${as_patroni[@]}"
 
 patroni_do settle
 patroni_fail_over

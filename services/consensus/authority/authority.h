@@ -188,6 +188,9 @@ enum token_origin {
 /* Which record a token of the namespace stands for. */
 enum token_origin authority_find_token(const struct authority *authority, struct span space,
                                        uint64_t token, uint64_t *ret_number);
+/* Whether it was granted before the last recovery. */
+bool authority_is_lease_recovered(const struct authority *authority,
+                                  const struct lease_view *lease);
 /* Where recoveries have raised the tokens of the namespace, which exists (MUST). */
 void authority_list_eras(const struct authority *authority, struct span space,
                          struct eras *ret_eras);

@@ -60,6 +60,11 @@ enum token_origin authority_find_token(const struct authority *authority, struct
     return TOKEN_OF_RECORD;
 }
 
+bool authority_is_lease_recovered(const struct authority *authority, const struct lease_view *lease)
+{
+    return lease->token != token_of(authority, lease->number);
+}
+
 _Static_assert(TOKEN_ERAS_MAX < ERAS_MAX, "the era of genesis fits beside them");
 
 void authority_list_eras(const struct authority *authority, struct span space,

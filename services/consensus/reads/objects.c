@@ -169,7 +169,8 @@ enum apm_err query_leases(const struct reads *reads, struct span args, struct bu
         return page_end(&page, NULL);
     }
     const struct queue_name queue = {space, log_text(resource)};
-    if (authority_find_lease(authority, space, queue.resource, &lease))
+    if (authority_find_lease(authority, space, queue.resource, &lease) &&
+        !(query_flag(args, "since_recovery") && authority_is_lease_recovered(authority, &lease)))
         page_add(&page, row_of_lease(&lease));
     return page_end(&page, query_flag(args, "queue") ? queue_json(authority, &queue) : NULL);
 }

@@ -13,15 +13,9 @@ void etcd_grant_cancel(struct etcd_grant *grant)
     pending_cancel(&grant->pending);
 }
 
-static struct etcd_lease *place_of(const struct etcd_grant *grant)
-{
-    return &grant->request->memory->leases[(uint64_t)grant->lease.id % ETCD_LEASES_KEPT];
-}
-
 static bool begin(struct etcd_grant *grant, int64_t id)
 {
     grant->lease = (struct etcd_lease){.id = id};
-    grant->is_guess = false;
     grant->asked_ms = clock_wall_ms();
     (void)etcd_parse_lease(&grant->request->parser, id, &grant->resource);
     return etcd_request_is_valid(grant->request);
@@ -30,8 +24,6 @@ static bool begin(struct etcd_grant *grant, int64_t id)
 static void end(struct etcd_grant *grant, bool is_there)
 {
     grant->is_there = is_there;
-    if (is_there)
-        *place_of(grant) = grant->lease;
     grant->done(grant->state);
 }
 
@@ -97,7 +89,6 @@ static void on_found(void *state, struct apm2_call *call)
     bool is_gone = json_is_array(rows) && json_array_size(rows) == 0;
     bool is_there = read_row(grant, json_array_get(rows, 0));
     json_decref(body);
-    grant->is_guess = false;
     if (is_gone) {
         end(grant, false);
     } else if (is_there) {
@@ -109,10 +100,13 @@ static void on_found(void *state, struct apm2_call *call)
     }
 }
 
-static void find(struct etcd_grant *grant, void (*found)(struct etcd_grant *grant))
+enum age { OF_ANY_AGE, SINCE_RECOVERY };
+
+static void find(struct etcd_grant *grant, enum age age, void (*found)(struct etcd_grant *grant))
 {
     struct etcd_request *request = grant->request;
-    char *args = dump(json_pack("{s:s}", "resource", grant->resource.text));
+    char *args = dump(json_pack("{s:s, s:b}", "resource", grant->resource.text, "since_recovery",
+                                age == SINCE_RECOVERY));
     const struct apm2_question question = {"leases", args, etcd_request_left_ms(request)};
     struct apm2_error_detail why;
     struct apm2_call *call;
@@ -133,7 +127,7 @@ static void end_as_found(struct etcd_grant *grant)
 void etcd_grant_find(struct etcd_grant *grant, int64_t id)
 {
     if (begin(grant, id))
-        find(grant, end_as_found);
+        find(grant, OF_ANY_AGE, end_as_found);
 }
 
 /* ---- granting and renewing ---- */
@@ -173,28 +167,19 @@ static void on_renewed(void *state, struct apm2_call *call)
 {
     struct etcd_grant *grant = state;
 
-    if (!etcd_call_failed_with(call, "LEASE_LOST")) {
-        if (etcd_request_check(grant->request, call))
-            settle(grant, call);
-    } else if (grant->is_guess) { /* the ID may have been granted again */
-        *place_of(grant) = (struct etcd_lease){0};
-        find(grant, begin_renewal);
-    } else {
+    if (etcd_call_failed_with(call, "LEASE_LOST"))
         end(grant, false);
-    }
+    else if (etcd_request_check(grant->request, call))
+        settle(grant, call);
 }
 
+/* A client takes a renewal to mean that it still has all keys of the lease, such as its lock. A
+ * recovery may have undone their puts and kept the lease, so no lease is renewed across one. Its
+ * keys stay until it expires, because an earlier holder may still rely on them. */
 void etcd_grant_renew(struct etcd_grant *grant, int64_t id)
 {
-    if (!begin(grant, id))
-        return;
-    grant->is_guess = id != 0 && place_of(grant)->id == id;
-    if (!grant->is_guess) {
-        find(grant, begin_renewal);
-        return;
-    }
-    grant->lease = *place_of(grant);
-    begin_renewal(grant);
+    if (begin(grant, id))
+        find(grant, SINCE_RECOVERY, begin_renewal);
 }
 
 static void on_issued(void *state, struct apm2_call *call)
@@ -261,5 +246,5 @@ static void release(struct etcd_grant *grant)
 void etcd_grant_release(struct etcd_grant *grant, int64_t id)
 {
     if (begin(grant, id))
-        find(grant, release);
+        find(grant, OF_ANY_AGE, release);
 }

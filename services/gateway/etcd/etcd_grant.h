@@ -10,6 +10,11 @@
 #include "services/gateway/etcd/etcd_request.h"
 #include "services/gateway/etcd/etcd_term.h"
 
+struct etcd_lease {
+    int64_t id, ttl_s;
+    uint8_t grant[APM2_HASH_BYTES];
+};
+
 /* Zeroed, it is idle. Set the first three members before a step. */
 struct etcd_grant {
     struct etcd_request *request;
@@ -23,7 +28,6 @@ struct etcd_grant {
 
     struct etcd_term term;
     uint64_t asked_ms; /* Unix time */
-    bool is_guess;     /* `lease` is from the caller's memory */
     struct pending pending;
     void (*found)(struct etcd_grant *grant);
 };
@@ -31,6 +35,7 @@ struct etcd_grant {
 /* With `id` 0 it chooses one. A lease may have ended before its grant is confirmed. */
 void etcd_grant_issue(struct etcd_grant *grant, int64_t id, int64_t ttl_s);
 void etcd_grant_find(struct etcd_grant *grant, int64_t id);
+/* A lease from before the last recovery counts as gone. */
 void etcd_grant_renew(struct etcd_grant *grant, int64_t id);
 /* `is_there`: it was, and this step has ended it. */
 void etcd_grant_release(struct etcd_grant *grant, int64_t id);

@@ -10,20 +10,12 @@
 #include "services/gateway/server/caller.h"
 #include "services/libapm2/list.h"
 
-#define ETCD_LEASES_KEPT 1024u
-
-struct etcd_lease {
-    int64_t id, ttl_s;
-    uint8_t grant[APM2_HASH_BYTES];
-};
-
 struct etcd_memory {
     /* The newest that was seen. Answers about leases carry it, as etcd's carry their member's. */
     uint64_t revision;
-    struct etcd_lease leases[ETCD_LEASES_KEPT]; /* so that a renewal needs no read */
-    uint32_t n_large;                           /* requests under way that may read much */
-    size_t n_mirrored_bytes;                    /* for watches with "prev_kv" */
-    struct list withdrawals;                    /* of waiters for a lock that have hung up */
+    uint32_t n_large;        /* requests under way that may read much */
+    size_t n_mirrored_bytes; /* for watches with "prev_kv" */
+    struct list withdrawals; /* of waiters for a lock that have hung up */
 };
 
 static inline struct etcd_memory *etcd_memory_of(struct caller *caller)
