@@ -97,6 +97,11 @@ for database in "host='$socket' user=tenant dbname=none password=$secret" \
         "$consensus" --version --database "${unquoted[@]}"
     } >>"$WORK/printed" 2>&1
 done
+for command in 'db migrate --db' 'ledger verify-chain --from-db'; do
+    read -ra words <<<"$command"
+    apm2 "${words[@]}" "$database" >"$WORK/said" 2>&1
+    (($? == 69)) || fail "$command with a malformed string does not exit 69: $(<"$WORK/said")"
+done
 apm2 dev restart n2 --timeout 3s >>"$WORK/printed" 2>&1 && fail "n2 starts with a malformed setting"
 wait_until 30 "the cause is in the log" grep -qr 'connection string is malformed' "$DIR/n2/log"
 grep -q 'database \\*"none\\*" does not exist' "$WORK/printed" ||

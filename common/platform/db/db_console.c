@@ -98,7 +98,8 @@ static enum apm_err await_connection(const struct db_console_setup *setup, PGcon
     if (wait_for(db_open_fd(open), deadline_ms))
         err = db_open_take(open, ret_conn, detail);
     db_open_end(&open);
-    return err == APM_OK ? APM_OK : explain(ret_detail, err, "%s", detail);
+    /* Commands exit with one code whenever they get no connection, also for a malformed string. */
+    return err == APM_OK ? APM_OK : explain(ret_detail, APM_ERR_DB_UNREACHABLE, "%s", detail);
 }
 
 static enum apm_err connect_console(const struct db_console_setup *setup, PGconn **ret_conn,

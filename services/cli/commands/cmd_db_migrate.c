@@ -1,6 +1,7 @@
 #include <stdio.h>
 #include <time.h>
 
+#include "common/platform/db/conninfo.h"
 #include "common/platform/db/migrate.h"
 #include "common/platform/os/clock.h"
 #include "services/cli/cluster/node_conf.h"
@@ -30,7 +31,8 @@ static enum apm_err migrate(const struct invocation *invocation,
     for (;;) {
         void *context = (void *)(uintptr_t)invocation;
         enum apm_err err = db_migrate_by(setup, on_applied, context, ret_report);
-        if (err != APM_ERR_DB_UNREACHABLE || clock_mono_ms() + RETRY_MS > deadline_ms)
+        if (err != APM_ERR_DB_UNREACHABLE || clock_mono_ms() + RETRY_MS > deadline_ms ||
+            conninfo_check(setup->conninfo, NULL) != APM_OK)
             return err;
         pause_ms(RETRY_MS);
     }

@@ -148,7 +148,7 @@ enum apm_err host_setup(const struct invocation *invocation, const char *id, str
     struct plan plan;
 
     if (db != NULL && conninfo_check(db, &flaw) != APM_OK)
-        return command_fail(ret_error, APM_ERR_CONFIG, "--db: %s", flaw.text);
+        return command_fail(ret_error, APM_ERR_DB_UNREACHABLE, "--db: %s", flaw.text);
     enum apm_err err = choose(invocation, id, &plan, ret_error);
     if (err == APM_OK)
         err = write_settings(&host, &plan, ret_error);
