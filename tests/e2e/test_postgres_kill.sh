@@ -25,6 +25,9 @@ wait_until 20 "all four healthy" all_healthy
 assert_agreement
 hold_rows
 must apm2 lease issue "unrecorded/$$" --holder h --ttl 60s --timeout 10s
+must apm2 --node "$(leader)" ledger export "$WORK/early.db"
+grep -q 'warning: the backup ends at block' "$WORK/said" ||
+    fail "a backup without the acknowledged block is not reported: $(<"$WORK/said")"
 release_rows
 
 wait_until 20 "all four healthy" all_healthy

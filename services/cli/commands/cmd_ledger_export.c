@@ -59,12 +59,21 @@ static enum apm_err write_file(const struct cluster_node *node,
                                struct ledger_export_totals *ret_totals, struct command_error *error)
 {
     struct ledger_error why = {0};
-    enum apm_err err = verify_height_await_executed(node, database, error);
+    uint64_t executed = 0;
+    enum apm_err err = verify_height_await_executed(node, database, &executed, error);
     if (err == APM_OK)
         err = ledger_scan_open(database, &plan->scan, &why);
     if (err == APM_OK)
         err = ledger_export(plan, ret_totals, &why);
     ledger_scan_close(&plan->scan);
+    if (say_has_progress())
+        say_progress("%s", "");
+    if (err == APM_OK && ret_totals->height < executed)
+        (void)fprintf(stderr,
+                      "warning: the backup ends at block %llu, but consensus has executed %llu "
+                      "blocks; the database lacks the rest. Run `apm2 doctor`, or export on "
+                      "another node.\n",
+                      (unsigned long long)ret_totals->height, (unsigned long long)executed);
     return ledger_advise(err, &why, error);
 }
 
@@ -103,8 +112,6 @@ int cmd_ledger_export(const struct invocation *invocation)
             .progress = show,
         };
         err = write_file(&node, &database, &plan, &totals, &error);
-        if (say_has_progress())
-            say_progress("%s", "");
     }
     sign_pair_wipe(&feed_key);
     genesis_destroy(&genesis);

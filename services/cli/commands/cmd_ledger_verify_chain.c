@@ -230,7 +230,7 @@ static enum apm_err check_database(const struct invocation *invocation, struct v
     if (err == APM_OK && !has_option(invocation, OPTION_new))
         err = ledger_pages_check(&setup, &why);
     if (err == APM_OK && is_own)
-        err = verify_height_await_executed(&node, &setup, error);
+        err = verify_height_await_executed(&node, &setup, &(uint64_t){0}, error);
     if (err == APM_OK)
         err = ledger_scan_open(&setup, &plan.scan, &why);
     plan.genesis = genesis;

@@ -11,7 +11,6 @@
 #define ASK_MS 2000u
 /* Consensus stores a block a little after it has executed it. */
 #define STORE_MS 5000u
-#define USUAL_STORE_MS 1000u
 #define PAUSE_MS 100u
 
 struct position {
@@ -81,15 +80,17 @@ enum apm_err verify_height_await(const struct verify_height *plan, uint64_t *ret
 
 enum apm_err verify_height_await_executed(const struct cluster_node *node,
                                           const struct db_console_setup *database,
-                                          struct command_error *ret_error)
+                                          uint64_t *ret_executed, struct command_error *ret_error)
 {
     const struct verify_height plan = {node, database, ask_consensus(node).executed_height,
-                                       USUAL_STORE_MS};
+                                       STORE_MS};
     struct command_error error = {0};
     uint64_t height = 0;
 
-    if (verify_height_await(&plan, &height, &error) != APM_ERR_TIMED_OUT)
+    if (verify_height_await(&plan, &height, &error) != APM_ERR_TIMED_OUT) {
+        *ret_executed = plan.wanted;
         return APM_OK;
+    }
     *ret_error = error;
     return APM_ERR_TIMED_OUT;
 }

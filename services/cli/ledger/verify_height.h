@@ -19,9 +19,12 @@ WARN_UNUSED enum apm_err verify_height_await(const struct verify_height *plan, u
                                              struct command_error *ret_error);
 
 /* Waits briefly until the database has the blocks that consensus has executed, so that a scan
- * sees what was just acknowledged. Fails only with TIMED_OUT: the scan reports other faults. */
+ * sees what was just acknowledged. Fails only with TIMED_OUT: the scan reports other faults.
+ * `ret_executed`: the height that it waited for, perhaps in vain; 0 if consensus does not answer.
+ */
 WARN_UNUSED enum apm_err verify_height_await_executed(const struct cluster_node *node,
                                                       const struct db_console_setup *database,
+                                                      uint64_t *ret_executed,
                                                       struct command_error *ret_error);
 
 /* A ledger that lost its end verifies: only a consensus that runs knows that there was more.
