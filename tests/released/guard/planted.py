@@ -9,11 +9,13 @@ import contextlib
 import re
 import shutil
 from dataclasses import dataclass
+from pathlib import Path
 
 from harness import BUILD_S, ROOT, Build, Report, execute, expect
 
 COPY = Build(ROOT / "build/released/planted")
 FOLDERS = ("common", "deploy", "schemas", "services", "tests/released")
+FILES = ("docs/openapi.json", "meson.build", "meson_options.txt")
 
 
 @dataclass(frozen=True)
@@ -64,7 +66,7 @@ PLANTS = [
 def copy_tree():
     """Writes only the files that differ, so that a second run compiles little."""
     paths = [path for folder in FOLDERS for path in (ROOT / folder).rglob("*")]
-    wanted = {path.relative_to(ROOT) for path in [*paths, *ROOT.glob("meson*")] if path.is_file()}
+    wanted = {path.relative_to(ROOT) for path in paths if path.is_file()} | set(map(Path, FILES))
     for name in wanted:
         target = COPY.source / name
         if not target.exists() or target.read_bytes() != (ROOT / name).read_bytes():
