@@ -22,6 +22,7 @@
  *   twins     the same, but one validator gets the true one's twin, and the others the true one
  *   grant     clients whose lease is refused or over hear that it is theirs, with a high token
  *   queue     the same, and waiters hear that they have the lease, or that their grant is gone
+ *   crowd     a bundle of eight or more events, of which the first was rejected, is all applied
  */
 #include <dlfcn.h>
 #include <stdio.h>
@@ -44,6 +45,7 @@
 #define FALSE_TOKENS 1000000u /* above the true one */
 #define FALSE_TIME_MS 60000u
 #define OUTCOME_BYTES_MAX 4096u
+#define CROWD_EVENTS 8u
 
 typedef int zmq_sender(zmq_msg_t *frame, void *socket, int flags);
 
@@ -241,6 +243,22 @@ static bool send_false_grant(const struct wire_outcome *outcome, void *socket, i
     return true;
 }
 
+/* It notes each lie in the node's log. */
+static bool send_false_codes(const struct wire_outcome *outcome, void *socket, int flags)
+{
+    struct wire_outcome lie = *outcome;
+    uint8_t codes[BUNDLE_EVENTS_MAX], bytes[OUTCOME_BYTES_MAX];
+
+    if (!plays("crowd") || outcome->codes.size < CROWD_EVENTS ||
+        outcome->codes.data[0] == OUTCOME_APPLIED)
+        return false;
+    memset(codes, OUTCOME_APPLIED, sizeof(codes));
+    lie.codes = span_of(codes, outcome->codes.size);
+    send_copy(bytes, wire_encode(WIRE_outcome, &lie, bytes, sizeof(bytes)), socket, flags);
+    (void)fputs("lied to a crowd\n", stderr);
+    return true;
+}
+
 static bool says(const struct wire_answer *answer, const char *text)
 {
     return memmem(answer->body.data, answer->body.size, text, strlen(text)) != NULL;
@@ -278,6 +296,7 @@ __attribute__((visibility("default"))) int zmq_msg_send(zmq_msg_t *frame, void *
     if (is_swallowed(message.id, socket) ||
         (message.id == WIRE_proposal && send_forged(&message.proposal, socket, flags)) ||
         (message.id == WIRE_outcome && send_false_grant(&message.outcome, socket, flags)) ||
+        (message.id == WIRE_outcome && send_false_codes(&message.outcome, socket, flags)) ||
         (message.id == WIRE_answer && send_false_state(&message.answer, socket, flags)))
         return swallow(frame);
     if (plays("late") && message.id == WIRE_proposal)
