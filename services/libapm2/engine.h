@@ -127,6 +127,7 @@ struct engine {
     struct engine_height height;
     struct engine_requests requests;
     struct list releases;
+    uint64_t n_held_in_sessions; /* leases that end with a session lease: see held.c */
     struct engine_watches watches;
     struct engine_listings listings;
     /* The newest ids of leases that nobody here wants any more, and that may still exist. */

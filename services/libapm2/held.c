@@ -7,6 +7,8 @@
 #include "services/libapm2/session.h"
 
 #define LOOKS_IN_TTL 4u
+/* Between two looks of an engine, on average, at leases that the program has not asked about. */
+#define UNASKED_LOOK_MS 25u
 /* A holder that is done by then saves the claim, and its release does not wait behind one. */
 #define CLAIM_DELAY_MS 50u
 
@@ -120,13 +122,17 @@ static void finish_look(struct apm2_held *held)
     request_free(&look);
 }
 
-/* CLOCK_NEVER: nobody wants to know, or its own renewals tell. */
+/* CLOCK_NEVER: its own renewals tell. A program that has not asked is looked after too, because
+ * apm2_held_left_ms does not wait, and its first answer after a pause has to be true as well. */
 static uint64_t look_ms(const struct apm2_held *held)
 {
-    if (held->use.lease == NULL || held->look != NULL ||
-        (!held->wants_look && held->n_loss_calls == 0))
+    if (held->use.lease == NULL || held->look != NULL)
         return CLOCK_NEVER;
-    return held->looked_ms + held->use.lease->ttl_ms / LOOKS_IN_TTL;
+    uint64_t period_ms = held->use.lease->ttl_ms / LOOKS_IN_TTL;
+    uint64_t round_ms = held->task.engine->n_held_in_sessions * UNASKED_LOOK_MS;
+    bool is_asked = held->wants_look || held->n_loss_calls > 0;
+
+    return held->looked_ms + (is_asked || period_ms > round_ms ? period_ms : round_ms);
 }
 
 /* ---- the task ---- */
@@ -186,6 +192,7 @@ struct apm2_held *held_new(struct apm2_session *session, const struct held_grant
     uint64_t span_ms = grant->span_ms;
     if (grant->session_lease != NULL) {
         session_lease_share(grant->session_lease, &held->task, &held->use);
+        session->engine->n_held_in_sessions++;
         if (span_ms < grant->ttl_ms)
             span_ms = earlier_ms(span_ms, grant->session_lease->ttl_ms);
     }
@@ -221,6 +228,8 @@ static void let_go(struct apm2_held *held)
 {
     held->is_released = true;
     list_remove(&held->link);
+    if (held->use.lease != NULL)
+        held->task.engine->n_held_in_sessions--;
     session_lease_leave(&held->use);
     stop(held);
 }

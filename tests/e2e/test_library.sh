@@ -84,11 +84,15 @@ with apm2.connect(ttl=TTL) as session, apm2.connect() as other, \
         assert error.name == "LEASE_LOST", error
     # Nobody else gets what was released for it, before it can know.
     mine = rotating.lease("library/recalled")
+    unasked = rotating.lease("library/unasked")
+    subprocess.run([f"{work}/release", "library/unasked"], check=True)
     subprocess.run([f"{work}/release", "library/recalled"], check=True)
     while mine.seconds_left > 0:
         is_free = other.holder("library/recalled") is None
         assert not is_free or mine.seconds_left == 0, "free while it is in use"
         time.sleep(0.1)
+    until(lambda: other.holder("library/unasked") is None, "a recalled lease does not end")
+    assert unasked.seconds_left == 0, "the first answer after a pause is out of date"
     rotating.lease("library/rotating").release()
     # A release that is refused, or reaches nobody, is made up for: else the session would keep the
     # lease for as long as it lives.
