@@ -108,7 +108,8 @@ leader() {
 
 service_pid() {
     apm2 dev status --json | jq -r --arg node "$1" --arg service "$2" \
-        '.nodes[] | select(.name == $node) | .services[] | select(.service == $service) | .pid'
+        '.nodes[] | select(.name == $node) | .services[] | select(.service == $service)
+         | .pid | select(. > 0)' # to kill, 0 would mean our own process group
 }
 
 # A node that is paused must not hold up the look at the others for long.

@@ -31,6 +31,7 @@ crash() {
         WHERE wait_event_type = 'Lock' AND backend_type = 'client backend'"
     must query $node "SELECT pg_terminate_backend(pid) FROM pg_stat_activity
         WHERE wait_event = 'PgSleep'"
+    wait_until 60 "$node is back" status_has $node loading false
     wait_until 60 "the pass is finished after the crash" is_finished "$before"
     configure $node ledger_retention=all
     restart_from_base $node
