@@ -11,6 +11,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/resource.h>
+#include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -406,15 +407,29 @@ static void outage(void)
     EXPECT(is("UNDECIDED"));
 }
 
-/* Waits for the resource through whatever happens meanwhile. */
+static ino_t key_inode(void)
+{
+    struct stat file;
+
+    EXPECT(stat(key, &file) == 0);
+    return file.st_ino;
+}
+
+/* Waits for the resource through whatever happens meanwhile, which includes a rotation of its key.
+ * The queue can grant the lease before the new key file is there, but a release needs that file. */
 static void standby(void)
 {
+    ino_t old_key = key_inode();
     struct apm2_session *session = open_session(3000);
     struct apm2_call *call =
         start(session, (struct apm2_lease_options){.resource = argument, .wait_ms = APM2_FOREVER});
 
     EXPECT(apm2_call_wait(call, 5 * (uint64_t)PATIENCE_MS));
     struct apm2_held *held = collect(call);
+    for (uint64_t end_ms = clock_mono_ms() + PATIENCE_MS; key_inode() == old_key;) {
+        EXPECT(clock_mono_ms() < end_ms);
+        (void)poll(NULL, 0, 20);
+    }
     EXPECT(held != NULL && apm2_lease_release(&held, &why));
     apm2_session_close(&session);
 }
