@@ -15,6 +15,10 @@ make_wheel
 pip_install "$python" --no-index "$wheel"
 run_example "$python" 'import ctypes; ctypes.CDLL("libzmq.so.5")'
 loaded_from libzmq "$site/apm2.libs"
+must "$python" -c 'import apm2.aio, apm2_proof'
+APM2_CLUSTER=$DIR APM2_KEY=$DIR/operator.pem PYTHONPATH=$E2E_HERE/python \
+    "$python" -B -m unittest blocking >"$WORK/blocking.log" 2>&1 ||
+    fail "the blocking calls with Python 3.10: $(tail -n 5 "$WORK/blocking.log")"
 
 must "$python" -m pip uninstall --yes apm2
 make_repository

@@ -9,7 +9,7 @@ import functools
 import json
 import operator
 from collections.abc import Callable, Coroutine, Iterable, Mapping, Sequence
-from typing import Any, Concatenate, Generic, NamedTuple, ParamSpec, TypeAlias, TypeVar
+from typing import Any, Concatenate, Generic, ParamSpec, TypeAlias, TypeVar
 
 from . import _values, _watch
 from ._base import BaseLease, BaseSession
@@ -126,7 +126,8 @@ def _array(kind: type[ctypes.Structure], items: Sequence[ctypes.Structure]) -> A
     return (kind * len(items))(*items)
 
 
-class Request(NamedTuple, Generic[_T]):
+@dataclasses.dataclass(frozen=True)
+class Request(Generic[_T]):
     """A call that is still to be started, and what reads its result."""
 
     function: Callable[..., Any]
