@@ -44,12 +44,13 @@ assert_records() { # KIND N
     ((n == $2)) || fail "$n records of $1, not $2"
 }
 
+# Without any record, a list would be answered from memory.
+must apm2 --node n1 observe put --kind Note 1
 lock_records 'ACCESS EXCLUSIVE'
 across_restart is_blocked governance list
 
 # ---- not written: an equal, earlier record is not taken for it ----
 
-must apm2 --node n1 observe put --kind Note 1
 lock_records EXCLUSIVE
 across_restart is_blocked observe put --kind Note 1
 assert_records Note 2
