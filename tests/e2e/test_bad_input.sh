@@ -51,7 +51,8 @@ row_of_file 64 'not JSON: line 2,' "$(issue kernel "$good")"$'\n{"type":'
 row_of_file 64 'nothing was sent; 1 of 2 lines' "$(issue kernel "$good")"$'\n{"type":'
 row_of_file 64 'line 1: ' '[1]'
 row_of_file 64 'line 1: too many JSON values' "$deep"
-row_of_file 64 'a line of [0-9]+ bytes; at most 65536' "$(issue kernel "\"resource\":\"$long\"")"
+row_of_file 64 'a line of [0-9]+ bytes; at most 196608' \
+    "$(issue kernel "\"resource\":\"$long$long\"")"
 row_of_file 64 'type: Nope: no such event type' '{"type":"Nope","namespace":"kernel","payload":{}}'
 row_of_file 64 'payload.color: LeaseIssued has no such field' "$(issue kernel "$good,\"color\":1")"
 row_of_file 64 'payload.holder: missing' "$(issue kernel '"resource":"a","ttl_ms":1')"

@@ -22,6 +22,7 @@ round() {
 
 # A client has its outcome confirmed by a second node, although no database has the block yet.
 wait_until 20 "all four healthy" all_healthy
+must_submit recorded 1
 assert_agreement
 hold_rows
 must apm2 lease issue "unrecorded/$$" --holder h --ttl 60s --timeout 10s
