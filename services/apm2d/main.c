@@ -29,6 +29,10 @@ int main(int argc, char **argv)
     };
     bool is_good = argc % 2 == 1;
 
+    if (argc == 2 && strcmp(argv[1], "--version") == 0) {
+        (void)puts("apm2d " APM2_VERSION);
+        return 0;
+    }
     for (int i = 1; i + 1 < argc; i += 2) {
         size_t j = 0;
         while (j < N_ELEMENTS(flags) && strcmp(argv[i], flags[j].name) != 0)

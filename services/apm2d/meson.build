@@ -8,5 +8,6 @@ apm2d_core = static_library('apm2d_core', apm2d_sources,
 apm2d_dep = declare_dependency(link_with: apm2d_core, dependencies: [platform_dep, jansson])
 
 apm2d = executable('apm2d', 'main.c',
+  c_args: ['-DAPM2_VERSION="' + meson.project_version() + '"'],
   include_directories: root_inc, dependencies: apm2d_dep,
   install: true)

@@ -84,4 +84,6 @@ grep -q 'holds "thesis"' "$WORK/up" || fail "dev up --fresh says: $(<"$WORK/up")
 rm "$DIR/thesis"
 APM2_POSTGRES_BIN=$E2E_POSTGRES_BIN fresh || fail "dev up --fresh: $(<"$WORK/up")"
 [[ ! -e $DIR/validators.json ]] || fail "the new cluster has the old one's validators.json"
+must "$(dirname "$APM2_BIN")/../apm2d/apm2d" --version
+grep -qE '^apm2d [0-9]+\.[0-9]+\.[0-9]+$' "$WORK/said" || fail "apm2d's version: $(<"$WORK/said")"
 pass
