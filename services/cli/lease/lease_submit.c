@@ -19,8 +19,8 @@ static enum apm_err ask_which(const struct lease_call *call, struct command_erro
     if (lease == NULL)
         return command_fail(error, APM_ERR_NOT_FOUND, "%s is leased to nobody", call->resource);
     (void)command_fail(error, APM_ERR_NOT_FOUND,
-                       "no command of this user was granted \"%s\" with this key: %s has it; say "
-                       "with --lease-id that this grant is meant",
+                       "no command of this user was granted \"%s\" with this key: %s has it; to "
+                       "act on that grant, name it with --holder, --token or --lease-id",
                        call->resource, json_string_value(json_object_get(lease, "holder")));
     command_hint(error, "apm2 %s %s --lease-id %s%s%s", call->invocation->command->words,
                  call->resource, json_string_value(json_object_get(lease, "id")),
