@@ -96,7 +96,7 @@ static void hint_at_cause(const struct object_writer *writer, enum outcome code,
         command_hint(error, "apm2 namespace list");
     else if (code == OUTCOME_OBJECT_TYPED)
         command_hint(error, "apm2 help object step");
-    else if (code == OUTCOME_UNKNOWN_TYPE && strstr(error->text, "needs newer rules") != NULL)
+    else if (code == OUTCOME_UNKNOWN_TYPE && strstr(error->message, "needs newer rules") != NULL)
         command_hint(error, "apm2 governance set-parameter rules_version=3");
     else if (code == OUTCOME_UNKNOWN_TYPE || code == OUTCOME_BAD_PAYLOAD)
         command_hint(error, "apm2 schema list");
