@@ -62,6 +62,7 @@ damage() {
 }
 must apm2 --node n2 ledger export "$WORK/backup.db"
 must apm2 --node n2 ledger verify-chain "$WORK/backup.db"
+! grep NOTICE "$WORK/said" || fail "PostgreSQL's notices reach the user"
 damage
 cp "$WORK/backup.db" "$DIR/n2/data/next"
 mv "$DIR/n2/data/next" "$DIR/n2/data/ledger.db"

@@ -29,6 +29,7 @@ static const struct db_statement any_set_aside = {.sql = "SELECT 1 FROM own_comm
  * views are read first: their text then names whatever table comes first.
  * The trial has a fence of its own, at epoch 0. */
 static const char try_sql[] =
+    "SET client_min_messages = warning;"
     "DO $$ DECLARE name text; names text[] := '{block_v1,segment_v1,bundle_v1,epoch_v1}';"
     " texts text[]; BEGIN"
     " SELECT array_agg(pg_get_viewdef(v::regclass) ORDER BY i) INTO texts"
