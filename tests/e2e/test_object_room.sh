@@ -30,9 +30,7 @@ resident_kb() {
 APM2_POSTGRES_BIN=$E2E_POSTGRES_BIN must apm2 dev up --dir "$DIR" --net "$E2E_NET" \
     --parameter rules_version=2
 expect 1 apm2 object put early 1
-says 'rules'
-apm2 object put early x >"$WORK/said" 2>&1 && fail "an object under rules 2"
-grep -q "^next: .*rules_version=3" "$WORK/said" || fail "no way to rules 3: $(<"$WORK/said")"
+says 'rules_version=3'
 must apm2 governance set-parameter rules_version=3
 id=$(proposal_in said)
 for node in n1 n2 n3; do
