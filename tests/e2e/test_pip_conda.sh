@@ -17,8 +17,8 @@ run_example "$python" 'import ctypes; ctypes.CDLL("libzmq.so.5")'
 loaded_from libzmq "$site/apm2.libs"
 must "$python" -c 'import apm2.aio, apm2_proof'
 APM2_CLUSTER=$DIR APM2_KEY=$DIR/operator.pem PYTHONPATH=$E2E_HERE/python \
-    "$python" -B -m unittest blocking >"$WORK/blocking.log" 2>&1 ||
-    fail "the blocking calls with Python 3.10: $(tail -n 5 "$WORK/blocking.log")"
+    "$python" -B -m unittest blocking objects >"$WORK/calls.log" 2>&1 ||
+    fail "the calls with Python 3.10: $(grep -m 3 Error "$WORK/calls.log")"
 
 must "$python" -m pip uninstall --yes apm2
 make_repository
