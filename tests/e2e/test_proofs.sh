@@ -35,6 +35,8 @@ refused 77 'only actors' apm2 proof get --lease a --key "$WORK/stranger.pem"
 grep -q 'next: name a key' "$WORK/said" || fail "a stranger is told: $(<"$WORK/said")"
 refused 77 'only for an actor' env -u APM2_KEY "$APM2_BIN" --cluster "$DIR/genesis.json" \
     proof get --lease a
+refused 77 'only to an actor' env -u APM2_KEY "$APM2_BIN" --cluster "$DIR/genesis.json" \
+    approval list
 refused 64 'leave --output out' apm2 proof get --lease a --output >(cat)
 
 must timeout 60 /usr/bin/python3 - "$bundle" "$DIR/genesis.json" <<'PYTHON'

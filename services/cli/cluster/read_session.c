@@ -19,15 +19,40 @@ static uint32_t choose_first(const struct cluster_node *node, struct apm2_cluste
     return 0;
 }
 
+static enum apm_err probe(const struct cluster_node *node, char ret_path[ADMIN_PATH_MAX + 1])
+{
+    return node->run_dir[0] != 0 && admin_path(node->run_dir, "consensus", ret_path) == APM_OK
+               ? admin_probe(ret_path)
+               : APM_ERR_UNREACHABLE;
+}
+
 /* NULL: the node runs elsewhere, or this user may not ask it there. */
 static char *find_local_socket(const struct cluster_node *node)
 {
     char path[ADMIN_PATH_MAX + 1];
 
-    return node->run_dir[0] != 0 && admin_path(node->run_dir, "consensus", path) == APM_OK &&
-                   admin_probe(path) == APM_OK
-               ? mem_strdup(path)
-               : NULL;
+    return probe(node, path) == APM_OK ? mem_strdup(path) : NULL;
+}
+
+/* Only a development cluster has a default key. */
+static enum apm_err fail_without_key(const struct cluster_node *node, bool trusts_node,
+                                     struct command_error *error)
+{
+    char path[ADMIN_PATH_MAX + 1];
+
+    if (!trusts_node) {
+        (void)command_fail(error, APM_ERR_DENIED, "validators tell this only to an actor");
+        command_hint(error, READ_SESSION_DENIED_HINT);
+    } else if (probe(node, path) == APM_ERR_DENIED) {
+        (void)command_fail(error, APM_ERR_DENIED, "%s: this user may not use the sockets in %s",
+                           node->name, node->run_dir);
+        command_hint(error, "run this as root, or " READ_SESSION_DENIED_HINT);
+    } else {
+        (void)command_fail(error, APM_ERR_UNREACHABLE, "%s: apm2-consensus does not answer in %s",
+                           node->name, node->run_dir);
+        command_hint(error, "%s", cluster_remedy(node, REMEDY_LOOK).text);
+    }
+    return error->err;
 }
 
 static enum apm_err open_as(const struct invocation *invocation, const struct cluster *cluster,
@@ -44,6 +69,8 @@ static enum apm_err open_as(const struct invocation *invocation, const struct cl
         return cluster_no_node(cluster, name != NULL ? name : "", ret_error);
     if (setup.trusts_node && !has_option(invocation, OPTION_key))
         setup.local_socket = self.local_socket = find_local_socket(&cluster->nodes[node]);
+    if (setup.key == NULL && self.local_socket == NULL && cluster->actor_key[0] == 0)
+        return fail_without_key(&cluster->nodes[node], setup.trusts_node, ret_error);
     setup.is_only_node |= self.local_socket != NULL;
     if (apm2_cluster_open(cluster->genesis, &self.chain, &why) &&
         (setup.key != NULL || self.local_socket != NULL ||
