@@ -24,7 +24,11 @@ static enum apm_err exchange(const struct cluster_node *node, struct admin_excha
     what->run_dir = node->run_dir;
     what->service = "apm2-anti-entropy";
     enum apm_err err = admin_exchange_once(what, ret_frame);
-    if (err == APM_ERR_UNREACHABLE) {
+    if (err == APM_ERR_UNREACHABLE && node->run_dir[0] == 0) {
+        (void)command_fail(error, err, "%s runs on another host: this is answered only there",
+                           node->name);
+        command_hint(error, "type it on the host of %s (%s)", node->name, node->address);
+    } else if (err == APM_ERR_UNREACHABLE) {
         (void)command_fail(
             error, err,
             "%s: apm2-anti-entropy is not running (nothing listens on its socket in %s)",
