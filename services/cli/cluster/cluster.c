@@ -337,14 +337,21 @@ enum apm_err cluster_dev_dir(const struct invocation *invocation, char ret_dir[C
     return APM_OK;
 }
 
+/* A context whose cluster is gone is passed over, and leaves no error behind. */
+static bool open_current(char ret_dir[CLUSTER_PATH_MAX], struct cluster *ret_cluster)
+{
+    struct command_error ignored = {0};
+
+    return contexts_current(ret_dir) && cluster_read(ret_dir, ret_cluster, &ignored) == APM_OK;
+}
+
 enum apm_err cluster_dev_current(const struct invocation *invocation,
                                  char ret_dir[CLUSTER_PATH_MAX], struct command_error *ret_error)
 {
     struct cluster cluster;
     bool is_named = invocation->option[OPTION_dir] != NULL || asked_for(invocation) != NULL;
 
-    if (!is_named && contexts_current(ret_dir) &&
-        cluster_read(ret_dir, &cluster, ret_error) == APM_OK)
+    if (!is_named && open_current(ret_dir, &cluster))
         return APM_OK;
     return cluster_dev_dir(invocation, ret_dir, ret_error);
 }
@@ -364,17 +371,17 @@ static enum apm_err open_asked(const char *asked, struct cluster *ret_cluster,
 static enum apm_err find_cluster(const struct invocation *invocation, struct cluster *ret_cluster,
                                  struct command_error *ret_error)
 {
-    char dir[CLUSTER_PATH_MAX];
+    char dir[CLUSTER_PATH_MAX] = "";
+    struct command_error ignored = {0};
     const char *asked = asked_for(invocation);
     if (asked != NULL && strcmp(asked, CLUSTER_HOST) == 0)
         return open_host(ret_cluster, ret_error);
     if (asked != NULL)
         return open_asked(asked, ret_cluster, ret_error);
-    if (contexts_current(dir) && cluster_read(dir, ret_cluster, ret_error) == APM_OK)
+    if (open_current(dir, ret_cluster))
         return APM_OK;
-    if (default_dir(dir, ret_error) == APM_OK &&
-        cluster_read(dir, ret_cluster, ret_error) != APM_ERR_NOT_FOUND)
-        return ret_error->err;
+    if (default_dir(dir, &ignored) == APM_OK && is_development(dir))
+        return cluster_read(dir, ret_cluster, ret_error);
     if (access(CLUSTER_HOST_CONFIG, F_OK) == 0)
         return open_host(ret_cluster, ret_error);
     if (contexts_check(ret_error) != APM_OK)

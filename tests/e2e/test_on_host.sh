@@ -1,0 +1,50 @@
+#!/usr/bin/env bash
+# Commands work where the cluster is not the first thing that they look for: on a host with a node
+# in /etc/apm2, and in the default directory while the current context names a removed cluster.
+# shellcheck disable=SC2317 # functions are called by expect
+. "$(dirname "$0")/lib.sh"
+. "$(dirname "$0")/expect.sh"
+
+mkdir "$WORK"/{etc,overlay,lib}
+
+# The command sees $WORK/etc on top of /etc, and $WORK/lib as /var/lib.
+inside() {
+    # shellcheck disable=SC2016 # the inner shell expands them
+    env -u APM2_CLUSTER APM2_KEY="$DIR/operator.pem" XDG_CONFIG_HOME="$WORK/config" \
+        unshare --mount sh -ec '
+            mount -t overlay -o "lowerdir=/etc,upperdir=$0/etc,workdir=$0/overlay" overlay /etc
+            mount --bind "$0/lib" /var/lib
+            exec "$@"' "$WORK" "$@"
+}
+here() { inside "$APM2_BIN" "$@"; }
+
+inside true 2>"$WORK/said" || skip "NOT TESTED: an /etc of its own needs root: $(<"$WORK/said")"
+
+use_commands() { # PREFIX
+    expect 0 here object put "$1/a" 1
+    expect 0 here object get "$1/a"
+    expect 0 here object list "$1/"
+    expect 0 here object history "$1/a"
+    expect 0 here proof get --object "$1/a"
+    expect 0 here object delete "$1/a"
+    expect 0 here lease hold "$1/lease" -- true
+    expect 0 here lease history "$1/lease"
+    expect 0 here approval policy "$1-policy" --need 1 --approver "$WORK/alice.pem"
+    expect 0 here approval policy
+    expect 0 here approval list
+    expect 0 here schema list
+    expect 0 here namespace list
+    expect 0 here ledger states
+}
+
+must apm2 key new --output "$WORK/alice.pem"
+ln -s "$DIR/n1" "$WORK/etc/apm2"
+use_commands host
+
+rm "$WORK/etc/apm2"
+ln -s "$DIR" "$WORK/lib/apm2-dev"
+mkdir -p "$WORK/config/apm2"
+jq -n --arg dir "$WORK/gone" '{current: "gone", clusters: {gone: $dir}}' \
+    >"$WORK/config/apm2/contexts.json"
+use_commands default
+pass
