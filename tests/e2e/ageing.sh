@@ -45,7 +45,8 @@ age_restart() {
     apm2 service start consensus --node "$1" >/dev/null || return
     age_await 120 age_is_voting "$1" || return
     ms=$(($(age_ms) - began))
-    cat /proc/"$(age_pid "$1")"/task/*/schedstat | awk -v ms="$ms" '
+    # A thread that has connected to the database may end just now.
+    { cat /proc/"$(age_pid "$1")"/task/*/schedstat 2>/dev/null || true; } | awk -v ms="$ms" '
         { ns += $1 } END { print ms, int(ns / 1e6) }'
 }
 
