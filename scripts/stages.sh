@@ -175,7 +175,8 @@ run_stage() {
     standstills=$(wc -l <"$APM2_STANDSTILLS")
     printf '\n== %s\n' "$1"
     try_stage "$1" && return
-    [[ $1 != e2e* ]] || return 1 # tests/e2e/run has repeated the tests that met a standstill
+    # tests/e2e/run has repeated the tests that met a standstill.
+    [[ $1 != e2e* && $1 != year ]] || return 1
     (($(wc -l <"$APM2_STANDSTILLS") > standstills)) || return 1
     echo "$me: $(tail -n 1 "$APM2_STANDSTILLS"): $1 once more"
     try_stage "$1"
