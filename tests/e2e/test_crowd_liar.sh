@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # The library asks further validators early about a bundle of many merged calls. A validator that
-# says that their failed compares have succeeded is not believed, whether it is asked first or early.
+# calls their failed compares successful is not believed, whether it is asked first or early.
 # shellcheck disable=SC2317 # functions that wait_until calls by name
 . "$(dirname "$0")/lib.sh"
 . "$(dirname "$0")/crooked.sh"
