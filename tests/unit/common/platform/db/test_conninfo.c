@@ -72,7 +72,10 @@ static void expect_no_secret(const char *conninfo, enum apm_err wanted)
     /* First, so that a string that is wrongly accepted causes no name look-up. */
     ck_assert_msg((conninfo_check(conninfo, NULL) == APM_OK) == (wanted != APM_ERR_CONFIG), "%s",
                   conninfo);
-    ck_assert_int_eq(db_console_open(&setup, &console, &why), wanted);
+    /* Released commands exit with this error's code, whatever kept them from connecting. */
+    ck_assert_int_eq(db_console_open(&setup, &console, &why), APM_ERR_DB_UNREACHABLE);
+    ck_assert_msg((strstr(why.text, "is malformed") != NULL) == (wanted == APM_ERR_CONFIG),
+                  "%s: %s", conninfo, why.text);
     buf_init(&text, KIB);
     conninfo_print(conninfo, &text);
     buf_text(&text, why.text);
