@@ -16,6 +16,7 @@ pip_install "$python" --no-index "$wheel"
 run_example "$python" 'import ctypes; ctypes.CDLL("libzmq.so.5")'
 loaded_from libzmq "$site/apm2.libs"
 must "$python" -c 'import apm2.aio, apm2_proof'
+must apm2 schema register "$root/docs/examples/order.json" --prefix orders/
 APM2_CLUSTER=$DIR APM2_KEY=$DIR/operator.pem PYTHONPATH=$E2E_HERE/python \
     "$python" -B -m unittest blocking objects >"$WORK/calls.log" 2>&1 ||
     fail "the calls with Python 3.10: $(grep -m 3 Error "$WORK/calls.log")"
