@@ -6,8 +6,9 @@
  * forge: ranges of blocks under a certificate nobody signed, and heads of feeds that their
  * author did not sign. withhold: a head of its own feed, well signed, and no answer to any
  * request for its records or for blocks. drip: of each range one block, true, a second late.
- * spoil: one block at once, but for a bit of its author's signature, which no certificate covers.
- * stray: a ledger of another cluster.
+ * spoil: a few blocks at once, true but for a bit of the last one's signature by its author, which
+ * no certificate covers. stray: a ledger of another cluster.
+ * It notes each request for blocks on stderr.
  * Ends with SIGTERM, or when nobody has spoken to it for two minutes.
  */
 #include <poll.h>
@@ -26,7 +27,9 @@
 #define SILENCE_MS 120000u
 #define DRIPS_MAX 16u
 #define DRIP_MS 1000u
-#define SPOIL_MS 50u /* time for the honest peer's answer */
+#define POLL_MS 25u
+/* Consensus may have the first blocks of a gap already, and then does not look at their copies. */
+#define SPOIL_BLOCKS 8u
 
 enum lie { LIE_FORGE, LIE_WITHHOLD, LIE_DRIP, LIE_SPOIL, LIE_STRAY };
 static const char *const lies[] = {"forge", "withhold", "drip", "spoil", "stray"};
@@ -88,7 +91,7 @@ static void forge_range(struct liar *liar, uint32_t to, const struct wire_range_
     say(liar, to, WIRE_range, &range);
 }
 
-/* One block of what is wanted, asked of somebody who has it. */
+/* The beginning of what is wanted, asked of somebody who has it. */
 static void begin_drip(struct liar *liar, uint32_t to, const struct wire_range_request *request)
 {
     uint32_t n = liar->genesis->n_validators;
@@ -98,9 +101,11 @@ static void begin_drip(struct liar *liar, uint32_t to, const struct wire_range_r
         struct drip *drip = &liar->drips[i];
         if (drip->due_ms != 0)
             continue;
-        const struct wire_range_request ask = {
-            .request = i + 1, .from_height = request->from_height, .max_blocks = 1};
-        drip->due_ms = clock_mono_ms() + (liar->lie == LIE_SPOIL ? SPOIL_MS : DRIP_MS);
+        const struct wire_range_request ask = {.request = i + 1,
+                                               .from_height = request->from_height,
+                                               .max_blocks =
+                                                   liar->lie == LIE_SPOIL ? SPOIL_BLOCKS : 1};
+        drip->due_ms = clock_mono_ms() + DRIP_MS;
         drip->to = to;
         drip->request = request->request;
         drip->size = 0;
@@ -109,17 +114,14 @@ static void begin_drip(struct liar *liar, uint32_t to, const struct wire_range_r
     }
 }
 
-/* The range's first block alone, one bit of its author's signature changed. */
-static struct span spoil_block(const struct wire_range *range, uint8_t *out, size_t capacity)
+/* With one bit of its author's signature changed. */
+static struct span spoil_block(struct span true_block, uint8_t *out, size_t capacity)
 {
     uint8_t bytes[16u * KIB];
     struct wire_sync_block block;
     struct wire_proposal proposal;
-    struct span first;
-    size_t cursor = 0;
 
-    if (!blobs_next(&range->blocks, &cursor, &first) ||
-        wire_decode_as(WIRE_sync_block, first, &block) != WIRE_OK ||
+    if (wire_decode_as(WIRE_sync_block, true_block, &block) != WIRE_OK ||
         wire_decode_as(WIRE_proposal, block.proposal, &proposal) != WIRE_OK)
         return span_of(NULL, 0);
     proposal.signature.b[3] ^= 1;
@@ -132,12 +134,17 @@ static void keep_drip(struct liar *liar, const struct wire_range *range)
     struct drip *drip = &liar->drips[(range->request - 1) % DRIPS_MAX];
     struct wire_range answer = *range;
     uint8_t bytes[16u * KIB];
-    struct span spoiled;
+    struct span blocks[SPOIL_BLOCKS];
+    size_t cursor = 0;
+    uint32_t n = 0;
 
     answer.request = drip->request;
-    if (liar->lie == LIE_SPOIL) {
-        spoiled = spoil_block(range, bytes, sizeof(bytes));
-        answer.blocks = (struct blobs){.n = spoiled.size > 0, .items = &spoiled};
+    while (n < SPOIL_BLOCKS && blobs_next(&range->blocks, &cursor, &blocks[n]))
+        n++;
+    if (liar->lie == LIE_SPOIL && n > 0) {
+        blocks[n - 1] = spoil_block(blocks[n - 1], bytes, sizeof(bytes));
+        answer.blocks = (struct blobs){.n = n, .items = blocks};
+        drip->due_ms = clock_mono_ms();
     }
     drip->size = wire_encode(WIRE_range, &answer, drip->frame, sizeof(drip->frame));
 }
@@ -197,6 +204,9 @@ static void answer(struct liar *liar, const struct bus_message *frame)
 
     if (wire_decode(frame->body, &message) != WIRE_OK)
         return;
+    if (message.id == WIRE_range_request)
+        (void)fprintf(stderr, "asked for blocks from %llu\n",
+                      (unsigned long long)message.range_request.from_height);
     if (message.id == WIRE_range_request && liar->lie == LIE_FORGE)
         forge_range(liar, frame->from, &message.range_request);
     else if (message.id == WIRE_ledger_query && liar->lie == LIE_STRAY)
@@ -252,7 +262,7 @@ static void serve(struct liar *liar)
     while (clock_mono_ms() < heard_ms + SILENCE_MS) {
         struct bus_message frame;
         send_drips(liar);
-        if (zmq_poll(&item, 1, SPOIL_MS / 2) <= 0 || bus_receive(liar->bus, &frame) != BUS_MESSAGE)
+        if (zmq_poll(&item, 1, POLL_MS) <= 0 || bus_receive(liar->bus, &frame) != BUS_MESSAGE)
             continue;
         heard_ms = clock_mono_ms();
         answer(liar, &frame);

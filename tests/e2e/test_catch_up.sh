@@ -90,6 +90,35 @@ says() {
     new_lines | grep -q "$@"
 }
 
+is_named() {
+    says "event=peer_struck peer=$liar "
+}
+
+was_asked() {
+    grep -q '^asked for blocks' "$WORK/false_peer"
+}
+
+was_anybody_late() {
+    says 'event=caught_up .*overdue=[1-9]'
+}
+
+# meet_liar HOW BLOCKS HAD_ITS_TURN: the node misses so many blocks and comes back. It asks only the
+# peers that are connected by then, so a round in which the liar had no turn is repeated.
+meet_liar() {
+    local round
+    for round in 1 2 3 4; do
+        send_away
+        make_blocks "$1-$round" "$2"
+        lie "$1"
+        come_back
+        note "$line"
+        assert_no_honest_peer_struck
+        kill "$false_pid" && wait "$false_pid" 2>/dev/null
+        ! "$3" || return 0
+    done
+    fail "$liar had no turn to $1 in $round rounds: $(tail -n 1 "$WORK/false_peer")"
+}
+
 # Rows that its tables gave without an index, ever.
 rows_read_through() {
     query "$away" "SELECT sum(seq_tup_read) FROM pg_stat_user_tables
@@ -133,7 +162,7 @@ APM2_LIMIT_S=30 apm2 --node "$liar" service stop anti-entropy >"$WORK/liar" 2>&1
 lie forge
 come_back
 note "$line"
-wait_until 30 "$away naming $liar a liar" says "event=peer_struck peer=$liar "
+wait_until 30 "$away naming $liar a liar" is_named
 note "$(new_lines | grep event=peer_struck | grep -m 1 -o 'peer=.*')"
 assert_no_honest_peer_struck
 
@@ -155,26 +184,19 @@ kill "$false_pid" && wait "$false_pid" 2>/dev/null
 
 # ---- one of the three drips: a block where many were asked for, a second late ----
 
-send_away
-make_blocks dripped "$dripped"
-lie drip
-come_back
-note "$line"
+meet_liar drip "$dripped" was_asked
 assert_by_index
-says 'event=caught_up .*overdue=[1-9]' || fail "nobody was late, so nobody dripped: $line"
-assert_no_honest_peer_struck
-kill "$false_pid" && wait "$false_pid" 2>/dev/null
+was_anybody_late || fail "nobody was late, so nobody dripped: $line"
 
-# ---- one of the three spoils a signature in each block ----
+# ---- one of the three spoils a signature ----
 
-send_away
-make_blocks spoiled "$spoiled"
-lie spoil
-come_back
-note "$line"
-wait_until 30 "$away naming $liar a liar" says "event=peer_struck peer=$liar "
-assert_no_honest_peer_struck
-kill "$false_pid" && wait "$false_pid" 2>/dev/null
+# A late answer is not read if another peer has sent the range meanwhile.
+was_read() {
+    is_named || { was_asked && ! was_anybody_late; }
+}
+
+meet_liar spoil "$spoiled" was_read
+is_named || fail "$away does not name $liar a liar: $line"
 
 # ---- few proofs, as in nodes that caught up themselves; the last blocks seem to be large ----
 
