@@ -85,6 +85,7 @@ apm2 consensus keygen --output "$WORK/ghost.pem" >/dev/null
 apm2 consensus add-validator --address "$E2E_NET.99" --key-file "$WORK/ghost.pem" "${ghost[@]}" \
     >"$WORK/ghost" 2>&1 || fail "add ghost: $(<"$WORK/ghost")"
 wait_until 30 "the candidate is listed" has_candidates n4 ghost
+wait_until 30 "n1, which is asked next, lists it too" has_candidates n1 ghost
 apm2 --node n4 governance replace-t0 --t0-key "${t0[0]}" >"$WORK/t0" 2>&1 || fail "$(<"$WORK/t0")"
 grep -q 'remove-validator --id ghost' "$WORK/t0" || fail "no word of the candidate: $(<"$WORK/t0")"
 grep -q 'threshold of 1' "$WORK/t0" || fail "no word of the threshold: $(<"$WORK/t0")"

@@ -50,13 +50,22 @@ shows '.compatible == false and (.why | contains("cents"))'
 
 # ---- each loss, each cure ----
 
+# pause_between_counts PID: not after it has asked whether the table exists, and before it counts.
+pause_between_counts() {
+    kill -STOP "$1"
+    [[ $(query n3 "SELECT count(*) FROM pg_stat_activity
+        WHERE query LIKE 'SELECT (to_regclass(''schema_text'')%'") != 0 ]] || return 0
+    kill -CONT "$1"
+    return 1
+}
+
 # Only while it is paused: a registry that counts its rows during a DROP ends, and its restart
 # refills the table before the loss can be seen.
 lose_rows() { # SQL
     local pid
     pid=$(service_pid n3 schema-registry)
     ((pid > 1)) || fail "the registry of n3 does not run"
-    kill -STOP "$pid"
+    wait_until 30 "the registry of n3 is paused" pause_between_counts "$pid"
     query n3 "$1" 2>/dev/null
     kill -CONT "$pid"
 }

@@ -248,7 +248,8 @@ class Scenario:
         """Changes nothing, so it can be repeated until every field has been seen."""
         reader = Scenario(self.cluster, self.is_of_0_2)
         for line in READS + (scenario_0_2.READS if self.is_of_0_2 else []):
-            reader.type(line, code=None)
+            # The last 20 records need not be of all kinds.
+            reader.type(line, *(["--lines", "1000"] if line == "ledger tail" else []), code=None)
         facts = reader.facts | route_facts(f"{self.cluster.net}.1")
         self.read_facts = {fact for fact in facts if not UNSTEADY.search(fact)}
         self.facts |= self.read_facts
