@@ -271,6 +271,10 @@ bool authority_next_actor(const struct authority *authority, uint32_t *cursor,
 /* Does it hold a live capability in the namespace at that time, whatever for? */
 bool authority_holds_in(const struct authority *authority, const struct key *key, struct span space,
                         uint64_t time_ms);
+/* The same for any namespace. A key whose capabilities have all expired stays an actor until a
+ * block ends them, and an idle chain makes no block. */
+bool authority_holds_any(const struct authority *authority, const struct key *key,
+                         uint64_t time_ms);
 
 /* A number that all actors below one delegate have in common, by the capability that would pay. A
  * root's owner has one of its own; UINT32_MAX: the key holds nothing. */

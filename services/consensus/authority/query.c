@@ -294,18 +294,32 @@ bool authority_next_actor(const struct authority *authority, uint32_t *cursor,
     return true;
 }
 
+/* `first` begins an actor's list of capabilities in one namespace. */
+static bool is_any_live(const struct authority *authority, uint32_t first, uint64_t time_ms)
+{
+    while (first != SLOT_NONE && !capability_is_live(authority, first, time_ms))
+        first = authority->capabilities[first].next_of_subject;
+    return first != SLOT_NONE;
+}
+
 bool authority_holds_in(const struct authority *authority, const struct key *key, struct span space,
                         uint64_t time_ms)
 {
     uint32_t slot = actor_find(authority, key);
     uint32_t at = authority_space(authority, space);
-    if (slot == SLOT_NONE || at == SLOT_NONE)
-        return false;
 
-    uint32_t capability = actor_first(authority, slot, at);
-    while (capability != SLOT_NONE && !capability_is_live(authority, capability, time_ms))
-        capability = authority->capabilities[capability].next_of_subject;
-    return capability != SLOT_NONE;
+    return slot != SLOT_NONE && at != SLOT_NONE &&
+           is_any_live(authority, actor_first(authority, slot, at), time_ms);
+}
+
+bool authority_holds_any(const struct authority *authority, const struct key *key, uint64_t time_ms)
+{
+    uint32_t slot = actor_find(authority, key);
+
+    for (uint32_t space = 0; slot != SLOT_NONE && space < authority->n_spaces; space++)
+        if (is_any_live(authority, actor_first(authority, slot, space), time_ms))
+            return true;
+    return false;
 }
 
 static bool is_live(const struct authority *authority, uint32_t slot, const void *context)

@@ -82,15 +82,18 @@ static bool may_ask(const struct reads *reads, const struct asker *asker,
 bool reads_admit_actor(struct reads *reads, const struct asker *asker, const struct key *connection,
                        const struct sig *proof)
 {
+    const struct authority *authority = replica_authority(reads->replica);
     struct actor_view actor;
 
     if (asker_is_operator(asker))
         return true;
     /* Reject unknown keys before verifying the signature, which is expensive. */
-    if (!authority_find_actor(replica_authority(reads->replica), &asker->actor, &actor) ||
-        actor.is_rotated)
+    if (!authority_find_actor(authority, &asker->actor, &actor) || actor.is_rotated)
         deny(reads, asker, "only actors of this cluster may read",
              "name an actor's key with --key");
+    else if (!authority_holds_any(authority, &asker->actor, reads_now_ms(reads)))
+        deny(reads, asker, "this key's capabilities have all ended, so it may no longer read",
+             "have it granted a new one, or name another key with --key");
     else if (!reader_proofs_check(&reads->proofs, connection, &asker->actor, proof))
         reads_refuse(reads, asker, APM_ERR_DENIED,
                      "the signature does not prove that this connection is the actor's",

@@ -171,6 +171,8 @@ START_TEST(a_time_to_live_counts_from_the_block)
     struct key key = actor_key(2);
     ck_assert(authority_holds_in(world->authority, &key, text("kernel"), view.expires_at_ms - 1));
     ck_assert(!authority_holds_in(world->authority, &key, text("kernel"), view.expires_at_ms));
+    ck_assert(authority_holds_any(world->authority, &key, view.expires_at_ms - 1));
+    ck_assert(!authority_holds_any(world->authority, &key, view.expires_at_ms));
 }
 END_TEST
 
