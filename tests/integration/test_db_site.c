@@ -132,6 +132,24 @@ START_TEST(granted_roles_reach_an_own_schema)
 }
 END_TEST
 
+START_TEST(a_missing_role_is_named)
+{
+    struct login ann, bob;
+    struct migrate_report report;
+    sql("CREATE SCHEMA AUTHORIZATION \"Ann\"; CREATE SCHEMA AUTHORIZATION bob");
+    log_in("", "Ann", &ann);
+    log_in("", "bob", &bob);
+    migrate(&ann);
+    sql("ALTER ROLE apm2_read RENAME TO apm2_away");
+    const enum apm_err err = db_migrate(bob.conninfo, NULL, NULL, &report);
+    sql("ALTER ROLE apm2_away RENAME TO apm2_read");
+    ck_assert_int_eq(err, APM_OK);
+    ck_assert_str_eq(report.missing_roles, "apm2_read");
+    ck_assert_int_eq(db_migrate(bob.conninfo, NULL, NULL, &report), APM_OK);
+    ck_assert_str_eq(report.missing_roles, "");
+}
+END_TEST
+
 START_TEST(a_schema_made_later_does_not_hide_the_ledger)
 {
     struct login bob;
@@ -304,6 +322,7 @@ int main(void)
     tcase_add_test(tc, a_user_without_a_schema_is_told_what_to_do);
     tcase_add_loop_test(tc, a_backup_is_tried_beside_the_tables_of_an_own_schema, 0, 2);
     tcase_add_test(tc, granted_roles_reach_an_own_schema);
+    tcase_add_test(tc, a_missing_role_is_named);
     tcase_add_test(tc, a_schema_made_later_does_not_hide_the_ledger);
     tcase_add_test(tc, nodes_share_a_database);
     tcase_add_test(tc, a_list_leads_past_a_read_only_server);

@@ -226,35 +226,37 @@ static enum apm_err refuse_development(struct migrator *m)
  * creates them, and roles that a site manages under these names are kept. */
 static enum apm_err grant(struct migrator *m)
 {
+#define ROLE(name)                                                                                 \
+    {                                                                                              \
+        name, "SELECT NOT EXISTS (SELECT 1 FROM pg_roles WHERE rolname = '" name "')",             \
+            "CREATE ROLE " name " NOLOGIN"                                                         \
+    }
     static const struct {
+        const char *name;
         const char *is_missing;
         const char *create;
-    } roles[] = {
-        {"SELECT NOT EXISTS (SELECT 1 FROM pg_roles WHERE rolname = 'apm2_consensus')",
-         "CREATE ROLE apm2_consensus NOLOGIN"},
-        {"SELECT NOT EXISTS (SELECT 1 FROM pg_roles WHERE rolname = 'apm2_byzantine_monitor')",
-         "CREATE ROLE apm2_byzantine_monitor NOLOGIN"},
-        {"SELECT NOT EXISTS (SELECT 1 FROM pg_roles WHERE rolname = 'apm2_anti_entropy')",
-         "CREATE ROLE apm2_anti_entropy NOLOGIN"},
-        {"SELECT NOT EXISTS (SELECT 1 FROM pg_roles WHERE rolname = 'apm2_schema_registry')",
-         "CREATE ROLE apm2_schema_registry NOLOGIN"},
-        {"SELECT NOT EXISTS (SELECT 1 FROM pg_roles WHERE rolname = 'apm2_read')",
-         "CREATE ROLE apm2_read NOLOGIN"},
-    };
+    } roles[] = {ROLE("apm2_consensus"), ROLE("apm2_byzantine_monitor"), ROLE("apm2_anti_entropy"),
+                 ROLE("apm2_schema_registry"), ROLE("apm2_read")};
+#undef ROLE
+    char *missing = m->report->missing_roles;
+    size_t n_missing = 0;
 
     bool may_create = is_true(m, "SELECT rolsuper OR rolcreaterole FROM pg_roles"
                                  " WHERE rolname = current_user");
     enum apm_err err = run(m, "cannot set up roles", "BEGIN;" MIGRATE_LOCK, NULL);
-    bool has_roles = true;
     for (size_t i = 0; i < N_ELEMENTS(roles) && err == APM_OK; i++) {
         if (!is_true(m, roles[i].is_missing))
             continue;
+        const size_t size = strlen(missing);
         if (may_create)
             err = run(m, "cannot create a role", roles[i].create, NULL);
         else
-            has_roles = false;
+            (void)snprintf(missing + size, sizeof(m->report->missing_roles) - size, "%s%s",
+                           n_missing++ > 0 ? ", " : "", roles[i].name);
     }
-    if (err == APM_OK && has_roles)
+    if (n_missing == N_ELEMENTS(roles)) /* the site does not use them */
+        missing[0] = 0;
+    if (err == APM_OK && n_missing == 0)
         err = run(m, "cannot grant", migrate_grants, NULL);
     if (err == APM_OK)
         return run(m, "cannot set up roles", "COMMIT", "COMMIT");

@@ -28,6 +28,8 @@ struct migrate_report {
     uint32_t n_applied; /* by this call */
     uint64_t version;   /* of the database now */
     char detail[512];   /* what went wrong, for people; "" = nothing */
+    /* Nothing was granted to the roles that exist, because these do not; "" = all exist, or none */
+    char missing_roles[128];
 };
 
 /* Called after each migration that was applied. NULL = no progress. */

@@ -41,6 +41,12 @@ static enum apm_err migrate(const struct invocation *invocation,
 static int report(const struct invocation *invocation, const struct migrate_report *report,
                   const struct ledger_arrival *arrival)
 {
+    if (report->missing_roles[0] != 0)
+        (void)fprintf(stderr,
+                      "warning: APM2's roles were granted nothing, because some are missing: %s\n"
+                      "have PostgreSQL's administrator run CREATE ROLE NAME for each, and repeat "
+                      "this command\n",
+                      report->missing_roles);
     if (arrival->is_there)
         (void)fprintf(stderr, "%s\n", arrival->text);
     if (say_is_json(invocation))
