@@ -47,4 +47,11 @@ mkdir -p "$WORK/config/apm2"
 jq -n --arg dir "$WORK/gone" '{current: "gone", clusters: {gone: $dir}}' \
     >"$WORK/config/apm2/contexts.json"
 use_commands default
+
+# Without a key, only the node on this host would answer.
+rm "$WORK/lib/apm2-dev"
+ln -s "$DIR/n1" "$WORK/etc/apm2"
+must apm2 service stop consensus --node n1
+expect 69 inside env -u APM2_KEY "$APM2_BIN" object get host/a --stale
+says 'apm2-consensus does not answer in'
 pass
