@@ -6,6 +6,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "common/platform/os/clock.h"
 #include "common/platform/os/log.h"
 #include "common/platform/os/mem.h"
 #include "common/pure/base/hash.h"
@@ -15,9 +16,12 @@
 #include "services/libapm2/build_objects.h"
 #include "services/libapm2/call.h"
 #include "services/libapm2/listing.h"
+#include "services/libapm2/subscription.h"
 
 #define TIMEOUT_MS 30000u
 #define AGAIN_MS 250u
+/* The step has taken effect by then, and the caller may have to act on it. */
+#define NUMBER_MS 2000u
 
 struct approval {
     struct apm2_approval_task task; /* its texts are in `texts` */
@@ -34,8 +38,9 @@ struct approval {
     uint64_t again_ms;
 
     bool has_written;
-    uint64_t revision; /* of the write; 0: it is not known */
-    json_t *result;    /* the list so far, or the approval as it was last seen */
+    uint64_t revision;     /* of the write; 0: it is not known */
+    json_t *result;        /* the list so far, or the approval as it was last seen */
+    uint64_t number_by_ms; /* 0: the call's request is not for the number of the write's record */
 };
 
 static const char *keep(struct approval *approval, const char *text)
@@ -62,16 +67,58 @@ void call_approval_stop(struct apm2_call *call)
 
 /* ---- ends ---- */
 
-static void succeed(struct apm2_call *call)
+/* A revision is a token plus one, and only a token from before all recoveries is its record's
+ * number. */
+static bool needs_number(const struct approval *approval)
+{
+    return approval->revision > SUBSCRIPTION_FAR;
+}
+
+static void end_with_result(struct apm2_call *call)
 {
     struct approval *approval = call->approval;
 
-    if (approval->revision != 0)
+    request_free(&call->request); /* so that the call keeps the write's receipt */
+    if (approval->revision != 0 && !needs_number(approval))
         (void)json_object_set_new(approval->result, "seq",
                                   json_integer((json_int_t)approval->revision - 1));
     call->json = json_dumps(approval->result, JSON_COMPACT);
     MUST(call->json != NULL);
     call_end(call, NULL);
+}
+
+static void succeed(struct apm2_call *call)
+{
+    struct approval *approval = call->approval;
+
+    if (!needs_number(approval)) {
+        end_with_result(call);
+        return;
+    }
+    json_t *args = json_pack("{s:s, s:I}", "namespace", approval->task.space, "token",
+                             (json_int_t)approval->revision - 1);
+    call->request = request_question_json(&call->task, "event_get", args, REQUEST_CONFIRMED);
+    approval->number_by_ms = clock_boot_ms() + NUMBER_MS;
+    task_at(&call->task, approval->number_by_ms);
+}
+
+/* Without an answer in time, the result has no "seq". */
+static void await_number(struct apm2_call *call, uint64_t now_ms)
+{
+    struct approval *approval = call->approval;
+    const bool is_done = request_is_done(call->request);
+
+    if (!is_done && now_ms < approval->number_by_ms) {
+        task_at(&call->task, approval->number_by_ms);
+        return;
+    }
+    json_t *record = is_done && call->request->answer != NULL
+                         ? json_loads(call->request->answer, JSON_ALLOW_NUL, NULL)
+                         : NULL;
+    if (json_is_integer(json_object_get(record, "seq")))
+        (void)json_object_set(approval->result, "seq", json_object_get(record, "seq"));
+    json_decref(record);
+    end_with_result(call);
 }
 
 /* Once the step has taken effect, a failed read must not say otherwise. */
@@ -82,7 +129,7 @@ static void fail(struct apm2_call *call, const struct apm2_error_detail *why)
     if (!call->approval->has_written) {
         call_end(call, why);
     } else if (call->approval->result != NULL) {
-        succeed(call);
+        end_with_result(call);
     } else {
         (void)apm2_fail(&undecided, APM_ERR_UNDECIDED,
                         "the request was made, but has ended already or cannot be read");
@@ -117,8 +164,7 @@ static void ask_for(struct apm2_call *call, struct policy_version *version)
     call->request = request_question_json(&call->task, "definitions", args, REQUEST_CONFIRMED);
 }
 
-/* False: the call has ended. */
-static bool take_answer(struct apm2_call *call)
+static void take_answer(struct apm2_call *call)
 {
     struct approval *approval = call->approval;
     const char *answer = call->request->answer;
@@ -136,7 +182,6 @@ static bool take_answer(struct apm2_call *call)
     approval->has_versions = true;
     if (!is_read)
         fail(call, &why);
-    return is_read;
 }
 
 /* ---- writing ---- */
@@ -168,8 +213,8 @@ static void send_step(struct apm2_call *call, json_t *step, struct apm2_error_de
         call->request->nonce = apm2_request_nonce(task->request_id, 0);
 }
 
-/* False: the call has ended. A request that exists already is the same one, as its name shows. */
-static bool take_outcome(struct apm2_call *call)
+/* A request that exists already is the same one, as its name shows. */
+static void take_outcome(struct apm2_call *call)
 {
     struct approval *approval = call->approval;
     struct request *request = call->request;
@@ -184,17 +229,14 @@ static bool take_outcome(struct apm2_call *call)
         if (request->receipt.fate == APM2_FATE_REFUSED)
             call_name_refusal(&why);
         call_end(call, &why);
-        return false;
+        return;
     }
     approval->revision = request_had(request, OUTCOME_APPLIED) ? request->receipt.revision : 0;
-    if (verb == APM2_APPROVAL_USE || verb == APM2_APPROVAL_WITHDRAW) {
-        succeed(call);
-        return false;
-    }
     call->receipt = request->receipt;
     request_free(&call->request);
     apm2_objects_free(&approval->objects);
-    return true;
+    if (verb == APM2_APPROVAL_USE || verb == APM2_APPROVAL_WITHDRAW)
+        succeed(call);
 }
 
 /* What a use or a withdrawal leads to is known, so nobody has to wait for another read. */
@@ -397,10 +439,13 @@ static void advance(struct apm2_call *call, uint64_t now_ms)
 {
     struct apm2_error_detail why;
 
-    if (request_is_done(call->request) &&
-        !(call->request->verb != NULL ? take_answer(call) : take_outcome(call)))
-        return;
-    if (call->request == NULL)
+    if (call->approval->number_by_ms != 0)
+        await_number(call, now_ms);
+    else if (request_is_done(call->request) && call->request->verb != NULL)
+        take_answer(call);
+    else if (request_is_done(call->request))
+        take_outcome(call);
+    if (!call->is_done && call->request == NULL)
         go_on(call, now_ms);
     if (!call->is_done && now_ms >= call->deadline_ms && call->approval->has_written) {
         (void)apm2_fail(&why, APM_ERR_TIMED_OUT, NULL);

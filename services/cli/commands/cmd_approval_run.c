@@ -72,9 +72,10 @@ static json_t *payload_of(const struct invocation *invocation)
 static void announce(const struct invocation *invocation, const json_t *approval)
 {
     const char *id = json_text(approval, "id");
-    char command[sizeof(struct next_command)], seq[24];
+    char command[sizeof(struct next_command)], seq[24] = "";
 
-    (void)snprintf(seq, sizeof(seq), "%llu", (unsigned long long)json_u64(approval, "seq"));
+    if (json_object_get(approval, "seq") != NULL)
+        (void)snprintf(seq, sizeof(seq), "%llu", (unsigned long long)json_u64(approval, "seq"));
     (void)setenv("APM2_APPROVAL_ID", id, 1);
     (void)setenv("APM2_APPROVAL_NAMESPACE", json_text(approval, "namespace"), 1);
     (void)setenv("APM2_APPROVAL_SEQ", seq, 1);
@@ -85,8 +86,8 @@ static void announce(const struct invocation *invocation, const json_t *approval
     }
     (void)snprintf(command, sizeof(command), "apm2 proof get --object %s%s", id,
                    namespace_flag(invocation).text);
-    (void)fprintf(stderr, "apm2: approved, and used in record %s\napm2: for a proof: %s\n", seq,
-                  say_next(invocation, command).text);
+    (void)fprintf(stderr, "apm2: approved, and used%s%s\napm2: for a proof: %s\n",
+                  seq[0] != 0 ? " in record " : "", seq, say_next(invocation, command).text);
 }
 
 /* The command takes this process's place, so signals, the terminal and the exit code are its own.
