@@ -4,6 +4,7 @@
 #include <stdlib.h>
 
 #include "common/platform/os/mem.h"
+#include "common/pure/base/hash.h"
 #include "common/pure/base/must.h"
 #include "services/libapm2/channel.h"
 
@@ -186,12 +187,22 @@ bool subscription_plan_covers(const struct subscription_plan *plan, struct span 
     return wanted.size == 0 || span_eq(wanted, name);
 }
 
+uint64_t subscription_step_key(struct span name)
+{
+    const struct hash hash = hash_bytes(name);
+    uint64_t key;
+
+    memcpy(&key, hash.b, sizeof(key));
+    return key;
+}
+
 static bool has_type(const struct subscription_plan *plan, const struct stream_item *item)
 {
     if (plan->types == 0 || item->topic.type != EVENT_NONE)
         return plan->types == 0 || (plan->types >> item->topic.type & 1) != 0;
-    for (const char *at = plan->steps; *at != 0; at += strcspn(at, ",") + 1)
-        if (span_eq(span_of(at, strcspn(at, ",")), item->type_name))
+    const uint64_t key = plan->n_steps > 0 ? subscription_step_key(item->type_name) : 0;
+    for (uint32_t i = 0; i < plan->n_steps; i++)
+        if (plan->steps[i] == key)
             return true;
     return false;
 }

@@ -21,7 +21,7 @@
 /* No namespace has so many records, so a higher number is a token. */
 #define SUBSCRIPTION_FAR (UINT64_C(1) << 48)
 
-#define SUBSCRIPTION_STEPS_BYTES 200u
+#define SUBSCRIPTION_STEPS_MAX 64u
 
 _Static_assert(EVENT_NONE < 64, "a set of event types is one bit each");
 
@@ -31,8 +31,10 @@ struct subscription_plan {
     char name[OBJECT_NAME_MAX + 1]; /* empty: any resource or object, or none */
     bool is_prefix;
     uint64_t types; /* a bit for each; 0: any */
-    /* With the bit of EVENT_NONE: names of registered steps, each followed by a comma. */
-    char steps[SUBSCRIPTION_STEPS_BYTES];
+    /* With the bit of EVENT_NONE: the wanted steps of registered types, by subscription_step_key.
+     */
+    uint64_t steps[SUBSCRIPTION_STEPS_MAX];
+    uint32_t n_steps;
 
     struct stream_cursor from;
     bool has_era;      /* else `from.offset` says nothing */
@@ -40,6 +42,9 @@ struct subscription_plan {
     uint64_t end;      /* the first position that is not wanted; UINT64_MAX: none */
     uint64_t lag_max_ms;
 };
+
+/* A hash of the step's name. Every watch has a plan, and the names would take 4 KiB of it. */
+uint64_t subscription_step_key(struct span name);
 
 struct channel;
 

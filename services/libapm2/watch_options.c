@@ -40,12 +40,9 @@ static bool read_names(const struct apm2_session *session, const struct apm2_wat
 
 static bool add_step(struct span name, struct subscription_plan *plan)
 {
-    size_t size = strlen(plan->steps);
-
-    if (size + name.size + 2 > sizeof(plan->steps))
+    if (plan->n_steps == SUBSCRIPTION_STEPS_MAX)
         return false;
-    memcpy(plan->steps + size, name.data, name.size);
-    plan->steps[size + name.size] = ',';
+    plan->steps[plan->n_steps++] = subscription_step_key(name);
     return true;
 }
 
@@ -66,7 +63,7 @@ static bool read_types(const char *list, struct subscription_plan *plan,
             return refuse(ret_detail, text);
         }
         if (type == EVENT_NONE && !add_step(span_of(at, size), plan))
-            return refuse(ret_detail, "the names of steps may have 199 bytes together");
+            return refuse(ret_detail, "a watch can name at most 64 steps of types");
         plan->types |= UINT64_C(1) << type;
         at += size;
     }

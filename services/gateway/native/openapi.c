@@ -72,14 +72,19 @@ static void set_bounds(json_t *schema, const struct shape *shape, const char *lo
 static void describe_text(json_t *schema, const struct shape *shape)
 {
     set_bounds(schema, shape, "minLength", "maxLength");
-    if (shape->form != NULL)
+    if (shape->form != NULL && shape->choices == NULL)
         set(schema, "pattern", json_string(shape->form->pattern));
     if (shape->choices == NULL)
         return;
     json_t *choices = json_array();
     for (const char *const *choice = shape->choices; *choice != NULL; choice++)
         append(choices, json_string(*choice));
-    set(schema, "enum", choices);
+    if (shape->form == NULL)
+        set(schema, "enum", choices);
+    else
+        set(schema, "anyOf",
+            json_pack("[{s:s, s:o}, {s:s, s:s}]", "type", "string", "enum", choices, "type",
+                      "string", "pattern", shape->form->pattern));
 }
 
 /* OpenAPI 3.0 ignores whatever stands beside a reference. */

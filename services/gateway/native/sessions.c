@@ -65,11 +65,27 @@ static void on_renewed(struct job *job, struct apm2_call *call)
     answer_session(job, call, job_text(job, "session"));
 }
 
+static void on_found(struct job *job, struct apm2_call *call)
+{
+    const struct grant_name name = grant_name_of_session(job, job_text(job, "session"));
+    json_t *answer = job_json_of(call);
+
+    if (json_array_size(json_object_get(answer, "leases")) > 0)
+        grant_renew(job, &name, on_renewed);
+    else
+        job_refuse(job, APM_ERR_LEASE_LOST,
+                   "the session has ended, or is from before a recovery: open a new one");
+    json_decref(answer);
+}
+
+/* A recovery can keep a session and lose what was attached to it. A renewal would tell the caller
+ * that it still has those leases, so a session from before a recovery is left to expire. */
 static void renew_session(struct job *job)
 {
     const struct grant_name name = grant_name_of_session(job, job_text(job, "session"));
 
-    grant_renew(job, &name, on_renewed);
+    job_ask(job, "leases", json_pack("{s:s, s:b}", "resource", name.resource, "since_recovery", 1),
+            on_found);
 }
 
 static const struct shape renew_input =
@@ -80,7 +96,8 @@ const struct operation op_session_renew = {
     .id = "renewSession",
     .tag = TAG,
     .summary = "Renew a session",
-    .description = "LEASE_LOST means that it has ended, with all its leases and objects.",
+    .description = "LEASE_LOST means that it has ended with all its leases and objects, or that it "
+                   "is from before a recovery, which may have lost some of them.",
     .input = &renew_input,
     .output = &shape_open_session,
     .run = renew_session,

@@ -66,14 +66,12 @@ static size_t count_characters(const char *text)
     return n;
 }
 
-static bool check_choice(struct check *check, const struct shape *shape, const char *text,
-                         const char *path)
+static bool is_choice(const struct shape *shape, const char *text)
 {
-    for (const char *const *choice = shape->choices; *choice != NULL; choice++)
+    for (const char *const *choice = shape->choices; choice != NULL && *choice != NULL; choice++)
         if (strcmp(text, *choice) == 0)
             return true;
-    return refuse(check, path, "must be one of the names in /v1/openapi.json, such as \"%s\"",
-                  shape->choices[0]);
+    return false;
 }
 
 static bool check_text(struct check *check, const struct shape *shape, const json_t *value,
@@ -85,8 +83,11 @@ static bool check_text(struct check *check, const struct shape *shape, const jso
         return refuse(check, path, "must be a string");
     if (strlen(text) != json_string_length(value))
         return refuse(check, path, "must not contain the character U+0000");
-    if (shape->choices != NULL)
-        return check_choice(check, shape, text, path);
+    if (is_choice(shape, text))
+        return true;
+    if (shape->choices != NULL && shape->form == NULL)
+        return refuse(check, path, "must be one of the names in /v1/openapi.json, such as \"%s\"",
+                      shape->choices[0]);
     if (shape->form != NULL && shape->form->fits != NULL && text[0] != 0 &&
         !shape->form->fits(text))
         return refuse(check, path, "must be %s", shape->form->words);

@@ -40,7 +40,7 @@ struct shape {
     bool is_nullable;  /* only in answers */
     bool is_confined;  /* a name, which has to begin with the caller's prefix */
     const struct text_form *form;
-    const char *const *choices; /* of a text, up to a NULL */
+    const char *const *choices; /* of a text, up to a NULL; with a `form`, either will do */
     const struct shape *items;
     const struct member *members; /* up to one without a name; NULL: an object with any members */
     const char *example;          /* JSON */

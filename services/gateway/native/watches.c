@@ -320,9 +320,23 @@ static const struct text_form form_position = {"^(?:now|oldest|[0-9a-f-]+)$", is
 static const struct shape shape_position = {
     .kind = SHAPE_TEXT, .min = 1, .max = 71, .form = &form_position};
 
+#define NAME_CHARACTERS "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789_.-"
+
+static bool is_step_name(const char *text)
+{
+    return strchr(text, '.') != NULL && text[strspn(text, NAME_CHARACTERS)] == 0;
+}
+
+static const struct text_form form_step_name = {
+    "^[A-Za-z0-9_-]*\\.[A-Za-z0-9_.-]*$", is_step_name,
+    "a built-in event such as LeaseIssued, or a type's step such as shop.Placed"};
+
 #define TYPE_NAME(number, name, family, verb) #name,
 static const struct shape shape_event_type = {.kind = SHAPE_TEXT,
                                               .title = "EventType",
+                                              .min = 1,
+                                              .max = ID_BYTES_MAX,
+                                              .form = &form_step_name,
                                               .choices =
                                                   (const char *const[]){EVENTS(TYPE_NAME) NULL}};
 #undef TYPE_NAME
@@ -330,7 +344,7 @@ static const struct shape shape_event_types = ARRAY_OF(shape_event_type, 1, 64);
 
 #define RESOURCE_MEMBER MUST_HAVE("resource", shape_name, "The resource's name.")
 #define PREFIX_MEMBER MAY_HAVE("prefix", shape_prefix, "Only names that begin with this.")
-#define TYPES_MEMBER MAY_HAVE("types", shape_event_types, "Only records of these types.")
+#define TYPES_MEMBER MAY_HAVE("types", shape_event_types, "Only these events, or steps of types.")
 #define FOLLOW_MEMBER                                                                              \
     MAY_HAVE("follow", shape_flag, "False ends the stream after what was committed before.")
 #define STREAM_MEMBERS                                                                             \

@@ -194,6 +194,12 @@ class Objects(Case):
         self.refused(404, "NOT_FOUND", self.one.get, "type", object="other/1")
         changes = self.one.watch("watch/object", "oldest", name="orders/1", follow=False).items()
         self.assertEqual([change["state"] for change in changes], ["open", "paid"])
+        others = ",".join(f"{n}.{'x' * 60}" for n in range(62))
+        paid = self.one.watch(
+            "history", resource="orders/1", types=f"{others},LeaseIssued,shop.Paid"
+        ).items()
+        self.assertEqual([record["type"] for record in paid], ["shop.Paid"])
+        self.refused(400, "BAD_INPUT", self.one.get, "history", resource="orders/1", types="Paid")
 
 
 class Watches(Case):
