@@ -205,7 +205,7 @@ uint64_t steady_clock_own(const struct steady_clock *clock, uint64_t boot_ms)
 uint64_t steady_clock_agreed(const struct steady_clock *clock, uint64_t boot_ms)
 {
     struct leads leads = {1, {clock->used_lead_ms}};
-    uint32_t n_liars = faulty_max(clock->n_validators);
+    uint32_t n_liars = clock->n_validators > 0 ? faulty_max(clock->n_validators) : 0;
 
     for (uint32_t i = 0; i < clock->n_validators; i++)
         if (clock->peers[i].is_known)

@@ -25,9 +25,9 @@ struct clock_report {
 
 struct steady_clock {
     /* Set by the owner at any time. */
-    uint32_t n_validators;
-    uint64_t wait_max_ms; /* the longest time for which a step is distrusted */
-    uint64_t block_ms;    /* the time of the newest committed block */
+    uint32_t n_validators; /* 0 while the node loads its blocks: no peer counts */
+    uint64_t wait_max_ms;  /* the longest time for which a step is distrusted */
+    uint64_t block_ms;     /* the time of the newest committed block */
 
     uint64_t started_ms;  /* boot clock */
     uint64_t read_ms;     /* boot clock at the last reading */

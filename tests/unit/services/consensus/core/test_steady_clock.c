@@ -250,6 +250,15 @@ START_TEST(one_wrong_clock_does_not_move_the_agreed_time)
 }
 END_TEST
 
+START_TEST(the_agreed_time_is_the_own_before_the_validators_are_known)
+{
+    struct steady_clock early = {.n_validators = 0};
+
+    steady_clock_start(&early, (struct clock_reading){.boot_ms = 5, .wall_ms = 1000});
+    ck_assert_uint_eq(steady_clock_agreed(&early, 7), 1002);
+}
+END_TEST
+
 UNIT_MAIN("steady_clock", NULL, NULL, {
     tcase_add_test(tc, small_steps_count_at_once);
     tcase_add_loop_test(tc, a_step_of_all_clocks_counts_after_a_wait, 0, N_ELEMENTS(steps));
@@ -266,4 +275,5 @@ UNIT_MAIN("steady_clock", NULL, NULL, {
     tcase_add_test(tc, a_rewind_accepts_a_step_back_and_no_other);
     tcase_add_loop_test(tc, one_wrong_clock_does_not_move_the_agreed_time, 0,
                         N_ELEMENTS(agreements));
+    tcase_add_test(tc, the_agreed_time_is_the_own_before_the_validators_are_known);
 })
