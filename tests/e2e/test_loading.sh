@@ -1,8 +1,10 @@
 #!/usr/bin/env bash
 # Clients reach a node while it still loads its blocks, as they do after every restart. No read and
-# no write ends its process, whether reads are open or need a capability in the namespace.
+# no write ends its process, whether reads are open or need a capability in the namespace. It says
+# that it is loading, instead of denying what it has not read yet.
 # shellcheck disable=SC2317 # functions are called by wait_until
 . "$(dirname "$0")/lib.sh"
+. "$E2E_HERE/expect.sh"
 
 calls=(
     'lease get held' 'lease get held --stale' 'lease get held --confirmed' 'lease list --stale'
@@ -11,6 +13,9 @@ calls=(
     'schema list --confirmed' 'event get --seq 1' 'ledger tail' 'ledger tail --stale'
     'proof get --lease held' 'proof get --object value' 'proof get --seq 1'
 )
+# Before its first block, n1 would answer these from the state of genesis.
+unknown=('lease get held --stale' 'event get --seq 1 --stale' 'namespace list'
+    'governance parameters' 'ledger states')
 
 ask_while_loading() {
     local pid call code askers=()
@@ -31,6 +36,11 @@ ask_while_loading() {
         code=0
         wait "${askers[call]}" || code=$?
         ((code != 64)) || fail "${calls[call]} was not understood: $(<"$WORK/said")"
+    done
+    for call in "${unknown[@]}"; do
+        # shellcheck disable=SC2086 # as above
+        expect 3 apm2 --node n1 --timeout 2s $call
+        says 'still loading'
     done
     [[ $(service_pid n1 consensus) == "$pid" ]] ||
         fail "n1 has ended: $(grep -m 1 panic "$DIR/n1/log/consensus.log")"

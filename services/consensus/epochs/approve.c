@@ -42,6 +42,12 @@ void approve_begin(struct epochs *epochs, uint64_t ticket, struct span args)
         refuse(epochs, ticket, APM_ERR_BAD_INPUT, "content: 64 hex digits expected", "");
         return;
     }
+    /* The start may still need the signer, to repair the safety file. */
+    if (epochs->driver->phase == NODE_LOADING) {
+        refuse(epochs, ticket, APM_ERR_NOT_CURRENT, "this node is still loading its blocks",
+               "try again shortly");
+        return;
+    }
     if (query_u64(args, "rules", 0) > rules_known) {
         refuse(epochs, ticket, APM_ERR_REJECTED,
                "the program of this node does not know these rules",

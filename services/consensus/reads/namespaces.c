@@ -9,7 +9,8 @@ enum apm_err query_namespaces(const struct reads *reads, struct span args, struc
     const struct ledger *ledger = replica_ledger(reads->replica);
     const struct authority *authority = replica_authority(reads->replica);
 
-    if (query_comes_too_early(reads->driver, args, ret_body))
+    (void)args;
+    if (query_finds_it_loading(reads->driver, ret_body))
         return APM_ERR_NOT_CURRENT;
     json_t *list = json_array();
     for (uint32_t i = 0; i < ledger->n; i++) {

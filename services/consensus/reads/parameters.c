@@ -47,7 +47,8 @@ enum apm_err query_parameters(const struct reads *reads, struct span args, struc
     const struct authority *authority = replica_authority(reads->replica);
     const struct changeable_parameters *now = authority_parameters(authority);
 
-    if (query_comes_too_early(reads->driver, args, ret_body))
+    (void)args;
+    if (query_finds_it_loading(reads->driver, ret_body))
         return APM_ERR_NOT_CURRENT;
     json_t *values = json_object(), *changeable = json_array();
 #define ADD(name, highest, fallback, lowest)                                                       \

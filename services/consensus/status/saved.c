@@ -80,9 +80,11 @@ void saved_add_json(const struct status *status, json_t *body)
 enum apm_err query_states(const struct status *status, struct span args, struct buf *ret_body)
 {
     const struct state_book *book = &status->states->book;
-    json_t *list = json_array();
 
     (void)args;
+    if (query_finds_it_loading(status->driver, ret_body))
+        return APM_ERR_NOT_CURRENT;
+    json_t *list = json_array();
     for (uint32_t i = book->n; i-- > 0;) {
         const struct saved_state *state = &book->states[i];
         if (state->has_file || state->manifest.height == status->states->base_height ||
