@@ -98,12 +98,15 @@ class Common(Case):
         self.assertEqual((page["count"], page["more"], len(page["kvs"])), ("256", True, 3))
 
     def test_present_revision(self):
+        keys = []
+
         def read_before_another_write():
-            put = revision(self.call("kv/put", key=self.key()))
+            keys.append(self.key(len(keys)))  # replacing a value would add a further record
+            put = revision(self.call("kv/put", key=keys[-1]))
             status, answer = self.client.send("kv/range", self.all | {"revision": put})
             return status != 501 and answer
 
-        self.assertEqual(until(read_before_another_write)["count"], "1")
+        self.assertEqual(until(read_before_another_write)["count"], str(len(keys)))
 
     def test_expiry(self):
         def renew_in_time():
