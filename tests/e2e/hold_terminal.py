@@ -120,7 +120,8 @@ def ctrl_z_bg_and_fg(case):
     terminal.type(CTRL_Z)
     assert terminal.status() == 148
     assert is_stopped(int(case.read("pid")))
-    terminal.type("bg; wait %1; jobs -l\n")
+    # The wrapper may stop, be woken for the command's short run, and stop again.
+    terminal.type("bg; until jobs -l | grep 'Stopped .tty input'; do sleep 0.1; done\n")
     terminal.expect("Stopped (tty input)")
     terminal.expect(PROMPT)
     terminal.type("fg\nagain\n")
