@@ -9,7 +9,8 @@
 #include <stddef.h>
 
 /* The struct of which `pointer` is the `member`. */
-#define OWNER_OF(pointer, type, member) ((type *)(void *)((char *)(pointer)-offsetof(type, member)))
+#define OWNER_OF(pointer, type, member)                                                            \
+    ((type *)(void *)((char *)(pointer) - offsetof(type, member)))
 
 struct list_link {
     struct list_link *previous, *next;

@@ -31,7 +31,7 @@
 /* Shared with the watching processes. */
 static struct {
     atomic_ullong n, last_us;
-} * counted;
+} *counted;
 
 struct bench {
     const struct watched_system *system;

@@ -22,7 +22,7 @@ struct shelf_feed {
         size_t end; /* of the records up to it */
         uint8_t bytes[FEED_HEAD_BYTES_MAX];
         size_t n_bytes;
-    } * heads;
+    } *heads;
     uint8_t *records;
     size_t n_bytes;
 };

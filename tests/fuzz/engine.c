@@ -12,8 +12,9 @@ __attribute__((visibility("default"))) int LLVMFuzzerTestOneInput(const uint8_t 
 }
 
 /* One mutation in four stays blind: what no encoder of ours writes must be met as well. */
-__attribute__((visibility("default"))) size_t
-LLVMFuzzerCustomMutator(uint8_t *bytes, size_t size, size_t capacity, unsigned seed)
+__attribute__((visibility("default"))) size_t LLVMFuzzerCustomMutator(uint8_t *bytes, size_t size,
+                                                                      size_t capacity,
+                                                                      unsigned seed)
 {
     if (fuzz_target.mutate == NULL || seed % 4 == 0 || size > FUZZ_BYTES_MAX)
         return LLVMFuzzerMutate(bytes, size, capacity);

@@ -160,12 +160,8 @@ static pid_t spawn(const char *flag, const char *value)
     if (pid == 0) {
         int log = open(log_path, O_WRONLY | O_CREAT | O_APPEND, 0600);
         dup2(log, STDERR_FILENO);
-        char *argv[] = {(char *)(uintptr_t) "apm2-counter",
-                        (char *)(uintptr_t) "--config",
-                        file,
-                        (char *)(uintptr_t)flag,
-                        (char *)(uintptr_t)value,
-                        NULL};
+        char *argv[] = {(char *)(uintptr_t)"apm2-counter", (char *)(uintptr_t)"--config", file,
+                        (char *)(uintptr_t)flag,           (char *)(uintptr_t)value,      NULL};
         int argc = flag == NULL ? 3 : value == NULL ? 4 : 5;
         _exit(service_main(&service, argc, argv));
     }

@@ -227,10 +227,8 @@ static enum apm_err refuse_development(struct migrator *m)
 static enum apm_err grant(struct migrator *m)
 {
 #define ROLE(name)                                                                                 \
-    {                                                                                              \
-        name, "SELECT NOT EXISTS (SELECT 1 FROM pg_roles WHERE rolname = '" name "')",             \
-            "CREATE ROLE " name " NOLOGIN"                                                         \
-    }
+    {name, "SELECT NOT EXISTS (SELECT 1 FROM pg_roles WHERE rolname = '" name "')",                \
+     "CREATE ROLE " name " NOLOGIN"}
     static const struct {
         const char *name;
         const char *is_missing;

@@ -11,9 +11,7 @@ struct member {
 };
 
 #define MEMBER(name, kind, min, max)                                                               \
-    {                                                                                              \
-#name, EVENT_KIND_##kind, min, max, offsetof(struct step_envelope, name)                   \
-    }
+    {#name, EVENT_KIND_##kind, min, max, offsetof(struct step_envelope, name)}
 
 /* All but `data` and `vote`. */
 static const struct member members[] = {

@@ -17,7 +17,7 @@
 
 /* Scalars have 253 bits, and signed digits carry into one more. */
 #define ED25519_WINDOWS(bits) ((253u + (bits)) / (bits))
-#define ED25519_MULTIPLES(bits) (1u << ((bits)-1))
+#define ED25519_MULTIPLES(bits) (1u << ((bits) - 1))
 #define ED25519_ADDENDS(bits) (ED25519_WINDOWS(bits) * ED25519_MULTIPLES(bits))
 
 /* Allocate both with their alignment: an addend then lies in two cache lines, never in three. */

@@ -3,10 +3,7 @@
 /* Deeper than any payload schema allows. */
 #define DATA_DEPTH_MAX 16u
 
-#define TEXT(literal)                                                                              \
-    {                                                                                              \
-        (const uint8_t *)(literal), sizeof(literal) - 1                                            \
-    }
+#define TEXT(literal) {(const uint8_t *)(literal), sizeof(literal) - 1}
 
 enum field {
     FIELD_RESOURCE,
@@ -25,9 +22,7 @@ enum field {
 
 #define AT(member) offsetof(struct step_envelope, member)
 #define ROW(name, kind, min, max)                                                                  \
-    {                                                                                              \
-#name, sizeof(#name) - 1, EVENT_KIND_##kind, false, min, max, AT(name)                     \
-    }
+    {#name, sizeof(#name) - 1, EVENT_KIND_##kind, false, min, max, AT(name)}
 
 /* `data` and `vote` have readers of their own. */
 static const struct event_field fields[N_FIELDS] = {

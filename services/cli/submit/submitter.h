@@ -27,7 +27,7 @@ struct batch {
     struct batch_event {
         struct apm2_event *event;
         uint64_t line; /* of the input */
-    } * events;
+    } *events;
     uint32_t n_events;
     enum batch_state state;
     struct apm2_bundle *bundle; /* once signed: only its id */

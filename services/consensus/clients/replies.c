@@ -161,7 +161,7 @@ enum metric_label clients_refusal_label(enum outcome code)
         return LABEL_unknown_type;
     case OUTCOME_BAD_PAYLOAD:
         return LABEL_malformed;
-    /* clang-format off */
+        /* clang-format off */
     case OUTCOME_APPLIED: case OUTCOME_UNKNOWN_ACTOR: case OUTCOME_REPLAYED:
     case OUTCOME_UNKNOWN_SCHEMA: case OUTCOME_STATE_FULL: case OUTCOME_UNKNOWN_NAMESPACE:
     case OUTCOME_LEASE_CONFLICT: case OUTCOME_LEASE_LOST: case OUTCOME_LEASE_NOT_HOLDER:

@@ -42,7 +42,7 @@ struct report_queue *report_queue_new(uint32_t n_peers)
 
 static struct lane *lane_of(struct report_queue *queue, uint32_t peer, enum report_class class)
 {
-    return &queue->lanes[peer * REPORT_CLASSES + (uint32_t) class];
+    return &queue->lanes[peer * REPORT_CLASSES + (uint32_t)class];
 }
 
 static void remove_first(struct report_queue *queue, struct lane *lane)

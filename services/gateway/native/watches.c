@@ -430,10 +430,15 @@ static const struct shape history_input =
     OBJECT_OF(NULL, RESOURCE_MEMBER, TYPES_MEMBER, STREAM_MEMBERS, FOLLOW_MEMBER);
 
 #define WATCH(name, what, takes, line, handler)                                                    \
-    {                                                                                              \
-        .id = (name), .tag = TAG, .summary = (what), .input = &(takes), .output = &(line),         \
-        .is_stream = true, .run = (handler), .state_size = sizeof(struct feed), .release = release \
-    }
+    {.id = (name),                                                                                 \
+     .tag = TAG,                                                                                   \
+     .summary = (what),                                                                            \
+     .input = &(takes),                                                                            \
+     .output = &(line),                                                                            \
+     .is_stream = true,                                                                            \
+     .run = (handler),                                                                             \
+     .state_size = sizeof(struct feed),                                                            \
+     .release = release}
 
 const struct operation op_watch_lease =
     WATCH("watchLease", "Tell a resource's holder, and each change", lease_input, lease_line,

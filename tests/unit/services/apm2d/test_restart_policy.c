@@ -23,22 +23,10 @@ struct script {
     struct step steps[STEPS_MAX]; /* the rest is THE_END */
 };
 
-#define SERVICE                                                                                    \
-    {                                                                                              \
-        .grace_ms = 1000, .silence_ms = 15000, .start_ms = 60000, .may_be_fenced = true            \
-    }
-#define SIBLING                                                                                    \
-    {                                                                                              \
-        .grace_ms = 1000, .silence_ms = 15000, .start_ms = 60000                                   \
-    }
-#define MUTE                                                                                       \
-    {                                                                                              \
-        .grace_ms = 1000                                                                           \
-    }
-#define ONE_SHOT                                                                                   \
-    {                                                                                              \
-        .grace_ms = 1000, .is_one_shot = true                                                      \
-    }
+#define SERVICE {.grace_ms = 1000, .silence_ms = 15000, .start_ms = 60000, .may_be_fenced = true}
+#define SIBLING {.grace_ms = 1000, .silence_ms = 15000, .start_ms = 60000}
+#define MUTE {.grace_ms = 1000}
+#define ONE_SHOT {.grace_ms = 1000, .is_one_shot = true}
 
 static const struct script scripts[] = {
     {"a service is up once it says so",

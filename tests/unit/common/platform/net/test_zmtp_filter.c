@@ -8,10 +8,7 @@
 #define WELCOME "\004\010\007WELCOME"
 #define READY "\004\006\005READY"
 #define MESSAGE "\0\010\007MESSAGE"
-#define ROW(is_allowed, bytes)                                                                     \
-    {                                                                                              \
-        is_allowed, bytes, sizeof(bytes) - 1                                                       \
-    }
+#define ROW(is_allowed, bytes) {is_allowed, bytes, sizeof(bytes) - 1}
 
 static const uint8_t greeting[64] = "\377\0\0\0\0\0\0\0\001\177\003\001CURVE";
 

@@ -6,10 +6,7 @@
 
 #include "tests/support/unit.h"
 
-#define BYTES(literal)                                                                             \
-    {                                                                                              \
-        (const uint8_t *)(literal), sizeof(literal) - 1                                            \
-    }
+#define BYTES(literal) {(const uint8_t *)(literal), sizeof(literal) - 1}
 #define LIMIT 32u
 
 static struct error_detail detail;

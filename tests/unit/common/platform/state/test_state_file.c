@@ -44,7 +44,7 @@ START_TEST(every_changed_or_missing_byte_is_found)
 
     made_up_file(&state, DEBTS);
     ck_assert_int_eq(stat(path.text, &info), 0);
-    for (off_t at = 0; at<info.st_size; at += at> 80 && at < 4000 ? 97 : 1) {
+    for (off_t at = 0; at < info.st_size; at += at > 80 && at < 4000 ? 97 : 1) {
         flip_state_byte(HEIGHT, at);
         ck_assert_msg(read_all() == APM_ERR_CORRUPT, "byte %ld", (long)at);
         flip_state_byte(HEIGHT, at);

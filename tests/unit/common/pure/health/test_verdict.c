@@ -262,10 +262,7 @@ START_TEST(each_fact_weighs)
 }
 END_TEST
 
-#define IS(field, value)                                                                           \
-    {                                                                                              \
-        offsetof(struct facts, field), (value)                                                     \
-    }
+#define IS(field, value) {offsetof(struct facts, field), (value)}
 
 /* The runbook's limits, on both sides of each. */
 static const struct limit {

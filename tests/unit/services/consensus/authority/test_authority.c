@@ -20,10 +20,7 @@ static struct span record(enum event_type type, const char *name, struct span pa
     return span_of(bytes, wire_encode(WIRE_event, &event, bytes, sizeof(bytes)));
 }
 
-#define PAYLOAD(bytes)                                                                             \
-    {                                                                                              \
-        (const uint8_t *)(bytes), sizeof(bytes) - 1                                                \
-    }
+#define PAYLOAD(bytes) {(const uint8_t *)(bytes), sizeof(bytes) - 1}
 #define RESOURCE "\xa8resource\xa1r"
 #define HOLDER "\xa6holder\xa1h"
 #define TTL "\xa6ttl_ms\x05"

@@ -146,10 +146,7 @@ static const struct {
     uint32_t n; /* times; all but a put or delete of one name may be repeated */
     const char *flaw;
 } flawed[] = {
-#define NAME(literal)                                                                              \
-    {                                                                                              \
-        (const uint8_t *)(literal), sizeof(literal) - 1                                            \
-    }
+#define NAME(literal) {(const uint8_t *)(literal), sizeof(literal) - 1}
     {{OBJECT_PUT, NAME("a b"), .count = 0}, 1, "printable"},
     {{OBJECT_PUT, NAME(""), .count = 0}, 1, "1 to 512"},
     {{OBJECT_DELETE, NAME("a"), .count = 0}, 2, "only once"},

@@ -169,7 +169,7 @@ static uint32_t draw_selection(struct world *world, char args[64])
                                    : "prefix",
                        kind == 4 ? "" : (const char *)name.data);
     for (uint32_t i = 0; i < RANDOM_OBJECTS; i++) {
-        const bool is_in[] = {i >= a && i<b, i == a, i> a,
+        const bool is_in[] = {i >= a && i < b, i == a, i > a,
                               strncmp((const char *)random_object_name(i).data,
                                       (const char *)name.data, name.size) == 0,
                               true};
