@@ -26,6 +26,10 @@
 #define HANDSHAKES_SLICE_US 500u
 /* For the callers' sessions, the probes and files. */
 #define DESCRIPTORS_SPARE 512u
+/* MHD_USE_NO_THREAD_SAFETY of libmicrohttpd 1.0. Without it, MHD_add_connection only queues the
+ * connection, whereas connections_add needs on_connection to run at once. Version 1.0 has the
+ * soname of 0.9, so a program that was built with the older header needs the flag too. */
+#define USE_NO_THREAD_SAFETY (1u << 19)
 
 uint64_t connections_count(const struct connections *connections)
 {
@@ -198,7 +202,10 @@ static int no_certificate(gnutls_session_t session, const gnutls_datum_t *issuer
 
 static bool start_daemon(struct server *server, struct http_daemon *http, bool is_tls)
 {
-    const unsigned flags = MHD_USE_EPOLL | MHD_USE_NO_LISTEN_SOCKET | MHD_ALLOW_SUSPEND_RESUME;
+    unsigned flags = MHD_USE_EPOLL | MHD_USE_NO_LISTEN_SOCKET | MHD_ALLOW_SUSPEND_RESUME;
+
+    if (strtoul(MHD_get_version(), NULL, 10) >= 1)
+        flags |= USE_NO_THREAD_SAFETY;
 
     /* Without TLS, the options end where those of TLS begin. */
     http->daemon = MHD_start_daemon(
