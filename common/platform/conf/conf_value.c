@@ -153,7 +153,7 @@ bool conf_value_parse(const struct conf_setting *setting, const char *text,
     case CONF_retention:
         return parse_retention(text, ret_value, why);
     }
-    MUST(!"a type of the table");
+    MUST_NOT_REACH("a type of the table");
     return false;
 }
 

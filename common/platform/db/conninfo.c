@@ -127,7 +127,7 @@ static enum trust judge(enum kind kind, const char *value)
     case SWITCHES:
         return are_switches(value) ? HARMLESS : FLAWED;
     }
-    MUST(!"a kind of the table");
+    MUST_NOT_REACH("a kind of the table");
     return FLAWED;
 }
 

@@ -40,7 +40,7 @@ static enum apm_err refuse(const struct event_field *field, const char *flaw,
     case EVENT_KIND_edits:
         return explain(ret_detail, APM_ERR_BAD_INPUT, "payload.%s: %s", field->name, flaw);
     }
-    MUST(!"a field kind");
+    MUST_NOT_REACH("a field kind");
 }
 
 static struct span string_span(const json_t *string)
@@ -139,7 +139,7 @@ static bool read_value(struct reading *reading, const struct event_field *field,
     case EVENT_KIND_edits:
         return read_edits(reading, value, out);
     }
-    MUST(!"a field kind");
+    MUST_NOT_REACH("a field kind");
 }
 
 static bool has_field(const struct event_info *info, const char *name)
@@ -350,7 +350,7 @@ json_t *event_json_of_field(enum event_kind kind, const void *value)
     case EVENT_KIND_edits:
         return edits_json_of(*(const struct span *)value);
     }
-    MUST(!"a field kind");
+    MUST_NOT_REACH("a field kind");
 }
 
 static json_t *payload_of(const struct event_info *info, const uint8_t *payload)

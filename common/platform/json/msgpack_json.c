@@ -74,7 +74,7 @@ static enum apm_err write_value(const json_t *value, unsigned depth, struct writ
         writer_nil(writer);
         return APM_OK;
     }
-    MUST(!"a JSON type");
+    MUST_NOT_REACH("a JSON type");
 }
 
 enum apm_err msgpack_of_json(const json_t *value, struct buf *ret_bytes)
@@ -161,7 +161,7 @@ static json_t *read_value(struct reader *reader, unsigned depth)
     case READER_OTHER:
         return NULL;
     }
-    MUST(!"a reader's type");
+    MUST_NOT_REACH("a reader's type");
 }
 
 json_t *json_of_msgpack(struct span bytes)

@@ -204,7 +204,7 @@ static _Atomic uint64_t *cell_of(const struct metrics *metrics, enum metric metr
             return &metrics->cells[metrics->first[metric] + i];
         }
     }
-    MUST(!"a label of the family");
+    MUST_NOT_REACH("a label of the family");
     return NULL;
 }
 

@@ -69,7 +69,7 @@ static enum zmtp_field take(struct zmtp_filter *filter, uint8_t byte)
     case ZMTP_REFUSED:
         break;
     }
-    MUST(!"a field that is read byte by byte");
+    MUST_NOT_REACH("a field that is read byte by byte");
 }
 
 /* Returns how many of the bytes at hand belong to the body. */

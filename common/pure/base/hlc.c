@@ -12,7 +12,7 @@ const char *hlc_verdict_text(enum hlc_verdict verdict)
     case HLC_MALFORMED:
         return "wall or counter over its maximum";
     }
-    MUST(!"a clock verdict");
+    MUST_NOT_REACH("a clock verdict");
 }
 
 int hlc_cmp(struct hlc a, struct hlc b)

@@ -16,4 +16,7 @@ _Noreturn void must_fail(const char *condition, const char *file, int line);
             must_fail(#condition, __FILE__, __LINE__);                                             \
     } while (0)
 
+/* For a place that cannot be reached. `expected` is a string that says what should have held. */
+#define MUST_NOT_REACH(expected) must_fail(expected, __FILE__, __LINE__)
+
 #endif

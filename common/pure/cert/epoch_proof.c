@@ -12,7 +12,7 @@ uint64_t epoch_proof_epoch(const struct epoch_proof *proof)
     case EPOCH_PROOF_RECOVERY:
         return proof->recovery.epoch;
     }
-    MUST(!"a proof");
+    MUST_NOT_REACH("a proof");
     return 0;
 }
 

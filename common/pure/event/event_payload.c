@@ -21,7 +21,7 @@ const char *payload_verdict_text(enum payload_verdict verdict)
     case PAYLOAD_OUT_OF_RANGE:
         return "out of its range, or not printable ASCII";
     }
-    MUST(!"a payload verdict");
+    MUST_NOT_REACH("a payload verdict");
 }
 
 size_t event_kind_bytes(enum event_kind kind)
@@ -144,7 +144,7 @@ QUICK bool is_given(const struct event_field *field, const void *value)
     case EVENT_KIND_list:
         return ((const struct event_list *)value)->n > 0;
     }
-    MUST(!"a field kind");
+    MUST_NOT_REACH("a field kind");
 }
 
 bool event_field_is_given(const struct event_field *field, const void *value)
@@ -168,7 +168,7 @@ static enum reader_type type_on_wire(enum event_kind kind)
     case EVENT_KIND_edits:
         return READER_ARRAY;
     }
-    MUST(!"a field kind");
+    MUST_NOT_REACH("a field kind");
 }
 
 static enum payload_verdict read_fixed(struct reader *reader, size_t size, void *out)

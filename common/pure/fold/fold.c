@@ -107,7 +107,7 @@ bool fold_version_of(const struct wire_feed_record *record, struct span bytes,
             return false;
         break;
     case FOLD_RULES_N:
-        MUST(!"a rule");
+        MUST_NOT_REACH("a rule");
     }
     *ret_version = version;
     return true;

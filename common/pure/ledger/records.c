@@ -16,7 +16,7 @@ const char *records_verdict_text(enum records_verdict verdict)
     case RECORDS_DERIVED:
         return "a derived fact out of place, or of an unknown namespace";
     }
-    MUST(!"a records verdict");
+    MUST_NOT_REACH("a records verdict");
 }
 
 /* ---- outcomes ---- */

@@ -60,7 +60,7 @@ const char *wire_verdict_text(enum wire_verdict verdict)
     case WIRE_FIELD_COUNT:
         return "wrong number of fields";
     }
-    MUST(!"a wire verdict");
+    MUST_NOT_REACH("a wire verdict");
 }
 
 static bool next_item(const struct blobs *blobs, size_t *cursor, struct span *ret_blob)

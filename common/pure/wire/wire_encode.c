@@ -44,7 +44,7 @@ QUICK bool is_encodable(const struct wire_field *field, const void *value)
     case WIRE_KIND_blobs:
         return blobs->n <= field->limit;
     }
-    MUST(!"a wire kind");
+    MUST_NOT_REACH("a wire kind");
 }
 
 static void encode_rank(struct writer *writer, const struct rank *rank)
@@ -169,7 +169,7 @@ static size_t field_max(enum wire_kind kind, const void *value)
     case WIRE_KIND_blobs:
         return blobs_max(value);
     }
-    MUST(!"a wire kind");
+    MUST_NOT_REACH("a wire kind");
 }
 
 size_t wire_encoded_max(enum wire_id id, const void *msg)

@@ -343,5 +343,5 @@ size_t intent_statement(const struct hash *chain, const struct intent *intent,
     case INTENT_CHECKPOINT:
         return statement_checkpoint(chain, &intent->checkpoint, out);
     }
-    MUST(!"an intent of a known kind");
+    MUST_NOT_REACH("an intent of a known kind");
 }

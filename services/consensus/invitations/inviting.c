@@ -100,7 +100,7 @@ static enum apm_err invite(struct inviter *inviter, const char *id, uint64_t ttl
     return admin_body(body, ret_body);
 }
 
-static enum apm_err revoke(struct inviter *inviter, const char *id, struct buf *ret_body)
+static enum apm_err revoke_invitation(struct inviter *inviter, const char *id, struct buf *ret_body)
 {
     struct error_detail detail = {""};
     enum apm_err err =
@@ -123,7 +123,7 @@ enum apm_err query_invite(struct inviter *inviter, struct span args, struct buf 
         return refuse(ret_body, APM_ERR_BAD_INPUT,
                       "id: use letters, digits, '.', '_' and '-', 64 at most", NULL);
     return query_flag(args, "revoke")
-               ? revoke(inviter, id, ret_body)
+               ? revoke_invitation(inviter, id, ret_body)
                : invite(inviter, id, query_u64(args, "ttl_ms", INVITATION_LIFE_MAX_MS), ret_body);
 }
 

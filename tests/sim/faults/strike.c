@@ -113,7 +113,7 @@ static void cut_power(struct world *world, const struct strike *strike)
             host_crash(world, &world->hosts[i], rng_between(&world->rng, 5, 400));
 }
 
-static void pause(struct world *world, const struct strike *strike)
+static void pause_node(struct world *world, const struct strike *strike)
 {
     world->hosts[strike->who].paused_until_ms = world->now_ms + strike->n;
 }
@@ -219,7 +219,7 @@ void strike_do(struct world *world, const struct strike *strike)
         [STRIKE_TRANSFER] = transfer,
         [STRIKE_CRASH] = crash,
         [STRIKE_POWER] = cut_power,
-        [STRIKE_PAUSE] = pause,
+        [STRIKE_PAUSE] = pause_node,
         [STRIKE_AHEAD] = set_clock,
         [STRIKE_BEHIND] = set_clock,
         [STRIKE_FILL_FILE] = change_room,
