@@ -13,19 +13,20 @@ project('apm2', 'c',
 cc = meson.get_compiler('c')
 
 # OpenSSF compiler hardening, and the warnings we care about (STYLE).
-add_project_arguments(cc.get_supported_arguments([
-    '-D_GNU_SOURCE',
+add_project_arguments('-D_GNU_SOURCE', '-pipe',
     '-Wconversion', '-Wshadow', '-Wstrict-prototypes', '-Wmissing-prototypes', '-Wvla',
     '-Wundef', '-Wformat=2', '-Wimplicit-fallthrough', '-Werror=implicit',
     '-Werror=incompatible-pointer-types', '-Werror=int-conversion',
-    '-fvisibility=hidden', '-fstack-protector-strong', '-fstack-clash-protection',
-    '-fcf-protection=full', '-ftrivial-auto-var-init=zero', '-fno-strict-overflow',
+    '-fvisibility=hidden', '-fstack-protector-strong', '-fno-strict-overflow',
     '-fno-delete-null-pointer-checks',
-  ]), language: 'c')
+    cc.get_supported_arguments('-fstack-clash-protection', '-fcf-protection=full',
+      '-ftrivial-auto-var-init=zero'),
+  language: 'c')
 # Not asked of the compiler: it would be asked for each word alone, and say no.
 add_project_arguments('-include', meson.current_source_dir() / 'common/pure/base/banned.h', language: 'c')
 if get_option('b_sanitize') == 'none' and get_option('buildtype') != 'debug'
-  add_project_arguments('-D_FORTIFY_SOURCE=3', language: 'c')
+  # Ubuntu's compilers define it already.
+  add_project_arguments('-U_FORTIFY_SOURCE', '-D_FORTIFY_SOURCE=3', language: 'c')
 endif
 add_project_link_arguments(cc.get_supported_link_arguments([
     '-Wl,-z,relro', '-Wl,-z,now', '-Wl,-z,noexecstack', '-Wl,--as-needed',
@@ -33,13 +34,19 @@ add_project_link_arguments(cc.get_supported_link_arguments([
 
 root_inc = include_directories('.')
 
+# meson includes this header by its bare name, so editors need its folder.
+precompiled = meson.current_source_dir() / 'common/precompiled.h'
+add_project_arguments('-idirafter' + meson.current_source_dir() / 'common', language: 'c')
+# For code that mostly waits for people or sockets. It compiles a quarter faster.
+lightly_optimised = get_option('optimization') == '2' ? ['optimization=1'] : []
+
 # pip builds the client library alone (pyproject.toml). It names all missing packages at once.
 is_python_package = get_option('python_package')
 if is_python_package
   missing = []
   foreach name, package : {'libsodium': 'libsodium-dev', 'libcrypto': 'libssl-dev',
-      'libzmq': 'libzmq3-dev', 'jansson': 'libjansson-dev', 'msgpack': 'libmsgpack-dev'}
-    if not dependency(name, required: false).found()
+      'libzmq': 'libzmq3-dev', 'jansson': 'libjansson-dev', 'msgpack-c msgpack': 'libmsgpack-dev'}
+    if not dependency(name.split(), required: false).found()
       missing += package
     endif
   endforeach
@@ -52,7 +59,7 @@ endif
 sodium = dependency('libsodium')
 crypto = dependency('libcrypto') # encrypted key files
 zmq = dependency('libzmq')
-msgpack = dependency('msgpack')
+msgpack = dependency('msgpack-c', 'msgpack') # renamed in version 6
 jansson = dependency('jansson')
 threads = dependency('threads')
 if is_python_package

@@ -1,5 +1,7 @@
 # For the tests' own code, which takes longer to optimise than to run. The product stays optimised.
 unoptimised = ['-O0', '-U_FORTIFY_SOURCE']
+# Where it is installed, gold links the many test programs in half the time.
+quick_linker = get_option('b_sanitize') == 'none' ? cc.get_supported_link_arguments('-fuse-ld=gold') : []
 
 subdir('unit')
 subdir('fuzz')

@@ -99,6 +99,7 @@ platform_deps = [sodium, crypto, zmq, pq, yaml, jansson, microhttpd, systemd, th
 common_platform = static_library('common_platform', platform_sources, node_platform_sources,
   kernel_schemas_c, migrations,
   c_args: ['-DAPM2_VERSION="' + meson.project_version() + '"'],
+  c_pch: precompiled,
   include_directories: root_inc, dependencies: platform_deps, link_with: common_pure)
 platform_dep = declare_dependency(link_with: [common_platform, common_pure, common_signature],
   include_directories: root_inc, dependencies: platform_deps)

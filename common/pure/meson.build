@@ -29,6 +29,7 @@ pure_sources = files(
   'stream/stream_tally.c',
 )
 common_pure = static_library('common_pure', pure_sources,
+  c_pch: precompiled,
   include_directories: root_inc, dependencies: [sodium, msgpack])
 
 # For people who read the code: no file includes it.

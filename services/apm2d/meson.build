@@ -4,6 +4,7 @@ foreach name : ['child.c', 'control.c', 'host.c', 'restart_policy.c', 'notify.c'
   apm2d_sources += files(name)
 endforeach
 apm2d_core = static_library('apm2d_core', apm2d_sources,
+  override_options: lightly_optimised,
   include_directories: root_inc, dependencies: [platform_dep, jansson])
 apm2d_dep = declare_dependency(link_with: apm2d_core, dependencies: [platform_dep, jansson])
 

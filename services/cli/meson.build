@@ -103,6 +103,7 @@ cli_sources = files(
 cli_deps = [apm2_client_dep, platform_dep, pq, jansson]
 cli_core = static_library('cli_core', cli_sources,
   c_args: ['-DAPM2_VERSION="' + meson.project_version() + '"'],
+  c_pch: precompiled, override_options: lightly_optimised,
   include_directories: root_inc, dependencies: cli_deps)
 cli_dep = declare_dependency(link_with: cli_core, dependencies: cli_deps,
   include_directories: root_inc)

@@ -7,6 +7,7 @@ core_sources = files(
   'core/safety.c', 'core/safety_codec.c', 'core/safety_start.c', 'core/safety_step.c',
 )
 consensus_core = static_library('consensus_core', core_sources,
+  c_pch: precompiled,
   include_directories: root_inc, dependencies: pure_dep)
 core_dep = declare_dependency(link_with: consensus_core, dependencies: pure_dep)
 
@@ -34,6 +35,7 @@ authority_sources = files(
   'authority/capability_codec.c', 'authority/lease_codec.c', 'authority/validator_codec.c',
 )
 consensus_authority = static_library('consensus_authority', authority_sources,
+  c_pch: precompiled,
   include_directories: root_inc, dependencies: pure_dep)
 authority_dep = declare_dependency(link_with: consensus_authority, dependencies: pure_dep)
 
@@ -95,6 +97,7 @@ consensus_parts = files(
   'invitations/invitations.c', 'invitations/inviting.c',
 )
 consensus_node = static_library('consensus_node', consensus_parts,
+  c_pch: precompiled,
   include_directories: root_inc, dependencies: [core_dep, replica_dep])
 node_dep = declare_dependency(link_with: consensus_node,
   dependencies: [core_dep, replica_dep])
@@ -114,4 +117,5 @@ apm2_consensus = executable('apm2-consensus',
   'handlers/on_piece.c', 'handlers/on_piece_request.c', 'handlers/on_state_offer.c',
   'handlers/on_state_query.c',
   'handlers/on_vote.c', 'handlers/peer_frames.c', 'handlers/queries.c',
+  c_pch: precompiled,
   include_directories: root_inc, dependencies: node_dep, install: true)

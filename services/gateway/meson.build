@@ -13,6 +13,7 @@ gateway_core = static_library('gateway_core', gateway_api_sources,
   'server/probe.c', 'server/request.c', 'server/router.c', 'server/server.c', 'server/stream.c',
   'server/tls.c', 'server/url.c',
   c_args: ['-DAPM2_VERSION="' + meson.project_version() + '"'],
+  c_pch: precompiled,
   include_directories: root_inc, dependencies: gateway_deps)
 gateway_dep = declare_dependency(link_with: gateway_core, dependencies: gateway_deps,
   include_directories: root_inc)

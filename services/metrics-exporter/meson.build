@@ -5,6 +5,7 @@ exporter_core = static_library('exporter_core',
   custom_target('page_style', input: ['embed_style.sh', 'page.css'], output: 'page_style.c',
     command: ['sh', '@INPUT0@', '@OUTPUT@', '@INPUT1@']),
   c_args: ['-DAPM2_VERSION="' + meson.project_version() + '"'],
+  override_options: lightly_optimised,
   include_directories: root_inc, dependencies: platform_dep)
 exporter_dep = declare_dependency(link_with: exporter_core, dependencies: platform_dep)
 

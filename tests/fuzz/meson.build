@@ -11,7 +11,7 @@ fuzz_targets = [
 # Compiled once for all targets: form.c expands every message, and is the slowest file of the tree.
 fuzz_frame = static_library('fuzz_frame', 'fuzz.c', 'heap.c', 'form.c',
   get_option('fuzz') ? 'engine.c' : 'replay.c',
-  c_args: get_option('fuzz') ? ['-DAPM2_FUZZ_CLANG'] : [],
+  c_args: get_option('fuzz') ? ['-DAPM2_FUZZ_CLANG'] : unoptimised,
   include_directories: root_inc, dependencies: pure_dep)
 foreach group : fuzz_targets
   foreach file : group[1]
@@ -30,4 +30,4 @@ foreach group : fuzz_targets
 endforeach
 
 executable('fuzz_seeds', 'seeds.c', 'seeds_epoch.c', 'seeds_evidence.c', include_directories: root_inc,
-  dependencies: [core_dep, platform_dep])
+  c_args: unoptimised, dependencies: [core_dep, platform_dep])

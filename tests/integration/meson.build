@@ -22,5 +22,6 @@ foreach name, parts : integration_tests
       include_directories: root_inc, dependencies: parts[1] + [check, threads, pq],
       c_args: [unoptimised, '-DPG_SCRIPT="@0@"'.format(meson.project_source_root() / 'tests/support/pg.sh'),
         '-DFENCE_SQL="@0@"'.format(meson.project_source_root() / 'deploy/fences/postgresql.sql')]),
-    suite: 'integration', timeout: 300)
+    suite: 'integration', timeout: 300,
+    priority: name in ['db', 'db_site', 'store', 'store_journal'] ? 1 : 0) # the longest
 endforeach

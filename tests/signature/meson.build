@@ -5,7 +5,8 @@ chosen_challenge = '-Wl,--wrap=crypto_core_ed25519_scalar_reduce'
 differential = executable('differential', 'differential.c', 'field_cases.c', 'point_cases.c',
   'signature_cases.c', include_directories: root_inc, link_with: forge, link_args: chosen_challenge,
   dependencies: [pure_dep, crypto])
-test('ed25519_differential', differential, suite: 'unit', timeout: 240)
+test('ed25519_differential', differential, suite: ['unit', 'pure'], timeout: 240)
+alias_target('pure_tests', pure_programs, differential)
 
 foreach name : ['key_tables', 'sig_check']
   test(name, executable('test_' + name, 'test_@0@.c'.format(name), c_args: unoptimised,

@@ -14,7 +14,8 @@ sim_sources = files(
   'world/pool.c', 'world/roster.c', 'world/serve.c', 'world/shipped.c', 'world/sign.c',
   'world/sparse.c', 'world/store.c', 'world/world.c',
 )
-sim = executable('sim', sim_sources, include_directories: root_inc,
+sim = executable('sim', sim_sources, c_pch: precompiled,
+  include_directories: root_inc,
   dependencies: [core_dep, replica_dep])
 test('sim', sim, args: ['--seeds', '500'], suite: 'sim', timeout: 120)
 test('sim real', sim, args: ['--real', '--seeds', '10'], suite: 'sim', timeout: 120)

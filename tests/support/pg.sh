@@ -11,7 +11,7 @@ set -eu
 verb=$1
 dir=$2
 
-bindir=${APM2_POSTGRES_BIN:-$(pg_config --bindir)}
+bindir=$("$(dirname "$0")/../../scripts/postgresql-bin")
 as_server() {
     if [ "$(id -u)" = 0 ]; then
         (cd / && setpriv --reuid=postgres --regid=postgres --init-groups -- "$@")
