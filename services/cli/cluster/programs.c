@@ -4,6 +4,8 @@
 #include <stdlib.h>
 #include <unistd.h>
 
+#include "common/platform/os/file.h"
+
 static bool is_program(const char *path)
 {
     return access(path, X_OK) == 0;
@@ -17,15 +19,37 @@ static bool in_dir(const char *dir, struct programs *programs)
            is_program(programs->postgres);
 }
 
+static bool in_debian_dir(unsigned long version, struct programs *programs)
+{
+    char dir[64];
+
+    (void)snprintf(dir, sizeof(dir), "/usr/lib/postgresql/%lu/bin", version);
+    return in_dir(dir, programs);
+}
+
 static bool in_debian_dirs(struct programs *programs)
 {
-    for (int version = 30; version >= POSTGRES_VERSION_MIN; version--) {
-        char dir[64];
-        (void)snprintf(dir, sizeof(dir), "/usr/lib/postgresql/%d/bin", version);
-        if (in_dir(dir, programs))
+    for (unsigned long version = 30; version >= POSTGRES_VERSION_MIN; version--)
+        if (in_debian_dir(version, programs))
             return true;
-    }
     return false;
+}
+
+/* The major version of PostgreSQL that made the cluster's databases, or 0 if none tells it. */
+static unsigned long stored_version(const struct cluster *cluster)
+{
+    unsigned long version = 0;
+
+    for (uint32_t i = 0; cluster != NULL && i < cluster->n && version == 0; i++) {
+        char path[CLUSTER_PATH_MAX + sizeof("/pg/PG_VERSION")];
+        struct buf text;
+        (void)snprintf(path, sizeof(path), "%s/pg/PG_VERSION", cluster->nodes[i].dir);
+        if (file_read(path, 16, &text) != APM_OK)
+            continue;
+        version = strtoul(buf_str(&text), NULL, 10);
+        buf_release(&text);
+    }
+    return version;
 }
 
 static bool in_path(struct programs *programs)
@@ -43,7 +67,19 @@ static bool in_path(struct programs *programs)
     return false;
 }
 
-static enum apm_err find_postgres(struct programs *programs, struct command_error *error)
+static enum apm_err lacks_version(unsigned long version, struct command_error *error)
+{
+    (void)command_fail(error, APM_ERR_CONFIG,
+                       "this cluster's databases need PostgreSQL %lu, and /usr/lib/postgresql has "
+                       "only other versions; nothing was changed",
+                       version);
+    command_hint(error, "install that version or set APM2_POSTGRES_BIN to its programs; "
+                        "`apm2 dev up --fresh` deletes the cluster instead");
+    return APM_ERR_CONFIG;
+}
+
+static enum apm_err find_postgres(unsigned long version, struct programs *programs,
+                                  struct command_error *error)
 {
     const char *given = getenv("APM2_POSTGRES_BIN");
     if (given != NULL && given[0] != 0) {
@@ -52,7 +88,11 @@ static enum apm_err find_postgres(struct programs *programs, struct command_erro
         return command_fail(error, APM_ERR_CONFIG,
                             "APM2_POSTGRES_BIN=%s holds no initdb and postgres", given);
     }
-    if (in_debian_dirs(programs) || in_path(programs))
+    if (version != 0 && in_debian_dir(version, programs))
+        return APM_OK;
+    if (in_debian_dirs(programs))
+        return version == 0 ? APM_OK : lacks_version(version, error);
+    if (in_path(programs))
         return APM_OK;
     (void)command_fail(error, APM_ERR_CONFIG,
                        "PostgreSQL %d or newer is not installed (no initdb found)",
@@ -69,7 +109,8 @@ static enum apm_err not_found(const char *program, struct command_error *error)
     return APM_ERR_CONFIG;
 }
 
-enum apm_err programs_find(struct programs *ret_programs, struct command_error *ret_error)
+enum apm_err programs_find(const struct cluster *existing, struct programs *ret_programs,
+                           struct command_error *ret_error)
 {
     if (!program_find("apm2d", "apm2d", ret_programs->apm2d))
         return not_found("apm2d", ret_error);
@@ -79,5 +120,5 @@ enum apm_err programs_find(struct programs *ret_programs, struct command_error *
         if (!program_find(node_service_name(i), program, path))
             return not_found(program, ret_error);
     }
-    return find_postgres(ret_programs, ret_error);
+    return find_postgres(stored_version(existing), ret_programs, ret_error);
 }

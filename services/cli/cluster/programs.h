@@ -2,7 +2,8 @@
  * programs - where apm2d and PostgreSQL's programs are.
  *
  * Ours lie where common/platform/service/program.h looks for them.
- * PostgreSQL's: APM2_POSTGRES_BIN, then the newest /usr/lib/postgresql/N/bin, then PATH.
+ * PostgreSQL's: APM2_POSTGRES_BIN, then /usr/lib/postgresql/N/bin, then PATH. N is the newest for a
+ * new cluster. An existing one keeps its version, because no other opens its databases.
  */
 #ifndef APM2_CLI_PROGRAMS_H
 #define APM2_CLI_PROGRAMS_H
@@ -18,7 +19,9 @@ struct programs {
     char initdb[CLUSTER_PATH_MAX];
 };
 
-WARN_UNUSED enum apm_err programs_find(struct programs *ret_programs,
+/* `existing` is NULL for a new cluster. */
+WARN_UNUSED enum apm_err programs_find(const struct cluster *existing,
+                                       struct programs *ret_programs,
                                        struct command_error *ret_error);
 
 #endif

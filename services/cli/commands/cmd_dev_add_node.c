@@ -12,9 +12,9 @@
 static enum apm_err add(const char *dir, struct cluster *cluster, struct command_error *error)
 {
     struct programs programs;
-    enum apm_err err = programs_find(&programs, error);
+    enum apm_err err = cluster_read(dir, cluster, error);
     if (err == APM_OK)
-        err = cluster_read(dir, cluster, error);
+        err = programs_find(cluster, &programs, error);
     if (err == APM_OK)
         err = dev_add_node(cluster, &programs, error);
     if (err == APM_OK && dev_gateway_is_on(cluster))

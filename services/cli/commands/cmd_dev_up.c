@@ -118,13 +118,13 @@ static enum apm_err confirm_loss(const struct invocation *invocation, const stru
 static enum apm_err start(const struct invocation *invocation, struct dev_up *up,
                           struct command_error *error)
 {
-    enum apm_err err = programs_find(&up->programs, error);
-    if (err != APM_OK)
-        return err;
     enum apm_err found = cluster_read(up->dir, &up->cluster, error);
     if (found != APM_OK && found != APM_ERR_NOT_FOUND && !has_option(invocation, OPTION_fresh))
         return found;
     up->is_new = found != APM_OK || has_option(invocation, OPTION_fresh);
+    enum apm_err err = programs_find(up->is_new ? NULL : &up->cluster, &up->programs, error);
+    if (err != APM_OK)
+        return err;
     err = up->is_new ? confirm_loss(invocation, up, error) : check_shape(invocation, up, error);
     struct dev_ports ports = {
         .net = up->is_new ? up->plan.net : up->cluster.net,
