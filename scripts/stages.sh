@@ -10,7 +10,8 @@
 # A stage runs in a process of its own, and its output is kept in build/test-logs/NAME.log. Its last
 # line of the form "N passed, N failed" is its count. A stage also fails if it counts no test, is
 # still running after MINUTES, leaves a process behind, or calls a command that is not installed.
-# MINUTES only catches a test that hangs, so it is about ten times the usual duration.
+# MINUTES only catches a test that hangs, so it is about ten times the usual duration. A stage is
+# never repeated; standstills.sh says when a single test is.
 #
 # Stages run one after another, with one exception. Those marked `waits` leave the cores partly
 # idle, so those marked `fills` run beside them at the lowest priority. Mark a stage `fills` only if
@@ -21,9 +22,13 @@ program=$(realpath "$0")
 me=${program##*/}
 logs=$root/build/test-logs
 cd "$root" || exit
+# shellcheck source=standstills.sh
+. scripts/standstills.sh
+shopt -s inherit_errexit
 
 all_stages=()
 declare -A minutes_of kind_of
+declare -A stage_environment # NAME=VALUE for a stage's process
 
 stage() {
     all_stages+=("$1")
@@ -39,21 +44,50 @@ as_one_test() {
     echo "1 passed, 0 failed"
 }
 
-# meson_suite BUILD_DIR SUITE [meson test option...]: counts Check's own tests, or one test for a
-# program that does not use Check. A crash or a time-out is a failure although Check counts none.
-meson_suite() {
-    local json=$1/meson-logs/$2.json status=0
-    rm -f "$json"
-    meson test -C "$1" --no-rebuild --suite "$2" --logbase "$2" --print-errorlogs "${@:3}" ||
-        status=$?
+COUNT_LINE='^([0-9]+) passed, ([0-9]+) failed(, ([0-9]+) skipped)?$'
+
+# add_up_counts: copies its input, and ends it with the sum of the counts in it.
+add_up_counts() {
+    awk -v count="$COUNT_LINE" '{ print; fflush() } $0 ~ count { p += $1; f += $3; s += $5 }
+        END { print p + 0 " passed, " f + 0 " failed" (s ? ", " s " skipped" : "") }'
+}
+
+# meson_results LOG...: "PASSED FAILED late|- BEGAN_MS ENDED_MS NAME" for each program's last run.
+# It counts Check's own tests, or one test for a program that does not use Check. A crash or a
+# time-out is a failure although Check counts none, and so is a program of Check without a test.
+meson_results() {
     jq -rs '
-        def checks: (.stdout // "") | capture("Checks: (?<n>[0-9]+), Failures: (?<f>[0-9]+), "
-            + "Errors: (?<e>[0-9]+)") // {n: "1", f: "0", e: "0"} | map_values(tonumber);
-        [.[] | . as $test | (try checks catch {n: 1, f: 0, e: 0}) as $c
-            | if $test.result == "OK" or $test.result == "EXPECTEDFAIL"
-              then {p: ($c.n - $c.f - $c.e), f: ($c.f + $c.e)}
-              else {p: ($c.n - ([$c.f + $c.e, 1] | max)), f: ([$c.f + $c.e, 1] | max)} end]
-        | "\(map(.p) | add // 0) passed, \(map(.f) | add // 0) failed"' "$json"
+        group_by(.name)[][-1] | ((.stdout // "") + (.stderr // "")) as $text
+        | ($text | capture("Checks: (?<n>[0-9]+), Failures: (?<f>[0-9]+), Errors: (?<e>[0-9]+)")
+            // {n: "1", f: "0", e: "0"} | map_values(tonumber)) as $check
+        | ([$check.f + $check.e, if .result == "OK" and $check.n > 0 then 0 else 1 end] | max) as $f
+        | ($f > 0 and $f == ([$text | scan(":E:.*Test timeout expired")] | length)
+            and ($text | test("Sanitizer|runtime error") | not)) as $is_late
+        | [([$check.n - $f, 0] | max), $f, if $is_late then "late" else "-" end,
+            (.starttime, .starttime + .duration | . * 1000 | floor),
+            (.name | sub("^.* / "; "") | sub("^.* - [^:]*:"; ""))]
+        | map(tostring) | join(" ")' "$@"
+}
+
+# meson_suite BUILD_DIR SUITE [meson test option...]. A program is repeated only if Check says that
+# all its failures were time-outs. One that meson has stopped never told what else it had found.
+meson_suite() {
+    local log=$1/meson-logs/$2 meson=(meson test -C "$1" --no-rebuild --print-errorlogs "${@:3}")
+    local kind began_ms ended_ms name late=() status=0
+    rm -f "$log".json "$log".repeat.json
+    "${meson[@]}" --suite "$2" --logbase "$2" || status=$?
+    while read -r _ _ kind began_ms ended_ms name; do
+        if [[ $kind == late ]] && stood_still "$began_ms" "$ended_ms"; then
+            count_repeat "$name; both tries are in the stage's log"
+            late+=("$name")
+        fi
+    done < <(meson_results "$log".json)
+    if ((${#late[@]} > 0)); then
+        status=0
+        "${meson[@]}" --suite "$2" --logbase "$2.repeat" "${late[@]}" || status=$?
+    fi
+    meson_results "$log".*json | awk '{ passed += $1; failed += $2 }
+        END { print passed + 0 " passed, " failed + 0 " failed"; exit failed > 0 }' || status=1
     return "$status"
 }
 
@@ -116,35 +150,30 @@ note_missing_commands() {
     export -f command_not_found_handle
 }
 
-# A virtual machine or its disk may stand still for a while. To a test that looks like a node that
-# does not answer, and a second of it replaces a leader. A failure during a standstill therefore
-# proves nothing, and is tried once more. Only this loop's own delay counts, never the product's.
-STANDSTILL_MS=1000
-watch_for_standstills() {
-    local last_ms=$((${EPOCHREALTIME/[.,]/} / 1000)) now_ms
-    while sleep 0.25; do
-        dd if=/dev/zero of="$results/disk" count=1 conv=notrunc,fdatasync status=none || true
-        now_ms=$((${EPOCHREALTIME/[.,]/} / 1000))
-        ((now_ms - last_ms < STANDSTILL_MS)) ||
-            echo "the machine stood still for $((now_ms - last_ms)) ms" >>"$APM2_STANDSTILLS"
-        last_ms=$now_ms
-    done
-}
-
 # ---- running ----
 
 duration() {
     printf '%d min %02d s' $(($1 / 60)) $(($1 % 60))
 }
 
-# try_stage NAME: writes "PASSED FAILED SECONDS" to $results/NAME.
-try_stage() {
-    local name=$1 start=$SECONDS status=0 missing=$results/$1.missing log tee_pid passed failed
-    rm -f "$missing"
+# after_stage NAME: called when $results/NAME is written. A caller may define its own.
+after_stage() {
+    :
+}
+
+# run_stage NAME: writes "PASSED FAILED SKIPPED REPEATED SECONDS" to $results/NAME. A stage that has
+# this file already does not run.
+run_stage() {
+    local name=$1 start=$SECONDS status=0 missing=$results/$1.missing log tee_pid
+    local repeats=$results/$1.repeats passed failed skipped
+    [[ ! -e $results/$name ]] || return 0
+    printf '\n== %s\n' "$name"
+    : >"$repeats"
     # Not a pipeline, which would wait for a left-over process that holds its end.
     exec {log}> >(exec tee "$logs/$name.log")
     tee_pid=$!
-    APM2_TEST_RUN=$run_id/$name/ APM2_TEST_MISSING=$missing \
+    APM2_TEST_RUN=$run_id/$name/ APM2_TEST_MISSING=$missing APM2_REPEATS=$repeats \
+        env ${stage_environment[$name]:+"${stage_environment[$name]}"} \
         timeout --foreground --kill-after=10 "${minutes_of[$name]}m" "$program" --stage "$name" \
         >&"$log" 2>&1 {log}>&- </dev/null || status=$?
     exec {log}>&-
@@ -157,29 +186,18 @@ try_stage() {
         status=1
     fi
 
-    read -r passed failed < <(echo '0 passed, 0 failed' | cat - "$logs/$name.log" |
-        sed -nE 's/^([0-9]+) passed, ([0-9]+) failed$/\1 \2/p' | tail -n 1)
-    if ((status == 0 && passed + failed == 0)); then
+    read -r passed failed skipped < <(echo '0 passed, 0 failed' | cat - "$logs/$name.log" |
+        sed -nE "s/$COUNT_LINE/\\1 \\2 \\4/p" | tail -n 1)
+    if ((status == 0 && passed + failed + skipped == 0)); then
         echo "$me: $name ran no test"
         status=1
     fi
     # A stage can fail without a failed test: it does not build, hangs, or leaves a process behind.
     ((status == 0 || failed > 0)) || failed=1
-    echo "$passed $failed $((SECONDS - start))" >"$results/$name"
+    echo "$passed $failed $((skipped)) $(wc -l <"$repeats") $((SECONDS - start))" >"$results/$name"
+    after_stage "$name"
     echo "== $name: $passed passed, $failed failed in $(duration $((SECONDS - start)))"
     ((failed == 0))
-}
-
-run_stage() {
-    local standstills
-    standstills=$(wc -l <"$APM2_STANDSTILLS")
-    printf '\n== %s\n' "$1"
-    try_stage "$1" && return
-    # tests/e2e/run has repeated the tests that met a standstill.
-    [[ $1 != e2e* && $1 != year ]] || return 1
-    (($(wc -l <"$APM2_STANDSTILLS") > standstills)) || return 1
-    echo "$me: $(tail -n 1 "$APM2_STANDSTILLS"): $1 once more"
-    try_stage "$1"
 }
 
 # run_in_turn NAME...: fails only to say that the run has to stop.
@@ -209,6 +227,7 @@ run_stages() {
     local name keeps_going=false waiting=() filling=()
     [[ $1 != go-on ]] || keeps_going=true
     for name in "${stages[@]}"; do
+        [[ ! -e $results/$name ]] || continue
         [[ ${kind_of[$name]} != waits ]] || waiting+=("$name")
         [[ ${kind_of[$name]} != fills ]] || filling+=("$name")
     done
@@ -264,24 +283,32 @@ need_packages() {
 }
 
 end_stages() {
-    local name passed failed seconds n_passed=0 n_failed=0 failures=()
+    local name passed failed skipped repeated seconds remark failures=() is_complete=true
+    local n_passed=0 n_failed=0 n_skipped=0 n_repeated=0
     echo
     for name in "${stages[@]}"; do
         if [[ ! -e $results/$name ]]; then
-            printf '%-14s not run\n' "$name"
+            printf '%-16s not run\n' "$name"
+            is_complete=false
             continue
         fi
-        read -r passed failed seconds <"$results/$name"
-        printf '%-14s %5d passed %3d failed %13s\n' "$name" "$passed" "$failed" \
-            "$(duration "$seconds")"
+        read -r passed failed skipped repeated seconds remark <"$results/$name"
+        printf '%-16s %5d passed %3d failed %2d skipped %2d repeated %13s%s\n' "$name" "$passed" \
+            "$failed" "$skipped" "$repeated" "$(duration "$seconds")" "${remark:+  $remark}"
         n_passed=$((n_passed + passed))
         n_failed=$((n_failed + failed))
+        n_skipped=$((n_skipped + skipped))
+        n_repeated=$((n_repeated + repeated))
         ((failed == 0)) || failures+=("$name")
     done
+    sed "s/^/$me: REPEATED: /" "$results"/*.repeats 2>/dev/null || true
     for name in "${failures[@]}"; do
         echo "$me: FAILED: $name; see build/test-logs/$name.log"
     done
-    echo "$me: took $(duration "$SECONDS")"
-    echo "$n_passed passed, $n_failed failed"
+    # A stage without a result was lost, unless a failure has stopped the run before it.
+    $is_complete || ((n_failed > 0)) || n_failed=1
+    ((n_skipped > 0)) || n_skipped=
+    echo "$me: took $(duration "$SECONDS"), with $n_repeated repeated"
+    echo "$n_passed passed, $n_failed failed${n_skipped:+, $n_skipped skipped}"
     ((n_failed == 0))
 }

@@ -136,7 +136,8 @@ ours_load() {
 
 # A loaded cluster is degraded, which the exit code tells: its blocks were slow.
 ours_leader() {
-    { apm2 consensus status --json || true; } | jq -re 'select(.quorum_met) | .leader_id'
+    { apm2 consensus status --json || true; } |
+        jq -ren 'input | select(.quorum_met) | .leader_id'
 }
 ours_kill() { kill -9 "$(tr -dc 0-9 <"$dir/c/$1/run/apm2-consensus.lock")"; }
 ours_change() { apm2 consensus transfer-leadership --to "n$((${1#n} % 4 + 1))" >/dev/null; }
@@ -144,7 +145,7 @@ ours_change() { apm2 consensus transfer-leadership --to "n$((${1#n} % 4 + 1))" >
 # ---- etcd: three members, durable, nothing signed ----
 
 etcd_status() { curl -sf -d '{}' "http://$net.$1:2379/v3/maintenance/status"; }
-etcd_leads() { etcd_status "$1" | jq -e '.leader == .header.member_id' >/dev/null; }
+etcd_leads() { etcd_status "$1" | jq -en 'input | .leader == .header.member_id' >/dev/null; }
 
 etcd_start() { # MEMBER
     local all="m1=http://$net.1:2380,m2=http://$net.2:2380,m3=http://$net.3:2380"
@@ -212,7 +213,8 @@ cometbft_begin() {
         start "cometbft$i" "$build/tests/bench/cometbft" node "$dir/cometbft" "$net" "$i"
     done
     for i in 1 2 3 4; do
-        await eval "curl -sf http://$net.$i:26657/net_info | jq -e '.result.n_peers == \"3\"'" ||
+        await eval "curl -sf http://$net.$i:26657/net_info |
+            jq -en 'input.result.n_peers == \"3\"'" ||
             return 1
     done
 }

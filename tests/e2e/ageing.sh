@@ -11,9 +11,10 @@ age_grant() { age_run grant "$1"; }
 age_issue() { age_run issue "$1" "$AGE_CLUSTER/lease-ids"; }
 age_renew() { age_run renew "$1" "$AGE_CLUSTER/lease-ids" "$2" "$3"; } # N EVENTS WINDOW
 
+# Prints nothing while the node does not answer.
 age_status() { # NODE JQ
     { apm2 --node "$1" --timeout 5s consensus status --verbose --json 2>/dev/null || true; } |
-        jq -r "$2"
+        command jq -r "$2"
 }
 
 age_pid() { tr -dc 0-9 <"$AGE_CLUSTER/$1/run/apm2-consensus.lock"; }
@@ -35,7 +36,11 @@ age_is_voting() {
         .executed_height == .height and (.loading or .observing or .catching_up | not)') == true ]]
 }
 
-age_is_level() { [[ $(age_status "$1" .executed_height) == "$(age_status n1 .height)" ]]; }
+age_is_level() {
+    local height
+    height=$(age_status n1 .height)
+    [[ -n $height && $(age_status "$1" .executed_height) == "$height" ]]
+}
 
 # Restarts the node's consensus. Prints the milliseconds until it votes, and those of its CPU.
 age_restart() {

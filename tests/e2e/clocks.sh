@@ -45,7 +45,7 @@ is_calm() {
     local node
     for node in "${NODES[@]}"; do
         apm2 --node "$node" consensus status >"$WORK/status" 2>&1
-        ! grep -qE 'clock|block time' "$WORK/status" || return 1
+        lacks -E 'clock|block time' "$WORK/status" || return 1
     done
 }
 

@@ -73,7 +73,7 @@ stop_host() {
 
 # host_field NAME FIELD: like `field`.
 host_field() {
-    on "$1" --timeout 3s consensus status --verbose --json 2>/dev/null | jq -r ".$2" 2>/dev/null
+    on "$1" --timeout 3s consensus status --verbose --json 2>/dev/null | jq -r ".$2"
 }
 
 host_has() {

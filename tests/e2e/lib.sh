@@ -19,48 +19,8 @@ NODES=(n1 n2 n3 n4)
 
 mkdir -p "$WORK"
 
-# ---- the end of a test ----
-
-e2e_at_exit=()
-e2e_is_decided=false
-
-# at_exit COMMAND...: run whatever becomes of the test, last one first.
-at_exit() {
-    e2e_at_exit+=("$(printf '%q ' "$@")")
-}
-
-e2e_end() {
-    local status=$? i
-    touch "$WORK/stop"
-    for ((i = ${#e2e_at_exit[@]} - 1; i >= 0; i--)); do
-        eval "${e2e_at_exit[i]}" >>"$WORK/exit.log" 2>&1
-    done
-    if ! $e2e_is_decided; then
-        echo "FAIL $E2E_NAME the test ended early with status $status"
-        exit 1
-    fi
-}
-trap e2e_end EXIT
-
-pass() {
-    e2e_is_decided=true
-    echo "ok $E2E_NAME"
-    exit 0
-}
-
-# Not run, and why: said, not counted as passed.
-skip() {
-    e2e_is_decided=true
-    echo "skip $E2E_NAME $*"
-    exit 0
-}
-
-fail() {
-    e2e_is_decided=true
-    collect_evidence >"$WORK/evidence.txt" 2>&1
-    echo "FAIL $E2E_NAME $*"
-    exit 1
-}
+# shellcheck source=verdict.sh
+. "$E2E_HERE/verdict.sh"
 
 # Figures: note gap_ms=40.
 note() {
@@ -83,19 +43,19 @@ collect_evidence() {
 
 # ---- the operator's command ----
 
+# A crash fails the test even where the command is expected to fail.
 apm2() {
-    timeout -k 5 "${APM2_LIMIT_S:-120}" "$APM2_BIN" --cluster "$DIR" --no-color "$@"
+    local status=0
+    timeout -k 5 "${APM2_LIMIT_S:-120}" "$APM2_BIN" --cluster "$DIR" --no-color "$@" || status=$?
+    case $status in
+    132 | 134 | 135 | 136 | 139) fail "apm2 $* was ended by signal $((status - 128))" ;;
+    esac
+    return "$status"
 }
 
-# must COMMAND...: what it says is kept in $WORK/said.
-must() {
-    "$@" >"$WORK/said" 2>&1 || fail "$*: $(head -n 2 "$WORK/said")"
-}
-
-# field NODE NAME: one value of a node's status; nothing when it does not answer.
+# field NODE NAME: one value of a node's status.
 field() {
-    apm2 --node "$1" --timeout 5s consensus status --verbose --json 2>/dev/null |
-        jq -r ".$2" 2>/dev/null
+    apm2 --node "$1" --timeout 5s consensus status --verbose --json 2>/dev/null | jq -r ".$2"
 }
 
 # The leader of the newest term that anybody knows of.
@@ -118,14 +78,15 @@ highest() {
     for node in "${NODES[@]}"; do
         apm2 --node "$node" --timeout 1s consensus status --json 2>/dev/null
     done | awk '/"height"/ { gsub(/[^0-9]/, ""); if ($0 + 0 > max) max = $0 + 0 }
-                END { print max + 0 }'
+                END { print max + 0; exit NR == 0 }' || no_answer "no node tells its height"
 }
 
 # query NODE SQL [psql option...]: in a node's database, as its service.
 query() {
     local node=$1 sql=$2
     shift 2
-    psql -X -q -A -t -h "$DIR/$node/pgsock" -U apm2 -d apm2 -v ON_ERROR_STOP=1 "$@" -c "$sql"
+    psql -X -q -A -t -h "$DIR/$node/pgsock" -U apm2 -d apm2 -v ON_ERROR_STOP=1 "$@" -c "$sql" ||
+        no_answer "the database of $node: $sql"
 }
 
 # The same as PostgreSQL's own superuser.
@@ -147,30 +108,13 @@ trouble() {
         dd of="$E2E_DIR/trouble" bs=4 seek=$((${1#n} * 2 + $2)) conv=notrunc status=none
 }
 
-# ---- waiting ----
-
-now_ms() {
-    echo $((${EPOCHREALTIME/./} / 1000))
-}
-
-# wait_until SECONDS WHAT COMMAND...: fails the test with WHAT if the command still fails when time
-# is over. An attempt that began in time is never the last, because a stall may have spoiled it.
-wait_until() {
-    local end=$((SECONDS + $1)) what=$2 attempted_s=$SECONDS
-    shift 2
-    until "$@"; do
-        ((attempted_s < end)) || fail "not in time: $what"
-        sleep 0.2
-        attempted_s=$SECONDS
-    done
-}
+# ---- health ----
 
 # Everybody works, as this node sees it. The verdict also remembers the last minutes, in which
 # the test may have replaced many leaders.
 is_healthy() {
-    # Compared here: without any input, jq 1.6 exits 0 even with -e.
     [[ $(apm2 --node "$1" --timeout 3s consensus status --json 2>/dev/null |
-        jq '.active_validators == .validator_count') == true ]]
+        tolerant jq '.active_validators == .validator_count') == true ]]
 }
 
 # reasons NODE: why it is not healthy, one a line.
@@ -237,7 +181,7 @@ are_rows_held() {
 hold_rows() {
     local node hold='BEGIN; LOCK committed IN EXCLUSIVE MODE; SELECT pg_sleep(30)'
     for node in "${NODES[@]}"; do
-        query "$node" "$hold" >/dev/null 2>&1 &
+        tolerant query "$node" "$hold" >/dev/null 2>&1 &
     done
     for node in "${NODES[@]}"; do
         wait_until 30 "the rows of $node are held up" are_rows_held "$node"
@@ -255,8 +199,13 @@ release_rows() {
 # Without load all four come to one position, and so do their databases. E2E_SETTLE_S bounds how
 # long the first may take.
 assert_agreement() {
-    wait_until "${E2E_SETTLE_S:-30}" "one last_committed_hash and one state_root on all four" \
-        is_agreed
+    local began_ms split
+    began_ms=$(now_ms)
+    if ! holds_within "${E2E_SETTLE_S:-30}" is_agreed; then
+        split=$(tolerant positions | sort -u | cut -d ' ' -f 1 | uniq -d)
+        [[ -z $split ]] || fail "the nodes differ at height $split"
+        fail_late "$began_ms" "not in time: one last_committed_hash and state_root on all nodes"
+    fi
     await_rows "$(field "${NODES[0]}" height)"
 }
 
@@ -265,7 +214,8 @@ assert_accused_only() {
     local node accused
     for node in "${NODES[@]}"; do
         accused=$(apm2 --node "$node" consensus byzantine-evidence list --json |
-            jq -r --arg id "${1-}" '[.evidence[].validator_id] | unique - [$id] | join(" ")')
+            jq -r --arg id "${1-}" '[.evidence[].validator_id] | unique - [$id] | join(" ")') ||
+            fail "$node does not list its evidence"
         [[ -z $accused ]] || fail "$node accuses $accused"
     done
 }
@@ -406,7 +356,7 @@ gap_loop() {
     local height last=0
     trap - EXIT
     while [[ ! -e $WORK/gap.stop && ! -e $WORK/stop ]]; do
-        height=$(highest)
+        height=$(tolerant highest)
         if ((height > last)); then
             last=$height
             echo "$(now_ms) $height" >>"$WORK/gap"

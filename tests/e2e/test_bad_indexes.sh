@@ -41,9 +41,11 @@ is_found_and_cured() { # INDEX
 must_submit first 600 --bundle 1 # bundle_index_pkey gets several pages
 for i in 1 2 3; do must apm2 --node n2 observe put "$i" --kind Note --id same; done
 assert_agreement
-apm2 --node n2 doctor 2>&1 | grep data_checksums && fail "doctor warns although there are checksums"
+apm2 --node n2 doctor >"$WORK/doctor" 2>&1
+grep -q 'answers, schema version' "$WORK/doctor" || fail "doctor does not look at the database"
+lacks data_checksums "$WORK/doctor" || fail "doctor warns although there are checksums"
 must apm2 dev down n2
-must "${APM2_POSTGRES_BIN:-$(pg_config --bindir)}/pg_checksums" --disable -D "$pg"
+must "$E2E_POSTGRES_BIN/real/pg_checksums" --disable -D "$pg"
 chown --reference="$pg" "$pg/global/pg_control"
 start_n2
 apm2 --node n2 doctor 2>&1 | grep -q '^warn.*data_checksums is off' || fail "doctor does not warn"

@@ -46,7 +46,7 @@ start_host n1
 APM2_PASSPHRASE_FILE='' start_host n2
 wait_until 30 "n1 has all of the backup" host_has n1 height "$height"
 refused 'n1 was restored from a backup' on n1 consensus status
-! grep -E 'resume|rotate-key|nc -zv' "$WORK/refused" || fail "a restored node gives wrong advice"
+lacks -E 'resume|rotate-key|nc -zv' "$WORK/refused" || fail "a restored node gives wrong advice"
 refused 'is running' restore_host n1 older.db
 stop_host n1
 refused 'older than the node' restore_host n1 older.db

@@ -14,7 +14,7 @@ t0=("$DIR"/t0/t0-{1,2,3}.pem)
 
 install -m 755 "${E2E_BUILT:-$(dirname "$APM2_BIN")/../../tests/e2e}/libtrouble.so" "$E2E_DIR"
 head -c 4096 /dev/zero >"$E2E_DIR/trouble"
-must env APM2_POSTGRES_BIN="$E2E_POSTGRES_BIN" TROUBLE="$E2E_DIR/trouble" \
+must env TROUBLE="$E2E_DIR/trouble" \
     LD_PRELOAD="$E2E_DIR/libtrouble.so" "$APM2_BIN" dev up --dir "$DIR" --net "$E2E_NET" \
     --parameter rules_version=2
 

@@ -28,7 +28,7 @@ for off_ms in -20000 "$YEAR_MS"; do
     ! says n2 accept-clock || fail "n2 advises to accept its wrong clock"
     wait_until 60 "n2 leads" leads n2
     lease_lasts "leader/$off_ms"
-    ! grep -q 'proposal_rejected.*bad_time' "$DIR"/n[134]/log/consensus.log ||
+    lacks 'proposal_rejected.*bad_time' "$DIR"/n[134]/log/consensus.log ||
         fail "n2 has proposed its own time"
 done
 trouble n2 1 0

@@ -7,7 +7,7 @@
 . "$E2E_HERE/python.sh"
 
 command -v chromium >/dev/null || skip "chromium is missing: scripts/packages web"
-APM2_POSTGRES_BIN=$E2E_POSTGRES_BIN must apm2 dev up --dir "$DIR" --net "$E2E_NET" --gateway \
+must apm2 dev up --dir "$DIR" --net "$E2E_NET" --gateway \
     --parameter leases_max=262144
 gateway_start guarded "$E2E_NET.11"
 GATEWAYS="$(gateway_url n1) $(gateway_url n2)"

@@ -62,7 +62,7 @@ damage() {
 }
 must apm2 --node n2 ledger export "$WORK/backup.db"
 must apm2 --node n2 ledger verify-chain "$WORK/backup.db"
-! grep NOTICE "$WORK/said" || fail "PostgreSQL's notices reach the user"
+lacks NOTICE "$WORK/said" || fail "PostgreSQL's notices reach the user"
 damage
 cp "$WORK/backup.db" "$DIR/n2/data/next"
 mv "$DIR/n2/data/next" "$DIR/n2/data/ledger.db"
@@ -75,7 +75,7 @@ wait_until 90 "the repaired ledger" is_whole
 
 pids=$(apm2 dev status --json | jq -r '[.. | .pid? // empty | select(. > 0)] | join(",")')
 must ps -ww -o args -p "$pids"
-! grep -q $secret "$WORK/said" || fail "the password is in a list of processes"
+lacks $secret "$WORK/said" || fail "the password is in a list of processes"
 
 socket=$DIR/n2/pgsock
 consensus=$(dirname "$(realpath "$APM2_BIN")")/../consensus/apm2-consensus
@@ -107,6 +107,6 @@ apm2 dev restart n2 --timeout 3s >>"$WORK/printed" 2>&1 && fail "n2 starts with 
 wait_until 30 "the cause is in the log" grep -qr 'connection string is malformed' "$DIR/n2/log"
 grep -q 'database \\*"none\\*" does not exist' "$WORK/printed" ||
     fail "a harmless reason is withheld"
-! grep -r $secret "$WORK/printed" "$WORK/doctor" "$DIR"/n[23]/log "$DIR/apm2d.log" >"$WORK/said" ||
+lacks -r $secret "$WORK/printed" "$WORK/doctor" "$DIR"/n[23]/log "$DIR/apm2d.log" 2>"$WORK/said" ||
     fail "the password is shown: $(head -n 1 "$WORK/said")"
 pass

@@ -6,7 +6,7 @@
 
 root=$(cd "$E2E_HERE/../.." && pwd)
 [[ $APM2_BIN -ef $root/build/services/cli/apm2 ]] || skip "scripts/run only uses build/"
-export APM2_CLUSTER=$DIR APM2_POSTGRES_BIN=$E2E_POSTGRES_BIN PYTHONDONTWRITEBYTECODE=1
+export APM2_CLUSTER=$DIR PYTHONDONTWRITEBYTECODE=1
 cd "$WORK" || fail "cannot enter $WORK"
 
 # Of the 60 lines that a first run may print, installing packages takes up to 10.
@@ -15,7 +15,7 @@ lines_max=50
 assert_story() { # FILE
     local text
     (($(wc -l <"$1") <= lines_max)) || fail "$1 has $(wc -l <"$1") lines"
-    ! grep -iE 'critical|degraded|failed|UNNAMED' "$1" || fail "$1 looks like a failure"
+    lacks -iE 'critical|degraded|failed|UNNAMED' "$1" || fail "$1 looks like a failure"
     for text in 'Building ... done' 'Starting the cluster ... done' LEASE_CONFLICT 'is over' \
         'kill -9' 'the new leader is' 'ok: [0-9]* blocks' 'All 4 nodes are healthy'; do
         [[ $(grep -c "$text" "$1") == 1 ]] || fail "$1 does not say \"$text\" once"
@@ -40,7 +40,7 @@ grep -q 'is not three numbers of a loopback address' failure || fail "a failure 
 "$root/scripts/run" --no-wait --net "$E2E_NET" >first 2>&1 ||
     fail "exit $?: $(tail -n 4 first | xargs -d '\n')"
 assert_story first
-! grep -q '[[:cntrl:]]' first || fail "control characters in a file"
+lacks '[[:cntrl:]]' first || fail "control characters in a file"
 assert_in_order
 
 # The printed lines are all that a shell needs.
@@ -74,6 +74,6 @@ apm2 dev status >/dev/null 2>&1 || code=$?
 # ---- the start itself, whose output scripts/run hides ----
 
 must apm2 dev up
-! grep -E 'critical|degraded' said || fail "a normal start reports bad health"
+lacks -E 'critical|degraded' said || fail "a normal start reports bad health"
 note "lines_in_file=$(wc -l <first) lines_on_terminal=$(wc -l <second)"
 pass

@@ -53,7 +53,7 @@ other=$(caller_add bob)
 alice=(-H "Authorization: Bearer $token")
 gateway_expect 200 "a new caller, at once" "$one/v3/kv/put" -d "$put" "${alice[@]}"
 gateway_expect 200 "another's key" "$one/v3/kv/range" -d "$get" -u "bob:$other"
-! grep -q kvs "$WORK/body" || fail "bob reads the key of another caller"
+lacks kvs "$WORK/body" || fail "bob reads the key of another caller"
 gateway_expect 403 "another's prefix" "$one/v1/leases?prefix=alice/" -u "bob:$other"
 gateway_expect 401 "a wrong token at a bound listener" "$one/v1/leases" -u "alice:${token}x"
 reader=$(caller_add reader --prefix alice/ --read-only)
@@ -82,7 +82,7 @@ gateway_expect 400 "another's password" "$strict/v3/auth/authenticate" \
 gateway_expect 401 "the stored hash" "$strict/v1/leases" \
     -u "alice:$(jq -r .token_hash "$WORK/copy/alice.json")"
 gateway_expect 401 "broken base64" "$strict/v1/leases" -H 'Authorization: Basic !!!'
-! grep -rqF "$token" "$DIR/callers" "$DIR"/n*/log/gateway.log "$WORK/strict.log" ||
+lacks -rF "$token" "$DIR/callers" "$DIR"/n*/log/gateway.log "$WORK/strict.log" ||
     fail "a token is stored or logged"
 
 # ---- rotating and revoking ----

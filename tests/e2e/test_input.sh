@@ -105,7 +105,7 @@ says 0 'warning: .* use --prefix team/$' \
     apm2 capability grant starred --grantee team.pub --right 'lease/*' --prefix 'team/*'
 says 0 "$(apm2 key public team.pem --json | jq -r .public_key)" apm2 key show <(notepad <team.pub)
 says 78 'team.pub: is a public key' apm2 lease issue team/a --holder h --ttl 1m --key team.pub
-! grep -q doctor out || fail "doctor does not look at --key: $(<out)"
+lacks doctor out || fail "doctor does not look at --key: $(<out)"
 sed 's/^/\xc2\xa0\xc2\xa0/' team.pem >indented.pem
 sed -z 's/\n/\\n/g' team.pem >escaped.pem
 for file in indented.pem escaped.pem; do
@@ -117,9 +117,9 @@ apm2 key public team.pem --json | jq -r .public_key >team.hex
 says 78 '^apm2: team.hex: holds hex digits' apm2 key show team.hex
 says 1 'this has 63' apm2 key show "$(printf '%063d' 1)"
 says 1 'in place of a file name' apm2 lease issue team/a --holder h --ttl 1m --key="$(<team.pem)"
-! grep -qF -- "$(sed -n 2p team.pem)" out || fail "a private key was printed"
+lacks -F "$(sed -n 2p team.pem)" out || fail "a private key was printed"
 says 64 'in place of a file name' apm2 key public "$(<team.pem)"
-! grep -qF -- "$(sed -n 2p team.pem)" out || fail "a private key was printed as an unknown option"
+lacks -F "$(sed -n 2p team.pem)" out || fail "a private key was printed as an unknown option"
 
 cards=()
 for node in "${NODES[@]}"; do
@@ -149,7 +149,7 @@ says 77 '^next: apm2 .*capability list' apm2 lease hold in/other --key team.pem 
 says 1 '^next: apm2 .*capability list' apm2 event submit events --key team.pem
 APM2_KEY=team.pem says 0 'APM2_KEY is ignored' apm2 lease hold in/other -- true
 APM2_KEY=$DIR/operator.pem says 0 applied apm2 lease issue in/same --holder h --ttl 1m
-! grep -q APM2_KEY out || fail "a note about the key that is used: $(<out)"
+lacks APM2_KEY out || fail "a note about the key that is used: $(<out)"
 says 0 'did you mean lease/issue\?' apm2 capability grant typo --grantee team.pub --right lease/isue
 must apm2 capability revoke typo
 says 1 'no leases left to release' apm2 capability revoke typo --release-leases
@@ -168,7 +168,7 @@ says 1 'is a file, and not' "$APM2_BIN" dev status
 says 77 'needs an actor.s key' "$APM2_BIN" lease list
 export APM2_KEY=$WORK/powershell/key
 says 77 'only on the node.s host' "$APM2_BIN" consensus status
-! grep -q -- --key out || fail "consensus status advises --key, which it does not take"
+lacks --key out || fail "consensus status advises --key, which it does not take"
 
 # ---- the library ----
 

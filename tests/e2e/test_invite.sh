@@ -54,7 +54,7 @@ apm2 dev restart "$new" >/dev/null || fail "$new does not start with the genesis
 id=$(proposal_in "$WORK/join")
 
 apm2 consensus invite --id twice --role validator >"$WORK/again" 2>&1 || fail "$(<"$WORK/again")"
-grep -q "no longer good" "$WORK/again" && fail "twice had no invitation: $(<"$WORK/again")"
+lacks "no longer good" "$WORK/again" || fail "twice had no invitation: $(<"$WORK/again")"
 apm2 consensus invite --id twice --role validator >"$WORK/again" 2>&1 || fail "$(<"$WORK/again")"
 grep -q "the invitation that twice had is no longer good" "$WORK/again" || fail "$(<"$WORK/again")"
 apm2 consensus invite --id "$new" --role validator >"$WORK/again" 2>&1 || fail "$(<"$WORK/again")"

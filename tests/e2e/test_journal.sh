@@ -22,7 +22,7 @@ assert_agreement
 pids=()
 for node in "${NODES[@]}"; do
     pids+=("$(service_pid "$node" consensus)")
-    query "$node" 'BEGIN; LOCK block IN SHARE MODE; SELECT pg_sleep(90)' >/dev/null 2>&1 &
+    tolerant query "$node" 'BEGIN; LOCK block IN SHARE MODE; SELECT pg_sleep(90)' >/dev/null 2>&1 &
     wait_until 30 "the blocks of $node are held up" are_rows_held "$node"
 done
 must apm2 lease issue acknowledged --holder h --ttl 1h --timeout 30s

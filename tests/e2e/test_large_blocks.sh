@@ -36,6 +36,7 @@ wait_until 30 "n2 answers" field n2 height >"$WORK/height"
 must apm2 --node n2 ledger verify-chain --new
 wait_until 240 "n2 at height $target" has_caught_up
 note "largest_block_bytes=$largest caught_up_ms=$(($(now_ms) - began_ms))"
-! tail -n +$((before + 1)) "$log" | grep event=peer_struck || fail "n2 accuses an honest peer"
+must tail -n +$((before + 1)) "$log"
+lacks event=peer_struck "$WORK/said" || fail "n2 accuses an honest peer"
 assert_agreement
 pass

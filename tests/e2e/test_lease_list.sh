@@ -62,16 +62,17 @@ wait_until 30 "the session's lease" apm2 lease get app/job >/dev/null 2>&1
 
 own='app/#[0-9a-f]{16}'
 on_terminal --prefix app/ >"$WORK/shown" || fail "on a terminal: exit $?"
-! grep -qE "$own" "$WORK/shown" || fail "a terminal shows the session's own lease"
+lacks -E "$own" "$WORK/shown" || fail "a terminal shows the session's own lease"
 [[ $(grep -c '^app/' "$WORK/shown") == 3 ]] || fail "a terminal shows: $(<"$WORK/shown")"
 grep -q '^1 session lease is hidden; --all' "$WORK/shown" || fail "it does not say what it hides"
-! on_terminal --prefix app/job | grep -q hidden || fail "it counts a lease that does not match"
+must on_terminal --prefix app/job
+lacks hidden "$WORK/said" || fail "it counts a lease that does not match"
 
 on_terminal --prefix app/ --all >"$WORK/all"
 on_terminal --prefix app/ --json >"$WORK/json"
 apm2 lease list --prefix app/ >"$WORK/piped" 2>&1
 for output in all json piped; do
     grep -qE "$own" "$WORK/$output" || fail "$output: the session's own lease is missing"
-    ! grep -q hidden "$WORK/$output" || fail "$output: it claims to hide a lease"
+    lacks hidden "$WORK/$output" || fail "$output: it claims to hide a lease"
 done
 pass

@@ -46,7 +46,7 @@ must apm2 --node n2 service restart schema-registry
 # Logs: all, one, the last few lines.
 apm2 dev logs n3 --lines 5 >"$WORK/logs" || fail "dev logs: exit $?"
 grep -q "node=n3" "$WORK/logs" || fail "dev logs n3 shows no line of n3"
-! grep -q "node=n1" "$WORK/logs" || fail "dev logs n3 shows lines of n1"
+lacks "node=n1" "$WORK/logs" || fail "dev logs n3 shows lines of n1"
 apm2 dev logs n9 >"$WORK/unknown" 2>&1
 (($? == 64)) || fail "dev logs n9: not exit 64"
 
@@ -82,7 +82,7 @@ fresh() { apm2 dev up --dir "$DIR" --net "$E2E_NET" --fresh --yes >"$WORK/up" 2>
 fresh && fail "dev up --fresh deleted a file of the user's"
 grep -q 'holds "thesis"' "$WORK/up" || fail "dev up --fresh says: $(<"$WORK/up")"
 rm "$DIR/thesis"
-APM2_POSTGRES_BIN=$E2E_POSTGRES_BIN fresh || fail "dev up --fresh: $(<"$WORK/up")"
+fresh || fail "dev up --fresh: $(<"$WORK/up")"
 [[ ! -e $DIR/validators.json ]] || fail "the new cluster has the old one's validators.json"
 must "$(dirname "$APM2_BIN")/../apm2d/apm2d" --version
 grep -qE '^apm2d [0-9]+\.[0-9]+\.[0-9]+$' "$WORK/said" || fail "apm2d's version: $(<"$WORK/said")"

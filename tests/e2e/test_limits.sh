@@ -50,7 +50,7 @@ has_limit() {
 says 64 'below rules_version=3, leases_max can be at most 65536' \
     apm2 dev up --dir "$DIR" --net "$E2E_NET" \
     --parameter rules_version=2 --parameter leases_max=65537
-APM2_POSTGRES_BIN=$E2E_POSTGRES_BIN must apm2 dev up --dir "$DIR" --net "$E2E_NET" \
+must apm2 dev up --dir "$DIR" --net "$E2E_NET" \
     --parameter rules_version=2 --parameter leases_max=100 --parameter actors_max=16
 mkdir client && cp "$DIR/genesis.json" client/
 

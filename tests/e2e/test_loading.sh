@@ -21,7 +21,7 @@ ask_while_loading() {
     local pid call code askers=()
     assert_agreement
     must apm2 service stop consensus --node n1
-    query n1 'BEGIN; LOCK committed, block; SELECT pg_sleep(60)' >/dev/null 2>&1 &
+    tolerant query n1 'BEGIN; LOCK committed, block; SELECT pg_sleep(60)' >/dev/null 2>&1 &
     wait_until 30 "the rows of n1 are held up" are_rows_held n1
     apm2 service start consensus --node n1 --timeout 1s >/dev/null 2>&1
     wait_until 30 "n1 is loading" status_has n1 loading true
@@ -46,7 +46,7 @@ ask_while_loading() {
         fail "n1 has ended: $(grep -m 1 panic "$DIR/n1/log/consensus.log")"
     release_rows
     wait_until 60 "all four work" all_healthy
-    ! grep -q panic "$DIR/n1/log/consensus.log" || fail "n1 has ended as it finished loading"
+    lacks panic "$DIR/n1/log/consensus.log" || fail "n1 has ended as it finished loading"
 }
 
 must apm2 lease issue held --holder h --ttl 1h

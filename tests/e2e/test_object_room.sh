@@ -27,7 +27,7 @@ resident_kb() {
     awk '$1 == "VmRSS:" { print $2 }' "/proc/$(service_pid n2 consensus)/status"
 }
 
-APM2_POSTGRES_BIN=$E2E_POSTGRES_BIN must apm2 dev up --dir "$DIR" --net "$E2E_NET" \
+must apm2 dev up --dir "$DIR" --net "$E2E_NET" \
     --parameter rules_version=2
 expect 1 apm2 object put early 1
 says 'rules_version=3'

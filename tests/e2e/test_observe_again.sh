@@ -34,7 +34,7 @@ across_restart() {
 }
 
 lock_records() { # MODE
-    query n1 "BEGIN; LOCK feed_record IN $1 MODE; SELECT pg_sleep(60)" >/dev/null 2>&1 &
+    tolerant query n1 "BEGIN; LOCK feed_record IN $1 MODE; SELECT pg_sleep(60)" >/dev/null 2>&1 &
     wait_until 30 "the table is locked" is_sleeping
 }
 

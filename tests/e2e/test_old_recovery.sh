@@ -47,6 +47,6 @@ for node in "${others[@]}"; do
 done
 stop n1
 lease n2 afterwards || fail "$(<"$WORK/lease")"
-! grep validators_learned "$DIR"/n{2,3,4}/log/consensus.log || fail "n1 was believed"
+lacks validators_learned "$DIR"/n{2,3,4}/log/consensus.log || fail "n1 was believed"
 stop
 pass

@@ -93,7 +93,7 @@ has_foreign_file() {
 }
 new_archive "$E2E_DIR/foreign"
 APM2_STATE_INTERVAL=1 APM2_LEDGER_RETENTION=1ms APM2_LEDGER_MIN_AGE=0s APM2_LEDGER_MIN_BLOCKS=0 \
-    APM2_LEDGER_ARCHIVE=$E2E_DIR/foreign APM2_POSTGRES_BIN=$E2E_POSTGRES_BIN \
+    APM2_LEDGER_ARCHIVE=$E2E_DIR/foreign \
     must timeout -k 5 180 "$APM2_BIN" dev up --dir "$WORK/c" \
     --net "${E2E_NET%.*}.$((${E2E_NET##*.} + 1))"
 wait_until 60 "the other cluster has an archive" has_foreign_file >/dev/null 2>&1

@@ -45,7 +45,7 @@ crash_at() {
     local before
     before=$(floor_of $node)
     grow "$1" "$2"
-    query $node "BEGIN; ${3//FLOOR/$before}; SELECT pg_sleep(120)" >/dev/null 2>&1 &
+    tolerant query $node "BEGIN; ${3//FLOOR/$before}; SELECT pg_sleep(120)" >/dev/null 2>&1 &
     wait_until 10 "the lock for $1" has_session "wait_event = 'PgSleep'"
     configure $node ledger_retention=1ms
     wait_until 60 "pruning waits at $1" has_session \

@@ -8,7 +8,7 @@
 
 ask_often=${E2E_BUILT:-$(dirname "$APM2_BIN")/../../tests/e2e}/ask_often
 
-APM2_POSTGRES_BIN=$E2E_POSTGRES_BIN must apm2 dev up --dir "$DIR" --net "$E2E_NET" \
+must apm2 dev up --dir "$DIR" --net "$E2E_NET" \
     --parameter rules_version=2 --parameter time_ahead_max_ms=200
 
 # send TYPE PAYLOAD
@@ -48,7 +48,7 @@ answers_are() {
 
 # ---- rules 2 ----
 
-grep -q LeaseAwaited "$DIR/genesis.json" && fail "genesis names a type that 0.1.1 does not know"
+lacks LeaseAwaited "$DIR/genesis.json" || fail "genesis names a type that 0.1.1 does not know"
 wait_until 20 "the registry" apm2 schema list >/dev/null 2>&1
 knows_waiting && fail "a schema of rules 3 is listed under rules 2"
 must apm2 key new --output "$WORK/worker.pem"

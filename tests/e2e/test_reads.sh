@@ -28,8 +28,9 @@ done
 # A read goes by the clock, also before a block has ended this one.
 issue_brief reads/short h
 sleep 1.1
-state=$(apm2 lease get reads/short --json 2>/dev/null | jq -r '.leases[0].state')
-[[ $state != held ]] || fail "an expired lease is shown as in force"
+apm2 lease get reads/short --json >"$WORK/said" 2>&1
+jq -es '.[0] | .code == "NOT_FOUND" or (.leases | all(.state != "held"))' "$WORK/said" >/dev/null ||
+    fail "an expired lease is shown as in force"
 sleep 1
 [[ $(exit_code lease get reads/short) == 1 ]] || fail "a lease that others can have is shown"
 

@@ -48,7 +48,7 @@ for node in n1 n4; do
     wait_until 20 "$node says that n4 is too old" says_old "$node"
 done
 height=$(field n4 height) # only now is it known to have reached the last block of the old rules
-grep -q 'no quorum' "$WORK/status.n4" && fail "n4 judges the others: $(<"$WORK/status.n4")"
+lacks 'no quorum' "$WORK/status.n4" || fail "n4 judges the others: $(<"$WORK/status.n4")"
 kill_service n4 consensus >/dev/null || fail "n4 does not run"
 wait_until 30 "n4 says so after a restart" says_old n4
 submit without 100

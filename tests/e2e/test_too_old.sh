@@ -19,7 +19,7 @@ says_too_old() {
     grep -q 'knows the rules up to version 3, and the ledger follows version 4' "$2" ||
         fail "$1 does not name both versions: $(<"$2")"
     grep -q 'install the newer version' "$2" || fail "$1 does not say what to do: $(<"$2")"
-    ! grep -qiE 'corrupt|damaged|repair' "$2" || fail "$1 blames the ledger: $(<"$2")"
+    lacks -iE 'corrupt|damaged|repair' "$2" || fail "$1 blames the ledger: $(<"$2")"
 }
 
 # refuses CODE ARGUMENT...

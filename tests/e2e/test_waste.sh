@@ -24,7 +24,7 @@ load_stop waste
 [[ $(leader) != n4 ]] || fail "n4 still leads"
 grep -q 'event=leader_wastes_ledger leader=n4' "$DIR"/n[12]/log/consensus.log ||
     fail "no log says what n4 did"
-! grep -q 'event=leader_wastes_ledger leader=n[123]' "$DIR"/n?/log/consensus.log ||
+lacks 'event=leader_wastes_ledger leader=n[123]' "$DIR"/n?/log/consensus.log ||
     fail "an honest leader is blamed"
 
 assert_agreement

@@ -62,7 +62,8 @@ expect_error 77 DENIED apm2 lease watch a --key "$WORK/stranger.pem"
 expect_error 77 DENIED apm2 ledger tail --from 0 --follow --key "$WORK/stranger.pem"
 grep -q '"hint":"name a key' "$WORK/err" || fail "a stranger is told: $(<"$WORK/err")"
 [[ $(apm2 ledger tail --from 999 2>&1) == *'has only 9 so far'* ]] || fail "no note beyond the end"
-[[ -z $(apm2 ledger tail --from 9 2>&1) ]] || fail "a note at the end"
+must apm2 ledger tail --from 9
+[[ ! -s $WORK/said ]] || fail "a note at the end"
 
 run_modules watches
 pass

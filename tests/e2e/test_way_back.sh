@@ -97,7 +97,7 @@ refused 'nothing shows that n2 holds' apm2 --node n3 governance approve "$foreig
 apm2 governance withdraw "$foreign" >"$WORK/withdraw" 2>&1 || fail "$(<"$WORK/withdraw")"
 apm2 --node n4 governance show "$foreign" >"$WORK/show" 2>&1
 grep -q '^state  *withdrawn' "$WORK/show" || fail "withdrawn: $(<"$WORK/show")"
-grep -q 'governance approve' "$WORK/show" && fail "withdrawn: $(<"$WORK/show")"
+lacks 'governance approve' "$WORK/show" || fail "withdrawn: $(<"$WORK/show")"
 apm2 consensus keygen --output "$WORK/n1-away.pem" >/dev/null
 apm2 --node n3 consensus rotate-key --id n1 --key-file "$WORK/n1-away.pem" --wait \
     --approve-with "${t0[@]}" >"$WORK/rotate.n1" 2>&1 || fail "rotate-key: $(<"$WORK/rotate.n1")"

@@ -15,7 +15,7 @@ year_begin() { # RETENTION_MIB LEASES
     n_renewed=0
     export APM2_LOG_LEVEL=info APM2_LEDGER_RETENTION=$1MiB APM2_LEDGER_MIN_AGE=1s \
         APM2_LEDGER_MIN_BLOCKS=100
-    APM2_POSTGRES_BIN=$E2E_POSTGRES_BIN must "$APM2_BIN" dev up --dir "$DIR" --net "$E2E_NET"
+    must "$APM2_BIN" dev up --dir "$DIR" --net "$E2E_NET"
     must age_issue "$2"
 }
 

@@ -54,7 +54,7 @@ def configuration(home, address, etcd3, ttl):
             "listen": f"{address}:5432",
             "connect_address": f"{address}:5432",
             "data_dir": str(home / "data"),
-            "bin_dir": "/usr/lib/postgresql/15/bin",
+            "bin_dir": os.path.realpath(os.environ["E2E_POSTGRES_BIN"] + "/real"),
             "pgpass": str(home / "pgpass"),
             "authentication": {
                 "superuser": {"username": "postgres"},

@@ -1,0 +1,122 @@
+"""tests/e2e/run and its libraries, with planted tests and a command that never answers."""
+
+import re
+import shutil
+
+from tree import ROOT, STALL, TreeTest
+
+LOG = '>"$WORK/node.log"'
+
+# name: (the test before its `pass`, a part of the reason)
+WRONG = {
+    "plain": ("fail planted", "planted"),
+    "pipeline": ("echo x | must false", "false"),
+    "substitution": ("x=$(fail planted)", "planted"),
+    "background": ("fail planted & wait", "planted"),
+    "silenced": ("(fail planted) >/dev/null 2>&1", "planted"),
+    "then_skip": ("(fail planted); skip no", "planted"),
+    "clean_up": ("at_exit fail planted", "planted"),
+    "in_attempt": ("wait_until 5 x eval '(fail planted); true'", "planted"),
+    "early_exit": ("echo ok early_exit; exit 0", "ended early"),
+    "inner_pass": ("(pass); exit 0", "subshell"),
+    "unbound": ('x=$(echo "$nothing")', "unbound variable"),
+    "misspelt": ("! no_such_check || fail no", "command not found"),
+    "empty_number": ("! (($(true) > 3)) || fail no", "syntax error"),
+    "no_evidence": ("assert_accused_only", "no answer"),
+    "empty_pipe": ("apm2 x | jq -e .a || true", "no answer"),
+    "empty_file": (f': {LOG}; jq -s --arg a b "all(.x)" "$WORK/node.log"', "no answer"),
+    "jq_error": ("[[ -z $(echo {} | jq '.rows[]') ]] || fail no", "no answer"),
+    "no_field": ('[[ $(field n1 height) == "$(field n2 height)" ]] || fail no', "no answer"),
+    "no_leader": ("[[ $(leader) != n4 ]] || fail no", "no answer"),
+    "no_height": ("(($(highest) < 5)) || fail no", "no answer"),
+    "no_database": ("[[ $(query n1 'SELECT 1') != 0 ]] || fail no", "no answer"),
+    "empty_log": (f': {LOG}; lacks secret "$WORK/node.log"', "no answer"),
+    "found": (f'echo secret {LOG}; lacks secret "$WORK/node.log" || fail planted', "planted"),
+    "command_aborts": ("! apm2 abort || fail no", "signal 6"),
+    "panic": (f"echo 'panic: a.c:1: MUST(x)' {LOG}", "MUST"),
+    "segfault": (f"echo 'event=crash how=\"killed by signal 11\"' {LOG}", "signal 11"),
+    "sanitizer": (f"echo '==1==ERROR: AddressSanitizer: x' {LOG}", "Sanitizer"),
+    "thread": ("python3 -c 'import threading as t; t.Thread(target=abs).start()'", "in thread"),
+    "wrong_and_late": ("(fail planted); wait_until 0 x false", "planted"),
+    "abort_and_late": (f"echo 'panic: a.c:1: MUST(x)' {LOG}; wait_until 0 x false", "MUST"),
+    "fork": (
+        "positions() { printf '7 %s r\\n' a a a b; }; E2E_SETTLE_S=0 assert_agreement",
+        "differ at height 7",
+    ),
+}
+
+GOOD = """
+must true
+[[ $(echo '{"a": 1}' | jq .a) == 1 && $(jq -n 2) == 2 ]] || fail jq
+! echo false | jq -e . || fail "jq -e"
+tolerant field n1 height
+echo text >"$WORK/file"
+lacks -i secret "$WORK/file" || fail lacks
+second_try() { jq . "$WORK/late"; echo 1 >"$WORK/late"; }
+wait_until 30 "an answer" second_try
+"""
+
+
+def first_time(text):
+    return f'if mkdir "$TREE/tried-$E2E_NAME"; then {text}; fi'
+
+
+class EndToEnd(TreeTest):
+    def run_tests(self, code, tests, **env):
+        """Returns the output, and the closing table's row for each test."""
+        self.write("tests/e2e/tests.txt", "".join(f"{name} main waits own 1\n" for name in tests))
+        for name in ("run", "with-cluster", "lib.sh", "verdict.sh", "cached-initdb"):
+            shutil.copy(ROOT / "tests/e2e" / name, self.dir / "tests/e2e")
+        for name, text in tests.items():
+            self.script(f"tests/e2e/test_{name}.sh", f'. "$(dirname "$0")/lib.sh"\n{text}\npass')
+        self.script("scripts/packages", "")
+        self.script("apm2", "[[ $* != *abort ]] || exit 134; exit 69")
+        env |= {"APM2_BIN": "apm2", "APM2_STANDSTILLS": str(self.write("stalls", "1000 3000\n"))}
+        output = self.call(code, "tests/e2e/run", E2E_SLOTS="8", **env)
+        for path in re.findall(r"^evidence of \w+: (/tmp/e2e-\w+) ", output, re.MULTILINE):
+            shutil.rmtree(path)
+        rows = re.findall(r"^((?:ok|skip|FAIL) +(\w+) +\d+ s.*)", output, re.MULTILINE)
+        return output, {name: row for row, name in rows}
+
+    def test_good_tests_pass_and_skipped_ones_are_counted(self):
+        output, _ = self.run_tests(0, {"good": GOOD, "absent": "skip why"})
+        self.assertTrue(output.endswith("\n1 passed, 0 failed, 1 skipped\n"), output)
+
+    def test_wrong_results_fail_and_are_not_repeated_after_a_stall(self):
+        tests = {name: f"{STALL}\n{text}" for name, (text, _) in WRONG.items()}
+        output, rows = self.run_tests(1, tests)
+        for name, (_, reason) in WRONG.items():
+            with self.subTest(name):
+                self.assertRegex(rows[name], f"^FAIL .* s  .*{reason}")
+        self.assertNotIn("repeat", output)
+
+    def test_a_timeout_during_a_stall_is_repeated_once(self):
+        late = f"stall() {{ {STALL}; false; }}; wait_until 0 planted stall"
+        tests = {"once": first_time(late), "always": late}
+        output, rows = self.run_tests(1, tests, APM2_REPEATS="repeats")
+        log = re.fullmatch(r"ok .*\(repeated; first try: (.*)\)", rows["once"])[1]
+        self.assertIn("not in time: planted", (self.dir / log).read_text())
+        self.assertRegex(rows["always"], "^FAIL .*repeated")
+        self.assertEqual(len((self.dir / "repeats").read_text().splitlines()), 2, output)
+
+    def test_a_timeout_at_another_time_is_not_repeated(self):
+        silent = "wait_until 0 planted eval '[[ -z $(reasons n1) ]]'"
+        tests = {"late": first_time("wait_until 0 planted false"), "silent": silent}
+        _, rows = self.run_tests(1, tests)
+        for name in tests:
+            self.assertRegex(rows[name], "^FAIL .*not in time: planted$")
+
+    def test_only_passes_are_remembered(self):
+        tests = {"good": 'mkdir "$TREE/ran" || fail twice', "bad": first_time("fail planted")}
+        self.run_tests(1, tests, E2E_PASSED="passed")
+        _, rows = self.run_tests(0, tests, E2E_PASSED="passed")
+        self.assertIn("earlier run", rows["good"])
+        self.assertNotIn("earlier run", rows["bad"])
+
+    def test_the_shares_cover_the_campaign_once(self):
+        def names(*arguments):
+            return self.call(0, ROOT / "tests/e2e/run", "--list", *arguments).split()
+
+        shares = [names("--share", f"abcdef{digit}") for digit in range(8)]
+        self.assertTrue(all(shares))
+        self.assertCountEqual(sum(shares, []), names("--set", "campaign"))

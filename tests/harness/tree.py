@@ -1,0 +1,41 @@
+"""A temporary copy of the project's scripts."""
+
+import os
+import shutil
+import subprocess
+import tempfile
+import unittest
+from pathlib import Path
+
+ROOT = Path(__file__).resolve().parents[2]
+# A shell command that reports a stall from a second ago until now.
+STALL = 'echo "$((EPOCHSECONDS - 1))000 $((EPOCHSECONDS + 1))000" >>"$APM2_STANDSTILLS"'
+
+
+class TreeTest(unittest.TestCase):
+    def setUp(self):
+        self.dir = Path(tempfile.mkdtemp(prefix="apm2-harness-"))
+        self.addCleanup(shutil.rmtree, self.dir)
+        shutil.copytree(ROOT / "scripts", self.dir / "scripts")
+        self.env = {"PATH": os.environ["PATH"], "TREE": str(self.dir), "LC_ALL": "C.UTF-8"}
+        # The machine's real stalls would change the verdicts.
+        with open(self.dir / "scripts/standstills.sh", "a") as file:
+            file.write("watch_for_standstills() { :; }\n")
+
+    def write(self, name, text):
+        path = self.dir / name
+        path.parent.mkdir(parents=True, exist_ok=True)
+        path.write_text(text)
+        return path
+
+    def script(self, name, text):
+        self.write(name, f"#!/bin/bash\n{text}\n").chmod(0o755)
+
+    def call(self, code, *argv, **env):
+        """Returns all output. The exit code has to be `code`."""
+        options = {"stdout": subprocess.PIPE, "stderr": subprocess.STDOUT, "text": True}
+        done = subprocess.run(
+            argv, cwd=self.dir, env=self.env | env, input="", timeout=300, **options
+        )
+        self.assertEqual(done.returncode, code, done.stdout)
+        return done.stdout
