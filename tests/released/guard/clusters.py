@@ -1,6 +1,7 @@
 """The clusters of the guard: one made by `apm2 dev up`, and one restored from a fixture."""
 
 import contextlib
+import functools
 import os
 import shutil
 import signal
@@ -8,13 +9,14 @@ import subprocess
 import threading
 from pathlib import Path
 
-from harness import PATIENCE_S, TODAY, Failure, execute, expect, json_documents, wait_until
+from harness import PATIENCE_S, ROOT, TODAY, Failure, execute, expect, json_documents, wait_until
 
 SPARE_NETS = [f"127.0.{block}" for block in range(210, 220)]
 
 
+@functools.cache
 def postgres_program(name):
-    return Path(execute(["pg_config", "--bindir"]).stdout.strip()) / name
+    return Path(execute([ROOT / "scripts/postgresql-bin"]).stdout.strip()) / name
 
 
 def psql(conninfo):

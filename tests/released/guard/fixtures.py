@@ -16,7 +16,7 @@ class Fixture:
         self.dir = FIXTURES / name
         self.archive = self.dir / "archive.bin"
         about = json.loads((self.dir / "about.json").read_text())
-        self.commit = about["commit"]
+        self.commit = about.get("released", about["commit"])
         self.net = about["net"]
         self.nodes = about["nodes"]
         self.made_s = about["made_s"]
@@ -36,7 +36,8 @@ class Fixture:
                     path.write_bytes(archive.extractfile(member).read())
 
     def interface(self):
-        return set((self.dir / "interface.txt").read_text().splitlines())
+        paths = self.dir.glob("interface*.txt")
+        return {fact for path in paths for fact in path.read_text().splitlines()}
 
 
 def releases():

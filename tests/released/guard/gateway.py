@@ -79,6 +79,8 @@ def use_native_api(gateway):
     gateway.call("/v1/leases/acquire", wish)
     gateway.call("/v1/leases/acquire", wish | {"holder": "rival"}, 409)
     gateway.call("/v1/lease?resource=elsewhere", status=403)
+    gateway.call("/v1/lease", status=400)
+    gateway.call("/v1/object?name=app/absent", status=404)
     gateway.call("/v1/watch/leases?prefix=app/native", n_lines=1)
     session = gateway.call("/v1/sessions/open", {"ttl_ms": 86_400_000})["session"]
     gateway.call("/v1/objects/put", {"name": "app/member", "value": "web", "session": session})
@@ -119,6 +121,11 @@ def use_etcd_api(gateway):
     call("lock/unlock", key=call("lock/lock", name=key("lock"), lease=other)["key"])
     call("lease/revoke", ID=other)
     call("lease/revoke", status=404, ID=other)
+    call("kv/lease/revoke", status=404, ID=other)
+    call("kv/lease/timetolive", ID=ETCD_LEASE)
+    call("kv/lease/leases")
+    for version in ("v3alpha", "v3beta"):
+        gateway.call(f"/{version}/kv/range", {"key": ETCD_KEY})
 
 
 def console_and_health(gateway):

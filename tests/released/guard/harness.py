@@ -2,7 +2,9 @@
 
 import contextlib
 import errno
+import io
 import json
+import multiprocessing
 import os
 import shutil
 import signal
@@ -62,6 +64,7 @@ def execute(argv, code=0, timeout=2 * PATIENCE_S, **options):
     except OSError as error:
         raise Failure(f"{line}: {error}") from None
     output = (done.stdout + done.stderr)[-3000:].rstrip()
+    expect(done.returncode >= 0, f"{line}: ended by signal {-done.returncode}\n{output}")
     expect(code in (None, done.returncode), f"{line}: exit {done.returncode}, not {code}\n{output}")
     return done
 
@@ -84,6 +87,8 @@ class Build:
     """A source tree that is built in its folder build/."""
 
     source: Path
+    compiler = "cc"
+    preload_variable = "LD_PRELOAD"
 
     def program(self, service, name):
         return self.source / "build/services" / service / name
@@ -124,7 +129,8 @@ TODAY = Build(ROOT)
 class Workspace(contextlib.ExitStack):
     """A temporary directory, and an environment in which apm2 sees nothing of the user's.
 
-    Leaving it stops whatever was started in it. With RELEASED_KEEP=1 the directory stays.
+    Leaving it stops whatever was started in it, and fails if a log there reports an abort. With
+    RELEASED_KEEP=1 the directory stays.
     """
 
     def __init__(self):
@@ -135,17 +141,18 @@ class Workspace(contextlib.ExitStack):
             print(f"files: {self.dir}")
         else:
             self.callback(shutil.rmtree, self.dir)
+        self.callback(execute, [ROOT / "scripts/aborts", self.dir])
         self.env = {"PATH": os.environ["PATH"], "HOME": str(self.dir / "user"), "LC_ALL": "C.UTF-8"}
         self.env["PYTHONDONTWRITEBYTECODE"] = "1"
 
     def run(self, argv, env=None, **options):
         return execute(argv, env=self.env | (env or {}), cwd=self.dir, **options)
 
-    def set_clock(self, unix_s):
+    def set_clock(self, unix_s, build=TODAY):
         """Programs that are started from now on find the wall clock running from this time."""
         shim = self.dir / "shifted_clock.so"
-        execute(["cc", "-shared", "-fPIC", "-o", shim, PROGRAMS / "shifted_clock.c"])
-        self.env["LD_PRELOAD"] = str(shim)
+        execute([build.compiler, "-shared", "-fPIC", "-o", shim, PROGRAMS / "shifted_clock.c"])
+        self.env[build.preload_variable] = str(shim)
         self.env["SHIFTED_CLOCK_S"] = str(int(unix_s - time.time()))
 
     def claim(self, nets):
@@ -196,8 +203,37 @@ class Report:
         print(f"ok     {name} ({time.monotonic() - began:.1f} s)", flush=True)
 
     def part(self, function, *args):
-        with contextlib.suppress(Abandoned):
+        try:
             function(self, *args)
+        except Abandoned:
+            pass
+        except Failure as failure:
+            with self.check(function.__name__):
+                raise failure
+
+    def parts_side_by_side(self, parts):
+        """Runs each (function, *args) in a process of its own, and prints their lines in order."""
+
+        def run(part, sender):
+            report = Report()
+            with contextlib.redirect_stdout(io.StringIO()) as lines:
+                report.part(*part)
+            sender.send((report.passed, report.failed, lines.getvalue()))
+
+        context, receivers = multiprocessing.get_context("fork"), []
+        for part in parts:
+            receiver, sender = context.Pipe(duplex=False)
+            context.Process(target=run, args=(part, sender), daemon=True).start()
+            sender.close()
+            receivers.append((part[0].__name__, receiver))
+        for name, receiver in receivers:
+            try:
+                passed, failed, text = receiver.recv()
+            except EOFError:
+                passed, failed, text = 0, 1, f"FAILED {name} ended without a result\n"
+            self.passed += passed
+            self.failed += failed
+            print(text, end="", flush=True)
 
     def finish(self):
         print(f"{self.passed} passed, {self.failed} failed")

@@ -203,6 +203,8 @@ def describe(name, function):
         if p.default is not p.empty:
             print(f"python {name} has default {p.name}={p.default!r}")
 
+PROTOCOLS = "enter exit aenter aexit iter next aiter anext await len getitem contains".split()
+
 things = {}
 for prefix, module in (("", apm2), ("aio.", apm2.aio), ("apm2_proof.", apm2_proof)):
     things |= {prefix + name: getattr(module, name) for name in module.__all__}
@@ -212,6 +214,9 @@ for prefix, module in (("", apm2), ("aio.", apm2.aio), ("apm2_proof.", apm2_proo
 
 for name, thing in things.items():
     print(f"python {name}")
+    for base in thing.__mro__[1:] if inspect.isclass(thing) else []:
+        if issubclass(base, BaseException):
+            print(f"python {name} is caught as {base.__name__}")
     # Only the packages make objects of the other classes.
     if inspect.isfunction(thing) or name.split(".")[-1] in ("Error", "Genesis", "Session"):
         describe(name, thing)
@@ -219,7 +224,7 @@ for name, thing in things.items():
         if not field.startswith("_"):
             print(f"python {name}.{field}")
     for member, value in inspect.getmembers(thing) if inspect.isclass(thing) else []:
-        if not member.startswith("_") or member in ("__enter__", "__exit__"):
+        if not member.startswith("_") or member.strip("_") in PROTOCOLS and member[-1] == "_":
             print(f"python {name}.{member}")
         if not member.startswith("_") and inspect.isfunction(value):
             describe(f"{name}.{member}", value)

@@ -5,6 +5,12 @@ Other tests hold the gateway to that file, so no request is needed here.
 
 import json
 
+LIMITS = {
+    ("minimum", "maximum"): "integer",
+    ("minLength", "maxLength"): "string",
+    ("minItems", "maxItems"): "array",
+}
+
 
 class Api:
     def __init__(self, path):
@@ -25,6 +31,10 @@ class Api:
             yield f"{label} {path or '.'} is of type {kind}"
         for word in schema.get("enum", []):
             yield f"{label} {path} may be {word}"
+        for low, high in LIMITS if is_request else ():
+            if schema.get("type") == LIMITS[low, high]:
+                bounds = f"{schema.get(low, 0)}..{schema.get(high, 2**64)}"
+                yield f"{label} {path or '.'} has {low} to {high} {bounds}"
         required = schema.get("required", [])
         if is_request and "properties" in schema:
             yield " ".join([label, path or ".", "requires", *sorted(required)])

@@ -14,7 +14,7 @@ from pathlib import Path
 from harness import BUILD_S, ROOT, Build, Report, execute, expect
 
 COPY = Build(ROOT / "build/released/planted")
-FOLDERS = ("common", "deploy", "schemas", "services", "tests/released")
+FOLDERS = ("common", "deploy", "schemas", "scripts", "services", "tests/released")
 FILES = ("docs/openapi.json", "meson.build", "meson_options.txt")
 
 
@@ -49,6 +49,14 @@ PLANTS = [
         r'"apm2/lease/1"',
         '"apm2/lease/2"',
         {"data": r"FAILED \S+ the ledger replays .*\n.*(different state root|state_root was)"},
+    ),
+    # The node and today's clients still agree. Only released clients would misread the refusal.
+    Plant(
+        "reworded-refusal",
+        "*.c",
+        r'" \(event ',
+        '" (item ',
+        {"data": r"FAILED \S+ refusals have their released texts\n.*\(item 2"},
     ),
     Plant(
         "edited-migration",

@@ -114,8 +114,10 @@ def main():
     if not (TODAY.apm2.exists() and TODAY.library.exists()):
         parser.error("apm2 and libapm2.so are not built: run scripts/build")
     report = Report()
-    for part in parts:
-        report.part(PARTS[part], TODAY, releases())
+    jobs = [(PARTS[part], TODAY, releases()) for part in parts if part != "data"]
+    if "data" in parts:
+        jobs += [(check_release, TODAY, fixture) for fixture in releases()]
+    report.parts_side_by_side(jobs)
     report.finish()
 
 

@@ -7,6 +7,7 @@ import shutil
 import stored_0_2
 from clusters import RestoredCluster
 from harness import Failure, Workspace, expect, wait_until
+from refusals import check_refusals
 
 # Its grant was acknowledged, and is in the journals but in no database.
 JOURNAL_LEASE = "db/only-in-the-journal"
@@ -49,7 +50,7 @@ class Opening:
 
     def __init__(self, work, build, fixture):
         # Leases, capabilities and proposals expire, so the fixture is always a minute old.
-        work.set_clock(fixture.made_s + 60)
+        work.set_clock(fixture.made_s + 60, build)
         self.cluster = RestoredCluster(work, build, fixture)
         self.is_of_0_2 = fixture.is_of_0_2
 
@@ -200,7 +201,7 @@ def complete_proposal(cluster):
     wait_until(is_in_force)
 
 
-def check_release(report, build, fixture):
+def check_release(report, build, fixture, only_replays=False):
     name = fixture.name
     with Workspace() as work:
         with report.step(f"{name}: the fixture is restored"):
@@ -217,6 +218,8 @@ def check_release(report, build, fixture):
         with report.step(f"{name}: the ledger replays to the same state root"):
             height = released["replay"]["the replayed state"]["height"]
             compare(released["replay"], opening.replay(height))
+        if only_replays:
+            return
         with report.step(f"{name}: all nodes vote, and commit what only the journals had"):
             opening.start_the_others()
         with report.check(f"{name}: {len(released['cluster'])} answers are those of the release"):
@@ -230,6 +233,8 @@ def check_release(report, build, fixture):
             prove_old_records(cluster)
         with report.check(f"{name}: the stored keys commit"):
             commit_with_stored_keys(cluster)
+        with report.check(f"{name}: refusals have their released texts"):
+            check_refusals(cluster, fixture)
         with report.check(f"{name}: the stored proposal takes effect"):
             complete_proposal(cluster)
         with report.check(f"{name}: old and new blocks verify on every node"):

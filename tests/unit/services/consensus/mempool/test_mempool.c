@@ -371,7 +371,18 @@ START_TEST(a_long_run_matches_a_model)
 }
 END_TEST
 
+/* Released clients parse these texts. Admission usually refuses such a bundle first, so the release
+ * guard cannot provoke them. */
+START_TEST(expiry_has_its_released_texts)
+{
+    ck_assert_str_eq(mempool_verdict_text(MEMPOOL_EXPIRED), "expiry height has passed");
+    ck_assert_str_eq(mempool_verdict_text(MEMPOOL_EXPIRY_TOO_FAR),
+                     "expiry height is too far ahead");
+}
+END_TEST
+
 UNIT_MAIN("mempool", mempool_fixture, mempool_cleanup, {
+    tcase_add_test(tc, expiry_has_its_released_texts);
     tcase_add_test(tc, keeps_what_it_is_given);
     tcase_add_test(tc, knows_what_it_has_seen);
     tcase_add_loop_test(tc, says_which_limit, 0, N_ELEMENTS(limit_rows));
