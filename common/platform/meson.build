@@ -77,7 +77,7 @@ platform_sources += custom_target('shipped_definitions',
   command: ['sh', '@INPUT0@', '@OUTPUT@', 'common/platform/schema/definition_json.h',
     'shipped_definition', shipped_definitions])
 if is_python_package
-  client_deps = [sodium, crypto, zmq, jansson, threads]
+  client_deps = [sodium, crypto, zmq, jansson, threads, math]
   client_platform = static_library('client_platform', platform_sources, kernel_schemas_c,
     include_directories: root_inc, dependencies: client_deps)
   platform_dep = declare_dependency(link_with: [client_platform, common_pure, common_signature],
@@ -95,7 +95,7 @@ migrations = custom_target('migrations',
     '../../schemas/sql/0011_states.sql', '../../schemas/sql/0012_floor.sql',
     '../../schemas/sql/0013_definitions.sql'],
   command: [find_program('../../schemas/sql/embed.sh'), '@OUTPUT@', '@INPUT@'])
-platform_deps = [sodium, crypto, zmq, pq, yaml, jansson, microhttpd, systemd, threads]
+platform_deps = [sodium, crypto, zmq, pq, yaml, jansson, microhttpd, systemd, threads, math]
 common_platform = static_library('common_platform', platform_sources, node_platform_sources,
   kernel_schemas_c, migrations,
   c_args: ['-DAPM2_VERSION="' + meson.project_version() + '"'],

@@ -6,7 +6,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#undef alloca /* <stdlib.h> makes it a macro */
+#undef alloca  /* <stdlib.h> makes it a macro */
+#undef sprintf /* and so does <stdio.h>, for clang with _FORTIFY_SOURCE */
 #pragma GCC poison strcpy strcat strncpy strncat sprintf vsprintf gets strtok atoi atol atoll alloca
 
 #endif

@@ -5,7 +5,7 @@
 
 #include "services/cli/output/output_text.h"
 
-static json_t *format_text(const char *format, va_list args)
+__attribute__((format(printf, 1, 0))) static json_t *format_text(const char *format, va_list args)
 {
     char text[1024];
     (void)vsnprintf(text, sizeof(text), format, args);
