@@ -85,7 +85,7 @@ grep -q "^recovered by T0 at height $height\$" screen || fail "not from height $
 new=$(sed -n 's/^token \([0-9]*\),.*/\1/p' said)
 ((new > old && new < 2 ** 53)) || fail "the token went from $old to $new"
 must enter "$new"
-refused 'a newer one has entered' enter "$old"
+refused 'a newer one has entered' tolerant enter "$old"
 
 [[ $(client lease get kept --json | jq '.leases[0].token') == "$kept" ]] || fail "a lease is gone"
 must client lease issue by-the-team --holder t --ttl 1m --key team.pem

@@ -105,12 +105,8 @@ one_more_each() {
         (($(conflicts "n$i") == before[i] + 1)) || return 1
     done
 }
-# Waits, and is written before n1 fetches. The kernel counts who knocks at a listening socket.
-is_knocking() {
-    (($(ss -xlH | awk -v path="$DIR/n1/run/anti-entropy.sock" '$5 == path { print $3 }') > 0))
-}
 write_apart() { # KEY
-    local pid writer
+    local pid others
     say n1 SessionProgress "$1" '"first"'
     wait_until 10 "the first value on all nodes" all_have SessionProgress $((total + 1))
     pid=$(service_pid n1 anti-entropy)
@@ -118,11 +114,12 @@ write_apart() { # KEY
     at_exit kill -CONT "$pid"
     say n2 SessionProgress "$1" '"of n2"'
     say n2 SessionProgress "$1" '"of n2 again"'
-    put n1 SessionProgress "$1" '"of n1"' >/dev/null &
-    writer=$!
-    wait_until 10 "a writer that waits" is_knocking
+    mapfile -t others < <(for node in n2 n3 n4; do service_pid "$node" anti-entropy; done)
+    kill -STOP "${others[@]}"
+    at_exit kill -CONT "${others[@]}"
     kill -CONT "$pid"
-    wait "$writer" || fail "put: $(<"$WORK/put-errors")"
+    say n1 SessionProgress "$1" '"of n1"'
+    kill -CONT "${others[@]}"
     total=$((total + 4))
     wait_until 10 "the values of both on all nodes" all_have SessionProgress "$total"
 }
@@ -130,7 +127,7 @@ total=4
 for i in 1 2 3 4; do before[i]=$(conflicts "n$i"); done
 for key in shared shared2 shared3 shared4; do
     write_apart "$key"
-    # On a busy machine, n1 may fetch before it writes, and then replaces what n2 said.
+    # An answer to n1 may have been under way when it stopped. It then replaces what n2 said.
     apm2 --node n1 observe conflicts --kind SessionProgress --json |
         jq -e '.conflicts | length > 0' >"$WORK/out" && break
 done
