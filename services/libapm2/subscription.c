@@ -243,9 +243,10 @@ bool subscription_judge(struct subscription *subscription, const struct eras *er
     bool has_era = subscription->has_begun || subscription->plan.has_era;
 
     if (!has_era && cursor->next >= SUBSCRIPTION_FAR) {
-        cursor->offset = eras_offset_of_token(eras, cursor->next);
-        cursor->next -= cursor->offset;
-        has_era = cursor->offset != 0;
+        const struct era rest = eras_find_token(eras, cursor->next);
+        cursor->offset = rest.offset;
+        cursor->next = rest.first_seq;
+        has_era = true;
     }
     enum era_verdict verdict = has_era ? eras_judge(eras, cursor->offset, cursor->next) : ERA_KEPT;
     if (verdict == ERA_CUT)

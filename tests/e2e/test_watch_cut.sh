@@ -28,6 +28,8 @@ must apm2 consensus pause
 apm2 dev restart --timeout 2s >said 2>&1
 wait_until 60 "all four work" all_healthy
 must apm2 consensus recover --yes --approve-with "${T0[@]}"
+# Patroni watches from the revision of its list, and no record has that revision yet.
+watcher listed object watch config --from "$(apm2 object list --json | jq .revision)"
 token=$(token_of db/primary new)
 must apm2 lease issue more --holder h --ttl 1h
 
@@ -43,4 +45,6 @@ expect_changes resumed granted:new
     fail "a token does not name its record"
 [[ $(apm2 ledger tail --from "$(jq -r .cursor resumed)" --json | jq .seq) == 2 ]] ||
     fail "a cursor of the new history is not valid"
+must apm2 object put config new
+wait_until 20 "a watch from the first revision after the recovery" has_lines listed 1
 pass

@@ -55,14 +55,16 @@ uint64_t eras_offset_of(const struct eras *eras, uint64_t seq)
     return eras->list[i].offset;
 }
 
-uint64_t eras_offset_of_token(const struct eras *eras, uint64_t token)
+struct era eras_find_token(const struct eras *eras, uint64_t token)
 {
     for (uint32_t i = eras->n; i > 0; i--) {
         const struct era *era = &eras->list[i - 1];
-        if (token >= era->offset && token - era->offset >= era->first_seq)
-            return era->offset;
+        if (token < era->offset)
+            continue;
+        const uint64_t seq = token - era->offset;
+        return (struct era){era->offset, seq > era->first_seq ? seq : era->first_seq};
     }
-    return 0;
+    return (struct era){0, token};
 }
 
 enum era_verdict eras_judge(const struct eras *eras, uint64_t offset, uint64_t n_records)

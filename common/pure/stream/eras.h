@@ -35,8 +35,11 @@ bool eras_are_newer(const struct eras *a, const struct eras *b);
 
 /* Of the era that holds this record. */
 uint64_t eras_offset_of(const struct eras *eras, uint64_t seq);
-/* Of the era in which this token was granted, if it ever was. */
-uint64_t eras_offset_of_token(const struct eras *eras, uint64_t token);
+/*
+ * The part of an era that begins at this token. A token that a recovery has skipped leads to the
+ * first record after that recovery: the revision that a read reports just then is such a token.
+ */
+struct era eras_find_token(const struct eras *eras, uint64_t token);
 
 enum era_verdict {
     ERA_KEPT,

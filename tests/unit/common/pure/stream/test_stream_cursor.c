@@ -77,9 +77,14 @@ START_TEST(records_and_tokens_find_their_era)
     ck_assert_uint_eq(eras_offset_of(&eras, 99), 0);
     ck_assert_uint_eq(eras_offset_of(&eras, 100), 5000);
     ck_assert_uint_eq(eras_offset_of(&eras, 150), 9000);
-    ck_assert_uint_eq(eras_offset_of_token(&eras, 99), 0);
-    ck_assert_uint_eq(eras_offset_of_token(&eras, 5100), 5000);
-    ck_assert_uint_eq(eras_offset_of_token(&eras, 9150), 9000);
+
+    /* A token, its era's offset, and its record. The recoveries have skipped 5099 and 9000. */
+    const uint64_t rows[][3] = {{99, 0, 99},       {5099, 5000, 100}, {5100, 5000, 100},
+                                {5101, 5000, 101}, {9000, 9000, 150}, {9150, 9000, 150}};
+    for (size_t i = 0; i < N_ELEMENTS(rows); i++) {
+        ck_assert_uint_eq(eras_find_token(&eras, rows[i][0]).offset, rows[i][1]);
+        ck_assert_uint_eq(eras_find_token(&eras, rows[i][0]).first_seq, rows[i][2]);
+    }
 }
 END_TEST
 
