@@ -18,7 +18,7 @@ from signal import (
     SIGWINCH,
 )
 
-from holding import PATIENCE_S, children, is_alive, is_stopped, main, until
+from holding import PATIENCE_S, children, is_alive, is_stopped, main, stat, until
 
 # A job is ended when its renewal is late by about a third of this.
 TTL = "--ttl=10s"
@@ -135,6 +135,19 @@ def all_watchers_killed(case):
     until("the command's end", lambda: not is_alive(command))
 
 
+def all_watchers_killed_after_a_change_of_user(case):
+    change = "--reuid=65534" if os.geteuid() == 0 else "--pdeathsig=clear"
+    wrapper = case.start(f"trap '' TERM; exec setpriv {change} sh -c 'echo $$; exec sleep 600' >up")
+    command = int(case.await_text("up"))
+    (keeper,) = children(wrapper.pid)
+    watchers = (wrapper.pid, keeper, *children(keeper))
+    until("the guard sleeps", lambda: stat(watchers[2])[0] == "S")
+    for pid in watchers:
+        os.kill(pid, SIGSTOP)
+    kill_in_turn(*reversed(watchers))
+    until("the command's end", lambda: not is_alive(command))
+
+
 def forks_faster_than_a_scan(case):
     """One process at a time, each with a new pid and session."""
     (case.dir / "hop.py").write_text(
@@ -174,15 +187,26 @@ def each_signal_arrives_once(case):
     (case.dir / "count.py").write_text(
         "import os, signal, time\n"
         "signal.set_wakeup_fd(os.open('got', os.O_WRONLY | os.O_CREAT | os.O_NONBLOCK))\n"
-        "for number in (signal.SIGINT, signal.SIGUSR1, signal.SIGHUP):\n"
+        "for number in (signal.SIGINT, signal.SIGUSR1, signal.SIGHUP, signal.SIGURG):\n"
         "    signal.signal(number, lambda *_: None)\n"
         "print(flush=True)\n"
         "time.sleep(600)\n"
     )
     wrapper = case.start(f"exec {sys.executable} count.py >up")
     case.await_text("up")
+
+    def to_each_process(pid, number):
+        """As systemd stops a unit. The job gets it last, so that two deliveries cannot merge."""
+        (keeper,) = children(pid)
+        (guard,) = children(keeper)
+        for watcher in (guard, keeper, pid):
+            os.kill(watcher, number)
+        time.sleep(0.3)
+        os.kill(*children(guard), number)
+
     sent = ""
-    for send, number in [(os.killpg, SIGINT), (os.kill, SIGUSR1), (os.killpg, SIGHUP)]:
+    ways = [(os.killpg, SIGINT), (os.kill, SIGUSR1), (os.killpg, SIGHUP), (to_each_process, SIGURG)]
+    for send, number in ways:
         send(wrapper.pid, number)
         sent += chr(number)
         case.await_text("got", chr(number))
@@ -340,6 +364,7 @@ main(
         conflict_exit_code,
         forks_faster_than_a_scan,
         all_watchers_killed,
+        all_watchers_killed_after_a_change_of_user,
         callers_children_are_spared,
         each_signal_arrives_once,
         job_inherits_everything,

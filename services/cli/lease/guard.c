@@ -16,13 +16,14 @@
 #define EXIT_NOT_FOUND 127
 /* Watchers that hear the same signal within this time have heard the same kill. */
 #define SAME_KILL_MS 1000u
-/* For the keeper to say that it has heard a signal, too. */
+/* For the other watchers to say that they have heard a signal, too. */
 #define HEARING_MS 50u
 
 struct guard {
     struct job_watch *watch;
     char **argv;
     bool has_stopped_wrapper;
+    bool has_assumed[NSIG]; /* that this signal went to every process */
 };
 
 /* ---- the start ---- */
@@ -76,6 +77,21 @@ _Noreturn static void run_command(const struct guard *guard)
     _exit(why == ENOENT ? EXIT_NOT_FOUND : EXIT_NOT_RUN);
 }
 
+/* The kernel forgets PR_SET_PDEATHSIG when the command changes its user. A pipe's signal stays:
+ * when the guard dies, the end that closes first makes the other one send it. */
+static void tie_to_guard(pid_t command)
+{
+    int ends[2];
+
+    if (pipe2(ends, O_CLOEXEC) != 0)
+        return;
+    for (size_t i = 0; i < N_ELEMENTS(ends); i++) {
+        (void)fcntl(ends[i], F_SETOWN, command);
+        (void)fcntl(ends[i], F_SETSIG, SIGKILL);
+        (void)fcntl(ends[i], F_SETFL, O_ASYNC);
+    }
+}
+
 static void start(const struct guard *guard)
 {
     struct hold_board *board = guard->watch->board;
@@ -102,6 +118,7 @@ static void start(const struct guard *guard)
     board->leader = pid;
     inherited_drop_descriptors();
     inherited_drop_stderr();
+    tie_to_guard(pid);
 }
 
 /* ---- signals ---- */
@@ -138,11 +155,12 @@ static bool has_heard(struct hold_board *board, enum watcher_role role, int numb
     return heard_ms != 0 && heard_ms + SAME_KILL_MS > at_ms;
 }
 
-/* The job is to get each signal once, but a signal does not say whether it was sent to a process or
- * to its group. The guard is in that group and the keeper is not: so a signal went to the group,
- * and to the job with it, if the guard heard it and the keeper did not. Returns when to look again.
- */
-static uint64_t relay_signals(const struct guard *guard)
+/* The job is to get each signal once, but a signal does not say where else it was sent. The guard
+ * is in the job's group and has a name of its own, and the keeper has neither. So a signal that of
+ * these two only the guard heard went to the group. One that both heard went to every process, as
+ * systemd sends it, or to those of this executable. It counts as the former, until it is sent
+ * again. Returns when to look again. */
+static uint64_t relay_signals(struct guard *guard)
 {
     struct hold_board *board = guard->watch->board;
     uint64_t next_ms = CLOCK_NEVER;
@@ -154,15 +172,18 @@ static uint64_t relay_signals(const struct guard *guard)
         sigset_t pending;
         (void)sigpending(&pending);
         bool is_unread = sigismember(&pending, number) == 1;
-        bool has_reached_group = has_heard(board, ROLE_GUARD, number, at_ms) &&
-                                 !has_heard(board, ROLE_KEEPER, number, at_ms);
-        if (is_unread || (has_reached_group && clock_boot_ms() < at_ms + HEARING_MS)) {
+        bool has_guard = has_heard(board, ROLE_GUARD, number, at_ms);
+        bool has_both = has_guard && has_heard(board, ROLE_KEEPER, number, at_ms);
+        if (is_unread || (!has_both && clock_boot_ms() < at_ms + HEARING_MS)) {
             next_ms = at_ms + HEARING_MS < next_ms ? at_ms + HEARING_MS : next_ms;
             continue;
         }
         for (uint32_t role = 0; role < ROLE_END; role++)
             board->heard_ms[role][number] = 0;
-        pass_on(guard, number, has_reached_group);
+        if (has_both && !guard->has_assumed[number])
+            guard->has_assumed[number] = true;
+        else
+            pass_on(guard, number, has_guard && !has_both);
     }
     return next_ms;
 }
