@@ -129,7 +129,7 @@ static enum apm_err read_root(const char *path, struct recovery_plan *plan,
 static enum apm_err fill(const struct invocation *invocation, const struct roll *roll,
                          struct recovery_plan *plan, struct command_error *error)
 {
-    uint64_t rules = json_u64(roll->survey->status, "rules");
+    uint64_t rules = json_u64(roll->survey->status, "rules_version");
     enum apm_err err = read_root(roll->survey->cluster.genesis, plan, error);
 
     plan->t0 = roll->t0;
