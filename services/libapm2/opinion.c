@@ -10,9 +10,10 @@
 json_t *answer_read(const char *text)
 {
     struct error_detail detail;
-    json_t *json = NULL;
 
-    return json_read(span_of(text, strlen(text)), &json, &detail) == APM_OK ? json : NULL;
+    if (json_check_cost(span_of(text, strlen(text)), JSON_COST_PAYLOAD, &detail) != APM_OK)
+        return NULL;
+    return json_loads(text, JSON_REJECT_DUPLICATES | JSON_ALLOW_NUL, NULL);
 }
 
 struct opinion opinion_of_outcome(const struct apm2_reply *reply)

@@ -13,15 +13,16 @@ certify() { # NAME
         -keyout "$1.key" -out "$1.crt"
 }
 
-certify_expired() {
+certify_until() { # NAME SECONDS_FROM_NOW
     must /usr/bin/python3 -c '
-import datetime as d
+import datetime as d, sys
 from cryptography import x509
 from cryptography.hazmat.primitives import hashes, serialization as s
 key = s.load_pem_private_key(open("client.key", "rb").read(), None)
-name, end = x509.Name([]), d.datetime(2020, 1, 1)
+name, end = x509.Name([]), d.datetime.now(d.timezone.utc) + d.timedelta(0, int(sys.argv[2]))
 made = x509.CertificateBuilder(name, name, key.public_key(), 1, end - d.timedelta(1), end)
-open("expired.crt", "wb").write(made.sign(key, hashes.SHA256()).public_bytes(s.Encoding.PEM))'
+open(sys.argv[1], "wb").write(made.sign(key, hashes.SHA256()).public_bytes(s.Encoding.PEM))' \
+        "$1.crt" "$2"
 }
 
 refuses_to_start() { # COMPLAINT SETTING...
@@ -38,7 +39,7 @@ refuses_to_start() { # COMPLAINT SETTING...
 for name in server renewed client stranger; do
     certify "$name"
 done
-certify_expired
+certify_until expired -86400
 token=$(caller_add alice)
 must apm2 gateway add tooz --certificate client.crt
 ! apm2 gateway add twin --certificate client.crt >said 2>&1 || fail "a certificate is shared"
@@ -70,6 +71,10 @@ grep -q node_unknown tls.log || fail "no warning about a mistyped node"
 refuses_to_start "Address already in use" --gateway-listen "http://$host:2381"
 
 trust=(--cacert server.crt)
+certify_until brief 12
+must apm2 gateway add brief --certificate brief.crt
+gateway_watch brief "$url" "${trust[@]}" --cert brief.crt --key client.key
+gateway_expect_cut brief
 gateway_expect 200 "a token" "$url/v1/leases" "${trust[@]}" -u "alice:$token"
 gateway_expect 200 "a token from a file with CRLF" "$url/v1/leases" "${trust[@]}" \
     -u "alice:$token"$'\r\n'

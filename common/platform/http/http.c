@@ -21,6 +21,7 @@
 #define PAUSE_MS 20u
 
 struct http {
+    bool is_running; /* within libmicrohttpd */
     struct http_config config;
     struct MHD_Daemon *daemon;
     int epoll_fd;
@@ -236,14 +237,23 @@ static bool is_full(const struct http *http)
 static void run(struct http *http)
 {
     bool was_full;
+    http->is_running = true;
     do {
         was_full = is_full(http);
         (void)MHD_run(http->daemon);
     } while (was_full && !is_full(http));
+    http->is_running = false;
     if (http_guard_is_busy(&http->guard, clock_mono_us())) {
         http->paused_until_ms = clock_mono_ms() + PAUSE_MS;
         loop_set_events(http->config.loop, http->epoll_fd, 0);
     }
+}
+
+void http_serve_now(struct http *http)
+{
+    /* The first run accepts a connection, and the second answers it. */
+    for (int i = 0; i < 2 && !http->is_running; i++)
+        run(http);
 }
 
 static bool on_readable(void *arg, short revents)

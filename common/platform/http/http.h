@@ -61,6 +61,9 @@ struct http;
 WARN_UNUSED enum apm_err http_start(const struct http_config *config, struct http **ret_http);
 void http_destroy(struct http **http);
 
+/* Answers waiting requests while the loop cannot. Does nothing within a route. */
+void http_serve_now(struct http *http);
+
 /* The bound port. */
 uint16_t http_port(const struct http *http);
 

@@ -41,7 +41,7 @@ static void weigh(struct scale *scale, uint8_t byte)
     scale->is_in_string = byte == '"';
 }
 
-static uint64_t cost_of(struct span text)
+uint64_t json_cost(struct span text)
 {
     struct scale scale = {0};
 
@@ -54,9 +54,9 @@ static uint64_t cost_of(struct span text)
     return scale.cost;
 }
 
-enum apm_err json_check_cost(struct span text, struct error_detail *ret_detail)
+enum apm_err json_check_cost(struct span text, uint64_t base, struct error_detail *ret_detail)
 {
-    if (cost_of(text) > JSON_COST_BASE + (uint64_t)JSON_COST_PER_BYTE * text.size)
+    if (json_cost(text) > base + (uint64_t)JSON_COST_PER_BYTE * text.size)
         return explain(ret_detail, APM_ERR_TOO_LARGE,
                        "too many JSON values for a text of %zu bytes", text.size);
     return APM_OK;
@@ -65,7 +65,7 @@ enum apm_err json_check_cost(struct span text, struct error_detail *ret_detail)
 enum apm_err json_read(struct span text, json_t **ret_json, struct error_detail *ret_detail)
 {
     json_error_t error;
-    enum apm_err err = json_check_cost(text, ret_detail);
+    enum apm_err err = json_check_cost(text, JSON_COST_BASE, ret_detail);
 
     if (err != APM_OK)
         return err;

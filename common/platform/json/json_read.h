@@ -4,7 +4,7 @@
  * jansson allocates an object for every value, however short its text: "[[[[..." or
  * "{},{},..." takes a hundred times its own size. So the cost is estimated before parsing,
  * and the text is refused if it would take more than JSON_COST_PER_BYTE times its size and
- * JSON_COST_BASE. JSON that people write stays far below.
+ * JSON_COST_BASE. Settings and built-in events stay far below.
  */
 #ifndef APM2_JSON_READ_H
 #define APM2_JSON_READ_H
@@ -16,9 +16,14 @@
 
 #define JSON_COST_PER_BYTE 7u
 #define JSON_COST_BASE 49152u
+/* In its place for a text that may hold a step's payload: 4,096 values of the costliest kind. */
+#define JSON_COST_PAYLOAD (JSON_COST_BASE + 4096u * 576u)
 
+/* About how many bytes the parsed text takes. */
+uint64_t json_cost(struct span text);
 /* TOO_LARGE: see above. */
-WARN_UNUSED enum apm_err json_check_cost(struct span text, struct error_detail *ret_detail);
+WARN_UNUSED enum apm_err json_check_cost(struct span text, uint64_t base,
+                                         struct error_detail *ret_detail);
 
 /* A new reference. BAD_INPUT: not JSON, or a member twice; TOO_LARGE: see above. */
 WARN_UNUSED enum apm_err json_read(struct span text, json_t **ret_json,

@@ -115,6 +115,22 @@ enum apm_err value_of_json_document(const json_t *json, struct buf *ret_bytes,
     return convert(json, false, ret_bytes, ret_detail);
 }
 
+/* jansson cannot parse U+0000 in a name, so one such payload would make a whole list unreadable. It
+ * is shown as U+2400. A name that is then taken gets the member's position too. */
+static void add_member(json_t *object, struct span name, json_t *value)
+{
+    struct buf shown;
+
+    buf_init(&shown, 4 * VALUE_BYTES_MAX + 3 * name.size);
+    for (size_t i = 0; i < name.size; i++)
+        (void)(name.data[i] == 0 ? buf_text(&shown, "\xe2\x90\x80")
+                                 : buf_char(&shown, (char)name.data[i]));
+    while (json_object_get(object, buf_str(&shown)) != NULL)
+        (void)buf_printf(&shown, "#%zu", json_object_size(object));
+    MUST(json_object_set_new_nocheck(object, buf_str(&shown), value) == 0);
+    buf_release(&shown);
+}
+
 /* The value is known to be canonical. */
 static json_t *read_value(struct reader *reader)
 {
@@ -124,8 +140,7 @@ static json_t *read_value(struct reader *reader)
         json_t *object = json_object();
         for (uint32_t n = reader_map(reader, UINT32_MAX); n > 0; n--) {
             const struct span name = reader_str(reader, SIZE_MAX);
-            MUST(json_object_setn_new_nocheck(object, (const char *)name.data, name.size,
-                                              read_value(reader)) == 0);
+            add_member(object, name, read_value(reader));
         }
         return object;
     }

@@ -6,6 +6,7 @@
 #include <time.h>
 
 #include "common/platform/os/clock.h"
+#include "common/platform/os/supervisor.h"
 #include "common/platform/service/admin.h"
 #include "services/cli/cluster/watcher_client.h"
 #include "services/cli/line/parse_value.h"
@@ -90,12 +91,16 @@ static bool was_lost(const struct cluster_node *node, const char *service, uint6
 static enum apm_err explain_silence(const struct cluster_node *node, const char *service,
                                     uint64_t timeout_ms, struct command_error *error)
 {
-    (void)command_fail(
-        error, APM_ERR_UNREACHABLE,
-        "%s: apm2-%s runs, and has not answered for %llu.%llu s: it hangs, or has too "
-        "much to do",
-        node->name, service, (unsigned long long)(timeout_ms / 1000),
-        (unsigned long long)(timeout_ms % 1000 / 100));
+    json_t *entry = watched(node, service);
+    const char *status = json_text(entry, "status");
+    bool is_busy = strncmp(status, SUPERVISOR_BUSY, strlen(SUPERVISOR_BUSY)) == 0;
+
+    (void)command_fail(error, APM_ERR_UNREACHABLE,
+                       "%s: apm2-%s runs, and has not answered for %llu.%llu s: %s", node->name,
+                       service, (unsigned long long)(timeout_ms / 1000),
+                       (unsigned long long)(timeout_ms % 1000 / 100),
+                       is_busy ? status : "it hangs, or has too much to do");
+    json_decref(entry);
     command_hint(error, "%s", remedy_log_of(cluster_host_of(node), service, node->name).text);
     return error->err;
 }
@@ -161,7 +166,7 @@ enum apm_err ask_one(const struct cluster_node *node, const struct question *que
         buf_clear(&text);
         err = admin_ask(&on_wire, &text);
     }
-    json_t *body = json_loadb(buf_str(&text), text.size, JSON_DECODE_ANY, NULL);
+    json_t *body = json_loadb(buf_str(&text), text.size, JSON_DECODE_ANY | JSON_ALLOW_NUL, NULL);
     free(args_text);
     buf_release(&text);
     if (err == APM_ERR_TIMED_OUT && body == NULL)

@@ -142,10 +142,10 @@ enum apm_err ask_elsewhere(const struct cluster_node *node, const struct questio
     if (has_other_key(node, end) && learn(&line, node->name))
         end = exchange(&line, question, args, &reply);
     enum apm_err err =
-        end == ANSWERED
-            ? ask_take(node->name, admin_err_named(log_text(reply.error)),
-                       json_loads(reply.detail, JSON_DECODE_ANY, NULL), ret_body, ret_error)
-            : explain_silence(node, question->cluster->genesis, end, ret_error);
+        end == ANSWERED ? ask_take(node->name, admin_err_named(log_text(reply.error)),
+                                   json_loads(reply.detail, JSON_DECODE_ANY | JSON_ALLOW_NUL, NULL),
+                                   ret_body, ret_error)
+                        : explain_silence(node, question->cluster->genesis, end, ret_error);
     free(args);
     close_line(&line);
     return err;

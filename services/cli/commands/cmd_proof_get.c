@@ -118,7 +118,7 @@ static enum apm_err deliver(const struct invocation *invocation, const struct ap
     }
     if (!apm2_proof_verify(chain, &check, &result, &why))
         return command_fail_detail(error, &why);
-    json_t *json = json_loads(result, 0, NULL);
+    json_t *json = json_loads(result, JSON_ALLOW_NUL, NULL);
     enum apm_err err = save(path, text, error);
     if (err == APM_OK && say_is_json(invocation))
         output_json(json);

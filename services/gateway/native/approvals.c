@@ -203,7 +203,9 @@ static json_t *page_of(const struct job *job, json_t *const *approvals, size_t n
 
 static void on_listed(struct job *job, struct apm2_call *call)
 {
-    json_t *answer = job_json_of(call);
+    json_t *answer = job_json_of(job, call);
+    if (answer == NULL)
+        return;
     const json_t *all = json_object_get(answer, "approvals");
     json_t **selected = mem_new(json_array_size(all) + 1, sizeof(*selected));
     const char *prefix = job_prefix(job);

@@ -54,11 +54,15 @@ void job_refuse(struct job *job, enum apm_err err, const char *format, ...)
     job_fail(job, &why);
 }
 
-json_t *job_json_of(const struct apm2_call *call)
+json_t *job_json_of(struct job *job, const struct apm2_call *call)
 {
-    json_t *json = json_loads(apm2_call_json(call), 0, NULL);
+    json_error_t error;
+    json_t *json = json_loads(apm2_call_json(call), JSON_ALLOW_NUL, &error);
 
-    return json != NULL ? json : json_object();
+    if (json == NULL)
+        job_refuse(job, APM_ERR_FAILED, "the gateway cannot read the validators' answer: %s",
+                   error.text);
+    return json;
 }
 
 void job_pass_json(struct job *job, struct apm2_call *call)

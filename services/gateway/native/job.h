@@ -85,7 +85,7 @@ void job_refuse(struct job *job, enum apm_err err, const char *format, ...)
     __attribute__((format(printf, 3, 4)));
 
 /* The call's JSON, parsed: a new reference. */
-json_t *job_json_of(const struct apm2_call *call);
+json_t *job_json_of(struct job *job, const struct apm2_call *call); /* NULL: the job has failed */
 /* Ends of a job: with the call's JSON as it is, with shape_written, and with shape_applied. */
 void job_pass_json(struct job *job, struct apm2_call *call);
 void job_pass_revision(struct job *job, struct apm2_call *call);

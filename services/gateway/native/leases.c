@@ -132,7 +132,9 @@ static void copy_queue(const json_t *answer, json_t *lease)
 
 static void on_got(struct job *job, struct apm2_call *call)
 {
-    json_t *answer = job_json_of(call);
+    json_t *answer = job_json_of(job, call);
+    if (answer == NULL)
+        return;
     json_t *lease = json_array_get(json_object_get(answer, "leases"), 0);
 
     if (lease != NULL) {
@@ -195,7 +197,9 @@ static void on_queue(void *state, struct apm2_call *call)
         job_fail(job, &job->why);
         return;
     }
-    json_t *answer = job_json_of(call);
+    json_t *answer = job_json_of(job, call);
+    if (answer == NULL)
+        return;
     copy_queue(answer, read->lease);
     json_decref(answer);
     if (--self->n_open == 0)
@@ -221,7 +225,9 @@ static void add_queues(struct job *job, struct apm2_call *call)
 {
     struct lease_page *self = job->state;
 
-    self->page = job_json_of(call);
+    self->page = job_json_of(job, call);
+    if (self->page == NULL)
+        return;
     const json_t *leases = json_object_get(self->page, "leases");
     MUST(json_array_size(leases) <= QUEUES_MAX);
     for (; self->n_open < json_array_size(leases); self->n_open++) {

@@ -88,7 +88,7 @@ static bool is_content_covered(const struct job *job, const char *proof)
     char *text = NULL;
 
     (void)apm2_proof_verify(exchange_cluster(job->exchange), &check, &text, NULL);
-    json_t *report = text != NULL ? json_loads(text, 0, NULL) : NULL;
+    json_t *report = text != NULL ? json_loads(text, JSON_ALLOW_NUL, NULL) : NULL;
     const json_t *events = json_object_get(json_object_get(report, "content"), "events");
     bool is_covered = json_array_size(events) > 0;
     for (size_t i = 0; i < json_array_size(events); i++)

@@ -68,7 +68,9 @@ static void on_renewed(struct job *job, struct apm2_call *call)
 static void on_found(struct job *job, struct apm2_call *call)
 {
     const struct grant_name name = grant_name_of_session(job, job_text(job, "session"));
-    json_t *answer = job_json_of(call);
+    json_t *answer = job_json_of(job, call);
+    if (answer == NULL)
+        return;
 
     if (json_array_size(json_object_get(answer, "leases")) > 0)
         grant_renew(job, &name, on_renewed);

@@ -83,7 +83,10 @@ static bool concerns(const json_t *version, const char *prefix)
 
 static void on_listed(struct job *job, struct apm2_call *call)
 {
-    json_t *answer = job_json_of(call), *versions = json_array();
+    json_t *answer = job_json_of(job, call);
+    if (answer == NULL)
+        return;
+    json_t *versions = json_array();
     const json_t *all = json_object_get(answer, "definitions");
 
     for (size_t i = 0; i < json_array_size(all); i++)
@@ -147,7 +150,9 @@ static void answer_version(struct job *job, json_t *version)
 
 static void on_got(struct job *job, struct apm2_call *call)
 {
-    json_t *answer = job_json_of(call);
+    json_t *answer = job_json_of(job, call);
+    if (answer == NULL)
+        return;
     json_t *version = json_array_get(json_object_get(answer, "definitions"), 0);
 
     if (version != NULL && concerns(version, caller_prefix(job->caller)))

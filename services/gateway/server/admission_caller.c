@@ -5,9 +5,11 @@
 #include "common/platform/os/log.h"
 #include "services/gateway/server/admission.h"
 #include "services/gateway/server/exchange_state.h"
+#include "services/gateway/server/timers.h"
 #include "services/gateway/server/server.h"
 
 #define BASIC_BYTES_MAX 512u
+#define CREDENTIAL_LOOK_MS 5000u
 
 /* ---- credentials ---- */
 
@@ -61,7 +63,7 @@ struct finding {
     const char *trouble;
 };
 
-static struct finding find_caller(const struct exchange *exchange)
+static struct finding find_caller(struct exchange *exchange)
 {
     const struct connection *connection = exchange->connection;
     const struct callers *callers = &exchange->server->callers;
@@ -75,7 +77,8 @@ static struct finding find_caller(const struct exchange *exchange)
                                 "no caller has this token: it is mistyped, replaced or revoked"};
     switch (connection->tls == NULL
                 ? TLS_CLIENT_NONE
-                : tls_client_fingerprint(connection_tls_session(connection), &fingerprint)) {
+                : tls_client_fingerprint(connection_tls_session(connection), &fingerprint,
+                                         &exchange->credential_ends_ms)) {
     case TLS_CLIENT_SHOWN:
         return (struct finding){callers_find_certificate(callers, &fingerprint), "certificate",
                                 "no caller has this client certificate: see `apm2 gateway list`"};
@@ -147,10 +150,26 @@ static bool admit(struct exchange *exchange, struct caller *caller)
     return !exchange->is_over;
 }
 
+/* The wall clock may be set meanwhile, so a long wait is cut into short ones. */
+static void watch_credential(void *state)
+{
+    struct exchange *exchange = state;
+    uint64_t now_ms = clock_wall_ms(), end_ms = exchange->credential_ends_ms;
+
+    if (now_ms >= end_ms)
+        exchange_interrupt(exchange);
+    else
+        timer_set(&exchange->credential_end, exchange->server,
+                  end_ms - now_ms < CREDENTIAL_LOOK_MS ? end_ms - now_ms : CREDENTIAL_LOOK_MS,
+                  watch_credential, exchange);
+}
+
 bool admission_check_caller(struct exchange *exchange)
 {
     const struct finding found = find_caller(exchange);
 
+    if (found.caller != NULL && exchange->credential_ends_ms != 0)
+        watch_credential(exchange);
     if (found.caller != NULL)
         return admit(exchange, found.caller);
     if ((exchange->route->flags & ROUTE_OPEN) != 0)

@@ -59,15 +59,14 @@ static bool is_fetched_by_other_site(const struct exchange *exchange)
     return !exchange->is_read || mode == NULL || strcasecmp(mode, "navigate") != 0;
 }
 
-bool admission_check_site(struct exchange *exchange)
+bool admission_check_site(struct exchange *exchange, struct span host)
 {
-    const char *host = exchange_header(exchange, "Host");
     const char *origin = exchange_header(exchange, "Origin");
     struct url named;
 
-    if (host == NULL) {
+    if (host.data == NULL) {
         named = local_url(exchange->connection);
-    } else if (!url_read_host(text_span(host), exchange->connection->tls != NULL, &named)) {
+    } else if (!url_read_host(host, exchange->connection->tls != NULL, &named)) {
         exchange_refuse(exchange, REFUSAL_MALFORMED, "the Host header is not HOST or HOST:PORT");
         return false;
     }

@@ -54,7 +54,8 @@ static bool make_room(struct connections *connections, const union socket_addres
     return true;
 }
 
-/* Keep-alive probes end the watches of a host that has vanished, after about a minute. */
+/* The watches of a host that has vanished end after about a minute: by keep-alive probes if the
+ * connection is idle, and by the user timeout if it has unacknowledged data. */
 static void set_options(int fd)
 {
     static const struct {
@@ -65,6 +66,7 @@ static void set_options(int fd)
         {IPPROTO_TCP, TCP_KEEPIDLE, 30},
         {IPPROTO_TCP, TCP_KEEPINTVL, 10},
         {IPPROTO_TCP, TCP_KEEPCNT, 3},
+        {IPPROTO_TCP, TCP_USER_TIMEOUT, 60000},
         {IPPROTO_TCP, TCP_NODELAY, 1},
     };
 

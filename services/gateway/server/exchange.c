@@ -95,6 +95,7 @@ void exchange_free(struct exchange *exchange)
 {
     exchange_finish(exchange);
     exchanges_release(exchange->server);
+    timer_cancel(&exchange->credential_end);
     backlog_drop(exchange);
     detach(exchange);
     if (exchange->response != NULL)
@@ -113,7 +114,7 @@ void exchange_interrupt(struct exchange *exchange)
 {
     const char *cause = exchange->server->is_draining
                             ? "this gateway is stopping"
-                            : "the caller was revoked, or has other credentials now";
+                            : "the caller was revoked, or its credentials have changed or expired";
 
     if (exchange->is_stream)
         connection_cut(exchange->connection);

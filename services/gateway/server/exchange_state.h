@@ -44,6 +44,9 @@ struct exchange {
     size_t backlog_bytes;
     bool is_stream, is_full;
     void (*has_room)(void *state);
+
+    uint64_t credential_ends_ms; /* when its client certificate expires; 0: it showed none */
+    struct timer credential_end;
 };
 
 /* ---- exchange.c ---- */

@@ -10,8 +10,6 @@
 #include "services/gateway/server/router.h"
 #include "services/gateway/server/server.h"
 
-/* About what jansson allocates for a value beside its text. */
-#define JSON_VALUE_BYTES 128u
 /* A larger body takes up to milliseconds to parse, and hundreds may be complete at one moment. */
 #define PARSED_AT_ONCE_BYTES_MAX (4u * KIB)
 #define PARSING_SLICE_US 1000u
@@ -106,9 +104,70 @@ static void check_size(struct exchange *exchange, uint64_t size)
                         REQUEST_STRANGER_BYTES_MAX / KIB);
 }
 
-/* Returns whether an answer must not wait for the body. */
-static bool read_head(struct exchange *exchange, const char *method, const char *path)
+struct framing {
+    unsigned n_hosts, n_codings;
+    const char *length;
+    const char *flaw;
+};
+
+static enum MHD_Result count_header(void *state, enum MHD_ValueKind kind, const char *name,
+                                    const char *value)
 {
+    struct framing *framing = state;
+
+    (void)kind;
+    framing->n_hosts += strcasecmp(name, "Host") == 0;
+    framing->n_codings += strcasecmp(name, "Transfer-Encoding") == 0;
+    if (strpbrk(name, " \t") != NULL)
+        framing->flaw = "a header's name must not contain a space";
+    if (strcasecmp(name, "Content-Length") != 0 || value == NULL)
+        return MHD_YES;
+    if (framing->length != NULL && strcmp(framing->length, value) != 0)
+        framing->flaw = "the request has two different values of Content-Length";
+    framing->length = value;
+    return MHD_YES;
+}
+
+/* What RFC 9112 (3.2, 5.1, 6.3) has a server refuse, because a proxy might read it in another way.
+ * NULL: nothing. */
+static const char *find_framing_flaw(const struct exchange *exchange, const char *version)
+{
+    const char *coding = exchange_header(exchange, "Transfer-Encoding");
+    bool is_1_0 = strcmp(version, MHD_HTTP_VERSION_1_0) == 0;
+    struct framing framing = {0};
+
+    (void)MHD_get_connection_values(exchange->connection->http, MHD_HEADER_KIND, count_header,
+                                    &framing);
+    if (framing.n_hosts > 1 || (framing.n_hosts == 0 && !is_1_0))
+        return "the request needs exactly one Host header";
+    if (coding != NULL && (framing.length != NULL || framing.n_codings > 1 || is_1_0 ||
+                           strcasecmp(coding, "chunked") != 0))
+        return "send either Content-Length or \"Transfer-Encoding: chunked\"";
+    return framing.flaw;
+}
+
+/* Returns the path. A target such as http://HOST/PATH names the host in place of the header. */
+static const char *split_target(const struct exchange *exchange, const char *target,
+                                struct span *ret_host)
+{
+    const char *host = exchange_header(exchange, "Host");
+
+    if (strncasecmp(target, "http://", 7) != 0 && strncasecmp(target, "https://", 8) != 0) {
+        *ret_host = span_of(host, host != NULL ? strlen(host) : 0);
+        return target;
+    }
+    host = target + strcspn(target, "/") + 2;
+    *ret_host = span_of(host, strcspn(host, "/"));
+    return host[ret_host->size] != 0 ? host + ret_host->size : "/";
+}
+
+/* Returns whether an answer must not wait for the body. */
+static bool read_head(struct exchange *exchange, const char *method, const char *target,
+                      const char *version)
+{
+    struct span host;
+    const char *path = split_target(exchange, target, &host);
+    const char *flaw = find_framing_flaw(exchange, version);
     const struct route_match match = router_find(exchange->server->apis, method, path);
     const char *length = exchange_header(exchange, "Content-Length");
     const char *coding = exchange_header(exchange, "Transfer-Encoding");
@@ -118,16 +177,15 @@ static bool read_head(struct exchange *exchange, const char *method, const char 
     exchange->route = match.route;
     exchange->is_head = strcmp(method, "HEAD") == 0;
     exchange->is_read = exchange->is_head || strcmp(method, "GET") == 0;
-    if (coding != NULL && (length != NULL || strcasecmp(coding, "chunked") != 0))
-        exchange_refuse(exchange, REFUSAL_MALFORMED,
-                        "send either Content-Length or \"Transfer-Encoding: chunked\"");
+    if (flaw != NULL)
+        exchange_refuse(exchange, REFUSAL_MALFORMED, "%s", flaw);
     else if (exchange->server->is_draining)
         exchange_interrupt(exchange);
-    else if (admission_check_site(exchange) && check_route(exchange, &match, method, path) &&
+    else if (admission_check_site(exchange, host) && check_route(exchange, &match, method, path) &&
              admission_check_caller(exchange))
         read_target(exchange, &match);
     check_size(exchange, size);
-    return size > EXCHANGE_BODY_BYTES_MAX || coding != NULL ||
+    return size > EXCHANGE_BODY_BYTES_MAX || coding != NULL || flaw != NULL ||
            exchange_header(exchange, "Expect") != NULL;
 }
 
@@ -161,17 +219,6 @@ static bool read_body(struct exchange *exchange, struct span part)
     return true;
 }
 
-/* Marks within strings count too, but json_input refuses what costs more than the bound. */
-static uint64_t parsed_bytes(struct span text)
-{
-    uint64_t n_bytes = text.size, bound = JSON_COST_BASE + JSON_COST_PER_BYTE * text.size;
-
-    for (size_t i = 0; i < text.size; i++)
-        if (text.data[i] == ',' || text.data[i] == '{' || text.data[i] == '[')
-            n_bytes += JSON_VALUE_BYTES;
-    return n_bytes < bound ? n_bytes : bound;
-}
-
 static void parse_body(struct exchange *exchange)
 {
     const struct span text = exchange_body(exchange);
@@ -181,16 +228,21 @@ static void parse_body(struct exchange *exchange)
         exchange->json = json_object();
         return;
     }
-    uint64_t n_bytes = parsed_bytes(text);
+    /* A caller's body may hold a payload, however dense. */
+    bool is_caller = exchange->caller != NULL;
+    if (json_check_cost(text, is_caller ? JSON_COST_PAYLOAD : JSON_COST_BASE, &detail) != APM_OK) {
+        exchange_refuse(exchange, REFUSAL_TOO_LARGE, "the body: %s", detail.text);
+        return;
+    }
+    uint64_t n_bytes = json_cost(text);
     if (!exchange_fits(exchange, n_bytes)) {
         refuse_memory(exchange);
         return;
     }
     exchange_charge(exchange, n_bytes);
-    enum apm_err err = json_input_parse(text, JSON_INPUT_SCALAR, &exchange->json, &detail);
-    if (err != APM_OK)
-        exchange_refuse(exchange, err == APM_ERR_TOO_LARGE ? REFUSAL_TOO_LARGE : REFUSAL_MALFORMED,
-                        "the body: %s", detail.text);
+    if (json_input_parse(text, JSON_INPUT_SCALAR | JSON_INPUT_DENSE, &exchange->json, &detail) !=
+        APM_OK)
+        exchange_refuse(exchange, REFUSAL_MALFORMED, "the body: %s", detail.text);
     else if (!json_is_object(exchange->json))
         exchange_refuse(exchange, REFUSAL_MALFORMED, "the body must be a JSON object");
 }
@@ -270,7 +322,7 @@ enum MHD_Result request_on_data(void *unused, struct MHD_Connection *http, const
     struct connection *connection = connection_of(http);
     enum MHD_Result result = MHD_YES;
 
-    (void)unused, (void)version, (void)context;
+    (void)unused, (void)context;
     if (connection->rank == RANK_CUT)
         return MHD_NO;
     if (connection->exchange != NULL) {
@@ -278,7 +330,7 @@ enum MHD_Result request_on_data(void *unused, struct MHD_Connection *http, const
         *size = 0;
     } else {
         connection->exchange = exchange_new(connection);
-        if (read_head(connection->exchange, method, path) && connection->exchange->is_over)
+        if (read_head(connection->exchange, method, path, version) && connection->exchange->is_over)
             result = answer_or_wait(connection->exchange);
     }
     exchanges_release(connection->server);

@@ -185,7 +185,8 @@ bool tls_names_host(const struct tls *tls, const char *host)
     return gnutls_x509_crt_check_hostname(tls->certificate, host) != 0;
 }
 
-enum tls_client tls_client_fingerprint(gnutls_session_t session, struct hash *ret_fingerprint)
+enum tls_client tls_client_fingerprint(gnutls_session_t session, struct hash *ret_fingerprint,
+                                       uint64_t *ret_expires_ms)
 {
     unsigned n = 0;
     const gnutls_datum_t *chain = gnutls_certificate_get_peers(session, &n);
@@ -197,6 +198,8 @@ enum tls_client tls_client_fingerprint(gnutls_session_t session, struct hash *re
     MUST(gnutls_x509_crt_init(&certificate) == 0);
     bool is_valid = gnutls_x509_crt_import(certificate, chain, GNUTLS_X509_FMT_DER) == 0 &&
                     is_in_date(certificate);
+    if (is_valid)
+        *ret_expires_ms = 1000 * (uint64_t)gnutls_x509_crt_get_expiration_time(certificate);
     gnutls_x509_crt_deinit(certificate);
     if (!is_valid)
         return TLS_CLIENT_EXPIRED;

@@ -33,6 +33,7 @@ enum tls_client { TLS_CLIENT_NONE, TLS_CLIENT_EXPIRED, TLS_CLIENT_SHOWN };
 
 /* The handshake has proven that the client holds the certificate's key. Its issuer plays no part,
  * because callers are known by their fingerprints. */
-enum tls_client tls_client_fingerprint(gnutls_session_t session, struct hash *ret_fingerprint);
+enum tls_client tls_client_fingerprint(gnutls_session_t session, struct hash *ret_fingerprint,
+                                       uint64_t *ret_expires_ms);
 
 #endif
