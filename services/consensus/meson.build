@@ -1,6 +1,7 @@
 core_sources = files(
   'core/core.c', 'core/emit.c', 'core/snapshot.c', 'core/chain.c', 'core/commit.c',
   'core/certificate.c', 'core/judge.c', 'core/vote.c', 'core/vote_set.c', 'core/propose.c', 'core/handoff.c', 'core/renew.c',
+  'core/leader_delay.c',
   'core/pacemaker.c', 'core/heartbeat.c', 'core/admission.c', 'core/epoch.c', 'core/epoch_enter.c',
   'core/block_time.c', 'core/steady_clock.c',
   # What the signer child shares.

@@ -46,6 +46,7 @@ static void note_served(struct core *core, const struct block *block)
 {
     if (block->is_empty)
         return;
+    leader_delay_on_block(core, block);
     if (!core->any_pending)
         core->idle_handoffs = 0;
     if (core->filled_ms[0] == core->now_ms)

@@ -36,6 +36,7 @@ enum note_reason {
     REASON_AMPLIFIED,   /* f + 1 others had timed out (TIMEOUT 4) */
     REASON_LEADER_LEFT, /* the leader itself had timed out (TIMEOUT 4) */
     REASON_LEADER_LIED, /* TIMER 8 */
+    REASON_LEADER_SLOW, /* TIMER 9 */
     REASON_OPERATOR,
     REASON_BODY_LOST,
     /* refusals, by the rule that was broken */

@@ -49,6 +49,7 @@ static void forget_epoch(struct core *core)
     memset(core->wanted, 0, sizeof(core->wanted));
     memset(core->signed_by, 0, sizeof(core->signed_by));
     memset(core->peers, 0, sizeof(core->peers));
+    memset(&core->delay, 0, sizeof(core->delay));
     core->has_own_vote = core->has_own_commit_vote = core->has_own_timeout = false;
     core->best_proof.is_child_qc = false;
     core->best_proof.cc.rank = (struct rank){0, 0, 0};

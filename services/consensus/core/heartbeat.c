@@ -194,6 +194,7 @@ void heartbeat_received(struct core *core, const struct input *input)
 
     if (is_member) {
         note_position(&core->peers[input->from], beat);
+        core->delay.rtts_ms[input->from] = input->rtt_ms;
         epoch_on_heartbeat(core, input->from, beat->epoch);
     }
     if (beat->epoch != core->cur.epoch) {

@@ -17,6 +17,7 @@ const char *note_reason_text(enum note_reason reason)
         [REASON_OPERATOR] = "operator",
         [REASON_LEADER_LEFT] = "leader_left",
         [REASON_LEADER_LIED] = "leader_lied",
+        [REASON_LEADER_SLOW] = "leader_slow",
         [REASON_BODY_LOST] = "body_lost",
         [REASON_NOT_LEADER] = "not_leader",
         [REASON_BAD_RANK] = "bad_rank",

@@ -10,6 +10,8 @@ void on_heartbeat(struct node *node, uint32_t from, const struct wire_heartbeat 
     probe_received(&node->peers, from, message);
     if (from >= node->roster.members->n)
         seating_guest_heard(&node->epochs, from, message->epoch);
+    else
+        input.rtt_ms = (uint32_t)node->peers.watch.peers[from].rtt_ms;
     driver_input(&node->driver, &input);
     if (message->reply == HEARTBEAT_PRESENCE) /* the core answers the leader */
         probe_answer(&node->peers, from, status_duty(&node->status));

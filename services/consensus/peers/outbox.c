@@ -124,7 +124,8 @@ uint64_t outbox_deadline(const struct outbox *outbox, uint64_t now_ms)
         if (i != outbox->roster->self && outbox->next[i] < outbox->end)
             return now_ms < outbox->paced_until_ms ? outbox->paced_until_ms : now_ms + ROOM_MS;
     }
-    return CLOCK_NEVER;
+    uint64_t after_ms = core_offer_after_ms(outbox->driver->core);
+    return mempool_size(outbox->mempool).bundles > 0 ? now_ms + after_ms / 2 + 1 : CLOCK_NEVER;
 }
 
 /* ---- ids, again and again ---- */
@@ -149,11 +150,11 @@ static void offer_to(struct outbox *outbox, uint32_t peer, const struct hash *id
 static void offer_old(struct outbox *outbox, uint64_t now_ms)
 {
     UNCLEARED struct hash ids[OFFER_BATCH];
-    uint64_t half_ms = outbox->driver->config.stall_timeout_ms / 2;
+    uint64_t after_ms = core_offer_after_ms(outbox->driver->core);
 
-    if (now_ms < half_ms)
+    if (now_ms < after_ms)
         return;
-    uint32_t n = mempool_resend(outbox->mempool, now_ms - half_ms, now_ms, ids, N_ELEMENTS(ids));
+    uint32_t n = mempool_resend(outbox->mempool, now_ms - after_ms, now_ms, ids, N_ELEMENTS(ids));
     for (uint32_t i = 0; i < outbox->roster->members->n && n > 0; i++) {
         if (i != outbox->roster->self)
             offer_to(outbox, i, ids, n);

@@ -3,9 +3,9 @@
  * and what its clock says.
  *
  * Pure. For operators, who look for the node that was away when something goes wrong. The protocol
- * does not use it, but over a long line a node is more patient with bodies, and makes larger
- * blocks. Times are monotonic milliseconds. If this node itself stood
- * still (a stopped process, a slow disk), that is not counted as silence of the others.
+ * uses only the round trips (TIMER 9). Over a long line a node is more patient with bodies, and
+ * makes larger blocks. Times are monotonic milliseconds. If this node itself stood still (a stopped
+ * process, a slow disk), that is not counted as silence of the others.
  */
 #ifndef APM2_PEER_WATCH_H
 #define APM2_PEER_WATCH_H

@@ -304,7 +304,7 @@ static void payload_checked(struct world *world, struct host *host, uint32_t ind
 void node_note_arrival(const struct world *world, struct host *host, uint32_t request)
 {
     host->arrived_ms[request] = host_now_ms(world, host);
-    host->resend_ms[request] = host->arrived_ms[request] + world->config.stall_timeout_ms / 2;
+    host->resend_ms[request] = host->arrived_ms[request] + core_offer_after_ms(host->core);
 }
 
 void node_learn_requests(struct world *world, struct host *host, uint64_t requests)

@@ -165,6 +165,9 @@ static void give_other(struct world *world, struct host *host, const struct mess
     case MESSAGE_HEARTBEAT:
         input->kind = INPUT_HEARTBEAT;
         input->heartbeat = message->heartbeat;
+        input->rtt_ms = world->net.slow_ms[host->index][message->from] +
+                        world->net.slow_ms[message->from][host->index] +
+                        (uint32_t)(world->net.delay_min_ms + world->net.delay_max_ms);
         clocks_hear(world, host, &world->hosts[message->from]);
         break;
     case MESSAGE_RANK_QUERY:

@@ -252,16 +252,37 @@ START_TEST(a_leader_that_passes_over_what_waits_is_ended)
 }
 END_TEST
 
-/* Full blocks are all that a leader can do: there is a queue, and no censor. */
+static void measure_round_trip(uint32_t to, uint32_t rtt_ms)
+{
+    struct input beat = {.kind = INPUT_HEARTBEAT, .from = to, .rtt_ms = rtt_ms};
+
+    beat.heartbeat = (struct wire_heartbeat){.epoch = 1, .term = 1, .high = solo_look().high_qc};
+    solo_say(&beat);
+}
+
+/* Over such links, full blocks are all that a leader can do: there is a queue, and no censor. */
 START_TEST(a_queue_ends_no_term)
 {
+    measure_round_trip(2, 330);
     ck_assert_uint_eq(served_ms(true, 10), UINT64_MAX);
+}
+END_TEST
+
+/* TIMER 9. It gains nothing by also answering heartbeats late. */
+START_TEST(a_leader_that_idles_between_full_blocks_is_ended)
+{
+    measure_round_trip(1, 330);
+    uint64_t ms = served_ms(true, 10);
+
+    ck_assert_uint_ge(ms, 5 * 1000);
+    ck_assert_uint_le(ms, 6 * 1000);
 }
 END_TEST
 
 /* It has had room for all that waited, twice over, and still leaves the oldest request out. */
 START_TEST(full_blocks_hide_no_censor)
 {
+    measure_round_trip(2, 330);
     uint64_t ms = served_ms(true, 1);
 
     ck_assert_uint_ge(ms, 4 * 1000);
@@ -325,6 +346,7 @@ UNIT_MAIN("core_timers", solo_start, solo_end, {
     tcase_add_test(tc, a_timeout_is_not_signed_again_while_it_is_written);
     tcase_add_test(tc, a_leader_that_passes_over_what_waits_is_ended);
     tcase_add_test(tc, a_queue_ends_no_term);
+    tcase_add_test(tc, a_leader_that_idles_between_full_blocks_is_ended);
     tcase_add_test(tc, full_blocks_hide_no_censor);
     tcase_add_loop_test(tc, the_leader_s_heartbeat_becomes_a_follower_s_only_wakeup, 0, 6);
     tcase_add_test(tc, a_sleeping_follower_gives_up_a_silent_leader_in_time);
