@@ -19,6 +19,8 @@ bool supervisor_tell(const char *format, ...) __attribute__((format(printf, 1, 2
 
 /* What a service says last of all, for apm2d to repeat: SUPERVISOR_FAILURE "out of memory". */
 #define SUPERVISOR_FAILURE "APM2_FAILURE="
+/* A STATUS begins so while long work keeps the service from answering queries. */
+#define SUPERVISOR_BUSY "busy: "
 
 /* apm2d sets it for the nodes of a development cluster. */
 #define SUPERVISOR_DEVELOPMENT "APM2_DEVELOPMENT"

@@ -86,4 +86,10 @@ void service_fail(struct service_env *env, enum apm_err err);
 /* What the process is doing, for systemd's status line, e.g. "height 812; term 7; leader n2". */
 void service_status(const char *text);
 
+/* For long work within one turn of the loop: call it after each small step. It then tells the
+ * supervisor this progress, and answers probes as live but not ready, without calling the service.
+ * Work that stops making steps still counts as a hang. `env` is the one that `start` was given. */
+void service_keep_alive(const struct service_env *env, const char *format, ...)
+    __attribute__((format(printf, 2, 3)));
+
 #endif

@@ -41,7 +41,8 @@ static void answer_livez(void *arg, const struct http_request *request, struct h
 {
     const struct service_health *health = arg;
     (void)request;
-    bool is_live = clock_mono_ms() - loop_turned_ms(health->env->loop) < LIVE_WITHIN_MS;
+    bool is_live = health->busy_with[0] != 0 ||
+                   clock_mono_ms() - loop_turned_ms(health->env->loop) < LIVE_WITHIN_MS;
     answer->status = is_live ? answer->status : STATUS_UNAVAILABLE;
     buf_text(&answer->body, is_live ? "ok\n" : "the event loop is stuck\n");
 }
@@ -66,7 +67,9 @@ static void collect(const struct service_health *health, struct health *ret_chec
     if (health->is_draining) {
         health_add(ret_checks, "serving", false, "draining: a stop was requested");
     }
-    if (health->service->health != NULL) {
+    if (health->busy_with[0] != 0) {
+        health_add(ret_checks, "responsive", false, "%s", health->busy_with);
+    } else if (health->service->health != NULL) {
         health->service->health(health->state, ret_checks);
     }
 }

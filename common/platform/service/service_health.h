@@ -23,6 +23,7 @@ struct service_health {
     bool was_ready; /* ever */
     bool has_said_unready;
     uint64_t unready_ms; /* since when; 0 = ready */
+    char busy_with[96];  /* set while service_keep_alive answers probes */
 };
 
 /* Logs once when the service has not been ready for UNREADY_SAID_MS, with the first check
