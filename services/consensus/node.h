@@ -132,6 +132,8 @@ void act_on_actions(void *context, const struct actions *actions);
 bool peer_frames_on_bus(void *arg, short revents);
 bool client_frames_on_listener(void *arg, short revents);
 bool client_frames_on_verified(void *arg, short revents);
+/* Handles the requests again that waited until the node is current (clients/recheck.h). */
+void client_frames_recheck(struct node *node, uint64_t now_ms);
 void client_frames_on_admin(void *state, struct span from, struct span frame);
 
 /* One on_<name>() per row of CONSENSUS_MESSAGES; a missing one does not link. `frame` is

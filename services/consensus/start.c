@@ -132,10 +132,20 @@ static void on_base_piece(void *context, struct span piece)
     state_loader_piece(node->loaded.states, piece);
 }
 
+static void on_progress(void *context, uint64_t height, uint32_t n_events)
+{
+    const struct node *node = context;
+
+    service_keep_alive(node->env, "%s block %llu: %u events are done",
+                       node->driver.phase == NODE_LOADING ? "replaying" : "executing",
+                       (unsigned long long)height, n_events);
+}
+
 static void adopt_replica(struct node *node)
 {
     node->replica = node->replica_host.replica;
     node_configure_replica(node);
+    replica_observe(node->replica, (struct execution_observer){on_progress, node});
     mempool_set_debts(node->mempool, replica_debts(node->replica));
     parts_connect(node);
 }

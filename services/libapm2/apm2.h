@@ -177,7 +177,9 @@ struct apm2_reply {
     uint8_t bundle[APM2_HASH_BYTES];
     const char *error;
     const char *detail;
-    uint64_t height; /* OUTCOME; 0 = it expired without being ordered */
+    /* OUTCOME; 0 = it expired without being ordered. If `block` is all zero and this is 1, it was
+     * rejected without being ordered, because the key has a right to none of its events. */
+    uint64_t height;
     uint64_t index;
     uint8_t block[APM2_HASH_BYTES];
     const uint8_t *codes; /* one per event: schemas/outcomes.def, 0 = applied */

@@ -1,4 +1,5 @@
 /* The way in: what the panel's replies mean for the requests. */
+#include <sodium.h>
 #include <stdlib.h>
 
 #include "common/platform/os/mem.h"
@@ -73,7 +74,7 @@ void request_settle(struct request *request, const struct apm2_reply *reply)
     }
     memcpy(receipt->bundle, reply->bundle, sizeof(reply->bundle));
     receipt->latency_us = clock_mono_us() - receipt->sent_us;
-    receipt->height = reply->height;
+    receipt->height = sodium_is_zero(reply->block, sizeof(reply->block)) ? 0 : reply->height;
     receipt->code = codes[0];
     receipt->has_lease = apm2_reply_lease(reply, receipt->position, &receipt->lease);
     receipt->revision = reply_revision(reply, receipt->position);

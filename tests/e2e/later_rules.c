@@ -1,5 +1,5 @@
 /* Takes the place of common/pure/governance/rules.c in programs that the tests run beside the
- * real ones. Version 4 says the same as version 3. */
+ * real ones. Version 5 says the same as version 4. */
 #include "common/pure/governance/rules.h"
 
-const uint64_t rules_known = 4;
+const uint64_t rules_known = 5;

@@ -25,6 +25,15 @@ static const uint32_t costs[EVENT_NONE] = {
     [EVENT_KeyRotated] = 200, /* moves all capabilities of the old key */
 };
 
+/* From these rules on: the work that grows with a key's capabilities, 320 from one root. */
+#define RULES_SEARCH_COSTS 4u
+static const uint32_t search_costs[EVENT_NONE] = {
+    [EVENT_CapabilityGranted] = 25, /* tests each for 32 rights */
+    [EVENT_LeaseAwaited] = 10,      /* searches for a payer, as a LeaseIssued does */
+    [EVENT_LeaseReleased] = 10,     /* searches for an heir */
+    [EVENT_KeyRotated] = 1000,      /* hashes each again */
+};
+
 uint32_t cost_of_event(enum event_type type, size_t bytes)
 {
     uint32_t cost = type < EVENT_NONE && costs[type] != 0 ? costs[type] : COST_DEFAULT;
@@ -32,10 +41,14 @@ uint32_t cost_of_event(enum event_type type, size_t bytes)
     return cost + (uint32_t)(bytes / BYTES_PER_UNIT);
 }
 
-uint32_t cost_surcharge(enum event_type type, struct span payload)
+uint32_t cost_surcharge(enum event_type type, struct span payload, uint64_t rules)
 {
     uint32_t size = (uint32_t)payload.size;
 
+    if (rules < event_rules(EVENT_ObjectsChanged))
+        return 0;
+    if (type < EVENT_NONE && search_costs[type] != 0)
+        return rules >= RULES_SEARCH_COSTS ? search_costs[type] : 0;
     if (type == EVENT_NONE || event_info(type)->status == EVENT_LATER)
         return COST_OF_STEP +
                (size < CHECKED_BYTES_MAX ? size : CHECKED_BYTES_MAX) / CHECKED_BYTES_PER_UNIT;

@@ -30,9 +30,9 @@
 /* So many typed objects lapse by time at the start of one block, at most. */
 #define BLOCK_LAPSES_MAX 500u
 
-/* What an event costs besides from RULES_OBJECTS on. Older rules do not know its type, and voters
- * of those rules have to accept every block that a released program may propose. */
-uint32_t cost_surcharge(enum event_type type, struct span payload);
+/* What an event costs besides under these rules. It never falls with later ones. Voters of older
+ * rules have to accept every block that a released program may propose. */
+uint32_t cost_surcharge(enum event_type type, struct span payload, uint64_t rules);
 
 /* An event record of a type, `bytes` long; EVENT_NONE for an unknown type. */
 uint32_t cost_of_event(enum event_type type, size_t bytes);

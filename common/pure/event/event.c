@@ -53,14 +53,6 @@ uint64_t event_rules(enum event_type type)
 }
 
 /* A key that may take a lease could always wait for it, by asking again and again. */
-enum event_type event_right(enum event_type type)
-{
-    bool is_waiting =
-        type == EVENT_LeaseAwaited || type == EVENT_LeaseClaimed || type == EVENT_LeaseAbandoned;
-
-    return is_waiting ? EVENT_LeaseIssued : type;
-}
-
 const char *event_retirement(enum event_type type)
 {
 #define INSTEAD(number, name, family, verb) [number] = ("retired; " EVENT_INSTEAD_##name),

@@ -110,7 +110,13 @@ const struct event_info *event_info(enum event_type type);
  * unknown. */
 uint64_t event_rules(enum event_type type);
 /* The type whose family and verb are the right that this one needs: usually itself. */
-enum event_type event_right(enum event_type type);
+static inline enum event_type event_right(enum event_type type)
+{
+    bool is_waiting =
+        type == EVENT_LeaseAwaited || type == EVENT_LeaseClaimed || type == EVENT_LeaseAbandoned;
+
+    return is_waiting ? EVENT_LeaseIssued : type;
+}
 /* For a retired type: says so, and what to use instead. */
 const char *event_retirement(enum event_type type);
 /* A config event: one that changes the validators' set and ends the epoch. */

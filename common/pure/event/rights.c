@@ -1,18 +1,8 @@
 #include "common/pure/event/rights.h"
 
-/* One name, halved at its slash. */
-struct right {
-    struct span family, verb;
-};
-
-static bool is_star(struct span text)
-{
-    return text.size == 1 && text.data[0] == '*';
-}
-
 static bool is_half(struct span text)
 {
-    if (is_star(text))
+    if (right_is_star(text))
         return true;
     for (size_t i = 0; i < text.size; i++) {
         uint8_t c = text.data[i];
@@ -20,6 +10,12 @@ static bool is_half(struct span text)
             return false;
     }
     return text.size > 0;
+}
+
+static bool is_valid(const struct right *right)
+{
+    return is_half(right->family) && is_half(right->verb) &&
+           right->family.size + right->verb.size <= 2 * ID_BYTES_MAX;
 }
 
 static bool split(struct span name, struct right *ret_right)
@@ -47,34 +43,55 @@ static bool next_name(struct span text, size_t *cursor, struct span *ret_name)
     return true;
 }
 
+bool rights_next(struct span text, size_t *cursor, struct right *ret_right)
+{
+    struct span name;
+
+    while (next_name(text, cursor, &name))
+        if (split(name, ret_right))
+            return true;
+    return false;
+}
+
 static bool half_covers(struct span whole, struct span part)
 {
-    return is_star(whole) || span_eq(whole, part);
+    if (right_is_star(whole))
+        return true;
+    return whole.size == part.size && whole.size > 0 && whole.data[0] == part.data[0] &&
+           span_eq(whole, part);
+}
+
+static bool covers(const struct right *whole, const struct right *part)
+{
+    return half_covers(whole->family, part->family) && half_covers(whole->verb, part->verb);
 }
 
 bool rights_text_covers(struct span whole, struct span name)
 {
     struct right part, right;
-    struct span at;
-    size_t cursor = 0;
 
     if (!split(name, &part))
         return false;
-    while (next_name(whole, &cursor, &at)) {
-        if (split(at, &right) && half_covers(right.family, part.family) &&
-            half_covers(right.verb, part.verb))
+    for (size_t cursor = 0; rights_next(whole, &cursor, &right);)
+        if (covers(&right, &part))
             return true;
-    }
     return false;
 }
 
+/* Both are sorted, so the search for each right begins where the last one was found. */
 bool rights_cover(const struct rights *whole, const struct rights *part)
 {
-    struct span name;
-    size_t cursor = 0;
+    UNCLEARED struct right held[RIGHTS_BYTES_MAX / sizeof("a/b") + 1];
+    struct right wanted;
+    size_t n = 0, at = 0;
 
-    while (next_name(rights_text(part), &cursor, &name)) {
-        if (!rights_text_covers(rights_text(whole), name))
+    for (size_t cursor = 0; rights_next(rights_text(whole), &cursor, &held[n]);)
+        n++;
+    for (size_t cursor = 0; rights_next(rights_text(part), &cursor, &wanted);) {
+        size_t n_tried = 0;
+        for (; n_tried < n && !covers(&held[at], &wanted); n_tried++)
+            at = at + 1 < n ? at + 1 : 0;
+        if (n_tried == n)
             return false;
     }
     return true;
@@ -82,15 +99,18 @@ bool rights_cover(const struct rights *whole, const struct rights *part)
 
 static uint64_t types_of(const struct right *right)
 {
+#define HALF(name) {(const uint8_t *)#name, sizeof(#name) - 1}
+#define RIGHT_OF(number, name, family, verb) [number] = {HALF(family), HALF(verb)},
+    static const struct right names[EVENT_NONE] = {EVENTS(RIGHT_OF)};
+#undef RIGHT_OF
+#undef HALF
     uint64_t bits = 0;
 
-    if (is_star(right->family) && is_star(right->verb))
+    if (right_is_star(right->family) && right_is_star(right->verb))
         return UINT64_MAX;
     for (unsigned int i = 0; i < EVENT_NONE; i++) {
-        const struct event_info *info = event_info(event_right((enum event_type)i));
-        bool is_named = half_covers(right->family, span_of(info->family, strlen(info->family))) &&
-                        half_covers(right->verb, span_of(info->verb, strlen(info->verb)));
-        if (is_named && info->status != EVENT_DERIVED)
+        const enum event_type type = event_right((enum event_type)i);
+        if (covers(right, &names[type]) && event_info(type)->status != EVENT_DERIVED)
             bits |= UINT64_C(1) << i;
     }
     return bits;
@@ -137,7 +157,7 @@ bool rights_add(struct rights *rights, struct span family, struct span verb)
     const struct right right = {family, verb};
     char name[2 * ID_BYTES_MAX + 1];
 
-    if (!is_half(family) || !is_half(verb) || family.size + verb.size >= sizeof(name))
+    if (!is_valid(&right))
         return false;
     memcpy(name, family.data, family.size);
     name[family.size] = '/';
@@ -148,15 +168,62 @@ bool rights_add(struct rights *rights, struct span family, struct span verb)
     return true;
 }
 
+/* Sorts the names and drops repeats. Returns how many are left. */
+static uint32_t sort_names(const struct event_list *texts, struct span ret_names[EVENT_LIST_MAX])
+{
+    uint32_t n = 0;
+
+    for (uint32_t i = 0; i < texts->n; i++) {
+        uint32_t low = 0;
+        for (uint32_t high = n; low < high;) {
+            uint32_t middle = (low + high) / 2;
+            if (compare(ret_names[middle], texts->items[i]) < 0)
+                low = middle + 1;
+            else
+                high = middle;
+        }
+        if (low < n && span_eq(ret_names[low], texts->items[i]))
+            continue;
+        memmove(&ret_names[low + 1], &ret_names[low], (n++ - low) * sizeof(*ret_names));
+        ret_names[low] = texts->items[i];
+    }
+    return n;
+}
+
+/* The text that rights_add would make, without the types. */
+static bool join(const struct event_list *texts, struct rights *rights)
+{
+    UNCLEARED struct span names[EVENT_LIST_MAX];
+    struct right right;
+
+    for (uint32_t i = 0; i < texts->n; i++)
+        if (!split(texts->items[i], &right) || !is_valid(&right))
+            return false;
+    for (uint32_t i = 0, n = sort_names(texts, names); i < n; i++) {
+        if (rights->size + names[i].size + 1 > sizeof(rights->text))
+            return false;
+        if (i > 0)
+            rights->text[rights->size++] = ' ';
+        memcpy(rights->text + rights->size, names[i].data, names[i].size);
+        rights->size += (uint32_t)names[i].size;
+    }
+    return true;
+}
+
+bool rights_are_valid(const struct event_list *texts)
+{
+    return join(texts, &(struct rights){0});
+}
+
 bool rights_parse(const struct event_list *texts, struct rights *ret_rights)
 {
     struct rights rights = {0};
+    struct right right;
 
-    for (uint32_t i = 0; i < texts->n; i++) {
-        struct right right;
-        if (!split(texts->items[i], &right) || !rights_add(&rights, right.family, right.verb))
-            return false;
-    }
+    if (!join(texts, &rights))
+        return false;
+    for (size_t cursor = 0; rights_next(rights_text(&rights), &cursor, &right);)
+        rights.types |= types_of(&right);
     *ret_rights = rights;
     return true;
 }

@@ -17,6 +17,19 @@ struct rights {
     char text[RIGHTS_BYTES_MAX]; /* "capability/grant lease/issue": sorted, each once */
 };
 
+/* One name, halved at its slash. */
+struct right {
+    struct span family, verb;
+};
+
+static inline bool right_is_star(struct span half)
+{
+    return half.size == 1 && half.data[0] == '*';
+}
+
+/* Reads the right at *cursor in a text of rights, and moves on. False after the last one. */
+bool rights_next(struct span text, size_t *cursor, struct right *ret_right);
+
 #define RIGHTS_ALL ((struct rights){UINT64_MAX, 3, "*/*"})
 
 /* Does `whole` have every right of `part`, or a star in its place? */
@@ -41,6 +54,7 @@ bool rights_add(struct rights *rights, struct span family, struct span verb);
 
 /* The "family/verb" texts of a payload, in any order. False when one of them cannot be added. */
 bool rights_parse(const struct event_list *texts, struct rights *ret_rights);
+bool rights_are_valid(const struct event_list *texts);
 
 /* The reverse of rights_text. False: no rights have this text. */
 bool rights_from_text(struct span text, struct rights *ret_rights);

@@ -37,6 +37,10 @@
 /* Every node reads the message `batch`. */
 #define RULES_BATCHES 3u
 
+/* From these rules on an expected range needs the right for all its names
+ * (authority/object_write.c), and searches of capabilities have a surcharge (cost.c). */
+#define RULES_TENANTS 4u
+
 extern const uint64_t rules_known;
 
 #endif

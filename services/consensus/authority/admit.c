@@ -88,12 +88,10 @@ bool admit_is_canonical(const struct wire_event *event)
 /* Checks that the field tables cannot express. */
 static bool has_good_rights(const struct admit_event *event)
 {
-    UNCLEARED struct rights rights;
-
     if (event->type == EVENT_CapabilityGranted)
-        return rights_parse(&event->payload.CapabilityGranted.rights, &rights);
+        return rights_are_valid(&event->payload.CapabilityGranted.rights);
     if (event->type == EVENT_CapabilityDelegated)
-        return rights_parse(&event->payload.CapabilityDelegated.rights, &rights);
+        return rights_are_valid(&event->payload.CapabilityDelegated.rights);
     return true;
 }
 
@@ -170,6 +168,31 @@ struct span admit_resource(const struct admit_event *event)
                   span_of("resource", strlen("resource"))))
         return (struct span){NULL, 0};
     return *(const struct span *)((const uint8_t *)&event->payload + info->fields[0].offset);
+}
+
+/* An actor may replace its own key without any right. Changes of the validators have their
+ * authority in themselves, and a type lists the keys that approve its versions. */
+bool admit_needs_right(const struct admit_event *event)
+{
+    if (event_changes_set(event->type) || event->type == EVENT_ValidatorAdded ||
+        event->type == EVENT_SchemaApproved)
+        return false;
+    return event->type != EVENT_KeyRotated || !key_is_zero(&event->payload.KeyRotated.old_key);
+}
+
+bool admit_may_act(const struct act *act, const struct admit_event *event)
+{
+    if (act->actor == SLOT_NONE)
+        return admit_needs_no_actor(event->type);
+
+    const struct capability_need need = {
+        .actor = act->actor,
+        .space = act->space,
+        .type = event->type,
+        .resource = admit_resource(event),
+        .time_ms = act->time_ms,
+    };
+    return !admit_needs_right(event) || capability_allows(act->authority, &need);
 }
 
 static struct authority_refusal refuse_bundle(const struct bundle_view *bundle, enum outcome code,

@@ -1,6 +1,5 @@
 /*
- * admit - the checks that a submission and execution have in common, before any right is
- * looked at.
+ * admit - the checks that a submission and execution have in common.
  *
  * Pure; private to this directory. A submission is refused by the same functions that execute
  * later, so nothing is refused that would have been applied.
@@ -53,5 +52,9 @@ bool admit_is_canonical(const struct wire_event *event);
 
 /* Size 0: the event is not about a resource. */
 struct span admit_resource(const struct admit_event *event);
+
+/* For a built-in event without a fault: does it need a capability, and has the act's signer one? */
+bool admit_needs_right(const struct admit_event *event);
+bool admit_may_act(const struct act *act, const struct admit_event *event);
 
 #endif

@@ -31,27 +31,32 @@ static bool has_lapsed(const struct capability *capability, uint64_t time_ms)
 bool capability_is_live(const struct authority *authority, uint32_t slot, uint64_t time_ms)
 {
     return !has_lapsed(&authority->capabilities[slot], time_ms) &&
-           capability_state_of(authority, slot) == CAPABILITY_LIVE;
+           !authority->capabilities[slot].has_ended;
 }
 
-static bool has_right(const struct authority *authority, const struct capability *capability,
+static bool may_cover(const struct authority *authority, uint32_t slot,
                       const struct capability_need *need)
 {
-    if (need->right.size == 0)
-        return allows_type(capability, need->type);
-    return capability->types == UINT64_MAX || /* both halves are stars */
-           rights_text_covers(capability_rights_text(authority, capability), need->right);
+    const struct capability *capability = &authority->capabilities[slot];
+
+    if (!capability_is_live(authority, slot, need->time_ms) ||
+        (need->right.size == 0 && !allows_type(capability, need->type)))
+        return false;
+    if (need->resource.size > 0 &&
+        !starts_with(need->resource, capability_prefix(authority, capability)))
+        return false;
+    return need->filter == NULL ||
+           rights_filter_passes(need->filter, &authority->right_hashes[slot]);
 }
 
 bool capability_covers(const struct authority *authority, uint32_t slot,
                        const struct capability_need *need)
 {
     const struct capability *capability = &authority->capabilities[slot];
-    bool is_about = need->resource.size == 0 ||
-                    starts_with(need->resource, capability_prefix(authority, capability));
 
-    return is_about && has_right(authority, capability, need) &&
-           capability_is_live(authority, slot, need->time_ms);
+    return may_cover(authority, slot, need) &&
+           (need->right.size == 0 || capability->types == UINT64_MAX || /* both halves are stars */
+            rights_text_covers(capability_rights_text(authority, capability), need->right));
 }
 
 bool capability_allows(const struct authority *authority, const struct capability_need *need)
@@ -69,7 +74,8 @@ bool capability_allows(const struct authority *authority, const struct capabilit
 bool capability_has_room_for(const struct authority *authority, uint32_t slot,
                              const struct capability_need *need)
 {
-    return capability_covers(authority, slot, need) &&
+    return !authority->capabilities[slot].has_ended && !share_is_still_full(authority, slot) &&
+           capability_covers(authority, slot, need) &&
            share_find_full(authority, slot) == SLOT_NONE;
 }
 
@@ -159,13 +165,18 @@ static struct capability_plan inherit(const struct authority *authority,
     return whole;
 }
 
+/* A plan without an end inherits one. */
+static bool ends_in_time(const struct capability_plan *plan, const struct capability *above)
+{
+    return above->expires_at_ms == 0 || plan->expires_at_ms <= above->expires_at_ms;
+}
+
 static bool is_subset(const struct authority *authority, const struct capability_plan *plan,
                       const struct capability *above)
 {
-    bool ends_in_time = above->expires_at_ms == 0 || plan->expires_at_ms <= above->expires_at_ms;
     const struct rights rights = capability_rights(authority, above);
 
-    return ends_in_time && rights_cover(&rights, &plan->rights) &&
+    return ends_in_time(plan, above) && rights_cover(&rights, &plan->rights) &&
            starts_with(plan->prefix, capability_prefix(authority, above));
 }
 
@@ -205,38 +216,49 @@ static enum outcome cut(const struct act *act, uint32_t from, const struct capab
 
 struct source_need {
     const struct capability_plan *asked;
-    uint64_t time_ms;
+    struct capability_need need;
     bool needs_actor;
 };
 
 static bool may_grant(const struct authority *authority, uint32_t slot, const void *context)
 {
-    const struct source_need *need = context;
+    const struct source_need *source = context;
     const struct capability *capability = &authority->capabilities[slot];
-    struct capability_plan plan = inherit(authority, need->asked, capability);
 
-    return allows_type(capability, EVENT_CapabilityGranted) &&
-           is_subset(authority, &plan, capability) &&
-           capability_is_live(authority, slot, need->time_ms);
+    if (!ends_in_time(source->asked, capability) || !may_cover(authority, slot, &source->need))
+        return false;
+    const struct rights rights = capability_rights(authority, capability);
+    return rights_cover(&rights, &source->asked->rights);
 }
 
 static bool has_room_to_grant(const struct authority *authority, uint32_t slot, const void *context)
 {
-    const struct source_need *need = context;
+    const struct source_need *source = context;
 
-    return may_grant(authority, slot, need) &&
-           share_find_full_of_actors(authority, slot, need->needs_actor) == SLOT_NONE;
+    return !authority->capabilities[slot].has_ended &&
+           !share_is_still_full_of_actors(authority, slot, source->needs_actor) &&
+           ends_in_time(source->asked, &authority->capabilities[slot]) &&
+           may_cover(authority, slot, &source->need) &&
+           share_find_full_of_actors(authority, slot, source->needs_actor) == SLOT_NONE &&
+           may_grant(authority, slot, source);
 }
 
 /* A capability of the granter that may grant this and has room, else one without. */
 static uint32_t find_source(const struct act *act, const struct capability_plan *asked)
 {
     const struct authority *authority = act->authority;
-    const struct source_need need = {asked, act->time_ms, is_new(authority, &asked->subject)};
+    UNCLEARED struct rights_filter filter;
+    const struct source_need source = {asked,
+                                       {.type = EVENT_CapabilityGranted,
+                                        .resource = asked->prefix,
+                                        .time_ms = act->time_ms,
+                                        .filter = &filter},
+                                       is_new(authority, &asked->subject)};
     uint32_t first = actor_first(authority, act->actor, act->space);
-    uint32_t slot = payer_choose(authority, first, has_room_to_grant, &need);
 
-    return slot != SLOT_NONE ? slot : payer_choose(authority, first, may_grant, &need);
+    rights_filter_init(&filter, &authority->seed, rights_text(&asked->rights));
+    uint32_t slot = payer_choose(authority, first, has_room_to_grant, &source);
+    return slot != SLOT_NONE ? slot : payer_choose(authority, first, may_grant, &source);
 }
 
 enum outcome capability_grant(const struct act *act)
@@ -318,7 +340,7 @@ uint32_t capability_hand_over(struct authority *authority, const struct handover
         uint32_t next, slot = actor_first(authority, handover->from, space);
         for (; slot != SLOT_NONE; slot = next) {
             const struct capability *capability = &authority->capabilities[slot];
-            bool is_live = capability_state_of(authority, slot) == CAPABILITY_LIVE;
+            bool is_live = !capability->has_ended;
             next = capability->next_of_subject;
             if (is_live && handover->actor != handover->from &&
                 !capability_owns_from(authority, handover->actor, capability->parent))

@@ -44,7 +44,8 @@ struct capability_need {
     enum event_type type;
     struct span resource;
     uint64_t time_ms;
-    struct span right; /* of a step, in place of `type`; empty: none */
+    struct span right;                  /* of a step, in place of `type`; empty: none */
+    const struct rights_filter *filter; /* of that right, to search faster; may be NULL */
 };
 /* Neither it nor one above it was revoked, and its time is not over. */
 bool capability_is_live(const struct authority *authority, uint32_t slot, uint64_t time_ms);

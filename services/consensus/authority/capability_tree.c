@@ -192,6 +192,30 @@ enum capability_state capability_state_of(const struct authority *authority, uin
     return CAPABILITY_LIVE;
 }
 
+/* Sets has_ended below `top`. It enters each capability once in its life, so the grant pays. */
+static void flag_descendants(struct capability *all, uint32_t top)
+{
+    for (uint32_t at = all[top].first_child; at != SLOT_NONE;) {
+        bool goes_down = !all[at].has_ended && all[at].first_child != SLOT_NONE;
+        all[at].has_ended = true;
+        if (goes_down) {
+            at = all[at].first_child;
+            continue;
+        }
+        while (all[at].next_sibling == SLOT_NONE && all[at].parent != top)
+            at = all[at].parent;
+        at = all[at].next_sibling;
+    }
+}
+
+void capability_flag_ended(struct authority *authority)
+{
+    for (uint32_t slot = 0; slot < authority->capability_table.n_touched; slot++)
+        authority->capabilities[slot].has_ended =
+            !table_is_used(&authority->capability_table, slot) ||
+            capability_state_of(authority, slot) != CAPABILITY_LIVE;
+}
+
 static void mark_later(struct authority *authority, uint32_t slot)
 {
     struct capability *capability = &authority->capabilities[slot];
@@ -207,6 +231,9 @@ void capability_end(struct authority *authority, uint32_t slot, enum capability_
 
     MUST(capability->state == CAPABILITY_LIVE && state != CAPABILITY_LIVE);
     undo_note_row(authority, ROWS_CAPABILITIES, slot);
+    if (!capability->has_ended)
+        flag_descendants(authority->capabilities, slot);
+    capability->has_ended = true;
     unlink_subject(authority, capability);
     unlink_tree(authority, slot);
     share_give_back_actors(authority, slot);
@@ -224,6 +251,7 @@ void capability_end_children(struct authority *authority, uint32_t slot, uint32_
 {
     struct capability *root = &authority->capabilities[slot];
 
+    flag_descendants(authority->capabilities, slot);
     for (uint32_t n = 0; n < max && root->first_child != SLOT_NONE; n++)
         capability_end(authority, root->first_child, CAPABILITY_ENDED_REVOKED);
     root->first_revoked = root->first_child;
@@ -313,6 +341,8 @@ void capability_name(struct authority *authority, struct capability *capability,
     capability->rights_size = (uint16_t)rights->size;
     capability->prefix_size = (uint16_t)prefix.size;
     capability->types = rights->types;
+    right_hashes_init(&authority->right_hashes[capability - authority->capabilities],
+                      &authority->seed, rights_text(rights));
 }
 
 static void fill(struct authority *authority, struct capability *capability,
@@ -339,12 +369,13 @@ bool capability_make(struct authority *authority, const struct capability_plan *
     struct hash key = capability_key(authority, plan->space, plan->id);
     uint32_t slot = table_add(&authority->capability_table, &key);
     struct capability *capability = &authority->capabilities[slot];
-    undo_note_new(authority, ROWS_CAPABILITIES, slot);
     fill(authority, capability, plan);
+    authority->search_hints[slot] = (struct search_hints){0};
     capability->number = ++authority->n_capabilities_made;
     capability->made_at_ms = authority->time_ms;
     link_subject(authority, slot, subject);
     link_tree(authority, slot);
+    undo_note_new(authority, ROWS_CAPABILITIES, slot);
     if (capability->expires_at_ms != 0)
         expiry_set(&authority->capability_expiry, slot, capability->expires_at_ms);
     capability_put(authority, slot);

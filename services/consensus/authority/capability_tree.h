@@ -60,4 +60,7 @@ void capability_end(struct authority *authority, uint32_t slot, enum capability_
 /* Revokes all children of a root. At most `max` are marked now, and the rest in later blocks. */
 void capability_end_children(struct authority *authority, uint32_t slot, uint32_t max);
 
+/* Sets each capability's has_ended after a state was loaded. */
+void capability_flag_ended(struct authority *authority);
+
 #endif

@@ -6,6 +6,7 @@
 #include "services/consensus/authority/actor.h"
 #include "services/consensus/authority/admit.h"
 #include "services/consensus/authority/capability.h"
+#include "services/consensus/authority/capability_tree.h"
 #include "services/consensus/authority/key.h"
 #include "services/consensus/authority/layout.h"
 #include "services/consensus/authority/lease.h"
@@ -65,6 +66,7 @@ struct execution {
     bool is_running; /* a block has been begun */
     struct run run;
     struct executed executed;
+    struct execution_observer observer;
 };
 
 static void lay_out(struct authority *authority, struct pages *pages, struct arena *arena)
@@ -175,6 +177,7 @@ struct execution *execution_load(void *arena, size_t arena_size,
     state_codec(codec, &execution->authority, &execution->ledger);
     if (!codec_is_good(codec))
         return NULL;
+    capability_flag_ended(&execution->authority);
     execution->height = execution->authority.validators->height;
     execution->state_root = root_of_parts(execution);
     return execution;
@@ -186,31 +189,6 @@ typedef enum outcome event_handler(const struct act *act);
 #define HANDLER(number, name, family, verb) [number] = family##_##verb,
 static event_handler *const handlers[EVENT_NONE] = {EVENTS_IMPLEMENTED(HANDLER)};
 
-/* An actor may replace its own key without any right. Changes of the validators have their
- * authority in themselves, and a type lists the keys that approve its versions. */
-static bool needs_right(const struct admit_event *event)
-{
-    if (event_changes_set(event->type) || event->type == EVENT_ValidatorAdded ||
-        event->type == EVENT_SchemaApproved)
-        return false;
-    return event->type != EVENT_KeyRotated || !key_is_zero(&event->payload.KeyRotated.old_key);
-}
-
-static bool may_act(const struct act *act, const struct admit_event *event)
-{
-    if (act->actor == SLOT_NONE)
-        return admit_needs_no_actor(event->type);
-
-    const struct capability_need need = {
-        .actor = act->actor,
-        .space = act->space,
-        .type = event->type,
-        .resource = admit_resource(event),
-        .time_ms = act->time_ms,
-    };
-    return !needs_right(event) || capability_allows(act->authority, &need);
-}
-
 /* APPLIED: the event is for its handler to decide. */
 static enum outcome judge_event(const struct act *act, struct admit_event *event)
 {
@@ -220,7 +198,7 @@ static enum outcome judge_event(const struct act *act, struct admit_event *event
     struct admit_fault fault = admit_judge(act->authority, event);
     if (fault.code != OUTCOME_APPLIED)
         return fault.code;
-    return may_act(act, event) ? OUTCOME_APPLIED : OUTCOME_NO_RIGHT;
+    return admit_may_act(act, event) ? OUTCOME_APPLIED : OUTCOME_NO_RIGHT;
 }
 
 /* What is derived from now on stands behind the event. */
@@ -281,6 +259,9 @@ static void execute_group(struct run *run, struct act *act, struct admit_event *
         act->position++;
     }
     act->hint = NULL;
+    const struct execution_observer *observer = &run->execution->observer;
+    if (observer->progress != NULL)
+        observer->progress(observer->context, run->header.height, run->n_events);
 }
 
 static void execute_events(struct run *run, const struct bundle_view *bundle, struct act *act)
@@ -522,6 +503,11 @@ void execution_apply(struct execution *execution, const struct wire_header *head
 {
     execution_begin(execution, header, bundles, n_bundles);
     *ret_executed = *finish(execution);
+}
+
+void execution_observe(struct execution *execution, struct execution_observer observer)
+{
+    execution->observer = observer;
 }
 
 void execution_recover(struct execution *execution, const struct members *next)

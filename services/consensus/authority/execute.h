@@ -80,4 +80,11 @@ const struct ledger *execution_ledger(struct execution *execution);
  * block. */
 const struct authority *execution_authority_now(const struct execution *execution);
 
+/* Is told every few events how many of the block's are executed. It must not use the execution. */
+struct execution_observer {
+    void (*progress)(void *context, uint64_t height, uint32_t n_events);
+    void *context;
+};
+void execution_observe(struct execution *execution, struct execution_observer observer);
+
 #endif

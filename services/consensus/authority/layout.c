@@ -167,6 +167,8 @@ static void lay_out_capabilities(struct authority *authority, struct arena *aren
         begin_table(authority, &authority->capability_table, arena, limits->capabilities_reserved);
 
     authority->capabilities = column(&site, sizeof(*authority->capabilities));
+    authority->right_hashes = column(&site, sizeof(*authority->right_hashes));
+    authority->search_hints = column(&site, sizeof(*authority->search_hints));
     lay_out_expiry(&site, &authority->capability_expiry);
     lay_out_names(&site, &authority->capability_names, CAPABILITY_LINE_BYTES);
     end_table(&site);
@@ -212,7 +214,7 @@ static void lay_out_objects(struct authority *authority, struct arena *arena)
     end_table(&site);
 
     *cells = (struct table){.free_list = SLOT_NONE,
-                            .n_reserved = authority->limits.object_cells_reserved,
+                            .n_reserved = authority->limits.object_cells_reserved + UNDO_CELLS,
                             .host = arena->host};
     site.table = cells;
     cells->next_free = column(&site, sizeof(*cells->next_free));

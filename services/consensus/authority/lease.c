@@ -299,6 +299,7 @@ static void make(const struct act *act, uint32_t slot, uint32_t payer, uint64_t 
         .first_place = SLOT_NONE,
     };
     lease_name(authority, lease, asked->resource, asked->holder);
+    undo_note_new(authority, ROWS_LEASES, slot);
     if (act->hint != NULL && !hash_is_zero(&lease->id) && hash_eq(&act->hint->id, &lease->id))
         slot_index_insert_hashed(&authority->lease_ids, slot, act->hint->id_hash);
     else
@@ -375,7 +376,6 @@ static enum outcome find_room(const struct act *act, const struct hash *key, uin
     uint32_t slot = add_slot(act, key);
     if (slot == SLOT_NONE)
         return OUTCOME_STATE_FULL;
-    undo_note_new(act->authority, ROWS_LEASES, slot);
     *ret_slot = slot;
     *ret_payer = payer;
     return OUTCOME_APPLIED;

@@ -7,6 +7,7 @@
 #include "services/consensus/authority/lease_queue.h"
 #include "services/consensus/authority/payer.h"
 #include "services/consensus/authority/place_share.h"
+#include "services/consensus/authority/share.h"
 
 /* From an unclaimed grant until the resource is free again, whatever genesis says about clocks. */
 #define DEAD_WAITER_MS 9000u
@@ -60,15 +61,14 @@ static bool is_its_own(const struct act *act, const struct place *place)
 
 /* A waiter that would be granted in this block learns now if there is no room for its lease. A
  * place that is dropped at its turn tells no reason. */
-static enum outcome judge_room(const struct act *act, struct span resource)
+static enum outcome judge_room(const struct act *act, struct span resource, uint32_t payer)
 {
     const struct authority *authority = act->authority;
-    const struct capability_need need = need_of(act, resource);
 
     if (lease_find(authority, act->space, resource) != SLOT_NONE ||
         lease_next_end_ms(authority) <= act->time_ms)
         return OUTCOME_APPLIED;
-    if (capability_find_payers(authority, &need).with_room == SLOT_NONE)
+    if (share_find_full(authority, payer) != SLOT_NONE)
         return OUTCOME_LEASE_SHARE_FULL;
     return table_is_full(&authority->lease_table) ? OUTCOME_STATE_FULL : OUTCOME_APPLIED;
 }
@@ -79,10 +79,10 @@ enum outcome lease_await(const struct act *act)
 
     if (!hash_is_zero(&asked->session) && !lease_is_session(act, &asked->session))
         return OUTCOME_LEASE_NO_SESSION;
-    enum outcome outcome = judge_room(act, asked->resource);
+    uint32_t payer = find_payer(act, asked->resource);
+    enum outcome outcome = judge_room(act, asked->resource, payer);
     if (outcome != OUTCOME_APPLIED)
         return outcome;
-    uint32_t payer = find_payer(act, asked->resource);
     if (!place_share_has_room(act->authority, payer))
         return OUTCOME_LEASE_QUEUE_FULL;
     lease_queue_enter(act, payer, act->time_ms + PLACE_TTL_MS);

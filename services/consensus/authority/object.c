@@ -154,7 +154,8 @@ void object_store(struct authority *authority, uint32_t slot, struct span name, 
 
 /* ---- changes whose room is accounted for ---- */
 
-static uint32_t create(const struct act *act, const struct object_plan *plan)
+static uint32_t create(const struct act *act, const struct object_plan *plan,
+                       const struct object_payers *payers)
 {
     struct authority *authority = act->authority;
     struct objects *objects = &authority->objects;
@@ -163,7 +164,8 @@ static uint32_t create(const struct act *act, const struct object_plan *plan)
     MUST(slot != SLOT_NONE && !plan->keeps_value);
     objects->all[slot] = (struct object){.created = object_revision(authority, act->number),
                                          .first_cell = SLOT_NONE,
-                                         .space = (uint8_t)act->space};
+                                         .space = (uint8_t)act->space,
+                                         .payers = *payers};
     add_names(authority, slot, plan->name, span_of(NULL, 0));
     name_order_insert(&objects->order, &objects->roots[act->space], slot);
     undo_note_object(authority, slot, UNDO_CREATED);
@@ -177,18 +179,16 @@ static void write_value(const struct act *act, struct object_plan *plan,
     struct objects *objects = &authority->objects;
 
     if (plan->slot == SLOT_NONE)
-        plan->slot = create(act, plan);
+        plan->slot = create(act, plan, payers);
     else
-        undo_note_object(authority, plan->slot, UNDO_REPLACED);
+        undo_note_object(authority, plan->slot, plan->keeps_value ? UNDO_TOUCHED : UNDO_REPLACED);
 
     struct object *object = &objects->all[plan->slot];
     object->revision = object_revision(authority, act->number);
     object->n_changes++;
     object->payers = *payers;
-    if (!plan->keeps_value) {
-        object_cells_remove(&objects->cells, object->first_cell);
+    if (!plan->keeps_value)
         set_value(objects, object, plan->value);
-    }
     set_lease(authority, plan->slot, plan->lease);
     put(authority, plan->slot);
 }
@@ -203,7 +203,6 @@ static void drop(struct authority *authority, uint32_t slot)
         typed_forget(authority, slot);
     object_lease_leave(authority, slot);
     name_order_remove(&objects->order, &objects->roots[object->space], slot);
-    object_cells_remove(&objects->cells, object->first_cell);
     remove_names(authority, slot);
     authority_remove(authority, &objects->table.keys[slot]);
     table_remove(&objects->table, slot);
@@ -296,7 +295,7 @@ void object_touch(struct authority *authority, uint32_t slot, uint64_t revision,
 {
     struct object *object = &authority->objects.all[slot];
 
-    undo_note_object(authority, slot, UNDO_REPLACED);
+    undo_note_object(authority, slot, UNDO_TOUCHED);
     object->revision = revision;
     object->n_changes++;
     if (leaves_lease)

@@ -2,8 +2,8 @@
  * object_cells - the values of objects, each as a chain of equal cells.
  *
  * Pure; private to this directory. Any free cell serves any value, so the memory in use never
- * exceeds the most that the values have needed at one time. Where a value stands is no part of the
- * state.
+ * exceeds the most that the values, and the undo log's, have needed at one time. Where a value
+ * stands is no part of the state.
  */
 #ifndef APM2_AUTHORITY_OBJECT_CELLS_H
 #define APM2_AUTHORITY_OBJECT_CELLS_H

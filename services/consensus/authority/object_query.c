@@ -12,18 +12,38 @@
 /* Marks a pick that is the number of an undo entry. */
 #define IS_UNDONE (UINT32_C(1) << 31)
 
-bool authority_remembers_objects(const struct authority *authority, uint64_t height,
-                                 uint64_t present)
+/* Does the range hold a name with this prefix? */
+static bool meets_prefix(const struct name_range *range, struct span prefix)
 {
-    return authority_remembers(authority, height, present) &&
-           (height == present || height >= authority->objects.undo->complete_from);
+    size_t size = range->from.size < prefix.size ? range->from.size : prefix.size;
+
+    return name_range_has(range, prefix) || span_eq(span_of(range->from.data, size), prefix);
+}
+
+bool authority_remembers_objects(const struct authority *authority,
+                                 const struct object_search *search, uint64_t present)
+{
+    const struct undo_store *store = &authority->objects.undo->store;
+    uint32_t space = authority_space(authority, search->space);
+    struct span lost;
+
+    for (const struct undo_loss *loss = store->losses; loss < store->losses + UNDO_LOSSES; loss++)
+        if (loss->space == space && undo_loss_prefix(loss, search->height, &lost) &&
+            meets_prefix(&search->range, lost))
+            return false;
+    return authority_remembers(authority, search->height, present) &&
+           (search->height == present || search->height >= store->complete_from);
+}
+
+static const struct undo_entry *entry_of_pick(const struct object_walk *walk, uint32_t pick)
+{
+    return undo_entry_above(&walk->authority->objects.undo->store, walk->search.height,
+                            pick ^ IS_UNDONE);
 }
 
 static struct reader reader_of_pick(const struct object_walk *walk, uint32_t pick)
 {
-    const struct undo_log *log = walk->authority->objects.undo;
-
-    return reader_of(undo_bytes(log, undo_entry_above(log, walk->search.height, pick ^ IS_UNDONE)));
+    return reader_of(undo_bytes(&walk->authority->objects.undo->store, entry_of_pick(walk, pick)));
 }
 
 /* A fact begins with its name. */
@@ -36,19 +56,29 @@ static struct span name_of_pick(const struct object_walk *walk, uint32_t pick)
     return reader_bin(&reader, OBJECT_NAME_MAX);
 }
 
-static struct object_fact fact_of_pick(struct object_walk *walk, uint32_t pick)
+/* Without its value, if that is in cells. */
+static struct object_fact undone_fact(const struct object_walk *walk, uint32_t pick)
 {
+    struct reader reader = reader_of_pick(walk, pick);
     struct object_fact fact;
 
+    MUST(object_fact_read(&reader, &fact));
+    return fact;
+}
+
+static struct object_fact fact_of_pick(struct object_walk *walk, uint32_t pick)
+{
     if ((pick & IS_UNDONE) == 0)
         return object_fact_at(walk->authority, pick,
                               walk->search.omits_values ? NULL : walk->value);
-    struct reader reader = reader_of_pick(walk, pick);
-    MUST(object_fact_read(&reader, &fact));
-    if (walk->search.omits_values) {
-        fact.omits_value = true;
+    const struct undo_entry *entry = entry_of_pick(walk, pick);
+    struct object_fact fact = undone_fact(walk, pick);
+    if (walk->search.omits_values)
         fact.value = span_of(NULL, 0);
-    }
+    else if (fact.omits_value)
+        fact.value = object_cells_read(&walk->authority->objects.cells, entry->slot,
+                                       entry->value_size, walk->value);
+    fact.omits_value = walk->search.omits_values;
     return fact;
 }
 
@@ -77,11 +107,11 @@ static void add_pick(struct object_walk *walk, uint32_t pick, struct span name)
 static void pick_undone(struct object_walk *walk)
 {
     const struct object_search *search = &walk->search;
-    const struct undo_log *log = walk->authority->objects.undo;
+    const struct undo_store *store = &walk->authority->objects.undo->store;
     const bool is_of_lease = search->lease.size > 0;
     const struct undo_entry *entry;
 
-    for (uint32_t i = 0; (entry = undo_entry_above(log, search->height, i)) != NULL; i++) {
+    for (uint32_t i = 0; (entry = undo_entry_above(store, search->height, i)) != NULL; i++) {
         if (entry->space != walk->space)
             continue;
         const struct span name = name_of_pick(walk, i | IS_UNDONE);
@@ -89,9 +119,9 @@ static void pick_undone(struct object_walk *walk)
             continue;
         if (!is_of_lease)
             walk->count +=
-                (uint64_t)((entry->table == UNDO_REMOVED) - (entry->table == UNDO_CREATED));
-        if (entry->table == UNDO_CREATED || entry->reference > walk->revision ||
-            (is_of_lease && !span_eq(fact_of_pick(walk, i | IS_UNDONE).lease, search->lease)))
+                (uint64_t)((entry->change == UNDO_REMOVED) - (entry->change == UNDO_CREATED));
+        if (entry->change == UNDO_CREATED || entry->reference > walk->revision ||
+            (is_of_lease && !span_eq(undone_fact(walk, i | IS_UNDONE).lease, search->lease)))
             continue;
         walk->count += is_of_lease;
         add_pick(walk, i | IS_UNDONE, name);

@@ -40,8 +40,9 @@ struct object_walk {
     uint8_t value[OBJECT_VALUE_MAX];
 };
 
-bool authority_remembers_objects(const struct authority *authority, uint64_t height,
-                                 uint64_t present);
+/* Can the search's range be read as of its height? `present` is the newest executed. */
+bool authority_remembers_objects(const struct authority *authority,
+                                 const struct object_search *search, uint64_t present);
 
 void object_walk_begin(struct object_walk *walk, const struct authority *authority,
                        const struct object_search *search);

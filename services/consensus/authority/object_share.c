@@ -22,21 +22,27 @@ static void list_payers(const struct authority *authority, uint32_t slot,
         ret_payers->slots[all[slot].depth] = slot;
 }
 
+/* Can this capability take `n_cells` in place of what the object costs it now? */
+static bool has_room_at(const struct authority *authority, uint32_t slot,
+                        const struct object_charge *now, uint32_t n_cells)
+{
+    uint32_t depth = authority->capabilities[slot].depth;
+    bool pays_now = depth < now->payers.n && now->payers.slots[depth] == slot &&
+                    is_still_there(authority, &now->payers, depth);
+    uint32_t n_paid = pays_now ? now->n_cells : 0;
+
+    return (n_cells <= n_paid ||
+            share_has_room(authority, SHARE_OF_CELLS, slot, n_cells - n_paid)) &&
+           (pays_now || share_has_room(authority, SHARE_OF_OBJECTS, slot, 1));
+}
+
 static bool has_room(const struct authority *authority, const struct object_charge *now,
                      const struct object_charge *next)
 {
-    for (uint32_t depth = 0; depth < next->payers.n; depth++) {
-        uint32_t slot = next->payers.slots[depth];
-        if (!is_still_there(authority, &next->payers, depth))
-            continue;
-        bool pays_now =
-            is_still_there(authority, &now->payers, depth) && now->payers.slots[depth] == slot;
-        uint32_t n_paid = pays_now ? now->n_cells : 0;
-        if ((!pays_now && !share_has_room(authority, SHARE_OF_OBJECTS, slot, 1)) ||
-            (next->n_cells > n_paid &&
-             !share_has_room(authority, SHARE_OF_CELLS, slot, next->n_cells - n_paid)))
+    for (uint32_t depth = 0; depth < next->payers.n; depth++)
+        if (is_still_there(authority, &next->payers, depth) &&
+            !has_room_at(authority, next->payers.slots[depth], now, next->n_cells))
             return false;
-    }
     return true;
 }
 
@@ -49,12 +55,17 @@ struct search {
 static bool may_pay(const struct authority *authority, uint32_t slot, const void *context)
 {
     const struct search *search = context;
-    struct object_charge next = {.n_cells = search->n_cells};
+    uint32_t *known = &authority->search_hints[slot].of_objects;
 
-    if (!capability_covers(authority, slot, search->need))
+    if (authority->capabilities[slot].has_ended ||
+        (*known != 0 && !has_room_at(authority, *known - 1, search->now, search->n_cells)) ||
+        !capability_covers(authority, slot, search->need))
         return false;
-    list_payers(authority, slot, &next.payers);
-    return has_room(authority, search->now, &next);
+    while (slot != SLOT_NONE && has_room_at(authority, slot, search->now, search->n_cells))
+        slot = authority->capabilities[slot].parent;
+    if (slot != SLOT_NONE)
+        *known = slot + 1;
+    return slot == SLOT_NONE;
 }
 
 enum outcome object_share_choose(const struct authority *authority,

@@ -1,5 +1,6 @@
 #include "services/consensus/authority/object_write.h"
 
+#include "common/pure/governance/rules.h"
 #include "services/consensus/authority/type.h"
 
 /* An event on its way through the checks. */
@@ -10,18 +11,47 @@ struct writing {
     struct object_plan plans[OBJECT_WRITES_MAX];
 };
 
-static bool has_rights(const struct act *act, struct writing *writing)
+/* The longest prefix that all names in the range share. */
+static struct span prefix_of_range(const struct object_edit *edit)
+{
+    const struct span from = edit->name, to = edit->to;
+    size_t n = 0;
+
+    if (to.size > 0 && object_name_cmp(to, from) <= 0)
+        return from;
+    while (n < from.size && n < to.size && from.data[n] == to.data[n])
+        n++;
+    /* "a/" up to "a0" is all of the prefix "a/", and "a~" up to "b" is all of "a~". */
+    bool ends_prefix = n < from.size && to.size == n + 1 && to.data[n] == from.data[n] + 1;
+    for (n += ends_prefix; (ends_prefix || to.size == 0) && n < from.size && from.data[n] == '~';)
+        n++;
+    /* An empty resource would fit any prefix. No prefix begins with a NUL. */
+    return n > 0 ? span_of(from.data, n) : span_of("", 1);
+}
+
+static bool has_rights(const struct act *act, struct writing *writing, bool checks_ranges)
 {
     for (uint32_t i = 0; i < writing->edits.n; i++) {
-        writing->needs[i] = (struct capability_need){.actor = act->actor,
-                                                     .space = act->space,
-                                                     .type = EVENT_ObjectsChanged,
-                                                     .resource = writing->edits.list[i].name,
-                                                     .time_ms = act->time_ms};
+        const struct object_edit *edit = &writing->edits.list[i];
+        bool is_range = checks_ranges && edit->action == OBJECT_EXPECT_RANGE;
+        writing->needs[i] =
+            (struct capability_need){.actor = act->actor,
+                                     .space = act->space,
+                                     .type = EVENT_ObjectsChanged,
+                                     .resource = is_range ? prefix_of_range(edit) : edit->name,
+                                     .time_ms = act->time_ms};
         if (!capability_allows(act->authority, &writing->needs[i]))
             return false;
     }
     return true;
+}
+
+bool object_write_is_allowed(const struct act *act)
+{
+    UNCLEARED struct writing writing;
+
+    object_edits_reopen(act->payload->ObjectsChanged.changes, &writing.edits);
+    return has_rights(act, &writing, true);
 }
 
 static bool writes_typed(const struct act *act, const struct object_edits *edits)
@@ -127,7 +157,7 @@ enum outcome object_write(const struct act *act)
     UNCLEARED struct object_history history;
 
     object_edits_reopen(asked->changes, &writing.edits);
-    if (!has_rights(act, &writing))
+    if (!has_rights(act, &writing, act->authority->rules >= RULES_TENANTS))
         return OUTCOME_NO_RIGHT;
     if (writes_typed(act, &writing.edits))
         return OUTCOME_OBJECT_TYPED;

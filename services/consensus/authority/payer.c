@@ -23,24 +23,57 @@ static bool goes_before(const struct capability *a, const struct capability *b)
     return a->depth != b->depth ? a->depth < b->depth : a->number < b->number;
 }
 
+/* New capabilities join a list at its front, and a rotation of the key reverses it. So ages fall
+ * from the oldest towards both ends, and a walk in this order tests few after its first success. */
+struct walk {
+    uint32_t ahead, behind;
+};
+
+static struct walk walk_begin(const struct capability *all, uint32_t first)
+{
+    uint32_t oldest = first;
+
+    for (uint32_t at = first; at != SLOT_NONE; at = all[at].next_of_subject)
+        if (all[at].number < all[oldest].number)
+            oldest = at;
+    return (struct walk){oldest, oldest != first ? all[oldest].previous_of_subject : SLOT_NONE};
+}
+
+static inline uint32_t walk_next(struct walk *walk, const struct capability *all)
+{
+    uint32_t at = walk->ahead != SLOT_NONE ? walk->ahead : walk->behind;
+
+    if (walk->ahead != SLOT_NONE)
+        walk->ahead = all[at].next_of_subject;
+    else if (at != SLOT_NONE)
+        walk->behind = all[at].previous_of_subject;
+    return at;
+}
+
 uint32_t payer_choose(const struct authority *authority, uint32_t first, payer_test *test,
                       const void *context)
 {
     const struct capability *all = authority->capabilities;
-    uint32_t oldest = SLOT_NONE;
+    struct walk rest = walk_begin(all, first), start; /* all before `start` have failed the test */
+    uint32_t oldest, at, parents[DELEGATION_DEPTH_MAX + 1] = {0};
 
-    for (uint32_t at = first; at != SLOT_NONE; at = all[at].next_of_subject) {
-        if ((oldest == SLOT_NONE || all[at].number < all[oldest].number) &&
-            test(authority, at, context))
+    do {
+        start = rest;
+        oldest = walk_next(&rest, all);
+    } while (oldest != SLOT_NONE && !test(authority, oldest, context));
+    while ((at = walk_next(&rest, all)) != SLOT_NONE)
+        if (all[at].number < all[oldest].number && test(authority, at, context))
             oldest = at;
-    }
-    if (oldest == SLOT_NONE)
-        return SLOT_NONE;
+    if (oldest == SLOT_NONE || all[oldest].depth == 0)
+        return oldest;
 
     uint32_t best = oldest;
-    for (uint32_t at = first; at != SLOT_NONE; at = all[at].next_of_subject) {
-        if (goes_before(&all[at], &all[best]) && payer_is_cut_above(all, at, oldest) &&
-            test(authority, at, context))
+    for (at = oldest; at != SLOT_NONE; at = all[at].parent)
+        parents[all[at].depth] = all[at].parent;
+    for (struct walk walk = start; (at = walk_next(&walk, all)) != SLOT_NONE;) {
+        /* Older ones have failed the test. The rest is payer_is_cut_above(at, oldest). */
+        if (all[at].number > all[oldest].number && goes_before(&all[at], &all[best]) &&
+            all[at].parent == parents[all[at].depth] && test(authority, at, context))
             best = at;
     }
     return best;
@@ -52,13 +85,34 @@ struct heir_need {
     uint64_t number_max;
 };
 
+/* Is the live capability's ancestor that the last search found still the ender's? */
+static bool is_still_owned(const struct authority *authority, uint32_t slot, uint32_t ender)
+{
+    uint32_t known = authority->search_hints[slot].of_ender;
+
+    return known != 0 && authority->capabilities[known - 1].subject == ender;
+}
+
+/* capability_owns_from for a live capability. */
+static bool is_owned(const struct authority *authority, uint32_t slot, uint32_t ender)
+{
+    uint32_t at = slot;
+
+    while (at != SLOT_NONE && authority->capabilities[at].subject != ender)
+        at = authority->capabilities[at].parent;
+    if (at != SLOT_NONE)
+        authority->search_hints[slot].of_ender = at + 1;
+    return at != SLOT_NONE;
+}
+
 static bool may_inherit(const struct authority *authority, uint32_t slot, const void *context)
 {
     const struct heir_need *heir = context;
 
     return authority->capabilities[slot].number <= heir->number_max &&
+           !is_still_owned(authority, slot, heir->ender) &&
            capability_has_room_for(authority, slot, &heir->need) &&
-           !capability_owns_from(authority, heir->ender, slot);
+           !is_owned(authority, slot, heir->ender);
 }
 
 static uint32_t find_heir(const struct authority *authority, const struct lease *lease,

@@ -21,7 +21,8 @@ bool payer_is_cut_above(const struct capability *all, uint32_t slot, uint32_t ot
 
 typedef bool payer_test(const struct authority *authority, uint32_t slot, const void *context);
 
-/* Of the capabilities that pass the test, in an actor's list from `first` on. SLOT_NONE: none. */
+/* Of the capabilities that pass the test, in the actor's list that begins at `first`. Only live
+ * ones may pass. SLOT_NONE: none. */
 uint32_t payer_choose(const struct authority *authority, uint32_t first, payer_test *test,
                       const void *context);
 

@@ -322,10 +322,18 @@ bool authority_holds_any(const struct authority *authority, const struct key *ke
     return false;
 }
 
+bool authority_may_read(const struct authority *authority, const struct key *key, struct span space,
+                        uint64_t time_ms)
+{
+    return authority->parameters.reads_open != 0
+               ? authority_holds_any(authority, key, time_ms)
+               : authority_holds_in(authority, key, space, time_ms);
+}
+
 static bool is_live(const struct authority *authority, uint32_t slot, const void *context)
 {
     (void)context;
-    return capability_state_of(authority, slot) == CAPABILITY_LIVE;
+    return !authority->capabilities[slot].has_ended;
 }
 
 uint32_t authority_branch_of(const struct authority *authority, const struct key *key)

@@ -6,6 +6,11 @@
 
 #define PRESENT UINT64_MAX
 
+static uint32_t space_of(const struct authority *authority, const struct row_search *search)
+{
+    return search->table == ROWS_ACTORS ? KERNEL_SPACE : authority_space(authority, search->space);
+}
+
 void row_walk_begin(struct row_walk *walk, const struct authority *authority,
                     const struct row_search *search, uint32_t n_slots)
 {
@@ -14,8 +19,7 @@ void row_walk_begin(struct row_walk *walk, const struct authority *authority,
 
     walk->authority = authority;
     walk->search = *search;
-    walk->space =
-        search->table == ROWS_ACTORS ? KERNEL_SPACE : authority_space(authority, search->space);
+    walk->space = space_of(authority, search);
     walk->slot = search->first_slot;
     walk->end_slot = end_slot < n_touched ? (uint32_t)end_slot : n_touched;
     walk->height = PRESENT;
@@ -26,7 +30,24 @@ bool authority_remembers(const struct authority *authority, uint64_t height, uin
     const struct undo_log *log = authority->undo;
 
     return height == present ||
-           (height < present && log->height != 0 && height >= log->complete_from);
+           (height < present && log->height != 0 && height >= log->store.complete_from);
+}
+
+bool authority_remembers_rows(const struct authority *authority, const struct row_search *search,
+                              uint64_t height, uint64_t present)
+{
+    const struct undo_loss *losses = authority->undo->store.losses;
+    struct span lost;
+
+    for (const struct undo_loss *loss = losses; loss < losses + UNDO_LOSSES; loss++) {
+        if (loss->table != search->table || !undo_loss_prefix(loss, height, &lost) ||
+            loss->space != space_of(authority, search))
+            continue;
+        size_t size = lost.size < search->prefix.size ? lost.size : search->prefix.size;
+        if (span_eq(span_of(lost.data, size), span_of(search->prefix.data, size)))
+            return false;
+    }
+    return authority_remembers(authority, height, present);
 }
 
 /* The entries are read from the newest to the oldest, so the first change of a slot remains. */
@@ -38,7 +59,8 @@ void row_walk_begin_past(struct row_walk *walk, const struct authority *authorit
     row_walk_begin(walk, authority, search, ROW_WALK_SLOTS);
     walk->height = height;
     memset(walk->undone, 0, sizeof(walk->undone));
-    for (uint32_t i = 0; (entry = undo_entry_above(authority->undo, height, i)) != NULL; i++)
+    for (uint32_t i = 0; (entry = undo_entry_above(&authority->undo->store, height, i)) != NULL;
+         i++)
         if (entry->table == search->table && entry->slot >= walk->slot &&
             entry->slot < walk->end_slot)
             walk->undone[entry->slot - walk->slot] = i + 1;
@@ -53,7 +75,8 @@ void row_walk_begin_past_lease(struct row_walk *walk, const struct authority *au
     const struct undo_entry *entry;
 
     of_slot.first_slot = table_find(&authority->lease_table, &key);
-    for (uint32_t i = 0; (entry = undo_entry_above(authority->undo, height, i)) != NULL; i++) {
+    for (uint32_t i = 0; (entry = undo_entry_above(&authority->undo->store, height, i)) != NULL;
+         i++) {
         if (entry->table == ROWS_LEASES && entry->reference == undo_reference(&key)) {
             of_slot.first_slot = entry->slot;
             undone = i + 1;
@@ -70,7 +93,8 @@ bool authority_past_records(const struct authority *authority, struct span space
     uint32_t at = authority_space(authority, space);
     const struct undo_entry *entry, *first = NULL;
 
-    for (uint32_t i = 0; (entry = undo_entry_above(authority->undo, height, i)) != NULL; i++)
+    for (uint32_t i = 0; (entry = undo_entry_above(&authority->undo->store, height, i)) != NULL;
+         i++)
         if (entry->table == UNDO_RECORDS && entry->space == at)
             first = entry;
     if (first != NULL)
@@ -86,7 +110,7 @@ static bool read_slot(struct row_walk *walk, uint32_t slot, struct row *ret_row)
 
     if (undone != 0) {
         const struct undo_entry *entry =
-            undo_entry_above(authority->undo, walk->height, undone - 1);
+            undo_entry_above(&authority->undo->store, walk->height, undone - 1);
         return entry->space == walk->space && undo_row(authority->undo, entry, ret_row);
     }
     if (!table_is_used(rows_table(authority, table), slot) ||

@@ -46,8 +46,11 @@ struct row_walk {
 void row_walk_begin(struct row_walk *walk, const struct authority *authority,
                     const struct row_search *search, uint32_t n_slots);
 
-/* May one of the functions below be asked about this height? `present` is the newest executed. */
+/* May authority_past_records be asked about this height? `present` is the newest executed. */
 bool authority_remembers(const struct authority *authority, uint64_t height, uint64_t present);
+/* The same for the walks below, with this search. */
+bool authority_remembers_rows(const struct authority *authority, const struct row_search *search,
+                              uint64_t height, uint64_t present);
 
 void row_walk_begin_past(struct row_walk *walk, const struct authority *authority,
                          const struct row_search *search, uint64_t height);

@@ -115,29 +115,45 @@ uint32_t share_free_for_root(const struct authority *authority, enum share_table
 }
 
 /* `n_free` entries of the table are free. Would it be full after taking `n_more`? */
-static bool is_full(const struct authority *authority, enum share_table table, uint32_t slot,
-                    uint32_t n_free, uint32_t n_more)
+static inline bool is_full(const struct authority *authority, enum share_table table, uint32_t slot,
+                           uint32_t n_free, uint32_t n_more)
 {
     const struct capability *capability = &authority->capabilities[slot];
     uint32_t n = taken_by(capability, table) + n_more;
 
     if (quota_of(capability, table) != 0)
         return n >= quota_of(capability, table);
+    if (capability->depth > 1)
+        return false;
     if (n_free == 0)
         return false; /* nobody's share is full, but the table */
     uint32_t n_left = less(share_free_for_root(authority, table, capability->root, n_free), n_more);
-    return capability->depth == 0 ? n_left == 0 : capability->depth == 1 && n >= n_left;
+    return capability->depth == 0 ? n_left == 0 : n >= n_left;
+}
+
+static bool is_full_of_leases(const struct authority *authority, uint32_t slot)
+{
+    const struct table *table = &authority->lease_table;
+
+    return is_full(authority, SHARE_OF_LEASES, slot, table->capacity - table->n, 0);
 }
 
 uint32_t share_find_full(const struct authority *authority, uint32_t slot)
 {
-    const struct table *table = &authority->lease_table;
+    uint32_t at = slot;
 
-    for (; slot != SLOT_NONE; slot = share_above(authority, slot)) {
-        if (is_full(authority, SHARE_OF_LEASES, slot, table->capacity - table->n, 0))
-            return slot;
-    }
-    return SLOT_NONE;
+    while (at != SLOT_NONE && !is_full_of_leases(authority, at))
+        at = share_above(authority, at);
+    if (at != SLOT_NONE)
+        authority->search_hints[slot].of_leases = at + 1;
+    return at;
+}
+
+bool share_is_still_full(const struct authority *authority, uint32_t slot)
+{
+    uint32_t known = authority->search_hints[slot].of_leases;
+
+    return known != 0 && is_full_of_leases(authority, known - 1);
 }
 
 bool share_has_room(const struct authority *authority, enum share_table table, uint32_t slot,
@@ -297,13 +313,21 @@ static uint32_t free_places(const struct authority *authority, bool is_new)
 
 uint32_t share_find_full_of_actors(const struct authority *authority, uint32_t slot, bool is_new)
 {
-    const struct capability *all = authority->capabilities;
+    uint32_t n_free = free_places(authority, is_new), at = slot;
 
-    for (; slot != SLOT_NONE; slot = all[slot].parent) {
-        if (is_full(authority, SHARE_OF_PLACES, slot, free_places(authority, is_new), 0))
-            return slot;
-    }
-    return SLOT_NONE;
+    while (at != SLOT_NONE && !is_full(authority, SHARE_OF_PLACES, at, n_free, 0))
+        at = authority->capabilities[at].parent;
+    if (at != SLOT_NONE)
+        authority->search_hints[slot].of_places = at + 1;
+    return at;
+}
+
+bool share_is_still_full_of_actors(const struct authority *authority, uint32_t slot, bool is_new)
+{
+    uint32_t known = authority->search_hints[slot].of_places;
+
+    return known != 0 &&
+           is_full(authority, SHARE_OF_PLACES, known - 1, free_places(authority, is_new), 0);
 }
 
 void share_take_actor(struct authority *authority, uint32_t parent)

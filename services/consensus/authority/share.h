@@ -73,4 +73,9 @@ void share_divide(struct authority *authority);
 /* Its part for objects, which is not saved. */
 void share_divide_objects(struct authority *authority);
 
+/* Short cuts for a live capability: is the share still full that share_find_full, or
+ * share_find_full_of_actors, last found for it? False says nothing. */
+bool share_is_still_full(const struct authority *authority, uint32_t slot);
+bool share_is_still_full_of_actors(const struct authority *authority, uint32_t slot, bool is_new);
+
 #endif

@@ -17,6 +17,7 @@
 #include "services/consensus/authority/nonce.h"
 #include "services/consensus/authority/object_cells.h"
 #include "common/pure/base/ring.h"
+#include "services/consensus/authority/rights_filter.h"
 #include "services/consensus/authority/table.h"
 
 /* The index of the namespace `kernel`, which every chain has. */
@@ -67,8 +68,9 @@ struct capability {
     uint64_t made_at_ms;    /* for queries only */
     uint32_t depth;
     enum capability_state state;
-    uint32_t leases_max;        /* 0: no limit of its own */
-    uint32_t n_leases;          /* issued with it or with one below it */
+    bool has_ended;      /* it or one above it, marked or not; follows from the rest of the state */
+    uint32_t leases_max; /* 0: no limit of its own */
+    uint32_t n_leases;   /* issued with it or with one below it */
     bool are_leases_over;       /* its leases end, and count no longer for those above */
     struct key releaser;        /* who ended them */
     uint64_t n_made_at_release; /* no capability with a greater number inherits one of them */
@@ -89,6 +91,13 @@ struct capability {
     bool has_unmarked;       /* children have ended that are still to be marked */
     uint32_t era;            /* of a root: how often T0 has ended all its leases (root.h) */
     uint32_t first_revoked;  /* of a root: T0 has revoked this child and all older ones (root.h) */
+};
+
+/* The ancestor that last ruled out a capability, for each kind of search. The next search
+ * looks there first, which changes no result. Each is a slot plus one, or 0 for none. */
+struct search_hints {
+    uint32_t of_leases, of_places, of_objects; /* its share was full */
+    uint32_t of_ender; /* it belonged to the actor that wanted a lease to end */
 };
 
 /* An actor exists while it holds a capability. Then its former keys are known, too. */
@@ -259,6 +268,8 @@ struct authority {
     struct table capability_table;
     struct capability *capabilities;
     struct names capability_names;
+    struct right_hashes *right_hashes; /* by capability; not a part of the state */
+    struct search_hints *search_hints; /* likewise */
     struct expiry capability_expiry;
     struct root_parts capability_parts;
     uint32_t first_root;              /* linked by next_sibling, newest first */

@@ -33,9 +33,8 @@ static struct step_verdict check_payload(const struct definition *definition, ui
                  fault != NULL ? fault->why : "");
 }
 
-struct step_verdict step_admit(const struct authority *authority, uint32_t space,
-                               const struct wire_event *event, bool explains,
-                               struct admit_step *ret_step)
+struct step_verdict step_find(const struct authority *authority, uint32_t space,
+                              const struct wire_event *event, struct admit_step *ret_step)
 {
     const struct payload_fault flaw = step_envelope_decode(event->payload, &ret_step->envelope);
 
@@ -64,6 +63,19 @@ struct step_verdict step_admit(const struct authority *authority, uint32_t space
     ret_step->number = named == type->newest
                            ? number
                            : definition_find_step(type->newest->definition, event->type);
-    return check_payload(named->definition, number, &ret_step->envelope,
+    ret_step->named = named->definition;
+    ret_step->named_number = number;
+    return final(OUTCOME_APPLIED, "", "");
+}
+
+struct step_verdict step_admit(const struct authority *authority, uint32_t space,
+                               const struct wire_event *event, bool explains,
+                               struct admit_step *ret_step)
+{
+    const struct step_verdict found = step_find(authority, space, event, ret_step);
+
+    if (found.fault.code != OUTCOME_APPLIED)
+        return found;
+    return check_payload(ret_step->named, ret_step->named_number, &ret_step->envelope,
                          explains ? &authority->types->fault : NULL);
 }

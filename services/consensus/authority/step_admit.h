@@ -15,7 +15,9 @@
 struct admit_step {
     struct step_envelope envelope;
     const struct type *type;
-    uint32_t number; /* of the step in the type's newest version */
+    uint32_t number;                /* of the step in the type's newest version */
+    const struct definition *named; /* the version that the event names, and the step there */
+    uint32_t named_number;
 };
 
 struct step_verdict {
@@ -31,5 +33,8 @@ bool step_is_meant(const struct authority *authority, const struct wire_event *e
 struct step_verdict step_admit(const struct authority *authority, uint32_t space,
                                const struct wire_event *event, bool explains,
                                struct admit_step *ret_step);
+/* The same without the check of the payload. */
+struct step_verdict step_find(const struct authority *authority, uint32_t space,
+                              const struct wire_event *event, struct admit_step *ret_step);
 
 #endif

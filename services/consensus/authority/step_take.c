@@ -18,24 +18,38 @@ struct taking {
 };
 
 static struct capability_need need_of(const struct act *act, const struct step_envelope *envelope,
-                                      struct span right)
+                                      struct span right, struct rights_filter *filter)
 {
+    bool has_many = act->authority->actors[act->actor].n_capabilities > 2;
+
+    if (has_many)
+        rights_filter_init(filter, &act->authority->seed, right);
     return (struct capability_need){.actor = act->actor,
                                     .space = act->space,
                                     .right = right,
+                                    .filter = has_many ? filter : NULL,
                                     .resource = envelope->resource,
                                     .time_ms = act->time_ms};
+}
+
+bool step_is_allowed(const struct act *act, const struct admit_step *step)
+{
+    const struct definition_step rule =
+        definition_step(step->type->newest->definition, step->number);
+    UNCLEARED struct rights_filter filter;
+
+    if (act->actor == SLOT_NONE || rule.needs_approval)
+        return act->actor != SLOT_NONE;
+    const struct capability_need need = need_of(act, &step->envelope, rule.right, &filter);
+    return capability_allows(act->authority, &need);
 }
 
 enum outcome step_prepare(const struct act *act, const struct admit_step *step,
                           struct object_plan *ret_plan)
 {
     struct authority *authority = act->authority;
-    const struct definition_step rule =
-        definition_step(step->type->newest->definition, step->number);
-    const struct capability_need need = need_of(act, &step->envelope, rule.right);
 
-    if (act->actor == SLOT_NONE || (!rule.needs_approval && !capability_allows(authority, &need)))
+    if (!step_is_allowed(act, step))
         return OUTCOME_NO_RIGHT;
     *ret_plan = object_plan_of(authority, act->space, step->envelope.resource);
     if (ret_plan->slot != SLOT_NONE && lapse_is_due(authority, ret_plan->slot)) {
@@ -137,7 +151,9 @@ static enum outcome check(struct taking *taking)
 /* Only a step that stores its payload needs room, and its signer then pays. */
 static enum outcome change_object(const struct taking *taking)
 {
-    const struct capability_need need = need_of(taking->act, taking->envelope, taking->rule.right);
+    UNCLEARED struct rights_filter filter;
+    const struct capability_need need =
+        need_of(taking->act, taking->envelope, taking->rule.right, &filter);
     struct object_plan *plan = taking->plan;
 
     plan->is_delete = taking->to == DEFINITION_NONE;

@@ -20,4 +20,7 @@ enum outcome step_prepare(const struct act *act, const struct admit_step *step,
 enum outcome step_take(const struct act *act, const struct admit_step *step,
                        struct object_plan *plan);
 
+/* Has the signer the step's right? A vote needs none: the type lists its approvers. */
+bool step_is_allowed(const struct act *act, const struct admit_step *step);
+
 #endif

@@ -5,34 +5,15 @@
 #include "services/consensus/authority/recovered.h"
 #include "services/consensus/authority/rows.h"
 
-/* The log is larger than the cache, so its next places are fetched early. */
-#define ENTRIES_AHEAD 16u
-#define BYTES_AHEAD 1024u
-#define CACHE_LINE_BYTES 64u
+_Static_assert(ROWS_BYTES_MAX <= UNDO_ENTRY_BYTES_MAX &&
+                   OBJECT_FACT_HEAD_MAX + OBJECT_CELL_BYTES <= UNDO_ENTRY_BYTES_MAX,
+               "an entry holds any row or fact");
 
-static void drop_oldest(struct undo_log *log)
+static void add_entry(struct authority *authority, struct undo_log *log, struct undo_entry *entry)
 {
-    log->complete_from = log->entries[log->first++ % UNDO_ENTRIES].height;
-}
-
-/* A row never wraps around the end of the bytes. */
-static struct undo_entry *add_entry(struct undo_log *log, size_t bytes_max)
-{
-    size_t left = UNDO_BYTES - log->position % UNDO_BYTES;
-
-    if (left < bytes_max)
-        log->position += left;
-    if (log->end - log->first == UNDO_ENTRIES)
-        drop_oldest(log);
-    while (log->first < log->end && log->entries[log->first % UNDO_ENTRIES].position + UNDO_BYTES <
-                                        log->position + bytes_max)
-        drop_oldest(log);
-
-    __builtin_prefetch(&log->entries[(log->first + ENTRIES_AHEAD) % UNDO_ENTRIES]);
-    __builtin_prefetch(&log->entries[(log->end + ENTRIES_AHEAD) % UNDO_ENTRIES]);
-    struct undo_entry *entry = &log->entries[log->end++ % UNDO_ENTRIES];
-    *entry = (struct undo_entry){.height = log->height, .position = log->position};
-    return entry;
+    entry->height = log->height;
+    entry->time_ms = (uint32_t)authority->time_ms;
+    undo_store_add(&log->store, entry, &authority->objects.cells);
 }
 
 void undo_begin_block(struct authority *authority, uint64_t height, const struct derived *derived)
@@ -40,13 +21,11 @@ void undo_begin_block(struct authority *authority, uint64_t height, const struct
     struct undo_log *log = authority->undo, *of_objects = authority->objects.undo;
 
     if (log->height == 0)
-        log->complete_from = of_objects->complete_from = height - 1;
+        log->store.complete_from = of_objects->store.complete_from = height - 1;
     log->height = of_objects->height = height;
     /* A namespace's revision at an earlier height would need the offset of that time. */
-    if (authority->recovered->raises_tokens) {
-        of_objects->first = of_objects->end;
-        of_objects->complete_from = height;
-    }
+    if (authority->recovered->raises_tokens)
+        of_objects->store.complete_from = height;
     memcpy(log->n_records, derived->next_number, sizeof(log->n_records));
 }
 
@@ -57,10 +36,11 @@ void undo_end_block(struct authority *authority, const struct derived *derived)
     for (uint32_t space = 0; space < authority->n_spaces; space++) {
         if (derived->next_number[space] == log->n_records[space])
             continue;
-        struct undo_entry *entry = add_entry(log, ROWS_BYTES_MAX);
-        entry->table = UNDO_RECORDS;
-        entry->space = (uint8_t)space;
-        entry->reference = log->n_records[space];
+        struct undo_entry entry = {.reference = log->n_records[space],
+                                   .writer = UNDO_EVERYONE,
+                                   .table = UNDO_RECORDS,
+                                   .space = (uint8_t)space};
+        add_entry(authority, log, &entry);
     }
 }
 
@@ -72,20 +52,38 @@ uint64_t undo_reference(const struct hash *key)
     return reference;
 }
 
-static struct undo_entry *add_slot(struct authority *authority, enum row_table table, uint32_t slot)
+static struct undo_entry entry_of_row(const struct authority *authority, enum row_table table,
+                                      uint32_t slot)
 {
-    struct undo_entry *entry = add_entry(authority->undo, ROWS_BYTES_MAX);
+    struct undo_entry entry = {.reference =
+                                   undo_reference(&rows_table(authority, table)->keys[slot]),
+                               .slot = slot,
+                               .writer = UNDO_WRITERS - 1, /* actors belong to no one writer */
+                               .table = (uint8_t)table,
+                               .space = (uint8_t)rows_space(authority, table, slot)};
 
-    entry->table = (uint8_t)table;
-    entry->slot = slot;
-    entry->reference = undo_reference(&rows_table(authority, table)->keys[slot]);
+    if (table != ROWS_ACTORS) {
+        uint32_t payer = table == ROWS_LEASES ? authority->leases[slot].payer : slot;
+        entry.writer = (uint16_t)(authority->capabilities[payer].branch % UNDO_WRITERS);
+    }
     return entry;
 }
 
 void undo_note_new(struct authority *authority, enum row_table table, uint32_t slot)
 {
-    if (authority->undo->height != 0)
-        (void)add_slot(authority, table, slot);
+    struct undo_log *log = authority->undo;
+    struct writer writer = writer_of(undo_store_next_bytes(&log->store), UNDO_ENTRY_BYTES_MAX);
+
+    if (log->height == 0)
+        return;
+    struct undo_entry entry = entry_of_row(authority, table, slot);
+    if (table == ROWS_LEASES)
+        writer_bin(&writer, lease_resource(authority, &authority->leases[slot]));
+    else if (table == ROWS_CAPABILITIES)
+        writer_bin(&writer, capability_id(authority, &authority->capabilities[slot]));
+    entry.change = UNDO_CREATED;
+    entry.size = (uint16_t)writer.size;
+    add_entry(authority, log, &entry);
 }
 
 void undo_note_row(struct authority *authority, enum row_table table, uint32_t slot)
@@ -94,46 +92,59 @@ void undo_note_row(struct authority *authority, enum row_table table, uint32_t s
 
     if (log->height == 0)
         return;
-    struct undo_entry *entry = add_slot(authority, table, slot);
-    size_t size = rows_write(authority, table, slot, log->bytes + log->position % UNDO_BYTES);
-    MUST(size > 0);
-    entry->space = (uint8_t)rows_space(authority, table, slot);
-    entry->size = (uint16_t)size;
-    for (size_t at = 0; at < size; at += CACHE_LINE_BYTES)
-        __builtin_prefetch(&log->bytes[(log->position + BYTES_AHEAD + at) % UNDO_BYTES]);
-    log->position += size;
+    struct undo_entry entry = entry_of_row(authority, table, slot);
+    entry.change = UNDO_REPLACED;
+    entry.size = (uint16_t)rows_write(authority, table, slot, undo_store_next_bytes(&log->store));
+    MUST(entry.size > 0);
+    add_entry(authority, log, &entry);
+}
+
+static void add_object(struct authority *authority, uint32_t slot, struct undo_entry *entry)
+{
+    struct undo_log *log = authority->objects.undo;
+    const struct object *object = &authority->objects.all[slot];
+    struct object_fact fact = object_fact_at(authority, slot, NULL);
+    struct writer writer = writer_of(undo_store_next_bytes(&log->store), UNDO_ENTRY_BYTES_MAX);
+    UNCLEARED uint8_t value[OBJECT_CELL_BYTES];
+
+    fact.omits_value = object->size > OBJECT_CELL_BYTES;
+    if (!fact.omits_value)
+        fact.value =
+            object_cells_read(&authority->objects.cells, object->first_cell, object->size, value);
+    object_fact_write(&fact, &writer);
+    MUST(!writer.overflow);
+    entry->size = (uint16_t)writer.size;
+    add_entry(authority, log, entry);
 }
 
 void undo_note_object(struct authority *authority, uint32_t slot, enum undo_change change)
 {
-    struct undo_log *log = authority->objects.undo;
-    UNCLEARED uint8_t value[OBJECT_VALUE_MAX];
-    const struct object_fact fact = object_fact_at(authority, slot, value);
-    const size_t bytes_max = OBJECT_FACT_HEAD_MAX + fact.value.size;
-    struct undo_entry *entry = add_entry(log, bytes_max);
-    struct writer writer = writer_of(log->bytes + log->position % UNDO_BYTES, bytes_max);
+    const struct object *object = &authority->objects.all[slot];
+    bool ends_value = change == UNDO_REPLACED || change == UNDO_REMOVED;
+    struct undo_entry entry = {
+        .reference = object->revision,
+        .slot = object->first_cell,
+        .value_size = object->size,
+        .writer = (uint16_t)(object->payers.slots[object->payers.n > 1] % UNDO_WRITERS),
+        .table = UNDO_OBJECTS,
+        .space = object->space,
+        .change = (uint8_t)change,
+        .owns_cells = ends_value && object->size > OBJECT_CELL_BYTES,
+    };
+    /* No height shows a revision that this block has made and now replaces. */
+    bool is_unseen =
+        object->revision > token_of(authority, authority->undo->n_records[object->space]);
 
-    object_fact_write(&fact, &writer);
-    MUST(!writer.overflow);
-    entry->table = (uint8_t)change;
-    entry->space = authority->objects.all[slot].space;
-    entry->reference = fact.revision;
-    entry->size = (uint16_t)writer.size;
-    log->position += writer.size;
-}
-
-const struct undo_entry *undo_entry_above(const struct undo_log *log, uint64_t height,
-                                          uint32_t number)
-{
-    if (number >= log->end - log->first)
-        return NULL;
-    const struct undo_entry *entry = &log->entries[(log->end - 1 - number) % UNDO_ENTRIES];
-    return entry->height > height ? entry : NULL;
+    if (!is_unseen || entry.owns_cells || change == UNDO_REMOVED)
+        add_object(authority, slot, &entry);
+    if (ends_value && !entry.owns_cells)
+        object_cells_remove(&authority->objects.cells, object->first_cell);
 }
 
 bool undo_row(const struct undo_log *log, const struct undo_entry *entry, struct row *ret_row)
 {
-    struct reader reader = reader_of(undo_bytes(log, entry));
+    struct reader reader = reader_of(undo_bytes(&log->store, entry));
 
-    return entry->size > 0 && row_read((enum row_table)entry->table, &reader, &reader, ret_row);
+    return entry->change != UNDO_CREATED &&
+           row_read((enum row_table)entry->table, &reader, &reader, ret_row);
 }

@@ -28,6 +28,7 @@ enum apm_err clients_start(struct clients *clients, const struct client_listener
 void clients_stop(struct clients *clients)
 {
     past_outcome_stop(clients);
+    recheck_release(&clients->recheck);
     clients_flush(clients);
     reply_batches_destroy(&clients->batches);
     client_listener_destroy(&clients->listener);
@@ -85,47 +86,21 @@ static void put_off(struct clients *clients, struct waiter *waiter, const struct
     finish(clients, waiter, bundle, APM_ERR_BUSY, mempool_verdict_text(why));
 }
 
-static void past(struct clients *clients, struct waiter *waiter, const struct bundle_view *bundle,
-                 struct body *body)
-{
-    struct client_ref client = waiter->client;
-
-    waiters_give_back(clients->waiters, waiter);
-    past_outcome_answer(clients, &client, bundle, body);
-}
-
 static void committed(struct clients *clients, struct waiter *waiter,
                       const struct bundle_view *bundle)
 {
-    if (!recent_outcome_answer(clients, waiter, bundle))
-        past(clients, waiter, bundle, NULL);
+    if (recent_outcome_answer(clients, waiter, bundle))
+        return;
+    past_outcome_answer(clients, &waiter->client, bundle, NULL);
+    waiters_give_back(clients->waiters, waiter);
 }
 
-/* What execution would certainly reject is refused before it takes up room in a block. `body` is
- * the bundle once its signature is checked. */
-static bool is_refused_now(struct clients *clients, struct waiter *waiter,
+static bool is_refused_now(struct clients *clients, struct waiter *waiter, const struct key *origin,
                            const struct bundle_view *bundle, struct body *body)
 {
-    struct authority_refusal refusal = clients_admit(clients, bundle);
-    char detail[256];
-
-    if (refusal.code == OUTCOME_APPLIED)
+    if (!clients_turn_away(clients, &(struct submission){&waiter->client, origin, bundle, body}))
         return false;
-    /* It may have taken effect before: the state forgets a bundle once it has expired. */
-    if (refusal.code == OUTCOME_REPLAYED ||
-        (refusal.code == OUTCOME_EXPIRED && clients_has_expired(clients, bundle))) {
-        past(clients, waiter, bundle, body);
-        return true;
-    }
-    int n = snprintf(detail, sizeof(detail), "%s: %s", outcome_name((uint8_t)refusal.code),
-                     outcome_text((uint8_t)refusal.code));
-    if (refusal.event < bundle->body.n_events && n > 0 && (size_t)n < sizeof(detail))
-        (void)snprintf(detail + n, sizeof(detail) - (size_t)n, " (event %u%s%s%s%s)",
-                       refusal.event + 1, refusal.field[0] ? ", payload." : "", refusal.field,
-                       refusal.reason[0] ? " " : "", refusal.reason);
-    metric_add(clients->env->metrics, METRIC_client_refused_total,
-               clients_refusal_label(refusal.code), 1);
-    finish(clients, waiter, &bundle->id, APM_ERR_REJECTED, detail);
+    waiters_give_back(clients->waiters, waiter);
     return true;
 }
 
@@ -180,7 +155,7 @@ void clients_take(struct clients *clients, const struct verify_job *job, uint64_
         committed(clients, waiter, &job->bundle);
         return;
     }
-    if (is_refused_now(clients, waiter, &job->bundle, job->body) ||
+    if (is_refused_now(clients, waiter, &job->origin, &job->bundle, job->body) ||
         is_guarded(clients, waiter, &job->bundle, working))
         return;
     if (waiter->client.kind == CLIENT_DOOR)
@@ -199,13 +174,11 @@ void clients_take(struct clients *clients, const struct verify_job *job, uint64_
 
 /* ---- bundles that arrive ---- */
 
-/* What can be said without checking a signature: not a bundle, here already, signed by a key
- * that is no actor's, or approved by many that decide nothing. */
+/* What can be said without checking a signature: not a bundle, or here already. */
 static bool is_settled_early(struct clients *clients, struct waiter *waiter, struct span bytes,
                              const struct hash *id, struct bundle_view *ret_bundle)
 {
     enum bundle_verdict verdict = bundle_skim(bytes, &clients->roster->genesis->chain, ret_bundle);
-    struct actor_view actor;
 
     if (verdict != BUNDLE_OK) {
         refuse_bad(clients, waiter, &(struct hash){{0}}, verdict);
@@ -221,10 +194,17 @@ static bool is_settled_early(struct clients *clients, struct waiter *waiter, str
         committed(clients, waiter, ret_bundle);
         return true;
     }
-    bool is_actor = authority_find_actor(replica_authority_now(clients->replica),
-                                         &ret_bundle->body.actor, &actor);
-    return (!is_actor || bundle_has_many_approvals(ret_bundle)) &&
-           is_refused_now(clients, waiter, ret_bundle, NULL);
+    return false;
+}
+
+/* Is it signed by a key that is no actor's, or approved by many that may decide nothing? */
+static bool is_suspect(const struct clients *clients, const struct bundle_view *bundle)
+{
+    struct actor_view actor;
+
+    return !authority_find_actor(replica_authority_now(clients->replica), &bundle->body.actor,
+                                 &actor) ||
+           bundle_has_many_approvals(bundle);
 }
 
 static enum verify_class class_of(const struct clients *clients, const struct client_ref *client)
@@ -240,7 +220,8 @@ static void check_bundle(struct clients *clients, struct waiter *waiter, const s
 {
     struct bundle_view bundle;
 
-    if (is_settled_early(clients, waiter, bytes, id, &bundle))
+    if (is_settled_early(clients, waiter, bytes, id, &bundle) ||
+        (is_suspect(clients, &bundle) && is_refused_now(clients, waiter, origin, &bundle, NULL)))
         return;
     struct verify_job job = {
         .id = bundle.id,

@@ -13,6 +13,7 @@
 #include "common/pure/event/outcome.h"
 #include "common/pure/wire/wire.h"
 #include "services/consensus/clients/past_line.h"
+#include "services/consensus/clients/recheck.h"
 #include "services/consensus/clients/waiters.h"
 #include "services/consensus/commit/commit_log.h"
 #include "services/consensus/driver/driver.h"
@@ -40,6 +41,9 @@ struct clients {
     struct client_listener *listener;
     struct waiters *waiters;
     struct past_line past_line;
+    struct recheck recheck;
+    uint64_t refusals_paid_us[4096]; /* by delegate (admission.c) */
+    uint64_t all_refusals_paid_us;   /* the latest of them */
     struct hash forced; /* the change that the operator exempts from the quorum guard */
     uint64_t forced_until_ms;
     struct root_change *root_change; /* waits for the signer; NULL: none does */
@@ -137,5 +141,26 @@ void past_outcome_answer(struct clients *clients, const struct client_ref *clien
                          const struct bundle_view *bundle, struct body *body);
 /* The store has ended: drops the questions that it did not answer. */
 void past_outcome_stop(struct clients *clients);
+
+/* admission.c */
+
+struct submission {
+    const struct client_ref *client;
+    const struct key *origin;
+    const struct bundle_view *bundle;
+    struct body *body; /* NULL until its signature is checked */
+};
+
+/* Keeps out of blocks what execution would certainly reject, and what the signer has no right to.
+ * True: the client has been answered, or will be. */
+bool clients_turn_away(struct clients *clients, const struct submission *submission);
+
+/* Holds a request whose currency is not confirmed, as recheck.h describes. After an error the
+ * caller answers with it, and with this text. */
+enum apm_err clients_recheck(struct clients *clients, const struct client_ref *client,
+                             const struct key *origin, enum wire_id id, const void *message);
+#define CLIENTS_RECHECK_TEXT                                                                       \
+    "this node knows no right of the key for this, and cannot make sure just now that it is "      \
+    "current"
 
 #endif

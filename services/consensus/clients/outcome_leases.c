@@ -87,14 +87,16 @@ void outcome_leases_init(struct outcome_leases *leases, const struct authority *
         if (type == EVENT_LeaseIssued && i % LEASE_PREFETCH_EVENTS == 0 && n - i > 1)
             authority_prefetch_leases(authority, bundle, i);
         if (!is_about_objects(type) && type != EVENT_SchemaRegistered) {
-            if (authority_find_lease_at(authority, bundle, i, event, &lease))
+            if (authority_find_lease_at(authority, bundle, i, event, &lease) &&
+                (events->may_read || key_eq(&lease.issuer, &bundle->body.actor)))
                 leases->items[i] = encode(&lease, out);
         } else if (i >= events->codes.size) {
             continue;
         } else if (events->codes.data[i] == OUTCOME_APPLIED) {
             if (type != EVENT_SchemaRegistered)
                 leases->items[i] = encode_revision(events->revisions[i], out);
-        } else if (n_explained < TYPE_UNPAID_BYTES && type != EVENT_ObjectsChanged) {
+        } else if (events->may_read && n_explained < TYPE_UNPAID_BYTES &&
+                   type != EVENT_ObjectsChanged) {
             n_explained += type == EVENT_SchemaRegistered ? TYPE_UNPAID_BYTES : event.size;
             leases->items[i] =
                 encode_note(authority, bundle->body.space, event, events->codes.data[i], out);

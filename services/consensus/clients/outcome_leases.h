@@ -22,6 +22,7 @@ struct outcome_events {
     const struct bundle_view *bundle;
     struct span codes;
     const uint64_t *revisions; /* may be NULL unless outcome_needs_revisions */
+    bool may_read; /* the signer may read the namespace; otherwise it is told only its own leases */
 };
 
 bool outcome_needs_revisions(const struct bundle_view *bundle, struct span codes);

@@ -125,15 +125,26 @@ static void send_outcome(struct clients *clients, const struct client_ref *clien
     send_message(clients, client, WIRE_outcome, &message);
 }
 
+static void find_leases(const struct clients *clients, const struct bundle_view *bundle,
+                        struct span codes, const uint64_t *revisions,
+                        struct outcome_leases *ret_leases)
+{
+    const struct authority *authority = replica_authority(clients->replica);
+    bool may_read = authority_may_read(authority, &bundle->body.actor, bundle->body.space,
+                                       driver_agreed_ms(clients->driver));
+
+    outcome_leases_init(ret_leases, authority,
+                        &(struct outcome_events){bundle, codes, revisions, may_read});
+}
+
 void clients_send_earlier_outcome(struct clients *clients, const struct client_ref *client,
                                   const struct wire_outcome *outcome,
                                   const struct bundle_view *bundle, const uint64_t *revisions)
 {
-    const struct outcome_events events = {bundle, outcome->codes, revisions};
     struct wire_outcome message = *outcome;
     struct outcome_leases leases;
 
-    outcome_leases_init(&leases, replica_authority(clients->replica), &events);
+    find_leases(clients, bundle, outcome->codes, revisions, &leases);
     message.leases = leases.blobs;
     send_outcome(clients, client, &message);
     outcome_leases_release(&leases);
@@ -229,14 +240,13 @@ static void tell(struct clients *clients, const struct client_ref *client,
 void clients_outcome(struct clients *clients, const struct wire_outcome *outcome,
                      const struct bundle_view *bundle, const uint64_t *revisions)
 {
-    const struct outcome_events events = {bundle, outcome->codes, revisions};
     struct wire_outcome message = *outcome;
     struct outcome_leases leases = {0};
     struct waiter waiter;
 
     while (waiters_claim(clients->waiters, &outcome->bundle, &waiter)) {
         if (bundle != NULL && leases.items == NULL) {
-            outcome_leases_init(&leases, replica_authority(clients->replica), &events);
+            find_leases(clients, bundle, outcome->codes, revisions, &leases);
             message.leases = leases.blobs;
         }
         tell(clients, &waiter.client, &message);

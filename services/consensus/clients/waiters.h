@@ -14,11 +14,19 @@
 
 enum client_kind { CLIENT_NONE, CLIENT_DOOR, CLIENT_ADMIN };
 
+/* Has the node executed all that was committed when the request arrived? See recheck.h. */
+enum currency {
+    CURRENCY_UNCHECKED,
+    CURRENCY_CONFIRMED,
+    CURRENCY_UNKNOWN, /* it has tried to find out */
+};
+
 struct client_ref {
     enum client_kind kind;
     struct client_listener_route route; /* of an admin client too: its identity */
     uint64_t request;                   /* its own number for what it asked */
     bool reads_batches;                 /* it asked in a batch */
+    enum currency currency;
 };
 
 struct waiter {

@@ -4,6 +4,7 @@
 
 #include "common/platform/json/json_read.h"
 #include "common/platform/os/clock.h"
+#include "common/platform/os/log.h"
 #include "services/consensus/query/query.h"
 
 /* Taken per turn before others get theirs: so many frames, for no longer than this. */
@@ -97,12 +98,52 @@ static void on_query(struct node *node, const struct client_ref *client,
     buf_release(&body);
 }
 
+/* False: the node has made sure that it is current, or is still loading and says so. */
+static bool may_lag(const struct node *node, const struct client_ref *client)
+{
+    return client->currency != CURRENCY_CONFIRMED && node->driver.phase != NODE_LOADING;
+}
+
+/* Clients believe `account` when it calls their key unknown. It answers without a quorum too. */
+static void on_open_query(struct node *node, const struct client_ref *client,
+                          const struct key *origin, const struct wire_query *query)
+{
+    struct actor_view actor;
+    struct key key;
+
+    if (may_lag(node, client) && span_eq(query->verb, log_text("account")) &&
+        query->args.size <= KIB && query_key(query->args, "actor", &key) &&
+        !authority_find_actor(replica_authority_now(node->replica), &key, &actor) &&
+        clients_recheck(&node->clients, client, origin, WIRE_query, query) == APM_OK)
+        return;
+    on_query(node, client, query);
+}
+
+static void recheck_read(struct node *node, const struct client_ref *client,
+                         const struct key *origin, const struct wire_read *read)
+{
+    struct asker asker = {.client = *client};
+    enum apm_err err = clients_recheck(&node->clients, client, origin, WIRE_read, read);
+
+    asker.client.request = read->request;
+    if (err != APM_OK)
+        reads_refuse(&node->reads, &asker, err, CLIENTS_RECHECK_TEXT,
+                     "try again, or ask another node");
+}
+
 static void on_read(struct node *node, const struct client_ref *client, const struct key *origin,
                     const struct wire_read *read)
 {
-    if (!streams_ask_as_actor(&node->streams, client, origin, read) &&
-        !reads_ask_as_actor(&node->reads, client, origin, read))
-        on_query(node, client, &(struct wire_query){read->request, read->verb, read->args});
+    bool is_stream = span_eq(read->verb, log_text(STREAM_VERB));
+
+    if (!is_stream && !reads_are_for_actors(read->verb))
+        on_open_query(node, client, origin,
+                      &(struct wire_query){read->request, read->verb, read->args});
+    else if (client->kind == CLIENT_DOOR && may_lag(node, client) &&
+             reads_may_lack_right(&node->reads, read))
+        recheck_read(node, client, origin, read);
+    else if (!streams_ask_as_actor(&node->streams, client, origin, read))
+        (void)reads_ask_as_actor(&node->reads, client, origin, read);
 }
 
 static void refuse_frame(struct node *node, const struct client_ref *client)
@@ -131,11 +172,28 @@ static void on_frame(struct node *node, const struct client_ref *client, const s
     else if (message.id == WIRE_batch)
         on_batch(node, client, origin, &message.batch);
     else if (message.id == WIRE_query)
-        on_query(node, client, &message.query);
+        on_open_query(node, client, origin, &message.query);
     else if (message.id == WIRE_read)
         on_read(node, client, origin, &message.read);
     else
         refuse_frame(node, client);
+}
+
+void client_frames_recheck(struct node *node, uint64_t now_ms)
+{
+    struct recheck *recheck = &node->clients.recheck;
+    struct held_request request;
+
+    if (recheck->n == 0)
+        return;
+    for (uint64_t until_ms = clock_mono_ms() + CLIENT_LISTENER_TURN_MS;
+         clock_mono_ms() < until_ms &&
+         recheck_take(recheck, node->reads.rounds.done, now_ms, &request);) {
+        on_frame(node, &request.client, &request.origin, body_span(request.frame));
+        body_unref(&request.frame);
+    }
+    if (recheck_needs_round(recheck, now_ms))
+        recheck_join(recheck, read_rounds_join(&node->reads.rounds), now_ms);
 }
 
 bool client_frames_on_listener(void *arg, short revents)

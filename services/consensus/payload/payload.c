@@ -36,7 +36,7 @@ static bool fits_older_costs(const struct payloads *payloads, const struct poole
     const struct genesis *genesis = payloads->roster->genesis;
     uint64_t cost = 0;
 
-    if (block->header.rules_version >= RULES_OBJECTS)
+    if (block->header.rules_version >= rules_known)
         return false;
     for (uint32_t i = 0; i < block->n_bundles; i++) {
         struct hash id = id_at(block->ids, i);
@@ -44,7 +44,8 @@ static bool fits_older_costs(const struct payloads *payloads, const struct poole
         struct bundle_view bundle;
         MUST(mempool_look(payloads->mempool, &id, &item));
         MUST(bundle_parse(body_span(item.body), &genesis->chain, &bundle) == BUNDLE_OK);
-        cost += bundle.cost;
+        bundle.surcharge = bundle_surcharge_under(&bundle, block->header.rules_version);
+        cost += bundle_cost(&bundle, genesis->parameters.block_cost_max);
     }
     return cost <= genesis->parameters.block_cost_max;
 }

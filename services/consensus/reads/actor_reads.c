@@ -79,6 +79,23 @@ static bool may_ask(const struct reads *reads, const struct asker *asker,
     return reads_may(reads, asker, span_of(space, strlen(space)));
 }
 
+bool reads_may_lack_right(const struct reads *reads, const struct wire_read *message)
+{
+    const struct authority *authority = replica_authority_now(reads->replica);
+    const struct readable *readable = find_readable(message->verb);
+    const struct asker asker = {.actor = message->actor};
+    char space[ID_BYTES_MAX + 1];
+
+    if (!authority_holds_any(authority, &message->actor, reads_now_ms(reads)))
+        return true;
+    if (authority_parameters(authority)->reads_open != 0)
+        return false;
+    /* Other reads that name no namespace ask for the right only once they are current. */
+    if (query_text(message->args, "namespace", space))
+        return !reads_may(reads, &asker, span_of(space, strlen(space)));
+    return readable != NULL && !may_ask(reads, &asker, readable, message->args);
+}
+
 bool reads_admit_actor(struct reads *reads, const struct asker *asker, const struct key *connection,
                        const struct sig *proof)
 {

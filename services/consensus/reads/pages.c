@@ -165,10 +165,17 @@ static bool refuse_namespace(struct reads *reads, const struct asker *asker, con
 static bool is_remembered(const struct replica *replica, const struct page_question *question)
 {
     const struct authority *authority = replica_authority(replica);
+    const struct row_search rows = {question->table, log_text(question->space),
+                                    log_text(question->name), 0};
+    const struct object_search objects = {
+        .space = rows.space,
+        .range = {log_text(question->objects.from), log_text(question->objects.to)},
+        .height = question->height};
 
     return question->is_of_objects
-               ? authority_remembers_objects(authority, question->height, replica_height(replica))
-               : authority_remembers(authority, question->height, replica_height(replica));
+               ? authority_remembers_objects(authority, &objects, replica_height(replica))
+               : authority_remembers_rows(authority, &rows, question->height,
+                                          replica_height(replica));
 }
 
 void pages_answer(struct reads *reads, const struct asker *asker, struct span args)
@@ -193,6 +200,6 @@ void pages_answer(struct reads *reads, const struct asker *asker, struct span ar
     else
         reads_refuse(reads, asker, APM_ERR_TIMED_OUT,
                      "the state changes faster than this list can be read",
-                     "try again when the cluster is less busy, or read one node's list with "
+                     "name a prefix that leaves out the busy names, or read one node's list with "
                      "--trust-node");
 }

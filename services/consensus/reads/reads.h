@@ -133,6 +133,8 @@ void reads_refuse_namespace(struct reads *reads, const struct asker *asker);
 /* Its first step. False: the asker is no actor, or has not proven it, and has been refused. */
 bool reads_admit_actor(struct reads *reads, const struct asker *asker, const struct key *connection,
                        const struct sig *proof);
+/* Would this node refuse the read or the stream for lack of a right, by what it has executed? */
+bool reads_may_lack_right(const struct reads *reads, const struct wire_read *message);
 /* May an actor on another host ask this? */
 bool reads_are_for_actors(struct span verb);
 

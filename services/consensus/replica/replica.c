@@ -54,6 +54,11 @@ void replica_set_ledger_share(struct replica *replica, uint64_t ledger_per_actor
     debts_set_share(replica->debts, ledger_per_actor);
 }
 
+void replica_observe(struct replica *replica, struct execution_observer observer)
+{
+    execution_observe(replica->execution, observer);
+}
+
 void replica_begin(struct replica *replica, const struct replica_block *block)
 {
     /* A replay takes blocks of the future for new ones. If their debts stayed after a rewind, all

@@ -105,4 +105,6 @@ struct replica_counts {
 };
 struct replica_counts replica_count(const struct replica *replica);
 
+void replica_observe(struct replica *replica, struct execution_observer observer);
+
 #endif

@@ -7,13 +7,11 @@
 #include "common/platform/os/clock.h"
 #include "common/platform/os/log.h"
 #include "common/platform/os/mem.h"
-#include "common/platform/os/supervisor.h"
 #include "common/pure/base/must.h"
 #include "common/pure/governance/rules.h"
 
 /* With the base they leave a place in the book. A node keeps fewer. */
 #define FILES_MAX (STATE_VOTES_MAX - 2u)
-#define PROGRESS_PIECES 32u
 
 struct candidate {
     bool is_base;
@@ -309,14 +307,6 @@ struct reading {
     enum apm_err err; /* of the piece `next` */
 };
 
-/* The loop stands still meanwhile, so the supervisor is told that the process works. */
-static void show_progress(const struct state_manifest *manifest, uint32_t n_done)
-{
-    (void)supervisor_tell("WATCHDOG=1\nSTATUS=loading the state of height %" PRIu64 ": %" PRIu32
-                          " of %" PRIu32 " MiB",
-                          manifest->height, n_done, manifest->n_pieces);
-}
-
 static struct span next_piece(void *context)
 {
     struct reading *reading = context;
@@ -324,8 +314,9 @@ static struct span next_piece(void *context)
 
     if (reading->err != APM_OK || reading->next == file->manifest.n_pieces)
         return span_of(NULL, 0);
-    if (reading->next % PROGRESS_PIECES == 0)
-        show_progress(&file->manifest, reading->next);
+    service_keep_alive(reading->loader->states->env,
+                       "loading the state of height %" PRIu64 ": %" PRIu32 " of %" PRIu32 " MiB",
+                       file->manifest.height, reading->next, file->manifest.n_pieces);
     if (reading->candidate->is_base) {
         free(reading->piece);
         reading->piece = reading->loader->pieces[reading->next];

@@ -218,6 +218,7 @@ const char *status_last_replaced(const struct status *status, char *text, size_t
         [REASON_OPERATOR] = "an operator asked for it",
         [REASON_LEADER_LEFT] = "it gave up itself",
         [REASON_LEADER_LIED] = "it sent what no correct validator sends",
+        [REASON_LEADER_SLOW] = "it delayed its blocks",
         [REASON_BODY_LOST] = "it did not hand out what it had proposed",
         [REASON_BAD_TIME] = "its last block had become too old",
     };

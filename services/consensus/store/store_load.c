@@ -11,6 +11,8 @@
 #include "common/platform/os/clock.h"
 #include "common/pure/base/must.h"
 
+/* After this, the loop gets a turn to answer queries, and the remaining blocks are read again. */
+#define REPLAY_TURN_MS 500u
 #define LOAD_BYTES (4u * MIB)
 
 static void go_on(struct store *store, enum load_phase phase)
@@ -233,7 +235,8 @@ static void on_committed(void *context, enum apm_err err, const struct db_rows *
     struct load *load = &store->load;
     if (!is_answered(store, err))
         return;
-    for (uint32_t i = 0; i < db_rows_n(rows); i++) {
+    uint64_t until_ms = clock_mono_ms() + REPLAY_TURN_MS;
+    for (uint32_t i = 0; i < db_rows_n(rows) && (i == 0 || clock_mono_ms() < until_ms); i++) {
         struct store_committed row;
         store_row(rows, i, &row);
         if (row.block.height != load->next_height) {

@@ -130,21 +130,31 @@ def use_old_command(old):
     expect(int(held.stdout) > grant["token"], f"lease hold got the token {held.stdout}")
     name = f"old-{grant['token']}"
     old.run("capability", "grant", name, "--grantee", old.dir / "team.pem", "--right", "lease/*")
+    reader = old.work.dir / f"{name}.pem"
+    old.run("key", "new", "--output", reader)
+    old.run("capability", "grant", f"{name}-r", "--grantee", reader, "--right", "lease/renew")
+    issue = ["--json", "lease", "issue", "old/b", "--holder", "old", "--ttl", "1h"]
+    refused = old.run(*issue, "--cluster", old.genesis, "--key", reader, code=1)
+    expect('"NO_RIGHT"' in refused.stdout + refused.stderr, f"without the right: {refused}")
     status = old.status("n1")
     expect(status["quorum_met"] and status["validator_count"] == 4, f"consensus status: {status}")
 
 
-def move_to_rules_3(cluster):
-    if cluster.status(cluster.nodes[0])["rules_version"] >= 3:
+def move_to_rules(cluster, rules):
+    def in_force(node):
+        return cluster.status(node)["rules_version"] >= rules
+
+    if in_force(cluster.nodes[0]):
         return
-    cluster.run("governance", "set-parameter", "rules_version=3")
+    assignment = f"rules_version={rules}"
+    cluster.run("governance", "set-parameter", assignment)
     proposals = cluster.ask("governance", "list")["proposals"]
-    (proposal,) = (row["id"] for row in proposals if "rules_version=3" in json.dumps(row))
+    (proposal,) = (row["id"] for row in proposals if assignment in json.dumps(row))
     for node in cluster.nodes[:3]:
         approve = ["governance", "approve", proposal, "--yes", "--node", node]
         wait_until(lambda approve=approve: cluster.run(*approve))
     for node in cluster.nodes:
-        wait_until(lambda n=node: expect(cluster.status(n)["rules_version"] == 3, f"rules of {n}"))
+        wait_until(lambda n=node: expect(in_force(n), f"rules of {n}"))
 
 
 def meet_a_queue(old, cluster):
@@ -227,10 +237,13 @@ def check_release(report, fixture):
             for node in cluster.nodes:
                 cluster.start(node, TODAY)
             cluster.wait_for_agreement(cluster.nodes)
-            move_to_rules_3(cluster)
+            move_to_rules(cluster, 3)
         use_old_programs(report, f"{name} under rules 3", old, cluster)
         with report.check(f"{name} under rules 3: the old command meets a queue"):
             meet_a_queue(old, cluster)
+        with report.step(f"{name}: the cluster moves to rules 4"):
+            move_to_rules(cluster, 4)
+        use_old_programs(report, f"{name} under rules 4", old, cluster)
         with report.check(f"{name}: the ledger verifies on every node"):
             height = cluster.wait_for_agreement(cluster.nodes)
             for node in cluster.nodes:
@@ -246,7 +259,7 @@ def check_old_client_after_recovery(report, fixture):
 def check_upgrade_and_pruning(report, fixture):
     with report.step(f"{fixture.name}: is built"):
         release = build_release(fixture)
-    check_long_life(report, fixture, release, move_to_rules_3)
+    check_long_life(report, fixture, release, lambda cluster: move_to_rules(cluster, 3))
 
 
 def main():

@@ -185,7 +185,7 @@ START_TEST(older_rules_know_neither_the_type_nor_its_cost)
     ck_assert_int_eq(EDIT(world, 0, put_of("a", 1), expect("b", 0)), OUTCOME_UNKNOWN_TYPE);
     ck_assert_int_eq(wire_decode_as(WIRE_event, world->events[0], &event), WIRE_OK);
     ck_assert_uint_eq(cost_of_event(EVENT_ObjectsChanged, 300), cost_of_event(EVENT_NONE, 300));
-    ck_assert_uint_eq(cost_surcharge(EVENT_ObjectsChanged, event.payload), 20);
+    ck_assert_uint_eq(cost_surcharge(EVENT_ObjectsChanged, event.payload, RULES_OBJECTS), 20);
     world->rules = RULES_OBJECTS;
     ck_assert_int_eq(EDIT(world, 0, put_of("a", 1)), OUTCOME_APPLIED);
 }
@@ -397,7 +397,9 @@ START_TEST(revisions_grow_across_a_recovery_that_cuts_history)
     (void)world_apply(world);
     const uint64_t resumed = namespace_revision(world);
     ck_assert_uint_gt(resumed, highest);
-    ck_assert(!authority_remembers_objects(world->authority, 1, world->height));
+    ck_assert(!authority_remembers_objects(
+        world->authority, &(struct object_search){.space = text("kernel"), .height = 1},
+        world->height));
     ck_assert_int_eq(EDIT(world, 0, if_revision(put_of("a", 2), 1)), OUTCOME_APPLIED);
     ck_assert_uint_eq(revision_of(world, "a"), resumed + 1);
     ck_assert_uint_eq(object_of(world, text("a")).created, 1);

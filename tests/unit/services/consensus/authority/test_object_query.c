@@ -147,7 +147,7 @@ static struct wire_page ask(const struct world *world, const char *args, uint64_
     struct object_question question;
 
     ck_assert_ptr_null(object_question_read(text(args), &question));
-    ck_assert(authority_remembers_objects(world->authority, height, world->height));
+    ck_assert(authority_remembers_objects(world->authority, &place, world->height));
     return object_page_fill(world->authority, &question, &place, &room);
 }
 
@@ -305,15 +305,16 @@ START_TEST(large_values_push_out_only_the_past_of_objects)
     struct world *world = world_new();
     const struct object_edits edits = {1, {put_of("a", OBJECT_VALUE_MAX)}};
 
-    while (world->height < 7) {
+    while (world->height < 10) {
         (void)world_bundle(world, 0);
         for (uint32_t i = 0; i < 50; i++)
             add_edits(world, &edits, 0);
         (void)world_apply(world);
     }
-    ck_assert(!authority_remembers_objects(world->authority, 1, 7));
-    ck_assert(authority_remembers(world->authority, 1, 7));
-    ck_assert_uint_gt(ask(world, "{}", 3, 3 * 100 - 1).facts.size, OBJECT_VALUE_MAX);
+    ck_assert(!authority_remembers_objects(
+        world->authority, &(struct object_search){.space = text("kernel"), .height = 1}, 10));
+    ck_assert(authority_remembers(world->authority, 1, 10));
+    ck_assert_uint_gt(ask(world, "{}", 6, 6 * 100 - 1).facts.size, OBJECT_VALUE_MAX);
 }
 END_TEST
 

@@ -100,7 +100,8 @@ START_TEST(a_height_is_whole_or_forgotten)
     const uint64_t height = world->height;
     const struct view before = view_at(world, height);
     ck_assert_int_eq(do_release(world, 0, "r1"), OUTCOME_APPLIED);
-    while (authority_remembers(world->authority, height, world->height)) {
+    const struct row_search all = {.table = ROWS_LEASES, .space = text("kernel")};
+    while (authority_remembers_rows(world->authority, &all, height, world->height)) {
         const struct view view = view_at(world, height);
         ck_assert_mem_eq(&view, &before, sizeof(view));
         ck_assert_uint_lt(n, UNDO_ENTRIES);
@@ -114,7 +115,7 @@ START_TEST(a_height_is_whole_or_forgotten)
         ck_assert_int_eq(world_apply(world)->codes.data[0], OUTCOME_APPLIED);
     }
     ck_assert_uint_gt(n, 40000);
-    ck_assert(authority_remembers(world->authority, world->height - 1, world->height));
+    ck_assert(authority_remembers_rows(world->authority, &all, world->height - 1, world->height));
 }
 END_TEST
 
