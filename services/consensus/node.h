@@ -67,6 +67,7 @@ struct node {
     struct replica *replica; /* the host's */
     struct mempool *mempool;
     struct verify_pool *verify_pool;
+    uint64_t bulk_paid_us, bulk_due_ms; /* see client_frames_admit_bulk; 0: nothing is due */
     struct block_pool pool;
     struct store *store;
     struct signer *signer;
@@ -132,6 +133,8 @@ void act_on_actions(void *context, const struct actions *actions);
 bool peer_frames_on_bus(void *arg, short revents);
 bool client_frames_on_listener(void *arg, short revents);
 bool client_frames_on_verified(void *arg, short revents);
+/* Admits bundles of signers that send much. They get half of the node's time at most. */
+void client_frames_admit_bulk(struct node *node);
 /* Handles the requests again that waited until the node is current (clients/recheck.h). */
 void client_frames_recheck(struct node *node, uint64_t now_ms);
 void client_frames_on_admin(void *state, struct span from, struct span frame);

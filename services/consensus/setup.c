@@ -303,6 +303,7 @@ enum apm_err node_start(void *state, struct service_env *env)
         .jobs_max = MEMPOOL_BUNDLES_MAX,
         .bytes_max = MEMPOOL_BYTES_MAX / 2,
         .at_once_bytes_max = VERIFY_AT_ONCE_BYTES_MAX,
+        .bulk_bytes = VERIFY_BULK_BYTES,
         .seed = random_seed(),
     };
     err = verify_pool_start(&pool, &node->verify_pool);

@@ -13,17 +13,6 @@
 #define BRIEF_TEXT_MAX 48u
 #define TWO_TO_63 9223372036854775808.0
 
-int value_compare(struct span a, struct span b)
-{
-    const size_t common = a.size < b.size ? a.size : b.size;
-
-    if (common > 0 && a.data[0] != b.data[0]) /* most comparisons end here, without a call */
-        return a.data[0] < b.data[0] ? -1 : 1;
-
-    const int order = common > 1 ? memcmp(a.data, b.data, common) : 0;
-    return order != 0 ? order : u64_cmp(a.size, b.size);
-}
-
 static bool fits_int64(double real)
 {
     return real >= -TWO_TO_63 && real < TWO_TO_63;

@@ -29,7 +29,17 @@ bool value_check(struct span bytes, struct schema_fault *ret_fault);
 bool value_check_document(struct span bytes, struct schema_fault *ret_fault);
 
 /* The order of a map's keys. */
-int value_compare(struct span a, struct span b);
+static inline int value_compare(struct span a, struct span b)
+{
+    const size_t common = a.size < b.size ? a.size : b.size;
+    size_t n = 0;
+
+    for (; n < common && n < 4; n++) /* most comparisons end here, without a call */
+        if (a.data[n] != b.data[n])
+            return a.data[n] < b.data[n] ? -1 : 1;
+    const int order = common > n ? memcmp(a.data, b.data, common) : 0;
+    return order != 0 ? order : u64_cmp(a.size, b.size);
+}
 
 struct value_number {
     bool is_real;

@@ -4,6 +4,7 @@
 
 #include "common/platform/json/json_read.h"
 #include "common/platform/os/clock.h"
+#include "common/pure/base/bucket.h"
 #include "common/platform/os/log.h"
 #include "services/consensus/query/query.h"
 
@@ -11,6 +12,7 @@
 #define CLIENT_LISTENER_BUDGET 256u
 #define CLIENT_LISTENER_TURN_MS 5u
 #define VERIFIED_BUDGET 512u
+#define BULK_BURST_US 5000u
 
 /* Only proofs of epochs with many validators are larger. */
 #define SMALL_ARGS_BYTES_MAX (8u * KIB)
@@ -249,6 +251,25 @@ static void take_from_client(struct node *node, const struct verify_job *job)
     bool may_change_set = job->verdict == BUNDLE_OK && job->bundle.is_config;
 
     clients_take(&node->clients, job, may_change_set ? find_working(node) : 0);
+}
+
+void client_frames_admit_bulk(struct node *node)
+{
+    UNCLEARED struct verify_job job;
+
+    for (uint64_t now_us = clock_mono_us(); node->bulk_paid_us <= now_us + BULK_BURST_US;) {
+        if (!verify_pool_take_bulk(node->verify_pool, &job)) {
+            node->bulk_due_ms = 0;
+            return;
+        }
+        const uint64_t began_us = now_us;
+        take_from_client(node, &job);
+        body_unref(&job.body);
+        now_us = clock_mono_us();
+        node->bulk_paid_us =
+            bucket_paid_at_us(node->bulk_paid_us, 2 * (now_us - began_us), began_us);
+    }
+    node->bulk_due_ms = (node->bulk_paid_us - BULK_BURST_US) / 1000 + 1;
 }
 
 bool client_frames_on_verified(void *arg, short revents)

@@ -156,8 +156,9 @@ struct mempool_budget {
 /* The oldest bundles that no block of `chain` holds, within the budget. No actor gets more than a
  * quarter of it before all others had a turn, and an eighth goes first to actors that ask for
  * little, however young their bundles are. An actor's own bundles stay in order of arrival. A
- * bundle that costs more than the whole budget is picked alone, once it is the oldest. Returns how
- * many. Leaves out those that change the validators. */
+ * bundle that costs more than the whole budget is picked alone, once it is the oldest. After one
+ * that took more than half, small ones have a pick to themselves. Returns how many. Leaves out
+ * those that change the validators. */
 uint32_t mempool_pick(struct mempool *pool, const struct mempool_chain *chain,
                       const struct mempool_budget *budget, struct hash *ret_ids);
 

@@ -84,7 +84,7 @@ static bool has_turn(struct mempool_turn *turn, const struct mempool_entry *entr
     return turn->ended != round;
 }
 
-/* The first bundle of a block may fill it, so the oldest of all is never passed over. */
+/* The first bundle of a block may fill it, so the oldest of all is never passed over twice. */
 static void run_round(struct mempool *pool, struct pick *pick, const struct pick_round *round)
 {
     for (uint32_t at = pool->live.first; at != SLOT_NONE; at = pool->entries[at].order.next) {
@@ -101,6 +101,8 @@ static void run_round(struct mempool *pool, struct pick *pick, const struct pick
         pick->load = load_with(pick->load, entry);
         turn->load = load_with(turn->load, entry);
         entry->picked = pool->n_picks;
+        pool->had_large |=
+            !fits(load_with((struct mempool_load){0}, entry), pick->budget, WHOLE / 2);
     }
 }
 
@@ -111,6 +113,13 @@ uint32_t mempool_pick(struct mempool *pool, const struct mempool_chain *chain,
     struct pick pick = {.budget = budget, .excluded = chain_bits(pool, chain), .ids = ret_ids};
 
     pool->n_picks++;
+    /* Outcomes are told at the end of a block, so small bundles get one between two large ones. */
+    for (size_t i = 0; i < N_ELEMENTS(rounds) && pool->had_large; i++)
+        if (!rounds[i].is_first_free)
+            run_round(pool, &pick, &rounds[i]);
+    pool->had_large = false;
+    if (pick.load.bundles > 0)
+        return pick.load.bundles;
     for (size_t i = 0; i < N_ELEMENTS(rounds) && pick.load.bundles < pool->n_live; i++)
         run_round(pool, &pick, &rounds[i]);
     return pick.load.bundles;

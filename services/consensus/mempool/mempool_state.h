@@ -92,6 +92,7 @@ struct mempool {
     const struct debts *debts;
     struct mempool_turn *turns; /* by the actor's slot in `actors` */
     uint32_t n_picks;
+    bool had_large; /* one bundle took more than half of the last pick's budget */
     uint32_t n_blocks;
     struct mempool_block blocks[MEMPOOL_BLOCKS_MAX];
     uint32_t *listed; /* slots of block i's bundles: from i * BLOCK_BUNDLES_MAX */

@@ -25,12 +25,16 @@ struct verify_pool_config {
     /* A bundle of up to this size that finds the pool empty is checked at once, by the caller.
      * Waking a thread and being woken by it would take longer. */
     uint32_t at_once_bytes_max;
+    /* The results of a client's signer that has so much inside come out apart from the others, by
+     * verify_pool_take_bulk, because their admission may take long. 0: none do. */
+    uint32_t bulk_bytes;
     struct slot_seed seed;
 };
 
 #define VERIFY_THREADS_MAX 64u
 /* A few events, and too small for more than a few signatures. */
 #define VERIFY_AT_ONCE_BYTES_MAX 1024u
+#define VERIFY_BULK_BYTES (64u * KIB)
 
 enum apm_err verify_pool_start(const struct verify_pool_config *config,
                                struct verify_pool **ret_pool) WARN_UNUSED;
@@ -48,6 +52,9 @@ bool verify_pool_has_checked_at_once(const struct verify_pool *pool);
 
 /* Moves up to `max` results out, with their bodies; returns how many. */
 size_t verify_pool_drain(struct verify_pool *pool, struct verify_job *ret_jobs, size_t max);
+
+/* The descriptor announces only the first of these results. False: there is none. */
+bool verify_pool_take_bulk(struct verify_pool *pool, struct verify_job *ret_job);
 
 /* Is a bundle of this id inside? An id covers every byte, so it is the same one. */
 bool verify_pool_has(const struct verify_pool *pool, const struct hash *id);

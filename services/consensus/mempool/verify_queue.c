@@ -134,7 +134,7 @@ uint32_t verify_queue_put(struct verify_queue *queue, const struct verify_job *j
     queue->slots[slot] = (struct verify_slot){
         .job = *job,
         .line = at,
-        .signer = mempool_shares_take(&queue->signers, &signer, 0),
+        .signer = mempool_shares_take(&queue->signers, &signer, job->body->size),
         .rank = rank,
         .number = queue->n_put++,
     };
@@ -196,7 +196,7 @@ void verify_queue_free(struct verify_queue *queue, uint32_t slot)
     struct verify_slot *it = &queue->slots[slot];
 
     mempool_shares_give(&queue->origins, it->line, it->job.body->size);
-    mempool_shares_give(&queue->signers, it->signer, 0);
+    mempool_shares_give(&queue->signers, it->signer, it->job.body->size);
     *it = (struct verify_slot){.next = queue->free};
     queue->free = slot;
 }

@@ -32,4 +32,20 @@ static inline uint64_t block_size_next(const struct block_size *last, uint64_t r
     return cost > BLOCK_COST_LEAST ? cost : BLOCK_COST_LEAST;
 }
 
+/* A block gets the same part of the most bytes as of the highest cost. */
+_Static_assert((uint64_t)BLOCK_COST_LEAST *BLOCK_BYTES_MAX / BLOCK_COST_MAX >= BUNDLE_BYTES_MAX,
+               "every bundle fits");
+
+static inline uint64_t block_size_bytes(uint64_t cost)
+{
+    return cost * BLOCK_BYTES_MAX / BLOCK_COST_MAX;
+}
+
+static inline uint64_t block_size_cost(uint64_t cost, uint64_t bytes)
+{
+    const uint64_t of_bytes = bytes * BLOCK_COST_MAX / BLOCK_BYTES_MAX;
+
+    return cost > of_bytes ? cost : of_bytes;
+}
+
 #endif

@@ -316,12 +316,14 @@ void payload_build(struct payloads *payloads, const struct action *action)
     struct hash blocks[POOLED_BLOCKS_MAX];
     struct mempool_chain chain = {
         blocks, block_pool_chain(payloads->pool, &action->build.parent, blocks, POOLED_BLOCKS_MAX)};
+    uint64_t cost = block_size_next(&payloads->built, rtt_ms, now_ms);
     struct mempool_budget budget = {
         .bundles_max =
             (uint32_t)lower(conf_u64(conf, SETTING_block_bundles), parameters->block_bundles_max),
-        .bytes_max = lower(conf_bytes(conf, SETTING_block_bytes), parameters->block_bytes_max),
-        .cost_max =
-            lower(block_size_next(&payloads->built, rtt_ms, now_ms), parameters->block_cost_max),
+        .bytes_max =
+            lower(lower(conf_bytes(conf, SETTING_block_bytes), parameters->block_bytes_max),
+                  block_size_bytes(cost)),
+        .cost_max = lower(cost, parameters->block_cost_max),
         .height = action->build.height,
     };
     struct input input = {.kind = INPUT_BUILT, .from = VALIDATOR_NONE};
@@ -333,7 +335,7 @@ void payload_build(struct payloads *payloads, const struct action *action)
     if (!action->build.must_be_empty && !is_paused)
         pick(payloads, &chain, &budget);
     struct mempool_size size = size_of(payloads, payloads->built_ids, payloads->n_built);
-    payloads->built = (struct block_size){size.cost, now_ms};
+    payloads->built = (struct block_size){block_size_cost(size.cost, size.bytes), now_ms};
     input.built.parent = action->build.parent;
     input.built.payload_root = merkle_root_of_hashes(payloads->built_ids, payloads->n_built);
     input.built.is_empty = payloads->n_built == 0;

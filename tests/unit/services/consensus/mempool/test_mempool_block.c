@@ -191,7 +191,25 @@ START_TEST(a_bundle_above_the_budget_gets_a_block_when_it_is_the_oldest)
 }
 END_TEST
 
+START_TEST(a_small_bundle_waits_for_only_one_above_the_budget)
+{
+    const struct mempool_budget budget = {1024, BLOCK_BYTES_MAX, 6000, 1};
+
+    for (uint32_t i = 1; i <= 4; i++) {
+        struct mempool_item item = item_of(i);
+        item.cost = i < 4 ? 9000 : 20;
+        item.actor = key_of(i < 4 ? 1000 : 4);
+        ck_assert_int_eq(add_item(item, BODY_BYTES), MEMPOOL_ADDED);
+    }
+    expect_pick("", &budget, "1");
+    commit('A', "1");
+    expect_pick("", &budget, "4");
+    expect_pick("", &budget, "2");
+}
+END_TEST
+
 UNIT_MAIN("mempool_block", mempool_fixture, mempool_cleanup, {
+    tcase_add_test(tc, a_small_bundle_waits_for_only_one_above_the_budget);
     tcase_add_test(tc, a_change_of_validators_is_picked_by_nobody_else);
     tcase_add_test(tc, picks_by_arrival_within_the_budget);
     tcase_add_test(tc, others_have_their_turn_before_a_flood);

@@ -285,6 +285,34 @@ START_TEST(only_a_client_is_refused_for_a_surcharge)
 }
 END_TEST
 
+START_TEST(a_small_sender_overtakes_bulk_that_keeps_its_order)
+{
+    struct verify_pool_config config = config_of(1, MIB);
+    static const uint8_t large[1000];
+    struct verify_job job = {.origin = actor, .actor = {{1}}, .from = VERIFY_CLIENT};
+
+    config.bulk_bytes = sizeof(large);
+    ck_assert_int_eq(verify_pool_start(&config, &pool), APM_OK);
+    for (job.tag = 0; job.tag < 3; job.tag++) {
+        job.body =
+            job.tag == 0 ? body_new(span_of(large, sizeof(large))) : bundle(job.tag, &job.id);
+        job.actor.b[1] = job.tag == 2;
+        ck_assert_int_eq(verify_pool_submit(pool, &job), APM_OK);
+    }
+    while (await(&job, 1) == 0)
+        continue;
+    ck_assert_uint_eq(job.tag, 2);
+    body_unref(&job.body);
+    for (uint64_t tag = 0; tag < 2; tag++) {
+        while (!verify_pool_take_bulk(pool, &job))
+            ck_assert_uint_eq(await(&job, 1), 0);
+        ck_assert_uint_eq(job.tag, tag);
+        body_unref(&job.body);
+    }
+    ck_assert_uint_eq(verify_pool_depth(pool), 0);
+}
+END_TEST
+
 START_TEST(stops_with_work_inside)
 {
     struct hash id;
@@ -332,5 +360,6 @@ UNIT_MAIN("verify_pool", fixture, cleanup, {
     tcase_add_test(tc, what_is_inside_is_found_by_its_id);
     tcase_add_loop_test(tc, genesis_limits_are_kept, 0, 3);
     tcase_add_loop_test(tc, only_a_client_is_refused_for_a_surcharge, 0, 2);
+    tcase_add_test(tc, a_small_sender_overtakes_bulk_that_keeps_its_order);
     tcase_add_test(tc, stops_with_work_inside);
 })
