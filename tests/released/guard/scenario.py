@@ -174,6 +174,12 @@ class Scenario:
             ("a missing flag", "lease issue db/other"),
         ]:
             self.type(line, *more, code=None, label=label)
+        # An event without the right gets a record only beside one with it.
+        names = ("team/job/brief", "db/other")
+        payloads = [{"resource": name, "holder": "job", "ttl_ms": 1} for name in names]
+        text = "".join(json.dumps({"type": "LeaseIssued", "payload": p}) + "\n" for p in payloads)
+        key = self.path("job-rotated.pem")
+        self.cluster.run("event", "submit", "-", "--key", key, input=text, code=1)
 
     def validators(self, while_n4_is_down):
         approve = ["--approve-with", *self.cluster.t0]
