@@ -62,7 +62,7 @@ zmq = dependency('libzmq')
 msgpack = dependency('msgpack-c', 'msgpack') # renamed in version 6
 jansson = dependency('jansson')
 threads = dependency('threads')
-math = meson.get_compiler('c').find_library('m')
+math = cc.find_library('m')
 if is_python_package
   subdir('common')
   subdir('services/libapm2')

@@ -1,0 +1,351 @@
+/* The rows of scripts/bench --prices: see prices.h. Each leaves the state fit for the others. */
+#include "tests/bench/prices.h"
+
+#define N 100u
+#define DAY_MS 86400000u
+/* One unit of a price is a microsecond on a machine where a plain LeaseIssued, with its expiry,
+ * takes so many. */
+#define PLAIN_UNITS 5.0
+
+#define ADD(world, Type, ...)                                                                      \
+    world_event(world, EVENT_##Type, &(union event_payload){.Type = {__VA_ARGS__}})
+
+static void price_plain(struct world *world)
+{
+    char name[32];
+
+    for (uint32_t block = 0; block < 3; block++, world->time_ms += 10) {
+        (void)world_bundle(world, 1);
+        for (uint32_t i = 0; i < BLOCK_EXPIRIES_MAX; i++) {
+            (void)snprintf(name, sizeof(name), "plain/%u/%u", block, i);
+            ADD(world, LeaseIssued, text(name), text("svc-a"), .ttl_ms = 5);
+        }
+        (block == 0 ? expect_all : measure)(world, "a plain LeaseIssued and its expiry",
+                                            OUTCOME_APPLIED);
+    }
+    (void)world_apply(world);
+}
+
+/* ---- capabilities and keys ---- */
+
+static struct span id_of(uint32_t i)
+{
+    return text(crowded_name("id", i) + CROWDED_PREFIX_BYTES - 50);
+}
+
+static void add_delegations(struct world *world)
+{
+    (void)world_bundle(world, CROWDED);
+    for (uint32_t i = 0; i < N; i++)
+        ADD(world, CapabilityDelegated, .from = text("usable"), .capability_id = id_of(i),
+            .subject = actor_key(150 + i), .rights = crowded_rights(0));
+}
+
+static void add_revocations(struct world *world)
+{
+    (void)world_bundle(world, CROWDED);
+    for (uint32_t i = 0; i < N; i++)
+        ADD(world, CapabilityRevoked, .capability_id = id_of(i));
+}
+
+static void price_CapabilityGranted(struct world *world)
+{
+    (void)world_bundle(world, CROWDED);
+    for (uint32_t i = 0; i < N; i++)
+        ADD(world, CapabilityGranted, .capability_id = id_of(i), .subject = actor_key(150 + i),
+            .rights = crowded_rights(0), .resource_prefix = text(crowded_name("g", i)));
+    measure(world, "CapabilityGranted", OUTCOME_APPLIED);
+    add_revocations(world);
+    expect_all(world, "revoking", OUTCOME_APPLIED);
+
+    struct event_list unheld = crowded_rights(0);
+    unheld.items[EVENT_LIST_MAX - 1] = text("zzzzzzzzzz/c31");
+    (void)world_bundle(world, CROWDED);
+    for (uint32_t i = 0; i < N; i++)
+        ADD(world, CapabilityGranted, .capability_id = id_of(i), .subject = actor_key(150),
+            .rights = unheld, .resource_prefix = text(crowded_name("g", i)));
+    measure(world, "CapabilityGranted, from none", OUTCOME_CAPABILITY_NOT_SUBSET);
+}
+
+static void price_CapabilityDelegated(struct world *world)
+{
+    add_delegations(world);
+    measure(world, "CapabilityDelegated", OUTCOME_APPLIED);
+    add_revocations(world);
+    expect_all(world, "revoking", OUTCOME_APPLIED);
+}
+
+static void price_CapabilityRevoked(struct world *world)
+{
+    add_delegations(world);
+    expect_all(world, "delegating", OUTCOME_APPLIED);
+    add_revocations(world);
+    measure(world, "CapabilityRevoked", OUTCOME_APPLIED);
+}
+
+/* By the root's owner, who has to be found above each capability; there and back. */
+static void price_KeyRotated(struct world *world)
+{
+    for (uint32_t i = 0; i < 2; i++) {
+        (void)world_bundle(world, 0);
+        ADD(world, KeyRotated, actor_key(CROWDED + 1 - i), {{1}}, actor_key(CROWDED + i));
+        measure(world, "KeyRotated", OUTCOME_APPLIED);
+    }
+}
+
+/* ---- leases ---- */
+
+static struct hash ids[N];
+
+static void add_leases(struct world *world, enum event_type type)
+{
+    const struct bundle_view *bundle = world_bundle(world, CROWDED);
+
+    for (uint32_t i = 0; i < N; i++) {
+        const union event_payload payload = issue_of(crowded_name("l", i), "svc-a", 1000);
+        ids[i] = lease_id(&bundle->id, i);
+        world_event(world, type, &payload);
+    }
+}
+
+static void end_leases(struct world *world)
+{
+    pass_time(world, DAY_MS / 100);
+    pass_time(world, 1);
+}
+
+static void price_LeaseIssued(struct world *world)
+{
+    add_leases(world, EVENT_LeaseIssued);
+    measure(world, "LeaseIssued", OUTCOME_APPLIED);
+    end_leases(world);
+}
+
+static void price_LeaseRenewed(struct world *world)
+{
+    add_leases(world, EVENT_LeaseIssued);
+    expect_all(world, "issuing", OUTCOME_APPLIED);
+    (void)world_bundle(world, CROWDED);
+    for (uint32_t i = 0; i < N; i++)
+        ADD(world, LeaseRenewed, .resource = text(crowded_name("l", i)), .lease_id = ids[i],
+            .ttl_ms = 1000);
+    measure(world, "LeaseRenewed", OUTCOME_APPLIED);
+    end_leases(world);
+}
+
+static void measure_about(struct world *world, unsigned int signer, enum event_type type)
+{
+    (void)world_bundle(world, signer);
+    for (uint32_t i = 0; i < N; i++)
+        add_about(world, type, crowded_name("l", i), &ids[i]);
+    measure(world, event_info(type)->name, OUTCOME_APPLIED);
+    end_leases(world);
+}
+
+/* By the root's owner, so that an heir is searched for. */
+static void price_LeaseReleased(struct world *world)
+{
+    add_leases(world, EVENT_LeaseIssued);
+    expect_all(world, "issuing", OUTCOME_APPLIED);
+    measure_about(world, 0, EVENT_LeaseReleased);
+}
+
+/* Behind holders. The grants to waiters have a budget of their own in each block. */
+static void queue_up(struct world *world)
+{
+    add_leases(world, EVENT_LeaseIssued);
+    expect_all(world, "issuing", OUTCOME_APPLIED);
+    add_leases(world, EVENT_LeaseAwaited);
+    measure(world, "LeaseAwaited", OUTCOME_APPLIED);
+}
+
+static void price_LeaseAwaited(struct world *world)
+{
+    queue_up(world);
+    end_leases(world);
+}
+
+static void price_LeaseClaimed(struct world *world)
+{
+    queue_up(world);
+    measure_about(world, CROWDED, EVENT_LeaseClaimed);
+}
+
+static void price_LeaseAbandoned(struct world *world)
+{
+    queue_up(world);
+    measure_about(world, CROWDED, EVENT_LeaseAbandoned);
+}
+
+/* ---- objects and types ---- */
+
+static void measure_edits(struct world *world, const char *name, struct object_edit edit,
+                          uint32_t n)
+{
+    (void)world_bundle(world, CROWDED);
+    for (uint32_t i = 0; i < N / 2; i++) {
+        struct object_edits edits = {.n = n};
+        for (uint32_t k = 0; k < n; k++) {
+            edits.list[k] = edit;
+            edits.list[k].name = text(crowded_name("o", i * n + k));
+        }
+        add_edits(world, &edits, 0);
+    }
+    measure(world, name, OUTCOME_APPLIED);
+}
+
+static void price_ObjectsChanged(struct world *world)
+{
+    measure_edits(world, "ObjectsChanged, 16 puts", put_of("", 1), OBJECT_WRITES_MAX);
+    measure_edits(world, "ObjectsChanged, the largest value", put_of("", OBJECT_VALUE_MAX), 1);
+    measure_edits(world, "ObjectsChanged, deleting it", delete_of(""), 1);
+    measure_edits(world, "ObjectsChanged, 16 deletes", delete_of(""), OBJECT_WRITES_MAX);
+}
+
+/* `before`, then the numbers below n, each between the two parts of `around`, and then `after`. */
+static const char *listing(const char *before, const char *const around[2], uint32_t n,
+                           const char *after)
+{
+    static char all[2 * DEFINITION_BYTES_MAX];
+    int at = snprintf(all, sizeof(all), "%s", before);
+
+    for (uint32_t i = 0; i < n; i++)
+        at += snprintf(all + at, sizeof(all) - (size_t)at, "%s%s%u%s", i > 0 ? "," : "", around[0],
+                       i % 2000, around[1]);
+    (void)snprintf(all + at, sizeof(all) - (size_t)at, "%s", after);
+    return all;
+}
+
+static const char *const bare[] = {"", ""};
+
+#define TYPE_HEAD                                                                                  \
+    "{'type':'t.t','states':{'s':{}},'steps':{'t.Beat':{'from':'s','right':'" CROWDED_STEP_RIGHT   \
+    "'},"                                                                                          \
+    "'t.Put':{'from':['none','s'],'to':'s','store':true,'right':'" CROWDED_STEP_RIGHT              \
+    "','payload':{'type':'object',"
+
+static void register_types(struct world *world)
+{
+    const char *of_lists =
+        listing(TYPE_HEAD "'additionalProperties':{'items':{'enum':[", bare, 2000, "]}}}}}}");
+    ck_assert_int_eq(do_register(world, 0, crowded_name("t", 1), of_lists), OUTCOME_APPLIED);
+    const char *of_numbers =
+        listing(TYPE_HEAD "'additionalProperties':{'enum':[", bare, 2000, "]}}}}}");
+    ck_assert_int_eq(do_register(world, 0, crowded_name("t", 2), of_numbers), OUTCOME_APPLIED);
+}
+
+static void measure_steps(struct world *world, const char *name, const char *step, const char *data)
+{
+    (void)world_bundle(world, CROWDED);
+    for (uint32_t i = 0; i < N; i++)
+        add_step(world,
+                 (struct step_wish){.name = step, .object = crowded_name("t1.", i), .data = data});
+    measure(world, name, OUTCOME_APPLIED);
+}
+
+static void price_steps(struct world *world)
+{
+    measure_steps(world, "a step that stores little", "t.Put", "{}");
+    measure_steps(world, "a step with 4,096 values", "t.Put", listing("{'a':[", bare, 4090, "]}"));
+    measure_steps(world, "a step that keeps them", "t.Beat", NULL);
+}
+
+/* The comparison with the version before runs until its limit of work. */
+static void price_SchemaRegistered(struct world *world)
+{
+    static const char *const property[] = {"'", "':{'minimum':0}"};
+    const char *newer = listing(TYPE_HEAD "'properties':{", property, 500, "}}}}}");
+
+    (void)world_bundle(world, CROWDED);
+    add_registration(world, crowded_name("t", 2), canonical(newer),
+                     version_for(world, crowded_name("t", 2)).digest);
+    measure(world, "SchemaRegistered", OUTCOME_SCHEMA_INCOMPATIBLE);
+}
+
+static void price_SchemaApproved(struct world *world)
+{
+    const char *prefix = crowded_name("t", 2);
+
+    (void)world_bundle(world, CROWDED);
+    for (uint32_t i = 0; i < N; i++)
+        ADD(world, SchemaApproved, text(prefix), {{1}}, version_for(world, prefix).digest);
+    measure(world, "SchemaApproved", OUTCOME_VOTE_NOT_APPROVER);
+}
+
+/* ---- governance: what a tenant can send, with as many approvals as still do not suffice ---- */
+
+#define UNAPPROVED(world)                                                                          \
+    .expires_at_ms = (world)->time_ms + SOON_MS,                                                   \
+    .approvals = approved_by_validators(n_validators / 2)
+
+static uint8_t card[CARD_BYTES_MAX];
+
+#define PRICE_OF_CHANGE(Type, space, outcome, ...)                                                 \
+    static void price_##Type(struct world *world)                                                  \
+    {                                                                                              \
+        for (uint32_t i = 0; i < (event_changes_set(EVENT_##Type) ? 1 : N); i++) {                 \
+            (void)world_bundle_in(world, CROWDED, space);                                          \
+            ADD(world, Type, __VA_ARGS__);                                                         \
+        }                                                                                          \
+        world->next_set.b[0] = event_changes_set(EVENT_##Type);                                    \
+        measure(world, #Type, OUTCOME_##outcome);                                                  \
+    }
+
+PRICE_OF_CHANGE(ValidatorAdded, "kernel", NOT_APPROVED, card_bytes(99, 0, card), UNAPPROVED(world))
+PRICE_OF_CHANGE(ValidatorRemoved, "kernel", NOT_APPROVED, text("v1"), instance_of(1, 0),
+                UNAPPROVED(world))
+PRICE_OF_CHANGE(ValidatorReinstated, "kernel", VALIDATOR_KEY_USED, card_bytes(1, 1, card),
+                instance_of(1, 0), UNAPPROVED(world))
+PRICE_OF_CHANGE(ValidatorKeyRotated, "kernel", NOT_APPROVED, card_bytes(1, 1, card),
+                instance_of(1, 0), UNAPPROVED(world))
+PRICE_OF_CHANGE(EpochChanged, "kernel", CANDIDATE_NOT_FOUND, text("v99"), validator_key(99, 0),
+                instance_of(99, 0), world->height, world->last_block, {{1}})
+PRICE_OF_CHANGE(ParameterChanged, "kernel", NOT_APPROVED, text("reads_open=0"), 1,
+                UNAPPROVED(world))
+PRICE_OF_CHANGE(RootSetChanged, "kernel", ROOT_SET_REPLACED, span_of(card, 32), 1, {{1}},
+                UNAPPROVED(world))
+PRICE_OF_CHANGE(NamespaceCreated, "new", NOT_APPROVED, text("new"), actor_key(1), UNAPPROVED(world))
+PRICE_OF_CHANGE(NamespaceRootReplaced, "kernel", NOT_APPROVED, text("kernel"), text("root-a"),
+                actor_key(1), 1, UNAPPROVED(world))
+
+/* ---- the table ---- */
+
+static void measure_all(void)
+{
+#define PRICE_ROW(number, name, family, verb) price_##name,
+    static void (*const rows[])(struct world *) = {price_plain, price_steps,
+                                                   EVENTS_IMPLEMENTED(PRICE_ROW)};
+#undef PRICE_ROW
+
+    n_validators = 10; /* the most whose ids the test world has in order */
+    struct world *world = world_with((struct authority_limits){.actors = CAPABILITIES_DEFAULT});
+    crowd_key(world, price_crowding);
+    register_types(world);
+    for (uint32_t round = 0; round < PRICE_ROUNDS; round++)
+        for (size_t i = 0; i < N_ELEMENTS(rows); i++)
+            rows[i](world);
+}
+
+static double slowest_us(const struct price_line *line)
+{
+    double us = 0;
+
+    for (size_t i = 0; i < N_ELEMENTS(line->us); i++)
+        us = line->us[i] > us ? line->us[i] : us;
+    return us;
+}
+
+START_TEST(each_row_has_its_outcome)
+{
+    for (price_crowding = 0; price_crowding < CROWDING_END; price_crowding++)
+        measure_all();
+    double unit_us = slowest_us(&price_lines[0]) / PLAIN_UNITS;
+    (void)printf("%-36s %9s %9s  %s\n", "event", "CPU (us)", "price", "CPU in units / price");
+    for (const struct price_line *line = price_lines; line->name != NULL; line++)
+        (void)printf("%-36s %9.1f %9.0f %7.2f\n", line->name, slowest_us(line), line->price,
+                     slowest_us(line) / unit_us / line->price);
+    (void)printf("One unit is %.2f us here: a fifth of the first row.\n", unit_us);
+}
+END_TEST
+
+UNIT_MAIN("prices", NULL, worlds_end, { tcase_add_test(tc, each_row_has_its_outcome); })
