@@ -503,6 +503,8 @@ void request_free(struct request **request)
 void outcome_explain(uint8_t code, const struct apm2_lease *lease,
                      struct apm2_error_detail *ret_detail)
 {
+    if (code == OUTCOME_NO_RIGHT)
+        lease = NULL;
     (void)snprintf(ret_detail->error, sizeof(ret_detail->error), "%s", outcome_name(code));
     (void)snprintf(ret_detail->text, sizeof(ret_detail->text), "%s%s%s", outcome_text(code),
                    lease != NULL ? ", to " : "", lease != NULL ? lease->holder : "");

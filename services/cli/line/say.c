@@ -128,6 +128,16 @@ static const char *node_named(const struct invocation *invocation, const char *c
     return is_needed ? node : NULL;
 }
 
+struct namespace_flag namespace_flag(const struct invocation *invocation)
+{
+    const char *space = invocation->option[OPTION_namespace];
+    struct namespace_flag flag = {""};
+
+    if (space != NULL)
+        (void)snprintf(flag.text, sizeof(flag.text), " --namespace %.64s", space);
+    return flag;
+}
+
 struct next_command say_next(const struct invocation *invocation, const char *command)
 {
     struct next_command next, quoted;

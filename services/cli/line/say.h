@@ -50,4 +50,10 @@ bool say_has_progress(void);
 void say_progress(const char *format, ...) __attribute__((format(printf, 1, 2)));
 void say_progress_end(void);
 
+/* " --namespace NS" for a command that is suggested, or "". */
+struct namespace_flag {
+    char text[ID_BYTES_MAX + 16];
+};
+struct namespace_flag namespace_flag(const struct invocation *invocation);
+
 #endif

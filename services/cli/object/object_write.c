@@ -64,16 +64,6 @@ int object_writer_close(struct object_writer *writer, const struct command_error
 
 /* ---- failures ---- */
 
-struct namespace_flag namespace_flag(const struct invocation *invocation)
-{
-    const char *space = invocation->option[OPTION_namespace];
-    struct namespace_flag flag = {""};
-
-    if (space != NULL)
-        (void)snprintf(flag.text, sizeof(flag.text), " --namespace %.64s", space);
-    return flag;
-}
-
 void note_name_like_prefix(const struct invocation *invocation)
 {
     const char *name = invocation->n_args == 1 ? invocation->args[0] : "";

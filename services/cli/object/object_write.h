@@ -63,12 +63,6 @@ int object_write_transaction(const struct invocation *invocation,
 int object_write_one(const struct invocation *invocation, struct apm2_change change);
 int object_write_step(const struct invocation *invocation, struct apm2_step step);
 
-/* " --namespace NS" for a command that is suggested, or "". */
-struct namespace_flag {
-    char text[ID_BYTES_MAX + 16];
-};
-struct namespace_flag namespace_flag(const struct invocation *invocation);
-
 /* Says on stderr that the argument is taken as one object's name, if it looks like a prefix. */
 void note_name_like_prefix(const struct invocation *invocation);
 

@@ -207,7 +207,8 @@ enum apm_err account_ask(const struct submitter_plan *plan, struct account *ret_
                            "the key %.16s... belongs to no actor of this cluster: it holds no "
                            "capability, or no more",
                            key);
-        command_hint(ret_error, "apm2 key list");
+        command_hint(ret_error,
+                     "name another key with --key, or ask an operator for `apm2 capability grant`");
     }
     if (err == APM_OK)
         *ret_account =

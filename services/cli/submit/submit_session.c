@@ -203,7 +203,9 @@ static int report_rejected(const struct invocation *invocation, const char *type
                        "%s: %s", apm2_outcome_name(code),
                        batch->note != NULL ? batch->note : apm2_outcome_text(code));
     name_list(type, list);
-    command_hint(&error, "apm2 %s", code == OUTCOME_NO_RIGHT ? "capability list" : list);
+    command_hint(&error, "apm2 %s", list);
+    if (code == OUTCOME_NO_RIGHT)
+        command_hint(&error, "apm2 capability list%s", namespace_flag(invocation).text);
     if (code == OUTCOME_NO_RIGHT && strcmp(type, "CapabilityRevoked") == 0)
         command_hint(&error, "see with `apm2 capability list` who may revoke; nobody may revoke a "
                              "root, which has no parent");
@@ -266,7 +268,7 @@ int submit_report_event(const struct invocation *invocation, const char *type,
         (void)command_fail_detail(&error, &batch->detail);
         name_unknown_namespace(invocation, batch, &error);
         if (batch_has_outcome(batch, OUTCOME_NO_RIGHT))
-            command_hint(&error, "apm2 capability list");
+            command_hint(&error, "apm2 capability list%s", namespace_flag(invocation).text);
         return say_error(invocation, &error);
     }
     if (batch->state == BATCH_FINAL && batch->codes[0] != 0)
@@ -292,7 +294,7 @@ void submit_say_request(const struct invocation *invocation, const struct submit
     const char *id = session->plan.request_id;
     uint64_t signed_height = batch->expiry_height - session->plan.expiry_heights;
 
-    if (id == NULL || batch->state != BATCH_FINAL || say_is_json(invocation))
+    if (id == NULL || batch->state != BATCH_FINAL || batch->height == 0 || say_is_json(invocation))
         return;
     (void)fflush(stdout);
     if (batch->height <= signed_height)

@@ -192,6 +192,11 @@ static enum apm_err explain(struct run *run, const struct apm2_error_detail *why
 
     if (err == APM_ERR_PRUNED || err == APM_ERR_HISTORY_CUT)
         command_hint(&run->error, "%s", subjects[run->command->subject].anew_hint);
+    else if (run->progress.has_begun && run->held == NULL && err == APM_ERR_DENIED)
+        command_hint(&run->error,
+                     "the key was revoked, has expired or may no longer read this; with a key that "
+                     "may, repeat the command with --from %s",
+                     run->cursor);
     else if (run->progress.has_begun && run->held == NULL)
         command_hint(&run->error, "to go on, repeat the command with --from %s", run->cursor);
     else if (err == APM_ERR_UNREACHABLE || err == APM_ERR_NOT_CURRENT)

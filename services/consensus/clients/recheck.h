@@ -13,7 +13,8 @@
 #include "services/consensus/mempool/body.h"
 
 #define RECHECK_PACE_MS 20u
-#define RECHECK_PATIENCE_MS 3000u
+/* After 2 s, the command takes a node that has not answered for one that is down. */
+#define RECHECK_PATIENCE_MS 1500u
 /* A connection may use as much of these as it leaves free. */
 #define RECHECK_REQUESTS_MAX 1024u
 #define RECHECK_BYTES_MAX (16u * MIB)

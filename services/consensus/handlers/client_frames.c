@@ -4,8 +4,8 @@
 
 #include "common/platform/json/json_read.h"
 #include "common/platform/os/clock.h"
-#include "common/pure/base/bucket.h"
 #include "common/platform/os/log.h"
+#include "common/pure/base/bucket.h"
 #include "services/consensus/query/query.h"
 
 /* Taken per turn before others get theirs: so many frames, for no longer than this. */
@@ -106,31 +106,54 @@ static bool may_lag(const struct node *node, const struct client_ref *client)
     return client->currency != CURRENCY_CONFIRMED && node->driver.phase != NODE_LOADING;
 }
 
-/* Clients believe `account` when it calls their key unknown. It answers without a quorum too. */
-static void on_open_query(struct node *node, const struct client_ref *client,
-                          const struct key *origin, const struct wire_query *query)
+static void refuse_unchecked(struct node *node, struct client_ref client, uint64_t request,
+                             enum apm_err err)
+{
+    client.request = request;
+    reads_refuse(&node->reads, &(struct asker){.client = client}, err, CLIENTS_RECHECK_TEXT,
+                 "try again, or ask another node");
+}
+
+static bool asks_for_unknown_key(const struct node *node, const struct wire_query *query)
 {
     struct actor_view actor;
     struct key key;
 
-    if (may_lag(node, client) && span_eq(query->verb, log_text("account")) &&
-        query->args.size <= KIB && query_key(query->args, "actor", &key) &&
-        !authority_find_actor(replica_authority_now(node->replica), &key, &actor) &&
-        clients_recheck(&node->clients, client, origin, WIRE_query, query) == APM_OK)
-        return;
+    return span_eq(query->verb, log_text("account")) && query->args.size <= KIB &&
+           query_key(query->args, "actor", &key) &&
+           !authority_find_actor(replica_authority_now(node->replica), &key, &actor);
+}
+
+/* Clients believe `account` when it calls their key unknown. Remote ones wait only briefly, and ask
+ * f + 1 validators, of which one has the QC of any committed grant. So a node that has executed all
+ * certified blocks answers them at once. The query also works without a quorum. */
+static void on_open_query(struct node *node, const struct client_ref *client,
+                          const struct key *origin, const struct wire_query *query)
+{
+    const struct core_view *view = &node->driver.view;
+    const bool is_executing = view->executed_height < view->committed.height;
+
+    if (may_lag(node, client) && asks_for_unknown_key(node, query) &&
+        (client->kind != CLIENT_DOOR || is_executing ||
+         rank_cmp(view->high_qc, view->committed.rank) > 0)) {
+        enum apm_err err = clients_recheck(&node->clients, client, origin, WIRE_query, query);
+        if (err == APM_OK)
+            return;
+        if (is_executing) {
+            refuse_unchecked(node, *client, query->request, APM_ERR_NOT_CURRENT);
+            return;
+        }
+    }
     on_query(node, client, query);
 }
 
 static void recheck_read(struct node *node, const struct client_ref *client,
                          const struct key *origin, const struct wire_read *read)
 {
-    struct asker asker = {.client = *client};
     enum apm_err err = clients_recheck(&node->clients, client, origin, WIRE_read, read);
 
-    asker.client.request = read->request;
     if (err != APM_OK)
-        reads_refuse(&node->reads, &asker, err, CLIENTS_RECHECK_TEXT,
-                     "try again, or ask another node");
+        refuse_unchecked(node, *client, read->request, err);
 }
 
 static void on_read(struct node *node, const struct client_ref *client, const struct key *origin,

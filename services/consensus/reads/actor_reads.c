@@ -50,7 +50,7 @@ static void deny(struct reads *reads, const struct asker *asker, const char *why
 void reads_refuse_namespace(struct reads *reads, const struct asker *asker)
 {
     deny(reads, asker, "this actor may not read the namespace",
-         "check the name of the namespace; the actor needs a capability there");
+         "check the name of the namespace (default kernel); the actor needs a capability there");
 }
 
 static bool may_read_all(const struct reads *reads, const struct asker *asker)
