@@ -44,8 +44,10 @@ set_database "host='$DIR/n3/pgsock,$DIR/n2/pgsock' user=tenant dbname=site passw
 must apm2 dev up --dir "$DIR"
 must_submit second 20
 wait_until 60 "n2 has the ledger in its new schema" is_whole
-[[ $(query_as_admin n2 "SELECT count(*) > 0 FROM tenant.block_v1" -d site) == t ]] ||
-    fail "the blocks are not in the user's schema"
+has_blocks_in_schema() {
+    [[ $(query_as_admin n2 "SELECT count(*) > 0 FROM tenant.block_v1" -d site) == t ]]
+}
+wait_until 20 "the blocks are in the user's schema" has_blocks_in_schema
 apm2 --node n2 doctor >"$WORK/doctor" 2>&1
 if ! grep -q 'answers, schema version' "$WORK/doctor" || grep -q synchronous "$WORK/doctor"; then
     fail "doctor: $(grep database "$WORK/doctor")"

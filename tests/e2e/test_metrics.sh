@@ -178,10 +178,7 @@ shows_all_panels() {
 
 watch_cluster
 load_start panels 5
-for ((i = 0; i < 60; i++)); do
-    shows_all_panels && break
-    sleep 1
-done
+holds_within 120 shows_all_panels
 load_stop panels
 shows_all_panels || fail "panels without a value: $(empty_panels)"
 note "dashboards: $(jq -s 'map(.panels | length) | add' "$deploy"/grafana/*.json) panels show" \

@@ -24,8 +24,8 @@ while (($(table_bytes n4) < ${PRUNE_TURNS:-3} * retention)); do
     EVENTS_TTL_MS=2000 must_submit "round-$round" 4000 --bundle $((round % 2 == 0 ? 5 : 50))
     bytes=$(table_bytes n1)
     ((bytes <= largest)) || largest=$bytes
-    young=$(query n2 "SELECT time_ms > $(now_ms) - 5000 FROM committed
-        WHERE height = (SELECT height FROM floor_v1)")
+    young=$(query n2 "SELECT time_ms > 1000 * extract(epoch FROM clock_timestamp()) - 5000
+        FROM committed WHERE height = (SELECT height FROM floor_v1)")
     [[ $young != t ]] || fail "n2 has pruned a block that is younger than its retention"
 done
 note "retention=$retention largest=$largest unpruned=$(table_bytes n4) rounds=$round"

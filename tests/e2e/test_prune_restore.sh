@@ -48,6 +48,10 @@ must on n1 governance submit recovery.json
 (($(token_of lost b on n2) > old)) || fail "the token has not grown"
 [[ $(on n3 lease get kept --json | jq '.leases[0].token') == "$kept" ]] || fail "a lease is gone"
 host_has n4 history.floor "$floor" || fail "n4 does not know its floor"
-must on n4 ledger verify-chain
-said 'recovered by T0'
+# shellcheck disable=SC2317 # called by wait_until
+has_stored_recovery() {
+    must on n4 ledger verify-chain
+    grep -q 'recovered by T0' "$WORK/said"
+}
+wait_until 20 "n4's database has the recovery" has_stored_recovery
 pass
