@@ -66,8 +66,9 @@ static inline void rotate_validator(struct world *world, struct history *history
 static inline void add_candidate(struct world *world)
 {
     uint8_t card[CARD_BYTES_MAX];
+    const unsigned int generation = roll(world, 50); /* compilers order arguments differently */
     const union event_payload payload = {
-        .ValidatorAdded = {.card = card_bytes(5 + roll(world, 2), roll(world, 50), card),
+        .ValidatorAdded = {.card = card_bytes(5 + roll(world, 2), generation, card),
                            .expires_at_ms = world->time_ms + SOON_MS,
                            .approvals = approved_by_t0(2)}};
 

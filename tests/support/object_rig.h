@@ -121,8 +121,9 @@ static inline struct object_edit random_edit(struct world *world, uint32_t i)
 static inline void add_random_objects(struct world *world)
 {
     for (uint32_t n = roll(world, 4); n > 0; n--) {
+        const uint32_t ttl_ms = 1 + roll(world, 600);
         const union event_payload lease =
-            issue_of(roll(world, 2) == 0 ? "r/2" : "r/3", "h", 1 + roll(world, 600));
+            issue_of(roll(world, 2) == 0 ? "r/2" : "r/3", "h", ttl_ms);
         struct object_edits edits = {.n = 1 + roll(world, 4)};
         uint32_t first = roll(world, RANDOM_OBJECTS);
         for (uint32_t i = 0; i < edits.n; i++)
