@@ -249,7 +249,7 @@ def write_abi(build, path):
             shutil.copy(header, public)
         options = [*options.split(), "--headers-dir", public, "--out-file", path]
         execute(["abidw", *options, build.library])
-    has_layout = "<class-decl name='apm2_reply' size-in-bits=" in path.read_text()
+    has_layout = re.search("<class-decl name='apm2_reply' [^>]*size-in-bits=", path.read_text())
     expect(has_layout, "abidw found no layout of struct apm2_reply, so abidiff would compare none")
 
 

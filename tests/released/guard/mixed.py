@@ -134,8 +134,8 @@ def use_old_command(old):
     old.run("key", "new", "--output", reader)
     old.run("capability", "grant", f"{name}-r", "--grantee", reader, "--right", "lease/renew")
     issue = ["--json", "lease", "issue", "old/b", "--holder", "old", "--ttl", "1h"]
-    refused = old.run(*issue, "--cluster", old.genesis, "--key", reader, code=1)
-    expect('"NO_RIGHT"' in refused.stdout + refused.stderr, f"without the right: {refused}")
+    refused = old.run(*issue, "--cluster", old.genesis, "--key", reader, code=77)
+    expect("NO_RIGHT" in refused.stderr, f"without the right: {refused}")
     status = old.status("n1")
     expect(status["quorum_met"] and status["validator_count"] == 4, f"consensus status: {status}")
 

@@ -179,7 +179,7 @@ class Scenario:
         payloads = [{"resource": name, "holder": "job", "ttl_ms": 1} for name in names]
         text = "".join(json.dumps({"type": "LeaseIssued", "payload": p}) + "\n" for p in payloads)
         key = self.path("job-rotated.pem")
-        self.cluster.run("event", "submit", "-", "--key", key, input=text, code=1)
+        self.cluster.run("event", "submit", "-", "--bundle=2", "--key", key, input=text, code=1)
 
     def validators(self, while_n4_is_down):
         approve = ["--approve-with", *self.cluster.t0]
