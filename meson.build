@@ -35,7 +35,8 @@ add_project_link_arguments(cc.get_supported_link_arguments([
 root_inc = include_directories('.')
 
 # meson includes this header by its bare name, so editors need its folder.
-precompiled = meson.current_source_dir() / 'common/precompiled.h'
+# clang would refuse it after an update of the system's headers, which ninja does not notice.
+precompiled = cc.get_id() == 'gcc' ? meson.current_source_dir() / 'common/precompiled.h' : []
 add_project_arguments('-idirafter' + meson.current_source_dir() / 'common', language: 'c')
 # For code that mostly waits for people or sockets. It compiles a quarter faster.
 lightly_optimised = get_option('optimization') == '2' ? ['optimization=1'] : []
