@@ -37,7 +37,7 @@ node_platform_sources = files(
   'metric/metric_window.c',
   'http/http.c', 'http/http_guard.c',
   'service/admin.c', 'service/admin_ask.c', 'service/admin_json.c', 'service/crash_count.c', 'service/observation_client.c',
-  'service/pause_file.c', 'service/probe.c',
+  'service/pause_file.c', 'service/probe.c', 'service/sibling.c',
   'service/program.c', 'service/service.c', 'service/service_flags.c', 'service/service_health.c',
 )
 kernel_schemas = files(

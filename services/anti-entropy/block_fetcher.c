@@ -1,8 +1,6 @@
 /* The edge of catching up: ranges from many peers, offered to consensus in order. */
 #include "services/anti-entropy/anti_entropy.h"
 
-#include <poll.h>
-
 #include "common/platform/os/beat.h"
 #include "common/platform/os/clock.h"
 #include "common/platform/os/log.h"
@@ -52,8 +50,7 @@ static bool ask_consensus(struct anti_entropy *entropy, const struct catch_up_ac
     uint8_t *out = mem_new(1, max);
     size_t size = wire_encode(WIRE_offer_range, &offer, out, max);
     MUST(size > 0);
-    bool is_sent = zmq_send(entropy->fetcher.socket, out, size, ZMQ_DONTWAIT) >= 0;
-    entropy->fetcher.is_socket_used = true;
+    bool is_sent = sibling_send(entropy->fetcher.consensus, span_of(out, size));
     free(out);
     return is_sent;
 }
@@ -156,38 +153,24 @@ void on_pruned(struct anti_entropy *entropy, uint32_t from, const struct wire_pr
              &(struct catch_up_input){.kind = CATCH_UP_PRUNED, .from = from, .pruned = message});
 }
 
-static bool on_consensus(void *arg, short revents)
+static void on_consensus(void *arg, struct span frame)
 {
     struct anti_entropy *entropy = arg;
     struct wire_offer_reply reply;
-    zmq_msg_t frame;
 
-    (void)revents;
-    zmq_msg_init(&frame);
-    bool is_there = zmq_msg_recv(&frame, entropy->fetcher.socket, ZMQ_DONTWAIT) >= 0;
-    if (is_there &&
-        wire_decode_as(WIRE_offer_reply, span_of(zmq_msg_data(&frame), zmq_msg_size(&frame)),
-                       &reply) == WIRE_OK) {
-        struct catch_up_input input = {.kind = CATCH_UP_REPLY};
-        input.reply.request = reply.request;
-        input.reply.is_busy = admin_err_named(reply.error) == APM_ERR_BUSY;
-        input.reply.is_refused = admin_err_named(reply.error) == APM_ERR_REJECTED;
-        input.reply.committed = reply.committed_height;
-        input.reply.tip = reply.tip_height;
-        input.reply.beat_ms = beat_next_ms(entropy->env->node, clock_mono_ms(), CATCH_UP_REST_MS);
-        take(entropy, &input);
-    }
-    zmq_msg_close(&frame);
-    return is_there;
+    if (wire_decode_as(WIRE_offer_reply, frame, &reply) != WIRE_OK)
+        return;
+    struct catch_up_input input = {.kind = CATCH_UP_REPLY};
+    input.reply.request = reply.request;
+    input.reply.is_busy = admin_err_named(reply.error) == APM_ERR_BUSY;
+    input.reply.is_refused = admin_err_named(reply.error) == APM_ERR_REJECTED;
+    input.reply.committed = reply.committed_height;
+    input.reply.tip = reply.tip_height;
+    input.reply.beat_ms = beat_next_ms(entropy->env->node, clock_mono_ms(), CATCH_UP_REST_MS);
+    take(entropy, &input);
 }
 
 /* ---- life ---- */
-
-static void set_option(void *socket, int option, int value)
-{
-    int failed = zmq_setsockopt(socket, option, &value, sizeof(value));
-    MUST(failed == 0);
-}
 
 enum apm_err block_fetcher_start(struct anti_entropy *entropy)
 {
@@ -199,33 +182,25 @@ enum apm_err block_fetcher_start(struct anti_entropy *entropy)
         .n = entropy->members.members.n,
     };
     char path[ADMIN_PATH_MAX + 1];
-    char endpoint[ADMIN_PATH_MAX + 8];
+    const struct sibling_config consensus = {
+        .zmq = entropy->env->zmq,
+        .loop = entropy->env->loop,
+        .path = path,
+        .reconnect_ms = 200,
+        .received = on_consensus,
+        .arg = entropy,
+    };
 
     catch_up_init(&fetcher->run, &config);
     enum apm_err err = admin_path(entropy->env->run_dir, "apm2-consensus", path);
-    if (err != APM_OK)
-        return err;
-    fetcher->socket = zmq_socket(entropy->env->zmq, ZMQ_DEALER);
-    MUST(fetcher->socket != NULL);
-    set_option(fetcher->socket, ZMQ_IMMEDIATE, 1); /* no range waits for a peer that is not
-                                                    * connected */
-    set_option(fetcher->socket, ZMQ_LINGER, 0);
-    set_option(fetcher->socket, ZMQ_RECONNECT_IVL, 200);
-    (void)snprintf(endpoint, sizeof(endpoint), "ipc://%s", path);
-    MUST(zmq_connect(fetcher->socket, endpoint) == 0);
-    loop_add_socket(entropy->env->loop, fetcher->socket, &fetcher->is_socket_used,
-                    (struct loop_fn){on_consensus, entropy});
-    return APM_OK;
+    return err == APM_OK ? sibling_open(&consensus, &fetcher->consensus) : err;
 }
 
 void block_fetcher_stop(struct anti_entropy *entropy)
 {
     struct block_fetcher *fetcher = &entropy->fetcher;
 
-    if (fetcher->socket == NULL)
-        return;
-    loop_remove_socket(entropy->env->loop, fetcher->socket);
-    zmq_close(fetcher->socket);
+    sibling_close(&fetcher->consensus);
     for (uint32_t i = 0; i < CATCH_UP_SLOTS; i++)
         free(fetcher->kept[i].frame);
 }

@@ -7,14 +7,14 @@
 #ifndef APM2_ANTI_ENTROPY_BLOCK_FETCHER_H
 #define APM2_ANTI_ENTROPY_BLOCK_FETCHER_H
 
+#include "common/platform/service/sibling.h"
 #include "common/pure/wire/wire.h"
 #include "services/anti-entropy/core/catch_up.h"
 
 struct anti_entropy;
 
 struct block_fetcher {
-    void *socket; /* to consensus's local socket */
-    bool is_socket_used;
+    struct sibling_client *consensus;
     struct catch_up run;
     /* The range message in each slot that is READY, owned. */
     struct kept_range {

@@ -1,15 +1,13 @@
 #include "common/platform/service/observation_client.h"
 
 #include <stdlib.h>
-#include <zmq.h>
 
 #include "common/platform/os/clock.h"
 #include "common/platform/os/log.h"
 #include "common/platform/os/mem.h"
-#include "common/platform/service/admin.h"
+#include "common/platform/service/sibling.h"
 #include "common/pure/base/must.h"
 
-#define MESSAGES_PER_TURN 64u
 #define PUT_BYTES_MAX (OBSERVATION_BYTES_MAX + 4u * KIB)
 
 /* A request that is owed its callback. */
@@ -20,8 +18,7 @@ struct asked {
 };
 
 struct observation_client {
-    void *socket;
-    bool is_socket_used; /* for the loop */
+    struct sibling_client *sibling;
     struct loop *loop;
     struct observation_client_events events;
     uint64_t last_number;
@@ -83,8 +80,9 @@ static bool settle(struct observation_client *observe, uint64_t number, bool is_
     return false;
 }
 
-static void take(struct observation_client *observe, struct span frame)
+static void take(void *arg, struct span frame)
 {
+    struct observation_client *observe = arg;
     struct wire_message message;
 
     if (wire_decode(frame, &message) != WIRE_OK)
@@ -98,24 +96,6 @@ static void take(struct observation_client *observe, struct span frame)
         if (settle(observe, page->request, false))
             finish_page(observe, page->request, admin_err_named(page->error), page);
     }
-}
-
-static bool on_readable(void *arg, short revents)
-{
-    struct observation_client *observe = arg;
-
-    (void)revents;
-    for (uint32_t i = 0; i < MESSAGES_PER_TURN; i++) {
-        zmq_msg_t frame;
-        zmq_msg_init(&frame);
-        bool is_there = zmq_msg_recv(&frame, observe->socket, ZMQ_DONTWAIT) >= 0;
-        if (is_there)
-            take(observe, span_of(zmq_msg_data(&frame), zmq_msg_size(&frame)));
-        zmq_msg_close(&frame);
-        if (!is_there)
-            return false;
-    }
-    return true;
 }
 
 /* ---- time ---- */
@@ -167,10 +147,9 @@ static uint64_t send(struct observation_client *observe, enum wire_id id, const 
     struct asked *asked = free_place(observe);
     size_t size = asked == NULL ? 0 : wire_encode(id, message, observe->out, sizeof(observe->out));
 
-    /* Without a connection this fails at once (ZMQ_IMMEDIATE): nothing waits in a queue
+    /* Without a connection this fails at once: nothing waits in a queue
      * that its writer has given up. */
-    observe->is_socket_used = true;
-    if (size == 0 || zmq_send(observe->socket, observe->out, size, ZMQ_DONTWAIT) < 0)
+    if (size == 0 || !sibling_send(observe->sibling, span_of(observe->out, size)))
         return 0;
     *asked = (struct asked){++observe->last_number, clock_mono_ms() + OBSERVATION_CLIENT_TIMEOUT_MS,
                             id == WIRE_observe_put};
@@ -209,33 +188,26 @@ uint64_t observation_client_list(struct observation_client *observe,
 
 /* ---- life ---- */
 
-static void set_option(void *socket, int option, int value)
-{
-    int failed = zmq_setsockopt(socket, option, &value, sizeof(value));
-    MUST(failed == 0);
-}
-
 struct observation_client *observation_client_new(void *zmq, struct loop *loop, const char *run_dir,
                                                   const struct observation_client_events *events)
 {
     struct observation_client *observe = mem_new(1, sizeof(*observe));
     char path[ADMIN_PATH_MAX + 1];
-    char endpoint[ADMIN_PATH_MAX + 8];
+    const struct sibling_config config = {
+        .zmq = zmq,
+        .loop = loop,
+        .path = path,
+        .reconnect_ms = 200,
+        .reconnect_max_ms = 2000,
+        .received = take,
+        .arg = observe,
+    };
 
     observe->loop = loop;
     observe->events = *events;
-    observe->socket = zmq_socket(zmq, ZMQ_DEALER);
-    MUST(observe->socket != NULL);
-    set_option(observe->socket, ZMQ_IMMEDIATE, 1);
-    set_option(observe->socket, ZMQ_LINGER, 0);
-    set_option(observe->socket, ZMQ_RECONNECT_IVL, 200);
-    set_option(observe->socket, ZMQ_RECONNECT_IVL_MAX, 2000);
     /* The bound on run_dir leaves room for this socket's name. */
     MUST(admin_path(run_dir, "apm2-anti-entropy", path) == APM_OK);
-    (void)snprintf(endpoint, sizeof(endpoint), "ipc://%s", path);
-    MUST(zmq_connect(observe->socket, endpoint) == 0);
-    loop_add_socket(loop, observe->socket, &observe->is_socket_used,
-                    (struct loop_fn){on_readable, observe});
+    MUST(sibling_open(&config, &observe->sibling) == APM_OK);
     loop_add_hook(loop, (struct loop_hook){turn, deadline_ms, observe});
     return observe;
 }
@@ -244,9 +216,8 @@ void observation_client_destroy(struct observation_client **observe)
 {
     if (*observe == NULL)
         return;
-    loop_remove_socket((*observe)->loop, (*observe)->socket);
     loop_remove_hook((*observe)->loop, *observe);
-    zmq_close((*observe)->socket);
+    sibling_close(&(*observe)->sibling);
     free(*observe);
     *observe = NULL;
 }

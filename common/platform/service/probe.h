@@ -10,7 +10,7 @@
 #define APM2_PROBE_H
 
 #include "common/platform/os/loop.h"
-#include "common/platform/service/admin.h"
+#include "common/platform/service/sibling.h"
 #include "common/pure/base/err.h"
 
 #include <jansson.h>
@@ -31,9 +31,8 @@ struct probe_config {
 
 struct probe {
     struct probe_config config;
-    char endpoint[ADMIN_PATH_MAX + 8];
-    void *socket; /* NULL: not connected */
-    bool is_socket_used;
+    char path[ADMIN_PATH_MAX + 1];
+    struct sibling_client *sibling; /* NULL: not connected */
     uint64_t request;
     uint64_t deadline_ms; /* of the question under way; 0: none */
 };

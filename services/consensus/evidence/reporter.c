@@ -1,14 +1,11 @@
 #include "services/consensus/evidence/reporter.h"
 
 #include <sodium.h>
-#include <stdio.h>
 #include <stdlib.h>
-#include <zmq.h>
 
 #include "common/platform/os/clock.h"
 #include "common/platform/os/mem.h"
-#include "common/platform/service/admin.h"
-#include "common/pure/base/must.h"
+#include "common/platform/service/sibling.h"
 
 #define MONITOR "apm2-byzantine-monitor"
 #define RESEND_MS 1000u
@@ -18,8 +15,7 @@
 struct reporter {
     struct reporter_config config;
     struct loop *loop;
-    void *dealer;
-    bool is_dealer_used; /* for the loop */
+    struct sibling_client *monitor;
     struct report_queue *queue;
     uint64_t source; /* of this start */
     uint64_t number;
@@ -31,8 +27,7 @@ struct reporter {
 static void send(struct reporter *reporter, struct span bytes, uint64_t now_ms)
 {
     /* The monitor does not run: try again later. */
-    (void)zmq_send(reporter->dealer, bytes.data, bytes.size, ZMQ_DONTWAIT);
-    reporter->is_dealer_used = true;
+    (void)sibling_send(reporter->monitor, bytes);
     reporter->sent_ms = now_ms;
 }
 
@@ -82,28 +77,17 @@ static void on_heard(struct reporter *reporter, const struct wire_heard *heard)
         reporter->config.heard(reporter->config.context, message);
 }
 
-static void on_answer(struct reporter *reporter, struct span bytes)
+static void on_answer(void *arg, struct span bytes)
 {
+    struct reporter *reporter = arg;
     struct wire_heard heard;
 
+    if (bytes.size > ANSWER_BYTES_MAX)
+        return;
     if (wire_decode_as(WIRE_heard, bytes, &heard) == WIRE_OK)
         on_heard(reporter, &heard);
     else
         on_ack(reporter, bytes);
-}
-
-static bool on_readable(void *arg, short revents)
-{
-    struct reporter *reporter = arg;
-    uint8_t bytes[ANSWER_BYTES_MAX];
-    int size = 0;
-
-    (void)revents;
-    while ((size = zmq_recv(reporter->dealer, bytes, sizeof(bytes), ZMQ_DONTWAIT)) >= 0) {
-        if ((size_t)size <= sizeof(bytes))
-            on_answer(reporter, span_of(bytes, (size_t)size));
-    }
-    return false;
 }
 
 static void turn(void *arg, uint64_t now_ms)
@@ -127,41 +111,30 @@ static uint64_t deadline_ms(void *arg)
     return report_queue_n(reporter->queue) > 0 ? 0 : reporter->sent_ms + HELLO_MS;
 }
 
-static void set_option(void *socket, int option, int value)
-{
-    int failed = zmq_setsockopt(socket, option, &value, sizeof(value));
-    MUST(failed == 0);
-}
-
 static enum apm_err connect_monitor(struct reporter *reporter, const char *run_dir)
 {
     char path[ADMIN_PATH_MAX + 1];
-    char endpoint[ADMIN_PATH_MAX + 8];
-
+    const struct sibling_config config = {
+        .zmq = reporter->config.zmq,
+        .loop = reporter->loop,
+        .path = path,
+        .queue_max = 2,
+        .reconnect_ms = 200,
+        .received = on_answer,
+        .arg = reporter,
+    };
     enum apm_err err = admin_path(run_dir, MONITOR, path);
-    if (err != APM_OK)
-        return err;
-    set_option(reporter->dealer, ZMQ_LINGER, 0);
-    set_option(reporter->dealer, ZMQ_IMMEDIATE, 1); /* no reports are collected for a monitor
-                                                     * that is not there */
-    set_option(reporter->dealer, ZMQ_SNDHWM, 2);
-    set_option(reporter->dealer, ZMQ_RECONNECT_IVL, 200);
-    (void)snprintf(endpoint, sizeof(endpoint), "ipc://%s", path);
-    return zmq_connect(reporter->dealer, endpoint) == 0 ? APM_OK : APM_ERR_CONFIG;
+
+    return err == APM_OK ? sibling_open(&config, &reporter->monitor) : err;
 }
 
 enum apm_err reporter_start(const struct reporter_config *config, struct reporter **ret_reporter)
 {
-    void *dealer = zmq_socket(config->zmq, ZMQ_DEALER);
-    if (dealer == NULL)
-        return APM_ERR_IO;
     struct reporter *reporter = mem_new(1, sizeof(*reporter));
     reporter->config = *config;
     reporter->loop = config->loop;
-    reporter->dealer = dealer;
     enum apm_err err = connect_monitor(reporter, config->run_dir);
     if (err != APM_OK) {
-        zmq_close(dealer);
         free(reporter);
         return err;
     }
@@ -169,8 +142,6 @@ enum apm_err reporter_start(const struct reporter_config *config, struct reporte
     reporter->frame = mem_new(REPORT_BYTES_MAX, 1);
     randombytes_buf(&reporter->source, sizeof(reporter->source));
     reporter->source &= INT64_MAX; /* a bigint there */
-    loop_add_socket(config->loop, dealer, &reporter->is_dealer_used,
-                    (struct loop_fn){on_readable, reporter});
     loop_add_hook(config->loop, (struct loop_hook){turn, deadline_ms, reporter});
     *ret_reporter = reporter;
     return APM_OK;
@@ -180,9 +151,8 @@ void reporter_destroy(struct reporter **reporter)
 {
     if (*reporter == NULL)
         return;
-    loop_remove_socket((*reporter)->loop, (*reporter)->dealer);
     loop_remove_hook((*reporter)->loop, *reporter);
-    zmq_close((*reporter)->dealer);
+    sibling_close(&(*reporter)->monitor);
     report_queue_destroy(&(*reporter)->queue);
     free((*reporter)->frame);
     free(*reporter);

@@ -1,0 +1,237 @@
+#include "common/platform/service/sibling.h"
+
+#include <errno.h>
+#include <limits.h>
+#include <stdio.h>
+#include <sys/socket.h>
+#include <sys/un.h>
+#include <unistd.h>
+#include <zmq.h>
+
+#include "common/platform/os/clock.h"
+#include "common/platform/os/mem.h"
+#include "common/pure/base/must.h"
+
+#define FRAMES_PER_TURN 64u
+#define MONITOR "inproc://monitor"
+
+struct sibling_client {
+    struct sibling_config config;
+    void *socket;        /* NULL: `received` has closed the sibling, and on_readable frees it */
+    bool is_socket_used; /* for the loop */
+    bool is_receiving;
+};
+
+static void set_option(void *socket, int option, uint64_t value)
+{
+    int bounded = value > INT_MAX ? INT_MAX : (int)value;
+    int failed = zmq_setsockopt(socket, option, &bounded, sizeof(bounded));
+    MUST(failed == 0);
+}
+
+static bool connect_to(void *socket, const char *path)
+{
+    char endpoint[ADMIN_PATH_MAX + 8];
+
+    (void)snprintf(endpoint, sizeof(endpoint), "ipc://%s", path);
+    set_option(socket, ZMQ_LINGER, 0);
+    return zmq_connect(socket, endpoint) == 0;
+}
+
+/* ---- in a loop ---- */
+
+static bool deliver_one(const struct sibling_client *sibling)
+{
+    zmq_msg_t frame;
+
+    (void)zmq_msg_init(&frame);
+    bool is_there = zmq_msg_recv(&frame, sibling->socket, ZMQ_DONTWAIT) >= 0;
+    if (is_there && !zmq_msg_more(&frame))
+        sibling->config.received(sibling->config.arg,
+                                 span_of(zmq_msg_data(&frame), zmq_msg_size(&frame)));
+    (void)zmq_msg_close(&frame);
+    return is_there;
+}
+
+static bool on_readable(void *arg, short revents)
+{
+    struct sibling_client *sibling = arg;
+    uint32_t n = 0;
+
+    (void)revents;
+    sibling->is_receiving = true;
+    while (n < FRAMES_PER_TURN && sibling->socket != NULL && deliver_one(sibling))
+        n++;
+    sibling->is_receiving = false;
+    if (sibling->socket == NULL)
+        free(sibling);
+    return false; /* the loop reports frames that stay in the socket */
+}
+
+static void configure(void *socket, const struct sibling_config *config)
+{
+    const int64_t frame_max = ADMIN_FRAME_BYTES_MAX;
+    int failed = zmq_setsockopt(socket, ZMQ_MAXMSGSIZE, &frame_max, sizeof(frame_max));
+
+    MUST(failed == 0 && config->reconnect_ms > 0);
+    set_option(socket, ZMQ_IMMEDIATE, config->queues_unconnected ? 0 : 1);
+    set_option(socket, ZMQ_RECONNECT_IVL, config->reconnect_ms);
+    set_option(socket, ZMQ_RECONNECT_IVL_MAX, config->reconnect_max_ms);
+    if (config->queue_max > 0)
+        set_option(socket, ZMQ_SNDHWM, config->queue_max);
+}
+
+enum apm_err sibling_open(const struct sibling_config *config, struct sibling_client **ret_sibling)
+{
+    void *socket = zmq_socket(config->zmq, ZMQ_DEALER);
+
+    if (socket == NULL)
+        return APM_ERR_IO;
+    configure(socket, config);
+    if (!connect_to(socket, config->path)) {
+        (void)zmq_close(socket);
+        return APM_ERR_CONFIG;
+    }
+    struct sibling_client *sibling = mem_new(1, sizeof(*sibling));
+    *sibling = (struct sibling_client){.config = *config, .socket = socket};
+    loop_add_socket(config->loop, socket, &sibling->is_socket_used,
+                    (struct loop_fn){on_readable, sibling});
+    *ret_sibling = sibling;
+    return APM_OK;
+}
+
+void sibling_close(struct sibling_client **sibling)
+{
+    struct sibling_client *self = *sibling;
+
+    if (self == NULL)
+        return;
+    loop_remove_socket(self->config.loop, self->socket);
+    (void)zmq_close(self->socket);
+    self->socket = NULL;
+    if (!self->is_receiving)
+        free(self);
+    *sibling = NULL;
+}
+
+bool sibling_send(struct sibling_client *sibling, struct span frame)
+{
+    sibling->is_socket_used = true;
+    return zmq_send(sibling->socket, frame.data, frame.size, ZMQ_DONTWAIT) >= 0;
+}
+
+/* ---- without a loop ---- */
+
+/* ZeroMQ would wait for a listener to appear, so ask the kernel whether there is one. */
+enum apm_err sibling_probe(const char *path)
+{
+    struct sockaddr_un address = {.sun_family = AF_UNIX};
+    (void)snprintf(address.sun_path, sizeof(address.sun_path), "%s", path);
+    int fd = socket(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
+    if (fd < 0) {
+        return APM_ERR_IO;
+    }
+    enum apm_err err = APM_OK;
+    if (connect(fd, (const struct sockaddr *)&address, sizeof(address)) != 0) {
+        bool is_denied = errno == EACCES || errno == EPERM;
+        bool is_full = errno == EAGAIN; /* it listens but does not accept yet */
+        err = is_denied ? APM_ERR_DENIED : is_full ? APM_OK : APM_ERR_UNREACHABLE;
+    }
+    close(fd);
+    return err;
+}
+
+/* Keeps the socket from connecting a second time. The monitor becomes readable when the first
+ * connection has failed or ended. NULL: no descriptors are left. */
+static void *monitor_new(void *context, void *socket)
+{
+    const int never = -1;
+    int failed = zmq_setsockopt(socket, ZMQ_RECONNECT_IVL, &never, sizeof(never));
+    MUST(failed == 0);
+    if (zmq_socket_monitor(socket, MONITOR, ZMQ_EVENT_CLOSED | ZMQ_EVENT_DISCONNECTED) != 0) {
+        return NULL;
+    }
+    void *monitor = zmq_socket(context, ZMQ_PAIR);
+    if (monitor != NULL) {
+        failed = zmq_connect(monitor, MONITOR);
+        MUST(failed == 0);
+    }
+    return monitor;
+}
+
+/* The first message of the id that is waited for; others are not for us. `monitor` may be NULL. */
+static enum apm_err receive(void *socket, void *monitor, uint64_t deadline_ms, enum wire_id id,
+                            struct buf *ret_frame)
+{
+    for (;;) {
+        uint64_t now_ms = clock_mono_ms();
+        if (now_ms >= deadline_ms) {
+            return APM_ERR_TIMED_OUT;
+        }
+        zmq_pollitem_t items[] = {{.socket = socket, .events = ZMQ_POLLIN},
+                                  {.socket = monitor, .events = ZMQ_POLLIN}};
+        uint64_t wait_ms = deadline_ms - now_ms;
+        (void)zmq_poll(items, monitor != NULL ? 2 : 1, wait_ms > INT_MAX ? INT_MAX : (long)wait_ms);
+        if (items[0].revents == 0 && items[1].revents != 0) {
+            return APM_ERR_CLOSED;
+        }
+        zmq_msg_t frame;
+        zmq_msg_init(&frame);
+        struct wire_message message;
+        bool is_reply =
+            zmq_msg_recv(&frame, socket, ZMQ_DONTWAIT) >= 0 &&
+            wire_decode(span_of(zmq_msg_data(&frame), zmq_msg_size(&frame)), &message) == WIRE_OK &&
+            message.id == id;
+        bool fits = !is_reply || buf_append(ret_frame, zmq_msg_data(&frame), zmq_msg_size(&frame));
+        zmq_msg_close(&frame);
+        if (is_reply) {
+            return fits ? APM_OK : APM_ERR_TOO_LARGE;
+        }
+    }
+}
+
+static enum apm_err exchange_over(void *socket, void *monitor, const char *path,
+                                  const struct admin_exchange *exchange, struct buf *ret_frame)
+{
+    set_option(socket, ZMQ_SNDTIMEO, exchange->timeout_ms);
+    if (!connect_to(socket, path)) {
+        return APM_ERR_UNREACHABLE;
+    }
+    uint64_t deadline_ms = clock_mono_ms() + exchange->timeout_ms;
+    int flags = monitor != NULL ? ZMQ_DONTWAIT : 0; /* only an ended connection has no room */
+    if (zmq_send(socket, exchange->frame.data, exchange->frame.size, flags) < 0) {
+        return monitor != NULL ? APM_ERR_CLOSED : APM_ERR_TIMED_OUT;
+    }
+    return receive(socket, monitor, deadline_ms, exchange->reply, ret_frame);
+}
+
+enum apm_err sibling_exchange(const struct admin_exchange *exchange, bool is_once,
+                              struct buf *ret_frame)
+{
+    char path[ADMIN_PATH_MAX + 1];
+    enum apm_err err = admin_path(exchange->run_dir, exchange->service, path);
+    if (err == APM_OK) {
+        err = sibling_probe(path);
+    }
+    if (err != APM_OK) {
+        return err;
+    }
+    void *context = zmq_ctx_new();
+    void *socket = context == NULL ? NULL : zmq_socket(context, ZMQ_DEALER);
+    void *monitor = socket != NULL && is_once ? monitor_new(context, socket) : NULL;
+    err = APM_ERR_IO; /* no descriptors left */
+    if (socket != NULL && (monitor != NULL || !is_once)) {
+        err = exchange_over(socket, monitor, path, exchange, ret_frame);
+    }
+    if (monitor != NULL) {
+        (void)zmq_socket_monitor(socket, NULL, 0); /* or libzmq would wait to tell a closed one */
+        zmq_close(monitor);
+    }
+    if (socket != NULL) {
+        zmq_close(socket);
+    }
+    if (context != NULL) {
+        zmq_ctx_term(context);
+    }
+    return err;
+}
