@@ -39,6 +39,9 @@ node_platform_sources = files(
   'service/admin.c', 'service/admin_ask.c', 'service/admin_json.c', 'service/crash_count.c', 'service/observation_client.c',
   'service/pause_file.c', 'service/probe.c', 'service/sibling.c',
   'service/program.c', 'service/service.c', 'service/service_flags.c', 'service/service_health.c',
+  'service/cluster_files.c', 'service/observation_json.c',
+  'governance/board.c', 'governance/board_load.c', 'governance/change.c', 'governance/notices.c',
+  'governance/proposal.c',
 )
 kernel_schemas = files(
   '../../schemas/kernel/CapabilityDelegated.json', '../../schemas/kernel/CapabilityGranted.json',

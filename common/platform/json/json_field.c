@@ -60,3 +60,20 @@ json_t *json_of_hex(const void *bytes, size_t size)
     MUST(value != NULL);
     return value;
 }
+
+uint64_t json_u64(const json_t *object, const char *name)
+{
+    json_int_t value = json_integer_value(json_object_get(object, name));
+    return value > 0 ? (uint64_t)value : 0;
+}
+
+const char *json_text(const json_t *object, const char *name)
+{
+    const char *text = json_string_value(json_object_get(object, name));
+    return text != NULL ? text : "";
+}
+
+bool json_flag(const json_t *object, const char *name)
+{
+    return json_is_true(json_object_get(object, name));
+}

@@ -21,6 +21,11 @@ bool json_field_u64(const json_t *object, const char *name, uint64_t max, uint64
 /* 1..65535. */
 bool json_field_port(const json_t *object, const char *name, uint16_t *ret_port);
 
+/* Members of an answer; 0, "" or false when absent. */
+uint64_t json_u64(const json_t *object, const char *name);
+const char *json_text(const json_t *object, const char *name);
+bool json_flag(const json_t *object, const char *name);
+
 /* A new string of lower-case hex, at most 64 bytes of input. */
 json_t *json_of_hex(const void *bytes, size_t size);
 

@@ -40,6 +40,12 @@ struct observation_filter {
     struct span key;
 };
 
+/* Identifies a record on all nodes. */
+struct observation_place {
+    struct hash feed;
+    uint64_t seq;
+};
+
 /* One record as listed; record.payload is what was put. */
 struct observation_record {
     uint64_t cursor;

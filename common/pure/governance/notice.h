@@ -5,8 +5,8 @@
  * Version 0.1 reads and writes only the kernel namespace, so a copy goes there while the telemetry
  * share has room, and readers take both.
  *
- * Their payload is a proposal's JSON (services/cli/governance/proposal.h). Whoever reads it judges
- * it by the electors in force, so that a node that only passes on a request may name none.
+ * Their payload is a proposal's JSON (common/platform/governance/proposal.h). Whoever reads it
+ * judges it by the electors in force, so that a node that only passes on a request may name none.
  */
 #ifndef APM2_NOTICE_H
 #define APM2_NOTICE_H

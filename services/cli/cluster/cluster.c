@@ -7,7 +7,6 @@
 #include <unistd.h>
 
 #include "common/platform/conf/conf.h"
-#include "common/platform/json/json_input.h"
 #include "common/platform/os/file.h"
 #include "common/platform/os/supervisor.h"
 #include "common/pure/base/must.h"
@@ -17,37 +16,6 @@
 static bool copy_text(char *out, size_t capacity, const char *text)
 {
     return text != NULL && snprintf(out, capacity, "%s", text) < (int)capacity;
-}
-
-static bool copy_member(char *out, size_t capacity, const json_t *object, const char *name)
-{
-    return copy_text(out, capacity, json_string_value(json_object_get(object, name)));
-}
-
-static bool read_node(const json_t *entry, struct cluster_node *node)
-{
-    return copy_member(node->name, sizeof(node->name), entry, "name") &&
-           copy_member(node->address, sizeof(node->address), entry, "address") &&
-           copy_member(node->dir, sizeof(node->dir), entry, "dir") &&
-           copy_member(node->run_dir, sizeof(node->run_dir), entry, "run_dir") &&
-           copy_member(node->config, sizeof(node->config), entry, "config");
-}
-
-static bool read_cluster(const json_t *file, struct cluster *cluster)
-{
-    const json_t *nodes = json_object_get(file, "nodes");
-    size_t n = json_array_size(nodes);
-    bool ok = n > 0 && n <= VALIDATORS_MAX &&
-              copy_member(cluster->name, sizeof(cluster->name), file, "name") &&
-              copy_member(cluster->net, sizeof(cluster->net), file, "net") &&
-              copy_member(cluster->genesis, sizeof(cluster->genesis), file, "genesis") &&
-              copy_member(cluster->actor_key, sizeof(cluster->actor_key), file, "actor_key");
-    (void)copy_member(cluster->postgres_user, sizeof(cluster->postgres_user), file,
-                      "postgres_user");
-    for (size_t i = 0; ok && i < n; i++)
-        ok = read_node(json_array_get(nodes, i), &cluster->nodes[i]);
-    cluster->n = (uint32_t)n;
-    return ok;
 }
 
 enum apm_err cluster_read(const char *dir, struct cluster *ret_cluster,
@@ -63,17 +31,8 @@ enum apm_err cluster_read(const char *dir, struct cluster *ret_cluster,
     if (access(path, R_OK) != 0)
         return command_fail(ret_error, APM_ERR_DENIED, "%s: %m", path);
     struct error_detail detail = {""};
-    json_t *file = NULL;
-    if (json_input_file(path, JSON_BYTES_MAX, JSON_INPUT_DENSE, &file, &detail) != APM_OK)
-        return command_fail(ret_error, APM_ERR_CONFIG, "%s", detail.text);
-
-    struct cluster cluster = {0};
-    bool ok = read_cluster(file, &cluster) && copy_text(cluster.dir, sizeof(cluster.dir), dir);
-    json_decref(file);
-    if (!ok)
-        return command_fail(ret_error, APM_ERR_CONFIG, "%s: fields are missing or too long", path);
-    *ret_cluster = cluster;
-    return APM_OK;
+    enum apm_err err = cluster_files_read(dir, ret_cluster, &detail);
+    return err == APM_OK ? err : command_fail(ret_error, err, "%s", detail.text);
 }
 
 static json_t *node_json(const struct cluster_node *node)
@@ -130,28 +89,14 @@ enum apm_err cluster_no_node(const struct cluster *cluster, const char *name,
 /* A node installed on this host: its configuration has everything. */
 static enum apm_err open_host(struct cluster *cluster, struct command_error *error)
 {
-    struct conf_sources sources = {.file = CLUSTER_HOST_CONFIG, .environment = environ};
-    *cluster = (struct cluster){.n = 0};
-    struct conf *conf = NULL;
     struct buf message;
     buf_init(&message, 4096);
-    enum apm_err err = conf_read(&sources, &conf, &message);
+    enum apm_err err = cluster_files_read_host(cluster, &message);
     if (err != APM_OK) {
         (void)command_fail(error, err, "%s", buf_str(&message));
         if (err != APM_ERR_DENIED)
             command_hint(error, "correct it, then: apm2 doctor");
-    } else {
-        struct cluster_node *node = &cluster->nodes[0];
-        cluster->n = 1;
-        (void)copy_text(cluster->name, sizeof(cluster->name), CLUSTER_HOST);
-        (void)copy_text(cluster->genesis, sizeof(cluster->genesis),
-                        conf_str(conf, SETTING_genesis));
-        (void)copy_text(node->name, sizeof(node->name), conf_str(conf, SETTING_node));
-        (void)copy_text(node->address, sizeof(node->address), conf_str(conf, SETTING_address));
-        (void)copy_text(node->run_dir, sizeof(node->run_dir), conf_str(conf, SETTING_run_dir));
-        (void)copy_text(node->config, sizeof(node->config), CLUSTER_HOST_CONFIG);
     }
-    conf_destroy(&conf);
     buf_release(&message);
     return err;
 }
@@ -257,9 +202,9 @@ static const char *asked_for(const struct invocation *invocation)
 static enum apm_err find_dir(const char *asked, char ret_dir[CLUSTER_PATH_MAX],
                              struct command_error *error)
 {
-    bool is_path = strchr(asked, '/') != NULL || strcmp(asked, ".") == 0;
+    bool is_path = cluster_files_is_path(asked);
 
-    if (!is_path && contexts_find(asked, ret_dir))
+    if (!is_path && cluster_files_find(asked, ret_dir))
         return APM_OK;
     if (is_path || is_file(asked) || is_development(asked)) {
         char *absolute = realpath(asked, NULL);

@@ -15,40 +15,16 @@
 #ifndef APM2_CLI_CLUSTER_H
 #define APM2_CLI_CLUSTER_H
 
+#include "common/platform/service/cluster_files.h"
 #include "common/pure/base/limits.h"
 #include "common/pure/health/remedy.h"
 #include "services/cli/line/say.h"
-
-#define CLUSTER_PATH_MAX 256u
-#define CLUSTER_HOST "host"
-#define CLUSTER_HOST_CONFIG "/etc/apm2/apm2.yaml"
 
 /* The first file in the directory of a development cluster, there before cluster.json. */
 #define CLUSTER_MARK "apm2-dev.lock"
 
 /* Longest cluster directory: <dir>/n64/pgsock/.s.PGSQL.5432 is a socket path. */
 #define CLUSTER_DIR_MAX 66u
-
-struct cluster_node {
-    char name[ID_BYTES_MAX + 1];
-    char address[64];
-    char dir[CLUSTER_PATH_MAX];     /* "" outside a development cluster */
-    char run_dir[CLUSTER_PATH_MAX]; /* "" = it runs on another host */
-    char config[CLUSTER_PATH_MAX];
-    uint16_t client_port; /* 0: not known, it runs here */
-};
-
-struct cluster {
-    char name[ID_BYTES_MAX + 1];
-    char dir[CLUSTER_PATH_MAX];
-    char net[32];
-    char genesis[CLUSTER_PATH_MAX];
-    char members_dir[CLUSTER_PATH_MAX]; /* has the cards of nodes elsewhere; "" = beside genesis */
-    char actor_key[CLUSTER_PATH_MAX];
-    char postgres_user[64]; /* "" = the user who runs it */
-    uint32_t n;
-    struct cluster_node nodes[VALIDATORS_MAX];
-};
 
 /* The cluster this invocation means. NOT_FOUND with what to type. */
 WARN_UNUSED enum apm_err cluster_open(const struct invocation *invocation,

@@ -4,65 +4,34 @@
 #include <jansson.h>
 #include <stdio.h>
 #include <stdlib.h>
-#include <sys/stat.h>
 #include <time.h>
 #include <unistd.h>
 
-#include "common/platform/json/json_input.h"
+#include "common/platform/os/explain.h"
 #include "common/platform/os/file.h"
 #include "common/platform/os/lock.h"
 #include "common/platform/os/new_file.h"
 
-#define FILE_BYTES_MAX (16u * MIB)
 #define LOCK_PAUSE_NS 20000000L
 #define LOCK_TRIES 250u
-
-static bool directory(char out[CLUSTER_PATH_MAX])
-{
-    const char *config = getenv("XDG_CONFIG_HOME"), *home = getenv("HOME");
-    int n = -1;
-    if (config != NULL && config[0] == '/')
-        n = snprintf(out, CLUSTER_PATH_MAX, "%s/apm2", config);
-    else if (home != NULL && home[0] == '/')
-        n = snprintf(out, CLUSTER_PATH_MAX, "%s/.config/apm2", home);
-    return n > 0 && n < (int)CLUSTER_PATH_MAX;
-}
 
 const char *contexts_path(void)
 {
     return "~/.config/apm2/contexts.json";
 }
 
-static bool file_path(char out[CLUSTER_PATH_MAX + 16])
-{
-    char dir[CLUSTER_PATH_MAX];
-    return directory(dir) && snprintf(out, CLUSTER_PATH_MAX + 16, "%s/contexts.json", dir) > 0;
-}
-
-/* A file that is missing or empty names no clusters: *ret_file is then left as it is. */
-static enum apm_err read_file(json_t **ret_file, struct error_detail *detail)
-{
-    char path[CLUSTER_PATH_MAX + 16];
-    struct stat status;
-
-    if (!file_path(path) || stat(path, &status) != 0 || status.st_size == 0)
-        return APM_OK;
-    return json_input_file(path, FILE_BYTES_MAX, JSON_INPUT_DENSE | JSON_INPUT_REPEATED, ret_file,
-                           detail);
-}
-
 static json_t *load(void)
 {
     json_t *file = NULL;
 
-    return read_file(&file, NULL) == APM_OK ? file : NULL;
+    return cluster_files_read_contexts(&file, NULL) == APM_OK ? file : NULL;
 }
 
 enum apm_err contexts_check(struct command_error *ret_error)
 {
     struct error_detail detail = {""};
     json_t *file = NULL;
-    enum apm_err err = read_file(&file, &detail);
+    enum apm_err err = cluster_files_read_contexts(&file, &detail);
 
     json_decref(file);
     if (err == APM_OK)
@@ -72,29 +41,11 @@ enum apm_err contexts_check(struct command_error *ret_error)
     return APM_ERR_NOT_FOUND;
 }
 
-static bool copy_dir(const json_t *dir, char ret_dir[CLUSTER_PATH_MAX])
-{
-    const char *text = json_string_value(dir);
-    if (text == NULL || strlen(text) >= CLUSTER_PATH_MAX)
-        return false;
-    memcpy(ret_dir, text, strlen(text) + 1);
-    return true;
-}
-
-bool contexts_find(const char *name, char ret_dir[CLUSTER_PATH_MAX])
-{
-    json_t *file = load();
-    bool found = copy_dir(json_object_get(json_object_get(file, "clusters"), name), ret_dir);
-    json_decref(file);
-    return found;
-}
-
 bool contexts_current(char ret_dir[CLUSTER_PATH_MAX])
 {
     json_t *file = load();
     const char *name = json_string_value(json_object_get(file, "current"));
-    bool found =
-        name != NULL && copy_dir(json_object_get(json_object_get(file, "clusters"), name), ret_dir);
+    bool found = name != NULL && cluster_files_find(name, ret_dir);
     json_decref(file);
     return found;
 }
@@ -125,7 +76,7 @@ static bool is_free(const char *name, const char *dir)
     char owner[CLUSTER_PATH_MAX];
     if (strcmp(name, CLUSTER_HOST) == 0)
         return false;
-    return !contexts_find(name, owner) || strcmp(owner, dir) == 0 || is_given_up(owner);
+    return !cluster_files_find(name, owner) || strcmp(owner, dir) == 0 || is_given_up(owner);
 }
 
 static json_t *load_or_begin(void)
@@ -145,7 +96,7 @@ static bool lock_file(struct lock *ret_lock)
 {
     const struct timespec pause = {0, LOCK_PAUSE_NS};
     char folder[CLUSTER_PATH_MAX], path[CLUSTER_PATH_MAX + 16];
-    if (!directory(folder) || file_make_dirs(folder) != APM_OK)
+    if (!cluster_files_contexts_dir(folder) || file_make_dirs(folder) != APM_OK)
         return false;
     (void)snprintf(path, sizeof(path), "%s/contexts.lock", folder);
     enum apm_err err = lock_take(path, ret_lock, NULL);
@@ -169,7 +120,8 @@ static bool write_entry(const char *name, const char *dir, bool make_current)
         (void)json_object_set_new(file, "current", json_string(name));
     char *text = json_dumps(file, JSON_INDENT(2));
     json_decref(file);
-    bool is_written = text != NULL && file_path(path) && new_file_target(path, target) == APM_OK &&
+    bool is_written = text != NULL && cluster_files_contexts_path(path) &&
+                      new_file_target(path, target) == APM_OK &&
                       file_replace(target, span_of(text, strlen(text))) == APM_OK;
     free(text);
     return is_written;

@@ -13,7 +13,6 @@ const char *contexts_path(void);
  * and is never overwritten. */
 WARN_UNUSED enum apm_err contexts_check(struct command_error *ret_error);
 
-bool contexts_find(const char *name, char ret_dir[CLUSTER_PATH_MAX]);
 /* Notes the name for a cluster that is about to be made in `dir`. False: it is another living
  * cluster's. True, too, where no contexts file can be written. */
 bool contexts_claim(const char *name, const char *dir);

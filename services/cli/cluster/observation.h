@@ -8,7 +8,7 @@
 #include <jansson.h>
 
 #include "common/platform/os/buf.h"
-#include "common/platform/service/observation_client.h"
+#include "common/platform/service/observation_json.h"
 #include "services/cli/cluster/cluster.h"
 
 /* Sends the message to --node or the first node that listens, and waits for the first message
@@ -24,10 +24,6 @@ WARN_UNUSED enum apm_err observation_ask(const struct invocation *invocation,
                                          struct buf *ret_frame, struct command_error *ret_error);
 
 /* Which record it became. It is written once, also if the service restarts meanwhile. */
-struct observation_place {
-    struct hash feed;
-    uint64_t seq;
-};
 WARN_UNUSED enum apm_err observation_put(const struct invocation *invocation,
                                          const struct wire_observe_put *put,
                                          struct observation_place *ret_place,
@@ -54,8 +50,5 @@ WARN_UNUSED enum apm_err observation_each(const struct invocation *invocation,
                                           struct wire_observe_list *list,
                                           const struct observation_visitor *visitor,
                                           struct command_error *ret_error);
-
-/* A new reference. */
-json_t *observation_to_json(const struct observation_record *observed);
 
 #endif

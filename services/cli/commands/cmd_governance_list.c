@@ -1,5 +1,5 @@
 #include "common/pure/base/hash.h"
-#include "services/cli/governance/board.h"
+#include "services/cli/governance/board_client.h"
 #include "services/cli/governance/proposal_report.h"
 #include "services/cli/output/output_json.h"
 #include "services/cli/output/output_text.h"

@@ -1,7 +1,7 @@
 #include <unistd.h>
 
 #include "common/platform/json/canonical_json.h"
-#include "services/cli/governance/board.h"
+#include "services/cli/governance/board_client.h"
 #include "services/cli/governance/proposal_report.h"
 #include "services/cli/governance/recovery.h"
 

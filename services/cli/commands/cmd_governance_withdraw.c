@@ -1,4 +1,4 @@
-#include "services/cli/governance/board.h"
+#include "services/cli/governance/board_client.h"
 #include "services/cli/governance/removal.h"
 
 /* Only the node that proposed it can withdraw it. */

@@ -2,12 +2,12 @@
 
 #include <time.h>
 
+#include "common/platform/governance/notices.h"
 #include "common/platform/keys/card.h"
 #include "common/platform/os/clock.h"
 #include "common/pure/base/hash.h"
 #include "services/cli/cluster/ask.h"
 #include "services/cli/governance/new_root.h"
-#include "services/cli/governance/notices.h"
 #include "services/cli/governance/proposal_report.h"
 #include "services/cli/governance/raise_limit.h"
 #include "services/cli/governance/removal.h"
@@ -153,7 +153,7 @@ static bool should_wait(const struct invocation *invocation, const struct propos
     struct support support = proposal_support(proposal);
 
     return has_option(invocation, OPTION_wait) ||
-           (support_suffices(&support) && proposal->event.type != EVENT_ValidatorAdded);
+           (support_suffices(&support) && change_kind_of(proposal)->seat != CHANGE_SEAT_ADDED);
 }
 
 int decide_propose(const struct invocation *invocation, const char *type, json_t *payload,

@@ -7,7 +7,7 @@
 #ifndef APM2_CLI_DECIDE_H
 #define APM2_CLI_DECIDE_H
 
-#include "services/cli/governance/board.h"
+#include "services/cli/governance/board_client.h"
 
 /* Proposes the change, signs it with the keys of --approve-with and goes on as below. `payload`
  * lacks expiry and approvals, and is consumed. With --wait it returns when the change is in force.

@@ -6,7 +6,7 @@
 #include "common/platform/keys/keygen.h"
 #include "common/platform/os/clock.h"
 #include "common/pure/base/hash.h"
-#include "services/cli/governance/board.h"
+#include "services/cli/governance/board_client.h"
 #include "services/cli/line/key_file.h"
 
 bool new_card_has_key(const char *path)

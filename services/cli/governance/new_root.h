@@ -6,7 +6,7 @@
 #ifndef APM2_CLI_NEW_ROOT_H
 #define APM2_CLI_NEW_ROOT_H
 
-#include "services/cli/governance/proposal.h"
+#include "common/platform/governance/proposal.h"
 #include "services/cli/line/say.h"
 
 struct root_summary {

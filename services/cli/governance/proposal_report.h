@@ -5,19 +5,9 @@
 #ifndef APM2_CLI_PROPOSAL_REPORT_H
 #define APM2_CLI_PROPOSAL_REPORT_H
 
-#include "services/cli/governance/board.h"
+#include "common/platform/governance/change.h"
+#include "services/cli/governance/board_client.h"
 #include "services/cli/line/say.h"
-
-#define CHANGE_TEXT_BYTES 512u
-
-/* "add n5 at 10.0.0.5" */
-void change_text(const struct proposal *proposal, char out[CHANGE_TEXT_BYTES]);
-
-/* "2 of 3 T0 keys, or 1 of 3 validators" */
-void support_text(const struct proposal *proposal, char out[CHANGE_TEXT_BYTES]);
-
-/* "open" */
-const char *proposal_state_text(const struct board *board, const struct notice *notice);
 
 /* `file`: where it stands on a machine without the cluster; NULL: all nodes know it. */
 void proposal_report(const struct invocation *invocation, const struct proposal *proposal,

@@ -6,7 +6,7 @@
 
 #include <jansson.h>
 
-#include "services/cli/governance/proposal.h"
+#include "common/platform/governance/proposal.h"
 #include "services/cli/line/say.h"
 
 /* `rows` are the validators as a node sees them. Refuses to leave too few of them, or too few that

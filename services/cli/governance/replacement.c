@@ -1,13 +1,12 @@
 #include "services/cli/governance/replacement.h"
 
+#include "common/platform/governance/change.h"
 #include "common/platform/keys/keygen.h"
 #include "services/cli/cluster/node_conf.h"
 
 bool replacement_card(const struct proposal *proposal, struct card *ret_card)
 {
-    const enum event_type type = proposal->event.type;
-
-    return (type == EVENT_ValidatorKeyRotated || type == EVENT_ValidatorReinstated) &&
+    return change_kind_of(proposal)->seat == CHANGE_SEAT_REPLACED &&
            proposal_card(proposal, ret_card) == APM_OK;
 }
 

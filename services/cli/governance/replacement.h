@@ -9,7 +9,7 @@
 #ifndef APM2_CLI_REPLACEMENT_H
 #define APM2_CLI_REPLACEMENT_H
 
-#include "services/cli/governance/proposal.h"
+#include "common/platform/governance/proposal.h"
 #include "services/cli/line/say.h"
 
 /* False: the proposal is neither a rotation nor a reinstatement, or its card is malformed. */

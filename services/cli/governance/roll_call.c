@@ -3,12 +3,12 @@
 #include <stdlib.h>
 #include <time.h>
 
+#include "common/platform/governance/proposal.h"
 #include "common/platform/keys/succession.h"
 #include "common/platform/os/clock.h"
 #include "common/platform/os/mem.h"
 #include "common/pure/base/hash.h"
 #include "services/cli/cluster/ask.h"
-#include "services/cli/governance/proposal.h"
 #include "services/cli/governance/standing.h"
 #include "services/cli/output/output_text.h"
 

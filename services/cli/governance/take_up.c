@@ -8,7 +8,7 @@
 #include "services/cli/cluster/cluster.h"
 #include "services/cli/cluster/node_conf.h"
 #include "services/cli/cluster/watcher_client.h"
-#include "services/cli/governance/board.h"
+#include "services/cli/governance/board_client.h"
 #include "services/cli/governance/new_card.h"
 #include "services/cli/line/successor_key.h"
 #include "services/cli/output/output_text.h"

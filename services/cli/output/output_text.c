@@ -112,23 +112,6 @@ void print_health(const struct invocation *invocation, const char *name, const c
                  has_colour ? "\033[0m" : "");
 }
 
-uint64_t json_u64(const json_t *object, const char *name)
-{
-    json_int_t value = json_integer_value(json_object_get(object, name));
-    return value > 0 ? (uint64_t)value : 0;
-}
-
-const char *json_text(const json_t *object, const char *name)
-{
-    const char *text = json_string_value(json_object_get(object, name));
-    return text != NULL ? text : "";
-}
-
-bool json_flag(const json_t *object, const char *name)
-{
-    return json_is_true(json_object_get(object, name));
-}
-
 void scalar_text(const json_t *value, char out[SCALAR_BYTES])
 {
     if (json_is_string(value))

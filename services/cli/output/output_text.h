@@ -10,6 +10,7 @@
 
 #include <jansson.h>
 
+#include "common/platform/json/json_field.h"
 #include "services/cli/line/command.h"
 
 #define TABLE_COLUMNS_MAX 12u
@@ -41,11 +42,6 @@ void print_health(const struct invocation *invocation, const char *name, const c
 
 /* "name   value" */
 void print_field(const char *name, const char *format, ...) __attribute__((format(printf, 2, 3)));
-
-/* Members of an answer; 0, "" or false when absent. */
-uint64_t json_u64(const json_t *object, const char *name);
-const char *json_text(const json_t *object, const char *name);
-bool json_flag(const json_t *object, const char *name);
 
 /* A scalar as text: numbers, booleans, strings; "-" for null and absent. */
 #define SCALAR_BYTES 80u

@@ -1,152 +1,98 @@
 #include "services/gateway/native/proposals.h"
 
-#include <errno.h>
-#include <fcntl.h>
-#include <signal.h>
-#include <spawn.h>
 #include <stdio.h>
-#include <sys/wait.h>
-#include <unistd.h>
 
 #include "common/platform/conf/conf.h"
 #include "common/platform/os/clock.h"
-#include "common/platform/service/program.h"
-#include "common/pure/base/limits.h"
+#include "common/platform/os/mem.h"
+#include "common/pure/base/must.h"
+#include "services/gateway/native/local_board.h"
 #include "services/gateway/native/native_caller.h"
 #include "services/gateway/native/operations.h"
 
 #define POLL_MS 20u
 #define FRESH_MS 1000u
-#define OUTPUT_BYTES_MAX (8u * MIB)
-#define READ_BYTES (64u * KIB)
+/* Lets a thread that has run out of time say which service did not answer. */
+#define GRACE_MS 200u
 
-/* ---- the command ---- */
+/* ---- on the thread ---- */
+
+struct proposal_work {
+    char *cluster;
+    uint64_t deadline_ms;
+    json_t *proposals; /* NULL: see `detail` */
+    struct error_detail detail;
+};
+
+static void run_work(void *state)
+{
+    struct proposal_work *work = state;
+
+    work->proposals = local_board_list(work->cluster, work->deadline_ms, &work->detail);
+}
+
+static void release_work(void *state)
+{
+    struct proposal_work *work = state;
+
+    json_decref(work->proposals);
+    free(work->cluster);
+    free(work);
+}
+
+/* ---- in the loop ---- */
 
 static void note_failure(struct proposal_reader *reader, const char *cause)
 {
     (void)snprintf(reader->why.error, sizeof(reader->why.error), "%s",
                    apm_err_name(APM_ERR_UNREACHABLE));
     (void)snprintf(reader->why.text, sizeof(reader->why.text),
-                   "the gateway cannot run `apm2 governance list`: %.250s", cause);
+                   "the gateway cannot read the proposals: %.250s", cause);
     reader->read_ms = clock_mono_ms();
 }
 
-static json_t *summary_of(const json_t *proposal)
-{
-    const json_t *payload = json_object_get(json_object_get(proposal, "event"), "payload");
-
-    return json_pack("{s:O, s:O, s:O, s:O, s:O, s:O}", "id", json_object_get(proposal, "id"),
-                     "state", json_object_get(proposal, "state"), "change",
-                     json_object_get(proposal, "change"), "support",
-                     json_object_get(proposal, "support"), "proposed_by",
-                     json_object_get(proposal, "proposed_by"), "expires_ms",
-                     json_object_get(payload, "expires_at_ms"));
-}
-
-/* The command prints either its result or its error as one JSON object. */
-static void take_output(struct proposal_reader *reader)
-{
-    const char *start = strchr(buf_str(&reader->output), '{');
-    json_t *output = start != NULL ? json_loads(start, JSON_DISABLE_EOF_CHECK, NULL) : NULL;
-    const json_t *all = json_object_get(output, "proposals");
-    const char *message = json_string_value(json_object_get(output, "message"));
-
-    if (json_is_array(all)) {
-        reader->proposals = json_array();
-        for (size_t i = 0; i < json_array_size(all); i++)
-            (void)json_array_append_new(reader->proposals, summary_of(json_array_get(all, i)));
-        reader->read_ms = clock_mono_ms();
-    } else {
-        note_failure(reader, message != NULL ? message : "it gave no complete answer in time");
-    }
-    json_decref(output);
-}
-
-static void end_process(struct proposal_reader *reader)
-{
-    (void)kill(reader->process, SIGKILL);
-    while (waitpid(reader->process, NULL, 0) < 0 && errno == EINTR)
-        continue;
-    (void)close(reader->output_fd);
-    buf_release(&reader->output);
-    timer_cancel(&reader->timer);
-    reader->process = 0;
-}
-
-static void read_output(void *state)
+static void collect(void *state)
 {
     struct proposal_reader *reader = state;
-    uint8_t *room;
-    ssize_t n = 0;
 
-    while ((room = buf_reserve(&reader->output, READ_BYTES)) != NULL &&
-           (n = read(reader->output_fd, room, READ_BYTES)) > 0)
-        buf_grow(&reader->output, (size_t)n);
-    if (room != NULL && n < 0 && errno == EAGAIN && clock_mono_ms() < reader->deadline_ms) {
-        timer_start(&reader->timer, reader->caller, POLL_MS, read_output, reader);
+    if (!blocking_call_is_done(reader->call)) {
+        timer_start(&reader->timer, reader->caller, POLL_MS, collect, reader);
         return;
     }
-    take_output(reader);
-    end_process(reader);
+    reader->proposals = reader->work->proposals;
+    reader->work->proposals = NULL;
+    reader->read_ms = clock_mono_ms();
+    if (reader->proposals == NULL)
+        note_failure(reader, reader->work->detail.text);
+    blocking_call_end(&reader->call);
 }
 
-/* Returns an errno. */
-static int spawn(const char *cluster, int output_fd, pid_t *ret_process)
-{
-    char path[PROGRAM_PATH_MAX];
-    const char *const argv[] = {path, "--cluster", cluster, "governance", "list", "--json", NULL};
-    posix_spawn_file_actions_t actions;
-    posix_spawnattr_t attributes;
-    sigset_t none;
-
-    if (!program_find("cli", "apm2", path))
-        return ENOENT;
-    (void)sigemptyset(&none);
-    (void)posix_spawnattr_init(&attributes);
-    (void)posix_spawnattr_setsigmask(&attributes, &none);
-    (void)posix_spawnattr_setflags(&attributes, POSIX_SPAWN_SETSIGMASK);
-    (void)posix_spawn_file_actions_init(&actions);
-    (void)posix_spawn_file_actions_adddup2(&actions, output_fd, STDOUT_FILENO);
-    (void)posix_spawn_file_actions_adddup2(&actions, output_fd, STDERR_FILENO);
-    (void)posix_spawn_file_actions_addclosefrom_np(&actions, STDERR_FILENO + 1);
-    int error = posix_spawn(ret_process, path, &actions, &attributes,
-                            (char *const *)(uintptr_t)argv, environ);
-    (void)posix_spawn_file_actions_destroy(&actions);
-    (void)posix_spawnattr_destroy(&attributes);
-    return error;
-}
-
-static void start_process(struct proposal_reader *reader, const struct job *job,
+static void start_reading(struct proposal_reader *reader, const struct job *job,
                           const char *cluster)
 {
-    pid_t process = 0;
-    int fds[2];
+    struct proposal_work *work = mem_new(1, sizeof(*work));
 
     json_decref(reader->proposals);
     reader->proposals = NULL;
-    if (pipe2(fds, O_CLOEXEC) != 0) {
-        note_failure(reader, strerror(errno));
-        return;
-    }
-    int error = fcntl(fds[0], F_SETFL, O_NONBLOCK) != 0 ? errno : spawn(cluster, fds[1], &process);
-    (void)close(fds[1]);
-    if (error != 0) {
-        (void)close(fds[0]);
-        note_failure(reader, strerror(error));
-        return;
-    }
     reader->caller = job->caller;
-    reader->process = process;
-    reader->output_fd = fds[0];
     reader->deadline_ms = clock_mono_ms() + job->timeout_ms;
-    buf_init(&reader->output, OUTPUT_BYTES_MAX);
-    timer_start(&reader->timer, reader->caller, POLL_MS, read_output, reader);
+    work->deadline_ms = reader->deadline_ms;
+    work->cluster = strdup(cluster); /* a reload frees the setting */
+    MUST(work->cluster != NULL);
+    reader->call = blocking_call_start(run_work, release_work, work);
+    if (reader->call == NULL) {
+        release_work(work);
+        note_failure(reader, "it cannot start a thread");
+        return;
+    }
+    reader->work = work;
+    timer_start(&reader->timer, reader->caller, POLL_MS, collect, reader);
 }
 
 void proposal_reader_stop(struct proposal_reader *reader)
 {
-    if (reader->process != 0)
-        end_process(reader);
+    timer_cancel(&reader->timer);
+    blocking_call_end(&reader->call);
     json_decref(reader->proposals);
     reader->proposals = NULL;
 }
@@ -158,7 +104,10 @@ static void answer_when_read(void *state)
     struct job *job = state;
     const struct proposal_reader *reader = &native_caller_of(job)->proposals;
 
-    if (reader->process != 0)
+    if (reader->call != NULL && clock_mono_ms() >= reader->deadline_ms + GRACE_MS)
+        job_refuse(job, APM_ERR_UNREACHABLE,
+                   "the gateway has not read the proposals within gateway_timeout");
+    else if (reader->call != NULL)
         timer_start(job->state, job->caller, POLL_MS, answer_when_read, job);
     else if (reader->proposals != NULL)
         job_answer(job, json_pack("{s:O, s:b}", "proposals", reader->proposals, "confirmed", 0));
@@ -182,9 +131,9 @@ static void list(struct job *job)
                    "this gateway does not show proposals, because gateway_proposals is not set");
         return;
     }
-    if (reader->process == 0 &&
+    if (reader->call == NULL &&
         (reader->read_ms == 0 || clock_mono_ms() >= reader->read_ms + FRESH_MS))
-        start_process(reader, job, cluster);
+        start_reading(reader, job, cluster);
     answer_when_read(job);
 }
 

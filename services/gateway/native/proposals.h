@@ -1,23 +1,21 @@
 /*
  * proposals - the changes of the cluster that wait for T0 keys or validators.
  *
- * Proposals are no part of the replicated state. A node shows them only on its local sockets, and
- * only the `apm2` command can judge them, so the gateway runs `apm2 governance list`. That is one
- * node's word. A caller's requests share one process, and its result for a second.
+ * Proposals are no part of the replicated state. A node shows them only on its local sockets, so
+ * the list is one node's word. A thread reads it and checks its signatures outside the loop. A
+ * caller's requests share one such thread, and its result for a second.
  */
 #ifndef APM2_NATIVE_PROPOSALS_H
 #define APM2_NATIVE_PROPOSALS_H
 
-#include <sys/types.h>
-
+#include "common/platform/os/blocking_call.h"
 #include "services/gateway/native/job.h"
 
 /* Zeroed: nothing was read yet. Times are clock_mono_ms. */
 struct proposal_reader {
     struct caller *caller;
-    pid_t process; /* 0: none runs */
-    int output_fd;
-    struct buf output;
+    struct blocking_call *call; /* NULL: no thread runs */
+    struct proposal_work *work; /* belongs to the call */
     uint64_t deadline_ms;
     struct timer timer;
 

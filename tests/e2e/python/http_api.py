@@ -282,6 +282,9 @@ class Approvals(Case):
         (proposal,) = self.until(lambda: self.two.get("proposals")["proposals"], "the proposal")
         self.assertEqual(proposal["state"], "open")
         self.assertIn("reads_open=0", proposal["change"])
+        (listed,) = json.loads(command("governance", "list", "--json"))["proposals"]
+        listed["expires_ms"] = listed["event"]["payload"]["expires_at_ms"]
+        self.assertEqual(proposal, {name: listed[name] for name in proposal})
 
 
 class Callers(Case):

@@ -83,9 +83,9 @@ START_TEST(the_current_context_stays)
     ck_assert(!contexts_note(two.name, two.dir, false));
     ck_assert(contexts_current(found));
     ck_assert_str_eq(found, one.dir);
-    ck_assert(contexts_find("two", found));
+    ck_assert(cluster_files_find("two", found));
     ck_assert_str_eq(found, two.dir);
-    ck_assert(!contexts_find("three", found));
+    ck_assert(!cluster_files_find("three", found));
 
     (void)snprintf(path, sizeof(path), "%s/cluster.json", one.dir);
     ck_assert_int_eq(unlink(path), 0);
@@ -134,7 +134,7 @@ START_TEST(an_edited_contexts_file_is_read_or_named_and_never_lost)
     ck_assert_msg(strstr(error.message, "contexts.json: not JSON") != NULL, "%s", error.message);
     ck_assert(!contexts_note(one.name, one.dir, true));
     write_contexts("a", "}");
-    ck_assert(contexts_find("mine", found));
+    ck_assert(cluster_files_find("mine", found));
     ck_assert_str_eq(found, "/mine");
 }
 END_TEST

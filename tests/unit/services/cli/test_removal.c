@@ -5,7 +5,7 @@
 
 #include "common/platform/os/clock.h"
 #include "common/pure/base/hash.h"
-#include "services/cli/governance/board.h"
+#include "services/cli/governance/board_client.h"
 #include "services/cli/governance/new_card.h"
 #include "tests/support/unit.h"
 

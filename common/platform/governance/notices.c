@@ -1,8 +1,7 @@
-#include "services/cli/governance/notices.h"
+#include "common/platform/governance/notices.h"
 
 #include "common/platform/json/json_field.h"
 #include "common/pure/base/hash.h"
-#include "services/cli/output/output_text.h"
 
 #define MEMORY_MS 604800000u /* a week */
 #define WITHDRAWAL_NAME_BYTES (sizeof(struct hash_text) + ID_BYTES_MAX)
@@ -79,8 +78,8 @@ static struct notice *add_notice(struct board *board, const struct proposal *cop
     return &board->list[board->n++];
 }
 
-/* Who was removed has no say, and neither has what it left. Who made it known in the meantime, too,
- * is heard. */
+/* Records whose author is no longer a validator are ignored. The proposal stays if another
+ * validator has published it too. */
 static bool is_by_validator(const struct board *board, const json_t *record)
 {
     for (uint32_t i = 0; i < board->electors.n_validators; i++)

@@ -1,7 +1,8 @@
-#include "services/cli/governance/proposal.h"
+#include "common/platform/governance/proposal.h"
 
 #include <sodium.h>
 
+#include "common/platform/governance/change.h"
 #include "common/platform/json/canonical_json.h"
 #include "common/platform/json/json_field.h"
 #include "common/platform/os/clock.h"
@@ -257,23 +258,9 @@ json_t *proposal_payload(const struct proposal *proposal)
     return payload;
 }
 
-/* NULL: the event has none. */
-static const struct span *card_of(const struct proposal *proposal)
-{
-    const union event_payload *payload = &proposal->payload;
-
-    if (proposal->event.type == EVENT_ValidatorAdded)
-        return &payload->ValidatorAdded.card;
-    if (proposal->event.type == EVENT_ValidatorReinstated)
-        return &payload->ValidatorReinstated.card;
-    if (proposal->event.type == EVENT_ValidatorKeyRotated)
-        return &payload->ValidatorKeyRotated.card;
-    return NULL;
-}
-
 enum apm_err proposal_card(const struct proposal *proposal, struct card *ret_card)
 {
-    const struct span *record = card_of(proposal);
+    const struct span *record = change_card(proposal);
 
     if (record == NULL)
         return APM_ERR_NOT_FOUND;

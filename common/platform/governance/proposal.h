@@ -6,8 +6,8 @@
  * copies of one proposal. Approvals in a file are checked when it is read. The list of those who
  * may approve is the one of the cluster when the proposal was made; a node asks its own.
  */
-#ifndef APM2_CLI_PROPOSAL_H
-#define APM2_CLI_PROPOSAL_H
+#ifndef APM2_PROPOSAL_H
+#define APM2_PROPOSAL_H
 
 #include "common/platform/json/event_json.h"
 #include "common/platform/keys/card.h"

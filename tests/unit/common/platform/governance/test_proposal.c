@@ -1,5 +1,6 @@
 /* proposal: a file that people sign one after the other, and what it refuses. */
-#include "services/cli/governance/proposal.h"
+#include "common/platform/governance/change.h"
+#include "common/platform/governance/proposal.h"
 
 #include <sodium.h>
 
@@ -181,7 +182,20 @@ START_TEST(what_needs_no_approval_is_no_proposal)
 }
 END_TEST
 
+START_TEST(each_type_that_needs_approval_has_a_kind)
+{
+    struct proposal proposal = {0};
+
+    for (enum event_type type = 0; type < EVENT_NONE; type++) {
+        proposal.event.type = type;
+        if (approval_is_needed(type))
+            ck_assert(change_kind_of(&proposal)->is_over != NULL);
+    }
+}
+END_TEST
+
 UNIT_MAIN("proposal", begin, NULL, {
+    tcase_add_test(tc, each_type_that_needs_approval_has_a_kind);
     tcase_add_test(tc, signatures_of_several_machines_add_up);
     tcase_add_test(tc, copies_signed_apart_are_put_together);
     tcase_add_test(tc, who_has_no_say_is_refused);

@@ -4,10 +4,10 @@
  * Any node may publish nonsense. Nothing that it says costs the others more than its own share of
  * the board, and with its seat among the validators it loses that, too.
  */
-#ifndef APM2_CLI_NOTICES_H
-#define APM2_CLI_NOTICES_H
+#ifndef APM2_NOTICES_H
+#define APM2_NOTICES_H
 
-#include "services/cli/governance/board.h"
+#include "common/platform/governance/board.h"
 
 /* Each takes one record as observation_to_json gives it, oldest first. Withdrawals come before all
  * proposals: they say which of these may give way to later ones. */

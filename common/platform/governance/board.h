@@ -5,13 +5,12 @@
  * approve, and the others fetch it. What was signed at several places is put together here, and
  * judged by the T0 keys and validators that are in force now, whatever a copy says of them.
  */
-#ifndef APM2_CLI_BOARD_H
-#define APM2_CLI_BOARD_H
+#ifndef APM2_BOARD_H
+#define APM2_BOARD_H
 
+#include "common/platform/governance/proposal.h"
+#include "common/platform/service/observation_client.h"
 #include "common/pure/ledger/ledger.h"
-#include "services/cli/cluster/observation.h"
-#include "services/cli/governance/proposal.h"
-#include "services/cli/line/say.h"
 
 /* A node cannot fill the board. If it proposes more, one of its own that is finished gives way; an
  * open one never does, because people may have signed it. */
@@ -42,12 +41,6 @@ struct board {
     } list[BOARD_PROPOSALS_MAX];       /* oldest first */
 };
 
-/* The chain and who may approve, as the cluster says it. The list stays empty. */
-WARN_UNUSED enum apm_err board_open(const struct invocation *invocation, struct board **ret_board,
-                                    struct command_error *ret_error);
-/* The same with the proposals, also those that expired within the last week. */
-WARN_UNUSED enum apm_err board_read(const struct invocation *invocation, struct board **ret_board,
-                                    struct command_error *ret_error);
 void board_destroy(struct board **board);
 
 /* NULL: nobody has published it. */
@@ -55,6 +48,9 @@ struct notice *board_notice(struct board *board, const struct hash *content);
 bool board_has_space(const struct board *board, struct span name);
 /* How often T0 has replaced a root of the namespace. */
 uint64_t board_root_changes(const struct board *board, struct span name);
+
+bool board_has_validator(const struct board *board, const struct hash *instance);
+bool board_has_candidate(const struct board *board, const struct hash *instance);
 
 /* Has the change been made, or another in its place? It takes no effect any more. */
 bool board_is_over(const struct board *board, const struct proposal *proposal);
@@ -69,6 +65,8 @@ enum proposal_state {
     PROPOSAL_EXPIRED,
 };
 enum proposal_state board_state(const struct board *board, const struct notice *notice);
+/* "open" */
+const char *proposal_state_text(const struct board *board, const struct notice *notice);
 
 /* Approved, and not in force. */
 static inline bool board_is_stuck(const struct board *board, const struct notice *notice)
@@ -84,25 +82,5 @@ const struct notice *board_that_brings(const struct board *board, const struct c
  * Whoever repeats a command goes on with it. Never a validator's proposal of its own removal: it
  * could withdraw it. */
 struct proposal *board_find_alike(const struct board *board, const struct proposal *proposal);
-
-/* By its id or the beginning of it. NOT_FOUND, or BAD_INPUT if several begin so. */
-WARN_UNUSED enum apm_err board_find(const struct board *board, const char *id,
-                                    const struct notice **ret_notice,
-                                    struct command_error *ret_error);
-
-/* Where the two records of a notice were written. seq 0: that record was refused. */
-struct board_places {
-    struct observation_place reserved, copy;
-};
-
-/* Makes the proposal with all its approvals known to all nodes. */
-WARN_UNUSED enum apm_err board_post(const struct invocation *invocation,
-                                    const struct proposal *proposal,
-                                    struct board_places *ret_places,
-                                    struct command_error *ret_error);
-/* Counts only for the node that proposed it, and until another has approved it. */
-WARN_UNUSED enum apm_err board_withdraw(const struct invocation *invocation,
-                                        const struct proposal *proposal,
-                                        struct command_error *ret_error);
 
 #endif

@@ -1,6 +1,6 @@
 /* notices: what a node publishes binds nobody for longer than the cluster takes approvals, nor
  * after it was removed. */
-#include "services/cli/governance/notices.h"
+#include "common/platform/governance/notices.h"
 
 #include "common/platform/json/json_field.h"
 #include "tests/support/unit.h"
