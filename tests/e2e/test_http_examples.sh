@@ -1,7 +1,8 @@
 #!/usr/bin/env bash
 # The commands of docs/http-api.md work as they stand. Its programs in Go and JavaScript lead one
 # after the other with rising tokens, although their first gateway is down, and the follower sees
-# both although its gateway is killed. GO_BIN and NODE_BIN name the tools.
+# both although its gateway is killed. They also leave a silent gateway, and work with a slow one.
+# GO_BIN and NODE_BIN name the tools.
 # shellcheck disable=SC2317 # functions are called by wait_until
 . "$(dirname "$0")/lib.sh"
 . "$E2E_HERE/gateway.sh"
@@ -61,4 +62,17 @@ has_all() {
         "nobody ${leaders:2:3} nobody ${leaders:8} nobody" ]]
 }
 wait_until 60 "the follower has seen each change once" has_all
+
+# ---- slow and silent gateways ----
+
+tokens=()
+for i in {1..13}; do
+    must apm2 namespace create "case$i" --approve-with "$DIR"/t0/t0-{1,2,3}.pem --wait
+    tokens+=("$(caller_add "case$i" --namespace "case$i" --prefix jobs/)")
+done
+gateway_start proxied "$E2E_NET.12"
+gateway_start direct "$E2E_NET.13"
+python3 "$E2E_HERE/silent_gateways.py" "$WORK/leader" "$NODE_BIN" "$examples" \
+    "http://$E2E_NET".{12,13}:2379 "${tokens[@]}" >"$WORK/silent" 2>"$WORK/silent.err" ||
+    fail "$(paste -sd ';' "$WORK/silent"): see $WORK/silent.err"
 pass
