@@ -53,13 +53,15 @@ enum apm_err lease_call_submit_events(struct lease_call *call, json_t *events,
 enum apm_err lease_call_submit(struct lease_call *call, enum event_type type, json_t *payload,
                                struct command_error *ret_error)
 {
-    if (type != EVENT_LeaseIssued)
+    const bool is_new = type == EVENT_LeaseIssued || type == EVENT_LeaseAwaited;
+
+    if (!is_new)
         (void)json_object_set_new(payload, "lease_id", json_string(call->grant));
     call->type = type;
     enum apm_err err = lease_call_submit_events(
         call, json_pack("[o]", lease_call_event(call, type, payload)), ret_error);
     const struct apm2_bundle *bundle = call->batches.list->bundle;
-    if (type == EVENT_LeaseIssued && bundle != NULL) {
+    if (is_new && bundle != NULL) {
         uint8_t id[APM2_HASH_BYTES];
         apm2_lease_id(bundle, 0, id);
         hex_encode(id, sizeof(id), call->grant);

@@ -18,6 +18,7 @@ struct lease_call {
     char grant[GRANT_ID_BYTES]; /* the lease id that it is about; of LeaseIssued: known once signed
                                  */
     struct batches batches;     /* its one batch */
+    bool is_replaced; /* a recall has put another lease in the place of the released one */
 };
 
 /* For the resource invocation->args[0]. */

@@ -6,6 +6,7 @@
 #include "common/pure/base/hash.h"
 #include "common/pure/event/outcome.h"
 #include "services/cli/lease/lease_text.h"
+#include "services/cli/lease/recall_queued.h"
 #include "services/cli/output/output_json.h"
 
 /* Before the holder's name, for those who ask who has the resource. */
@@ -73,9 +74,16 @@ static enum apm_err replace(struct lease_call *call, const json_t *lease,
     char name[EVENT_HOLDER_MAX + 1];
 
     name_place_keeper(json_string_value(json_object_get(lease, "holder")), name);
-    json_t *release = json_pack("{s:s}", "lease_id", call->grant);
     json_t *issue =
         json_pack("{s:s, s:O}", "holder", name, "ttl_ms", json_object_get(lease, "ttl_ms"));
+    if (apm2_cluster_limits(call->session.plan.chain).bundle_events_max < 2) {
+        enum apm_err err = recall_queued_submit(call, issue, error);
+        if (err == APM_ERR_REJECTED)
+            command_hint(error, "once its holder has stopped: %s",
+                         release_now_text(call, call->grant).text);
+        return err;
+    }
+    json_t *release = json_pack("{s:s}", "lease_id", call->grant);
     json_t *events = json_pack("[o, o]", lease_call_event(call, EVENT_LeaseReleased, release),
                                lease_call_event(call, EVENT_LeaseIssued, issue));
     call->type = EVENT_LeaseReleased;
@@ -104,10 +112,7 @@ static enum apm_err undo(struct lease_call *call, struct command_error *error)
 
 bool recall_is_done(const struct lease_call *call)
 {
-    const struct batch *batch = lease_call_batch(call);
-
-    return lease_call_is_applied(call) && batch->n_events == 2 &&
-           batch->codes[1] == OUTCOME_APPLIED;
+    return call->is_replaced;
 }
 
 enum apm_err recall_submit(struct lease_call *call, struct command_error *ret_error)
@@ -129,7 +134,8 @@ enum apm_err recall_submit(struct lease_call *call, struct command_error *ret_er
     const struct batch *batch = lease_call_batch(call);
     if (err != APM_OK || batch->state != BATCH_FINAL || batch->n_events != 2)
         return err;
-    if (recall_is_done(call))
+    call->is_replaced = lease_call_is_applied(call) && batch->codes[1] == OUTCOME_APPLIED;
+    if (call->is_replaced)
         take_place(call);
     else if (batch->codes[1] == OUTCOME_APPLIED)
         return undo(call, ret_error);
@@ -152,7 +158,9 @@ int recall_report(const struct lease_call *call)
         json_decref(json);
         return 0;
     }
-    lease_time_text(free_ms != UINT64_MAX ? free_ms : batch->lease->expires_ms, when);
+    if (free_ms == UINT64_MAX)
+        free_ms = batch->lease != NULL ? batch->lease->expires_ms : 0;
+    lease_time_text(free_ms != 0 ? free_ms : clock_wall_ms(), when);
     (void)printf("LeaseReleased applied at height %llu, bundle %s\n"
                  "Others can have %s from %s: by then its holder has noticed and stopped.\n"
                  "If you know that it has stopped already: %s\n",

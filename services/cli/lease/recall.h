@@ -5,6 +5,7 @@
  * nobody else must get the resource. So one bundle releases the lease and issues another in its
  * place, which is not renewed. It lasts a whole ttl, not only the remainder, because a renewal may
  * be ordered just before the bundle. `lease hold` releases it as soon as its command has ended.
+ * Where a bundle may have only one event, recall_queued.h does the same in steps.
  */
 #ifndef APM2_CLI_RECALL_H
 #define APM2_CLI_RECALL_H
