@@ -122,6 +122,11 @@ const char *event_retirement(enum event_type type);
 /* A config event: one that changes the validators' set and ends the epoch. */
 bool event_changes_set(enum event_type type);
 
+static inline bool event_renews(enum event_type type)
+{
+    return type == EVENT_LeaseRenewed || type == EVENT_LeaseClaimed;
+}
+
 enum payload_verdict {
     PAYLOAD_OK,
     PAYLOAD_MALFORMED, /* not one msgpack map with string keys */

@@ -75,6 +75,7 @@ struct mempool_item {
     uint64_t nonce;
     uint32_t cost;          /* of its execution (cost.h) */
     bool is_config;         /* changes the validators: needs a block of its own */
+    bool is_renewal;        /* only extends leases: has reserved room here and in blocks */
     uint64_t expiry_height; /* the highest block it may stand in */
     uint64_t received_ms;   /* monotonic, never below an earlier one's */
 };
@@ -99,7 +100,8 @@ const char *mempool_verdict_text(enum mempool_verdict verdict);
 enum mempool_verdict mempool_add(struct mempool *pool, const struct mempool_item *item);
 
 /* Is there room for a new bundle? ADDED, or the BUSY_ that says why not. Needs only the item's
- * body, origin, is_from_peer and actor, so it can be asked before a signature is checked. */
+ * body, origin, is_from_peer, is_renewal and actor, so it can be asked before a signature is
+ * checked. */
 enum mempool_verdict mempool_judge_room(const struct mempool *pool,
                                         const struct mempool_item *item);
 
@@ -155,10 +157,10 @@ struct mempool_budget {
 
 /* The oldest bundles that no block of `chain` holds, within the budget. No actor gets more than a
  * quarter of it before all others had a turn, and an eighth goes first to actors that ask for
- * little, however young their bundles are. An actor's own bundles stay in order of arrival. A
- * bundle that costs more than the whole budget is picked alone, once it is the oldest. After one
- * that took more than half, small ones have a pick to themselves. Returns how many. Leaves out
- * those that change the validators. */
+ * little, however young their bundles are. An actor's own bundles stay in order of arrival, except
+ * that renewals pass those that find no room. A bundle that costs more than the whole budget is
+ * picked alone, once it is the oldest. After one that took more than half, small ones have a pick
+ * to themselves. Returns how many. Leaves out those that change the validators. */
 uint32_t mempool_pick(struct mempool *pool, const struct mempool_chain *chain,
                       const struct mempool_budget *budget, struct hash *ret_ids);
 

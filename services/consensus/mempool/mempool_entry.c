@@ -129,6 +129,7 @@ void mempool_entry_fill(struct mempool *pool, uint32_t slot, const struct mempoo
     entry->nonce = item->nonce;
     entry->cost = item->cost;
     entry->is_config = item->is_config;
+    entry->is_renewal = item->is_renewal;
     entry->expiry_height = item->expiry_height;
     entry->received_ms = item->received_ms;
     entry->holders = 0;

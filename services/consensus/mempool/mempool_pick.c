@@ -36,12 +36,15 @@ static const struct pick_round {
     uint32_t block_part; /* the round ends with the first bundle that would overfill it */
     uint32_t actor_part;
     bool is_first_free; /* an actor's first bundle may be larger than its part */
+    bool is_for_renewals;
 } rounds[] = {
-    {WHOLE * 7 / 8, WHOLE / 4, true}, /* by age, and actors take turns */
-    {WHOLE * 15 / 16, 1, false},      /* an event or two do not wait behind larger bundles */
-    {WHOLE, WHOLE / 64, false},       /* nor do some dozens */
-    {WHOLE, WHOLE / 4, true},         /* the turns go on */
-    {WHOLE, WHOLE, true},             /* nobody else needs what is left */
+    {WHOLE * 3 / 4, WHOLE / 4, true, false},      /* by age, and actors take turns */
+    {WHOLE * 7 / 8, WHOLE * 5 / 16, false, true}, /* a lease must not run out in the queue */
+    {WHOLE * 7 / 8, WHOLE / 4, true, false},
+    {WHOLE * 15 / 16, 1, false, false}, /* an event or two do not wait behind larger bundles */
+    {WHOLE, WHOLE / 64, false, false},  /* nor do some dozens */
+    {WHOLE, WHOLE / 4, true, false},    /* the turns go on */
+    {WHOLE, WHOLE, true, false},        /* nobody else needs what is left */
 };
 
 static struct mempool_load load_with(struct mempool_load load, const struct mempool_entry *entry)
@@ -92,7 +95,8 @@ static void run_round(struct mempool *pool, struct pick *pick, const struct pick
         struct mempool_turn *turn = &pool->turns[entry->actor];
         if (turn->pick != pool->n_picks)
             *turn = (struct mempool_turn){.pick = pool->n_picks};
-        if (!is_candidate(pool, entry, pick) || !has_turn(turn, entry, pick, round))
+        if ((round->is_for_renewals && !entry->is_renewal) || !is_candidate(pool, entry, pick) ||
+            !has_turn(turn, entry, pick, round))
             continue;
         if (pick->load.bundles > 0 &&
             !fits(load_with(pick->load, entry), pick->budget, round->block_part))

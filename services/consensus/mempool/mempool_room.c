@@ -71,6 +71,17 @@ static struct usage usage_of(const struct mempool *pool, const struct key *origi
     return usage;
 }
 
+/* A renewal still finds room in shares that other bundles have filled. */
+static void discount_for_renewal(struct usage *usage)
+{
+    struct mempool_share *shares[] = {&usage->part, &usage->origin, &usage->actor};
+
+    for (size_t i = 0; i < N_ELEMENTS(shares); i++) {
+        shares[i]->bundles -= shares[i]->bundles / 16;
+        shares[i]->bytes -= shares[i]->bytes / 16;
+    }
+}
+
 enum mempool_verdict mempool_judge_room(const struct mempool *pool, const struct mempool_item *item)
 {
     struct usage usage = usage_of(pool, &item->origin, &item->actor, item->is_from_peer);
@@ -80,6 +91,8 @@ enum mempool_verdict mempool_judge_room(const struct mempool *pool, const struct
         shares[i]->bundles++;
         shares[i]->bytes += item->body->size;
     }
+    if (item->is_renewal)
+        discount_for_renewal(&usage);
     enum mempool_verdict verdict = judge_part(&pool->limits, &usage);
     if (verdict != MEMPOOL_ADDED || item->is_from_peer)
         return verdict;
@@ -91,5 +104,7 @@ bool mempool_may_stay(const struct mempool *pool, const struct mempool_entry *en
     struct usage usage = usage_of(pool, &pool->origins.list[entry->origin].key,
                                   &pool->actors.list[entry->actor].key, entry->is_from_peer);
 
+    if (entry->is_renewal)
+        discount_for_renewal(&usage);
     return judge_part(&pool->limits, &usage) == MEMPOOL_ADDED;
 }

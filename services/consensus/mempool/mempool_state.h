@@ -31,7 +31,7 @@ struct mempool_entry {
     struct hash id;
     enum entry_state state;
     bool is_from_peer;
-    bool is_config;
+    bool is_config, is_renewal;
     bool is_committed; /* LIVE: its body is here only for blocks that list it again */
     bool is_executed;  /* likewise, and it is to be forgotten when they let go */
     uint32_t origin;   /* slots of shares */
