@@ -9,7 +9,7 @@ pure_sources = files(
   'object/object_edit.c', 'object/object_fact.c', 'stream/stream_objects.c',
   'read/row.c', 'read/vouched.c',
   'event/bundle.c', 'event/bundle_check.c', 'event/cost.c', 'event/event.c', 'event/event_payload.c', 'event/outcome.c', 'event/reader.c', 'event/rights.c',
-  'event/approval.c', 'event/lease_id.c', 'event/pruned_refusal.c', 'event/rotation.c',
+  'event/approval.c', 'event/lease_id.c', 'event/refusal.c', 'read/query_table.c', 'event/rotation.c',
   'cert/cert.c', 'cert/cert_codec.c', 'cert/epoch_proof.c', 'cert/epoch_proof_codec.c',
   'cert/members.c', 'cert/recovery_expiry.c', 'cert/statement.c', 'cert/verify.c',
   'proof/claim.c', 'proof/inclusion.c', 'proof/proof_verdict.c',

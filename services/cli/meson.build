@@ -35,7 +35,7 @@ cli_sources = files(
   'line/key_file.c', 'line/parse_value.c', 'line/question.c', 'line/say.c', 'line/successor_key.c', 'line/suggest.c', 'line/terminal.c',
   'cluster/list_objects.c', 'output/output_json.c',
   'submit/capability_payload.c', 'submit/full_room.c', 'submit/full_table.c', 'submit/submit_input.c', 'submit/submit_report.c',
-  'output/output_text.c', 'output/state_progress.c', 'output/top_text.c', 'submit/account.c', 'submit/actor_key.c',
+  'output/output_text.c', 'output/state_progress.c', 'output/top_text.c', 'submit/actor_key.c',
   'submit/doubts.c', 'submit/submit_session.c', 'submit/submitter.c',
   'object/object_read.c', 'object/object_write.c', 'output/value_text.c',
   'watch/watch_command.c', 'watch/watch_text.c',

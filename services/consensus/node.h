@@ -147,45 +147,9 @@ void client_frames_on_admin(void *state, struct span from, struct span frame);
 CONSENSUS_MESSAGES(NODE_HANDLER)
 #undef NODE_HANDLER
 
-/* X(verb, part): answer_<verb>() passes the query to query_<verb>() of that part. */
-#define NODE_ANSWERS(X)                                                                            \
-    X(ignore, ignored)                                                                             \
-    X(force, clients)                                                                              \
-    X(account, reads)                                                                              \
-    X(full_share, reads)                                                                           \
-    X(epochs, epochs)                                                                              \
-    X(learn, epochs)                                                                               \
-    X(pause, epochs)                                                                               \
-    X(standing, epochs)                                                                            \
-    X(recover, epochs)                                                                             \
-    X(from_state, sync)                                                                            \
-    X(trace, status)                                                                               \
-    X(parameters, reads)                                                                           \
-    X(why, status)                                                                                 \
-    X(siblings, status)                                                                            \
-    X(votes, status)                                                                               \
-    X(status, status)                                                                              \
-    X(validators, status)                                                                          \
-    X(namespaces, reads)                                                                           \
-    X(states, status)                                                                              \
-    X(prune, pruner)                                                                               \
-    X(rebase, pruner)                                                                              \
-    X(verified, status)                                                                            \
-    X(roots, status)                                                                               \
-    X(block_time, status)                                                                          \
-    X(made_ahead, status)                                                                          \
-    X(accept_clock, status)                                                                        \
-    X(transfer, status)                                                                            \
-    X(invite, inviter)                                                                             \
-    X(invited, inviter)                                                                            \
-    X(join, inviter)                                                                               \
-    X(judge_card, inviter)
-
-#define DECLARE_ANSWER(verb, part)                                                                 \
-    enum apm_err answer_##verb(void *state, struct span args, struct buf *ret_body);
-NODE_ANSWERS(DECLARE_ANSWER)
-#undef DECLARE_ANSWER
-
+/* queries.c. Answers a query whose handler in schemas/queries.def is NOW. */
+enum apm_err node_answer(struct node *node, struct span verb, struct span args,
+                         struct buf *ret_body);
 extern const struct admin_query node_queries[];
 
 #endif

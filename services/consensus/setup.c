@@ -176,6 +176,7 @@ void node_configure(struct node *node)
     configure_core(node);
     node_configure_replica(node);
     node_share_mempool(node);
+    clients_configure(&node->clients);
 }
 
 static void start_parts(struct node *node)

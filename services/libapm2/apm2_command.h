@@ -18,14 +18,14 @@ struct apm2_limits {
 };
 struct apm2_limits apm2_cluster_limits(const struct apm2_cluster *cluster);
 
-/* Its enum event_type (common/pure/event/event.h). */
+/* Returns the event's type as an `enum event_type` (common/pure/event/event.h). */
 uint32_t apm2_event_type(const struct apm2_event *event);
 
 /* ---- a session with an engine of its own ---- */
 
 struct apm2_setup {
     struct apm2_cluster *cluster; /* borrowed: nobody else may use it until the session is closed */
-    const struct apm2_key *key;   /* copied */
+    const struct apm2_key *key;   /* copied; NULL: it only asks what anybody may */
     const char *key_path;         /* where a rotated key appears; NULL: nowhere */
     uint32_t first_node;
     bool is_only_node; /* never turn to another */
@@ -33,13 +33,26 @@ struct apm2_setup {
     /* For reading from a trusted node on this host: its admin socket, which needs no `key`. It is
      * borrowed. NULL: the node's client port is used. */
     const char *local_socket;
-    bool knows_height;
-    uint64_t height;         /* the chain's */
+    /* By so much the calls' timeouts may grow with the round trip. 0 if the user has chosen them.
+     */
+    uint64_t stretch_max_ms;
     uint64_t expiry_heights; /* 0: as apm2_cluster_limits says, and what expires is signed again */
 };
 bool apm2_session_adopt(const struct apm2_setup *setup, struct apm2_session **ret_session,
                         struct apm2_error_detail *ret_detail);
 
+/* Waits until a quorum has told the chain's height, and turns to a node that answers. Nodes that
+ * are loading get `loading_ms`, if that is longer. DENIED: no node knows the key. */
+bool apm2_session_check_account(struct apm2_session *session, uint64_t timeout_ms,
+                                uint64_t loading_ms, struct apm2_error_detail *ret_detail);
+/* Waits for the first reply of the setup's first node. *ret_json, which the caller frees, is the
+ * answer or the refusal. Without a reply it is NULL, and UNREACHABLE says what was observed. */
+bool apm2_query_node(struct apm2_setup setup, const struct apm2_question *question, char **ret_json,
+                     struct apm2_error_detail *ret_detail);
+/* For apm2_query_node, to a node whose genesis is not known. */
+struct apm2_cluster *apm2_cluster_of_host(const char *address, uint16_t port,
+                                          const uint8_t curve_key[APM2_HASH_BYTES]);
+bool apm2_session_is_connected(struct apm2_session *session, const char *node);
 /* The public key that signs now. */
 void apm2_session_actor(struct apm2_session *session, uint8_t ret_key[APM2_HASH_BYTES]);
 

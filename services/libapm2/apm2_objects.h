@@ -222,6 +222,12 @@ APM2_API bool apm2_watch_objects(struct apm2_session *session,
 /* apm2_watch_next has returned all changes up to this revision. It advances while nothing happens
  * to the watched objects. 0 until the watch has begun. */
 APM2_API uint64_t apm2_watch_revision(struct apm2_watch *watch);
+/* A quiet watch learns of other objects' revisions only every two seconds. This call asks at once,
+ * and succeeds when apm2_watch_next can return all changes up to `revision` without waiting. Keep
+ * reading meanwhile if those may exceed a MiB. A `timeout_ms` of 0 means 30 s. */
+APM2_API bool apm2_call_watch_reach(struct apm2_watch *watch, uint64_t revision,
+                                    uint64_t timeout_ms, struct apm2_call **ret_call,
+                                    struct apm2_error_detail *ret_detail);
 /* After the error PRUNED: the first revision from which a watch can begin. 0: it is not known. */
 APM2_API uint64_t apm2_watch_oldest_revision(struct apm2_watch *watch);
 

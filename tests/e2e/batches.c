@@ -11,7 +11,8 @@
 #include "common/platform/net/client_listener.h"
 #include "common/platform/os/clock.h"
 #include "common/pure/base/must.h"
-#include "services/libapm2/apm2_internal.h"
+#include "services/libapm2/cluster/cluster.h"
+#include "common/platform/net/client_connection.h"
 
 #define BUNDLES 300u
 #define FORGED 17u
@@ -135,14 +136,14 @@ static void send_bad_batches(const struct run *run)
                                   encode_submit(run->bundles[LARGE], large, sizeof(large))};
     const struct card *card = &run->cluster->members.cards[0];
     const struct client_target target = {card->address, card->client_port,
-                                         &card->services[CARD_CONSENSUS].curve,
-                                         run->cluster->queue};
+                                         &card->services[CARD_CONSENSUS].curve, run->cluster->queue,
+                                         false};
     struct client_connection *door = NULL;
     struct wire_answer answer;
     zmq_msg_t frame;
 
     MUST(others[2].size > BATCH_BYTES_MAX);
-    MUST(client_connection_new(run->cluster->zmq, &target, &door) == APM_OK);
+    MUST(client_connection_new(run->cluster->network, &target, &door) == APM_OK);
     for (size_t i = 0; i < N_ELEMENTS(others); i++) {
         const struct span items[] = {encode_submit(run->bundles[BUNDLES], good, sizeof(good)),
                                      others[i]};

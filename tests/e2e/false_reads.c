@@ -112,7 +112,7 @@ bool false_ask(struct reads *reads, const struct client_ref *client, const struc
     const struct span parts[] = {message->verb, message->args};
     struct client_ref asker = *client;
 
-    if (!reads_are_for_actors(message->verb))
+    if (!query_needs_actor(query_named(message->verb)))
         return real_ask(reads, client, connection, message);
     asker.request = message->request;
     struct question *question = place_of(&asker);

@@ -42,7 +42,7 @@ bool false_follow(struct streams *streams, const struct client_ref *client,
 {
     struct asker asker = {.client = *client};
 
-    if (!span_eq(message->verb, log_text(STREAM_VERB)))
+    if (query_named(message->verb) != QUERY_stream)
         return false;
     lie = false_reads_choose(streams->reads->roster);
     asker.client.request = message->request;

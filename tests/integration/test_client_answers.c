@@ -114,8 +114,8 @@ START_TEST(many_deaf_clients_share_one_limit_whatever_the_size_of_the_answers)
         kept_bytes += was_reset(&deaf[i]) ? 0 : deaf[i].given_bytes;
         close(deaf[i].fd);
     }
-    ck_assert_uint_gt(kept_bytes, CLIENT_LISTENER_UNREAD_BYTES_MAX / 2);
-    ck_assert_uint_lt(kept_bytes, CLIENT_LISTENER_UNREAD_BYTES_MAX + SLACK_BYTES);
+    ck_assert_uint_gt(kept_bytes, CLIENT_LISTENER_WAITING_BYTES_MAX / 2);
+    ck_assert_uint_lt(kept_bytes, CLIENT_LISTENER_WAITING_BYTES_MAX + SLACK_BYTES);
 }
 END_TEST
 

@@ -8,6 +8,7 @@
 
 #include "common/platform/net/client_listener.h"
 #include "common/platform/os/clock.h"
+#include "common/platform/net/client_connection.h"
 
 #define PORT 29196
 
@@ -33,7 +34,7 @@ static struct client_connection *open_client_to(const char *address)
 {
     struct client_connection *client = NULL;
     const struct client_target target = {address, PORT, &sites[0].pair.public_key,
-                                         CLIENT_QUEUE_MANY};
+                                         CLIENT_QUEUE_MANY, false};
     ck_assert_int_eq(client_connection_new(sites[1].context, &target, &client), APM_OK);
     return client;
 }
@@ -208,7 +209,7 @@ static void must_serve(struct client_listener *listener, struct client_connectio
     ask(client, text("still there"));
     ck_assert_int_eq(door_next(listener, &message, PATIENCE_MS), CLIENT_LISTENER_MESSAGE);
     ck_assert(span_eq(message.body, text("still there")));
-    client_listener_praise(listener, &message.route, &(struct key){{1}});
+    ck_assert(client_listener_admit(listener, &message.route, 1, false));
     client_listener_message_release(&message);
 }
 
@@ -230,12 +231,12 @@ START_TEST(a_message_without_end_is_cut_off)
 
     uint64_t sent_bytes = 0;
     unsigned n_cut = 0;
-    for (; n_cut == 0 && sent_bytes < 2ull * CLIENT_LISTENER_UNTAKEN_BYTES_MAX; sent_bytes += MIB) {
+    for (; n_cut == 0 && sent_bytes < 2ull * CLIENT_LISTENER_WAITING_BYTES_MAX; sent_bytes += MIB) {
         (void)begin_message();
         n_cut += turn_for(listener, 80);
     }
     ck_assert_uint_gt(n_cut, 0);
-    ck_assert_uint_gt(sent_bytes, CLIENT_LISTENER_UNTAKEN_BYTES_MAX / 2);
+    ck_assert_uint_gt(sent_bytes, CLIENT_LISTENER_WAITING_BYTES_MAX / 2);
     must_serve(listener, client);
     client_connection_destroy(&client);
     client_listener_destroy(&listener);
@@ -249,7 +250,7 @@ START_TEST(messages_that_are_taken_are_not_counted)
     static uint8_t part[1024 * 1024];
     int fd = tcp_to(PORT);
     ck_assert(raw_curve_connect(fd, sites[0].pair.public_key.b, &curve));
-    for (unsigned i = 0; i < 2 * CLIENT_LISTENER_UNTAKEN_BYTES_MAX / sizeof(part); i++) {
+    for (unsigned i = 0; i < 2 * CLIENT_LISTENER_WAITING_BYTES_MAX / sizeof(part); i++) {
         struct client_listener_message message;
         ck_assert(raw_curve_send(&curve, span_of(part, sizeof(part)), (struct raw_flags){0}));
         ck_assert_int_eq(door_next(listener, &message, PATIENCE_MS), CLIENT_LISTENER_MESSAGE);
@@ -268,7 +269,7 @@ START_TEST(a_whole_message_hides_no_unfinished_one)
     struct client_listener_message message;
     struct raw_curve curve;
     unsigned n_cut = 0;
-    for (unsigned i = 0; n_cut == 0 && i < 2 * CLIENT_LISTENER_UNTAKEN_BYTES_MAX / MIB; i++) {
+    for (unsigned i = 0; n_cut == 0 && i < 2 * CLIENT_LISTENER_WAITING_BYTES_MAX / MIB; i++) {
         ck_assert(raw_curve_connect(tcp_to(PORT), sites[0].pair.public_key.b, &curve));
         n_cut += turn_for(listener, 30);
         ck_assert(raw_curve_send(&curve, text("x"), (struct raw_flags){0}) &&
@@ -308,7 +309,7 @@ START_TEST(connections_beyond_the_bound_are_shut_and_the_rest_stay)
     struct client_listener *listener = open_door();
     struct client_connection *client = open_client();
     must_serve(listener, client);
-    static int fds[CLIENT_LISTENER_CONNECTIONS_MAX + 20];
+    static int fds[CLIENT_LISTENER_HELD(CLIENT_LISTENER_ADMITTED_DEFAULT) + 20];
     raise_files();
     unsigned n_cut = 0;
     for (size_t i = 0; i < N_ELEMENTS(fds); i++) {
@@ -337,7 +338,8 @@ END_TEST
 /* One stranger with many keys takes all places, and every one of them has said something. */
 START_TEST(talkers_make_room_for_a_newcomer)
 {
-    static struct client_connection *talkers[CLIENT_LISTENER_CONNECTIONS_MAX];
+    static struct client_connection
+        *talkers[CLIENT_LISTENER_HELD(CLIENT_LISTENER_ADMITTED_DEFAULT)];
     struct client_listener *listener = open_door();
     struct client_listener_message message;
     raise_files();

@@ -17,7 +17,7 @@
 #define RECONNECT_MS 100
 #define RECONNECT_MAX_MS 1000
 
-static void set_int(void *socket, int option, int value)
+void bus_socket_set_int(void *socket, int option, int value)
 {
     MUST(zmq_setsockopt(socket, option, &value, sizeof(value)) == 0);
 }
@@ -42,18 +42,18 @@ void *bus_socket_new(void *context, int type, const struct bus_socket_bounds *bo
         return NULL;
     int64_t frame_bytes_max = bounds->frame_bytes_max + CURVE_OVERHEAD_BYTES;
     MUST(zmq_setsockopt(socket, ZMQ_MAXMSGSIZE, &frame_bytes_max, sizeof(frame_bytes_max)) == 0);
-    set_int(socket, ZMQ_RCVHWM, bounds->receive_frames_max);
-    set_int(socket, ZMQ_SNDHWM, bounds->send_frames_max);
-    set_int(socket, ZMQ_HANDSHAKE_IVL, HANDSHAKE_MS);
-    set_int(socket, ZMQ_LINGER, LINGER_MS);
-    set_int(socket, ZMQ_TCP_KEEPALIVE, 1);
-    set_int(socket, ZMQ_TCP_KEEPALIVE_IDLE, KEEPALIVE_IDLE_S);
-    set_int(socket, ZMQ_TCP_KEEPALIVE_INTVL, KEEPALIVE_INTERVAL_S);
-    set_int(socket, ZMQ_TCP_KEEPALIVE_CNT, KEEPALIVE_COUNT);
-    set_int(socket, ZMQ_TCP_MAXRT, UNACKNOWLEDGED_MS);
-    set_int(socket, ZMQ_RECONNECT_IVL, RECONNECT_MS);
-    set_int(socket, ZMQ_RECONNECT_IVL_MAX, RECONNECT_MAX_MS);
-    set_int(socket, ZMQ_IMMEDIATE, 1);
+    bus_socket_set_int(socket, ZMQ_RCVHWM, bounds->receive_frames_max);
+    bus_socket_set_int(socket, ZMQ_SNDHWM, bounds->send_frames_max);
+    bus_socket_set_int(socket, ZMQ_HANDSHAKE_IVL, HANDSHAKE_MS);
+    bus_socket_set_int(socket, ZMQ_LINGER, LINGER_MS);
+    bus_socket_set_int(socket, ZMQ_TCP_KEEPALIVE, 1);
+    bus_socket_set_int(socket, ZMQ_TCP_KEEPALIVE_IDLE, KEEPALIVE_IDLE_S);
+    bus_socket_set_int(socket, ZMQ_TCP_KEEPALIVE_INTVL, KEEPALIVE_INTERVAL_S);
+    bus_socket_set_int(socket, ZMQ_TCP_KEEPALIVE_CNT, KEEPALIVE_COUNT);
+    bus_socket_set_int(socket, ZMQ_TCP_MAXRT, UNACKNOWLEDGED_MS);
+    bus_socket_set_int(socket, ZMQ_RECONNECT_IVL, RECONNECT_MS);
+    bus_socket_set_int(socket, ZMQ_RECONNECT_IVL_MAX, RECONNECT_MAX_MS);
+    bus_socket_set_int(socket, ZMQ_IMMEDIATE, 1);
     set_thread(socket, 0);
     return socket;
 }
@@ -69,7 +69,7 @@ void bus_endpoint(const char *address, uint16_t port, char ret_text[BUS_ENDPOINT
 /* libzmq takes IPv6 addresses only when told to, and then makes every socket one for both. */
 static void set_family(void *socket, const char *number)
 {
-    set_int(socket, ZMQ_IPV6, strchr(number, ':') != NULL);
+    bus_socket_set_int(socket, ZMQ_IPV6, strchr(number, ':') != NULL);
 }
 
 enum apm_err bus_socket_bind(void *socket, const char *address, uint16_t port,
@@ -141,7 +141,7 @@ void *bus_socket_monitor(void *context, void *watched, int events)
 
     if (monitor == NULL)
         return NULL;
-    set_int(monitor, ZMQ_RCVHWM, 0); /* no bound, or libzmq's thread would wait for us */
+    bus_socket_set_int(monitor, ZMQ_RCVHWM, 0); /* no bound, or libzmq's thread would wait for us */
     /* The name is random, because libzmq frees a used one only some time after the close. */
     (void)snprintf(endpoint, sizeof(endpoint), "inproc://apm2.monitor.%08x%08x",
                    randombytes_random(), randombytes_random());

@@ -25,6 +25,7 @@ void *bus_socket_new(void *context, int type, const struct bus_socket_bounds *bo
 #define BUS_SOCKET_THREADS 2
 /* Before it is bound. Its handshakes and decryption then delay no vote. */
 void bus_socket_set_apart(void *context, void *socket);
+void bus_socket_set_int(void *socket, int option, int value);
 
 /* A name is looked up first, for BIND_LOOKUP_MS at most. PORT_IN_USE, CONFIG (not an
  * address of this host), DENIED, IO. */

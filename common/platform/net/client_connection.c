@@ -1,20 +1,136 @@
-/* The clients' end of client_listener.h. */
-#include "common/platform/net/client_listener.h"
+#include "common/platform/net/client_connection.h"
 
 #include "common/platform/net/bus_socket.h"
 #include "common/platform/net/dialer.h"
 #include "common/platform/os/clock.h"
 #include "common/platform/os/mem.h"
+#include "common/platform/net/connection_kernel.h"
+#include "common/platform/os/descriptors.h"
 
 #define ANSWER_BYTES_MAX (JSON_BYTES_MAX + 4u * KIB)
 #define SEND_FRAMES_MAX 1000
 
+/* The monitor must not take the last descriptors from a connection. */
+#define MONITOR_DESCRIPTORS_FREE 12u
+/* The kernel's own pauses between attempts grow to a minute. */
+#define CONNECT_MS 5000
+/* A full queue looks like a lost connection, and usually has room again by then. */
+#define BLOCKED_MS 50u
+#define HANDSHAKE_ROUND_TRIPS 4u
+
 struct client_connection {
+    void *context;
     void *dealer;
     struct dialer dialer;
     struct curve_key key;
+
+    bool is_observed;
+    uint64_t monitor_ms; /* when the monitor is started, unless the connection is up by then */
+    void *monitor;       /* NULL while the connection is up */
+    struct connection_status status;
+    int fd;                  /* libzmq's, during a handshake; else 0 */
+    uint64_t received_bytes; /* of that handshake */
+    uint64_t dialed_ms;      /* the last attempt began; 0: none since the connection was up */
     char address[];
 };
+
+static void start_monitor(struct client_connection *client)
+{
+    const int events =
+        ZMQ_EVENT_CONNECT_DELAYED | ZMQ_EVENT_CONNECTED | ZMQ_EVENT_CLOSED | ZMQ_EVENT_DISCONNECTED;
+
+    client->monitor_ms = CLOCK_NEVER;
+    if (client->is_observed && descriptors_are_free(MONITOR_DESCRIPTORS_FREE))
+        client->monitor = bus_socket_monitor(client->context, client->dealer, events);
+}
+
+static void end_monitor(struct client_connection *client)
+{
+    if (client->monitor != NULL)
+        bus_socket_monitor_end(client->dealer, client->monitor);
+    client->monitor = NULL;
+    client->fd = 0;
+    client->dialed_ms = client->received_bytes = 0;
+}
+
+static void take_event(struct client_connection *client, uint16_t event, int fd, uint64_t now_ms)
+{
+    struct connection_status *status = &client->status;
+
+    if (event == ZMQ_EVENT_CONNECT_DELAYED) {
+        client->dialed_ms = now_ms;
+    } else if (event == ZMQ_EVENT_CLOSED) {
+        bool is_timeout = now_ms >= client->dialed_ms + CONNECT_MS * 3 / 4;
+        *status = (struct connection_status){.state = is_timeout ? CONNECTION_DIALING
+                                                                 : CONNECTION_REFUSED};
+    } else if (event == ZMQ_EVENT_CONNECTED) {
+        client->dialed_ms = client->dialed_ms != 0 ? client->dialed_ms : now_ms;
+        status->round_trip_ms = now_ms - client->dialed_ms;
+        if (status->state != CONNECTION_REJECTED)
+            status->state = CONNECTION_HANDSHAKING;
+    } else if (client->fd != 0 && now_ms < client->dialed_ms + CLIENT_LISTENER_HANDSHAKE_MS / 2) {
+        status->state = CONNECTION_REJECTED;
+    }
+    client->fd = event == ZMQ_EVENT_CONNECTED ? fd : 0;
+    client->received_bytes = 0;
+}
+
+/* Through a proxy, TCP connects at once. Only the handshake's pace then shows the distance. */
+static void note_progress(struct client_connection *client, uint64_t now_ms)
+{
+    if (client->dialed_ms != 0 &&
+        (now_ms - client->dialed_ms) / HANDSHAKE_ROUND_TRIPS > client->status.round_trip_ms)
+        client->status.round_trip_ms = (now_ms - client->dialed_ms) / HANDSHAKE_ROUND_TRIPS;
+}
+
+static void observe(struct client_connection *client, uint64_t now_ms)
+{
+    struct traffic traffic;
+    uint16_t event = 0;
+    int fd = 0;
+
+    while (client->monitor != NULL && bus_socket_next_event(client->monitor, &event, &fd))
+        take_event(client, event, fd, now_ms);
+    if (client->fd != 0 && connection_traffic_of(client->fd, &traffic) &&
+        traffic.received_bytes > client->received_bytes + 1) {
+        client->received_bytes = traffic.received_bytes;
+        note_progress(client, now_ms);
+    }
+}
+
+static void note_up(struct client_connection *client)
+{
+    if (client->monitor != NULL) {
+        observe(client, clock_mono_ms());
+        note_progress(client, clock_mono_ms());
+    }
+    client->status.state = CONNECTION_UP;
+    end_monitor(client);
+}
+
+/* A handshake that makes progress is not given up for another address of the same name. */
+static void turn_dialer(struct client_connection *client)
+{
+    if (client->received_bytes == 0)
+        dialer_turn(&client->dialer, clock_mono_ms());
+}
+
+struct connection_status client_connection_status(struct client_connection *client)
+{
+    if (client->status.state == CONNECTION_UP)
+        return client->status;
+    uint64_t now_ms = clock_mono_ms();
+    observe(client, now_ms);
+    turn_dialer(client);
+    if (dialer_is_connected(&client->dialer)) {
+        note_up(client);
+    } else if (client->dialer.host != NULL && client->dialer.number[0] == 0) {
+        return (struct connection_status){.state = CONNECTION_UNRESOLVED};
+    } else if (now_ms >= client->monitor_ms) {
+        start_monitor(client);
+    }
+    return client->status;
+}
 
 enum apm_err client_connection_new(void *context, const struct client_target *target,
                                    struct client_connection **ret_client)
@@ -32,6 +148,11 @@ enum apm_err client_connection_new(void *context, const struct client_target *ta
     curve_pair_wipe(&ephemeral);
     memcpy(client->address, target->address, address_bytes);
     client->dealer = dealer;
+    client->context = context;
+    client->is_observed = target->is_observed;
+    bus_socket_set_int(dealer, ZMQ_HANDSHAKE_IVL, CLIENT_LISTENER_HANDSHAKE_MS);
+    bus_socket_set_int(dealer, ZMQ_CONNECT_TIMEOUT, CONNECT_MS);
+    start_monitor(client);
     if (!is_secure || !dialer_start(&client->dialer, dealer, client->address, target->port)) {
         client_connection_destroy(&client);
         return APM_ERR_CONFIG;
@@ -52,7 +173,7 @@ enum apm_err client_connection_new_local(void *context, const char *path,
     bool is_dialed = zmq_connect(dealer, endpoint) == 0;
     free(endpoint);
     client->dealer = dealer;
-    client->dialer.due_ms = CLOCK_NEVER;
+    client->dialer = (struct dialer){.socket = dealer, .due_ms = CLOCK_NEVER};
     if (!is_dialed) {
         client_connection_destroy(&client);
         return APM_ERR_CONFIG;
@@ -65,6 +186,7 @@ void client_connection_destroy(struct client_connection **client)
 {
     if (*client == NULL)
         return;
+    end_monitor(*client);
     dialer_release(&(*client)->dialer);
     zmq_close((*client)->dealer);
     free(*client);
@@ -83,15 +205,23 @@ const struct curve_key *client_connection_key(const struct client_connection *cl
 
 enum apm_err client_connection_send(struct client_connection *client, struct span body)
 {
-    dialer_turn(&client->dialer, clock_mono_ms());
-    int sent = zmq_send(client->dealer, body.data, body.size, ZMQ_DONTWAIT);
-    return sent >= 0 ? APM_OK : APM_ERR_BUSY;
+    bool was_up = client->status.state == CONNECTION_UP;
+
+    turn_dialer(client);
+    bool is_sent = zmq_send(client->dealer, body.data, body.size, ZMQ_DONTWAIT) >= 0;
+    if (is_sent && !was_up) {
+        note_up(client);
+    } else if (!is_sent && was_up) {
+        client->status = (struct connection_status){.state = CONNECTION_DIALING};
+        client->monitor_ms = clock_mono_ms() + BLOCKED_MS;
+    }
+    return is_sent ? APM_OK : APM_ERR_BUSY;
 }
 
 bool client_connection_receive(struct client_connection *client, zmq_msg_t *ret_frame)
 {
     zmq_msg_t frame;
-    dialer_turn(&client->dialer, clock_mono_ms());
+    turn_dialer(client);
     zmq_msg_init(&frame);
     if (zmq_msg_recv(&frame, client->dealer, ZMQ_DONTWAIT) < 0) {
         zmq_msg_close(&frame);

@@ -13,14 +13,32 @@ static const struct bus_socket_bounds client_listener_bounds = {CLIENT_LISTENER_
 
 /* libzmq takes up to 80 KiB for a busy connection, so many connections leave less room for what
  * waits on them. Only a part is deducted, so that some room is always left. */
-#define CONNECTION_BYTES (20u * KIB)
+#define CONNECTIONS_BYTES (10u * MIB)
+
+/* After a restart, all clients connect at once. */
+#define BACKLOG 1024
 
 struct client_listener {
     void *router;
     bool is_router_used; /* for the loop */
     struct connection_guard *guard;
     uint64_t refused;
+    uint16_t port;
+    uint32_t admitted_max;
 };
+
+static struct guard_bounds bounds_of(const struct client_listener *listener)
+{
+    uint32_t n = CLIENT_LISTENER_HELD(listener->admitted_max);
+    uint32_t usual = CLIENT_LISTENER_HELD(CLIENT_LISTENER_ADMITTED_DEFAULT);
+
+    return (struct guard_bounds){.port = listener->port,
+                                 .connections = n,
+                                 .untaken_bytes = CLIENT_LISTENER_WAITING_BYTES_MAX,
+                                 .unread_bytes = CLIENT_LISTENER_WAITING_BYTES_MAX,
+                                 .connection_bytes =
+                                     (uint32_t)(CONNECTIONS_BYTES / (n > usual ? n : usual))};
+}
 
 static enum apm_err open_router(struct client_listener *listener,
                                 const struct client_listener_config *config,
@@ -35,15 +53,14 @@ static enum apm_err open_router(struct client_listener *listener,
     if (listener->router == NULL)
         return explain(ret_detail, APM_ERR_IO, "no socket: %s", zmq_strerror(zmq_errno()));
     bus_socket_set_apart(config->context, listener->router);
-    int on = 1;
-    MUST(zmq_setsockopt(listener->router, ZMQ_ROUTER_MANDATORY, &on, sizeof(on)) == 0);
+    bus_socket_set_int(listener->router, ZMQ_HANDSHAKE_IVL, CLIENT_LISTENER_HANDSHAKE_MS);
+    bus_socket_set_int(listener->router, ZMQ_BACKLOG, BACKLOG);
+    bus_socket_set_int(listener->router, ZMQ_ROUTER_MANDATORY, 1);
     if (!zap_guard(listener->router, domain, &config->curve))
         return explain(ret_detail, APM_ERR_DENIED, "this libzmq cannot tell clients apart");
-    const struct guard_bounds bounds = {.port = config->port,
-                                        .connections = CLIENT_LISTENER_CONNECTIONS_MAX,
-                                        .untaken_bytes = CLIENT_LISTENER_UNTAKEN_BYTES_MAX,
-                                        .unread_bytes = CLIENT_LISTENER_UNREAD_BYTES_MAX,
-                                        .connection_bytes = CONNECTION_BYTES};
+    listener->port = config->port;
+    listener->admitted_max = CLIENT_LISTENER_ADMITTED_DEFAULT;
+    const struct guard_bounds bounds = bounds_of(listener);
     listener->guard =
         guard_new(config->context, listener->router, &listener->is_router_used, &bounds);
     if (listener->guard == NULL)
@@ -192,10 +209,20 @@ enum apm_err client_listener_send(struct client_listener *listener,
     return err;
 }
 
-void client_listener_praise(struct client_listener *listener,
-                            const struct client_listener_route *route, const struct key *signer)
+void client_listener_set_limit(struct client_listener *listener, uint32_t admitted_max)
 {
-    guard_praise(listener->guard, route->connection, owner_of(signer->b));
+    listener->admitted_max = admitted_max;
+    const struct guard_bounds bounds = bounds_of(listener);
+    guard_set_bounds(listener->guard, &bounds);
+}
+
+bool client_listener_admit(struct client_listener *listener,
+                           const struct client_listener_route *route, uint32_t tenant,
+                           bool is_urgent)
+{
+    uint32_t max = listener->admitted_max + (is_urgent ? listener->admitted_max / 8 : 0);
+
+    return guard_admit(listener->guard, route->connection, tenant, max);
 }
 
 void client_listener_blame(struct client_listener *listener,

@@ -5,16 +5,14 @@
  * (`origin`, for quotas) and answered by its route, which dies with the connection. Malformed
  * or oversized messages only cost their sender.
  *
- * At most CLIENT_LISTENER_CONNECTIONS_MAX connections are held. connection_guard decides
- * which one has to go, by what client_listener_praise and _blame have reported. Messages that
- * are not taken or have no end may have about CLIENT_LISTENER_UNTAKEN_BYTES_MAX in all;
- * answers that have not arrived, about CLIENT_LISTENER_UNREAD_BYTES_MAX. Both limits shrink as
- * connections come, and beyond them connections are cut off (connection_rank.h).
+ * A limited number of actors' connections is admitted. A quarter more are held, so that newcomers
+ * can be told of the limit and holders can renew. Beyond that, connection_guard cuts off one that
+ * is not admitted. Messages that are not taken or have no end may have about
+ * CLIENT_LISTENER_WAITING_BYTES_MAX in all, and so may answers that have not arrived. Both limits
+ * shrink as connections come, and beyond them connections are cut off (connection_rank.h).
  * client_listener_turn does all this.
  *
- * client_connection is the other end, for libapm2 and the command: a temporary key, and the
- * server's key from its card. One thread uses either; nothing blocks. A server known by name
- * is looked up, again and again, while the client sends and receives.
+ * One thread uses a listener, and nothing blocks. client_connection.h is the other end.
  */
 #ifndef APM2_CLIENT_LISTENER_H
 #define APM2_CLIENT_LISTENER_H
@@ -28,9 +26,11 @@
 
 #define CLIENT_LISTENER_FRAME_BYTES_MAX (BUNDLE_BYTES_MAX + 4u * KIB)
 #define CLIENT_LISTENER_ROUTE_BYTES_MAX 255u
-#define CLIENT_LISTENER_CONNECTIONS_MAX 512u
-#define CLIENT_LISTENER_UNTAKEN_BYTES_MAX (16u * MIB)
-#define CLIENT_LISTENER_UNREAD_BYTES_MAX (16u * MIB)
+#define CLIENT_LISTENER_ADMITTED_DEFAULT 512u
+#define CLIENT_LISTENER_HELD(admitted) ((admitted) + (admitted) / 4 + 16)
+#define CLIENT_LISTENER_WAITING_BYTES_MAX (16u * MIB)
+/* A handshake takes four round trips, and longer if packets are lost. */
+#define CLIENT_LISTENER_HANDSHAKE_MS 20000
 #define CLIENT_LISTENER_UNREAD_OF_ONE_MAX (8u * MIB)
 
 struct client_listener;
@@ -93,12 +93,17 @@ WARN_UNUSED enum apm_err client_listener_send(struct client_listener *listener,
                                               const struct client_listener_route *route,
                                               struct span body);
 
-/* The client sent something good that `signer` signed, or something faulty. */
-void client_listener_praise(struct client_listener *listener,
-                            const struct client_listener_route *route, const struct key *signer);
+/* Lowering the limit ends no admission. */
+void client_listener_set_limit(struct client_listener *listener, uint32_t admitted_max);
+/* The client has proven that it acts for this tenant. False: the limit is reached, and no other
+ * tenant has far more connections. An urgent client may exceed the limit by an eighth. */
+bool client_listener_admit(struct client_listener *listener,
+                           const struct client_listener_route *route, uint32_t tenant,
+                           bool is_urgent);
+/* The client sent something faulty. */
 void client_listener_blame(struct client_listener *listener,
                            const struct client_listener_route *route);
-/* It has been praised and not blamed since. */
+/* It has been admitted and not blamed since. */
 bool client_listener_knows(const struct client_listener *listener,
                            const struct client_listener_route *route);
 /* It sent something faulty. */
@@ -106,33 +111,5 @@ bool client_listener_blamed(const struct client_listener *listener,
                             const struct client_listener_route *route);
 
 uint64_t client_listener_refused(const struct client_listener *listener);
-
-struct client_connection;
-
-/* How many answers, of up to a MiB each, may wait to be read. FEW is for callers that read all the
- * time, MANY for programs that may send much before they read. */
-enum client_queue { CLIENT_QUEUE_FEW = 16, CLIENT_QUEUE_MANY = 4096 };
-
-struct client_target {
-    const char *address;
-    uint16_t port;
-    const struct curve_key *key;
-    enum client_queue queue;
-};
-
-/* The node may lie, and send without end. Spend no work on an answer that it does not owe. */
-WARN_UNUSED enum apm_err client_connection_new(void *context, const struct client_target *target,
-                                               struct client_connection **ret_client);
-/* To the admin socket of a node on this host. Its permissions protect it, so it has no keys. */
-WARN_UNUSED enum apm_err client_connection_new_local(void *context, const char *path,
-                                                     struct client_connection **ret_client);
-void client_connection_destroy(struct client_connection **client);
-void *client_connection_socket(struct client_connection *client);
-/* Its temporary key, by which the server knows it. */
-const struct curve_key *client_connection_key(const struct client_connection *client);
-/* BUSY: not connected (yet), or the queue is full. */
-WARN_UNUSED enum apm_err client_connection_send(struct client_connection *client, struct span body);
-/* False: nothing there. ret_frame is zmq_msg_init'ed here and closed by the caller. */
-bool client_connection_receive(struct client_connection *client, zmq_msg_t *ret_frame);
 
 #endif

@@ -18,12 +18,12 @@
 
 #include <zmq.h>
 
-#define GUARD_CONNECTIONS_MAX 1024u
+#define GUARD_CONNECTIONS_MAX 10240u
 /* A higher one is shut unseen: descriptors are given out from below. */
-#define GUARD_DESCRIPTOR_MAX 8192u
+#define GUARD_DESCRIPTOR_MAX 32768u
 #define GUARD_NOBODY UINT32_MAX
-/* With more connections than this nobody is in good standing. */
-#define GUARD_GOOD_OF_ONE_MAX 32u
+/* When good standing is scarce, an owner may have this many connections more than another. */
+#define GUARD_OWNER_LEAD_MAX 32u
 /* Of messages that have no end yet: two of the largest. */
 #define GUARD_UNFINISHED_BYTES_MAX (10u * 1024 * 1024)
 
@@ -43,6 +43,8 @@ struct connection_guard;
  * guard looks at the socket (loop_add_socket). */
 struct connection_guard *guard_new(void *context, void *router, bool *is_used,
                                    const struct guard_bounds *bounds);
+/* Connections beyond a lower limit stay until newcomers need their places. */
+void guard_set_bounds(struct connection_guard *guard, const struct guard_bounds *bounds);
 /* Before the socket is closed. */
 void guard_destroy(struct connection_guard **guard);
 
@@ -64,6 +66,10 @@ bool guard_has_backlog(const struct connection_guard *guard);
 /* What it sent was good, and signed or sealed by `owner`; or it was faulty, which stays. Of
  * connections that are gone nothing is noted. */
 void guard_praise(struct connection_guard *guard, uint64_t ticket, uint32_t owner);
+/* As guard_praise, while fewer than `good_max` connections are in good standing. After that, it
+ * takes the standing of an owner that has many more than this one, or returns false. */
+bool guard_admit(struct connection_guard *guard, uint64_t ticket, uint32_t owner,
+                 uint32_t good_max);
 void guard_blame(struct connection_guard *guard, uint64_t ticket);
 bool guard_is_good(struct connection_guard *guard, uint64_t ticket);
 bool guard_is_faulty(struct connection_guard *guard, uint64_t ticket);

@@ -1,8 +1,7 @@
 /*
  * connection_kernel - what the kernel knows of a connection whose descriptor belongs to libzmq.
  *
- * The descriptor may be closed at any moment: then the answers are zero or false. For
- * connection_guard only.
+ * The descriptor may be closed at any moment: then the answers are zero or false.
  */
 #ifndef APM2_CONNECTION_KERNEL_H
 #define APM2_CONNECTION_KERNEL_H

@@ -7,8 +7,7 @@
 #define SILENT_MS 1000u
 /* A message that has not grown for this long stands still. */
 #define STALLED_MS 1000u
-/* Of all places, this part is kept for newcomers. */
-#define OPEN_PART 8u
+
 /* Of what is no message, such as the handshake, in one check. */
 #define FORGIVEN_BYTES 4096u
 
@@ -19,7 +18,6 @@
 struct tally {
     uint16_t owners[TALLY_CELLS];
     uint16_t addresses[TALLY_CELLS];
-    uint32_t n, n_good;
 };
 
 static uint32_t cell_of(uint32_t value)
@@ -44,27 +42,17 @@ static uint32_t address_cell(const struct connection *connection)
     return cell_of(words[0] ^ cell_of(words[1]) ^ words[2] ^ words[3]);
 }
 
-static void count(const struct connection *connections, struct tally *ret_tally)
+static void count(const struct connection *connections, uint32_t n, struct tally *ret_tally)
 {
-    *ret_tally = (struct tally){.n = 0};
-    for (size_t i = 0; i < GUARD_CONNECTIONS_MAX; i++) {
+    *ret_tally = (struct tally){.owners = {0}};
+    for (size_t i = 0; i < n; i++) {
         const struct connection *connection = &connections[i];
         if (connection->fd == 0)
             continue;
-        ret_tally->n++;
-        ret_tally->n_good += connection->standing == STANDING_GOOD;
         ret_tally->addresses[address_cell(connection)]++;
         if (connection->owner != GUARD_NOBODY)
             ret_tally->owners[cell_of(connection->owner)]++;
     }
-}
-
-/* Whoever has one right can have any number of keys, so good standing must not hold all places. */
-static bool is_good(const struct connection *connection, const struct tally *tally)
-{
-    return connection->standing == STANDING_GOOD &&
-           tally->owners[cell_of(connection->owner)] <= GUARD_GOOD_OF_ONE_MAX &&
-           tally->n_good <= tally->n - tally->n / OPEN_PART;
 }
 
 enum claim { CLAIM_NONE, CLAIM_LATE, CLAIM_OPEN, CLAIM_GOOD };
@@ -90,7 +78,7 @@ static struct entitlement entitlement_of(const struct connection *connection,
         it.claim = CLAIM_NONE;
     else if (!connection->was_heard && now_ms >= connection->accepted_ms + SILENT_MS)
         it.claim = CLAIM_LATE;
-    else if (is_good(connection, tally))
+    else if (connection->standing == STANDING_GOOD)
         it.claim = CLAIM_GOOD;
     return it;
 }
@@ -104,14 +92,15 @@ static bool is_less(const struct entitlement *a, const struct entitlement *b)
     return a->of_address > b->of_address;
 }
 
-struct connection *connection_least_entitled(struct connection *connections, uint64_t now_ms)
+struct connection *connection_least_entitled(struct connection *connections, uint32_t n,
+                                             uint64_t now_ms)
 {
     struct tally tally;
     struct connection *least = NULL;
     struct entitlement of_least = {.claim = CLAIM_GOOD};
 
-    count(connections, &tally);
-    for (size_t i = 0; i < GUARD_CONNECTIONS_MAX; i++) {
+    count(connections, n, &tally);
+    for (size_t i = 0; i < n; i++) {
         struct connection *connection = &connections[i];
         if (connection->fd == 0)
             continue;
@@ -124,6 +113,30 @@ struct connection *connection_least_entitled(struct connection *connections, uin
         }
     }
     return least;
+}
+
+bool connection_free_standing(struct connection *connections, uint32_t n, uint32_t owner,
+                              uint32_t good_max)
+{
+    uint16_t held[TALLY_CELLS] = {0};
+    struct connection *of_largest = NULL;
+    uint32_t n_good = 0, most = 0;
+
+    for (uint32_t i = 0; i < n; i++) {
+        if (connections[i].standing != STANDING_GOOD)
+            continue;
+        n_good++;
+        if (++held[cell_of(connections[i].owner)] > most) {
+            most++;
+            of_largest = &connections[i];
+        }
+    }
+    if (n_good < good_max)
+        return true;
+    if (of_largest == NULL || most <= held[cell_of(owner)] + GUARD_OWNER_LEAD_MAX)
+        return false;
+    of_largest->standing = STANDING_OPEN;
+    return true;
 }
 
 /* ---- bytes that wait ---- */

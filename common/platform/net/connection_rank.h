@@ -3,8 +3,7 @@
  *
  * In this order: a connection that sent something faulty; one that sent no message within a
  * second; one that has sent nothing good yet. Among equals, the key with the most connections
- * loses one, then the address with the most; of its connections the oldest. Good standing counts
- * for nothing while nearly all have it.
+ * loses one, then the address with the most; of its connections the oldest.
  *
  * When too many bytes wait, other reasons count: see below. For connection_guard only.
  */
@@ -47,8 +46,13 @@ struct connection {
     struct end peer;
 };
 
-/* Of GUARD_CONNECTIONS_MAX places, of which at least one is taken. */
-struct connection *connection_least_entitled(struct connection *connections, uint64_t now_ms);
+/* Of the first n places, of which at least one is taken. */
+struct connection *connection_least_entitled(struct connection *connections, uint32_t n,
+                                             uint64_t now_ms);
+
+/* True: another connection of this owner may have good standing, as guard_admit describes. */
+bool connection_free_standing(struct connection *connections, uint32_t n, uint32_t owner,
+                              uint32_t good_max);
 
 enum waiting { WAITING_UNTAKEN, WAITING_UNFINISHED, WAITING_UNREAD };
 

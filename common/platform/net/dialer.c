@@ -4,7 +4,7 @@
 
 #include "common/platform/os/clock.h"
 
-static bool is_connected(const struct dialer *dialer)
+bool dialer_is_connected(const struct dialer *dialer)
 {
     int events = 0;
     size_t size = sizeof(events);
@@ -36,7 +36,7 @@ static const char *next_number(const struct dialer *dialer, const struct host_nu
 
 static void take_answer(struct dialer *dialer, const struct host_numbers *numbers)
 {
-    if (numbers->n == 0 || is_connected(dialer))
+    if (numbers->n == 0 || dialer_is_connected(dialer))
         return;
     const char *next = next_number(dialer, numbers);
     if (strcmp(next, dialer->number) != 0)
@@ -63,7 +63,7 @@ void dialer_turn(struct dialer *dialer, uint64_t now_ms)
             return;
         take_answer(dialer, numbers);
         name_lookup_end(&dialer->lookup);
-    } else if (!is_connected(dialer)) {
+    } else if (!dialer_is_connected(dialer)) {
         dialer->lookup = name_lookup_start(dialer->host);
     }
     dialer->due_ms = now_ms + DIALER_AGAIN_MS;
@@ -73,7 +73,7 @@ bool dialer_retry(struct dialer *dialer)
 {
     char number[sizeof(dialer->number)];
 
-    if (dialer->number[0] == '\0' || is_connected(dialer))
+    if (dialer->number[0] == '\0' || dialer_is_connected(dialer))
         return false;
     memcpy(number, dialer->number, sizeof(number));
     (void)connect_to(dialer, number);

@@ -33,6 +33,8 @@ void dialer_turn(struct dialer *dialer, uint64_t now_ms);
  * gives up where it was refused. Only when nothing is queued: that would be lost. False: there is a
  * connection, or no address yet. */
 bool dialer_retry(struct dialer *dialer);
+/* Also false while the queue for sending is full. */
+bool dialer_is_connected(const struct dialer *dialer);
 /* Before the socket is closed. */
 void dialer_release(struct dialer *dialer);
 

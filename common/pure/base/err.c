@@ -1,6 +1,7 @@
 #include "common/pure/base/err.h"
 
 #include "common/pure/base/must.h"
+#include <string.h>
 
 struct err_row {
     const char *name;
@@ -30,4 +31,12 @@ const char *apm_err_text(enum apm_err err)
 int apm_err_exit(enum apm_err err)
 {
     return row_of(err)->exit_code;
+}
+
+enum apm_err apm_err_named(const char *name)
+{
+    for (enum apm_err err = APM_OK; err < APM_ERR_END; err++)
+        if (strcmp(name, apm_err_name(err)) == 0)
+            return err;
+    return APM_ERR_FAILED;
 }

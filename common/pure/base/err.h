@@ -18,6 +18,8 @@ enum apm_err { APM_ERRORS(APM_ERR_ENUM) APM_ERR_END };
 
 /* "NO_SPACE": for JSON and logs. */
 const char *apm_err_name(enum apm_err err);
+/* FAILED for an unknown name. */
+enum apm_err apm_err_named(const char *name);
 
 /* "no space left on device": for people. */
 const char *apm_err_text(enum apm_err err);

@@ -15,7 +15,6 @@
 #include "services/cli/lease/lease_text.h"
 #include "services/cli/line/parse_value.h"
 #include "services/cli/output/output_text.h"
-#include "services/cli/submit/account.h"
 
 #define TICK_MS 500u
 /* The request is read again this often, even if its watch tells nothing. */
@@ -342,16 +341,12 @@ static enum apm_err open_session(struct waiter *waiter, struct command_error *er
     enum apm_err err = submit_session_open(waiter->invocation, &writer->submit, error);
     if (err != APM_OK)
         return err;
-    struct submitter_plan plan = writer->submit.plan;
-    struct account account = {.node = plan.first_node};
-
-    plan.timeout_ms = 0;
-    writer->doubts = doubts_of(&plan);
-    if (account_ask(&plan, &account, error) == APM_ERR_DENIED)
-        return error->err;
-    hold_signals(waiter);
-    *error = (struct command_error){0};
-    return submitter_open(&writer->submit.plan, &account, &writer->session, error);
+    writer->submit.plan.outlasts_outage = true;
+    writer->doubts = doubts_of(&writer->submit.plan);
+    err = submitter_open(&writer->submit.plan, &writer->session, error);
+    if (err == APM_OK)
+        hold_signals(waiter);
+    return err;
 }
 
 static enum apm_err ask_and_decide(struct waiter *waiter, const char *payload,

@@ -19,6 +19,8 @@
 #define NEXT_AFTER_MS 2500u
 /* A service that begins anew is there again after this long. */
 #define ANEW_MS 5000u
+/* Each node is tried, even if a silent one has used up the time. */
+#define LAST_TRY_MS 250u
 #define PAUSE_NS 100000000L
 /* One that loads many blocks is waited for so long. */
 #define LOADING_MS 10000u
@@ -142,7 +144,7 @@ enum apm_err ask_one(const struct cluster_node *node, const struct question *que
                      json_t **ret_body, struct command_error *ret_error)
 {
     if (node->run_dir[0] == 0)
-        return ask_elsewhere(node, question, ret_body, ret_error);
+        return ask_elsewhere(node, question, CLOCK_NEVER, ret_body, ret_error);
 
     struct buf text;
     char service[ID_BYTES_MAX];
@@ -216,11 +218,32 @@ static void add_cause(const struct command_error *of_running, struct command_err
         command_hint(error, "%s", last.hint);
 }
 
+/* With --timeout, all attempts at other hosts together end then. */
+static uint64_t end_of(const struct invocation *invocation, const struct question *question)
+{
+    return has_option(invocation, OPTION_timeout) ? clock_mono_ms() + question->timeout_ms
+                                                  : CLOCK_NEVER;
+}
+
+static enum apm_err ask_until(const struct cluster_node *node, struct question question,
+                              uint64_t end_ms, json_t **ret_body, struct command_error *error)
+{
+    uint64_t now_ms = clock_mono_ms(),
+             left_ms = end_ms > now_ms + LAST_TRY_MS ? end_ms - now_ms : LAST_TRY_MS;
+
+    if (node->run_dir[0] != 0)
+        return ask_one(node, &question, ret_body, error);
+    if (question.timeout_ms > left_ms)
+        question.timeout_ms = left_ms;
+    return ask_elsewhere(node, &question, end_ms, ret_body, error);
+}
+
 /* One node after the other from `at` on, until one can answer; `at` is left there. */
 static enum apm_err ask_each(const struct invocation *invocation, const struct question *question,
                              uint32_t *at, json_t **ret_body, struct command_error *error)
 {
     const struct cluster *cluster = question->cluster;
+    const uint64_t end_ms = end_of(invocation, question);
     struct command_error not_current = {0};
     enum apm_err err = APM_ERR_UNREACHABLE;
 
@@ -230,7 +253,7 @@ static enum apm_err ask_each(const struct invocation *invocation, const struct q
         struct question next = *question;
         if (i + 1 < cluster->n && next.timeout_ms > NEXT_AFTER_MS)
             next.timeout_ms = NEXT_AFTER_MS;
-        err = ask_one(&cluster->nodes[i], &next, ret_body, error);
+        err = ask_until(&cluster->nodes[i], next, end_ms, ret_body, error);
         if (!is_no_answer(err))
             break;
         if (err == APM_ERR_NOT_CURRENT || err == APM_ERR_PRUNED)
@@ -295,7 +318,8 @@ enum apm_err ask_page(const struct invocation *invocation, const struct request 
         uint32_t i = cluster_index_of(&cluster, name);
         if (i == cluster.n)
             return cluster_no_node(&cluster, name, ret_error);
-        return ask_one(&cluster.nodes[i], &question, ret_body, ret_error);
+        return ask_until(&cluster.nodes[i], question, end_of(invocation, &question), ret_body,
+                         ret_error);
     }
     err = ask_each(invocation, &question, at, ret_body, ret_error);
     return (err == APM_ERR_NOT_CURRENT || err == APM_ERR_PRUNED) && cluster.n == 1

@@ -8,10 +8,14 @@
 
 #include "services/cli/cluster/cluster.h"
 
+#define ASK_UNREACHABLE_HINT                                                                       \
+    "check that the nodes run and that this host reaches their client ports, or allow more time "  \
+    "with --timeout"
+
 struct question {
     const char *verb;
-    const json_t *args; /* NULL = none */
-    uint64_t timeout_ms;
+    const json_t *args;            /* NULL = none */
+    uint64_t timeout_ms;           /* grows with the round trip to another host */
     const char *service;           /* "schema-registry"; NULL = "consensus" */
     const struct cluster *cluster; /* whose node it is; needed for one on another host */
 };

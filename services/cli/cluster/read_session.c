@@ -76,6 +76,7 @@ static enum apm_err open_as(const struct invocation *invocation, const struct cl
         (setup.key != NULL || self.local_socket != NULL ||
          session_key_read(cluster->actor_key, &own_key, &why))) {
         setup.cluster = self.chain;
+        setup.stretch_max_ms = has_option(invocation, OPTION_timeout) ? 0 : APM2_FOREVER;
         setup.key = setup.key != NULL ? setup.key : own_key;
         setup.key_path = own_key != NULL ? cluster->actor_key : NULL;
         setup.first_node = choose_first(&cluster->nodes[node], self.chain);
@@ -112,10 +113,8 @@ static enum apm_err open_trusting(const struct invocation *invocation,
     return open_as(invocation, cluster, setup, ret_session, ret_error);
 }
 
-enum apm_err read_session_open_as_asked(const struct invocation *invocation,
-                                        const struct cluster *cluster,
-                                        struct read_session *ret_session,
-                                        struct command_error *ret_error)
+enum apm_err read_wants_one_node(const struct invocation *invocation, bool *ret_wants_one,
+                                 struct command_error *ret_error)
 {
     bool wants_one =
         has_option(invocation, OPTION_stale) || has_option(invocation, OPTION_trust_node);
@@ -125,7 +124,19 @@ enum apm_err read_session_open_as_asked(const struct invocation *invocation,
         return command_fail(ret_error, APM_ERR_USAGE,
                             "--confirmed asks several validators, and --stale and --trust-node ask "
                             "one: give only one of them");
-    wants_one |= has_option(invocation, OPTION_node) && !is_strict;
+    *ret_wants_one = wants_one || (has_option(invocation, OPTION_node) && !is_strict);
+    return APM_OK;
+}
+
+enum apm_err read_session_open_as_asked(const struct invocation *invocation,
+                                        const struct cluster *cluster,
+                                        struct read_session *ret_session,
+                                        struct command_error *ret_error)
+{
+    bool wants_one = false;
+
+    if (read_wants_one_node(invocation, &wants_one, ret_error) != APM_OK)
+        return ret_error->err;
     if (cluster->actor_key[0] == 0 && (!wants_one || cluster->nodes[0].run_dir[0] == 0)) {
         (void)command_fail(ret_error, APM_ERR_DENIED, "validators tell this only to an actor");
         command_hint(ret_error, "name an actor's key with --key or APM2_KEY; on a node's host, "

@@ -16,6 +16,10 @@ struct read_session {
     char *local_socket;
 };
 
+/* Do the options ask for one node's word? USAGE: they contradict each other. */
+WARN_UNUSED enum apm_err read_wants_one_node(const struct invocation *invocation,
+                                             bool *ret_wants_one, struct command_error *ret_error);
+
 /* It begins with the node of --node. `key` NULL: the cluster's actor key is read. */
 WARN_UNUSED enum apm_err read_session_open(const struct invocation *invocation,
                                            const struct cluster *cluster,

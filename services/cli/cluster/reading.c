@@ -142,9 +142,24 @@ static enum apm_err read_unanswered(struct reading *reading, uint64_t timeout_ms
     return reading->call != NULL ? take_page(reading, ret_page, error) : error->err;
 }
 
-static enum apm_err read_confirmed(struct reading *reading, bool is_node_here, json_t **ret_page,
+/* The library has told what it saw of each node on another host. As when they are asked one by one,
+ * the last node's silence decides the exit code. */
+static enum apm_err end_unanswered(const struct reading *reading, const struct cluster *cluster,
                                    struct command_error *error)
 {
+    if (error->err == APM_ERR_TIMED_OUT ||
+        (error->err == APM_ERR_NOT_CURRENT &&
+         !apm2_session_is_connected(reading->session.session, cluster->nodes[cluster->n - 1].name)))
+        error->err = APM_ERR_UNREACHABLE;
+    if (error->err == APM_ERR_UNREACHABLE)
+        command_hint(error, ASK_UNREACHABLE_HINT);
+    return error->err;
+}
+
+static enum apm_err read_confirmed(struct reading *reading, const struct cluster *cluster,
+                                   json_t **ret_page, struct command_error *error)
+{
+    bool is_node_here = cluster->nodes[0].run_dir[0] != 0;
     uint64_t timeout_ms = 0;
 
     if (parse_timeout(reading->invocation, READ_TIMEOUT_MS, &timeout_ms, error) != APM_OK)
@@ -156,6 +171,8 @@ static enum apm_err read_confirmed(struct reading *reading, bool is_node_here, j
         return error->err;
     if (end == APM2_READ_TOO_FEW || end == APM2_READ_TOO_OLD)
         return fall_back(reading, end == APM2_READ_TOO_FEW ? TOO_FEW : TOO_OLD, ret_page, error);
+    if (is_unanswered(end) && !is_node_here && !needs_no_quorum(reading))
+        return end_unanswered(reading, cluster, error);
     if (is_unanswered(end))
         return read_unanswered(reading, timeout_ms, ret_page, error);
     if (is_node_here && error->err == APM_ERR_DENIED)
@@ -177,16 +194,12 @@ static bool has_key(const struct reading *reading, const struct cluster *cluster
 static enum apm_err begin(struct reading *reading, json_t **ret_page, struct command_error *error)
 {
     const struct invocation *invocation = reading->invocation;
-    bool wants_one =
-        has_option(invocation, OPTION_stale) || has_option(invocation, OPTION_trust_node);
+    bool wants_one = false;
     struct cluster cluster;
 
-    if (wants_one && is_strict(reading))
-        return command_fail(error, APM_ERR_USAGE,
-                            "--confirmed asks several validators, and --stale and --trust-node ask "
-                            "one: give only one of them");
-    if (wants_one || reading->request.service != NULL ||
-        (has_option(invocation, OPTION_node) && !is_strict(reading)))
+    if (read_wants_one_node(invocation, &wants_one, error) != APM_OK)
+        return error->err;
+    if (wants_one || reading->request.service != NULL)
         return ask_one_node(reading, ret_page, error);
     if (cluster_open(invocation, &cluster, error) != APM_OK)
         return error->err;
@@ -197,7 +210,7 @@ static enum apm_err begin(struct reading *reading, json_t **ret_page, struct com
         return is_strict(reading) ? error->err : fall_back(reading, NO_KEY, ret_page, error);
     }
     if (read_session_open(invocation, &cluster, reading->key, &reading->session, error) == APM_OK)
-        return read_confirmed(reading, is_node_here, ret_page, error);
+        return read_confirmed(reading, &cluster, ret_page, error);
     return is_node_here && !is_strict(reading) ? fall_back(reading, NO_KEY, ret_page, error)
                                                : error->err;
 }

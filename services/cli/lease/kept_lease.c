@@ -12,7 +12,6 @@
 #include "common/pure/event/outcome.h"
 #include "services/cli/lease/lease_text.h"
 #include "services/cli/lease/recall.h"
-#include "services/cli/submit/account.h"
 #include "services/cli/submit/doubts.h"
 
 #define RELEASE_MS 3500u
@@ -73,22 +72,9 @@ static void close_session(struct kept_lease *lease)
 
 /* ---- taking ---- */
 
-/* A waiter outlasts nodes that are down or loading. */
-static enum apm_err ask_account(const struct kept_lease *lease, bool waits,
-                                struct account *ret_account, struct command_error *error)
-{
-    struct submitter_plan plan = lease->call.session.plan;
-
-    if (waits)
-        plan.timeout_ms = 0;
-    *ret_account = (struct account){.node = plan.first_node};
-    enum apm_err err = account_ask(&plan, ret_account, error);
-    return waits && err != APM_ERR_DENIED ? APM_OK : err;
-}
-
 static enum apm_err begin(struct kept_lease *lease, uint64_t wait_ms, struct command_error *error)
 {
-    const struct submitter_plan *plan = &lease->call.session.plan;
+    struct submitter_plan *plan = &lease->call.session.plan;
     const struct apm2_lease_options options = {.size = sizeof(options),
                                                .space = lease->call.space,
                                                .resource = lease->call.resource,
@@ -99,11 +85,9 @@ static enum apm_err begin(struct kept_lease *lease, uint64_t wait_ms, struct com
                                                .is_standalone = true};
     struct attempt *attempt = &lease->attempt;
     struct apm2_error_detail why;
-    struct account account;
 
-    enum apm_err err = ask_account(lease, wait_ms > 0, &account, error);
-    if (err == APM_OK)
-        err = submitter_open(plan, &account, &attempt->session, error);
+    plan->outlasts_outage = wait_ms > 0;
+    enum apm_err err = submitter_open(plan, &attempt->session, error);
     if (err == APM_OK && !apm2_call_take(attempt->session, &options, &attempt->take, &why))
         err = command_fail_detail(error, &why);
     return err;

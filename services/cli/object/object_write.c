@@ -6,8 +6,8 @@
 #include "common/pure/base/text.h"
 #include "services/cli/line/parse_value.h"
 #include "services/cli/output/output_json.h"
-#include "services/cli/submit/account.h"
 #include "services/cli/submit/full_room.h"
+#include "common/pure/event/refusal.h"
 
 enum apm_err write_terms_read(const struct invocation *invocation, struct write_terms *ret_terms,
                               struct command_error *ret_error)
@@ -34,8 +34,6 @@ enum apm_err write_terms_read(const struct invocation *invocation, struct write_
 enum apm_err object_writer_open(const struct invocation *invocation, struct object_writer *writer,
                                 struct command_error *ret_error)
 {
-    struct account account;
-
     *writer = (struct object_writer){.invocation = invocation};
     enum apm_err err = parse_u64(invocation, OPTION_conflict_exit_code, (struct bounds){0, 255},
                                  &writer->conflict_exit_code, ret_error);
@@ -44,10 +42,7 @@ enum apm_err object_writer_open(const struct invocation *invocation, struct obje
     if (err != APM_OK)
         return err;
     writer->doubts = doubts_of(&writer->submit.plan);
-    err = account_ask(&writer->submit.plan, &account, ret_error);
-    if (err == APM_OK)
-        err = submitter_open(&writer->submit.plan, &account, &writer->session, ret_error);
-    return err;
+    return submitter_open(&writer->submit.plan, &writer->session, ret_error);
 }
 
 int object_writer_close(struct object_writer *writer, const struct command_error *error)
@@ -86,7 +81,7 @@ static void hint_at_cause(const struct object_writer *writer, enum outcome code,
         command_hint(error, "apm2 namespace list");
     else if (code == OUTCOME_OBJECT_TYPED)
         command_hint(error, "apm2 help object step");
-    else if (code == OUTCOME_UNKNOWN_TYPE && strstr(error->message, "needs newer rules") != NULL)
+    else if (code == OUTCOME_UNKNOWN_TYPE && refusal_decode("", error->message).needs_newer_rules)
         command_hint(error, "apm2 governance set-parameter rules_version=3");
     else if (code == OUTCOME_UNKNOWN_TYPE || code == OUTCOME_BAD_PAYLOAD)
         command_hint(error, "apm2 schema list");

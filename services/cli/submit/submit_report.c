@@ -7,6 +7,7 @@
 #include "common/pure/base/hash.h"
 #include "common/pure/event/outcome.h"
 #include "services/cli/output/output_json.h"
+#include "common/pure/event/refusal.h"
 
 #define FAILURE_LINES_MAX 20u
 
@@ -60,11 +61,8 @@ static const char *state_text(enum batch_state state)
 
 bool batch_has_outcome(const struct batch *batch, uint8_t code)
 {
-    const char *name = apm2_outcome_name(code);
-    const size_t size = strlen(name);
-
     if (batch->state == BATCH_REFUSED)
-        return strncmp(batch->detail.text, name, size) == 0 && batch->detail.text[size] == ':';
+        return refusal_decode(batch->detail.error, batch->detail.text).outcome == code;
     return batch->codes != NULL && memchr(batch->codes, code, batch->n_events) != NULL;
 }
 

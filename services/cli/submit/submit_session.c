@@ -9,7 +9,7 @@
 #include "common/pure/base/must.h"
 #include "common/pure/event/event.h"
 #include "common/pure/event/outcome.h"
-#include "common/pure/event/pruned_refusal.h"
+#include "common/pure/event/refusal.h"
 #include "services/cli/cluster/session_key.h"
 #include "services/cli/line/parse_value.h"
 #include "services/cli/submit/full_room.h"
@@ -32,6 +32,7 @@ static enum apm_err read_limits(const struct invocation *invocation, struct subm
         err = parse_timeout(invocation, SUBMIT_TIMEOUT_MS, &plan->timeout_ms, error);
     plan->expiry_heights = expiry;
     plan->has_own_expiry = expiry != 0;
+    plan->has_own_timeout = has_option(invocation, OPTION_timeout);
     plan->window = (uint32_t)window;
     return err;
 }
@@ -239,7 +240,7 @@ static int report_open(const struct invocation *invocation, const char *type,
     } else if (batch->sent_us == 0) {
         (void)command_fail(&error, APM_ERR_UNREACHABLE, "%s: no node took it: nothing was sent",
                            type);
-    } else if (pruned_refusal_read(batch->detail.text, &(uint64_t){0})) {
+    } else if (refusal_decode(batch->detail.error, batch->detail.text).kind == REFUSAL_PRUNED) {
         (void)command_fail(&error, APM_ERR_UNDECIDED, "%s: %s", type, batch->detail.text);
         command_hint(&error, "on a node that keeps more of the ledger: apm2 event get %s", id);
     } else if (batch->n_told > 0) {

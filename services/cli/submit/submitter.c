@@ -6,10 +6,16 @@
 #include "common/platform/os/clock.h"
 #include "common/platform/os/mem.h"
 #include "common/pure/base/must.h"
-#include "services/cli/submit/account.h"
 #include "services/cli/submit/doubts.h"
+#include "services/cli/cluster/ask.h"
+#include "common/platform/service/admin.h"
+#include "common/pure/base/hash.h"
 
 #define PROGRESS_MS 200u
+/* For any node to answer, on a fast network. */
+#define ACCOUNT_MS 5000u
+#define WAITER_ACCOUNT_MS 3000u
+#define EXAMINE_MS 500u
 
 struct submitter {
     const struct submitter_plan *plan;
@@ -23,18 +29,79 @@ struct submitter {
 
 enum apm_err command_fail_detail(struct command_error *error, const struct apm2_error_detail *why)
 {
-    enum apm_err err = APM_ERR_FAILED;
-    for (int i = 0; i < APM_ERR_END; i++) {
-        if (strcmp(apm_err_name((enum apm_err)i), why->error) == 0)
-            err = (enum apm_err)i;
-    }
-    return command_fail(error, err, "%s", why->text);
+    return command_fail(error, apm_err_named(why->error), "%s", why->text);
 }
 
-enum apm_err submitter_open(const struct submitter_plan *plan, const struct account *account,
-                            struct apm2_session **ret_session, struct command_error *ret_error)
+/* A node on this host can be examined, which says more than its silence does. OK: it answers. */
+static enum apm_err examine_first(const struct submitter_plan *plan, struct command_error *error)
 {
-    uint32_t first = plan->is_only_node ? account->node : doubts_pass_over(plan, account->node);
+    const struct question question = {"epochs", NULL, EXAMINE_MS, NULL, plan->cluster};
+    struct command_error why = {0};
+    json_t *body = NULL;
+
+    if (plan->cluster->nodes[plan->first_node].run_dir[0] == 0 ||
+        ask_one(&plan->cluster->nodes[plan->first_node], &question, &body, &why) !=
+            APM_ERR_UNREACHABLE) {
+        json_decref(body);
+        return APM_OK;
+    }
+    *error = why;
+    return why.err;
+}
+
+static bool may_any_run(const struct submitter_plan *plan)
+{
+    char path[ADMIN_PATH_MAX + 1];
+
+    for (uint32_t i = 0; i < plan->cluster->n; i++) {
+        const char *run_dir = plan->cluster->nodes[i].run_dir;
+        if ((!plan->is_only_node || i == plan->first_node) &&
+            (run_dir[0] == 0 || admin_path(run_dir, "consensus", path) != APM_OK ||
+             admin_probe(path) != APM_ERR_UNREACHABLE))
+            return true;
+    }
+    return false;
+}
+
+static enum apm_err check_account(const struct submitter_plan *plan, struct apm2_session *session,
+                                  struct command_error *error)
+{
+    uint64_t loading_ms = plan->outlasts_outage ? 0 : plan->timeout_ms;
+    uint64_t timeout_ms = plan->has_own_timeout ? plan->timeout_ms : ACCOUNT_MS;
+    char key[2 * APM2_HASH_BYTES + 1];
+    struct apm2_error_detail why;
+
+    if (!may_any_run(plan) && (plan->outlasts_outage || examine_first(plan, error) != APM_OK))
+        return plan->outlasts_outage ? APM_OK : error->err;
+    if (apm2_session_check_account(session, plan->outlasts_outage ? WAITER_ACCOUNT_MS : timeout_ms,
+                                   loading_ms, &why))
+        return APM_OK;
+    enum apm_err err = apm_err_named(why.error);
+    if (err == APM_ERR_DENIED) {
+        hex_encode(apm2_key_public(plan->key), APM2_HASH_BYTES, key);
+        (void)command_fail(error, err,
+                           "the key %.16s... belongs to no actor of this cluster: it holds no "
+                           "capability, or no more",
+                           key);
+        command_hint(error,
+                     "name another key with --key, or ask an operator for `apm2 capability grant`");
+        return err;
+    }
+    if (plan->outlasts_outage)
+        return APM_OK;
+    if (examine_first(plan, error) != APM_OK)
+        return error->err;
+    (void)command_fail(error, err == APM_ERR_TIMED_OUT ? APM_ERR_UNREACHABLE : err, "%s", why.text);
+    if (error->err == APM_ERR_UNREACHABLE)
+        command_hint(error, "nothing was sent; " ASK_UNREACHABLE_HINT);
+    return error->err;
+}
+
+enum apm_err submitter_open(const struct submitter_plan *plan, struct apm2_session **ret_session,
+                            struct command_error *ret_error)
+{
+    uint32_t first =
+        plan->is_only_node ? plan->first_node : doubts_pass_over(plan, plan->first_node);
     const struct apm2_setup setup = {
         .cluster = plan->chain,
         .key = plan->key,
@@ -42,8 +109,7 @@ enum apm_err submitter_open(const struct submitter_plan *plan, const struct acco
         .first_node = doubts_place(plan, first),
         .is_only_node = plan->is_only_node,
         .trusts_node = plan->trusts_node,
-        .knows_height = account->is_told,
-        .height = account->height,
+        .stretch_max_ms = plan->has_own_timeout ? 0 : APM2_FOREVER,
         .expiry_heights = plan->has_own_expiry ? plan->expiry_heights : 0,
     };
     struct apm2_error_detail why;
@@ -55,11 +121,14 @@ enum apm_err submitter_open(const struct submitter_plan *plan, const struct acco
                             plan->cluster->nodes[first].name);
     if (!apm2_session_adopt(&setup, ret_session, &why))
         return command_fail_detail(ret_error, &why);
-    if (apm2_session_fd(*ret_session) >= 0)
-        return APM_OK;
-    apm2_session_close(ret_session);
-    return command_fail(ret_error, APM_ERR_NO_DESCRIPTORS,
-                        "no file descriptor is free; raise the limit (ulimit -n)");
+    enum apm_err err =
+        apm2_session_fd(*ret_session) >= 0
+            ? check_account(plan, *ret_session, ret_error)
+            : command_fail(ret_error, APM_ERR_NO_DESCRIPTORS,
+                           "no file descriptor is free; raise the limit (ulimit -n)");
+    if (err != APM_OK)
+        apm2_session_close(ret_session);
+    return err;
 }
 
 void batch_take_receipt(struct batch *batch, const struct apm2_receipt *receipt,
@@ -176,10 +245,8 @@ enum apm_err submitter_run(const struct submitter_plan *plan, const struct batch
     struct submitter self = {.plan = plan, .batches = batches->list, .n = batches->n};
     const struct doubts before = doubts_of(plan);
     uint64_t began_us = clock_mono_us();
-    struct account account;
-    enum apm_err err = account_ask(plan, &account, ret_error);
-    if (err == APM_OK)
-        err = submitter_open(plan, &account, &self.session, ret_error);
+
+    enum apm_err err = submitter_open(plan, &self.session, ret_error);
     if (err != APM_OK)
         return err;
 

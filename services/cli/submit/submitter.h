@@ -59,6 +59,8 @@ struct submitter_plan {
     bool has_own_expiry; /* --expiry: what expires is not signed again */
     uint32_t window;
     uint64_t timeout_ms;    /* longest time without any progress */
+    bool has_own_timeout;   /* --timeout: it does not grow with the round trip */
+    bool outlasts_outage;   /* the command waits anyway, so it begins even if no node answers */
     const char *request_id; /* --request-id: a repeat changes nothing; NULL: none */
     /* Called now and then; may be NULL. */
     void (*progress)(void *context, const struct batch *batches, uint32_t n_done);
@@ -70,12 +72,10 @@ struct submit_totals {
     uint64_t elapsed_us;
 };
 
-struct account;
-
-/* An engine that submits as the plan says, beginning with what the nodes said of the account. It
- * has the plan's chain until it is closed. */
+/* An engine that submits as the plan says. It has the plan's chain until it is closed.
+ * DENIED: no node knows the key. */
 WARN_UNUSED enum apm_err submitter_open(const struct submitter_plan *plan,
-                                        const struct account *account,
+
                                         struct apm2_session **ret_session,
                                         struct command_error *ret_error);
 

@@ -9,6 +9,7 @@
 #include "services/consensus/authority/type_query.h"
 #include "services/consensus/authority/type_register.h"
 #include "services/consensus/authority/validator.h"
+#include "common/pure/event/refusal.h"
 
 /* Every node checks every approval, and anybody can make keys. A few are tolerated: their keys may
  * have been replaced while the others were collected. */
@@ -68,7 +69,7 @@ static struct admit_fault check_type(const struct authority *authority, enum eve
     const uint64_t rules = event_rules(type);
     if (status == EVENT_LATER || (rules > 1 && rules > authority_next_rules(authority)))
         return fault(OUTCOME_UNKNOWN_TYPE, "",
-                     "type needs newer rules than those in force; see `apm2 consensus status`");
+                     REFUSAL_NEWER_RULES_TEXT " than those in force; see `apm2 consensus status`");
     if (status == EVENT_DERIVED)
         return fault(OUTCOME_DERIVED_TYPE, "", "type made by execution only");
     if (status == EVENT_RETIRED)

@@ -5,6 +5,7 @@
 #include "common/pure/base/bucket.h"
 #include "common/pure/event/outcome.h"
 #include "services/consensus/authority/permit.h"
+#include "common/pure/event/refusal.h"
 
 /* Nobody pays for a refused bundle, although its checks may take as long as its execution. So a
  * delegate's refusals get a quarter of the node's time by their prices, after a first two seconds.
@@ -52,19 +53,15 @@ static void charge(struct clients *clients, const struct bundle_view *bundle)
         clients->all_refusals_paid_us = *paid_us;
 }
 
-/* Released clients parse this text: see tests/released/refusals.txt. */
 static void refuse(struct clients *clients, const struct submission *submission,
                    const struct authority_refusal *refusal)
 {
-    char detail[256];
-    int n = snprintf(detail, sizeof(detail), "%s: %s", outcome_name((uint8_t)refusal->code),
-                     outcome_text((uint8_t)refusal->code));
+    const struct refusal_text why =
+        refusal->event < submission->bundle->body.n_events
+            ? refusal_of_event(refusal->code, refusal->event, refusal->field, refusal->reason)
+            : refusal_of_bundle(refusal->code, NULL);
 
-    if (refusal->event < submission->bundle->body.n_events && n > 0 && (size_t)n < sizeof(detail))
-        (void)snprintf(detail + n, sizeof(detail) - (size_t)n, " (event %u%s%s%s%s)",
-                       refusal->event + 1, refusal->field[0] ? ", payload." : "", refusal->field,
-                       refusal->reason[0] ? " " : "", refusal->reason);
-    clients_reply(clients, submission->client, &submission->bundle->id, APM_ERR_REJECTED, detail);
+    clients_reply(clients, submission->client, &submission->bundle->id, APM_ERR_REJECTED, why.text);
 }
 
 /* Released clients take an error's name and exit code only from an outcome, and believe one only if
@@ -149,4 +146,20 @@ bool clients_turn_away(struct clients *clients, const struct submission *submiss
     else
         refuse(clients, submission, &refusal);
     return true;
+}
+
+bool clients_is_admitted(const struct clients *clients, const struct client_ref *client)
+{
+    return client->kind != CLIENT_DOOR || client_listener_knows(clients->listener, &client->route);
+}
+
+bool clients_admit_connection(struct clients *clients, const struct client_ref *client,
+                              const struct key *actor, bool is_urgent)
+{
+    uint32_t tenant = authority_branch_of(replica_authority_now(clients->replica), actor);
+
+    if (client_listener_admit(clients->listener, &client->route, tenant, is_urgent) || is_urgent)
+        return true;
+    metric_add(clients->env->metrics, METRIC_busy_total, LABEL_connections, 1);
+    return false;
 }

@@ -9,6 +9,7 @@
 #include "common/pure/base/hash_many.h"
 #include "common/pure/event/outcome.h"
 #include "services/consensus/clients/reply_batches.h"
+#include "common/pure/event/refusal.h"
 
 /* Clients that may wait at a time: every pending bundle's, and those being verified. */
 #define WAITERS_MAX (2u * MEMPOOL_BUNDLES_MAX)
@@ -22,7 +23,17 @@ enum apm_err clients_start(struct clients *clients, const struct client_listener
     randombytes_buf(&seed, sizeof(seed));
     clients->waiters = waiters_new(WAITERS_MAX, &seed);
     clients->frame = mem_new(1, FRAME_BYTES_MAX);
-    return client_listener_new(config, &clients->listener, ret_detail);
+    enum apm_err err = client_listener_new(config, &clients->listener, ret_detail);
+    clients_configure(clients);
+    return err;
+}
+
+void clients_configure(struct clients *clients)
+{
+    if (clients->listener != NULL)
+        client_listener_set_limit(
+            clients->listener,
+            (uint32_t)conf_u64(clients->env->conf, SETTING_client_connections_max));
 }
 
 void clients_stop(struct clients *clients)
@@ -52,6 +63,7 @@ enum mempool_verdict clients_add(struct clients *clients, const struct verify_jo
         .nonce = job->bundle.body.nonce,
         .cost = bundle_cost(&job->bundle, clients->roster->genesis->parameters.block_cost_max),
         .is_config = job->bundle.is_config,
+        .is_renewal = bundle_only_renews(&job->bundle),
         .expiry_height = job->bundle.body.expiry_height,
         .received_ms = clock_mono_ms(),
     };
@@ -158,8 +170,12 @@ void clients_take(struct clients *clients, const struct verify_job *job, uint64_
     if (is_refused_now(clients, waiter, &job->origin, &job->bundle, job->body) ||
         is_guarded(clients, waiter, &job->bundle, working))
         return;
-    if (waiter->client.kind == CLIENT_DOOR)
-        client_listener_praise(clients->listener, &waiter->client.route, &job->bundle.body.actor);
+    if (!clients_is_admitted(clients, &waiter->client) &&
+        !clients_admit_connection(clients, &waiter->client, &job->bundle.body.actor,
+                                  job->bundle.is_config || bundle_only_renews(&job->bundle))) {
+        finish(clients, waiter, id, APM_ERR_BUSY, REFUSAL_CONNECTIONS_TEXT);
+        return;
+    }
     enum mempool_verdict verdict = clients_add(clients, job);
     if (verdict == MEMPOOL_ADDED) {
         outbox_put(clients->outbox, id);
@@ -207,14 +223,6 @@ static bool is_suspect(const struct clients *clients, const struct bundle_view *
            bundle_has_many_approvals(bundle);
 }
 
-static enum verify_class class_of(const struct clients *clients, const struct client_ref *client)
-{
-    bool is_known =
-        client->kind == CLIENT_ADMIN || client_listener_knows(clients->listener, &client->route);
-
-    return is_known ? VERIFY_CLIENT : VERIFY_STRANGER;
-}
-
 static void check_bundle(struct clients *clients, struct waiter *waiter, const struct key *origin,
                          struct span bytes, const struct hash *id)
 {
@@ -228,12 +236,14 @@ static void check_bundle(struct clients *clients, struct waiter *waiter, const s
         .body = body_new(bytes),
         .origin = *origin,
         .actor = bundle.body.actor,
-        .from = class_of(clients, &waiter->client),
+        .from = clients_is_admitted(clients, &waiter->client) ? VERIFY_CLIENT : VERIFY_STRANGER,
         .tag = waiters_index(clients->waiters, waiter),
     };
     enum mempool_verdict room = mempool_judge_room(
-        clients->mempool,
-        &(struct mempool_item){.body = job.body, .origin = job.origin, .actor = job.actor});
+        clients->mempool, &(struct mempool_item){.body = job.body,
+                                                 .origin = job.origin,
+                                                 .actor = job.actor,
+                                                 .is_renewal = bundle_only_renews(&bundle)});
     if (room == MEMPOOL_ADDED && verify_pool_submit(clients->verify_pool, &job) == APM_OK)
         return;
     body_unref(&job.body);

@@ -56,6 +56,15 @@ WARN_UNUSED enum apm_err clients_start(struct clients *clients,
                                        struct error_detail *ret_detail);
 /* Call it after the store has ended. All zero is fine too. */
 void clients_stop(struct clients *clients);
+/* After a reload of the settings. */
+void clients_configure(struct clients *clients);
+
+/* Does the connection count towards client_connections_max already, or is it local? */
+bool clients_is_admitted(const struct clients *clients, const struct client_ref *client);
+/* For a connection that is not admitted, once the actor's signature is checked. False: refuse the
+ * request. An urgent request is served even if no place is left. */
+bool clients_admit_connection(struct clients *clients, const struct client_ref *client,
+                              const struct key *actor, bool is_urgent);
 
 /* A client's bundle as it arrives, and when it comes back from the verifier threads. `working` has
  * a bit for each validator that works; it matters only for a bundle with is_config. */

@@ -10,7 +10,7 @@
 #include "common/platform/os/clock.h"
 #include "common/platform/os/mem.h"
 #include "common/pure/event/outcome.h"
-#include "common/pure/event/pruned_refusal.h"
+#include "common/pure/event/refusal.h"
 #include "common/pure/ledger/replay.h"
 #include "services/consensus/clients/outcome_leases.h"
 #include "services/consensus/clients/past_revisions.h"
@@ -136,7 +136,8 @@ static void note_use(struct past_outcome *past, const struct bundle_view *bundle
 static void refuse_replayed(struct past_outcome *past)
 {
     metric_add(past->clients->env->metrics, METRIC_client_refused_total, LABEL_replayed, 1);
-    tell(past, APM_ERR_REJECTED, "REPLAYED: the nonce was used for other events");
+    tell(past, APM_ERR_REJECTED,
+         refusal_of_bundle(OUTCOME_REPLAYED, "the nonce was used for other events").text);
 }
 
 /* Could the bundle, or the first one with its nonce, stand at or below the floor? */
@@ -158,17 +159,15 @@ static void refuse_pruned(struct past_outcome *past)
     const uint64_t floor = store_floor(clients->store)->height;
     const uint64_t known_ms = clock_mono_ms() - store_floor_since_ms(clients->store);
     const uint64_t buried_ms = (clients->driver->view.committed.height - floor) / BLOCKS_PER_MS_MAX;
-    char detail[PRUNED_REFUSAL_BYTES];
 
-    pruned_refusal_write(floor, known_ms > buried_ms ? known_ms : buried_ms, detail);
-    tell(past, APM_ERR_NOT_CURRENT, detail);
+    tell(past, APM_ERR_NOT_CURRENT,
+         refusal_of_pruned(floor, known_ms > buried_ms ? known_ms : buried_ms).text);
 }
 
 /* The stored blocks have neither the bundle nor its request. */
 static void refuse_unknown(struct past_outcome *past)
 {
     struct bundle_view asked = {0};
-    char detail[256];
 
     if (may_be_pruned(past)) {
         refuse_pruned(past);
@@ -181,9 +180,7 @@ static void refuse_unknown(struct past_outcome *past)
         return;
     }
     metric_add(past->clients->env->metrics, METRIC_client_refused_total, LABEL_expired, 1);
-    (void)snprintf(detail, sizeof(detail), "%s: %s", outcome_name(OUTCOME_EXPIRED),
-                   outcome_text(OUTCOME_EXPIRED));
-    tell(past, APM_ERR_REJECTED, detail);
+    tell(past, APM_ERR_REJECTED, refusal_of_bundle(OUTCOME_EXPIRED, NULL).text);
 }
 
 static void note_namespace(struct past_outcome *past, struct span space)

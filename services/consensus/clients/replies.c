@@ -8,6 +8,7 @@
 #include "common/pure/event/outcome.h"
 #include "services/consensus/clients/outcome_leases.h"
 #include "services/consensus/clients/reply_batches.h"
+#include "common/pure/event/refusal.h"
 
 static void count_drops(struct clients *clients, uint32_t n)
 {
@@ -206,17 +207,15 @@ enum metric_label clients_refusal_label(enum outcome code)
 void clients_spent(struct clients *clients, const struct hash *bundle, enum outcome code)
 {
     struct waiter waiter;
-    char detail[256];
 
-    (void)snprintf(detail, sizeof(detail), "%s: %s", outcome_name((uint8_t)code),
-                   outcome_text((uint8_t)code));
     while (waiters_claim(clients->waiters, bundle, &waiter)) {
         /* Only its bytes tell whether it repeats the same request, and they are gone. */
         if (code == OUTCOME_REPLAYED)
             clients_reply(clients, &waiter.client, bundle, APM_ERR_BUSY,
                           "its nonce was used meanwhile: send it again to learn the outcome");
         else
-            clients_reply(clients, &waiter.client, bundle, APM_ERR_REJECTED, detail);
+            clients_reply(clients, &waiter.client, bundle, APM_ERR_REJECTED,
+                          refusal_of_bundle(code, NULL).text);
     }
 }
 

@@ -18,6 +18,7 @@
 #include "common/platform/json/json_read.h"
 #include "common/platform/os/clock.h"
 #include "services/consensus/query/query.h"
+#include "common/platform/net/client_connection.h"
 
 #define SILENT_MS 3000u
 #define VISIT_MS 2000u
@@ -272,7 +273,8 @@ static void begin(struct epochs *epochs, uint64_t now_ms)
     if (card == NULL)
         return;
     const struct client_target target = {card->address, card->client_port,
-                                         &card->services[CARD_CONSENSUS].curve, CLIENT_QUEUE_FEW};
+                                         &card->services[CARD_CONSENSUS].curve, CLIENT_QUEUE_FEW,
+                                         false};
     if (client_connection_new(epochs->env->zmq, &target, &visit->line) != APM_OK)
         return;
     visit->is_asked = visit->awaits_epochs = false;

@@ -7,6 +7,7 @@
 #include "common/platform/os/log.h"
 #include "common/pure/base/bucket.h"
 #include "services/consensus/query/query.h"
+#include "common/pure/event/refusal.h"
 
 /* Taken per turn before others get theirs: so many frames, for no longer than this. */
 #define CLIENT_LISTENER_BUDGET 256u
@@ -17,50 +18,30 @@
 /* Only proofs of epochs with many validators are larger. */
 #define SMALL_ARGS_BYTES_MAX (8u * KIB)
 
-/* The rest is for the node's own operators. */
-static const struct open_query {
-    const char *verb;
-    enum apm_err (*answer)(void *state, struct span args, struct buf *ret_body);
-    bool takes_proofs; /* and answers REJECTED to a forged one */
-} open_queries[] = {
-    {"account", answer_account, false}, {"epochs", answer_epochs, true},
-    {"invited", answer_invited, false}, {"join", answer_join, false},
-    {"learn", answer_learn, true},      {"standing", answer_standing, false},
-};
-
-static const struct open_query *find_open(struct span verb)
-{
-    for (size_t i = 0; i < N_ELEMENTS(open_queries); i++)
-        if (span_eq(verb, span_of(open_queries[i].verb, strlen(open_queries[i].verb))))
-            return &open_queries[i];
-    return NULL;
-}
-
-static enum apm_err admit(struct node *node, const struct open_query *row, struct span args,
+static enum apm_err admit(struct node *node, bool takes_proofs, struct span args,
                           struct buf *ret_body)
 {
     bool is_large = args.size > SMALL_ARGS_BYTES_MAX;
 
-    if (is_large && row->takes_proofs &&
+    if (is_large && takes_proofs &&
         !bucket_take(&node->large_questions, args.size, clock_mono_us())) {
         admin_error_body(ret_body, "too many large questions arrive", "try again");
         return APM_ERR_BUSY;
     }
-    if ((is_large && !row->takes_proofs) || !json_has_few_values(args)) {
+    if ((is_large && !takes_proofs) || !json_has_few_values(args)) {
         admin_error_body(ret_body, "the arguments are too long, or too many", NULL);
         return APM_ERR_TOO_LARGE;
     }
     return APM_OK;
 }
 
-static enum apm_err refuse_closed(struct span verb, struct buf *ret_body)
+static enum apm_err refuse_closed(enum query_id id, struct buf *ret_body)
 {
-    if (reads_are_for_actors(verb))
+    if (query_needs_actor(id))
         admin_error_body(ret_body, "from another host, this question needs an actor's key",
                          "name the key's file with --key or APM2_KEY");
     else
-        admin_error_body(ret_body,
-                         "this question is answered only on the node's host, whatever key is given",
+        admin_error_body(ret_body, REFUSAL_UNKNOWN_QUERY_TEXT ", whatever key is given",
                          "type it there; from here, `apm2 lease list` with an actor's key shows "
                          "whether the cluster works");
     return APM_ERR_DENIED;
@@ -70,16 +51,17 @@ static enum apm_err refuse_closed(struct span verb, struct buf *ret_body)
 static enum apm_err answer_open(struct node *node, const struct client_ref *client,
                                 const struct wire_query *query, struct buf *ret_body)
 {
-    const struct open_query *row = find_open(query->verb);
+    const enum query_id id = query_named(query->verb);
+    const bool takes_proofs = query_audience(id) == AUDIENCE_PROVER;
 
-    if (row == NULL)
-        return refuse_closed(query->verb, ret_body);
-    bool may_forge = row->takes_proofs && client->kind == CLIENT_DOOR;
+    if (!takes_proofs && query_audience(id) != AUDIENCE_ANYBODY)
+        return refuse_closed(id, ret_body);
+    bool may_forge = takes_proofs && client->kind == CLIENT_DOOR;
     if (may_forge && client_listener_blamed(node->clients.listener, &client->route))
         return APM_ERR_DENIED;
-    enum apm_err err = admit(node, row, query->args, ret_body);
+    enum apm_err err = admit(node, takes_proofs, query->args, ret_body);
     if (err == APM_OK)
-        err = row->answer(node, query->args, ret_body);
+        err = node_answer(node, query->verb, query->args, ret_body);
     if (err == APM_ERR_REJECTED && may_forge) {
         client_listener_blame(node->clients.listener, &client->route);
         metric_add(node->env->metrics, METRIC_peer_refused_total, LABEL_stranger, 1);
@@ -112,6 +94,13 @@ static void refuse_unchecked(struct node *node, struct client_ref client, uint64
     client.request = request;
     reads_refuse(&node->reads, &(struct asker){.client = client}, err, CLIENTS_RECHECK_TEXT,
                  "try again, or ask another node");
+}
+
+static void refuse_full(struct node *node, struct client_ref client, uint64_t request)
+{
+    client.request = request;
+    reads_refuse(&node->reads, &(struct asker){.client = client}, APM_ERR_BUSY,
+                 REFUSAL_CONNECTIONS_TEXT, NULL);
 }
 
 static bool asks_for_unknown_key(const struct node *node, const struct wire_query *query)
@@ -159,9 +148,12 @@ static void recheck_read(struct node *node, const struct client_ref *client,
 static void on_read(struct node *node, const struct client_ref *client, const struct key *origin,
                     const struct wire_read *read)
 {
-    bool is_stream = span_eq(read->verb, log_text(STREAM_VERB));
+    const enum query_id id = query_named(read->verb);
 
-    if (!is_stream && !reads_are_for_actors(read->verb))
+    /* A client without a place still has to learn who the validators are. */
+    if (!reads_admit_connection(&node->reads, client, origin, read) && id != QUERY_epochs)
+        refuse_full(node, *client, read->request);
+    else if (!query_needs_actor(id))
         on_open_query(node, client, origin,
                       &(struct wire_query){read->request, read->verb, read->args});
     else if (client->kind == CLIENT_DOOR && may_lag(node, client) &&

@@ -3,6 +3,7 @@
 #include "common/platform/os/mem.h"
 #include "common/pure/base/must.h"
 #include "common/pure/event/bundle.h"
+#include "common/pure/event/refusal.h"
 
 /* ---- life ---- */
 
@@ -136,9 +137,9 @@ const char *mempool_verdict_text(enum mempool_verdict verdict)
     case MEMPOOL_COMMITTED:
         return "already committed";
     case MEMPOOL_EXPIRED:
-        return "expiry height has passed";
+        return REFUSAL_EXPIRY_TEXT "has passed";
     case MEMPOOL_EXPIRY_TOO_FAR:
-        return "expiry height is too far ahead";
+        return REFUSAL_EXPIRY_TEXT "is too far ahead";
     case MEMPOOL_BUSY_BUNDLES:
         return "too many bundles are waiting";
     case MEMPOOL_BUSY_BYTES:
@@ -298,6 +299,7 @@ static struct mempool_item item_of(const struct mempool *pool, const struct memp
         .nonce = entry->nonce,
         .cost = entry->cost,
         .is_config = entry->is_config,
+        .is_renewal = entry->is_renewal,
         .expiry_height = entry->expiry_height,
         .received_ms = entry->received_ms,
     };

@@ -2,40 +2,6 @@
 #include "services/consensus/reads/reads.h"
 #include "services/consensus/query/query.h"
 
-static const struct readable {
-    const char *verb;
-    enum read_subject subject;
-    bool is_in_namespace;
-} readables[] = {
-    {"leases", READ_LEASES, true},
-    {"capabilities", READ_CAPABILITIES, true},
-    {"lease_scope", READ_SCOPE, true},
-    {"actors", READ_ACTORS, false},
-    {"event_get", READ_EVENT, false},
-    {"lease_await", READ_AWAIT, true},
-    {"page", READ_PAGE, false},
-    {"parameters", READ_PARAMETERS, true},
-    {"namespaces", READ_NAMESPACES, false},
-    {"definitions", READ_DEFINITIONS, true},
-    {"room", READ_ROOM, true},
-    {"lease_proof", READ_LEASE_PROOF, true},
-    {"object_proof", READ_OBJECT_PROOF, true},
-    {"record_proof", READ_RECORD_PROOF, false},
-};
-
-static const struct readable *find_readable(struct span verb)
-{
-    for (size_t i = 0; i < N_ELEMENTS(readables); i++)
-        if (span_eq(verb, span_of(readables[i].verb, strlen(readables[i].verb))))
-            return &readables[i];
-    return NULL;
-}
-
-bool reads_are_for_actors(struct span verb)
-{
-    return find_readable(verb) != NULL;
-}
-
 /* A node that is loading may not have replayed the actor's capability yet. After an outage, f + 1
  * such nodes would confirm a false refusal. */
 static void deny(struct reads *reads, const struct asker *asker, const char *why, const char *hint)
@@ -65,14 +31,14 @@ static bool may_read_all(const struct reads *reads, const struct asker *asker)
 }
 
 /* lookup.c and pages.c ask again, once they know the namespace. */
-static bool may_ask(const struct reads *reads, const struct asker *asker,
-                    const struct readable *readable, struct span args)
+static bool may_ask(const struct reads *reads, const struct asker *asker, enum query_id id,
+                    struct span args)
 {
     char space[ID_BYTES_MAX + 1];
 
-    if (readable->subject == READ_NAMESPACES)
+    if (query_audience(id) == AUDIENCE_READER_OF_ALL)
         return may_read_all(reads, asker);
-    if (!readable->is_in_namespace)
+    if (query_audience(id) != AUDIENCE_READER)
         return true;
     if (!query_text(args, "namespace", space))
         memcpy(space, NAMESPACE_KERNEL, sizeof(NAMESPACE_KERNEL));
@@ -82,7 +48,7 @@ static bool may_ask(const struct reads *reads, const struct asker *asker,
 bool reads_may_lack_right(const struct reads *reads, const struct wire_read *message)
 {
     const struct authority *authority = replica_authority_now(reads->replica);
-    const struct readable *readable = find_readable(message->verb);
+    const enum query_id id = query_named(message->verb);
     const struct asker asker = {.actor = message->actor};
     char space[ID_BYTES_MAX + 1];
 
@@ -93,7 +59,7 @@ bool reads_may_lack_right(const struct reads *reads, const struct wire_read *mes
     /* Other reads that name no namespace ask for the right only once they are current. */
     if (query_text(message->args, "namespace", space))
         return !reads_may(reads, &asker, span_of(space, strlen(space)));
-    return readable != NULL && !may_ask(reads, &asker, readable, message->args);
+    return !may_ask(reads, &asker, id, message->args);
 }
 
 bool reads_admit_actor(struct reads *reads, const struct asker *asker, const struct key *connection,
@@ -124,16 +90,26 @@ bool reads_ask_as_actor(struct reads *reads, const struct client_ref *client,
                         const struct key *connection, const struct wire_read *message)
 {
     struct asker asker = {.client = *client, .actor = message->actor};
-    const struct readable *readable = find_readable(message->verb);
+    const enum query_id id = query_named(message->verb);
 
-    if (readable == NULL)
+    if (!query_needs_actor(id) || id == QUERY_stream)
         return false;
     asker.client.request = message->request;
     if (!reads_admit_actor(reads, &asker, connection, &message->proof))
         return true;
-    if (!may_ask(reads, &asker, readable, message->args))
+    if (!may_ask(reads, &asker, id, message->args))
         reads_refuse_namespace(reads, &asker);
     else
-        reads_ask(reads, &asker, readable->subject, message->args);
+        reads_ask(reads, &asker, id, message->args);
     return true;
+}
+
+bool reads_admit_connection(struct reads *reads, const struct client_ref *client,
+                            const struct key *connection, const struct wire_read *message)
+{
+    return clients_is_admitted(reads->clients, client) ||
+           !authority_holds_any(replica_authority_now(reads->replica), &message->actor,
+                                reads_now_ms(reads)) ||
+           !reader_proofs_check(&reads->proofs, connection, &message->actor, &message->proof) ||
+           clients_admit_connection(reads->clients, client, &message->actor, false);
 }

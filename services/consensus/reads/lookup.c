@@ -357,7 +357,7 @@ static enum apm_err find_record(struct lookup *lookup, struct span args,
                          : err;
 }
 
-void lookup_begin(struct reads *reads, const struct asker *asker, enum read_subject subject,
+void lookup_begin(struct reads *reads, const struct asker *asker, enum query_id subject,
                   struct span args)
 {
     struct lookup *lookup = mem_new(1, sizeof(*lookup));
@@ -365,7 +365,7 @@ void lookup_begin(struct reads *reads, const struct asker *asker, enum read_subj
     enum apm_err err;
 
     *lookup = (struct lookup){.reads = reads, .asker = *asker};
-    lookup->is_proof = subject == READ_RECORD_PROOF;
+    lookup->is_proof = subject == QUERY_record_proof;
     if (lookup->is_proof)
         lookup->wish = prove_wish_of(args);
     reads->n_lookups++;

@@ -29,6 +29,7 @@
 #include "services/consensus/roster/roster.h"
 #include "services/consensus/signer/statements.h"
 #include "services/consensus/store/store.h"
+#include "common/pure/read/query_table.h"
 
 /* Who asked: over the local socket by a ticket, over the client port by a route. */
 struct asker {
@@ -42,23 +43,6 @@ static inline bool asker_is_operator(const struct asker *asker)
 {
     return asker->ticket != 0 || asker->client.kind == CLIENT_ADMIN;
 }
-
-enum read_subject {
-    READ_LEASES,
-    READ_CAPABILITIES,
-    READ_ACTORS,
-    READ_SCOPE,
-    READ_NAMESPACES,
-    READ_PARAMETERS,
-    READ_DEFINITIONS,
-    READ_PAGE,
-    READ_ROOM,
-    READ_EVENT,
-    READ_LEASE_PROOF,
-    READ_OBJECT_PROOF,
-    READ_RECORD_PROOF,
-    READ_AWAIT
-};
 
 struct reads {
     /* Borrowed. */
@@ -93,7 +77,7 @@ void reads_start(struct reads *reads);
 void reads_enter_epoch(struct reads *reads);
 void reads_stop(struct reads *reads);
 
-void reads_ask(struct reads *reads, const struct asker *asker, enum read_subject subject,
+void reads_ask(struct reads *reads, const struct asker *asker, enum query_id subject,
                struct span args);
 /* The answer to one of them, or a refusal in words. */
 void reads_answer(struct reads *reads, const struct asker *asker, enum apm_err err,
@@ -135,8 +119,10 @@ bool reads_admit_actor(struct reads *reads, const struct asker *asker, const str
                        const struct sig *proof);
 /* Would this node refuse the read or the stream for lack of a right, by what it has executed? */
 bool reads_may_lack_right(const struct reads *reads, const struct wire_read *message);
-/* May an actor on another host ask this? */
-bool reads_are_for_actors(struct span verb);
+/* Gives the connection of a proven actor one of the node's places, unless it has one. False: all
+ * are taken. Other askers need no place, because they are refused or get cheap answers. */
+bool reads_admit_connection(struct reads *reads, const struct client_ref *client,
+                            const struct key *connection, const struct wire_read *message);
 
 /* objects.c: the state as it is executed here, whether that is current or not. */
 enum apm_err query_account(const struct reads *reads, struct span args, struct buf *ret_body);
@@ -169,7 +155,7 @@ void lease_await_turn(struct reads *reads, uint64_t now_ms);
 void lease_await_stop(struct reads *reads);
 
 /* lookup.c: the outcome of a bundle, or a record; or their proof. */
-void lookup_begin(struct reads *reads, const struct asker *asker, enum read_subject subject,
+void lookup_begin(struct reads *reads, const struct asker *asker, enum query_id subject,
                   struct span args);
 
 #endif

@@ -124,7 +124,7 @@ bool streams_ask_as_actor(struct streams *streams, const struct client_ref *clie
 {
     struct asker asker = {.client = *client, .actor = message->actor};
 
-    if (!span_eq(message->verb, log_text(STREAM_VERB)))
+    if (query_named(message->verb) != QUERY_stream)
         return false;
     asker.client.request = message->request;
     if (streams->reads->driver->phase == NODE_LOADING)

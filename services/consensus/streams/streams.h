@@ -16,7 +16,6 @@
 #include "services/consensus/streams/shelf_load.h"
 
 #define STREAMS_MAX 4096u
-#define STREAM_VERB "stream"
 
 struct follower;
 

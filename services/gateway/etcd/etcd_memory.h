@@ -8,7 +8,7 @@
 
 #include "services/gateway/etcd/etcd.h"
 #include "services/gateway/server/caller.h"
-#include "services/libapm2/list.h"
+#include "services/libapm2/base/list.h"
 
 struct etcd_memory {
     /* The newest that was seen. Answers about leases carry it, as etcd's carry their member's. */

@@ -12,7 +12,7 @@
 #include "common/platform/keys/caller_file.h"
 #include "common/pure/base/bucket.h"
 #include "services/gateway/server/pending.h"
-#include "services/libapm2/list.h"
+#include "services/libapm2/base/list.h"
 
 #define APIS_MAX 4u
 

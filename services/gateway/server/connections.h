@@ -14,7 +14,7 @@
 #include "services/gateway/server/handshakes.h"
 #include "services/gateway/server/listeners.h"
 #include "services/gateway/server/tls.h"
-#include "services/libapm2/list.h"
+#include "services/libapm2/base/list.h"
 
 #define CONNECTION_REQUEST_MS 5000u /* from connecting, or from a later request's first line */
 #define CONNECTION_STALL_MS 10000u  /* in which the client reads nothing of what waits for it */

@@ -11,7 +11,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "services/libapm2/list.h"
+#include "services/libapm2/base/list.h"
 
 /* GnuTLS would collect a message of up to 16 MiB. */
 #define HANDSHAKE_BYTES_MAX (32u * 1024u)

@@ -44,8 +44,8 @@ void timer_set(struct timer *timer, struct server *server, uint64_t delay_ms,
     timer->agenda = &server->agenda;
     timer->fire = fire;
     timer->state = state;
-    agenda_set(timer->agenda, &timer->alarm,
-               delay_ms < CLOCK_NEVER - now_ms ? now_ms + delay_ms : CLOCK_NEVER);
+    timer_heap_set(timer->agenda, &timer->alarm,
+                   delay_ms < CLOCK_NEVER - now_ms ? now_ms + delay_ms : CLOCK_NEVER);
 }
 
 void timer_start(struct timer *timer, struct caller *caller, uint64_t delay_ms,
@@ -57,15 +57,16 @@ void timer_start(struct timer *timer, struct caller *caller, uint64_t delay_ms,
 void timer_cancel(struct timer *timer)
 {
     if (timer->agenda != NULL)
-        agenda_set(timer->agenda, &timer->alarm, CLOCK_NEVER);
+        timer_heap_set(timer->agenda, &timer->alarm, CLOCK_NEVER);
 }
 
 void timers_turn(struct server *server, uint64_t now_ms)
 {
     uint64_t until_us = clock_mono_us() + SLICE_US;
-    struct alarm *alarm;
+    struct heap_timer *alarm;
 
-    while (clock_mono_us() < until_us && (alarm = agenda_take(&server->agenda, now_ms)) != NULL) {
+    while (clock_mono_us() < until_us &&
+           (alarm = timer_heap_take(&server->agenda, now_ms)) != NULL) {
         struct timer *timer = OWNER_OF(alarm, struct timer, alarm);
         timer->fire(timer->state);
         exchanges_release(server);

@@ -9,7 +9,7 @@
 #define APM2_GATEWAY_PENDING_H
 
 #include "services/gateway/server/caller.h"
-#include "services/libapm2/agenda.h"
+#include "services/libapm2/base/timer_heap.h"
 
 /* `call` is closed when this returns. */
 typedef void pending_fn(void *state, struct apm2_call *call);
@@ -26,8 +26,8 @@ void pending_start(struct pending *pending, struct apm2_call *call, pending_fn *
 void pending_cancel(struct pending *pending);
 
 struct timer {
-    struct alarm alarm;
-    struct agenda *agenda;
+    struct heap_timer alarm;
+    struct timer_heap *agenda;
     void (*fire)(void *state);
     void *state;
 };

@@ -115,7 +115,7 @@ uint64_t server_deadline_ms(void *state)
 
     if (connections_are_due(&server->connections) || server->unparsed.first != NULL)
         return 0;
-    return agenda_next_ms(&server->agenda);
+    return timer_heap_next_ms(&server->agenda);
 }
 
 void server_health(void *state, struct health *health)
@@ -216,7 +216,7 @@ void server_stop(void *state)
     probe_stop(&server->probe);
     connections_stop(server);
     callers_stop(server);
-    agenda_release(&server->agenda);
+    timer_heap_release(&server->agenda);
     tls_unref(&server->tls);
     apm2_cluster_close(&server->cluster);
     free(server->genesis);

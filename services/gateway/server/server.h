@@ -30,7 +30,7 @@ struct server {
     char url_texts[URLS_MAX][URL_BYTES];
     const char *url_list[URLS_MAX + 1];
 
-    struct agenda agenda;
+    struct timer_heap agenda;
     struct callers callers;
     struct listeners listeners;
     struct connections connections;

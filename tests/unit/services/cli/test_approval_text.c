@@ -3,7 +3,7 @@
 
 #include "common/platform/os/log.h"
 #include "common/platform/schema/definition_json.h"
-#include "services/libapm2/approval_policy.h"
+#include "services/libapm2/api/approval_policy.h"
 #include "tests/support/unit.h"
 
 static const struct {

@@ -1,6 +1,6 @@
 #include "common/pure/base/ids.h"
 #include "services/cli/lease/hold_times.h"
-#include "services/libapm2/lease_term.h"
+#include "services/libapm2/lease/lease_term.h"
 #include "tests/support/unit.h"
 
 #define NOW UINT64_C(5000000)

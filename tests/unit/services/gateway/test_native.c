@@ -5,7 +5,7 @@
 #include "services/gateway/native/native.h"
 #include "services/gateway/native/openapi.h"
 #include "services/gateway/native/operations.h"
-#include "services/libapm2/row_window.h"
+#include "services/libapm2/confirm/row_window.h"
 #include "tests/support/golden.h"
 #include "tests/support/unit.h"
 

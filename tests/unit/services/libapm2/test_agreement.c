@@ -1,4 +1,4 @@
-#include "services/libapm2/agreement.h"
+#include "services/libapm2/transport/agreement.h"
 #include "tests/support/unit.h"
 
 /* "Aa" tells the fact A, and beside it a; "  " has told nothing. */

@@ -1,11 +1,14 @@
 #include "common/pure/base/ids.h"
 #include "common/pure/event/cost.h"
-#include "services/libapm2/lease_term.h"
-#include "services/libapm2/merge_rules.h"
-#include "services/libapm2/place_tally.h"
-#include "services/libapm2/retry.h"
-#include "services/libapm2/take_rules.h"
+#include "services/libapm2/lease/lease_term.h"
+#include "services/libapm2/engine/merge_rules.h"
+#include "services/libapm2/lease/place_tally.h"
+#include "services/libapm2/engine/retry.h"
+#include "services/libapm2/lease/take_rules.h"
 #include "tests/support/unit.h"
+#include "common/pure/event/refusal.h"
+#include "services/libapm2/cluster/cluster.h"
+#include "services/libapm2/apm2_command.h"
 
 #define NOW 100000u
 #define STAYS 9u
@@ -30,7 +33,7 @@ static const struct failover_row {
 START_TEST(a_failing_node_is_left)
 {
     const struct failover_row *row = &failovers[_i];
-    const struct failover_nodes nodes = {4, 0, row->is_doubted, row->is_witness};
+    const struct failover_nodes nodes = {4, 0, row->is_doubted, row->is_witness, 0, 0};
     struct failover failover = row->failover;
     uint32_t node = STAYS;
 
@@ -40,10 +43,19 @@ START_TEST(a_failing_node_is_left)
 }
 END_TEST
 
+static uint64_t expiry_heights_for(uint64_t max)
+{
+    static struct genesis genesis;
+    static struct apm2_cluster cluster = {.genesis = &genesis};
+
+    genesis.parameters.bundle_expiry_heights_max = max;
+    return apm2_cluster_limits(&cluster).expiry_heights;
+}
+
 START_TEST(limits_and_pauses_stay_in_bounds)
 {
-    ck_assert_uint_eq(retry_expiry_heights(10000), 5000);
-    ck_assert_uint_eq(retry_expiry_heights(100), 50);
+    ck_assert_uint_eq(expiry_heights_for(10000), 5000);
+    ck_assert_uint_eq(expiry_heights_for(100), 50);
     ck_assert_uint_eq(retry_pause_ms(20, 2, 1000), 80);
     ck_assert_uint_eq(retry_pause_ms(20, UINT32_MAX, 1000), 1000);
     ck_assert_uint_eq(after_ms(NOW, UINT64_MAX), UINT64_MAX);
@@ -134,10 +146,12 @@ END_TEST
 
 START_TEST(a_refusal_says_nothing_about_leases)
 {
-    ck_assert_int_eq(take_refusal_outcome("EXPIRED: long ago"), OUTCOME_EXPIRED);
-    ck_assert_int_eq(take_refusal_outcome("expiry height has passed"), OUTCOME_EXPIRED);
-    ck_assert_int_eq(take_refusal_outcome("LEASE_NO_SESSION: a lie"), OUTCOME_APPLIED);
-    ck_assert_int_eq(take_refusal_outcome("EXPIRED"), OUTCOME_APPLIED);
+    ck_assert_int_eq(refusal_decode("REJECTED", "EXPIRED: long ago").outcome, OUTCOME_EXPIRED);
+    ck_assert_int_eq(refusal_decode("REJECTED", "expiry height has passed").outcome,
+                     OUTCOME_EXPIRED);
+    ck_assert_int_eq(refusal_decode("REJECTED", "LEASE_NO_SESSION: a lie").outcome,
+                     OUTCOME_APPLIED);
+    ck_assert_int_eq(refusal_decode("REJECTED", "EXPIRED").outcome, OUTCOME_APPLIED);
 }
 END_TEST
 

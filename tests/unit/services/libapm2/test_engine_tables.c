@@ -2,46 +2,47 @@
 
 #include "common/platform/os/clock.h"
 #include "common/pure/base/ids.h"
-#include "services/libapm2/agenda.h"
-#include "services/libapm2/latch.h"
-#include "services/libapm2/number_map.h"
+#include "services/libapm2/base/timer_heap.h"
+#include "services/libapm2/base/latch.h"
+#include "services/libapm2/base/number_map.h"
 #include "tests/support/unit.h"
 
 #define N 500u
 
 START_TEST(alarms_ring_by_time_and_then_in_the_order_of_setting)
 {
-    struct agenda agenda = {.n = 0};
-    struct alarm alarms[N] = {{0}};
-    const struct alarm *last = NULL;
+    struct timer_heap timers = {.n = 0};
+    struct heap_timer alarms[N] = {{0}};
+    const struct heap_timer *last = NULL;
     uint32_t n_rung = 0;
 
     for (uint32_t i = 0; i < N; i++)
-        agenda_set(&agenda, &alarms[i], 1000 - i);
+        timer_heap_set(&timers, &alarms[i], 1000 - i);
     for (uint32_t i = 0; i < N; i++)
-        agenda_set(&agenda, &alarms[i], i % 5 == 0 ? CLOCK_NEVER : 1 + i * 7919 % 13);
-    ck_assert_ptr_null(agenda_take(&agenda, 0));
-    for (struct alarm *alarm; (alarm = agenda_take(&agenda, 13)) != NULL; last = alarm, n_rung++)
+        timer_heap_set(&timers, &alarms[i], i % 5 == 0 ? CLOCK_NEVER : 1 + i * 7919 % 13);
+    ck_assert_ptr_null(timer_heap_take(&timers, 0));
+    for (struct heap_timer *alarm; (alarm = timer_heap_take(&timers, 13)) != NULL;
+         last = alarm, n_rung++)
         ck_assert(last == NULL || last->at_ms < alarm->at_ms ||
                   (last->at_ms == alarm->at_ms && last < alarm));
     ck_assert_uint_eq(n_rung, N - N / 5);
-    ck_assert_uint_eq(agenda_next_ms(&agenda), CLOCK_NEVER);
-    agenda_release(&agenda);
+    ck_assert_uint_eq(timer_heap_next_ms(&timers), CLOCK_NEVER);
+    timer_heap_release(&timers);
 }
 END_TEST
 
 START_TEST(advancing_never_puts_off)
 {
-    struct agenda agenda = {.n = 0};
-    struct alarm alarm = {0};
+    struct timer_heap timers = {.n = 0};
+    struct heap_timer alarm = {0};
 
-    agenda_advance(&agenda, &alarm, 50);
-    agenda_advance(&agenda, &alarm, 70);
-    agenda_advance(&agenda, &alarm, CLOCK_NEVER);
-    ck_assert_uint_eq(agenda_next_ms(&agenda), 50);
-    agenda_advance(&agenda, &alarm, 20);
-    ck_assert_ptr_eq(agenda_take(&agenda, 20), &alarm);
-    agenda_release(&agenda);
+    timer_heap_advance(&timers, &alarm, 50);
+    timer_heap_advance(&timers, &alarm, 70);
+    timer_heap_advance(&timers, &alarm, CLOCK_NEVER);
+    ck_assert_uint_eq(timer_heap_next_ms(&timers), 50);
+    timer_heap_advance(&timers, &alarm, 20);
+    ck_assert_ptr_eq(timer_heap_take(&timers, 20), &alarm);
+    timer_heap_release(&timers);
 }
 END_TEST
 
@@ -86,7 +87,7 @@ START_TEST(unlocking_wakes_every_waiter_of_a_listed_latch)
     for (uint32_t i = 0; i < N; i++)
         while (atomic_load(&latches[i].state) == 0)
             (void)usleep(1000);
-    ck_assert(!latch_wait(&latches[0], clock_mono_ms() + 2));
+    ck_assert(!latch_wait(&latches[0], 2));
 
     latches_open_and_unlock(&list, &mutex);
     for (uint32_t i = 0; i <= N; i++)

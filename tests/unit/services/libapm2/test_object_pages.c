@@ -1,10 +1,10 @@
 /* What one node cannot make a client believe about objects. */
-#include "services/libapm2/object_pages.h"
+#include "services/libapm2/confirm/object_pages.h"
 
 #include "common/platform/os/log.h"
 #include "common/pure/object/object_fact.h"
-#include "services/libapm2/opinion.h"
-#include "services/libapm2/read_rules.h"
+#include "services/libapm2/base/failure.h"
+#include "services/libapm2/confirm/read_rules.h"
 #include "tests/support/unit.h"
 
 /* One object for each letter, with the value "value". It borrows from static memory. */
@@ -52,7 +52,7 @@ START_TEST(every_list_ends)
 }
 END_TEST
 
-static struct testimony testimony_at(enum page_form form, uint64_t revision)
+static struct answer_digest testimony_at(enum page_form form, uint64_t revision)
 {
     struct wire_page page = page_of("", 0);
     uint8_t bytes[KIB];
@@ -60,12 +60,13 @@ static struct testimony testimony_at(enum page_form form, uint64_t revision)
     page.n_records = revision;
     const struct statement statement = {
         "OK", "{}", span_of(bytes, wire_encode(WIRE_page, &page, bytes, sizeof(bytes)))};
-    return testimony_of(&(struct read_context){.wants_page = true, .form = form}, &statement);
+    return answer_digest_of(&(struct read_context){.wants_page = true, .form = form}, &statement);
 }
 
 START_TEST(the_revision_of_a_list_is_a_fact)
 {
-    struct testimony old = testimony_at(PAGE_OF_OBJECTS, 1), new = testimony_at(PAGE_OF_OBJECTS, 9);
+    struct answer_digest old = testimony_at(PAGE_OF_OBJECTS, 1),
+                         new = testimony_at(PAGE_OF_OBJECTS, 9);
 
     ck_assert(!hash_eq(&old.fact, &new.fact));
     old = testimony_at(PAGE_OF_PRESENT_OBJECT, 1);

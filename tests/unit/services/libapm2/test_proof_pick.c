@@ -1,5 +1,5 @@
 /* proof_pick: which of three signed answers make a proof for f = 1. */
-#include "services/libapm2/proof_pick.h"
+#include "services/libapm2/confirm/proof_pick.h"
 
 #include "tests/support/unit.h"
 

@@ -1,10 +1,9 @@
 /* A refusal by a pruned node means "expired" only for a bundle that is younger than what is pruned.
  */
-#include "services/libapm2/apm2_internal.h"
+#include "services/libapm2/transport/client.h"
 
 #include "common/platform/os/clock.h"
-#include "common/pure/event/pruned_refusal.h"
-#include "services/libapm2/take_rules.h"
+#include "common/pure/event/refusal.h"
 #include "tests/support/unit.h"
 
 #define HOUR_MS 3600000u
@@ -22,13 +21,13 @@ static const struct row {
 START_TEST(only_a_younger_bundle_has_expired)
 {
     const struct row *row = &rows[_i];
-    char text[PRUNED_REFUSAL_BYTES];
-    struct apm2_reply reply = {.kind = APM2_REFUSED, .error = "NOT_CURRENT", .detail = text};
+    const struct refusal_text pruned = refusal_of_pruned(UINT64_MAX, row->pruned_ago_ms);
+    struct apm2_reply reply = {.kind = APM2_REFUSED, .error = "NOT_CURRENT", .detail = pruned.text};
 
-    pruned_refusal_write(UINT64_MAX, row->pruned_ago_ms, text);
     reply_resolve_pruned(&reply, row->is_known ? clock_boot_ms() - row->signed_ago_ms : 0);
-    ck_assert(error_is_passing(reply.error) == !row->is_expired);
-    ck_assert((take_refusal_outcome(reply.detail) == OUTCOME_EXPIRED) == row->is_expired);
+    ck_assert(refusal_decode(reply.error, reply.detail).is_transient == !row->is_expired);
+    ck_assert((refusal_decode(reply.error, reply.detail).outcome == OUTCOME_EXPIRED) ==
+              row->is_expired);
 }
 END_TEST
 
@@ -38,7 +37,7 @@ START_TEST(other_refusals_stay)
         .kind = APM2_REFUSED, .error = "NOT_CURRENT", .detail = "PRUNED: 99999999 ms ago"};
 
     reply_resolve_pruned(&reply, clock_boot_ms());
-    ck_assert(error_is_passing(reply.error));
+    ck_assert(refusal_decode(reply.error, reply.detail).is_transient);
 }
 END_TEST
 

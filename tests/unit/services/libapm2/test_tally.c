@@ -1,25 +1,25 @@
-#include "services/libapm2/tally.h"
+#include "services/libapm2/confirm/tally.h"
 #include "tests/support/unit.h"
 
 /* Two characters for each seat: its fact and its details. A small letter is an absence, '!' a
  * failure, and the details '#' mean a digest without content. ". " is absent, "  " still awaited.
  */
-static struct tally tally_of(const char *seats, uint64_t height, struct testimony *room)
+static struct tally tally_of(const char *seats, uint64_t height, struct answer_digest *room)
 {
-    struct tally tally = {.testimonies = room, .n_seats = (uint32_t)strlen(seats) / 2};
+    struct tally tally = {.digests = room, .n_seats = (uint32_t)strlen(seats) / 2};
 
     tally.n_needed = (tally.n_seats - 1) / 3 + 1;
     for (uint32_t i = 0; i < tally.n_seats; i++) {
         uint8_t fact = (uint8_t)seats[2 * i], details = (uint8_t)seats[2 * i + 1];
-        room[i] = (struct testimony){.is_told = fact != ' ' && fact != '.',
-                                     .is_failure = fact == '!',
-                                     .proves_nothing = fact == '!',
-                                     .lacks_content = details == '#',
-                                     .is_present = fact >= 'A' && fact <= 'Z',
-                                     .is_near_end = details == '~',
-                                     .height = height,
-                                     .fact = {{fact}},
-                                     .all = {{fact, details}}};
+        room[i] = (struct answer_digest){.is_told = fact != ' ' && fact != '.',
+                                         .is_failure = fact == '!',
+                                         .proves_nothing = fact == '!',
+                                         .lacks_content = details == '#',
+                                         .is_present = fact >= 'A' && fact <= 'Z',
+                                         .is_near_end = details == '~',
+                                         .height = height,
+                                         .fact = {{fact}},
+                                         .all = {{fact, details}}};
         tally.absent |= fact == '.' ? seat_bit(i) : 0;
     }
     return tally;
@@ -40,7 +40,7 @@ static const struct {
 
 START_TEST(a_read_settles)
 {
-    struct testimony room[7];
+    struct answer_digest room[7];
     const struct tally tally = tally_of(reads[_i].seats, 1, room);
 
     ck_assert_uint_eq(tally_settle(&tally), reads[_i].settled);
@@ -49,7 +49,7 @@ END_TEST
 
 START_TEST(details_of_fewer_will_do_in_the_end)
 {
-    struct testimony room[4];
+    struct answer_digest room[4];
     struct tally tally = tally_of("A1A2X1  ", 1, room);
 
     ck_assert_uint_eq(tally_settle(&tally), 0);
@@ -79,7 +79,7 @@ static const struct {
 
 START_TEST(only_liars_are_named)
 {
-    struct testimony room[HEARING_ROUNDS][4];
+    struct answer_digest room[HEARING_ROUNDS][4];
     struct tally rounds[HEARING_ROUNDS];
     uint64_t suspects = UINT64_MAX;
 

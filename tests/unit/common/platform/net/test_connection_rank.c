@@ -25,14 +25,29 @@ static void fill(uint32_t n_good)
 START_TEST(strangers_displace_nobody_in_good_standing)
 {
     fill(PLACES / 2);
-    ck_assert_ptr_eq(connection_least_entitled(connections, 0), &connections[PLACES / 2]);
+    ck_assert_ptr_eq(connection_least_entitled(connections, PLACES, 0), &connections[PLACES / 2]);
 }
 END_TEST
 
 START_TEST(many_keys_lock_no_newcomer_out)
 {
-    fill(PLACES - (uint32_t)_i);
-    ck_assert_ptr_eq(connection_least_entitled(connections, 0), &connections[0]);
+    const uint32_t n_good = PLACES - (uint32_t)_i, tenant = 1000, other = 1001;
+
+    fill(n_good);
+    for (uint32_t i = 0; i < n_good; i++)
+        connections[i].owner = tenant;
+    ck_assert(!connection_free_standing(connections, PLACES, tenant, n_good));
+    ck_assert(connection_free_standing(connections, PLACES, other, n_good));
+    ck_assert_ptr_eq(connection_least_entitled(connections, PLACES, 0), &connections[n_good - 1]);
+}
+END_TEST
+
+START_TEST(a_newcomer_takes_no_place_of_a_modest_tenant)
+{
+    fill(PLACES - 1);
+    ck_assert(connection_free_standing(connections, PLACES, 1000, PLACES));
+    ck_assert(!connection_free_standing(connections, PLACES, 1000, PLACES - 1));
+    ck_assert_ptr_eq(connection_least_entitled(connections, PLACES, 0), &connections[PLACES - 1]);
 }
 END_TEST
 
@@ -172,6 +187,7 @@ START_TEST(only_what_libzmq_held_for_a_whole_round_is_unfinished)
 END_TEST
 
 UNIT_MAIN("connection_rank", NULL, NULL, {
+    tcase_add_test(tc, a_newcomer_takes_no_place_of_a_modest_tenant);
     tcase_add_test(tc, strangers_displace_nobody_in_good_standing);
     tcase_add_loop_test(tc, many_keys_lock_no_newcomer_out, 0, 3);
     tcase_add_test(tc, of_one_address_the_largest_sender_goes);

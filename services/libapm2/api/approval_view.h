@@ -1,0 +1,53 @@
+/*
+ * approval_view - the versions of one namespace's types, and a typed object as an approval.
+ *
+ * No I/O. The caller reads the list of versions, and then the definitions that turn out to be
+ * needed. docs/approvals.md describes the JSON.
+ */
+#ifndef APM2_LIBAPM2_APPROVAL_VIEW_H
+#define APM2_LIBAPM2_APPROVAL_VIEW_H
+
+#include "common/platform/schema/definition_json.h"
+#include "common/platform/schema/schema_row.h"
+#include "services/libapm2/apm2_objects.h"
+#include "services/libapm2/api/approval_policy.h"
+
+struct policy_version {
+    struct schema_row row;
+    bool is_newest;
+    struct definition *definition; /* NULL: it has not been read */
+    char *answer;                  /* in which it came */
+};
+
+/* Zeroed: there are none. */
+struct policy_versions {
+    struct policy_version *all;
+    size_t n;
+};
+
+/* From answers to the question `definitions`. False: it is malformed. */
+bool policy_versions_read(struct policy_versions *versions, const char *space, const char *answer);
+bool policy_version_learn(struct policy_version *version, const char *answer);
+void policy_versions_release(struct policy_versions *versions);
+
+/* Is it the newest version of the type that governs this object, or that this policy names? */
+bool policy_version_governs(const struct policy_version *version, const char *name);
+bool policy_version_is_named(const struct policy_version *version, const char *policy);
+/* Another version of the same type. NULL: it is not in the list. */
+struct policy_version *policy_versions_find(const struct policy_versions *versions,
+                                            const struct policy_version *newest, uint64_t number);
+
+/* The definitions have been read. */
+struct approval_view {
+    const struct apm2_object *object;
+    const struct policy_version *newest;
+    const struct approval_policy *policy;
+    const struct policy_version *voted; /* of object->votes_version; NULL: nobody has voted */
+};
+
+struct hash approval_view_digest(const struct apm2_object *object);
+bool approval_view_has_ended(const struct approval_view *view);
+/* A new reference. */
+json_t *approval_view_json(const struct approval_view *view);
+
+#endif

@@ -1,0 +1,135 @@
+/* Opens and closes sessions, and changes their settings. */
+#include <stdio.h>
+#include <unistd.h>
+
+#include "common/platform/os/mem.h"
+#include "common/pure/base/must.h"
+#include "services/libapm2/api/call.h"
+#include "services/libapm2/lease/held.h"
+#include "services/libapm2/watch/watch.h"
+
+#define TTL_DEFAULT_MS 10000u
+/* What is not released in this time expires. */
+#define CLOSE_MS 2000u
+
+static struct apm2_session *new_session(struct engine *engine)
+{
+    struct apm2_session *session = mem_new(1, sizeof(*session));
+
+    *session = (struct apm2_session){.engine = engine,
+                                     .n_references = 1,
+                                     .space = NAMESPACE_KERNEL,
+                                     .ttl_ms = TTL_DEFAULT_MS,
+                                     .fd = -1};
+    MUST(pthread_cond_init(&session->released, NULL) == 0);
+    return session;
+}
+
+bool apm2_session_open(const char *genesis_path, const char *key_path,
+                       struct apm2_session **ret_session, struct apm2_error_detail *ret_detail)
+{
+    struct engine *engine = NULL;
+
+    if (!engine_pool_join(genesis_path, key_path, &engine, ret_detail))
+        return false;
+    *ret_session = new_session(engine);
+    return true;
+}
+
+bool apm2_session_adopt(const struct apm2_setup *setup, struct apm2_session **ret_session,
+                        struct apm2_error_detail *ret_detail)
+{
+    struct engine *engine = NULL;
+
+    if (!engine_start(setup, &engine, ret_detail))
+        return false;
+    engine->is_adopted = true;
+    *ret_session = new_session(engine);
+    return true;
+}
+
+static void end_work(struct apm2_session *session)
+{
+    uint64_t until_ms = io_now_ms() + CLOSE_MS + 2 * engine_allowance_ms(session->engine);
+
+    session->is_closed = true;
+    calls_end_all(session);
+    watches_end_all(session);
+    helds_end_all(session);
+    session_leases_end_all(session);
+    while (session->n_releasing > 0 && engine_wait(session->engine, &session->released, until_ms))
+        continue;
+    if (session->fd >= 0)
+        (void)close(session->fd);
+    session->fd = -1;
+}
+
+void apm2_session_close(struct apm2_session **session)
+{
+    struct apm2_session *self = *session;
+
+    *session = NULL;
+    if (self == NULL || !session_enter(self, NULL))
+        return;
+    struct engine *engine = self->engine;
+    end_work(self);
+    engine_unlock(engine);
+    if (engine->is_adopted)
+        engine_stop(engine);
+    else
+        engine_pool_leave(engine);
+    engine_lock(engine);
+    session_unref(self);
+    engine_unlock(engine);
+}
+
+/* ---- settings ---- */
+
+void apm2_session_prefer(struct apm2_session *session, uint32_t node)
+{
+    if (!session_enter(session, NULL))
+        return;
+    session->engine->preferred = node + 1;
+    engine_unlock(session->engine);
+}
+
+void apm2_session_set_ttl(struct apm2_session *session, uint64_t ttl_ms)
+{
+    if (!session_enter(session, NULL))
+        return;
+    session->ttl_ms = ttl_ms != 0 ? ttl_ms : TTL_DEFAULT_MS;
+    engine_unlock(session->engine);
+}
+
+void apm2_session_set_reads(struct apm2_session *session, enum apm2_reads reads)
+{
+    if (!session_enter(session, NULL))
+        return;
+    /* A value of a later version must not weaken a read. */
+    session->reads = (unsigned)reads <= APM2_READS_TRUST_NODE ? reads : APM2_READS_CONFIRMED;
+    engine_unlock(session->engine);
+}
+
+bool apm2_session_set_namespace(struct apm2_session *session, const char *space,
+                                struct apm2_error_detail *ret_detail)
+{
+    const struct apm2_lease_options any = {.space = space != NULL ? space : NAMESPACE_KERNEL,
+                                           .resource = "any",
+                                           .holder = "any",
+                                           .ttl_ms = TTL_DEFAULT_MS};
+
+    if (!session_enter(session, ret_detail))
+        return false;
+    bool is_valid = lease_options_check(session->engine, &any, ret_detail);
+    if (is_valid)
+        (void)snprintf(session->space, sizeof(session->space), "%s", any.space);
+    engine_unlock(session->engine);
+    return is_valid;
+}
+
+void apm2_session_actor(struct apm2_session *session, uint8_t ret_key[APM2_HASH_BYTES])
+{
+    engine_lock(session->engine);
+    memcpy(ret_key, apm2_key_public(&session->engine->key.key), APM2_HASH_BYTES);
+    engine_unlock(session->engine);
+}

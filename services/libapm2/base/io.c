@@ -1,0 +1,134 @@
+#include "services/libapm2/base/io.h"
+
+#include <sodium.h>
+#include <stdlib.h>
+
+#include "common/platform/net/zmq_hooks.h"
+#include "common/platform/os/mem.h"
+#include "common/pure/base/must.h"
+
+struct io_socket {
+    struct client_connection *connection;
+    zmq_msg_t frame;
+    bool has_frame;
+    bool awaits_room;
+};
+
+uint64_t io_now_ms(void)
+{
+    return clock_boot_ms();
+}
+
+uint64_t io_now_us(void)
+{
+    return clock_mono_us();
+}
+
+uint64_t io_wall_ms(void)
+{
+    return clock_wall_ms();
+}
+
+void io_random(void *ret_bytes, size_t size)
+{
+    randombytes_buf(ret_bytes, size);
+}
+
+enum apm_err io_check(struct error_detail *ret_detail)
+{
+    return zmq_hooks_check(ret_detail);
+}
+
+/* The network is a context of libzmq. */
+enum apm_err io_connect(struct io_network **network, const struct client_target *target,
+                        const char *local_path, struct io_socket **ret_socket,
+                        struct error_detail *ret_detail)
+{
+    struct client_connection *connection = NULL;
+    void *context = *network;
+    enum apm_err err = context == NULL ? zmq_hooks_context_new(1, &context, ret_detail) : APM_OK;
+
+    *network = context;
+    if (err == APM_OK)
+        err = local_path != NULL ? client_connection_new_local(context, local_path, &connection)
+                                 : client_connection_new(context, target, &connection);
+    if (err != APM_OK)
+        return err;
+    *ret_socket = mem_new(1, sizeof(**ret_socket));
+    (*ret_socket)->connection = connection;
+    return APM_OK;
+}
+
+static void drop_frame(struct io_socket *socket)
+{
+    if (socket->has_frame)
+        (void)zmq_msg_close(&socket->frame);
+    socket->has_frame = false;
+}
+
+void io_close(struct io_socket *socket)
+{
+    drop_frame(socket);
+    client_connection_destroy(&socket->connection);
+    free(socket);
+}
+
+void io_network_close(struct io_network *network)
+{
+    (void)zmq_ctx_term(network);
+}
+
+bool io_send(struct io_socket *socket, struct span frame)
+{
+    socket->awaits_room = client_connection_send(socket->connection, frame) != APM_OK;
+    return !socket->awaits_room;
+}
+
+bool io_receive(struct io_socket *socket, struct span *ret_frame)
+{
+    drop_frame(socket);
+    socket->has_frame = client_connection_receive(socket->connection, &socket->frame);
+    if (socket->has_frame)
+        *ret_frame = span_of(zmq_msg_data(&socket->frame), zmq_msg_size(&socket->frame));
+    return socket->has_frame;
+}
+
+struct connection_status io_status(struct io_socket *socket)
+{
+    const struct connection_status status = client_connection_status(socket->connection);
+
+    socket->awaits_room |= status.state != CONNECTION_UP;
+    return status;
+}
+
+const struct curve_key *io_key(const struct io_socket *socket)
+{
+    return client_connection_key(socket->connection);
+}
+
+int io_descriptor(struct io_socket *socket)
+{
+    int fd = -1;
+    size_t size = sizeof(fd);
+
+    return zmq_getsockopt(client_connection_socket(socket->connection), ZMQ_FD, &fd, &size) == 0
+               ? fd
+               : -1;
+}
+
+bool io_wait(struct io_socket *const *sockets, uint32_t n, int fd, int timeout_ms)
+{
+    UNCLEARED zmq_pollitem_t items[IO_WAIT_MAX + 1];
+
+    MUST(n <= IO_WAIT_MAX);
+    for (uint32_t i = 0; i < n; i++)
+        items[i] = (zmq_pollitem_t){.socket = client_connection_socket(sockets[i]->connection),
+                                    .events = sockets[i]->awaits_room ? ZMQ_POLLIN | ZMQ_POLLOUT
+                                                                      : ZMQ_POLLIN};
+    items[n] = (zmq_pollitem_t){.fd = fd, .events = ZMQ_POLLIN};
+    (void)zmq_poll(items, (int)n + (fd >= 0), timeout_ms);
+    /* Room is reported once, because the caller may have nothing to send any more. */
+    for (uint32_t i = 0; i < n; i++)
+        sockets[i]->awaits_room &= (items[i].revents & ZMQ_POLLOUT) == 0;
+    return items[n].revents != 0;
+}

@@ -1,0 +1,211 @@
+#include <sodium.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <unistd.h>
+
+#include "common/platform/os/descriptors.h"
+#include "common/platform/os/mem.h"
+#include "common/pure/base/must.h"
+#include "common/pure/event/outcome.h"
+#include "services/libapm2/apm2_command.h"
+#include "services/libapm2/cluster/cluster.h"
+
+#define EXPIRY_HEIGHTS 5000u
+
+uint32_t member_index(const struct membership *members, const char *node)
+{
+    uint32_t i = 0;
+
+    while (i < members->n && strcmp(members->cards[i].id, node) != 0)
+        i++;
+    return i;
+}
+
+bool cluster_is_inherited(const struct apm2_cluster *cluster)
+{
+    return cluster->process != 0 && cluster->process != getpid();
+}
+
+static bool fail_to_read(struct apm2_error_detail *ret_detail, enum apm_err err, const char *text)
+{
+    if (!descriptors_are_free(1))
+        return apm2_fail(ret_detail, APM_ERR_NO_DESCRIPTORS, NO_DESCRIPTOR_TEXT);
+    return apm2_fail(ret_detail, err, text);
+}
+
+/* On a host without a node, validators.json beside genesis tells who came later: a copy of a
+ * node's, or what was learned last time. */
+static void follow_beside(struct apm2_cluster *cluster, const char *genesis_path)
+{
+    const char *slash = strrchr(genesis_path, '/');
+    char dir[sizeof(cluster->dir)];
+    int size = slash != NULL ? (int)(slash - genesis_path) : 1;
+
+    if (snprintf(dir, sizeof(dir), "%.*s", size, slash != NULL ? genesis_path : ".") >=
+        (int)sizeof(dir))
+        return;
+    apm2_cluster_follow(cluster, dir);
+    memcpy(cluster->dir, dir, sizeof(dir));
+}
+
+bool apm2_cluster_open(const char *genesis_path, struct apm2_cluster **ret_cluster,
+                       struct apm2_error_detail *ret_detail)
+{
+    struct error_detail detail = {""};
+    struct genesis *genesis = NULL;
+    if (sodium_init() < 0)
+        return apm2_fail(ret_detail, APM_ERR_FAILED, "cannot initialise libsodium");
+    enum apm_err err = io_check(&detail);
+    if (err == APM_OK)
+        err = genesis_read(genesis_path, &genesis, &detail);
+    if (err != APM_OK)
+        return fail_to_read(ret_detail, err, detail.text);
+
+    struct apm2_cluster *cluster = mem_new(1, sizeof(*cluster));
+    cluster->genesis = genesis;
+    cluster->queue = CLIENT_QUEUE_MANY;
+    membership_of_genesis(genesis, &cluster->members);
+    cluster_begin(cluster, &cluster->members);
+    follow_beside(cluster, genesis_path);
+    *ret_cluster = cluster;
+    return true;
+}
+
+struct apm2_cluster *apm2_cluster_of_host(const char *address, uint16_t port,
+                                          const uint8_t curve_key[APM2_HASH_BYTES])
+{
+    struct apm2_cluster *cluster = mem_new(1, sizeof(*cluster));
+    struct card *card = &cluster->members.cards[0];
+
+    cluster->genesis = mem_new(1, sizeof(*cluster->genesis));
+    cluster->newest = mem_new(1, sizeof(*cluster->newest));
+    cluster->queue = CLIENT_QUEUE_FEW;
+    cluster->is_lone_host = true;
+    cluster->members.n = cluster->newest->members.n = 1;
+    *card = (struct card){.id = "the node", .client_port = port};
+    (void)snprintf(card->address, sizeof(card->address), "%s", address);
+    memcpy(card->services[CARD_CONSENSUS].curve.b, curve_key, APM2_HASH_BYTES);
+    return cluster;
+}
+
+void apm2_cluster_follow(struct apm2_cluster *cluster, const char *run_dir)
+{
+    struct membership_view *view = mem_new(1, sizeof(*view));
+
+    membership_follow(run_dir, cluster->genesis, view);
+    cluster_begin(cluster, &view->members);
+    cluster->dir[0] = 0;                                         /* it is the node's own file */
+    memset(cluster->is_doubted, 0, sizeof(cluster->is_doubted)); /* places may have changed */
+    free(view);
+}
+
+void apm2_cluster_close(struct apm2_cluster **cluster)
+{
+    if (*cluster == NULL)
+        return;
+    genesis_destroy(&(*cluster)->genesis);
+    free((*cluster)->newest);
+    lineage_release(&(*cluster)->lineage);
+    known_types_release(&(*cluster)->types);
+    if ((*cluster)->network != NULL && !cluster_is_inherited(*cluster))
+        io_network_close((*cluster)->network);
+    free(*cluster);
+    *cluster = NULL;
+}
+
+const uint8_t *apm2_cluster_chain(const struct apm2_cluster *cluster)
+{
+    return cluster->genesis->chain.b;
+}
+
+uint32_t apm2_cluster_n_nodes(const struct apm2_cluster *cluster)
+{
+    return cluster->members.n;
+}
+
+struct apm2_limits apm2_cluster_limits(const struct apm2_cluster *cluster)
+{
+    const struct genesis_parameters *parameters = &cluster->genesis->parameters;
+
+    return (struct apm2_limits){
+        /* Half leaves room for nodes that lag behind the height that the client knows. */
+        .expiry_heights = earlier_ms(parameters->bundle_expiry_heights_max / 2, EXPIRY_HEIGHTS),
+        .expiry_heights_max = parameters->bundle_expiry_heights_max,
+        .bundle_bytes_max = parameters->bundle_bytes_max,
+        .bundle_events_max = parameters->bundle_events_max,
+    };
+}
+
+const char *apm2_cluster_node(const struct apm2_cluster *cluster, uint32_t i)
+{
+    MUST(i < cluster->members.n);
+    return cluster->members.cards[i].id;
+}
+
+bool apm2_cluster_doubts(const struct apm2_cluster *cluster, uint32_t i)
+{
+    MUST(i < cluster->members.n);
+    return cluster->is_doubted[i];
+}
+
+uint64_t apm2_cluster_recovered_at(const struct apm2_cluster *cluster)
+{
+    return cluster->members.recovered_height;
+}
+
+uint64_t apm2_cluster_epoch(const struct apm2_cluster *cluster)
+{
+    return cluster->epoch;
+}
+
+bool apm2_key_read(const char *pem_path, struct apm2_key **ret_key,
+                   struct apm2_error_detail *ret_detail)
+{
+    return apm2_key_open(pem_path, NULL, ret_key, ret_detail);
+}
+
+bool apm2_key_open(const char *pem_path, const char *passphrase, struct apm2_key **ret_key,
+                   struct apm2_error_detail *ret_detail)
+{
+    struct error_detail detail = {""};
+    struct passphrase given = {""};
+    if (passphrase != NULL &&
+        snprintf(given.text, sizeof(given.text), "%s", passphrase) >= (int)sizeof(given.text))
+        return apm2_fail(ret_detail, APM_ERR_BAD_INPUT, "the passphrase is too long");
+    if (sodium_init() < 0)
+        return apm2_fail(ret_detail, APM_ERR_FAILED, "cannot initialise libsodium");
+    struct apm2_key *key = mem_new(1, sizeof(*key));
+    enum apm_err err =
+        keyfile_open_sign(pem_path, passphrase != NULL ? &given : NULL, &key->pair, &detail);
+    passphrase_wipe(&given);
+    if (err != APM_OK) {
+        free(key);
+        return fail_to_read(ret_detail, err, detail.text);
+    }
+    *ret_key = key;
+    return true;
+}
+
+void apm2_key_close(struct apm2_key **key)
+{
+    if (*key == NULL)
+        return;
+    sign_pair_wipe(&(*key)->pair);
+    free(*key);
+    *key = NULL;
+}
+
+const uint8_t *apm2_key_public(const struct apm2_key *key)
+{
+    return key->pair.public_key.b;
+}
+
+const char *apm2_outcome_name(uint8_t code)
+{
+    return outcome_name(code);
+}
+
+const char *apm2_outcome_text(uint8_t code)
+{
+    return outcome_text(code);
+}

@@ -1,0 +1,63 @@
+/*
+ * cluster - what a program knows of a cluster, and the keys and events that it makes for it.
+ */
+#ifndef APM2_LIBRARY_CLUSTER_H
+#define APM2_LIBRARY_CLUSTER_H
+
+#include <sys/types.h>
+
+#include "common/platform/json/event_json.h"
+#include "common/platform/keys/lineage.h"
+#include "common/pure/base/hlc.h"
+#include "common/pure/wire/wire.h"
+#include "services/libapm2/apm2.h"
+#include "services/libapm2/cluster/known_types.h"
+#include "services/libapm2/base/io.h"
+#include "services/libapm2/base/failure.h"
+#include "services/libapm2/base/timing.h"
+
+struct apm2_cluster {
+    struct genesis *genesis;
+    struct membership members;  /* whom clients connect to; only its cards are ever newer */
+    struct succession *newest;  /* as far as nodes have told */
+    struct lineage lineage;     /* the epochs of the last proof; n = 0: there was none */
+    uint64_t epoch;             /* of the cards */
+    char dir[256];              /* where they are kept; "": nowhere */
+    struct io_network *network; /* NULL until the first client */
+    const char *local_socket;   /* of the only node that is asked; NULL: its client port */
+    pid_t process;              /* that has opened clients; 0: none has */
+    bool is_lone_host;          /* see apm2_cluster_of_host */
+    enum client_queue queue;    /* of each client */
+    struct hlc hlc;             /* stamps of the events made here: no two alike, in order */
+    struct known_types types;
+    bool is_doubted[VALIDATORS_MAX]; /* of the members: see apm2_cluster_doubts */
+    bool is_witness[VALIDATORS_MAX]; /* it had answered when a panel last agreed */
+};
+
+struct apm2_key {
+    struct sign_pair pair;
+};
+
+struct apm2_event {
+    char space[ID_BYTES_MAX + 1];
+    size_t size;
+    uint8_t bytes[]; /* event record */
+};
+
+/* Copies an encoded event record. */
+struct apm2_event *event_of_record(const char *space, struct span record);
+
+/* Its connections were opened before a fork, and libzmq's threads stayed with the parent. */
+bool cluster_is_inherited(const struct apm2_cluster *cluster);
+
+/* The node's index among the members, or their number if it is none. Indices may change. */
+uint32_t member_index(const struct membership *members, const char *node);
+
+/* ---- follow.c ---- */
+
+/* From these validators on, nodes tell who came later. */
+void cluster_begin(struct apm2_cluster *cluster, const struct membership *known);
+/* A node's answer to "epochs". True: it has more to tell. */
+bool cluster_hear(struct apm2_cluster *cluster, struct span answer);
+
+#endif

@@ -1,0 +1,473 @@
+#include "services/libapm2/confirm/quorum_read.h"
+
+#include <stdlib.h>
+
+#include "common/platform/os/mem.h"
+#include "services/libapm2/base/failure.h"
+#include "services/libapm2/confirm/witnesses.h"
+
+/* The waits in this file are those of a fast network, and grow with the measured round trip.
+ * For the first answer; and for the others, beyond twice the time that the first one took. */
+#define FIRST_ANSWER_MS 100u
+#define SLACK_MS 5u
+#define PAGE_SLACK_MS 25u
+#define SLACK_MAX_MS 200u
+/* From then on the details of f + 1 will do. */
+#define OVERDUE_MS 2000u
+/* An honest validator that is connected says something within 4 s (READ 5). */
+#define SILENT_MS 4500u
+#define LINGER_MS 40u
+#define HEARING_ROUND_MS 150u
+/* A hearing delays its read, and on a busy resource most find no liar. */
+#define HEARING_EVERY_MS 1000u
+
+enum phase { GATHERING, LINGERING, HEARING, ENDED };
+
+/* What the reads of one engine learn from each other. */
+struct read_history {
+    uint64_t agreeing, n_turns; /* the seats that agreed last, and when */
+    uint64_t next_hearing_ms;
+    struct round_trip trip; /* of first answers: a busy cluster must not get every read twice */
+};
+
+struct quorum_read {
+    struct task task;
+    struct task *owner;
+    struct quorum_read_plan plan; /* only its flags are used */
+    char *verb, *args, *digest_args;
+    struct witnesses witnesses;
+    enum phase phase;
+    struct request *request; /* that it works for; NULL: its owner takes the answer */
+    struct request_delegate delegate;
+    uint64_t began_ms, overdue_ms;
+    uint64_t latency_ms; /* of the first answer; CLOCK_NEVER: there was none */
+    uint64_t next_ms;    /* when the present round or phase is over */
+    uint32_t n_rounds;
+    bool was_answered, was_split;
+
+    enum apm2_read_end end;
+    struct agreed_answer agreed;
+    uint64_t agreeing, suspects;
+    struct answer_digest *first_round; /* of the hearing */
+};
+
+static const struct seats *seats_of(const struct quorum_read *quorum)
+{
+    return engine_seats(quorum->task.engine);
+}
+
+static uint64_t all_seats(const struct quorum_read *quorum)
+{
+    return seats_all(seats_of(quorum));
+}
+
+static struct read_history *history_of(const struct quorum_read *quorum)
+{
+    static const struct engine_part part = {sizeof(struct read_history), NULL};
+
+    return engine_part(quorum->task.engine, &part);
+}
+
+static uint64_t allowance_ms(const struct quorum_read *quorum)
+{
+    return later_ms(seats_of(quorum)->allowance_ms,
+                    round_trip_allowance_ms(&history_of(quorum)->trip));
+}
+
+static uint64_t failing_seats(const struct quorum_read *quorum)
+{
+    return quorum->witnesses.fanout.failing | quorum->witnesses.ignorant;
+}
+
+static void end_request(struct request *request, struct agreed_answer *agreed)
+{
+    bool is_refused = agreed->refusal.error[0] != 0;
+
+    request->receipt.detail = agreed->refusal;
+    *(is_refused ? &request->refusal : &request->answer) = agreed->text;
+    agreed->text = NULL;
+    request_end(request, is_refused ? APM2_FATE_REFUSED : APM2_FATE_FINAL);
+}
+
+static void finish(struct quorum_read *quorum, enum apm2_read_end end)
+{
+    quorum->phase = ENDED;
+    quorum->end = end;
+    witnesses_forget(&quorum->witnesses);
+    list_remove(&quorum->witnesses.fanout.on_seats.link);
+    task_cancel(&quorum->task);
+    if (quorum->request != NULL)
+        end_request(quorum->request, &quorum->agreed);
+    else
+        task_soon(quorum->owner);
+}
+
+/* ---- the hearing (tally.h) ---- */
+
+static void begin_hearing_round(struct quorum_read *quorum, uint64_t now_ms)
+{
+    witnesses_forget(&quorum->witnesses);
+    fanout_call(&quorum->witnesses.fanout, quorum->agreeing | quorum->suspects, now_ms);
+    quorum->n_rounds++;
+    quorum->next_ms = now_ms + HEARING_ROUND_MS + 2 * quorum->latency_ms;
+}
+
+static void begin_hearing(struct quorum_read *quorum, uint64_t now_ms)
+{
+    struct engine *engine = quorum->task.engine;
+    const struct tally round = witnesses_examine(&quorum->witnesses);
+    const struct answer_digest *agreed = &round.digests[seats_first(quorum->agreeing)];
+
+    quorum->suspects = tally_dissenters(&round, agreed) & ~seats_doubted(engine_seats(engine));
+    if (quorum->suspects == 0 || now_ms < history_of(quorum)->next_hearing_ms) {
+        finish(quorum, APM2_READ_CONFIRMED);
+        return;
+    }
+    history_of(quorum)->next_hearing_ms =
+        now_ms + HEARING_EVERY_MS + 8 * seats_of(quorum)->allowance_ms;
+    quorum->first_round = mem_new(round.n_seats, sizeof(struct answer_digest));
+    memcpy(quorum->first_round, round.digests, round.n_seats * sizeof(struct answer_digest));
+    quorum->witnesses.senders = quorum->suspects & quorum->witnesses.senders;
+    quorum->phase = HEARING;
+    quorum->n_rounds = 1;
+    begin_hearing_round(quorum, now_ms);
+}
+
+static void go_on_hearing(struct quorum_read *quorum, uint64_t now_ms)
+{
+    const struct answer_digest *agreed = &quorum->first_round[seats_first(quorum->agreeing)];
+    uint64_t awaited = quorum->agreeing | quorum->suspects;
+
+    if ((awaited & ~witnesses_told(&quorum->witnesses)) != 0 && now_ms < quorum->next_ms)
+        return;
+    const struct tally round = witnesses_examine(&quorum->witnesses);
+    const struct tally first = {quorum->first_round, round.n_seats, round.n_needed, 0, false};
+    quorum->suspects &= tally_dissenters(&round, agreed);
+    if (quorum->suspects != 0 && quorum->n_rounds < HEARING_ROUNDS) {
+        begin_hearing_round(quorum, now_ms);
+        return;
+    }
+    for (uint64_t guilty = tally_convict(&first, &round, agreed, quorum->suspects); guilty != 0;
+         guilty &= guilty - 1)
+        seats_doubt(seats_of(quorum), seats_first(guilty));
+    finish(quorum, APM2_READ_CONFIRMED);
+}
+
+static void linger(struct quorum_read *quorum, uint64_t now_ms)
+{
+    const struct witnesses *witnesses = &quorum->witnesses;
+    uint64_t told = witnesses_told(witnesses);
+
+    if ((told | witnesses->ignorant) != all_seats(quorum) && now_ms < quorum->next_ms)
+        return;
+    if (told == quorum->agreeing)
+        finish(quorum, APM2_READ_CONFIRMED);
+    else
+        begin_hearing(quorum, now_ms);
+}
+
+static void settle(struct quorum_read *quorum, uint64_t seats, uint64_t now_ms)
+{
+    const struct witnesses *witnesses = &quorum->witnesses;
+
+    quorum->agreed = witnesses_agreed(witnesses, seats, witnesses->fanout.n_needed);
+    quorum->agreeing = history_of(quorum)->agreeing = seats;
+    history_of(quorum)->n_turns = seats_of(quorum)->n_turns;
+    quorum->phase = LINGERING;
+    quorum->next_ms = now_ms + (quorum->plan.asks_all ? LINGER_MS : 0);
+    linger(quorum, now_ms);
+}
+
+/* ---- gathering ---- */
+
+/* A seat that has said anything at all is not absent: a liar that answers at once must not make its
+ * word count while the others are busy. */
+static uint64_t find_absent(const struct quorum_read *quorum, uint64_t now_ms)
+{
+    uint64_t silent_ms = SILENT_MS + allowance_ms(quorum);
+    const struct witnesses *witnesses = &quorum->witnesses;
+    uint64_t age_ms = now_ms - quorum->began_ms, absent = witnesses->ignorant;
+
+    for (uint32_t i = 0; i < witnesses->n_seats; i++) {
+        const struct link *link = seats_of(quorum)->seated[i];
+        if (link_is_out_of_reach(link) || earlier_ms(age_ms, link_silence_ms(link)) >=
+                                              silent_ms + seat_allowance_ms(seats_of(quorum), i))
+            absent |= seat_bit(i);
+    }
+    return absent;
+}
+
+/* True: it has ended. */
+static bool fall_short(struct quorum_read *quorum, uint64_t absent)
+{
+    const struct witnesses *witnesses = &quorum->witnesses;
+    uint64_t told = witnesses_told(witnesses), able = all_seats(quorum) & ~(absent & ~told);
+    uint64_t believed = told & ~seats_doubted(engine_seats(quorum->task.engine));
+    bool are_too_few = seats_count(able) < witnesses->fanout.n_needed;
+
+    if (!quorum->plan.may_fall_short || quorum->was_split || told != believed)
+        return false;
+    if (are_too_few && witnesses->ignorant != 0) {
+        finish(quorum, APM2_READ_TOO_OLD);
+    } else if (are_too_few && told != 0) {
+        quorum->agreed = witnesses_agreed(witnesses, seat_bit(seats_first(told)), 1);
+        finish(quorum, APM2_READ_TOO_FEW);
+    } else if (quorum->plan.may_end_unanswered && told == 0 &&
+               (able & ~witnesses->not_current) == 0) {
+        finish(quorum, are_too_few ? APM2_READ_UNREACHABLE : APM2_READ_NOT_CURRENT);
+    }
+    return quorum->phase == ENDED;
+}
+
+static uint64_t slack_ms(const struct quorum_read *quorum)
+{
+    return retry_pause_ms(quorum->digest_args != NULL ? PAGE_SLACK_MS : SLACK_MS, quorum->n_rounds,
+                          SLACK_MAX_MS);
+}
+
+/* First the seats that were not asked, and then again those whose answers settle nothing. */
+static void ask_more(struct quorum_read *quorum, const struct tally *tally, uint64_t now_ms)
+{
+    struct witnesses *witnesses = &quorum->witnesses;
+    uint64_t told = witnesses_told(witnesses),
+             spare = all_seats(quorum) & ~witnesses->fanout.called;
+    bool are_enough = seats_count(told) >= witnesses->fanout.n_needed;
+    bool needs_spare = spare != 0 && (are_enough || failing_seats(quorum) != 0);
+
+    if (!needs_spare && now_ms < quorum->next_ms)
+        return;
+    if (!tally_has_content(tally))
+        witnesses->senders = UINT64_MAX;
+    if (spare != 0 || are_enough)
+        fanout_call(&witnesses->fanout, spare != 0 ? spare : told, now_ms);
+    quorum->n_rounds += spare == 0;
+    quorum->next_ms = now_ms + slack_ms(quorum) +
+                      (quorum->latency_ms != CLOCK_NEVER ? 2 * quorum->latency_ms : 0);
+}
+
+static void note_first_answer(struct quorum_read *quorum, uint32_t seat, uint64_t now_ms)
+{
+    const struct fanout *fanout = &quorum->witnesses.fanout;
+
+    quorum->was_answered = true;
+    quorum->latency_ms =
+        earlier_ms(now_ms - fanout->seats[seat].asked_ms, SLACK_MAX_MS + allowance_ms(quorum));
+    quorum->overdue_ms = now_ms + OVERDUE_MS + seats_of(quorum)->allowance_ms;
+    round_trip_add(&history_of(quorum)->trip, quorum->latency_ms);
+    quorum->n_rounds = 0;
+    quorum->next_ms =
+        now_ms + later_ms(quorum->latency_ms, allowance_ms(quorum) / 2) + slack_ms(quorum);
+}
+
+/* True: it is settled, or has ended. `hopeless` counts as absent. */
+static bool judge(struct quorum_read *quorum, uint64_t hopeless, uint64_t now_ms,
+                  struct tally *ret_tally)
+{
+    struct tally tally = witnesses_examine(&quorum->witnesses);
+
+    tally.absent = find_absent(quorum, now_ms) | hopeless;
+    tally.is_overdue = now_ms >= quorum->overdue_ms;
+    quorum->was_split |= tally_is_split(&tally);
+    uint64_t seats = tally_settle(&tally);
+    if (seats != 0)
+        settle(quorum, seats, now_ms);
+    *ret_tally = tally;
+    return seats != 0 || fall_short(quorum, tally.absent);
+}
+
+/* The usual read needs no answer to be parsed: f + 1 were asked, and send the same bytes. */
+static void gather(struct quorum_read *quorum, uint64_t now_ms)
+{
+    const struct witnesses *witnesses = &quorum->witnesses;
+    uint64_t told = witnesses_told(witnesses);
+    bool are_enough = seats_count(told) >= witnesses->fanout.n_needed;
+    struct tally tally;
+
+    if (told != 0 && quorum->latency_ms == CLOCK_NEVER)
+        note_first_answer(quorum, seats_first(told), now_ms);
+    if (are_enough && witnesses_say_alike(witnesses, told))
+        settle(quorum, told, now_ms);
+    else if (!are_enough && failing_seats(quorum) == 0 && now_ms < quorum->next_ms)
+        return;
+    else if (!judge(quorum, 0, now_ms, &tally))
+        ask_more(quorum, &tally, now_ms);
+}
+
+/* Those that agreed last time come first, and those that have lied last. */
+static uint64_t choose_first_asked(const struct quorum_read *quorum)
+{
+    const struct seats *seats = seats_of(quorum);
+    const struct read_history *history = history_of(quorum);
+    uint64_t trusted = ~seats_doubted(seats),
+             working = trusted & ~seats_where(seats, link_is_failing);
+    const uint64_t ranks[] = {history->n_turns == seats->n_turns ? working & history->agreeing : 0,
+                              working, trusted, UINT64_MAX};
+    uint64_t chosen = 0;
+
+    for (size_t i = 0; i < N_ELEMENTS(ranks); i++)
+        chosen = seats_fill(seats, chosen, ranks[i], seats->n_needed);
+    return chosen;
+}
+
+static void ask_first(struct quorum_read *quorum, uint64_t now_ms)
+{
+    uint64_t chosen = choose_first_asked(quorum);
+
+    quorum->witnesses.senders = seats_fill(seats_of(quorum), 0, chosen, 1);
+    fanout_widen(&quorum->witnesses.fanout, quorum->plan.asks_all ? UINT64_MAX : chosen);
+    quorum->latency_ms = quorum->overdue_ms = CLOCK_NEVER;
+    quorum->next_ms = now_ms + FIRST_ANSWER_MS + allowance_ms(quorum);
+}
+
+static void step(struct task *task, uint64_t now_ms)
+{
+    struct quorum_read *quorum = OWNER_OF(task, struct quorum_read, task);
+    bool is_seated = fanout_is_seated(&quorum->witnesses.fanout);
+
+    fanout_collect(&quorum->witnesses.fanout, now_ms);
+    if (quorum->phase == GATHERING && !is_seated)
+        ask_first(quorum, now_ms);
+    else if (!is_seated)
+        finish(quorum, APM2_READ_CONFIRMED);
+    if (quorum->phase == GATHERING)
+        gather(quorum, now_ms);
+    else if (quorum->phase == LINGERING)
+        linger(quorum, now_ms);
+    else if (quorum->phase == HEARING)
+        go_on_hearing(quorum, now_ms);
+    if (quorum->phase == ENDED)
+        return;
+    fanout_send(&quorum->witnesses.fanout, now_ms);
+    task_at(task, quorum->next_ms);
+}
+
+/* ---- for the owner ---- */
+
+static struct read_context context_of(const struct quorum_read_plan *plan)
+{
+    json_t *args = plan->args != NULL ? answer_read(plan->args) : NULL;
+    const struct read_context context = {
+        .rule = read_rule_for(plan->verb),
+        .wants_page = plan->digest_args != NULL,
+        .form = plan->form,
+        .table = plan->table,
+        .is_stale = json_is_true(json_object_get(args, "stale")),
+        .is_for_bundle = json_object_get(args, "bundle") != NULL,
+    };
+
+    json_decref(args);
+    return context;
+}
+
+static char *copy_or_null(const char *text)
+{
+    return text != NULL ? mem_strdup(text) : NULL;
+}
+
+struct quorum_read *quorum_read_start(struct task *owner, const struct quorum_read_plan *plan)
+{
+    struct quorum_read *quorum = mem_new(1, sizeof(*quorum));
+
+    *quorum = (struct quorum_read){.task = {.engine = owner->engine, .step = step},
+                                   .owner = owner,
+                                   .plan = *plan,
+                                   .verb = mem_strdup(plan->verb),
+                                   .args = copy_or_null(plan->args),
+                                   .digest_args = copy_or_null(plan->digest_args),
+                                   .began_ms = io_now_ms()};
+    quorum->witnesses = (struct witnesses){.context = context_of(plan),
+                                           .verb = quorum->verb,
+                                           .args = quorum->args,
+                                           .digest_args = quorum->digest_args};
+    witnesses_init(&quorum->witnesses, &quorum->task);
+    task_soon(&quorum->task);
+    return quorum;
+}
+
+static void explain_request(struct request_delegate *delegate, struct apm2_error_detail *ret_detail)
+{
+    quorum_read_explain(OWNER_OF(delegate, struct quorum_read, delegate), ret_detail);
+}
+
+static void release_request(struct request_delegate *delegate)
+{
+    quorum_read_free(&(struct quorum_read *){OWNER_OF(delegate, struct quorum_read, delegate)});
+}
+
+struct request *quorum_request(struct task *owner, const char *verb, json_t *args)
+{
+    const struct fanout_query query = fanout_query_of(verb, args);
+    struct quorum_read *quorum =
+        quorum_read_start(owner, &(struct quorum_read_plan){.verb = verb, .args = query.args});
+
+    free(query.args);
+    quorum->delegate = (struct request_delegate){explain_request, release_request};
+    quorum->request = request_delegated(owner, verb, &quorum->delegate);
+    return quorum->request;
+}
+
+void quorum_read_free(struct quorum_read **quorum)
+{
+    struct quorum_read *self = *quorum;
+    if (self == NULL)
+        return;
+
+    witnesses_release(&self->witnesses);
+    task_cancel(&self->task);
+    agreed_answer_release(&self->agreed);
+    free(self->first_round);
+    free(self->verb);
+    free(self->args);
+    free(self->digest_args);
+    free(self);
+    *quorum = NULL;
+}
+
+void quorum_read_hurry(struct quorum_read *quorum)
+{
+    const struct witnesses *witnesses = &quorum->witnesses;
+    bool is_seated = fanout_is_seated(&witnesses->fanout);
+    struct tally tally;
+
+    if (quorum->phase == GATHERING && is_seated &&
+        !judge(quorum,
+               witnesses->fanout.unsent & ~witnesses->fanout.reached &
+                   ~seats_where(seats_of(quorum), link_is_over_limit),
+               io_now_ms(), &tally) &&
+        quorum->plan.may_end_unanswered && !quorum->was_answered)
+        finish(quorum, APM2_READ_NOT_CURRENT);
+    if (quorum->phase == LINGERING || quorum->phase == HEARING)
+        finish(quorum, APM2_READ_CONFIRMED);
+}
+
+enum apm2_read_end quorum_read_end(const struct quorum_read *quorum)
+{
+    return quorum->end;
+}
+
+struct agreed_answer *quorum_read_answer(struct quorum_read *quorum)
+{
+    return &quorum->agreed;
+}
+
+void quorum_read_explain(const struct quorum_read *quorum, struct apm2_error_detail *ret_detail)
+{
+    const struct witnesses *witnesses = &quorum->witnesses;
+
+    if (witnesses->put_off.error[0] != 0)
+        seats_fail(seats_of(quorum), apm_err_named(witnesses->put_off.error),
+                   witnesses->put_off.text, ret_detail);
+    else if (quorum->was_split)
+        seats_fail(seats_of(quorum), APM_ERR_UNDECIDED,
+                   "the validators that answer contradict each other, and too few agree",
+                   ret_detail);
+    else if (witnesses->ignorant != 0)
+        (void)apm2_fail(ret_detail, APM_ERR_PROGRAM_TOO_OLD,
+                        "too few validators run a version that can confirm this: upgrade them");
+    else if (quorum->was_answered)
+        seats_fail(seats_of(quorum), APM_ERR_UNDECIDED, TOO_FEW_TEXT, ret_detail);
+    else if (witnesses->fanout.reached != 0 || witnesses->fanout.unsent == 0)
+        seats_fail(seats_of(quorum), APM_ERR_TIMED_OUT, NO_ANSWER_TEXT, ret_detail);
+    else
+        seats_explain_unsent(seats_of(quorum), ret_detail);
+}

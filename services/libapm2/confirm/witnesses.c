@@ -1,0 +1,141 @@
+#include "services/libapm2/confirm/witnesses.h"
+
+#include <stdlib.h>
+
+#include "common/platform/os/mem.h"
+
+/* A node that reaches no quorum says so after 2 s. */
+#define PATIENCE_MS 2500u
+
+void witnesses_forget(struct witnesses *witnesses)
+{
+    fanout_cancel(&witnesses->fanout, UINT64_MAX);
+    for (uint32_t i = 0; i < witnesses->n_seats; i++) {
+        request_free(&witnesses->said[i]);
+        witnesses->digests[i] = (struct answer_digest){.is_told = false};
+    }
+}
+
+static void free_statements(struct witnesses *witnesses)
+{
+    witnesses_forget(witnesses);
+    free((void *)witnesses->said);
+    free(witnesses->digests);
+}
+
+void witnesses_release(struct witnesses *witnesses)
+{
+    free_statements(witnesses);
+    fanout_release(&witnesses->fanout);
+}
+
+static void reset(struct fanout *fanout, uint64_t now_ms)
+{
+    struct witnesses *witnesses = OWNER_OF(fanout, struct witnesses, fanout);
+
+    (void)now_ms;
+    free_statements(witnesses);
+    witnesses->n_seats = fanout->n_seats;
+    witnesses->said = mem_new(fanout->n_seats, sizeof(struct request *));
+    witnesses->digests = mem_new(fanout->n_seats, sizeof(*witnesses->digests));
+    witnesses->ignorant = witnesses->not_current = 0;
+}
+
+static struct fanout_query query(struct fanout *fanout, uint32_t seat)
+{
+    const struct witnesses *witnesses = OWNER_OF(fanout, struct witnesses, fanout);
+    bool sends_all = witnesses->digest_args == NULL || seats_have(witnesses->senders, seat);
+    const char *args = sends_all ? witnesses->args : witnesses->digest_args;
+
+    return (struct fanout_query){witnesses->verb, args != NULL ? mem_strdup(args) : NULL, 0};
+}
+
+static enum fanout_verdict hear(struct fanout *fanout, uint32_t seat, struct request **reply,
+                                uint64_t now_ms)
+{
+    struct witnesses *witnesses = OWNER_OF(fanout, struct witnesses, fanout);
+    const struct apm2_error_detail *detail = &(*reply)->receipt.detail;
+    const struct refusal refusal =
+        (*reply)->answer == NULL ? refusal_in(detail) : (struct refusal){.err = APM_OK};
+
+    (void)now_ms;
+    witnesses->not_current &= ~seat_bit(seat);
+    if (refusal.is_transient) {
+        witnesses->put_off = *detail;
+        witnesses->not_current |= refusal.err == APM_ERR_NOT_CURRENT ? seat_bit(seat) : 0;
+        return FANOUT_RETRY;
+    }
+    if (refusal.kind == REFUSAL_UNKNOWN_QUERY) {
+        witnesses->ignorant |= seat_bit(seat);
+        return FANOUT_HEARD;
+    }
+    request_free(&witnesses->said[seat]);
+    witnesses->said[seat] = *reply;
+    witnesses->examined &= ~seat_bit(seat);
+    *reply = NULL;
+    return FANOUT_HEARD;
+}
+
+void witnesses_init(struct witnesses *witnesses, struct task *owner)
+{
+    static const struct fanout_rules rules = {PATIENCE_MS, reset, query, hear};
+
+    witnesses->fanout = (struct fanout){.owner = owner, .rules = &rules};
+}
+
+static struct statement statement_of(const struct request *said)
+{
+    if (said->answer == NULL)
+        return (struct statement){said->receipt.detail.error, said->refusal, {NULL, 0}};
+    return (struct statement){apm_err_name(APM_OK), said->answer,
+                              span_of(said->page, said->page_size)};
+}
+
+uint64_t witnesses_told(const struct witnesses *witnesses)
+{
+    uint64_t seats = 0;
+
+    for (uint32_t i = 0; i < witnesses->n_seats; i++)
+        if (witnesses->said[i] != NULL)
+            seats |= seat_bit(i);
+    return seats;
+}
+
+bool witnesses_say_alike(const struct witnesses *witnesses, uint64_t seats)
+{
+    const char *first = witnesses->said[seats_first(seats)]->answer;
+
+    for (; seats != 0; seats &= seats - 1) {
+        const char *answer = witnesses->said[seats_first(seats)]->answer;
+        if (first == NULL || answer == NULL || strcmp(answer, first) != 0)
+            return false;
+    }
+    return !witnesses->context.wants_page;
+}
+
+struct tally witnesses_examine(struct witnesses *witnesses)
+{
+    witnesses->context.wall_ms = io_wall_ms();
+    for (uint32_t i = 0; i < witnesses->n_seats; i++) {
+        if (witnesses->said[i] == NULL || seats_have(witnesses->examined, i))
+            continue;
+        const struct statement statement = statement_of(witnesses->said[i]);
+        witnesses->digests[i] = answer_digest_of(&witnesses->context, &statement);
+        witnesses->examined |= seat_bit(i);
+    }
+    return (struct tally){.digests = witnesses->digests,
+                          .n_seats = witnesses->n_seats,
+                          .n_needed = witnesses->fanout.n_needed};
+}
+
+struct agreed_answer witnesses_agreed(const struct witnesses *witnesses, uint64_t seats,
+                                      uint32_t n_needed)
+{
+    struct agreeing agreeing = {.n_needed = n_needed};
+
+    for (; seats != 0; seats &= seats - 1) {
+        agreeing.statements[agreeing.n] = statement_of(witnesses->said[seats_first(seats)]);
+        agreeing.digests[agreeing.n++] = &witnesses->digests[seats_first(seats)];
+    }
+    return agreed_answer_of(&witnesses->context, &agreeing);
+}

@@ -1,0 +1,43 @@
+/*
+ * witnesses - each seat's newest statement about one query.
+ *
+ * All functions need the engine's mutex.
+ */
+#ifndef APM2_LIBAPM2_WITNESSES_H
+#define APM2_LIBAPM2_WITNESSES_H
+
+#include "services/libapm2/confirm/agreed_answer.h"
+#include "services/libapm2/engine/fanout.h"
+
+/* Sets of seats are one bit each. The caller sets the members before `fanout`. */
+struct witnesses {
+    struct read_context context;
+    const char *verb, *args;
+    const char *digest_args; /* for all but the senders; NULL: `args` */
+    uint64_t senders;
+
+    struct fanout fanout;
+    struct request **said; /* by seat */
+    struct answer_digest *digests;
+    uint64_t examined;                /* its digest is that of `said` */
+    uint64_t not_current;             /* its last query was put off for this reason */
+    uint64_t ignorant;                /* it is too old for the query */
+    struct apm2_error_detail put_off; /* the last reason; empty: there was none */
+    uint32_t n_seats;
+};
+
+void witnesses_init(struct witnesses *witnesses, struct task *owner);
+void witnesses_release(struct witnesses *witnesses);
+/* Drops all statements and queries. */
+void witnesses_forget(struct witnesses *witnesses);
+
+uint64_t witnesses_told(const struct witnesses *witnesses);
+/* Have these answered with the very same JSON? */
+bool witnesses_say_alike(const struct witnesses *witnesses, uint64_t seats);
+/* Nobody is absent or overdue in it. Borrows until the next change. */
+struct tally witnesses_examine(struct witnesses *witnesses);
+/* The seats agree on a fact, or say alike. */
+struct agreed_answer witnesses_agreed(const struct witnesses *witnesses, uint64_t seats,
+                                      uint32_t n_needed);
+
+#endif

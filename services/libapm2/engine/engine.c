@@ -1,0 +1,355 @@
+#include "services/libapm2/engine/engine.h"
+
+#include <stdlib.h>
+#include <unistd.h>
+
+#include "common/platform/os/mem.h"
+#include "common/pure/base/must.h"
+#include "services/libapm2/transport/agreement.h"
+#include "services/libapm2/base/latch.h"
+#include "services/libapm2/engine/request.h"
+#include "services/libapm2/engine/height.h"
+
+/* poll does not count the time for which the machine is suspended, and names are looked up only
+ * while the connections are used. */
+#define SLEEP_MAX_MS 250u
+#define BLOCKED_SLEEP_MS 20u
+
+/* ---- tasks ---- */
+
+void task_at(struct task *task, uint64_t at_ms)
+{
+    timer_heap_advance(&task->engine->timers, &task->timer, at_ms);
+}
+
+void task_soon(struct task *task)
+{
+    task_at(task, io_now_ms());
+}
+
+void task_cancel(struct task *task)
+{
+    timer_heap_set(&task->engine->timers, &task->timer, CLOCK_NEVER);
+}
+
+void tasks_soon(const struct list *tasks)
+{
+    for (struct list_link *link = tasks->first; link != NULL; link = link->next)
+        task_soon(OWNER_OF(link, struct task_link, link)->task);
+}
+
+bool engine_confirms(const struct engine *engine)
+{
+    return engine_seats(engine)->n_needed >= agreement_needed(engine->cluster->newest->members.n);
+}
+
+void engine_disown(struct engine *engine, const uint8_t id[APM2_HASH_BYTES])
+{
+    memcpy(engine->disowned[engine->n_disowned++ % ENGINE_DISOWNED_MAX], id, APM2_HASH_BYTES);
+}
+
+bool engine_take_disowned(struct engine *engine, const uint8_t id[APM2_HASH_BYTES])
+{
+    bool is_found = false;
+
+    for (uint64_t i = 0; i < ENGINE_DISOWNED_MAX && i < engine->n_disowned; i++) {
+        if (memcmp(engine->disowned[i], id, APM2_HASH_BYTES) == 0) {
+            memset(engine->disowned[i], 0, APM2_HASH_BYTES);
+            is_found = true;
+        }
+    }
+    return is_found;
+}
+
+void *engine_part(struct engine *engine, const struct engine_part *part)
+{
+    uint32_t i = 0;
+
+    while (engine->parts[i].part != NULL && engine->parts[i].part != part) {
+        i++;
+        MUST(i < ENGINE_PARTS_MAX);
+    }
+    if (engine->parts[i].part == NULL) {
+        engine->parts[i].part = part;
+        engine->parts[i].state = mem_new(1, part->size);
+    }
+    return engine->parts[i].state;
+}
+
+/* ---- other threads ---- */
+
+void engine_lock(struct engine *engine)
+{
+    atomic_fetch_add(&engine->n_references, 1); /* the last session may be freed under the lock */
+    atomic_fetch_add(&engine->n_at_mutex, 1);
+    MUST(pthread_mutex_lock(&engine->mutex) == 0);
+    atomic_fetch_sub(&engine->n_at_mutex, 1);
+}
+
+/* True: the caller has to wake the thread. */
+static bool claim_waking(struct engine *engine)
+{
+    bool is_needed = timer_heap_next_ms(&engine->timers) < engine->asleep_until_ms ||
+                     engine->is_stopping || engine->preferred > 0;
+
+    if (engine->asleep_until_ms == 0 || !is_needed)
+        return false;
+    engine->asleep_until_ms = 0;
+    atomic_fetch_add(&engine->n_waking, 1);
+    return true;
+}
+
+/* Needs no lock. */
+static void wake(struct engine *engine)
+{
+    engine_thread_wake(engine);
+    atomic_fetch_sub(&engine->n_waking, 1);
+}
+
+void engine_unlock(struct engine *engine)
+{
+    bool must_wake = claim_waking(engine);
+
+    latches_open_and_unlock(&engine->latches, &engine->mutex);
+    if (must_wake) /* only now, or it would wake up to a locked mutex */
+        wake(engine);
+    engine_unref(engine);
+}
+
+void engine_hand_over(struct engine *engine)
+{
+    if (claim_waking(engine))
+        wake(engine);
+    latches_open(&engine->latches);
+}
+
+/* ---- a turn ---- */
+
+static void turn_to(struct engine *engine, uint32_t node)
+{
+    engine->node = node % apm2_cluster_n_nodes(engine->cluster);
+    failover_turned(&engine->failover, io_now_ms());
+    requests_send_again(engine);
+    panel_turn_to(engine->panel, engine->node);
+}
+
+static struct failover_nodes survey(const struct engine *engine)
+{
+    const struct apm2_cluster *cluster = engine->cluster;
+    const struct seats *seats = engine_seats(engine);
+    struct failover_nodes nodes = {
+        cluster->members.n, engine->node, cluster->is_doubted, cluster->is_witness, 0,
+        seats->allowance_ms};
+    bool is_any_up = false;
+
+    for (uint32_t i = 0; i < seats->n_links; i++) {
+        const struct link *link = seats->links[i];
+        uint32_t node = link_is_up(link) || (link->client == NULL && !link->is_over_limit)
+                            ? nodes.n
+                            : member_index(&cluster->members, link->node);
+        nodes.down |= node < nodes.n ? seat_bit(node) : 0;
+        is_any_up |= link_is_up(link);
+    }
+    nodes.down = is_any_up ? nodes.down : 0;
+    return nodes;
+}
+
+/* Watches and reads ask each seat by itself, so no node owes them an answer. With a single seat,
+ * only another node can help them. */
+static void judge_first(struct engine *engine, const struct failover_nodes *nodes, uint64_t now_ms)
+{
+    const struct seats *seats = engine_seats(engine);
+    const struct link *first = seats->seated[seats->first];
+    struct failover *failover = &engine->failover;
+    bool is_gone = link_is_refused(first) || first->is_over_limit;
+
+    failover->owes = engine->requests.n_owed > 0;
+    if (seats->n > 1 && seats_where(seats, link_is_up) == 0)
+        failover->heard_ms = now_ms; /* nobody can have been silent yet */
+    failover->is_failing |= engine->panel->is_first_useless ||
+                            (failover->owes && is_gone && seats_have(nodes->down, nodes->present) &&
+                             now_ms >= failover->turned_ms + BLOCKED_SLEEP_MS) ||
+                            (seats->n == 1 && link_is_out_of_reach(first) &&
+                             now_ms >= failover->turned_ms + RETRY_SILENCE_MS);
+    if (engine->is_only_node)
+        failover->is_failing = failover->has_refused = false;
+}
+
+static void choose_node(struct engine *engine)
+{
+    struct seats *seats = &engine->panel->seats;
+    const struct failover_nodes nodes = survey(engine);
+    uint32_t node = engine->preferred > 0 ? engine->preferred - 1 : engine->node;
+    bool must_turn = engine->preferred > 0 || seats->epoch != engine->cluster->epoch;
+    uint64_t now_ms = io_now_ms();
+
+    engine->preferred = 0;
+    if (engine->signed_in != engine->key.n_changes) {
+        engine->signed_in = engine->key.n_changes;
+        seats_sign_in(seats, &engine->key.key);
+        must_turn = true;
+    }
+    judge_first(engine, &nodes, now_ms);
+    if (engine->is_only_node)
+        must_turn |= now_ms >= failover_silent_ms(&engine->failover, &nodes);
+    else if (!must_turn)
+        must_turn = failover_judge(&engine->failover, &nodes, now_ms, &node);
+    if (must_turn)
+        turn_to(engine, node);
+    if (engine->seats_version != seats->generation + seats->n_connects) {
+        engine->seats_version = seats->generation + seats->n_connects;
+        tasks_soon(&engine->on_seats);
+    }
+}
+
+/* These two return false if their time was over before their work. */
+static bool receive(struct engine *engine)
+{
+    uint64_t until_ms = io_now_ms() + CLIENT_TURN_MS;
+    struct apm2_reply reply;
+
+    while (panel_next(engine->panel, &reply)) {
+        requests_hear(engine, &reply);
+        if (io_now_ms() >= until_ms)
+            return false;
+    }
+    return true;
+}
+
+static bool run_tasks(struct engine *engine)
+{
+    uint64_t now_ms = io_now_ms(), until_ms = now_ms + CLIENT_TURN_MS;
+
+    for (struct heap_timer *timer; (timer = timer_heap_take(&engine->timers, now_ms)) != NULL;) {
+        struct task *task = OWNER_OF(timer, struct task, timer);
+        task->step(task, now_ms);
+        now_ms = io_now_ms();
+        if (now_ms >= until_ms)
+            return false;
+    }
+    return true;
+}
+
+static uint64_t idle_ms(struct engine *engine, uint64_t now_ms)
+{
+    const struct failover_nodes nodes = survey(engine);
+    uint64_t due_ms = earlier_ms(timer_heap_next_ms(&engine->timers), panel_due_ms(engine->panel));
+
+    engine->failover.owes = engine->requests.n_owed > 0;
+    due_ms = earlier_ms(due_ms, failover_silent_ms(&engine->failover, &nodes));
+    if (engine->requests.unsent.first != NULL)
+        due_ms = earlier_ms(due_ms, now_ms + BLOCKED_SLEEP_MS);
+    return due_ms <= now_ms ? 0 : earlier_ms(due_ms - now_ms, SLEEP_MAX_MS);
+}
+
+static void work(struct engine *engine, struct engine_sleep *ret_sleep)
+{
+    UNCLEARED struct apm2_client *clients[IO_WAIT_MAX];
+    bool has_work = !receive(engine);
+
+    seats_maintain(&engine->panel->seats);
+    choose_node(engine); /* so that no step asks a node that has just refused */
+    has_work |= !run_tasks(engine);
+    choose_node(engine);
+    requests_flush(engine);
+
+    uint64_t now_ms = io_now_ms();
+    ret_sleep->ms = has_work ? 0 : idle_ms(engine, now_ms);
+    engine->asleep_until_ms = ret_sleep->ms > 0 ? now_ms + ret_sleep->ms : 0;
+    ret_sleep->n_sockets = seats_clients(engine_seats(engine), clients);
+    for (uint32_t i = 0; i < ret_sleep->n_sockets; i++)
+        ret_sleep->sockets[i] = client_socket(clients[i]);
+}
+
+bool engine_turn(struct engine *engine, struct engine_sleep *ret_sleep)
+{
+    MUST(pthread_mutex_lock(&engine->mutex) == 0);
+    bool is_running = !engine->is_stopping;
+    engine->asleep_until_ms = 0;
+    if (is_running)
+        work(engine, ret_sleep);
+    latches_open_and_unlock(&engine->latches, &engine->mutex);
+    return is_running;
+}
+
+/* ---- life ---- */
+
+static struct engine *new_engine(const struct apm2_setup *setup)
+{
+    struct engine *engine = mem_new(1, sizeof(*engine));
+
+    engine->process = getpid();
+    engine->fork_count = engine_pool_fork_count();
+    engine->cluster = setup->cluster;
+    engine->stretch_max_ms = setup->stretch_max_ms;
+    engine->node = setup->first_node;
+    engine->is_only_node = setup->is_only_node;
+    engine->has_fixed_expiry = setup->expiry_heights != 0;
+    engine->expiry_heights = engine->has_fixed_expiry
+                                 ? setup->expiry_heights
+                                 : apm2_cluster_limits(setup->cluster).expiry_heights;
+    setup->cluster->local_socket = setup->local_socket;
+    if (setup->key != NULL)
+        engine->key.key = *setup->key;
+    engine->key.path = setup->key_path != NULL ? mem_strdup(setup->key_path) : NULL;
+    requests_init(engine);
+    height_init(engine);
+    atomic_init(&engine->n_references, 1);
+    MUST(pthread_mutex_init(&engine->mutex, NULL) == 0);
+    return engine;
+}
+
+static void disconnect(struct engine *engine)
+{
+    apm2_panel_close(&engine->panel);
+    sign_pair_wipe(&engine->key.key.pair);
+}
+
+bool engine_start(const struct apm2_setup *setup, struct engine **ret_engine,
+                  struct apm2_error_detail *ret_detail)
+{
+    struct engine *engine = new_engine(setup);
+    const struct seats seats = {
+        .cluster = engine->cluster,
+        .key = setup->key != NULL || setup->local_socket != NULL ? &engine->key.key : NULL,
+        .trusts_first = setup->trusts_node};
+
+    if (!panel_new(&seats, engine->node, &engine->panel, ret_detail) ||
+        !engine_thread_start(engine, ret_detail)) {
+        disconnect(engine);
+        engine_unref(engine);
+        return false;
+    }
+    *ret_engine = engine;
+    return true;
+}
+
+void engine_stop(struct engine *engine)
+{
+    engine_lock(engine);
+    engine->is_stopping = true;
+    engine_unlock(engine);
+    /* NOLINTNEXTLINE(clang-analyzer-unix.Malloc): the caller's reference keeps the engine. */
+    engine_thread_join(engine);
+    engine_lock(engine);
+    for (uint32_t i = 0; i < ENGINE_PARTS_MAX && engine->parts[i].part != NULL; i++)
+        if (engine->parts[i].part->stop != NULL)
+            engine->parts[i].part->stop(engine->parts[i].state);
+    account_poll_free(&engine->height.poll);
+    disconnect(engine);
+    engine_unlock(engine);
+}
+
+void engine_unref(struct engine *engine)
+{
+    if (atomic_fetch_sub(&engine->n_references, 1) > 1)
+        return;
+    (void)pthread_mutex_destroy(&engine->mutex);
+    timer_heap_release(&engine->timers);
+    number_map_release(&engine->requests.by_number);
+    for (uint32_t i = 0; i < ENGINE_PARTS_MAX; i++)
+        free(engine->parts[i].state);
+    free(engine->key.path);
+    free(engine->genesis_path);
+    free(engine);
+}

@@ -1,0 +1,169 @@
+/* The engines of this process, which its sessions share. A forked child begins with none. */
+#include <stdlib.h>
+#include <sys/mman.h>
+#include <unistd.h>
+
+#include "common/platform/os/mem.h"
+#include "common/pure/base/must.h"
+#include "services/libapm2/engine/engine.h"
+
+static pthread_once_t fork_handlers_once = PTHREAD_ONCE_INIT;
+static pthread_mutex_t pool_mutex = PTHREAD_MUTEX_INITIALIZER;
+static struct list pool;
+/* A process id alone does not tell a child from its ancestors: ids are used again. */
+static uint64_t fork_count;
+/* The kernel clears it in a child, even if no fork handler runs. NULL: the kernel cannot. */
+static _Atomic pid_t *_Atomic known_process;
+
+static void lock_pool(void)
+{
+    MUST(pthread_mutex_lock(&pool_mutex) == 0);
+}
+
+static void unlock_pool(void)
+{
+    MUST(pthread_mutex_unlock(&pool_mutex) == 0);
+}
+
+static void forget_parent(void)
+{
+    pool = (struct list){NULL, NULL};
+    fork_count++;
+    unlock_pool();
+}
+
+static void set_fork_handlers(void)
+{
+    void *page =
+        mmap(NULL, sizeof(pid_t), PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
+
+    MUST(pthread_atfork(lock_pool, unlock_pool, forget_parent) == 0);
+    if (page == MAP_FAILED)
+        return;
+    if (madvise(page, sizeof(pid_t), MADV_WIPEONFORK) == 0)
+        known_process = page;
+    else
+        (void)munmap(page, sizeof(pid_t));
+}
+
+/* Nearly every public function asks, and getpid is a system call. */
+static pid_t this_process(void)
+{
+    _Atomic pid_t *known = known_process;
+
+    if (known == NULL)
+        return getpid();
+    if (*known == 0)
+        *known = getpid();
+    return *known;
+}
+
+uint64_t engine_pool_fork_count(void)
+{
+    return fork_count;
+}
+
+bool engine_is_inherited(const struct engine *engine)
+{
+    return engine->fork_count != fork_count || engine->process != this_process();
+}
+
+/* The program may change its directory. Links are not resolved: a new key may come by a new link.
+ */
+static char *absolute_path(const char *path)
+{
+    char *directory = path[0] != '/' ? getcwd(NULL, 0) : NULL;
+    char *result = directory != NULL ? mem_printf("%s/%s", directory, path) : mem_strdup(path);
+
+    free(directory);
+    return result;
+}
+
+struct engine_files {
+    char *genesis, *key; /* absolute */
+    struct file_version genesis_stamp, key_stamp;
+};
+
+/* A file that has changed may hold another actor's key, which the older sessions must not use. */
+static bool has_files(struct engine *engine, const struct engine_files *files)
+{
+    if (engine_is_inherited(engine) || strcmp(engine->key.path, files->key) != 0 ||
+        strcmp(engine->genesis_path, files->genesis) != 0 ||
+        !file_version_eq(&engine->genesis_stamp, &files->genesis_stamp))
+        return false;
+    engine_lock(engine);
+    bool has_key = file_version_eq(&engine->key.stamp, &files->key_stamp);
+    engine_unlock(engine);
+    return has_key;
+}
+
+static struct engine *find(const struct engine_files *files)
+{
+    for (struct list_link *link = pool.first; link != NULL; link = link->next) {
+        struct engine *engine = OWNER_OF(link, struct engine, in_pool);
+        if (has_files(engine, files)) {
+            atomic_fetch_add(&engine->n_references, 1);
+            return engine;
+        }
+    }
+    return NULL;
+}
+
+static struct engine *start(const char *genesis_path, const char *key_path,
+                            const struct engine_files *files, struct apm2_error_detail *ret_detail)
+{
+    struct apm2_setup setup = {.key_path = files->key};
+    struct apm2_key *key = NULL;
+    struct engine *engine = NULL;
+
+    if (apm2_cluster_open(genesis_path, &setup.cluster, ret_detail) &&
+        apm2_key_read(key_path, &key, ret_detail)) {
+        setup.key = key;
+        setup.cluster->queue = CLIENT_QUEUE_FEW;
+        (void)engine_start(&setup, &engine, ret_detail);
+    }
+    apm2_key_close(&key);
+    if (engine == NULL) {
+        apm2_cluster_close(&setup.cluster);
+        return NULL;
+    }
+    engine->genesis_path = mem_strdup(files->genesis);
+    engine->genesis_stamp = files->genesis_stamp;
+    engine->key.stamp = files->key_stamp; /* its thread has no request yet that could read it */
+    list_append(&pool, &engine->in_pool);
+    return engine;
+}
+
+bool engine_pool_join(const char *genesis_path, const char *key_path, struct engine **ret_engine,
+                      struct apm2_error_detail *ret_detail)
+{
+    const struct engine_files files = {absolute_path(genesis_path), absolute_path(key_path),
+                                       file_version_of(genesis_path), file_version_of(key_path)};
+
+    MUST(pthread_once(&fork_handlers_once, set_fork_handlers) == 0);
+    lock_pool();
+    struct engine *engine = find(&files);
+    if (engine == NULL)
+        engine = start(genesis_path, key_path, &files, ret_detail);
+    if (engine != NULL) {
+        engine->n_open_sessions++;
+        *ret_engine = engine;
+    }
+    unlock_pool();
+    free(files.genesis);
+    free(files.key);
+    return engine != NULL;
+}
+
+void engine_pool_leave(struct engine *engine)
+{
+    lock_pool();
+    bool is_last = --engine->n_open_sessions == 0;
+    if (is_last)
+        list_remove(&engine->in_pool);
+    unlock_pool();
+    if (!is_last)
+        return;
+    engine_stop(engine);
+    apm2_cluster_close(&engine->cluster);
+}

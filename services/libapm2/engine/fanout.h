@@ -1,0 +1,82 @@
+/*
+ * fanout - the loop that asks validators one by one, times out, backs off and asks again.
+ *
+ * Its user says which seats to ask and when, and judges their replies. Reads, watches, proofs,
+ * places in queues and the chain's height all use it, each with its own rule for agreement. A
+ * fanout is part of its owner's task, whose step calls fanout_collect, decides, and calls
+ * fanout_send.
+ */
+#ifndef APM2_FANOUT_H
+#define APM2_FANOUT_H
+
+#include "services/libapm2/engine/request.h"
+
+struct fanout;
+
+struct fanout_query {
+    const char *verb;
+    char *args;       /* the fanout frees it; NULL: none */
+    uint64_t hold_ms; /* for so long the node may wait for news before it answers */
+};
+
+enum fanout_verdict {
+    FANOUT_HEARD,
+    FANOUT_RETRY, /* after a pause that grows */
+};
+
+struct fanout_rules {
+    /* How long a node on a fast network may take, beyond `hold_ms`. */
+    uint64_t patience_ms;
+    /* The seats are numbered anew, and none is being asked. Also called at the beginning. */
+    void (*reset)(struct fanout *fanout, uint64_t now_ms);
+    struct fanout_query (*query)(struct fanout *fanout, uint32_t seat);
+    /* An answer or a refusal. To keep the request, set the pointer to NULL. */
+    enum fanout_verdict (*hear)(struct fanout *fanout, uint32_t seat, struct request **reply,
+                                uint64_t now_ms);
+};
+
+struct fanout_seat {
+    struct request *request; /* under way */
+    uint64_t ask_ms;         /* CLOCK_NEVER: it is not to be asked */
+    uint64_t asked_ms, hold_ms;
+    uint32_t n_failures;
+};
+
+/* The user sets the first two members, and zeroes the rest. */
+struct fanout {
+    struct task *owner;
+    const struct fanout_rules *rules;
+
+    struct task_link on_seats;
+    uint64_t generation;
+    uint32_t n_seats, n_needed;
+    struct fanout_seat *seats;
+    /* Sets of seats. */
+    uint64_t called;  /* at least once */
+    uint64_t reached; /* a query has left for it */
+    uint64_t unsent;  /* its query waits for a connection */
+    uint64_t silent;  /* its last query has timed out */
+    uint64_t failing; /* it is silent, was told to retry, or cannot be connected to */
+};
+
+/* Takes in replies and time-outs. */
+void fanout_collect(struct fanout *fanout, uint64_t now_ms);
+/* Asks these seats then, except those that are being asked or have a time already. */
+void fanout_call(struct fanout *fanout, uint64_t seats, uint64_t at_ms);
+/* Asks those of these seats at once that were never called. */
+void fanout_widen(struct fanout *fanout, uint64_t seats);
+/* Drops their queries and their times. */
+void fanout_cancel(struct fanout *fanout, uint64_t seats);
+/* As if `hear` had returned FANOUT_RETRY. */
+void fanout_retry(struct fanout *fanout, uint32_t seat, uint64_t now_ms);
+/* Sends what is due, and sets the owner's next time. */
+void fanout_send(struct fanout *fanout, uint64_t now_ms);
+/* It may be used again afterwards. */
+void fanout_release(struct fanout *fanout);
+
+/* False: fanout_collect is about to reset it. */
+bool fanout_is_seated(const struct fanout *fanout);
+/* Consumes `args`, which holds only valid text. */
+struct fanout_query fanout_query_of(const char *verb, json_t *args);
+
+#endif

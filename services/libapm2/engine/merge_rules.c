@@ -1,0 +1,95 @@
+#include "services/libapm2/engine/merge_rules.h"
+
+#include <string.h>
+
+#include "common/pure/event/cost.h"
+#include "services/libapm2/base/timing.h"
+#include "common/pure/event/refusal.h"
+
+bool merge_takes_type(enum event_type type)
+{
+    return type == EVENT_LeaseIssued || type == EVENT_LeaseRenewed || type == EVENT_LeaseReleased ||
+           type == EVENT_LeaseAwaited || type == EVENT_LeaseClaimed ||
+           type == EVENT_LeaseAbandoned || type == EVENT_ObjectsChanged;
+}
+
+static uint32_t n_still_expected(const struct merge_line *line, uint64_t now_ms)
+{
+    return now_ms < after_ms(line->stirred_ms, MERGE_WAIT_MS) ? line->n_expected : 0;
+}
+
+void merge_line_depart(struct merge_line *line, uint32_t n_requests, uint64_t now_ms)
+{
+    if (n_requests >= MERGE_CROWD)
+        line->left_ms = now_ms;
+}
+
+void merge_line_answer(struct merge_line *line, uint32_t n_requests, uint64_t now_ms)
+{
+    if (n_requests < MERGE_CROWD)
+        return;
+    line->n_expected = n_still_expected(line, now_ms) + n_requests;
+    line->answered_ms = line->stirred_ms = now_ms;
+}
+
+void merge_line_greet(struct merge_line *line, uint64_t now_ms)
+{
+    line->n_expected = n_still_expected(line, now_ms);
+    if (line->n_expected == 0)
+        return;
+    line->n_expected--;
+    line->stirred_ms = now_ms;
+}
+
+static uint64_t crowd_back_ms(const struct merge_line *line, uint64_t oldest_ms)
+{
+    return earlier_ms(after_ms(line->stirred_ms, MERGE_WAIT_MS),
+                      after_ms(later_ms(oldest_ms, line->answered_ms), MERGE_CROWD_WAIT_MS));
+}
+
+uint64_t merge_line_due_ms(const struct merge_line *line, uint64_t oldest_ms)
+{
+    uint64_t due_ms = after_ms(oldest_ms, line->n_under_way >= MERGE_UNDER_WAY ? MERGE_WAIT_MS : 0);
+    uint64_t longest_ms = line->n_urgent > 0 ? MERGE_CROWD_WAIT_MS : MERGE_BUSY_WAIT_MS;
+
+    if (line->n_waiting >= MERGE_EVENTS_MAX)
+        return oldest_ms;
+    if (line->n_expected > 0)
+        due_ms = later_ms(due_ms, crowd_back_ms(line, oldest_ms));
+    if (line->n_merged >= MERGE_BUSY)
+        due_ms = later_ms(due_ms, after_ms(line->left_ms, MERGE_BUSY_WAIT_MS));
+    return earlier_ms(due_ms, after_ms(oldest_ms, longest_ms));
+}
+
+static uint64_t least(uint64_t a, uint64_t b)
+{
+    return a < b ? a : b;
+}
+
+/* The other half is for the bundle's own head and signature. */
+struct merge_size merge_room(struct merge_size allowed)
+{
+    return (struct merge_size){least(allowed.n_events, MERGE_EVENTS_MAX),
+                               least(allowed.bytes / 2, MERGE_BYTES_MAX), allowed.cost / 2};
+}
+
+bool merge_room_take(struct merge_size *room, enum event_type type, size_t bytes)
+{
+    uint32_t cost = cost_of_event(type, bytes);
+
+    if (room->n_events == 0 || bytes > room->bytes || cost > room->cost)
+        return false;
+    *room = (struct merge_size){room->n_events - 1, room->bytes - bytes, room->cost - cost};
+    return true;
+}
+
+uint32_t merge_refused_position(const char *text)
+{
+    const struct refusal refusal = refusal_decode("REJECTED", text);
+
+    /* All events have the same type and schema, so what is said of one holds for all. */
+    if (refusal.event == REFUSAL_NO_EVENT || refusal.outcome == OUTCOME_UNKNOWN_TYPE ||
+        refusal.outcome == OUTCOME_UNKNOWN_SCHEMA)
+        return MERGE_ALL;
+    return refusal.event;
+}

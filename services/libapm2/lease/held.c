@@ -1,0 +1,349 @@
+#include "services/libapm2/lease/held.h"
+
+#include <stdlib.h>
+
+#include "common/platform/os/mem.h"
+#include "services/libapm2/base/failure.h"
+#include "services/libapm2/engine/session.h"
+#include "services/libapm2/confirm/quorum_read.h"
+
+#define LOOKS_IN_TTL 4u
+/* Between two looks of an engine, on average, at leases that the program has not asked about. */
+#define UNASKED_LOOK_MS 25u
+/* A holder that is done by then saves the claim, and its release does not wait behind one. */
+#define CLAIM_DELAY_MS 50u
+
+/* How many leases of the engine end with a session lease. */
+static uint64_t *n_in_sessions(const struct apm2_held *held)
+{
+    static const struct engine_part part = {sizeof(uint64_t), NULL};
+
+    return engine_part(held->task.engine, &part);
+}
+
+static void tell_change(struct apm2_held *held)
+{
+    tasks_soon(&held->watchers);
+    session_tell_news(held->session);
+}
+
+static void stop(struct apm2_held *held)
+{
+    request_free(&held->renewal);
+    request_free(&held->look);
+    task_cancel(&held->task);
+    tell_change(held);
+}
+
+static void lose(struct apm2_held *held)
+{
+    held->is_lost = true;
+    stop(held);
+}
+
+uint64_t held_left_ms(const struct apm2_held *held, uint64_t now_ms)
+{
+    uint64_t ends_ms = held->term.ends_ms;
+
+    if (held->use.lease != NULL)
+        ends_ms = earlier_ms(ends_ms, session_lease_ends_ms(held->use.lease));
+    return !held->is_lost && !held->is_released && now_ms < ends_ms ? ends_ms - now_ms : 0;
+}
+
+/* ---- renewing ---- */
+
+/* Nodes report the present expiry of the session lease as that of a lease that ends with it. Once
+ * such a lease has its full ttl, only its session lease limits it. */
+static void set_term(struct apm2_held *held, uint64_t span_ms, uint64_t latest_ms)
+{
+    bool follows_session = held->use.lease != NULL && span_ms == held->ttl_ms;
+    const struct lease_news_times times = {.span_ms = span_ms,
+                                           .latest_ms = latest_ms,
+                                           .expires_ms = follows_session ? CLOCK_NEVER
+                                                                         : held->lease.expires_ms,
+                                           .now_ms = io_now_ms(),
+                                           .wall_ms = io_wall_ms()};
+
+    held->term = lease_term_of(&times, held->period_max_ms);
+}
+
+void held_renew_now(struct apm2_held *held)
+{
+    json_t *payload = lease_id_payload(&held->name);
+
+    if (!held->is_provisional)
+        (void)json_object_set_new(payload, "ttl_ms", json_integer((json_int_t)held->ttl_ms));
+    held->renewal = lease_submit_event(
+        &held->task, held->is_provisional ? EVENT_LeaseClaimed : EVENT_LeaseRenewed, &held->name,
+        payload);
+}
+
+static void finish_renewal(struct apm2_held *held, uint64_t now_ms)
+{
+    const struct request *renewal = held->renewal;
+    bool is_applied = request_had(renewal, OUTCOME_APPLIED);
+
+    held->receipt = renewal->receipt;
+    if (is_applied && lease_name_is(&held->name, &renewal->receipt)) {
+        /* A second claim is applied, too, and changes nothing. */
+        uint64_t asked_ms = held->claimed_ms != 0 ? held->claimed_ms : renewal->began_ms;
+        held->lease = renewal->receipt.lease;
+        set_term(held, held->ttl_ms, asked_ms + held->ttl_ms);
+        held->is_provisional = held->is_refused = false;
+        held->claimed_ms = 0;
+        held->n_renewals++;
+    } else if (is_applied || request_had(renewal, OUTCOME_LEASE_LOST)) {
+        held->is_lost = true;
+    } else {
+        held->is_refused = true;
+        held->term.renew_ms = now_ms + lease_retry_ms(held->term.span_ms);
+    }
+    request_free(&held->renewal);
+    tell_change(held);
+}
+
+/* ---- is it still there? ---- */
+
+struct request *held_ask(const struct apm2_held *held, struct task *owner)
+{
+    return quorum_request(owner, "leases", lease_question_args(&held->name));
+}
+
+void held_hear(struct apm2_held *held, const char *answer)
+{
+    json_t *body = answer_read(answer);
+    const json_t *token =
+        json_object_get(json_array_get(json_object_get(body, "leases"), 0), "token");
+
+    if (token == NULL || json_integer_value(token) != (json_int_t)held->lease.token)
+        lose(held);
+    json_decref(body);
+}
+
+static void finish_look(struct apm2_held *held)
+{
+    struct request *look = held->look;
+
+    held->look = NULL;
+    if (look->answer != NULL)
+        held_hear(held, look->answer);
+    request_free(&look);
+}
+
+/* CLOCK_NEVER: its own renewals tell. A program that has not asked is looked after too, because
+ * apm2_held_left_ms does not wait, and its first answer after a pause has to be true as well. */
+static uint64_t look_ms(const struct apm2_held *held)
+{
+    if (held->use.lease == NULL || held->look != NULL)
+        return CLOCK_NEVER;
+    uint64_t period_ms = held->use.lease->ttl_ms / LOOKS_IN_TTL;
+    uint64_t round_ms = (*n_in_sessions(held)) * UNASKED_LOOK_MS;
+    bool is_asked = held->wants_look || held->n_loss_calls > 0;
+
+    return held->looked_ms + (is_asked || period_ms > round_ms ? period_ms : round_ms);
+}
+
+/* ---- the task ---- */
+
+static uint64_t renew_ms(const struct apm2_held *held)
+{
+    return held->renewal == NULL && !held->is_paused ? held->term.renew_ms : CLOCK_NEVER;
+}
+
+static void keep(struct apm2_held *held, uint64_t now_ms)
+{
+    if (now_ms >= renew_ms(held))
+        held_renew_now(held);
+    if (now_ms >= look_ms(held)) {
+        held->look = held_ask(held, &held->task);
+        held->looked_ms = now_ms;
+        held->wants_look = false;
+    }
+    task_at(&held->task, earlier_ms(held->term.ends_ms, earlier_ms(renew_ms(held), look_ms(held))));
+}
+
+static void step(struct task *task, uint64_t now_ms)
+{
+    struct apm2_held *held = OWNER_OF(task, struct apm2_held, task);
+
+    if (held->is_lost || held->is_released)
+        return;
+    /* Once the program may have seen that no time is left, no renewal brings the lease back. */
+    bool has_run_out = held->is_in_use && held_left_ms(held, now_ms) == 0;
+    if (!has_run_out && request_is_done(held->renewal))
+        finish_renewal(held, now_ms);
+    if (request_is_done(held->look))
+        finish_look(held);
+    if (held->is_lost || has_run_out || (held->use.lease != NULL && held->use.lease->is_over))
+        lose(held);
+    else if (held->is_in_use)
+        keep(held, now_ms);
+}
+
+/* ---- life ---- */
+
+struct apm2_held *held_new(struct apm2_session *session, const struct held_grant *grant)
+{
+    struct apm2_held *held = mem_new(1, sizeof(*held));
+
+    *held = (struct apm2_held){.task = {.engine = session->engine, .step = step},
+                               .session = session_ref(session),
+                               .n_references = 1,
+                               .name = *grant->name,
+                               .lease = *grant->lease,
+                               .token = grant->lease->token,
+                               .ttl_ms = grant->ttl_ms,
+                               .period_max_ms = grant->period_max_ms,
+                               .is_provisional = grant->is_provisional,
+                               .claimed_ms = grant->claimed_ms,
+                               .looked_ms = io_now_ms()};
+    uint64_t span_ms = grant->span_ms;
+    if (grant->session_lease != NULL) {
+        session_lease_share(grant->session_lease, &held->task, &held->use);
+        (*n_in_sessions(held))++;
+        if (span_ms < grant->ttl_ms)
+            span_ms = earlier_ms(span_ms, grant->session_lease->ttl_ms);
+    }
+    set_term(held, span_ms, grant->latest_ms);
+    return held;
+}
+
+void held_begin_use(struct apm2_held *held)
+{
+    held->is_in_use = true;
+    if (held->term.span_ms < held->ttl_ms)
+        held->term.renew_ms = earlier_ms(held->term.renew_ms, io_now_ms() + CLAIM_DELAY_MS);
+    task_soon(&held->task);
+}
+
+void held_pause(struct apm2_held *held, bool is_paused)
+{
+    if (held->is_paused && !is_paused)
+        task_soon(&held->task);
+    held->is_paused = is_paused;
+}
+
+void held_unref(struct apm2_held *held)
+{
+    if (--held->n_references > 0)
+        return;
+    task_cancel(&held->task);
+    session_unref(held->session);
+    free(held);
+}
+
+static void let_go(struct apm2_held *held)
+{
+    held->is_released = true;
+    list_remove(&held->link);
+    if (held->use.lease != NULL)
+        (*n_in_sessions(held))--;
+    session_lease_leave(&held->use);
+    stop(held);
+}
+
+static void start_release(struct apm2_held *held, enum event_type type,
+                          struct release_report *report)
+{
+    const struct release_plan plan = {.name = &held->name,
+                                      .type = type,
+                                      .session_lease = held->use.lease,
+                                      .until_ms = io_now_ms() + held->ttl_ms,
+                                      .report = report};
+
+    release_start(held->session, &plan);
+}
+
+void held_release(struct apm2_held **held, struct release_report *report)
+{
+    if (!(*held)->is_released) {
+        start_release(*held, EVENT_LeaseReleased, report);
+        let_go(*held);
+    }
+    held_unref(*held);
+    *held = NULL;
+}
+
+void held_take_back(struct apm2_held **held)
+{
+    struct apm2_held *self = *held;
+    if (self == NULL)
+        return;
+
+    /* Abandoning needs no right but the one to ask for the lease. */
+    bool is_unclaimed = self->is_provisional && self->renewal == NULL && self->claimed_ms == 0;
+    bool has_ended =
+        self->receipt.fate == APM2_FATE_FINAL && self->receipt.code == OUTCOME_LEASE_LOST;
+    if (!self->is_released && !has_ended)
+        start_release(self, is_unclaimed ? EVENT_LeaseAbandoned : EVENT_LeaseReleased, NULL);
+    let_go(self);
+    held_unref(self);
+    *held = NULL;
+}
+
+void helds_end_all(struct apm2_session *session)
+{
+    while (session->helds.first != NULL) {
+        struct apm2_held *held = OWNER_OF(session->helds.first, struct apm2_held, link);
+        if (held->use.lease == NULL)
+            start_release(held, EVENT_LeaseReleased, NULL);
+        let_go(held);
+    }
+}
+
+/* ---- for programs ---- */
+
+uint64_t apm2_held_token(const struct apm2_held *held)
+{
+    return held->token;
+}
+
+const char *apm2_held_resource(const struct apm2_held *held)
+{
+    return held->name.resource;
+}
+
+const uint8_t *apm2_held_id(const struct apm2_held *held)
+{
+    return held->name.id;
+}
+
+uint64_t apm2_held_left_ms(const struct apm2_held *held)
+{
+    /* The handle is const for the program; what the engine knows of the lease is not. */
+    struct apm2_held *self = (struct apm2_held *)held;
+
+    if (!session_enter(self->session, NULL))
+        return 0;
+    uint64_t left_ms = held_left_ms(self, io_now_ms());
+    if (left_ms > 0) {
+        self->wants_look = true;
+        task_at(&self->task, look_ms(self));
+    }
+    engine_unlock(self->session->engine);
+    return left_ms;
+}
+
+void apm2_held_state(const struct apm2_held *held, struct apm2_held_state *ret_state)
+{
+    engine_lock(held->session->engine);
+    *ret_state = (struct apm2_held_state){.lease = held->lease,
+                                          .ends_ms = held->term.ends_ms,
+                                          .span_ms = held->term.span_ms,
+                                          .n_renewals = held->n_renewals,
+                                          .is_lost = held->is_lost,
+                                          .is_refused = held->is_refused,
+                                          .receipt = held->receipt};
+    engine_unlock(held->session->engine);
+}
+
+void apm2_held_leave(struct apm2_held **held)
+{
+    struct engine *engine = (*held)->session->engine;
+
+    engine_lock(engine);
+    let_go(*held);
+    held_unref(*held);
+    engine_unlock(engine);
+    *held = NULL;
+}

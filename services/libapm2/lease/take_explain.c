@@ -1,0 +1,53 @@
+/* Says why a take has no lease. */
+#include <string.h>
+
+#include "services/libapm2/engine/session.h"
+#include "services/libapm2/lease/take.h"
+
+/* If a session lease with a shorter ttl ends during a take, the ttl is the likely cause. */
+#define BRIEF_TTL_MS 1000u
+
+void take_note_early_end(struct take *take)
+{
+    take->has_outlived_ttl |= take->ttl_ms < BRIEF_TTL_MS;
+}
+
+/* Nobody was in the way, except perhaps this take's own expired grant. */
+bool take_is_ttl_to_blame(const struct take *take)
+{
+    bool is_own =
+        take->ttl_ms < BRIEF_TTL_MS && strcmp(take->shown.blocker.holder, take->holder) == 0;
+
+    return take->has_outlived_ttl && (!take->shown.is_blocked || is_own);
+}
+
+void take_explain_conflict(const struct take *take, struct apm2_error_detail *ret_detail)
+{
+    if (take_is_ttl_to_blame(take))
+        (void)apm2_fail(ret_detail, APM_ERR_FAILED, TAKE_EXPIRED_TEXT);
+    else
+        outcome_explain(OUTCOME_LEASE_CONFLICT,
+                        take->shown.is_blocked ? &take->shown.blocker : NULL, ret_detail);
+}
+
+/* What it is waiting for, if that is a request. A session lease's take has no session lease. */
+static struct request *pending_request(const struct take *take)
+{
+    if (take->state == TAKE_SESSION && take->use.lease != NULL && take->use.lease->take != NULL)
+        take = take->use.lease->take;
+    return take->state == TAKE_SETTLING ? take->held->renewal : take->request;
+}
+
+void take_explain(struct take *take, struct apm2_error_detail *ret_detail)
+{
+    struct request *request = pending_request(take);
+
+    if (take->state == TAKE_QUEUED || take->state == TAKE_POLLING || take->is_reviewing)
+        take_explain_conflict(take, ret_detail);
+    else if (take->state == TAKE_PAUSED)
+        *ret_detail = take->why;
+    else if (request != NULL && !request_is_done(request))
+        request_explain(request, ret_detail);
+    else
+        (void)apm2_fail(ret_detail, APM_ERR_TIMED_OUT, "no node has answered in time");
+}

@@ -1,0 +1,507 @@
+#include <sodium.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <unistd.h>
+
+#include "common/platform/net/client_listener.h"
+#include "common/platform/os/mem.h"
+#include "common/pure/base/must.h"
+#include "common/pure/event/lease_id.h"
+#include "common/pure/event/refusal.h"
+#include "common/pure/event/reader.h"
+#include "common/pure/governance/rules.h"
+#include "services/libapm2/cluster/cluster.h"
+#include "services/libapm2/transport/client.h"
+#include "common/pure/read/query_table.h"
+
+#define DETAIL_BYTES_MAX (JSON_BYTES_MAX + 1u)
+#define FOLLOW_EVERY_MS 10000u
+/* The time of a larger request says more about bandwidth than about distance. */
+#define TIMED_BYTES_MAX (16u * KIB)
+/* The library's own; callers number theirs from below. */
+#define FOLLOW_REQUEST UINT64_MAX
+
+struct apm2_client {
+    struct apm2_leases leases; /* of the last reply */
+    struct apm2_cluster *cluster;
+    struct io_socket *socket;
+    struct client_traffic traffic;
+    uint64_t timed_request, timed_ms; /* one request at a time is timed; 0 ms: none */
+    uint64_t follow_ms;               /* when it is asked next who the validators are */
+    bool awaits_epochs;               /* the answer to that */
+    struct hash chain;
+    bool is_signed_in;
+    struct key actor;
+    struct sig proof;
+    uint8_t *out; /* one message under construction */
+    char *detail; /* text of the last reply, ended with a 0 */
+    char error[ID_BYTES_MAX + 1];
+    struct blobs batch; /* in the last frame; none: it is no batch */
+    size_t batch_cursor;
+    uint8_t *staged; /* the messages of a batch under construction; NULL until the first */
+};
+
+bool client_open(struct apm2_cluster *cluster, uint32_t node, bool is_observed,
+                 struct apm2_client **ret_client, struct apm2_error_detail *ret_detail)
+{
+    if (node >= cluster->members.n)
+        return apm2_fail(ret_detail, APM_ERR_BAD_INPUT, "no such node");
+    if (cluster_is_inherited(cluster))
+        return apm2_fail_forked(ret_detail);
+    cluster->process = getpid();
+    const struct card *card = &cluster->members.cards[node];
+    struct io_socket *socket = NULL;
+    const struct client_target target = {card->address, card->client_port,
+                                         &card->services[CARD_CONSENSUS].curve, cluster->queue,
+                                         is_observed};
+    struct error_detail detail = {""};
+    enum apm_err err =
+        io_connect(&cluster->network, &target, cluster->local_socket, &socket, &detail);
+    if (err == APM_ERR_IO) /* libzmq has no socket to give */
+        return apm2_fail(ret_detail, APM_ERR_NO_DESCRIPTORS, NO_DESCRIPTOR_TEXT);
+    if (err != APM_OK)
+        return apm2_fail(ret_detail, err, detail.text);
+
+    struct apm2_client *client = mem_new(1, sizeof(*client));
+    client->cluster = cluster;
+    client->socket = socket;
+    client->chain = cluster->genesis->chain;
+    /* Not cleared, so that only the pages in use take memory. */
+    client->out = mem_resize(NULL, CLIENT_LISTENER_FRAME_BYTES_MAX);
+    client->detail = mem_resize(NULL, DETAIL_BYTES_MAX);
+    *ret_client = client;
+    return true;
+}
+
+bool apm2_client_new(struct apm2_cluster *cluster, uint32_t node, struct apm2_client **ret_client,
+                     struct apm2_error_detail *ret_detail)
+{
+    return client_open(cluster, node, false, ret_client, ret_detail);
+}
+
+struct io_socket *client_socket(const struct apm2_client *client)
+{
+    return client->socket;
+}
+
+const struct client_traffic *client_traffic(const struct apm2_client *client)
+{
+    return &client->traffic;
+}
+
+void apm2_client_close(struct apm2_client **client)
+{
+    if (*client == NULL)
+        return;
+    if (!cluster_is_inherited((*client)->cluster))
+        io_close((*client)->socket);
+    free((*client)->out);
+    free((*client)->staged);
+    free((*client)->detail);
+    free(*client);
+    *client = NULL;
+}
+
+static bool transmit(struct apm2_client *client, enum wire_id id, const void *message,
+                     struct apm2_error_detail *ret_detail)
+{
+    if (cluster_is_inherited(client->cluster))
+        return apm2_fail_forked(ret_detail);
+    size_t size = wire_encode(id, message, client->out, CLIENT_LISTENER_FRAME_BYTES_MAX);
+    if (size == 0)
+        return apm2_fail(ret_detail, APM_ERR_TOO_LARGE, NULL);
+    struct client_traffic *traffic = &client->traffic;
+    if (!io_send(client->socket, span_of(client->out, size))) {
+        client->timed_ms = traffic->unanswered_ms = 0;
+        return apm2_fail(ret_detail, APM_ERR_BUSY, NULL);
+    }
+    if (traffic->unanswered_ms == 0)
+        traffic->unanswered_ms = io_now_ms();
+    traffic->unanswered_bytes += size;
+    return true;
+}
+
+/* The reply to a repeated request could belong to either copy, so it gives no sample. */
+static void start_timing(struct apm2_client *client, uint64_t request)
+{
+    uint64_t now_ms = io_now_ms();
+
+    if (client->timed_ms != 0 && client->timed_request == request) {
+        client->timed_ms = 0;
+    } else if (client->timed_ms == 0 || now_ms > client->timed_ms + ROUND_TRIP_MAX_MS) {
+        client->timed_request = request;
+        client->timed_ms = now_ms;
+    }
+}
+
+/* Before other refusals, a node may have waited for a quorum. */
+static void stop_timing(struct apm2_client *client, const struct apm2_reply *reply)
+{
+    if (client->timed_ms == 0 || client->timed_request != reply->request)
+        return;
+    enum apm_err err = apm_err_named(reply->error);
+    if (err == APM_OK || err == APM_ERR_BUSY)
+        round_trip_add(&client->traffic.trip, io_now_ms() - client->timed_ms);
+    client->timed_ms = 0;
+}
+
+/* Proofs are too large for a signed message, and anybody may send them. */
+static bool send_query(struct apm2_client *client, const struct wire_query *query,
+                       struct apm2_error_detail *ret_detail)
+{
+    const struct wire_read read = {query->request, client->actor, client->proof, query->verb,
+                                   query->args};
+
+    if (!client->is_signed_in || (query->args.size > READ_ARGS_BYTES_MAX &&
+                                  query_audience(query_named(query->verb)) == AUDIENCE_PROVER))
+        return transmit(client, WIRE_query, query, ret_detail);
+    return transmit(client, WIRE_read, &read, ret_detail);
+}
+
+/* Before the caller's own message, so that its answer does not come after the last one that is
+ * waited for. */
+void client_follow(struct apm2_client *client)
+{
+    uint64_t now_ms = io_now_ms();
+    char args[40];
+
+    if (now_ms < client->follow_ms || client->cluster->is_lone_host)
+        return;
+    int size = snprintf(args, sizeof(args), "{\"after\":%llu}",
+                        (unsigned long long)client->cluster->newest->members.set.epoch);
+    struct wire_query query = {
+        .request = FOLLOW_REQUEST,
+        .verb = span_of("epochs", strlen("epochs")),
+        .args = span_of(args, (size_t)size),
+    };
+    if (!send_query(client, &query, NULL))
+        return;
+    start_timing(client, FOLLOW_REQUEST);
+    client->follow_ms = now_ms + FOLLOW_EVERY_MS;
+    client->awaits_epochs = true;
+}
+
+bool apm2_client_submit(struct apm2_client *client, uint64_t request,
+                        const struct apm2_bundle *bundle, struct apm2_error_detail *ret_detail)
+{
+    struct wire_submit submit = {
+        .request = request,
+        .bundle = span_of(bundle->bytes, bundle->size),
+    };
+    if (request == FOLLOW_REQUEST)
+        return apm2_fail(ret_detail, APM_ERR_BAD_INPUT,
+                         "request: this number is the library's own");
+    client_follow(client);
+    bool is_sent = transmit(client, WIRE_submit, &submit, ret_detail);
+    if (is_sent && bundle->size <= TIMED_BYTES_MAX)
+        start_timing(client, request);
+    return is_sent;
+}
+
+/* Encodes as many as fit one batch, and returns their number. */
+static uint32_t stage(struct apm2_client *client, uint64_t first_request,
+                      const struct apm2_bundle *const *bundles, size_t n, struct span *ret_messages)
+{
+    uint32_t i = 0;
+
+    if (client->staged == NULL)
+        client->staged = mem_new(1, BATCH_BYTES_MAX);
+    for (size_t used = 0; i < n && i < BATCH_MESSAGES_MAX; used += ret_messages[i++].size) {
+        const struct wire_submit submit = {first_request + i,
+                                           span_of(bundles[i]->bytes, bundles[i]->size)};
+        size_t size =
+            wire_encode(WIRE_submit, &submit, client->staged + used, BATCH_BYTES_MAX - used);
+        if (size == 0)
+            break;
+        ret_messages[i] = span_of(client->staged + used, size);
+    }
+    return i;
+}
+
+/* One frame. Returns how many bundles it took. */
+static size_t submit_some(struct apm2_client *client, uint64_t first_request,
+                          const struct apm2_bundle *const *bundles, size_t n,
+                          struct apm2_error_detail *ret_detail)
+{
+    UNCLEARED struct span messages[BATCH_MESSAGES_MAX];
+    struct wire_batch batch = {{.items = messages}};
+
+    /* Under older rules the node may be a release that knows no batches. */
+    if (n > 1 && client->cluster->newest->members.set.rules >= RULES_BATCHES)
+        batch.messages.n = stage(client, first_request, bundles, n, messages);
+    if (batch.messages.n < 2)
+        return apm2_client_submit(client, first_request, bundles[0], ret_detail) ? 1 : 0;
+    client_follow(client);
+    return transmit(client, WIRE_batch, &batch, ret_detail) ? batch.messages.n : 0;
+}
+
+size_t apm2_client_submit_many(struct apm2_client *client, uint64_t first_request,
+                               const struct apm2_bundle *const *bundles, size_t n,
+                               struct apm2_error_detail *ret_detail)
+{
+    size_t n_sent = 0, n_taken = 1;
+
+    if (n > FOLLOW_REQUEST - first_request) {
+        (void)apm2_fail(ret_detail, APM_ERR_BAD_INPUT,
+                        "first_request: the numbers have to stay below UINT64_MAX");
+        return 0;
+    }
+    for (; n_sent < n && n_taken > 0; n_sent += n_taken)
+        n_taken =
+            submit_some(client, first_request + n_sent, bundles + n_sent, n - n_sent, ret_detail);
+    return n_sent;
+}
+
+void apm2_client_sign_in(struct apm2_client *client, const struct apm2_key *key)
+{
+    uint8_t statement[READER_BYTES];
+    struct key connection;
+
+    memcpy(connection.b, io_key(client->socket)->b, sizeof(connection.b));
+    reader_statement(&client->chain, &connection, statement);
+    MUST(crypto_sign_detached(client->proof.b, NULL, statement, sizeof(statement),
+                              key->pair.secret) == 0);
+    client->actor = key->pair.public_key;
+    client->is_signed_in = true;
+}
+
+bool apm2_client_query(struct apm2_client *client, uint64_t request, const char *verb,
+                       const char *args, struct apm2_error_detail *ret_detail)
+{
+    struct wire_query query = {
+        .request = request,
+        .verb = span_of(verb, strlen(verb)),
+        .args = span_of(args, args != NULL ? strlen(args) : 0),
+    };
+    if (request == FOLLOW_REQUEST)
+        return apm2_fail(ret_detail, APM_ERR_BAD_INPUT,
+                         "request: this number is the library's own");
+    client_follow(client);
+    return send_query(client, &query, ret_detail);
+}
+
+void reply_resolve_pruned(struct apm2_reply *reply, uint64_t signed_ms)
+{
+    if (signed_ms == 0 || reply->kind != APM2_REFUSED)
+        return;
+    const struct refusal refusal = refusal_decode(reply->error, reply->detail);
+    /* Half of the age is left for clocks that run at different rates. */
+    if (refusal.kind != REFUSAL_PRUNED || io_now_ms() - signed_ms >= refusal.pruned_age_ms / 2)
+        return;
+    reply->error = apm_err_name(APM_ERR_REJECTED);
+    reply->detail = "EXPIRED: its expiry height had passed before it was signed";
+}
+
+static void keep_texts(struct apm2_client *client, struct span error, struct span detail,
+                       struct apm2_reply *reply)
+{
+    /* Both were bounded by the decoder. */
+    (void)snprintf(client->error, sizeof(client->error), "%.*s", (int)error.size,
+                   (const char *)error.data);
+    make_printable(client->error);
+    MUST(detail.size < DETAIL_BYTES_MAX);
+    if (detail.size > 0)
+        memcpy(client->detail, detail.data, detail.size);
+    client->detail[detail.size] = 0;
+    reply->error = client->error;
+    reply->detail = client->detail;
+    stop_timing(client, reply);
+}
+
+static void take_submit_reply(struct apm2_client *client, const struct wire_submit_reply *got,
+                              struct apm2_reply *reply)
+{
+    reply->request = got->request;
+    memcpy(reply->bundle, got->bundle.b, sizeof(reply->bundle));
+    keep_texts(client, got->error, got->detail, reply);
+    make_printable(client->detail);
+    reply->kind = strcmp(reply->error, "OK") == 0 ? APM2_ACCEPTED : APM2_REFUSED;
+}
+
+void leases_skip(struct apm2_leases *leases)
+{
+    if (leases->first < leases->list.n)
+        (void)blobs_next(&leases->list, &leases->cursor, &(struct span){NULL, 0});
+    leases->first++;
+}
+
+/* What the outcome tells of an event besides its code. Empty: nothing. */
+static struct span blob_of(const struct apm2_reply *reply, uint32_t event)
+{
+    struct span bytes = {NULL, 0};
+
+    if (reply->leases == NULL || event >= reply->leases->list.n)
+        return bytes;
+    size_t cursor = reply->leases->cursor;
+    for (uint32_t i = reply->leases->first; i <= event; i++)
+        (void)blobs_next(&reply->leases->list, &cursor, &bytes);
+    return bytes;
+}
+
+uint64_t reply_revision(const struct apm2_reply *reply, uint32_t event)
+{
+    struct wire_written written;
+    struct apm2_lease lease;
+    struct hash bundle;
+
+    if (wire_decode_as(WIRE_written, blob_of(reply, event), &written) == WIRE_OK)
+        return written.revision;
+    memcpy(bundle.b, reply->bundle, sizeof(bundle.b));
+    const struct hash own = lease_id(&bundle, event);
+    bool is_grant =
+        apm2_reply_lease(reply, event, &lease) && memcmp(lease.id, own.b, sizeof(own.b)) == 0;
+    return is_grant ? lease.token + 1 : 0;
+}
+
+void reply_note(const struct apm2_reply *reply, uint32_t event, char *ret_text, size_t capacity)
+{
+    struct wire_step_note note;
+
+    ret_text[0] = 0;
+    if (wire_decode_as(WIRE_step_note, blob_of(reply, event), &note) != WIRE_OK)
+        return;
+    (void)snprintf(ret_text, capacity, "%.*s", (int)note.text.size, (const char *)note.text.data);
+    make_printable(ret_text);
+}
+
+bool apm2_reply_lease(const struct apm2_reply *reply, uint32_t event, struct apm2_lease *ret_lease)
+{
+    struct wire_lease got;
+
+    if (wire_decode_as(WIRE_lease, blob_of(reply, event), &got) != WIRE_OK)
+        return false;
+
+    struct apm2_lease lease = {.token = got.token, .expires_ms = got.expires_at_ms};
+    memcpy(lease.id, got.id.b, sizeof(lease.id));
+    memcpy(lease.issuer, got.issuer.b, sizeof(lease.issuer));
+    MUST(got.holder.size < sizeof(lease.holder)); /* the decoder's limit */
+    memcpy(lease.holder, got.holder.data, got.holder.size);
+    *ret_lease = lease;
+    return true;
+}
+
+void apm2_lease_id(const struct apm2_bundle *bundle, uint32_t event,
+                   uint8_t ret_id[APM2_HASH_BYTES])
+{
+    struct hash id;
+    memcpy(id.b, bundle->id, sizeof(id.b));
+    id = lease_id(&id, event);
+    memcpy(ret_id, id.b, sizeof(id.b));
+}
+
+static void take_outcome(struct apm2_client *client, const struct wire_outcome *got,
+                         struct apm2_reply *reply)
+{
+    client->leases = (struct apm2_leases){.list = got->leases};
+    reply->leases = &client->leases;
+    reply->kind = APM2_OUTCOME;
+    reply->request = got->request;
+    reply->error = "OK";
+    reply->detail = "";
+    reply->height = got->height;
+    reply->index = got->index;
+    reply->codes = got->codes.data;
+    reply->n_codes = got->codes.size;
+    memcpy(reply->bundle, got->bundle.b, sizeof(reply->bundle));
+    memcpy(reply->block, got->block.b, sizeof(reply->block));
+}
+
+/* False if this is no reply to a client, as from a newer or a broken node. */
+static bool take(struct apm2_client *client, struct span bytes, struct apm2_reply *reply)
+{
+    struct wire_message message;
+
+    if (wire_decode(bytes, &message) != WIRE_OK)
+        return false;
+    if (message.id == WIRE_submit_reply) {
+        take_submit_reply(client, &message.submit_reply, reply);
+        return true;
+    }
+    if (message.id == WIRE_outcome) {
+        take_outcome(client, &message.outcome, reply);
+        return true;
+    }
+    if (message.id == WIRE_page && message.page.request != FOLLOW_REQUEST) {
+        client->leases = (struct apm2_leases){.page = bytes};
+        *reply = (struct apm2_reply){.kind = APM2_ANSWER,
+                                     .request = message.page.request,
+                                     .error = "OK",
+                                     .detail = "{}",
+                                     .leases = &client->leases};
+        return true;
+    }
+    if (message.id == WIRE_answer) {
+        reply->kind = APM2_ANSWER;
+        reply->request = message.answer.request;
+        keep_texts(client, message.answer.error, message.answer.body, reply);
+        if (reply->request != FOLLOW_REQUEST)
+            return true;
+        if (client->awaits_epochs && cluster_hear(client->cluster, message.answer.body))
+            client->follow_ms = 0;
+        client->awaits_epochs = false;
+    }
+    return false;
+}
+
+/* The next message of the present batch, or else of the next frame. */
+static bool receive(struct apm2_client *client, struct span *ret_bytes)
+{
+    struct wire_batch batch;
+
+    if (blobs_next(&client->batch, &client->batch_cursor, ret_bytes))
+        return true;
+    client->batch = (struct blobs){.n = 0};
+    client->batch_cursor = 0;
+    if (!io_receive(client->socket, ret_bytes))
+        return false;
+    client->traffic.heard_ms = io_now_ms();
+    client->traffic.unanswered_ms = client->traffic.unanswered_bytes = 0;
+    if (wire_decode_as(WIRE_batch, *ret_bytes, &batch) != WIRE_OK)
+        return true;
+    client->batch = batch.messages;
+    (void)blobs_next(&client->batch, &client->batch_cursor, ret_bytes);
+    return true;
+}
+
+/* Such replies make no descriptor readable. */
+static bool has_batched_replies(const struct apm2_client *client)
+{
+    return client->batch_cursor < client->batch.raw.size;
+}
+
+bool apm2_client_next(struct apm2_client *client, struct apm2_reply *ret_reply)
+{
+    uint64_t until_ms = io_now_ms() + CLIENT_TURN_MS;
+
+    if (cluster_is_inherited(client->cluster))
+        return false;
+    /* A node may send without end what is no reply. An honest one does so once in a while. */
+    for (uint32_t n_dropped = 0; n_dropped < 2 || io_now_ms() < until_ms; n_dropped++) {
+        struct apm2_reply reply = {0};
+        struct span bytes;
+        if (!receive(client, &bytes))
+            return false;
+        if (take(client, bytes, &reply)) {
+            *ret_reply = reply;
+            return true;
+        }
+    }
+    return false;
+}
+
+void apm2_client_wait(struct apm2_client *const *clients, uint32_t n, int timeout_ms)
+{
+    struct io_socket *sockets[IO_WAIT_MAX];
+    MUST(n <= IO_WAIT_MAX);
+    for (uint32_t i = 0; i < n; i++) {
+        if (cluster_is_inherited(clients[i]->cluster) || has_batched_replies(clients[i]))
+            return;
+        sockets[i] = clients[i]->socket;
+    }
+    (void)io_wait(sockets, n, -1, timeout_ms);
+}
+
+int apm2_client_fd(struct apm2_client *client)
+{
+    return cluster_is_inherited(client->cluster) ? -1 : io_descriptor(client->socket);
+}

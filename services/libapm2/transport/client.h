@@ -1,0 +1,49 @@
+/*
+ * client - what the library knows of one connection and its replies beyond apm2.h.
+ */
+#ifndef APM2_CLIENT_H
+#define APM2_CLIENT_H
+
+#include "services/libapm2/cluster/cluster.h"
+
+/* What a reply holds beyond its public fields. */
+struct apm2_leases {
+    struct blobs list;
+    struct span page; /* of an answer: the message, if it is a page */
+    uint32_t first;   /* the event whose blob is at `cursor`; those before it are out of reach */
+    size_t cursor;
+};
+
+/* Moves on by one event, so that reading all of them in order does not begin anew each time. */
+void leases_skip(struct apm2_leases *leases);
+
+/* A node that has pruned cannot tell whether an old bundle was applied. If the bundle was first
+ * signed at `signed_ms` (io_now_ms; 0: not known), after the pruned blocks were made, it was
+ * not: then the reply becomes the refusal that a node with all blocks would give. */
+void reply_resolve_pruned(struct apm2_reply *reply, uint64_t signed_ms);
+
+/* Of an OUTCOME's event (from 0): the revision that it wrote or granted. 0: none. */
+uint64_t reply_revision(const struct apm2_reply *reply, uint32_t event);
+/* Likewise: why it was rejected, in words. Empty: the outcome says it all. */
+void reply_note(const struct apm2_reply *reply, uint32_t event, char *ret_text, size_t capacity);
+
+/* For so long one connection is read, at most, before others have their turn. */
+#define CLIENT_TURN_MS 2u
+
+/* As apm2_client_new. `is_observed` is that of struct client_target. */
+bool client_open(struct apm2_cluster *cluster, uint32_t node, bool is_observed,
+                 struct apm2_client **ret_client, struct apm2_error_detail *ret_detail);
+/* Asks the node who the validators are, unless it was asked within the last ten seconds. */
+void client_follow(struct apm2_client *client);
+struct io_socket *client_socket(const struct apm2_client *client);
+
+struct client_traffic {
+    struct round_trip trip; /* of requests that a node answers at once */
+    uint64_t heard_ms;
+    uint64_t unanswered_ms; /* the first send since then; 0: there was none */
+    uint64_t unanswered_bytes;
+};
+
+const struct client_traffic *client_traffic(const struct apm2_client *client);
+
+#endif

@@ -1,0 +1,209 @@
+#include "services/libapm2/transport/link.h"
+
+#include "common/platform/os/log.h"
+#include "common/pure/base/hash.h"
+
+/* How long a link may be down in each state before its node counts as out of reach. */
+#define REFUSED_MS 1500u
+#define DIALING_MS 2000u
+#define HANDSHAKING_MS 3000u
+#define OBSERVE_MIN_MS 5u
+#define OBSERVE_MAX_MS 250u
+/* A proxy may acknowledge bytes and drop them, and libzmq stops dialling after some errors. */
+#define STALLED_MS 10000u
+#define STALLED_MAX_MS 40000u
+#define SLOWEST_BYTES_PER_MS 8u
+#define ABANDONED_MS 15000u
+#define CLOSED_MIN_MS 1000u
+#define CLOSED_MAX_MS 8000u
+#define HOLDER_MS 60000u
+
+static struct hash endpoint_of(const struct link *link)
+{
+    const struct membership *members = &link->cluster->members;
+    uint32_t index = member_index(members, link->node);
+
+    if (index == members->n)
+        return (struct hash){{0}};
+    const struct card *card = &members->cards[index];
+    const struct span parts[] = {
+        span_of(&card->client_port, sizeof(card->client_port)),
+        span_of(&card->services[CARD_CONSENSUS].curve, sizeof(struct curve_key)),
+        log_text(card->address)};
+    return hash_tagged("apm2/endpoint/1", parts, N_ELEMENTS(parts));
+}
+
+bool link_open(struct link *link, bool is_urgent, struct apm2_error_detail *ret_detail)
+{
+    struct apm2_error_detail why;
+
+    if (is_urgent)
+        link->urgent_ms = io_now_ms();
+    if (link->client != NULL)
+        return true;
+    if (!is_urgent && io_now_ms() < link->closed_until_ms)
+        return apm2_fail(ret_detail, APM_ERR_BUSY, REFUSAL_CONNECTIONS_TEXT);
+    link->opened_ms = io_now_ms();
+    link->closed_until_ms = 0;
+    if (link->changed_ms == 0)
+        link->changed_ms = link->opened_ms;
+    bool is_open = client_open(link->cluster, member_index(&link->cluster->members, link->node),
+                               true, &link->client, &why);
+    link->lacks_descriptors = !is_open && apm_err_named(why.error) == APM_ERR_NO_DESCRIPTORS;
+    if (!is_open)
+        return apm2_pass_on(ret_detail, &why);
+    link->endpoint = endpoint_of(link);
+    if (link->key != NULL)
+        apm2_client_sign_in(link->client, link->key);
+    return true;
+}
+
+void link_close(struct link *link)
+{
+    apm2_client_close(&link->client);
+    link->status = (struct connection_status){.state = CONNECTION_DIALING};
+    link->changed_ms = 0;
+}
+
+void link_check_card(struct link *link)
+{
+    const struct hash endpoint = endpoint_of(link);
+
+    if (!hash_eq(&endpoint, &link->endpoint))
+        link_close(link);
+}
+
+bool link_observe(struct link *link)
+{
+    bool was_up = link_is_up(link);
+
+    if (link->client != NULL)
+        link->status = io_status(client_socket(link->client));
+    if (link_is_up(link) != was_up)
+        link->changed_ms = io_now_ms();
+    return link_is_up(link) && !was_up;
+}
+
+struct round_trip link_round_trip(const struct link *link)
+{
+    struct round_trip trip = {.is_known = false};
+
+    if (link_is_up(link) && client_traffic(link->client)->trip.is_known)
+        return client_traffic(link->client)->trip;
+    if (link_is_up(link) || link->status.state == CONNECTION_HANDSHAKING)
+        round_trip_add(&trip, link->status.round_trip_ms);
+    trip.least_ms = 0; /* a busy host makes a handshake slow too */
+    return trip;
+}
+
+static uint64_t allowance_ms(const struct link *link)
+{
+    const struct round_trip trip = link_round_trip(link);
+
+    return round_trip_allowance_ms(&trip);
+}
+
+static bool is_dead(const struct link *link, uint64_t now_ms)
+{
+    const struct client_traffic *traffic = client_traffic(link->client);
+    uint64_t upload_ms = traffic->unanswered_bytes / SLOWEST_BYTES_PER_MS;
+
+    if (!link_is_up(link))
+        return link->status.state != CONNECTION_HANDSHAKING &&
+               link->status.state != CONNECTION_UNRESOLVED &&
+               link->status.state != CONNECTION_REFUSED &&
+               now_ms >= later_ms(traffic->heard_ms, later_ms(link->changed_ms, link->opened_ms)) +
+                             ABANDONED_MS;
+    return traffic->unanswered_ms != 0 &&
+           now_ms >= traffic->unanswered_ms + upload_ms + 4 * allowance_ms(link) +
+                         retry_pause_ms(STALLED_MS, link->n_stalls, STALLED_MAX_MS);
+}
+
+uint64_t link_maintain(struct link *link, uint64_t now_ms)
+{
+    if (link->client != NULL && link->closed_until_ms != 0) {
+        link_close(link);
+    } else if (link->client != NULL && is_dead(link, now_ms)) {
+        uint64_t down_ms = link_is_up(link) ? 0 : link->changed_ms;
+        link->n_stalls += link_is_up(link);
+        link_close(link);
+        link->changed_ms = down_ms;
+        (void)link_open(link, false, NULL);
+    }
+    if (link->client == NULL || link_is_up(link))
+        return CLOCK_NEVER;
+    return now_ms +
+           earlier_ms(OBSERVE_MIN_MS + (io_now_ms() - link->changed_ms) / 16, OBSERVE_MAX_MS);
+}
+
+/* A refused client makes room, or the node would cut off others, which would connect again. */
+void link_hear(struct link *link, const struct apm2_reply *reply)
+{
+    struct apm2_error_detail why;
+
+    link->n_stalls = 0;
+    link->is_over_limit = false;
+    if (apm_err_named(reply->error) == APM_ERR_BUSY) {
+        refusal_read(reply->error, reply->detail, &why);
+        link->is_over_limit = refusal_in(&why).kind == REFUSAL_CONNECTIONS;
+    }
+    if (!link->is_over_limit)
+        link->n_closings = 0;
+    else if (link->closed_until_ms == 0 &&
+             (link->urgent_ms == 0 || io_now_ms() >= link->urgent_ms + HOLDER_MS))
+        link->closed_until_ms =
+            io_now_ms() + backoff_ms(CLOSED_MIN_MS, link->n_closings++, CLOSED_MAX_MS);
+}
+
+bool link_is_refused(const struct link *link)
+{
+    return link->status.state == CONNECTION_REFUSED || link->status.state == CONNECTION_REJECTED;
+}
+
+bool link_is_out_of_reach(const struct link *link)
+{
+    uint64_t limit_ms = link_is_refused(link) ? REFUSED_MS : DIALING_MS;
+
+    if (link->status.state == CONNECTION_HANDSHAKING)
+        limit_ms = HANDSHAKING_MS + 4 * allowance_ms(link);
+    return !link_is_up(link) && link->changed_ms != 0 && io_now_ms() >= link->changed_ms + limit_ms;
+}
+
+bool link_is_over_limit(const struct link *link)
+{
+    return link->is_over_limit && !link_is_refused(link);
+}
+
+bool link_is_failing(const struct link *link)
+{
+    if (link_is_up(link))
+        return false;
+    bool was_lost = link->client != NULL && client_traffic(link->client)->heard_ms != 0;
+    return was_lost || link->is_over_limit || link_is_refused(link) || link_is_out_of_reach(link);
+}
+
+uint64_t link_silence_ms(const struct link *link)
+{
+    if (!link_is_up(link))
+        return 0;
+    return io_now_ms() - later_ms(client_traffic(link->client)->heard_ms, link->changed_ms);
+}
+
+const char *link_trouble(const struct link *link)
+{
+    static const char *const texts[] = {
+        [CONNECTION_DIALING] = "no reply to the attempt to connect",
+        [CONNECTION_UNRESOLVED] = "host name not resolved",
+        [CONNECTION_REFUSED] = "connection refused or no route",
+        [CONNECTION_HANDSHAKING] = "handshake not finished",
+        [CONNECTION_REJECTED] = "connection closed during the handshake",
+        [CONNECTION_UP] = "connected, but no reply",
+    };
+
+    if (link_is_over_limit(link))
+        return "at its limit of client connections";
+    if (link->client == NULL ||
+        (link_is_up(link) && client_traffic(link->client)->unanswered_ms == 0))
+        return NULL;
+    return texts[link->status.state];
+}

@@ -1,0 +1,64 @@
+/*
+ * link - a panel's connection to one node, and what has been observed of it.
+ *
+ * A link is opened when it is first needed, and kept however slow it is. It is replaced only when
+ * the node's address or key has changed, or after a much longer silence than any round trip.
+ */
+#ifndef APM2_LINK_H
+#define APM2_LINK_H
+
+#include "services/libapm2/transport/client.h"
+
+#define SEAT_NONE UINT32_MAX
+
+/* The caller sets the first four members, and zeroes the rest. */
+struct link {
+    struct apm2_cluster *cluster;
+    const struct apm2_key *key; /* NULL: it does not sign in */
+    char node[ID_BYTES_MAX + 1];
+    uint32_t seat;
+
+    struct apm2_client *client; /* NULL: closed */
+    struct hash endpoint;       /* a digest of what it has dialled */
+    struct connection_status status;
+    uint64_t opened_ms;
+    uint64_t changed_ms; /* it came up or went down; 0: it was never needed */
+    uint64_t urgent_ms;  /* the last renewal was sent */
+    /* After the node has refused the connection for its limit, only a renewal reopens it early. */
+    uint64_t closed_until_ms;
+    uint32_t n_closings, n_stalls;
+    bool is_over_limit;
+    bool lacks_descriptors;
+};
+
+bool link_open(struct link *link, bool is_urgent, struct apm2_error_detail *ret_detail);
+void link_close(struct link *link);
+/* Closes it if the node's card names another address or key by now. */
+void link_check_card(struct link *link);
+/* Reads the connection's state. Returns true if it has come up. */
+bool link_observe(struct link *link);
+/* Replaces a dead connection. Returns when to observe it again. No reply may be in use. */
+uint64_t link_maintain(struct link *link, uint64_t now_ms);
+void link_hear(struct link *link, const struct apm2_reply *reply);
+
+static inline bool link_is_up(const struct link *link)
+{
+    return link->status.state == CONNECTION_UP;
+}
+
+/* The last attempt to connect has failed. */
+bool link_is_refused(const struct link *link);
+/* The node has refused it for its limit of connections. */
+bool link_is_over_limit(const struct link *link);
+/* It has been down for longer than connecting takes. */
+bool link_is_out_of_reach(const struct link *link);
+/* It is down, and not just making its first connection. */
+bool link_is_failing(const struct link *link);
+/* Since its last reply, or since it came up. 0 while it is down. */
+uint64_t link_silence_ms(const struct link *link);
+/* Before the first reply, this comes from the handshake. */
+struct round_trip link_round_trip(const struct link *link);
+/* What was observed, to follow the node's name: "connection refused". NULL: nothing is wrong. */
+const char *link_trouble(const struct link *link);
+
+#endif

@@ -1,0 +1,36 @@
+#include "services/libapm2/transport/opinion.h"
+
+#include <stdio.h>
+
+#include "common/pure/base/hash.h"
+#include "services/libapm2/cluster/cluster.h"
+#include "services/libapm2/transport/client.h"
+
+struct opinion opinion_of_outcome(const struct apm2_reply *reply)
+{
+    uint64_t numbers[] = {reply->height, reply->index};
+    const struct span parts[] = {
+        span_of(reply->bundle, sizeof(reply->bundle)), span_of(reply->block, sizeof(reply->block)),
+        span_of(numbers, sizeof(numbers)), span_of(reply->codes, reply->n_codes)};
+    struct opinion opinion = {.is_told = true};
+    struct span lease;
+    size_t cursor = 0;
+
+    opinion.fact = hash_tagged("apm2/outcome/1", parts, N_ELEMENTS(parts));
+    opinion.all = opinion.fact;
+    while (reply->leases != NULL && blobs_next(&reply->leases->list, &cursor, &lease)) {
+        const struct span more[] = {span_of(opinion.all.b, sizeof(opinion.all.b)), lease};
+        opinion.all = hash_tagged("apm2/outcome/1", more, N_ELEMENTS(more));
+    }
+    return opinion;
+}
+
+struct hash opinion_of_refusal(const struct apm2_reply *reply)
+{
+    const struct span parts[] = {span_of(reply->error, strlen(reply->error) + 1),
+                                 span_of(reply->detail, strlen(reply->detail))};
+    bool has_expired = reply->kind == APM2_OUTCOME ||
+                       refusal_decode(reply->error, reply->detail).outcome == OUTCOME_EXPIRED;
+
+    return hash_tagged("apm2/refusal/1", parts, has_expired ? 0 : N_ELEMENTS(parts));
+}

@@ -1,0 +1,458 @@
+/* Several connections that look like one, and are believed only if enough of them agree. */
+#include <limits.h>
+#include <stdlib.h>
+
+#include "common/platform/os/mem.h"
+#include "services/libapm2/transport/opinion.h"
+#include "services/libapm2/transport/panel.h"
+
+/* Between attempts to ask a node that is not connected, and one that is busy. */
+#define CONNECT_MS 5u
+#define ABSENT_MS 50u
+#define BUSY_MS 50u
+#define BUSY_MAX_MS 1000u
+/* These get the allowance for a round trip on top. From the first word until all are asked: */
+#define ROUND_MS 400u
+#define ROUND_MAX_MS 6400u
+/* Until the outcome of a bundle whose turn it is; then others are asked: */
+#define SILENT_MS 2000u
+/* Until a node gets a bundle that it should still have, in case it has restarted unnoticed: */
+#define REPEAT_MS 1500u
+#define REPEAT_MAX_MS 12000u
+#define REPEAT_BYTES_PER_MS 64u
+/* The other seats usually get a bundle once it has an outcome, which costs them a look at its id.
+ * A crowd or a distant client saves that round trip. A delay lets the first node pass it on. */
+#define SHOW_MS 2u
+#define DISTANT_MS 100u
+#define DISTANT_BYTES_MAX (8u * KIB)
+
+bool panel_new(const struct seats *seats, uint32_t first, struct apm2_panel **ret_panel,
+               struct apm2_error_detail *ret_detail)
+{
+    if (first >= seats->cluster->members.n)
+        return apm2_fail(ret_detail, APM_ERR_BAD_INPUT, "no such node");
+    struct apm2_panel *panel = mem_new(1, sizeof(*panel));
+    panel->seats = *seats;
+    panel_turn_to(panel, first);
+    if (!link_open(panel->seats.seated[0], false, ret_detail)) {
+        apm2_panel_close(&panel);
+        return false;
+    }
+    *ret_panel = panel;
+    return true;
+}
+
+bool apm2_panel_new(struct apm2_cluster *cluster, uint32_t first, bool trusts_first,
+                    struct apm2_panel **ret_panel, struct apm2_error_detail *ret_detail)
+{
+    return panel_new(&(struct seats){.cluster = cluster, .trusts_first = trusts_first}, first,
+                     ret_panel, ret_detail);
+}
+
+void apm2_panel_close(struct apm2_panel **panel)
+{
+    if (*panel == NULL)
+        return;
+    pending_end_all(&(*panel)->pending);
+    seats_release(&(*panel)->seats);
+    free(*panel);
+    *panel = NULL;
+}
+
+void panel_turn_to(struct apm2_panel *panel, uint32_t first)
+{
+    panel->is_first_useless = false;
+    panel->speaker = 0;
+    if (seats_turn_to(&panel->seats, first))
+        pending_end_all(&panel->pending);
+}
+
+void apm2_panel_forget(struct apm2_panel *panel, uint64_t request)
+{
+    pending_end(&panel->pending, pending_find(&panel->pending, request));
+}
+
+uint32_t apm2_panel_told(struct apm2_panel *panel, uint64_t request)
+{
+    const struct pending *pending = pending_find(&panel->pending, request);
+    uint32_t n_told = 0;
+
+    for (uint32_t i = 0; pending != NULL && i < panel->seats.n; i++)
+        n_told += pending->opinions[i].is_told;
+    return n_told;
+}
+
+/* ---- out ---- */
+
+static bool send_to(struct apm2_panel *panel, const struct panel_request *request,
+                    struct apm2_error_detail *ret_detail)
+{
+    struct link *link = panel->seats.seated[request->seat];
+
+    if (!link_open(link, request->is_urgent, ret_detail))
+        return false;
+    bool is_sent =
+        request->bundle != NULL
+            ? apm2_client_submit(link->client, request->number, request->bundle, ret_detail)
+            : apm2_client_query(link->client, request->number, request->verb, request->args,
+                                ret_detail);
+    if (is_sent != link_is_up(link) && !cluster_is_inherited(link->cluster))
+        panel->seats.n_connects += link_observe(link);
+    return is_sent;
+}
+
+/* The earliest time for another copy to this seat. */
+static uint64_t repeat_ms(const struct apm2_panel *panel, const struct pending *pending, uint32_t i)
+{
+    const struct pending_seat *seat = &pending->seats[i];
+    const struct link *link = panel->seats.seated[i];
+
+    if (seat->sent_ms == 0 || !link_is_up(link) || link->changed_ms > seat->sent_ms)
+        return 0;
+    return seat->sent_ms + seat_allowance_ms(&panel->seats, i) +
+           pending->bundle->size / REPEAT_BYTES_PER_MS +
+           retry_pause_ms(REPEAT_MS, seat->n_repeats,
+                          pending->is_urgent ? 2 * REPEAT_MS : REPEAT_MAX_MS);
+}
+
+static void note_sent(struct pending_seat *seat)
+{
+    seat->n_repeats += seat->sent_ms != 0;
+    seat->sent_ms = io_now_ms();
+    seat->ask_ms = CLOCK_NEVER;
+}
+
+static uint64_t other_seats(const struct apm2_panel *panel, const struct pending *pending)
+{
+    return seats_usual(&panel->seats) & ~seat_bit(pending->first) & ~pending->shown;
+}
+
+static struct pending *add_pending(struct apm2_panel *panel, const struct panel_request *request)
+{
+    struct pending *pending = pending_add(&panel->pending, panel->seats.n, request->number);
+    const struct apm2_bundle *bundle = request->bundle;
+
+    pending->first = request->seat;
+    if (bundle == NULL)
+        return pending;
+    pending->bundle = memcpy(mem_resize(NULL, sizeof(*bundle) + bundle->size), bundle,
+                             sizeof(*bundle) + bundle->size);
+    pending->signed_ms = request->signed_ms;
+    pending->is_urgent = request->is_urgent;
+    pending->is_shown_early = request->is_shown_early;
+    if (panel->seats.distance_ms >= DISTANT_MS && bundle->size <= DISTANT_BYTES_MAX &&
+        request->refusal_rule != REFUSAL_OF_FIRST)
+        pending_ask(pending, other_seats(panel, pending),
+                    io_now_ms() + panel->seats.distance_ms / 8);
+    return pending;
+}
+
+static void spread(const struct apm2_panel *panel, struct pending *pending)
+{
+    if (!pending->is_spread)
+        pending_ask(pending, other_seats(panel, pending), 0);
+    pending->is_spread = true;
+}
+
+bool panel_send(struct apm2_panel *panel, const struct panel_request *request,
+                struct apm2_error_detail *ret_detail)
+{
+    struct pending *pending = pending_find(&panel->pending, request->number);
+    bool is_deferred = request->may_defer && pending != NULL &&
+                       io_now_ms() < repeat_ms(panel, pending, request->seat);
+
+    if (!is_deferred && !send_to(panel, request, ret_detail))
+        return false;
+    if (panel->seats.n_needed == 1)
+        return true;
+    if (pending == NULL)
+        pending = add_pending(panel, request);
+    if (request->bundle == NULL) {
+        pending->seats[request->seat].n_owed++;
+        return true;
+    }
+    if (pending->first != request->seat)
+        pending->spread_ms = CLOCK_NEVER;
+    pending->first = request->seat;
+    pending->shown &= ~seat_bit(request->seat);
+    pending->refusal_rule = request->refusal_rule;
+    if (is_deferred)
+        pending_ask(pending, seat_bit(request->seat), 0);
+    else
+        note_sent(&pending->seats[request->seat]);
+    pending_schedule(&panel->pending, pending);
+    return true;
+}
+
+bool apm2_panel_submit(struct apm2_panel *panel, uint64_t request, const struct apm2_bundle *bundle,
+                       struct apm2_error_detail *ret_detail)
+{
+    return panel_send(panel, &(struct panel_request){.number = request, .bundle = bundle},
+                      ret_detail);
+}
+
+static void ask_seat(struct apm2_panel *panel, struct pending *pending, uint32_t i, uint64_t now_ms)
+{
+    const struct panel_request request = {.number = pending->request.number,
+                                          .bundle = pending->bundle,
+                                          .seat = i,
+                                          .is_urgent = pending->is_urgent};
+    struct pending_seat *seat = &pending->seats[i];
+
+    seat->ask_ms = repeat_ms(panel, pending, i);
+    if (now_ms < seat->ask_ms)
+        return;
+    if (!send_to(panel, &request, NULL)) {
+        seat->ask_ms =
+            now_ms +
+            (now_ms < panel->seats.seated[i]->opened_ms + ABSENT_MS ? CONNECT_MS : ABSENT_MS);
+        return;
+    }
+    note_sent(seat);
+    if (!pending->is_spread && i != pending->first)
+        pending->shown |= seat_bit(i);
+}
+
+/* Some are silent, or honest ones have seen different moments. */
+static void begin_round(const struct apm2_panel *panel, struct pending *pending, uint64_t now_ms)
+{
+    pending_ask(pending, UINT64_MAX, now_ms);
+    pending->round_ms =
+        now_ms + panel->seats.allowance_ms + ROUND_MS / 2 +
+        backoff_ms(ROUND_MS, pending->n_rounds++, pending->is_urgent ? REPEAT_MS : ROUND_MAX_MS);
+}
+
+static uint64_t silent_ms(const struct apm2_panel *panel)
+{
+    return SILENT_MS + panel->seats.allowance_ms;
+}
+
+/* While the first node tells the outcomes of older bundles, this one is waiting for its turn. */
+static void spread_unless_in_line(const struct apm2_panel *panel, struct pending *pending,
+                                  uint64_t now_ms)
+{
+    if (panel->progress_rank < pending->age_rank &&
+        now_ms < panel->progress_ms + silent_ms(panel)) {
+        pending->spread_ms = panel->progress_ms + silent_ms(panel);
+        return;
+    }
+    pending->shown = 0; /* what they were shown may have been lost */
+    spread(panel, pending);
+}
+
+static void ask_due(struct apm2_panel *panel)
+{
+    uint64_t now_ms = io_now_ms();
+
+    for (struct pending *pending; (pending = pending_take_due(&panel->pending, now_ms)) != NULL;) {
+        if (!pending->is_spread && now_ms >= pending->spread_ms)
+            spread_unless_in_line(panel, pending, now_ms);
+        if (now_ms >= pending->round_ms)
+            begin_round(panel, pending, now_ms);
+        for (uint32_t i = 0; i < pending->n_seats; i++)
+            if (now_ms >= pending->seats[i].ask_ms)
+                ask_seat(panel, pending, i, now_ms);
+        pending_schedule(&panel->pending, pending);
+    }
+}
+
+/* ---- in ---- */
+
+static void judge_seats(const struct apm2_panel *panel, const struct pending *pending,
+                        uint32_t speaker)
+{
+    for (uint32_t i = 0; i < panel->seats.n; i++) {
+        uint32_t place = member_index(&panel->seats.cluster->members, panel->seats.seated[i]->node);
+        if (place == panel->seats.cluster->members.n)
+            continue;
+        panel->seats.cluster->is_witness[place] = pending->opinions[i].is_told;
+        if (agreement_contradicts(&pending->opinions[i], &pending->opinions[speaker]))
+            panel->seats.cluster->is_doubted[place] = true;
+    }
+}
+
+static void ask_others(const struct apm2_panel *panel, struct pending *pending)
+{
+    if (pending->round_ms == CLOCK_NEVER)
+        pending->round_ms = io_now_ms() + ROUND_MS + panel->seats.allowance_ms;
+    spread(panel, pending);
+}
+
+/* True: enough say it now. */
+static bool hear_outcome(struct apm2_panel *panel, struct pending *pending, uint32_t seat,
+                         const struct apm2_reply *reply)
+{
+    uint32_t first = pending->first;
+
+    if (seat == panel->seats.first) {
+        panel->progress_ms = io_now_ms();
+        panel->progress_rank = pending->age_rank;
+    }
+    pending->opinions[seat] = opinion_of_outcome(reply);
+    if (!agreement_reached(pending->opinions, pending->n_seats, seat, panel->seats.n_needed)) {
+        ask_others(panel, pending);
+        return false;
+    }
+    judge_seats(panel, pending, seat);
+    panel->is_first_useless |=
+        first == panel->seats.first && !pending->opinions[first].is_told &&
+        (io_now_ms() >= pending->spread_ms || seats_have(pending->refusers, first));
+    pending_end(&panel->pending, pending);
+    return true;
+}
+
+/* Honest validators give the same reason, unless they are of different versions or at different
+ * heights. So any f + 1 refusals will do, but only once all have been asked a second time. That
+ * also gives one that lags the time to learn of a bundle that another has taken. */
+static bool is_refusal_final(const struct apm2_panel *panel, const struct pending *pending,
+                             uint32_t seat)
+{
+    uint32_t n_refusals = 0, n_alike = 0;
+    bool has_outcome = false;
+
+    for (uint32_t i = 0; i < panel->seats.n; i++) {
+        bool has_refused = (pending->refusers >> i & 1) != 0;
+        n_refusals += has_refused;
+        n_alike +=
+            has_refused && hash_eq(&pending->seats[i].refusal, &pending->seats[seat].refusal);
+        has_outcome |= pending->opinions[i].is_told;
+    }
+    const struct seats *seats = &panel->seats;
+    bool is_taken =
+        has_outcome || seats_have(pending->acceptors & ~pending->refusers, pending->first);
+    if ((n_alike >= seats->n_needed && !is_taken) ||
+        (n_refusals >= seats->n_needed && pending->n_rounds > 1))
+        return true;
+    return pending->refusal_rule == REFUSAL_CONFIRMED_IF_POSSIBLE && seat == pending->first &&
+           !has_outcome && !seats_have(seats_doubted(seats), seat) &&
+           seats->n - seats_count(seats_where(seats, link_is_out_of_reach)) < seats->n_needed;
+}
+
+/* That the first node is busy is its own word. Others are asked again if their word is needed. */
+static bool hear_refusal(const struct apm2_panel *panel, struct pending *pending, uint32_t seat,
+                         const struct apm2_reply *reply)
+{
+    struct pending_seat *refuser = &pending->seats[seat];
+
+    if (pending->refusal_rule != REFUSAL_OF_FIRST &&
+        !refusal_decode(reply->error, reply->detail).is_transient) {
+        pending->refusers |= seat_bit(seat);
+        refuser->refusal = opinion_of_refusal(reply);
+        if (is_refusal_final(panel, pending, seat))
+            return true;
+        ask_others(panel, pending);
+        return false;
+    }
+    if (seat == pending->first && !pending->opinions[seat].is_told)
+        return true;
+    if (pending->is_spread)
+        refuser->ask_ms = io_now_ms() + backoff_ms(BUSY_MS, refuser->n_repeats++, BUSY_MAX_MS);
+    return false;
+}
+
+static bool hear_acceptance(const struct apm2_panel *panel, struct pending *pending, uint32_t seat)
+{
+    pending->acceptors |= seat_bit(seat);
+    if (seat != pending->first || pending->spread_ms != CLOCK_NEVER)
+        return seat == pending->first;
+    pending->spread_ms = io_now_ms() + silent_ms(panel);
+    if (pending->is_shown_early && !pending->is_spread)
+        pending_ask(pending, other_seats(panel, pending), io_now_ms() + SHOW_MS);
+    return true;
+}
+
+static bool hear_of_bundle(struct apm2_panel *panel, struct pending *pending, uint32_t seat,
+                           const struct apm2_reply *reply)
+{
+    bool is_ordered = reply->kind == APM2_OUTCOME && reply->height != 0; /* else it has expired */
+
+    if (reply->kind == APM2_ACCEPTED)
+        return hear_acceptance(panel, pending, seat);
+    pending->seats[seat].sent_ms = 0;
+    pending->seats[seat].ask_ms = CLOCK_NEVER;
+    /* An early reply settles nothing, so that the first node is not behind what its client knows. A
+     * renewal cannot wait for that. */
+    if (!pending->is_spread && seats_have(pending->shown, seat) &&
+        !(is_ordered && pending->is_urgent)) {
+        if (is_ordered)
+            pending->opinions[seat] = opinion_of_outcome(reply);
+        pending->shown &= ~seat_bit(seat);
+        return false;
+    }
+    return is_ordered ? hear_outcome(panel, pending, seat, reply)
+                      : hear_refusal(panel, pending, seat, reply);
+}
+
+/* True: the reply is for the caller. */
+static bool take(struct apm2_panel *panel, struct link *link, struct apm2_reply *reply)
+{
+    struct pending *pending = pending_find(&panel->pending, reply->request);
+
+    if (link->seat == SEAT_NONE || (pending == NULL && panel->seats.n_needed > 1))
+        return false;
+    /* Parsing answers that are not owed would keep us from the other seats. */
+    if (pending != NULL && (reply->kind == APM2_ANSWER ? pending->seats[link->seat].n_owed == 0
+                                                       : pending->bundle == NULL))
+        return false;
+    link_hear(link, reply);
+    if (pending == NULL)
+        return true;
+    if (reply->kind == APM2_ANSWER) {
+        pending->seats[link->seat].n_owed--;
+        return true;
+    }
+    reply_resolve_pruned(reply, pending->signed_ms);
+    bool is_told = hear_of_bundle(panel, pending, link->seat, reply);
+    pending = pending_find(&panel->pending, reply->request); /* an agreement has ended it */
+    if (pending != NULL)
+        pending_schedule(&panel->pending, pending);
+    return is_told;
+}
+
+/* The links take turns, so that one that never stops does not drown the others. */
+bool panel_next(struct apm2_panel *panel, struct apm2_reply *ret_reply)
+{
+    struct apm2_reply reply;
+
+    ask_due(panel);
+    for (uint32_t i = 0; i <= panel->seats.n_links; i++) {
+        struct link *link = panel->seats.links[panel->speaker];
+        while (link->client != NULL && io_now_ms() < panel->speaker_until_ms &&
+               apm2_client_next(link->client, &reply)) {
+            if (!take(panel, link, &reply))
+                continue;
+            *ret_reply = reply;
+            return true;
+        }
+        panel->speaker = (panel->speaker + 1) % panel->seats.n_links;
+        panel->speaker_until_ms = io_now_ms() + CLIENT_TURN_MS;
+    }
+    return false;
+}
+
+bool apm2_panel_next(struct apm2_panel *panel, struct apm2_reply *ret_reply)
+{
+    if (panel_next(panel, ret_reply))
+        return true;
+    if (!cluster_is_inherited(panel->seats.cluster))
+        seats_maintain(&panel->seats);
+    return false;
+}
+
+/* ---- waiting ---- */
+
+uint64_t panel_due_ms(const struct apm2_panel *panel)
+{
+    return earlier_ms(timer_heap_next_ms(&panel->pending.timers), panel->seats.maintain_ms);
+}
+
+void apm2_panel_wait(struct apm2_panel *panel, int timeout_ms)
+{
+    struct apm2_client *clients[IO_WAIT_MAX];
+    uint64_t now_ms = io_now_ms(), due_ms = timer_heap_next_ms(&panel->pending.timers);
+    uint64_t idle_ms = earlier_ms(later_ms(due_ms, now_ms) - now_ms,
+                                  timeout_ms < 0 ? CLOCK_NEVER : (uint64_t)timeout_ms);
+
+    apm2_client_wait(clients, seats_clients(&panel->seats, clients),
+                     idle_ms <= INT_MAX ? (int)idle_ms : -1);
+}

@@ -1,0 +1,51 @@
+/*
+ * panel - what the engine needs of a panel beyond apm2.h: queries, and a change of the first node.
+ *
+ * Only apm2_panel_forget and apm2_panel_told may be called outside the engine's thread.
+ */
+#ifndef APM2_PANEL_H
+#define APM2_PANEL_H
+
+#include "services/libapm2/transport/pending.h"
+
+struct apm2_panel {
+    struct seats seats;
+    struct pending_table pending;
+    uint32_t speaker; /* the link that is being read */
+    uint64_t speaker_until_ms;
+    uint64_t progress_ms, progress_rank; /* of the newest outcome that the first has told */
+    /* The first node takes bundles and tells no outcome, as when it was removed from the
+     * validators. Or it has refused what the others took. */
+    bool is_first_useless;
+};
+
+/* A bundle for the first seat, or a query for any. */
+struct panel_request {
+    uint64_t number;
+    const struct apm2_bundle *bundle; /* NULL: a query */
+    const char *verb;
+    const char *args; /* NULL: none */
+    uint32_t seat;
+    enum refusal_rule refusal_rule;
+    uint64_t signed_ms; /* for reply_resolve_pruned */
+    bool is_urgent;     /* a lease depends on it */
+    /* Many callers wait for the bundle, so the other nodes get it before it has an outcome. */
+    bool is_shown_early;
+    /* If the seat is still working on an earlier copy, the panel chooses when to repeat it. */
+    bool may_defer;
+};
+
+/* As apm2_panel_new. The caller sets the first three members of `seats`. */
+bool panel_new(const struct seats *seats, uint32_t first, struct apm2_panel **ret_panel,
+               struct apm2_error_detail *ret_detail);
+/* False: nothing was sent, because the node is not connected or its queue is full. */
+bool panel_send(struct apm2_panel *panel, const struct panel_request *request,
+                struct apm2_error_detail *ret_detail);
+/* Keeps the connections, and what the nodes have said so far unless the seats change. */
+void panel_turn_to(struct apm2_panel *panel, uint32_t first);
+/* As apm2_panel_next, for a caller that calls seats_maintain itself. */
+bool panel_next(struct apm2_panel *panel, struct apm2_reply *ret_reply);
+/* When a node has to be asked or a link observed. */
+uint64_t panel_due_ms(const struct apm2_panel *panel);
+
+#endif

@@ -1,0 +1,76 @@
+#include "services/libapm2/transport/pending.h"
+
+#include <stdlib.h>
+
+#include "common/platform/os/mem.h"
+
+struct pending *pending_find(const struct pending_table *table, uint64_t request)
+{
+    struct number_entry *entry = number_map_find(&table->by_request, request);
+
+    return entry != NULL ? OWNER_OF(entry, struct pending, request) : NULL;
+}
+
+struct pending *pending_add(struct pending_table *table, uint32_t n_seats, uint64_t request)
+{
+    struct pending *pending = mem_new(1, sizeof(*pending) + n_seats * sizeof(pending->seats[0]));
+
+    pending->request.number = request;
+    pending->age_rank = ++table->last_rank;
+    pending->round_ms = pending->spread_ms = CLOCK_NEVER;
+    pending->n_seats = n_seats;
+    pending->opinions = mem_new(n_seats, sizeof(*pending->opinions));
+    for (uint32_t i = 0; i < n_seats; i++)
+        pending->seats[i].ask_ms = CLOCK_NEVER;
+    list_append(&table->all, &pending->link);
+    number_map_add(&table->by_request, &pending->request);
+    return pending;
+}
+
+void pending_end(struct pending_table *table, struct pending *pending)
+{
+    if (pending == NULL)
+        return;
+    list_remove(&pending->link);
+    number_map_remove(&table->by_request, &pending->request);
+    timer_heap_set(&table->timers, &pending->timer, CLOCK_NEVER);
+    free(pending->bundle);
+    free(pending->opinions);
+    free(pending);
+}
+
+void pending_end_all(struct pending_table *table)
+{
+    for (struct list_link *link = table->all.first, *next; link != NULL; link = next) {
+        next = link->next;
+        pending_end(table, OWNER_OF(link, struct pending, link));
+    }
+    number_map_release(&table->by_request);
+    timer_heap_release(&table->timers);
+}
+
+void pending_ask(struct pending *pending, uint64_t seats, uint64_t at_ms)
+{
+    for (uint32_t i = 0; i < pending->n_seats; i++)
+        if (seats_have(seats, i))
+            pending->seats[i].ask_ms = earlier_ms(pending->seats[i].ask_ms, at_ms);
+}
+
+void pending_schedule(struct pending_table *table, struct pending *pending)
+{
+    uint64_t due_ms = pending->round_ms;
+
+    if (!pending->is_spread && pending->spread_ms < due_ms)
+        due_ms = pending->spread_ms;
+    for (uint32_t i = 0; i < pending->n_seats; i++)
+        if (pending->seats[i].ask_ms < due_ms)
+            due_ms = pending->seats[i].ask_ms;
+    timer_heap_set(&table->timers, &pending->timer, due_ms);
+}
+
+struct pending *pending_take_due(struct pending_table *table, uint64_t now_ms)
+{
+    struct heap_timer *timer = timer_heap_take(&table->timers, now_ms);
+
+    return timer != NULL ? OWNER_OF(timer, struct pending, timer) : NULL;
+}

@@ -1,0 +1,74 @@
+/*
+ * pending - a request that a panel has sent, until enough of its nodes agree about it.
+ */
+#ifndef APM2_PENDING_H
+#define APM2_PENDING_H
+
+#include "services/libapm2/base/list.h"
+#include "services/libapm2/base/number_map.h"
+#include "services/libapm2/base/timer_heap.h"
+#include "services/libapm2/transport/agreement.h"
+#include "services/libapm2/transport/seats.h"
+
+/* When a lasting refusal of a bundle counts. */
+enum refusal_rule {
+    REFUSAL_CONFIRMED_IF_POSSIBLE, /* the first node's word will do if too few are within reach */
+    REFUSAL_CONFIRMED,             /* f + 1 validators have refused */
+    REFUSAL_OF_FIRST,
+};
+
+/* What one seat was sent, and has said. */
+struct pending_seat {
+    uint64_t ask_ms;    /* CLOCK_NEVER: it is not to be asked */
+    uint64_t sent_ms;   /* of a copy that it still has to settle; 0: it has none */
+    uint32_t n_repeats; /* of such copies, or after it was busy */
+    uint32_t n_owed;    /* answers to a query */
+    struct hash refusal;
+};
+
+struct pending {
+    struct number_entry request;
+    struct list_link link;
+    struct heap_timer timer;
+    uint64_t age_rank;          /* a newer request has a higher one */
+    struct apm2_bundle *bundle; /* NULL: a query, which one node's answer settles */
+    uint64_t signed_ms;         /* as in struct panel_request */
+    enum refusal_rule refusal_rule;
+    bool is_urgent, is_shown_early;
+
+    uint32_t first; /* the seat that was the first when the caller last sent it */
+    uint64_t acceptors, refusers;
+    uint64_t shown;     /* the seats that got it early, and have not answered */
+    bool is_spread;     /* other seats than the first are asked */
+    uint64_t spread_ms; /* when they are, if the first has accepted it and tells no outcome */
+    uint64_t round_ms;  /* when all are asked again; CLOCK_NEVER until it is spread */
+    uint32_t n_rounds;
+
+    uint32_t n_seats;
+    struct opinion *opinions; /* by seat */
+    struct pending_seat seats[];
+};
+
+/* Zeroed: it is empty. */
+struct pending_table {
+    struct list all;
+    struct number_map by_request;
+    struct timer_heap timers;
+    uint64_t last_rank;
+};
+
+/* NULL: there is none. */
+struct pending *pending_find(const struct pending_table *table, uint64_t request);
+struct pending *pending_add(struct pending_table *table, uint32_t n_seats, uint64_t request);
+/* NULL is fine. */
+void pending_end(struct pending_table *table, struct pending *pending);
+void pending_end_all(struct pending_table *table);
+
+/* Has these seats asked by then. */
+void pending_ask(struct pending *pending, uint64_t seats, uint64_t at_ms);
+/* After one of its times has changed. */
+void pending_schedule(struct pending_table *table, struct pending *pending);
+/* One whose time has come; schedule it again. NULL: there is none. */
+struct pending *pending_take_due(struct pending_table *table, uint64_t now_ms);
+
+#endif

@@ -1,0 +1,330 @@
+#include "services/libapm2/transport/seats.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+
+#include "common/platform/os/mem.h"
+#include "common/pure/base/must.h"
+#include "common/platform/os/descriptors.h"
+#include "common/platform/os/buf.h"
+#include "services/libapm2/transport/agreement.h"
+
+/* If a link takes longer to come up, the remaining nodes are dialled too. */
+#define SPARE_AFTER_MS 100u
+#define DESCRIPTORS_TO_CONNECT 2u
+/* A shorter round trip is not worth mentioning in an error. */
+#define NOTABLE_MS 50u
+
+static struct link *find_link(const struct seats *seats, const char *node)
+{
+    for (uint32_t i = 0; i < seats->n_links; i++)
+        if (strcmp(seats->links[i]->node, node) == 0)
+            return seats->links[i];
+    return NULL;
+}
+
+const struct link *seats_link_of(const struct seats *seats, uint32_t node)
+{
+    return find_link(seats, seats->cluster->members.cards[node].id);
+}
+
+static struct link *link_for(struct seats *seats, const char *node)
+{
+    struct link *link = find_link(seats, node);
+
+    if (link != NULL)
+        return link;
+    MUST(seats->n_links < IO_WAIT_MAX);
+    link = seats->links[seats->n_links++] = mem_new(1, sizeof(*link));
+    *link = (struct link){.cluster = seats->cluster, .key = seats->key, .seat = SEAT_NONE};
+    (void)snprintf(link->node, sizeof(link->node), "%s", node);
+    return link;
+}
+
+static void add_seat(struct seats *seats, const char *node)
+{
+    struct link *link = link_for(seats, node);
+
+    link->seat = seats->n;
+    seats->seated[seats->n++] = link;
+}
+
+static void drop_link(struct seats *seats, uint32_t i)
+{
+    link_close(seats->links[i]);
+    free(seats->links[i]);
+    seats->links[i] = seats->links[--seats->n_links];
+}
+
+static bool is_validator(const struct seats *seats, const char *node)
+{
+    const struct membership *members = &seats->cluster->newest->members;
+
+    return member_index(members, node) < members->n;
+}
+
+/* A first node that is no validator any more may lie beside f of them. */
+static void assign(struct seats *seats, const char *first)
+{
+    const struct membership *members = &seats->cluster->newest->members;
+    uint32_t at = member_index(members, first);
+
+    for (uint32_t i = seats->n_links; i-- > 0;) {
+        seats->links[i]->seat = SEAT_NONE;
+        link_check_card(seats->links[i]);
+        if (!is_validator(seats, seats->links[i]->node) &&
+            strcmp(seats->links[i]->node, first) != 0)
+            drop_link(seats, i);
+    }
+    seats->generation++;
+    seats->epoch = seats->cluster->epoch;
+    seats->n = seats->first = 0;
+    seats->n_needed = seats->trusts_first ? 1 : agreement_needed(members->n) + (at == members->n);
+    add_seat(seats, first);
+    for (uint32_t i = 1; !seats->trusts_first && i <= members->n && seats->n < VALIDATORS_MAX;
+         i++) {
+        const char *node = members->cards[(at + i) % members->n].id;
+        if (node[0] != 0 && strcmp(node, first) != 0)
+            add_seat(seats, node);
+    }
+}
+
+/* A link that cannot be opened now is tried again when it is needed. */
+static void open_seats(struct seats *seats, uint64_t which)
+{
+    for (; which != 0; which &= which - 1)
+        (void)link_open(seats->seated[seats_first(which)], false, NULL);
+}
+
+bool seats_turn_to(struct seats *seats, uint32_t node)
+{
+    const struct link *link = seats_link_of(seats, node);
+    bool keeps_seats =
+        link != NULL && link->seat != SEAT_NONE && seats->epoch == seats->cluster->epoch &&
+        (link->seat == seats->first || is_validator(seats, seats->seated[seats->first]->node));
+
+    seats->n_turns++;
+    if (keeps_seats)
+        seats->first = link->seat;
+    else
+        assign(seats, seats->cluster->members.cards[node].id);
+    open_seats(seats, seat_bit(seats->first) | seats_usual(seats));
+    return !keeps_seats;
+}
+
+void seats_sign_in(struct seats *seats, const struct apm2_key *key)
+{
+    seats->key = key;
+    seats->generation++;
+    for (uint32_t i = 0; i < seats->n_links; i++) {
+        seats->links[i]->key = key;
+        link_close(seats->links[i]);
+    }
+}
+
+void seats_release(struct seats *seats)
+{
+    while (seats->n_links > 0)
+        drop_link(seats, 0);
+}
+
+/* ---- observing ---- */
+
+static void insert_sorted(uint64_t *values, uint32_t n, uint64_t value)
+{
+    for (; n > 0 && values[n - 1] > value; n--)
+        values[n] = values[n - 1];
+    values[n] = value;
+}
+
+/* A handshake that stands still looks fast, so it does not count. */
+static void estimate(struct seats *seats)
+{
+    UNCLEARED uint64_t allowances_ms[IO_WAIT_MAX], distances_ms[IO_WAIT_MAX];
+    uint32_t n = 0;
+
+    for (uint32_t i = 0; i < seats->n_links; i++) {
+        const struct link *link = seats->links[i];
+        const struct round_trip trip = link_round_trip(link);
+        if (!trip.is_known ||
+            (link_is_up(link) ? link->seat == SEAT_NONE : link->status.round_trip_ms < NOTABLE_MS))
+            continue;
+        insert_sorted(allowances_ms, n, round_trip_allowance_ms(&trip));
+        insert_sorted(distances_ms, n++, trip.least_ms);
+    }
+    if (n == 0)
+        return;
+    uint32_t rank = (n < seats->n_needed ? n : seats->n_needed) - 1;
+    seats->allowance_ms = allowances_ms[rank];
+    seats->distance_ms = distances_ms[rank];
+}
+
+/* A node that has taken new keys ends every handshake, and only the others can tell those keys. */
+static void ask_others_for_cards(struct seats *seats)
+{
+    const struct membership *members = &seats->cluster->newest->members;
+
+    for (uint32_t i = 0; i < members->n && seats->n_links < VALIDATORS_MAX; i++)
+        if (members->cards[i].id[0] != 0)
+            (void)link_open(link_for(seats, members->cards[i].id), false, NULL);
+}
+
+void seats_maintain(struct seats *seats)
+{
+    const struct link *first = seats->seated[seats->first];
+    uint64_t now_ms = io_now_ms();
+    bool needs_spare = false;
+
+    seats->maintain_ms = CLOCK_NEVER;
+    for (uint32_t i = 0; i < seats->n_links; i++) {
+        struct link *link = seats->links[i];
+        bool is_new = link_observe(link);
+        seats->n_connects += is_new;
+        if (link_is_up(link) && (is_new || link == first || !link_is_up(first)))
+            client_follow(link->client);
+        seats->maintain_ms = earlier_ms(seats->maintain_ms, link_maintain(link, now_ms));
+        needs_spare |= link->client != NULL && !link_is_up(link) && !link->is_over_limit &&
+                       now_ms >= link->changed_ms + SPARE_AFTER_MS;
+    }
+    if (needs_spare)
+        open_seats(seats, seats_all(seats));
+    if (first->status.state == CONNECTION_REJECTED)
+        ask_others_for_cards(seats);
+    estimate(seats);
+}
+
+uint32_t seats_clients(const struct seats *seats, struct apm2_client **ret_clients)
+{
+    uint32_t n = 0;
+
+    for (uint32_t i = 0; i < seats->n_links; i++)
+        if (seats->links[i]->client != NULL)
+            ret_clients[n++] = seats->links[i]->client;
+    return n;
+}
+
+uint64_t seat_allowance_ms(const struct seats *seats, uint32_t seat)
+{
+    const struct round_trip trip = link_round_trip(seats->seated[seat]);
+
+    return round_trip_allowance_ms(&trip);
+}
+
+/* ---- sets ---- */
+
+uint64_t seats_all(const struct seats *seats)
+{
+    return seats->n >= VALIDATORS_MAX ? UINT64_MAX : seat_bit(seats->n) - 1;
+}
+
+uint64_t seats_where(const struct seats *seats, bool (*is_so)(const struct link *link))
+{
+    uint64_t found = 0;
+
+    for (uint32_t i = 0; i < seats->n; i++)
+        found |= is_so(seats->seated[i]) ? seat_bit(i) : 0;
+    return found;
+}
+
+uint64_t seats_fill(const struct seats *seats, uint64_t chosen, uint64_t candidates, uint32_t n)
+{
+    for (uint32_t i = 0; i < seats->n && seats_count(chosen) < n; i++)
+        chosen |= candidates & seat_bit((seats->first + i) % seats->n);
+    return chosen;
+}
+
+uint64_t seats_usual(const struct seats *seats)
+{
+    uint32_t n = 2 * seats->n_needed - 1;
+
+    return seats_fill(seats, seats_fill(seats, 0, ~seats_where(seats, link_is_failing), n),
+                      UINT64_MAX, n);
+}
+
+void seats_doubt(const struct seats *seats, uint32_t seat)
+{
+    uint32_t index = member_index(&seats->cluster->members, seats->seated[seat]->node);
+
+    if (index < seats->cluster->members.n)
+        seats->cluster->is_doubted[index] = true;
+}
+
+uint64_t seats_doubted(const struct seats *seats)
+{
+    uint64_t found = 0;
+
+    for (uint32_t i = 0; i < seats->cluster->members.n; i++) {
+        const struct link *link = seats->cluster->is_doubted[i] ? seats_link_of(seats, i) : NULL;
+        if (link != NULL && link->seat != SEAT_NONE)
+            found |= seat_bit(link->seat);
+    }
+    return found;
+}
+
+/* ---- errors ---- */
+
+/* " (n1, n2: connection refused; round trip about 600 ms)" */
+static void describe(const struct seats *seats, struct buf *text)
+{
+    const char *opening = " (";
+    uint64_t done = 0, trip_ms = 0;
+
+    for (uint32_t i = 0; i < seats->n; i++) {
+        const char *trouble = link_trouble(seats->seated[i]);
+        trip_ms = later_ms(trip_ms, link_round_trip(seats->seated[i]).mean_us / 1000);
+        if (trouble == NULL || seats_have(done, i))
+            continue;
+        for (uint32_t k = i; k < seats->n; k++) {
+            if (link_trouble(seats->seated[k]) != trouble)
+                continue;
+            (void)buf_printf(text, "%s%s", k == i ? opening : ", ", seats->seated[k]->node);
+            done |= seat_bit(k);
+        }
+        (void)buf_printf(text, ": %s", trouble);
+        opening = "; ";
+    }
+    if (trip_ms >= NOTABLE_MS)
+        (void)buf_printf(text, "%sa round trip takes about %llu ms", opening,
+                         (unsigned long long)trip_ms);
+    if (done != 0 || trip_ms >= NOTABLE_MS)
+        (void)buf_text(text, ")");
+}
+
+void seats_fail(const struct seats *seats, enum apm_err err, const char *text,
+                struct apm2_error_detail *ret_detail)
+{
+    struct buf all;
+
+    buf_init(&all, 8 * KIB);
+    (void)buf_text(&all, text);
+    describe(seats, &all);
+    (void)apm2_fail(ret_detail, err, buf_str(&all));
+    buf_release(&all);
+}
+
+static bool lacks_descriptors(const struct link *link)
+{
+    return link->lacks_descriptors;
+}
+
+void seats_explain_unsent(const struct seats *seats, struct apm2_error_detail *ret_detail)
+{
+    /* libzmq keeps quiet when it gets no descriptor for a connection. */
+    if (seats_where(seats, lacks_descriptors) != 0 ||
+        !descriptors_are_free(DESCRIPTORS_TO_CONNECT)) {
+        (void)apm2_fail(ret_detail, APM_ERR_NO_DESCRIPTORS, NO_DESCRIPTOR_TEXT);
+        return;
+    }
+    if (seats_where(seats, link_is_over_limit) != 0) {
+        (void)apm2_fail(ret_detail, APM_ERR_BUSY, REFUSAL_CONNECTIONS_TEXT);
+        return;
+    }
+    bool is_one = seats->n == 1 || seats_where(seats, link_is_up) != 0;
+    seats_fail(seats, APM_ERR_UNREACHABLE, is_one ? "the node does not answer" : "no node answers",
+               ret_detail);
+    size_t size = strlen(ret_detail->text);
+    if (!is_one && seats_where(seats, link_is_refused) == seats_all(seats))
+        (void)snprintf(ret_detail->text + size, sizeof(ret_detail->text) - size,
+                       ". If the validators or their keys have changed, type: apm2 --cluster "
+                       "GENESIS consensus find HOST");
+}

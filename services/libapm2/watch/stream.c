@@ -1,0 +1,445 @@
+#include "services/libapm2/watch/stream.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+
+#include "common/platform/os/buf.h"
+#include "common/platform/os/mem.h"
+#include "common/pure/base/must.h"
+#include "common/pure/governance/rules.h"
+#include "common/pure/stream/stream_tally.h"
+#include "services/libapm2/watch/stream_witness.h"
+#include "services/libapm2/watch/watch_shared.h"
+#include "services/libapm2/engine/fanout.h"
+
+/* Between two questions to a node whose answer has not helped: a liar cannot keep us busy. */
+#define IDLE_PAUSE_MS 100u
+#define SHORT_PAUSE_MS 10u
+#define LIAR_PAUSE_MS 5000u
+#define UNCONFIRMED_MS 200u
+#define ASKS_ALL_MS 30000u
+/* For nodes that have yet to execute a grant, and for a rotated key to reach its file. */
+#define REFUSED_MS 3000u
+/* A node whose state is older than this may be missing blocks. */
+#define STALE_MS 5000u
+
+struct stream {
+    struct task *owner;
+    const char *space;
+    enum stream_kind kind;
+    uint64_t id;
+    struct stream_filter filter;
+    bool is_aimed;
+
+    bool is_hurried;
+    struct fanout fanout;
+    struct stream_tally tally;
+    struct stream_witness witnesses[VALIDATORS_MAX];
+    struct eras eras; /* n is 0 until they are confirmed */
+    uint64_t asks_all_until_ms;
+    uint64_t heard_ms;
+    uint64_t refused_ms; /* since when f + 1 refuse it alike; 0: they do not */
+};
+
+static const struct seats *seats_of(const struct stream *stream)
+{
+    return engine_seats(stream->owner->engine);
+}
+
+static void take_seats(struct fanout *fanout, uint64_t now_ms)
+{
+    struct stream *stream = OWNER_OF(fanout, struct stream, fanout);
+
+    (void)now_ms;
+    for (uint32_t i = 0; i < stream->tally.n; i++)
+        stream_witness_clear(&stream->witnesses[i]);
+    stream_tally_begin(&stream->tally, fanout->n_seats, fanout->n_needed, stream->tally.next);
+}
+
+void stream_free(struct stream **stream)
+{
+    for (uint32_t i = 0; *stream != NULL && i < (*stream)->tally.n; i++)
+        stream_witness_clear(&(*stream)->witnesses[i]);
+    if (*stream != NULL)
+        fanout_release(&(*stream)->fanout);
+    free(*stream);
+    *stream = NULL;
+}
+
+void stream_aim(struct stream *stream, uint64_t from, const struct stream_filter *filter)
+{
+    struct stream_tally *tally = &stream->tally;
+
+    if (stream->is_aimed && from == tally->next && stream_filter_eq(filter, &stream->filter))
+        return;
+    stream->is_aimed = true;
+    stream->filter = *filter;
+    stream->refused_ms = 0;
+    stream_tally_begin(tally, tally->n, tally->needed, from);
+    for (uint32_t i = 0; i < tally->n; i++) {
+        struct stream_witness *witness = &stream->witnesses[i];
+        if (stream->fanout.seats[i].request != NULL)
+            fanout_cancel(&stream->fanout, seat_bit(i));
+        witness->is_set_aside = false;
+        witness->refusal = APM_OK;
+        witness->ask_ms = 0;
+    }
+}
+
+/* ---- what the validators say together ---- */
+
+uint64_t stream_position(const struct stream *stream)
+{
+    return stream->tally.next;
+}
+
+const struct eras *stream_eras(const struct stream *stream)
+{
+    return stream->eras.n > 0 ? &stream->eras : NULL;
+}
+
+uint64_t stream_heard_ms(const struct stream *stream)
+{
+    return stream->heard_ms;
+}
+
+uint64_t stream_n_records(const struct stream *stream)
+{
+    uint64_t counts[VALIDATORS_MAX];
+
+    for (uint32_t i = 0; i < stream->tally.n; i++)
+        counts[i] = stream->witnesses[i].page.n_records;
+    return stream_rank(counts, stream->tally.n, stream->tally.needed);
+}
+
+bool stream_is_at_tip(const struct stream *stream)
+{
+    uint32_t n = 0;
+
+    for (uint32_t i = 0; i < stream->tally.n; i++) {
+        const struct stream_witness *witness = &stream->witnesses[i];
+        n += witness->bytes != NULL && witness->page.n_records <= stream->tally.next;
+    }
+    return n >= stream->tally.needed && stream_n_records(stream) <= stream->tally.next;
+}
+
+static uint32_t count_refusals(const struct stream *stream, enum apm_err err)
+{
+    uint32_t n = 0;
+
+    for (uint32_t i = 0; i < stream->tally.n; i++)
+        n += stream->witnesses[i].refusal == err;
+    return n;
+}
+
+/* One of f + 1 that refuse alike. NULL: there are not so many. */
+static const struct stream_witness *find_refuser(const struct stream *stream)
+{
+    for (uint32_t i = 0; i < stream->tally.n; i++) {
+        const struct stream_witness *witness = &stream->witnesses[i];
+        if (witness->refusal != APM_OK &&
+            count_refusals(stream, witness->refusal) >= stream->tally.needed)
+            return witness;
+    }
+    return NULL;
+}
+
+static uint32_t count_answering(const struct stream *stream, uint64_t now_ms)
+{
+    uint32_t n = 0;
+
+    for (uint32_t i = 0; i < stream->tally.n; i++) {
+        const struct stream_witness *witness = &stream->witnesses[i];
+        n += witness->bytes != NULL && !seats_have(stream->fanout.failing, i) &&
+             (now_ms < witness->page_ms + LIAR_PAUSE_MS + STREAM_OVERDUE_MS ||
+              stream_tally_is_waiting(&stream->tally, i));
+    }
+    return n;
+}
+
+enum apm_err stream_refusal(const struct stream *stream, uint64_t now_ms, uint64_t *ret_first_seq)
+{
+    const struct stream_tally *tally = &stream->tally;
+    const struct stream_witness *refuser = find_refuser(stream);
+    uint64_t floors[VALIDATORS_MAX];
+
+    if (refuser == NULL || stream->refused_ms == 0)
+        return APM_OK;
+    bool is_certain = count_refusals(stream, APM_OK) < tally->needed &&
+                      (stream->heard_ms == 0 || refuser->refusal == APM_ERR_PRUNED);
+    uint64_t since_ms =
+        stream->heard_ms > stream->refused_ms ? stream->heard_ms : stream->refused_ms;
+    if (!is_certain && now_ms < since_ms + REFUSED_MS + seats_of(stream)->allowance_ms)
+        return APM_OK;
+    for (uint32_t i = 0; i < tally->n; i++) {
+        const struct stream_witness *witness = &stream->witnesses[i];
+        floors[i] = witness->refusal == APM_ERR_PRUNED ? witness->first_seq : 0;
+    }
+    *ret_first_seq = stream_rank(floors, tally->n, tally->needed);
+    return refuser->refusal;
+}
+
+void stream_explain(const struct stream *stream, struct apm2_error_detail *ret_detail)
+{
+    const struct stream_witness *refuser = find_refuser(stream);
+    uint32_t n_answering = count_answering(stream, io_now_ms());
+    char text[sizeof(ret_detail->text)];
+
+    if (refuser != NULL && refuser->refusal == APM_ERR_PROGRAM_TOO_OLD) {
+        (void)apm2_fail(ret_detail, APM_ERR_PROGRAM_TOO_OLD,
+                        "too few validators run a version that has watches; upgrade them");
+    } else if (refuser != NULL) {
+        (void)apm2_fail(ret_detail, refuser->refusal,
+                        refuser->refusal == APM_ERR_PRUNED ? NULL : refuser->refusal_text);
+    } else if (n_answering >= stream->tally.needed) {
+        (void)apm2_fail(ret_detail, APM_ERR_NOT_CURRENT,
+                        "the validators that answer disagree, are behind, or hear no quorum");
+    } else if (stream->tally.needed == 1) {
+        seats_fail(seats_of(stream), APM_ERR_UNREACHABLE, "the node does not answer", ret_detail);
+    } else {
+        (void)snprintf(text, sizeof(text), "%u validators have to confirm a watch, and %u answer",
+                       stream->tally.needed, n_answering);
+        seats_fail(seats_of(stream), APM_ERR_UNREACHABLE, text, ret_detail);
+    }
+}
+
+/* ---- answers ---- */
+
+static void ask_all(struct stream *stream, uint64_t now_ms)
+{
+    stream->asks_all_until_ms = now_ms + ASKS_ALL_MS;
+}
+
+static void doubt(struct stream *stream, uint32_t seat, uint64_t now_ms)
+{
+    seats_doubt(engine_seats(stream->owner->engine), seat);
+    fanout_cancel(&stream->fanout, seat_bit(seat));
+    stream->witnesses[seat].ask_ms = now_ms + LIAR_PAUSE_MS;
+    ask_all(stream, now_ms);
+}
+
+static struct eras eras_of(const struct stream_witness *witness)
+{
+    struct eras eras;
+
+    MUST(eras_decode(witness->page.eras, &eras));
+    return eras;
+}
+
+static void count_page(struct stream *stream, uint32_t seat, uint64_t now_ms)
+{
+    struct stream_witness *witness = &stream->witnesses[seat];
+    const struct eras eras = eras_of(witness);
+
+    witness->is_set_aside = !eras_eq(&eras, &stream->eras);
+    if (!witness->is_set_aside)
+        stream_tally_hear(&stream->tally, seat, witness->page_from, &witness->page);
+    bool has_helped = !witness->is_set_aside && witness->page.end > witness->page_from;
+    witness->ask_ms = has_helped || stream->eras.n == 0 ? 0 : witness->asked_ms + IDLE_PAUSE_MS;
+    /* Under older rules, only a leader that is watched proposes a block to end a lease. */
+    if (witness->page.rules < RULES_QUEUES || witness->page.age_ms > STALE_MS)
+        ask_all(stream, now_ms);
+}
+
+static bool is_newer_and_agreed(const struct stream *stream, const struct stream_witness *speaker)
+{
+    uint32_t n_alike = 0;
+
+    if (!speaker->is_set_aside)
+        return false;
+    for (uint32_t i = 0; i < stream->tally.n; i++) {
+        const struct stream_witness *witness = &stream->witnesses[i];
+        n_alike += witness->is_set_aside && span_eq(witness->page.eras, speaker->page.eras);
+    }
+    const struct eras eras = eras_of(speaker);
+    return n_alike >= stream->tally.needed &&
+           (stream->eras.n == 0 || eras_are_newer(&eras, &stream->eras));
+}
+
+/* What was said about the former eras and is not confirmed yet may have been cut. */
+static bool follow_eras(struct stream *stream, uint64_t now_ms)
+{
+    struct stream_tally *tally = &stream->tally;
+    uint32_t speaker = 0;
+
+    while (speaker < tally->n && !is_newer_and_agreed(stream, &stream->witnesses[speaker]))
+        speaker++;
+    if (speaker == tally->n)
+        return false;
+    stream->eras = eras_of(&stream->witnesses[speaker]);
+    stream_tally_begin(tally, tally->n, tally->needed, tally->next);
+    for (uint32_t i = 0; i < tally->n; i++) {
+        if (!stream->witnesses[i].is_set_aside)
+            continue;
+        fanout_cancel(&stream->fanout, seat_bit(i));
+        count_page(stream, i, now_ms);
+    }
+    return true;
+}
+
+static void note_heard(struct stream *stream)
+{
+    uint64_t times_ms[VALIDATORS_MAX];
+
+    for (uint32_t i = 0; i < stream->tally.n; i++) {
+        const struct stream_witness *witness = &stream->witnesses[i];
+        bool is_complete = !witness->is_set_aside && witness->page.age_ms <= STALE_MS &&
+                           !stream_tally_is_waiting(&stream->tally, i);
+        times_ms[i] = is_complete ? witness->page_ms : 0;
+    }
+    uint64_t heard_ms = stream_rank(times_ms, stream->tally.n, stream->tally.needed);
+    if (heard_ms > stream->heard_ms)
+        stream->heard_ms = heard_ms;
+}
+
+/* While the engine's first node is no validator any more, one more has to agree. Only requests that
+ * the node owes would make the engine turn away from it. */
+static void leave_former_validator(const struct stream *stream)
+{
+    struct engine *engine = stream->owner->engine;
+
+    engine->failover.is_failing |=
+        stream->tally.needed > agreement_needed(engine->cluster->newest->members.n);
+}
+
+static enum fanout_verdict hear(struct fanout *fanout, uint32_t seat, struct request **reply,
+                                uint64_t now_ms)
+{
+    struct stream *stream = OWNER_OF(fanout, struct stream, fanout);
+    enum witness_news news = stream_witness_hear(&stream->witnesses[seat], *reply, now_ms);
+
+    if (news == WITNESS_PAGE)
+        count_page(stream, seat, now_ms);
+    else if (news == WITNESS_NONSENSE)
+        doubt(stream, seat, now_ms);
+    return news == WITNESS_REFUSAL ? FANOUT_RETRY : FANOUT_HEARD;
+}
+
+bool stream_hear(struct stream *stream, uint64_t now_ms)
+{
+    fanout_collect(&stream->fanout, now_ms);
+    if ((stream->fanout.failing | seats_where(seats_of(stream), link_is_failing)) != 0) {
+        ask_all(stream, now_ms);
+        leave_former_validator(stream);
+    }
+    for (uint32_t i = 0; i < stream->tally.n; i++)
+        if (seats_have(stream->fanout.silent | stream->fanout.unsent, i))
+            stream->witnesses[i].refusal = APM_OK;
+    if (find_refuser(stream) == NULL)
+        stream->refused_ms = 0;
+    else if (stream->refused_ms == 0)
+        stream->refused_ms = now_ms;
+    return follow_eras(stream, now_ms);
+}
+
+bool stream_next(struct stream *stream, struct span *ret_item)
+{
+    struct stream_tally *tally = &stream->tally;
+    uint64_t before = tally->next;
+    bool has_item = stream_tally_next(tally, ret_item);
+
+    if (tally->next > before)
+        stream->heard_ms = io_now_ms();
+    for (uint32_t i = 0; tally->contradictors != 0 && i < tally->n; i++)
+        if ((tally->contradictors >> i & 1) != 0)
+            doubt(stream, i, io_now_ms());
+    tally->contradictors = 0;
+    if (!has_item)
+        note_heard(stream);
+    return has_item;
+}
+
+/* ---- questions ---- */
+
+static struct fanout_query query(struct fanout *fanout, uint32_t seat)
+{
+    struct stream *stream = OWNER_OF(fanout, struct stream, fanout);
+    struct stream_witness *witness = &stream->witnesses[seat];
+    bool may_wait = !stream->is_hurried && witness->bytes != NULL && stream->eras.n > 0;
+    uint8_t keys[STREAM_KEYS_MAX * STREAM_KEY_BYTES];
+    struct buf args;
+
+    witness->from = stream_tally_from(&stream->tally, seat);
+    buf_init(&args, READ_ARGS_BYTES_MAX);
+    (void)buf_text(&args, "{\"namespace\":");
+    (void)buf_json_string(&args, span_of(stream->space, strlen(stream->space)));
+    (void)buf_printf(&args, ",\"kind\":\"%s\",\"from\":%llu,\"id\":%llu,\"wait_ms\":%u",
+                     stream_kind_name(stream->kind), (unsigned long long)witness->from,
+                     (unsigned long long)stream->id, may_wait ? STREAM_WAIT_MS : 0);
+    (void)buf_text(&args, ",\"filter\":\"");
+    (void)buf_hex(&args, span_of(keys, stream_filter_encode(&stream->filter, keys)));
+    MUST(buf_text(&args, "\"}"));
+    char *text = mem_strdup(buf_str(&args));
+    buf_release(&args);
+    witness->asked_ms = io_now_ms();
+    return (struct fanout_query){"stream", text, may_wait ? STREAM_WAIT_MS : 0};
+}
+
+/* A node that is ahead of the others, or names other eras, has nothing to add for the moment. */
+static uint64_t ask_ms(const struct stream *stream, uint32_t seat)
+{
+    const struct stream_witness *witness = &stream->witnesses[seat];
+    bool is_ahead = stream_tally_from(&stream->tally, seat) > stream->tally.next;
+    uint64_t at_ms = 0;
+
+    if (stream_tally_is_waiting(&stream->tally, seat))
+        return CLOCK_NEVER;
+    if (is_ahead || witness->is_set_aside)
+        at_ms = witness->asked_ms +
+                (is_ahead && witness->page.items.n > 0 ? SHORT_PAUSE_MS : IDLE_PAUSE_MS);
+    return at_ms > witness->ask_ms ? at_ms : witness->ask_ms;
+}
+
+/* The validator that could settle a difference may be one that is not asked. */
+static void widen_if_stuck(struct stream *stream, uint64_t now_ms)
+{
+    for (uint32_t i = 0; i < stream->tally.n; i++) {
+        const struct stream_witness *witness = &stream->witnesses[i];
+        if (witness->is_set_aside && stream->eras.n > 0)
+            ask_all(stream, now_ms);
+        if (!stream_tally_is_waiting(&stream->tally, i))
+            continue;
+        if (now_ms >= witness->page_ms + UNCONFIRMED_MS + seats_of(stream)->distance_ms)
+            ask_all(stream, now_ms);
+        else
+            task_at(stream->owner,
+                    witness->page_ms + UNCONFIRMED_MS + seats_of(stream)->distance_ms);
+    }
+}
+
+void stream_ask(struct stream *stream, bool is_hurried, uint64_t now_ms)
+{
+    widen_if_stuck(stream, now_ms);
+    uint64_t asked =
+        now_ms < stream->asks_all_until_ms ? UINT64_MAX : seats_usual(seats_of(stream));
+
+    stream->is_hurried = is_hurried;
+    for (uint32_t i = 0; i < stream->tally.n; i++) {
+        const struct fanout_seat *seat = &stream->fanout.seats[i];
+        /* A new query of the same stream replaces the one that waits at the node. */
+        if (is_hurried && seat->request != NULL && seat->hold_ms > 0)
+            fanout_cancel(&stream->fanout, seat_bit(i));
+        if (!seats_have(asked, i) || seat->request != NULL)
+            continue;
+        if (now_ms >= ask_ms(stream, i))
+            fanout_call(&stream->fanout, seat_bit(i), now_ms);
+        else
+            task_at(stream->owner, ask_ms(stream, i));
+    }
+    fanout_send(&stream->fanout, now_ms);
+    task_at(stream->owner, now_ms + STREAM_OVERDUE_MS);
+}
+
+struct stream *stream_new(struct task *owner, const char *space, enum stream_kind kind)
+{
+    static const struct fanout_rules rules = {RETRY_SILENCE_MS, take_seats, query, hear};
+    struct stream *stream = mem_new(1, sizeof(*stream));
+
+    stream->owner = owner;
+    stream->space = space;
+    stream->kind = kind;
+    stream->id = ++watches_of(owner->engine)->last_stream_id;
+    stream->fanout = (struct fanout){.owner = owner, .rules = &rules};
+    fanout_collect(&stream->fanout, io_now_ms());
+    return stream;
+}

@@ -1,0 +1,320 @@
+#include "services/libapm2/watch/subscription.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+
+#include "common/platform/os/mem.h"
+#include "common/pure/base/hash.h"
+#include "common/pure/base/must.h"
+#include "services/libapm2/watch/channel.h"
+#include "services/libapm2/watch/watch_shared.h"
+
+/* Before each unread item. */
+struct item_head {
+    struct stream_cursor cursor;
+    size_t size;
+};
+
+/* What is read is removed from the front only when that is half of the limit. */
+#define BUFFER_BYTES_MAX (2u * SUBSCRIPTION_BYTES_MAX)
+#define BUFFER_KEPT_BYTES 1024u
+
+static struct engine_watches *shared(const struct subscription *subscription)
+{
+    return watches_of(subscription->owner->engine);
+}
+
+static size_t unread_bytes(const struct subscription *subscription)
+{
+    return subscription->unread.size - subscription->read_bytes;
+}
+
+static void drop_unread(struct subscription *subscription)
+{
+    shared(subscription)->unread_bytes -= unread_bytes(subscription);
+    subscription->read_bytes = 0;
+    buf_clear(&subscription->unread);
+    if (subscription->unread.capacity <= BUFFER_KEPT_BYTES)
+        return;
+    buf_release(&subscription->unread);
+    buf_init(&subscription->unread, BUFFER_BYTES_MAX);
+}
+
+struct subscription *subscription_new(struct task *owner, const struct subscription_plan *plan)
+{
+    struct subscription *subscription = mem_new(1, sizeof(*subscription));
+
+    subscription->owner = owner;
+    subscription->plan = *plan;
+    subscription->cursor = plan->from;
+    subscription->heard_ms = io_now_ms();
+    buf_init(&subscription->unread, BUFFER_BYTES_MAX);
+    channel_join(subscription);
+    return subscription;
+}
+
+void subscription_free(struct subscription **subscription)
+{
+    struct subscription *self = *subscription;
+    if (self == NULL)
+        return;
+
+    channel_leave(self);
+    drop_unread(self);
+    buf_release(&self->unread);
+    free(self);
+    *subscription = NULL;
+}
+
+/* ---- the reader's side ---- */
+
+bool subscription_has_unread(const struct subscription *subscription)
+{
+    return unread_bytes(subscription) > 0;
+}
+
+bool subscription_has_failed(const struct subscription *subscription)
+{
+    return subscription->error.error[0] != 0;
+}
+
+static bool has_reached_end(const struct subscription *subscription)
+{
+    return subscription->has_begun && subscription->cursor.next >= subscription->plan.end;
+}
+
+bool subscription_is_complete(const struct subscription *subscription)
+{
+    return has_reached_end(subscription) && !subscription_has_unread(subscription) &&
+           !subscription_has_failed(subscription);
+}
+
+struct stream_cursor subscription_cursor(const struct subscription *subscription)
+{
+    return subscription_has_unread(subscription) ? subscription->read : subscription->cursor;
+}
+
+uint64_t subscription_revision(const struct subscription *subscription)
+{
+    return subscription->cursor.offset + subscription->cursor.next;
+}
+
+static bool has_room(const struct subscription *subscription, size_t bytes_max)
+{
+    return !subscription_has_unread(subscription) ||
+           (unread_bytes(subscription) < bytes_max &&
+            shared(subscription)->unread_bytes < SUBSCRIPTIONS_BYTES_MAX);
+}
+
+bool subscription_take(struct subscription *subscription, struct taken_item *ret_item)
+{
+    struct item_head head;
+
+    if (!subscription_has_unread(subscription))
+        return false;
+    const uint8_t *at = subscription->unread.data + subscription->read_bytes;
+    memcpy(&head, at, sizeof(head));
+    uint8_t *copy = memcpy(mem_new(1, head.size), at + sizeof(head), head.size);
+    *ret_item = (struct taken_item){copy, head.size, head.cursor};
+    subscription->read = head.cursor;
+    subscription->read_bytes += sizeof(head) + head.size;
+    shared(subscription)->unread_bytes -= sizeof(head) + head.size;
+    if (!subscription_has_unread(subscription)) {
+        subscription->behind_ms = 0; /* whatever is missing now, the reader is not the cause */
+        drop_unread(subscription);
+    }
+    if (subscription->channel == NULL && !subscription_has_failed(subscription) &&
+        !has_reached_end(subscription) && has_room(subscription, SUBSCRIPTION_BYTES_MAX / 4))
+        channel_join(subscription);
+    return true;
+}
+
+void subscription_fail(struct subscription *subscription, const struct apm2_error_detail *why,
+                       bool keeps_unread)
+{
+    if (!keeps_unread) {
+        subscription->cursor = subscription_cursor(subscription);
+        drop_unread(subscription);
+    }
+    subscription->error = *why;
+    channel_leave(subscription);
+    task_soon(subscription->owner);
+}
+
+void subscription_check_lag(struct subscription *subscription, uint64_t now_ms)
+{
+    uint64_t until_ms = after_ms(subscription->behind_ms, subscription->plan.lag_max_ms);
+    struct apm2_error_detail why;
+
+    if (subscription->behind_ms == 0 || subscription_has_failed(subscription))
+        return;
+    if (now_ms < until_ms) {
+        task_at(subscription->owner, until_ms);
+        return;
+    }
+    (void)apm2_fail(&why, APM_ERR_FELL_BEHIND,
+                    "the items come faster than they are read; go on from the cursor");
+    subscription_fail(subscription, &why, false);
+}
+
+/* ---- the channel's side ---- */
+
+static struct span name_of(const struct subscription *subscription)
+{
+    return span_of(subscription->plan.name, strlen(subscription->plan.name));
+}
+
+uint32_t subscription_n_keys(const struct subscription *subscription)
+{
+    const struct subscription_plan *plan = &subscription->plan;
+
+    return plan->name[0] != 0 ? 1 : (uint32_t)__builtin_popcountll(plan->types);
+}
+
+void subscription_add_keys(const struct subscription *subscription, struct stream_filter *filter)
+{
+    const struct subscription_plan *plan = &subscription->plan;
+    const struct span name = name_of(subscription);
+
+    if (name.size > 0)
+        stream_filter_add(filter, plan->is_prefix ? stream_key_of_prefix(name)
+                                                  : stream_key_of_resource(name));
+    for (enum event_type type = 0; name.size == 0 && type <= EVENT_NONE; type++)
+        if ((plan->types >> type & 1) != 0)
+            stream_filter_add(filter, stream_key_of_type(type));
+}
+
+bool subscription_plan_covers(const struct subscription_plan *plan, struct span name)
+{
+    const struct span wanted = span_of(plan->name, strlen(plan->name));
+
+    if (plan->is_prefix && name.size > wanted.size)
+        name.size = wanted.size;
+    return wanted.size == 0 || span_eq(wanted, name);
+}
+
+uint64_t subscription_step_key(struct span name)
+{
+    const struct hash hash = hash_bytes(name);
+    uint64_t key;
+
+    memcpy(&key, hash.b, sizeof(key));
+    return key;
+}
+
+static bool has_type(const struct subscription_plan *plan, const struct stream_item *item)
+{
+    if (plan->types == 0 || item->topic.type != EVENT_NONE)
+        return plan->types == 0 || (plan->types >> item->topic.type & 1) != 0;
+    const uint64_t key = plan->n_steps > 0 ? subscription_step_key(item->type_name) : 0;
+    for (uint32_t i = 0; i < plan->n_steps; i++)
+        if (plan->steps[i] == key)
+            return true;
+    return false;
+}
+
+bool subscription_wants(const struct subscription *subscription, const struct stream_item *item)
+{
+    const struct subscription_plan *plan = &subscription->plan;
+
+    if (plan->kind != STREAM_OBJECTS)
+        return has_type(plan, item) &&
+               (subscription_plan_covers(plan, item->topic.resource) ||
+                stream_topic_has_object(&item->topic, name_of(subscription), plan->is_prefix));
+    for (uint32_t i = 0; i < item->changes.n; i++)
+        if (subscription_plan_covers(plan, item->changes.list[i].fact.name))
+            return true;
+    return false;
+}
+
+static void move_to(struct subscription *subscription, uint64_t next, const struct eras *eras)
+{
+    subscription->cursor.next = next;
+    subscription->cursor.offset = next > 0 ? eras_offset_of(eras, next - 1) : 0;
+}
+
+static void fail_as_cut(struct subscription *subscription)
+{
+    struct apm2_error_detail why;
+
+    (void)apm2_fail(&why, APM_ERR_HISTORY_CUT,
+                    "a recovery has cut records that this reader has passed; discard what it has "
+                    "concluded from them, and begin anew");
+    subscription_fail(subscription, &why, false);
+}
+
+bool subscription_judge(struct subscription *subscription, const struct eras *eras)
+{
+    struct stream_cursor *cursor = &subscription->cursor;
+    bool has_era = subscription->has_begun || subscription->plan.has_era;
+
+    if (!has_era && cursor->next >= SUBSCRIPTION_FAR) {
+        const struct era rest = eras_find_token(eras, cursor->next);
+        cursor->offset = rest.offset;
+        cursor->next = rest.first_seq;
+        has_era = true;
+    }
+    enum era_verdict verdict = has_era ? eras_judge(eras, cursor->offset, cursor->next) : ERA_KEPT;
+    if (verdict == ERA_CUT)
+        fail_as_cut(subscription);
+    /* The keys of validators that have left could confirm anything. */
+    if (verdict != ERA_KEPT ||
+        (!subscription->has_begun && cursor->epoch > subscription->owner->engine->cluster->epoch))
+        return false;
+    move_to(subscription, cursor->next, eras);
+    if (!subscription->has_begun) {
+        subscription->has_begun = true;
+        subscription->first = cursor->next;
+        task_soon(subscription->owner);
+    }
+    return true;
+}
+
+static void append(struct subscription *subscription, struct span item,
+                   const struct stream_cursor *cursor)
+{
+    const struct item_head head = {*cursor, item.size};
+
+    if (subscription->read_bytes >= SUBSCRIPTION_BYTES_MAX / 2) {
+        buf_consume(&subscription->unread, subscription->read_bytes);
+        subscription->read_bytes = 0;
+    }
+    MUST(buf_append(&subscription->unread, &head, sizeof(head)) &&
+         buf_append_span(&subscription->unread, item));
+    shared(subscription)->unread_bytes += sizeof(head) + head.size;
+}
+
+void subscription_put(struct subscription *subscription, struct span item,
+                      const struct stream_cursor *cursor)
+{
+    if (!subscription_has_unread(subscription)) {
+        subscription->read = subscription->cursor;
+        task_soon(subscription->owner);
+    }
+    append(subscription, item, cursor);
+    subscription->cursor = *cursor;
+    if (has_room(subscription, SUBSCRIPTION_BYTES_MAX))
+        return;
+    channel_leave(subscription);
+    if (subscription->was_at_tip && subscription->behind_ms == 0) {
+        subscription->behind_ms = io_now_ms();
+        task_soon(subscription->owner);
+    }
+}
+
+void subscription_advance(struct subscription *subscription, uint64_t next, const struct eras *eras)
+{
+    if (next > subscription->plan.end)
+        next = subscription->plan.end;
+    if (next > subscription->cursor.next)
+        move_to(subscription, next, eras);
+    if (subscription->hurry_revision != 0 &&
+        subscription_revision(subscription) >= subscription->hurry_revision) {
+        subscription->hurry_revision = 0;
+        task_soon(subscription->owner);
+    }
+    if (!has_reached_end(subscription))
+        return;
+    channel_leave(subscription);
+    task_soon(subscription->owner);
+}

@@ -1,0 +1,120 @@
+/*
+ * subscription - one reader's place in a namespace's stream, and the confirmed items that it has
+ * not read yet.
+ *
+ * Subscriptions share streams (channel.h). One that has SUBSCRIPTION_BYTES_MAX unread leaves its
+ * stream, so that it holds up no other, and asks for the rest when the reader has made room. Its
+ * owner is run when it has begun, has an item, or has ended. All functions need the engine's mutex.
+ */
+#ifndef APM2_LIBAPM2_SUBSCRIPTION_H
+#define APM2_LIBAPM2_SUBSCRIPTION_H
+
+#include "common/platform/os/buf.h"
+#include "common/pure/stream/eras.h"
+#include "common/pure/stream/stream_cursor.h"
+#include "services/libapm2/engine/engine.h"
+#include "services/libapm2/watch/stream_item.h"
+
+#define SUBSCRIPTION_BYTES_MAX (1u * MIB)
+/* Of one engine. Beyond it, a subscription has room for one item. */
+#define SUBSCRIPTIONS_BYTES_MAX (64u * MIB)
+/* No namespace has so many records, so a higher number is a token. */
+#define SUBSCRIPTION_FAR (UINT64_C(1) << 48)
+
+#define SUBSCRIPTION_STEPS_MAX 64u
+
+_Static_assert(EVENT_NONE < 64, "a set of event types is one bit each");
+
+struct subscription_plan {
+    char space[ID_BYTES_MAX + 1];
+    enum stream_kind kind;
+    char name[OBJECT_NAME_MAX + 1]; /* empty: any resource or object, or none */
+    bool is_prefix;
+    uint64_t types; /* a bit for each; 0: any */
+    /* With the bit of EVENT_NONE: the wanted steps of registered types, by subscription_step_key.
+     */
+    uint64_t steps[SUBSCRIPTION_STEPS_MAX];
+    uint32_t n_steps;
+
+    struct stream_cursor from;
+    bool has_era;      /* else `from.offset` says nothing */
+    bool skips_pruned; /* it begins later instead of failing */
+    uint64_t end;      /* the first position that is not wanted; UINT64_MAX: none */
+    uint64_t lag_max_ms;
+};
+
+/* A hash of the step's name. Every watch has a plan, and the names would take 4 KiB of it. */
+uint64_t subscription_step_key(struct span name);
+
+struct channel;
+
+struct subscription {
+    struct task *owner;
+    struct subscription_plan plan;
+    struct stream_cursor cursor; /* after all that is read or unread */
+    struct stream_cursor read;   /* after all that is read, if something is unread */
+    uint64_t first;              /* where it began */
+    bool has_begun;
+
+    struct buf unread;
+    size_t read_bytes;  /* at the front of `unread` */
+    uint64_t behind_ms; /* since when it has not caught up again; 0: it has, or never had */
+    bool was_at_tip;
+    struct apm2_error_detail error; /* empty: none */
+    uint64_t oldest_revision;       /* that the validators have, after PRUNED; 0: not known */
+
+    /* channel.c's. */
+    struct channel *channel; /* NULL: it is full, or has ended */
+    struct list_link link;
+    bool is_covered; /* the stream's filter and position are good for it */
+    bool is_judged;  /* its cursor is valid in the stream's eras */
+    uint64_t heard_ms, n_records;
+    uint64_t hurry_revision; /* see channel_hurry; its owner is run when that is reached */
+};
+
+struct subscription *subscription_new(struct task *owner, const struct subscription_plan *plan);
+/* NULL is fine. */
+void subscription_free(struct subscription **subscription);
+
+struct taken_item {
+    uint8_t *bytes; /* the caller frees them */
+    size_t size;
+    struct stream_cursor cursor; /* after it */
+};
+/* False: nothing is unread. A failure counts only then. */
+bool subscription_take(struct subscription *subscription, struct taken_item *ret_item);
+
+/* Is this resource or object one of those that the plan names? */
+bool subscription_plan_covers(const struct subscription_plan *plan, struct span name);
+
+bool subscription_has_unread(const struct subscription *subscription);
+bool subscription_has_failed(const struct subscription *subscription);
+/* Everything below the plan's end has been read. */
+bool subscription_is_complete(const struct subscription *subscription);
+/* All changes up to this revision are read or unread. */
+uint64_t subscription_revision(const struct subscription *subscription);
+/* After what has been read. */
+struct stream_cursor subscription_cursor(const struct subscription *subscription);
+
+/* The owner calls it in each of its steps: a reader that stays behind is cut off. */
+void subscription_check_lag(struct subscription *subscription, uint64_t now_ms);
+/* Drops what is unread, unless `keeps_unread`. */
+void subscription_fail(struct subscription *subscription, const struct apm2_error_detail *why,
+                       bool keeps_unread);
+
+/* ---- for channel.c ---- */
+
+/* How many keys it adds to a filter; with 0, the filter has to select everything. */
+uint32_t subscription_n_keys(const struct subscription *subscription);
+void subscription_add_keys(const struct subscription *subscription, struct stream_filter *filter);
+bool subscription_wants(const struct subscription *subscription, const struct stream_item *item);
+
+/* Checks its cursor. False: it has failed, or has to wait for newer eras or validators. */
+bool subscription_judge(struct subscription *subscription, const struct eras *eras);
+void subscription_put(struct subscription *subscription, struct span item,
+                      const struct stream_cursor *cursor);
+/* It has every item below this position. */
+void subscription_advance(struct subscription *subscription, uint64_t next,
+                          const struct eras *eras);
+
+#endif

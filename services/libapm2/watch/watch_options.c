@@ -1,0 +1,141 @@
+#include "services/libapm2/watch/watch_options.h"
+
+#include <stdio.h>
+
+#include "services/libapm2/cluster/build_objects.h"
+#include "services/libapm2/lease/lease_event.h"
+
+#define TIMEOUT_DEFAULT_MS 30000u
+#define LAG_DEFAULT_MS 30000u
+#define FROM_OLDEST "oldest"
+
+static bool refuse(struct apm2_error_detail *ret_detail, const char *text)
+{
+    return apm2_fail(ret_detail, APM_ERR_BAD_INPUT, text);
+}
+
+static bool read_names(const struct apm2_session *session, const struct apm2_watch_options *options,
+                       struct subscription_plan *plan, struct apm2_error_detail *ret_detail)
+{
+    bool has_prefix = options->prefix != NULL && options->prefix[0] != 0;
+    const char *name = has_prefix ? options->prefix : options->resource;
+    const struct apm2_lease_options like = {.space = options->space != NULL ? options->space
+                                                                            : session->space,
+                                            .resource = name != NULL ? name : "any",
+                                            .holder = "any",
+                                            .ttl_ms = 1};
+
+    if (options->resource != NULL && options->prefix != NULL)
+        return refuse(ret_detail, "watch either a resource or a prefix, not both");
+    if (plan->kind != STREAM_CHANGES
+            ? !space_name_check(like.space, ret_detail) ||
+                  !object_name_check(like.resource, OBJECT_NAME_MAX, "a name or prefix", ret_detail)
+            : !lease_options_check(session->engine, &like, ret_detail))
+        return false;
+    (void)snprintf(plan->space, sizeof(plan->space), "%s", like.space);
+    (void)snprintf(plan->name, sizeof(plan->name), "%s", name != NULL ? name : "");
+    plan->is_prefix = options->resource == NULL;
+    return true;
+}
+
+static bool add_step(struct span name, struct subscription_plan *plan)
+{
+    if (plan->n_steps == SUBSCRIPTION_STEPS_MAX)
+        return false;
+    plan->steps[plan->n_steps++] = subscription_step_key(name);
+    return true;
+}
+
+static bool read_types(const char *list, struct subscription_plan *plan,
+                       struct apm2_error_detail *ret_detail)
+{
+    char text[200];
+
+    for (const char *at = list; at != NULL; at = *at == ',' ? at + 1 : NULL) {
+        size_t size = strcspn(at, ",");
+        enum event_type type = event_type_of(span_of(at, size));
+        if (type == EVENT_NONE && !step_name_is_valid(span_of(at, size))) {
+            (void)snprintf(text, sizeof(text),
+                           "no event type is named \"%.*s\"; `apm2 schema list` shows the names, "
+                           "such as LeaseIssued",
+                           (int)earlier_ms(size, ID_BYTES_MAX), at);
+            make_printable(text);
+            return refuse(ret_detail, text);
+        }
+        if (type == EVENT_NONE && !add_step(span_of(at, size), plan))
+            return refuse(ret_detail, "a watch can name at most 64 steps of types");
+        plan->types |= UINT64_C(1) << type;
+        at += size;
+    }
+    return true;
+}
+
+/* A revision is a token plus one. A low one is from before all recoveries, which may have cut it.
+ */
+static void begin_at_revision(struct subscription_plan *place)
+{
+    place->from.next -= place->from.next > 0;
+    place->has_era = place->from.next < SUBSCRIPTION_FAR;
+}
+
+static bool read_from(const struct apm2_session *session, const char *from, struct watch_plan *plan,
+                      struct apm2_error_detail *ret_detail)
+{
+    struct subscription_plan *place = &plan->subscription;
+
+    (void)snprintf(plan->from.text, sizeof(plan->from.text), "%s", from);
+    plan->is_from_now = strcmp(from, WATCH_FROM_NOW) == 0;
+    place->skips_pruned = plan->is_from_now ? plan->n_before > 0 : strcmp(from, FROM_OLDEST) == 0;
+    if (plan->is_from_now || place->skips_pruned)
+        return true;
+    switch (stream_cursor_read(from, &session->engine->cluster->genesis->chain, place->space,
+                               &place->from)) {
+    case CURSOR_OK:
+        place->has_era = true;
+        return true;
+    case CURSOR_NUMBER:
+        if (place->kind == STREAM_OBJECTS)
+            begin_at_revision(place);
+        return true;
+    case CURSOR_MALFORMED:
+        break;
+    case CURSOR_FOREIGN:
+        return refuse(ret_detail, "the cursor is damaged, or of another cluster or namespace");
+    }
+    return refuse(ret_detail, "where to begin must be a cursor as an item gave it, a record's "
+                              "number or a revision, \"oldest\" or \"now\"");
+}
+
+bool watch_options_read(const struct apm2_session *session, const struct apm2_watch_options *given,
+                        enum stream_kind kind, struct watch_plan *ret_plan,
+                        struct apm2_error_detail *ret_detail)
+{
+    if (given == NULL || given->size < sizeof(*given))
+        return refuse(ret_detail, "options: set `size` to sizeof(struct apm2_watch_options)");
+    if (kind == STREAM_CHANGES &&
+        (given->types != NULL || given->n_before != 0 || given->ends_at_newest || given->is_stale))
+        return refuse(ret_detail,
+                      "types, n_before, ends_at_newest and is_stale are only for records");
+    bool is_from_now = given->from == NULL || strcmp(given->from, WATCH_FROM_NOW) == 0;
+    if (kind == STREAM_OBJECTS && (given->types != NULL || given->n_before != 0 ||
+                                   (is_from_now && (given->ends_at_newest || given->is_stale))))
+        return refuse(ret_detail, "types and n_before are only for records, and a watch of objects "
+                                  "that is stale or ends at the newest cannot begin now");
+    struct watch_plan plan = {
+        .subscription = {.kind = kind,
+                         .end = UINT64_MAX,
+                         .lag_max_ms = given->lag_max_ms != 0 ? given->lag_max_ms : LAG_DEFAULT_MS},
+        .ends_at_newest = given->ends_at_newest,
+        .is_stale = given->is_stale,
+        .n_before = given->n_before,
+        .timeout_ms = given->timeout_ms != 0 ? given->timeout_ms : TIMEOUT_DEFAULT_MS,
+        .silence_max_ms = given->silence_max_ms != 0 ? given->silence_max_ms : APM2_FOREVER,
+    };
+
+    if (!read_names(session, given, &plan.subscription, ret_detail) ||
+        !read_types(given->types, &plan.subscription, ret_detail) ||
+        !read_from(session, given->from != NULL ? given->from : WATCH_FROM_NOW, &plan, ret_detail))
+        return false;
+    *ret_plan = plan;
+    return true;
+}
