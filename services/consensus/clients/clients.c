@@ -101,7 +101,8 @@ static void put_off(struct clients *clients, struct waiter *waiter, const struct
 static void committed(struct clients *clients, struct waiter *waiter,
                       const struct bundle_view *bundle)
 {
-    if (recent_outcome_answer(clients, waiter, bundle))
+    if (recent_outcome_answer(clients, waiter, bundle) ||
+        recent_outcome_answer_recorded(clients, waiter, bundle))
         return;
     past_outcome_answer(clients, &waiter->client, bundle, NULL);
     waiters_give_back(clients->waiters, waiter);
@@ -210,7 +211,7 @@ static bool is_settled_early(struct clients *clients, struct waiter *waiter, str
         committed(clients, waiter, ret_bundle);
         return true;
     }
-    return false;
+    return recent_outcome_answer_recorded(clients, waiter, ret_bundle);
 }
 
 /* Is it signed by a key that is no actor's, or approved by many that may decide nothing? */

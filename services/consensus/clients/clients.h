@@ -143,6 +143,9 @@ void root_change_begin(struct clients *clients, uint64_t ticket, struct span arg
  * waiter. False: only the database can tell. */
 bool recent_outcome_answer(struct clients *clients, struct waiter *waiter,
                            const struct bundle_view *bundle);
+/* The same for a bundle that the mempool does not know. */
+bool recent_outcome_answer_recorded(struct clients *clients, struct waiter *waiter,
+                                    const struct bundle_view *bundle);
 
 /* past_outcome.c: the outcome of a bundle committed before, or of the one that first made the same
  * request. Of `bundle` the id is enough; `body` has its bytes, NULL if they are not at hand. */

@@ -3,6 +3,7 @@
 #include <stdlib.h>
 
 #include "common/platform/os/mem.h"
+#include "services/consensus/commit/kept_outcomes.h"
 
 void commit_log_init(struct commit_log *log)
 {
@@ -53,6 +54,7 @@ void commit_log_release(struct commit_log *log)
         executed_row_release(&log->rows[i]);
     if (log->running.views != NULL)
         commit_entry_release(&log->running.entry);
+    kept_outcomes_release(log);
     free(log->running.views);
     free(log->entries);
     free(log->rows);

@@ -86,6 +86,13 @@ struct commit_running {
     uint64_t spent_us;
 };
 
+/* See kept_outcomes.h. The rows have consecutive heights. */
+struct kept_rows {
+    struct kept_row *by_height[2048];
+    uint64_t next_height, bytes;
+    uint32_t n;
+};
+
 struct commit_log {
     struct commit_running running;
     struct commit_entry *entries; /* ring of COMMIT_LOG_MAX */
@@ -95,6 +102,7 @@ struct commit_log {
     uint32_t n_rows, n_rows_sent;
     uint64_t rows_sent_ms;
     uint64_t recorded_height; /* of the newest row that the database has confirmed */
+    struct kept_rows kept;
 };
 
 void commit_log_init(struct commit_log *log);

@@ -8,6 +8,7 @@
 #include "common/pure/base/must.h"
 #include "common/pure/event/outcome.h"
 #include "services/consensus/replica/replica_host.h"
+#include "services/consensus/commit/kept_outcomes.h"
 
 /* The shortest time between two transactions of rows, unless somebody waits for them: many rows
  * cost as little as one. */
@@ -365,7 +366,7 @@ void commit_on_rows(struct committer *committer, uint64_t height)
         struct span ids = committer->log->rows[i].row.bundles;
         mempool_forget(committer->mempool, (const struct hash *)ids.data,
                        (uint32_t)(ids.size / sizeof(struct hash)));
-        executed_row_release(&committer->log->rows[i]);
+        kept_outcomes_add(committer->log, &committer->log->rows[i], clock_mono_ms());
     }
     committer->log->recorded_height = height;
     committer->log->n_rows -= n;
