@@ -52,6 +52,10 @@ bool apm2_query_node(struct apm2_setup setup, const struct apm2_question *questi
 /* For apm2_query_node, to a node whose genesis is not known. */
 struct apm2_cluster *apm2_cluster_of_host(const char *address, uint16_t port,
                                           const uint8_t curve_key[APM2_HASH_BYTES]);
+/* Sets `stretch_max_ms` for all sessions with this key. */
+void apm2_session_set_stretch(struct apm2_session *session, uint64_t max_ms);
+/* What is added to the calls' timeouts at present. */
+uint64_t apm2_session_stretch_ms(struct apm2_session *session);
 bool apm2_session_is_connected(struct apm2_session *session, const char *node);
 /* The public key that signs now. */
 void apm2_session_actor(struct apm2_session *session, uint8_t ret_key[APM2_HASH_BYTES]);

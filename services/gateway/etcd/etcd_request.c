@@ -5,6 +5,7 @@
 #include "common/platform/os/clock.h"
 #include "common/platform/os/log.h"
 #include "common/pure/base/hash.h"
+#include "services/libapm2/apm2_command.h"
 
 #define CONTENT_TYPE "application/json"
 /* A write may still be ordered for so long after its request has timed out. That allows for a
@@ -61,9 +62,15 @@ bool etcd_request_is_valid(struct etcd_request *request)
     return etcd_fields_are_good(&request->fields);
 }
 
+/* The library adds the same to the timeout of each call. */
+static uint64_t stretch_ms(const struct etcd_request *request)
+{
+    return apm2_session_stretch_ms(caller_session(request->caller));
+}
+
 bool etcd_request_is_late(const struct etcd_request *request)
 {
-    return clock_mono_ms() >= request->deadline_ms;
+    return clock_mono_ms() >= request->deadline_ms + stretch_ms(request);
 }
 
 uint64_t etcd_request_left_ms(const struct etcd_request *request)
@@ -194,7 +201,8 @@ void etcd_request_change(struct etcd_request *request, struct apm2_transaction t
 
     transaction.size = sizeof(transaction);
     transaction.timeout_ms = etcd_request_left_ms(request);
-    transaction.before_ms = clock_wall_ms() + transaction.timeout_ms + LATE_WRITE_MS;
+    transaction.before_ms =
+        clock_wall_ms() + transaction.timeout_ms + stretch_ms(request) + LATE_WRITE_MS;
     if (apm2_call_change(caller_session(request->caller), &transaction, &call, &why))
         pending_start(sequel.pending, call, sequel.done, sequel.state);
     else

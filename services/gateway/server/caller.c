@@ -9,6 +9,7 @@
 #include "services/gateway/server/exchange_state.h"
 #include "services/gateway/server/server.h"
 #include "services/gateway/server/timers.h"
+#include "services/libapm2/apm2_command.h"
 
 struct closing {
     struct list_link link;
@@ -67,13 +68,24 @@ static void prefer_own_node(const struct server *server, struct apm2_session *se
             apm2_session_prefer(session, i);
 }
 
+/* The default gateway_timeout grows with the round trip. One that the operator has set does not. */
+static void follow_timeout(struct caller *caller)
+{
+    if (caller->stretches == caller->server->limits.is_timeout_default)
+        return;
+    caller->stretches = !caller->stretches;
+    apm2_session_set_stretch(caller->session, caller->stretches ? APM2_FOREVER : 0);
+}
+
 bool caller_connect(struct caller *caller, struct apm2_error_detail *ret_detail)
 {
     const struct server *server = caller->server;
     struct apm2_session *session = NULL;
 
-    if (caller->session != NULL)
+    if (caller->session != NULL) {
+        follow_timeout(caller);
         return true;
+    }
     char *key_path = caller_path(server->callers.dir, caller->file.name, CALLER_KEY);
     *ret_detail = (struct apm2_error_detail){"NO_DESCRIPTORS", "no file descriptor is free"};
     bool is_open = apm2_session_open(server->genesis, key_path, &session, ret_detail) &&
@@ -89,6 +101,8 @@ bool caller_connect(struct caller *caller, struct apm2_error_detail *ret_detail)
     apm2_session_set_reads(session, APM2_READS_CONFIRMED);
     prefer_own_node(server, session);
     caller->session = session;
+    caller->stretches = false;
+    follow_timeout(caller);
     caller->session_fd = apm2_session_fd(session);
     loop_add_fd(server->env->loop, caller->session_fd, POLLIN,
                 (struct loop_fn){on_calls_done, caller});

@@ -27,6 +27,7 @@ struct caller {
 
     struct apm2_session *session; /* NULL until its first request */
     int session_fd;
+    bool stretches; /* the session's timeouts grow with the round trip */
     void *states[APIS_MAX];
 
     struct list exchanges;

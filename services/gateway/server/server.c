@@ -48,6 +48,7 @@ static enum apm_err apply_settings(struct server *server, struct error_detail *r
     server->url_list[urls.n] = NULL;
     server->limits = (struct server_limits){
         .timeout_ms = conf_ms(conf, SETTING_gateway_timeout),
+        .is_timeout_default = strcmp(conf_origin(conf, SETTING_gateway_timeout), "default") == 0,
         .n_requests = conf_u64(conf, SETTING_gateway_caller_requests),
         .n_watches = conf_u64(conf, SETTING_gateway_caller_watches),
         .rate = conf_u64(conf, SETTING_gateway_caller_rate),

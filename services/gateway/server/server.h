@@ -15,6 +15,7 @@
 /* Of each caller. */
 struct server_limits {
     uint64_t timeout_ms, n_requests, n_watches, rate, n_bytes;
+    bool is_timeout_default;
 };
 
 struct server {

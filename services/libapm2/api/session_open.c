@@ -133,3 +133,18 @@ void apm2_session_actor(struct apm2_session *session, uint8_t ret_key[APM2_HASH_
     memcpy(ret_key, apm2_key_public(&session->engine->key.key), APM2_HASH_BYTES);
     engine_unlock(session->engine);
 }
+
+void apm2_session_set_stretch(struct apm2_session *session, uint64_t max_ms)
+{
+    engine_lock(session->engine);
+    session->engine->stretch_max_ms = max_ms;
+    engine_unlock(session->engine);
+}
+
+uint64_t apm2_session_stretch_ms(struct apm2_session *session)
+{
+    engine_lock(session->engine);
+    uint64_t ms = earlier_ms(session->engine->stretch_max_ms, engine_stretch_ms(session->engine));
+    engine_unlock(session->engine);
+    return ms;
+}

@@ -89,7 +89,6 @@ struct engine {
     struct apm2_cluster *cluster;
     bool is_adopted; /* by the command, which owns the cluster */
     bool is_only_node;
-    uint64_t stretch_max_ms;
     uint64_t expiry_heights;
     bool has_fixed_expiry;
     pthread_t thread;
@@ -106,13 +105,14 @@ struct engine {
     atomic_uint n_waking;     /* those that are about to write to wake_fd */
     pthread_mutex_t mutex;
     bool is_stopping;
+    uint64_t stretch_max_ms;
     uint64_t asleep_until_ms; /* 0: the thread is awake, or has been woken */
     struct timer_heap timers;
     struct list latches; /* they open when the mutex is unlocked */
 
     struct apm2_panel *panel;
     uint32_t node;
-    uint32_t preferred; /* + 1; 0: the caller has no wish */
+    uint32_t preferred; /* the preferred node's index plus one, or 0 for none */
     uint64_t signed_in; /* the key's n_changes when the panel got it */
     struct failover failover;
     uint64_t seats_version; /* the seats' generation plus n_connects, when `on_seats` last ran */

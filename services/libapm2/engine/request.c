@@ -437,7 +437,8 @@ struct request *request_event(struct task *owner, struct apm2_event *event, cons
         request->flags |= REQUEST_NAMED;
         request->nonce = apm2_request_nonce(request_id, 0);
     }
-    if (merge_takes(request)) { /* at once, so that the thread is woken only for the whole bundle */
+    /* At once, so that the thread is woken only when something can leave. */
+    if (merge_takes(request) || (needs_window(request) && owner->engine->requests.is_backlogged)) {
         task_cancel(&request->task);
         sign_when_height_is_known(request, request->began_ms);
     }
