@@ -1,0 +1,104 @@
+"""More clients and more calls than a cluster takes, and what each is told."""
+
+import asyncio
+import collections
+import concurrent.futures
+import json
+import os
+import shutil
+import signal
+import subprocess
+import tempfile
+from pathlib import Path
+
+import apm2
+import apm2.aio
+from support import BRIEF_TTL_S, Case, command
+
+CLUSTER = Path(os.environ["APM2_CLUSTER"])
+PIDS = [int(pid) for pid in os.environ["CONSENSUS_PIDS"].split()]
+
+
+class Crowd(Case):
+    def setUp(self):
+        super().setUp()
+        self.home = Path(self.enterContext(tempfile.TemporaryDirectory()))
+        self.genesis = shutil.copy(CLUSTER / "genesis.json", self.home)
+
+    def set_limit(self, limit):
+        for number, pid in enumerate(PIDS[:3], 1):
+            node = CLUSTER / f"n{number}"
+            log = node / "log/consensus.log"
+            n = log.read_text().count("event=reloaded")
+            (node / "conf.d").mkdir(exist_ok=True)
+            (node / "conf.d/limit.yaml").write_text(f"client_connections_max: {limit}\n")
+            os.kill(pid, signal.SIGHUP)
+            self.until(lambda f=log, n=n: f.read_text().count("event=reloaded") > n, "a reload")
+
+    def client(self, name):
+        key = shutil.copy(os.environ["APM2_KEY"], self.home / name)
+        return self.enterContext(apm2.connect(key=key, ttl=BRIEF_TTL_S))
+
+    def remote_error(self, *words):
+        argv = [os.environ["APM2_BIN"], "--json", "--cluster", self.genesis, *words]
+        done = subprocess.run(argv, capture_output=True, text=True, timeout=120)
+        self.assertNotEqual(done.returncode, 0, done)
+        return json.loads(done.stderr)["message"]
+
+    def test_holders_keep_their_leases_past_the_limit_of_connections(self):
+        command("dev", "down", "n4")  # a client needs only three nodes, so it would have room
+        leases = [self.client(f"holder{i}").lease(f"{self.name}/{i}") for i in range(20)]
+        self.addCleanup(self.set_limit, 512)
+        self.set_limit(8)
+        newcomers = [self.client(f"new{i}") for i in range(60)]
+
+        def put(session):
+            with self.assertRaises(apm2.Error) as caught:
+                session.objects.put(self.name, "1", timeout=BRIEF_TTL_S + 4)
+            return caught.exception.name, "client_connections_max" in str(caught.exception)
+
+        with concurrent.futures.ThreadPoolExecutor(len(newcomers)) as pool:
+            self.assertEqual(set(pool.map(put, newcomers)), {("BUSY", True)})
+        self.assertIn("client_connections_max", self.remote_error("object", "put", self.name, "1"))
+        for lease in leases:
+            lease.check()
+        self.set_limit(512)
+        self.assertIsNone(newcomers[0].objects.get(self.name))
+        newcomers[1].objects.put(self.name, "1")
+
+    def test_a_backlog_waits_in_the_client(self):
+        async def put(session, i):
+            try:
+                await session.objects.put(f"{self.name}/{i}", "", request_id=f"b{i}", timeout=3)
+            except apm2.Error as error:
+                return error.name
+            return "OK"
+
+        async def flood():
+            async with apm2.aio.connect(ttl=60) as session:
+                await session.objects.put(self.name, "")
+                for pid in PIDS[2:]:
+                    os.kill(pid, signal.SIGSTOP)
+                try:
+                    return await asyncio.gather(*(put(session, i) for i in range(2000)))
+                finally:
+                    for pid in PIDS[2:]:
+                        os.kill(pid, signal.SIGCONT)
+
+        results = asyncio.run(flood())
+        counts = collections.Counter(results)
+        self.assertLess(counts["UNDECIDED"], 200, counts)
+        self.assertEqual(set(counts) - {"BUSY", "TIMED_OUT"}, {"UNDECIDED"})
+        self.other.objects.put(self.name, "after")
+        written = [each.name.rsplit("/", 1)[1] for each in self.other.objects.list(self.name + "/")]
+        self.assertEqual({results[int(i)] for i in written}, {"UNDECIDED"})
+
+    def test_an_error_says_what_was_seen_of_a_node(self):
+        ask = ("--node", "n4", "lease", "get", self.name, "--timeout", "3s")
+        os.kill(PIDS[3], signal.SIGSTOP)
+        try:
+            self.assertIn("handshake not finished", self.remote_error(*ask))
+        finally:
+            os.kill(PIDS[3], signal.SIGCONT)
+        command("dev", "down", "n4")
+        self.assertIn("connection refused", self.remote_error(*ask))
