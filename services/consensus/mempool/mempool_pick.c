@@ -90,6 +90,10 @@ static bool has_turn(struct mempool_turn *turn, const struct mempool_entry *entr
 /* The first bundle of a block may fill it, so the oldest of all is never passed over twice. */
 static void run_round(struct mempool *pool, struct pick *pick, const struct pick_round *round)
 {
+    /* A renewal may depend on an earlier bundle of its key, so it passes none without need. */
+    if (round->is_for_renewals &&
+        fits((struct mempool_load){pool->n_live, pool->bytes, pool->cost}, pick->budget, WHOLE))
+        return;
     for (uint32_t at = pool->live.first; at != SLOT_NONE; at = pool->entries[at].order.next) {
         struct mempool_entry *entry = &pool->entries[at];
         struct mempool_turn *turn = &pool->turns[entry->actor];

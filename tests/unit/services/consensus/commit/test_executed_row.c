@@ -2,6 +2,7 @@
 
 #include "tests/support/authority_world.h"
 #include "tests/support/unit.h"
+#include "services/consensus/commit/kept_outcomes.h"
 
 static struct world *world;
 static struct commit_entry entry;
@@ -113,7 +114,28 @@ START_TEST(an_empty_block_has_a_row)
 }
 END_TEST
 
+START_TEST(recorded_outcomes_are_kept_for_a_while)
+{
+    const struct executed *executed = world_apply(world);
+    struct commit_log log = {.n = 0};
+    struct wire_outcome outcome;
+    struct executed_row row;
+
+    for (; entry.height <= 5000; entry.height++) {
+        executed_row_init(&row, &entry, world->bundles, executed);
+        kept_outcomes_add(&log, &row, 0);
+    }
+    ck_assert(executed_row_outcome(kept_outcomes_find(&log, 4000, 0), &ids[1], &outcome));
+    ck_assert(outcome.height == 4000 && outcome.index == 1 && hash_eq(&outcome.block, &entry.id));
+    ck_assert(span_eq(outcome.codes, span_of(executed->codes.data + 1, 1)));
+    ck_assert_ptr_null(kept_outcomes_find(&log, 1, 0));
+    ck_assert_ptr_null(kept_outcomes_find(&log, 4000, KEPT_OUTCOMES_MS));
+    commit_log_release(&log);
+}
+END_TEST
+
 UNIT_MAIN("executed_row", two_namespaces, worlds_end, {
+    tcase_add_test(tc, recorded_outcomes_are_kept_for_a_while);
     tcase_add_test(tc, a_row_outlives_all_it_was_made_of);
     tcase_add_test(tc, segments_say_what_each_namespace_gained);
     tcase_add_test(tc, each_bundle_has_its_own_codes);

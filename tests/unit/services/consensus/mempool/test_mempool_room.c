@@ -116,7 +116,30 @@ START_TEST(a_validator_fills_only_its_own_part)
 }
 END_TEST
 
+START_TEST(a_renewal_passes_the_backlog_of_its_own_key)
+{
+    const struct mempool_budget budget = {
+        .bundles_max = 16, .bytes_max = 16000, .cost_max = 1000000, .height = 1};
+    struct mempool_item renewal = item_of(999);
+    struct hash ids[16];
+    uint32_t n = 0, n_found = 0;
+
+    while (submit(0, n, 1, 21) == MEMPOOL_ADDED)
+        expect_taken_by_all(0, n++);
+    ck_assert_uint_gt(n, N_ELEMENTS(ids));
+    renewal.actor = key_of(1);
+    renewal.is_renewal = true;
+    ck_assert_int_eq(add_item(renewal, 21), MEMPOOL_ADDED);
+    expect_taken_by_all(0, 999);
+    n = mempool_pick(pools[1], &(struct mempool_chain){.n = 0}, &budget, ids);
+    for (uint32_t i = 0; i < n; i++)
+        n_found += hash_eq(&ids[i], &renewal.id);
+    ck_assert_uint_eq(n_found, 1);
+}
+END_TEST
+
 UNIT_MAIN("mempool_room", fixture, cleanup, {
+    tcase_add_test(tc, a_renewal_passes_the_backlog_of_its_own_key);
     tcase_add_loop_test(tc, a_flood_on_all_nodes_fits_everywhere, 0, N_ELEMENTS(floods));
     tcase_add_test(tc, a_full_part_takes_one_small_bundle_of_an_actor);
     tcase_add_test(tc, a_validator_fills_only_its_own_part);
