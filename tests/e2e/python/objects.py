@@ -2,6 +2,7 @@
 
 import asyncio
 import itertools
+import time
 import os
 
 import apm2
@@ -82,6 +83,20 @@ class Objects(Case):
             self.assertEqual(next(resumed), items[2])
         history = [each["change"] for each in self.objects.history(a)]
         self.assertEqual(history, ["put", "put", "deleted"])
+
+    def test_a_quiet_watch_is_hurried(self):
+        with self.objects.watch(self.name) as watch:
+            next(watch)
+            end = time.monotonic() + 45  # unhurried, either kind of round takes 2 s
+            for _ in range(30):
+                self.objects.put(self.name + "-other", "1")
+                self.assertEqual(list(self.objects.history(self.name)), [])
+                watch.reach(self.objects.put(self.name + "-other", "2"))
+                self.assertLess(time.monotonic(), end)
+            revision = self.objects.put(self.name, "3")
+            watch.reach(revision)
+            self.assertEqual(watch.next(0)["object"].revision, revision)
+            self.assert_fails("TIMED_OUT", watch.reach, revision + 10**9, timeout=0.2)
 
     def test_an_object_ends_with_its_lease(self):
         with self.objects.watch(self.name) as watch:

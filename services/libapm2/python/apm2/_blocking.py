@@ -155,6 +155,14 @@ class Watch(_watch.BaseWatch):
                 wait_for(call, end - time.monotonic())
         return item
 
+    def reach(self, revision: int, timeout: Duration | None = 30) -> None:
+        """Asks the validators at once, and returns when `next(0)` can give all changes up to
+        this revision. Another thread has to read meanwhile if those may exceed a MiB."""
+        with Call(self._link) as call:
+            self._start_reach(call, revision, timeout)
+            wait_for(call)
+            call.check()
+
     def __iter__(self) -> Watch:
         return self
 

@@ -191,6 +191,7 @@ _FUNCTIONS: dict[str, tuple[Any, list[Any]]] = {
     "apm2_watch_silence_ms": (c_uint64, [c_void_p]),
     "apm2_watch_close": (None, [_SLOT]),
     "apm2_call_watch": (c_bool, [c_void_p, *_RESULTS]),
+    "apm2_call_watch_reach": (c_bool, [c_void_p, c_uint64, c_uint64, *_RESULTS]),
     "apm2_held_token": (c_uint64, [c_void_p]),
     "apm2_held_id": (POINTER(c_char * 32), [c_void_p]),
     "apm2_held_left_ms": (c_uint64, [c_void_p]),

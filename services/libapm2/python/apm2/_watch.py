@@ -123,6 +123,12 @@ class BaseWatch:
     def _start_wait(self, call: Call) -> None:
         call.start(self._pointer, library.apm2_call_watch)
 
+    def _start_reach(self, call: Call, revision: int, timeout: Duration | None) -> None:
+        if not 0 < operator.index(revision) < 2**64:
+            raise ValueError(f"revision: {revision} is none; the first one is 1")
+        timeout_ms = _values.timeout_ms(timeout)
+        call.start(self._pointer, library.apm2_call_watch_reach, revision, timeout_ms)
+
     def close(self) -> None:
         """Ends the iteration, also where another thread or task waits in it."""
         if self._link.is_inherited:

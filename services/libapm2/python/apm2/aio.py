@@ -240,6 +240,13 @@ class Watch(_watch.BaseWatch, _AsyncOnly):
                 await _wait_for(call, end - time.monotonic())
         return item
 
+    async def reach(self, revision: int, timeout: Duration | None = 30) -> None:
+        """See apm2.Watch.reach."""
+        with Call(self._link) as call:
+            self._start_reach(call, revision, timeout)
+            await _wait_for(call)
+            call.check()
+
     def __aiter__(self) -> Watch:
         return self
 
