@@ -41,7 +41,28 @@ START_TEST(other_refusals_stay)
 }
 END_TEST
 
+START_TEST(refusals_are_decoded_into_values)
+{
+    const struct refusal_text newer =
+        refusal_of_event(OUTCOME_UNKNOWN_TYPE, 1, "", REFUSAL_NEWER_RULES_TEXT);
+    const struct refusal refusal = refusal_decode("REJECTED", newer.text);
+
+    ck_assert_str_eq(newer.text,
+                     "UNKNOWN_TYPE: unknown event type (event 2 type needs newer rules)");
+    ck_assert(refusal.outcome == OUTCOME_UNKNOWN_TYPE && refusal.event == 1);
+    ck_assert(refusal.needs_newer_rules && !refusal.is_transient);
+    ck_assert_ptr_eq(refusal.reason, newer.text + strlen("UNKNOWN_TYPE: "));
+    ck_assert_int_eq(
+        refusal_decode("DENIED", "this question is answered only on the node's host").kind,
+        REFUSAL_UNKNOWN_QUERY);
+    ck_assert_int_eq(refusal_decode("BUSY", REFUSAL_CONNECTIONS_TEXT).kind, REFUSAL_CONNECTIONS);
+    ck_assert_int_eq(refusal_decode("REJECTED", "REVISION_MISMATCH: a lie").kind, REFUSAL_OTHER);
+    ck_assert_int_eq(refusal_decode("", "").err, APM_ERR_FAILED);
+}
+END_TEST
+
 UNIT_MAIN("pruned_reply", NULL, NULL, {
+    tcase_add_test(tc, refusals_are_decoded_into_values);
     tcase_add_loop_test(tc, only_a_younger_bundle_has_expired, 0, N_ELEMENTS(rows));
     tcase_add_test(tc, other_refusals_stay);
 })
