@@ -35,7 +35,7 @@ crowd_overload() { # KIND DEPTH
         jq -r --arg kind "$1" --argjson peak "$peak" '
         "\($kind), \(.offered_per_s) a second offered: \(.per_s) done, " +
         "\(.per_s / $peak * 100 | round / 100) of the peak of \($peak)",
-        "    \(.busy) BUSY, \(.undecided) undecided, \(.failed) failed, \(.lost) of 100 leases lost",
+        "    \(.busy) BUSY, \(.undecided) undecided, \(.failed) failed, \(.lost) leases lost",
         "    a lone put: \(.before_ms) ms before, \(.after_ms) ms from \(.quiet_s) s after"'
 }
 

@@ -466,7 +466,7 @@ void quorum_read_explain(const struct quorum_read *quorum, struct apm2_error_det
                         "too few validators run a version that can confirm this: upgrade them");
     else if (quorum->was_answered)
         seats_fail(seats_of(quorum), APM_ERR_UNDECIDED, TOO_FEW_TEXT, ret_detail);
-    else if (witnesses->fanout.reached != 0 || witnesses->fanout.unsent == 0)
+    else if (witnesses->fanout.reached != 0 || witnesses->fanout.called == 0)
         seats_fail(seats_of(quorum), APM_ERR_TIMED_OUT, NO_ANSWER_TEXT, ret_detail);
     else
         seats_explain_unsent(seats_of(quorum), ret_detail);

@@ -325,6 +325,6 @@ void seats_explain_unsent(const struct seats *seats, struct apm2_error_detail *r
     size_t size = strlen(ret_detail->text);
     if (!is_one && seats_where(seats, link_is_refused) == seats_all(seats))
         (void)snprintf(ret_detail->text + size, sizeof(ret_detail->text) - size,
-                       ". If the validators or their keys have changed, type: apm2 --cluster "
-                       "GENESIS consensus find HOST");
+                       ". If each has another key or address by now, type: apm2 --cluster GENESIS "
+                       "consensus find HOST");
 }
