@@ -39,7 +39,6 @@ static bool call_up(struct probe *probe)
         .loop = probe->config.loop,
         .path = probe->path,
         .queues_unconnected = true,
-        .queue_max = 1,
         .reconnect_ms = 100,
         .received = take,
         .arg = probe,
