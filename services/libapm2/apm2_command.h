@@ -56,6 +56,8 @@ struct apm2_cluster *apm2_cluster_of_host(const char *address, uint16_t port,
 void apm2_session_set_stretch(struct apm2_session *session, uint64_t max_ms);
 /* What is added to the calls' timeouts at present. */
 uint64_t apm2_session_stretch_ms(struct apm2_session *session);
+/* What a call of several round trips may take longer than on a fast network. */
+uint64_t apm2_session_delay_ms(struct apm2_session *session);
 bool apm2_session_is_connected(struct apm2_session *session, const char *node);
 /* The public key that signs now. */
 void apm2_session_actor(struct apm2_session *session, uint8_t ret_key[APM2_HASH_BYTES]);
@@ -84,7 +86,9 @@ struct apm2_receipt {
     bool has_lease;      /* FINAL: the resource of the first event is leased */
     struct apm2_lease lease;
     uint64_t revision; /* FINAL: that the first event wrote or granted; 0: none */
-    char note[200];    /* FINAL: why it was rejected, beyond its outcome's text; may be empty */
+    /* FINAL: why it was rejected, beyond its outcome's text. OPEN: what was observed of the nodes,
+     * in parentheses after a blank. May be empty. */
+    char note[200];
     struct apm2_error_detail detail; /* the last refusal, if there was one */
 };
 

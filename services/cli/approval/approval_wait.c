@@ -132,7 +132,8 @@ static void look_for_end(struct waiter *waiter)
         waiter->until_ms = 0;
     } else if (!waiter->is_parting && (has_signal || clock_boot_ms() >= waiter->until_ms)) {
         waiter->is_parting = true;
-        waiter->until_ms = clock_boot_ms() + PARTING_MS;
+        waiter->until_ms =
+            clock_boot_ms() + PARTING_MS + apm2_session_delay_ms(waiter->writer.session);
     }
 }
 
@@ -165,7 +166,7 @@ static enum apm_err call_once(struct waiter *waiter, const struct apm2_approval_
     while (!apm2_call_is_done(call) && !is_over(waiter) &&
            !(waiter->is_parting && task->verb == APM2_APPROVAL_GET)) {
         pause_briefly(waiter);
-        if (clock_boot_ms() > began_ms + SILENCE_MS)
+        if (clock_boot_ms() > began_ms + SILENCE_MS + apm2_session_delay_ms(waiter->writer.session))
             say(waiter, "the cluster does not answer; still trying");
     }
     enum apm_err err = apm2_call_is_done(call)
@@ -316,7 +317,8 @@ static enum apm_err part(struct waiter *waiter, struct command_error *error)
     struct command_error ignored = {0};
 
     if (waiter->until_ms != 0)
-        waiter->until_ms = clock_boot_ms() + PARTING_MS;
+        waiter->until_ms =
+            clock_boot_ms() + PARTING_MS + apm2_session_delay_ms(waiter->writer.session);
     if (waiter->approval != NULL && is_at(waiter, "ended"))
         fate = "the request has ended";
     else if (waiter->approval != NULL)

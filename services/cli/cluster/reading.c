@@ -97,7 +97,7 @@ static enum apm2_read_end confirm(struct reading *reading, uint64_t timeout_ms,
     (void)command_fail(error, err, "%s", why.text);
     if (json_text(refusal, "hint")[0] != 0)
         command_hint(error, "%s", json_text(refusal, "hint"));
-    else if (state.end != APM2_READ_CONFIRMED)
+    else if (state.end != APM2_READ_CONFIRMED && err != APM_ERR_BUSY)
         command_hint(error, "to see what one node says, add %s",
                      err == APM_ERR_NOT_CURRENT ? "--stale" : "--trust-node");
     json_decref(refusal);

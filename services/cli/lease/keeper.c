@@ -99,10 +99,11 @@ static void offer(struct keeper *keeper, const struct lease_news *news)
     give_back(keeper);
     if (++keeper->n_late < LATE_GRANTS_MAX)
         return;
-    (void)fprintf(stderr,
-                  "apm2: the lease on %s was granted, but is nearly over by this machine's clock: "
-                  "is the clock right?\n",
-                  keeper->watch->task->invocation->args[0]);
+    (void)fprintf(
+        stderr,
+        "apm2: the lease on %s was granted, but was nearly over when the answer came. Give a --ttl "
+        "of at least 5s plus four round trips, and check this machine's clock\n",
+        keeper->watch->task->invocation->args[0]);
     refuse(keeper, apm_err_exit(APM_ERR_LEASE_LOST));
 }
 

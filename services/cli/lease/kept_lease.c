@@ -148,10 +148,11 @@ static int explain_refusal(struct kept_lease *lease, const struct apm2_error_det
         return lease_call_report(&lease->call);
     }
     if (strcmp(why->error, apm_err_name(APM_ERR_FAILED)) == 0)
-        (void)command_fail(&error, APM_ERR_LEASE_LOST,
-                           "the lease on %s was granted, but is over by this machine's clock: is "
-                           "the clock right, and --ttl long enough?",
-                           lease->call.resource);
+        (void)command_fail(
+            &error, APM_ERR_LEASE_LOST,
+            "the lease on %s was granted, but was over when the answer came. Give a --ttl of at "
+            "least 5s plus four round trips, and check this machine's clock",
+            lease->call.resource);
     else
         (void)command_fail_detail(&error, why);
     return say_error(task->invocation, &error);

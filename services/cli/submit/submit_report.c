@@ -158,7 +158,7 @@ static void print_text(const struct batch *batches, uint32_t n, const struct sub
                  (double)late.p99_us / 1e3, (double)late.max_us / 1e3);
     if (totals->applied == n_final && totals->refused + totals->expired + totals->undecided == 0)
         return;
-    (void)printf("not applied:\n");
+    (void)puts(totals->undecided > 0 ? "undecided or not applied:" : "not applied:");
     submit_print_failures(batches, n, FAILURE_LINES_MAX);
 }
 
@@ -195,7 +195,7 @@ static json_t *batch_json(const struct batch *batch)
                   (json_int_t)batch->events[0].line, "events", (json_int_t)batch->n_events, "state",
                   state_text(batch->state), "height", (json_int_t)batch->height, "outcomes", codes,
                   "latency_ms", (double)batch->latency_us / 1e3);
-    if (batch->note != NULL)
+    if (batch->note != NULL && batch->state == BATCH_FINAL)
         (void)json_object_set_new(object, "detail", json_string(batch->note));
     if (batch->detail.error[0] != 0 && batch->state != BATCH_FINAL) {
         (void)json_object_set_new(object, "error", json_string(batch->detail.error));

@@ -235,24 +235,26 @@ static int report_open(const struct invocation *invocation, const char *type,
 
     if (batch->bundle != NULL)
         hex_encode(batch->bundle->id, APM2_HASH_BYTES, id);
+    const char *observed = batch->note != NULL ? batch->note : "";
     if (batch->state == BATCH_EXPIRED) {
         (void)command_fail(&error, APM_ERR_REJECTED, "%s: expired before it was ordered", type);
     } else if (batch->sent_us == 0) {
-        (void)command_fail(&error, APM_ERR_UNREACHABLE, "%s: no node took it: nothing was sent",
-                           type);
+        (void)command_fail(&error, APM_ERR_UNREACHABLE, "%s: no node took it: nothing was sent%s",
+                           type, observed);
     } else if (refusal_decode(batch->detail.error, batch->detail.text).kind == REFUSAL_PRUNED) {
         (void)command_fail(&error, APM_ERR_UNDECIDED, "%s: %s", type, batch->detail.text);
         command_hint(&error, "on a node that keeps more of the ledger: apm2 event get %s", id);
     } else if (batch->n_told > 0) {
         (void)command_fail(&error, APM_ERR_UNDECIDED,
                            "%s: %u of %u validators told how it ended, which is not enough to be "
-                           "sure: can this host reach the others?",
-                           type, batch->n_told, apm2_cluster_n_nodes(session->plan.chain));
+                           "sure%s",
+                           type, batch->n_told, apm2_cluster_n_nodes(session->plan.chain),
+                           observed);
         command_hint(&error, "apm2 event get %s", id);
     } else {
         (void)command_fail(&error, APM_ERR_UNDECIDED,
-                           "%s: no outcome in time: it may still take effect, until height %llu",
-                           type, (unsigned long long)batch->expiry_height);
+                           "%s: no outcome in time: it may still take effect, until height %llu%s",
+                           type, (unsigned long long)batch->expiry_height, observed);
         command_hint(&error, "apm2 event get %s", id);
     }
     return say_error(invocation, &error);

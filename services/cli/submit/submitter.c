@@ -94,6 +94,8 @@ static enum apm_err check_account(const struct submitter_plan *plan, struct apm2
     (void)command_fail(error, err == APM_ERR_TIMED_OUT ? APM_ERR_UNREACHABLE : err, "%s", why.text);
     if (error->err == APM_ERR_UNREACHABLE)
         command_hint(error, "nothing was sent; " ASK_UNREACHABLE_HINT);
+    else
+        command_hint(error, "nothing was sent, so it is safe to try again");
     return error->err;
 }
 
@@ -150,12 +152,12 @@ void batch_take_receipt(struct batch *batch, const struct apm2_receipt *receipt,
         batch->bundle = mem_new(1, sizeof(*batch->bundle));
         memcpy(batch->bundle->id, receipt->bundle, sizeof(batch->bundle->id));
     }
+    if (receipt->note[0] != 0)
+        batch->note = mem_strdup(receipt->note);
     if (receipt->fate != APM2_FATE_FINAL)
         return;
     batch->codes = mem_new(1, batch->n_events);
     memcpy(batch->codes, codes, batch->n_events);
-    if (receipt->note[0] != 0)
-        batch->note = mem_strdup(receipt->note);
     if (receipt->has_lease) {
         batch->lease = mem_new(1, sizeof(*batch->lease));
         *batch->lease = receipt->lease;

@@ -36,9 +36,9 @@ struct batch {
     uint32_t n_told;        /* UNDECIDED: validators that told an outcome, but too few the same */
     uint64_t expiry_height; /* it takes effect below this one or never */
     uint64_t height;
-    uint8_t *codes;           /* FINAL: one per event */
-    struct apm2_lease *lease; /* FINAL: of the first event's resource; NULL: free */
-    char *note; /* FINAL: why the first rejected event was; NULL: its outcome says it */
+    uint8_t *codes;                  /* FINAL: one per event */
+    struct apm2_lease *lease;        /* FINAL: of the first event's resource; NULL: free */
+    char *note;                      /* as in struct apm2_receipt; NULL: none */
     struct apm2_error_detail detail; /* REFUSED */
 };
 

@@ -5,11 +5,19 @@
 #include "common/platform/os/mem.h"
 #include "services/libapm2/confirm/object_pages.h"
 
-static const struct apm2_receipt *receipt_of(struct apm2_call *call)
+static const struct apm2_receipt *last_receipt(struct apm2_call *call)
 {
     if (!call->is_done && call->kind->receipt != NULL)
         return call->kind->receipt(call);
     return call->request != NULL ? request_receipt(call->request) : &call->receipt;
+}
+
+static void copy_receipt(struct apm2_call *call, struct apm2_receipt *ret_receipt)
+{
+    *ret_receipt = *last_receipt(call);
+    if (!call->is_done && ret_receipt->is_signed && ret_receipt->fate == APM2_FATE_OPEN)
+        seats_describe(engine_seats(call->task.engine), ret_receipt->note,
+                       sizeof(ret_receipt->note));
 }
 
 /* Keeps what the caller may still ask for, and ends all work. */
@@ -18,7 +26,7 @@ static void stop(struct apm2_call *call)
     list_remove(&call->link);
     if (call->is_done)
         return;
-    call->receipt = *receipt_of(call);
+    copy_receipt(call, &call->receipt);
     call->is_done = true;
     if (call->kind->stop != NULL)
         call->kind->stop(call);
@@ -178,7 +186,7 @@ const uint8_t *apm2_call_codes(const struct apm2_call *call)
 void apm2_call_receipt(const struct apm2_call *call, struct apm2_receipt *ret_receipt)
 {
     engine_lock(call->task.engine);
-    *ret_receipt = *receipt_of((struct apm2_call *)(uintptr_t)call);
+    copy_receipt((struct apm2_call *)(uintptr_t)call, ret_receipt);
     engine_unlock(call->task.engine);
 }
 

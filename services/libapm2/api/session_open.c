@@ -148,3 +148,11 @@ uint64_t apm2_session_stretch_ms(struct apm2_session *session)
     engine_unlock(session->engine);
     return ms;
 }
+
+uint64_t apm2_session_delay_ms(struct apm2_session *session)
+{
+    engine_lock(session->engine);
+    uint64_t ms = engine_stretch_ms(session->engine);
+    engine_unlock(session->engine);
+    return ms;
+}

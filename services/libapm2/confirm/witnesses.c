@@ -1,6 +1,7 @@
 #include "services/libapm2/confirm/witnesses.h"
 
 #include <stdlib.h>
+#include <stdio.h>
 
 #include "common/platform/os/mem.h"
 
@@ -62,6 +63,8 @@ static enum fanout_verdict hear(struct fanout *fanout, uint32_t seat, struct req
     witnesses->not_current &= ~seat_bit(seat);
     if (refusal.is_transient) {
         witnesses->put_off = *detail;
+        (void)snprintf(witnesses->put_off.text, sizeof(detail->text), "%s: %.250s",
+                       engine_seats(fanout->owner->engine)->seated[seat]->node, detail->text);
         witnesses->not_current |= refusal.err == APM_ERR_NOT_CURRENT ? seat_bit(seat) : 0;
         return FANOUT_RETRY;
     }

@@ -161,7 +161,8 @@ static void judge_first(struct engine *engine, const struct failover_nodes *node
     const struct seats *seats = engine_seats(engine);
     const struct link *first = seats->seated[seats->first];
     struct failover *failover = &engine->failover;
-    bool is_gone = link_is_refused(first) || first->is_over_limit;
+    bool is_gone = link_is_refused(first) || first->is_over_limit ||
+                   (engine->requests.has_unsent_renewal && link_is_failing(first));
 
     failover->owes = engine->requests.n_owed > 0;
     if (seats->n > 1 && seats_where(seats, link_is_up) == 0)

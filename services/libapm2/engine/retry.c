@@ -1,5 +1,6 @@
 #include "services/libapm2/engine/retry.h"
 #include "services/libapm2/base/seat_set.h"
+#include "common/pure/base/must.h"
 
 #define STAY_MS 500u
 /* A chain that takes less than this for a height uses up an expiry before its height is renewed. */
@@ -15,6 +16,7 @@ static uint32_t next_node(const struct failover_nodes *nodes)
 {
     const uint64_t passed_over[] = {nodes->down, 0};
 
+    MUST(nodes->n > 0);
     for (uint32_t pass = 0; pass < 2; pass++) {
         for (uint32_t i = 1; i <= nodes->n; i++) {
             uint32_t node = (nodes->present + i) % nodes->n;

@@ -17,6 +17,8 @@
 #define CLOSED_MIN_MS 1000u
 #define CLOSED_MAX_MS 8000u
 #define HOLDER_MS 60000u
+/* A node without a quorum takes 2 s to say so. */
+#define ANSWERING_MS 2500u
 
 static struct hash endpoint_of(const struct link *link)
 {
@@ -189,6 +191,14 @@ uint64_t link_silence_ms(const struct link *link)
     return io_now_ms() - later_ms(client_traffic(link->client)->heard_ms, link->changed_ms);
 }
 
+static bool is_answering(const struct link *link)
+{
+    const struct client_traffic *traffic = client_traffic(link->client);
+
+    return traffic->unanswered_ms == 0 ||
+           (traffic->heard_ms != 0 && link_silence_ms(link) < ANSWERING_MS);
+}
+
 const char *link_trouble(const struct link *link)
 {
     static const char *const texts[] = {
@@ -202,8 +212,7 @@ const char *link_trouble(const struct link *link)
 
     if (link_is_over_limit(link))
         return "at its limit of client connections";
-    if (link->client == NULL ||
-        (link_is_up(link) && client_traffic(link->client)->unanswered_ms == 0))
+    if (link->client == NULL || (link_is_up(link) && is_answering(link)))
         return NULL;
     return texts[link->status.state];
 }

@@ -16,6 +16,8 @@
 #define ROUND_MAX_MS 6400u
 /* Until the outcome of a bundle whose turn it is; then others are asked: */
 #define SILENT_MS 2000u
+/* Until the first node has accepted a renewal; then others are asked: */
+#define UNACCEPTED_MS 400u
 /* Until a node gets a bundle that it should still have, in case it has restarted unnoticed: */
 #define REPEAT_MS 1500u
 #define REPEAT_MAX_MS 12000u
@@ -140,6 +142,8 @@ static struct pending *add_pending(struct apm2_panel *panel, const struct panel_
     pending->signed_ms = request->signed_ms;
     pending->is_urgent = request->is_urgent;
     pending->is_shown_early = request->is_shown_early;
+    if (request->is_urgent && request->refusal_rule != REFUSAL_OF_FIRST)
+        pending->spread_ms = io_now_ms() + UNACCEPTED_MS + panel->seats.allowance_ms;
     if (panel->seats.distance_ms >= DISTANT_MS && bundle->size <= DISTANT_BYTES_MAX &&
         request->refusal_rule != REFUSAL_OF_FIRST)
         pending_ask(pending, other_seats(panel, pending),
@@ -231,7 +235,7 @@ static uint64_t silent_ms(const struct apm2_panel *panel)
 static void spread_unless_in_line(const struct apm2_panel *panel, struct pending *pending,
                                   uint64_t now_ms)
 {
-    if (panel->progress_rank < pending->age_rank &&
+    if (pending->acceptors != 0 && panel->progress_rank < pending->age_rank &&
         now_ms < panel->progress_ms + silent_ms(panel)) {
         pending->spread_ms = panel->progress_ms + silent_ms(panel);
         return;
@@ -352,8 +356,10 @@ static bool hear_refusal(const struct apm2_panel *panel, struct pending *pending
 
 static bool hear_acceptance(const struct apm2_panel *panel, struct pending *pending, uint32_t seat)
 {
+    bool is_repeat = seats_have(pending->acceptors, seat) && pending->spread_ms != CLOCK_NEVER;
+
     pending->acceptors |= seat_bit(seat);
-    if (seat != pending->first || pending->spread_ms != CLOCK_NEVER)
+    if (seat != pending->first || is_repeat)
         return seat == pending->first;
     pending->spread_ms = io_now_ms() + silent_ms(panel);
     if (pending->is_shown_early && !pending->is_spread)

@@ -263,7 +263,6 @@ uint64_t seats_doubted(const struct seats *seats)
 
 /* ---- errors ---- */
 
-/* " (n1, n2: connection refused; round trip about 600 ms)" */
 static void describe(const struct seats *seats, struct buf *text)
 {
     const char *opening = " (";
@@ -284,22 +283,28 @@ static void describe(const struct seats *seats, struct buf *text)
         opening = "; ";
     }
     if (trip_ms >= NOTABLE_MS)
-        (void)buf_printf(text, "%sa round trip takes about %llu ms", opening,
+        (void)buf_printf(text, "%sa round trip takes %llu ms or more", opening,
                          (unsigned long long)trip_ms);
     if (done != 0 || trip_ms >= NOTABLE_MS)
         (void)buf_text(text, ")");
 }
 
+void seats_describe(const struct seats *seats, char *ret_text, size_t capacity)
+{
+    struct buf text;
+
+    buf_init(&text, 8 * KIB);
+    describe(seats, &text);
+    (void)snprintf(ret_text, capacity, "%s", buf_str(&text));
+    buf_release(&text);
+}
+
 void seats_fail(const struct seats *seats, enum apm_err err, const char *text,
                 struct apm2_error_detail *ret_detail)
 {
-    struct buf all;
-
-    buf_init(&all, 8 * KIB);
-    (void)buf_text(&all, text);
-    describe(seats, &all);
-    (void)apm2_fail(ret_detail, err, buf_str(&all));
-    buf_release(&all);
+    (void)apm2_fail(ret_detail, err, text);
+    size_t size = strlen(ret_detail->text);
+    seats_describe(seats, ret_detail->text + size, sizeof(ret_detail->text) - size);
 }
 
 static bool lacks_descriptors(const struct link *link)

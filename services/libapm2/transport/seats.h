@@ -56,6 +56,8 @@ uint64_t seat_allowance_ms(const struct seats *seats, uint32_t seat);
 void seats_doubt(const struct seats *seats, uint32_t seat);
 uint64_t seats_doubted(const struct seats *seats);
 
+/* " (n1, n2: connection refused)", or an empty text if nothing is wrong. */
+void seats_describe(const struct seats *seats, char *ret_text, size_t capacity);
 /* Fails with this text, followed by what was observed of each node that is in trouble. */
 void seats_fail(const struct seats *seats, enum apm_err err, const char *text,
                 struct apm2_error_detail *ret_detail);
