@@ -2,8 +2,8 @@
 
 import asyncio
 import itertools
-import time
 import os
+import time
 
 import apm2
 import apm2_proof
