@@ -37,8 +37,6 @@ static void begin(struct read_rounds *rounds, const struct read_position *positi
         .began_ms = now_ms,
         .sent_ms = now_ms,
     };
-    if (position->may_vouch)
-        rounds->asking.answered = UINT64_C(1) << rounds->self;
 }
 
 /* READ 4: what a quorum of an earlier epoch says proves nothing about this one. */
@@ -100,14 +98,18 @@ bool read_rounds_turn(struct read_rounds *rounds, const struct read_position *po
     drop_old_epochs(rounds, position->epoch);
     if (may_begin(rounds, now_ms)) {
         begin(rounds, position, now_ms);
-        settle(rounds, position); /* who is alone is a quorum */
-        must_send = is_asking(rounds);
+        must_send = true;
     } else if (is_asking(rounds) && now_ms >= rounds->asking.sent_ms + ROUND_RESEND_MS) {
         rounds->asking.sent_ms = now_ms;
         must_send = true;
     }
+    /* Not only at the beginning: a node that has just started may vouch a little later. */
+    if (is_asking(rounds) && position->may_vouch) {
+        rounds->asking.answered |= UINT64_C(1) << rounds->self;
+        settle(rounds, position);
+    }
     finish_settled(rounds, position);
-    return must_send;
+    return must_send && is_asking(rounds);
 }
 
 void read_rounds_answer(struct read_rounds *rounds, uint32_t from, uint64_t number,
