@@ -461,7 +461,8 @@ void quorum_read_explain(const struct quorum_read *quorum, struct apm2_error_det
         seats_fail(seats_of(quorum), APM_ERR_UNDECIDED,
                    "the validators that answer contradict each other, and too few agree",
                    ret_detail);
-    else if (witnesses->ignorant != 0)
+    else if (witnesses->ignorant != 0 &&
+             seats_count(witnesses->ignorant) >= witnesses->fanout.n_needed)
         (void)apm2_fail(ret_detail, APM_ERR_PROGRAM_TOO_OLD,
                         "too few validators run a version that can confirm this: upgrade them");
     else if (quorum->was_answered)
