@@ -14,7 +14,10 @@ sim_sources = files(
   'world/pool.c', 'world/roster.c', 'world/serve.c', 'world/shipped.c', 'world/sign.c',
   'world/sparse.c', 'world/store.c', 'world/world.c',
 )
-sim = executable('sim', sim_sources, c_pch: precompiled,
+# tests/whole uses these too.
+sim_shared = static_library('sim_shared', 'checkers/signed.c', 'faults/falsify.c',
+  include_directories: root_inc, dependencies: core_dep)
+sim = executable('sim', sim_sources, link_with: sim_shared, c_pch: precompiled,
   include_directories: root_inc,
   dependencies: [core_dep, replica_dep])
 test('sim', sim, args: ['--seeds', '500'], suite: 'sim', timeout: 120)

@@ -1,4 +1,5 @@
 /* What keys sign, and what is said about their owners. */
+#include "tests/sim/checkers/signed.h"
 #include "tests/sim/world/world.h"
 #include "tests/support/fake_sig.h"
 
@@ -91,51 +92,6 @@ void check_fail(struct world *world, enum check what, const char *format, ...)
     world_trace(world, 0, checkers->why, (uint64_t)what);
 }
 
-/* What a statement is about, and what it says of it. */
-struct said {
-    uint64_t about;
-    uint32_t what;
-    struct term term; /* {0, 0}: belongs to none */
-    bool is_timeout;
-};
-
-static uint32_t word_of(const struct hash *hash)
-{
-    return (uint32_t)fake_digest(7, span_of(hash->b, sizeof(hash->b)));
-}
-
-static uint64_t about_rank(struct rank rank)
-{
-    return fake_mix(fake_mix(fake_mix(11, rank.epoch), rank.term), rank.seq);
-}
-
-static struct said said_by(const struct intent *intent)
-{
-    switch (intent->kind) {
-    case INTENT_PROPOSAL:
-        return (struct said){about_rank(intent->proposal.rank), word_of(&intent->proposal.block),
-                             rank_term(intent->proposal.rank), false};
-    case INTENT_VOTE:
-        return (struct said){about_rank(intent->vote.rank), word_of(&intent->vote.block),
-                             rank_term(intent->vote.rank), false};
-    case INTENT_COMMIT_VOTE:
-        return (struct said){about_rank(intent->commit_vote.rank),
-                             word_of(&intent->commit_vote.block),
-                             rank_term(intent->commit_vote.rank), false};
-    case INTENT_TIMEOUT: {
-        struct term term = {intent->timeout.epoch, intent->timeout.term};
-        return (struct said){about_rank((struct rank){term.epoch, term.term, 0}),
-                             (uint32_t)about_rank(intent->timeout.high), term, true};
-    }
-    case INTENT_CHECKPOINT:
-        return (struct said){fake_mix(13, intent->checkpoint.height),
-                             word_of(&intent->checkpoint.state_root),
-                             {0, 0},
-                             false};
-    }
-    return (struct said){0, 0, {0, 0}, false};
-}
-
 /* DURABILITY 1: a certified block is on the disks of the honest among its voters. */
 static void check_stored(struct world *world, const struct host *host, const struct wire_vote *vote)
 {
@@ -151,35 +107,31 @@ static void check_stored(struct world *world, const struct host *host, const str
 void check_signed(struct world *world, const struct host *host, const struct intent *intent)
 {
     struct checkers *checkers = &world->checkers;
-    struct said said = said_by(intent);
     struct term *timed_out = &checkers->timed_out[host->key];
-    bool is_new;
+    const struct term term = signed_term(intent);
+    uint64_t signer = host->key;
 
     transcript_signed(world, host->index, intent);
     if (world_is_faulty(world, host->key))
         return;
-    uint64_t key = fake_mix(fake_mix(said.about, host->key), (uint64_t)intent->kind);
     if (world->disaster.epoch != 0 && !host->is_gone)
-        key = fake_mix(key, world->disaster.epoch); /* a new key, at heights that came before */
-    uint32_t before = map_put(&checkers->signatures, key, said.what, &is_new);
+        signer =
+            fake_mix(signer, world->disaster.epoch); /* a new key, at heights that came before */
+    const enum signed_fault fault = signed_note(&checkers->signatures, signer, timed_out, intent);
     world->stats->checks[CHECK_ONE_SIGNATURE]++;
-    if (before != said.what)
+    if (fault == SIGNED_TWICE)
         check_fail(world, CHECK_ONE_SIGNATURE,
                    "r%u signed two statements of kind %d for term %" PRIu64, host->index,
-                   (int)intent->kind, said.term.term);
+                   (int)intent->kind, term.term);
     check_pinned(world, host,
-                 intent->kind == INTENT_CHECKPOINT ? host->store.signer.epoch : said.term.epoch);
+                 intent->kind == INTENT_CHECKPOINT ? host->store.signer.epoch : term.epoch);
     if (intent->kind == INTENT_VOTE)
         check_stored(world, host, &intent->vote);
-    if (said.term.term == 0)
-        return;
-    world->stats->checks[CHECK_TIMED_OUT]++;
-    if (said.is_timeout && term_cmp(said.term, *timed_out) > 0)
-        *timed_out = said.term;
-    else if (!said.is_timeout && is_new && term_cmp(said.term, *timed_out) <= 0)
+    world->stats->checks[CHECK_TIMED_OUT] += term.term != 0;
+    if (fault == SIGNED_AFTER_TIMEOUT)
         check_fail(world, CHECK_TIMED_OUT,
                    "r%u signed kind %d in term %" PRIu64 " after timing out of %" PRIu64,
-                   host->index, (int)intent->kind, said.term.term, timed_out->term);
+                   host->index, (int)intent->kind, term.term, timed_out->term);
 }
 
 void check_booted(struct world *world, const struct host *host)

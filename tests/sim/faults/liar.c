@@ -2,6 +2,7 @@
 #include "tests/sim/faults/liar.h"
 
 #include "common/pure/base/must.h"
+#include "tests/sim/faults/falsify.h"
 #include "tests/sim/world/world.h"
 
 #include <inttypes.h>

@@ -72,8 +72,6 @@ bool liar_is_active(const struct world *world, const struct host *liar);
 void liar_mutates(struct world *world, const struct host *liar, struct message *message);
 /* It heard a vote or a commit vote: it sends one of its own, of a rank that is still to come. */
 void liar_votes_ahead(struct world *world, const struct host *liar, const struct message *heard);
-/* The number, or any other; near ones are more likely. */
-uint64_t liar_moves(struct rng *rng, uint64_t number);
 
 static inline bool liar_tells(uint32_t lies, enum lie lie)
 {

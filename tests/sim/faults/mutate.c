@@ -1,32 +1,14 @@
 /* Statements with a field changed before they are signed: the signature is good, what is said is
  * not what the rules allow. */
 #include "tests/sim/faults/liar.h"
+#include "tests/sim/faults/falsify.h"
 #include "tests/sim/world/world.h"
 
 #define CHANGE_PER_MILLE 250u
 
-uint64_t liar_moves(struct rng *rng, uint64_t number)
+static struct hash any_block(void *context)
 {
-    uint64_t by = 1;
-
-    if (rng_chance(rng, 30))
-        return rng_next(rng);
-    while (by < 1000000 && rng_chance(rng, 700))
-        by += 1 + rng_below(rng, (uint32_t)by);
-    return rng_chance(rng, 250) ? number - by : number + by;
-}
-
-static struct rank moved_rank(struct rng *rng, struct rank rank)
-{
-    if (rng_chance(rng, 500))
-        rank.seq = liar_moves(rng, rank.seq);
-    else
-        rank.term = liar_moves(rng, rank.term);
-    return rank;
-}
-
-static struct hash any_block(struct world *world)
-{
+    struct world *world = context;
     const struct pool *pool = &world->pool;
     uint32_t n = pool->n_blocks < 8 ? pool->n_blocks : 8;
 
@@ -56,37 +38,6 @@ static void sign_commit_vote(const struct world *world, const struct host *liar,
     vote->signature = sign(world, liar, statement, size);
 }
 
-static void change_vote(struct world *world, const struct host *liar, struct wire_vote *vote)
-{
-    struct rng *rng = &world->rng;
-
-    switch (rng_below(rng, 4)) {
-    case 0:
-        vote->rank = moved_rank(rng, vote->rank);
-        break;
-    case 1:
-        vote->block = any_block(world);
-        break;
-    case 2:
-        vote->parent = any_block(world);
-        break;
-    case 3:
-        vote->parent_rank = moved_rank(rng, vote->parent_rank);
-        break;
-    }
-    sign_vote(world, liar, vote);
-}
-
-static void change_commit_vote(struct world *world, const struct host *liar,
-                               struct wire_commit_vote *vote)
-{
-    if (rng_chance(&world->rng, 500))
-        vote->rank = moved_rank(&world->rng, vote->rank);
-    else
-        vote->block = any_block(world);
-    sign_commit_vote(world, liar, vote);
-}
-
 static void change_timeout(struct world *world, const struct host *liar, struct message *message)
 {
     uint8_t statement[STATEMENT_BYTES_MAX];
@@ -102,46 +53,12 @@ static void change_timeout(struct world *world, const struct host *liar, struct 
     timeout->signature = sign(world, liar, statement, size);
 }
 
-static void change_checkpoint(struct world *world, const struct host *liar,
-                              struct wire_checkpoint *checkpoint)
+static void sign_checkpoint(const struct world *world, const struct host *liar,
+                            struct wire_checkpoint *checkpoint)
 {
     uint8_t statement[STATEMENT_BYTES_MAX];
-
-    if (rng_chance(&world->rng, 500))
-        checkpoint->height = liar_moves(&world->rng, checkpoint->height);
-    else if (rng_chance(&world->rng, 500))
-        checkpoint->block = any_block(world);
-    else
-        checkpoint->state_root.b[0] ^= 1;
     size_t size = statement_checkpoint(&world->set.chain, checkpoint, statement);
     checkpoint->signature = sign(world, liar, statement, size);
-}
-
-/* Nobody signs a heartbeat, but nobody else can send one for the liar either. */
-static void change_heartbeat(struct world *world, struct wire_heartbeat *beat)
-{
-    struct rng *rng = &world->rng;
-
-    switch (rng_below(rng, 6)) {
-    case 0:
-        beat->term = liar_moves(rng, beat->term);
-        break;
-    case 1:
-        beat->high = moved_rank(rng, beat->high);
-        break;
-    case 2:
-        beat->committed = moved_rank(rng, beat->committed);
-        break;
-    case 3:
-        beat->committed_height = liar_moves(rng, beat->committed_height);
-        break;
-    case 4:
-        beat->timed_out = liar_moves(rng, beat->timed_out);
-        break;
-    case 5:
-        beat->reply = rng_below(rng, 4);
-        break;
-    }
 }
 
 static struct rank rank_ahead(const struct host *liar, struct rank rank)
@@ -184,23 +101,28 @@ void liar_votes_ahead(struct world *world, const struct host *liar, const struct
 
 void liar_mutates(struct world *world, const struct host *liar, struct message *message)
 {
+    const struct falsifier falsifier = {&world->rng, any_block, world};
+
     if (!liar_is_active(world, liar) || !rng_chance(&world->rng, CHANGE_PER_MILLE))
         return;
     switch (message->kind) {
     case MESSAGE_VOTE:
-        change_vote(world, liar, &message->vote);
+        falsify_vote(&falsifier, &message->vote);
+        sign_vote(world, liar, &message->vote);
         break;
     case MESSAGE_COMMIT_VOTE:
-        change_commit_vote(world, liar, &message->commit_vote);
+        falsify_commit_vote(&falsifier, &message->commit_vote);
+        sign_commit_vote(world, liar, &message->commit_vote);
         break;
     case MESSAGE_TIMEOUT:
         change_timeout(world, liar, message);
         break;
     case MESSAGE_CHECKPOINT:
-        change_checkpoint(world, liar, &message->checkpoint);
+        falsify_checkpoint(&falsifier, &message->checkpoint);
+        sign_checkpoint(world, liar, &message->checkpoint);
         break;
     case MESSAGE_HEARTBEAT:
-        change_heartbeat(world, &message->heartbeat);
+        falsify_heartbeat(&world->rng, &message->heartbeat);
         break;
     case MESSAGE_RANK_ANSWER:
         message->rank_answer.has_vote = message->rank_answer.has_commit_vote = false;
