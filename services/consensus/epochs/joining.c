@@ -29,6 +29,14 @@ struct joining {
     struct bundle_draft draft;
 };
 
+/* Half of what genesis allows leaves room for validators that are a little behind. */
+static uint64_t expiry_heights(const struct epochs *epochs)
+{
+    const uint64_t half = epochs->roster->genesis->parameters.bundle_expiry_heights_max / 2;
+
+    return half < JOIN_EXPIRY_HEIGHTS ? half : JOIN_EXPIRY_HEIGHTS;
+}
+
 static void make_draft(const struct epochs *epochs, struct joining *ret_joining)
 {
     const struct event_head head = {
@@ -51,7 +59,7 @@ static void make_draft(const struct epochs *epochs, struct joining *ret_joining)
         .space = span_of(NAMESPACE_KERNEL, sizeof(NAMESPACE_KERNEL) - 1),
         .actor = epochs->roster->card.key,
         .nonce = epochs->joined_wall_ms,
-        .expiry_height = epochs->caught_up.height + JOIN_EXPIRY_HEIGHTS,
+        .expiry_height = epochs->caught_up.height + expiry_heights(epochs),
         .events = ret_joining->events,
         .n_events = 1,
     };
