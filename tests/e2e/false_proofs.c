@@ -1,6 +1,7 @@
 /* A validator that lies in all its parts of proofs, under its real signature. It is linked into a
  * copy of consensus with --wrap, and tells its lies in turn. */
 #include "services/consensus/reads/prove.h"
+#include "tests/e2e/honest.h"
 
 #define FAR_MS 3600000u
 
@@ -34,7 +35,7 @@ static void falsify(enum lie lie, struct claim *claim, struct claim_signature *o
 void false_sign(struct reads *reads, const struct asker *asker, const struct claim *claim,
                 const struct claim_signature *own, json_t *certified)
 {
-    const enum lie lie = n_told++ % LIES;
+    const enum lie lie = is_honest() ? LIES : n_told++ % LIES;
     struct claim false_claim = *claim;
     struct claim_signature false_own = *own;
 
@@ -56,6 +57,8 @@ json_t *false_base64(struct span bytes)
 {
     struct buf changed;
 
+    if (is_honest())
+        return real_base64(bytes);
     buf_init(&changed, PROOF_PIECE_BYTES);
     if (bytes.size > 0 && buf_append_span(&changed, bytes))
         changed.data[bytes.size - 1] ^= 1;

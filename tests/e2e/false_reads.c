@@ -22,6 +22,7 @@
 #include "services/consensus/query/query.h"
 #include "services/consensus/reads/reads.h"
 #include "tests/e2e/false_answers.h"
+#include "tests/e2e/honest.h"
 
 #define QUESTIONS_MAX 4096u
 #define MEMORIES_MAX 256u
@@ -112,7 +113,7 @@ bool false_ask(struct reads *reads, const struct client_ref *client, const struc
     const struct span parts[] = {message->verb, message->args};
     struct client_ref asker = *client;
 
-    if (!query_needs_actor(query_named(message->verb)))
+    if (is_honest() || !query_needs_actor(query_named(message->verb)))
         return real_ask(reads, client, connection, message);
     asker.request = message->request;
     struct question *question = place_of(&asker);
@@ -195,8 +196,9 @@ void false_submit(struct clients *clients, const struct client_ref *from, const 
     struct client_ref client = *from;
 
     client.request = submit->request;
-    lie_to_writers = false_reads_choose(clients->roster);
-    if (lie_to_writers == LIE_REFUSE)
+    if (!is_honest())
+        lie_to_writers = false_reads_choose(clients->roster);
+    if (!is_honest() && lie_to_writers == LIE_REFUSE)
         clients_reply(clients, &client, &id, APM_ERR_REJECTED, "NO_RIGHT: go away");
     else
         real_submit(clients, from, origin, submit);
@@ -212,7 +214,7 @@ enum apm_err false_send(struct client_listener *listener, const struct client_li
     struct wire_written written;
     struct span blob;
 
-    if ((lie_to_writers != LIE_INVENT && lie_to_writers != LIE_DETAILS) ||
+    if (is_honest() || (lie_to_writers != LIE_INVENT && lie_to_writers != LIE_DETAILS) ||
         wire_decode_as(WIRE_outcome, frame, &outcome) != WIRE_OK || outcome.leases.n != 1 ||
         !blobs_next(&outcome.leases, &(size_t){0}, &blob) ||
         wire_decode_as(WIRE_written, blob, &written) != WIRE_OK)

@@ -16,6 +16,7 @@
 #include "services/consensus/streams/stream_answer.h"
 #include "services/consensus/streams/streams.h"
 #include "tests/e2e/false_answers.h"
+#include "tests/e2e/honest.h"
 
 bool real_follow(struct streams *streams, const struct client_ref *client,
                  const struct key *connection,
@@ -42,6 +43,8 @@ bool false_follow(struct streams *streams, const struct client_ref *client,
 {
     struct asker asker = {.client = *client};
 
+    if (is_honest())
+        return real_follow(streams, client, connection, message);
     if (query_named(message->verb) != QUERY_stream)
         return false;
     lie = false_reads_choose(streams->reads->roster);
@@ -107,6 +110,10 @@ static void repeat_earlier(struct stream_entry *entry, struct lease_event *event
 void false_add(struct stream_answer *answer, const struct stream_question *question,
                const struct stream_segment *segment)
 {
+    if (is_honest()) {
+        real_add(answer, question, segment);
+        return;
+    }
     struct stream_entry *entries = mem_new(segment->n, sizeof(*entries));
     struct lease_event *events = mem_new(segment->n, sizeof(*events));
     struct stream_segment told = *segment;

@@ -1,0 +1,67 @@
+/*
+ * sql - the statements that a node sends to its database, each as a function on tables.h.
+ *
+ * A statement is recognised by a part of its text. contract.c compares each with PostgreSQL.
+ */
+#ifndef APM2_WHOLE_SQL_H
+#define APM2_WHOLE_SQL_H
+
+#include "tests/whole/database/tables.h"
+
+struct sql_result {
+    const char *error; /* an SQLSTATE, or NULL */
+    uint64_t n_changed;
+    uint32_t n_rows;
+    struct tuple *rows; /* the caller frees them */
+    uint64_t sleep_ms;
+};
+
+struct sql_call {
+    struct tables *tables;
+    const struct sql_statement *statement;
+    struct span p[CELLS_MAX + 1]; /* p[1] is $1 */
+    struct sql_result result;
+};
+
+enum sql_trait {
+    SQL_FENCED = 1,    /* it does nothing unless $1 is the epoch of the fence */
+    SQL_ESTIMATES = 2, /* its numbers count the bytes of rows, and differ a little in PostgreSQL */
+    SQL_FILES = 4,     /* its number counts the bytes of files, and is unlike PostgreSQL's */
+};
+
+struct sql_statement {
+    const char *part; /* of its text; after a ^, its beginning */
+    void (*run)(struct sql_call *call);
+    enum sql_table table; /* the main one */
+    unsigned traits;
+};
+
+/* Each ends with a row of zeros. */
+extern const struct sql_statement sql_reads[], sql_writes[];
+
+/* The first that matches, or NULL. */
+const struct sql_statement *sql_find(const char *text);
+struct sql_result sql_run(struct tables *tables, const struct sql_statement *statement,
+                          const struct tuple *params);
+
+/* ---- for the statements ---- */
+
+void sql_emit(struct sql_call *call, const struct tuple *row);
+/* Whether table `committed` has the block of this saved state, which may be NULL. */
+bool sql_is_on_chain(const struct tables *tables, const struct tuple *state);
+
+static inline uint64_t sql_number(const struct sql_call *call, uint32_t param)
+{
+    return cell_number(call->p[param]);
+}
+
+/* ---- a recording of statements, for contract.c ---- */
+
+/* Besides statements, a recording has the texts "COMMIT", "ROLLBACK" and this one. */
+#define SQL_NEW_DATABASE "NEW DATABASE"
+
+void sql_record(FILE *file, const char *text, const struct tuple *params);
+/* Returns the text, or NULL at the end. */
+const char *sql_read_record(FILE *file, struct tuple *ret_params);
+
+#endif

@@ -1,0 +1,102 @@
+/*
+ * tables - the rows of a simulated database, with one transaction at a time.
+ *
+ * A cell holds a value in PostgreSQL's binary format, so that numbers sort like their bytes. A cell
+ * without data is NULL. Cells are never changed or freed.
+ */
+#ifndef APM2_WHOLE_TABLES_H
+#define APM2_WHOLE_TABLES_H
+
+#include "common/pure/base/ids.h"
+#include "common/pure/base/limits.h"
+
+#define CELLS_MAX 17u
+
+/* X(NAME, table, columns of the key, columns). A table without a key has at most one row. */
+#define SQL_TABLES(X)                                                                              \
+    X(FENCE, "fence WHERE service = 'apm2-consensus'", 0, "epoch, journal")                        \
+    X(CHAIN, "chain", 0, "chain")                                                                  \
+    X(SAFETY, "safety", 0, "counter, instance, record")                                            \
+    X(BLOCK, "block", 1,                                                                           \
+      "id, epoch, term, seq, height, parent, proposal, n_bundles, bundles, n_bytes")               \
+    X(COMMITTED, "committed", 1,                                                                   \
+      "height, block, proof, outcomes, state_root, authority_root, ledger_root, time_ms")          \
+    X(SEGMENT, "segment", 2, "height, namespace, first_seq, n_records, chain, tree_root")          \
+    X(BUNDLE, "bundle_index", 1, "bundle, height, position")                                       \
+    X(EPOCH, "epoch_proof", 1, "epoch, proof")                                                     \
+    X(STATE, "state", 1, "height, block, state, manifest, certificate")                            \
+    X(BASE, "state_base", 0, "height, block, state, manifest, certificate, debts")                 \
+    X(PIECE, "state_piece", 2, "state, number, bytes")                                             \
+    X(ANCHOR, "ledger_anchor", 1, "height, anchor")                                                \
+    X(FLOOR, "ledger_floor", 0, "height, anchor")
+
+#define SQL_TABLE_ENUM(name, table, n_key, columns) T_##name,
+enum sql_table { SQL_TABLES(SQL_TABLE_ENUM) T_END };
+
+/* The columns of block, committed, segment, and the two tables of states. */
+enum {
+    B_ID,
+    B_EPOCH,
+    B_TERM,
+    B_SEQ,
+    B_HEIGHT,
+    B_PARENT,
+    B_PROPOSAL,
+    B_N_BUNDLES,
+    B_BUNDLES,
+    B_N_BYTES
+};
+enum {
+    C_HEIGHT,
+    C_BLOCK,
+    C_PROOF,
+    C_OUTCOMES,
+    C_STATE_ROOT,
+    C_AUTHORITY_ROOT,
+    C_LEDGER_ROOT,
+    C_TIME
+};
+enum { G_HEIGHT, G_SPACE, G_FIRST, G_N_RECORDS, G_CHAIN, G_TREE_ROOT };
+enum { S_HEIGHT, S_BLOCK, S_STATE, S_MANIFEST, S_CERTIFICATE, S_DEBTS };
+
+struct tuple {
+    uint32_t n;
+    struct span at[CELLS_MAX];
+};
+
+#define TUPLE(...)                                                                                 \
+    (&(struct tuple){sizeof((struct span[]){__VA_ARGS__}) / sizeof(struct span), {__VA_ARGS__}})
+#define NULL_CELL span_of(NULL, 0)
+
+struct tables {
+    struct tuples {
+        uint32_t n;
+        const struct tuple **list; /* in the order of their keys */
+    } of[T_END];
+    struct undo *undo; /* of the open transaction; NULL: it has written nothing */
+};
+
+struct span cell_of(uint64_t number);
+struct span cell_copy(struct span bytes);
+uint64_t cell_number(struct span cell);
+/* By their first `n` cells. */
+int cells_cmp(const struct span *a, const struct span *b, uint32_t n);
+/* For an array parameter. Start with *cursor = 0; returns false after the last element. */
+bool cell_next(struct span array, size_t *cursor, struct span *ret_element);
+
+/* As the migrations leave them. */
+struct tables *tables_new(void);
+/* `key` has as many cells as the table's key. NULL: there is no such row. */
+const struct tuple *tables_find(const struct tables *tables, enum sql_table table,
+                                const struct span *key);
+/* Adds a copy of the row, or replaces the one with its key. */
+void tables_put(struct tables *tables, enum sql_table table, const struct tuple *row);
+void tables_delete(struct tables *tables, enum sql_table table, const struct tuple *row);
+void tables_commit(struct tables *tables);
+/* Back to an earlier value of `undo`. */
+void tables_roll_back(struct tables *tables, const struct undo *savepoint);
+
+/* The first number in the table's last row, such as the newest height. 0 if it is empty. */
+uint64_t tables_last(const struct tables *tables, enum sql_table table);
+
+#endif

@@ -1,0 +1,309 @@
+#include <signal.h>
+
+#include "tests/whole/database/server.h"
+#include "tests/whole/faults/faults.h"
+#include "tests/whole/faults/liars.h"
+#include "tests/whole/run/run.h"
+#include "tests/whole/system/disk.h"
+
+#define HOUR_US (INT64_C(3600) * 1000000)
+
+struct strike {
+    struct host *host;
+    struct site *site; /* NULL for a client's host */
+    uint64_t until_us;
+};
+
+/* ---- processes ---- */
+
+static void signal_node(const struct site *site, int number)
+{
+    if (site->process != NULL)
+        process_signal(site->process, number);
+}
+
+static void kill_node(const struct strike *strike)
+{
+    strike->site->down_until_us = strike->until_us;
+    signal_node(strike->site, SIGKILL);
+}
+
+static void stop_node(const struct strike *strike)
+{
+    strike->site->down_until_us = strike->until_us;
+    signal_node(strike->site, SIGTERM);
+}
+
+static void cut_power(const struct strike *strike)
+{
+    strike->site->down_until_us = strike->until_us;
+    host_cut_power(strike->host);
+}
+
+void faults_cut_all_power(void)
+{
+    trace("all nodes lose their power");
+    for (uint32_t i = 0; i < run.n_sites; i++)
+        host_cut_power(run.sites[i].host);
+}
+
+static void cut_all_power(const struct strike *strike)
+{
+    faults_cut_all_power();
+}
+
+static void crash_at_write(const struct strike *strike)
+{
+    strike->host->disk->writes_until_crash = draw_scale(1, 256);
+    strike->host->disk->crash_cuts_power = one_in(2);
+}
+
+static void crash_during_start(const struct strike *strike)
+{
+    signal_node(strike->site, SIGKILL);
+    crash_at_write(strike);
+}
+
+static void freeze(const struct strike *strike)
+{
+    strike->host->frozen_until_us = strike->until_us;
+}
+
+static void reload(const struct strike *strike)
+{
+    site_draw_settings(strike->site);
+    signal_node(strike->site, SIGHUP);
+}
+
+/* ---- disks and databases ---- */
+
+static void slow_disk(const struct strike *strike)
+{
+    strike->host->disk->slow_sync_us = draw_scale(20000, 3000000);
+    strike->host->disk->slow_until_us = strike->until_us;
+}
+
+static void fill_disk(const struct strike *strike)
+{
+    strike->host->disk->full_until_us = strike->until_us;
+}
+
+static void lose_states(const struct strike *strike)
+{
+    disk_remove_all(strike->host->disk, "/data/states/");
+    if (one_in(2))
+        signal_node(strike->site, SIGKILL);
+}
+
+static void damage_states(const struct strike *strike)
+{
+    for (struct disk_name *name = strike->host->disk->names; name != NULL; name = name->next)
+        if (name->inode != NULL && strstr(name->path, "/states/") != NULL && one_in(2))
+            MUST(inode_write(name->inode, draw(0, (uint32_t)name->inode->size), span_of("?", 1)));
+    signal_node(strike->site, SIGKILL);
+}
+
+/* The keys and the safety file stay. */
+static void lose_database(const struct strike *strike)
+{
+    cut_power(strike);
+    server_wipe(server_of(strike->host));
+    if (one_in(2))
+        disk_remove_all(strike->host->disk, "/data/");
+}
+
+static void stop_database(const struct strike *strike)
+{
+    server_of(strike->host)->down_until_us = strike->until_us;
+    server_crash(server_of(strike->host));
+}
+
+static void slow_database(const struct strike *strike)
+{
+    server_of(strike->host)->slow_us = draw_scale(10000, 4000000);
+    server_of(strike->host)->slow_until_us = strike->until_us;
+}
+
+static void start_slowly(const struct strike *strike)
+{
+    signal_node(strike->site, SIGKILL);
+    slow_database(strike);
+}
+
+/* ---- clocks ---- */
+
+static void step_clock(const struct strike *strike)
+{
+    static const int64_t errors_us[] = {0,        3000000,        -3000000,       HOUR_US,
+                                        -HOUR_US, 8760 * HOUR_US, -8760 * HOUR_US};
+
+    strike->host->wall_error_us = DRAW_FROM(errors_us);
+    strike->site->has_stepped_clock = true;
+    trace("its clock is off by %lld s", (long long)strike->host->wall_error_us / 1000000);
+}
+
+static void start_with_wrong_clock(const struct strike *strike)
+{
+    host_cut_power(strike->host);
+    step_clock(strike);
+}
+
+/* ---- the network ---- */
+
+static void cut_both_ways(uint32_t a, uint32_t b, uint64_t until_us)
+{
+    if (a != b)
+        net_paths[a][b].cut_until_us = net_paths[b][a].cut_until_us = until_us;
+}
+
+static void isolate(const struct strike *strike)
+{
+    for (uint32_t i = 0; i < HOSTS_MAX; i++)
+        cut_both_ways(strike->host->index, i, strike->until_us);
+}
+
+static void cut_from_peers(const struct strike *strike)
+{
+    for (uint32_t i = 0; i < run.n_sites; i++)
+        cut_both_ways(strike->host->index, run.sites[i].host->index, strike->until_us);
+}
+
+static void partition(const struct strike *strike)
+{
+    const uint32_t side = draw(0, UINT16_MAX);
+
+    for (uint32_t a = 0; a < HOSTS_MAX; a++)
+        for (uint32_t b = 0; b < a; b++)
+            if (((side >> a ^ side >> b) & 1) != 0)
+                cut_both_ways(a, b, strike->until_us);
+}
+
+static void cut_one_way(const struct strike *strike)
+{
+    for (uint32_t i = 0; i < HOSTS_MAX; i++)
+        if (i != strike->host->index && one_in(2))
+            net_paths[strike->host->index][i].cut_until_us = strike->until_us;
+}
+
+static void slow_links(const struct strike *strike)
+{
+    const uint32_t here = strike->host->index, slow_us = draw_scale(20000, 2000000);
+
+    for (uint32_t i = 0; i < HOSTS_MAX; i++) {
+        net_paths[here][i].slow_us = net_paths[i][here].slow_us = i != here ? slow_us : 0;
+        net_paths[here][i].slow_until_us = net_paths[i][here].slow_until_us = strike->until_us;
+    }
+}
+
+static void lose_packets(const struct strike *strike)
+{
+    const uint32_t here = strike->host->index, rarity = draw_scale(3, 50);
+
+    for (uint32_t i = 0; i < HOSTS_MAX; i++) {
+        net_paths[here][i].loss_one_in = net_paths[i][here].loss_one_in = i != here ? rarity : 0;
+        net_paths[here][i].lossy_until_us = net_paths[i][here].lossy_until_us = strike->until_us;
+    }
+}
+
+static void reset_connections(const struct strike *strike)
+{
+    net_reset(strike->host);
+}
+
+/* ---- the mix ---- */
+
+static void pause_clients(const struct strike *strike)
+{
+    run.idle_until_us = strike->until_us;
+}
+
+static void prune_now(const struct strike *strike)
+{
+    (void)site_tell(strike->site, "prune", "{}");
+}
+
+static const struct fault {
+    const char *name;
+    enum victim { ANY_HOST, ANY_SITE, FAULTY_SITE, FRAGILE_SITE } victim;
+    void (*strike)(const struct strike *strike);
+} faults[] = {
+    {"kill", ANY_SITE, kill_node},
+    {"stop", ANY_SITE, stop_node},
+    {"power cut", ANY_SITE, cut_power},
+    {"power cut everywhere", ANY_SITE, cut_all_power},
+    {"crash at a write", ANY_SITE, crash_at_write},
+    {"crash during the start", ANY_SITE, crash_during_start},
+    {"freeze", ANY_HOST, freeze},
+    {"new settings", ANY_SITE, reload},
+    {"slow disk", ANY_SITE, slow_disk},
+    {"full disk", ANY_SITE, fill_disk},
+    {"lost states", ANY_SITE, lose_states},
+    {"damaged states", ANY_SITE, damage_states},
+    {"lost database", FRAGILE_SITE, lose_database},
+    {"stopped database", ANY_SITE, stop_database},
+    {"slow database", ANY_SITE, slow_database},
+    {"slow start", ANY_SITE, start_slowly},
+    {"clock step", FAULTY_SITE, step_clock},
+    {"start with a wrong clock", FAULTY_SITE, start_with_wrong_clock},
+    {"isolation", ANY_HOST, isolate},
+    {"cut from peers", ANY_SITE, cut_from_peers},
+    {"partition", ANY_HOST, partition},
+    {"one-way cut", ANY_HOST, cut_one_way},
+    {"slow links", ANY_HOST, slow_links},
+    {"packet loss", ANY_HOST, lose_packets},
+    {"reset connections", ANY_HOST, reset_connections},
+    {"idle clients", ANY_HOST, pause_clients},
+    {"prune now", ANY_SITE, prune_now},
+};
+
+static struct host *draw_victim(enum victim victim)
+{
+    struct site *site = victim == FRAGILE_SITE ? run.fragile : site_draw();
+
+    while (victim == FAULTY_SITE && !site->is_faulty)
+        site = site_draw();
+    return victim == ANY_HOST && one_in(3) ? run.users[draw(0, run.n_users - 1)].host : site->host;
+}
+
+static void strike_with(const struct fault *fault)
+{
+    struct host *host = draw_victim(fault->victim);
+    const struct strike strike = {
+        host, site_of(host), least(true_us + draw_scale(100, 30000) * MS, run.trouble_until_us)};
+
+    trace("FAULT %s: %s, until %.3f", fault->name, host->name, (double)strike.until_us / 1e6);
+    trace_count("fault", fault->name);
+    fault->strike(&strike);
+}
+
+/* The other faults end by themselves. An operator who corrects a clock restarts the node. */
+static void heal(struct site *site)
+{
+    site->host->disk->writes_until_crash = 0;
+    if (site->has_stepped_clock) {
+        site->host->wall_error_us = 0;
+        signal_node(site, SIGKILL);
+    }
+}
+
+void faults_run(void)
+{
+    const struct fault *chosen[N_ELEMENTS(faults)];
+    const uint32_t rarity = draw_scale(2, 12);
+    const uint32_t pause_max_ms = draw_scale(2000, 12000);
+    uint32_t n = 0;
+
+    for (size_t i = 0; i < N_ELEMENTS(faults); i++)
+        if (run_has(faults[i].name, rarity))
+            chosen[n++] = &faults[i];
+    while (true_us < run.trouble_until_us) {
+        if (run.has_liars && one_in(2))
+            liars_draw();
+        job_wait(NULL, least(true_us + draw(0, pause_max_ms) * MS, run.trouble_until_us));
+        if (n > 0 && true_us < run.trouble_until_us)
+            strike_with(chosen[draw(0, n - 1)]);
+    }
+    for (uint32_t i = 0; i < run.n_sites; i++)
+        heal(&run.sites[i]);
+    liars_heal();
+}

@@ -1,0 +1,236 @@
+/* Changes that T0 approves: of the validators, their keys, the rules and other parameters. */
+#include <inttypes.h>
+
+#include "common/platform/governance/proposal.h"
+#include "common/platform/keys/keygen.h"
+#include "common/platform/json/json_field.h"
+#include "common/pure/governance/rules.h"
+#include "tests/whole/checkers/history.h"
+#include "tests/whole/database/server.h"
+#include "tests/whole/faults/faults.h"
+#include "tests/whole/system/disk.h"
+#include "tests/whole/workloads/worker.h"
+
+#define DAY_MS 86400000u
+
+static struct worker admin = {.user = &run.admin};
+
+/* New rules also need the validators' own approvals. */
+static void ask_for_approval(struct proposal *proposal, const struct site *site)
+{
+    json_t *answer = site_ask(
+        site, "approve",
+        phrase("{'content':'%s'}", hex_of(&proposal->content, sizeof(struct hash)).text).text);
+    struct approval approval;
+
+    if (json_field_hex(answer, "key", sizeof(approval.key), approval.key.b) &&
+        json_field_hex(answer, "signature", sizeof(approval.signature), approval.signature.b))
+        MUST(approvals_add(&proposal->approvals, &approval));
+    json_decref(answer);
+}
+
+static char *approved_event(enum event_type type, const char *space, const char *fields)
+{
+    const struct phrase text = phrase("{'type':'%s','payload':{%s,'expires_at_ms':%" PRIu64 "}}",
+                                      event_info(type)->name, fields, true_wall_ms() + DAY_MS);
+    const struct electors electors = {.t0 = run.genesis->set.t0};
+    struct error_detail detail = {""};
+    struct proposal *proposal = NULL;
+
+    if (proposal_new(json_loads(text.text, 0, NULL), &run.genesis->chain, &electors, &proposal,
+                     &detail) != APM_OK)
+        violation("the simulator", "%s: %s", text.text, detail.text);
+    for (uint32_t i = 0; i < T0_KEYS; i++)
+        MUST(proposal_sign(proposal, &run.t0[i], true_wall_ms(), &detail) == APM_OK);
+    for (uint32_t i = 0; i < run.n_sites && proposal_rules(proposal) > 0; i++)
+        ask_for_approval(proposal, &run.sites[i]);
+    json_t *event = json_pack("{s:s, s:s, s:o}", "type", event_info(type)->name, "namespace", space,
+                              "payload", proposal_payload(proposal));
+    char *json = json_dumps(event, JSON_COMPACT);
+    json_decref(event);
+    proposal_destroy(&proposal);
+    return json;
+}
+
+/* Nodes refuse a change of the validators while it would end the quorum, so this tries again. */
+static void enact(enum event_type type, const char *space, const char *fields)
+{
+    const uint64_t before = history.n_applied[type];
+
+    while (history.n_applied[type] == before) {
+        char *json = approved_event(type, space, fields);
+        const bool is_applied = apm2_session_apply(admin.session, json, 10000, &admin.detail);
+        free(json);
+        trace("%s: %s", event_info(type)->name, is_applied ? "OK" : admin.detail.text);
+        if (is_applied && history.n_applied[type] == before)
+            violation("true answers", "%s is reported as applied", event_info(type)->name);
+        if (!is_applied && strcmp(admin.detail.error, "STATE_FULL") == 0)
+            break;
+        job_sleep(SECOND);
+    }
+}
+
+/* ---- parameters and namespaces ---- */
+
+static void assign(const char *name, uint64_t value)
+{
+    enact(EVENT_ParameterChanged, NAMESPACE_KERNEL,
+          phrase("'assignment':'%s=%" PRIu64 "','number':%" PRIu64, name, value,
+                 history.n_applied[EVENT_ParameterChanged] + 1)
+              .text);
+}
+
+static void raise_rules(void)
+{
+    if (run.rules == rules_known)
+        return;
+    const uint64_t rules = draw((uint32_t)run.rules + 1, (uint32_t)rules_known);
+
+    assign("rules_version", rules);
+    run.rules = rules;
+}
+
+static void change_parameter(void)
+{
+    if (run.rules >= RULES_LIMITS && one_in(2))
+        assign("leases_max", 2 * run.genesis->parameters.leases_max);
+    else
+        assign("reads_open", !run.genesis->parameters.reads_open);
+}
+
+static void create_namespace(void)
+{
+    enact(
+        EVENT_NamespaceCreated, "team",
+        phrase("'name':'team','owner':'%s'", hex_of(&run.admin.key, sizeof(struct key)).text).text);
+    if (run.rules >= event_rules(EVENT_NamespaceRootReplaced) &&
+        history.n_applied[EVENT_NamespaceCreated] > 0)
+        enact(EVENT_NamespaceRootReplaced, "team",
+              phrase(
+                  "'name':'team','capability_id':'root','number':1,'release_leases':1,'owner':'%s'",
+                  hex_of(&run.users[0].key, sizeof(struct key)).text)
+                  .text);
+}
+
+/* ---- validators ---- */
+
+static struct phrase card_field(const struct card *card)
+{
+    uint8_t record[CARD_BYTES_MAX];
+
+    return phrase("'card':'%s'", hex_of(record, card_to_record(card, record)).text);
+}
+
+static void change_seat(enum event_type type, const struct site *site, const char *field)
+{
+    enact(
+        type, NAMESPACE_KERNEL,
+        phrase("%s,'replaces':'%s'", field, hex_of(&site->card.instance, sizeof(struct hash)).text)
+            .text);
+}
+
+static void rotate_key(void)
+{
+    struct site *site = site_draw();
+    const struct keygen_options options = {.id = site->host->name, .address = site->host->name};
+    struct card card;
+
+    if (site->is_removed)
+        return;
+    trace("%s gets new keys", site->host->name);
+    visit(site->host);
+    MUST(keygen_write("/new.pem", &options, &card, NULL) == APM_OK);
+    MUST(keygen_stage("/new.pem", NULL, site_key_path(site).text, NULL) == APM_OK);
+    visit(NULL);
+    change_seat(EVENT_ValidatorKeyRotated, site, card_field(&card).text);
+    site->card = card;
+}
+
+/* Only the keys come back, from a copy. The node observes until it is reinstated. */
+static void replace_disk(void)
+{
+    struct site *site = site_draw();
+    struct card card;
+
+    while (!site->is_faulty)
+        site = site_draw();
+    const char *name = site->host->name;
+    if (site->is_removed ||
+        disk_find(site->host->disk, phrase("/%s/keys/%s.next.card.json", name, name).text) != NULL)
+        return;
+    trace("%s loses its whole disk", name);
+    host_cut_power(site->host);
+    server_wipe(server_of(site->host));
+    disk_remove_all(site->host->disk, "/data/");
+    disk_remove_all(site->host->disk, phrase("/%s/keys/%s.safety", name, name).text);
+    job_sleep(draw(0, 5000) * MS);
+    host_cut_power(site->host);
+    visit(site->host);
+    MUST(keygen_renew_in_place(site_key_path(site).text, &card, NULL) == APM_OK);
+    visit(NULL);
+    change_seat(EVENT_ValidatorReinstated, site, card_field(&card).text);
+    site->card = card;
+}
+
+static void ask_to_join(const struct site *inviter, const struct site *site)
+{
+    json_t *invitation = site_ask(inviter, "invite", phrase("{'id':'%s'}", site->host->name).text);
+    json_t *request = json_pack("{s:s, s:o}", "secret", text_at(invitation, "secret"), "card",
+                                card_to_json(&site->card));
+    char *args = json_dumps(request, JSON_COMPACT);
+
+    (void)site_tell(inviter, "invited", args);
+    (void)site_tell(inviter, "judge_card", args);
+    (void)site_tell(inviter, "join", args);
+    free(args);
+    json_decref(request);
+    json_decref(invitation);
+}
+
+/* Another validator may leave afterwards, so f never shrinks. */
+static void add_validator(void)
+{
+    struct site *elder = site_draw(), *site = site_new();
+
+    site_start(site);
+    ask_to_join(elder, site);
+    enact(EVENT_ValidatorAdded, NAMESPACE_KERNEL, card_field(&site->card).text);
+    while (history.n_applied[EVENT_EpochChanged] == 0)
+        job_sleep(SECOND);
+    if (one_in(2))
+        return;
+    trace("%s is to leave", elder->host->name);
+    elder->is_removed = true;
+    change_seat(EVENT_ValidatorRemoved, elder, phrase("'id':'%s'", elder->host->name).text);
+}
+
+static const struct {
+    const char *name;
+    uint32_t one_in; /* of the runs */
+    void (*make)(void);
+} changes[] = {
+    {"raise the rules", 1, raise_rules},         {"change a parameter", 5, change_parameter},
+    {"create a namespace", 5, create_namespace}, {"rotate a validator's key", 5, rotate_key},
+    {"replace a disk", 8, replace_disk},         {"add a validator", 6, add_validator},
+};
+
+void *governance_main(void *unused)
+{
+    const size_t first = draw(0, N_ELEMENTS(changes) - 1);
+
+    for (size_t n = 0; n < N_ELEMENTS(changes); n++) {
+        const size_t i = (first + n) % N_ELEMENTS(changes);
+        if (!run_has(changes[i].name, changes[i].one_in))
+            continue;
+        job_wait(NULL, least(true_us + draw(0, (uint32_t)run.trouble_until_us / 2),
+                             run.trouble_until_us));
+        if (true_us >= run.trouble_until_us)
+            continue;
+        trace("CHANGE %s", changes[i].name);
+        trace_count("change", changes[i].name);
+        admin.session = worker_open_session(KEY_PATH);
+        changes[i].make();
+        apm2_session_close(&admin.session);
+    }
+    return NULL;
+}

@@ -1,0 +1,232 @@
+#include "common/platform/os/mem.h"
+#include "common/pure/wire/wire.h"
+#include "tests/whole/net/net.h"
+
+#define RECONNECT_US (200 * MS)
+#define RETRANSMIT_US (200 * MS)
+/* TCP gives a connection up after so long a silence. */
+#define GIVE_UP_US (10 * SECOND)
+#define HANDSHAKE_ROUND_TRIPS 3u
+#define BYTES_PER_US 100u
+
+struct net_path net_paths[HOSTS_MAX][HOSTS_MAX];
+
+static struct net_socket *listeners;
+static struct net_connection **connections; /* by id, less one */
+static size_t n_connections;
+
+static const struct net_path *path_of(const struct host *from, const struct host *to)
+{
+    return &net_paths[from->index][to->index];
+}
+
+static uint64_t draw_delay_us(const struct net_path *path)
+{
+    const uint32_t usual_us = path->delay_us + (true_us < path->slow_until_us ? path->slow_us : 0);
+    uint64_t delay_us = usual_us + draw(0, usual_us / 4);
+
+    for (uint32_t n = 0; n < 4 && true_us < path->lossy_until_us && one_in(path->loss_one_in); n++)
+        delay_us += (RETRANSMIT_US << n) + usual_us;
+    return delay_us;
+}
+
+struct net_socket *net_socket_new(void)
+{
+    struct net_socket *socket = mem_new(1, sizeof(*socket));
+
+    socket->host = this_host();
+    socket->inbox = descriptor_new(DESCRIPTOR_MESSAGES);
+    socket->fd = descriptor_install(this_job->process, socket->inbox);
+    return socket;
+}
+
+void net_listen(struct net_socket *socket, const char *address)
+{
+    MUST(strlen(address) < sizeof(socket->address));
+    memcpy(socket->address, address, strlen(address) + 1);
+    socket->older = listeners;
+    listeners = socket;
+}
+
+struct net_socket *net_listener_at(const char *address)
+{
+    for (struct net_socket *socket = listeners; socket != NULL; socket = socket->older)
+        if (!socket->inbox->is_closed && strcmp(socket->address, address) == 0)
+            return socket;
+    return NULL;
+}
+
+/* ---- connecting ---- */
+
+static uint64_t draw_round_trip_us(const struct net_dialer *dialer)
+{
+    if (dialer->host == NULL)
+        return 0;
+    uint64_t there_us = draw_delay_us(path_of(dialer->socket->host, dialer->host));
+
+    return there_us + draw_delay_us(path_of(dialer->host, dialer->socket->host));
+}
+
+static void try_again(struct net_dialer *dialer, enum connection_state state, uint64_t pause_us)
+{
+    dialer->status = (struct connection_status){.state = state};
+    dialer->due_us = true_us + pause_us + draw_round_trip_us(dialer);
+    dialer->connection = NULL;
+}
+
+void net_dial(struct net_dialer *dialer, struct net_socket *socket,
+              const struct client_target *target)
+{
+    *dialer = (struct net_dialer){.socket = socket};
+    (void)snprintf(dialer->address, sizeof(dialer->address), "%.120s", target->address);
+    if (target->port != 0) {
+        (void)snprintf(dialer->address, sizeof(dialer->address), "%.120s:%u", target->address,
+                       target->port);
+        dialer->host = host_named(target->address);
+        dialer->key = *target->key;
+    }
+    try_again(dialer, CONNECTION_DIALING, 0);
+}
+
+static bool is_silent(const struct net_dialer *dialer)
+{
+    const struct host *here = dialer->socket->host, *there = dialer->host;
+
+    return there != NULL && (there->is_off || true_us < there->frozen_until_us ||
+                             true_us < path_of(here, there)->cut_until_us ||
+                             true_us < path_of(there, here)->cut_until_us);
+}
+
+static void connect_to(struct net_dialer *dialer, struct net_socket *listener)
+{
+    struct net_connection *connection = mem_new(1, sizeof(*connection));
+
+    *connection = (struct net_connection){
+        .id = ++n_connections, .ends = {dialer->socket, listener}, .noticed_us = NEVER};
+    connections = (struct net_connection **)mem_resize((void *)connections,
+                                                       n_connections * sizeof(*connections));
+    connections[n_connections - 1] = connection;
+    dialer->connection = connection;
+    dialer->status.state = CONNECTION_UP;
+    dialer->due_us = NEVER;
+}
+
+static void take_step(struct net_dialer *dialer)
+{
+    struct net_socket *listener = net_listener_at(dialer->address);
+
+    if (is_silent(dialer)) {
+        try_again(dialer, CONNECTION_DIALING, SECOND);
+    } else if (listener == NULL) {
+        try_again(dialer, CONNECTION_REFUSED, RECONNECT_US);
+    } else if (!curve_key_eq(&listener->key, &dialer->key) ||
+               (listener->admits != NULL &&
+                !listener->admits(listener->owner, &dialer->socket->key))) {
+        try_again(dialer, CONNECTION_REJECTED, 2 * RECONNECT_US);
+    } else if (dialer->status.state != CONNECTION_HANDSHAKING) {
+        const uint64_t trip_us = draw_round_trip_us(dialer);
+        dialer->status = (struct connection_status){CONNECTION_HANDSHAKING, trip_us / MS};
+        dialer->due_us = true_us + HANDSHAKE_ROUND_TRIPS * trip_us;
+    } else {
+        connect_to(dialer, listener);
+    }
+}
+
+static void break_within(struct net_connection *connection, uint64_t longest_us)
+{
+    if (connection->noticed_us == NEVER)
+        connection->noticed_us = true_us + draw(0, (uint32_t)longest_us);
+}
+
+bool net_is_up(struct net_dialer *dialer)
+{
+    struct net_connection *connection = dialer->connection;
+
+    if (connection != NULL && connection->ends[NET_LISTENER]->inbox->is_closed)
+        break_within(connection, is_silent(dialer) ? GIVE_UP_US : 0);
+    if (connection != NULL && true_us >= connection->noticed_us)
+        try_again(dialer, CONNECTION_DIALING, RECONNECT_US / 2);
+    while (true_us >= dialer->due_us)
+        take_step(dialer);
+    return dialer->connection != NULL;
+}
+
+/* ---- connections ---- */
+
+static bool is_local(const struct net_connection *connection)
+{
+    return connection->ends[NET_LISTENER]->address[0] == '/';
+}
+
+struct net_connection *net_connection_of(uint64_t id)
+{
+    struct net_connection *connection = id > 0 && id <= n_connections ? connections[id - 1] : NULL;
+
+    return connection == NULL || true_us >= connection->noticed_us ||
+                   connection->ends[NET_DIALER]->inbox->is_closed
+               ? NULL
+               : connection;
+}
+
+uint32_t net_count_admitted(const struct net_socket *listener)
+{
+    uint32_t n = 0;
+
+    for (size_t i = 0; i < n_connections; i++)
+        n += connections[i]->is_admitted && connections[i]->ends[NET_LISTENER] == listener &&
+             net_connection_of(i + 1) != NULL;
+    return n;
+}
+
+static void trace_frame(const struct host *to, const char *fate, struct span frame)
+{
+    struct wire_message message;
+    char text[600] = "(malformed)";
+
+    if (wire_decode(frame, &message) == WIRE_OK)
+        (void)wire_print(&message, text, sizeof(text));
+    trace("%s %s: %s", fate, to->name, text);
+}
+
+void net_send(struct net_connection *connection, enum net_end to, struct span frame)
+{
+    const struct net_socket *receiver = connection->ends[to];
+    const struct net_path *path =
+        path_of(is_local(connection) ? receiver->host : this_host(), receiver->host);
+
+    if (path->cut_until_us > true_us + GIVE_UP_US)
+        break_within(connection, GIVE_UP_US);
+    if (true_us < path->lossy_until_us && one_in(20 * path->loss_one_in))
+        break_within(connection, SECOND);
+    if (trace_level == TRACE_MESSAGES)
+        trace_frame(receiver->host, connection->noticed_us == NEVER ? "to" : "lost to", frame);
+    if (connection->noticed_us != NEVER)
+        return;
+    const uint64_t arrival_us = most(true_us, path->cut_until_us) + draw_delay_us(path);
+    connection->arrival_us[to] =
+        most(connection->arrival_us[to], arrival_us) + frame.size / BYTES_PER_US;
+    descriptor_post(receiver->inbox, connection->arrival_us[to], connection, frame);
+}
+
+struct net_connection *net_receive(struct net_socket *socket, zmq_msg_t *ret_frame)
+{
+    struct packet *packet = descriptor_take(socket->inbox);
+
+    if (packet == NULL)
+        return NULL;
+    struct net_connection *connection = packet->tag;
+    MUST(zmq_msg_init_size(ret_frame, packet->size) == 0);
+    memcpy(zmq_msg_data(ret_frame), packet->bytes, packet->size);
+    free(packet);
+    return connection;
+}
+
+void net_reset(const struct host *host)
+{
+    for (size_t i = 0; i < n_connections; i++) {
+        struct net_connection *connection = connections[i];
+        if (!is_local(connection) && (connection->ends[NET_DIALER]->host == host ||
+                                      connection->ends[NET_LISTENER]->host == host))
+            break_within(connection, SECOND);
+    }
+}

@@ -1,0 +1,118 @@
+/* Draws a cluster: its hosts, the distances between them, and its genesis. */
+#include "common/platform/keys/kernel_schema.h"
+#include "common/platform/keys/keygen.h"
+#include "common/pure/governance/rules.h"
+#include "tests/whole/net/net.h"
+#include "tests/whole/run/run.h"
+#include "tests/whole/system/disk.h"
+
+static void add_user(struct genesis *plan, struct user *user, struct host *host)
+{
+    struct genesis_actor *actor = &plan->actors[plan->n_actors++];
+
+    user->host = host;
+    visit(host);
+    MUST(key_new(KEY_PATH, NULL, &user->key, NULL) == APM_OK);
+    visit(NULL);
+    *actor = (struct genesis_actor){
+        .key = user->key, .space = NAMESPACE_KERNEL, .rights = {{"*", "*"}}, .n_rights = 1};
+    (void)snprintf(actor->capability, sizeof(actor->capability), "root/%s", host->name);
+}
+
+static void add_schemas(struct genesis *plan)
+{
+    for (uint32_t i = 0; i < n_kernel_schemas; i++) {
+        if (kernel_schema_rules(&kernel_schemas[i]) > plan->rules_version)
+            continue;
+        struct genesis_schema *schema = &plan->schemas[plan->n_schemas++];
+        (void)snprintf(schema->type, sizeof(schema->type), "%s", kernel_schemas[i].type);
+        MUST(kernel_schema_digest(kernel_schemas[i].text, &schema->digest) == APM_OK);
+    }
+}
+
+static void draw_parameters(struct genesis_parameters *parameters)
+{
+    parameters->reads_open = !run_has("closed reads", 3);
+    if (!run.has_small_limits)
+        return;
+    parameters->leases_max = draw_scale(16, 256);
+    parameters->capabilities_max = draw_scale(16, 64);
+    parameters->actors_max = draw_scale(16, 64);
+    parameters->bundle_expiry_heights_max = draw_scale(100, 2000);
+    parameters->block_bundles_max = draw_scale(2, 64);
+    trace("at most %u leases; bundles expire within %u blocks", (unsigned)parameters->leases_max,
+          (unsigned)parameters->bundle_expiry_heights_max);
+}
+
+static void sign_genesis(struct genesis *plan)
+{
+    struct error_detail detail = {""};
+    json_t *json = NULL;
+
+    (void)snprintf(plan->name, sizeof(plan->name), "whole");
+    plan->created_ms = true_wall_ms() - 60000;
+    plan->t0_threshold = 2;
+    for (; plan->n_t0 < T0_KEYS; plan->n_t0++) {
+        sign_pair_new(&run.t0[plan->n_t0]);
+        plan->t0[plan->n_t0] = run.t0[plan->n_t0].public_key;
+    }
+    if (genesis_create(plan, &json, &detail) != APM_OK ||
+        genesis_sign(json, &run.t0[0], &detail) != APM_OK ||
+        genesis_sign(json, &run.t0[1], &detail) != APM_OK ||
+        genesis_from_json(json, &run.genesis, &detail) != APM_OK)
+        violation("the simulator", "genesis: %s", detail.text);
+    run.genesis_text = json_dumps(json, JSON_COMPACT);
+    json_decref(json);
+}
+
+/* One client may be behind a satellite link, or worse, for the whole run. */
+static void draw_distances(void)
+{
+    const uint32_t longest_us = draw_scale(200, 60000);
+    const uint32_t far = run.users[0].host->index,
+                   far_us = run_has("far client", 6) ? draw(300000, 1200000) : 0;
+
+    run.far_us = far_us;
+    trace("one-way delays up to %u us; %u us more for %s", longest_us, far_us,
+          run.users[0].host->name);
+    for (uint32_t a = 0; a < HOSTS_MAX; a++)
+        for (uint32_t b = 0; b < a; b++)
+            net_paths[a][b].delay_us = net_paths[b][a].delay_us =
+                draw(longest_us / 4, longest_us) + (a == far || b == far ? far_us : 0);
+}
+
+static void draw_sites(struct genesis *plan)
+{
+    plan->n_validators = run_has("more validators", 8) ? draw(5, 7) : 4;
+    for (uint32_t i = 0; i < plan->n_validators; i++)
+        plan->cards[i] = site_new()->card;
+    for (uint32_t i = 0; i < (plan->n_validators - 1) / 3; i++)
+        site_draw()->is_faulty = true;
+    run.fragile = site_draw();
+}
+
+void found_cluster(void)
+{
+    struct genesis *plan = genesis_new();
+
+    run.rules = plan->rules_version =
+        run_has("old rules", 6) ? draw(1, (uint32_t)rules_known - 1) : rules_known;
+    run.prunes = run_has("pruning", 2);
+    run.has_small_limits = run_has("small limits", 3);
+    run.has_liars = run_has("liars", 3);
+    run.state_interval = run_has("states", 2) || run.prunes ? draw_scale(100, 1600) : 250000;
+    run.n_users = draw(1, USERS_MAX);
+    trace("rules %u", (unsigned)run.rules);
+    draw_sites(plan);
+    add_user(plan, &run.admin, this_host());
+    for (uint32_t i = 0; i < run.n_users; i++)
+        add_user(plan, &run.users[i], host_new(phrase("c%u", i + 1).text));
+    add_schemas(plan);
+    draw_parameters(&plan->parameters);
+    sign_genesis(plan);
+    genesis_destroy(&plan);
+    draw_distances();
+    disk_put(this_host()->disk, GENESIS_PATH, run.genesis_text);
+    for (uint32_t i = 0; i < run.n_users; i++)
+        disk_put(run.users[i].host->disk, GENESIS_PATH, run.genesis_text);
+}

@@ -1,0 +1,129 @@
+/* The course of a run: trouble, healing, a last round of all workloads, and the final checks. */
+#include <inttypes.h>
+
+#include "tests/whole/checkers/history.h"
+#include "tests/whole/checkers/nodes.h"
+#include "tests/whole/database/server.h"
+#include "tests/whole/faults/faults.h"
+#include "tests/whole/run/run.h"
+#include "tests/whole/workloads/worker.h"
+
+/* For each stage after the faults have ended. The longest pause between retries is a minute. */
+#define PROGRESS_US (150 * SECOND)
+
+struct run run;
+
+static uint32_t words_used; /* of --only, a bit each */
+
+bool run_allows(const char *name)
+{
+    const char *word = run.only;
+
+    for (uint32_t i = 0; word != NULL && i < 32; i++) {
+        const size_t size = strcspn(word, ",");
+        if (size == strlen(name) && strncmp(word, name, size) == 0) {
+            words_used |= 1u << i;
+            return true;
+        }
+        word = word[size] != 0 ? word + size + 1 : NULL;
+    }
+    return run.only == NULL;
+}
+
+bool run_has(const char *feature, uint32_t rarity)
+{
+    return run.only != NULL ? run_allows(feature) : one_in(rarity);
+}
+
+/* A scenario with a mistyped word would pass without testing its subject. */
+static void expect_known_words(void)
+{
+    int n_words = run.only != NULL;
+
+    for (const char *at = run.only; at != NULL && *at != 0; at++)
+        n_words += *at == ',';
+    if (n_words != __builtin_popcount(words_used))
+        violation("the simulator", "word %d of --only is unknown", __builtin_ctz(~words_used) + 1);
+}
+
+static bool has_caught_up(const struct site *site, uint64_t height)
+{
+    const struct tables *tables = server_committed(server_of(site->host));
+
+    return site->is_removed || (tables != NULL && tables_last(tables, T_COMMITTED) >= height &&
+                                site_tell(site, "leases", "{\"resource\":\"none\"}"));
+}
+
+/* A node that would give up blocks which its settings keep waits for its operator. */
+static void consent_to_states(void)
+{
+    for (uint32_t i = 0; i < run.n_sites; i++) {
+        json_t *status = site_ask(&run.sites[i], "status", "{}");
+        char *text = json_dumps(status, JSON_COMPACT);
+        if (text != NULL && strstr(text, "from-state") != NULL)
+            (void)site_tell(&run.sites[i], "from_state", "{\"is_meant\":true}");
+        free(text);
+        json_decref(status);
+    }
+}
+
+static void *look_after_nodes(void *unused)
+{
+    for (;;) {
+        job_sleep(5 * SECOND);
+        check_databases();
+        if (run.phase != PHASE_TROUBLE)
+            consent_to_states();
+    }
+    return NULL;
+}
+
+static void await_nodes(void)
+{
+    const uint64_t height = history.height, until_us = true_us + PROGRESS_US;
+
+    for (uint32_t i = 0; i < run.n_sites; i++) {
+        while (!has_caught_up(&run.sites[i], height)) {
+            if (true_us > until_us)
+                violation("progress", "%s does not become current at block %" PRIu64,
+                          run.sites[i].host->name, height);
+            job_sleep(300 * MS);
+        }
+    }
+}
+
+static void enter_phase(enum run_phase phase, const char *name)
+{
+    run.phase = phase;
+    trace("---- %s ----", name);
+}
+
+void *run_main(void *unused)
+{
+    found_cluster();
+    run.trouble_until_us = draw_scale(10, 80) * SECOND;
+    for (uint32_t i = 0; i < run.n_sites; i++)
+        site_start(&run.sites[i]);
+    (void)job_start(this_job->process, look_after_nodes, NULL);
+    workers_start();
+    const struct job *governance = job_start(this_job->process, governance_main, NULL);
+    faults_run();
+
+    enter_phase(PHASE_HEALING, "the faults have ended");
+    await_nodes();
+    if (!governance->is_over)
+        job_wait(governance, true_us + PROGRESS_US);
+    if (!governance->is_over)
+        violation("progress", "the operator's change does not take effect");
+    await_nodes();
+
+    enter_phase(PHASE_CALM, "all nodes have caught up");
+    workers_finish(true_us + PROGRESS_US + 100 * run.far_us);
+    if (run_has("last power cut", 4))
+        faults_cut_all_power();
+    await_nodes();
+    check_databases();
+    expect_known_words();
+    servers_save_recordings(run.recording);
+    trace_pass();
+}

@@ -1,0 +1,108 @@
+/*
+ * run - the cluster that a seed has drawn, and the phase that its run is in.
+ */
+#ifndef APM2_WHOLE_RUN_H
+#define APM2_WHOLE_RUN_H
+
+#include <jansson.h>
+
+#include "common/platform/keys/genesis.h"
+#include "common/platform/os/buf.h"
+#include "tests/whole/system/job.h"
+
+#define SITES_MAX 8u
+#define USERS_MAX 4u
+#define T0_KEYS 3u
+#define GENESIS_PATH "/genesis.json"
+#define KEY_PATH "/actor.pem"
+
+/* A host with a node. */
+struct site {
+    struct host *host;
+    struct card card;
+    struct process *process; /* the newest */
+    uint64_t down_until_us;
+    uint64_t stored_at_start; /* the newest block in its database when that process began */
+    bool is_faulty;           /* one of at most f: it may lie, or have a wrong clock */
+    bool has_lied, has_stepped_clock, is_removed;
+    uint32_t lies; /* to peers, a bit each */
+};
+
+/* A host with a client program, whose key has all rights. */
+struct user {
+    struct host *host;
+    struct key key;
+};
+
+enum run_phase {
+    PHASE_TROUBLE,
+    PHASE_HEALING, /* the faults have ended */
+    PHASE_CALM,    /* all nodes have caught up, so each workload has to succeed */
+};
+
+extern struct run {
+    int (*node_main)(int argc, char **argv);
+    FILE *recording;
+    const char *only; /* see run_has */
+
+    enum run_phase phase;
+    uint64_t trouble_until_us, idle_until_us;
+    uint32_t n_sites, n_users;
+    struct site sites[SITES_MAX];
+    struct user users[USERS_MAX], admin;
+    struct site *fragile; /* the one that may lose its database */
+    struct sign_pair t0[T0_KEYS];
+    struct genesis *genesis;
+    char *genesis_text;
+    uint64_t rules; /* in force */
+    uint32_t state_interval;
+    uint64_t far_us; /* the further one-way delay of the first user */
+    bool prunes, has_small_limits, has_liars;
+} run;
+
+/* ---- run.c ---- */
+
+void *run_main(void *unused);
+/* Whether this run has the feature, as one in `rarity` has. With --only, it has those that are
+ * named. */
+bool run_has(const char *feature, uint32_t rarity);
+/* Whether a fault or a workload may be drawn. */
+bool run_allows(const char *name);
+
+/* ---- founding.c ---- */
+
+/* Draws the hosts, their network and genesis. */
+void found_cluster(void);
+
+/* ---- site.c ---- */
+
+/* With keys and settings, but not running. */
+struct site *site_new(void);
+/* From now on its node is started again whenever it has ended. */
+void site_start(struct site *site);
+void site_draw_settings(const struct site *site);
+/* NULL: this host has no node. */
+struct site *site_of(const struct host *host);
+struct site *site_draw(void);
+struct phrase site_key_path(const struct site *site);
+/* From now on the running job uses that host's disk; with NULL, its own again. */
+void visit(struct host *host);
+/* On the node's local socket. Returns the answer, or NULL for a refusal and for silence. */
+json_t *site_ask(const struct site *site, const char *verb, const char *args);
+bool site_tell(const struct site *site, const char *verb, const char *args);
+
+struct phrase hex_of(const void *bytes, size_t size);
+
+static inline uint64_t number_at(const json_t *object, const char *name)
+{
+    return (uint64_t)json_integer_value(json_object_get(object, name));
+}
+
+static inline const char *text_at(const json_t *object, const char *name)
+{
+    const char *text = json_string_value(json_object_get(object, name));
+
+    return text != NULL ? text : "";
+}
+
+#endif

@@ -1,0 +1,197 @@
+/* A node's host: its keys and settings, its supervisor, and its operator's socket. */
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include "common/platform/keys/keygen.h"
+#include "common/platform/os/file.h"
+#include "common/platform/service/admin.h"
+#include "common/pure/base/hash.h"
+#include "tests/e2e/honest.h"
+#include "tests/whole/database/server.h"
+#include "tests/whole/run/run.h"
+#include "tests/whole/system/disk.h"
+
+#define SETTINGS_PATH "/apm2.yaml"
+
+struct phrase hex_of(const void *bytes, size_t size)
+{
+    struct phrase hex;
+
+    MUST(2 * size < sizeof(hex.text));
+    hex_encode(bytes, size, hex.text);
+    return hex;
+}
+
+struct site *site_of(const struct host *host)
+{
+    for (uint32_t i = 0; i < run.n_sites; i++)
+        if (run.sites[i].host == host)
+            return &run.sites[i];
+    return NULL;
+}
+
+struct site *site_draw(void)
+{
+    return &run.sites[draw(0, run.n_sites - 1)];
+}
+
+struct phrase site_key_path(const struct site *site)
+{
+    return phrase("/%s/keys/%s.pem", site->host->name, site->host->name);
+}
+
+void visit(struct host *host)
+{
+    if (this_job->visited != NULL)
+        disk_sync_all(this_job->visited->disk);
+    this_job->visited = host;
+}
+
+/* ---- settings ---- */
+
+static void draw_limits(struct buf *text)
+{
+    static const struct {
+        const char *name;
+        uint32_t low, high;
+    } limits[] = {
+        {"mempool_bundles", 16, 256}, {"quota_per_actor", 2, 32}, {"quota_per_origin", 2, 32},
+        {"block_bundles", 1, 16},     {"verify_threads", 1, 3},   {"client_connections_max", 8, 16},
+    };
+
+    for (size_t i = 0; i < N_ELEMENTS(limits); i++)
+        if (one_in(2))
+            buf_printf(text, "%s: %u\n", limits[i].name, draw_scale(limits[i].low, limits[i].high));
+}
+
+static void draw_retention(struct buf *text)
+{
+    if (one_in(2))
+        buf_printf(text, "ledger_retention: %us\n", draw_scale(1, 16));
+    else
+        buf_printf(text, "ledger_retention: %uKiB\n", draw_scale(8, 256));
+    buf_printf(text, "ledger_min_age: %us\n", draw(0, 3));
+    buf_printf(text, "ledger_min_blocks: %u\n", draw_scale(1, 32) - 1);
+    if (!one_in(3))
+        buf_text(text, "ledger_archive: /archive\n");
+}
+
+void site_draw_settings(const struct site *site)
+{
+    const char *name = site->host->name;
+    struct buf text;
+
+    buf_init(&text, 4 * KIB);
+    buf_printf(&text, "state_interval: %u\n", run.state_interval);
+    if (run.has_small_limits)
+        draw_limits(&text);
+    if (run.prunes && !one_in(8))
+        draw_retention(&text);
+    struct phrase drawn = phrase("%s", buf_str(&text));
+    for (char *at = strchr(drawn.text, '\n'); at != NULL; at = strchr(at, '\n'))
+        *at = ' ';
+    trace("settings of %s: %s", name, drawn.text);
+    buf_printf(&text, "node: %s\naddress: %s\nrun_dir: /%s/run\nkey_file: %s\n", name, name, name,
+               site_key_path(site).text);
+    buf_text(&text,
+             "data_dir: /data\ndatabase: dbname=apm2\ngreeting_port: 0\ngenesis: " GENESIS_PATH
+             "\n");
+    disk_put(site->host->disk, SETTINGS_PATH, buf_str(&text));
+    buf_release(&text);
+}
+
+struct site *site_new(void)
+{
+    MUST(run.n_sites < SITES_MAX);
+    struct site *site = &run.sites[run.n_sites++];
+    struct host *host = host_new(phrase("n%u", run.n_sites).text);
+    const struct keygen_options options = {.id = host->name, .address = host->name};
+
+    site->host = host;
+    host->variable = host->value = HONEST_VARIABLE;
+    host->disk->sync_us = draw_scale(200, 10000);
+    host->wall_error_us = (int64_t)draw(0, 200000) - 100000;
+    host->block_us = one_in(4) ? draw_scale(100, 20000) : 0;
+    visit(host);
+    MUST(file_make_dirs(phrase("/%s/keys", host->name).text) == APM_OK &&
+         file_make_dirs("/data") == APM_OK && file_make_dirs("/archive") == APM_OK);
+    MUST(keygen_write(site_key_path(site).text, &options, &site->card, NULL) == APM_OK);
+    visit(NULL);
+    site_draw_settings(site);
+    if (run.recording != NULL)
+        server_begin_recording(server_of(host));
+    server_wipe(server_of(host));
+    return site;
+}
+
+/* ---- the supervisor ---- */
+
+static void *run_node(void *unused)
+{
+    char *argv[] = {"apm2-consensus", "--config", SETTINGS_PATH, NULL};
+
+    _exit(run.node_main(N_ELEMENTS(argv) - 1, argv));
+}
+
+static void run_once(struct site *site)
+{
+    const struct tables *tables = server_committed(server_of(site->host));
+
+    if (site->host->is_off)
+        host_boot(site->host);
+    site->stored_at_start = tables != NULL ? tables_last(tables, T_COMMITTED) : 0;
+    site->process = process_new(site->host);
+    (void)job_start(site->process, run_node, NULL);
+    while (!site->process->is_over)
+        job_wait(site->process, NEVER);
+    const int status = site->process->status;
+    if (WIFEXITED(status) && WEXITSTATUS(status) != 0)
+        violation("no abort", "%s exits with code %d", site->host->name, WEXITSTATUS(status));
+}
+
+static void *supervise(void *argument)
+{
+    struct site *site = argument;
+
+    for (;;) {
+        job_sleep(draw_scale(10, 1000) * MS);
+        if (true_us >= site->down_until_us)
+            run_once(site);
+    }
+    return NULL;
+}
+
+void site_start(struct site *site)
+{
+    disk_put(site->host->disk, GENESIS_PATH, run.genesis_text);
+    (void)job_start(this_job->process, supervise, site);
+}
+
+/* ---- the operator's socket ---- */
+
+json_t *site_ask(const struct site *site, const char *verb, const char *args)
+{
+    const struct phrase run_dir = phrase("/%s/run", site->host->name);
+    const struct admin_question question = {run_dir.text, "apm2-consensus", verb, args, 5000};
+    struct buf body;
+
+    buf_init(&body, JSON_BYTES_MAX);
+    enum apm_err err = admin_ask(&question, &body);
+    json_t *answer = err == APM_OK ? json_loads(buf_str(&body), 0, NULL) : NULL;
+    trace("asks %s for %s %.80s: %s %.200s", site->host->name, verb, args, apm_err_name(err),
+          buf_str(&body));
+    trace_count(phrase("query %s", verb).text, err == APM_OK ? "OK" : "fails");
+    if (err == APM_OK && answer == NULL)
+        violation("true answers", "the answer to %s is no JSON: %s", verb, buf_str(&body));
+    buf_release(&body);
+    return answer;
+}
+
+bool site_tell(const struct site *site, const char *verb, const char *args)
+{
+    json_t *answer = site_ask(site, verb, args);
+    const bool is_answered = answer != NULL;
+
+    json_decref(answer);
+    return is_answered;
+}

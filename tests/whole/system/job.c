@@ -1,0 +1,198 @@
+#include <errno.h>
+#include <sys/mman.h>
+
+#include "common/platform/os/mem.h"
+#include "tests/whole/system/job.h"
+
+#define JOBS_MAX 1024u
+#define STACK_BYTES ((size_t)8 * MIB)
+#define GUARD_BYTES ((size_t)64 * KIB)
+/* Room for the frames of `suspend` and swapcontext. */
+#define FRAME_BYTES 1024u
+/* A job that is woken begins within this time, so jobs run in many orders. */
+#define WAKE_US 40u
+
+uint64_t true_us;
+struct job *this_job;
+
+static ucontext_t scheduler;
+static struct job *jobs[JOBS_MAX];
+static uint8_t *spare_stacks[JOBS_MAX];
+static uint32_t n_jobs, n_spare_stacks;
+
+static __attribute__((noinline)) void suspend(void)
+{
+    int saved = errno;
+
+    this_job->stack_low = (uint8_t *)__builtin_frame_address(0) - FRAME_BYTES;
+    MUST(swapcontext(&this_job->context, &scheduler) == 0);
+    errno = saved;
+}
+
+static void enter(void)
+{
+    (void)this_job->run(this_job->argument);
+    this_job->is_over = true;
+    jobs_wake(this_job);
+    suspend();
+}
+
+static uint8_t *new_stack_top(void)
+{
+    if (n_spare_stacks > 0)
+        return spare_stacks[--n_spare_stacks];
+    uint8_t *bytes = mmap(NULL, GUARD_BYTES + STACK_BYTES, PROT_READ | PROT_WRITE,
+                          MAP_PRIVATE | MAP_ANONYMOUS | MAP_NORESERVE | MAP_STACK, -1, 0);
+    MUST(bytes != MAP_FAILED && mprotect(bytes, GUARD_BYTES, PROT_NONE) == 0);
+    return bytes + GUARD_BYTES + STACK_BYTES;
+}
+
+static struct job *add_job(struct process *process)
+{
+    struct job *job = mem_new(1, sizeof(*job));
+
+    MUST(n_jobs < JOBS_MAX);
+    job->process = process;
+    job->wake_us = true_us + draw(1, WAKE_US);
+    jobs[n_jobs++] = job;
+    return job;
+}
+
+static __attribute__((noinline)) void make_context(struct job *job)
+{
+    MUST(getcontext(&job->context) == 0);
+    job->context.uc_stack =
+        (stack_t){.ss_sp = job->stack_top - STACK_BYTES, .ss_size = STACK_BYTES};
+    makecontext(&job->context, enter, 0);
+}
+
+struct job *job_start(struct process *process, void *(*run)(void *argument), void *argument)
+{
+    struct job *job = add_job(process);
+
+    job->run = run;
+    job->argument = argument;
+    job->stack_top = new_stack_top();
+    make_context(job);
+    return job;
+}
+
+bool job_fork(struct process *child)
+{
+    this_job->new_child = add_job(child);
+    job_sleep(0);
+    return this_job->process == child;
+}
+
+void job_wait(const void *channel, uint64_t until_us)
+{
+    this_job->channel = channel;
+    this_job->wake_us = until_us;
+    suspend();
+    this_job->channel = NULL;
+}
+
+void job_sleep(uint64_t duration_us)
+{
+    job_wait(NULL, true_us + duration_us);
+}
+
+void job_join(const struct job *job)
+{
+    while (!job->is_over)
+        job_wait(job, NEVER);
+}
+
+void jobs_wake(const void *channel)
+{
+    for (uint32_t i = 0; i < n_jobs; i++)
+        if (jobs[i]->channel == channel && !jobs[i]->is_over)
+            jobs[i]->wake_us = least(jobs[i]->wake_us, true_us + draw(1, WAKE_US));
+}
+
+void jobs_end(const struct process *process)
+{
+    for (uint32_t i = 0; i < n_jobs; i++)
+        jobs[i]->is_over |= jobs[i]->process == process;
+}
+
+void job_stop_if_over(void)
+{
+    if (this_job->is_over)
+        suspend();
+}
+
+/* ---- the scheduler ---- */
+
+static void save_stack(struct job *job)
+{
+    size_t size = (size_t)(job->stack_top - job->stack_low);
+
+    job->stack_copy = mem_resize(job->stack_copy, size);
+    memcpy(job->stack_copy, job->stack_low, size);
+}
+
+static void exchange_stacks(struct job *leaving, const struct job *coming)
+{
+    save_stack(leaving);
+    memcpy(coming->stack_low, coming->stack_copy, (size_t)(coming->stack_top - coming->stack_low));
+}
+
+static void complete_fork(struct job *parent)
+{
+    struct job *child = parent->new_child;
+
+    child->forked_from = parent;
+    child->context = parent->context;
+    child->stack_top = parent->stack_top;
+    child->stack_low = parent->stack_low;
+    save_stack(child);
+    parent->new_child = NULL;
+}
+
+/* A stack holds pointers into itself, so a forked child has to run at its parent's addresses. */
+static __attribute__((noinline)) void resume(struct job *job)
+{
+    if (job->forked_from != NULL)
+        exchange_stacks(job->forked_from, job);
+    this_job = job;
+    MUST(swapcontext(&scheduler, &job->context) == 0);
+    this_job = NULL;
+    if (job->forked_from != NULL)
+        exchange_stacks(job, job->forked_from);
+    if (job->new_child != NULL)
+        complete_fork(job);
+}
+
+/* Also drops the jobs that have ended. */
+static struct job *earliest_job(void)
+{
+    struct job *first = NULL;
+    uint32_t n_kept = 0;
+
+    for (uint32_t i = 0; i < n_jobs; i++) {
+        struct job *job = jobs[i];
+        if (job->is_over && job->forked_from == NULL)
+            spare_stacks[n_spare_stacks++] = job->stack_top;
+        if (job->is_over)
+            continue;
+        jobs[n_kept++] = job;
+        if (first == NULL || job->wake_us < first->wake_us)
+            first = job;
+    }
+    n_jobs = n_kept;
+    return first;
+}
+
+void jobs_run(void)
+{
+    for (;;) {
+        struct job *job = earliest_job();
+        MUST(job != NULL && job->wake_us != NEVER);
+        true_us = most(true_us, job->wake_us) + draw(0, 1);
+        if (true_us < job->process->host->frozen_until_us)
+            job->wake_us = job->process->host->frozen_until_us + draw(0, WAKE_US);
+        else
+            resume(job);
+    }
+}

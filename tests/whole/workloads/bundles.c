@@ -1,0 +1,119 @@
+/* A program without a session signs bundles itself, and sends them more than once. */
+#include "tests/whole/workloads/worker.h"
+
+#define BUNDLES_MAX 12u
+
+struct sender {
+    struct apm2_cluster *cluster;
+    struct apm2_key *key;
+    uint32_t n;
+    struct apm2_bundle *bundles[BUNDLES_MAX];
+};
+
+static struct apm2_bundle *sign_bundle(const struct sender *sender)
+{
+    const struct phrase json =
+        phrase("{'type':'LeaseIssued','payload':{'resource':'raw/%s','holder':'raw','ttl_ms':100}}",
+               unique_name().text);
+    struct apm2_event *event = NULL;
+    struct apm2_bundle *bundle = NULL;
+
+    MUST(apm2_event_new(sender->cluster, json.text, strlen(json.text), &event, NULL));
+    const struct apm2_event *const events[] = {event};
+    struct apm2_draft draft = {.nonce = apm2_nonce(), .events = events, .n_events = 1};
+    draft.expiry_height = history.height + draw_scale(2, 90);
+    MUST(apm2_bundle_new(sender->cluster, sender->key, &draft, &bundle, NULL));
+    apm2_event_free(&event);
+    return bundle;
+}
+
+static uint32_t draw_node(const struct sender *sender)
+{
+    return draw(0, apm2_cluster_n_nodes(sender->cluster) - 1);
+}
+
+static void check_outcome(const struct apm2_bundle *bundle, const struct apm2_reply *reply)
+{
+    const struct past_record *first = NULL;
+
+    trace_count("checked", "outcomes of bundles");
+    for (const struct past_record *record = history.records;
+         record < history.records + history.n_records; record++) {
+        if (memcmp(record->bundle.b, bundle->id, APM2_HASH_BYTES) != 0)
+            continue;
+        if (first != NULL && record->code == 0)
+            violation("at most once", "block %" PRIu64 " applies a bundle again", record->height);
+        first = first != NULL ? first : record;
+    }
+    if (first == NULL ? reply->height != 0
+                      : reply->height != first->height || reply->n_codes != 1 ||
+                            reply->codes[0] != first->code)
+        violation("true answers", "a bundle of block %" PRIu64 " gets an outcome of block %" PRIu64,
+                  first != NULL ? first->height : 0, reply->height);
+}
+
+/* One node's word is not checked, because it may lie. */
+static void send_to_one(const struct sender *sender)
+{
+    const uint64_t until_us = true_us + draw_scale(100, 2000) * MS;
+    struct apm2_client *client = NULL;
+    struct apm2_reply reply;
+    size_t n_sent = 0;
+
+    if (!apm2_client_new(sender->cluster, draw_node(sender), &client, NULL))
+        return;
+    while (true_us < until_us) {
+        n_sent += apm2_client_submit_many(
+            client, n_sent, (const struct apm2_bundle *const *)sender->bundles + n_sent,
+            sender->n - n_sent, NULL);
+        apm2_client_wait(&client, 1, 200);
+        while (apm2_client_next(client, &reply))
+            continue;
+    }
+    apm2_client_close(&client);
+}
+
+static void send_to_panel(const struct sender *sender)
+{
+    const uint64_t until_us = true_us + 10 * SECOND;
+    struct apm2_panel *panel = NULL;
+    struct apm2_reply reply;
+    uint32_t n_sent = 0, n_settled = 0;
+
+    if (!apm2_panel_new(sender->cluster, draw_node(sender), false, &panel, NULL))
+        return;
+    while (n_settled < sender->n && true_us < until_us) {
+        while (n_sent < sender->n &&
+               apm2_panel_submit(panel, n_sent, sender->bundles[n_sent], NULL))
+            n_sent++;
+        apm2_panel_wait(panel, 200);
+        while (apm2_panel_next(panel, &reply)) {
+            if (reply.kind == APM2_OUTCOME)
+                check_outcome(sender->bundles[reply.request], &reply);
+            if (reply.kind != APM2_ACCEPTED)
+                apm2_panel_forget(panel, reply.request);
+            n_settled += reply.kind != APM2_ACCEPTED;
+        }
+    }
+    trace("a panel has settled %u of %u bundles", n_settled, sender->n);
+    apm2_panel_close(&panel);
+}
+
+void step_submit_bundles(struct worker *worker)
+{
+    struct sender sender = {.n = draw_scale(1, BUNDLES_MAX)};
+
+    MUST(apm2_cluster_open(GENESIS_PATH, &sender.cluster, NULL) &&
+         apm2_key_read(KEY_PATH, &sender.key, NULL));
+    for (uint32_t i = 0; i < sender.n; i++)
+        sender.bundles[i] = sign_bundle(&sender);
+    if (one_in(2))
+        send_to_one(&sender);
+    send_to_panel(&sender);
+    job_sleep(draw_scale(10, run.phase == PHASE_TROUBLE ? 10000 : 100) * MS);
+    send_to_panel(&sender);
+    for (uint32_t i = 0; i < sender.n; i++)
+        free(sender.bundles[i]);
+    apm2_key_close(&sender.key);
+    apm2_cluster_close(&sender.cluster);
+}

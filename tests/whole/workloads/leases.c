@@ -1,0 +1,131 @@
+/* Clients compete for a few leases, with and without queues. */
+#include "common/pure/governance/rules.h"
+#include "tests/whole/workloads/worker.h"
+
+#define NOT_TAKEN "LEASE_CONFLICT LEASE_LOST" NO_ROOM
+
+static bool is_still_held(const struct apm2_held *held, struct past_change *grant)
+{
+    const uint64_t asked_us = true_us, left_ms = apm2_held_left_ms(held);
+
+    if (left_ms > 0)
+        check_promise(grant, asked_us + left_ms * MS);
+    return left_ms > 0;
+}
+
+static void confirm_holding(struct worker *worker, struct apm2_held *held,
+                            const struct past_change *grant)
+{
+    const uint64_t height = history.height;
+
+    if (worker_note(worker, "check", apm2_lease_check(held, &worker->detail), "LEASE_LOST") &&
+        history_at(OF_LEASE, grant->name, height) != grant)
+        violation("one holder", "the check of %s passes after its end", grant->name);
+}
+
+static void put_on_lease(struct worker *worker, const struct apm2_held *held)
+{
+    const struct phrase name = draw_object(), value = unique_name();
+    const struct apm2_change change = {.name = name.text,
+                                       .value = value.text,
+                                       .value_size = strlen(value.text),
+                                       .lease = apm2_held_resource(held),
+                                       .lease_id = apm2_held_id(held)};
+    uint64_t revision = 0;
+    const bool is_ok = worker_note(
+        worker, phrase("put %s", value.text).text,
+        apm2_object_put(worker->session, &change, APM2_ANY_REVISION, &revision, &worker->detail),
+        "LEASE_LOST LEASE_NOT_HOLDER" NO_ROOM);
+
+    check_write(worker, value.text, is_ok, revision);
+}
+
+static void hold(struct worker *worker, struct apm2_held *held, struct past_change *grant)
+{
+    const uint64_t until_us =
+        true_us + draw_scale(20, run.phase == PHASE_TROUBLE ? 20000 : 2000) * MS;
+
+    MUST(apm2_call_loss(held, worker_next_call(worker), NULL));
+    while (is_still_held(held, grant) && true_us < until_us) {
+        if (one_in(10))
+            confirm_holding(worker, held, grant);
+        else if (one_in(10) && run.rules >= RULES_OBJECTS)
+            put_on_lease(worker, held);
+        else if (apm2_call_wait(worker->call, draw(1, 500)))
+            break;
+    }
+    apm2_call_close(&worker->call);
+}
+
+static void give_back(struct worker *worker, struct apm2_held *held, struct past_change *grant)
+{
+    grant->promised_until_us = 0;
+    if (one_in(8)) {
+        apm2_session_close(&worker->session);
+        (void)apm2_lease_release(&held, NULL);
+    } else {
+        (void)worker_note(worker, "release", apm2_lease_release(&held, &worker->detail),
+                          "LEASE_LOST");
+    }
+}
+
+void step_hold_lease(struct worker *worker)
+{
+    const struct phrase resource = draw_resource(), holder = unique_name();
+    struct apm2_lease_options options = {
+        .size = sizeof(options), .resource = resource.text, .holder = holder.text};
+    const uint64_t n_records = history.n_records;
+
+    options.is_standalone = one_in(2);
+    options.ttl_ms = run.phase != PHASE_TROUBLE ? 20000 : one_in(2) ? 0 : draw_scale(1000, 16000);
+    options.wait_ms = one_in(3) ? 0 : draw_scale(500, 16000);
+    options.timeout_ms = options.wait_ms + draw_timeout_ms();
+    const bool has_started =
+        apm2_call_take(worker->session, &options, worker_next_call(worker), &worker->detail);
+    if (run.phase == PHASE_TROUBLE && one_in(8)) {
+        job_sleep(draw_scale(1, 2000) * MS); /* and then the call is cancelled */
+        return;
+    }
+    if (!worker_await(worker, phrase("take %s as %s", resource.text, holder.text).text, has_started,
+                      NOT_TAKEN))
+        return;
+    struct apm2_held *held = apm2_call_held(worker->call);
+    struct past_change *grant =
+        check_grant(resource.text, holder.text, apm2_held_token(held), n_records);
+    hold(worker, held, grant);
+    if (options.is_standalone && one_in(6))
+        apm2_held_leave(&held);
+    else
+        give_back(worker, held, grant);
+}
+
+/* As `apm2 lease acquire` does: nobody renews the lease. */
+void step_acquire_lease(struct worker *worker)
+{
+    const struct phrase holder = unique_name();
+    const bool is_own = one_in(3);
+    const struct phrase resource = is_own ? phrase("own/%s", holder.text) : draw_resource();
+    struct apm2_acquisition options = {.resource = resource.text, .holder = holder.text};
+    const uint64_t n_records = history.n_records;
+    struct apm2_receipt receipt;
+
+    options.ttl_ms = draw_scale(500, is_own ? 120000 : 6000);
+    options.wait_ms = run.rules >= RULES_QUEUES && one_in(2) ? draw_scale(500, 10000) : 0;
+    options.timeout_ms = draw_timeout_ms();
+    options.request_id = one_in(2) ? holder.text : NULL;
+    if (!worker_await(
+            worker, phrase("acquire %s as %s", resource.text, holder.text).text,
+            apm2_call_acquire(worker->session, &options, worker_next_call(worker), &worker->detail),
+            NOT_TAKEN)) {
+        (void)apm2_lease_await(worker->session, resource.text, draw(1, 2000));
+        return;
+    }
+    apm2_call_receipt(worker->call, &receipt);
+    (void)check_grant(resource.text, holder.text, receipt.lease.token, n_records);
+    if (one_in(2))
+        (void)worker_apply(worker, "LeaseReleased",
+                           phrase("'resource':'%s','lease_id':'%s'", resource.text,
+                                  hex_of(receipt.lease.id, APM2_HASH_BYTES).text)
+                               .text,
+                           "LEASE_LOST");
+}

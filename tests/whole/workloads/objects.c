@@ -1,0 +1,139 @@
+/* Clients write, read and list a few objects. */
+#include <poll.h>
+
+#include "common/platform/os/mem.h"
+#include "tests/whole/workloads/worker.h"
+
+#define NOT_WRITTEN "REVISION_MISMATCH LEASE_NOT_HOLDER" NO_ROOM
+#define BURST_MAX 64u
+
+void check_write(const struct worker *worker, const char *value, bool is_ok, uint64_t revision)
+{
+    trace_count("checked", "writes");
+    if (is_ok && (revision == 0 || history_revision_of(value) != revision))
+        violation("true answers",
+                  "the write %.30s is reported at revision %" PRIu64
+                  ", and the ledger says %" PRIu64,
+                  value, revision, history_revision_of(value));
+    if (!is_ok && !worker_got(worker, "UNDECIDED"))
+        history_forbid(value);
+}
+
+static struct apm2_change new_put(const char *name)
+{
+    const int size = one_in(8) ? (int)draw_scale(100, 24000) : 0;
+    char *value = mem_printf("%-*s", size, unique_name().text);
+
+    return (struct apm2_change){.name = name, .value = value, .value_size = strlen(value)};
+}
+
+static uint64_t read_revision(struct worker *worker, const char *name)
+{
+    const uint64_t height = history.height;
+    struct apm2_object *object = NULL;
+
+    if (!worker_note(worker, phrase("get %s", name).text,
+                     apm2_object_get(worker->session, name, &object, &worker->detail), ""))
+        return 0;
+    const uint64_t revision = object != NULL ? object->revision : 0;
+    struct view view = view_new(OF_OBJECT, name);
+    if (object != NULL)
+        view_add(&view, object->name, revision - 1, object->value);
+    check_view(&view, height, history.height);
+    free(object);
+    return revision;
+}
+
+static bool send_change(struct worker *worker, struct apm2_transaction *transaction,
+                        uint64_t *ret_revision)
+{
+    transaction->timeout_ms = draw_timeout_ms();
+    return worker_note(
+        worker, phrase("change %.12s", (const char *)transaction->changes->value).text,
+        apm2_objects_change(worker->session, transaction, ret_revision, &worker->detail),
+        NOT_WRITTEN);
+}
+
+void step_write_objects(struct worker *worker)
+{
+    const struct phrase name = draw_object(), other = draw_object(), id = unique_name();
+    const struct apm2_change changes[] = {new_put(name.text),
+                                          {.name = other.text, .is_delete = true}};
+    const struct apm2_range_expectation range = {PLAIN_PREFIX "0", PLAIN_PREFIX "2", 2,
+                                                 history.n_records};
+    struct apm2_expectation expectation = {name.text, 0};
+    struct apm2_transaction transaction = {.size = sizeof(transaction),
+                                           .expectations = &expectation,
+                                           .ranges = &range,
+                                           .changes = changes};
+    uint64_t revision = 0;
+
+    transaction.n_changes = strcmp(name.text, other.text) != 0 && one_in(4) ? 2 : 1;
+    transaction.n_ranges = one_in(10);
+    transaction.n_expectations = one_in(2);
+    if (transaction.n_expectations > 0)
+        expectation.revision = read_revision(worker, name.text);
+    /* A request id counts only until the first bundle expires, which small limits make soon. */
+    transaction.request_id = !run.has_small_limits && one_in(3) ? id.text : NULL;
+    const bool is_ok = send_change(worker, &transaction, &revision);
+    if (is_ok || transaction.request_id == NULL)
+        check_write(worker, changes->value, is_ok, revision);
+    if (transaction.request_id != NULL && send_change(worker, &transaction, &revision))
+        check_write(worker, changes->value, true, revision);
+    free((void *)changes->value);
+}
+
+/* Many calls at once from an event loop, so that the library merges them. */
+void step_write_burst(struct worker *worker)
+{
+    const uint32_t n = draw_scale(2, BURST_MAX);
+    struct pollfd done = {.fd = apm2_session_fd(worker->session), .events = POLLIN};
+
+    for (uint32_t i = 0; i < n; i++) {
+        const struct phrase name = phrase(PLAIN_PREFIX "many/%03u", draw(0, 300));
+        const struct apm2_change change = new_put(name.text);
+        const struct apm2_transaction transaction = {.size = sizeof(transaction),
+                                                     .changes = &change,
+                                                     .n_changes = 1,
+                                                     .timeout_ms = draw_timeout_ms()};
+        struct apm2_call *call = NULL;
+        MUST(apm2_call_change(worker->session, &transaction, &call, NULL));
+        apm2_call_set_context(call, (void *)change.value);
+    }
+    for (uint32_t i = 0; i < n; i++) {
+        struct apm2_call *call;
+        while ((call = apm2_session_next(worker->session)) == NULL)
+            (void)poll(&done, 1, -1);
+        char *value = apm2_call_context(call);
+        const bool is_ok = worker_note(worker, phrase("change %.12s", value).text,
+                                       apm2_call_result(call, &worker->detail), NOT_WRITTEN);
+        check_write(worker, value, is_ok, apm2_call_revision(call));
+        apm2_call_close(&call);
+        free(value);
+    }
+    job_sleep(n * 100 * MS);
+}
+
+void step_read_objects(struct worker *worker)
+{
+    const struct apm2_selection selection = {
+        .size = sizeof(selection), .prefix = PLAIN_PREFIX, .timeout_ms = draw_timeout_ms()};
+
+    (void)read_revision(worker, draw_object().text);
+    const uint64_t height = history.height;
+    if (!worker_await(
+            worker, "list",
+            apm2_call_list(worker->session, &selection, worker_next_call(worker), &worker->detail),
+            ""))
+        return;
+    const struct apm2_objects *objects = apm2_call_objects(worker->call);
+    struct view view = view_new(OF_OBJECT, PLAIN_PREFIX);
+    for (size_t i = 0; i < objects->n; i++) {
+        if (i > 0 && strcmp(objects->list[i - 1]->name, objects->list[i]->name) >= 0)
+            violation("true answers", "a list is out of order at %s", objects->list[i]->name);
+        view_add(&view, objects->list[i]->name, objects->list[i]->revision - 1,
+                 objects->list[i]->value);
+    }
+    MUST(objects->count == objects->n && (objects->n > 8 || apm2_call_json(worker->call) != NULL));
+    check_view_at(&view, height, objects->revision);
+}

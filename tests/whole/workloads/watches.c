@@ -1,0 +1,195 @@
+/* Clients watch leases, objects or records. Each item has to be the next one of the history. */
+#include "common/pure/governance/rules.h"
+#include "tests/whole/checkers/nodes.h"
+#include "tests/whole/workloads/worker.h"
+
+#define PROMISE "complete and ordered watches"
+
+struct watcher {
+    struct worker *worker;
+    struct apm2_watch *watch;
+    struct apm2_watch_options options;
+    bool is_of_records;
+    struct view present; /* its subject and prefix select the changes */
+    bool is_from_now, has_begun, has_ended;
+    bool may_skip;   /* until its first item, a watch from "oldest" skips what is pruned */
+    uint64_t height; /* when it was opened */
+    uint64_t next;   /* in the history's records or changes */
+    uint64_t seq;    /* it has told everything before this record */
+};
+
+static void open_watch(struct watcher *watcher, const char *from)
+{
+    struct worker *worker = watcher->worker;
+
+    watcher->may_skip = strcmp(from, "oldest") == 0;
+    watcher->options.from = from;
+    watcher->options.timeout_ms = draw_timeout_ms();
+    const char *kind = watcher->is_of_records                 ? "records"
+                       : watcher->present.subject == OF_LEASE ? "leases"
+                                                              : "objects";
+    const bool is_open = (watcher->is_of_records                 ? apm2_watch_records
+                          : watcher->present.subject == OF_LEASE ? apm2_watch_leases
+                                                                 : apm2_watch_objects)(
+        worker->session, &watcher->options, &watcher->watch, &worker->detail);
+    MUST(worker_note(worker,
+                     phrase("watch %s %s from %s", kind, watcher->present.prefix, from).text,
+                     is_open, ""));
+    watcher->options.from = NULL;
+}
+
+static void begin_at(struct watcher *watcher, uint64_t seq)
+{
+    watcher->has_begun = true;
+    watcher->seq = seq;
+    watcher->next = watcher->is_of_records ? seq : 0;
+    while (!watcher->is_of_records && watcher->next < history.n_changes &&
+           history.changes[watcher->next].seq < seq)
+        watcher->next++;
+}
+
+/* A watch without present items tells only in its progress where it has begun. */
+static void find_beginning(struct watcher *watcher)
+{
+    const struct apm2_watch_progress progress = apm2_watch_progress(watcher->watch);
+
+    if (!progress.has_begun || (watcher->is_from_now && !watcher->is_of_records))
+        return;
+    if (watcher->is_from_now && (progress.first < history.blocks[watcher->height].n_records ||
+                                 progress.first > history.n_records))
+        violation(PROMISE, "a watch from now begins at record %" PRIu64, progress.first);
+    if (!watcher->is_from_now && progress.first > 0)
+        check_pruned(progress.first - 1);
+    begin_at(watcher, progress.first);
+}
+
+/* The number of the record that has to come next. NEVER: the history has none yet. */
+static uint64_t due_seq(struct watcher *watcher)
+{
+    if (watcher->is_of_records)
+        return watcher->next < history.n_records ? watcher->next : NEVER;
+    for (; watcher->next < history.n_changes; watcher->next++) {
+        const struct past_change *change = &history.changes[watcher->next];
+        if (change->subject == watcher->present.subject &&
+            has_prefix(change->name, watcher->present.prefix))
+            return change->seq;
+    }
+    return NEVER;
+}
+
+static void take_present(struct watcher *watcher, const struct apm2_item *item)
+{
+    if (item->kind == APM2_ITEM_HELD)
+        view_add(&watcher->present, item->resource, item->token, item->holder);
+    else if (item->kind == APM2_ITEM_OBJECT)
+        view_add(&watcher->present, item->resource, item->revision - 1, item->object->value);
+    else if (item->kind != APM2_ITEM_LISTED && item->kind != APM2_ITEM_FREE)
+        violation(PROMISE, "a change comes before the present state: %.300s", item->json);
+    if (item->kind != APM2_ITEM_LISTED && watcher->options.resource == NULL)
+        return;
+    begin_at(watcher, apm2_watch_progress(watcher->watch).first);
+    check_view_at(&watcher->present, watcher->height, watcher->seq);
+}
+
+static bool is_same_change(const struct past_change *change, const struct apm2_item *item)
+{
+    if (change->kind != item->kind || strcmp(change->name, item->resource) != 0)
+        return false;
+    if (item->kind == APM2_ITEM_GRANTED)
+        return item->token == change->seq && strcmp(item->holder, change->text) == 0;
+    return item->kind != APM2_ITEM_PUT || strcmp(item->object->value, change->text) == 0;
+}
+
+static void take_change(struct watcher *watcher, const struct apm2_item *item)
+{
+    const uint64_t due = due_seq(watcher);
+
+    watcher->has_ended = item->kind == APM2_ITEM_END;
+    if (watcher->has_ended && due < history.blocks[watcher->height].n_records)
+        violation(PROMISE, "a watch ends before record %" PRIu64, due);
+    if (watcher->has_ended)
+        return;
+    trace_count("checked", "items of watches");
+    if (item->seq != due ||
+        (!watcher->is_of_records && !is_same_change(&history.changes[watcher->next], item)))
+        violation(PROMISE, "record %" PRId64 " is due, but this comes: %.300s", (int64_t)due,
+                  item->json);
+    if (watcher->is_of_records)
+        check_record(due, item->json);
+    watcher->seq = due;
+    watcher->next++;
+}
+
+/* Takes one transaction, if it comes soon. False: the watch has failed or ended. */
+static bool read_on(struct watcher *watcher)
+{
+    struct worker *worker = watcher->worker;
+    const struct apm2_item *item = NULL;
+
+    if (one_in(8) && apm2_call_watch(watcher->watch, worker_next_call(worker), NULL))
+        (void)apm2_call_wait(worker->call, 500);
+    do {
+        if (!apm2_watch_next(watcher->watch, 500, &item, &worker->detail)) {
+            if (worker_got(worker, "PRUNED"))
+                check_pruned(watcher->seq);
+            return worker_note(worker, "watch", false, "PRUNED");
+        }
+        if (!watcher->has_begun || watcher->may_skip)
+            find_beginning(watcher);
+        watcher->may_skip &= item == NULL;
+        if (item != NULL)
+            (watcher->has_begun ? take_change : take_present)(watcher, item);
+    } while (item != NULL && item->n_following > 0);
+    return !watcher->has_ended;
+}
+
+/* For some time, and then until it has told all that had happened by then. */
+static bool follow(struct watcher *watcher)
+{
+    const uint64_t until_us =
+        true_us + draw_scale(200, run.phase == PHASE_TROUBLE ? 20000 : 1000) * MS;
+
+    while (true_us < until_us || !watcher->has_begun)
+        if (!read_on(watcher))
+            return false;
+    const uint64_t n_records = history.n_records;
+    if (!watcher->is_of_records && watcher->present.subject == OF_OBJECT && one_in(2))
+        (void)apm2_call_watch_reach(watcher->watch, n_records, 0, worker_next_call(watcher->worker),
+                                    NULL);
+    while (due_seq(watcher) < n_records)
+        if (!read_on(watcher))
+            return false;
+    return true;
+}
+
+void step_follow_watch(struct worker *worker)
+{
+    struct watcher watcher = {.worker = worker,
+                              .options.size = sizeof(watcher.options),
+                              .height = history.height,
+                              .is_of_records = one_in(3)};
+    const enum subject subject =
+        !watcher.is_of_records && run.rules >= RULES_OBJECTS && one_in(2) ? OF_OBJECT : OF_LEASE;
+    const struct phrase name = subject == OF_LEASE ? draw_resource() : draw_object();
+
+    watcher.present = view_new(subject, subject == OF_OBJECT ? PLAIN_PREFIX : "");
+    if (!watcher.is_of_records && one_in(3))
+        watcher.options.resource = watcher.present.prefix = name.text;
+    else
+        watcher.options.prefix = watcher.present.prefix;
+    watcher.is_from_now = one_in(2);
+    watcher.options.ends_at_newest = watcher.is_of_records && !watcher.is_from_now && one_in(2);
+    if (watcher.is_from_now || one_in(2)) {
+        open_watch(&watcher, watcher.is_from_now ? "now" : "oldest");
+    } else {
+        begin_at(&watcher, history.blocks[draw(0, (uint32_t)history.height)].n_records);
+        open_watch(&watcher, phrase("%" PRIu64, watcher.seq + (subject == OF_OBJECT)).text);
+    }
+    while (follow(&watcher) && run.phase == PHASE_TROUBLE && one_in(2)) {
+        const struct phrase cursor = phrase("%s", apm2_watch_cursor(watcher.watch));
+        apm2_watch_close(&watcher.watch);
+        job_sleep(draw_scale(10, 10000) * MS);
+        open_watch(&watcher, cursor.text);
+    }
+    apm2_watch_close(&watcher.watch);
+}

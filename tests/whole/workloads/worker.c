@@ -1,0 +1,189 @@
+#include "common/platform/os/mem.h"
+#include "tests/whole/workloads/worker.h"
+
+#define WORKERS_OF_USER 4u
+/* A worker may fail so often after all nodes have caught up: its connections may still be stale. */
+#define CALM_FAILURES_MAX 2u
+
+/* What faults may cause in any call. */
+static const char passing_errors[] =
+    "TIMED_OUT UNDECIDED UNREACHABLE NOT_CURRENT BUSY DB_UNREACHABLE";
+
+#define WORKLOAD_ROW(name, rules, weight) {#name, rules, weight, step_##name},
+static const struct workload {
+    const char *name;
+    uint64_t rules;
+    uint32_t weight;
+    void (*step)(struct worker *worker);
+} workloads[] = {WORKLOADS(WORKLOAD_ROW)};
+
+static struct worker workers[USERS_MAX * WORKERS_OF_USER];
+static uint32_t n_workers;
+
+/* ---- for the steps ---- */
+
+struct apm2_session *worker_open_session(const char *key_path)
+{
+    struct apm2_session *session = NULL;
+    struct apm2_error_detail detail;
+
+    if (!apm2_session_open(GENESIS_PATH, key_path, &session, &detail))
+        violation("true answers", "no session: %s", detail.text);
+    /* By default, a read falls back on the word of one node. */
+    if (run.has_liars || one_in(2))
+        apm2_session_set_reads(session, APM2_READS_CONFIRMED);
+    if (one_in(2))
+        apm2_session_prefer(session, draw(0, run.genesis->n_validators - 1));
+    return session;
+}
+
+uint64_t draw_timeout_ms(void)
+{
+    return run.phase == PHASE_TROUBLE ? draw_scale(500, 30000) : 30000 + 30 * run.far_us / MS;
+}
+
+struct phrase unique_name(void)
+{
+    static uint32_t n;
+
+    return phrase("%s-%05u", this_host()->name, ++n);
+}
+
+static bool is_among(const char *word, const char *words)
+{
+    return strstr(phrase(" %s ", words).text, phrase(" %s ", word).text) != NULL;
+}
+
+bool worker_note(struct worker *worker, const char *what, bool is_ok, const char *refusals)
+{
+    struct apm2_error_detail *detail = &worker->detail;
+
+    if (is_ok)
+        *detail = (struct apm2_error_detail){.error = "OK"};
+    trace("#%d %s: %s %s", (int)(worker - workers), what, detail->error, detail->text);
+    trace_count(phrase("call %.*s", (int)strcspn(what, " "), what).text, detail->error);
+    if (is_ok || is_among(detail->error, refusals))
+        return is_ok;
+    worker->has_failed = true;
+    if (!is_among(detail->error, passing_errors))
+        violation("true answers", "%s fails with %s: %s", what, detail->error, detail->text);
+    return false;
+}
+
+struct apm2_call **worker_next_call(struct worker *worker)
+{
+    apm2_call_close(&worker->call);
+    return &worker->call;
+}
+
+bool worker_await(struct worker *worker, const char *what, bool has_started, const char *refusals)
+{
+    trace("#%d %s ...", (int)(worker - workers), what);
+    return worker_note(worker, what,
+                       has_started && apm2_call_wait(worker->call, APM2_FOREVER) &&
+                           apm2_call_result(worker->call, &worker->detail),
+                       refusals);
+}
+
+bool worker_apply(struct worker *worker, const char *type, const char *fields, const char *refusals)
+{
+    char *json = mem_printf("{\"type\":\"%s\",\"payload\":{%s}}", type, fields);
+    const bool is_ok =
+        apm2_session_apply(worker->session, json, draw_timeout_ms(), &worker->detail);
+
+    free(json);
+    return worker_note(worker, phrase("%s %.60s", type, fields).text, is_ok, refusals);
+}
+
+json_t *worker_ask(struct worker *worker, const char *verb, const char *args, const char *refusals)
+{
+    const struct apm2_question question = {verb, args, draw_timeout_ms()};
+    char *text = NULL;
+
+    if (!worker_note(worker, phrase("%s %s", verb, args).text,
+                     apm2_session_ask(worker->session, &question, &text, &worker->detail),
+                     refusals))
+        return NULL;
+    json_t *answer = json_loads(text, 0, NULL);
+    if (answer == NULL || strstr(text, "impostor") != NULL || strstr(text, "sundial") != NULL)
+        violation("true answers", "%s gives %.300s", verb, text);
+    free(text);
+    return answer;
+}
+
+/* ---- the workers ---- */
+
+static void take_step(struct worker *worker)
+{
+    if (worker->session == NULL)
+        worker->session = worker_open_session(KEY_PATH);
+    worker->has_failed = false;
+    if (run.rules >= worker->workload->rules)
+        worker->workload->step(worker);
+    apm2_call_close(&worker->call);
+    if (one_in(20))
+        apm2_session_close(&worker->session);
+}
+
+static void *work(void *argument)
+{
+    struct worker *worker = argument;
+
+    while (run.phase != PHASE_CALM) {
+        take_step(worker);
+        job_sleep(draw(1, run.phase == PHASE_TROUBLE ? worker->pause_ms : 3000) * MS);
+        job_wait(NULL, run.idle_until_us);
+    }
+    for (uint32_t n_failures = 0; n_failures == 0 || worker->has_failed; n_failures++) {
+        if (n_failures > CALM_FAILURES_MAX)
+            violation("progress", "#%d %s keeps failing in a healthy cluster: %s",
+                      (int)(worker - workers), worker->workload->name, worker->detail.text);
+        job_sleep(n_failures * 5 * SECOND);
+        take_step(worker);
+    }
+    apm2_session_close(&worker->session);
+    return NULL;
+}
+
+static const struct workload *draw_workload(void)
+{
+    const struct workload *chosen = NULL;
+    uint32_t total = 0;
+
+    for (size_t i = 0; i < N_ELEMENTS(workloads); i++) {
+        if (!run_allows(workloads[i].name))
+            continue;
+        total += workloads[i].weight;
+        if (draw(1, total) <= workloads[i].weight)
+            chosen = &workloads[i];
+    }
+    if (chosen == NULL)
+        violation("the simulator", "--only names no workload");
+    return chosen;
+}
+
+void workers_start(void)
+{
+    for (const struct user *user = run.users; user < run.users + run.n_users; user++) {
+        struct process *program = process_new(user->host);
+        for (uint32_t n = draw(1, WORKERS_OF_USER); n > 0; n--) {
+            struct worker *worker = &workers[n_workers];
+            worker->user = user;
+            worker->workload = draw_workload();
+            worker->pause_ms = draw_scale(200, 3000);
+            worker->job = job_start(program, work, worker);
+            trace("#%u on %s: %s", n_workers++, user->host->name, worker->workload->name);
+        }
+    }
+}
+
+void workers_finish(uint64_t until_us)
+{
+    for (uint32_t i = 0; i < n_workers; i++) {
+        if (!workers[i].job->is_over)
+            job_wait(workers[i].job, until_us);
+        if (!workers[i].job->is_over)
+            violation("progress", "#%u %s does not finish in a healthy cluster", i,
+                      workers[i].workload->name);
+    }
+}

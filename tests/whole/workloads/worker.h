@@ -1,0 +1,89 @@
+/*
+ * worker - a thread of a client program, which repeats the step of one workload.
+ *
+ * A step uses libapm2 as a user does, and has each answer checked. It may fail while there are
+ * faults. After they have ended, each worker has to complete a step.
+ */
+#ifndef APM2_WHOLE_WORKER_H
+#define APM2_WHOLE_WORKER_H
+
+#include <inttypes.h>
+
+#include "services/libapm2/apm2_command.h"
+#include "services/libapm2/apm2_objects.h"
+#include "tests/whole/checkers/answers.h"
+#include "tests/whole/run/run.h"
+
+struct worker {
+    const struct workload *workload;
+    const struct user *user;
+    struct apm2_session *session;
+    struct job *job;
+    uint32_t pause_ms;
+    bool has_failed;                 /* a call of this step got no decision */
+    struct apm2_error_detail detail; /* of the last call */
+    struct apm2_call *call;          /* the last one */
+};
+
+void workers_start(void);
+void workers_finish(uint64_t until_us);
+
+struct apm2_session *worker_open_session(const char *key_path);
+/* Sometimes short, while there are faults. */
+uint64_t draw_timeout_ms(void);
+/* A text that no other call of this function gives. */
+struct phrase unique_name(void);
+
+/* Traces a call's result, and returns `is_ok`. `refusals` names the errors that are a lawful
+ * decision. Any other error has to be one that a fault explains. */
+bool worker_note(struct worker *worker, const char *what, bool is_ok, const char *refusals);
+/* Closes the last call, and returns the place for the next. */
+struct apm2_call **worker_next_call(struct worker *worker);
+/* Waits for that call, and notes its result. */
+bool worker_await(struct worker *worker, const char *what, bool has_started, const char *refusals);
+bool worker_apply(struct worker *worker, const char *type, const char *fields,
+                  const char *refusals);
+/* The caller releases the answer. NULL: there is none. */
+json_t *worker_ask(struct worker *worker, const char *verb, const char *args, const char *refusals);
+
+static inline bool worker_got(const struct worker *worker, const char *error)
+{
+    return strcmp(worker->detail.error, error) == 0;
+}
+
+#define NO_ROOM " STATE_FULL LEASE_SHARE_FULL ACTOR_SHARE_FULL OBJECT_SHARE_FULL LEASE_QUEUE_FULL"
+
+static inline struct phrase draw_resource(void)
+{
+    return phrase("r/%u", draw(0, 2));
+}
+
+static inline struct phrase draw_object(void)
+{
+    return phrase(PLAIN_PREFIX "%u", draw(0, 5));
+}
+
+/* Compares the result of the worker's last call, which wrote this value, with the history. */
+void check_write(const struct worker *worker, const char *value, bool is_ok, uint64_t revision);
+
+/* X(name, the version of the rules that it needs, weight) */
+#define WORKLOADS(X)                                                                               \
+    X(hold_lease, 1, 4)                                                                            \
+    X(acquire_lease, 1, 2)                                                                         \
+    X(write_objects, 3, 3)                                                                         \
+    X(write_burst, 3, 1)                                                                           \
+    X(read_objects, 3, 2)                                                                          \
+    X(read_leases, 1, 2)                                                                           \
+    X(read_ledger, 1, 1)                                                                           \
+    X(prove, 1, 1)                                                                                 \
+    X(follow_watch, 1, 4)                                                                          \
+    X(work_item, 3, 1)                                                                             \
+    X(approval, 3, 1)                                                                              \
+    X(tenant, 1, 2)                                                                                \
+    X(submit_bundles, 1, 1)                                                                        \
+    X(inspect_node, 1, 2)
+
+#define WORKLOAD_STEP(name, rules, weight) void step_##name(struct worker *worker);
+WORKLOADS(WORKLOAD_STEP)
+
+#endif
