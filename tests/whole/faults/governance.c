@@ -52,12 +52,17 @@ static char *approved_event(enum event_type type, const char *space, const char 
     return json;
 }
 
+static void reinstate_liars(void);
+
 /* Nodes refuse a change of the validators while it would end the quorum, so this tries again. */
 static void enact(enum event_type type, const char *space, const char *fields)
 {
     const uint64_t before = history.n_applied[type];
 
-    while (history.n_applied[type] == before) {
+    for (uint32_t n_late = 0; history.n_applied[type] == before;
+         n_late += run.phase != PHASE_TROUBLE) {
+        if (n_late % 20 == 5 && type != EVENT_ValidatorReinstated)
+            reinstate_liars();
         char *json = approved_event(type, space, fields);
         const bool is_applied = apm2_session_apply(admin.session, json, 10000, &admin.detail);
         free(json);
@@ -146,17 +151,44 @@ static void rotate_key(void)
     site->card = card;
 }
 
+static bool is_changing(const struct site *site)
+{
+    const char *name = site->host->name;
+
+    return site->is_removed ||
+           disk_find(site->host->disk, phrase("/%s/keys/%s.next.card.json", name, name).text) !=
+               NULL;
+}
+
+static void reinstate(struct site *site)
+{
+    struct card card;
+
+    host_cut_power(site->host);
+    visit(site->host);
+    MUST(keygen_renew_in_place(site_key_path(site).text, &card, NULL) == APM_OK);
+    visit(NULL);
+    change_seat(EVENT_ValidatorReinstated, site, card_field(&card).text);
+    site->card = card;
+}
+
+/* A liar that is shown its own false votes takes its safety file for an old copy, and observes. */
+static void reinstate_liars(void)
+{
+    for (struct site *site = run.sites; site < run.sites + run.n_sites; site++)
+        if (site->has_lied && site->is_observing && !is_changing(site))
+            reinstate(site);
+}
+
 /* Only the keys come back, from a copy. The node observes until it is reinstated. */
 static void replace_disk(void)
 {
     struct site *site = site_draw();
-    struct card card;
 
     while (!site->is_faulty)
         site = site_draw();
     const char *name = site->host->name;
-    if (site->is_removed ||
-        disk_find(site->host->disk, phrase("/%s/keys/%s.next.card.json", name, name).text) != NULL)
+    if (is_changing(site))
         return;
     trace("%s loses its whole disk", name);
     host_cut_power(site->host);
@@ -164,12 +196,7 @@ static void replace_disk(void)
     disk_remove_all(site->host->disk, "/data/");
     disk_remove_all(site->host->disk, phrase("/%s/keys/%s.safety", name, name).text);
     job_sleep(draw(0, 5000) * MS);
-    host_cut_power(site->host);
-    visit(site->host);
-    MUST(keygen_renew_in_place(site_key_path(site).text, &card, NULL) == APM_OK);
-    visit(NULL);
-    change_seat(EVENT_ValidatorReinstated, site, card_field(&card).text);
-    site->card = card;
+    reinstate(site);
 }
 
 static void ask_to_join(const struct site *inviter, const struct site *site)

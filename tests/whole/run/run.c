@@ -46,11 +46,12 @@ static void expect_known_words(void)
         violation("the simulator", "word %d of --only is unknown", __builtin_ctz(~words_used) + 1);
 }
 
-static bool has_caught_up(const struct site *site, uint64_t height)
+static bool has_caught_up(const struct site *site, uint64_t height, bool must_sign)
 {
     const struct tables *tables = server_committed(server_of(site->host));
 
-    return site->is_removed || (tables != NULL && tables_last(tables, T_COMMITTED) >= height &&
+    return site->is_removed || ((!site->is_observing || site->has_lied || !must_sign) &&
+                                tables != NULL && tables_last(tables, T_COMMITTED) >= height &&
                                 site_tell(site, "leases", "{\"resource\":\"none\"}"));
 }
 
@@ -78,12 +79,13 @@ static void *look_after_nodes(void *unused)
     return NULL;
 }
 
-static void await_nodes(void)
+/* While a change of the validators is open, a node may have to observe. */
+static void await_nodes(bool must_sign)
 {
     const uint64_t height = history.height, until_us = true_us + PROGRESS_US;
 
     for (uint32_t i = 0; i < run.n_sites; i++) {
-        while (!has_caught_up(&run.sites[i], height)) {
+        while (!has_caught_up(&run.sites[i], height, must_sign)) {
             if (true_us > until_us)
                 violation("progress", "%s does not become current at block %" PRIu64,
                           run.sites[i].host->name, height);
@@ -110,18 +112,18 @@ void *run_main(void *unused)
     faults_run();
 
     enter_phase(PHASE_HEALING, "the faults have ended");
-    await_nodes();
+    await_nodes(false);
     if (!governance->is_over)
         job_wait(governance, true_us + PROGRESS_US);
     if (!governance->is_over)
         violation("progress", "the operator's change does not take effect");
-    await_nodes();
+    await_nodes(true);
 
     enter_phase(PHASE_CALM, "all nodes have caught up");
     workers_finish(true_us + PROGRESS_US + 100 * run.far_us);
     if (run_has("last power cut", 4))
         faults_cut_all_power();
-    await_nodes();
+    await_nodes(true);
     check_databases();
     expect_known_words();
     servers_save_recordings(run.recording);

@@ -24,6 +24,7 @@ struct site {
     uint64_t down_until_us;
     uint64_t stored_at_start; /* the newest block in its database when that process began */
     bool is_faulty;           /* one of at most f: it may lie, or have a wrong clock */
+    bool is_observing;        /* its newest process has said that it does not sign */
     bool has_lied, has_stepped_clock, is_removed;
     uint32_t lies; /* to peers, a bit each */
 };

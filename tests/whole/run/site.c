@@ -140,6 +140,7 @@ static void run_once(struct site *site)
     if (site->host->is_off)
         host_boot(site->host);
     site->stored_at_start = tables != NULL ? tables_last(tables, T_COMMITTED) : 0;
+    site->is_observing = false;
     site->process = process_new(site->host);
     (void)job_start(site->process, run_node, NULL);
     while (!site->process->is_over)

@@ -3,7 +3,7 @@
 
 #include "common/platform/os/buf.h"
 #include "common/platform/os/log.h"
-#include "tests/whole/system/job.h"
+#include "tests/whole/run/run.h"
 #include "tests/whole/system/wrap.h"
 
 #define HEX_BYTES_SHOWN 4u
@@ -40,6 +40,8 @@ WRAP(void, log_write, enum log_level level, const char *event, const struct log_
     struct buf line;
 
     trace_count("log", event);
+    if (strcmp(event, "observing") == 0)
+        site_of(this_host())->is_observing = true;
     if (trace_level == TRACE_NOTHING)
         return;
     buf_init(&line, 4 * KIB);
