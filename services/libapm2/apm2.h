@@ -287,7 +287,9 @@ APM2_API bool apm2_session_ask(struct apm2_session *session, const struct apm2_q
                                char **ret_json, struct apm2_error_detail *ret_detail);
 
 /* The record of this number in the ledger of the namespace, as in `apm2 event get --seq`; waits for
- * it if it does not exist yet. Asked for one after the other, they show all that happens. */
+ * it if it does not exist yet. Asked for one after the other, they show all that happens.
+ * It needs no quorum, so NOT_FOUND says only that the record has not arrived within `wait_ms`. The
+ * question "event_get" tells for certain whether it exists. */
 struct apm2_place {
     const char *space; /* NULL: the session's */
     uint64_t seq;      /* from 0; a lease's token names the record that granted it, too */
