@@ -4,10 +4,10 @@ whole_sql = static_library('whole_sql',
   'database/sql.c', 'database/sql_reads.c', 'database/sql_writes.c', 'database/tables.c',
   include_directories: root_inc, dependencies: platform_dep)
 whole_sources = files(
-  'main.c',
+  'whole.c',
   'system/clock.c', 'system/constants.c', 'system/crypto.c', 'system/descriptor.c', 'system/disk.c',
   'system/files.c', 'system/job.c', 'system/log.c', 'system/process.c', 'system/saver.c',
-  'system/threads.c', 'system/trace.c',
+  'system/heap.c', 'system/threads.c', 'system/trace.c',
   'net/bus.c', 'net/client_connection.c', 'net/client_listener.c', 'net/http.c', 'net/net.c',
   'net/sibling.c', 'net/zmq.c',
   'database/libpq.c', 'database/server.c',

@@ -136,7 +136,12 @@ static void follow_grant(const struct record *record, const struct payload_Lease
 
 static void follow_expiry(const struct payload_LeaseExpired *expired)
 {
+    const struct past_change *held = present(OF_LEASE, expired->resource);
     struct past_change *end = add_change(OF_LEASE, APM2_ITEM_EXPIRED, expired->resource, NULL);
+
+    if (held != NULL && held->promised_until_us > true_us)
+        violation("one holder", "%s expires while %s still has %" PRIu64 " ms left", held->name,
+                  held->text, (held->promised_until_us - true_us) / MS);
 
     if (!is_end_owed || strcmp(end[-1].name, end->name) != 0 ||
         hash_eq(&end[-1].grant, &expired->lease_id))

@@ -61,7 +61,7 @@ static void enact(enum event_type type, const char *space, const char *fields)
 
     for (uint32_t n_late = 0; history.n_applied[type] == before;
          n_late += run.phase != PHASE_TROUBLE) {
-        if (n_late % 20 == 5 && type != EVENT_ValidatorReinstated)
+        if (n_late % 20 == 5 && !run.has_lasting_faults && type != EVENT_ValidatorReinstated)
             reinstate_liars();
         char *json = approved_event(type, space, fields);
         const bool is_applied = apm2_session_apply(admin.session, json, 10000, &admin.detail);
@@ -234,11 +234,12 @@ static void add_validator(void)
 static const struct {
     const char *name;
     uint32_t one_in; /* of the runs */
-    void (*make)(void);
+    bool needs_all; /* validators, so that lasting faults would prevent it */
+void (*make)(void);
 } changes[] = {
-    {"raise the rules", 1, raise_rules},         {"change a parameter", 5, change_parameter},
-    {"create a namespace", 5, create_namespace}, {"rotate a validator's key", 5, rotate_key},
-    {"replace a disk", 8, replace_disk},         {"add a validator", 6, add_validator},
+    {"raise the rules", 1, true, raise_rules},         {"change a parameter", 5, false, change_parameter},
+    {"create a namespace", 5, false, create_namespace}, {"rotate a validator's key", 5, true, rotate_key},
+    {"replace a disk", 8, true, replace_disk},         {"add a validator", 6, true, add_validator},
 };
 
 void *governance_main(void *unused)
@@ -247,7 +248,7 @@ void *governance_main(void *unused)
 
     for (size_t n = 0; n < N_ELEMENTS(changes); n++) {
         const size_t i = (first + n) % N_ELEMENTS(changes);
-        if (!run_has(changes[i].name, changes[i].one_in))
+        if (!run_has(changes[i].name, changes[i].one_in) || (changes[i].needs_all && run.has_lasting_faults))
             continue;
         job_wait(NULL, least(true_us + draw(0, (uint32_t)run.trouble_until_us / 2),
                              run.trouble_until_us));

@@ -25,7 +25,7 @@ struct site {
     uint64_t stored_at_start; /* the newest block in its database when that process began */
     bool is_faulty;           /* one of at most f: it may lie, or have a wrong clock */
     bool is_observing;        /* its newest process has said that it does not sign */
-    bool has_lied, has_stepped_clock, is_removed;
+    bool has_lied, has_stepped_clock, is_removed, is_dead;
     uint32_t lies; /* to peers, a bit each */
 };
 
@@ -59,6 +59,7 @@ extern struct run {
     uint32_t state_interval;
     uint64_t far_us; /* the further one-way delay of the first user */
     bool prunes, has_small_limits, has_liars;
+bool has_lasting_faults; /* the faulty validators lie for ever, or else die for good */
 } run;
 
 /* ---- run.c ---- */

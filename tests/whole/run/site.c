@@ -156,7 +156,7 @@ static void *supervise(void *argument)
 
     for (;;) {
         job_sleep(draw_scale(10, 1000) * MS);
-        if (true_us >= site->down_until_us)
+        if (true_us >= site->down_until_us && !site->is_dead)
             run_once(site);
     }
     return NULL;

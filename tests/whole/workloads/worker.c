@@ -8,6 +8,8 @@
 /* What faults may cause in any call. */
 static const char passing_errors[] =
     "TIMED_OUT UNDECIDED UNREACHABLE NOT_CURRENT BUSY DB_UNREACHABLE";
+/* This has no error name of its own. */
+static const char late_grant[] = "the lease had expired before the answer arrived";
 
 #define WORKLOAD_ROW(name, rules, weight) {#name, rules, weight, step_##name},
 static const struct workload {
@@ -65,7 +67,7 @@ bool worker_note(struct worker *worker, const char *what, bool is_ok, const char
     if (is_ok || is_among(detail->error, refusals))
         return is_ok;
     worker->has_failed = true;
-    if (!is_among(detail->error, passing_errors))
+    if (!is_among(detail->error, passing_errors) && !has_prefix(detail->text, late_grant))
         violation("true answers", "%s fails with %s: %s", what, detail->error, detail->text);
     return false;
 }
