@@ -5,7 +5,7 @@
 static const struct sql_statement *find_in(const struct sql_statement *row, const char *text)
 {
     for (; row->part != NULL; row++)
-        if (row->part[0] == '^' ? strncmp(text, row->part + 1, strlen(row->part + 1)) == 0
+        if (row->part[0] == '^' ? strncmp(text, row->part + 1, strlen(row->part) - 1) == 0
                                 : strstr(text, row->part) != NULL)
             return row;
     return NULL;

@@ -115,6 +115,7 @@ struct site *site_new(void)
     visit(host);
     MUST(file_make_dirs(phrase("/%s/keys", host->name).text) == APM_OK &&
          file_make_dirs("/data") == APM_OK && file_make_dirs("/archive") == APM_OK);
+    MUST(file_make_dirs(phrase("/%s/run", host->name).text) == APM_OK);
     MUST(keygen_write(site_key_path(site).text, &options, &site->card, NULL) == APM_OK);
     visit(NULL);
     site_draw_settings(site);

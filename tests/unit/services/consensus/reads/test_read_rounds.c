@@ -93,6 +93,20 @@ START_TEST(a_node_that_signs_nothing_does_not_count)
 }
 END_TEST
 
+START_TEST(a_node_counts_once_it_is_admitted)
+{
+    uint64_t read = read_rounds_join(&rounds);
+
+    at.may_vouch = false;
+    ck_assert(turn(100));
+    answer(1);
+    answer(2);
+    at.may_vouch = true;
+    ck_assert(!turn(101));
+    ck_assert_uint_eq(rounds.done, read);
+}
+END_TEST
+
 START_TEST(the_highest_certificate_is_executed_first)
 {
     uint64_t read = read_rounds_join(&rounds);
@@ -234,6 +248,7 @@ UNIT_MAIN("read_rounds", started, NULL, {
     tcase_add_test(tc, a_quorum_with_this_node_answers);
     tcase_add_test(tc, a_single_validator_asks_nobody);
     tcase_add_test(tc, a_node_that_signs_nothing_does_not_count);
+    tcase_add_test(tc, a_node_counts_once_it_is_admitted);
     tcase_add_test(tc, the_highest_certificate_is_executed_first);
     tcase_add_test(tc, a_block_certified_again_counts_by_its_id);
     tcase_add_test(tc, a_read_waits_for_a_round_that_begins_after_it);
