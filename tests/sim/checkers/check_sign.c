@@ -1,7 +1,6 @@
 /* What keys sign, and what is said about their owners. */
 #include "tests/sim/checkers/signed.h"
 #include "tests/sim/world/world.h"
-#include "tests/support/fake_sig.h"
 
 #include <inttypes.h>
 #include <stdarg.h>
@@ -115,8 +114,7 @@ void check_signed(struct world *world, const struct host *host, const struct int
     if (world_is_faulty(world, host->key))
         return;
     if (world->disaster.epoch != 0 && !host->is_gone)
-        signer =
-            fake_mix(signer, world->disaster.epoch); /* a new key, at heights that came before */
+        signer |= world->disaster.epoch << 32; /* a new key, at heights that came before */
     const enum signed_fault fault = signed_note(&checkers->signatures, signer, timed_out, intent);
     world->stats->checks[CHECK_ONE_SIGNATURE]++;
     if (fault == SIGNED_TWICE)
