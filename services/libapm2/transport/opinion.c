@@ -34,3 +34,11 @@ struct hash opinion_of_refusal(const struct apm2_reply *reply)
 
     return hash_tagged("apm2/refusal/1", parts, has_expired ? 0 : N_ELEMENTS(parts));
 }
+
+uint32_t opinion_of_cause(const struct apm2_reply *reply)
+{
+    const struct refusal refusal = refusal_decode(reply->error, reply->detail);
+    const enum outcome outcome = reply->kind == APM2_OUTCOME ? OUTCOME_EXPIRED : refusal.outcome;
+
+    return outcome != OUTCOME_APPLIED ? APM_ERR_END + (uint32_t)outcome : (uint32_t)refusal.err;
+}

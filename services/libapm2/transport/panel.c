@@ -305,18 +305,36 @@ static bool hear_outcome(struct apm2_panel *panel, struct pending *pending, uint
     return true;
 }
 
-/* Honest validators give the same reason, unless they are of different versions or at different
- * heights. So any f + 1 refusals will do, but only once all have been asked a second time. That
+static uint32_t count_same_cause(const struct pending *pending, uint32_t seat)
+{
+    uint32_t n = 0;
+
+    for (uint64_t left = pending->refusers; left != 0; left &= left - 1)
+        n += pending->seats[seats_first(left)].cause == pending->seats[seat].cause;
+    return n;
+}
+
+/* A liar must not choose the error. If no cause has f + 1 among 2f + 1 refusals, honest validators
+ * differ too, and any cause will do. */
+static bool is_cause_credible(const struct pending *pending, uint32_t seat, uint32_t n_needed)
+{
+    for (uint64_t left = pending->refusers; left != 0; left &= left - 1)
+        if (count_same_cause(pending, seats_first(left)) >= n_needed)
+            return count_same_cause(pending, seat) >= n_needed;
+    return seats_count(pending->refusers) >= 2 * n_needed - 1;
+}
+
+/* Honest validators use the same words, unless they are of different versions or at different
+ * heights. So other refusals will do, but only once all have been asked a second time. That
  * also gives one that lags the time to learn of a bundle that another has taken. */
 static bool is_refusal_final(const struct apm2_panel *panel, const struct pending *pending,
                              uint32_t seat)
 {
-    uint32_t n_refusals = 0, n_alike = 0;
+    uint32_t n_alike = 0;
     bool has_outcome = false;
 
     for (uint32_t i = 0; i < panel->seats.n; i++) {
         bool has_refused = (pending->refusers >> i & 1) != 0;
-        n_refusals += has_refused;
         n_alike +=
             has_refused && hash_eq(&pending->seats[i].refusal, &pending->seats[seat].refusal);
         has_outcome |= pending->opinions[i].is_told;
@@ -325,7 +343,7 @@ static bool is_refusal_final(const struct apm2_panel *panel, const struct pendin
     bool is_taken =
         has_outcome || seats_have(pending->acceptors & ~pending->refusers, pending->first);
     if ((n_alike >= seats->n_needed && !is_taken) ||
-        (n_refusals >= seats->n_needed && pending->n_rounds > 1))
+        (pending->n_rounds > 1 && is_cause_credible(pending, seat, seats->n_needed)))
         return true;
     return pending->refusal_rule == REFUSAL_CONFIRMED_IF_POSSIBLE && seat == pending->first &&
            !has_outcome && !seats_have(seats_doubted(seats), seat) &&
@@ -342,6 +360,7 @@ static bool hear_refusal(const struct apm2_panel *panel, struct pending *pending
         !refusal_decode(reply->error, reply->detail).is_transient) {
         pending->refusers |= seat_bit(seat);
         refuser->refusal = opinion_of_refusal(reply);
+        refuser->cause = opinion_of_cause(reply);
         if (is_refusal_final(panel, pending, seat))
             return true;
         ask_others(panel, pending);

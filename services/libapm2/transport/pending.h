@@ -24,6 +24,7 @@ struct pending_seat {
     uint32_t n_repeats; /* of such copies, or after it was busy */
     uint32_t n_owed;    /* answers to a query */
     struct hash refusal;
+    uint32_t cause; /* of that refusal, without its wording */
 };
 
 struct pending {
