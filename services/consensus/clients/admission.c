@@ -78,7 +78,7 @@ static void reject_unordered(struct clients *clients, const struct submission *s
     clients_send_earlier_outcome(clients, submission->client, &outcome, bundle, NULL);
 }
 
-static void hold(struct clients *clients, const struct submission *submission)
+static void hold(struct clients *clients, const struct submission *submission, enum outcome code)
 {
     const struct wire_submit submit = {.request = submission->client->request,
                                        .bundle = submission->bundle->bytes};
@@ -87,7 +87,9 @@ static void hold(struct clients *clients, const struct submission *submission)
 
     if (err != APM_OK)
         clients_reply(clients, submission->client, &submission->bundle->id, err,
-                      CLIENTS_RECHECK_TEXT);
+                      code == OUTCOME_EXPIRED
+                          ? "the expiry is too far ahead of this node, which may be behind"
+                          : CLIENTS_RECHECK_TEXT);
 }
 
 /* A fault of an event comes before its right, as in execution, unless it would tell the signer
@@ -106,6 +108,14 @@ static void check_rights(const struct clients *clients, const struct bundle_view
     if (ret_permit->verdict != PERMIT_ORDER)
         *refusal = (struct authority_refusal){ret_permit->codes[ret_permit->position],
                                               ret_permit->position, "", ""};
+}
+
+/* An expiry that has not passed is too far ahead, perhaps only of this node. The others may commit
+ * that bundle, and a client that took it for expired would sign its events again. */
+static bool may_come_of_lag(enum outcome code)
+{
+    return code == OUTCOME_UNKNOWN_ACTOR || code == OUTCOME_UNKNOWN_NAMESPACE ||
+           code == OUTCOME_EXPIRED;
 }
 
 bool clients_turn_away(struct clients *clients, const struct submission *submission)
@@ -134,9 +144,8 @@ bool clients_turn_away(struct clients *clients, const struct submission *submiss
     }
     if (submission->body != NULL)
         charge(clients, bundle);
-    if (!is_current && (permit.verdict != PERMIT_ORDER || refusal.code == OUTCOME_UNKNOWN_ACTOR ||
-                        refusal.code == OUTCOME_UNKNOWN_NAMESPACE)) {
-        hold(clients, submission);
+    if (!is_current && (permit.verdict != PERMIT_ORDER || may_come_of_lag(refusal.code))) {
+        hold(clients, submission, refusal.code);
         return true;
     }
     metric_add(clients->env->metrics, METRIC_client_refused_total,

@@ -8,6 +8,7 @@ struct sender {
     struct apm2_key *key;
     uint32_t n;
     struct apm2_bundle *bundles[BUNDLES_MAX];
+    uint64_t expiry_height;
 };
 
 static struct apm2_bundle *sign_bundle(const struct sender *sender)
@@ -21,7 +22,7 @@ static struct apm2_bundle *sign_bundle(const struct sender *sender)
     MUST(apm2_event_new(sender->cluster, json.text, strlen(json.text), &event, NULL));
     const struct apm2_event *const events[] = {event};
     struct apm2_draft draft = {.nonce = apm2_nonce(), .events = events, .n_events = 1};
-    draft.expiry_height = history.height + draw_scale(2, 90);
+    draft.expiry_height = sender->expiry_height;
     MUST(apm2_bundle_new(sender->cluster, sender->key, &draft, &bundle, NULL));
     apm2_event_free(&event);
     return bundle;
@@ -52,7 +53,20 @@ static void check_outcome(const struct apm2_bundle *bundle, const struct apm2_re
                   first != NULL ? first->height : 0, reply->height);
 }
 
-/* One node's word is not checked, because it may lie. */
+/* A session signs an expired bundle's events again, so a false expiry would apply them twice. */
+static void check_reply(const struct sender *sender, const struct apm2_reply *reply)
+{
+    const bool is_expired = reply->kind == APM2_REFUSED && has_prefix(reply->detail, "EXPIRED");
+
+    if (is_expired && history.height + CHAIN_WINDOW < sender->expiry_height)
+        violation("at most once",
+                  "a bundle that lasts until block %" PRIu64 " is called expired at block %" PRIu64,
+                  sender->expiry_height, history.height);
+    if (is_expired || reply->kind == APM2_OUTCOME)
+        check_outcome(sender->bundles[reply->request],
+                      is_expired ? &(struct apm2_reply){.height = 0} : reply);
+}
+
 static void send_to_one(const struct sender *sender)
 {
     const uint64_t until_us = true_us + draw_scale(100, 2000) * MS;
@@ -60,7 +74,9 @@ static void send_to_one(const struct sender *sender)
     struct apm2_reply reply;
     size_t n_sent = 0;
 
-    if (!apm2_client_new(sender->cluster, draw_node(sender), &client, NULL))
+    const uint32_t node = draw_node(sender);
+    const struct site *site = site_of(host_named(apm2_cluster_node(sender->cluster, node)));
+    if (!apm2_client_new(sender->cluster, node, &client, NULL))
         return;
     while (true_us < until_us) {
         n_sent += apm2_client_submit_many(
@@ -68,7 +84,8 @@ static void send_to_one(const struct sender *sender)
             sender->n - n_sent, NULL);
         apm2_client_wait(&client, 1, 200);
         while (apm2_client_next(client, &reply))
-            continue;
+            if (!site->has_lied)
+                check_reply(sender, &reply);
     }
     apm2_client_close(&client);
 }
@@ -88,8 +105,7 @@ static void send_to_panel(const struct sender *sender)
             n_sent++;
         apm2_panel_wait(panel, 200);
         while (apm2_panel_next(panel, &reply)) {
-            if (reply.kind == APM2_OUTCOME)
-                check_outcome(sender->bundles[reply.request], &reply);
+            check_reply(sender, &reply);
             if (reply.kind != APM2_ACCEPTED)
                 apm2_panel_forget(panel, reply.request);
             n_settled += reply.kind != APM2_ACCEPTED;
@@ -103,6 +119,9 @@ void step_submit_bundles(struct worker *worker)
 {
     struct sender sender = {.n = draw_scale(1, BUNDLES_MAX)};
 
+    sender.expiry_height =
+        history.height +
+        (one_in(2) ? draw_scale(2, 50) : run.genesis->parameters.bundle_expiry_heights_max / 2);
     MUST(apm2_cluster_open(GENESIS_PATH, &sender.cluster, NULL) &&
          apm2_key_read(KEY_PATH, &sender.key, NULL));
     for (uint32_t i = 0; i < sender.n; i++)
@@ -111,7 +130,7 @@ void step_submit_bundles(struct worker *worker)
         send_to_one(&sender);
     send_to_panel(&sender);
     job_sleep(draw_scale(10, run.phase == PHASE_TROUBLE ? 10000 : 100) * MS);
-    send_to_panel(&sender);
+    (one_in(2) ? send_to_one : send_to_panel)(&sender);
     for (uint32_t i = 0; i < sender.n; i++)
         free(sender.bundles[i]);
     apm2_key_close(&sender.key);
