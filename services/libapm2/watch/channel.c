@@ -166,7 +166,7 @@ void channel_explain(const struct subscription *subscription, struct apm2_error_
         (void)apm2_fail(ret_detail, APM_ERR_NOT_CURRENT,
                         "the cursor is from a later epoch than the validators that answer");
     else
-        stream_explain(stream, ret_detail);
+        stream_explain(stream, subscription->cursor.next, ret_detail);
 }
 
 /* ---- a step ---- */
@@ -289,7 +289,7 @@ static void pass_refusal(struct channel *channel, uint64_t now_ms)
         pass_pruned(channel, first_seq);
     } else if (is_lasting || (stream_eras(channel->stream) == NULL &&
                               (err == APM_ERR_BUSY || err == APM_ERR_PROGRAM_TOO_OLD))) {
-        stream_explain(channel->stream, &why);
+        stream_explain(channel->stream, channel->next, &why);
         fail_all(channel, &why);
     }
 }

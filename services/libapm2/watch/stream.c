@@ -157,11 +157,22 @@ static uint32_t count_answering(const struct stream *stream, uint64_t now_ms)
     return n;
 }
 
+/* f + 1 have pruned the records below this one. */
+static uint64_t confirmed_floor(const struct stream *stream)
+{
+    uint64_t floors[VALIDATORS_MAX];
+
+    for (uint32_t i = 0; i < stream->tally.n; i++) {
+        const struct stream_witness *witness = &stream->witnesses[i];
+        floors[i] = witness->refusal == APM_ERR_PRUNED ? witness->first_seq : 0;
+    }
+    return stream_rank(floors, stream->tally.n, stream->tally.needed);
+}
+
 enum apm_err stream_refusal(const struct stream *stream, uint64_t now_ms, uint64_t *ret_first_seq)
 {
     const struct stream_tally *tally = &stream->tally;
     const struct stream_witness *refuser = find_refuser(stream);
-    uint64_t floors[VALIDATORS_MAX];
 
     if (refuser == NULL || stream->refused_ms == 0)
         return APM_OK;
@@ -171,15 +182,12 @@ enum apm_err stream_refusal(const struct stream *stream, uint64_t now_ms, uint64
         stream->heard_ms > stream->refused_ms ? stream->heard_ms : stream->refused_ms;
     if (!is_certain && now_ms < since_ms + REFUSED_MS + seats_of(stream)->allowance_ms)
         return APM_OK;
-    for (uint32_t i = 0; i < tally->n; i++) {
-        const struct stream_witness *witness = &stream->witnesses[i];
-        floors[i] = witness->refusal == APM_ERR_PRUNED ? witness->first_seq : 0;
-    }
-    *ret_first_seq = stream_rank(floors, tally->n, tally->needed);
+    *ret_first_seq = confirmed_floor(stream);
     return refuser->refusal;
 }
 
-void stream_explain(const struct stream *stream, struct apm2_error_detail *ret_detail)
+void stream_explain(const struct stream *stream, uint64_t next,
+                    struct apm2_error_detail *ret_detail)
 {
     const struct stream_witness *refuser = find_refuser(stream);
     uint32_t n_answering = count_answering(stream, io_now_ms());
@@ -188,6 +196,10 @@ void stream_explain(const struct stream *stream, struct apm2_error_detail *ret_d
     if (refuser != NULL && refuser->refusal == APM_ERR_PROGRAM_TOO_OLD) {
         (void)apm2_fail(ret_detail, APM_ERR_PROGRAM_TOO_OLD,
                         "too few validators run a version that has watches; upgrade them");
+    } else if (refuser != NULL && refuser->refusal == APM_ERR_PRUNED &&
+               next >= confirmed_floor(stream)) {
+        (void)apm2_fail(ret_detail, APM_ERR_TIMED_OUT,
+                        "it has waited behind another watch, whose records are pruned");
     } else if (refuser != NULL) {
         (void)apm2_fail(ret_detail, refuser->refusal,
                         refuser->refusal == APM_ERR_PRUNED ? NULL : refuser->refusal_text);

@@ -44,6 +44,8 @@ uint64_t stream_heard_ms(const struct stream *stream);
  * not. For PRUNED, an honest one has nothing below `ret_first_seq`. */
 enum apm_err stream_refusal(const struct stream *stream, uint64_t now_ms, uint64_t *ret_first_seq);
 /* Why it is refused, or silent. */
-void stream_explain(const struct stream *stream, struct apm2_error_detail *ret_detail);
+/* To a reader at record `next`. The stream may be further back, for another reader. */
+void stream_explain(const struct stream *stream, uint64_t next,
+                    struct apm2_error_detail *ret_detail);
 
 #endif
