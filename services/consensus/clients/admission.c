@@ -87,8 +87,8 @@ static void hold(struct clients *clients, const struct submission *submission, e
 
     if (err != APM_OK)
         clients_reply(clients, submission->client, &submission->bundle->id, err,
-                      code == OUTCOME_EXPIRED
-                          ? "the expiry is too far ahead of this node, which may be behind"
+                      code == OUTCOME_EXPIRED || code == OUTCOME_UNKNOWN_TYPE
+                          ? "this node would refuse the bundle, but it may be behind"
                           : CLIENTS_RECHECK_TEXT);
 }
 
@@ -115,7 +115,7 @@ static void check_rights(const struct clients *clients, const struct bundle_view
 static bool may_come_of_lag(enum outcome code)
 {
     return code == OUTCOME_UNKNOWN_ACTOR || code == OUTCOME_UNKNOWN_NAMESPACE ||
-           code == OUTCOME_EXPIRED;
+           code == OUTCOME_UNKNOWN_TYPE || code == OUTCOME_EXPIRED;
 }
 
 bool clients_turn_away(struct clients *clients, const struct submission *submission)
