@@ -288,13 +288,13 @@ static void heal(struct site *site)
 
 static void *kill_for_good(void *argument)
 {
-struct site *site = argument;
+    struct site *site = argument;
 
-job_sleep(draw(0, (uint32_t)run.trouble_until_us));
-trace("FAULT %s dies for good", site->host->name);
-site->is_dead = true;
-host_cut_power(site->host);
-return NULL;
+    job_sleep(draw(0, (uint32_t)run.trouble_until_us));
+    trace("FAULT %s dies for good", site->host->name);
+    site->is_dead = true;
+    host_cut_power(site->host);
+    return NULL;
 }
 
 void faults_run(void)
@@ -308,10 +308,10 @@ void faults_run(void)
         if (run_has(faults[i].name, rarity))
             chosen[n++] = &faults[i];
     for (uint32_t i = 0; i < run.n_sites; i++)
-if (run.sites[i].is_faulty && run.has_lasting_faults && !run.has_liars)
-(void)job_start(this_job->process, kill_for_good, &run.sites[i]);
-while (true_us < run.trouble_until_us) {
-        if (run.has_liars && one_in(2))
+        if (run.sites[i].is_faulty && run.has_lasting_faults && !run.has_liars)
+            (void)job_start(this_job->process, kill_for_good, &run.sites[i]);
+    for (bool is_first = true; true_us < run.trouble_until_us; is_first = false) {
+        if (run.has_liars && (one_in(2) || is_first))
             liars_draw();
         job_wait(NULL, least(true_us + draw(0, pause_max_ms) * MS, run.trouble_until_us));
         if (n > 0 && true_us < run.trouble_until_us)
@@ -320,5 +320,5 @@ while (true_us < run.trouble_until_us) {
     for (uint32_t i = 0; i < run.n_sites; i++)
         heal(&run.sites[i]);
     if (!run.has_lasting_faults)
-liars_heal();
+        liars_heal();
 }

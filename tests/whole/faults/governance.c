@@ -234,12 +234,15 @@ static void add_validator(void)
 static const struct {
     const char *name;
     uint32_t one_in; /* of the runs */
-    bool needs_all; /* validators, so that lasting faults would prevent it */
-void (*make)(void);
+    bool needs_all;  /* validators, so that lasting faults would prevent it */
+    void (*make)(void);
 } changes[] = {
-    {"raise the rules", 1, true, raise_rules},         {"change a parameter", 5, false, change_parameter},
-    {"create a namespace", 5, false, create_namespace}, {"rotate a validator's key", 5, true, rotate_key},
-    {"replace a disk", 8, true, replace_disk},         {"add a validator", 6, true, add_validator},
+    {"raise the rules", 1, true, raise_rules},
+    {"change a parameter", 5, false, change_parameter},
+    {"create a namespace", 5, false, create_namespace},
+    {"rotate a validator's key", 5, true, rotate_key},
+    {"replace a disk", 8, true, replace_disk},
+    {"add a validator", 6, true, add_validator},
 };
 
 void *governance_main(void *unused)
@@ -248,7 +251,8 @@ void *governance_main(void *unused)
 
     for (size_t n = 0; n < N_ELEMENTS(changes); n++) {
         const size_t i = (first + n) % N_ELEMENTS(changes);
-        if (!run_has(changes[i].name, changes[i].one_in) || (changes[i].needs_all && run.has_lasting_faults))
+        if (!run_has(changes[i].name, changes[i].one_in) ||
+            (changes[i].needs_all && run.has_lasting_faults))
             continue;
         job_wait(NULL, least(true_us + draw(0, (uint32_t)run.trouble_until_us / 2),
                              run.trouble_until_us));

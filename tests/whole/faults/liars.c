@@ -163,6 +163,9 @@ static void draw_lies(struct site *site)
                                              "silent", "refuse", "old",     "all",     "all"};
     const char *word = DRAW_FROM(to_clients);
 
+    for (size_t i = 0; i < N_ELEMENTS(to_clients) && run.only != NULL; i++)
+        if (run_allows(to_clients[i]))
+            word = to_clients[i];
     site->has_lied = true;
     site->host->variable = "FALSE_READS";
     site->host->value = "/lies";

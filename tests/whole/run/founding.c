@@ -101,7 +101,7 @@ void found_cluster(void)
     run.has_small_limits = run_has("small limits", 3);
     run.has_liars = run_has("liars", 3);
     run.has_lasting_faults = run_has("lasting faults", 4);
-run.state_interval = run_has("states", 2) || run.prunes ? draw_scale(100, 1600) : 250000;
+    run.state_interval = run_has("states", 2) || run.prunes ? draw_scale(100, 1600) : 250000;
     run.n_users = draw(1, USERS_MAX);
     trace("rules %u", (unsigned)run.rules);
     draw_sites(plan);

@@ -51,10 +51,10 @@ static bool has_caught_up(const struct site *site, uint64_t height, bool must_si
     const struct tables *tables = server_committed(server_of(site->host));
 
     if (site->is_removed || (site->is_faulty && run.has_lasting_faults))
-return true;
-return ((!site->is_observing || site->has_lied || !must_sign) &&
-                                tables != NULL && tables_last(tables, T_COMMITTED) >= height &&
-                                site_tell(site, "leases", "{\"resource\":\"none\"}"));
+        return true;
+    return ((!site->is_observing || site->has_lied || !must_sign) && tables != NULL &&
+            tables_last(tables, T_COMMITTED) >= height &&
+            site_tell(site, "leases", "{\"resource\":\"none\"}"));
 }
 
 /* A node that would give up blocks which its settings keep waits for its operator. */

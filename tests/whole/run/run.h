@@ -59,7 +59,7 @@ extern struct run {
     uint32_t state_interval;
     uint64_t far_us; /* the further one-way delay of the first user */
     bool prunes, has_small_limits, has_liars;
-bool has_lasting_faults; /* the faulty validators lie for ever, or else die for good */
+    bool has_lasting_faults; /* the faulty validators lie for ever, or else die for good */
 } run;
 
 /* ---- run.c ---- */

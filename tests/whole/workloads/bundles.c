@@ -1,4 +1,5 @@
 /* A program without a session signs bundles itself, and sends them more than once. */
+#include "common/pure/governance/rules.h"
 #include "tests/whole/workloads/worker.h"
 
 #define BUNDLES_MAX 12u
@@ -13,9 +14,12 @@ struct sender {
 
 static struct apm2_bundle *sign_bundle(const struct sender *sender)
 {
-    const struct phrase json =
-        phrase("{'type':'LeaseIssued','payload':{'resource':'raw/%s','holder':'raw','ttl_ms':100}}",
-               unique_name().text);
+    const struct phrase json = run.rules >= RULES_OBJECTS && one_in(2)
+                                   ? phrase("{'type':'ObjectsChanged','payload':{'changes':[{'name'"
+                                            ":'raw/absent','delete':1}]}}")
+                                   : phrase("{'type':'LeaseIssued','payload':{'resource':'raw/"
+                                            "%s','holder':'raw','ttl_ms':100}}",
+                                            unique_name().text);
     struct apm2_event *event = NULL;
     struct apm2_bundle *bundle = NULL;
 
@@ -58,6 +62,8 @@ static void check_reply(const struct sender *sender, const struct apm2_reply *re
 {
     const bool is_expired = reply->kind == APM2_REFUSED && has_prefix(reply->detail, "EXPIRED");
 
+    if (reply->kind == APM2_REFUSED && has_prefix(reply->detail, "UNKNOWN_TYPE"))
+        violation("true answers", "a valid bundle is refused: %s", reply->detail);
     if (is_expired && history.height + CHAIN_WINDOW < sender->expiry_height)
         violation("at most once",
                   "a bundle that lasts until block %" PRIu64 " is called expired at block %" PRIu64,

@@ -65,20 +65,22 @@ static uint64_t draw_seq(void)
 /* The question "event_get" has to find the record. For a wait, NOT_FOUND is its time-out. */
 static void read_record(struct worker *worker, uint64_t seq)
 {
-const struct phrase args = phrase("{'seq':%" PRIu64 "}", seq);
-const struct apm2_question question = {"event_get", args.text, draw_timeout_ms()};
-const struct apm2_place place = {.seq = seq, .wait_ms = question.timeout_ms};
-const bool waits = one_in(2);
-char *json = NULL;
-const bool is_ok = waits ? apm2_session_record(worker->session, &place, &json, &worker->detail) : apm2_session_ask(worker->session, &question, &json, &worker->detail);
+    const struct phrase args = phrase("{'seq':%" PRIu64 "}", seq);
+    const struct apm2_question question = {"event_get", args.text, draw_timeout_ms()};
+    const struct apm2_place place = {.seq = seq, .wait_ms = question.timeout_ms};
+    const bool waits = one_in(2);
+    char *json = NULL;
+    const bool is_ok = waits ? apm2_session_record(worker->session, &place, &json, &worker->detail)
+                             : apm2_session_ask(worker->session, &question, &json, &worker->detail);
 
-if (worker_note(worker, phrase("record %" PRIu64, seq).text, is_ok, waits ? "PRUNED NOT_FOUND" : "PRUNED"))
-check_record(seq, json);
-else if (worker_got(worker, "PRUNED"))
-check_pruned(seq);
-else
-worker->has_failed = true;
-free(json);
+    if (worker_note(worker, phrase("record %" PRIu64, seq).text, is_ok,
+                    waits ? "PRUNED NOT_FOUND" : "PRUNED"))
+        check_record(seq, json);
+    else if (worker_got(worker, "PRUNED"))
+        check_pruned(seq);
+    else
+        worker->has_failed = true;
+    free(json);
 }
 
 void step_read_ledger(struct worker *worker)
@@ -87,14 +89,14 @@ void step_read_ledger(struct worker *worker)
     const char *table = DRAW_FROM(tables);
     json_t *answer =
         worker_ask(worker, table, "{}", strcmp(table, "namespaces") == 0 ? "DENIED" : "");
-    
-if (answer != NULL && json_array_size(json_object_get(answer, table)) +
+
+    if (answer != NULL && json_array_size(json_object_get(answer, table)) +
                                   json_object_size(json_object_get(answer, table)) ==
                               0)
         violation("true answers", "there are no %s", table);
     json_decref(answer);
-if (history.n_records > 0)
-read_record(worker, draw_seq());
+    if (history.n_records > 0)
+        read_record(worker, draw_seq());
 }
 
 /* ---- proofs ---- */

@@ -24,7 +24,8 @@ static void open_watch(struct watcher *watcher, const char *from)
 
     watcher->may_skip = strcmp(from, "oldest") == 0;
     watcher->options.from = from;
-    watcher->options.timeout_ms = draw_timeout_ms();
+    watcher->options.timeout_ms =
+        run.phase == PHASE_TROUBLE && one_in(3) ? draw_scale(100, 1000) : draw_timeout_ms();
     const char *kind = watcher->is_of_records                 ? "records"
                        : watcher->present.subject == OF_LEASE ? "leases"
                                                               : "objects";
