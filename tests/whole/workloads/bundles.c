@@ -14,12 +14,12 @@ struct sender {
 
 static struct apm2_bundle *sign_bundle(const struct sender *sender)
 {
-    const struct phrase json = run.rules >= RULES_OBJECTS && one_in(2)
-                                   ? phrase("{'type':'ObjectsChanged','payload':{'changes':[{'name'"
-                                            ":'raw/absent','delete':1}]}}")
-                                   : phrase("{'type':'LeaseIssued','payload':{'resource':'raw/"
-                                            "%s','holder':'raw','ttl_ms':100}}",
-                                            unique_name().text);
+    const struct phrase deletion =
+        phrase("{'type':'ObjectsChanged','payload':{'changes':[{'name':'raw/x','delete':1}]}}");
+    const struct phrase grant =
+        phrase("{'type':'LeaseIssued','payload':{'resource':'raw/%s','holder':'raw','ttl_ms':100}}",
+               unique_name().text);
+    const struct phrase json = run.rules >= RULES_OBJECTS && one_in(2) ? deletion : grant;
     struct apm2_event *event = NULL;
     struct apm2_bundle *bundle = NULL;
 
