@@ -125,3 +125,24 @@ void step_tenant(struct worker *worker)
     job_wait(NULL, over_us);
     act_as(worker, &tenant, expect_no_reading);
 }
+
+static void expect_no_writing(struct worker *worker, const struct tenant *tenant)
+{
+    const struct apm2_change change = {.name = "t/x", .value = "x", .value_size = 1};
+    uint64_t revision = 0;
+
+    if (worker_note(worker, "put as a stranger",
+                    apm2_object_put(worker->session, &change, APM2_ANY_REVISION, &revision,
+                                    &worker->detail),
+                    "UNKNOWN_ACTOR DENIED"))
+        violation("rights", "%s writes without a capability", tenant->name.text);
+}
+
+/* All honest nodes refuse a key that never had a right, and the client has to learn their reason.
+ */
+void step_stranger(struct worker *worker)
+{
+    const struct tenant stranger = tenant_new();
+
+    act_as(worker, &stranger, expect_no_writing);
+}

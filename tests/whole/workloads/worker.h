@@ -80,6 +80,7 @@ void check_write(const struct worker *worker, const char *value, bool is_ok, uin
     X(work_item, 3, 1)                                                                             \
     X(approval, 3, 1)                                                                              \
     X(tenant, 1, 2)                                                                                \
+    X(stranger, 3, 1)                                                                              \
     X(submit_bundles, 1, 1)                                                                        \
     X(inspect_node, 1, 2)
 
