@@ -180,6 +180,10 @@ void step_follow_watch(struct worker *worker)
         watcher.options.prefix = watcher.present.prefix;
     watcher.is_from_now = one_in(2);
     watcher.options.ends_at_newest = watcher.is_of_records && !watcher.is_from_now && one_in(2);
+    /* It is never read, but pulls the stream that both share back to the beginning. */
+    struct watcher companion = watcher;
+    if (one_in(4))
+        open_watch(&companion, "oldest");
     if (watcher.is_from_now || one_in(2)) {
         open_watch(&watcher, watcher.is_from_now ? "now" : "oldest");
     } else {
@@ -193,4 +197,5 @@ void step_follow_watch(struct worker *worker)
         open_watch(&watcher, cursor.text);
     }
     apm2_watch_close(&watcher.watch);
+    apm2_watch_close(&companion.watch);
 }
