@@ -1,6 +1,7 @@
 /* Clients watch leases, objects or records. Each item has to be the next one of the history. */
 #include "common/pure/governance/rules.h"
 #include "tests/whole/checkers/nodes.h"
+#include "tests/whole/net/net.h"
 #include "tests/whole/workloads/worker.h"
 
 #define PROMISE "complete and ordered watches"
@@ -198,4 +199,25 @@ void step_follow_watch(struct worker *worker)
     }
     apm2_watch_close(&watcher.watch);
     apm2_watch_close(&companion.watch);
+}
+
+/* With only two nodes in reach, a stream waits at pruned records, and so does a watch of new ones.
+ */
+void step_watch_old_and_new(struct worker *worker)
+{
+    struct watcher old = {.worker = worker,
+                          .options.size = sizeof(old.options),
+                          .is_of_records = true,
+                          .present.prefix = ""};
+    struct watcher recent = old;
+
+    for (uint32_t i = 2; i < run.n_sites && true_us < run.trouble_until_us; i++)
+        net_paths[this_host()->index][run.sites[i].host->index].cut_until_us =
+            least(true_us + 2 * SECOND, run.trouble_until_us);
+    open_watch(&old, "oldest");
+    begin_at(&recent, history.blocks[history.height].n_records);
+    open_watch(&recent, phrase("%" PRIu64, recent.seq).text);
+    (void)follow(&recent);
+    apm2_watch_close(&recent.watch);
+    apm2_watch_close(&old.watch);
 }

@@ -77,6 +77,7 @@ void check_write(const struct worker *worker, const char *value, bool is_ok, uin
     X(read_ledger, 1, 1)                                                                           \
     X(prove, 1, 1)                                                                                 \
     X(follow_watch, 1, 4)                                                                          \
+    X(watch_old_and_new, 1, 1)                                                                     \
     X(work_item, 3, 1)                                                                             \
     X(approval, 3, 1)                                                                              \
     X(tenant, 1, 2)                                                                                \
