@@ -147,7 +147,9 @@ static void run_once(struct site *site)
     while (!site->process->is_over)
         job_wait(site->process, NEVER);
     const int status = site->process->status;
-    if (WIFEXITED(status) && WEXITSTATUS(status) != 0)
+    /* A second signal ends the draining at once, with code 1. */
+    const int code_max = site->process->n_stop_signals > 1;
+    if (WIFEXITED(status) && WEXITSTATUS(status) > code_max)
         violation("no abort", "%s exits with code %d", site->host->name, WEXITSTATUS(status));
 }
 

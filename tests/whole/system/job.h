@@ -35,6 +35,7 @@ struct process {
     int pid;
     bool is_over;
     int status; /* as waitpid gives it */
+    uint32_t n_stop_signals;
     struct descriptor *signals;
     struct descriptor *descriptors[DESCRIPTORS_MAX];
     struct snapshot *snapshot; /* saver.c */

@@ -85,6 +85,7 @@ void process_signal(struct process *process, int number)
 {
     const struct signalfd_siginfo info = {.ssi_signo = (uint32_t)number};
 
+    process->n_stop_signals += number == SIGTERM;
     if (number == SIGKILL)
         process_end(process, SIGKILL);
     else

@@ -188,7 +188,9 @@ void step_follow_watch(struct worker *worker)
     if (watcher.is_from_now || one_in(2)) {
         open_watch(&watcher, watcher.is_from_now ? "now" : "oldest");
     } else {
-        begin_at(&watcher, history.blocks[draw(0, (uint32_t)history.height)].n_records);
+        begin_at(&watcher, watcher.is_of_records
+                               ? draw(0, (uint32_t)history.n_records)
+                               : history.blocks[draw(0, (uint32_t)history.height)].n_records);
         open_watch(&watcher, phrase("%" PRIu64, watcher.seq + (subject == OF_OBJECT)).text);
     }
     while (follow(&watcher) && run.phase == PHASE_TROUBLE && one_in(2)) {
