@@ -51,13 +51,14 @@ static uint64_t count_stored_blocks(const struct syncer *sync)
 static struct keeping keeping_of(const struct syncer *sync)
 {
     const struct retention retention = conf_retention(sync->env->conf, SETTING_ledger_retention);
-    uint64_t tip_ms = sync->driver->view.committed.time_ms, wall_ms = clock_wall_ms();
+    uint64_t tip_ms = sync->driver->view.committed.time_ms;
+    uint64_t now_ms = driver_confirmed_ms(sync->driver);
 
     return (struct keeping){
         .is_all = (retention.ms == 0 && retention.bytes == 0) ||
                   conf_str(sync->env->conf, SETTING_ledger_archive)[0] != 0,
         .retention_ms = retention.ms,
-        .age_ms = wall_ms > tip_ms ? wall_ms - tip_ms : 0,
+        .age_ms = now_ms > tip_ms ? now_ms - tip_ms : 0,
         .n_blocks = count_stored_blocks(sync),
         .began_empty = sync->began_empty,
     };

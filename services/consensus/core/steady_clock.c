@@ -202,16 +202,32 @@ uint64_t steady_clock_own(const struct steady_clock *clock, uint64_t boot_ms)
     return boot_ms + (uint64_t)clock->own_lead_ms;
 }
 
-uint64_t steady_clock_agreed(const struct steady_clock *clock, uint64_t boot_ms)
+static struct leads known_leads(const struct steady_clock *clock)
 {
     struct leads leads = {1, {clock->used_lead_ms}};
-    uint32_t n_liars = clock->n_validators > 0 ? faulty_max(clock->n_validators) : 0;
 
     for (uint32_t i = 0; i < clock->n_validators; i++)
         if (clock->peers[i].is_known)
             insert(&leads, lead_of_peer(clock, &clock->peers[i]));
+    return leads;
+}
+
+uint64_t steady_clock_agreed(const struct steady_clock *clock, uint64_t boot_ms)
+{
+    const struct leads leads = known_leads(clock);
+    uint32_t n_liars = clock->n_validators > 0 ? faulty_max(clock->n_validators) : 0;
+
     return boot_ms +
            (uint64_t)(leads.n > 2 * n_liars ? leads.sorted[n_liars] : lower_median(&leads));
+}
+
+uint64_t steady_clock_confirmed(const struct steady_clock *clock, uint64_t boot_ms)
+{
+    const struct leads leads = known_leads(clock);
+
+    if (clock->n_validators == 0 || leads.n < quorum_size(clock->n_validators))
+        return 0;
+    return boot_ms + (uint64_t)leads.sorted[leads.n - quorum_size(clock->n_validators)];
 }
 
 uint64_t steady_clock_walls(const struct steady_clock *clock, uint64_t boot_ms)

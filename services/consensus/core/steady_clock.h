@@ -66,6 +66,8 @@ uint64_t steady_clock_now(const struct steady_clock *clock, uint64_t boot_ms);
 uint64_t steady_clock_own(const struct steady_clock *clock, uint64_t boot_ms);
 /* Not later than the time of some honest validator, as far as the others' times are known. */
 uint64_t steady_clock_agreed(const struct steady_clock *clock, uint64_t boot_ms);
+/* A time that the clocks of a quorum have reached, or 0 while fewer are known. */
+uint64_t steady_clock_confirmed(const struct steady_clock *clock, uint64_t boot_ms);
 /* The median of the validators' wall clocks, with all their steps. */
 uint64_t steady_clock_walls(const struct steady_clock *clock, uint64_t boot_ms);
 

@@ -135,6 +135,31 @@ uint64_t driver_agreed_ms(const struct driver *driver)
     return not_before_next(driver, steady_clock_agreed(&driver->clock, clock_boot_ms()));
 }
 
+static uint64_t not_after_own_clock(const struct driver *driver, uint64_t time_ms)
+{
+    const uint64_t wall_ms = clock_wall_ms(), now_ms = driver_now_ms(driver);
+    const uint64_t own_ms = wall_ms < now_ms ? wall_ms : now_ms;
+
+    return time_ms < own_ms ? time_ms : own_ms;
+}
+
+uint64_t driver_certain_ms(const struct driver *driver)
+{
+    const uint64_t known_ms = driver->committed_ms != 0
+                                  ? clock_mono_ms() - driver->committed_ms
+                                  : clock_boot_ms() - driver->clock.started_ms;
+
+    return not_after_own_clock(driver, driver->view.committed.time_ms + known_ms);
+}
+
+uint64_t driver_confirmed_ms(const struct driver *driver)
+{
+    const uint64_t certain_ms = driver_certain_ms(driver);
+    const uint64_t quorum_ms = steady_clock_confirmed(&driver->clock, clock_boot_ms());
+
+    return quorum_ms > certain_ms ? not_after_own_clock(driver, quorum_ms) : certain_ms;
+}
+
 int64_t driver_accept_clock(struct driver *driver)
 {
     (void)read_time(driver);

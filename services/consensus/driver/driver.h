@@ -72,6 +72,11 @@ uint64_t driver_now_ms(const struct driver *driver);
 uint64_t driver_next_block_ms(const struct driver *driver);
 /* The validators' time (steady_clock_agreed), but not before the next block's least time. */
 uint64_t driver_agreed_ms(const struct driver *driver);
+/* The time by which data may be deleted: that of the newest committed block, plus how long this
+ * process has known the block, but no later than this host's clock. */
+uint64_t driver_certain_ms(const struct driver *driver);
+/* The same for a node that lacks the newest blocks: the clocks of a quorum count too. */
+uint64_t driver_confirmed_ms(const struct driver *driver);
 /* The operator says that the wall clock is right. Returns the step that was distrusted until now.
  */
 int64_t driver_accept_clock(struct driver *driver);

@@ -105,7 +105,7 @@ static struct prune_rule rule_of(const struct pruner *pruner)
         .keep_bytes = retention.bytes,
         .min_age_ms = conf_ms(conf, SETTING_ledger_min_age),
         .min_blocks = conf_u64(conf, SETTING_ledger_min_blocks),
-        .now_ms = driver_now_ms(pruner->driver),
+        .now_ms = driver_certain_ms(pruner->driver),
         .certified_height = new_base > 0 ? new_base : pruner_certified_height(pruner),
         .is_eager = pruner->pass.is_asked,
         .is_resumed = new_base > 0,
