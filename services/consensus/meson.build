@@ -73,6 +73,7 @@ consensus_parts = files(
   'clients/reply_batches.c',
   'clients/admission.c', 'clients/recheck.c',
   'clients/clients.c', 'clients/outcome_leases.c', 'clients/overload.c', 'clients/past_line.c',
+  'clients/roll_call.c',
   'clients/past_outcome.c', 'clients/quorum_guard.c', 'clients/recent_outcome.c', 'clients/replies.c',
   'clients/root_change.c', 'clients/waiters.c',
   'payload/body_requests.c', 'payload/change.c', 'payload/kept_aside.c', 'payload/passed_on.c',

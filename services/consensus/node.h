@@ -135,6 +135,8 @@ bool client_frames_on_listener(void *arg, short revents);
 bool client_frames_on_verified(void *arg, short revents);
 /* Admits bundles of signers that send much. They get half of the node's time at most. */
 void client_frames_admit_bulk(struct node *node);
+/* Asks the validators on behalf of the changes that wait (roll_call.h). */
+void client_frames_call_rolls(struct node *node, uint64_t now_ms);
 /* Handles the requests again that waited until the node is current (clients/recheck.h). */
 void client_frames_recheck(struct node *node, uint64_t now_ms);
 void client_frames_on_admin(void *state, struct span from, struct span frame);

@@ -40,6 +40,8 @@ void clients_stop(struct clients *clients)
 {
     past_outcome_stop(clients);
     recheck_release(&clients->recheck);
+    while (clients->roll_calls.n > 0)
+        roll_calls_remove(&clients->roll_calls, 0);
     clients_flush(clients);
     reply_batches_destroy(&clients->batches);
     client_listener_destroy(&clients->listener);
@@ -148,6 +150,16 @@ static bool is_guarded(struct clients *clients, struct waiter *waiter,
     if (err != APM_OK)
         finish(clients, waiter, &bundle->id, err, detail.text);
     return err != APM_OK;
+}
+
+void clients_take_change(struct clients *clients, const struct verify_job *job)
+{
+    struct waiter *waiter = waiters_at(clients->waiters, (uint32_t)job->tag);
+
+    if (waiter->client.kind != CLIENT_DOOR || !quorum_guard_objects(clients, &job->bundle, 0))
+        clients_take(clients, job, 0);
+    else if (!roll_calls_add(&clients->roll_calls, job))
+        finish(clients, waiter, &job->id, APM_ERR_BUSY, "too many changes of the validators wait");
 }
 
 void clients_take(struct clients *clients, const struct verify_job *job, uint64_t working)

@@ -14,6 +14,7 @@
 #include "common/pure/wire/wire.h"
 #include "services/consensus/clients/past_line.h"
 #include "services/consensus/clients/recheck.h"
+#include "services/consensus/clients/roll_call.h"
 #include "services/consensus/clients/waiters.h"
 #include "services/consensus/commit/commit_log.h"
 #include "services/consensus/driver/driver.h"
@@ -42,6 +43,7 @@ struct clients {
     struct waiters *waiters;
     struct past_line past_line;
     struct recheck recheck;
+    struct roll_calls roll_calls;
     uint64_t refusals_paid_us[4096]; /* by delegate (admission.c) */
     uint64_t all_refusals_paid_us;   /* the latest of them */
     struct hash forced; /* the change that the operator exempts from the quorum guard */
@@ -74,6 +76,8 @@ void clients_submit(struct clients *clients, const struct client_ref *from,
 bool clients_submit_batch(struct clients *clients, const struct client_ref *from,
                           const struct key *origin, const struct wire_batch *batch);
 void clients_take(struct clients *clients, const struct verify_job *job, uint64_t working);
+/* For a verified bundle with is_config: it waits in `roll_calls` if it matters who works. */
+void clients_take_change(struct clients *clients, const struct verify_job *job);
 /* Takes a waiting bundle out, and tells its clients, if its signer or nonce is spent, or its
  * signer's share of the ledger. False: it stays. */
 bool clients_drop_if_useless(struct clients *clients, const struct hash *id);
@@ -133,6 +137,9 @@ const char *overload_reason(const struct clients *clients, const struct client_r
 WARN_UNUSED enum apm_err quorum_guard_check(const struct clients *clients,
                                             const struct bundle_view *bundle, uint64_t working,
                                             struct error_detail *ret_detail);
+/* Would the guard refuse the bundle if only these validators worked? */
+bool quorum_guard_objects(const struct clients *clients, const struct bundle_view *bundle,
+                          uint64_t working);
 enum apm_err query_force(struct clients *clients, struct span args, struct buf *ret_body);
 
 /* root_change.c: submits an approved NamespaceRootReplaced under the validator's key. Answers the

@@ -86,6 +86,15 @@ static bool is_forced(const struct clients *clients, const struct change *change
            hash_eq(&clients->forced, &change->content);
 }
 
+bool quorum_guard_objects(const struct clients *clients, const struct bundle_view *bundle,
+                          uint64_t working)
+{
+    struct change change;
+
+    return read_change(clients, bundle, working, &change) && headcount_ends_quorum(&change.count) &&
+           !is_forced(clients, &change);
+}
+
 enum apm_err quorum_guard_check(const struct clients *clients, const struct bundle_view *bundle,
                                 uint64_t working, struct error_detail *ret_detail)
 {

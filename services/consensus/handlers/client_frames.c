@@ -261,11 +261,47 @@ static uint64_t find_working(const struct node *node)
     return verdict.working;
 }
 
+/* True: the change is admitted or refused. */
+static bool call_roll(struct node *node, struct roll_call *call, uint64_t now_ms)
+{
+    const struct core_view *view = &node->driver.view;
+    const uint32_t self = node->roster.self;
+
+    if (roll_call_must_ask(call, view->term.epoch, now_ms))
+        peers_send(&node->peers, TO_ALL, WIRE_position_query,
+                   &(struct wire_position_query){
+                       .round = call->round, .epoch = call->epoch, .high = view->high_qc});
+    if (!call->has_news)
+        return false;
+    call->has_news = false;
+    const uint64_t present = find_working(node) & (call->answered | UINT64_C(1) << self);
+    const uint64_t trip_ms =
+        peer_watch_quorum_ms(&node->peers.watch, node->roster.members->n, self);
+    if (!roll_call_is_over(call, trip_ms) &&
+        quorum_guard_objects(&node->clients, &call->job.bundle, present))
+        return false;
+    clients_take(&node->clients, &call->job, present);
+    return true;
+}
+
+void client_frames_call_rolls(struct node *node, uint64_t now_ms)
+{
+    struct roll_calls *calls = &node->clients.roll_calls;
+
+    for (uint32_t i = 0; i < calls->n;) {
+        if (call_roll(node, &calls->list[i], now_ms))
+            roll_calls_remove(calls, i);
+        else
+            i++;
+    }
+}
+
 static void take_from_client(struct node *node, const struct verify_job *job)
 {
-    bool may_change_set = job->verdict == BUNDLE_OK && job->bundle.is_config;
-
-    clients_take(&node->clients, job, may_change_set ? find_working(node) : 0);
+    if (job->verdict == BUNDLE_OK && job->bundle.is_config)
+        clients_take_change(&node->clients, job);
+    else
+        clients_take(&node->clients, job, 0);
 }
 
 void client_frames_admit_bulk(struct node *node)

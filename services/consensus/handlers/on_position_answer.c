@@ -8,6 +8,7 @@ void on_position_answer(struct node *node, uint32_t from,
     struct input input = {.kind = INPUT_QC, .from = from, .qc = &qc};
 
     (void)frame;
+    roll_calls_hear(&node->clients.roll_calls, from, message);
     if (message->round != node->reads.rounds.asking.number ||
         message->epoch != node->driver.view.term.epoch)
         return;

@@ -12,6 +12,8 @@ void on_position_query(struct node *node, uint32_t from, const struct wire_posit
     (void)frame;
     if (!reads_may_vouch(&node->reads) || message->epoch != node->driver.view.term.epoch)
         return;
+    if (message->round >= ROLL_CALL_FIRST_ROUND && status_duty(&node->status) != DUTY_WORKS)
+        return;
     if (rank_cmp(high->rank, message->high) > 0)
         answer.high_qc = span_of(bytes, qc_encode(high, bytes, sizeof(bytes)));
     (void)bus_send(node->peers.bus, from,
