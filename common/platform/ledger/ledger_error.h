@@ -16,6 +16,7 @@ enum ledger_cause {
     LEDGER_CAUSE_TABLE_DROPPED,  /* a table or view of the ledger is gone */
     LEDGER_CAUSE_REPAIR_RUNS,    /* another process is repairing this database */
     LEDGER_CAUSE_NO_NAMESPACE,   /* the namespace to verify does not exist */
+    LEDGER_CAUSE_OTHER_CHAIN,    /* genesis and the database are of different clusters */
     LEDGER_CAUSE_TARGET_KEPT,    /* an export does not replace the file that is there */
     LEDGER_CAUSE_TARGET_BUSY,    /* another export is writing that file */
     LEDGER_CAUSE_ARCHIVE_FOLDER, /* the archive's folder is missing, full or closed */

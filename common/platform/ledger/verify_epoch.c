@@ -4,6 +4,7 @@
 #include <stdlib.h>
 
 #include "common/platform/os/mem.h"
+#include "common/pure/base/hash.h"
 #include "common/pure/governance/rules.h"
 
 uint64_t verify_epoch_of(const struct ledger_row *row)
@@ -96,6 +97,37 @@ enum apm_err verify_rules(const struct genesis *genesis, struct ledger_scan *sca
     return verify_rules_version(rules, ret_error);
 }
 
+/* Table `chain` and the newest block have to agree, so that damage is not taken for this. */
+static enum apm_err check_genesis(const struct genesis *genesis, struct ledger_scan *scan,
+                                  struct ledger_error *error)
+{
+    static const struct db_statement newest = {
+        .sql = "SELECT chain, proposal FROM status_v1 JOIN block_v1 USING (height)"};
+    struct db_rows *rows = NULL;
+    struct wire_proposal proposal;
+    enum apm_err err = ledger_scan_ask(scan, (struct db_query){.statement = &newest}, &rows, error);
+
+    if (err != APM_OK || db_rows_n(rows) == 0) {
+        db_console_free_rows(&rows);
+        return err;
+    }
+    const struct hash stored = db_get_hash(rows, 0, 0);
+    struct wire_header header = {.chain = stored}; /* a pruned block may have no body */
+    const bool is_damaged =
+        wire_decode_as(WIRE_proposal, db_get_bytes(rows, 0, 1), &proposal) == WIRE_OK &&
+        wire_decode_as(WIRE_header, proposal.header, &header) != WIRE_OK;
+    db_console_free_rows(&rows);
+    if (is_damaged || hash_is_zero(&stored) || !hash_eq(&header.chain, &stored) ||
+        hash_eq(&stored, &genesis->chain))
+        return APM_OK;
+    (void)ledger_fail(
+        error, APM_ERR_GENESIS,
+        "the genesis file is that of chain %.16s, but the database holds the ledger of chain %.16s",
+        hash_to_text(&genesis->chain).text, hash_to_text(&stored).text);
+    error->cause = LEDGER_CAUSE_OTHER_CHAIN;
+    return APM_ERR_GENESIS;
+}
+
 enum apm_err verify_rules_at(const struct genesis *genesis, const struct db_console_setup *database,
                              struct ledger_error *ret_error)
 {
@@ -104,6 +136,20 @@ enum apm_err verify_rules_at(const struct genesis *genesis, const struct db_cons
 
     if (err == APM_OK)
         err = verify_rules(genesis, scan, ret_error);
+    if (err == APM_OK)
+        err = check_genesis(genesis, scan, ret_error);
     ledger_scan_close(&scan);
     return err;
+}
+
+enum apm_err verify_blame(enum apm_err err, const struct genesis *genesis,
+                          const struct db_console_setup *database, struct ledger_error *error)
+{
+    struct ledger_error why = {0};
+
+    if ((err != APM_ERR_CORRUPT && err != APM_ERR_REJECTED) ||
+        verify_rules_at(genesis, database, &why) != APM_ERR_GENESIS)
+        return err;
+    *error = why;
+    return APM_ERR_GENESIS;
 }

@@ -38,11 +38,16 @@ WARN_UNUSED enum apm_err verify_epoch(struct ledger_scan *scan, const struct epo
  */
 WARN_UNUSED enum apm_err verify_rules(const struct genesis *genesis, struct ledger_scan *scan,
                                       struct ledger_error *ret_error);
-/* The same on a connection of its own. */
+/* The same on a connection of its own. GENESIS: the database holds another cluster's ledger. */
 WARN_UNUSED enum apm_err verify_rules_at(const struct genesis *genesis,
                                          const struct db_console_setup *database,
                                          struct ledger_error *ret_error);
 /* The same for the newest version that some blocks follow. */
 WARN_UNUSED enum apm_err verify_rules_version(uint64_t rules, struct ledger_error *ret_error);
+
+/* Returns `err`, or GENESIS with its own message if a wrong genesis file explains the failure. */
+WARN_UNUSED enum apm_err verify_blame(enum apm_err err, const struct genesis *genesis,
+                                      const struct db_console_setup *database,
+                                      struct ledger_error *error);
 
 #endif

@@ -3,6 +3,7 @@
 
 #include "common/platform/keys/keygen.h"
 #include "common/platform/ledger/ledger_export.h"
+#include "common/platform/ledger/verify_epoch.h"
 #include "common/platform/os/clock.h"
 #include "services/cli/cluster/node_conf.h"
 #include "services/cli/ledger/ledger_advice.h"
@@ -64,7 +65,7 @@ static enum apm_err write_file(const struct cluster_node *node,
     if (err == APM_OK)
         err = ledger_scan_open(database, &plan->scan, &why);
     if (err == APM_OK)
-        err = ledger_export(plan, ret_totals, &why);
+        err = verify_blame(ledger_export(plan, ret_totals, &why), plan->genesis, database, &why);
     ledger_scan_close(&plan->scan);
     if (say_has_progress())
         say_progress("%s", "");

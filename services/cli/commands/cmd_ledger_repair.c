@@ -387,9 +387,10 @@ static enum apm_err mend(struct job *job, struct command_error *error)
 {
     /* Before salvaging or discarding, too. Other failures are met again below. */
     struct ledger_error why = {0};
-    if (verify_rules_at(job->plan.genesis, job->plan.database, &why) == APM_ERR_PROGRAM_TOO_OLD)
-        return ledger_advise(why.err, &why, error);
-    enum apm_err err = look_at_branch(job, error);
+    enum apm_err err = verify_rules_at(job->plan.genesis, job->plan.database, &why);
+    if (err == APM_ERR_PROGRAM_TOO_OLD || err == APM_ERR_GENESIS)
+        return ledger_advise(err, &why, error);
+    err = look_at_branch(job, error);
     if (err != APM_OK)
         return err;
     if (job->plan.is_dead_branch)

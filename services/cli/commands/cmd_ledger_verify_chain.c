@@ -3,6 +3,7 @@
 
 #include "common/platform/ledger/ledger_import.h"
 #include "common/platform/ledger/ledger_pages.h"
+#include "common/platform/ledger/verify_epoch.h"
 #include "common/platform/ledger/verify_keep.h"
 #include "common/platform/os/clock.h"
 #include "common/pure/base/hash.h"
@@ -235,7 +236,8 @@ static enum apm_err check_database(const struct invocation *invocation, struct v
         err = ledger_scan_open(&setup, &plan.scan, &why);
     plan.genesis = genesis;
     if (err == APM_OK)
-        err = check_chain(invocation, conf, &plan, verified, &why);
+        err = verify_blame(check_chain(invocation, conf, &plan, verified, &why), genesis, &setup,
+                           &why);
     ledger_scan_close(&plan.scan);
     err = ledger_advise(err, &why, error);
     if (err == APM_OK && is_own)

@@ -98,11 +98,16 @@ static void check_server(struct doctor *doctor, struct db_console *console)
 static void check_rules(struct doctor *doctor, const struct db_console_setup *setup)
 {
     struct ledger_error why = {0};
-    if (doctor->genesis == NULL ||
-        verify_rules_at(doctor->genesis, setup, &why) != APM_ERR_PROGRAM_TOO_OLD)
-        return;
-    doctor_report(doctor, FINDING_BAD, "rules", "%s", why.message);
-    doctor_next(doctor, SAY_INSTALL_NEWER);
+    enum apm_err err =
+        doctor->genesis != NULL ? verify_rules_at(doctor->genesis, setup, &why) : APM_OK;
+
+    if (err == APM_ERR_GENESIS) {
+        doctor_report(doctor, FINDING_BAD, "genesis", "%s", why.message);
+        doctor_next(doctor, "correct `genesis` or `database` in %s", doctor->node->config);
+    } else if (err == APM_ERR_PROGRAM_TOO_OLD) {
+        doctor_report(doctor, FINDING_BAD, "rules", "%s", why.message);
+        doctor_next(doctor, SAY_INSTALL_NEWER);
+    }
 }
 
 void doctor_database(struct doctor *doctor)

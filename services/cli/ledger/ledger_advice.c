@@ -15,6 +15,8 @@ static const char *hint_of(enum ledger_cause cause)
         return "wait until that has ended, then: apm2 ledger verify-chain";
     case LEDGER_CAUSE_NO_NAMESPACE:
         return "apm2 namespace list";
+    case LEDGER_CAUSE_OTHER_CHAIN:
+        return "correct the setting `genesis` or `database`: apm2 config show";
     case LEDGER_CAUSE_TARGET_KEPT:
         return "name another file, or replace this one with --yes";
     case LEDGER_CAUSE_TARGET_BUSY:
