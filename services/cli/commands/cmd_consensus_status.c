@@ -151,6 +151,15 @@ static void print_disk(const json_t *disk)
     print_growth(disk);
 }
 
+static void print_loading(const json_t *status)
+{
+    print_field("node_id", "%s", json_text(status, "node_id"));
+    print_wrapped("not known yet", "the validators, the leader, the rules and the history");
+    if (json_text(status, "database")[0] != 0)
+        print_wrapped("database", json_text(status, "database"));
+    print_verified(json_object_get(status, "verified"));
+}
+
 static void print_position(const json_t *status)
 {
     print_field("node_id", "%s%s", json_text(status, "node_id"),
@@ -277,8 +286,11 @@ int cmd_consensus_status(const struct invocation *invocation)
     } else {
         print_verdict(invocation, status);
         print_cluster(invocation, status);
-        print_position(status);
-        if (is_verbose)
+        if (json_flag(status, "loading"))
+            print_loading(status);
+        else
+            print_position(status);
+        if (is_verbose && !json_flag(status, "loading"))
             print_more(status);
     }
     bool is_healthy = strcmp(json_text(status, "health"), "healthy") == 0;

@@ -75,8 +75,9 @@ static void print_text(const struct invocation *invocation, const json_t *why)
         print_field("since", "%s", age);
     }
     print_field("height", "%llu", (unsigned long long)json_u64(why, "height"));
-    print_field("leader", "%s, term %llu", json_text(why, "leader_id"),
-                (unsigned long long)json_u64(why, "term"));
+    if (json_is_string(json_object_get(why, "leader_id")))
+        print_field("leader", "%s, term %llu", json_text(why, "leader_id"),
+                    (unsigned long long)json_u64(why, "term"));
     if (json_is_string(json_object_get(why, "last_replaced"))) {
         age_text(json_u64(why, "last_replaced_ago_ms"), age);
         print_field("last replaced", "%s, %s", json_text(why, "last_replaced"), age);

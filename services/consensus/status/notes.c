@@ -1,6 +1,8 @@
 /* What the core reports for operators: log lines and counters. */
 #include "services/consensus/status/status.h"
 
+#include <stdlib.h>
+
 #include "common/platform/os/clock.h"
 #include "common/platform/os/log.h"
 
@@ -17,10 +19,23 @@ static void count_term(struct status *status, enum note_reason reason)
     status->timeout_reason = REASON_NONE;
 }
 
-static void count_refused(struct status *status, const struct hash *id)
+/* If the clocks agree, a proposal may only be old because this node was away when it was sent. */
+static bool may_have_waited(const struct status *status, const struct action *action)
 {
-    struct pooled_block *block = block_pool_find(status->pool, id);
+    if (action->note.reason != REASON_BAD_TIME || action->note.validator >= VALIDATORS_MAX)
+        return false;
+    const struct watched_peer *author = &status->peers->watch.peers[action->note.validator];
+    return !author->is_clock_known || llabs(author->clock_offset_ms) <= CLOCK_TOLERANCE_MS;
+}
 
+static void count_refused(struct status *status, const struct action *action)
+{
+    struct pooled_block *block = block_pool_find(status->pool, &action->note.block);
+
+    if (block != NULL && may_have_waited(status, action)) {
+        block->is_late = true;
+        return;
+    }
     metric_add(status->env->metrics, METRIC_proposals_total, LABEL_rejected, 1);
     if (block != NULL)
         block->is_refused = true;
@@ -31,8 +46,13 @@ void notes_forgotten(struct status *status, const struct hash *id)
 {
     const struct pooled_block *block = block_pool_find(status->pool, id);
 
-    if (block == NULL || block->is_refused)
+    /* A node that is behind also drops blocks that the others have committed. */
+    if (block == NULL || block->is_refused || status->sync->is_active)
         return;
+    if (block->is_late) {
+        metric_add(status->env->metrics, METRIC_proposals_total, LABEL_rejected, 1);
+        return;
+    }
     metric_add(status->env->metrics, METRIC_proposals_total, LABEL_timeout, 1);
     /* The alert counts it with the rejected ones, and the runbook searches the log for that word.
      */
@@ -90,7 +110,7 @@ void notes_take(struct status *status, const struct action *action)
                   F_U64("seq", action->note.rank.seq), F_HASH("block", &action->note.block));
         break;
     case NOTE_REFUSED:
-        count_refused(status, &action->note.block);
+        count_refused(status, action);
         LOG_WARN("proposal_rejected", F_U64("height", action->note.height), F_STR("author", who),
                  F_STR("reason", reason), F_HASH("block", &action->note.block),
                  F_STR("meaning", meaning_of_refusal(action->note.reason)));

@@ -192,7 +192,6 @@ static void add_verbose(const struct status *status, const struct verdict *verdi
                         json_boolean(epochs_is_on_dead_branch(status->epochs)));
     json_object_set_new(body, "left_out", json_boolean(recovery_has_left_out(status->epochs)));
     json_object_set_new(body, "has_passphrase", json_boolean(passphrase_is_given()));
-    json_object_set_new(body, "loading", json_boolean(status->driver->phase == NODE_LOADING));
     json_object_set_new(body, "catching_up", json_boolean(status->sync->is_active));
     json_object_set_new(body, "mempool_bytes", json_integer((json_int_t)size.bytes));
     json_object_set_new(body, "commit_backlog", json_integer(status->log->n));
@@ -217,6 +216,22 @@ static const char *const seats[] = {
     [SEAT_VALIDATOR] = "validator", [SEAT_CANDIDATE] = "candidate", [SEAT_OTHER_KEY] = "replaced",
     [SEAT_REMOVED] = "removed",     [SEAT_NONE] = "none",
 };
+
+/* The members stay, because programs expect them. */
+static void blank_unknown(json_t *body)
+{
+    static const char *const names[] = {"leader_id", "rules_version"};
+    static const char *const of_history[] = {"floor", "floor_time_ms", "is_archived"};
+    json_t *history = json_object_get(body, "history");
+
+    for (size_t i = 0; i < N_ELEMENTS(names); i++)
+        json_object_set_new(body, names[i], json_null());
+    for (size_t i = 0; i < N_ELEMENTS(of_history); i++)
+        json_object_set_new(history, of_history[i], json_null());
+    json_object_del(body, "rules_next");
+    json_array_clear(json_object_get(body, "rules_next_unknown_to"));
+    json_array_clear(json_object_get(history, "whole_history_at"));
+}
 
 enum apm_err query_status(const struct status *status, struct span args, struct buf *ret_body)
 {
@@ -263,6 +278,9 @@ enum apm_err query_status(const struct status *status, struct span args, struct 
     saved_add_json(status, body);
     verified_add_json(status, body);
     add_state_fetch(status, body);
+    json_object_set_new(body, "loading", json_boolean(status->driver->phase == NODE_LOADING));
+    if (status->driver->phase == NODE_LOADING)
+        blank_unknown(body);
     if (query_flag(args, "verbose"))
         add_verbose(status, &verdict, body);
     return admin_body(body, ret_body);
@@ -288,7 +306,8 @@ static json_t *validator_json(const struct status *status, const struct verdict 
     bool is_self = i == status->roster->self;
     const struct core_peer_view *peer = &status->driver->view.peers[i];
     uint64_t height = is_self ? status->driver->view.committed.height : peer->committed_height;
-    json_t *json = card_json(card, i == status->driver->view.leader ? "leader" : "follower");
+    const char *role = i == status->driver->view.leader ? "leader" : "follower";
+    json_t *json = card_json(card, status->driver->phase == NODE_LOADING ? "unknown" : role);
 
     json_object_set_new(json, "index", json_integer(i));
     json_object_set_new(json, "active", json_boolean(works(verdict, i)));

@@ -299,14 +299,16 @@ enum apm_err query_why(const struct status *status, struct span args, struct buf
     char replaced[REPLACED_BYTES];
     uint64_t replaced_ms = status->replaced.at_ms == 0 ? 0 : now_ms - status->replaced.at_ms;
     json_t *body = json_pack(
-        "{s:s?,s:I,s:s,s:s,s:s,s:s,s:I,s:I,s:I,s:s,s:i,s:o,s:i,s:o,s:o,s:o}", "last_replaced",
+        "{s:s?,s:I,s:s,s:s,s:s,s:s,s:I,s:I,s:I,s:s?,s:i,s:o,s:i,s:o,s:o,s:o}", "last_replaced",
         status_last_replaced(status, replaced, sizeof(replaced)), "last_replaced_ago_ms",
         (json_int_t)replaced_ms, "node_id", roster_name_of(status->roster, status->roster->self),
         "next", cause.next, "waiting_for", cause.waiting_for, "summary", cause.summary, "since_ms",
         (json_int_t)since_ms, "height", (json_int_t)status->driver->view.committed.height, "term",
         (json_int_t)status->driver->view.term.term, "leader_id",
-        roster_name_of(status->roster, status->driver->view.leader), "pending",
-        (int)mempool_size(status->mempool).bundles, "busiest", busiest_json(status),
+        status->driver->phase != NODE_LOADING
+            ? roster_name_of(status->roster, status->driver->view.leader)
+            : NULL,
+        "pending", (int)mempool_size(status->mempool).bundles, "busiest", busiest_json(status),
         "quorum_threshold", (int)quorum_size(status->roster->members->n), "silent",
         names_json(status, silent_set(status, now_ms, &silent_ms)), "timed_out",
         names_json(status, waiting.timed_out), "block", block_json(status, &waiting));

@@ -17,6 +17,7 @@ struct pooled_block {
     bool is_stored;         /* durable here */
     bool is_payload_wanted; /* the core waits for a verdict */
     bool is_refused;        /* by the core, and counted as such */
+    bool is_late;           /* refused as too old, which counts only if it is never committed */
     bool is_sent;           /* our own, before the core said so */
     struct hash id;
     struct wire_header header;

@@ -10,12 +10,15 @@
 static struct membership members = {.n = 2, .cards = {{.id = "n1"}, {.id = "n2"}}};
 static struct roster roster = {.members = &members};
 static struct block_pool pool;
+static struct peers peers;
+static struct syncer syncer;
 
 START_TEST(a_failed_proposal_is_counted_and_logged_once)
 {
     struct service_env env = {
         .metrics = metrics_new(&(struct metric_owner){CONF_SET_CONSENSUS, "n1", "consensus"})};
-    struct status status = {.env = &env, .roster = &roster, .pool = &pool};
+    struct status status = {
+        .env = &env, .roster = &roster, .pool = &pool, .peers = &peers, .sync = &syncer};
     const struct hash id = {{1}};
     const struct action refusal = {
         .note = {.kind = NOTE_REFUSED, .reason = REASON_BAD_TIME, .validator = 1, .block = id}};
