@@ -37,6 +37,8 @@ WARN_UNUSED enum apm_err ledger_writer_open_archive(const char *path, const char
                                                     const struct wire_archive_head *head,
                                                     struct ledger_writer **ret_writer,
                                                     struct ledger_error *ret_error);
+/* Where the file will stand, after links are followed. */
+const char *ledger_writer_path(const struct ledger_writer *writer);
 /* `record`: the struct of that id. */
 WARN_UNUSED enum apm_err ledger_writer_put(struct ledger_writer *writer, enum wire_id id,
                                            const void *record, struct ledger_error *ret_error);
@@ -53,7 +55,9 @@ struct ledger_source {
     struct card card; /* of the node that wrote it: signed by itself, perhaps no validator */
     uint64_t floor;   /* known once its first block or its end has been read */
     uint64_t height;
-    uint64_t time_ms;
+    uint64_t time_ms; /* until when its ledger was the cluster's newest, as far as that is known */
+    uint64_t epoch;   /* of its newest proof, or 0; known with the floor */
+    bool was_behind;  /* it is dated by its last block; known at its end */
 };
 
 struct ledger_reader;

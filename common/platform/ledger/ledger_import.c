@@ -213,7 +213,7 @@ static enum apm_err take_records(struct import *import, struct ledger_reader *re
     while (err == APM_OK && (err = ledger_reader_next(reader, record, import->error)) == APM_OK)
         err = take_record(import, record);
     free(record);
-    import->report.source.floor = ledger_reader_source(reader)->floor;
+    import->report.source = *ledger_reader_source(reader);
     if (err == APM_ERR_NOT_FOUND)
         err = finish_base(import);
     free(import->base.bytes);
@@ -406,6 +406,14 @@ static enum apm_err compare(struct import *import, bool *ret_is_of_use)
     enum apm_err err = ledger_pages_check(import->plan->database, import->error);
     if (err == APM_OK)
         err = ledger_scan_open(import->plan->database, &scan, import->error);
+    struct epoch_step recovery;
+    if (err == APM_OK &&
+        verify_is_cut(import->plan->genesis, scan, &import->report.source, &recovery)) {
+        ledger_scan_close(&scan);
+        return ledger_fail(import->error, APM_ERR_CORRUPT,
+                           "it is from before a recovery, which has cut its blocks above %llu",
+                           (unsigned long long)recovery.height);
+    }
     if (err == APM_OK)
         err = measure(import, scan, &own, &is_damaged);
     *ret_is_of_use = err == APM_OK && is_of_use(import, own);

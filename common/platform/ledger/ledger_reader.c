@@ -204,10 +204,22 @@ static enum apm_err check_end(struct ledger_reader *reader, const struct wire_ba
     return APM_ERR_NOT_FOUND;
 }
 
+static bool is_made_at(const struct wire_backup_block *block, uint64_t time_ms)
+{
+    struct wire_proposal proposal;
+    struct wire_header header;
+
+    return wire_decode_as(WIRE_proposal, block->proposal, &proposal) == WIRE_OK &&
+           wire_decode_as(WIRE_header, proposal.header, &header) == WIRE_OK &&
+           header.time_ms == time_ms;
+}
+
 enum apm_err ledger_reader_next(struct ledger_reader *reader, struct wire_message *ret_record,
                                 struct ledger_error *ret_error)
 {
     enum apm_err err = read_record(reader, ret_record, ret_error);
+    if (err == APM_OK && ret_record->id == WIRE_backup_epoch)
+        reader->source.epoch = ret_record->backup_epoch.epoch;
     if (err != APM_OK || ret_record->id == WIRE_backup_epoch)
         return err;
     if (ret_record->id == WIRE_backup_end)
@@ -223,7 +235,8 @@ enum apm_err ledger_reader_next(struct ledger_reader *reader, struct wire_messag
     if (ret_record->id != WIRE_backup_block ||
         ret_record->backup_block.height != reader->height + 1)
         return is_changed(reader, ret_error);
-    reader->height++;
+    if (++reader->height == reader->source.height)
+        reader->source.was_behind = is_made_at(&ret_record->backup_block, reader->source.time_ms);
     return APM_OK;
 }
 

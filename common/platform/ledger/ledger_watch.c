@@ -28,7 +28,8 @@ static void reject(struct ledger_watch *watch, const struct ledger_error *error)
 /* The signed time counts, because a copy of an old backup has a new date. */
 static void approve(struct ledger_watch *watch)
 {
-    watch->made_ms = ledger_reader_source(watch->reader)->time_ms;
+    watch->source = *ledger_reader_source(watch->reader);
+    watch->made_ms = watch->source.time_ms;
     watch->error = (struct ledger_error){.err = APM_OK};
     ledger_reader_close(&watch->reader);
 }

@@ -14,8 +14,9 @@
 /* All zero: nothing has been looked at. */
 struct ledger_watch {
     /* The last complete result. It stays while a newer file is being read. */
-    uint64_t made_ms;          /* wall clock; 0: there is no usable backup */
-    struct ledger_error error; /* then why; NOT_FOUND: there is no file */
+    uint64_t made_ms; /* wall clock; 0: there is no usable backup */
+    struct ledger_source source;
+    struct ledger_error error; /* why there is none; NOT_FOUND: there is no file */
 
     struct stat file;             /* that was read, or is being read */
     uint64_t due_ms;              /* when it is read again, though it has not changed */

@@ -142,6 +142,11 @@ enum apm_err ledger_writer_open_archive(const char *path, const char *draft,
     return err == APM_OK ? ledger_writer_put(*ret_writer, WIRE_archive_head, head, ret_error) : err;
 }
 
+const char *ledger_writer_path(const struct ledger_writer *writer)
+{
+    return writer->path;
+}
+
 enum apm_err ledger_writer_finish(struct ledger_writer *writer, const struct sign_pair *feed_key,
                                   uint64_t *ret_bytes, struct ledger_error *ret_error)
 {

@@ -153,3 +153,16 @@ enum apm_err verify_blame(enum apm_err err, const struct genesis *genesis,
     *error = why;
     return APM_ERR_GENESIS;
 }
+
+bool verify_is_cut(const struct genesis *genesis, struct ledger_scan *scan,
+                   const struct ledger_source *backup, struct epoch_step *ret_step)
+{
+    struct validator_set set = genesis->set;
+    struct ledger_error ignored = {0};
+
+    while (verify_epoch(scan, NULL, &set, ret_step, &ignored) == APM_OK)
+        if (ret_step->is_recovery && ret_step->epoch > backup->epoch &&
+            ret_step->height < backup->height)
+            return true;
+    return false;
+}

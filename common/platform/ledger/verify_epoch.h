@@ -6,6 +6,7 @@
 #define APM2_VERIFY_EPOCH_H
 
 #include "common/platform/keys/genesis.h"
+#include "common/platform/ledger/ledger_file.h"
 #include "common/platform/ledger/ledger_scan.h"
 #include "common/pure/cert/epoch_proof.h"
 
@@ -49,5 +50,10 @@ WARN_UNUSED enum apm_err verify_rules_version(uint64_t rules, struct ledger_erro
 WARN_UNUSED enum apm_err verify_blame(enum apm_err err, const struct genesis *genesis,
                                       const struct db_console_setup *database,
                                       struct ledger_error *error);
+
+/* Whether a recovery that the database knows has cut the last blocks of this backup. The step is
+ * then that recovery. */
+bool verify_is_cut(const struct genesis *genesis, struct ledger_scan *scan,
+                   const struct ledger_source *backup, struct epoch_step *ret_step);
 
 #endif

@@ -6,6 +6,7 @@
 #include "common/platform/ledger/verify_epoch.h"
 #include "common/platform/os/clock.h"
 #include "services/cli/cluster/node_conf.h"
+#include "services/cli/lease/lease_text.h"
 #include "services/cli/ledger/ledger_advice.h"
 #include "services/cli/ledger/verify_height.h"
 
@@ -44,8 +45,8 @@ static int report(const struct invocation *invocation, const struct ledger_expor
     double seconds = (double)elapsed_ms / 1e3;
     if (say_is_json(invocation))
         (void)printf("{\"height\": %llu, \"time_ms\": %llu, \"bytes\": %llu, \"seconds\": %.3f, "
-                     "\"floor\": %llu}\n",
-                     height, time_ms, bytes, seconds, floor);
+                     "\"floor\": %llu, \"is_current\": %s}\n",
+                     height, time_ms, bytes, seconds, floor, totals->is_current ? "true" : "false");
     else if (floor > 0)
         (void)printf("a saved state and the blocks up to %llu, without the pruned ones up to %llu; "
                      "%llu bytes, in %.2f s\n",
@@ -55,6 +56,48 @@ static int report(const struct invocation *invocation, const struct ledger_expor
     return 0;
 }
 
+static void warn_behind(const struct ledger_export *plan, const struct ledger_export_totals *totals)
+{
+    char when[LEASE_TIME_BYTES];
+
+    lease_time_text(totals->time_ms, when);
+    if (plan->cluster_height == UINT64_MAX)
+        (void)fprintf(stderr, "warning: the backup may be behind the cluster, because the node is "
+                              "stopped or hears no quorum.");
+    else
+        (void)fprintf(stderr, "warning: the backup is behind the cluster, at block %llu of %llu.",
+                      (unsigned long long)totals->height, (unsigned long long)plan->cluster_height);
+    (void)fprintf(stderr,
+                  " It is dated %s, like its last block. See `apm2 consensus status`, or export on "
+                  "another node.\n",
+                  when);
+}
+
+static void tell_fate(const struct ledger_export_totals *totals)
+{
+    const unsigned long long first = totals->old_floor + 1;
+    const unsigned long long last =
+        totals->old_height < totals->floor ? totals->old_height : totals->floor;
+
+    if (totals->fate == BACKUP_DROPPED)
+        (void)fprintf(
+            stderr,
+            "warning: the replaced backup had the blocks %llu to %llu, which this node has neither "
+            "in its database nor in an archive. Set ledger_archive to keep such blocks.\n",
+            first, last);
+    else if (totals->fate == BACKUP_KEPT_CUT)
+        (void)fprintf(
+            stderr, "the earlier backup has blocks that a recovery has cut, so it is kept as %s\n",
+            totals->kept_as);
+    else if (totals->kept_as[0] != 0)
+        (void)fprintf(stderr,
+                      "the earlier backup has the blocks %llu to %llu, which this one lacks, so it "
+                      "is kept as %s\n",
+                      first, last, totals->kept_as);
+    if (totals->is_kept_replaced)
+        (void)fprintf(stderr, "warning: it replaces an older file of that name\n");
+}
+
 static enum apm_err write_file(const struct cluster_node *node,
                                const struct db_console_setup *database, struct ledger_export *plan,
                                struct ledger_export_totals *ret_totals, struct command_error *error)
@@ -62,8 +105,10 @@ static enum apm_err write_file(const struct cluster_node *node,
     struct ledger_error why = {0};
     uint64_t executed = 0;
     enum apm_err err = verify_height_await_executed(node, database, &executed, error);
-    if (err == APM_OK)
+    if (err == APM_OK) {
+        plan->cluster_height = verify_height_await_cluster(node, database);
         err = ledger_scan_open(database, &plan->scan, &why);
+    }
     if (err == APM_OK)
         err = verify_blame(ledger_export(plan, ret_totals, &why), plan->genesis, database, &why);
     ledger_scan_close(&plan->scan);
@@ -75,6 +120,8 @@ static enum apm_err write_file(const struct cluster_node *node,
                       "blocks; the database lacks the rest. Run `apm2 doctor`, or export on "
                       "another node.\n",
                       (unsigned long long)ret_totals->height, (unsigned long long)executed);
+    if (err == APM_OK)
+        tell_fate(ret_totals);
     return ledger_advise(err, &why, error);
 }
 
@@ -110,9 +157,14 @@ int cmd_ledger_export(const struct invocation *invocation)
             .card = &card,
             .feed_key = &feed_key,
             .may_replace = has_option(invocation, OPTION_yes),
+            .archive = conf_str(conf, SETTING_ledger_archive),
             .progress = show,
         };
         err = write_file(&node, &database, &plan, &totals, &error);
+        /* Programs export stopped nodes on purpose, and read `is_current`. */
+        if (err == APM_OK && !totals.is_current &&
+            (plan.cluster_height != UINT64_MAX || !say_is_json(invocation)))
+            warn_behind(&plan, &totals);
     }
     sign_pair_wipe(&feed_key);
     genesis_destroy(&genesis);

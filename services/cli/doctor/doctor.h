@@ -31,6 +31,7 @@ struct doctor {
     uint32_t self;                   /* this node's index there; members.n: it is none of them */
     bool is_running;                 /* its consensus service answers */
     bool is_listening[NODE_SERVICE_END]; /* even if it hangs: its ports are taken by itself */
+    struct db_console_setup database;    /* all zero until doctor_database has reached it */
     json_t *findings;                    /* {"level", "subject", "text", "next"} */
     enum finding_level worst;
 };

@@ -2,6 +2,7 @@
 #include "services/cli/doctor/doctor.h"
 
 #include "common/platform/ledger/ledger_watch.h"
+#include "common/platform/ledger/verify_epoch.h"
 #include "common/platform/os/clock.h"
 
 #define HOUR_MS (UINT64_C(3600) * 1000)
@@ -19,6 +20,46 @@ static void report_age(struct doctor *doctor, const char *path, uint64_t made_ms
                           : "only its beginning was read: ledger verify-chain checks all of it");
 }
 
+static bool is_cut(const struct doctor *doctor, const struct ledger_source *backup,
+                   struct epoch_step *ret_recovery)
+{
+    struct ledger_scan *scan = NULL;
+    struct ledger_error ignored = {0};
+    const bool is_so = doctor->database.conninfo != NULL &&
+                       ledger_scan_open(&doctor->database, &scan, &ignored) == APM_OK &&
+                       verify_is_cut(doctor->genesis, scan, backup, ret_recovery);
+
+    ledger_scan_close(&scan);
+    return is_so;
+}
+
+/* False: a new backup is needed. */
+static bool judge(struct doctor *doctor, const char *path, const struct ledger_watch *watch)
+{
+    const bool is_read = !ledger_watch_is_reading(watch);
+    const struct ledger_source *backup =
+        is_read ? &watch->source : ledger_reader_source(watch->reader);
+    struct epoch_step recovery;
+
+    if (watch->error.err != APM_OK) {
+        doctor_report(doctor, FINDING_WARN, "backup", "%s is of no use: %s", path,
+                      watch->error.message);
+    } else if (is_cut(doctor, backup, &recovery)) {
+        doctor_report(doctor, FINDING_WARN, "backup",
+                      "%s is of no use: a recovery has cut its blocks above %llu", path,
+                      (unsigned long long)recovery.height);
+    } else if (backup->was_behind) {
+        doctor_report(
+            doctor, FINDING_WARN, "backup",
+            "%s ends at block %llu, and its node was behind the cluster or could not tell", path,
+            (unsigned long long)backup->height);
+    } else {
+        report_age(doctor, path, backup->time_ms, is_read);
+        return backup->time_ms + OLD_HOURS * HOUR_MS > clock_wall_ms();
+    }
+    return false;
+}
+
 void doctor_backup(struct doctor *doctor)
 {
     const char *path = conf_str(doctor->conf, SETTING_backup);
@@ -28,16 +69,7 @@ void doctor_backup(struct doctor *doctor)
         return;
     (void)ledger_watch_look(&watch, path, &doctor->genesis->chain, clock_mono_ms());
     ledger_watch_read(&watch, clock_mono_ms() + DOCTOR_WAIT_MS);
-    if (watch.error.err == APM_ERR_NOT_FOUND)
-        return;
-    bool is_read = !ledger_watch_is_reading(&watch);
-    uint64_t made_ms = is_read ? watch.made_ms : ledger_reader_source(watch.reader)->time_ms;
-    if (watch.error.err != APM_OK)
-        doctor_report(doctor, FINDING_WARN, "backup", "%s is of no use: %s", path,
-                      watch.error.message);
-    else
-        report_age(doctor, path, made_ms, is_read);
-    if (made_ms + OLD_HOURS * HOUR_MS <= clock_wall_ms())
+    if (watch.error.err != APM_ERR_NOT_FOUND && !judge(doctor, path, &watch))
         doctor_next(doctor, "apm2 ledger export '%s'", path);
     ledger_watch_release(&watch);
 }

@@ -141,6 +141,7 @@ void doctor_database(struct doctor *doctor)
     check_page_checksums(doctor, console);
     check_schema(doctor, console);
     db_console_close(&console);
+    doctor->database = setup;
     check_rules(doctor, &setup);
     doctor_pruning(doctor, &setup);
 }

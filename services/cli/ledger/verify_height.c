@@ -4,6 +4,8 @@
 #include <time.h>
 
 #include "common/platform/os/clock.h"
+#include "common/pure/cert/cert.h"
+#include "common/pure/stream/stream_tally.h"
 #include "services/cli/cluster/ask.h"
 #include "services/cli/ledger/ledger_advice.h"
 #include "services/cli/output/output_text.h"
@@ -12,11 +14,35 @@
 /* Consensus stores a block a little after it has executed it. */
 #define STORE_MS 5000u
 #define PAUSE_MS 100u
+/* A node fetches so many within seconds. */
+#define NEAR_BLOCKS 1000u
 
 struct position {
     bool is_loading;
     uint64_t executed_height; /* without the blocks whose rows wait for a proof */
+    bool knows_cluster;
+    uint64_t cluster_height; /* the same, or what more than f other validators have committed */
 };
+
+static struct position position_of(const json_t *status)
+{
+    const json_t *peers = json_object_get(status, "peers");
+    const uint64_t executed = json_u64(status, "executed_height");
+    uint64_t heights[VALIDATORS_MAX];
+    uint32_t n = 0;
+
+    for (; n < json_array_size(peers) && n + 1 < VALIDATORS_MAX; n++)
+        heights[n] = json_u64(json_array_get(peers, n), "height");
+    const uint64_t theirs = n > 0 ? stream_rank(heights, n, faulty_max(n + 1) + 1) : 0;
+    const uint64_t proven = executed - json_u64(status, "unproven_blocks");
+    return (struct position){
+        .is_loading = json_flag(status, "loading"),
+        .executed_height = proven,
+        .knows_cluster = !json_flag(status, "dead_branch") &&
+                         (json_flag(status, "quorum_met") || theirs > executed + CHAIN_WINDOW),
+        .cluster_height = theirs > executed ? theirs : proven,
+    };
+}
 
 /* All zero: consensus does not answer. */
 static struct position ask_consensus(const struct cluster_node *node)
@@ -27,9 +53,7 @@ static struct position ask_consensus(const struct cluster_node *node)
     const struct question question = {.verb = "status", .args = args, .timeout_ms = ASK_MS};
 
     if (ask_one(node, &question, &status, &ignored) == APM_OK)
-        position = (struct position){json_flag(status, "loading"),
-                                     json_u64(status, "executed_height") -
-                                         json_u64(status, "unproven_blocks")};
+        position = position_of(status);
     json_decref(status);
     json_decref(args);
     return position;
@@ -93,6 +117,21 @@ enum apm_err verify_height_await_executed(const struct cluster_node *node,
     }
     *ret_error = error;
     return APM_ERR_TIMED_OUT;
+}
+
+uint64_t verify_height_await_cluster(const struct cluster_node *node,
+                                     const struct db_console_setup *database)
+{
+    const struct position position = ask_consensus(node);
+    const struct verify_height plan = {node, database, position.cluster_height, STORE_MS};
+    struct command_error ignored = {0};
+
+    if (!position.knows_cluster)
+        return UINT64_MAX;
+    const bool is_near = position.cluster_height <= position.executed_height + NEAR_BLOCKS;
+    return !is_near || verify_height_await(&plan, &(uint64_t){0}, &ignored) == APM_OK
+               ? position.cluster_height
+               : UINT64_MAX;
 }
 
 enum apm_err verify_height(const struct cluster_node *node, const struct db_console_setup *database,

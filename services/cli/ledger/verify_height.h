@@ -27,6 +27,11 @@ WARN_UNUSED enum apm_err verify_height_await_executed(const struct cluster_node 
                                                       uint64_t *ret_executed,
                                                       struct command_error *ret_error);
 
+/* Returns the cluster's height as the node knows it, after waiting briefly for those blocks.
+ * UINT64_MAX: consensus does not answer, or hears no quorum. */
+uint64_t verify_height_await_cluster(const struct cluster_node *node,
+                                     const struct db_console_setup *database);
+
 /* A ledger that lost its end verifies: only a consensus that runs knows that there was more.
  * CORRUPT with a finding. `ret_height`: how far consensus is, 0 if it does not answer. */
 WARN_UNUSED enum apm_err verify_height(const struct cluster_node *node,
