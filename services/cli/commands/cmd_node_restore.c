@@ -4,6 +4,8 @@
 #include <unistd.h>
 
 #include "common/platform/keys/keygen.h"
+#include "common/platform/ledger/verify_chain.h"
+#include "common/platform/ledger/verify_epoch.h"
 #include "common/platform/os/file.h"
 #include "common/platform/os/new_file.h"
 #include "common/platform/service/pause_file.h"
@@ -13,6 +15,7 @@
 #include "services/cli/host/host_database.h"
 #include "services/cli/host/host_setup.h"
 #include "services/cli/host/node_card.h"
+#include "services/cli/ledger/ledger_advice.h"
 #include "services/cli/ledger/ledger_arrival.h"
 #include "services/cli/lease/lease_text.h"
 #include "services/cli/output/output_json.h"
@@ -50,6 +53,8 @@ static enum apm_err check_files(struct restore *restore)
     if (err != APM_OK)
         return command_fail(restore->error, err, "%s", detail.text);
     restore->plan.genesis = restore->genesis;
+    if (restore->plan.path == NULL)
+        return APM_OK;
     return ledger_read_through(&restore->plan, &why) == APM_OK ? APM_OK
                                                                : refuse_backup(restore, &why);
 }
@@ -125,6 +130,25 @@ static enum apm_err set_up(struct restore *restore)
                : err;
 }
 
+/* Without a backup, the ledger in the node's database has to hold. */
+static enum apm_err check_own(struct restore *restore, const struct db_console_setup *database)
+{
+    struct verify_plan plan = {.genesis = restore->genesis};
+    struct verify_totals totals = {0};
+    struct verify_finding finding = {0};
+    struct ledger_error why = {0};
+    enum apm_err err = ledger_scan_open(database, &plan.scan, &why);
+
+    if (err == APM_OK)
+        err = verify_chain(&plan, &totals, &finding, &why);
+    ledger_scan_close(&plan.scan);
+    err = verify_blame(verify_explain(err, &finding, &why), plan.genesis, database, &why);
+    if (err == APM_OK && totals.height == 0)
+        err = ledger_fail(&why, APM_ERR_USAGE, "the node's database has no block: name a BACKUP");
+    restore->report.source.height = totals.height;
+    return ledger_advise(err, &why, restore->error);
+}
+
 static enum apm_err import(struct restore *restore)
 {
     const struct ledger_import_report *report = &restore->report;
@@ -136,6 +160,8 @@ static enum apm_err import(struct restore *restore)
 
     if (err != APM_OK)
         return err;
+    if (plan.path == NULL)
+        return check_own(restore, &database);
     plan.database = &database;
     if (ledger_arrival_import(conf_str(restore->conf, SETTING_data_dir), &plan, &restore->report,
                               &why) != APM_OK)
@@ -147,8 +173,9 @@ static enum apm_err import(struct restore *restore)
                        "block %llu, and the ledger is intact up to block %llu",
                        plan.path, (unsigned long long)report->source.height,
                        (unsigned long long)report->height);
-    command_hint(restore->error, "start the node, and restore the others from its `apm2 ledger "
-                                 "export FILE`");
+    command_hint(restore->error,
+                 "start the node, and restore the others from its `apm2 ledger "
+                 "export FILE`. If its keys are lost, repeat this without the backup");
     return APM_ERR_REJECTED;
 }
 
@@ -191,6 +218,7 @@ static enum apm_err finish(struct restore *restore)
 static void report(const struct restore *restore)
 {
     const struct ledger_source *source = &restore->report.source;
+    const bool has_backup = restore->plan.path != NULL;
     char card[PATH_MAX] = "", when[LEASE_TIME_BYTES], key[2 * sizeof(struct key) + 1];
 
     (void)keygen_sibling(conf_str(restore->conf, SETTING_key_file), "card.json", card,
@@ -205,11 +233,13 @@ static void report(const struct restore *restore)
     }
     hex_encode(restore->card.key.b, sizeof(struct key), key);
     lease_time_text(source->time_ms, when);
-    (void)printf("%s is restored to block %llu, from a backup of %s\n"
+    (void)printf("%s is restored to block %llu, from %s%s\n"
                  "its key is %.16s, and its card is %s\n"
                  "next: start it. It stays paused until T0 recovers the cluster:\n"
                  "    apm2 consensus recover --output FILE --card CARD...\n",
-                 restore->card.id, (unsigned long long)source->height, when, key, card);
+                 restore->card.id, (unsigned long long)source->height,
+                 has_backup ? "a backup of " : "its own database", has_backup ? when : "", key,
+                 card);
 }
 
 int cmd_node_restore(const struct invocation *invocation)
@@ -220,7 +250,7 @@ int cmd_node_restore(const struct invocation *invocation)
     struct command_error error = {0};
     struct restore restore = {
         .host = has_option(invocation, OPTION_node) ? *invocation : host_invocation(invocation),
-        .plan.path = invocation->args[0],
+        .plan.path = invocation->n_args > 0 ? invocation->args[0] : NULL,
         .error = &error,
     };
     enum apm_err err = APM_OK;
