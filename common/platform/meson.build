@@ -27,6 +27,7 @@ node_platform_sources = files(
   'ledger/archive_list.c', 'ledger/archive_scan.c', 'ledger/archive_step.c', 'ledger/ledger_begin.c',
   'ledger/ledger_console.c', 'ledger/ledger_dump.c', 'ledger/ledger_floor.c', 'ledger/ledger_lift.c',
   'ledger/ledger_measure.c', 'ledger/ledger_raise.c', 'ledger/ledger_sweep.c',
+  'ledger/history_chunk.c', 'ledger/history_source.c', 'ledger/ledger_lower.c', 'ledger/ledger_refill.c',
   'ledger/verify_archive.c', 'ledger/verify_floor.c',
   'ledger/ledger_read.c', 'ledger/ledger_view.c', 'ledger/ledger_write.c',
   'ledger/verify_ahead.c', 'ledger/verify_block.c', 'ledger/verify_chain.c', 'ledger/verify_epoch.c',

@@ -16,7 +16,7 @@ pure_sources = files(
   'evidence/evidence.c', 'evidence/signed_message.c',
   'feed/feed.c', 'feed/feed_share.c', 'feed/want.c', 'fold/fold.c',
   'governance/electorate.c', 'governance/headcount.c', 'governance/limit.c', 'governance/parameter.c', 'governance/rules.c',
-  'fetch/planner.c', 'fetch/sources.c', 'fetch/state_fetch.c', 'fetch/state_survey.c', 'fetch/strikes.c',
+  'fetch/history.c', 'fetch/planner.c', 'fetch/sources.c', 'fetch/state_fetch.c', 'fetch/state_survey.c', 'fetch/strikes.c',
   'ledger/anchor.c', 'ledger/backup_fate.c', 'ledger/prune_goal.c',
   'health/growth.c', 'health/reasons.c', 'health/remedy.c', 'health/verdict.c', 'health/verdict_catch_up.c', 'health/verdict_validators.c',
   'ledger/ledger.c', 'ledger/ledger_proof.c', 'ledger/records.c', 'ledger/replay.c',

@@ -355,6 +355,18 @@ tests:
         exp_samples:
           - {labels: 'ALERTS{alertname="Apm2PruningStopped", alertstate="firing", cluster="c", node_id="n1", severity="warning"}', value: 1}
 
+  # n1 gets none of its missing blocks, n2 is fetching them, and n3 lacks none.
+  - interval: 1m
+    input_series:
+      - {series: 'apm2_ledger_missing_height{cluster="c", node_id="n1"}', values: '900x40'}
+      - {series: 'apm2_ledger_missing_height{cluster="c", node_id="n2"}', values: '900-10x40'}
+      - {series: 'apm2_ledger_missing_height{cluster="c", node_id="n3"}', values: '0x40'}
+    promql_expr_test:
+      - expr: ALERTS{alertname="Apm2HistoryMissing", alertstate="firing"}
+        eval_time: 35m
+        exp_samples:
+          - {labels: 'ALERTS{alertname="Apm2HistoryMissing", alertstate="firing", cluster="c", node_id="n1", severity="warning"}', value: 1}
+
   # Times in the future: n1's by a year, n2's by what clocks differ.
   - interval: 1m
     input_series:

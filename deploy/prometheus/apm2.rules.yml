@@ -344,6 +344,17 @@ groups:
           description: "The node works, but its ledger grows. Mostly the archive's disk is full or missing."
           command: apm2 consensus status
           runbook: apm2pruningstopped
+      - alert: Apm2HistoryMissing
+        expr: |
+          max by (cluster, job, instance, node_id) (
+            apm2_ledger_missing_height > 0 and changes(apm2_ledger_missing_height[15m]) == 0)
+        for: 15m # the condition
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.node_id }} lacks old blocks up to {{ $value }}, and gets none of them"
+          description: "Its retention or its archive calls for them. A backup or an archive may have them."
+          command: apm2 consensus status
+          runbook: apm2historymissing
       # A day's trend, so that one large file is no reason to call anybody.
       - alert: Apm2DiskFilling
         expr: |

@@ -23,6 +23,7 @@
 #include "services/consensus/peers/outbox.h"
 #include "services/consensus/peers/peers.h"
 #include "services/consensus/peers/serve.h"
+#include "services/consensus/pruning/history_server.h"
 #include "services/consensus/pruning/pruner.h"
 #include "services/consensus/reads/reads.h"
 #include "services/consensus/replica/replica_host.h"
@@ -88,6 +89,7 @@ struct node {
     struct epochs epochs;
     struct states states;
     struct pruner pruner;
+    struct history_server history_server;
     struct state_server state_server;
     struct state_intake state_intake;
     struct syncer sync;

@@ -246,6 +246,7 @@ void parts_connect(struct node *node)
     connect_epochs(node, &node->epochs);
     connect_states(node, &node->states);
     connect_pruner(node, &node->pruner);
+    node->history_server.server = &node->server;
     connect_state_server(node, &node->state_server);
     connect_state_intake(node, &node->state_intake);
     connect_sync(node, &node->sync);

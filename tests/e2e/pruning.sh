@@ -33,8 +33,10 @@ save_states_every() { # UNITS
 }
 
 # keep_little NODE [NAME=VALUE...]: nothing but the newest certified state holds its floor down.
+# The floor also stays where it is if the test raises the retention later.
 keep_little() {
-    configure "$1" ledger_retention=1ms ledger_min_age=0s ledger_min_blocks=0 "${@:2}"
+    configure "$1" ledger_retention=1ms ledger_min_age=0s ledger_min_blocks=0 \
+        ledger_refill=false "${@:2}"
 }
 
 floor_of() {

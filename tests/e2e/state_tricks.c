@@ -6,10 +6,12 @@
  *
  *   lie            one bit is wrong in each piece that it serves
  *   half           it serves only the pieces with even numbers
+ *   false_blocks   one bit is wrong in each page of old blocks that it serves
+ *   false_anchor   its anchors claim to be very old
  *   full           its disk has no room for a fetched piece
  *   die_fetching   kill -9 after the second piece that it has stored
- *   die_writing    likewise in the transaction that installs the state, before the commit
- *   die_written    likewise after that commit
+ *   die_writing    likewise in the transaction that installs the state or old blocks
+ *   die_written    likewise after its commit
  *
  * A node dies only once: it removes the file.
  */
@@ -57,6 +59,8 @@ WRAP(void, state_intake_turn, struct state_intake *intake, uint64_t now_ms)
     real_state_intake_turn(intake, now_ms);
 }
 
+static struct span backdate(struct peers *peers, struct wire_history answer);
+
 WRAP(struct span, peers_encode, struct peers *peers, enum wire_id id, const void *message)
 {
     struct span frame = real_peers_encode(peers, id, message);
@@ -64,10 +68,26 @@ WRAP(struct span, peers_encode, struct peers *peers, enum wire_id id, const void
 
     if (id == WIRE_piece && piece->bytes.size > 0 && is_trick("lie"))
         peers->frame[frame.size - 1] ^= 1;
+    if (id == WIRE_history && frame.size > 4 * KIB && is_trick("false_blocks"))
+        peers->frame[frame.size / 2] ^= 1;
+    if (id == WIRE_history && is_trick("false_anchor"))
+        return backdate(peers, *(const struct wire_history *)message);
     /* In its place goes an answer to no request, which is dropped. */
     if (id == WIRE_piece && piece->number % 2 != 0 && is_trick("half"))
         return real_peers_encode(peers, WIRE_pruned, &(struct wire_pruned){.request = UINT64_MAX});
     return frame;
+}
+
+static struct span backdate(struct peers *peers, struct wire_history answer)
+{
+    static struct anchor anchor;
+    static uint8_t bytes[ANCHOR_BYTES_MAX];
+
+    if (anchor_decode(answer.bytes, &anchor)) {
+        anchor.time_ms = 1;
+        answer.bytes = span_of(bytes, anchor_encode(&anchor, bytes));
+    }
+    return real_peers_encode(peers, WIRE_history, &answer);
 }
 
 WRAP(enum apm_err, state_draft_put, const struct state_draft *draft, uint32_t number,

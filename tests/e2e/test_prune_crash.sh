@@ -11,7 +11,7 @@ archive=$E2E_DIR/archive
 new_archive "$archive"
 outlast_the_test
 save_states_every 200
-configure $node "ledger_archive=$archive" ledger_min_age=0s ledger_min_blocks=0
+configure $node "ledger_archive=$archive" ledger_min_age=0s ledger_min_blocks=0 ledger_refill=false
 
 has_session() { # CONDITION
     [[ $(query "$node" "SELECT count(*) > 0 FROM pg_stat_activity WHERE $1") == t ]]

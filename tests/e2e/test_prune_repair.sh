@@ -76,6 +76,7 @@ must apm2 --node $node ledger export "$WORK/pruned.db"
 must query n2 "$(flip block proposal "height = $((lifted + 5))")"
 take_in n2 "$WORK/pruned.db"
 assert_floor 0 n2
+configure n3 ledger_refill=false
 stop_nodes n3
 lose_data n3
 cp "$WORK/pruned.db" "$DIR/n3/data/ledger.db"

@@ -98,3 +98,25 @@ uint64_t archive_list_reach(const struct archive_list *list)
             reach = list->files[i].last;
     return reach;
 }
+
+struct archive_file archive_list_hole(const struct archive_list *list, uint64_t last)
+{
+    struct archive_file hole = {0, 0};
+    uint64_t reach = 0;
+
+    for (size_t i = 0; i < list->n && list->files[i].first <= last; i++) {
+        if (list->files[i].first > reach + 1)
+            hole = (struct archive_file){reach + 1, list->files[i].first - 1};
+        if (list->files[i].last > reach)
+            reach = list->files[i].last;
+    }
+    return reach < last ? (struct archive_file){reach + 1, last} : hole;
+}
+
+const struct archive_file *archive_list_find(const struct archive_list *list, uint64_t height)
+{
+    for (size_t i = 0; i < list->n; i++)
+        if (list->files[i].first <= height && height <= list->files[i].last)
+            return &list->files[i];
+    return NULL;
+}

@@ -36,4 +36,9 @@ void archive_list_release(struct archive_list *list);
 /* The height up to which every block is in some file. */
 uint64_t archive_list_reach(const struct archive_list *list);
 
+/* The highest run of blocks up to `last` that no file has. All zero: there is none. */
+struct archive_file archive_list_hole(const struct archive_list *list, uint64_t last);
+/* A file that has this block, or NULL. */
+const struct archive_file *archive_list_find(const struct archive_list *list, uint64_t height);
+
 #endif

@@ -123,12 +123,13 @@ static enum apm_err walk_database(struct archive_step *step, struct ledger_error
     const struct ledger_prune *plan = step->plan;
     const struct archive_file file = {step->from->height + 1, step->last};
     const bool has_archive = plan->archive[0] != 0;
-    struct ledger_scan *scan = ledger_scan_on(plan->console);
+    struct ledger_scan *scan = step->blocks != NULL ? step->blocks : ledger_scan_on(plan->console);
     struct walker walker = {.step = step, .error = error};
 
     plan->progress->step = has_archive ? PRUNE_ARCHIVING : PRUNE_VERIFYING;
     enum apm_err err = has_archive ? write_file(&walker, scan, &file) : walk(&walker, scan);
-    ledger_scan_close(&scan);
+    if (step->blocks == NULL)
+        ledger_scan_close(&scan);
     if (err == APM_OK && has_archive)
         err = read_back(plan, &file, error);
     step->is_written = err == APM_OK && has_archive;
@@ -199,22 +200,23 @@ enum apm_err archive_step_take(struct archive_step *step, struct ledger_error *r
     return err;
 }
 
-enum apm_err archive_step_look(const struct ledger_prune *plan, uint64_t floor, bool *ret_is_whole,
+enum apm_err archive_step_look(const struct ledger_prune *plan, struct ledger_raised *raised,
                                struct ledger_error *ret_error)
 {
     struct archive_list list = {0};
     struct archive_scan *scan = NULL;
     enum apm_err err = archive_list_read(plan->archive, &list, ret_error);
 
-    *ret_is_whole = err == APM_OK && archive_list_reach(&list) >= floor;
+    raised->is_archived = err == APM_OK && archive_list_reach(&list) >= raised->floor.height;
     if (err == APM_OK && access(plan->archive, W_OK) != 0)
         err = blame_folder(plan->archive, errno, ret_error);
     if (err == APM_OK && list.n > 0 &&
         archive_scan_open(plan->archive, &list.files[list.n - 1], &plan->genesis->chain, &scan,
                           ret_error) == APM_ERR_GENESIS) {
-        *ret_is_whole = false;
+        raised->is_archived = false;
         err = blame_file(plan->archive, &list.files[list.n - 1], ret_error);
     }
+    raised->hole = archive_list_hole(&list, err == APM_OK ? raised->floor.height : 0);
     archive_scan_close(&scan);
     archive_list_release(&list);
     return err;

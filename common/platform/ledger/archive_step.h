@@ -10,10 +10,12 @@
 #define APM2_ARCHIVE_STEP_H
 
 #include "common/platform/ledger/ledger_prune.h"
+#include "common/platform/ledger/ledger_scan.h"
 
 struct archive_step {
     const struct ledger_prune *plan;
     const struct anchor *from;
+    struct ledger_scan *blocks; /* NULL: those of the database */
     uint64_t last;     /* the step ends here, or earlier where a file of the archive does */
     struct anchor *to; /* gets the anchor at its end */
     bool is_written;   /* it has added a file */
@@ -23,9 +25,10 @@ struct archive_step {
 WARN_UNUSED enum apm_err archive_step_take(struct archive_step *step,
                                            struct ledger_error *ret_error);
 
-/* Fails if the folder cannot be written, or its newest file is another cluster's. `ret_is_whole`:
- * there is a file for every block up to `floor`. */
-WARN_UNUSED enum apm_err archive_step_look(const struct ledger_prune *plan, uint64_t floor,
-                                           bool *ret_is_whole, struct ledger_error *ret_error);
+/* Fails if the folder cannot be written, or its newest file is another cluster's. Sets
+ * `is_archived` and `hole` for the floor. */
+WARN_UNUSED enum apm_err archive_step_look(const struct ledger_prune *plan,
+                                           struct ledger_raised *raised,
+                                           struct ledger_error *ret_error);
 
 #endif

@@ -77,6 +77,16 @@ const struct ledger_source *ledger_reader_source(const struct ledger_reader *rea
 WARN_UNUSED enum apm_err ledger_reader_next(struct ledger_reader *reader,
                                             struct wire_message *ret_record,
                                             struct ledger_error *ret_error);
+/* A place between two records, to which the same reader can go back. */
+struct ledger_bookmark {
+    int64_t offset;
+    uint64_t height; /* of the block before it */
+    struct hash chain;
+};
+struct ledger_bookmark ledger_reader_tell(const struct ledger_reader *reader);
+WARN_UNUSED enum apm_err ledger_reader_seek(struct ledger_reader *reader,
+                                            const struct ledger_bookmark *bookmark,
+                                            struct ledger_error *ret_error);
 /* Whether the file ended where more was expected. */
 bool ledger_reader_is_cut_short(const struct ledger_reader *reader);
 /* Whether the file begins as a backup does, though it may be cut short, empty or damaged. */

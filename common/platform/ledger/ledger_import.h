@@ -46,6 +46,7 @@ struct ledger_import_report {
     uint64_t height;             /* that the node has now */
     uint64_t floor;              /* likewise, if it was imported or has moved */
     struct ledger_source source; /* the file's */
+    uint64_t n_refilled;         /* for a caller that also takes older blocks from it */
     size_t proof_size;
     uint8_t proof[QC_BYTES_MAX]; /* the last commit proof in the file */
 };

@@ -14,6 +14,7 @@
 #include <stdatomic.h>
 
 #include "common/platform/keys/genesis.h"
+#include "common/platform/ledger/archive_list.h"
 #include "common/platform/ledger/ledger_measure.h"
 #include "common/pure/ledger/anchor.h"
 #include "common/pure/ledger/prune_goal.h"
@@ -23,6 +24,7 @@
     X(MEASURING, "measuring")                                                                      \
     X(ARCHIVING, "archiving")                                                                      \
     X(VERIFYING, "verifying")                                                                      \
+    X(REFILLING, "fetching missing blocks")                                                        \
     X(DELETING, "deleting")                                                                        \
     X(VACUUMING, "vacuuming")                                                                      \
     X(COMPACTING, "compacting")
@@ -48,15 +50,6 @@ struct ledger_prune {
 
 /* ---- ledger_raise.c ---- */
 
-struct prune_rule {
-    uint64_t keep_ms, keep_bytes; /* at most one is set; neither: everything is kept */
-    uint64_t min_age_ms, min_blocks;
-    uint64_t now_ms;           /* on the scale of block times */
-    uint64_t certified_height; /* of the newest state that is the base or can become it */
-    bool is_eager;             /* as in prune_goal.h */
-    bool is_resumed;           /* the pass was due before, and has waited for a newer base */
-};
-
 /* All of it is valid after a failure, too, as far as the work came. */
 struct ledger_raised {
     struct anchor floor;       /* as committed */
@@ -64,9 +57,14 @@ struct ledger_raised {
     uint64_t base_height;      /* 0: there is none */
     uint32_t n_files;          /* that were added to the archive */
     bool is_archived;          /* the archive has a file for every block up to the floor */
+    struct archive_file hole;  /* otherwise the newest blocks that it lacks, if it can be read */
     struct ledger_extent kept; /* carried from call to call, so that no block is measured twice */
 };
 
+/* Sets only the floor. CORRUPT: its row is damaged, or gone although `raised` has a floor. */
+WARN_UNUSED enum apm_err ledger_raise_read_floor(const struct ledger_prune *plan,
+                                                 struct ledger_raised *raised,
+                                                 struct ledger_error *ret_error);
 /* The floor never passes the base. */
 WARN_UNUSED enum apm_err ledger_raise(const struct ledger_prune *plan,
                                       const struct prune_rule *rule, struct ledger_raised *raised,

@@ -16,9 +16,6 @@
 #define ANCHOR_BLOCKS_MAX (ANCHOR_WORK / 10u + 1u)
 
 static const struct db_statement get_base = {.sql = "SELECT height FROM state_base_v1"};
-static const struct db_statement get_anchor = {
-    .sql = "SELECT anchor FROM ledger_anchor WHERE height > $1::bigint AND height <= $2::bigint"
-           " ORDER BY height DESC LIMIT 1"};
 
 /* The copy in ledger_anchor is for a repair of the floor's own row. */
 #define IF_SOUND                                                                                   \
@@ -42,17 +39,25 @@ struct raise {
 
 /* ---- how far ---- */
 
-static enum apm_err read_floor(struct raise *raise)
+enum apm_err ledger_raise_read_floor(const struct ledger_prune *plan, struct ledger_raised *raised,
+                                     struct ledger_error *ret_error)
 {
+    struct anchor *floor = mem_new(1, sizeof(*floor));
     struct db_rows *rows = NULL;
-    enum apm_err err =
-        ledger_console_ask(raise->plan->console, ledger_floor_read(), &rows, raise->error);
+    enum apm_err err = ledger_console_ask(plan->console, ledger_floor_read(), &rows, ret_error);
 
-    if (err == APM_OK && ledger_floor_of(rows, &raise->next) != APM_OK)
-        err = ledger_fail(raise->error, APM_ERR_CORRUPT, "table ledger_floor is damaged");
-    if (err == APM_OK)
-        raise->raised->floor = raise->next;
+    if (err == APM_OK && ledger_floor_of(rows, floor) != APM_OK)
+        err = ledger_fail(ret_error, APM_ERR_CORRUPT, "table ledger_floor is damaged");
     db_console_free_rows(&rows);
+    if (err == APM_OK && floor->height < raised->floor.height)
+        err = ledger_console_ask(plan->console, ledger_read_outline(floor->height + 1, 1, MIB),
+                                 &rows, ret_error);
+    if (rows != NULL && db_rows_n(rows) == 0)
+        err = ledger_fail(ret_error, APM_ERR_CORRUPT, "table ledger_floor has lost its row");
+    if (err == APM_OK)
+        raised->floor = *floor;
+    db_console_free_rows(&rows);
+    free(floor);
     return err;
 }
 
@@ -171,8 +176,7 @@ static enum apm_err commit_floor(struct raise *raise)
  * over. */
 static enum apm_err jump(struct raise *raise, uint64_t target)
 {
-    const struct db_query query =
-        DB_QUERY(&get_anchor, db_u64(raise->raised->floor.height), db_u64(target));
+    const struct db_query query = ledger_read_anchor(raise->raised->floor.height, target);
     struct db_rows *rows = NULL;
     enum apm_err err = ledger_console_ask(raise->plan->console, query, &rows, raise->error);
 
@@ -224,10 +228,10 @@ enum apm_err ledger_raise(const struct ledger_prune *plan, const struct prune_ru
     raise->rule = rule;
     raise->raised = raised;
     raise->error = ret_error;
-    enum apm_err err = read_floor(raise);
+    enum apm_err err = ledger_raise_read_floor(plan, raised, ret_error);
     /* Before anything is due, so that a missing disk is reported early. */
     if (err == APM_OK && has_archive)
-        err = archive_step_look(plan, raised->floor.height, &raised->is_archived, ret_error);
+        err = archive_step_look(plan, raised, ret_error);
     if (err == APM_OK)
         err = judge(raise);
     if (err == APM_OK && raised->goal.is_due)

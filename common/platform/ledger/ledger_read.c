@@ -29,6 +29,7 @@ enum {
     GET_RANGE,
     GET_OUTLINE,
     GET_TIP,
+    GET_ANCHOR,
     GET_BLOCK,
     GET_UNCOMMITTED,
     FIND_BUNDLE,
@@ -59,6 +60,8 @@ static const struct db_statement statements[] = {
                      " WHERE c.height >= $1::bigint AND c.height < $2::bigint) r"
                      " WHERE n_bytes <= $3::bigint ORDER BY height"},
     [GET_TIP] = {"get_tip", "SELECT coalesce(max(height), 0) FROM committed"},
+    [GET_ANCHOR] = {"get_anchor", "SELECT anchor FROM ledger_anchor WHERE height > $1::bigint"
+                                  " AND height <= $2::bigint ORDER BY height DESC LIMIT 1"},
     [GET_BLOCK] = {"get_block", "SELECT " BLOCK_COLUMNS ", " COMMITTED_COLUMNS " FROM block b"
                                 " LEFT JOIN committed c ON c.height = b.height AND c.block = b.id"
                                 " WHERE b.id = $1::bytea"},
@@ -154,6 +157,11 @@ struct db_query ledger_read_tip(void)
 uint64_t ledger_read_tip_of(const struct db_rows *rows)
 {
     return db_get_u64(rows, 0, 0);
+}
+
+struct db_query ledger_read_anchor(uint64_t after, uint64_t last)
+{
+    return DB_QUERY(&statements[GET_ANCHOR], db_limit(after), db_limit(last));
 }
 
 struct db_query ledger_read_epochs(uint64_t from_epoch)

@@ -40,6 +40,9 @@ struct ledger_row ledger_read_row_of(const struct db_rows *rows, uint32_t row);
 struct db_query ledger_read_tip(void);
 uint64_t ledger_read_tip_of(const struct db_rows *rows);
 
+/* The newest anchor record above `after` and up to `last`: one column, and at most one row. */
+struct db_query ledger_read_anchor(uint64_t after, uint64_t last);
+
 /* ---- the proofs of epochs ---- */
 
 /* Some of them, in order, from this epoch on. */

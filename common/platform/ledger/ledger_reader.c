@@ -240,6 +240,22 @@ enum apm_err ledger_reader_next(struct ledger_reader *reader, struct wire_messag
     return APM_OK;
 }
 
+struct ledger_bookmark ledger_reader_tell(const struct ledger_reader *reader)
+{
+    return (struct ledger_bookmark){ftello(reader->file), reader->height, reader->chain};
+}
+
+enum apm_err ledger_reader_seek(struct ledger_reader *reader,
+                                const struct ledger_bookmark *bookmark,
+                                struct ledger_error *ret_error)
+{
+    if (fseeko(reader->file, bookmark->offset, SEEK_SET) != 0)
+        return ledger_fail(ret_error, APM_ERR_IO, "it cannot be read a second time");
+    reader->height = bookmark->height;
+    reader->chain = bookmark->chain;
+    return APM_OK;
+}
+
 bool ledger_reader_is_cut_short(const struct ledger_reader *reader)
 {
     return reader->is_cut_short;

@@ -253,32 +253,6 @@ static enum apm_err write_batch(struct ledger_restore *restore, struct ledger_er
     return err;
 }
 
-/* One segment of each namespace stands for all its records so far. */
-static void add_stand_ins(struct ledger_batch *batch, const struct anchor *floor)
-{
-    const struct ledger_row row = {
-        .height = floor->height,
-        .block = floor->block,
-        .state_root = anchor_state_root(floor),
-        .authority_root = floor->authority_root,
-        .ledger_root = ledger_root(&floor->ledger),
-        .time_ms = floor->time_ms,
-    };
-    ledger_batch_add(batch, &row, span_of(NULL, 0));
-    for (uint32_t i = 0; i < floor->ledger.n; i++) {
-        const struct ledger_head *head = &floor->ledger.heads[i];
-        const struct ledger_segment_row segment = {
-            .height = floor->height,
-            .space = span_of(head->space, strlen(head->space)),
-            .n_records = head->n_records,
-            .chain = head->chain,
-            .tree_root = merkle_frontier_root(&head->tree),
-        };
-        if (head->n_records > 0)
-            ledger_batch_add_segment(batch, &segment);
-    }
-}
-
 enum apm_err ledger_restore_floor(struct ledger_restore *restore, const struct anchor *floor,
                                   struct ledger_error *ret_error)
 {
@@ -288,7 +262,7 @@ enum apm_err ledger_restore_floor(struct ledger_restore *restore, const struct a
     if (err == APM_OK)
         err = ask(restore, ledger_write_floor(floor->height, record), NULL, ret_error);
     if (err == APM_OK) {
-        add_stand_ins(&restore->batch, floor);
+        ledger_batch_add_floor(&restore->batch, floor);
         ledger_batch_add_anchor(&restore->batch, floor->height, record);
         err = write_batch(restore, ret_error);
     }

@@ -196,6 +196,32 @@ void ledger_batch_add_anchor(struct ledger_batch *batch, uint64_t height, struct
     db_array_add(&batch->columns[ANCHOR_BYTES], anchor);
 }
 
+/* One segment of each namespace stands for all its records so far. */
+void ledger_batch_add_floor(struct ledger_batch *batch, const struct anchor *floor)
+{
+    const struct ledger_row row = {
+        .height = floor->height,
+        .block = floor->block,
+        .state_root = anchor_state_root(floor),
+        .authority_root = floor->authority_root,
+        .ledger_root = ledger_root(&floor->ledger),
+        .time_ms = floor->time_ms,
+    };
+    ledger_batch_add(batch, &row, span_of(NULL, 0));
+    for (uint32_t i = 0; i < floor->ledger.n; i++) {
+        const struct ledger_head *head = &floor->ledger.heads[i];
+        const struct ledger_segment_row segment = {
+            .height = floor->height,
+            .space = span_of(head->space, strlen(head->space)),
+            .n_records = head->n_records,
+            .chain = head->chain,
+            .tree_root = merkle_frontier_root(&head->tree),
+        };
+        if (head->n_records > 0)
+            ledger_batch_add_segment(batch, &segment);
+    }
+}
+
 uint32_t ledger_batch_n_blocks(const struct ledger_batch *batch)
 {
     return batch->columns[COMMITTED_HEIGHT].n;

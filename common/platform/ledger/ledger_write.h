@@ -12,6 +12,7 @@
 
 #include "common/platform/db/db.h"
 #include "common/platform/ledger/ledger_row.h"
+#include "common/pure/ledger/anchor.h"
 
 /* The row of table `fence` that guards the ledger. */
 #define LEDGER_FENCE "apm2-consensus"
@@ -53,6 +54,8 @@ void ledger_batch_add(struct ledger_batch *batch, const struct ledger_row *row,
 void ledger_batch_add_segment(struct ledger_batch *batch, const struct ledger_segment_row *row);
 /* `anchor`: an anchor record of that height. */
 void ledger_batch_add_anchor(struct ledger_batch *batch, uint64_t height, struct span anchor);
+/* The rows that stand in for all blocks up to this floor. */
+void ledger_batch_add_floor(struct ledger_batch *batch, const struct anchor *floor);
 uint32_t ledger_batch_n_blocks(const struct ledger_batch *batch);
 uint32_t ledger_batch_n_bundles(const struct ledger_batch *batch);
 size_t ledger_batch_bytes(const struct ledger_batch *batch);

@@ -497,6 +497,8 @@ static enum apm_err check_space_exists(struct walk *walk)
 static enum apm_err walk_stretch(struct walk *walk)
 {
     enum apm_err err = start_at(walk, walk->plan->stretch->from);
+    if (err == APM_OK && ledger_find(&walk->at.ledger, span_of("kernel", 6)) == NULL)
+        return walk_found(walk, VERIFY_TABLE_FLOOR, walk->at.height, "its anchor lacks the kernel");
     return err == APM_OK ? check_stretch(walk) : err;
 }
 

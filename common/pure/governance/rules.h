@@ -41,6 +41,9 @@
  * (authority/object_write.c), and searches of capabilities have a surcharge (cost.c). */
 #define RULES_TENANTS 4u
 
+/* A program that knows these rules also serves history_request, under any rules in force. */
+#define RULES_HISTORY_KNOWN 4u
+
 extern const uint64_t rules_known;
 
 #endif

@@ -19,3 +19,18 @@ struct prune_goal prune_goal_of(const struct prune_facts *facts)
     goal.is_due = facts->is_eager || (facts->is_overdue && is_worthwhile);
     return goal;
 }
+
+bool prune_rule_keeps_floor(const struct prune_rule *rule, const struct floor_facts *facts)
+{
+    const uint64_t age_ms =
+        rule->now_ms > facts->floor_time_ms ? rule->now_ms - facts->floor_time_ms : 0;
+
+    if (facts->floor == 0)
+        return false;
+    if (age_ms < rule->min_age_ms || facts->floor + rule->min_blocks > facts->tip)
+        return true;
+    if (rule->keep_bytes > 0)
+        return !rule->is_size_reached &&
+               facts->kept_bytes < rule->keep_bytes - rule->keep_bytes / PRUNE_SLACK;
+    return rule->keep_ms == 0 || age_ms < rule->keep_ms;
+}

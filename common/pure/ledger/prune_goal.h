@@ -12,6 +12,16 @@
 
 #define PRUNE_SLACK 16u
 
+struct prune_rule {
+    uint64_t keep_ms, keep_bytes; /* at most one is set; neither: everything is kept */
+    uint64_t min_age_ms, min_blocks;
+    uint64_t now_ms;           /* on the scale of block times */
+    uint64_t certified_height; /* of the newest state that is the base or can become it */
+    bool is_eager;             /* as in struct prune_facts */
+    bool is_resumed;           /* the pass was due before, and has waited for a newer base */
+    bool is_size_reached;      /* pruning has found that the block at the floor does not fit */
+};
+
 /* What keeps blocks from being pruned. Of two that allow the same, the first is named. */
 enum prune_limit {
     PRUNE_BY_RETENTION,
@@ -36,5 +46,14 @@ struct prune_goal {
 };
 
 struct prune_goal prune_goal_of(const struct prune_facts *facts);
+
+struct floor_facts {
+    uint64_t floor, floor_time_ms;
+    uint64_t tip;
+    uint64_t kept_bytes; /* of the blocks in between; only a retention by size needs it */
+};
+
+/* Does the rule keep the block at the floor, so that the node should fetch it? */
+bool prune_rule_keeps_floor(const struct prune_rule *rule, const struct floor_facts *facts);
 
 #endif

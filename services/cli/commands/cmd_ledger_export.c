@@ -8,6 +8,7 @@
 #include "services/cli/cluster/node_conf.h"
 #include "services/cli/lease/lease_text.h"
 #include "services/cli/ledger/ledger_advice.h"
+#include "services/cli/ledger/local_refill.h"
 #include "services/cli/ledger/verify_height.h"
 
 #define PROGRESS_BLOCKS 500u
@@ -98,14 +99,24 @@ static void tell_fate(const struct ledger_export_totals *totals)
         (void)fprintf(stderr, "warning: it replaces an older file of that name\n");
 }
 
-static enum apm_err write_file(const struct cluster_node *node,
-                               const struct db_console_setup *database, struct ledger_export *plan,
-                               struct ledger_export_totals *ret_totals, struct command_error *error)
+/* If the database fails, the export says so. */
+static bool is_floor_unwanted(struct local_refill look)
+{
+    struct ledger_error ignored = {0};
+
+    return local_refill_run(&look, NULL, &ignored) == APM_OK && look.is_floor_unwanted;
+}
+
+static enum apm_err write_file(const struct cluster_node *node, const struct local_refill *own,
+                               struct ledger_export *plan, struct ledger_export_totals *ret_totals,
+                               struct command_error *error)
 {
     struct ledger_error why = {0};
+    const struct db_console_setup *database = own->database;
     uint64_t executed = 0;
     enum apm_err err = verify_height_await_executed(node, database, &executed, error);
     if (err == APM_OK) {
+        plan->is_floor_unwanted = is_floor_unwanted(*own);
         plan->cluster_height = verify_height_await_cluster(node, database);
         err = ledger_scan_open(database, &plan->scan, &why);
     }
@@ -160,7 +171,8 @@ int cmd_ledger_export(const struct invocation *invocation)
             .archive = conf_str(conf, SETTING_ledger_archive),
             .progress = show,
         };
-        err = write_file(&node, &database, &plan, &totals, &error);
+        const struct local_refill own = {.conf = conf, .genesis = genesis, .database = &database};
+        err = write_file(&node, &own, &plan, &totals, &error);
         /* Programs export stopped nodes on purpose, and read `is_current`. */
         if (err == APM_OK && !totals.is_current &&
             (plan.cluster_height != UINT64_MAX || !say_is_json(invocation)))

@@ -25,7 +25,7 @@ static void check_archive(struct doctor *doctor, const char *folder, uint64_t fl
     } else if (reach < floor) {
         doctor_report(doctor, FINDING_WARN, "archive", "%s lacks the pruned block %llu", folder,
                       (ull)reach + 1);
-        doctor_next(doctor, "apm2 ledger verify-chain --archive '%s'", folder);
+        doctor_next(doctor, "apm2 ledger refill");
     } else {
         doctor_report(doctor, FINDING_OK, "archive", "%s has files for all pruned blocks", folder);
     }

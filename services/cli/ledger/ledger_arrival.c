@@ -7,6 +7,7 @@
 #include "common/platform/os/clock.h"
 #include "common/platform/os/file.h"
 #include "common/platform/os/new_file.h"
+#include "services/cli/ledger/local_refill.h"
 #include "services/cli/line/say.h"
 
 /* Who copies it writes at least this often. */
@@ -21,6 +22,13 @@ static void tell(struct ledger_arrival *arrival, const char *path,
     const char *id = report->source.card.id;
     size_t size = sizeof(arrival->text);
     char from[64] = "";
+    if (report->n_refilled > 0) {
+        (void)snprintf(arrival->text, size,
+                       "%s of %s: %llu older blocks were taken in; the node has those from %llu on",
+                       path, id, (unsigned long long)report->n_refilled,
+                       (unsigned long long)report->floor + 1);
+        return;
+    }
     switch (report->result) {
     case LEDGER_IMPORTED:
         if (report->floor > 0)
@@ -35,8 +43,11 @@ static void tell(struct ledger_arrival *arrival, const char *path,
         (void)snprintf(
             arrival->text, size,
             "%s of %s ends at block %llu: not needed, the node's own ledger is intact up "
-            "to block %llu",
-            path, id, theirs, height);
+            "to block %llu%s",
+            path, id, theirs, height,
+            report->source.floor >= report->floor ? ""
+            : theirs < report->floor              ? ", and begins above the file's end"
+                                     : ", and its ledger_retention keeps no older blocks");
         return;
     case LEDGER_DAMAGED:
     case LEDGER_CUT:
@@ -121,6 +132,13 @@ static enum apm_err take(const struct conf *conf, const struct db_console_setup 
     const struct ledger_import plan = {.path = path, .genesis = genesis, .database = database};
     enum apm_err err =
         ledger_arrival_import(conf_str(conf, SETTING_data_dir), &plan, ret_report, error);
+    if (err == APM_OK && ret_report->result == LEDGER_KEPT) {
+        struct local_refill older = {.conf = conf, .genesis = genesis, .database = database};
+        err = local_refill_run(&older, path, error);
+        err = err == APM_ERR_NOT_FOUND ? APM_OK : err;
+        ret_report->floor = older.floor;
+        ret_report->n_refilled = older.n_blocks;
+    }
     genesis_destroy(&genesis);
     return err;
 }

@@ -29,6 +29,7 @@ struct past_outcome {
     uint64_t expiry_height; /* 0: not known */
     bool is_recent;         /* its row was on the way to the store when it was looked for */
     bool is_repeat;         /* another bundle had its nonce: looked for in the block at `height` */
+    uint64_t floor;         /* when the search began */
     uint64_t height;
     uint64_t index;
     bool is_told;
@@ -140,11 +141,19 @@ static void refuse_replayed(struct past_outcome *past)
          refusal_of_bundle(OUTCOME_REPLAYED, "the nonce was used for other events").text);
 }
 
+/* Blocks that were refilled during the search may not have been searched. */
+static uint64_t searched_floor(const struct past_outcome *past)
+{
+    const uint64_t floor = store_floor(past->clients->store)->height;
+
+    return floor > past->floor ? floor : past->floor;
+}
+
 /* Could the bundle, or the first one with its nonce, stand at or below the floor? */
 static bool may_be_pruned(const struct past_outcome *past)
 {
     const struct clients *clients = past->clients;
-    const uint64_t floor = store_floor(clients->store)->height;
+    const uint64_t floor = searched_floor(past);
     const uint64_t reach = clients->roster->genesis->parameters.bundle_expiry_heights_max;
 
     if (past->first_use != 0)
@@ -156,7 +165,7 @@ static bool may_be_pruned(const struct past_outcome *past)
 static void refuse_pruned(struct past_outcome *past)
 {
     const struct clients *clients = past->clients;
-    const uint64_t floor = store_floor(clients->store)->height;
+    const uint64_t floor = searched_floor(past);
     const uint64_t known_ms = clock_mono_ms() - store_floor_since_ms(clients->store);
     const uint64_t buried_ms = (clients->driver->view.committed.height - floor) / BLOCKS_PER_MS_MAX;
 
@@ -367,6 +376,7 @@ void past_outcome_answer(struct clients *clients, const struct client_ref *clien
     *past = (struct past_outcome){.clients = clients,
                                   .client = *client,
                                   .bundle = bundle->id,
+                                  .floor = store_floor(clients->store)->height,
                                   .body = body != NULL ? body_ref(body) : NULL};
     if (bundle->bytes.size > 0 && store_floor(clients->store)->height > 0)
         note_use(past, bundle);

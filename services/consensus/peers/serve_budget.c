@@ -14,6 +14,11 @@ bool serve_budget_allows_block(const struct serve_budget *budget, uint32_t peer,
     return budget->paid_us[peer] < now_ms * 1000 + SERVE_BLOCKS_AHEAD_S * SECOND_US;
 }
 
+bool serve_budget_allows_history(const struct serve_budget *budget, uint32_t peer, uint64_t now_ms)
+{
+    return budget->paid_us[peer] < now_ms * 1000 + SECOND_US / 10;
+}
+
 void serve_budget_charge(struct serve_budget *budget, uint32_t peer, const struct serve_cost *cost,
                          uint64_t now_ms)
 {

@@ -39,6 +39,8 @@ struct serve_cost {
 
 bool serve_budget_allows_range(const struct serve_budget *budget, uint32_t peer, uint64_t now_ms);
 bool serve_budget_allows_block(const struct serve_budget *budget, uint32_t peer, uint64_t now_ms);
+/* Old history can wait, so it leaves the peer all that it may take at once for catching up. */
+bool serve_budget_allows_history(const struct serve_budget *budget, uint32_t peer, uint64_t now_ms);
 void serve_budget_charge(struct serve_budget *budget, uint32_t peer, const struct serve_cost *cost,
                          uint64_t now_ms);
 

@@ -10,7 +10,9 @@
 
 uint64_t keepers_deadline(const struct pruner *pruner)
 {
-    return store_floor(pruner->store)->height > 0 ? pruner->told_ms + TELL_MS : CLOCK_NEVER;
+    const bool has_news = store_floor(pruner->store)->height > 0 || pruner->told_floor > 0;
+
+    return has_news ? pruner->told_ms + TELL_MS : CLOCK_NEVER;
 }
 
 void keepers_turn(struct pruner *pruner, uint64_t now_ms)
@@ -19,7 +21,11 @@ void keepers_turn(struct pruner *pruner, uint64_t now_ms)
 
     if (now_ms < keepers_deadline(pruner))
         return;
+    const struct missing_history missing = refill_missing(pruner);
     pruner->told_ms = now_ms;
+    pruner->told_floor = notice.floor;
+    metric_set(pruner->env->metrics, METRIC_history_missing,
+               (double)(missing.last > 0 ? missing.last : missing.hole.last));
     metric_set(pruner->env->metrics, METRIC_ledger_floor, (double)notice.floor);
     for (uint32_t i = 0; i < pruner->roster->members->n; i++)
         if (i != pruner->roster->self && pruner->peers->watch.peers[i].rules >= RULES_PRUNING)

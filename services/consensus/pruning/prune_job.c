@@ -4,6 +4,7 @@
 #include <sys/resource.h>
 #include <unistd.h>
 
+#include "common/platform/ledger/ledger_refill.h"
 #include "common/platform/os/mem.h"
 
 /* Below the votes, but not so low that a busy node never gets to prune. */
@@ -25,10 +26,64 @@ static void release(void *work)
 {
     struct prune_job *job = work;
 
+    history_fetch_destroy(&job->fetch);
     free(job->conninfo);
     free(job->archive);
     genesis_destroy(&job->genesis);
     free(job);
+}
+
+/* NOT_FOUND: the next source is to be tried. */
+static enum apm_err try_source(struct prune_job *job, struct ledger_refill *refill,
+                               const struct history_source *source, uint32_t peer)
+{
+    enum apm_err err = ledger_refill_from(refill, source, &job->error);
+    const bool is_refused = err == APM_ERR_CORRUPT || err == APM_ERR_TIMED_OUT ||
+                            (peer == VALIDATORS_MAX && err != APM_OK && err != APM_ERR_NOT_FOUND);
+
+    if (!is_refused || job->progress.is_cancelled)
+        return err;
+    job->refusal = job->error;
+    job->refused = peer;
+    return APM_ERR_NOT_FOUND;
+}
+
+/* The peers take turns, so that a slow one does not set the pace. */
+static enum apm_err refill_some(struct prune_job *job, const struct ledger_prune *plan)
+{
+    struct ledger_refill refill = {.plan = plan, .rule = &job->rule, .raised = &job->raised};
+    enum apm_err err = ledger_refill_look(&refill, &job->error);
+
+    if (err != APM_OK || !ledger_refill_is_needed(&refill))
+        return err;
+    err = APM_ERR_NOT_FOUND;
+    if (job->archive[0] != 0 && refill.is_floor_unwanted) {
+        struct history_source archive = history_files_open(job->archive, &job->genesis->chain);
+        err = try_source(job, &refill, &archive, VALIDATORS_MAX);
+        history_files_close(&archive);
+    }
+    for (uint32_t i = 0;
+         i < VALIDATORS_MAX && err == APM_ERR_NOT_FOUND && ledger_refill_is_needed(&refill); i++) {
+        job->peer = (job->peer + 1) % VALIDATORS_MAX;
+        const struct history_source peer = history_fetch_from(job->fetch, job->peer);
+        if ((job->peers >> job->peer & 1) != 0)
+            err = try_source(job, &refill, &peer, job->peer);
+    }
+    job->n_refilled = refill.n_stored + refill.n_archived;
+    return err;
+}
+
+static enum apm_err work_on(struct prune_job *job, const struct ledger_prune *plan)
+{
+    switch (job->kind) {
+    case JOB_RAISE:
+        break;
+    case JOB_SWEEP:
+        return ledger_sweep(plan, &job->raised.floor, job->compaction, &job->swept, &job->error);
+    case JOB_REFILL:
+        return refill_some(job, plan);
+    }
+    return ledger_raise(plan, &job->rule, &job->raised, &job->error);
 }
 
 static void run(void *work)
@@ -50,17 +105,15 @@ static void run(void *work)
     /* On Linux this concerns only the thread, and those that it starts. */
     (void)setpriority(PRIO_PROCESS, (id_t)gettid(), NICENESS);
     job->err = ledger_console_open(&setup, &plan.console, &job->error);
-    if (job->err == APM_OK && job->is_sweep)
-        job->err =
-            ledger_sweep(&plan, &job->raised.floor, job->compaction, &job->swept, &job->error);
-    else if (job->err == APM_OK)
-        job->err = ledger_raise(&plan, &job->rule, &job->raised, &job->error);
+    if (job->err == APM_OK)
+        job->err = work_on(job, &plan);
     db_console_close(&plan.console);
 }
 
 struct blocking_call *prune_job_start(struct prune_job *job)
 {
-    struct blocking_call *call = blocking_call_start(run, release, job);
+    const bool is_ready = job->kind != JOB_REFILL || job->fetch != NULL;
+    struct blocking_call *call = is_ready ? blocking_call_start(run, release, job) : NULL;
 
     if (call == NULL)
         release(job);

@@ -1,5 +1,5 @@
 /*
- * prune_job - one half of a pass of pruning (ledger_prune.h), on a thread with its own connection.
+ * prune_job - one step of pruning or refilling, on a thread with its own connection.
  *
  * A job copies all that it needs, because nobody waits for its thread when the node stops. A disk
  * that hangs therefore holds up pruning, and nothing else.
@@ -9,20 +9,30 @@
 
 #include "common/platform/ledger/ledger_prune.h"
 #include "common/platform/os/blocking_call.h"
+#include "services/consensus/pruning/history_fetch.h"
+
+enum prune_job_kind { JOB_RAISE, JOB_SWEEP, JOB_REFILL };
 
 struct prune_job {
     /* Set by the caller. */
-    bool is_sweep;
+    enum prune_job_kind kind;
     uint64_t fence;
     struct prune_rule rule;
     enum prune_compaction compaction;
     struct ledger_raised raised; /* a sweep only reads its floor */
+    struct history_fetch *fetch; /* of a refill; owned */
+    uint64_t peers;              /* that it tries, a bit each */
+    uint32_t peer;               /* it begins after this one, and leaves here the one that served */
 
     /* The caller reads `progress` at any time, and the rest once the call is done. */
     struct prune_progress progress;
     struct ledger_swept swept;
     enum apm_err err;
     struct ledger_error error;
+    uint64_t n_refilled;
+    struct ledger_error
+        refusal;      /* of the last source that failed otherwise than by lacking blocks */
+    uint32_t refused; /* that peer, or VALIDATORS_MAX for the archive */
 
     char *conninfo, *archive;
     struct genesis *genesis;

@@ -32,6 +32,15 @@ static const char *remedy_of(const struct ledger_error *error)
     return is_damage ? "apm2 ledger repair" : "apm2 doctor";
 }
 
+static json_t *range_json(uint64_t first, uint64_t last)
+{
+    if (last == 0)
+        return json_null();
+    return json_pack("{s:o, s:I}", "first",
+                     first > 0 ? json_integer((json_int_t)first) : json_null(), "last",
+                     (json_int_t)last);
+}
+
 json_t *pruner_json(const struct pruner *pruner)
 {
     const struct conf *conf = pruner->env->conf;
@@ -50,6 +59,10 @@ json_t *pruner_json(const struct pruner *pruner)
         if ((keepers >> i & 1) != 0)
             json_array_append_new(names, json_string(roster_name_of(pruner->roster, i)));
     json_object_set_new(json, "whole_history_at", names);
+    const struct missing_history missing = refill_missing(pruner);
+    json_object_set_new(json, "missing", range_json(missing.first, missing.last));
+    json_object_set_new(json, "missing_in_archive",
+                        range_json(missing.hole.first, missing.hole.last));
     return json;
 }
 
@@ -58,6 +71,24 @@ static void word(struct prune_notice *notice, const char *text, const char *more
 {
     (void)snprintf(notice->text, sizeof(notice->text), "%s%s", text, more);
     notice->command = command;
+}
+
+static void word_missing(const struct pruner *pruner, struct archive_file range, const char *place,
+                         struct prune_notice *notice)
+{
+    const struct ledger_error *trouble = &pruner->refill.trouble;
+    char first[24] = "up";
+
+    if (range.first > 0)
+        (void)snprintf(first, sizeof(first), "%llu", (unsigned long long)range.first);
+    (void)snprintf(
+        notice->text, sizeof(notice->text), "the blocks %s to %llu are missing from %s: %s", first,
+        (unsigned long long)range.last, place,
+        trouble->err != APM_OK ? trouble->message : "the node fetches them in the background");
+    notice->command =
+        trouble->err == APM_ERR_NOT_FOUND
+            ? "apm2 ledger refill BACKUP|ARCHIVE  # to do without them, set ledger_refill: false"
+            : "apm2 ledger refill";
 }
 
 uint32_t pruner_notices(const struct pruner *pruner, struct prune_notice out[PRUNE_NOTICES_MAX])
@@ -71,6 +102,12 @@ uint32_t pruner_notices(const struct pruner *pruner, struct prune_notice out[PRU
              remedy_of(&pruner->trouble));
     if (!pruner->keeps_all && !pruner_has_rules(pruner))
         word(&out[n++], "ledger_retention has no effect: ", RULES_TEXT, RULES_COMMAND);
+    const struct missing_history missing = refill_missing(pruner);
+    if (missing.last > 0)
+        word_missing(pruner, (struct archive_file){missing.first, missing.last},
+                     "the history that this node's retention keeps", &out[n++]);
+    if (missing.hole.last > 0)
+        word_missing(pruner, missing.hole, "the archive", &out[n++]);
     /* Until the first pass has looked, the archive's extent is not known. */
     const bool has_looked = pruner->pass.number > 1 || pruner->stage != PASS_RAISING;
     if (has_looked && keepers_of_history(pruner) == 0)
@@ -173,6 +210,27 @@ enum apm_err query_prune(struct pruner *pruner, struct span args, struct buf *re
     (void)snprintf(text, sizeof(text), "pruning has stopped at block %llu: %s",
                    (unsigned long long)asked->floor, asked->error.message);
     return refuse(ret_body, asked->error.err, text, remedy_of(&asked->error));
+}
+
+enum apm_err query_refill(struct pruner *pruner, struct span args, struct buf *ret_body)
+{
+    struct refill *refill = &pruner->refill;
+
+    if (query_finds_it_loading(pruner->driver, ret_body))
+        return APM_ERR_NOT_CURRENT;
+    if (!store_is_up(pruner->store))
+        return refuse(ret_body, APM_ERR_DB_UNREACHABLE, store_detail(pruner->store), "apm2 doctor");
+    if (query_flag(args, "reread")) /* each pass begins with that */
+        pruner->rest_until_ms = pruner->due_ms = 0;
+    if (query_flag(args, "start")) {
+        refill->is_asked = true;
+        refill->due_ms = 0;
+    }
+    json_t *body = json_pack("{s:b}", "is_working", refill->is_asked);
+    json_object_set_new(body, "trouble", json_string(refill->trouble.message));
+    set_u64(body, "floor", store_floor(pruner->store)->height);
+    set_u64(body, "blocks", refill->n_blocks);
+    return admin_body(body, ret_body);
 }
 
 enum apm_err query_rebase(struct pruner *pruner, struct span args, struct buf *ret_body)

@@ -1,10 +1,13 @@
 /* When a pass begins, and the way from each of its stages to the next. */
 #include "services/consensus/pruning/pruner.h"
 
+#include <limits.h>
 #include <poll.h>
 
 #include "common/platform/os/clock.h"
+#include "common/platform/os/disk_room.h"
 #include "common/platform/os/log.h"
+#include "common/platform/service/retention_rule.h"
 #include "common/pure/governance/rules.h"
 
 /* Between two automatic passes. */
@@ -25,6 +28,15 @@ uint64_t pruner_certified_height(const struct pruner *pruner)
     const struct saved_state *state = state_book_certified(&pruner->states->book, 0);
 
     return state != NULL ? state->manifest.height : 0;
+}
+
+uint64_t pruner_free_bytes(const struct pruner *pruner)
+{
+    char folder[PATH_MAX];
+    struct disk_room room;
+
+    disk_of_database(conf_str(pruner->env->conf, SETTING_data_dir), folder, sizeof(folder));
+    return disk_room_of(folder, &room) ? room.free_bytes : UINT64_MAX;
 }
 
 static bool may_prune(const struct pruner *pruner)
@@ -95,53 +107,77 @@ static bool on_done(void *arg, short revents)
 
 static struct prune_rule rule_of(const struct pruner *pruner)
 {
-    const struct conf *conf = pruner->env->conf;
-    const struct retention retention =
-        may_prune(pruner) ? conf_retention(conf, SETTING_ledger_retention) : (struct retention){0};
+    struct prune_rule rule =
+        retention_rule_of(pruner->env->conf, driver_certain_ms(pruner->driver));
     const uint64_t new_base = pruner->pass.new_base;
 
-    return (struct prune_rule){
-        .keep_ms = retention.ms,
-        .keep_bytes = retention.bytes,
-        .min_age_ms = conf_ms(conf, SETTING_ledger_min_age),
-        .min_blocks = conf_u64(conf, SETTING_ledger_min_blocks),
-        .now_ms = driver_certain_ms(pruner->driver),
-        .certified_height = new_base > 0 ? new_base : pruner_certified_height(pruner),
-        .is_eager = pruner->pass.is_asked,
-        .is_resumed = new_base > 0,
-    };
+    if (!may_prune(pruner))
+        rule.keep_ms = rule.keep_bytes = 0;
+    rule.certified_height = new_base > 0 ? new_base : pruner_certified_height(pruner);
+    rule.is_eager = pruner->pass.is_asked;
+    rule.is_resumed = new_base > 0;
+    return rule;
 }
 
-static void start_job(struct pruner *pruner, enum pass_stage stage, uint64_t now_ms)
+struct prune_job *pruner_new_job(const struct pruner *pruner, enum prune_job_kind kind)
 {
     const struct conf *conf = pruner->env->conf;
     struct prune_job *job = prune_job_new(pruner->roster->genesis, conf_str(conf, SETTING_database),
                                           conf_str(conf, SETTING_ledger_archive));
-    struct ledger_error error;
 
-    job->is_sweep = stage == PASS_SWEEPING;
+    job->kind = kind;
     job->fence = store_fence(pruner->store);
-    job->rule = rule_of(pruner);
-    job->compaction = pruner->pass.compaction;
     job->raised.floor = *store_floor(pruner->store);
     job->raised.kept = pruner->kept;
     job->raised.is_archived = pruner->is_archived;
-    pruner->stage = stage;
+    if (job->archive[0] != 0)
+        job->raised.hole = pruner->hole;
+    return job;
+}
+
+bool pruner_start_job(struct pruner *pruner, struct prune_job *job, enum pass_stage stage)
+{
     pruner->call = prune_job_start(job);
-    if (pruner->call != NULL) {
-        pruner->job = job;
-        loop_add_fd(pruner->env->loop, blocking_call_fd(pruner->call), POLLIN,
-                    (struct loop_fn){on_done, pruner});
+    if (pruner->call == NULL)
+        return false;
+    pruner->stage = stage;
+    pruner->job = job;
+    loop_add_fd(pruner->env->loop, blocking_call_fd(pruner->call), POLLIN,
+                (struct loop_fn){on_done, pruner});
+    return true;
+}
+
+static void start_job(struct pruner *pruner, enum pass_stage stage, uint64_t now_ms)
+{
+    struct prune_job *job = pruner_new_job(pruner, stage == PASS_SWEEPING ? JOB_SWEEP : JOB_RAISE);
+    struct ledger_error error;
+
+    job->rule = rule_of(pruner);
+    job->compaction = pruner->pass.compaction;
+    if (pruner_start_job(pruner, job, stage))
         return;
-    }
     (void)ledger_fail(&error, APM_ERR_NO_DESCRIPTORS, "%s", apm_err_text(APM_ERR_NO_DESCRIPTORS));
     note_error(pruner, &error);
     end_pass(pruner, now_ms);
 }
 
-static void end_job(struct pruner *pruner)
+void pruner_take_floor(struct pruner *pruner)
+{
+    const struct ledger_raised *raised = &pruner->job->raised;
+
+    store_set_floor(pruner->store, &raised->floor);
+    if (pruner->swept_floor > raised->floor.height)
+        pruner->swept_floor = raised->floor.height;
+    pruner->kept = raised->kept;
+    pruner->is_archived = raised->is_archived;
+    pruner->hole = raised->hole;
+}
+
+void pruner_end_job(struct pruner *pruner)
 {
     pruner->job->progress.is_cancelled = true;
+    if (pruner->job->fetch != NULL)
+        loop_remove_fd(pruner->env->loop, history_fetch_fd(pruner->job->fetch));
     loop_remove_fd(pruner->env->loop, blocking_call_fd(pruner->call));
     blocking_call_end(&pruner->call);
     pruner->job = NULL;
@@ -177,9 +213,9 @@ static void after_raising(struct pruner *pruner, uint64_t now_ms)
     const struct ledger_raised *raised = &pruner->job->raised;
     struct ledger_error error;
 
-    store_raise_floor(pruner->store, &raised->floor);
-    pruner->kept = raised->kept;
-    pruner->is_archived = raised->is_archived;
+    if (raised->floor.height > store_floor(pruner->store)->height)
+        pruner->pruned_to_bytes = pruner->job->rule.keep_bytes;
+    pruner_take_floor(pruner);
     pruner->pass.goal = raised->goal;
     pruner->pass.n_files += raised->n_files;
     const bool is_copying = pruner->job->err == APM_OK && begin_copy(pruner, raised);
@@ -189,7 +225,7 @@ static void after_raising(struct pruner *pruner, uint64_t now_ms)
                           "log of consensus says why");
         note_error(pruner, &error);
     }
-    end_job(pruner);
+    pruner_end_job(pruner);
     if (is_copying) {
         pruner->stage = PASS_COPYING;
         const bool can_sweep = pruner->swept_floor < store_floor(pruner->store)->height;
@@ -204,7 +240,7 @@ static void after_sweeping(struct pruner *pruner, uint64_t now_ms)
     pruner->pass.swept = pruner->job->swept;
     if (pruner->job->err == APM_OK)
         pruner->swept_floor = pruner->job->raised.floor.height;
-    end_job(pruner);
+    pruner_end_job(pruner);
     end_pass(pruner, now_ms);
 }
 
@@ -249,12 +285,17 @@ void pruner_turn(struct pruner *pruner, uint64_t now_ms)
 {
     const bool is_done = pruner->call != NULL && blocking_call_is_done(pruner->call);
 
-    if (is_done && pruner->job->err != APM_OK)
+    if (is_done && pruner->stage <= PASS_SWEEPING && pruner->job->err != APM_OK)
         note_error(pruner, &pruner->job->error);
     switch (pruner->stage) {
     case PASS_NONE:
         if (now_ms >= next_pass_ms(pruner))
             begin_pass(pruner, now_ms);
+        else
+            refill_turn(pruner, now_ms);
+        break;
+    case PASS_REFILLING:
+        refill_turn(pruner, now_ms);
         break;
     case PASS_RAISING:
         if (is_done)
@@ -272,15 +313,20 @@ void pruner_turn(struct pruner *pruner, uint64_t now_ms)
     keepers_turn(pruner, now_ms);
 }
 
+static uint64_t earlier(uint64_t a_ms, uint64_t b_ms)
+{
+    return a_ms < b_ms ? a_ms : b_ms;
+}
+
 uint64_t pruner_deadline(const struct pruner *pruner)
 {
     uint64_t due_ms = CLOCK_NEVER;
 
     if (pruner->stage == PASS_NONE)
-        due_ms = next_pass_ms(pruner);
+        due_ms = earlier(next_pass_ms(pruner), refill_deadline(pruner));
     else if (pruner->stage == PASS_COPYING)
         due_ms = base_is_copying(pruner->states) ? pruner->copy_until_ms : 0;
-    return due_ms < keepers_deadline(pruner) ? due_ms : keepers_deadline(pruner);
+    return earlier(due_ms, keepers_deadline(pruner));
 }
 
 void pruner_reload(struct pruner *pruner)
@@ -291,10 +337,11 @@ void pruner_reload(struct pruner *pruner)
     pruner->rest_until_ms = pruner->due_ms = pruner->retry_ms = 0;
     pruner->trouble = (struct ledger_error){0};
     metric_set(pruner->env->metrics, METRIC_pruning_stopped, 0);
+    refill_restart(pruner);
 }
 
 void pruner_stop(struct pruner *pruner)
 {
     if (pruner->call != NULL)
-        end_job(pruner);
+        pruner_end_job(pruner);
 }

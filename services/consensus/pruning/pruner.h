@@ -5,6 +5,7 @@
  * needed, raises the floor again, and then deletes the rows below it. pruner.c decides when, and
  * prune_job.h does the work beside the loop. A pass that fails is repeated later, and never stops a
  * vote. prune_report.c answers operators, and keepers.c tells the other validators what is gone.
+ * Between passes, refill.c brings back blocks that the node should have.
  */
 #ifndef APM2_PRUNER_H
 #define APM2_PRUNER_H
@@ -14,7 +15,7 @@
 #include "services/consensus/pruning/prune_job.h"
 #include "services/consensus/states/states.h"
 
-enum pass_stage { PASS_NONE, PASS_RAISING, PASS_COPYING, PASS_SWEEPING };
+enum pass_stage { PASS_NONE, PASS_RAISING, PASS_COPYING, PASS_SWEEPING, PASS_REFILLING };
 
 /* What one pass was asked for, and has done so far. */
 struct pass {
@@ -27,6 +28,16 @@ struct pass {
     uint32_t n_files;
     struct ledger_swept swept;
     struct ledger_error error; /* the first */
+};
+
+struct refill {
+    bool is_asked; /* by an operator, until nothing is missing or an attempt fails */
+    uint64_t due_ms, retry_ms;
+    uint64_t began_ms;
+    uint64_t peers;              /* that the last attempt could ask */
+    uint32_t peer;               /* that served last */
+    uint64_t n_blocks;           /* since the start */
+    struct ledger_error trouble; /* of the last attempt */
 };
 
 struct pruner {
@@ -57,10 +68,15 @@ struct pruner {
     uint64_t swept_floor;        /* no row is left below this one */
     struct ledger_extent kept;   /* as in struct ledger_raised */
     bool is_archived;            /* likewise */
+    struct archive_file hole;    /* likewise */
+    uint64_t pruned_to_bytes;    /* the retention by size that last raised the floor, or 0 */
     struct ledger_error trouble; /* of the last pass */
     uint64_t retry_ms;           /* the pause after it; 0: it succeeded */
 
+    struct refill refill;
+
     uint64_t told_ms; /* when the others last heard of the floor */
+    uint64_t told_floor;
 };
 
 /* ---- pruner.c ---- */
@@ -72,23 +88,52 @@ void pruner_reload(struct pruner *pruner);
 /* All zero is fine too. */
 void pruner_stop(struct pruner *pruner);
 
+/* On the disk of the database, or UINT64_MAX if that cannot be seen from here. */
+uint64_t pruner_free_bytes(const struct pruner *pruner);
 bool pruner_has_rules(const struct pruner *pruner);
 /* Of the newest certified state that has a file; 0: there is none. */
 uint64_t pruner_certified_height(const struct pruner *pruner);
+
+/* The steps of a job: it is made with what the pruner knows, started, and ended when it is done. */
+struct prune_job *pruner_new_job(const struct pruner *pruner, enum prune_job_kind kind);
+/* False: no thread is to be had, and the job is freed. */
+bool pruner_start_job(struct pruner *pruner, struct prune_job *job, enum pass_stage stage);
+/* Takes over what the job has found out about the floor and the archive. */
+void pruner_take_floor(struct pruner *pruner);
+void pruner_end_job(struct pruner *pruner);
+
+/* ---- refill.c ---- */
+
+/* The blocks that the node should have and lacks. */
+struct missing_history {
+    uint64_t first, last; /* of the database; `last` 0: none; `first` 0: it is not known */
+    struct archive_file hole;
+};
+struct missing_history refill_missing(const struct pruner *pruner);
+
+/* While no pass is under way. */
+void refill_turn(struct pruner *pruner, uint64_t now_ms);
+uint64_t refill_deadline(const struct pruner *pruner);
+void refill_hear(struct pruner *pruner, uint32_t from, const struct wire_history *answer);
+/* The settings or the validators have changed. */
+void refill_restart(struct pruner *pruner);
 
 /* ---- prune_report.c ---- */
 
 /* Asks for a pass, and answers with its number. Given that as "pass", it answers with the progress,
  * or at last with the result. */
 enum apm_err query_prune(struct pruner *pruner, struct span args, struct buf *ret_body);
+/* "start" asks for an attempt, and "reread" says that a command has lowered the floor. Answers
+ * with the progress. */
+enum apm_err query_refill(struct pruner *pruner, struct span args, struct buf *ret_body);
 /* Copies the newest certified state into the database again, for a repair. */
 enum apm_err query_rebase(struct pruner *pruner, struct span args, struct buf *ret_body);
 /* For the status. */
 json_t *pruner_json(const struct pruner *pruner);
 
-#define PRUNE_NOTICES_MAX 3u
+#define PRUNE_NOTICES_MAX 5u
 struct prune_notice {
-    char text[sizeof(((struct ledger_error *)NULL)->message) + 32];
+    char text[sizeof(((struct ledger_error *)NULL)->message) + 256];
     const char *command;
 };
 

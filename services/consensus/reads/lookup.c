@@ -20,6 +20,7 @@ struct lookup {
     uint64_t seq;
     uint64_t height;
     uint64_t index; /* as the store's finder says */
+    bool had_floor; /* when it began: blocks may be refilled meanwhile */
     bool is_answered;
     bool is_proof;
     struct prove_wish wish;
@@ -290,7 +291,7 @@ static bool may_be_pruned(const struct lookup *lookup)
 {
     const struct reads *reads = lookup->reads;
 
-    return !lookup->is_record && store_floor(reads->store)->height > 0 &&
+    return !lookup->is_record && (lookup->had_floor || store_floor(reads->store)->height > 0) &&
            mempool_seen(reads->mempool, &lookup->bundle) != MEMPOOL_DUPLICATE;
 }
 
@@ -365,6 +366,7 @@ void lookup_begin(struct reads *reads, const struct asker *asker, enum query_id 
     enum apm_err err;
 
     *lookup = (struct lookup){.reads = reads, .asker = *asker};
+    lookup->had_floor = store_floor(reads->store)->height > 0;
     lookup->is_proof = subject == QUERY_record_proof;
     if (lookup->is_proof)
         lookup->wish = prove_wish_of(args);

@@ -90,8 +90,8 @@ uint64_t store_fence(const struct store *store);
 const struct anchor *store_floor(const struct store *store);
 /* When this process learned of the present floor, on the monotonic clock. */
 uint64_t store_floor_since_ms(const struct store *store);
-/* The database has committed this floor. Its rows may be deleted only after this call. */
-void store_raise_floor(struct store *store, const struct anchor *floor);
+/* The database has committed this floor. Rows below it may be deleted only after this call. */
+void store_set_floor(struct store *store, const struct anchor *floor);
 
 /* ---- size ---- */
 
@@ -255,6 +255,10 @@ enum apm_err store_read_range(struct store *store, const struct store_range *ran
 /* A stored block by id, committed or not; proof and roots are empty if not. */
 enum apm_err store_read_block(struct store *store, const struct hash *id,
                               const struct store_reader *reader) WARN_UNUSED;
+
+/* Any other reading statement that the store has prepared. Fails at once as store_read_range. */
+enum apm_err store_ask(struct store *store, struct db_query query, db_done *done,
+                       void *context) WARN_UNUSED;
 
 /* What the database has not got yet is found at once: the block's proposal, empty if it is not
  * among that. Borrows until the store's next turn. */

@@ -14,9 +14,9 @@ uint64_t store_floor_since_ms(const struct store *store)
     return store->floor_since_ms;
 }
 
-void store_raise_floor(struct store *store, const struct anchor *floor)
+void store_set_floor(struct store *store, const struct anchor *floor)
 {
-    if (floor->height <= store->floor.height)
+    if (floor->height == store->floor.height)
         return;
     store->floor = *floor;
     store->floor_since_ms = clock_mono_ms();
@@ -124,6 +124,19 @@ enum apm_err store_read_block(struct store *store, const struct hash *id,
                               const struct store_reader *reader)
 {
     return start(store, ledger_read_block(id), on_blocks, (struct read_slot){.reader = *reader});
+}
+
+static void on_rows(void *context, enum apm_err err, const struct db_rows *rows)
+{
+    struct read_slot *slot = context;
+
+    slot->is_active = false;
+    slot->done(slot->context, err, rows);
+}
+
+enum apm_err store_ask(struct store *store, struct db_query query, db_done *done, void *context)
+{
+    return start(store, query, on_rows, (struct read_slot){.done = done, .context = context});
 }
 
 static void on_heads(void *context, enum apm_err err, const struct db_rows *rows)

@@ -106,6 +106,8 @@ struct read_slot {
     struct store_reader reader;
     struct store_finder finder;
     struct store_heads_reader heads;
+    db_done *done; /* of store_ask */
+    void *context;
 };
 
 enum load_phase {

@@ -8,7 +8,7 @@ import json
 import re
 
 import scenario_0_2
-from harness import expect, json_documents, wait_until
+from harness import TODAY, expect, json_documents, wait_until
 from interface import json_facts, route_facts
 from programs import run_python_code
 
@@ -102,6 +102,8 @@ class Scenario:
     def play(self, while_n4_is_down=lambda: None):
         if self.is_of_0_2:
             self.cluster.env |= scenario_0_2.SETTINGS
+        if self.cluster.build is TODAY:  # its pruned node is to stay so
+            self.cluster.env["APM2_LEDGER_REFILL"] = "false"
         self.type("dev up", "--dir", self.cluster.dir, "--net", self.cluster.net)
         self.path("passphrase").write_text("the passphrase of a test\n")
         self.path("passphrase").chmod(0o600)

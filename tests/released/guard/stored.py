@@ -8,6 +8,7 @@ import stored_0_2
 from clusters import RestoredCluster
 from harness import Failure, Workspace, expect, wait_until
 from refusals import check_refusals
+from scenario_0_2 import PRUNED_NODE
 
 # Its grant was acknowledged, and is in the journals but in no database.
 JOURNAL_LEASE = "db/only-in-the-journal"
@@ -201,12 +202,21 @@ def complete_proposal(cluster):
     wait_until(is_in_force)
 
 
+def refill(cluster):
+    cluster.run("ledger", "refill", "--node", PRUNED_NODE)
+    history = cluster.status(PRUNED_NODE)["history"]
+    expect(history["floor"] == 0, f"{PRUNED_NODE} has {history}")
+    cluster.run("ledger", "verify-chain", "--node", PRUNED_NODE)
+
+
 def check_release(report, build, fixture, only_replays=False):
     name = fixture.name
     with Workspace() as work:
         with report.step(f"{name}: the fixture is restored"):
             opening = Opening(work, build, fixture)
             cluster = opening.cluster
+            # The release's answers are those of a node that stays pruned.
+            cluster.env_of_today["APM2_LEDGER_REFILL"] = "false"
             fixture.unpack(work.dir, ["answers.json"])
             released = json.loads((work.dir / "answers.json").read_text())
         with report.check(f"{name}: genesis, evidence and backup verify"):
@@ -241,6 +251,9 @@ def check_release(report, build, fixture, only_replays=False):
             height = cluster.wait_for_agreement(cluster.nodes)
             for node in cluster.nodes:
                 cluster.verify_chain(node, height)
+        if fixture.is_of_0_2:
+            with report.check(f"{name}: its pruned blocks come back"):
+                refill(cluster)
 
 
 def record_answers(build, fixture):

@@ -125,6 +125,9 @@ static bool run_on_session(struct backend *backend, const char *text, struct pg_
     } else if (begins(text, "COMMIT")) {
         (void)snprintf(result->tag, sizeof(result->tag), "COMMIT");
         finish(backend);
+    } else if (begins(text, "ROLLBACK")) {
+        backend->has_failed = true;
+        finish(backend);
     } else if (begins(text, "SELECT current_setting(")) {
         sql_emit(&call, TUPLE(on, on, on, log_text(mem_printf("%d", SERVER_PID))));
     } else if (begins(text, "SELECT coalesce(max(version), 0)")) {
@@ -148,7 +151,8 @@ static struct pg_result *answer(struct backend *backend, const struct sql_reques
     result->status = PGRES_TUPLES_OK;
     if (request->kind == REQUEST_SYNC)
         result->status = PGRES_PIPELINE_SYNC;
-    else if (backend->has_failed)
+    else if (backend->has_failed &&
+             (request->kind != REQUEST_STATEMENT || !begins(request->text, "ROLLBACK")))
         result->status = PGRES_PIPELINE_ABORTED;
     else if (request->kind == REQUEST_STATEMENT && !run_on_session(backend, request->text, result))
         run_on_tables(backend, request, &result->sql);

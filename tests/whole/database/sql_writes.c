@@ -253,6 +253,49 @@ static void delete_blocks(struct sql_call *call)
     call->result.n_changed = delete_where(call, T_COMMITTED, is_in_batch);
 }
 
+/* ---- refilling ---- */
+
+static void lower_floor(struct sql_call *call)
+{
+    if (find(call, NULL) != NULL && tables_last(call->tables, T_FLOOR) == sql_number(call, 3))
+        put_two(call);
+}
+
+static bool is_block_below(const struct sql_call *call, const struct span *b)
+{
+    return cell_number(b[B_HEIGHT]) <= sql_number(call, 1);
+}
+
+static bool is_anchor_below(const struct sql_call *call, const struct span *height)
+{
+    return cell_number(*height) < sql_number(call, 1);
+}
+
+static bool is_segment_below(const struct sql_call *call, const struct span *g)
+{
+    struct span name;
+
+    for (size_t cursor = 0; cell_next(call->p[2], &cursor, &name);)
+        if (span_eq(name, g[G_SPACE]))
+            return cell_number(g[G_HEIGHT]) <= sql_number(call, 1);
+    return false;
+}
+
+static void clear_below(struct sql_call *call)
+{
+    struct span id;
+
+    for (size_t cursor = 0; cell_next(call->p[3], &cursor, &id);) {
+        const struct tuple *place = tables_find(call->tables, T_BUNDLE, &id);
+        if (place != NULL)
+            tables_delete(call->tables, T_BUNDLE, place);
+    }
+    (void)delete_where(call, T_BLOCK, is_block_below);
+    (void)delete_where(call, T_SEGMENT, is_segment_below);
+    (void)delete_where(call, T_ANCHOR, is_anchor_below);
+    drop_below(call);
+}
+
 const struct sql_statement sql_writes[] = {
     {"^UPDATE fence SET epoch = epoch + 1", take_fence, T_FENCE, 0},
     {"^UPDATE fence SET journal", put_two, T_FENCE, SQL_FENCED},
@@ -279,5 +322,7 @@ const struct sql_statement sql_writes[] = {
     {"^INSERT INTO ledger_floor", put_two, T_FLOOR, 0},
     {"^WITH copy AS (INSERT INTO ledger_anchor", raise_floor, T_FLOOR, SQL_FENCED},
     {"^WITH places AS (DELETE", delete_blocks, T_COMMITTED, SQL_FENCED},
+    {"^UPDATE ledger_floor SET height", lower_floor, T_FLOOR, 0},
+    {"^WITH bodies AS (DELETE", clear_below, T_COMMITTED, 0},
     {0},
 };

@@ -251,6 +251,18 @@ static ssize_t write_stream(void *stream, const char *bytes, size_t size)
                : (ssize_t)size;
 }
 
+static int seek_stream(void *stream, off64_t *offset, int whence)
+{
+    if (this_job == NULL)
+        return -1;
+    struct descriptor *file = descriptor_of(((struct stream *)stream)->fd);
+
+    MUST(whence != SEEK_END);
+    *offset += whence == SEEK_CUR ? (off64_t)file->offset : 0;
+    file->offset = (size_t)*offset;
+    return 0;
+}
+
 static int close_stream(void *stream)
 {
     return close(((struct stream *)stream)->fd);
@@ -260,7 +272,7 @@ WRAP(FILE *, fdopen, int fd, const char *mode)
 {
     if (this_job == NULL)
         return real_fdopen(fd, mode);
-    const cookie_io_functions_t functions = {read_stream, write_stream, NULL, close_stream};
+    const cookie_io_functions_t functions = {read_stream, write_stream, seek_stream, close_stream};
     struct stream *stream = mem_new(1, sizeof(*stream));
 
     *stream = (struct stream){streams, fopencookie(stream, mode, functions), fd};

@@ -26,11 +26,11 @@ static void read_leases_at(const struct site *site, bool is_stale)
 static void ask_anything(const struct worker *worker, const struct site *site)
 {
     static const char *const verbs[] = {
-        "status",      "status",       "validators", "namespaces", "roots",     "states",
-        "parameters",  "votes",        "trace",      "why",        "why",       "block_time",
-        "made_ahead",  "capabilities", "actors",     "standing",   "service",   "epochs",
-        "definitions", "account",      "room",       "full_share", "event_get", "approve",
-        "rebase",      "prune",        "verified",   "lease_scope"};
+        "status",      "status",       "validators", "namespaces",  "roots",     "states",
+        "parameters",  "votes",        "trace",      "why",         "why",       "block_time",
+        "made_ahead",  "capabilities", "actors",     "standing",    "service",   "epochs",
+        "definitions", "account",      "room",       "full_share",  "event_get", "approve",
+        "rebase",      "prune",        "verified",   "lease_scope", "refill"};
     const struct phrase key = hex_of(&worker->user->key, sizeof(struct key));
     const struct phrase details =
         phrase("{'verbose':true,'cards':true,'summary':true,'start':true,'pass':1,'resource':'r/"

@@ -41,5 +41,32 @@ START_TEST(the_strictest_limit_decides)
 }
 END_TEST
 
-UNIT_MAIN("prune_goal", NULL, NULL,
-          { tcase_add_loop_test(tc, the_strictest_limit_decides, 0, N_ELEMENTS(rows)); })
+START_TEST(every_limit_calls_for_its_blocks)
+{
+    static const struct {
+        struct prune_rule rule;
+        bool is_kept;
+    } cases[] = {
+        {{.now_ms = 9000}, true},
+        {{.keep_ms = 4000, .now_ms = 9000}, false},
+        {{.keep_ms = 4001, .now_ms = 9000}, true},
+        {{.keep_ms = 1, .now_ms = 10}, true},
+        {{.keep_ms = 1, .min_age_ms = 4001, .now_ms = 9000}, true},
+        {{.keep_ms = 1, .min_blocks = 50, .now_ms = 9000}, false},
+        {{.keep_ms = 1, .min_blocks = 51, .now_ms = 9000}, true},
+        {{.keep_bytes = 1600}, false},
+        {{.keep_bytes = 1700}, true},
+        {{.keep_bytes = 1700, .is_size_reached = true}, false},
+    };
+    const struct floor_facts facts = {
+        .floor = 100, .floor_time_ms = 5000, .tip = 150, .kept_bytes = 1500};
+
+    for (size_t i = 0; i < N_ELEMENTS(cases); i++)
+        ck_assert_msg(prune_rule_keeps_floor(&cases[i].rule, &facts) == cases[i].is_kept, "%zu", i);
+}
+END_TEST
+
+UNIT_MAIN("prune_goal", NULL, NULL, {
+    tcase_add_loop_test(tc, the_strictest_limit_decides, 0, N_ELEMENTS(rows));
+    tcase_add_test(tc, every_limit_calls_for_its_blocks);
+})

@@ -1,0 +1,9 @@
+/* history: a part of the old blocks that we fetch. */
+#include "services/consensus/node.h"
+
+void on_history(struct node *node, uint32_t from, const struct wire_history *message,
+                struct span frame)
+{
+    (void)frame;
+    refill_hear(&node->pruner, from, message);
+}

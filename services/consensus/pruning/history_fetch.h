@@ -1,0 +1,36 @@
+/*
+ * history_fetch - a peer as a history_source, for the thread that refills the ledger.
+ *
+ * Only the loop may use the bus. So the thread leaves one request at a time here and waits, and the
+ * loop sends it and brings the answers. Each wakes the other with a descriptor.
+ */
+#ifndef APM2_HISTORY_FETCH_H
+#define APM2_HISTORY_FETCH_H
+
+#include "common/platform/ledger/history_source.h"
+#include "common/platform/ledger/ledger_prune.h"
+
+struct history_fetch;
+
+/* Borrows the progress, to notice a cancellation. NULL: no descriptor is to be had. */
+struct history_fetch *history_fetch_new(const struct prune_progress *progress, uint32_t n_faulty);
+/* NULL is fine. */
+void history_fetch_destroy(struct history_fetch **fetch);
+
+/* ---- for the thread ---- */
+
+/* One source at a time. Its failures include TIMED_OUT. */
+struct history_source history_fetch_from(struct history_fetch *fetch, uint32_t peer);
+
+/* ---- for the loop ---- */
+
+/* Readable when there is a request to take. */
+int history_fetch_fd(const struct history_fetch *fetch);
+/* The peers that are heard and know these messages, a bit each. Nobody waits for the others. */
+void history_fetch_set_peers(struct history_fetch *fetch, uint64_t peers);
+/* Returns the peers to which the request is to be sent; 0 if there is none. */
+uint64_t history_fetch_take(struct history_fetch *fetch, struct wire_history_request *ret_request);
+void history_fetch_hear(struct history_fetch *fetch, uint32_t from,
+                        const struct wire_history *answer);
+
+#endif
