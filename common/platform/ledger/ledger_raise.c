@@ -34,7 +34,8 @@ struct raise {
     const struct prune_rule *rule;
     struct ledger_raised *raised;
     struct ledger_error *error;
-    struct anchor next;
+    uint64_t tip;
+    struct anchor from, next;
 };
 
 /* ---- how far ---- */
@@ -114,6 +115,7 @@ static enum apm_err judge(struct raise *raise)
 
     if (err == APM_OK)
         err = ledger_console_numbers(console, ledger_read_tip(), 1, &facts.tip, raise->error);
+    raise->tip = facts.tip;
     facts.allowed[PRUNE_BY_STATE] =
         rule->certified_height > raised->base_height ? rule->certified_height : raised->base_height;
     facts.allowed[PRUNE_BY_MIN_BLOCKS] =
@@ -187,11 +189,11 @@ static enum apm_err jump(struct raise *raise, uint64_t target)
     return err == APM_ERR_REJECTED ? APM_OK : err;
 }
 
-static enum apm_err step(struct raise *raise, uint64_t target)
+/* Verifies and archives some blocks, and leaves the anchor after them in `next`. */
+static enum apm_err step(struct raise *raise, const struct anchor *from, uint64_t target)
 {
-    const struct anchor *floor = &raise->raised->floor;
-    struct ledger_extent extent = {floor->height, floor->height, 0};
-    struct archive_step next = {.plan = raise->plan, .from = floor, .to = &raise->next};
+    struct ledger_extent extent = {from->height, from->height, 0};
+    struct archive_step next = {.plan = raise->plan, .from = from, .to = &raise->next};
     enum apm_err err =
         ledger_measure_extend(raise->plan->console, target, STEP_BYTES, &extent, raise->error);
 
@@ -199,7 +201,7 @@ static enum apm_err step(struct raise *raise, uint64_t target)
     if (err == APM_OK)
         err = archive_step_take(&next, raise->error);
     raise->raised->n_files += next.is_written;
-    return err == APM_OK ? commit_floor(raise) : err;
+    return err;
 }
 
 static enum apm_err move(struct raise *raise)
@@ -213,8 +215,76 @@ static enum apm_err move(struct raise *raise)
     enum apm_err err = has_archive ? APM_OK : jump(raise, target);
 
     raise->plan->progress->goal = target;
-    while (err == APM_OK && raised->floor.height + slack < target)
-        err = step(raise, target);
+    while (err == APM_OK && raised->floor.height + slack < target) {
+        err = step(raise, &raised->floor, target);
+        if (err == APM_OK)
+            err = commit_floor(raise);
+    }
+    return err;
+}
+
+/* ---- archiving ahead of the floor ---- */
+
+/* The floor that so many quarters of the retention would give. */
+static enum apm_err find_share(struct raise *raise, uint64_t n_quarters, uint64_t *ret_height)
+{
+    const struct prune_rule *rule = raise->rule;
+    const struct floor_facts facts = {.floor = raise->raised->floor.height,
+                                      .tip = raise->tip,
+                                      .kept_bytes = raise->raised->kept.bytes};
+    const uint64_t by_count = prune_rule_share(rule, &facts, n_quarters);
+    const uint64_t age_ms = rule->keep_ms > rule->min_age_ms ? rule->keep_ms : rule->min_age_ms;
+    enum apm_err err = find_older(raise, age_ms / 4 * n_quarters, ret_height);
+
+    if (by_count < *ret_height)
+        *ret_height = by_count;
+    return err;
+}
+
+/* Sets `from` to the anchor at this height, from the nearest stored one. */
+static enum apm_err find_anchor(struct raise *raise, uint64_t height)
+{
+    struct ledger_prune unarchived = *raise->plan;
+    struct archive_step walk = {
+        .plan = &unarchived, .from = &raise->next, .last = height, .to = &raise->from};
+    struct db_rows *rows = NULL;
+    enum apm_err err = ledger_console_ask(unarchived.console,
+                                          ledger_read_anchor(raise->raised->floor.height, height),
+                                          &rows, raise->error);
+
+    if (err != APM_OK || db_rows_n(rows) != 1 ||
+        !anchor_decode(db_get_bytes(rows, 0, 0), &raise->next) || raise->next.height > height)
+        raise->next = raise->raised->floor;
+    db_console_free_rows(&rows);
+    unarchived.archive = "";
+    raise->from = raise->next;
+    return err == APM_OK && raise->from.height < height ? archive_step_take(&walk, raise->error)
+                                                        : err;
+}
+
+/* Peers with the same retention prune a block when this node does. If it archived the block only
+ * then, the loss of its database would leave a hole that nobody can fill. */
+static enum apm_err archive_ahead(struct raise *raise)
+{
+    struct archive_list list = {0};
+    uint64_t reach = raise->raised->floor.height, due = 0, target = 0;
+    enum apm_err err = archive_list_read(raise->plan->archive, &list, raise->error);
+
+    for (const struct archive_file *file; (file = archive_list_find(&list, reach + 1)) != NULL;)
+        reach = file->last;
+    archive_list_release(&list);
+    if (err == APM_OK)
+        err = find_share(raise, 3, &due);
+    if (err != APM_OK || due <= reach)
+        return err;
+    err = find_share(raise, 2, &target);
+    raise->plan->progress->goal = target;
+    if (err == APM_OK)
+        err = find_anchor(raise, reach);
+    while (err == APM_OK && raise->from.height < target) {
+        err = step(raise, &raise->from, target);
+        raise->from = raise->next;
+    }
     return err;
 }
 
@@ -236,6 +306,8 @@ enum apm_err ledger_raise(const struct ledger_prune *plan, const struct prune_ru
         err = judge(raise);
     if (err == APM_OK && raised->goal.is_due)
         err = move(raise);
+    if (err == APM_OK && has_archive && (rule->keep_ms > 0 || rule->keep_bytes > 0))
+        err = archive_ahead(raise);
     raised->is_archived = raised->is_archived && has_archive;
     free(raise);
     return err;

@@ -1,5 +1,7 @@
 #include "common/pure/ledger/prune_goal.h"
 
+#include "common/pure/base/limits.h"
+
 struct prune_goal prune_goal_of(const struct prune_facts *facts)
 {
     struct prune_goal goal = {.height = UINT64_MAX};
@@ -33,4 +35,19 @@ bool prune_rule_keeps_floor(const struct prune_rule *rule, const struct floor_fa
         return !rule->is_size_reached &&
                facts->kept_bytes < rule->keep_bytes - rule->keep_bytes / PRUNE_SLACK;
     return rule->keep_ms == 0 || age_ms < rule->keep_ms;
+}
+
+uint64_t prune_rule_share(const struct prune_rule *rule, const struct floor_facts *facts,
+                          uint64_t n_quarters)
+{
+    if (facts->tip <= facts->floor)
+        return facts->floor;
+    const uint64_t n_stored = facts->tip - facts->floor;
+    const uint64_t n_fitting = rule->keep_bytes / (facts->kept_bytes / n_stored + 1);
+    uint64_t n_kept =
+        (n_fitting > rule->min_blocks ? n_fitting : rule->min_blocks) / 4 * n_quarters;
+
+    if (n_kept < CHAIN_WINDOW)
+        n_kept = CHAIN_WINDOW;
+    return n_kept < n_stored ? facts->tip - n_kept : facts->floor;
 }

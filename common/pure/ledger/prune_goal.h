@@ -56,4 +56,9 @@ struct floor_facts {
 /* Does the rule keep the block at the floor, so that the node should fetch it? */
 bool prune_rule_keeps_floor(const struct prune_rule *rule, const struct floor_facts *facts);
 
+/* The floor that so many quarters of the rule's blocks and bytes would give, if all blocks had the
+ * same size. It stays below the newest blocks, whose results no quorum has signed yet. */
+uint64_t prune_rule_share(const struct prune_rule *rule, const struct floor_facts *facts,
+                          uint64_t n_quarters);
+
 #endif
