@@ -42,3 +42,4 @@ GRANT DELETE ON committed, segment, bundle_index TO apm2_consensus;
 GRANT TRUNCATE ON block, committed, segment, bundle_index, ledger_anchor, ledger_floor
     TO apm2_consensus;
 GRANT SELECT ON floor_v1 TO apm2_consensus, apm2_anti_entropy, apm2_read;
+GRANT INSERT, TRUNCATE ON disk_reserve TO apm2_consensus;

@@ -92,7 +92,7 @@ consensus_parts = files(
   'epochs/visiting.c',
   'states/base.c', 'states/certify.c', 'states/state_book.c', 'states/state_loader.c',
   'states/state_saver.c', 'states/states.c',
-  'pruning/history_fetch.c', 'pruning/history_server.c', 'pruning/refill.c',
+  'pruning/history_fetch.c', 'pruning/history_server.c', 'pruning/refill.c', 'pruning/reserve.c',
   'pruning/keepers.c', 'pruning/prune_job.c', 'pruning/prune_report.c', 'pruning/pruner.c',
   'status/saved.c', 'status/verified.c',
   'status/blocks.c', 'status/gauges.c', 'status/health.c', 'status/notes.c', 'status/notices.c', 'status/roots.c',

@@ -59,12 +59,13 @@ age_restart() {
 age_peak_kib() { awk '$1 == "VmHWM:" { print $2 }' "/proc/$(age_pid "$1")/status"; }
 age_forget_peak() { echo 5 >"/proc/$(age_pid "$1")/clear_refs"; }
 
-# All tables with their indexes, and the saved states, in KiB.
+# All tables but the reserve, with their indexes, and the saved states, in KiB.
 age_disk_kib() {
     local tables
     tables=$(psql -XqAt -h "$AGE_CLUSTER/$1/pgsock" -U apm2 -d apm2 -c "
         SELECT sum(pg_total_relation_size(oid))::bigint / 1024 FROM pg_class
-        WHERE relkind = 'r' AND relnamespace = 'public'::regnamespace")
+        WHERE relkind = 'r' AND relnamespace = 'public'::regnamespace
+        AND relname <> 'disk_reserve'")
     echo $((tables + $(du -sk "$AGE_CLUSTER/$1/data/states" | cut -f1)))
 }
 

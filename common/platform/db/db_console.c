@@ -305,6 +305,8 @@ static enum apm_err err_of_state(const char *state)
         return APM_ERR_TIMED_OUT;
     if (state == NULL || strncmp(state, "57", 2) == 0 || strncmp(state, "08", 2) == 0)
         return APM_ERR_DB_UNREACHABLE;
+    if (strcmp(state, "53100") == 0)
+        return APM_ERR_NO_SPACE;
     if (strcmp(state, "42501") == 0)
         return APM_ERR_DENIED;
     return db_state_is_damage(state) ? APM_ERR_DB_DAMAGED : APM_ERR_DB_FAILED;

@@ -68,7 +68,7 @@ void db_console_free_rows(struct db_rows **rows);
 WARN_UNUSED enum apm_err db_console_commit(struct db_console *console,
                                            struct error_detail *ret_detail);
 
-/* Why the last one failed: TIMED_OUT (also if somebody cancelled it), DENIED, DB_DAMAGED,
+/* Why the last one failed: TIMED_OUT (also if somebody cancelled it), DENIED, NO_SPACE, DB_DAMAGED,
  * DB_UNREACHABLE (also if the server ended the session) or DB_FAILED. */
 enum apm_err db_console_error(const struct db_console *console, const PGresult *result,
                               struct error_detail *ret_detail);

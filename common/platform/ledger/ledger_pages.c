@@ -48,7 +48,7 @@ static const char tables_sql[] =
     "   'chain', 'schema_text', 'feed_record', 'ledger_anchor', 'ledger_floor', 'state',"
     "   'state_base', 'state_piece')"
     " FROM pg_class t WHERE relkind = 'r' AND relnamespace = " DB_SCHEMA_OID
-    " AND has_table_privilege(t.oid, 'SELECT') ORDER BY relname";
+    " AND relname <> 'disk_reserve' AND has_table_privilege(t.oid, 'SELECT') ORDER BY relname";
 
 /* What the migrations up to 0006_epochs, or up to 0012_floor, made for the ledger, and is gone. */
 static const char dropped_sql[] =

@@ -6,6 +6,7 @@
 #include "common/platform/ledger/archive_step.h"
 #include "common/platform/ledger/ledger_floor.h"
 #include "common/platform/ledger/ledger_read.h"
+#include "common/platform/ledger/ledger_reserve.h"
 #include "common/platform/ledger/ledger_write.h"
 #include "common/platform/os/mem.h"
 
@@ -288,6 +289,15 @@ static enum apm_err archive_ahead(struct raise *raise)
     return err;
 }
 
+/* The reserve is kept while lower settings would let the node prune. If only a newer state would,
+ * the node needs the room for the blocks up to that state. */
+static bool can_use_room(const struct raise *raise)
+{
+    const struct prune_goal *goal = &raise->raised->goal;
+
+    return goal->is_due || goal->limit == PRUNE_BY_STATE || goal->height >= raise->tip;
+}
+
 enum apm_err ledger_raise(const struct ledger_prune *plan, const struct prune_rule *rule,
                           struct ledger_raised *raised, struct ledger_error *ret_error)
 {
@@ -304,9 +314,12 @@ enum apm_err ledger_raise(const struct ledger_prune *plan, const struct prune_ru
         err = archive_step_look(plan, raised, ret_error);
     if (err == APM_OK)
         err = judge(raise);
+    if (err == APM_OK && rule->is_disk_full && can_use_room(raise))
+        err = ledger_reserve_release(plan->console, ret_error);
     if (err == APM_OK && raised->goal.is_due)
         err = move(raise);
-    if (err == APM_OK && has_archive && (rule->keep_ms > 0 || rule->keep_bytes > 0))
+    if (err == APM_OK && has_archive && !rule->is_disk_full &&
+        (rule->keep_ms > 0 || rule->keep_bytes > 0))
         err = archive_ahead(raise);
     raised->is_archived = raised->is_archived && has_archive;
     free(raise);

@@ -19,7 +19,8 @@ struct prune_rule {
     uint64_t certified_height; /* of the newest state that is the base or can become it */
     bool is_eager;             /* as in struct prune_facts */
     bool is_resumed;           /* the pass was due before, and has waited for a newer base */
-    bool is_size_reached;      /* pruning has found that the block at the floor does not fit */
+    bool is_disk_full;
+    bool is_size_reached; /* pruning has found that the block at the floor does not fit */
 };
 
 /* What keeps blocks from being pruned. Of two that allow the same, the first is named. */

@@ -107,6 +107,8 @@ static void print_result(const struct invocation *invocation, const json_t *resu
                      floor + 1, height);
     (void)printf("%s: ", floor > before ? "no more can go" : "nothing to prune");
     print_limit(result);
+    if (json_flag(result, "is_disk_full"))
+        (void)printf("the disk of the database is still full: lower that limit, or make room\n");
 }
 
 int cmd_ledger_prune(const struct invocation *invocation)

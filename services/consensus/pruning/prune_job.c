@@ -5,6 +5,7 @@
 #include <unistd.h>
 
 #include "common/platform/ledger/ledger_refill.h"
+#include "common/platform/ledger/ledger_reserve.h"
 #include "common/platform/os/mem.h"
 
 /* Below the votes, but not so low that a busy node never gets to prune. */
@@ -82,6 +83,10 @@ static enum apm_err work_on(struct prune_job *job, const struct ledger_prune *pl
         return ledger_sweep(plan, &job->raised.floor, job->compaction, &job->swept, &job->error);
     case JOB_REFILL:
         return refill_some(job, plan);
+    case JOB_RESERVE:
+        return ledger_reserve_fill(plan->console, job->state_bytes, job->free_bytes, &job->error);
+    case JOB_RELEASE:
+        return ledger_reserve_release(plan->console, &job->error);
     }
     return ledger_raise(plan, &job->rule, &job->raised, &job->error);
 }

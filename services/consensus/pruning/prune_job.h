@@ -11,7 +11,7 @@
 #include "common/platform/os/blocking_call.h"
 #include "services/consensus/pruning/history_fetch.h"
 
-enum prune_job_kind { JOB_RAISE, JOB_SWEEP, JOB_REFILL };
+enum prune_job_kind { JOB_RAISE, JOB_SWEEP, JOB_REFILL, JOB_RESERVE, JOB_RELEASE };
 
 struct prune_job {
     /* Set by the caller. */
@@ -19,10 +19,11 @@ struct prune_job {
     uint64_t fence;
     struct prune_rule rule;
     enum prune_compaction compaction;
-    struct ledger_raised raised; /* a sweep only reads its floor */
-    struct history_fetch *fetch; /* of a refill; owned */
-    uint64_t peers;              /* that it tries, a bit each */
-    uint32_t peer;               /* it begins after this one, and leaves here the one that served */
+    struct ledger_raised raised;      /* a sweep only reads its floor */
+    uint64_t state_bytes, free_bytes; /* for ledger_reserve_fill */
+    struct history_fetch *fetch;      /* of a refill; owned */
+    uint64_t peers;                   /* that it tries, a bit each */
+    uint32_t peer; /* it begins after this one, and leaves here the one that served */
 
     /* The caller reads `progress` at any time, and the rest once the call is done. */
     struct prune_progress progress;

@@ -3,9 +3,12 @@
 
 #include <stdio.h>
 
+#include "common/platform/os/clock.h"
+#include "common/platform/os/disk_room.h"
 #include "services/consensus/query/query.h"
 
 #define RULES_TEXT "pruning needs version 3 of the rules, and this cluster follows an older one"
+#define ROOM_COMMAND "make room on that disk (df -h), then: apm2 ledger prune"
 #define RULES_COMMAND "apm2 governance set-parameter rules_version=3"
 
 static const char *const limit_names[PRUNE_LIMITS] = {
@@ -26,6 +29,8 @@ static const char *remedy_of(const struct ledger_error *error)
         return "mount, create or clear the folder of ledger_archive, then: apm2 ledger prune";
     if (error->cause == LEDGER_CAUSE_ARCHIVE_FILE)
         return "move that file out of the archive, then: apm2 ledger prune";
+    if (error->err == APM_ERR_NO_SPACE)
+        return ROOM_COMMAND;
     if (error->err == APM_ERR_BUSY)
         return "apm2 ledger prune";
     const bool is_damage = error->err == APM_ERR_CORRUPT || error->err == APM_ERR_DB_DAMAGED;
@@ -95,8 +100,11 @@ uint32_t pruner_notices(const struct pruner *pruner, struct prune_notice out[PRU
 {
     uint32_t n = 0;
 
+    if (store_is_full(pruner->store))
+        word(&out[n++], "the disk of the database is full; ", "a lower ledger_retention frees room",
+             "set ledger_retention, reload the node, then: apm2 ledger prune");
     if (pruner->driver->phase == NODE_LOADING)
-        return 0;
+        return n;
     if (pruner->trouble.err != APM_OK)
         word(&out[n++], "pruning has stopped: ", pruner->trouble.message,
              remedy_of(&pruner->trouble));
@@ -127,6 +135,18 @@ static enum apm_err refuse(struct buf *body, enum apm_err err, const char *messa
     return err;
 }
 
+static enum apm_err refuse_down(const struct pruner *pruner, struct buf *body)
+{
+    const bool is_full =
+        store_is_full(pruner->store) || pruner_free_bytes(pruner) < DISK_FULL_BYTES;
+    char text[DB_DETAIL_MAX + 128];
+
+    (void)snprintf(text, sizeof(text), "this node's database %s: %s",
+                   is_full ? "has a full disk, and needs some room first" : "does not answer",
+                   store_detail(pruner->store));
+    return refuse(body, APM_ERR_DB_UNREACHABLE, text, is_full ? ROOM_COMMAND : "apm2 doctor");
+}
+
 static enum apm_err start(struct pruner *pruner, struct span args, struct buf *ret_body)
 {
     if (pruner->keeps_all)
@@ -134,12 +154,12 @@ static enum apm_err start(struct pruner *pruner, struct span args, struct buf *r
                       "nothing can be freed: this node's ledger_retention is all",
                       "set ledger_retention to a time such as 30d or a size such as 50GiB in the "
                       "node's settings, and reload it");
-    if (!pruner_has_rules(pruner))
+    if (pruner->driver->phase != NODE_LOADING && !pruner_has_rules(pruner))
         return refuse(ret_body, APM_ERR_REJECTED, "nothing can be freed: " RULES_TEXT,
                       "upgrade all validators, then: " RULES_COMMAND);
-    if (!store_is_up(pruner->store))
-        return refuse(ret_body, APM_ERR_DB_UNREACHABLE, "this node's database does not answer",
-                      "apm2 doctor");
+    if (!store_is_up(pruner->store) && !store_is_full(pruner->store) &&
+        clock_mono_ms() >= pruner->reconnect_ms)
+        return refuse_down(pruner, ret_body);
     if (query_flag(args, "compact"))
         pruner->compaction = COMPACT_ALWAYS;
     else if (!pruner->is_asked)
@@ -175,6 +195,8 @@ static json_t *result_json(const struct pruner *pruner)
         json_pack("{s:s, s:s, s:b}", "retention", conf_str(conf, SETTING_ledger_retention), "limit",
                   limit_names[pass->goal.limit], "is_compacted", pass->swept.is_compacted);
 
+    json_object_set_new(json, "is_disk_full",
+                        json_boolean(pass->is_urgent && pass->floor == pass->floor_before));
     set_u64(json, "floor_before", pass->floor_before);
     set_u64(json, "floor", pass->floor);
     set_u64(json, "height", pruner->log->recorded_height);
@@ -193,10 +215,13 @@ enum apm_err query_prune(struct pruner *pruner, struct span args, struct buf *re
 {
     const struct pass *asked = &pruner->asked;
     const uint64_t number = query_u64(args, "pass", 0);
+    const bool is_full = store_is_full(pruner->store);
     char text[sizeof(asked->error.message) + 64];
 
-    if (query_finds_it_loading(pruner->driver, ret_body))
+    if (!is_full && !pruner->is_asked && query_finds_it_loading(pruner->driver, ret_body))
         return APM_ERR_NOT_CURRENT;
+    if (is_full && pruner->is_released && pruner->driver->phase == NODE_LOADING)
+        return refuse_down(pruner, ret_body);
     if (number == 0)
         return start(pruner, args, ret_body);
     if (asked->number < number && !pruner->is_asked && !pruner->pass.is_asked)
@@ -219,7 +244,7 @@ enum apm_err query_refill(struct pruner *pruner, struct span args, struct buf *r
     if (query_finds_it_loading(pruner->driver, ret_body))
         return APM_ERR_NOT_CURRENT;
     if (!store_is_up(pruner->store))
-        return refuse(ret_body, APM_ERR_DB_UNREACHABLE, store_detail(pruner->store), "apm2 doctor");
+        return refuse_down(pruner, ret_body);
     if (query_flag(args, "reread")) /* each pass begins with that */
         pruner->rest_until_ms = pruner->due_ms = 0;
     if (query_flag(args, "start")) {

@@ -14,6 +14,7 @@
 #define REST_MIN_MS 1000u
 #define REST_MAX_MS 60000u
 #define RETRY_MAX_MS 300000u
+#define RECONNECT_MS 10000u
 #define COPY_PATIENCE_MS 600000u
 /* A full disk may keep the new base from being written. Deleting rows is what helps then. */
 #define COPY_BEFORE_SWEEP_MS 60000u
@@ -37,6 +38,24 @@ uint64_t pruner_free_bytes(const struct pruner *pruner)
 
     disk_of_database(conf_str(pruner->env->conf, SETTING_data_dir), folder, sizeof(folder));
     return disk_room_of(folder, &room) ? room.free_bytes : UINT64_MAX;
+}
+
+/* A base counts only beside the row of its block, which a full disk may not have taken. */
+static uint64_t base_to_be(const struct pruner *pruner)
+{
+    const struct state_book *book = &pruner->states->book;
+    uint64_t height = 0;
+
+    if (!pruner->pass.is_urgent)
+        return pruner_certified_height(pruner);
+    for (uint32_t i = 0; i < book->n; i++) {
+        const struct saved_state *state = &book->states[i];
+        if (state->has_file && saved_state_is_certified(state) &&
+            (height <= store_floor(pruner->store)->height ||
+             state->manifest.height <= pruner->log->recorded_height))
+            height = state->manifest.height;
+    }
+    return height;
 }
 
 static bool may_prune(const struct pruner *pruner)
@@ -78,6 +97,10 @@ static void end_pass(struct pruner *pruner, uint64_t now_ms)
 
     pass->floor = store_floor(pruner->store)->height;
     log_pass(pruner);
+    if (pass->is_urgent && pass->floor > pass->floor_before) {
+        store_forget_full(pruner->store);
+        reserve_pause(pruner, now_ms);
+    }
     pruner->stage = PASS_NONE;
     if (pass->is_asked)
         pruner->asked = *pass;
@@ -113,8 +136,9 @@ static struct prune_rule rule_of(const struct pruner *pruner)
 
     if (!may_prune(pruner))
         rule.keep_ms = rule.keep_bytes = 0;
-    rule.certified_height = new_base > 0 ? new_base : pruner_certified_height(pruner);
-    rule.is_eager = pruner->pass.is_asked;
+    rule.certified_height = new_base > 0 ? new_base : base_to_be(pruner);
+    rule.is_eager = pruner->pass.is_asked || pruner->pass.is_urgent;
+    rule.is_disk_full = pruner->pass.is_urgent;
     rule.is_resumed = new_base > 0;
     return rule;
 }
@@ -195,13 +219,17 @@ static void sweep_if_needed(struct pruner *pruner, uint64_t now_ms)
 /* A pruned ledger that has lost its base gets one, too. */
 static bool begin_copy(struct pruner *pruner, const struct ledger_raised *raised)
 {
-    const uint64_t certified = pruner_certified_height(pruner);
+    const uint64_t certified = base_to_be(pruner);
     const bool is_needed = (raised->goal.is_due && raised->goal.height > raised->base_height) ||
                            raised->floor.height > raised->base_height;
 
     if (!is_needed || pruner->pass.new_base > 0 || certified <= raised->base_height)
         return false;
     pruner->pass.new_base = certified;
+    if (pruner->pass.is_urgent) { /* the reserve has just been released */
+        store_forget_full(pruner->store);
+        pruner->states->write_pause_ms = pruner->states->write_resume_ms = 0;
+    }
     if (!base_is_copying(pruner->states))
         pruner->states->base_height = raised->base_height;
     enum apm_err err = base_copy_begin(pruner->states, certified);
@@ -220,9 +248,11 @@ static void after_raising(struct pruner *pruner, uint64_t now_ms)
     pruner->pass.n_files += raised->n_files;
     const bool is_copying = pruner->job->err == APM_OK && begin_copy(pruner, raised);
     if (!is_copying && raised->base_height < pruner->pass.new_base) {
-        (void)ledger_fail(&error, APM_ERR_FAILED,
-                          "the newest certified state could not be copied into the database; the "
-                          "log of consensus says why");
+        (void)ledger_fail(&error, pruner->pass.is_urgent ? APM_ERR_NO_SPACE : APM_ERR_FAILED,
+                          "the newest certified state could not be copied into the database; %s",
+                          pruner->pass.is_urgent
+                              ? "its disk is full, and the node's reserve is used up"
+                              : "the log of consensus says why");
         note_error(pruner, &error);
     }
     pruner_end_job(pruner);
@@ -254,7 +284,9 @@ static bool has_work(const struct pruner *pruner)
 /* CLOCK_NEVER while only more blocks, a state or new settings could give it something to do. */
 static uint64_t next_pass_ms(const struct pruner *pruner)
 {
-    if (!store_is_up(pruner->store) || pruner->driver->phase != NODE_RUNNING)
+    const bool is_full = store_is_full(pruner->store) && may_prune(pruner);
+
+    if ((!store_is_up(pruner->store) && !is_full) || pruner->driver->phase != NODE_RUNNING)
         return CLOCK_NEVER;
     if (pruner->is_asked)
         return 0;
@@ -263,8 +295,8 @@ static uint64_t next_pass_ms(const struct pruner *pruner)
     const bool has_news =
         may_prune(pruner) && (replica_work(pruner->replica) / ANCHOR_WORK != pruner->seen_work ||
                               pruner_certified_height(pruner) != pruner->seen_certified);
-    return has_news || pruner->due_ms < pruner->rest_until_ms ? pruner->rest_until_ms
-                                                              : pruner->due_ms;
+    return has_news || is_full || pruner->due_ms < pruner->rest_until_ms ? pruner->rest_until_ms
+                                                                         : pruner->due_ms;
 }
 
 static void begin_pass(struct pruner *pruner, uint64_t now_ms)
@@ -272,13 +304,22 @@ static void begin_pass(struct pruner *pruner, uint64_t now_ms)
     pruner->pass = (struct pass){
         .number = pruner->pass.number + 1,
         .is_asked = pruner->is_asked,
+        .is_urgent = store_is_full(pruner->store) || pruner->is_released,
         .compaction = pruner->is_asked ? pruner->compaction : COMPACT_NEVER,
         .floor_before = store_floor(pruner->store)->height,
     };
-    pruner->is_asked = false;
+    pruner->is_asked = pruner->is_released = false;
     pruner->seen_work = replica_work(pruner->replica) / ANCHOR_WORK;
     pruner->seen_certified = pruner_certified_height(pruner);
     start_job(pruner, PASS_RAISING, now_ms);
+}
+
+/* Blocks wait for an urgent pass, except those up to its new base. */
+static bool needs_all_room(const struct pruner *pruner)
+{
+    if (pruner->stage == PASS_COPYING && pruner->log->recorded_height < pruner->pass.new_base)
+        return false;
+    return pruner->pass.is_urgent && pruner->stage != PASS_NONE && pruner->stage <= PASS_SWEEPING;
 }
 
 void pruner_turn(struct pruner *pruner, uint64_t now_ms)
@@ -293,6 +334,11 @@ void pruner_turn(struct pruner *pruner, uint64_t now_ms)
             begin_pass(pruner, now_ms);
         else
             refill_turn(pruner, now_ms);
+        if (pruner->stage == PASS_NONE)
+            reserve_turn(pruner, now_ms);
+        break;
+    case PASS_RESERVING:
+        reserve_turn(pruner, now_ms);
         break;
     case PASS_REFILLING:
         refill_turn(pruner, now_ms);
@@ -302,7 +348,8 @@ void pruner_turn(struct pruner *pruner, uint64_t now_ms)
             after_raising(pruner, now_ms);
         break;
     case PASS_COPYING:
-        if (!base_is_copying(pruner->states) || now_ms >= pruner->copy_until_ms)
+        if (!base_is_copying(pruner->states) || now_ms >= pruner->copy_until_ms ||
+            store_is_full(pruner->store))
             start_job(pruner, PASS_RAISING, now_ms);
         break;
     case PASS_SWEEPING:
@@ -310,6 +357,9 @@ void pruner_turn(struct pruner *pruner, uint64_t now_ms)
             after_sweeping(pruner, now_ms);
         break;
     }
+    store_hold(pruner->store, needs_all_room(pruner));
+    if (needs_all_room(pruner))
+        pruner->reconnect_ms = now_ms + RECONNECT_MS;
     keepers_turn(pruner, now_ms);
 }
 

@@ -5,7 +5,8 @@
  * needed, raises the floor again, and then deletes the rows below it. pruner.c decides when, and
  * prune_job.h does the work beside the loop. A pass that fails is repeated later, and never stops a
  * vote. prune_report.c answers operators, and keepers.c tells the other validators what is gone.
- * Between passes, refill.c brings back blocks that the node should have.
+ * Between passes, refill.c brings back blocks that the node should have, and reserve.c holds room
+ * for a pass on a full disk.
  */
 #ifndef APM2_PRUNER_H
 #define APM2_PRUNER_H
@@ -15,12 +16,20 @@
 #include "services/consensus/pruning/prune_job.h"
 #include "services/consensus/states/states.h"
 
-enum pass_stage { PASS_NONE, PASS_RAISING, PASS_COPYING, PASS_SWEEPING, PASS_REFILLING };
+enum pass_stage {
+    PASS_NONE,
+    PASS_RAISING,
+    PASS_COPYING,
+    PASS_SWEEPING,
+    PASS_REFILLING,
+    PASS_RESERVING
+};
 
 /* What one pass was asked for, and has done so far. */
 struct pass {
     uint64_t number;
-    bool is_asked; /* by an operator */
+    bool is_asked;  /* by an operator */
+    bool is_urgent; /* the disk is full */
     enum prune_compaction compaction;
     uint64_t new_base; /* that it has asked for; 0: none */
     uint64_t floor_before, floor;
@@ -74,6 +83,10 @@ struct pruner {
     uint64_t retry_ms;           /* the pause after it; 0: it succeeded */
 
     struct refill refill;
+    uint64_t reserved_height; /* of the state that the reserve was last fitted to */
+    uint64_t reserve_due_ms;
+    uint64_t reconnect_ms; /* after an urgent pass, the store may be down until then */
+    bool is_released;      /* the reserve went to let the node load, and no pass has begun since */
 
     uint64_t told_ms; /* when the others last heard of the floor */
     uint64_t told_floor;
@@ -118,6 +131,13 @@ void refill_hear(struct pruner *pruner, uint32_t from, const struct wire_history
 /* The settings or the validators have changed. */
 void refill_restart(struct pruner *pruner);
 
+/* ---- reserve.c ---- */
+
+/* While no pass is under way, also while the node loads. */
+void reserve_turn(struct pruner *pruner, uint64_t now_ms);
+/* The reserve was given up. */
+void reserve_pause(struct pruner *pruner, uint64_t now_ms);
+
 /* ---- prune_report.c ---- */
 
 /* Asks for a pass, and answers with its number. Given that as "pass", it answers with the progress,
@@ -131,7 +151,7 @@ enum apm_err query_rebase(struct pruner *pruner, struct span args, struct buf *r
 /* For the status. */
 json_t *pruner_json(const struct pruner *pruner);
 
-#define PRUNE_NOTICES_MAX 5u
+#define PRUNE_NOTICES_MAX 6u
 struct prune_notice {
     char text[sizeof(((struct ledger_error *)NULL)->message) + 256];
     const char *command;

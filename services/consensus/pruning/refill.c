@@ -155,7 +155,8 @@ void refill_hear(struct pruner *pruner, uint32_t from, const struct wire_history
 
 static enum apm_err begin_attempt(struct pruner *pruner, struct ledger_error *error)
 {
-    if (refill_missing(pruner).last > 0 && pruner_free_bytes(pruner) < FREE_BYTES_LEAST)
+    if (refill_missing(pruner).last > 0 &&
+        (store_is_full(pruner->store) || pruner_free_bytes(pruner) < FREE_BYTES_LEAST))
         return ledger_fail(error, APM_ERR_NO_SPACE,
                            "less than %u MiB are free on the disk of its database",
                            (unsigned)(FREE_BYTES_LEAST / MIB));

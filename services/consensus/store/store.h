@@ -80,6 +80,15 @@ void store_watch_journal(struct store *store, uint64_t now_ms);
 bool store_is_up(const struct store *store);
 const char *store_detail(const struct store *store);
 
+/* A write has failed lately because the database's disk is full, and no commit has succeeded since.
+ */
+bool store_is_full(const struct store *store);
+/* Room was made, so earlier failures say nothing any more. */
+void store_forget_full(struct store *store);
+/* While it is held, the store sends no blocks and no results, so that they do not take the room
+ * that pruning needs. store_run and reads go on. */
+void store_hold(struct store *store, bool is_held);
+
 /* The epoch of the fence, for writes on another connection; 0 before the first connection. */
 uint64_t store_fence(const struct store *store);
 

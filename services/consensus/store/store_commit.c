@@ -86,6 +86,7 @@ static void on_commit(void *context, enum apm_err err, const struct db_rows *row
                       "table committed names another block at a height just committed");
     } else {
         commit->is_active = false;
+        store_forget_full(store);
         store->events.committed(store->events.context, commit->last_height);
     }
 }
@@ -119,7 +120,7 @@ void commit_resume(struct store *store)
     struct commit *commit = &store->commit;
     bool can_send = db_is_up(store->projector) && db_fence_epoch(store->writer) != 0 &&
                     store->persist.settled >= commit->after;
-    if (!commit->is_active || commit->is_sent || !can_send)
+    if (!commit->is_active || commit->is_sent || !can_send || store->is_held)
         return;
     struct db_param epoch = db_u64(db_fence_epoch(store->writer));
     commit->is_sent = true;

@@ -148,6 +148,9 @@ static void send(struct store *store)
 {
     struct persist *persist = &store->persist;
     const struct lot *lot = sent_lot(persist);
+    store->is_lot_held = store->is_held;
+    if (store->is_held)
+        return;
     persist->is_fence_held = false;
     persist->is_record_set = false;
     persist->sent_ms = clock_boot_ms();

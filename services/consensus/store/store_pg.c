@@ -4,12 +4,15 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "common/platform/os/clock.h"
 #include "common/platform/os/loop.h"
 #include "common/platform/os/mem.h"
 #include "common/pure/base/must.h"
 
 #define FENCE LEDGER_FENCE
-#define SCHEMA_MIN LEDGER_FLOOR_SCHEMA
+#define SCHEMA_MIN 14u
+/* Longer than a connection waits before it tries again. */
+#define FULL_MEMORY_MS 15000u
 
 static const struct db_statement statements[STORE_STATEMENTS] = {
     [STORE_GET_SAFETY] = {"get_safety",
@@ -36,6 +39,7 @@ static const struct db_statement statements[STORE_STATEMENTS] = {
 static void on_writer_up(void *context)
 {
     struct store *store = context;
+    store->is_lot_held = false;
     persist_resume(store);
     if (store->load.phase <= LOAD_SAFETY)
         load_resume(store);
@@ -56,6 +60,14 @@ static void on_reader_up(void *context)
     struct store *store = context;
     if (store->load.phase > LOAD_SAFETY)
         load_resume(store);
+}
+
+static void on_writing_down(void *context, enum apm_err err)
+{
+    struct store *store = context;
+
+    if (err == APM_ERR_NO_SPACE)
+        store->full_until_ms = clock_mono_ms() + FULL_MEMORY_MS;
 }
 
 /* From now on the loop does not watch the store. */
@@ -102,7 +114,8 @@ struct store *store_new(const struct store_config *config, const struct store_ev
     db_group_init(&store->group, &setup);
     /* Writes find their rows by index. Reads are planned anew each time, because the server has to
      * see the ranges. */
-    struct db_role role = {.plans_once = true, .context = store, .on_up = on_writer_up};
+    struct db_role role = {
+        .plans_once = true, .context = store, .on_up = on_writer_up, .on_down = on_writing_down};
     store->writer = db_group_add(&store->group, &role);
     role.on_up = on_projector_up;
     store->projector = db_group_add(&store->group, &role);
@@ -127,6 +140,30 @@ void store_destroy(struct store **store)
 bool store_is_up(const struct store *store)
 {
     return db_group_is_up(&store->group);
+}
+
+bool store_is_full(const struct store *store)
+{
+    return store->full_until_ms != 0 && clock_mono_ms() < store->full_until_ms;
+}
+
+void store_forget_full(struct store *store)
+{
+    store->full_until_ms = 0;
+}
+
+void store_hold(struct store *store, bool is_held)
+{
+    const bool is_released = store->is_held && !is_held;
+
+    store->is_held = is_held;
+    if (!is_released)
+        return;
+    if (store->is_lot_held && db_is_up(store->writer)) {
+        store->is_lot_held = false;
+        persist_resume(store);
+    }
+    commit_resume(store);
 }
 
 uint64_t store_fence(const struct store *store)

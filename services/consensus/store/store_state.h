@@ -155,6 +155,9 @@ struct store {
     struct anchor floor;
     uint64_t floor_since_ms;
     struct store_size size;
+    uint64_t full_until_ms;
+    bool is_held;
+    bool is_lot_held; /* the writer would have sent one */
 };
 
 /* The connections came up; what waits for them goes on. */

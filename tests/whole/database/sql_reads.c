@@ -56,6 +56,11 @@ static void get_file_bytes(struct sql_call *call)
     sql_emit(call, TUPLE(cell_of((uint64_t)rows_of(call)->n * 8 * KIB)));
 }
 
+static void get_reserve_bytes(struct sql_call *call)
+{
+    sql_emit(call, TUPLE(cell_of(tables_last(call->tables, T_RESERVE) * 8 * KIB)));
+}
+
 static void find_bundle(struct sql_call *call)
 {
     const struct span *place = joined(call, T_BUNDLE, &call->p[1]);
@@ -331,6 +336,7 @@ const struct sql_statement sql_reads[] = {
     {"^SELECT coalesce(max(height), 0) FROM committed", get_last_number, T_COMMITTED, 0},
     {"to_regclass('floor_v1')", has_floor_view, T_FLOOR, 0},
     {"WHERE height = block_height OR", get_last_number, T_COMMITTED, 0},
+    {"^SELECT pg_relation_size('disk_reserve')", get_reserve_bytes, T_RESERVE, SQL_FILES},
     {"pg_database_size", get_file_bytes, T_BLOCK, SQL_FILES},
     {"pg_total_relation_size", get_file_bytes, T_BLOCK, SQL_FILES},
     {"^SELECT height, position FROM bundle_index", find_bundle, T_BUNDLE, 0},

@@ -296,6 +296,20 @@ static void clear_below(struct sql_call *call)
     drop_below(call);
 }
 
+/* ---- the reserve, as one row with the number of its pages ---- */
+
+static void grow_reserve(struct sql_call *call)
+{
+    if (sql_number(call, 1) > 0)
+        put(call, TUPLE(cell_of(tables_last(call->tables, T_RESERVE) + sql_number(call, 1))));
+    call->result.n_changed = sql_number(call, 1);
+}
+
+static void release_reserve(struct sql_call *call)
+{
+    (void)delete_where(call, T_RESERVE, NULL);
+}
+
 const struct sql_statement sql_writes[] = {
     {"^UPDATE fence SET epoch = epoch + 1", take_fence, T_FENCE, 0},
     {"^UPDATE fence SET journal", put_two, T_FENCE, SQL_FENCED},
@@ -324,5 +338,7 @@ const struct sql_statement sql_writes[] = {
     {"^WITH places AS (DELETE", delete_blocks, T_COMMITTED, SQL_FENCED},
     {"^UPDATE ledger_floor SET height", lower_floor, T_FLOOR, 0},
     {"^WITH bodies AS (DELETE", clear_below, T_COMMITTED, 0},
+    {"^INSERT INTO disk_reserve", grow_reserve, T_RESERVE, 0},
+    {"^TRUNCATE disk_reserve", release_reserve, T_RESERVE, 0},
     {0},
 };

@@ -28,6 +28,7 @@
     X(BASE, "state_base", 0, "height, block, state, manifest, certificate, debts")                 \
     X(PIECE, "state_piece", 2, "state, number, bytes")                                             \
     X(ANCHOR, "ledger_anchor", 1, "height, anchor")                                                \
+    X(RESERVE, "disk_reserve HAVING count(*) > 0", 0, "count(*)")                                  \
     X(FLOOR, "ledger_floor", 0, "height, anchor")
 
 #define SQL_TABLE_ENUM(name, table, n_key, columns) T_##name,

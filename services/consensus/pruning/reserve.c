@@ -1,0 +1,60 @@
+/* When the reserve (ledger_reserve.h) is filled, and when a loading node gives it up. */
+#include "services/consensus/pruning/pruner.h"
+
+#include "common/platform/os/log.h"
+
+#define REST_MS 10000u
+/* The room that pruning has freed lies inside the tables, so a disk that cannot be seen may still
+ * be full. */
+#define PAUSE_MS 3600000u
+
+void reserve_pause(struct pruner *pruner, uint64_t now_ms)
+{
+    pruner->reserved_height = 0;
+    pruner->reserve_due_ms = now_ms + (pruner_free_bytes(pruner) == UINT64_MAX ? PAUSE_MS : 0);
+}
+
+static void end(struct pruner *pruner, uint64_t now_ms)
+{
+    const struct prune_job *job = pruner->job;
+
+    if (job->err != APM_OK)
+        LOG_WARN("reserve_unchanged", F_STR("why", job->error.message));
+    if (job->kind == JOB_RELEASE) {
+        pruner->is_released = true;
+        store_forget_full(pruner->store);
+        reserve_pause(pruner, now_ms);
+    }
+    pruner_end_job(pruner);
+    pruner->stage = PASS_NONE;
+}
+
+/* Without a certified state nothing could be pruned, so no room is held either. */
+static void fill_if_due(struct pruner *pruner, uint64_t now_ms)
+{
+    const struct saved_state *state = state_book_certified(&pruner->states->book, 0);
+
+    if (state == NULL || state->manifest.height == pruner->reserved_height ||
+        now_ms < pruner->reserve_due_ms || !pruner_has_rules(pruner) ||
+        !store_is_up(pruner->store) || store_is_full(pruner->store))
+        return;
+    struct prune_job *job = pruner_new_job(pruner, JOB_RESERVE);
+    job->state_bytes = state->manifest.size;
+    job->free_bytes = pruner_free_bytes(pruner);
+    pruner->reserved_height = state->manifest.height;
+    pruner->reserve_due_ms = now_ms + REST_MS;
+    (void)pruner_start_job(pruner, job, PASS_RESERVING);
+}
+
+/* A node cannot load until the database has what its journal holds. */
+void reserve_turn(struct pruner *pruner, uint64_t now_ms)
+{
+    if (pruner->stage == PASS_RESERVING) {
+        if (blocking_call_is_done(pruner->call))
+            end(pruner, now_ms);
+    } else if (pruner->driver->phase == NODE_RUNNING) {
+        fill_if_due(pruner, now_ms);
+    } else if (pruner->driver->phase == NODE_LOADING && pruner->is_asked && !pruner->is_released) {
+        (void)pruner_start_job(pruner, pruner_new_job(pruner, JOB_RELEASE), PASS_RESERVING);
+    }
+}

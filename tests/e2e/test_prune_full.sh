@@ -1,0 +1,80 @@
+#!/usr/bin/env bash
+# The disks of two databases are full to the last byte, so nothing is decided. A retention and
+# `ledger prune` bring both nodes back, also the one that was restarted. No file is deleted by hand.
+# shellcheck disable=SC2317 # functions are called by wait_until
+. "$(dirname "$0")/lib.sh"
+. "$(dirname "$0")/pruning.sh"
+
+((EUID == 0)) || skip "needs root for a small file system"
+
+unmount_database() {
+    apm2 dev down "$1"
+    umount "$DIR/$1/pg"
+}
+
+# PostgreSQL's own log stays outside.
+move_to_small_disk() {
+    local pg=$DIR/$1/pg
+    must apm2 dev down "$1"
+    mv "$pg" "$E2E_DIR/pg-$1"
+    mv "$E2E_DIR/pg-$1/pg_wal" "$E2E_DIR/wal-$1"
+    mkdir "$pg"
+    mount -t tmpfs -o size=100m,mode=700 apm2-e2e "$pg" 2>"$WORK/mount" ||
+        skip "no tmpfs: $(<"$WORK/mount")"
+    at_exit unmount_database "$1"
+    cp -a "$E2E_DIR/pg-$1/." "$pg/"
+    ln -s "$E2E_DIR/wal-$1" "$pg/pg_wal"
+    must apm2 dev restart "$1"
+}
+
+put() { # TIMEOUT
+    apm2 --node n1 object put value "$(head -c 22000 /dev/urandom | base64 -w 0)" --timeout "$1"
+}
+
+has_reserve() {
+    [[ $(query "$1" "SELECT pg_relation_size('disk_reserve') > 4e6") == t ]]
+}
+
+is_full() {
+    put 1s >/dev/null 2>&1
+    has_notice "$1" 'the disk of the database is full'
+}
+
+move_to_small_disk n3
+move_to_small_disk n4
+save_states_every 400
+for _ in {1..100}; do
+    must put 60s
+done
+assert_agreement
+for node in n3 n4; do
+    wait_until 60 "$node holds a reserve" has_reserve $node
+    cat /dev/zero >"$DIR/$node/pg/ballast" 2>/dev/null
+done
+wait_until 60 "n3 names its full disk" is_full n3
+wait_until 60 "n4 names its full disk" is_full n4
+
+configure n3 ledger_retention=30d
+prune n3
+said 'the disk of the database is still full'
+has_reserve n3 || fail "the reserve is spent for nothing"
+
+old=$(kill_service n4 consensus)
+is_new() { [[ $(service_pid n4 consensus) != "$old" ]] && is_full n4; }
+wait_until 60 "n4 has restarted" is_new
+note "loading=$(field n4 loading)"
+for node in n3 n4; do
+    configure $node ledger_retention=300KiB ledger_min_age=0s ledger_min_blocks=5
+    prune $node
+    (($(floor_of $node) > 50)) || fail "the floor of $node is $(floor_of $node): $(<"$WORK/said")"
+done
+wait_until 90 "all four work" all_healthy
+for _ in {1..20}; do
+    must put 60s
+done
+assert_agreement
+for node in n3 n4; do
+    must apm2 --node $node ledger verify-chain
+done
+assert_no_double_signature
+pass
