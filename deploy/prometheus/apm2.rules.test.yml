@@ -367,6 +367,17 @@ tests:
         exp_samples:
           - {labels: 'ALERTS{alertname="Apm2HistoryMissing", alertstate="firing", cluster="c", node_id="n1", severity="warning"}', value: 1}
 
+  # n1's states stay without a certificate, and n2's get one after ten minutes.
+  - interval: 1m
+    input_series:
+      - {series: 'apm2_state_stalled{cluster="c", node_id="n1"}', values: '1x20'}
+      - {series: 'apm2_state_stalled{cluster="c", node_id="n2"}', values: '1x10 0x10'}
+    promql_expr_test:
+      - expr: ALERTS{alertname="Apm2StatesStalled", alertstate="firing"}
+        eval_time: 18m
+        exp_samples:
+          - {labels: 'ALERTS{alertname="Apm2StatesStalled", alertstate="firing", cluster="c", node_id="n1", severity="warning"}', value: 1}
+
   # Times in the future: n1's by a year, n2's by what clocks differ.
   - interval: 1m
     input_series:

@@ -388,6 +388,15 @@ groups:
           description: "The node works, but each failure makes its next start longer."
           command: apm2 doctor
           runbook: apm2statenotsaved
+      - alert: Apm2StatesStalled
+        expr: max by (cluster, job, instance, node_id) (apm2_state_stalled) > 0
+        for: 15m # the condition
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.node_id }} gets no new certified state"
+          description: "The node works, but it cannot prune, and cannot offer a recent state to its peers."
+          command: apm2 consensus status
+          runbook: apm2statesstalled
       - alert: Apm2LedgerDamaged
         expr: max by (cluster, job, instance, node_id) (apm2_ledger_damaged) > 0
         for: 20s

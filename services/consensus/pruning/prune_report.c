@@ -5,7 +5,12 @@
 
 #include "common/platform/os/clock.h"
 #include "common/platform/os/disk_room.h"
+#include "common/pure/base/quantity.h"
 #include "services/consensus/query/query.h"
+
+/* Without progress for so long, pruning counts as stopped. A vacuum reports none. */
+#define STILL_MS 30000u
+#define VACUUM_STILL_MS 3600000u
 
 #define RULES_TEXT "pruning needs version 3 of the rules, and this cluster follows an older one"
 #define ROOM_COMMAND "make room on that disk (df -h), then: apm2 ledger prune"
@@ -37,6 +42,38 @@ static const char *remedy_of(const struct ledger_error *error)
     return is_damage ? "apm2 ledger repair" : "apm2 doctor";
 }
 
+static const char *step_of(const struct pruner *pruner)
+{
+#define STEP_TEXT(name, text) text,
+    static const char *const steps[] = {PRUNE_STEPS(STEP_TEXT)};
+#undef STEP_TEXT
+
+    if (pruner->job != NULL)
+        return steps[pruner->job->progress.step];
+    return pruner->stage == PASS_COPYING ? "copying the state" : "waiting";
+}
+
+struct ledger_error pruner_stoppage(const struct pruner *pruner)
+{
+    const uint64_t now_ms = clock_mono_ms(), still_ms = now_ms - pruner->moved_ms;
+    const bool is_vacuum = pruner->job != NULL && pruner->job->progress.step >= PRUNE_VACUUMING;
+    struct ledger_error why = pruner->trouble;
+
+    if (why.err != APM_OK || pruner->keeps_all)
+        return why;
+    if (pruner->stage != PASS_NONE && still_ms >= (is_vacuum ? VACUUM_STILL_MS : STILL_MS))
+        (void)ledger_fail(&why, APM_ERR_TIMED_OUT,
+                          "it has been %s for %s without progress; a disk may hang, or another "
+                          "session may hold a lock",
+                          step_of(pruner), duration_roughly(still_ms).text);
+    else if (pruner->busy_ms != 0 && now_ms >= pruner->busy_ms + STILL_MS)
+        (void)ledger_fail(&why, APM_ERR_BUSY, "another process has kept the archive locked for %s",
+                          duration_roughly(now_ms - pruner->busy_ms).text);
+    else if (pruner->waits_for_state && states_are_stalled(pruner->states, now_ms))
+        (void)ledger_fail(&why, APM_ERR_NOT_FOUND, "no newer state gets a certificate");
+    return why;
+}
+
 static json_t *range_json(uint64_t first, uint64_t last)
 {
     if (last == 0)
@@ -54,7 +91,7 @@ json_t *pruner_json(const struct pruner *pruner)
     json_t *json =
         json_pack("{s:s, s:s?, s:b, s:b}", "retention", conf_str(conf, SETTING_ledger_retention),
                   "archive", conf_str(conf, SETTING_ledger_archive), "is_archived",
-                  pruner->is_archived, "is_pruning_stopped", pruner->trouble.err != APM_OK);
+                  pruner->is_archived, "is_pruning_stopped", pruner_stoppage(pruner).err != APM_OK);
 
     if (json == NULL) /* the path is no UTF-8 */
         json = json_object();
@@ -105,9 +142,9 @@ uint32_t pruner_notices(const struct pruner *pruner, struct prune_notice out[PRU
              "set ledger_retention, reload the node, then: apm2 ledger prune");
     if (pruner->driver->phase == NODE_LOADING)
         return n;
-    if (pruner->trouble.err != APM_OK)
-        word(&out[n++], "pruning has stopped: ", pruner->trouble.message,
-             remedy_of(&pruner->trouble));
+    const struct ledger_error stoppage = pruner_stoppage(pruner);
+    if (stoppage.err != APM_OK)
+        word(&out[n++], "pruning has stopped: ", stoppage.message, remedy_of(&stoppage));
     if (!pruner->keeps_all && !pruner_has_rules(pruner))
         word(&out[n++], "ledger_retention has no effect: ", RULES_TEXT, RULES_COMMAND);
     const struct missing_history missing = refill_missing(pruner);
@@ -170,20 +207,12 @@ static enum apm_err start(struct pruner *pruner, struct span args, struct buf *r
 
 static json_t *progress_json(const struct pruner *pruner)
 {
-#define STEP_TEXT(name, text) text,
-    static const char *const steps[] = {PRUNE_STEPS(STEP_TEXT)};
-#undef STEP_TEXT
-    json_t *json = json_object();
+    json_t *json = json_pack("{s:s}", "step", step_of(pruner));
 
-    if (pruner->job == NULL) {
-        json_object_set_new(
-            json, "step",
-            json_string(pruner->stage == PASS_COPYING ? "copying the state" : "waiting"));
-        return json;
+    if (pruner->job != NULL) {
+        set_u64(json, "height", pruner->job->progress.height);
+        set_u64(json, "goal", pruner->job->progress.goal);
     }
-    json_object_set_new(json, "step", json_string(steps[pruner->job->progress.step]));
-    set_u64(json, "height", pruner->job->progress.height);
-    set_u64(json, "goal", pruner->job->progress.goal);
     return json;
 }
 

@@ -110,7 +110,11 @@ static void end_pass(struct pruner *pruner, uint64_t now_ms)
         pruner->retry_ms = RETRY_MAX_MS;
     pruner->rest_until_ms = now_ms + (has_failed ? pruner->retry_ms : REST_MIN_MS);
     pruner->due_ms = pass->error.err != APM_OK ? 0 : now_ms + idle_rest_ms(pruner);
-    metric_set(pruner->env->metrics, METRIC_pruning_stopped, has_failed);
+    pruner->waits_for_state = pass->goal.limit == PRUNE_BY_STATE;
+    if (pass->error.err != APM_ERR_BUSY || pass->floor > pass->floor_before)
+        pruner->busy_ms = 0;
+    else if (pruner->busy_ms == 0)
+        pruner->busy_ms = now_ms;
 }
 
 static void note_error(struct pruner *pruner, const struct ledger_error *error)
@@ -166,6 +170,7 @@ bool pruner_start_job(struct pruner *pruner, struct prune_job *job, enum pass_st
         return false;
     pruner->stage = stage;
     pruner->job = job;
+    pruner->moved_ms = clock_mono_ms();
     loop_add_fd(pruner->env->loop, blocking_call_fd(pruner->call), POLLIN,
                 (struct loop_fn){on_done, pruner});
     return true;
@@ -322,6 +327,17 @@ static bool needs_all_room(const struct pruner *pruner)
     return pruner->pass.is_urgent && pruner->stage != PASS_NONE && pruner->stage <= PASS_SWEEPING;
 }
 
+static void watch_progress(struct pruner *pruner, uint64_t now_ms)
+{
+    const struct prune_job *job = pruner->job;
+    const uint64_t position =
+        job != NULL ? job->progress.height + job->progress.step : pruner->states->copy.next_piece;
+
+    if (pruner->stage == PASS_NONE || position != pruner->position)
+        pruner->moved_ms = now_ms;
+    pruner->position = position;
+}
+
 void pruner_turn(struct pruner *pruner, uint64_t now_ms)
 {
     const bool is_done = pruner->call != NULL && blocking_call_is_done(pruner->call);
@@ -357,6 +373,7 @@ void pruner_turn(struct pruner *pruner, uint64_t now_ms)
             after_sweeping(pruner, now_ms);
         break;
     }
+    watch_progress(pruner, now_ms);
     store_hold(pruner->store, needs_all_room(pruner));
     if (needs_all_room(pruner))
         pruner->reconnect_ms = now_ms + RECONNECT_MS;
@@ -386,7 +403,8 @@ void pruner_reload(struct pruner *pruner)
     pruner->keeps_all = retention.ms == 0 && retention.bytes == 0;
     pruner->rest_until_ms = pruner->due_ms = pruner->retry_ms = 0;
     pruner->trouble = (struct ledger_error){0};
-    metric_set(pruner->env->metrics, METRIC_pruning_stopped, 0);
+    pruner->busy_ms = 0;
+    pruner->waits_for_state = false;
     refill_restart(pruner);
 }
 

@@ -82,6 +82,11 @@ struct pruner {
     struct ledger_error trouble; /* of the last pass */
     uint64_t retry_ms;           /* the pause after it; 0: it succeeded */
 
+    bool waits_for_state; /* only a newer certified state would have let the last pass go further */
+    uint64_t busy_ms;     /* since when every pass has found the archive locked, or 0 */
+    uint64_t position,
+        moved_ms; /* a number that changes as the work goes on, and when it last did */
+
     struct refill refill;
     uint64_t reserved_height; /* of the state that the reserve was last fitted to */
     uint64_t reserve_due_ms;
@@ -148,6 +153,8 @@ enum apm_err query_prune(struct pruner *pruner, struct span args, struct buf *re
 enum apm_err query_refill(struct pruner *pruner, struct span args, struct buf *ret_body);
 /* Copies the newest certified state into the database again, for a repair. */
 enum apm_err query_rebase(struct pruner *pruner, struct span args, struct buf *ret_body);
+/* Why pruning makes no progress; its `err` is APM_OK if it does. */
+struct ledger_error pruner_stoppage(const struct pruner *pruner);
 /* For the status. */
 json_t *pruner_json(const struct pruner *pruner);
 

@@ -5,10 +5,15 @@
 
 #include "common/platform/os/clock.h"
 #include "common/platform/os/log.h"
+#include "common/pure/governance/rules.h"
 
 /* A statement that fails costs the connection on which the ledger is written. */
 #define WRITE_PAUSE_LEAST_MS 2000u
 #define WRITE_PAUSE_MOST_MS (30u * 60u * 1000u)
+
+#define STALLED_POINTS 3u
+/* A certificate takes a moment, in which many points may pass. */
+#define STALLED_MS 5000u
 
 static const char *data_dir(const struct states *states)
 {
@@ -87,8 +92,35 @@ static bool has_recovered_here(const struct states *states)
            recovery->epoch <= replica_recovered_epoch(states->replica);
 }
 
+/* After a start, the files above the certified one stand for the points that had passed. */
+static void watch_certificates(struct states *states)
+{
+    const struct saved_state *certified = state_book_certified(&states->book, 0);
+    const uint64_t height = certified != NULL ? certified->manifest.height : 0;
+
+    if (height == states->certified_height)
+        return;
+    states->certified_height = height;
+    states->n_uncertified = 0;
+    for (uint32_t i = 0; i < states->book.n && states->n_uncertified + 1 < STALLED_POINTS; i++)
+        states->n_uncertified += states->book.states[i].manifest.height > height;
+}
+
+bool states_are_stalled(const struct states *states, uint64_t now_ms)
+{
+    return states->n_uncertified >= STALLED_POINTS &&
+           now_ms >= states->uncertified_ms + STALLED_MS &&
+           core_set(states->driver->core)->rules >= RULES_PRUNING;
+}
+
 void states_save(struct states *states)
 {
+    /* The others no longer sign the states that a node passes while it catches up. */
+    const bool is_current =
+        peers_tip_height(states->peers) <= replica_height(states->replica) + CHAIN_WINDOW;
+
+    if (is_current && ++states->n_uncertified == STALLED_POINTS)
+        states->uncertified_ms = clock_mono_ms();
     if (has_recovered_here(states))
         return;
     states_reap(states);
@@ -188,6 +220,7 @@ static bool record_next(struct states *states)
 void states_turn(struct states *states, uint64_t now_ms)
 {
     certify_turn(states, now_ms);
+    watch_certificates(states);
     /* A certificate is of no use without the proof of its epoch. */
     if (states->is_writing || now_ms < states->write_resume_ms || !store_can_run(states->store) ||
         !epochs_are_stored(states->epochs))

@@ -41,6 +41,10 @@ struct states {
     struct state_saver saver;
     enum apm_err save_error; /* of the last attempt */
 
+    uint64_t certified_height; /* as last seen */
+    uint32_t n_uncertified;    /* points since that changed */
+    uint64_t uncertified_ms;   /* when they became too many */
+
     uint64_t base_height; /* of the durable base; 0: there is none */
     struct base_copy copy;
 
@@ -66,6 +70,9 @@ void states_turn(struct states *states, uint64_t now_ms);
 uint64_t states_deadline(const struct states *states);
 /* All zero is fine too. */
 void states_stop(struct states *states);
+
+/* Several points have passed without a new certified state, whatever the cause. */
+bool states_are_stalled(const struct states *states, uint64_t now_ms);
 
 /* Opens the file of the state at this height. NOT_FOUND: none is kept. */
 WARN_UNUSED enum apm_err states_open(struct states *states, uint64_t height,

@@ -69,6 +69,7 @@ json_t *notices_json(const struct status *status)
 
     for (enum limit limit = 0; limit < LIMITS; limit++)
         notice_room(replica_authority(status->replica), limit, notices);
+    saved_add_notice(status, notices);
     notice_history(status->pruner, notices);
     return notices;
 }

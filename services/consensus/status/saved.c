@@ -2,6 +2,7 @@
 #include "services/consensus/status/status.h"
 
 #include "common/platform/json/json_field.h"
+#include "common/platform/os/clock.h"
 #include "services/consensus/query/query.h"
 
 static uint64_t height_of(const struct saved_state *state)
@@ -61,6 +62,28 @@ static uint64_t find_other_intervals(const struct status *status)
     return set;
 }
 
+void saved_add_notice(const struct status *status, json_t *notices)
+{
+    const struct states *states = status->states;
+    const uint64_t others = find_other_intervals(status);
+    char names[200] = "", text[400];
+
+    if (!states_are_stalled(states, clock_mono_ms()))
+        return;
+    const char *cause = "too few validators sign them";
+    if (states->save_error != APM_OK) {
+        cause = apm_err_text(states->save_error);
+    } else if (height_of(state_book_newest(&states->book)) <= states->certified_height) {
+        cause = "saving does not finish";
+    } else if (others != 0) {
+        cause = "state_interval is another on ";
+        roster_names_of(status->roster, others, names, sizeof(names));
+    }
+    (void)snprintf(text, sizeof(text), "none of the last %u states was saved and certified: %s%s",
+                   states->n_uncertified, cause, names);
+    notice_add(notices, "states", text, "apm2 ledger states");
+}
+
 void saved_add_json(const struct status *status, json_t *body)
 {
     const struct states *states = status->states;
@@ -107,6 +130,8 @@ void saved_set_gauges(const struct status *status)
     metric_set(metrics, METRIC_state_saved_height, (double)height_of(state_book_newest(book)));
     metric_set(metrics, METRIC_state_certified_height,
                (double)height_of(state_book_certified(book, 0)));
+    metric_set(metrics, METRIC_states_stalled, states_are_stalled(status->states, clock_mono_ms()));
+    metric_set(metrics, METRIC_pruning_stopped, pruner_stoppage(status->pruner).err != APM_OK);
     metric_set(metrics, METRIC_states_differing,
                __builtin_popcountll(state_book_differing(book, &height)));
 }

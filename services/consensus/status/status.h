@@ -151,6 +151,7 @@ void gauges_name_validators(struct status *status);
 /* ---- saved.c: the saved states; verified.c: the last check of the old blocks ---- */
 
 void saved_add_json(const struct status *status, json_t *body);
+void saved_add_notice(const struct status *status, json_t *notices);
 void saved_set_gauges(const struct status *status);
 enum apm_err query_states(const struct status *status, struct span args, struct buf *ret_body);
 
