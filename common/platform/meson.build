@@ -28,7 +28,7 @@ node_platform_sources = files(
   'ledger/ledger_console.c', 'ledger/ledger_dump.c', 'ledger/ledger_floor.c', 'ledger/ledger_lift.c',
   'ledger/ledger_measure.c', 'ledger/ledger_raise.c', 'ledger/ledger_sweep.c',
   'ledger/history_chunk.c', 'ledger/history_source.c', 'ledger/ledger_lower.c', 'ledger/ledger_refill.c',
-  'ledger/ledger_reserve.c',
+  'ledger/ledger_names.c', 'ledger/ledger_reserve.c',
   'ledger/verify_archive.c', 'ledger/verify_floor.c',
   'ledger/ledger_read.c', 'ledger/ledger_view.c', 'ledger/ledger_write.c',
   'ledger/verify_ahead.c', 'ledger/verify_block.c', 'ledger/verify_chain.c', 'ledger/verify_epoch.c',
@@ -99,7 +99,8 @@ migrations = custom_target('migrations',
     '../../schemas/sql/0009_compression.sql', '../../schemas/sql/0010_statistics.sql',
     '../../schemas/sql/0011_states.sql', '../../schemas/sql/0012_floor.sql',
     '../../schemas/sql/0013_definitions.sql',
-    '../../schemas/sql/0014_reserve.sql'],
+    '../../schemas/sql/0014_reserve.sql',
+    '../../schemas/sql/0015_names.sql'],
   command: [find_program('../../schemas/sql/embed.sh'), '@OUTPUT@', '@INPUT@'])
 platform_deps = [sodium, crypto, zmq, pq, yaml, jansson, microhttpd, systemd, threads, math]
 common_platform = static_library('common_platform', platform_sources, node_platform_sources,

@@ -26,7 +26,7 @@ pure_sources = files(
   'state/state_certificate.c', 'state/state_manifest.c',
   'step/step.c',
   'stream/eras.c', 'stream/stream_cursor.c', 'stream/stream_entry.c', 'stream/stream_filter.c',
-  'stream/stream_tally.c',
+  'stream/name_run.c', 'stream/stream_tally.c',
 )
 common_pure = static_library('common_pure', pure_sources,
   c_pch: precompiled,

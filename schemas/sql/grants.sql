@@ -43,3 +43,4 @@ GRANT TRUNCATE ON block, committed, segment, bundle_index, ledger_anchor, ledger
     TO apm2_consensus;
 GRANT SELECT ON floor_v1 TO apm2_consensus, apm2_anti_entropy, apm2_read;
 GRANT INSERT, TRUNCATE ON disk_reserve TO apm2_consensus;
+GRANT SELECT, INSERT, UPDATE, DELETE ON name_index TO apm2_consensus;

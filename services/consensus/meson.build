@@ -83,7 +83,7 @@ consensus_parts = files(
   'reads/namespaces.c', 'reads/pages.c', 'reads/parameters.c',
   'reads/read_line.c', 'reads/read_rounds.c', 'reads/reader_proofs.c', 'reads/reads.c',
   'streams/shelf.c', 'streams/shelf_load.c', 'streams/stream_answer.c', 'streams/stream_question.c',
-  'streams/streams.c',
+  'streams/name_index.c', 'streams/streams.c',
   'reads/prove_certificate.c', 'reads/prove_record.c', 'reads/prove_sign.c',
   'reads/object_page.c', 'reads/prove_state.c', 'clients/past_revisions.c',
   'epochs/approve.c', 'epochs/joining.c', 'epochs/newest.c', 'epochs/next_keys.c',

@@ -1,5 +1,6 @@
 # shellcheck shell=bash disable=SC2154 # scripts/bench sets root build dir net
-# scripts/bench --age: what a large state costs. BENCH_SIZES lists LEASES:ACTORS pairs.
+# scripts/bench --age: what a large state costs. BENCH_SIZES lists LEASES:ACTORS pairs; if it is
+# empty, only the history of one name is measured.
 # shellcheck source=../e2e/ageing.sh
 source "$root/tests/e2e/ageing.sh"
 
@@ -115,9 +116,61 @@ age_of_size() { # LEASES ACTORS
     age_etcd "$1"
 }
 
+# The median of 15 runs, in microseconds.
+age_median_us() { # ARGUMENT...
+    local start
+    for _ in {1..15}; do
+        start=${EPOCHREALTIME/./}
+        "$@" >/dev/null
+        echo $((${EPOCHREALTIME/./} - start))
+    done | sort -n | sed -n 8p
+}
+
+age_resume() { # PREFIX
+    local fd pid
+    exec {fd}< <(exec "$build/services/cli/apm2" --cluster "$dir/c" object watch --prefix "$1" \
+        --from oldest --json)
+    pid=$!
+    grep -q -m 1 '"10"' <&"$fd"
+    kill "$pid"
+    exec {fd}<&-
+}
+
+# Ten records about a lease and ten about an object, spread among so many renewals of others.
+age_history_of() { # NAME RENEWALS
+    local i
+    for i in {1..10}; do
+        age_renew $(($2 / 10)) 100 16 >/dev/null
+        apm2 lease issue "$1/lease" --holder "h$i" --ttl 1h >/dev/null 2>&1 || true
+        apm2 object put "$1/object" "$i" >/dev/null
+    done
+    sleep 4 # until the blocks have left the nodes' memory
+    echo "$(age_median_us apm2 lease history "$1/lease")" \
+        "$(age_median_us apm2 object history "$1/object") $(age_median_us age_resume "$1/")"
+}
+
+age_history() {
+    local short long
+    ours_begin
+    age_issue 10000 >/dev/null
+    short=$(age_history_of short 90000)
+    long=$(age_history_of long 900000)
+    echo "one name among 100,000 and among 1,000,000 records"
+    awk -v short="$short" -v long="$long" 'BEGIN {
+        split(short, s); split(long, l)
+        split("lease history,object history,resumed watch", name, ",")
+        for (i = 1; i <= 3; i++)
+            printf "%s\t%.2f times as long (%.0f ms, %.0f ms)\n", name[i], l[i] / s[i],
+                s[i] / 1e3, l[i] / 1e3
+    }'
+    ours_end
+    rm -rf "$dir/c"
+}
+
 age() {
     local size
-    for size in ${BENCH_SIZES:-100000:0 1000000:100000}; do
+    age_history
+    for size in ${BENCH_SIZES-100000:0 1000000:100000}; do
         age_of_size "${size%:*}" "${size#*:}"
     done
 }

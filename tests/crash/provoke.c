@@ -22,23 +22,15 @@ static enum deed first_deed(const char *site)
         const char *prefix;
         enum deed deed;
     } deeds[] = {
-        {"session.", RESTART},
-        {"read.", RESTART},
-        {"signer.hello", RESTART},
-        {"file.sync.open", RESTART},
-        {"journal.sync.open", RESTART},
-        {"store.wait_out", RESTART},
-        {"store.claim", RESTART},
-        {"journal.write.none", RESTART},
-        {"journal.sync.none", RESTART},
-        {"bus.rank_", RESTART},
-        {"state.read", RESTART},
-        {"bus.range", STAY_AWAY},
-        {"bus.block_", STAY_AWAY},
-        {"door.query", FALL_SILENT},
-        {"bus.transfer", TRANSFER},
-        {"bus.timeout", KILL_LEADER},
-        {"bus.certificate", KILL_LEADER},
+        {"session.", RESTART},           {"read.", RESTART},
+        {"rows.put_names", RESTART},     {"signer.hello", RESTART},
+        {"file.sync.open", RESTART},     {"journal.sync.open", RESTART},
+        {"store.wait_out", RESTART},     {"store.claim", RESTART},
+        {"journal.write.none", RESTART}, {"journal.sync.none", RESTART},
+        {"bus.rank_", RESTART},          {"state.read", RESTART},
+        {"bus.range", STAY_AWAY},        {"bus.block_", STAY_AWAY},
+        {"door.query", FALL_SILENT},     {"bus.transfer", TRANSFER},
+        {"bus.timeout", KILL_LEADER},    {"bus.certificate", KILL_LEADER},
     };
     const char *kind = strrchr(site, '.');
     for (size_t i = 0; i < N_ELEMENTS(deeds); i++)

@@ -46,7 +46,7 @@ static const char tables_sql[] =
     "    AND strpos(pg_get_indexdef(indexrelid), ' USING btree (' || keys || ')') > 0)),"
     "  relname IN ('block', 'committed', 'segment', 'bundle_index', 'epoch_proof', 'safety',"
     "   'chain', 'schema_text', 'feed_record', 'ledger_anchor', 'ledger_floor', 'state',"
-    "   'state_base', 'state_piece')"
+    "   'state_base', 'state_piece', 'name_index')"
     " FROM pg_class t WHERE relkind = 'r' AND relnamespace = " DB_SCHEMA_OID
     " AND relname <> 'disk_reserve' AND has_table_privilege(t.oid, 'SELECT') ORDER BY relname";
 

@@ -22,12 +22,14 @@ enum column {
     COLUMN_AUTHORITY_ROOT,
     COLUMN_LEDGER_ROOT,
     COLUMN_TIME_MS,
+    COLUMN_FIRST_SEQ, /* only of GET_PICKED */
 };
 
 enum {
     GET_EPOCHS,
     GET_RANGE,
     GET_OUTLINE,
+    GET_PICKED,
     GET_TIP,
     GET_ANCHOR,
     GET_BLOCK,
@@ -59,6 +61,21 @@ static const struct db_statement statements[] = {
                      " AS n_bytes FROM committed c JOIN block b ON b.id = c.block"
                      " WHERE c.height >= $1::bigint AND c.height < $2::bigint) r"
                      " WHERE n_bytes <= $3::bigint ORDER BY height"},
+    /* A block that lacks a row must not be left out in silence, hence the outer joins. OFFSET keeps
+     * the planner from reading whole tables. */
+    [GET_PICKED] = {"get_picked",
+                    "SELECT id, epoch, term, seq, height, parent, proposal, n_bundles,"
+                    " bundles, proof, outcomes, state_root, authority_root, ledger_root,"
+                    " time_ms, first_seq FROM (SELECT r.*, first_seq, row_number() OVER w AS place,"
+                    " sum(coalesce(n_bytes + octet_length(outcomes), 0)) OVER w AS total"
+                    " FROM (SELECT DISTINCT s.* FROM unnest($2::bigint[]) AS pick, LATERAL"
+                    " (SELECT height, first_seq FROM segment WHERE namespace = $1::text"
+                    " AND height <= pick ORDER BY height DESC LIMIT 1) s) picked"
+                    " LEFT JOIN LATERAL (SELECT " BLOCK_COLUMNS ", " COMMITTED_COLUMNS ","
+                    " n_bytes FROM committed c JOIN block b ON b.id = c.block"
+                    " WHERE c.height = picked.height OFFSET 0) r ON true"
+                    " WINDOW w AS (ORDER BY picked.height)) summed"
+                    " WHERE total <= $3::bigint OR place = 1 ORDER BY place"},
     [GET_TIP] = {"get_tip", "SELECT coalesce(max(height), 0) FROM committed"},
     [GET_ANCHOR] = {"get_anchor", "SELECT anchor FROM ledger_anchor WHERE height > $1::bigint"
                                   " AND height <= $2::bigint ORDER BY height DESC LIMIT 1"},
@@ -147,6 +164,18 @@ struct ledger_row ledger_read_row_of(const struct db_rows *rows, uint32_t row)
     read.ledger_root = db_get_hash(rows, row, COLUMN_LEDGER_ROOT);
     read.time_ms = db_get_u64(rows, row, COLUMN_TIME_MS);
     return read;
+}
+
+struct db_query ledger_read_picked(struct span space, const struct db_array *heights,
+                                   uint64_t max_bytes)
+{
+    return DB_QUERY(&statements[GET_PICKED], db_text(space), db_array_param(heights),
+                    db_u64(max_bytes));
+}
+
+uint64_t ledger_read_first_seq_of(const struct db_rows *rows, uint32_t row)
+{
+    return db_get_u64(rows, row, COLUMN_FIRST_SEQ);
 }
 
 struct db_query ledger_read_tip(void)

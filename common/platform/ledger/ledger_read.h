@@ -36,6 +36,13 @@ struct db_query ledger_read_uncommitted(uint64_t height, const struct rank *afte
  * `block_height` and `n_bytes` are not read. */
 struct ledger_row ledger_read_row_of(const struct db_rows *rows, uint32_t row);
 
+/* For each height, the last block up to it with records of the namespace: each block once, and
+ * otherwise as ledger_read_range. A block whose rows are missing comes with height 0. */
+struct db_query ledger_read_picked(struct span space, const struct db_array *heights,
+                                   uint64_t max_bytes);
+/* The number of that block's first record in the namespace. */
+uint64_t ledger_read_first_seq_of(const struct db_rows *rows, uint32_t row);
+
 /* The newest committed height, 0 if there is none. */
 struct db_query ledger_read_tip(void);
 uint64_t ledger_read_tip_of(const struct db_rows *rows);

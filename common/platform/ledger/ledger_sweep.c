@@ -3,6 +3,7 @@
 
 #include <time.h>
 
+#include "common/platform/ledger/ledger_names.h"
 #include "common/platform/ledger/ledger_read.h"
 #include "common/platform/ledger/ledger_write.h"
 #include "common/platform/os/clock.h"
@@ -11,7 +12,7 @@
 /* So much is written anew within a second or two, which the journal bridges. */
 #define QUICK_BYTES (64u * MIB)
 
-#define TABLES "block, committed, segment, bundle_index, ledger_anchor, state_piece"
+#define TABLES "block, committed, segment, bundle_index, ledger_anchor, state_piece, name_index"
 
 /* A deletion that a crash takes back is done again, so none waits for the disk. A user that does
  * not own the tables is only warned by VACUUM, and autovacuum does the work. */
@@ -184,6 +185,8 @@ enum apm_err ledger_sweep(const struct ledger_prune *plan, const struct anchor *
         err = ledger_measure_files(plan->console, &ret_swept->file_bytes_before, ret_error);
     if (err == APM_OK)
         err = delete_below(plan, floor, ret_swept, ret_error);
+    if (err == APM_OK)
+        err = ledger_console_ask(plan->console, ledger_names_sweep(), NULL, ret_error);
     if (err == APM_OK && compaction == COMPACT_IF_QUICK && floor->height > 0)
         err = is_quick(plan, floor->height, ret_swept->file_bytes_before, &is_wanted, ret_error);
     plan->progress->goal = 0;

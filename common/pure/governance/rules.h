@@ -44,6 +44,9 @@
 /* A program that knows these rules also serves history_request, under any rules in force. */
 #define RULES_HISTORY_KNOWN 4u
 
+/* Every node knows filters of folders (stream_filter.h). */
+#define RULES_FOLDERS 4u
+
 extern const uint64_t rules_known;
 
 #endif

@@ -1,7 +1,6 @@
 #include "common/pure/stream/stream_filter.h"
 
 #include "common/pure/base/must.h"
-#include "common/pure/object/object_edit.h"
 #include "common/pure/step/step.h"
 
 /* A key is FNV-1a, which gives the hashes of all prefixes on its way, with its class in the lowest
@@ -117,6 +116,30 @@ bool stream_topic_has_object(const struct stream_topic *topic, struct span name,
     return false;
 }
 
+static uint32_t keys_of_name(struct span name, uint32_t *ret_keys)
+{
+    uint32_t hash = FNV_BASIS, n = 0;
+
+    for (size_t i = 0; i < name.size; i++) {
+        hash = hash_byte(hash, name.data[i]);
+        if (name.data[i] == '/' && n < STREAM_FOLDERS_MAX)
+            ret_keys[n++] = key_of(hash, KEY_PREFIX);
+    }
+    ret_keys[n] = key_of(hash, KEY_RESOURCE);
+    return n + 1;
+}
+
+uint32_t stream_topic_keys(const struct stream_topic *topic,
+                           uint32_t ret_keys[STREAM_TOPIC_KEYS_MAX])
+{
+    UNCLEARED struct span names[OBJECT_WRITES_MAX];
+    uint32_t n = topic->resource.size > 0 ? keys_of_name(topic->resource, ret_keys) : 0;
+
+    for (uint32_t i = topic->objects.size > 0 ? list_objects(topic, names) : 0; i > 0; i--)
+        n += keys_of_name(names[i - 1], &ret_keys[n]);
+    return n;
+}
+
 /* ---- sets of keys ---- */
 
 static uint32_t sieve_bit(const struct stream_filter *filter, uint32_t key)
@@ -139,7 +162,7 @@ static uint32_t place_of(const struct stream_filter *filter, uint32_t key)
     return low;
 }
 
-static bool has_key(const struct stream_filter *filter, uint32_t key)
+bool stream_filter_has(const struct stream_filter *filter, uint32_t key)
 {
     uint32_t bit = sieve_bit(filter, key);
 
@@ -151,7 +174,8 @@ static bool has_key(const struct stream_filter *filter, uint32_t key)
 
 void stream_filter_add(struct stream_filter *filter, uint32_t key)
 {
-    if (has_key(filter, key))
+    filter->has_other_prefixes |= (key & CLASS_MASK) == KEY_PREFIX;
+    if (stream_filter_has(filter, key))
         return;
     uint32_t place = place_of(filter, key), bit = sieve_bit(filter, key);
 
@@ -163,13 +187,34 @@ void stream_filter_add(struct stream_filter *filter, uint32_t key)
     filter->has_types |= (key & CLASS_MASK) == KEY_TYPE;
 }
 
+void stream_filter_add_prefix(struct stream_filter *filter, struct span prefix)
+{
+    const bool had_others = filter->has_other_prefixes;
+    uint32_t n_slashes = 0;
+
+    for (size_t i = 0; i < prefix.size; i++)
+        n_slashes += prefix.data[i] == '/';
+    stream_filter_add(filter, stream_key_of_prefix(prefix));
+    if (n_slashes > 0 && n_slashes <= STREAM_FOLDERS_MAX && prefix.data[prefix.size - 1] == '/')
+        filter->has_other_prefixes = had_others;
+}
+
+bool stream_filter_is_indexed(const struct stream_filter *filter)
+{
+    return filter->n > 0 && !filter->has_types && !filter->has_other_prefixes;
+}
+
+/* A filter of folders must not select another prefix with the same key: a node that uses the index
+ * would then contradict one that does not. */
 static bool has_prefix_of(const struct stream_filter *filter, struct span resource)
 {
-    uint32_t hash = FNV_BASIS;
+    uint32_t hash = FNV_BASIS, n_slashes = 0;
 
     for (size_t i = 0; i < resource.size; i++) {
         hash = hash_byte(hash, resource.data[i]);
-        if (has_key(filter, key_of(hash, KEY_PREFIX)))
+        const bool is_folder = resource.data[i] == '/' && n_slashes++ < STREAM_FOLDERS_MAX;
+        if ((is_folder || filter->has_other_prefixes) &&
+            stream_filter_has(filter, key_of(hash, KEY_PREFIX)))
             return true;
     }
     return false;
@@ -180,7 +225,7 @@ static bool selects_object(const struct stream_filter *filter, const struct stre
     struct span names[OBJECT_WRITES_MAX];
 
     for (uint32_t n = list_objects(topic, names); n > 0; n--)
-        if (has_key(filter, stream_key_of_resource(names[n - 1])) ||
+        if (stream_filter_has(filter, stream_key_of_resource(names[n - 1])) ||
             (filter->has_prefixes && has_prefix_of(filter, names[n - 1])))
             return true;
     return false;
@@ -188,15 +233,16 @@ static bool selects_object(const struct stream_filter *filter, const struct stre
 
 bool stream_filter_selects(const struct stream_filter *filter, const struct stream_topic *topic)
 {
-    return filter->n == 0 || (topic->resource.size > 0 && has_key(filter, topic->key)) ||
-           (filter->has_types && has_key(filter, stream_key_of_type(topic->type))) ||
+    return filter->n == 0 || (topic->resource.size > 0 && stream_filter_has(filter, topic->key)) ||
+           (filter->has_types && stream_filter_has(filter, stream_key_of_type(topic->type))) ||
            (filter->has_prefixes && has_prefix_of(filter, topic->resource)) ||
            (topic->objects.size > 0 && selects_object(filter, topic));
 }
 
 bool stream_filter_eq(const struct stream_filter *a, const struct stream_filter *b)
 {
-    return a->n == b->n && memcmp(a->keys, b->keys, a->n * sizeof(a->keys[0])) == 0;
+    return a->n == b->n && a->has_other_prefixes == b->has_other_prefixes &&
+           memcmp(a->keys, b->keys, a->n * sizeof(a->keys[0])) == 0;
 }
 
 size_t stream_filter_encode(const struct stream_filter *filter,

@@ -9,6 +9,7 @@
 #define APM2_STREAM_FILTER_H
 
 #include "common/pure/event/event.h"
+#include "common/pure/object/object_edit.h"
 
 /* As many as fit into the arguments of a question, in hex. */
 #define STREAM_KEYS_MAX 400u
@@ -33,15 +34,28 @@ uint32_t stream_key_of_resource(struct span resource);
 uint32_t stream_key_of_prefix(struct span prefix);
 uint32_t stream_key_of_type(enum event_type type);
 
+/* A *folder* is a prefix that ends with one of the first STREAM_FOLDERS_MAX slashes of a name. */
+#define STREAM_FOLDERS_MAX 8u
+#define STREAM_TOPIC_KEYS_MAX ((OBJECT_WRITES_MAX + 1u) * (STREAM_FOLDERS_MAX + 1u))
+
+/* The keys of the topic's names and of their folders. Returns how many. */
+uint32_t stream_topic_keys(const struct stream_topic *topic,
+                           uint32_t ret_keys[STREAM_TOPIC_KEYS_MAX]);
+
 struct stream_filter {
     uint32_t n;
     uint32_t keys[STREAM_KEYS_MAX]; /* ascending */
     bool has_prefixes, has_types;
-    uint64_t sieve[128]; /* a bit for each key: most records need no search */
+    bool has_other_prefixes; /* than folders, or it is not known: a key does not tell */
+    uint64_t sieve[128];     /* a bit for each key: most records need no search */
 };
 
 /* The filter has room (MUST), unless it has the key already. */
 void stream_filter_add(struct stream_filter *filter, uint32_t key);
+void stream_filter_add_prefix(struct stream_filter *filter, struct span prefix);
+/* Does it select a topic only by the keys of stream_topic_keys? */
+bool stream_filter_is_indexed(const struct stream_filter *filter);
+bool stream_filter_has(const struct stream_filter *filter, uint32_t key);
 bool stream_filter_selects(const struct stream_filter *filter, const struct stream_topic *topic);
 bool stream_filter_eq(const struct stream_filter *a, const struct stream_filter *b);
 

@@ -269,6 +269,9 @@ enum apm_err store_read_block(struct store *store, const struct hash *id,
 enum apm_err store_ask(struct store *store, struct db_query query, db_done *done,
                        void *context) WARN_UNUSED;
 
+/* A block among the rows of a query of ledger_read.h. Borrows from them. */
+void store_row(const struct db_rows *rows, uint32_t row, struct store_committed *ret_row);
+
 /* What the database has not got yet is found at once: the block's proposal, empty if it is not
  * among that. Borrows until the store's next turn. */
 struct span store_new_proposal(const struct store *store, const struct hash *id);

@@ -4,13 +4,14 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "common/platform/ledger/ledger_names.h"
 #include "common/platform/os/clock.h"
 #include "common/platform/os/loop.h"
 #include "common/platform/os/mem.h"
 #include "common/pure/base/must.h"
 
 #define FENCE LEDGER_FENCE
-#define SCHEMA_MIN 14u
+#define SCHEMA_MIN 15u
 /* Longer than a connection waits before it tries again. */
 #define FULL_MEMORY_MS 15000u
 
@@ -104,7 +105,7 @@ struct store *store_new(const struct store_config *config, const struct store_ev
         .n_statements = STORE_STATEMENTS,
         .shared = {&ledger_chain_statements, &ledger_read_statements, &ledger_write_statements,
                    &ledger_state_statements, &ledger_view_heads_statements,
-                   &ledger_floor_statements},
+                   &ledger_floor_statements, &ledger_names_statements},
         .schema_min = SCHEMA_MIN,
         .timeout_ms = config->timeout_ms,
         .seed = config->seed,

@@ -177,7 +177,4 @@ void epoch_resume(struct store *store);
 void persist_init(struct store *store);
 void persist_release(struct store *store);
 
-/* Borrows from rows. */
-void store_row(const struct db_rows *rows, uint32_t row, struct store_committed *ret_row);
-
 #endif

@@ -2,12 +2,14 @@
 
 #include <stdlib.h>
 
+#include "common/platform/ledger/ledger_read.h"
 #include "common/platform/os/clock.h"
 #include "common/platform/os/log.h"
 #include "common/platform/os/mem.h"
 #include "common/pure/base/must.h"
 
 #define LOAD_BYTES (1u * MIB)
+#define NEAR_BLOCKS 8u
 
 /* An event takes up at least 46 bytes. No block may push out the one that was asked for. */
 _Static_assert(LOAD_BYTES / 46u * sizeof(struct stream_entry) + 4u * LOAD_BYTES < SHELF_BYTES_MAX,
@@ -90,29 +92,113 @@ static void on_done(void *context, enum apm_err err)
     end(load, has_record ? APM_OK : err);
 }
 
-static void on_found(void *context, enum apm_err err, uint64_t height, uint64_t index)
+static enum apm_err read_all(struct shelf_load *load)
 {
-    struct shelf_load *load = context;
     const struct store_range range = {
-        .from_height = height, .max_blocks = RANGE_BLOCKS_MAX, .max_bytes = LOAD_BYTES};
+        .from_height = load->next_height, .max_blocks = RANGE_BLOCKS_MAX, .max_bytes = LOAD_BYTES};
     const struct store_reader reader = {.context = load, .row = on_row, .done = on_done};
 
-    load->next_height = height;
-    load->next_seq = load->seq - index;
-    load->is_broken = false;
+    return store_read_range(load->reads->store, &range, &reader);
+}
+
+/* ---- by the index ---- */
+
+static void on_picked(void *context, enum apm_err err, const struct db_rows *rows)
+{
+    struct shelf_load *load = context;
+
+    if (load->next_height <= store_floor(load->reads->store)->height)
+        err = APM_ERR_PRUNED;
+    for (uint32_t i = 0; err == APM_OK && i < db_rows_n(rows) && !load->is_broken; i++) {
+        const uint64_t first_seq = ledger_read_first_seq_of(rows, i);
+        struct store_committed row;
+        store_row(rows, i, &row);
+        if (row.block.height < load->next_height || first_seq < load->next_seq)
+            break;
+        load->gaps[load->n_gaps++] = (struct shelf_gap){load->next_seq, first_seq};
+        load->next_height = row.block.height;
+        load->next_seq = first_seq;
+        on_row(load, &row);
+    }
+    on_done(load, err);
+}
+
+/* The last block that was searched is read too, because its records tell the reader's position. */
+static enum apm_err read_picked(struct shelf_load *load)
+{
+    struct db_array heights;
+
+    db_array_init(&heights, DB_OF_U64);
+    for (uint32_t i = 0; i < load->search.n; i++)
+        db_array_add_u64(&heights, load->search.hits[i]);
+    db_array_add_u64(&heights, load->search.next - 1);
+    enum apm_err err =
+        store_ask(load->reads->store,
+                  ledger_read_picked(log_text(load->space), &heights, LOAD_BYTES), on_picked, load);
+    db_array_release(&heights);
+    return err;
+}
+
+static void on_runs(void *context, enum apm_err err, const struct db_rows *rows)
+{
+    struct shelf_load *load = context;
+    const uint64_t since_ms = clock_mono_ms();
+
+    name_index_search(load->index, &load->search, err, rows);
+    reads_worked(load->reads, since_ms);
     if (err == APM_OK)
-        err = store_read_range(load->reads->store, &range, &reader);
+        err = load->search.next > load->next_height ? read_picked(load) : read_all(load);
     if (err != APM_OK)
         end(load, err);
 }
 
-void shelf_load_begin(struct shelf_load *load, const char *space, uint64_t seq)
+/* Readers near the end share a load of all blocks. */
+static bool ask_index(struct shelf_load *load)
+{
+    const uint64_t last = load->reads->log->recorded_height;
+
+    if (!stream_filter_is_indexed(&load->filter) || last < load->next_height + NEAR_BLOCKS)
+        return false;
+    name_search_begin(&load->search, log_text(load->space), &load->filter, load->next_height, last);
+    return name_index_ask(load->index, &load->search, on_runs, load) == APM_OK;
+}
+
+uint64_t shelf_load_skip(const struct shelf_load *load, const char *space, uint64_t seq,
+                         const struct stream_filter *filter)
+{
+    if (strcmp(load->space, space) != 0 || !stream_filter_eq(&load->filter, filter))
+        return seq;
+    for (uint32_t i = 0; i < load->n_gaps; i++)
+        if (load->gaps[i].first <= seq && seq < load->gaps[i].end)
+            return load->gaps[i].end;
+    return seq;
+}
+
+/* ---- the beginning ---- */
+
+static void on_found(void *context, enum apm_err err, uint64_t height, uint64_t index)
+{
+    struct shelf_load *load = context;
+
+    load->next_height = height;
+    load->next_seq = load->seq - index;
+    load->is_broken = false;
+    if (err == APM_OK && !ask_index(load))
+        err = read_all(load);
+    if (err != APM_OK)
+        end(load, err);
+}
+
+void shelf_load_begin(struct shelf_load *load, const char *space, uint64_t seq,
+                      const struct stream_filter *filter)
 {
     const struct store_finder finder = {.context = load, .found = on_found};
 
     MUST(load->state != LOAD_RUNNING);
     MUST(span_to_text(log_text(space), load->space, sizeof(load->space)));
     load->seq = seq;
+    load->filter = *filter;
+    load->n_gaps = 0;
     load->state = LOAD_RUNNING;
     shelf_clear(&load->shelf);
     enum apm_err err = store_find_record(load->reads->store, log_text(space), seq, &finder);

@@ -47,6 +47,7 @@ static const char *read_fields(const json_t *args, struct stream_question *quest
         return "wait_ms: must be a number from 0 to 10000";
     if (!read_optional(args, "id", INT64_MAX, &question->id))
         return "id: must be a number";
+    question->has_only_folders = json_is_true(json_object_get(args, "folders"));
     return read_filter(args, &question->filter)
                ? NULL
                : "filter: must be at most 400 keys of 8 hex digits each";

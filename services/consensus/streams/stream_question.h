@@ -5,6 +5,7 @@
  *   kind        "changes", "records" or "objects"
  *   from        the first position that is wanted
  *   filter      a stream_filter in hex; default: everything
+ *   folders     true: all prefixes of the filter are folders (stream_filter.h)
  *   wait_ms     for how long the node may keep the question if it has no item; default 0
  *   id          a later question with the same id on the same connection replaces this one
  */
@@ -21,6 +22,7 @@ struct stream_question {
     uint64_t from, wait_ms;
     uint64_t id; /* 0: none */
     struct stream_filter filter;
+    bool has_only_folders;
 };
 
 /* Returns what is wrong with the arguments. NULL: nothing, and `ret_question` is set. */

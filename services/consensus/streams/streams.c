@@ -5,6 +5,7 @@
 #include "common/platform/os/clock.h"
 #include "common/platform/os/log.h"
 #include "common/platform/os/mem.h"
+#include "common/pure/governance/rules.h"
 #include "services/consensus/reads/read_pace.h"
 #include "services/consensus/streams/stream_answer.h"
 
@@ -30,7 +31,8 @@ struct follower {
 
 void streams_start(struct streams *streams)
 {
-    streams->load.reads = streams->reads;
+    streams->load.reads = streams->index.reads = streams->reads;
+    streams->load.index = &streams->index;
     streams->followers = mem_new(STREAMS_MAX, sizeof(struct follower *));
     streams->late_ms = CLOCK_NEVER;
 }
@@ -40,6 +42,7 @@ void streams_stop(struct streams *streams)
     while (streams->n > 0)
         free(streams->followers[--streams->n]);
     free((void *)streams->followers);
+    name_index_stop(&streams->index);
     shelf_clear(&streams->recent);
     shelf_clear(&streams->load.shelf);
 }
@@ -97,6 +100,10 @@ static void ask(struct streams *streams, const struct asker *asker, struct span 
     struct follower *follower = mem_new(1, sizeof(*follower));
     const char *flaw = stream_question_read(args, &follower->question);
 
+    /* Older nodes ignore the hint, and all have to select the same. */
+    if (follower->question.has_only_folders &&
+        core_set(streams->reads->driver->core)->rules >= RULES_FOLDERS)
+        follower->question.filter.has_other_prefixes = false;
     follower->asker = *asker;
     follower->group =
         authority_branch_of(replica_authority_now(streams->reads->replica), &asker->actor);
@@ -172,6 +179,8 @@ static bool fill(struct streams *streams, const struct stream_question *question
     const struct wire_stream_page *page = &answer->page;
 
     while (page->end < page->n_records && !stream_answer_is_full(answer)) {
+        answer->page.end =
+            shelf_load_skip(&streams->load, question->space, page->end, &question->filter);
         const struct stream_segment *segment =
             shelf_find(&streams->recent, ledger, question->space, page->end);
         if (segment == NULL)
@@ -224,7 +233,8 @@ static bool is_held(struct follower *follower, uint64_t n_records)
 static bool has_its_load(const struct shelf_load *load, const struct follower *follower)
 {
     return follower->needs_load && load->state == LOAD_ENDED && load->seq == follower->next &&
-           strcmp(load->space, follower->question.space) == 0;
+           strcmp(load->space, follower->question.space) == 0 &&
+           stream_filter_eq(&load->filter, &follower->question.filter);
 }
 
 /* True: the question is answered. Rights are checked each time, as they may end while it waits. */
@@ -275,6 +285,7 @@ void streams_on_block(struct streams *streams, const struct commit_running *runn
         ranges[i] =
             (struct shelf_range){segment->head->space, segment->first_seq, segment->n_records};
     }
+    name_index_on_block(&streams->index, &delivery.block, &delivery.id, delivery.outcomes);
     shelf_put(&streams->recent, &delivery, clock_mono_ms());
     streams->has_work |= streams->n > 0 && delivery.n_ranges > 0;
 }
@@ -380,13 +391,16 @@ void streams_turn(struct streams *streams, uint64_t now_ms)
         const struct follower *follower = first_to_load(streams);
         streams->wants_load = follower != NULL;
         if (follower != NULL)
-            shelf_load_begin(&streams->load, follower->question.space, follower->next);
+            shelf_load_begin(&streams->load, follower->question.space, follower->next,
+                             &follower->question.filter);
     }
+    name_index_turn(&streams->index, now_ms);
     shelf_trim(&streams->recent, log->recorded_height, old_ms);
     shelf_trim(&streams->load.shelf, UINT64_MAX, old_ms);
 }
 
 uint64_t streams_deadline(const struct streams *streams)
 {
-    return earlier(serve_due_ms(streams), load_due_ms(streams));
+    return earlier(earlier(serve_due_ms(streams), load_due_ms(streams)),
+                   name_index_deadline(&streams->index));
 }

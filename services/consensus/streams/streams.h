@@ -22,6 +22,7 @@ struct follower;
 struct streams {
     struct reads *reads; /* borrowed: the executed state, rights and answers */
 
+    struct name_index index;
     struct shelf recent;
     struct shelf_load load;
     bool wants_load;

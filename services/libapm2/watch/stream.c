@@ -378,6 +378,8 @@ static struct fanout_query query(struct fanout *fanout, uint32_t seat)
     (void)buf_printf(&args, ",\"kind\":\"%s\",\"from\":%llu,\"id\":%llu,\"wait_ms\":%u",
                      stream_kind_name(stream->kind), (unsigned long long)witness->from,
                      (unsigned long long)stream->id, may_wait ? STREAM_WAIT_MS : 0);
+    if (stream->filter.has_prefixes && !stream->filter.has_other_prefixes)
+        (void)buf_text(&args, ",\"folders\":true");
     (void)buf_text(&args, ",\"filter\":\"");
     (void)buf_hex(&args, span_of(keys, stream_filter_encode(&stream->filter, keys)));
     MUST(buf_text(&args, "\"}"));

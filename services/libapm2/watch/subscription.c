@@ -176,9 +176,10 @@ void subscription_add_keys(const struct subscription *subscription, struct strea
     const struct subscription_plan *plan = &subscription->plan;
     const struct span name = name_of(subscription);
 
-    if (name.size > 0)
-        stream_filter_add(filter, plan->is_prefix ? stream_key_of_prefix(name)
-                                                  : stream_key_of_resource(name));
+    if (name.size > 0 && plan->is_prefix)
+        stream_filter_add_prefix(filter, name);
+    else if (name.size > 0)
+        stream_filter_add(filter, stream_key_of_resource(name));
     for (enum event_type type = 0; name.size == 0 && type <= EVENT_NONE; type++)
         if ((plan->types >> type & 1) != 0)
             stream_filter_add(filter, stream_key_of_type(type));

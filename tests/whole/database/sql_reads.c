@@ -221,6 +221,68 @@ static void get_next_epoch(struct sql_call *call)
             sql_emit(call, TUPLE(rows_of(call)->list[i]->at[1]));
 }
 
+/* ---- the index of names ---- */
+
+static bool has_number_in(struct span array, uint64_t low, uint64_t high)
+{
+    struct span element;
+
+    for (size_t cursor = 0; cell_next(array, &cursor, &element);)
+        if (cell_number(element) >= low && cell_number(element) <= high)
+            return true;
+    return false;
+}
+
+static void get_names(struct sql_call *call)
+{
+    uint64_t bytes = 0;
+
+    for (uint32_t i = 0; i < rows_of(call)->n && call->result.n_rows < 512 && bytes < 512 * KIB;
+         i++) {
+        const struct span *run = rows_of(call)->list[i]->at;
+        const uint64_t bucket = cell_number(run[I_BUCKET]);
+        if (cell_number(run[I_HEIGHT]) < sql_number(call, 1) ||
+            !has_number_in(call->p[2], bucket, bucket) ||
+            !span_eq(joined(call, T_COMMITTED, &run[I_HEIGHT])[C_BLOCK], run[I_BLOCK]))
+            continue;
+        sql_emit(call, TUPLE(run[I_FIRST], run[I_HEIGHT], run[I_POSTINGS]));
+        bytes += run[I_POSTINGS].size;
+    }
+}
+
+/* A height of $2 picks the namespace's last segment up to it. */
+static bool is_picked(const struct sql_call *call, uint32_t place)
+{
+    const struct tuples *rows = rows_of(call);
+    const struct span *g = rows->list[place]->at;
+    uint64_t end = UINT64_MAX;
+
+    if (!span_eq(g[G_SPACE], call->p[1]))
+        return false;
+    while (++place < rows->n && end == UINT64_MAX)
+        if (span_eq(rows->list[place]->at[G_SPACE], call->p[1]))
+            end = cell_number(rows->list[place]->at[G_HEIGHT]) - 1;
+    return has_number_in(call->p[2], cell_number(g[G_HEIGHT]), end);
+}
+
+static void get_picked(struct sql_call *call)
+{
+    uint64_t bytes = 0;
+
+    for (uint32_t i = 0; i < rows_of(call)->n; i++) {
+        if (!is_picked(call, i))
+            continue;
+        const struct span *g = rows_of(call)->list[i]->at;
+        const struct span *c = joined(call, T_COMMITTED, &g[G_HEIGHT]);
+        const struct span *b = c != nulls.at ? joined(call, T_BLOCK, &c[C_BLOCK]) : nulls.at;
+        struct tuple row = block_row(b, b != nulls.at ? c : nulls.at);
+        row.at[row.n++] = g[G_FIRST];
+        bytes += b != nulls.at ? cell_number(b[B_N_BYTES]) + c[C_OUTCOMES].size : 0;
+        if (bytes <= sql_number(call, 3) || call->result.n_rows == 0)
+            sql_emit(call, &row);
+    }
+}
+
 /* ---- saved states ---- */
 
 static void get_states(struct sql_call *call)
@@ -350,6 +412,8 @@ const struct sql_statement sql_reads[] = {
     {"WITH ORDINALITY AS names", get_heads, T_SEGMENT, 0},
     {"^SELECT epoch, proof FROM epoch_proof", get_epochs, T_EPOCH, 0},
     {"^SELECT proof FROM epoch_v1", get_next_epoch, T_EPOCH, 0},
+    {"^SELECT first_height, height, postings", get_names, T_NAMES, 0},
+    {"AS pick, LATERAL", get_picked, T_SEGMENT, 0},
     {"FROM state_v1", get_states, T_STATE, 0},
     {"debts FROM state_base_v1", get_states, T_BASE, 0},
     {"^SELECT height FROM state_base_v1", get_base_height, T_BASE, 0},

@@ -310,6 +310,26 @@ static void release_reserve(struct sql_call *call)
     (void)delete_where(call, T_RESERVE, NULL);
 }
 
+/* ---- the index of names ---- */
+
+static void put_names(struct sql_call *call)
+{
+    struct span postings;
+
+    for (size_t cursor = 0, bucket = 0; cell_next(call->p[5], &cursor, &postings); bucket++)
+        put(call, TUPLE(call->p[2], cell_of(bucket), call->p[3], call->p[4], postings));
+}
+
+static bool is_pruned_run(const struct sql_call *call, const struct span *run)
+{
+    return cell_number(run[I_HEIGHT]) <= tables_last(call->tables, T_FLOOR);
+}
+
+static void sweep_names(struct sql_call *call)
+{
+    call->result.n_changed = delete_where(call, T_NAMES, is_pruned_run);
+}
+
 const struct sql_statement sql_writes[] = {
     {"^UPDATE fence SET epoch = epoch + 1", take_fence, T_FENCE, 0},
     {"^UPDATE fence SET journal", put_two, T_FENCE, SQL_FENCED},
@@ -340,5 +360,7 @@ const struct sql_statement sql_writes[] = {
     {"^WITH bodies AS (DELETE", clear_below, T_COMMITTED, 0},
     {"^INSERT INTO disk_reserve", grow_reserve, T_RESERVE, 0},
     {"^TRUNCATE disk_reserve", release_reserve, T_RESERVE, 0},
+    {"^INSERT INTO name_index", put_names, T_NAMES, SQL_FENCED},
+    {"^DELETE FROM name_index", sweep_names, T_NAMES, 0},
     {0},
 };

@@ -23,6 +23,7 @@
       "height, block, proof, outcomes, state_root, authority_root, ledger_root, time_ms")          \
     X(SEGMENT, "segment", 2, "height, namespace, first_seq, n_records, chain, tree_root")          \
     X(BUNDLE, "bundle_index", 1, "bundle, height, position")                                       \
+    X(NAMES, "name_index", 2, "height, bucket, first_height, block, postings")                     \
     X(EPOCH, "epoch_proof", 1, "epoch, proof")                                                     \
     X(STATE, "state", 1, "height, block, state, manifest, certificate")                            \
     X(BASE, "state_base", 0, "height, block, state, manifest, certificate, debts")                 \
@@ -34,7 +35,7 @@
 #define SQL_TABLE_ENUM(name, table, n_key, columns) T_##name,
 enum sql_table { SQL_TABLES(SQL_TABLE_ENUM) T_END };
 
-/* The columns of block, committed, segment, and the two tables of states. */
+/* The columns of block, committed, segment, name_index, and the two tables of states. */
 enum {
     B_ID,
     B_EPOCH,
@@ -58,6 +59,7 @@ enum {
     C_TIME
 };
 enum { G_HEIGHT, G_SPACE, G_FIRST, G_N_RECORDS, G_CHAIN, G_TREE_ROOT };
+enum { I_HEIGHT, I_BUCKET, I_FIRST, I_BLOCK, I_POSTINGS };
 enum { S_HEIGHT, S_BLOCK, S_STATE, S_MANIFEST, S_CERTIFICATE, S_DEBTS };
 
 struct tuple {
