@@ -11,7 +11,7 @@ platform_sources = files(
   'keys/keyfile.c', 'keys/keygen.c', 'keys/membership.c', 'keys/passphrase.c', 'keys/pkcs8.c',
   'keys/key_text.c', 'keys/lineage.c', 'keys/pem.c', 'keys/private_file.c', 'keys/succession.c',
   'proof/proof_content.c', 'proof/proof_read.c', 'proof/proof_report.c', 'proof/proof_verify.c',
-  'proof/proof_write.c',
+  'proof/proof_write.c', 'proof/record_proof.c', 'schema/record_json.c',
   'schema/definition_diff.c', 'schema/definition_json.c', 'schema/step_json.c', 'schema/schema_row.c', 'schema/value_json.c',
   'net/bus.c', 'net/bus_held.c', 'net/bus_line.c', 'net/bus_proof.c', 'net/bus_socket.c',
   'net/client_connection.c', 'net/client_listener.c', 'net/connection_guard.c',

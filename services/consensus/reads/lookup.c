@@ -5,8 +5,7 @@
 
 #include "common/platform/os/clock.h"
 #include "common/platform/os/mem.h"
-#include "common/platform/schema/step_json.h"
-#include "common/pure/event/outcome.h"
+#include "common/platform/schema/record_json.h"
 #include "common/pure/ledger/records.h"
 #include "services/consensus/query/query.h"
 #include "services/consensus/reads/prove.h"
@@ -24,13 +23,6 @@ struct lookup {
     bool is_answered;
     bool is_proof;
     struct prove_wish wish;
-};
-
-/* A block as read back, taken apart. */
-struct looked_up {
-    const struct store_committed *row;
-    struct ledger_block block;
-    struct records records; /* at the block's first */
 };
 
 static void answer(struct lookup *lookup, enum apm_err err, json_t *body)
@@ -83,57 +75,6 @@ static void refuse_pruned(struct lookup *lookup)
     answer(lookup, APM_ERR_PRUNED, body);
 }
 
-static void set_text(json_t *json, const char *name, struct span text)
-{
-    json_object_set_new(json, name, json_stringn((const char *)text.data, text.size));
-}
-
-static void set_u64(json_t *json, const char *name, uint64_t value)
-{
-    json_object_set_new(json, name, json_integer((json_int_t)value));
-}
-
-static void set_hash(json_t *json, const char *name, const struct hash *hash)
-{
-    struct hash_text text = hash_to_text(hash);
-
-    json_object_set_new(json, name, json_string(text.text));
-}
-
-static void set_key(json_t *json, const char *name, const struct key *key)
-{
-    char text[65];
-
-    hex_encode(key->b, sizeof(key->b), text);
-    json_object_set_new(json, name, json_string(text));
-}
-
-static void set_outcome(json_t *json, uint8_t code)
-{
-    json_object_set_new(json, "outcome", json_string(outcome_name(code)));
-    if (code != OUTCOME_APPLIED)
-        json_object_set_new(json, "reason", json_string(outcome_text(code)));
-}
-
-/* ---- a bundle ---- */
-
-static json_t *events_json(struct records *records, const struct bundle_view *bundle)
-{
-    json_t *list = json_array();
-    struct record record;
-
-    while (records_next(records, &record)) {
-        if (record.bundle != bundle)
-            continue;
-        json_t *json = step_or_event_json(record.event);
-        if (json == NULL)
-            json = json_object();
-        set_outcome(json, record.code);
-        json_array_append_new(list, json);
-    }
-    return list;
-}
-
 /* Executed: a quorum vouches for its outcome too, by a checkpoint or a later block. */
 static const char *state_of(const struct lookup *lookup)
 {
@@ -142,51 +83,6 @@ static const char *state_of(const struct lookup *lookup)
         view->checkpoint_height >= lookup->height || view->committed.height > lookup->height;
 
     return is_vouched ? "executed" : "ordered";
-}
-
-static json_t *bundle_json(const struct lookup *lookup, struct looked_up *at)
-{
-    const struct bundle_view *bundle = &at->block.bundles[lookup->index];
-    json_t *json = json_object();
-
-    set_hash(json, "bundle", &bundle->id);
-    json_object_set_new(json, "state", json_string(state_of(lookup)));
-    set_text(json, "namespace", bundle->body.space);
-    set_u64(json, "height", lookup->height);
-    set_u64(json, "index", lookup->index);
-    set_u64(json, "time_ms", at->row->time_ms);
-    set_hash(json, "block", &at->row->block.id);
-    set_key(json, "actor", &bundle->body.actor);
-    set_u64(json, "nonce", bundle->body.nonce);
-    set_u64(json, "expiry_height", bundle->body.expiry_height);
-    json_object_set_new(json, "events", events_json(&at->records, bundle));
-    return json;
-}
-
-/* ---- a record ---- */
-
-static json_t *record_json(const struct lookup *lookup, const struct looked_up *at,
-                           const struct record *record)
-{
-    json_t *json = json_object();
-    json_t *event = step_or_event_json(record->event);
-
-    json_object_set_new(json, "namespace", json_string(lookup->space));
-    set_u64(json, "seq", lookup->seq);
-    set_u64(json, "height", lookup->height);
-    set_u64(json, "index", record->index);
-    json_object_set_new(json, "kind", json_string(record->bundle == NULL ? "derived" : "event"));
-    json_object_set(json, "type", json_object_get(event, "type"));
-    set_outcome(json, record->code);
-    if (record->bundle != NULL) {
-        set_hash(json, "bundle", &record->bundle->id);
-        set_u64(json, "position", record->position);
-        set_key(json, "actor", &record->bundle->body.actor);
-    }
-    json_object_set_new(json, "event", event);
-    set_u64(json, "time_ms", at->row->time_ms);
-    set_hash(json, "block", &at->row->block.id);
-    return json;
 }
 
 /* ---- the block that holds it ---- */
@@ -215,9 +111,9 @@ static void answer_from(struct lookup *lookup, struct looked_up *at)
     else if (lookup->is_proof)
         prove(lookup, at, space);
     else if (!lookup->is_record)
-        answer(lookup, APM_OK, bundle_json(lookup, at));
+        answer(lookup, APM_OK, record_json_of_bundle(at, lookup->index, state_of(lookup)));
     else if (records_find(&at->records, space, lookup->index, &record))
-        answer(lookup, APM_OK, record_json(lookup, at, &record));
+        answer(lookup, APM_OK, record_json(at, lookup->seq, &record));
 }
 
 static bool parse_bundles(const struct lookup *lookup, const struct blobs *bundles,
@@ -238,7 +134,7 @@ static void on_row(void *context, const struct store_committed *row)
 {
     struct lookup *lookup = context;
     const struct blobs *bundles = &row->block.bundles;
-    struct looked_up at = {.row = row};
+    struct looked_up at = {.id = row->block.id, .time_ms = row->time_ms};
     uint64_t since_ms = clock_mono_ms();
 
     if (bundles->n > BLOCK_BUNDLES_MAX || row->block.height != lookup->height)

@@ -13,7 +13,7 @@
 #define APM2_PROVE_H
 
 #include "common/platform/ledger/ledger_view.h"
-#include "common/platform/proof/proof.h"
+#include "common/platform/proof/record_proof.h"
 #include "common/pure/ledger/records.h"
 #include "services/consensus/reads/reads.h"
 
@@ -43,13 +43,6 @@ struct prove_wish {
 };
 struct prove_wish prove_wish_of(struct span args);
 
-/* What lookup.c has found. */
-struct prove_target {
-    const struct records *records;    /* at the first of its block */
-    const struct bundle_view *bundle; /* NULL: the record below */
-    struct span space;
-    uint64_t index; /* among the block's records of that namespace */
-};
 /* Answers in any case, perhaps later. It counts as a lookup until then. */
 void prove_record(struct reads *reads, const struct asker *asker, const struct prove_wish *wish,
                   const struct prove_target *target);
@@ -59,29 +52,13 @@ void prove_record(struct reads *reads, const struct asker *asker, const struct p
 struct proving {
     struct reads *reads;
     struct asker asker;
-    struct proof proof;
+    struct record_proof made;
     struct ledger names; /* the namespaces when the work began */
-    struct buf records;  /* of the claim's namespace, in one block */
-    size_t first, last;  /* the places of the claim's records among those of its block */
-
-    /* The hash chain so far, and the certificate that it becomes. */
-    uint64_t next_seq;
-    struct hash chain;
     size_t certificate_bytes;
-    struct buf leaves, later;
-    uint64_t header_height, cited_height;
-    uint64_t next_height, asked_height; /* of the blocks in between */
+    uint64_t next_height, asked_height; /* of the blocks up to the cited one */
     struct hash cited_chain;
-    uint8_t path[INCLUSION_STEPS_MAX * INCLUSION_STEP_BYTES];
-    struct buf header, commit;
 };
 
-/* The claim's namespace among the heads; `heads->n` if it did not exist yet. */
-uint32_t proving_place(const struct proving *job, const struct ledger_view_heads *heads);
-/* Takes the block's records of the claim's namespace into `records`. */
-void proving_collect(struct proving *job, struct records *walk);
-/* Appends `records` to the hash chain as the block at this height. */
-void proving_append(struct proving *job, uint64_t height);
 /* Signs the claim, and frees the job. */
 void proving_end(struct proving *job, bool has_certificate);
 

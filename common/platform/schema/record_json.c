@@ -1,0 +1,100 @@
+#include "common/platform/schema/record_json.h"
+
+#include "common/platform/schema/step_json.h"
+#include "common/pure/base/hash.h"
+#include "common/pure/event/outcome.h"
+
+static void set_text(json_t *json, const char *name, struct span text)
+{
+    json_object_set_new(json, name, json_stringn((const char *)text.data, text.size));
+}
+
+static void set_u64(json_t *json, const char *name, uint64_t value)
+{
+    json_object_set_new(json, name, json_integer((json_int_t)value));
+}
+
+static void set_hash(json_t *json, const char *name, const struct hash *hash)
+{
+    struct hash_text text = hash_to_text(hash);
+
+    json_object_set_new(json, name, json_string(text.text));
+}
+
+static void set_key(json_t *json, const char *name, const struct key *key)
+{
+    char text[65];
+
+    hex_encode(key->b, sizeof(key->b), text);
+    json_object_set_new(json, name, json_string(text));
+}
+
+static void set_outcome(json_t *json, uint8_t code)
+{
+    json_object_set_new(json, "outcome", json_string(outcome_name(code)));
+    if (code != OUTCOME_APPLIED)
+        json_object_set_new(json, "reason", json_string(outcome_text(code)));
+}
+
+/* ---- a bundle ---- */
+
+static json_t *events_json(struct records records, const struct bundle_view *bundle)
+{
+    json_t *list = json_array();
+    struct record record;
+
+    while (records_next(&records, &record)) {
+        if (record.bundle != bundle)
+            continue;
+        json_t *json = step_or_event_json(record.event);
+        if (json == NULL)
+            json = json_object();
+        set_outcome(json, record.code);
+        json_array_append_new(list, json);
+    }
+    return list;
+}
+
+json_t *record_json_of_bundle(const struct looked_up *at, uint64_t index, const char *state)
+{
+    const struct bundle_view *bundle = &at->block.bundles[index];
+    json_t *json = json_object();
+
+    set_hash(json, "bundle", &bundle->id);
+    json_object_set_new(json, "state", json_string(state));
+    set_text(json, "namespace", bundle->body.space);
+    set_u64(json, "height", at->block.height);
+    set_u64(json, "index", index);
+    set_u64(json, "time_ms", at->time_ms);
+    set_hash(json, "block", &at->id);
+    set_key(json, "actor", &bundle->body.actor);
+    set_u64(json, "nonce", bundle->body.nonce);
+    set_u64(json, "expiry_height", bundle->body.expiry_height);
+    json_object_set_new(json, "events", events_json(at->records, bundle));
+    return json;
+}
+
+/* ---- a record ---- */
+
+json_t *record_json(const struct looked_up *at, uint64_t seq, const struct record *record)
+{
+    json_t *json = json_object();
+    json_t *event = step_or_event_json(record->event);
+
+    set_text(json, "namespace", record->space);
+    set_u64(json, "seq", seq);
+    set_u64(json, "height", at->block.height);
+    set_u64(json, "index", record->index);
+    json_object_set_new(json, "kind", json_string(record->bundle == NULL ? "derived" : "event"));
+    json_object_set(json, "type", json_object_get(event, "type"));
+    set_outcome(json, record->code);
+    if (record->bundle != NULL) {
+        set_hash(json, "bundle", &record->bundle->id);
+        set_u64(json, "position", record->position);
+        set_key(json, "actor", &record->bundle->body.actor);
+    }
+    json_object_set_new(json, "event", event);
+    set_u64(json, "time_ms", at->time_ms);
+    set_hash(json, "block", &at->id);
+    return json;
+}
