@@ -28,7 +28,7 @@ cli_sources = files(
   'lease/hold_times.c', 'lease/inherited.c', 'lease/job_watch.c', 'lease/kept_lease.c', 'lease/process_tree.c',
   'lease/keeper.c', 'lease/lease_call.c', 'lease/lease_selection.c', 'lease/lease_submit.c', 'lease/lease_text.c',
   'lease/recall.c', 'lease/recall_queued.c',
-  'ledger/archive_report.c', 'ledger/ledger_rebase.c',
+  'ledger/archive_record.c', 'ledger/archive_report.c', 'ledger/ledger_rebase.c',
   'ledger/ledger_advice.c', 'ledger/ledger_arrival.c', 'ledger/ledger_copies.c', 'ledger/verify_height.c',
   'ledger/local_refill.c', 'ledger/verify_note.c',
   'line/command.c', 'line/command_table.c', 'line/confirm.c', 'line/definition_flags.c', 'line/dispatch.c', 'line/help.c',

@@ -1,7 +1,9 @@
 #include <stdio.h>
 
 #include "services/cli/cluster/reading.h"
+#include "services/cli/ledger/archive_record.h"
 #include "services/cli/line/parse_value.h"
+#include "services/cli/output/output_json.h"
 #include "services/cli/output/output_text.h"
 
 static enum apm_err make_args(const struct invocation *invocation, json_t **ret_args,
@@ -58,11 +60,34 @@ static void print_text(const json_t *body)
     free(payload);
 }
 
+static int print_from_archive(const struct invocation *invocation)
+{
+    struct command_error error = {0};
+    struct archive_record record;
+
+    if (archive_record_find(invocation, &record, &error) != APM_OK)
+        return say_error(invocation, &error);
+    const bool is_refused = record.proof == NULL && has_option(invocation, OPTION_confirmed);
+    json_object_set_new(record.json, "confirmed", json_boolean(record.proof != NULL));
+    if (is_refused)
+        (void)command_fail(&error, APM_ERR_NOT_FOUND, ARCHIVE_RECORD_UNPROVEN);
+    else if (say_is_json(invocation))
+        output_json(record.json);
+    else
+        print_text(record.json);
+    if (record.proof == NULL && !is_refused)
+        (void)fprintf(stderr, "note: " ARCHIVE_RECORD_UNPROVEN "\n");
+    archive_record_release(&record);
+    return is_refused ? say_error(invocation, &error) : 0;
+}
+
 int cmd_event_get(const struct invocation *invocation)
 {
     struct command_error error = {0};
     json_t *args = NULL;
 
+    if (has_option(invocation, OPTION_archive))
+        return print_from_archive(invocation);
     if (make_args(invocation, &args, &error) != APM_OK)
         return say_error(invocation, &error);
     if (has_option(invocation, OPTION_stale))

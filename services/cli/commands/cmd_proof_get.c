@@ -8,6 +8,7 @@
 #include "common/pure/base/text.h"
 #include "services/cli/cluster/read_session.h"
 #include "services/cli/cluster/session_key.h"
+#include "services/cli/ledger/archive_record.h"
 #include "services/cli/line/parse_value.h"
 #include "services/cli/output/output_json.h"
 #include "services/cli/output/output_text.h"
@@ -103,30 +104,55 @@ static enum apm_err save(const char *path, const char *text, struct command_erro
     return err == APM_OK ? err : command_fail(error, err, "%s: %s", path, file_write_err_text(err));
 }
 
-static enum apm_err deliver(const struct invocation *invocation, const struct apm2_cluster *chain,
-                            const char *text, struct command_error *error)
+static enum apm_err hand_over(const struct invocation *invocation, const char *text,
+                              const json_t *report, struct command_error *error)
 {
     const char *path = invocation->option[OPTION_output];
-    const struct apm2_proof_check check = {
-        .size = sizeof(check), .text = text, .text_size = strlen(text)};
-    struct apm2_error_detail why;
-    char *result = NULL;
 
     if (path == NULL || strcmp(path, "-") == 0) {
         (void)fputs(text, stdout);
         return APM_OK;
     }
+    enum apm_err err = save(path, text, error);
+    if (err == APM_OK && say_is_json(invocation))
+        output_json(report);
+    else if (err == APM_OK)
+        (void)printf("%s\n", json_text(report, "sentence"));
+    return err;
+}
+
+static enum apm_err deliver(const struct invocation *invocation, const struct apm2_cluster *chain,
+                            const char *text, struct command_error *error)
+{
+    const struct apm2_proof_check check = {
+        .size = sizeof(check), .text = text, .text_size = strlen(text)};
+    struct apm2_error_detail why;
+    char *result = NULL;
+
     if (!apm2_proof_verify(chain, &check, &result, &why))
         return command_fail_detail(error, &why);
     json_t *json = json_loads(result, JSON_ALLOW_NUL, NULL);
-    enum apm_err err = save(path, text, error);
-    if (err == APM_OK && say_is_json(invocation))
-        output_json(json);
-    else if (err == APM_OK)
-        (void)printf("%s\n", json_text(json, "sentence"));
+    enum apm_err err = hand_over(invocation, text, json, error);
     json_decref(json);
     free(result);
     return err;
+}
+
+static int prove_from_archive(const struct invocation *invocation)
+{
+    struct command_error error = {0};
+    struct archive_record record;
+
+    if (invocation->n_args > 0 && !has_option(invocation, OPTION_content))
+        return say_usage(
+            invocation, "a bundle's proof from an archive reveals the whole bundle: add --content");
+    if (archive_record_find(invocation, &record, &error) != APM_OK)
+        return say_error(invocation, &error);
+    enum apm_err err = record.proof != NULL
+                           ? hand_over(invocation, record.proof, record.report, &error)
+                           : command_fail(&error, APM_ERR_NOT_FOUND, ARCHIVE_RECORD_UNPROVEN);
+    archive_record_release(&record);
+    return err == APM_OK ? 0 : say_error(invocation, &error);
 }
 
 int cmd_proof_get(const struct invocation *invocation)
@@ -137,8 +163,11 @@ int cmd_proof_get(const struct invocation *invocation)
     struct apm2_error_detail why;
     char *text = NULL;
 
-    if (read_options(invocation, &options, &error) != APM_OK ||
-        open_session(invocation, &session, &error) != APM_OK)
+    if (read_options(invocation, &options, &error) != APM_OK)
+        return say_error(invocation, &error);
+    if (has_option(invocation, OPTION_archive))
+        return prove_from_archive(invocation);
+    if (open_session(invocation, &session, &error) != APM_OK)
         return say_error(invocation, &error);
     enum apm_err err = apm2_session_proof(session.session, &options, &text, &why)
                            ? deliver(invocation, session.chain, text, &error)

@@ -67,9 +67,10 @@ static void refuse_pruned(struct lookup *lookup)
                        "the earlier ones",
                        (unsigned long long)floor->height + 1,
                        (unsigned long long)lookup->reads->driver->view.executed_height);
-    json_t *body = json_pack("{s:s, s:s, s:I}", "message", text, "hint",
-                             "ask a node that keeps more of the ledger, with --node", "floor",
-                             (json_int_t)floor->height);
+    json_t *body = json_pack(
+        "{s:s, s:s, s:I}", "message", text, "hint",
+        "ask a node that keeps more of the ledger, with --node, or read an archive with --archive",
+        "floor", (json_int_t)floor->height);
     if (lookup->is_record)
         json_object_set_new(body, "first_seq", json_integer((json_int_t)first_seq));
     answer(lookup, APM_ERR_PRUNED, body);

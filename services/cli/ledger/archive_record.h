@@ -1,0 +1,28 @@
+/*
+ * archive_record - finds a record or a bundle in an archive, and proves it. It needs only genesis.
+ *
+ * The file is verified up to the record, and on to the certified header that covers its outcome.
+ */
+#ifndef APM2_CLI_ARCHIVE_RECORD_H
+#define APM2_CLI_ARCHIVE_RECORD_H
+
+#include <jansson.h>
+
+#include "services/cli/line/say.h"
+
+#define ARCHIVE_RECORD_UNPROVEN                                                                    \
+    "the archive ends before a block that certifies this outcome; its next file will have one"
+
+struct archive_record {
+    json_t *json;   /* as a node answers `event get` */
+    char *proof;    /* a proof's text, or NULL if the archive ends too soon after the record */
+    json_t *report; /* what that proof says */
+};
+
+/* By --archive, and BUNDLE or --seq and --namespace. A bundle's proof always has its content. */
+WARN_UNUSED enum apm_err archive_record_find(const struct invocation *invocation,
+                                             struct archive_record *ret_record,
+                                             struct command_error *ret_error);
+void archive_record_release(struct archive_record *record);
+
+#endif
