@@ -211,7 +211,8 @@ static void note_block(const struct replica *replica, const struct replica_block
         while (records_next(&records, &record))
             follow_record(&record, header->time_ms);
         expect_one_holder();
-        *past = (struct past_block){id, executed->state_root, history.n_records};
+        *past = (struct past_block){id, executed->state_root, history.n_records, header->time_ms};
+        history.lead_ms = most(true_wall_ms() + history.lead_ms, header->time_ms) - true_wall_ms();
     }
     if (!hash_eq(&past->id, &id))
         violation("nothing lost", "another block takes the place of block %" PRIu64,

@@ -18,6 +18,7 @@
 struct past_block {
     struct hash id, root;
     uint64_t n_records; /* up to its end */
+    uint64_t time_ms;
 };
 
 struct past_record {
@@ -43,6 +44,7 @@ struct past_change {
 
 extern struct history {
     uint64_t height, n_records, n_changes;
+    uint64_t lead_ms; /* the most that the time of a block was ahead of the true time */
     uint64_t n_applied[EVENT_NONE + 1]; /* in all namespaces; steps count as EVENT_NONE */
     struct past_block blocks[HISTORY_MAX];
     struct past_record records[HISTORY_MAX];

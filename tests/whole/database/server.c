@@ -5,6 +5,7 @@
 #include "common/platform/db/migrate.h"
 #include "common/platform/os/log.h"
 #include "common/platform/os/mem.h"
+#include "tests/whole/checkers/retention.h"
 #include "tests/whole/database/server.h"
 #include "tests/whole/system/disk.h"
 
@@ -22,6 +23,11 @@ static struct server servers[HOSTS_MAX];
 struct server *server_of(const struct host *host)
 {
     return &servers[host->index];
+}
+
+uint64_t server_reserved(const struct server *server)
+{
+    return tables_last(server->tables, T_RESERVE) * 8 * KIB;
 }
 
 static void record(const struct server *server, const char *text, const struct tuple *params)
@@ -83,6 +89,26 @@ static void recover_if_crashed(struct server *server)
 
 /* ---- statements ---- */
 
+/* New rows take about the bytes of the parameters. Once blocks
+ * are pruned there is room for the rest of the run. */
+static bool take_room(struct server *server, const struct sql_statement *statement,
+                      const struct tuple *params, uint32_t n_rows_before)
+{
+    const uint32_t n_rows = server->tables->of[statement->table].n;
+    uint64_t bytes = 0;
+
+    if (statement->table == T_COMMITTED && n_rows < n_rows_before)
+        server->room_bytes = AMPLE_ROOM;
+    for (uint32_t i = 0; i < params->n && n_rows > n_rows_before; i++)
+        bytes += params->at[i].size;
+    if (bytes + server_reserved(server) > server->room_bytes) {
+        server->has_refused = true;
+        return false;
+    }
+    server->room_bytes -= bytes;
+    return true;
+}
+
 static void run_on_tables(struct backend *backend, const struct sql_request *request,
                           struct sql_result *ret_result)
 {
@@ -98,8 +124,14 @@ static void run_on_tables(struct backend *backend, const struct sql_request *req
     if (server->recording != NULL && trace_count("sql", statement->part) == 1)
         server->has_news = true;
     record(server, request->text, &request->params);
+    const uint64_t floor = tables_last(server->tables, T_FLOOR);
+    const uint32_t n_rows = server->tables->of[statement->table].n;
     *ret_result = sql_run(server->tables, statement, &request->params);
-    if (server->tables->undo != before && true_us < this_host()->disk->full_until_us)
+    /* A node that takes a peer's state sets its floor without the fence. */
+    if ((statement->traits & SQL_FENCED) != 0 && tables_last(server->tables, T_FLOOR) > floor)
+        check_pruning(site_of(this_host()), floor, tables_last(server->tables, T_FLOOR));
+    if (server->tables->undo != before && (true_us < this_host()->disk->full_until_us ||
+                                           !take_room(server, statement, &request->params, n_rows)))
         ret_result->error = DISK_FULL;
     if (ret_result->sleep_ms > 0)
         job_sleep(ret_result->sleep_ms * MS);
@@ -235,6 +267,7 @@ void server_wipe(struct server *server)
 {
     server_crash(server);
     server->tables = tables_new();
+    server->room_bytes = AMPLE_ROOM;
     record(server, SQL_NEW_DATABASE, NULL);
 }
 

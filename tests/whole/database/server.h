@@ -12,12 +12,15 @@
 #include "tests/whole/system/descriptor.h"
 
 #define SERVER_PID 7
+#define AMPLE_ROOM (UINT64_MAX / 2)
 
 struct server {
     struct tables *tables;
     struct process *process;
     uint64_t down_until_us, slow_until_us;
     uint32_t slow_us;
+    uint64_t room_bytes;    /* for new rows and the reserve */
+    bool has_refused;       /* a row for lack of that room, since its operator last looked */
     uint64_t highest_floor; /* that any of its databases has had */
     const struct backend *transaction_owner, *lock_owner;
 
@@ -50,6 +53,8 @@ void server_wipe(struct server *server);
 /* Keeps the statements from now on, and appends them to the file if there is a new one. */
 void server_begin_recording(struct server *server);
 void servers_save_recordings(FILE *file);
+/* The bytes of the node's reserve. */
+uint64_t server_reserved(const struct server *server);
 void server_crash(struct server *server);
 /* The rows, or NULL while a transaction is open. */
 const struct tables *server_committed(struct server *server);

@@ -88,6 +88,15 @@ static void fill_disk(const struct strike *strike)
     strike->host->disk->full_until_us = strike->until_us;
 }
 
+/* This does not end by itself. It spares a node that has no reserve yet. */
+static void fill_database(const struct strike *strike)
+{
+    struct server *server = server_of(strike->host);
+
+    if (server_committed(server) != NULL && server_reserved(server) > 0)
+        server->room_bytes = server_reserved(server) + draw_scale(1, 65536);
+}
+
 static void lose_states(const struct strike *strike)
 {
     disk_remove_all(strike->host->disk, "/data/states/");
@@ -237,6 +246,7 @@ static const struct fault {
     {"new settings", ANY_SITE, reload},
     {"slow disk", ANY_SITE, slow_disk},
     {"full disk", ANY_SITE, fill_disk},
+    {"full database", ANY_SITE, fill_database},
     {"lost states", ANY_SITE, lose_states},
     {"damaged states", ANY_SITE, damage_states},
     {"lost database", FRAGILE_SITE, lose_database},

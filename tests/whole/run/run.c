@@ -1,8 +1,10 @@
 /* The course of a run: trouble, healing, a last round of all workloads, and the final checks. */
 #include <inttypes.h>
+#include <signal.h>
 
 #include "tests/whole/checkers/history.h"
 #include "tests/whole/checkers/nodes.h"
+#include "tests/whole/checkers/retention.h"
 #include "tests/whole/database/server.h"
 #include "tests/whole/faults/faults.h"
 #include "tests/whole/run/run.h"
@@ -70,13 +72,30 @@ static void consent_to_states(void)
     }
 }
 
+/* As the manual says. */
+static void prune_full_databases(void)
+{
+    for (struct site *site = run.sites; site < run.sites + run.n_sites; site++) {
+        struct server *server = server_of(site->host);
+        if (!server->has_refused || server->room_bytes > AMPLE_ROOM / 2)
+            continue;
+        server->has_refused = false;
+        site->needs_room = true;
+        site_draw_settings(site);
+        process_signal(site->process, SIGHUP);
+        (void)site_tell(site, "prune", "{}");
+    }
+}
+
 static void *look_after_nodes(void *unused)
 {
     for (;;) {
         job_sleep(5 * SECOND);
         check_databases();
-        if (run.phase != PHASE_TROUBLE)
-            consent_to_states();
+        if (run.phase == PHASE_TROUBLE)
+            continue;
+        consent_to_states();
+        prune_full_databases();
     }
     return NULL;
 }
@@ -91,6 +110,20 @@ static void await_nodes(bool must_sign)
             if (true_us > until_us)
                 violation("progress", "%s does not become current at block %" PRIu64,
                           run.sites[i].host->name, height);
+            job_sleep(300 * MS);
+        }
+    }
+}
+
+static void await_history(void)
+{
+    const uint64_t until_us = true_us + PROGRESS_US;
+
+    for (const struct site *site = run.sites; site < run.sites + run.n_sites; site++) {
+        while (find_missing_block(site) > 0) {
+            if (true_us > until_us)
+                violation("history kept", "%s does not get block %" PRIu64 " back",
+                          site->host->name, find_missing_block(site));
             job_sleep(300 * MS);
         }
     }
@@ -126,6 +159,7 @@ void *run_main(void *unused)
     if (run_has("last power cut", 4))
         faults_cut_all_power();
     await_nodes(true);
+    await_history();
     check_databases();
     expect_known_words();
     servers_save_recordings(run.recording);

@@ -16,6 +16,12 @@
 #define GENESIS_PATH "/genesis.json"
 #define KEY_PATH "/actor.pem"
 
+/* What settings keep, apart from a size. */
+struct kept_history {
+    uint64_t age_ms, n_blocks;
+    bool has_archive;
+};
+
 /* A host with a node. */
 struct site {
     struct host *host;
@@ -26,7 +32,10 @@ struct site {
     bool is_faulty;           /* one of at most f: it may lie, or have a wrong clock */
     bool is_observing;        /* its newest process has said that it does not sign */
     bool has_lied, has_stepped_clock, is_removed, is_dead;
-    uint32_t lies; /* to peers, a bit each */
+    uint32_t lies;   /* to peers, a bit each */
+    bool needs_room; /* its settings keep as little as they can */
+    struct kept_history kept;
+    struct kept_history least_kept; /* of all settings that it has had */
 };
 
 /* A host with a client program, whose key has all rights. */
@@ -82,7 +91,7 @@ void found_cluster(void);
 struct site *site_new(void);
 /* From now on its node is started again whenever it has ended. */
 void site_start(struct site *site);
-void site_draw_settings(const struct site *site);
+void site_draw_settings(struct site *site);
 /* NULL: this host has no node. */
 struct site *site_of(const struct host *host);
 struct site *site_draw(void);

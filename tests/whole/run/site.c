@@ -64,19 +64,25 @@ static void draw_limits(struct buf *text)
             buf_printf(text, "%s: %u\n", limits[i].name, draw_scale(limits[i].low, limits[i].high));
 }
 
-static void draw_retention(struct buf *text)
+static struct kept_history draw_retention(struct buf *text)
 {
-    if (one_in(2))
-        buf_printf(text, "ledger_retention: %us\n", draw_scale(1, 16));
-    else
+    const uint32_t min_age_s = draw(0, 3), n_blocks = draw_scale(1, 32) - 1;
+    const bool has_archive = !one_in(3);
+    uint32_t age_s = 0;
+
+    if (one_in(2)) {
+        age_s = one_in(4) ? 1800 : draw_scale(1, 16);
+        buf_printf(text, "ledger_retention: %us\n", age_s);
+    } else {
         buf_printf(text, "ledger_retention: %uKiB\n", draw_scale(8, 256));
-    buf_printf(text, "ledger_min_age: %us\n", draw(0, 3));
-    buf_printf(text, "ledger_min_blocks: %u\n", draw_scale(1, 32) - 1);
-    if (!one_in(3))
+    }
+    buf_printf(text, "ledger_min_age: %us\nledger_min_blocks: %u\n", min_age_s, n_blocks);
+    if (has_archive)
         buf_text(text, "ledger_archive: /archive\n");
+    return (struct kept_history){1000 * most(age_s, min_age_s), n_blocks, has_archive};
 }
 
-void site_draw_settings(const struct site *site)
+void site_draw_settings(struct site *site)
 {
     const char *name = site->host->name;
     struct buf text;
@@ -85,8 +91,16 @@ void site_draw_settings(const struct site *site)
     buf_printf(&text, "state_interval: %u\n", run.state_interval);
     if (run.has_small_limits)
         draw_limits(&text);
-    if (run.prunes && !one_in(8))
-        draw_retention(&text);
+    site->kept = (struct kept_history){NEVER, UINT64_MAX, false};
+    if (site->needs_room) {
+        buf_text(&text, "ledger_retention: 1s\nledger_min_age: 0s\nledger_min_blocks: 0\n");
+        site->kept = (struct kept_history){1000, 0, false};
+    } else if (run.prunes && !one_in(8)) {
+        site->kept = draw_retention(&text);
+    }
+    site->least_kept.age_ms = least(site->least_kept.age_ms, site->kept.age_ms);
+    site->least_kept.n_blocks = least(site->least_kept.n_blocks, site->kept.n_blocks);
+    site->least_kept.has_archive &= site->kept.has_archive;
     struct phrase drawn = phrase("%s", buf_str(&text));
     for (char *at = strchr(drawn.text, '\n'); at != NULL; at = strchr(at, '\n'))
         *at = ' ';
@@ -119,6 +133,7 @@ struct site *site_new(void)
     MUST(keygen_write(site_key_path(site).text, &options, &site->card, NULL) == APM_OK);
     visit(NULL);
     site_draw_settings(site);
+    site->least_kept = site->kept;
     if (run.recording != NULL)
         server_begin_recording(server_of(host));
     server_wipe(server_of(host));
