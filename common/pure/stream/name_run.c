@@ -30,9 +30,8 @@ bool name_walk_next(struct name_walk *walk, uint32_t distance,
         walk->space = record.space;
         walk->salt = stream_key_of_resource(record.space);
     }
-    const struct stream_topic topic = stream_topic_of(record.event);
     *ret_n = 0;
-    for (uint32_t i = stream_topic_keys(&topic, keys); i > 0; i--) {
+    for (uint32_t i = stream_event_keys(record.event, keys); i > 0; i--) {
         const uint32_t key = keys[i - 1] ^ walk->salt;
         uint32_t *recent = &walk->recent[(key >> 2) % N_ELEMENTS(walk->recent)];
         if (*recent == key && key != 0)

@@ -140,6 +140,26 @@ uint32_t stream_topic_keys(const struct stream_topic *topic,
     return n;
 }
 
+/* Most events are about a lease and begin with its resource, so the rest need not be decoded. */
+uint32_t stream_event_keys(struct span event, uint32_t ret_keys[STREAM_TOPIC_KEYS_MAX])
+{
+    static const char family[] = "Lease", field[] = "resource";
+    struct wire_event head;
+
+    if (wire_decode_as(WIRE_event, event, &head) == WIRE_OK && head.type.size >= sizeof(family) &&
+        memcmp(head.type.data, family, sizeof(family) - 1) == 0) {
+        struct reader reader = reader_of(head.payload);
+        bool is_first =
+            reader_map(&reader, UINT16_MAX) > 0 &&
+            span_eq(reader_str(&reader, sizeof(field)), span_of(field, sizeof(field) - 1));
+        const struct span resource = reader_str(&reader, EVENT_RESOURCE_MAX);
+        if (is_first && resource.size > 0)
+            return keys_of_name(resource, ret_keys);
+    }
+    const struct stream_topic topic = stream_topic_of(event);
+    return stream_topic_keys(&topic, ret_keys);
+}
+
 /* ---- sets of keys ---- */
 
 static uint32_t sieve_bit(const struct stream_filter *filter, uint32_t key)

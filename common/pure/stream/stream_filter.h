@@ -41,6 +41,8 @@ uint32_t stream_key_of_type(enum event_type type);
 /* The keys of the topic's names and of their folders. Returns how many. */
 uint32_t stream_topic_keys(const struct stream_topic *topic,
                            uint32_t ret_keys[STREAM_TOPIC_KEYS_MAX]);
+/* Those of the event record's topic. A malformed payload may get keys too. */
+uint32_t stream_event_keys(struct span event, uint32_t ret_keys[STREAM_TOPIC_KEYS_MAX]);
 
 struct stream_filter {
     uint32_t n;
