@@ -103,7 +103,7 @@ static enum apm_err read_mark(struct ledger_reader *reader, struct ledger_error 
     return ledger_fail(error, APM_ERR_CORRUPT, "%s",
                        is_archive ? "it is a file of an archive, not a backup: `apm2 ledger "
                                     "verify-chain --archive DIR` checks its folder"
-                                  : "it is none that `apm2 ledger export` wrote");
+                                  : "it is not a backup that `apm2 ledger export` wrote");
 }
 
 static enum apm_err read_archive_head(struct ledger_reader *reader, const struct hash *chain,

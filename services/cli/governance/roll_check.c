@@ -53,7 +53,8 @@ static enum apm_err refuse_for_quorum(struct command_error *error)
         error, APM_ERR_REJECTED,
         "a quorum of the validators works: they decide by themselves, and a recovery "
         "would throw out who is not named in it");
-    command_hint(error, "apm2 consensus remove-validator --id ID");
+    command_hint(error, "for a rehearsal, cut this host off from the running cluster; to replace a "
+                        "lost validator: apm2 consensus remove-validator --id ID");
     return APM_ERR_REJECTED;
 }
 

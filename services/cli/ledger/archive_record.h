@@ -11,7 +11,8 @@
 #include "services/cli/line/say.h"
 
 #define ARCHIVE_RECORD_UNPROVEN                                                                    \
-    "the archive ends before a block that certifies this outcome; its next file will have one"
+    "the archive lacks the next blocks, which certify this outcome: their file is missing, or "    \
+    "not written yet"
 
 struct archive_record {
     json_t *json;   /* as a node answers `event get` */

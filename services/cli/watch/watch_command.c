@@ -115,7 +115,9 @@ static void note_absence(struct run *run)
     char text[160];
 
     (void)snprintf(text, sizeof(text), "%s%s", run->command->absence,
-                   run->progress.has_skipped ? " among those that are left" : "");
+                   run->progress.has_skipped
+                       ? " among those that are left; if one node keeps more, name it with --node"
+                       : "");
     note(run, text);
 }
 
