@@ -85,7 +85,7 @@ fi
 mv "$data/next" "$data/ledger.db"
 arrived "a changed file" refused "it was changed after block [0-9]+ of $height"
 echo nothing >"$data/ledger.db"
-arrived "another file" refused "none that .apm2 ledger export. wrote"
+arrived "another file" refused "not a backup that .apm2 ledger export. wrote"
 cp "$backup" "$data/ledger.db"
 arrived "one that nobody needs" taken "not needed, the node's own ledger is intact"
 [[ $(service_pid $node consensus) == "$consensus" ]] || fail "consensus was stopped for nothing"
