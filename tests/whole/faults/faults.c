@@ -66,7 +66,17 @@ static void crash_during_start(const struct strike *strike)
 
 static void freeze(const struct strike *strike)
 {
-    strike->host->frozen_until_us = strike->until_us;
+    strike->host->frozen_until_us = most(strike->host->frozen_until_us, strike->until_us);
+}
+
+static void execute_slowly(const struct strike *strike)
+{
+    strike->host->executes_slowly_until_us = strike->until_us;
+}
+
+static void pause_calls(const struct strike *strike)
+{
+    run.pauses_calls_until_us = strike->until_us;
 }
 
 static void reload(const struct strike *strike)
@@ -243,6 +253,8 @@ static const struct fault {
     {"crash at a write", ANY_SITE, crash_at_write},
     {"crash during the start", ANY_SITE, crash_during_start},
     {"freeze", ANY_HOST, freeze},
+    {"freeze within calls", ANY_HOST, pause_calls},
+    {"slow execution", ANY_SITE, execute_slowly},
     {"new settings", ANY_SITE, reload},
     {"slow disk", ANY_SITE, slow_disk},
     {"full disk", ANY_SITE, fill_disk},

@@ -69,6 +69,7 @@ extern struct run {
     uint64_t far_us; /* the further one-way delay of the first user */
     bool prunes, has_small_limits, has_liars;
     bool has_lasting_faults; /* the faulty validators lie for ever, or else die for good */
+    uint64_t pauses_calls_until_us;
 } run;
 
 /* ---- run.c ---- */

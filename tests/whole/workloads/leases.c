@@ -63,6 +63,11 @@ static void give_back(struct worker *worker, struct apm2_held *held, struct past
     if (one_in(8)) {
         apm2_session_close(&worker->session);
         (void)apm2_lease_release(&held, NULL);
+    } else if (one_in(2)) {
+        (void)worker_await(
+            worker, "release",
+            apm2_call_release(&held, draw_timeout_ms(), worker_next_call(worker), &worker->detail),
+            "LEASE_LOST");
     } else {
         (void)worker_note(worker, "release", apm2_lease_release(&held, &worker->detail),
                           "LEASE_LOST");

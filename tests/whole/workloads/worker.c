@@ -78,9 +78,19 @@ struct apm2_call **worker_next_call(struct worker *worker)
     return &worker->call;
 }
 
+/* The program then finds the call's answer and its deadline at the same moment. */
+static void freeze_within_call(void)
+{
+    job_sleep(draw_scale(100, 20000));
+    this_host()->frozen_until_us =
+        least(true_us + draw_scale(500, 16000) * MS, run.trouble_until_us);
+}
+
 bool worker_await(struct worker *worker, const char *what, bool has_started, const char *refusals)
 {
     trace("#%d %s ...", (int)(worker - workers), what);
+    if (true_us < run.pauses_calls_until_us && one_in(3))
+        freeze_within_call();
     return worker_note(worker, what,
                        has_started && apm2_call_wait(worker->call, APM2_FOREVER) &&
                            apm2_call_result(worker->call, &worker->detail),
