@@ -42,7 +42,7 @@ static json_t *state_json(const char *state)
 /* The place has left the queue. */
 static json_t *grant_json(const struct reads *reads, const struct question *question)
 {
-    uint64_t now_ms = reads_now_ms(reads);
+    uint64_t now_ms = reads_state_ms(reads);
     uint64_t arrived_ms = now_ms - (clock_mono_ms() - question->arrived_ms);
     struct lease_view lease;
 

@@ -90,7 +90,8 @@ static struct page page_begin(const struct reads *reads, struct span args, const
                               struct buf *body)
 {
     buf_printf(body, "{\"%s\":[", name);
-    return (struct page){.reads = reads, .args = args, .body = body, .now_ms = reads_now_ms(reads)};
+    return (struct page){
+        .reads = reads, .args = args, .body = body, .now_ms = reads_state_ms(reads)};
 }
 
 static void page_add(struct page *page, struct row row)
@@ -219,7 +220,7 @@ enum apm_err query_lease_scope(const struct reads *reads, struct span args, stru
 {
     char name[ID_BYTES_MAX + 1], resource[EVENT_RESOURCE_MAX + 1];
     struct authority_question question = {
-        .space = space_of(args, name), .type = EVENT_LeaseIssued, .time_ms = reads_now_ms(reads)};
+        .space = space_of(args, name), .type = EVENT_LeaseIssued, .time_ms = reads_state_ms(reads)};
     uint32_t bytes;
 
     if (!query_key(args, "key", &question.actor) || !query_resource(args, resource)) {

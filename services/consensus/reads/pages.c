@@ -141,7 +141,7 @@ static void tell_position(struct reads *reads, const struct asker *asker)
 
     (void)snprintf(text, sizeof(text), "{\"at_height\":%llu,\"time_ms\":%llu}",
                    (unsigned long long)replica_height(reads->replica),
-                   (unsigned long long)reads_now_ms(reads));
+                   (unsigned long long)reads_state_ms(reads));
     reads_answer(reads, asker, APM_OK, log_text(text));
 }
 

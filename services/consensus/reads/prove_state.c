@@ -76,7 +76,7 @@ void prove_state(struct reads *reads, const struct asker *asker, enum claim_kind
     const struct authority *authority = replica_authority(reads->replica);
     struct claim claim = {.kind = kind};
     struct claim_signature own = {.height = replica_height(reads->replica),
-                                  .time_ms = reads_now_ms(reads)};
+                                  .time_ms = reads_state_ms(reads)};
     struct lease_view lease;
     char message[ID_BYTES_MAX + 32];
 

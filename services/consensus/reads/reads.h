@@ -68,6 +68,7 @@ struct reads {
     uint32_t n_lookups;     /* the store is looking for these */
     uint64_t rest_until_ms; /* until then others have their turn */
     uint64_t by_name_rest_until_ms;
+    uint64_t waited_ms; /* of the read that is being answered */
     struct reader_proofs proofs;
     struct parked *parked; /* of lease_await, which stands in no line */
 };
@@ -85,9 +86,12 @@ void reads_answer(struct reads *reads, const struct asker *asker, enum apm_err e
 void reads_refuse(struct reads *reads, const struct asker *asker, enum apm_err err,
                   const char *message, const char *hint);
 
-/* What depends on time is judged by the clock, for a block may come late, or never, to end a lease
- * or a capability; and not by this node's clock alone, which may be wrong. */
+/* The time by which a reader's rights are judged, because the block that ends a capability may come
+ * late. A peer's slow clock cannot hold it back. */
 uint64_t reads_now_ms(const struct reads *reads);
+/* The time by which an answer judges leases (READ 6): when the read arrived, by the validators'
+ * clocks. The state may lack renewals that were committed since. */
+uint64_t reads_state_ms(const struct reads *reads);
 
 /* The node's operators read everything, and every actor every namespace, unless genesis keeps a
  * namespace to those that hold a capability in it. */
