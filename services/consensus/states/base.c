@@ -12,12 +12,26 @@ bool base_is_copying(const struct states *states)
     return states->copy.step != BASE_IDLE;
 }
 
+/* With a full disk that block is stored only after pruning, which needs a base first. */
+static bool waits_for_later_block(const struct states *states, uint64_t height)
+{
+    const struct base_copy *copy = &states->copy;
+
+    return copy->step != BASE_IDLE && copy->step != BASE_SWEEP_AFTER &&
+           copy->file.manifest.height > height &&
+           copy->file.manifest.height > states->log->recorded_height;
+}
+
 enum apm_err base_copy_begin(struct states *states, uint64_t height)
 {
     const struct saved_state *state = state_book_at(&states->book, height);
 
     if (height != 0 && height == states->base_height)
         return APM_OK;
+    if (waits_for_later_block(states, height)) {
+        state_file_close(&states->copy.file);
+        states->copy.step = BASE_IDLE;
+    }
     if (base_is_copying(states))
         return APM_ERR_BUSY;
     if (state == NULL || !saved_state_is_certified(state) || height < states->base_height)

@@ -96,9 +96,9 @@ uint64_t certify_deadline(const struct states *states);
 
 /* Begins to copy the certified state at this height into the database, a piece at a time between
  * the commits. It is durable when `base_height` has that height. If base_is_copying() ends before,
- * the copy has failed and the log says why. OK also if it is the base already.
- * BUSY: another copy runs. NOT_FOUND: no such state has a certificate and a file, or it is below
- * the base. */
+ * the copy has failed and the log says why. OK also if it is the base already. It replaces the copy
+ * of a newer state whose block is not stored yet. BUSY: another copy runs. NOT_FOUND: no such state
+ * has a certificate and a file, or it is below the base. */
 WARN_UNUSED enum apm_err base_copy_begin(struct states *states, uint64_t height);
 bool base_is_copying(const struct states *states);
 /* For states.c: sends the next statement, and takes its result. */
