@@ -241,13 +241,15 @@ bool apm2_call_loss(struct apm2_held *held, struct apm2_call **ret_call,
 
 /* ---- release ---- */
 
+/* The outcome may have arrived together with the deadline, before the release has looked at it. */
 static void await_release(struct apm2_call *call, uint64_t now_ms)
 {
-    const struct release_report *report = call->state;
+    struct release_report *report = call->state;
+
+    if (call_is_late(call, now_ms))
+        release_report_close(report);
     bool is_applied =
         report->receipt.fate == APM2_FATE_FINAL && report->receipt.code == OUTCOME_APPLIED;
-
-    (void)now_ms;
     if (report->release == NULL)
         call_end(call, is_applied ? NULL : &report->why);
 }
@@ -260,17 +262,9 @@ static void stop_release(struct apm2_call *call)
     call->receipt = report->receipt;
 }
 
-static void explain_release(struct apm2_call *call, struct apm2_error_detail *ret_detail)
-{
-    struct release_report *report = call->state;
-
-    release_report_close(report);
-    *ret_detail = report->why;
-}
-
 static const struct call_kind release_kind = {.state_size = sizeof(struct release_report),
                                               .step = await_release,
-                                              .explain = explain_release,
+
                                               .stop = stop_release};
 
 struct apm2_call *call_release(struct apm2_held **held, uint64_t timeout_ms, enum call_mode mode,
