@@ -11,7 +11,7 @@ gateway_core = static_library('gateway_core', gateway_api_sources,
   'server/caller.c', 'server/callers.c', 'server/connection.c', 'server/connections.c',
   'server/exchange.c', 'server/handshakes.c', 'server/listeners.c', 'server/pending.c',
   'server/probe.c', 'server/request.c', 'server/router.c', 'server/server.c', 'server/stream.c',
-  'server/tls.c', 'server/url.c',
+  'server/renewal.c', 'server/tls.c', 'server/url.c',
   c_args: ['-DAPM2_VERSION="' + meson.project_version() + '"'],
   c_pch: precompiled,
   include_directories: root_inc, dependencies: gateway_deps)

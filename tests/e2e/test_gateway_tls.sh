@@ -101,6 +101,7 @@ for answer in 401:0x10001 000:0x100000000000000000001; do
     done
 done
 gateway_expect 200 "a name in its certificate" "$url/version" "${trust[@]}" -H 'Host: gw.example'
+gateway_expect 200 "an address before NAT" "$url/version" "${trust[@]}" -H 'Host: 10.96.0.7:443'
 gateway_expect 403 "another name" "$url/version" "${trust[@]}" -H 'Host: other.example'
 gateway_expect 200 "the bound listener" "http://$host:2381/v1/caller"
 grep -q alice body || fail "the listener is bound to another caller"
@@ -122,10 +123,15 @@ cp renewed.crt tls.crt
 kill -HUP "$GATEWAY_PID"
 wait_until 30 "half a renewal is refused" grep -q reload_refused tls.log
 gateway_expect 200 "the old certificate stays" "$url/version" "${trust[@]}"
-cp renewed.key tls.key
-kill -HUP "$GATEWAY_PID"
+touch tls.crt
+wait_until 30 "it is also refused without a signal" grep -q certificate_refused tls.log
+ln -sf renewed.key tls.key
 trust=(--cacert renewed.crt)
 wait_until 30 "the renewed certificate" gateway_answers 200 "$url/version" "${trust[@]}"
+expiry=$(date +%s -d "$(openssl x509 -in renewed.crt -noout -enddate | cut -d = -f 2)")
+gateway_expect 200 "the metrics" "http://$host:9475/metrics"
+grep -q "^apm2_gateway_certificate_expiry_seconds.* $expiry\$" body || fail "no expiry at $expiry"
+grep -q '^apm2_gateway_ready.* 1$' body || fail "the metrics do not say that it is ready"
 gateway_expect 200 "a put" "$url/v3/kv/put" -d '{"key":"aw=="}' "${trust[@]}" \
     --cert client.crt --key client.key
 wait_until 30 "the stream outlasts the renewal" grep -q events kept.stream

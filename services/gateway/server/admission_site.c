@@ -1,5 +1,6 @@
 #include <stdio.h>
 #include <strings.h>
+#include <arpa/inet.h>
 
 #include "services/gateway/server/admission.h"
 #include "services/gateway/server/exchange_state.h"
@@ -21,7 +22,15 @@ static struct url local_url(const struct connection *connection)
     return url;
 }
 
-/* The port may differ from the listener's, behind a tunnel or a container's published port. */
+static bool is_address(const char *host)
+{
+    struct in6_addr address;
+
+    return inet_pton(AF_INET, host, &address) == 1 || inet_pton(AF_INET6, host, &address) == 1;
+}
+
+/* This guards against DNS rebinding, which needs a name. Address and port may differ from the
+ * listener's: behind NAT, a tunnel, a published port or a Kubernetes Service. */
 static bool is_own_host(const struct exchange *exchange, const struct url *named)
 {
     const struct connection *connection = exchange->connection;
@@ -30,7 +39,7 @@ static bool is_own_host(const struct exchange *exchange, const struct url *named
     for (uint32_t i = 0; i < urls->n; i++)
         if (strcmp(urls->list[i].host, named->host) == 0)
             return true;
-    return url_is_loopback(named) || strcmp(local_url(connection).host, named->host) == 0 ||
+    return url_is_loopback(named) || is_address(named->host) ||
            (connection->tls != NULL && tls_names_host(connection->tls, named->host));
 }
 

@@ -29,17 +29,13 @@ static enum apm_err read_urls(const struct conf *conf, struct urls *ret_urls,
 static enum apm_err apply_settings(struct server *server, struct error_detail *ret_detail)
 {
     const struct conf *conf = server->env->conf;
-    struct tls *tls = NULL;
     struct urls urls = {0};
 
     enum apm_err err = read_urls(conf, &urls, ret_detail);
     if (err == APM_OK && listeners_use_tls(&server->listeners))
-        err = tls_read(conf_str(conf, SETTING_gateway_tls_certificate),
-                       conf_str(conf, SETTING_gateway_tls_key), &tls, ret_detail);
+        err = renewal_load(server, ret_detail);
     if (err != APM_OK)
         return err;
-    tls_unref(&server->tls);
-    server->tls = tls;
     server->urls = urls;
     for (uint32_t i = 0; i < urls.n; i++) {
         url_print(&urls.list[i], server->url_texts[i]);
@@ -90,6 +86,7 @@ static void set_gauges(void *state)
         n_requests += server->callers.list[i]->n_requests;
         n_watches += server->callers.list[i]->n_watches;
     }
+    metric_set(metrics, METRIC_gateway_ready, server->probe.is_ok);
     metric_set(metrics, METRIC_gateway_callers, (double)n_callers);
     metric_set(metrics, METRIC_gateway_requests, (double)n_requests);
     metric_set(metrics, METRIC_gateway_watches, (double)n_watches);

@@ -11,6 +11,7 @@
 #include "services/gateway/server/callers.h"
 #include "services/gateway/server/connections.h"
 #include "services/gateway/server/probe.h"
+#include "services/gateway/server/renewal.h"
 
 /* Of each caller. */
 struct server_limits {
@@ -36,6 +37,7 @@ struct server {
     struct listeners listeners;
     struct connections connections;
     struct probe probe;
+    struct renewal renewal;
     struct list unparsed; /* exchanges whose large bodies wait for requests_turn */
     struct list over;     /* exchanges whose state has yet to be released */
 

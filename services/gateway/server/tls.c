@@ -113,7 +113,7 @@ enum apm_err tls_read(const char *certificate_path, const char *key_path, struct
     warn_if_exposed(key_path);
     if (!is_in_date(tls->certificate))
         LOG_WARN("certificate_out_of_date", F_STR("path", certificate_path),
-                 F_STR("hint", "clients will refuse it: replace it, then reload the gateway"));
+                 F_STR("hint", "clients will refuse it: replace the file"));
     *ret_tls = tls;
     return APM_OK;
 }
@@ -178,6 +178,11 @@ bool tls_is_established(gnutls_session_t session)
 
     gnutls_free(description);
     return is_established;
+}
+
+int64_t tls_expiry_s(const struct tls *tls)
+{
+    return gnutls_x509_crt_get_expiration_time(tls->certificate);
 }
 
 bool tls_names_host(const struct tls *tls, const char *host)

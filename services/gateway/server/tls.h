@@ -26,6 +26,9 @@ void tls_unref(struct tls **tls);
 struct tls *tls_serve(struct tls *tls, gnutls_session_t session, bool asks_for_certificate);
 bool tls_is_established(gnutls_session_t session);
 
+/* In Unix time. */
+int64_t tls_expiry_s(const struct tls *tls);
+
 /* The certificate is for this name or address. */
 bool tls_names_host(const struct tls *tls, const char *host);
 

@@ -1,0 +1,62 @@
+#include "services/gateway/server/renewal.h"
+
+#include <sys/stat.h>
+
+#include "common/platform/os/log.h"
+#include "services/gateway/server/server.h"
+#include "services/gateway/server/timers.h"
+
+#define POLL_MS 1000u
+
+static struct renewal_stamp stamp_now(const struct conf *conf)
+{
+    const enum setting paths[] = {SETTING_gateway_tls_certificate, SETTING_gateway_tls_key};
+    struct renewal_stamp stamp = {0};
+    struct stat status;
+
+    for (size_t i = 0; i < N_ELEMENTS(paths); i++) {
+        if (stat(conf_str(conf, paths[i]), &status) != 0)
+            continue;
+        stamp.files[i].inode = status.st_ino;
+        stamp.files[i].size = (uint64_t)status.st_size;
+        stamp.files[i].changed_ns =
+            (uint64_t)status.st_ctim.tv_sec * 1000000000u + (uint64_t)status.st_ctim.tv_nsec;
+    }
+    return stamp;
+}
+
+/* The files must rest for one poll, or a chain could be read while it is half written. */
+static void poll_files(void *state)
+{
+    struct server *server = state;
+    struct renewal *renewal = &server->renewal;
+    const struct renewal_stamp now = stamp_now(server->env->conf);
+    bool is_at_rest = memcmp(&now, &renewal->seen, sizeof(now)) == 0;
+    struct error_detail detail = {""};
+
+    renewal->seen = now;
+    if (!is_at_rest || memcmp(&now, &renewal->tried, sizeof(now)) == 0)
+        timer_set(&renewal->timer, server, POLL_MS, poll_files, server);
+    else if (renewal_load(server, &detail) == APM_OK)
+        LOG_INFO("certificate_renewed");
+    else
+        LOG_ERROR("certificate_refused", F_STR("detail", detail.text),
+                  F_STR("hint", "the old certificate stays in use until the files are corrected"));
+}
+
+enum apm_err renewal_load(struct server *server, struct error_detail *ret_detail)
+{
+    const struct conf *conf = server->env->conf;
+    struct tls *tls = NULL;
+
+    server->renewal.tried = stamp_now(conf);
+    timer_set(&server->renewal.timer, server, POLL_MS, poll_files, server);
+    enum apm_err err = tls_read(conf_str(conf, SETTING_gateway_tls_certificate),
+                                conf_str(conf, SETTING_gateway_tls_key), &tls, ret_detail);
+    if (err != APM_OK)
+        return err;
+    tls_unref(&server->tls);
+    server->tls = tls;
+    metric_set(server->env->metrics, METRIC_gateway_certificate_expiry, (double)tls_expiry_s(tls));
+    return APM_OK;
+}
