@@ -51,8 +51,12 @@ is_whole n2
 prune n1
 configure n1 ledger_retention=all
 files=("$archive"/blocks-*)
-rm "${files[1]}"
 configure n3 ledger_retention=all
+mkdir "$WORK/empty"
+refused 'no archive files' apm2 --node n3 ledger refill "$WORK/empty"
+truncate --size=-2000 "${files[1]}"
+refused "${files[1]##*/}: " apm2 --node n3 ledger refill "$archive"
+rm "${files[1]}"
 refused 'it has a hole' apm2 --node n3 ledger refill "$archive"
 must apm2 --node n3 ledger verify-chain
 keep_little n1 ledger_refill=true

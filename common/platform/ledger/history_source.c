@@ -45,6 +45,7 @@ struct history_files {
     const char *path;
     const struct hash *chain;
     struct ledger_reader *reader;
+    char *archive_file; /* the path of the open file, if it is one of an archive */
     struct wire_message record;
     size_t n_bookmarks;
     struct ledger_bookmark *bookmarks; /* where pages begin, ascending */
@@ -56,6 +57,16 @@ static void add_bookmark(struct history_files *files, struct ledger_bookmark boo
     files->bookmarks[files->n_bookmarks++] = bookmark;
 }
 
+/* The caller's message names only the archive's folder. */
+static enum apm_err name_file(const struct history_files *files, enum apm_err err,
+                              struct ledger_error *error)
+{
+    if (err == APM_OK || files->archive_file == NULL)
+        return err;
+    const struct ledger_error why = *error;
+    return ledger_fail(error, err, "%s: %s", strrchr(files->archive_file, '/') + 1, why.message);
+}
+
 static enum apm_err open_with(struct history_files *files, uint64_t height,
                               struct ledger_error *error)
 {
@@ -64,17 +75,22 @@ static enum apm_err open_with(struct history_files *files, uint64_t height,
 
     ledger_reader_close(&files->reader);
     files->n_bookmarks = 0;
+    free(files->archive_file);
+    files->archive_file = NULL;
     if (stat(files->path, &info) != 0 || !S_ISDIR(info.st_mode))
         return ledger_reader_open(files->path, files->chain, &files->reader, error);
     enum apm_err err = archive_list_read(files->path, &list, error);
     const struct archive_file *file = archive_list_find(&list, height);
-    if (file != NULL)
-        err = ledger_reader_open_archive(archive_path_of(files->path, file).text, files->chain,
-                                         &files->reader, error);
-    else if (err == APM_OK)
+    if (file != NULL) {
+        files->archive_file = mem_strdup(archive_path_of(files->path, file).text);
+        err = ledger_reader_open_archive(files->archive_file, files->chain, &files->reader, error);
+    } else if (err == APM_OK && list.n == 0) {
+        err = ledger_fail(error, APM_ERR_NOT_FOUND, "the folder has no archive files (blocks-*)");
+    } else if (err == APM_OK) {
         err = ledger_fail(
             error, APM_ERR_NOT_FOUND, "it has a hole: no file has the blocks %llu to %llu",
             (unsigned long long)archive_list_hole(&list, height).first, (unsigned long long)height);
+    }
     archive_list_release(&list);
     return err;
 }
@@ -87,7 +103,7 @@ static enum apm_err begin(void *context, uint64_t last, struct anchor *ret_from,
     enum apm_err err = open_with(files, last, error);
 
     if (err != APM_OK)
-        return err;
+        return name_file(files, err, error);
     ret_from->height = 0;
     do {
         before = ledger_reader_tell(files->reader);
@@ -103,7 +119,7 @@ static enum apm_err begin(void *context, uint64_t last, struct anchor *ret_from,
                            "it lacks block %llu: it has those above %llu and up to %llu",
                            (unsigned long long)last, (unsigned long long)ret_from->height,
                            (unsigned long long)end);
-    return err;
+    return name_file(files, err, error);
 }
 
 static enum apm_err read_page(void *context, uint64_t first, uint64_t last, struct buf *ret_page,
@@ -127,7 +143,7 @@ static enum apm_err read_page(void *context, uint64_t first, uint64_t last, stru
                               (unsigned long long)height);
     }
     add_bookmark(files, ledger_reader_tell(files->reader));
-    return err;
+    return name_file(files, err, error);
 }
 
 struct history_source history_files_open(const char *path, const struct hash *chain)
@@ -144,6 +160,7 @@ void history_files_close(struct history_source *source)
     struct history_files *files = source->context;
 
     ledger_reader_close(&files->reader);
+    free(files->archive_file);
     free(files->bookmarks);
     free(files);
     source->context = NULL;

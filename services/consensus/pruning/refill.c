@@ -97,7 +97,7 @@ static struct ledger_error explain_failure(const struct pruner *pruner)
         (void)ledger_fail(&why, job->err, "%s is of no use: %s", name_of_refused(pruner),
                           job->refusal.message);
     else
-        (void)ledger_fail(&why, job->err, "no peer has them%s",
+        (void)ledger_fail(&why, job->err, "no peer has them in its database%s",
                           n_asked + 1 < pruner->roster->members->n
                               ? ", except perhaps one that is away or runs version 0.2.0"
                               : "");
