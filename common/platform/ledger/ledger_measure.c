@@ -25,7 +25,8 @@ static const struct db_statement is_old = {
 
 static const struct db_statement file_bytes = {
     .sql = "SELECT sum(pg_total_relation_size(name::regclass))::bigint"
-           " FROM unnest('{block,committed,segment,bundle_index,ledger_anchor}'::text[]) AS name"};
+           " FROM unnest('{block,committed,segment,bundle_index,ledger_anchor,name_index}'"
+           " ::text[]) AS name"};
 
 enum apm_err ledger_measure_extend(struct db_console *console, uint64_t last, uint64_t bytes,
                                    struct ledger_extent *extent, struct ledger_error *ret_error)

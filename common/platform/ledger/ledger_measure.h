@@ -7,9 +7,12 @@
 #include "common/platform/ledger/ledger_console.h"
 
 /* What a row of block_v1 takes in PostgreSQL's files: its long columns as they are stored, and a
- * measured constant each for its other rows and index entries, and for those of each bundle. */
+ * measured constant each for its other rows and index entries, and for those of each bundle.
+ * The index of names is written later, so it is estimated at 8 bytes an event. An event has a byte
+ * of `outcomes`, and about a hundred of the bundles. */
 #define LEDGER_BLOCK_BYTES_SQL                                                                     \
     "(800 + coalesce(pg_column_size(proposal) + pg_column_size(bundles) + 170 * n_bundles, 0)"     \
+    " + least(coalesce(n_bytes, 0) / 12, 8 * octet_length(outcomes))"                              \
     " + coalesce(pg_column_size(proof), 0) + pg_column_size(outcomes))::bigint"
 
 /* The blocks above `after`, up to `last`. */

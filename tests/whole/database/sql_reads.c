@@ -353,8 +353,10 @@ static void bracket_age(struct sql_call *call)
 
 static uint64_t bytes_of_block(const struct span *b, const struct span *c)
 {
+    const uint64_t by_bytes = cell_number(b[B_N_BYTES]) / 12, by_events = 8 * c[C_OUTCOMES].size;
+
     return 810 + b[B_PROPOSAL].size + b[B_BUNDLES].size + 170 * cell_number(b[B_N_BUNDLES]) +
-           c[C_PROOF].size + c[C_OUTCOMES].size;
+           (by_bytes < by_events ? by_bytes : by_events) + c[C_PROOF].size + c[C_OUTCOMES].size;
 }
 
 static void sum_bytes(struct sql_call *call)
