@@ -1,6 +1,6 @@
 # Everything that meets the world.
 platform_sources = files(
-  'os/beat.c',
+  'os/beat.c', 'os/socket_loan.c',
   'os/blocking_call.c', 'os/buf.c', 'os/clock.c', 'os/descriptors.c', 'os/disk_room.c', 'os/draft_file.c', 'os/explain.c', 'os/file.c', 'os/file_note.c', 'os/lock.c', 'os/log.c', 'os/loop.c',
   'os/heap_trim.c', 'os/import_table.c', 'os/listener.c', 'os/mem.c', 'os/new_file.c', 'os/slot_file.c', 'os/supervisor.c', 'os/text_file.c', 'os/thread.c',
   'json/canonical_json.c', 'json/edits_json.c', 'json/event_json.c', 'json/json_field.c', 'json/json_file.c',
@@ -38,7 +38,7 @@ node_platform_sources = files(
   'metric/metric.c', 'metric/metric_mirror.c', 'metric/metric_print.c', 'metric/metric_process.c',
   'metric/metric_window.c',
   'http/http.c', 'http/http_guard.c',
-  'service/admin.c', 'service/admin_ask.c', 'service/admin_json.c', 'service/crash_count.c', 'service/observation_client.c',
+  'service/admin.c', 'service/admin_ask.c', 'service/admin_json.c', 'service/confinement.c', 'service/crash_count.c', 'service/observation_client.c',
   'service/pause_file.c', 'service/probe.c', 'service/sibling.c',
   'service/program.c', 'service/service.c', 'service/service_flags.c', 'service/service_health.c',
   'service/cluster_files.c', 'service/observation_json.c',

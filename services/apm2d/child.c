@@ -27,6 +27,7 @@ static uint32_t any_number(void)
 
 static void launch(struct child *child, uint64_t now_ms)
 {
+    sandbox_plan(&child->sandbox);
     pid_t pid = spawn(child);
     if (pid < 0) {
         LOG_ERROR("cannot_fork", F_STR("of", child->node), F_STR("what", child->service));
@@ -82,9 +83,10 @@ void child_restart(struct child *child, uint64_t now_ms)
 }
 
 /* Before it is ready it may not handle the signal yet, and would be killed by it. */
-void child_reload(const struct child *child)
+void child_reload(struct child *child)
 {
-    if (child->has_reload && child->policy.state == PROCESS_UP)
+    if (child->has_reload && child->policy.state == PROCESS_UP &&
+        sandbox_admits_reload(&child->sandbox))
         (void)kill(child->pid, SIGHUP);
 }
 
@@ -197,6 +199,11 @@ void child_said(struct child *child, const char *words, uint64_t now_ms)
 
 void child_turn(struct child *child, uint64_t now_ms)
 {
+    if (child->policy.state == PROCESS_UP && sandbox_is_outdated(&child->sandbox, now_ms)) {
+        LOG_INFO("sandbox_outdated", F_STR("what", child->service),
+                 F_STR("meaning", "restarting it, so that it can read a file that was replaced"));
+        child_restart(child, now_ms);
+    }
     obey(child, restart_policy_turn(&child->policy, now_ms), now_ms);
 }
 

@@ -14,6 +14,7 @@
 #include "common/pure/base/err.h"
 #include "common/pure/base/ids.h"
 #include "services/apm2d/restart_policy.h"
+#include "services/apm2d/sandbox.h"
 
 #include <sys/types.h>
 
@@ -33,6 +34,7 @@ struct child {
     bool has_reload;   /* it reloads its settings on SIGHUP */
     bool is_held;      /* it was stopped alone, and does not start with its node */
 
+    struct sandbox sandbox;
     struct restart_policy policy;          /* its rules are the owner's to set */
     pid_t pid;                             /* while restart_policy_has_process */
     bool is_killed;                        /* kill_signal was tried */
@@ -51,7 +53,7 @@ void child_stop(struct child *child, uint64_t now_ms);
 void child_restart(struct child *child, uint64_t now_ms);
 
 /* Hands SIGHUP on to a child that is up. */
-void child_reload(const struct child *child);
+void child_reload(struct child *child);
 
 /* True when the pid was this child's. */
 bool child_exited(struct child *child, pid_t pid, int status, uint64_t now_ms);

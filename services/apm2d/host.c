@@ -1,11 +1,15 @@
 #include "services/apm2d/host.h"
 
 #include <unistd.h>
+#include <stdlib.h>
 
 #include "common/platform/conf/conf.h"
 #include "common/platform/os/file.h"
 #include "common/platform/os/log.h"
 #include "services/apm2d/watcher.h"
+#include "common/platform/os/mem.h"
+#include "common/platform/os/supervisor.h"
+#include "common/platform/os/socket_loan.h"
 
 static enum apm_err read_settings(const char *config, struct conf **ret_conf)
 {
@@ -22,8 +26,13 @@ static enum apm_err read_settings(const char *config, struct conf **ret_conf)
     return err;
 }
 
-int host_run(const char *config)
+int host_run(const char *config, const char *service)
 {
+    if (service != NULL && node_service_find(service) == NODE_SERVICE_END) {
+        LOG_ERROR("no_such_service", F_STR("name", service),
+                  F_STR("hint", "see: apm2 service list"));
+        return apm_err_exit(APM_ERR_USAGE);
+    }
     struct conf *conf = NULL;
     enum apm_err err = read_settings(config, &conf);
     if (err != APM_OK)
@@ -31,10 +40,13 @@ int host_run(const char *config)
 
     struct process_table_source source = {
         .config = config,
+        .only = service,
         .node = conf_str(conf, SETTING_node),
         .data_dir = conf_str(conf, SETTING_data_dir),
     };
-    const char *run_dir = conf_str(conf, SETTING_run_dir);
+    const char *shared = conf_str(conf, SETTING_run_dir);
+    char *run_dir =
+        service != NULL ? mem_printf(SUPERVISOR_SERVICE_DIR, shared, service) : mem_strdup(shared);
     log_init("apm2d", source.node);
     log_set_level((enum log_level)conf_word(conf, SETTING_log_level));
     log_set_format((enum log_format)conf_word(conf, SETTING_log_format));
@@ -43,6 +55,16 @@ int host_run(const char *config)
         LOG_ERROR("run_dir_unusable", F_STR("run_dir", run_dir), F_ERR(err),
                   F_STR("hint", "create it, or set run_dir"));
     int code = err == APM_OK ? watcher_run(run_dir, &source) : apm_err_exit(err);
+    free(run_dir);
     conf_destroy(&conf);
     return code;
+}
+
+int host_lend_sockets(const char *path)
+{
+    const int why = socket_loan_serve(path);
+
+    log_init("apm2d", "");
+    LOG_ERROR("cannot_lend", F_STR("path", path), F_STR("why", strerror(why)));
+    return apm_err_exit(APM_ERR_IO);
 }

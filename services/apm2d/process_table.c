@@ -30,6 +30,9 @@ void process_table_destroy(struct process_table **table)
         return;
     for (uint32_t i = 0; i < (*table)->n_strings; i++)
         free((*table)->strings[i]);
+    for (uint32_t i = 0; i < (*table)->n; i++)
+        for (uint32_t j = 0; j < CHILDREN_N; j++)
+            sandbox_release(&(*table)->nodes[i].children[j].sandbox);
     free(*table);
     *table = NULL;
 }
@@ -125,6 +128,8 @@ enum apm_err process_table_want_service(struct table_node *node, enum node_servi
                                         enum node_want want, uint64_t now_ms)
 {
     struct child *child = &node->children[CHILD_SERVICES + service];
+    if (!child_exists(child))
+        return APM_ERR_NOT_FOUND;
     if (node->want != WANT_UP)
         return APM_ERR_REJECTED;
     child->is_held = want == WANT_DOWN;
@@ -266,7 +271,7 @@ void process_table_heard(struct process_table *table, pid_t pid, const char *wor
     }
 }
 
-void process_table_reload(const struct process_table *table)
+void process_table_reload(struct process_table *table)
 {
     for (uint32_t i = 0; i < table->n; i++) {
         for (uint32_t j = 0; j < CHILDREN_N; j++)

@@ -71,7 +71,7 @@ void process_table_reap(struct process_table *table, uint64_t now_ms);
 /* A message of a child. Messages of other processes are ignored. */
 void process_table_heard(struct process_table *table, pid_t pid, const char *words,
                          uint64_t now_ms);
-void process_table_reload(const struct process_table *table);
+void process_table_reload(struct process_table *table);
 bool process_table_is_down(const struct process_table *table);
 
 struct process_summary {

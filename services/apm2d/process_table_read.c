@@ -162,13 +162,36 @@ static enum apm_err read_dev(struct layout *layout, struct error_detail *ret_det
     return err;
 }
 
+/* Migrations and backups are the business of the apm2d that can stop consensus. */
+static void keep_only(struct table_node *node, enum node_service service)
+{
+    for (uint32_t i = CHILD_MIGRATE; i < CHILDREN_N; i++)
+        if ((i == CHILD_MIGRATE ? CHILD_CONSENSUS : i) != CHILD_SERVICES + service)
+            node->children[i].argv[0] = NULL;
+}
+
+static void plan_sandboxes(struct table_node *node, const char *config)
+{
+    for (enum node_service i = 0; i < NODE_SERVICE_END; i++)
+        if (i != NODE_SERVICE_CONSENSUS)
+            node->children[CHILD_SERVICES + i].sandbox =
+                (struct sandbox){.config = config, .has_feed_keys = i == NODE_SERVICE_ANTI_ENTROPY};
+}
+
 static enum apm_err read_host(struct layout *layout, struct error_detail *ret_detail)
 {
     struct table_node *node = process_table_add(layout->table, layout->source->node);
     layout->config = process_table_keep(layout->table, layout->source->config, "");
     node->backup = process_table_keep(layout->table, layout->source->data_dir, "/ledger.db");
     enum apm_err err = lay_out_migrate(layout, &node->children[CHILD_MIGRATE], ret_detail);
-    return err == APM_OK ? lay_out_services(layout, node, ret_detail) : err;
+    if (err == APM_OK)
+        err = lay_out_services(layout, node, ret_detail);
+    /* A container of one service has only the keys that are mounted into it. */
+    if (layout->source->only != NULL)
+        keep_only(node, node_service_find(layout->source->only));
+    else
+        plan_sandboxes(node, layout->config);
+    return err;
 }
 
 enum apm_err process_table_read(const struct process_table_source *source,

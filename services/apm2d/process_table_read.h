@@ -14,6 +14,7 @@ struct process_table_source {
     const char *config;   /* a node's configuration, and */
     const char *node;     /* its name, and */
     const char *data_dir; /* where a backup of its ledger may lie */
+    const char *only;     /* the one service to supervise; NULL: all */
 };
 
 WARN_UNUSED enum apm_err process_table_read(const struct process_table_source *source,

@@ -93,6 +93,7 @@ _Noreturn static void run(const struct child *child, pid_t parent)
     (void)prctl(PR_SET_PDEATHSIG, child->orphan_signal);
     if (getppid() != parent)
         _exit(EXIT_NOT_PREPARED);
+    sandbox_enter(&child->sandbox);
     (void)execv(child->argv[0], (char *const *)(uintptr_t)child->argv);
     (void)dprintf(STDERR_FILENO, "cannot run %s: errno %d\n", child->argv[0], errno);
     _exit(EXIT_NOT_RUN);

@@ -62,6 +62,15 @@ static double disk_free(const struct conf *conf)
     return (double)least;
 }
 
+static void show_crashes(const struct service_env *env)
+{
+    struct crash_facts crashes[SERVICES_MAX];
+
+    crash_count_read(env->run_dir, crashes);
+    for (enum sibling i = 0; i < SIBLINGS_N; i++)
+        metric_set_at(env->metrics, METRIC_service_crashes, i, crashes[i].n_in_a_row);
+}
+
 static void answer_metrics(void *arg, const struct http_request *request,
                            struct http_answer *answer)
 {
@@ -72,6 +81,7 @@ static void answer_metrics(void *arg, const struct http_request *request,
     for (enum sibling i = 0; i < SIBLINGS_ASKED; i++)
         parts[i] = exporter->polls[i].mirror;
     parts[SIBLING_METRICS_EXPORTER] = exporter->env->metrics;
+    show_crashes(exporter->env);
     metric_set(exporter->env->metrics, METRIC_backup_time, backup_time_s(exporter));
     metric_set(exporter->env->metrics, METRIC_disk_free, disk_free(exporter->env->conf));
     answer->content_type = metric_content_type(format);

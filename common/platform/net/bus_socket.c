@@ -2,10 +2,13 @@
 
 #include <errno.h>
 #include <sodium.h>
+#include <arpa/inet.h>
 
 #include "common/platform/net/name_lookup.h"
 #include "common/platform/net/zmq_hooks.h"
 #include "common/pure/base/must.h"
+#include "common/platform/os/listener.h"
+#include "common/platform/os/socket_loan.h"
 
 #define HANDSHAKE_MS 3000
 #define LINGER_MS 1000
@@ -72,6 +75,27 @@ static void set_family(void *socket, const char *number)
     bus_socket_set_int(socket, ZMQ_IPV6, strchr(number, ':') != NULL);
 }
 
+/* Has the next zmq_bind take over a lent socket. False: see errno. */
+static bool use_lent_socket(void *socket, const char *number, uint16_t port)
+{
+    struct sockaddr_in v4 = {.sin_family = AF_INET, .sin_port = htons(port)};
+    struct sockaddr_in6 v6 = {.sin6_family = AF_INET6, .sin6_port = htons(port)};
+    int fd = -1, why = EINVAL, backlog = 0;
+    size_t size = sizeof(backlog);
+
+    if (inet_pton(AF_INET, listener_address(number), &v4.sin_addr) == 1)
+        why = listener_open((const struct sockaddr *)&v4, sizeof(v4), &fd);
+    else if (inet_pton(AF_INET6, number, &v6.sin6_addr) == 1)
+        why = listener_open((const struct sockaddr *)&v6, sizeof(v6), &fd);
+    errno = why;
+    if (why != 0)
+        return false;
+    MUST(zmq_getsockopt(socket, ZMQ_BACKLOG, &backlog, &size) == 0);
+    (void)listen(fd, backlog);
+    bus_socket_set_int(socket, ZMQ_USE_FD, fd);
+    return true;
+}
+
 enum apm_err bus_socket_bind(void *socket, const char *address, uint16_t port,
                              struct error_detail *ret_detail)
 {
@@ -86,7 +110,8 @@ enum apm_err bus_socket_bind(void *socket, const char *address, uint16_t port,
     const char *number = own.n > 0 ? own.text[0] : address;
     bus_endpoint(number, port, endpoint);
     set_family(socket, number);
-    if (zmq_bind(socket, endpoint) == 0)
+    if ((!socket_loan_is_wanted() || use_lent_socket(socket, number, port)) &&
+        zmq_bind(socket, endpoint) == 0)
         return APM_OK;
 
     switch (errno) {

@@ -32,5 +32,7 @@ void disk_of_database(const char *data_dir, char *ret_dir, size_t capacity)
 
     (void)snprintf(ret_dir, capacity, "%.*s/pg", size, data_dir);
     if (access(ret_dir, F_OK) != 0)
+        (void)snprintf(ret_dir, capacity, "%s/postgresql", data_dir);
+    if (access(ret_dir, F_OK) != 0)
         (void)snprintf(ret_dir, capacity, "/var/lib/postgresql");
 }

@@ -22,7 +22,8 @@ bool disk_room_of(const char *dir, struct disk_room *ret_room);
 bool disk_is_full(const struct disk_room *room);
 
 /* Where the node's PostgreSQL keeps its data, as far as others than its administrators know: in a
- * development cluster beside data_dir, and on Debian all servers in one place. */
+ * development cluster beside data_dir, in containers inside it, and on Debian all servers in one
+ * place. */
 void disk_of_database(const char *data_dir, char *ret_dir, size_t capacity);
 
 #endif

@@ -6,6 +6,8 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "common/platform/os/socket_loan.h"
+
 #define BACKLOG 64
 
 const char *listener_address(const char *setting)
@@ -22,7 +24,7 @@ const char *listener_address(const char *setting)
 int listener_open(const struct sockaddr *address, socklen_t size, int *ret_fd)
 {
     const int on = 1, off = 0;
-    int fd = socket(address->sa_family, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
+    int fd = socket_loan_take(address->sa_family);
     if (fd < 0)
         return errno;
     bool is_listening = (address->sa_family != AF_INET6 ||

@@ -8,6 +8,7 @@
 #include <sys/socket.h>
 #include <sys/un.h>
 #include <unistd.h>
+#include <limits.h>
 
 /* The size of the address; 0: there is no supervisor, or not one behind a local socket. */
 static socklen_t find_supervisor(struct sockaddr_un *ret_address)
@@ -46,10 +47,24 @@ bool supervisor_tell(const char *format, ...)
     return is_heard;
 }
 
+static bool is_named_like_host(void)
+{
+    const char *node = getenv("APM2_NODE");
+    char host[HOST_NAME_MAX + 1] = "";
+
+    return node != NULL && gethostname(host, sizeof(host)) == 0 && strcmp(host, node) == 0;
+}
+
 enum host_kind supervisor_host(void)
 {
+    const char *platform = getenv(SUPERVISOR_PLATFORM);
+
     if (getenv(SUPERVISOR_DEVELOPMENT) != NULL)
         return HOST_DEVELOPMENT;
+    if (platform != NULL && strcmp(platform, "compose") == 0)
+        return HOST_COMPOSE;
+    if (platform != NULL && strcmp(platform, "kubernetes") == 0)
+        return is_named_like_host() ? HOST_NAMED_POD : HOST_LABELLED_POD;
     /* As sd_booted(3) does. */
     return access("/run/systemd/system", F_OK) == 0 ? HOST_SYSTEMD : HOST_CONTAINER;
 }

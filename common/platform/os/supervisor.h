@@ -25,6 +25,12 @@ bool supervisor_tell(const char *format, ...) __attribute__((format(printf, 1, 2
 /* apm2d sets it for the nodes of a development cluster. */
 #define SUPERVISOR_DEVELOPMENT "APM2_DEVELOPMENT"
 
+/* The files in deploy/ set it to "compose" or "kubernetes". */
+#define SUPERVISOR_PLATFORM "APM2_PLATFORM"
+
+/* Where an apm2d of one service has its sockets: a format for run_dir and the service's name. */
+#define SUPERVISOR_SERVICE_DIR "%s/%s.d"
+
 /* How this process is run, and so what to type about it. */
 enum host_kind supervisor_host(void);
 

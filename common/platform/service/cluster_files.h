@@ -21,7 +21,7 @@ struct error_detail;
 
 struct cluster_node {
     char name[ID_BYTES_MAX + 1];
-    char address[64];
+    char address[256];
     char dir[CLUSTER_PATH_MAX];     /* "" outside a development cluster */
     char run_dir[CLUSTER_PATH_MAX]; /* "" = it runs on another host */
     char config[CLUSTER_PATH_MAX];

@@ -5,6 +5,7 @@
 #include "common/platform/os/supervisor.h"
 #include "common/platform/service/admin_json.h"
 #include "common/pure/base/must.h"
+#include "common/platform/service/confinement.h"
 
 #include <inttypes.h>
 #include <stdarg.h>
@@ -221,11 +222,21 @@ static enum apm_err query_metrics(void *state, struct span args_json, struct buf
     return APM_OK;
 }
 
+static enum apm_err query_confinement(void *state, struct span args_json, struct buf *ret_body)
+{
+    const struct service_health *health = state;
+
+    (void)args_json;
+    confinement_describe(health->env->conf, ret_body);
+    return APM_OK;
+}
+
 const struct admin_query *service_health_queries(void)
 {
     static const struct admin_query queries[] = {
         {"service", "readiness and all counters", query_service, NULL},
         {"metrics", "counts and latencies of the last minutes", query_metrics, NULL},
+        {"confinement", "access to the signing key, and the memory limit", query_confinement, NULL},
         {NULL, NULL, NULL, NULL}};
     return queries;
 }

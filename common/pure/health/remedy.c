@@ -37,11 +37,33 @@ static const char *const commands[REMEDY_END][KINDS] = {
                           "iostat -x 1 5  # on the host of the containers of NODE"},
 };
 
+/* Where these have no command, that of HOST_CONTAINER applies. */
+static const char *const compose_commands[REMEDY_END] = {
+    [REMEDY_LOOK] = "docker-compose exec NODE apm2 service list",
+    [REMEDY_START] = "docker-compose start",
+    [REMEDY_RESTART] = "docker-compose restart NODE",
+    [REMEDY_STOP] = "docker-compose stop NODE",
+    [REMEDY_LOG] = "docker-compose logs --tail 100 NODE-consensus",
+    [REMEDY_LOG_REFUSED] = "docker-compose logs NODE-consensus | grep -i \"rejected\\|invalid\"",
+    [REMEDY_LOG_LATE] = "docker-compose logs NODE-consensus | grep -i timeout",
+    [REMEDY_DATABASE] = "docker-compose logs --tail 100 NODE-postgres",
+};
+static const char *const pod_commands[REMEDY_END] = {
+    [REMEDY_LOOK] = "kubectl describe pod NODE",
+    [REMEDY_START] = "kubectl describe pod NODE",
+    [REMEDY_RESTART] = "kubectl delete pod NODE",
+    [REMEDY_LOG] = "kubectl logs NODE -c consensus --tail 100",
+    [REMEDY_LOG_REFUSED] =
+        "kubectl logs NODE -c consensus --tail 10000 | grep -i \"rejected\\|invalid\"",
+    [REMEDY_LOG_LATE] = "kubectl logs NODE -c consensus --tail 10000 | grep -i timeout",
+    [REMEDY_DATABASE] = "kubectl logs NODE -c postgres --tail 100  # unless it is external",
+};
+
 static const char node_token[] = "NODE";
 #define NODE_TOKEN_SIZE (sizeof(node_token) - 1)
 
-/* `text` with the node's name in the place of NODE. */
-static struct command_text name_node(const char *text, const char *node)
+/* `text` with the prefix and the node's name in the place of NODE. */
+static struct command_text name_node(const char *text, const char *prefix, const char *node)
 {
     struct command_text command;
     size_t at = 0;
@@ -51,14 +73,23 @@ static struct command_text name_node(const char *text, const char *node)
     if (text[at] == 0)
         (void)snprintf(command.text, sizeof(command.text), "%s", text);
     else
-        (void)snprintf(command.text, sizeof(command.text), "%.*s%s%s", (int)at, text, node,
-                       text + at + NODE_TOKEN_SIZE);
+        (void)snprintf(command.text, sizeof(command.text), "%.*s%s%s%s", (int)at, text, prefix,
+                       node, text + at + NODE_TOKEN_SIZE);
     return command;
+}
+
+static const char *selector_of(enum host_kind host)
+{
+    return host == HOST_LABELLED_POD ? "-l apm2-node=" : "";
 }
 
 struct command_text remedy_for(enum host_kind host, enum remedy remedy, const char *node)
 {
-    return name_node(commands[remedy][host], node);
+    if (host < KINDS)
+        return name_node(commands[remedy][host], "", node);
+    const char *text = host == HOST_COMPOSE ? compose_commands[remedy] : pod_commands[remedy];
+    return text != NULL ? name_node(text, selector_of(host), node)
+                        : name_node(commands[remedy][HOST_CONTAINER], "", node);
 }
 
 struct command_text remedy_log_of(enum host_kind host, const char *service, const char *node)
@@ -74,8 +105,17 @@ struct command_text remedy_log_of(enum host_kind host, const char *service, cons
         (void)snprintf(command.text, sizeof(command.text), "apm2 dev logs %s %s", node, service);
         break;
     case HOST_CONTAINER:
-        (void)snprintf(command.text, sizeof(command.text),
-                       "# read the log of the container apm2-%s of %s", service, node);
+        (void)snprintf(command.text, sizeof(command.text), "# read the log of the service %s of %s",
+                       service, node);
+        break;
+    case HOST_COMPOSE:
+        (void)snprintf(command.text, sizeof(command.text), "docker-compose logs --tail 100 %s-%s",
+                       node, service);
+        break;
+    case HOST_NAMED_POD:
+    case HOST_LABELLED_POD:
+        (void)snprintf(command.text, sizeof(command.text), "kubectl logs %s%s -c %s --tail 100",
+                       selector_of(host), node, service);
         break;
     }
     return command;

@@ -13,7 +13,10 @@
 enum host_kind {
     HOST_SYSTEMD,     /* installed: apm2d.service */
     HOST_DEVELOPMENT, /* a node of `apm2 dev up` */
-    HOST_CONTAINER,   /* neither: whoever started the processes looks after them */
+    HOST_CONTAINER,   /* unknown: whoever started the processes looks after them */
+    HOST_COMPOSE,
+    HOST_NAMED_POD,    /* in Kubernetes, where each node is named like its pod */
+    HOST_LABELLED_POD, /* in Kubernetes, where the label apm2-node has its name */
 };
 
 enum remedy {

@@ -15,6 +15,8 @@
 #include "common/pure/wire/wire.h"
 #include "services/cli/cluster/process.h"
 #include "services/cli/output/output_text.h"
+#include "common/platform/os/supervisor.h"
+#include "common/platform/service/program.h"
 
 #define ANSWER_BYTES_MAX (192u * KIB)
 #define ANSWER_TIMEOUT_S 5
@@ -123,8 +125,8 @@ static enum apm_err check_names(const char *dir, const struct invocation *names,
     return APM_OK;
 }
 
-enum apm_err watcher_request(const char *dir, const char *verb, const json_t *args,
-                             json_t **ret_state, struct command_error *ret_error)
+static enum apm_err request_one(const char *dir, const char *verb, const json_t *args,
+                                json_t **ret_state, struct command_error *ret_error)
 {
     int fd = dial(dir);
     if (fd < 0)
@@ -139,6 +141,83 @@ enum apm_err watcher_request(const char *dir, const char *verb, const json_t *ar
     free(bytes);
     (void)close(fd);
     return err;
+}
+
+/* ---- in containers, where each service has its own apm2d ---- */
+
+static bool is_split(const char *dir)
+{
+    char *own = mem_printf(SUPERVISOR_SERVICE_DIR, dir, node_service_name(NODE_SERVICE_CONSENSUS));
+    bool is_there = access(own, F_OK) == 0;
+
+    free(own);
+    return is_there && !watcher_is_running(dir);
+}
+
+static enum apm_err command_each(const char *dir, const char *verb, const json_t *args,
+                                 struct command_error *error)
+{
+    const json_t *names = json_object_get(args, "services");
+    enum apm_err err = APM_OK;
+
+    for (size_t i = 0; i < json_array_size(names) && err == APM_OK; i++) {
+        const char *name = json_string_value(json_array_get(names, i));
+        char *own = mem_printf(SUPERVISOR_SERVICE_DIR, dir, name);
+        json_t *one = json_pack("{s:[s]}", "services", name);
+        err = request_one(own, verb, one, NULL, error);
+        if (err == APM_ERR_UNREACHABLE)
+            (void)command_fail(error, err, "the container of %s does not run", name);
+        json_decref(one);
+        free(own);
+    }
+    return err;
+}
+
+static json_t *first_node(const json_t *state)
+{
+    return json_array_get(json_object_get(state, "nodes"), 0);
+}
+
+/* The state that one apm2d of the whole node would report. */
+static enum apm_err gather(const char *dir, json_t **ret_state, struct command_error *error)
+{
+    json_t *whole = NULL, *services = json_array();
+
+    for (enum node_service i = 0; i < NODE_SERVICE_END; i++) {
+        char *own = mem_printf(SUPERVISOR_SERVICE_DIR, dir, node_service_name(i));
+        struct command_error ignored = {0};
+        json_t *part = NULL;
+        if (request_one(own, "status", NULL, &part, &ignored) == APM_OK) {
+            (void)json_array_extend(services, json_object_get(first_node(part), "services"));
+            json_decref(whole);
+            whole = part;
+        } else {
+            (void)json_array_append_new(services,
+                                        json_pack("{s:s, s:s, s:i, s:i, s:i, s:s, s:s}", "service",
+                                                  node_service_name(i), "state", "stopped", "pid",
+                                                  0, "restarts", 0, "up_ms", 0, "last_exit",
+                                                  "its container does not run", "status", ""));
+        }
+        free(own);
+    }
+    if (json_object_set_new(first_node(whole), "services", services) != 0) {
+        json_decref(whole);
+        return command_fail(error, APM_ERR_UNREACHABLE,
+                            "no container of this node's services runs");
+    }
+    *ret_state = whole;
+    return APM_OK;
+}
+
+/* ---- requests ---- */
+
+enum apm_err watcher_request(const char *dir, const char *verb, const json_t *args,
+                             json_t **ret_state, struct command_error *ret_error)
+{
+    if (!is_split(dir))
+        return request_one(dir, verb, args, ret_state, ret_error);
+    enum apm_err err = command_each(dir, verb, args, ret_error);
+    return err == APM_OK && ret_state != NULL ? gather(dir, ret_state, ret_error) : err;
 }
 
 enum apm_err watcher_ask(const char *dir, const char *verb, const struct invocation *names,

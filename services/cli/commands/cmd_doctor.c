@@ -13,6 +13,7 @@ static void examine(struct doctor *doctor)
     doctor_disk(doctor);
     doctor_keys(doctor);
     doctor_record(doctor);
+    doctor_confinement(doctor);
     doctor_names(doctor);
     doctor_ports(doctor);
     doctor_database(doctor);

@@ -2,6 +2,7 @@
 
 #include "services/cli/governance/decide.h"
 #include "services/cli/governance/survivors.h"
+#include "services/cli/submit/submit_session.h"
 
 /* Or the beginning of one; anything else is a file's name, if a mistyped one. */
 static bool is_id(const char *text)
@@ -30,6 +31,33 @@ static enum apm_err put_together(const struct board *board, const struct proposa
     return APM_OK;
 }
 
+/* A client cannot see the nodes' proposals, so the file must have all approvals. The node that gets
+ * the change guards the quorum. */
+static int submit_as_client(const struct invocation *invocation, const struct proposal *file)
+{
+    const struct support support = proposal_support(file);
+    struct command_error error = {0};
+
+    if (!support_suffices(&support)) {
+        (void)command_fail(
+            &error, APM_ERR_REJECTED,
+            "%s lacks approvals, and only a node's host can add those that the nodes know",
+            invocation->args[0]);
+        command_hint(&error, "apm2 governance show %s", invocation->args[0]);
+        return say_error(invocation, &error);
+    }
+    return submit_one_event(invocation, event_info(file->event.type)->name, proposal_payload(file));
+}
+
+static bool is_client(const struct invocation *invocation)
+{
+    struct command_error ignored = {0};
+    struct cluster cluster;
+
+    return cluster_open(invocation, &cluster, &ignored) == APM_OK &&
+           cluster.nodes[0].run_dir[0] == 0;
+}
+
 static int submit_file(const struct invocation *invocation, const char *path)
 {
     struct command_error error = {0};
@@ -40,6 +68,12 @@ static int submit_file(const struct invocation *invocation, const char *path)
     enum apm_err err = proposal_read(path, &file, &detail);
     if (err != APM_OK)
         (void)command_fail(&error, err, "%s", detail.text);
+    /* A validator submits a new root itself, and needs no actor's key for that. */
+    if (err == APM_OK && is_client(invocation) && file->event.type != EVENT_NamespaceRootReplaced) {
+        int code = submit_as_client(invocation, file);
+        proposal_destroy(&file);
+        return code;
+    }
     if (err == APM_OK)
         err = board_read(invocation, &board, &error);
     if (err == APM_OK)

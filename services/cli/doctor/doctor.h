@@ -30,6 +30,7 @@ struct doctor {
     struct membership_view *members; /* the validators in force, as this node knew them last */
     uint32_t self;                   /* this node's index there; members.n: it is none of them */
     bool is_running;                 /* its consensus service answers */
+    bool has_answered[NODE_SERVICE_END];
     bool is_listening[NODE_SERVICE_END]; /* even if it hangs: its ports are taken by itself */
     struct db_console_setup database;    /* all zero until doctor_database has reached it */
     json_t *findings;                    /* {"level", "subject", "text", "next"} */
@@ -51,6 +52,7 @@ void doctor_disk(struct doctor *doctor);
 void doctor_versions(struct doctor *doctor); /* finds out is_running */
 void doctor_keys(struct doctor *doctor);     /* finds out genesis, members and self */
 void doctor_record(struct doctor *doctor);   /* may it sign? */
+void doctor_confinement(struct doctor *doctor);
 void doctor_names(struct doctor *doctor);
 void doctor_ports(struct doctor *doctor);
 void doctor_database(struct doctor *doctor);

@@ -88,6 +88,9 @@ static void say_down(struct doctor *doctor, enum node_service service, const cha
     struct command_text mend = service_remedy(cluster_host_of(doctor->node),
                                               node_service_name(service), doctor->node->name, why);
     doctor_report(doctor, FINDING_BAD, "services", "%s", why);
+    if (cluster_host_of(doctor->node) > HOST_CONTAINER)
+        (void)snprintf(start.text, sizeof(start.text), "apm2 service start %s",
+                       node_service_name(service));
     doctor_next(doctor, "%s", was_stopped ? start.text : mend.text);
 }
 
@@ -122,6 +125,7 @@ void doctor_versions(struct doctor *doctor)
             continue;
         }
         n_up++;
+        doctor->has_answered[i] = true;
         doctor->is_running |= i == NODE_SERVICE_CONSENSUS;
         check_version(doctor, i, json_text(answer, "version"));
         json_decref(answer);

@@ -11,7 +11,14 @@
 
 #define PATH_BYTES 1200u
 
-/* The services run as the owner of the node's data. */
+/* The services run as the owner of the node's data. A volume of Kubernetes belongs to root, and is
+ * open to their group. */
+static uid_t user_of_services(const struct stat *data_dir)
+{
+    return data_dir->st_uid == 0 && (data_dir->st_mode & S_IWGRP) != 0 ? geteuid()
+                                                                       : data_dir->st_uid;
+}
+
 static void check_owner(struct doctor *doctor, const char *path)
 {
     const char *data_dir = conf_str(doctor->conf, SETTING_data_dir);
@@ -20,7 +27,7 @@ static void check_owner(struct doctor *doctor, const char *path)
         doctor_report(doctor, FINDING_BAD, "keys", "%s: %m", path);
         doctor_next(doctor, "restore it from where this node's keys are kept; a new node makes all "
                             "with: apm2 consensus keygen");
-    } else if (stat(data_dir, &home) == 0 && file.st_uid != home.st_uid) {
+    } else if (stat(data_dir, &home) == 0 && file.st_uid != user_of_services(&home)) {
         doctor_report(doctor, FINDING_BAD, "keys", "%s does not belong to the owner of %s", path,
                       data_dir);
         doctor_next(doctor, "chown --reference=%s %s", data_dir, path);

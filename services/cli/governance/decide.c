@@ -441,7 +441,9 @@ int decide_go_on(const struct invocation *invocation, struct proposal *proposal)
         (void)command_fail(&error, APM_ERR_USAGE,
                            "approved by all who must, but not in force: any actor's key can bring "
                            "it to the cluster, and none was given");
-        command_hint(&error, "apm2 governance approve %.12s --key PEM",
+        command_hint(&error,
+                     "apm2 governance approve %.12s --key PEM  # or save it with `governance show "
+                     "ID --output FILE`, and `governance submit FILE` on a client",
                      hash_to_text(&proposal->content).text);
         return say_error(invocation, &error);
     }

@@ -70,8 +70,7 @@ static json_t *status_of(const struct cluster_node *node, struct command_error *
     return err == APM_OK ? status : NULL;
 }
 
-/* A validator that has stopped counts as working for two round timeouts. */
-static uint64_t noticed_after_ms(const json_t *status)
+uint64_t host_upgrade_notice_ms(const json_t *status)
 {
     return 2 * json_u64(json_object_get(status, "timeouts"), "round_timeout_ms") + PAUSE_MS;
 }
@@ -99,7 +98,7 @@ enum apm_err host_upgrade_await_turn(const struct cluster_node *node, uint64_t *
         json_t *status = status_of(node, &ignored);
         uint64_t n_working = json_u64(status, "active_validators");
         bool is_free = !is_needed(status);
-        bool is_sure = clock_mono_ms() > began_ms + noticed_after_ms(status);
+        bool is_sure = clock_mono_ms() > began_ms + host_upgrade_notice_ms(status);
         json_decref(status);
         if (is_free && is_sure) {
             *ret_n_working = n_working;

@@ -22,4 +22,8 @@ WARN_UNUSED enum apm_err host_upgrade_await_return(const struct cluster_node *no
                                                    uint64_t n_working, uint64_t timeout_ms,
                                                    struct command_error *ret_error);
 
+/* For this long, a validator that has stopped still counts as working. `status` is a verbose one.
+ */
+uint64_t host_upgrade_notice_ms(const json_t *status);
+
 #endif

@@ -72,7 +72,7 @@ static const char *next_step(enum apm_err err)
     if (err == APM_ERR_PROGRAM_TOO_OLD)
         return SAY_INSTALL_NEWER;
     if (err == APM_ERR_BUSY)
-        return "apm2d stops consensus for a moment; in containers, restart that of consensus";
+        return "apm2d stops consensus for a moment; without apm2d, restart consensus";
     return is_final(err) ? "copy another backup there"
                          : "it is tried again when the node is restarted";
 }

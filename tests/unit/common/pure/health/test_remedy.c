@@ -1,7 +1,8 @@
 #include "common/pure/health/remedy.h"
 #include "tests/support/unit.h"
 
-static const enum host_kind kinds[] = {HOST_SYSTEMD, HOST_DEVELOPMENT, HOST_CONTAINER};
+static const enum host_kind kinds[] = {HOST_SYSTEMD, HOST_DEVELOPMENT, HOST_CONTAINER,
+                                       HOST_COMPOSE, HOST_NAMED_POD,   HOST_LABELLED_POD};
 
 /* Nobody without systemd is sent to it, and `apm2 dev` is for development clusters. */
 static void assert_fits(enum host_kind host, const char *command)
@@ -13,7 +14,7 @@ static void assert_fits(enum host_kind host, const char *command)
     ck_assert_msg(command[0] != 0 && strstr(command, "NODE") == NULL, "%s", command);
     ck_assert_msg(!has_systemd || host == HOST_SYSTEMD, "%s", command);
     ck_assert_msg(strstr(command, "apm2 dev") == NULL || host == HOST_DEVELOPMENT, "%s", command);
-    ck_assert_msg(!is_for_people || host == HOST_CONTAINER, "%s", command);
+    ck_assert_msg(!is_for_people || host >= HOST_CONTAINER, "%s", command);
 }
 
 START_TEST(each_host_has_its_own_commands)
@@ -39,7 +40,14 @@ START_TEST(a_command_names_its_node)
         {HOST_DEVELOPMENT, "apm2 dev restart n3", "apm2 dev logs n3 consensus",
          "apm2 --node n3 consensus why", "apm2 --node n3 consensus why"},
         {HOST_CONTAINER, "# restart the containers of n3",
-         "# read the log of the container apm2-consensus of n3", "apm2 consensus why  # on n3",
+         "# read the log of the service consensus of n3", "apm2 consensus why  # on n3",
+         "apm2 consensus why"},
+        {HOST_COMPOSE, "docker-compose restart n3", "docker-compose logs --tail 100 n3-consensus",
+         "apm2 consensus why  # on n3", "apm2 consensus why"},
+        {HOST_NAMED_POD, "kubectl delete pod n3", "kubectl logs n3 -c consensus --tail 100",
+         "apm2 consensus why  # on n3", "apm2 consensus why"},
+        {HOST_LABELLED_POD, "kubectl delete pod -l apm2-node=n3",
+         "kubectl logs -l apm2-node=n3 -c consensus --tail 100", "apm2 consensus why  # on n3",
          "apm2 consensus why"},
     };
     const struct row *row = &rows[_i];
@@ -52,6 +60,6 @@ START_TEST(a_command_names_its_node)
 END_TEST
 
 UNIT_MAIN("remedy", NULL, NULL, {
-    tcase_add_loop_test(tc, each_host_has_its_own_commands, 0, 3);
-    tcase_add_loop_test(tc, a_command_names_its_node, 0, 3);
+    tcase_add_loop_test(tc, each_host_has_its_own_commands, 0, 6);
+    tcase_add_loop_test(tc, a_command_names_its_node, 0, 6);
 })

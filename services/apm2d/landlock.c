@@ -1,0 +1,58 @@
+#include "services/apm2d/landlock.h"
+
+#include <fcntl.h>
+#include <linux/landlock.h>
+#include <stddef.h>
+#include <sys/prctl.h>
+#include <sys/stat.h>
+#include <sys/syscall.h>
+#include <unistd.h>
+
+/* Older kernel headers lack them. */
+#define RIGHT_REFER (UINT64_C(1) << 13)
+#define RIGHT_TRUNCATE (UINT64_C(1) << 14)
+
+#define FIRST_RIGHTS (RIGHT_REFER - 1)
+#define HARMLESS_RIGHTS (LANDLOCK_ACCESS_FS_EXECUTE | LANDLOCK_ACCESS_FS_READ_DIR)
+#define FILE_RIGHTS (LANDLOCK_ACCESS_FS_READ_FILE | LANDLOCK_ACCESS_FS_WRITE_FILE | RIGHT_TRUNCATE)
+
+bool landlock_begin(struct landlock *ret_rules)
+{
+    long version =
+        syscall(SYS_landlock_create_ruleset, NULL, (size_t)0, LANDLOCK_CREATE_RULESET_VERSION);
+    const struct landlock_ruleset_attr wish = {
+        .handled_access_fs = (FIRST_RIGHTS & ~HARMLESS_RIGHTS) | (version >= 2 ? RIGHT_REFER : 0) |
+                             (version >= 3 ? RIGHT_TRUNCATE : 0),
+    };
+    long fd = syscall(SYS_landlock_create_ruleset, &wish, sizeof(wish), 0);
+
+    if (fd >= 0)
+        *ret_rules = (struct landlock){(int)fd, wish.handled_access_fs};
+    return fd >= 0;
+}
+
+void landlock_allow(const struct landlock *rules, const char *path)
+{
+    int fd = open(path, O_PATH | O_NOFOLLOW | O_CLOEXEC);
+    struct stat status;
+
+    if (fd < 0)
+        return;
+    if (fstat(fd, &status) == 0 && !S_ISLNK(status.st_mode)) {
+        const struct landlock_path_beneath_attr rule = {
+            .allowed_access = S_ISDIR(status.st_mode) ? rules->rights : rules->rights & FILE_RIGHTS,
+            .parent_fd = fd,
+        };
+        (void)syscall(SYS_landlock_add_rule, rules->fd, LANDLOCK_RULE_PATH_BENEATH, &rule, 0);
+    }
+    (void)close(fd);
+}
+
+bool landlock_enforce(const struct landlock *rules)
+{
+    bool is_enforced = prctl(PR_SET_NO_NEW_PRIVS, 1L, 0L, 0L, 0L) == 0 &&
+                       syscall(SYS_landlock_restrict_self, rules->fd, 0) == 0;
+
+    (void)close(rules->fd);
+    return is_enforced;
+}
