@@ -1,10 +1,12 @@
 # A cluster on one machine, made by deploy/compose/generate. See docs/containers.md.
 #
-# Each node is a group of containers that share one address (that of n1, n2, ...), one directory
-# for sockets and one for data: its five services and its PostgreSQL.
+# Each node is a group of containers that share one directory for sockets and one for data: its
+# five services and its PostgreSQL. The services listen at the address of n1, n2, ..., but no
+# container joins the network of another, because Docker cannot restart those in the right order.
 
 x-limits: &limits
-  user: apm2
+  user: "${APM2_UID:-901}"
+  group_add: ["0"] # which owns new volumes, whatever the user
   read_only: true
   cap_drop: [ALL]
   security_opt: ["no-new-privileges:true"]
@@ -27,15 +29,16 @@ services:
 
   # ---- n1 ----
 
-  n1: # holds the address that the others share
+  n1: # has the node's address; the others work only while it runs
     <<: *service
     build: {context: ../.., dockerfile: deploy/image/Dockerfile, target: node}
-    command: [sleep, infinity]
+    command: [hold-node]
     init: true
     hostname: n1
     networks: {default: {aliases: [node1]}} # as the runbook calls it
     ports: ["127.0.0.1:${APM2_PAGE_PORT:-9470}:9470"] # the status page
     environment: &n1
+      APM2_PLATFORM: compose
       APM2_NODE: n1
       APM2_ADDRESS: n1
       APM2_LISTEN: "::"
@@ -44,15 +47,17 @@ services:
       APM2_GENESIS: /etc/apm2/cluster/genesis.json
       APM2_DATABASE: host=/run/apm2 user=apm2 dbname=apm2
       APM2_BACKUP: /backup/n1.db # written each day; an alert watches its age
-      PAGE_PORT: "${APM2_PAGE_PORT:-9470}" # so that all follow when n1 has to be made anew
     volumes:
       ["n1-run:/run/apm2", "n1-data:/var/lib/apm2", "cluster:/etc/apm2/cluster:ro",
+       "${APM2_SETTINGS:-settings}:/etc/apm2/conf.d:ro",
        "n1-keys:/etc/apm2/keys",
        "${APM2_BACKUPS:-backups}-n1:/backup"]
   n1-postgres:
     <<: *service
     image: ${APM2_POSTGRES_IMAGE:-apm2-postgres}
     build: {context: ../.., dockerfile: deploy/image/Dockerfile, target: postgres}
+    command: [follow-node, database, start-postgres]
+    depends_on: [n1]
     network_mode: none # its socket is in a volume
     volumes: ["n1-run:/run/apm2", "n1-data:/var/lib/apm2"]
     tmpfs: [/tmp]
@@ -61,21 +66,21 @@ services:
   n1-prepare: # keys, once, and the tables of this version; waits for the database
     <<: *service
     command: [prepare-node, /etc/apm2/card]
-    network_mode: service:n1
     restart: "no"
     environment: *n1
     volumes:
       ["n1-run:/run/apm2", "n1-data:/var/lib/apm2", "cluster:/etc/apm2/cluster:ro",
+       "${APM2_SETTINGS:-settings}:/etc/apm2/conf.d:ro",
        "n1-keys:/etc/apm2/keys",
        "n1-card:/etc/apm2/card"]
     depends_on: [n1-postgres]
   n1-backup:
     <<: *service
-    command: [keep-backup]
-    network_mode: service:n1
+    command: [follow-node, services, keep-backup]
     environment: *n1
     volumes:
       ["n1-run:/run/apm2", "n1-data:/var/lib/apm2", "cluster:/etc/apm2/cluster:ro",
+       "${APM2_SETTINGS:-settings}:/etc/apm2/conf.d:ro",
        "n1-keys:/etc/apm2/keys:ro",
        "${APM2_BACKUPS:-backups}-n1:/backup"]
     depends_on:
@@ -83,57 +88,59 @@ services:
       genesis: {condition: service_completed_successfully}
   n1-consensus:
     <<: *service
-    command: [start-consensus]
-    network_mode: service:n1
-    environment: *n1
+    command: [follow-node, services, start-service, consensus]
+    environment: {<<: *n1, APM2_SOCKET_LENDER: /run/apm2/lender.sock}
     volumes:
       ["n1-run:/run/apm2", "n1-data:/var/lib/apm2", "cluster:/etc/apm2/cluster:ro",
-       "n1-keys:/etc/apm2/keys"]
+       "${APM2_SETTINGS:-settings}:/etc/apm2/conf.d:ro",
+       "n1-keys:/etc/apm2/keys",
+       "${APM2_BACKUPS:-backups}-n1:/backup",
+       "n1-feed-keys:/etc/apm2/feed-keys"]
     depends_on:
       n1-prepare: {condition: service_completed_successfully}
       genesis: {condition: service_completed_successfully}
     healthcheck: {<<: *health, test: [CMD, http-ok, "9471", /livez]}
   n1-anti-entropy:
     <<: *service
-    command: [apm2-anti-entropy]
-    network_mode: service:n1
-    environment: *n1
+    command: [follow-node, services, start-service, anti-entropy]
+    environment: {<<: *n1, APM2_SOCKET_LENDER: /run/apm2/lender.sock}
     volumes:
       ["n1-run:/run/apm2", "n1-data:/var/lib/apm2", "cluster:/etc/apm2/cluster:ro",
-       "n1-keys:/etc/apm2/keys"]
+       "${APM2_SETTINGS:-settings}:/etc/apm2/conf.d:ro",
+       "n1-feed-keys:/etc/apm2/feed-keys:ro"]
     depends_on:
       n1-prepare: {condition: service_completed_successfully}
       genesis: {condition: service_completed_successfully}
     healthcheck: {<<: *health, test: [CMD, http-ok, "9472", /livez]}
   n1-schema-registry:
     <<: *service
-    command: [apm2-schema-registry]
-    network_mode: service:n1
-    environment: *n1
+    command: [follow-node, services, start-service, schema-registry]
+    environment: {<<: *n1, APM2_SOCKET_LENDER: /run/apm2/lender.sock}
     volumes:
-      ["n1-run:/run/apm2", "n1-data:/var/lib/apm2", "cluster:/etc/apm2/cluster:ro"]
+      ["n1-run:/run/apm2", "n1-data:/var/lib/apm2", "cluster:/etc/apm2/cluster:ro",
+       "${APM2_SETTINGS:-settings}:/etc/apm2/conf.d:ro"]
     depends_on:
       n1-prepare: {condition: service_completed_successfully}
       genesis: {condition: service_completed_successfully}
     healthcheck: {<<: *health, test: [CMD, http-ok, "9473", /livez]}
   n1-byzantine-monitor:
     <<: *service
-    command: [apm2-byzantine-monitor]
-    network_mode: service:n1
-    environment: *n1
+    command: [follow-node, services, start-service, byzantine-monitor]
+    environment: {<<: *n1, APM2_SOCKET_LENDER: /run/apm2/lender.sock}
     volumes:
-      ["n1-run:/run/apm2", "n1-data:/var/lib/apm2", "cluster:/etc/apm2/cluster:ro"]
+      ["n1-run:/run/apm2", "n1-data:/var/lib/apm2", "cluster:/etc/apm2/cluster:ro",
+       "${APM2_SETTINGS:-settings}:/etc/apm2/conf.d:ro"]
     depends_on:
       n1-prepare: {condition: service_completed_successfully}
       genesis: {condition: service_completed_successfully}
     healthcheck: {<<: *health, test: [CMD, http-ok, "9474", /livez]}
   n1-metrics-exporter:
     <<: *service
-    command: [apm2-metrics-exporter]
-    network_mode: service:n1
-    environment: *n1
+    command: [follow-node, services, start-service, metrics-exporter]
+    environment: {<<: *n1, APM2_SOCKET_LENDER: /run/apm2/lender.sock}
     volumes:
       ["n1-run:/run/apm2", "n1-data:/var/lib/apm2", "cluster:/etc/apm2/cluster:ro",
+       "${APM2_SETTINGS:-settings}:/etc/apm2/conf.d:ro",
        "${APM2_BACKUPS:-backups}-n1:/backup:ro"]
     depends_on:
       n1-prepare: {condition: service_completed_successfully}
@@ -148,6 +155,7 @@ services:
     environment: {<<: *n1, APM2_KEY: /secure/operator.pem}
     volumes:
       ["n1-run:/run/apm2", "n1-data:/var/lib/apm2", "cluster:/etc/apm2/cluster:ro",
+       "${APM2_SETTINGS:-settings}:/etc/apm2/conf.d:ro",
        "n1-keys:/etc/apm2/keys",
        "${APM2_BACKUPS:-backups}-n1:/backup",
        "secure:/secure"]
@@ -155,13 +163,14 @@ services:
 
   # ---- n2 ----
 
-  n2: # holds the address that the others share
+  n2: # has the node's address; the others work only while it runs
     <<: *service
-    command: [sleep, infinity]
+    command: [hold-node]
     init: true
     hostname: n2
     networks: {default: {aliases: [node2]}} # as the runbook calls it
     environment: &n2
+      APM2_PLATFORM: compose
       APM2_NODE: n2
       APM2_ADDRESS: n2
       APM2_LISTEN: "::"
@@ -172,11 +181,14 @@ services:
       APM2_BACKUP: /backup/n2.db # written each day; an alert watches its age
     volumes:
       ["n2-run:/run/apm2", "n2-data:/var/lib/apm2", "cluster:/etc/apm2/cluster:ro",
+       "${APM2_SETTINGS:-settings}:/etc/apm2/conf.d:ro",
        "n2-keys:/etc/apm2/keys",
        "${APM2_BACKUPS:-backups}-n2:/backup"]
   n2-postgres:
     <<: *service
     image: ${APM2_POSTGRES_IMAGE:-apm2-postgres}
+    command: [follow-node, database, start-postgres]
+    depends_on: [n2]
     network_mode: none # its socket is in a volume
     volumes: ["n2-run:/run/apm2", "n2-data:/var/lib/apm2"]
     tmpfs: [/tmp]
@@ -185,21 +197,21 @@ services:
   n2-prepare: # keys, once, and the tables of this version; waits for the database
     <<: *service
     command: [prepare-node, /etc/apm2/card]
-    network_mode: service:n2
     restart: "no"
     environment: *n2
     volumes:
       ["n2-run:/run/apm2", "n2-data:/var/lib/apm2", "cluster:/etc/apm2/cluster:ro",
+       "${APM2_SETTINGS:-settings}:/etc/apm2/conf.d:ro",
        "n2-keys:/etc/apm2/keys",
        "n2-card:/etc/apm2/card"]
     depends_on: [n2-postgres]
   n2-backup:
     <<: *service
-    command: [keep-backup]
-    network_mode: service:n2
+    command: [follow-node, services, keep-backup]
     environment: *n2
     volumes:
       ["n2-run:/run/apm2", "n2-data:/var/lib/apm2", "cluster:/etc/apm2/cluster:ro",
+       "${APM2_SETTINGS:-settings}:/etc/apm2/conf.d:ro",
        "n2-keys:/etc/apm2/keys:ro",
        "${APM2_BACKUPS:-backups}-n2:/backup"]
     depends_on:
@@ -207,57 +219,59 @@ services:
       genesis: {condition: service_completed_successfully}
   n2-consensus:
     <<: *service
-    command: [start-consensus]
-    network_mode: service:n2
-    environment: *n2
+    command: [follow-node, services, start-service, consensus]
+    environment: {<<: *n2, APM2_SOCKET_LENDER: /run/apm2/lender.sock}
     volumes:
       ["n2-run:/run/apm2", "n2-data:/var/lib/apm2", "cluster:/etc/apm2/cluster:ro",
-       "n2-keys:/etc/apm2/keys"]
+       "${APM2_SETTINGS:-settings}:/etc/apm2/conf.d:ro",
+       "n2-keys:/etc/apm2/keys",
+       "${APM2_BACKUPS:-backups}-n2:/backup",
+       "n2-feed-keys:/etc/apm2/feed-keys"]
     depends_on:
       n2-prepare: {condition: service_completed_successfully}
       genesis: {condition: service_completed_successfully}
     healthcheck: {<<: *health, test: [CMD, http-ok, "9471", /livez]}
   n2-anti-entropy:
     <<: *service
-    command: [apm2-anti-entropy]
-    network_mode: service:n2
-    environment: *n2
+    command: [follow-node, services, start-service, anti-entropy]
+    environment: {<<: *n2, APM2_SOCKET_LENDER: /run/apm2/lender.sock}
     volumes:
       ["n2-run:/run/apm2", "n2-data:/var/lib/apm2", "cluster:/etc/apm2/cluster:ro",
-       "n2-keys:/etc/apm2/keys"]
+       "${APM2_SETTINGS:-settings}:/etc/apm2/conf.d:ro",
+       "n2-feed-keys:/etc/apm2/feed-keys:ro"]
     depends_on:
       n2-prepare: {condition: service_completed_successfully}
       genesis: {condition: service_completed_successfully}
     healthcheck: {<<: *health, test: [CMD, http-ok, "9472", /livez]}
   n2-schema-registry:
     <<: *service
-    command: [apm2-schema-registry]
-    network_mode: service:n2
-    environment: *n2
+    command: [follow-node, services, start-service, schema-registry]
+    environment: {<<: *n2, APM2_SOCKET_LENDER: /run/apm2/lender.sock}
     volumes:
-      ["n2-run:/run/apm2", "n2-data:/var/lib/apm2", "cluster:/etc/apm2/cluster:ro"]
+      ["n2-run:/run/apm2", "n2-data:/var/lib/apm2", "cluster:/etc/apm2/cluster:ro",
+       "${APM2_SETTINGS:-settings}:/etc/apm2/conf.d:ro"]
     depends_on:
       n2-prepare: {condition: service_completed_successfully}
       genesis: {condition: service_completed_successfully}
     healthcheck: {<<: *health, test: [CMD, http-ok, "9473", /livez]}
   n2-byzantine-monitor:
     <<: *service
-    command: [apm2-byzantine-monitor]
-    network_mode: service:n2
-    environment: *n2
+    command: [follow-node, services, start-service, byzantine-monitor]
+    environment: {<<: *n2, APM2_SOCKET_LENDER: /run/apm2/lender.sock}
     volumes:
-      ["n2-run:/run/apm2", "n2-data:/var/lib/apm2", "cluster:/etc/apm2/cluster:ro"]
+      ["n2-run:/run/apm2", "n2-data:/var/lib/apm2", "cluster:/etc/apm2/cluster:ro",
+       "${APM2_SETTINGS:-settings}:/etc/apm2/conf.d:ro"]
     depends_on:
       n2-prepare: {condition: service_completed_successfully}
       genesis: {condition: service_completed_successfully}
     healthcheck: {<<: *health, test: [CMD, http-ok, "9474", /livez]}
   n2-metrics-exporter:
     <<: *service
-    command: [apm2-metrics-exporter]
-    network_mode: service:n2
-    environment: *n2
+    command: [follow-node, services, start-service, metrics-exporter]
+    environment: {<<: *n2, APM2_SOCKET_LENDER: /run/apm2/lender.sock}
     volumes:
       ["n2-run:/run/apm2", "n2-data:/var/lib/apm2", "cluster:/etc/apm2/cluster:ro",
+       "${APM2_SETTINGS:-settings}:/etc/apm2/conf.d:ro",
        "${APM2_BACKUPS:-backups}-n2:/backup:ro"]
     depends_on:
       n2-prepare: {condition: service_completed_successfully}
@@ -272,6 +286,7 @@ services:
     environment: {<<: *n2, APM2_KEY: /secure/operator.pem}
     volumes:
       ["n2-run:/run/apm2", "n2-data:/var/lib/apm2", "cluster:/etc/apm2/cluster:ro",
+       "${APM2_SETTINGS:-settings}:/etc/apm2/conf.d:ro",
        "n2-keys:/etc/apm2/keys",
        "${APM2_BACKUPS:-backups}-n2:/backup",
        "secure:/secure"]
@@ -279,13 +294,14 @@ services:
 
   # ---- n3 ----
 
-  n3: # holds the address that the others share
+  n3: # has the node's address; the others work only while it runs
     <<: *service
-    command: [sleep, infinity]
+    command: [hold-node]
     init: true
     hostname: n3
     networks: {default: {aliases: [node3]}} # as the runbook calls it
     environment: &n3
+      APM2_PLATFORM: compose
       APM2_NODE: n3
       APM2_ADDRESS: n3
       APM2_LISTEN: "::"
@@ -296,11 +312,14 @@ services:
       APM2_BACKUP: /backup/n3.db # written each day; an alert watches its age
     volumes:
       ["n3-run:/run/apm2", "n3-data:/var/lib/apm2", "cluster:/etc/apm2/cluster:ro",
+       "${APM2_SETTINGS:-settings}:/etc/apm2/conf.d:ro",
        "n3-keys:/etc/apm2/keys",
        "${APM2_BACKUPS:-backups}-n3:/backup"]
   n3-postgres:
     <<: *service
     image: ${APM2_POSTGRES_IMAGE:-apm2-postgres}
+    command: [follow-node, database, start-postgres]
+    depends_on: [n3]
     network_mode: none # its socket is in a volume
     volumes: ["n3-run:/run/apm2", "n3-data:/var/lib/apm2"]
     tmpfs: [/tmp]
@@ -309,21 +328,21 @@ services:
   n3-prepare: # keys, once, and the tables of this version; waits for the database
     <<: *service
     command: [prepare-node, /etc/apm2/card]
-    network_mode: service:n3
     restart: "no"
     environment: *n3
     volumes:
       ["n3-run:/run/apm2", "n3-data:/var/lib/apm2", "cluster:/etc/apm2/cluster:ro",
+       "${APM2_SETTINGS:-settings}:/etc/apm2/conf.d:ro",
        "n3-keys:/etc/apm2/keys",
        "n3-card:/etc/apm2/card"]
     depends_on: [n3-postgres]
   n3-backup:
     <<: *service
-    command: [keep-backup]
-    network_mode: service:n3
+    command: [follow-node, services, keep-backup]
     environment: *n3
     volumes:
       ["n3-run:/run/apm2", "n3-data:/var/lib/apm2", "cluster:/etc/apm2/cluster:ro",
+       "${APM2_SETTINGS:-settings}:/etc/apm2/conf.d:ro",
        "n3-keys:/etc/apm2/keys:ro",
        "${APM2_BACKUPS:-backups}-n3:/backup"]
     depends_on:
@@ -331,57 +350,59 @@ services:
       genesis: {condition: service_completed_successfully}
   n3-consensus:
     <<: *service
-    command: [start-consensus]
-    network_mode: service:n3
-    environment: *n3
+    command: [follow-node, services, start-service, consensus]
+    environment: {<<: *n3, APM2_SOCKET_LENDER: /run/apm2/lender.sock}
     volumes:
       ["n3-run:/run/apm2", "n3-data:/var/lib/apm2", "cluster:/etc/apm2/cluster:ro",
-       "n3-keys:/etc/apm2/keys"]
+       "${APM2_SETTINGS:-settings}:/etc/apm2/conf.d:ro",
+       "n3-keys:/etc/apm2/keys",
+       "${APM2_BACKUPS:-backups}-n3:/backup",
+       "n3-feed-keys:/etc/apm2/feed-keys"]
     depends_on:
       n3-prepare: {condition: service_completed_successfully}
       genesis: {condition: service_completed_successfully}
     healthcheck: {<<: *health, test: [CMD, http-ok, "9471", /livez]}
   n3-anti-entropy:
     <<: *service
-    command: [apm2-anti-entropy]
-    network_mode: service:n3
-    environment: *n3
+    command: [follow-node, services, start-service, anti-entropy]
+    environment: {<<: *n3, APM2_SOCKET_LENDER: /run/apm2/lender.sock}
     volumes:
       ["n3-run:/run/apm2", "n3-data:/var/lib/apm2", "cluster:/etc/apm2/cluster:ro",
-       "n3-keys:/etc/apm2/keys"]
+       "${APM2_SETTINGS:-settings}:/etc/apm2/conf.d:ro",
+       "n3-feed-keys:/etc/apm2/feed-keys:ro"]
     depends_on:
       n3-prepare: {condition: service_completed_successfully}
       genesis: {condition: service_completed_successfully}
     healthcheck: {<<: *health, test: [CMD, http-ok, "9472", /livez]}
   n3-schema-registry:
     <<: *service
-    command: [apm2-schema-registry]
-    network_mode: service:n3
-    environment: *n3
+    command: [follow-node, services, start-service, schema-registry]
+    environment: {<<: *n3, APM2_SOCKET_LENDER: /run/apm2/lender.sock}
     volumes:
-      ["n3-run:/run/apm2", "n3-data:/var/lib/apm2", "cluster:/etc/apm2/cluster:ro"]
+      ["n3-run:/run/apm2", "n3-data:/var/lib/apm2", "cluster:/etc/apm2/cluster:ro",
+       "${APM2_SETTINGS:-settings}:/etc/apm2/conf.d:ro"]
     depends_on:
       n3-prepare: {condition: service_completed_successfully}
       genesis: {condition: service_completed_successfully}
     healthcheck: {<<: *health, test: [CMD, http-ok, "9473", /livez]}
   n3-byzantine-monitor:
     <<: *service
-    command: [apm2-byzantine-monitor]
-    network_mode: service:n3
-    environment: *n3
+    command: [follow-node, services, start-service, byzantine-monitor]
+    environment: {<<: *n3, APM2_SOCKET_LENDER: /run/apm2/lender.sock}
     volumes:
-      ["n3-run:/run/apm2", "n3-data:/var/lib/apm2", "cluster:/etc/apm2/cluster:ro"]
+      ["n3-run:/run/apm2", "n3-data:/var/lib/apm2", "cluster:/etc/apm2/cluster:ro",
+       "${APM2_SETTINGS:-settings}:/etc/apm2/conf.d:ro"]
     depends_on:
       n3-prepare: {condition: service_completed_successfully}
       genesis: {condition: service_completed_successfully}
     healthcheck: {<<: *health, test: [CMD, http-ok, "9474", /livez]}
   n3-metrics-exporter:
     <<: *service
-    command: [apm2-metrics-exporter]
-    network_mode: service:n3
-    environment: *n3
+    command: [follow-node, services, start-service, metrics-exporter]
+    environment: {<<: *n3, APM2_SOCKET_LENDER: /run/apm2/lender.sock}
     volumes:
       ["n3-run:/run/apm2", "n3-data:/var/lib/apm2", "cluster:/etc/apm2/cluster:ro",
+       "${APM2_SETTINGS:-settings}:/etc/apm2/conf.d:ro",
        "${APM2_BACKUPS:-backups}-n3:/backup:ro"]
     depends_on:
       n3-prepare: {condition: service_completed_successfully}
@@ -396,6 +417,7 @@ services:
     environment: {<<: *n3, APM2_KEY: /secure/operator.pem}
     volumes:
       ["n3-run:/run/apm2", "n3-data:/var/lib/apm2", "cluster:/etc/apm2/cluster:ro",
+       "${APM2_SETTINGS:-settings}:/etc/apm2/conf.d:ro",
        "n3-keys:/etc/apm2/keys",
        "${APM2_BACKUPS:-backups}-n3:/backup",
        "secure:/secure"]
@@ -403,13 +425,14 @@ services:
 
   # ---- n4 ----
 
-  n4: # holds the address that the others share
+  n4: # has the node's address; the others work only while it runs
     <<: *service
-    command: [sleep, infinity]
+    command: [hold-node]
     init: true
     hostname: n4
     networks: {default: {aliases: [node4]}} # as the runbook calls it
     environment: &n4
+      APM2_PLATFORM: compose
       APM2_NODE: n4
       APM2_ADDRESS: n4
       APM2_LISTEN: "::"
@@ -420,11 +443,14 @@ services:
       APM2_BACKUP: /backup/n4.db # written each day; an alert watches its age
     volumes:
       ["n4-run:/run/apm2", "n4-data:/var/lib/apm2", "cluster:/etc/apm2/cluster:ro",
+       "${APM2_SETTINGS:-settings}:/etc/apm2/conf.d:ro",
        "n4-keys:/etc/apm2/keys",
        "${APM2_BACKUPS:-backups}-n4:/backup"]
   n4-postgres:
     <<: *service
     image: ${APM2_POSTGRES_IMAGE:-apm2-postgres}
+    command: [follow-node, database, start-postgres]
+    depends_on: [n4]
     network_mode: none # its socket is in a volume
     volumes: ["n4-run:/run/apm2", "n4-data:/var/lib/apm2"]
     tmpfs: [/tmp]
@@ -433,21 +459,21 @@ services:
   n4-prepare: # keys, once, and the tables of this version; waits for the database
     <<: *service
     command: [prepare-node, /etc/apm2/card]
-    network_mode: service:n4
     restart: "no"
     environment: *n4
     volumes:
       ["n4-run:/run/apm2", "n4-data:/var/lib/apm2", "cluster:/etc/apm2/cluster:ro",
+       "${APM2_SETTINGS:-settings}:/etc/apm2/conf.d:ro",
        "n4-keys:/etc/apm2/keys",
        "n4-card:/etc/apm2/card"]
     depends_on: [n4-postgres]
   n4-backup:
     <<: *service
-    command: [keep-backup]
-    network_mode: service:n4
+    command: [follow-node, services, keep-backup]
     environment: *n4
     volumes:
       ["n4-run:/run/apm2", "n4-data:/var/lib/apm2", "cluster:/etc/apm2/cluster:ro",
+       "${APM2_SETTINGS:-settings}:/etc/apm2/conf.d:ro",
        "n4-keys:/etc/apm2/keys:ro",
        "${APM2_BACKUPS:-backups}-n4:/backup"]
     depends_on:
@@ -455,57 +481,59 @@ services:
       genesis: {condition: service_completed_successfully}
   n4-consensus:
     <<: *service
-    command: [start-consensus]
-    network_mode: service:n4
-    environment: *n4
+    command: [follow-node, services, start-service, consensus]
+    environment: {<<: *n4, APM2_SOCKET_LENDER: /run/apm2/lender.sock}
     volumes:
       ["n4-run:/run/apm2", "n4-data:/var/lib/apm2", "cluster:/etc/apm2/cluster:ro",
-       "n4-keys:/etc/apm2/keys"]
+       "${APM2_SETTINGS:-settings}:/etc/apm2/conf.d:ro",
+       "n4-keys:/etc/apm2/keys",
+       "${APM2_BACKUPS:-backups}-n4:/backup",
+       "n4-feed-keys:/etc/apm2/feed-keys"]
     depends_on:
       n4-prepare: {condition: service_completed_successfully}
       genesis: {condition: service_completed_successfully}
     healthcheck: {<<: *health, test: [CMD, http-ok, "9471", /livez]}
   n4-anti-entropy:
     <<: *service
-    command: [apm2-anti-entropy]
-    network_mode: service:n4
-    environment: *n4
+    command: [follow-node, services, start-service, anti-entropy]
+    environment: {<<: *n4, APM2_SOCKET_LENDER: /run/apm2/lender.sock}
     volumes:
       ["n4-run:/run/apm2", "n4-data:/var/lib/apm2", "cluster:/etc/apm2/cluster:ro",
-       "n4-keys:/etc/apm2/keys"]
+       "${APM2_SETTINGS:-settings}:/etc/apm2/conf.d:ro",
+       "n4-feed-keys:/etc/apm2/feed-keys:ro"]
     depends_on:
       n4-prepare: {condition: service_completed_successfully}
       genesis: {condition: service_completed_successfully}
     healthcheck: {<<: *health, test: [CMD, http-ok, "9472", /livez]}
   n4-schema-registry:
     <<: *service
-    command: [apm2-schema-registry]
-    network_mode: service:n4
-    environment: *n4
+    command: [follow-node, services, start-service, schema-registry]
+    environment: {<<: *n4, APM2_SOCKET_LENDER: /run/apm2/lender.sock}
     volumes:
-      ["n4-run:/run/apm2", "n4-data:/var/lib/apm2", "cluster:/etc/apm2/cluster:ro"]
+      ["n4-run:/run/apm2", "n4-data:/var/lib/apm2", "cluster:/etc/apm2/cluster:ro",
+       "${APM2_SETTINGS:-settings}:/etc/apm2/conf.d:ro"]
     depends_on:
       n4-prepare: {condition: service_completed_successfully}
       genesis: {condition: service_completed_successfully}
     healthcheck: {<<: *health, test: [CMD, http-ok, "9473", /livez]}
   n4-byzantine-monitor:
     <<: *service
-    command: [apm2-byzantine-monitor]
-    network_mode: service:n4
-    environment: *n4
+    command: [follow-node, services, start-service, byzantine-monitor]
+    environment: {<<: *n4, APM2_SOCKET_LENDER: /run/apm2/lender.sock}
     volumes:
-      ["n4-run:/run/apm2", "n4-data:/var/lib/apm2", "cluster:/etc/apm2/cluster:ro"]
+      ["n4-run:/run/apm2", "n4-data:/var/lib/apm2", "cluster:/etc/apm2/cluster:ro",
+       "${APM2_SETTINGS:-settings}:/etc/apm2/conf.d:ro"]
     depends_on:
       n4-prepare: {condition: service_completed_successfully}
       genesis: {condition: service_completed_successfully}
     healthcheck: {<<: *health, test: [CMD, http-ok, "9474", /livez]}
   n4-metrics-exporter:
     <<: *service
-    command: [apm2-metrics-exporter]
-    network_mode: service:n4
-    environment: *n4
+    command: [follow-node, services, start-service, metrics-exporter]
+    environment: {<<: *n4, APM2_SOCKET_LENDER: /run/apm2/lender.sock}
     volumes:
       ["n4-run:/run/apm2", "n4-data:/var/lib/apm2", "cluster:/etc/apm2/cluster:ro",
+       "${APM2_SETTINGS:-settings}:/etc/apm2/conf.d:ro",
        "${APM2_BACKUPS:-backups}-n4:/backup:ro"]
     depends_on:
       n4-prepare: {condition: service_completed_successfully}
@@ -520,6 +548,7 @@ services:
     environment: {<<: *n4, APM2_KEY: /secure/operator.pem}
     volumes:
       ["n4-run:/run/apm2", "n4-data:/var/lib/apm2", "cluster:/etc/apm2/cluster:ro",
+       "${APM2_SETTINGS:-settings}:/etc/apm2/conf.d:ro",
        "n4-keys:/etc/apm2/keys",
        "${APM2_BACKUPS:-backups}-n4:/backup",
        "secure:/secure"]
@@ -560,9 +589,8 @@ services:
     profiles: [monitoring]
     restart: unless-stopped
     command: [start-prometheus, n1, n2, n3, n4]
-    ports:
-      - 127.0.0.1:${APM2_PROMETHEUS_PORT:-9490}:9090
-      - 127.0.0.1:${APM2_ALERTMANAGER_PORT:-9493}:9093 # Alertmanager shares this address
+    environment: {ALERTMANAGER: alertmanager}
+    ports: ["127.0.0.1:${APM2_PROMETHEUS_PORT:-9490}:9090"]
     volumes: ["prometheus:/var/lib/apm2"]
     tmpfs: ["/tmp:size=16m"]
   alertmanager:
@@ -571,7 +599,8 @@ services:
     profiles: [monitoring]
     restart: unless-stopped
     command: [start-alert-delivery]
-    network_mode: service:prometheus
+    depends_on: [prometheus] # which builds the image
+    ports: ["127.0.0.1:${APM2_ALERTMANAGER_PORT:-9493}:9093"]
     environment: {ALERT_WEBHOOK: "${APM2_ALERT_WEBHOOK:-}"}
     volumes: ["alertmanager:/var/lib/apm2", "${APM2_ALERT_CONFIG:-alert-config}:/etc/apm2:ro"]
     tmpfs: ["/tmp:size=16m"]
@@ -616,23 +645,28 @@ volumes:
   gateway: {} # its callers and its certificate
   operator: {} # the T0 keys, and the original of the genesis file
   secure: {} # the operator's key, and what the runbook keeps in /secure
+  settings: {} # empty: APM2_SETTINGS puts a folder in its place
   backups-n1: {}
   n1-card: {}
   n1-data: {}
+  n1-feed-keys: {}
   n1-keys: {}
-  n1-run: {driver_opts: {type: tmpfs, device: tmpfs, o: "size=64m,uid=901,gid=901,mode=0700"}}
+  n1-run: {driver_opts: {type: tmpfs, device: tmpfs, o: "size=64m,uid=${APM2_UID:-901},gid=901,mode=0700"}}
   backups-n2: {}
   n2-card: {}
   n2-data: {}
+  n2-feed-keys: {}
   n2-keys: {}
-  n2-run: {driver_opts: {type: tmpfs, device: tmpfs, o: "size=64m,uid=901,gid=901,mode=0700"}}
+  n2-run: {driver_opts: {type: tmpfs, device: tmpfs, o: "size=64m,uid=${APM2_UID:-901},gid=901,mode=0700"}}
   backups-n3: {}
   n3-card: {}
   n3-data: {}
+  n3-feed-keys: {}
   n3-keys: {}
-  n3-run: {driver_opts: {type: tmpfs, device: tmpfs, o: "size=64m,uid=901,gid=901,mode=0700"}}
+  n3-run: {driver_opts: {type: tmpfs, device: tmpfs, o: "size=64m,uid=${APM2_UID:-901},gid=901,mode=0700"}}
   backups-n4: {}
   n4-card: {}
   n4-data: {}
+  n4-feed-keys: {}
   n4-keys: {}
-  n4-run: {driver_opts: {type: tmpfs, device: tmpfs, o: "size=64m,uid=901,gid=901,mode=0700"}}
+  n4-run: {driver_opts: {type: tmpfs, device: tmpfs, o: "size=64m,uid=${APM2_UID:-901},gid=901,mode=0700"}}

@@ -460,3 +460,45 @@ tests:
       - expr: count by (cluster) (ALERTS{alertname="ConsensusQuorumLost", alertstate="firing"})
         eval_time: 90s
         exp_samples: [{labels: '{cluster="d"}', value: 1}]
+
+  # Gateways. A pod that another one replaces is not missed.
+  - interval: 10s
+    input_series:
+      - {series: 'up{job="apm2-gateway", cluster="down", instance="a"}', values: '0x20'}
+      - {series: 'up{job="apm2-gateway", cluster="gone", instance="a"}', values: '1x5 stale'}
+      - {series: 'up{job="apm2-gateway", cluster="c", instance="a"}', values: '1x5 stale'}
+      - {series: 'up{job="apm2-gateway", cluster="c", instance="b"}', values: '_x4 1x20'}
+      - {series: 'apm2_gateway_ready{job="apm2-gateway", cluster="c", instance="cut"}', values: '0x20'}
+      - {series: 'apm2_gateway_callers{job="apm2-gateway", cluster="c", instance="cut"}', values: '1x20'}
+      - {series: 'apm2_gateway_ready{job="apm2-gateway", cluster="c", instance="new"}', values: '0x20'}
+      - {series: 'apm2_gateway_callers{job="apm2-gateway", cluster="c", instance="new"}', values: '0x20'}
+      - {series: 'apm2_gateway_answers_total{job="apm2-gateway", cluster="c", instance="errors", status="success"}', values: '0+100x20'}
+      - {series: 'apm2_gateway_answers_total{job="apm2-gateway", cluster="c", instance="errors", status="server_error"}', values: '0+10x20'}
+      - {series: 'apm2_gateway_answers_total{job="apm2-gateway", cluster="c", instance="busy", status="success"}', values: '0+1000x20'}
+      - {series: 'apm2_gateway_answers_total{job="apm2-gateway", cluster="c", instance="busy", status="server_error"}', values: '0+10x20'}
+      - {series: 'apm2_gateway_answers_total{job="apm2-gateway", cluster="c", instance="idle", status="server_error"}', values: '0x10 1x10'}
+      - {series: 'apm2_gateway_certificate_expiry_seconds{job="apm2-gateway", cluster="c", instance="soon"}', values: '1000000x20'}
+      - {series: 'apm2_gateway_certificate_expiry_seconds{job="apm2-gateway", cluster="c", instance="late"}', values: '2000000x20'}
+      - {series: 'apm2_gateway_certificate_expiry_seconds{job="apm2-gateway", cluster="c", instance="plain"}', values: '0x20'}
+    promql_expr_test:
+      - expr: count by (cluster) (ALERTS{alertname="Apm2GatewayDown", alertstate="firing"})
+        eval_time: 3m
+        exp_samples: [{labels: '{cluster="down"}', value: 1}, {labels: '{cluster="gone"}', value: 1}]
+      - expr: count by (instance) (ALERTS{alertname="Apm2GatewayFailing", alertstate="firing"})
+        eval_time: 3m
+        exp_samples: [{labels: '{instance="cut"}', value: 1}, {labels: '{instance="errors"}', value: 1}]
+      - expr: count by (instance) (ALERTS{alertname="Apm2GatewayCertificateExpiring", alertstate="firing"})
+        eval_time: 3m
+        exp_samples: [{labels: '{instance="soon"}', value: 1}]
+
+  # Restarts that an operator asked for are no crash loop.
+  - interval: 10s
+    input_series:
+      - {series: 'process_start_time_seconds{job="apm2", cluster="c", instance="asked", node_id="n", service="consensus"}', values: '1+10x20'}
+      - {series: 'apm2_service_crashes{job="apm2", cluster="c", instance="asked", node_id="n", service="consensus"}', values: '0x20'}
+      - {series: 'process_start_time_seconds{job="apm2", cluster="c", instance="crashing", node_id="n", service="consensus"}', values: '1+10x20'}
+      - {series: 'apm2_service_crashes{job="apm2", cluster="c", instance="crashing", node_id="n", service="consensus"}', values: '0+1x20'}
+    promql_expr_test:
+      - expr: count by (instance) (ALERTS{alertname="Apm2CrashLoop", alertstate="firing"})
+        eval_time: 3m
+        exp_samples: [{labels: '{instance="crashing"}', value: 1}]

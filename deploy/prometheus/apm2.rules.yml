@@ -248,12 +248,14 @@ groups:
           description: "The supervisor goes on restarting it and knows why it ended."
           command: apm2 service list
           runbook: apm2servicedown
-      # A service that is back within seconds is never down for long enough.
+      # A service that is back within seconds is never down for long enough. Requested restarts
+      # are no crashes.
       - alert: Apm2CrashLoop
         expr: |
           max by (cluster, job, instance, node_id, service) (changes(process_start_time_seconds{
             node_id!="",
             service=~"consensus|anti-entropy|schema-registry|byzantine-monitor|metrics-exporter"}[20m])) >= 4
+          unless on (cluster, instance, service) max_over_time(apm2_service_crashes[20m]) < 2
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.node_id }}: {{ $labels.service }} was restarted {{ $value }} times in 20 minutes"
@@ -424,3 +426,41 @@ groups:
         labels: {severity: none}
         annotations:
           summary: "Alerts are delivered"
+
+  - name: apm2-gateway
+    rules:
+      # Pods come and go under new names, so only the loss of all of them counts.
+      - alert: Apm2GatewayDown
+        expr: |
+          up{job="apm2-gateway"} == 0
+          or group by (cluster) (last_over_time(up{job="apm2-gateway"}[1d]))
+            unless on (cluster) up{job="apm2-gateway"}
+        for: 20s
+        labels: {severity: warning}
+        annotations:
+          summary: '{{ or $labels.instance "The gateway" }} does not answer'
+          description: "Its callers lose their leases unless they reach another gateway."
+          command: systemctl status apm2-gateway
+          runbook: apm2gatewaydown
+      - alert: Apm2GatewayFailing
+        expr: |
+          max by (cluster, instance) (apm2_gateway_ready) == 0
+            and on (cluster, instance) apm2_gateway_callers > 0
+          or sum by (cluster, instance) (rate(apm2_gateway_answers_total{status="server_error"}[2m]))
+            > 0.05 * sum by (cluster, instance) (rate(apm2_gateway_answers_total[2m])) > 0.05
+        for: 20s
+        labels: {severity: warning}
+        annotations:
+          summary: "The gateway {{ $labels.instance }} fails its callers"
+          description: "It reaches too few validators, or over 5 % of its answers are server errors."
+          command: journalctl -u apm2-gateway
+          runbook: apm2gatewayfailing
+      - alert: Apm2GatewayCertificateExpiring
+        expr: min by (cluster, instance) (apm2_gateway_certificate_expiry_seconds > 0) - time() < 14 * 86400
+        for: 20s
+        labels: {severity: warning}
+        annotations:
+          summary: "The certificate of {{ $labels.instance }} has {{ $value | humanizeDuration }} left"
+          description: "Callers refuse an expired certificate. It was not renewed, or the new files are unusable."
+          command: journalctl -u apm2-gateway
+          runbook: apm2gatewaycertificateexpiring

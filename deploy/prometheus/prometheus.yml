@@ -18,3 +18,6 @@ scrape_configs:
     # No node may report a series that only Prometheus and the rules make.
     metric_relabel_configs:
       - {source_labels: [__name__], regex: "up|ALERTS.*|.*:.*", action: drop}
+  # If you run gateways:
+  # - job_name: apm2-gateway
+  #   static_configs: [{targets: ["gateway1:9475"], labels: {cluster: main}}]

@@ -50,22 +50,28 @@ spec:
         fsGroupChangePolicy: OnRootMismatch
         seccompProfile: {type: RuntimeDefault}
       initContainers:
-        - name: postgres # goes on running, and ends after the services
+        - name: create-database
           image: apm2-postgres
           imagePullPolicy: IfNotPresent # without a tag, the default ignores images on the host
-          restartPolicy: Always
-          # An hour: who is ended in the midst of a recovery begins it anew.
-          startupProbe: {exec: {command: [pg_isready, -q, -h, /run/apm2]}, periodSeconds: 2, failureThreshold: 1800}
-          resources: {requests: {cpu: 100m, memory: 256Mi}}
+          command: [start-postgres, --create]
+          resources: &small {requests: {cpu: 10m, memory: 64Mi}}
           securityContext: &limits
             allowPrivilegeEscalation: false
             readOnlyRootFilesystem: true
             capabilities: {drop: [ALL]}
-          volumeMounts: &mounts
+          volumeMounts:
             - {name: data, mountPath: /var/lib/apm2}
+            - {name: postgres-tmp, mountPath: /tmp}
+        - name: postgres # goes on running, and ends after the services; `prepare` waits for it
+          image: apm2-postgres
+          imagePullPolicy: IfNotPresent
+          restartPolicy: Always
+          resources: {requests: {cpu: 50m, memory: 256Mi}}
+          securityContext: *limits
+          volumeMounts: # without the keys, which any service could otherwise read through SQL
+            - {name: data, subPath: postgresql, mountPath: /var/lib/apm2/postgresql}
             - {name: run, mountPath: /run/apm2}
-            - {name: cluster, mountPath: /etc/apm2/cluster}
-            - {name: tmp, mountPath: /tmp}
+            - {name: postgres-tmp, mountPath: /tmp}
             - {name: backup, mountPath: /backup}
         # The keys are made here and never leave the volume. A copy in a Secret would come back with an
         # old safety file after the volume is lost, and the validator could contradict itself.
@@ -75,83 +81,89 @@ spec:
           command: [prepare-node]
           envFrom: &who [{configMapRef: {name: settings}}]
           env: &settings
+            - {name: APM2_PLATFORM, value: kubernetes}
             - {name: APM2_LISTEN, value: "::"} # IPv4 and IPv6
             - {name: APM2_HEALTH_ADDRESS, value: "::"}
             - {name: APM2_KEY_FILE, value: /var/lib/apm2/$(APM2_NODE).pem}
             - {name: APM2_GENESIS, value: /etc/apm2/cluster/genesis.json}
             - {name: APM2_DATABASE, value: host=/run/apm2 user=apm2 dbname=apm2}
             - {name: APM2_BACKUP, value: /backup/ledger.db} # an alert watches its age
-          resources: &small {requests: {cpu: 50m, memory: 64Mi}}
+          resources: *small
           securityContext: *limits
-          volumeMounts: *mounts
+          volumeMounts: &mounts
+            - {name: data, mountPath: /var/lib/apm2}
+            - {name: run, mountPath: /run/apm2}
+            - {name: cluster, mountPath: /etc/apm2/cluster}
+            - {name: tmp, mountPath: /tmp}
+            - {name: backup, mountPath: /backup}
+            - {name: feed-keys, mountPath: /etc/apm2/feed-keys}
         - name: genesis # waits until the cluster is founded
           image: apm2
           imagePullPolicy: IfNotPresent
-          command: [sh, -c, "until cp /genesis/genesis.json /etc/apm2/cluster/ 2>/dev/null; do sleep 1; done"]
+          command: [await-genesis]
           resources: *small
           securityContext: *limits
           volumeMounts:
             - {name: cluster, mountPath: /etc/apm2/cluster}
             - {name: genesis, mountPath: /genesis}
-      containers:
+      containers: # without liveness probes: the apm2d in each ends a service that hangs
         - name: consensus
           image: apm2
           imagePullPolicy: IfNotPresent
-          command: [start-consensus]
+          command: [start-service, consensus]
           envFrom: *who
           env: *settings
           ports: [{name: metrics, containerPort: 9470}]
-          # Taking in a backup may take long.
-          startupProbe: {httpGet: {path: /livez, port: 9471}, periodSeconds: 2, failureThreshold: 1800}
-          # Whether it is alive has nothing to do with the quorum: a restart would not bring that back.
-          livenessProbe: {httpGet: {path: /livez, port: 9471}, initialDelaySeconds: 60, timeoutSeconds: 5, failureThreshold: 6}
-          readinessProbe: {httpGet: {path: /readyz, port: 9471}}
-          resources: {requests: {cpu: 250m, memory: 256Mi}}
+          readinessProbe: {httpGet: {path: /readyz, port: 9471}, periodSeconds: 2, timeoutSeconds: 5, failureThreshold: 5}
+          resources: {requests: {cpu: 100m, memory: 256Mi}}
           securityContext: *limits
           volumeMounts: *mounts
         - name: anti-entropy
           image: apm2
           imagePullPolicy: IfNotPresent
-          command: [apm2-anti-entropy]
+          command: [start-service, anti-entropy]
           envFrom: *who
           env: *settings
-          livenessProbe: {httpGet: {path: /livez, port: 9472}, initialDelaySeconds: 60, timeoutSeconds: 5, failureThreshold: 6}
+          readinessProbe: {httpGet: {path: /livez, port: 9472}, periodSeconds: 2, timeoutSeconds: 5, successThreshold: 2, failureThreshold: 5}
           resources: *small
           securityContext: *limits
-          volumeMounts: *mounts
+          volumeMounts:
+            - {name: data, subPath: empty, mountPath: /var/lib/apm2}
+            - {name: run, mountPath: /run/apm2}
+            - {name: cluster, mountPath: /etc/apm2/cluster, readOnly: true}
+            - {name: feed-keys, mountPath: /etc/apm2/feed-keys, readOnly: true}
         - name: schema-registry
           image: apm2
           imagePullPolicy: IfNotPresent
-          command: [apm2-schema-registry]
+          command: [start-service, schema-registry]
           envFrom: *who
           env: *settings
-          livenessProbe: {httpGet: {path: /livez, port: 9473}, initialDelaySeconds: 60, timeoutSeconds: 5, failureThreshold: 6}
+          readinessProbe: {httpGet: {path: /livez, port: 9473}, periodSeconds: 2, timeoutSeconds: 5, successThreshold: 2, failureThreshold: 5}
           resources: *small
           securityContext: *limits
           volumeMounts: &no_keys
             # An empty directory of the volume: it shows how much room there is, and no key.
             - {name: data, subPath: empty, mountPath: /var/lib/apm2}
             - {name: run, mountPath: /run/apm2}
-            - {name: cluster, mountPath: /etc/apm2/cluster}
-            - {name: tmp, mountPath: /tmp}
-            - {name: backup, mountPath: /backup}
+            - {name: cluster, mountPath: /etc/apm2/cluster, readOnly: true}
+            - {name: backup, mountPath: /backup, readOnly: true}
         - name: byzantine-monitor
           image: apm2
           imagePullPolicy: IfNotPresent
-          command: [apm2-byzantine-monitor]
+          command: [start-service, byzantine-monitor]
           envFrom: *who
           env: *settings
-          livenessProbe: {httpGet: {path: /livez, port: 9474}, initialDelaySeconds: 60, timeoutSeconds: 5, failureThreshold: 6}
+          readinessProbe: {httpGet: {path: /livez, port: 9474}, periodSeconds: 2, timeoutSeconds: 5, successThreshold: 2, failureThreshold: 5}
           resources: *small
           securityContext: *limits
           volumeMounts: *no_keys
         - name: metrics-exporter
           image: apm2
           imagePullPolicy: IfNotPresent
-          command: [apm2-metrics-exporter]
+          command: [start-service, metrics-exporter]
           envFrom: *who
           env: *settings
-          livenessProbe: {httpGet: {path: /livez, port: 9470}, initialDelaySeconds: 60, timeoutSeconds: 5, failureThreshold: 6}
+          readinessProbe: {httpGet: {path: /livez, port: 9470}, periodSeconds: 2, timeoutSeconds: 5, successThreshold: 2, failureThreshold: 5}
           resources: *small
           securityContext: *limits
           volumeMounts: *no_keys
@@ -167,6 +179,8 @@ spec:
           volumeMounts: *mounts
       volumes:
         - {name: run, emptyDir: {medium: Memory, sizeLimit: 64Mi}}
+        - {name: feed-keys, emptyDir: {medium: Memory, sizeLimit: 1Mi}}
+        - {name: postgres-tmp, emptyDir: {sizeLimit: 256Mi}}
         - {name: cluster, emptyDir: {sizeLimit: 16Mi}}
         - {name: tmp, emptyDir: {sizeLimit: 256Mi}}
         - {name: genesis, configMap: {name: genesis, optional: true}}

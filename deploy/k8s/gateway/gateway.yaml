@@ -49,7 +49,7 @@ spec:
           imagePullPolicy: IfNotPresent
           restartPolicy: Always
           command: [sync-callers, /callers, /run/apm2/callers]
-          startupProbe: {exec: {command: [test, -d, /run/apm2/callers]}, periodSeconds: 1, failureThreshold: 60}
+          startupProbe: {exec: {command: [test, -d, /run/apm2/callers]}, periodSeconds: 1, timeoutSeconds: 5, failureThreshold: 60}
           resources: *small
           securityContext: *limits
           volumeMounts:
@@ -71,7 +71,7 @@ spec:
             - {name: https, containerPort: 2379}
             - {name: metrics, containerPort: 9475}
           livenessProbe: {httpGet: {path: /livez, port: 9475}, initialDelaySeconds: 10, timeoutSeconds: 5, failureThreshold: 6}
-          readinessProbe: {httpGet: {path: /readyz, port: 9475}, periodSeconds: 5}
+          readinessProbe: {httpGet: {path: /readyz, port: 9475}, periodSeconds: 5, timeoutSeconds: 5}
           resources: {requests: {cpu: 100m, memory: 128Mi}}
           securityContext: *limits
           volumeMounts:

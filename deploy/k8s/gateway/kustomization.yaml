@@ -1,3 +1,3 @@
 # The gateway, for a namespace that has the ConfigMap genesis, and the Secrets gateway-tls and
-# gateway-callers. See docs/gateway.md.
+# gateway-callers. See docs/kubernetes.md.
 resources: [gateway.yaml]

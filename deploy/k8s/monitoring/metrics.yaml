@@ -24,3 +24,4 @@ spec:
       interval: 10s
       relabelings: # not the validators' job, or a pod that is replaced would count as a lost node
         - {targetLabel: job, replacement: apm2-gateway}
+        - {targetLabel: cluster, replacement: main}

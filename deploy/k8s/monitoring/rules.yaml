@@ -149,7 +149,7 @@ spec:
           annotations: &rejected
             summary: "{{ $labels.node_id }}: {{ $value | humanizePercentage }} of the proposals failed"
             description: "The log has the reason of each."
-            command: journalctl -u apm2d | grep -i "rejected\|invalid"
+            command: kubectl logs -l app=apm2-node -c consensus --tail 10000 | grep -i "rejected\|invalid"
             runbook: highproposalrejectionrate
         - alert: HighProposalRejectionRate
           expr: apm2:proposals_failed:ratio5m > 0.1
@@ -230,7 +230,7 @@ spec:
           annotations:
             summary: "{{ $labels.instance }} does not answer"
             description: "The host, its network, or the node's exporter is down."
-            command: systemctl status apm2d
+            command: kubectl describe pod -l app=apm2-node
             runbook: apm2nodedown
         # For each cluster that had a target within a day; without a cluster if there is none.
         - alert: Apm2MetricsAbsent
@@ -253,12 +253,14 @@ spec:
             description: "The supervisor goes on restarting it and knows why it ended."
             command: apm2 service list
             runbook: apm2servicedown
-        # A service that is back within seconds is never down for long enough.
+        # A service that is back within seconds is never down for long enough. Requested restarts
+        # are no crashes.
         - alert: Apm2CrashLoop
           expr: |
             max by (cluster, job, instance, node_id, service) (changes(process_start_time_seconds{
               node_id!="",
               service=~"consensus|anti-entropy|schema-registry|byzantine-monitor|metrics-exporter"}[20m])) >= 4
+            unless on (cluster, instance, service) max_over_time(apm2_service_crashes[20m]) < 2
           labels: {severity: warning}
           annotations:
             summary: "{{ $labels.node_id }}: {{ $labels.service }} was restarted {{ $value }} times in 20 minutes"
@@ -382,7 +384,7 @@ spec:
           annotations:
             summary: "{{ $labels.node_id }} has no backup of its ledger from the last two days"
             description: "An export fails if a disk is full or the ledger is damaged. A date in the future does not count."
-            command: journalctl -u apm2-backup
+            command: kubectl logs -l app=apm2-node -c backup --prefix
             runbook: apm2backupold
         - alert: Apm2StateNotSaved
           expr: max by (cluster, job, instance, node_id) (increase(apm2_state_save_failures_total[1h])) > 0
@@ -421,7 +423,7 @@ spec:
           annotations:
             summary: "The ledger of {{ $labels.node_id }} has not been verified for ten days"
             description: "A start reads only the newest blocks, so nothing else checks the old ones."
-            command: journalctl -u apm2-verify
+            command: kubectl logs -l app=apm2-node -c backup --prefix
             runbook: apm2ledgerunverified
         # It always fires. If it stops arriving, the way from here to you is broken.
         - alert: Apm2Watchdog
@@ -429,3 +431,41 @@ spec:
           labels: {severity: none}
           annotations:
             summary: "Alerts are delivered"
+
+    - name: apm2-gateway
+      rules:
+        # Pods come and go under new names, so only the loss of all of them counts.
+        - alert: Apm2GatewayDown
+          expr: |
+            up{job="apm2-gateway"} == 0
+            or group by (cluster) (last_over_time(up{job="apm2-gateway"}[1d]))
+              unless on (cluster) up{job="apm2-gateway"}
+          for: 20s
+          labels: {severity: warning}
+          annotations:
+            summary: '{{ or $labels.instance "The gateway" }} does not answer'
+            description: "Its callers lose their leases unless they reach another gateway."
+            command: kubectl describe pod -l app=apm2-gateway
+            runbook: apm2gatewaydown
+        - alert: Apm2GatewayFailing
+          expr: |
+            max by (cluster, instance) (apm2_gateway_ready) == 0
+              and on (cluster, instance) apm2_gateway_callers > 0
+            or sum by (cluster, instance) (rate(apm2_gateway_answers_total{status="server_error"}[2m]))
+              > 0.05 * sum by (cluster, instance) (rate(apm2_gateway_answers_total[2m])) > 0.05
+          for: 20s
+          labels: {severity: warning}
+          annotations:
+            summary: "The gateway {{ $labels.instance }} fails its callers"
+            description: "It reaches too few validators, or over 5 % of its answers are server errors."
+            command: kubectl logs -l app=apm2-gateway --prefix
+            runbook: apm2gatewayfailing
+        - alert: Apm2GatewayCertificateExpiring
+          expr: min by (cluster, instance) (apm2_gateway_certificate_expiry_seconds > 0) - time() < 14 * 86400
+          for: 20s
+          labels: {severity: warning}
+          annotations:
+            summary: "The certificate of {{ $labels.instance }} has {{ $value | humanizeDuration }} left"
+            description: "Callers refuse an expired certificate. It was not renewed, or the new files are unusable."
+            command: kubectl logs -l app=apm2-gateway --prefix
+            runbook: apm2gatewaycertificateexpiring

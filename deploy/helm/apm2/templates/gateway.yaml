@@ -1,0 +1,123 @@
+{{- if .Values.gateway.enabled }}
+{{- $name := print .Release.Name "-gateway" }}
+{{- $host := printf "%s.%s" $name .Release.Namespace }}
+{{- $metadata := include "apm2.metadata" (list . "-gateway") | nindent 2 }}
+{{- $selector := include "apm2.selector" (list . "gateway") }}
+{{- $settings := merge (deepCopy .Values.gateway.settings) (dict
+      "node" (.Values.organisation.id | default (print .Release.Name "-0"))
+      "health_address" "::" "genesis" "/run/apm2/genesis.json" "gateway_listen" "https://[::]:2379"
+      "gateway_urls" (printf "https://%s.svc:2379" $host) "gateway_callers" "/run/apm2/callers"
+      "gateway_tls_certificate" "/tls/tls.crt" "gateway_tls_key" "/tls/tls.key") -}}
+apiVersion: v1
+kind: Service
+metadata: {{- $metadata }}
+  annotations: {{ toJson .Values.gateway.service.annotations }}
+spec:
+  type: {{ .Values.gateway.service.type }}
+  selector: { {{- $selector -}} }
+  ports: [{name: https, port: 2379}]
+---
+# `gateway-callers` in the toolbox fills it.
+apiVersion: v1
+kind: Secret
+metadata: {{- include "apm2.metadata" (list . "-gateway-callers") | nindent 2 }}
+  annotations: {helm.sh/resource-policy: keep}
+{{- if not .Values.gateway.tlsSecret }}
+---
+apiVersion: v1
+kind: Secret
+type: kubernetes.io/tls
+metadata: {{- include "apm2.metadata" (list . "-gateway-self-signed") | nindent 2 }}
+  annotations: {helm.sh/resource-policy: keep}
+{{- with lookup "v1" "Secret" .Release.Namespace (print $name "-self-signed") }}
+data: {{ toJson .data }}
+{{- else }}
+{{- $made := genSelfSignedCert $name (list "127.0.0.1") (list $name $host (print $host ".svc") (print $host ".svc.cluster.local") "localhost") 3650 }}
+data: {tls.crt: {{ b64enc $made.Cert }}, tls.key: {{ b64enc $made.Key }}}
+{{- end }}
+{{- end }}
+---
+apiVersion: apps/v1
+kind: Deployment
+metadata: {{- $metadata }}
+spec:
+  replicas: {{ .Values.gateway.replicas }}
+  strategy: {rollingUpdate: {maxUnavailable: 0}}
+  selector: {matchLabels: { {{- $selector -}} }}
+  template:
+    metadata:
+      labels: { {{- $selector -}} }
+      annotations: {{ merge (dict "kubectl.kubernetes.io/default-container" "gateway" "apm2/settings" (include "apm2.settings" $settings)) .Values.podAnnotations | toJson }}
+    spec:
+      {{- include "apm2.pod" . | nindent 6 }}
+      automountServiceAccountToken: false
+      affinity:
+        podAntiAffinity: {{- include "apm2.spread" (list . "gateway") | nindent 10 }}
+      initContainers:
+        - name: genesis
+          {{- include "apm2.container" (list . "apm2" "others") | nindent 10 }}
+          command: [prepare-client, install, -d, -m, "700", /run/apm2/callers]
+          env:
+            - {name: APM2_CLUSTER, value: /run/apm2/genesis.json}
+            - {name: VALIDATOR_HOSTS, value: {{ include "apm2.pods" . }}}
+          volumeMounts:
+            - {name: run, mountPath: /run/apm2}
+            - {name: genesis, mountPath: /genesis}
+        - name: callers # goes on running, and follows changes of the Secret
+          {{- include "apm2.container" (list . "apm2" "others") | nindent 10 }}
+          restartPolicy: Always
+          command: [sync-callers, /callers, /run/apm2/callers]
+          volumeMounts:
+            - {name: run, mountPath: /run/apm2}
+            - {name: callers, mountPath: /callers}
+      containers:
+        - name: gateway
+          {{- include "apm2.container" (list . "apm2" "gateway") | nindent 10 }}
+          command: [apm2-gateway, --config, /settings/gateway.yaml]
+          ports:
+            - {name: https, containerPort: 2379}
+            - {name: metrics, containerPort: 9475}
+          livenessProbe: {httpGet: {path: /livez, port: 9475}, timeoutSeconds: 5, failureThreshold: 6}
+          readinessProbe: # without a caller it has no key to ask the validators with
+            exec: {command: [sh, -c, "http-ok 9475 /readyz || { http-ok 9475 /livez && ! ls /callers/*.json; }"]}
+            periodSeconds: 5
+            timeoutSeconds: 5
+          # The Service goes on sending it new connections for a moment.
+          lifecycle: {preStop: {exec: {command: [sleep, "5"]}}}
+          volumeMounts:
+            - {name: run, mountPath: /run/apm2}
+            - {name: callers, mountPath: /callers}
+            - {name: settings, mountPath: /settings}
+            - {name: tls, mountPath: /tls}
+      volumes:
+        - {name: run, emptyDir: {medium: Memory, sizeLimit: 16Mi}}
+        - {name: genesis, configMap: {name: {{ include "apm2.genesis" . | quote }}}}
+        - {name: callers, secret: {secretName: {{ $name }}-callers, defaultMode: 0440}}
+        - {name: tls, secret: {secretName: {{ .Values.gateway.tlsSecret | default (print $name "-self-signed") | quote }}, defaultMode: 0440}}
+        - name: settings
+          downwardAPI: {items: [{path: gateway.yaml, fieldRef: {fieldPath: "metadata.annotations['apm2/settings']"}}]}
+---
+apiVersion: policy/v1
+kind: PodDisruptionBudget
+metadata: {{- $metadata }}
+spec:
+  maxUnavailable: 1
+  selector: {matchLabels: { {{- $selector -}} }}
+{{- if .Values.networkPolicy }}
+---
+# Callers may be anywhere: their credentials are checked.
+apiVersion: networking.k8s.io/v1
+kind: NetworkPolicy
+metadata: {{- $metadata }}
+spec:
+  podSelector: {matchLabels: { {{- $selector -}} }}
+  policyTypes: [Ingress, Egress]
+  ingress:
+    - ports: [{port: 2379}]
+    - ports: [{port: 9475}]
+      from: [{podSelector: {}}, {namespaceSelector: {matchLabels: {apm2-monitoring: "true"}}}]
+  egress:
+    - ports: [{port: 9096}, {port: 9097}]
+    - ports: [{port: 53, protocol: UDP}, {port: 53}, {port: 5353, protocol: UDP}, {port: 5353}]
+{{- end }}
+{{- end }}

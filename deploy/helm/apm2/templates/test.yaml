@@ -1,0 +1,18 @@
+apiVersion: v1
+kind: Pod
+metadata: {{- include "apm2.metadata" (list . "-test") | nindent 2 }}
+  annotations: {helm.sh/hook: test}
+spec:
+  {{- include "apm2.pod" . | nindent 2 }}
+  automountServiceAccountToken: false
+  restartPolicy: Never
+  containers:
+    - name: lease
+      {{- include "apm2.container" (list . "apm2" "others") | nindent 6 }}
+      {{- if include "apm2.clientKeys" . }}
+      command: [prepare-client, apm2, lease, hold, helm-test/{{ .Release.Name }}, --timeout, 2m, --, echo, took a lease]
+      {{- else }}
+      command: [sh, -c, "echo 'a lease needs a key: set clientKeySecret'; exit 1"]
+      {{- end }}
+      {{- include "apm2.client" . | nindent 6 }}
+  volumes: {{- include "apm2.clientVolumes" . | nindent 4 }}

@@ -1,0 +1,3 @@
+# The chart's trial cluster, without Helm.
+namespace: apm2
+resources: [namespace.yaml, cluster.yaml]

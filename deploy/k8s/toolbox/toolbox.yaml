@@ -1,0 +1,47 @@
+# Made from the chart by deploy/helm/generate. Digest: 62e80276c6bb3a6c
+---
+# Source: apm2/templates/toolbox.yaml
+# A client inside the cluster. No validator's pod needs an operator's key.
+apiVersion: apps/v1
+kind: Deployment
+metadata:
+  name: "apm2-toolbox"
+  labels: {app.kubernetes.io/name: apm2, app.kubernetes.io/instance: "apm2"}
+spec:
+  strategy: {type: Recreate}
+  selector: {matchLabels: {app: apm2-toolbox, app.kubernetes.io/instance: "apm2"}}
+  template:
+    metadata: {labels: {app: apm2-toolbox, app.kubernetes.io/instance: "apm2"}}
+    spec:
+      enableServiceLinks: false # its variables APM2_... would be taken for settings
+      securityContext:
+        runAsNonRoot: true
+        runAsUser: 901
+        runAsGroup: 901
+        fsGroup: 901
+        fsGroupChangePolicy: OnRootMismatch
+        seccompProfile: {type: RuntimeDefault}
+      serviceAccountName: default
+      automountServiceAccountToken: false
+      containers:
+        - name: toolbox
+          image: apm2-toolbox:latest
+          imagePullPolicy: IfNotPresent
+          resources: {"requests":{"cpu":"10m","memory":"32Mi"}}
+          securityContext: {allowPrivilegeEscalation: false, readOnlyRootFilesystem: true, capabilities: {drop: [ALL]}}
+          command: [prepare-client, sleep, infinity]
+          workingDir: /tmp
+          volumeMounts:
+            - {name: tmp, mountPath: /tmp}
+            - {name: secure, mountPath: /secure}
+            - {name: genesis, mountPath: /genesis}
+            - {name: keys, mountPath: /keys}
+          env:
+            - {name: HOME, value: /tmp}
+            - {name: APM2_CLUSTER, value: /secure/genesis.json}
+            - {name: APM2_KEY, value: /secure/operator.pem}
+      volumes:
+        - {name: tmp, emptyDir: {}}
+        - {name: secure, emptyDir: {medium: Memory, sizeLimit: 16Mi}}
+        - {name: genesis, configMap: {name: "genesis"}}
+        - {name: keys, secret: {secretName: "operator", defaultMode: 0440}}
