@@ -1,7 +1,7 @@
 # No I/O, clock, allocation or randomness: scripts/layers checks it.
 pure_sources = files(
   'base/err.c', 'base/hash.c', 'base/hlc.c', 'base/must.c', 'base/one_line.c', 'base/quantity.c', 'base/quote.c', 'base/slot_index.c',
-  'base/expiry.c', 'base/hash_many.c', 'base/ring.c', 'base/text.c', 'base/utf8.c',
+  'base/edit_distance.c', 'base/expiry.c', 'base/hash_many.c', 'base/ring.c', 'base/text.c', 'base/utf8.c',
   'wire/reader.c', 'wire/wire.c', 'wire/wire_decode.c', 'wire/wire_encode.c',
   'wire/wire_print.c', 'wire/writer.c',
   'merkle/merkle.c',
@@ -22,6 +22,8 @@ pure_sources = files(
   'ledger/ledger.c', 'ledger/ledger_proof.c', 'ledger/records.c', 'ledger/replay.c',
   'schema/compiler.c', 'schema/definition.c', 'schema/definition_compatible.c', 'schema/definition_read.c',
   'schema/fault.c', 'schema/life_check.c', 'schema/life_read.c', 'schema/node_check.c', 'schema/node_cover.c',
+  'schema/applicator_check.c', 'schema/applicator_read.c', 'schema/automaton.c', 'schema/automaton_build.c',
+  'schema/bdd.c', 'schema/policy_capability.c', 'schema/reference_read.c', 'schema/regex.c', 'schema/union_cover.c',
   'schema/node_read.c', 'schema/pattern.c', 'schema/piece.c', 'schema/value.c',
   'state/state_certificate.c', 'state/state_manifest.c',
   'step/step.c',

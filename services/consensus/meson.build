@@ -26,6 +26,7 @@ authority_sources = files(
   'authority/step_admit.c', 'authority/step_explain.c', 'authority/step_lapse.c',
   'authority/step_take.c', 'authority/step_vote.c', 'authority/type.c', 'authority/type_codec.c',
   'authority/type_query.c', 'authority/type_register.c', 'authority/typed.c',
+  'authority/key_name.c', 'authority/seat.c',
   'authority/rewind.c',
   'authority/lease_time.c', 'authority/payer.c', 'authority/share.c',
   'authority/derived.c', 'authority/table.c',

@@ -1,5 +1,5 @@
 /*
- * apm2_approval - requests that k of n keys approve, for the `apm2` command and the gateway.
+ * apm2_approval - requests that k of n keys approve, for the command, the gateway and Python.
  *
  * Not installed, like apm2_command.h, which includes it. docs/approvals.md describes approvals and
  * the JSON that stands for one. A policy is a registered type that has approvers, and is named by
@@ -22,12 +22,16 @@ enum apm2_approval_verb {
     APM2_APPROVAL_DENY,
     APM2_APPROVAL_USE, /* succeeds once for each request */
     APM2_APPROVAL_WITHDRAW,
+    APM2_APPROVAL_RETRACT,  /* takes a yes back */
+    APM2_APPROVAL_CANCEL,   /* ends an approved request; for its requester, the same as WITHDRAW */
+    APM2_APPROVAL_POLICIES, /* {"policies": [...]}, with their voters and pending changes */
 };
 
+/* python/apm2/_library.py repeats this struct. */
 struct apm2_approval_task {
     enum apm2_approval_verb verb;
     const char *space;   /* NULL: the session's */
-    const char *policy;  /* REQUEST; for LIST, NULL means all policies */
+    const char *policy;  /* REQUEST; for LIST and POLICIES, NULL means all policies */
     const char *id;      /* all other verbs */
     const char *payload; /* REQUEST: a JSON object, as in {"action": {...}, "reason": "..."} */
     uint64_t ttl_ms;     /* REQUEST: it expires sooner than the policy says; 0: it does not */
@@ -47,7 +51,8 @@ struct apm2_approval_task {
  * "seq", the number of the write's record, unless that is unknown. Besides the outcomes of steps,
  * the errors are NOT_FOUND (no such policy or request), BAD_INPUT (the payload, or no digest for an
  * id that is not bound) and REVISION_MISMATCH (another digest). */
-bool apm2_call_approval(struct apm2_session *session, const struct apm2_approval_task *task,
-                        struct apm2_call **ret_call, struct apm2_error_detail *ret_detail);
+APM2_API bool apm2_call_approval(struct apm2_session *session,
+                                 const struct apm2_approval_task *task, struct apm2_call **ret_call,
+                                 struct apm2_error_detail *ret_detail);
 
 #endif

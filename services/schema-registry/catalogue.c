@@ -7,6 +7,7 @@
 #include "common/platform/os/mem.h"
 #include "common/platform/schema/definition_json.h"
 #include "common/pure/base/must.h"
+#include "common/platform/json/json_show.h"
 
 /* ---- the sorted list ---- */
 
@@ -163,6 +164,7 @@ static bool add_definition(struct catalogue *catalogue, const struct schema_row 
         struct catalogue_entry *entry = insert(catalogue, row);
         entry->bytes = memcpy(mem_new(bytes.size, 1), bytes.data, bytes.size);
         entry->events = events_of(definition);
+        entry->row.is_retired = definition_is_retired(definition);
     }
     definition_free(definition);
     return is_sound;
@@ -217,7 +219,7 @@ char *catalogue_text(const struct catalogue_entry *entry)
         return mem_strdup(entry->text);
     json_t *json = catalogue_schema_json(entry);
     /* ASCII suits a database of any encoding. */
-    char *text = json_dumps(json, JSON_COMPACT | JSON_ENSURE_ASCII);
+    char *text = json_show(json, JSON_COMPACT | JSON_ENSURE_ASCII);
 
     MUST(text != NULL);
     json_decref(json);

@@ -1,5 +1,6 @@
 /* The rows of scripts/bench --prices: see prices.h. Each leaves the state fit for the others. */
 #include "tests/bench/prices.h"
+#include "common/pure/schema/value.h"
 
 #define N 100u
 #define DAY_MS 86400000u
@@ -270,6 +271,107 @@ static void price_SchemaApproved(struct world *world)
     for (uint32_t i = 0; i < N; i++)
         ADD(world, SchemaApproved, text(prefix), {{1}}, version_for(world, prefix).digest);
     measure(world, "SchemaApproved", OUTCOME_VOTE_NOT_APPROVER);
+}
+
+/* ---- the extended language ---- */
+
+static const struct costly_schema {
+    const char *name, *before, *around[2];
+    uint32_t n;
+    const char *after, *item[2];
+    uint32_t n_items;
+} costly_schemas[] = {
+    {"a step with 32 passes of anyOf",
+     "{'anyOf':[",
+     {"{'maximum':-1", "}"},
+     29,
+     ",true]}",
+     {"", ""},
+     0},
+    {"a step with 32 passes of contains",
+     "true,'allOf':[",
+     {"{'contains':{'minimum':-1", "}}"},
+     15,
+     "]",
+     {"", ""},
+     0},
+    {"a step with decimal multiples",
+     "{'anyOf':[",
+     {"{'multipleOf':1", ".5}"},
+     14,
+     ",true]}",
+     {"0.00012345678901", "1"},
+     3600},
+    {"a step with a union of 200 tags",
+     "{'oneOf':[",
+     {"{'type':'object','required':['k'],'properties':{'k':{'const':", "}}}"},
+     200,
+     "]}",
+     {"{'k':", "}"},
+     200},
+    {"a step with 31 automata",
+     "{'allOf':[",
+     {"{'pattern':'\\\\s|\\\\d$|x", "'}"},
+     31,
+     "]}",
+     {"'\\u00e9aaaaaaaaaaaaaaaaaaaaaaaaaa", "'"},
+     980},
+};
+
+static void price_costly_step(struct world *world, uint32_t i)
+{
+    static struct definition_room room;
+    static char head[512], tail[64], zeros[2 * VALUE_COUNT_MAX];
+    const struct costly_schema *row = &costly_schemas[i];
+
+    (void)snprintf(head, sizeof(head), TYPE_HEAD "'additionalProperties':{'items':%s", row->before);
+    (void)snprintf(tail, sizeof(tail), "%s}}}}}", row->after);
+    const char *definition = listing(head, row->around, row->n, tail);
+    ck_assert_int_eq(DEFINE(world, crowded_name("u", i), definition), OUTCOME_APPLIED);
+    const uint32_t passes =
+        definition_passes(definition_read(canonical(definition), &room, NULL), 1);
+    size_t at = (size_t)snprintf(zeros, sizeof(zeros), "{'a':[0");
+    while (at + 8 < sizeof(zeros))
+        at += (size_t)snprintf(zeros + at, sizeof(zeros) - at, ",0");
+    (void)snprintf(zeros + at, sizeof(zeros) - at, "]}");
+    (void)world_bundle(world, CROWDED);
+    add_step(world, (struct step_wish){
+                        .name = "t.Put",
+                        .object = crowded_name("u", i),
+                        .data = row->n_items > 0 ? listing("{'a':[", row->item, row->n_items, "]}")
+                                                 : zeros,
+                        .with.passes = passes});
+    measure(world, row->name, OUTCOME_APPLIED);
+}
+
+static void price_SchemaDefined(struct world *world)
+{
+    static const char *const patterns[] = {"{'pattern':'a[ab]{9}(c?){200}x", "'}"};
+    static const char *const property[] = {"'", "':{'minimum':0}"};
+
+    for (uint32_t i = 0; i < N_ELEMENTS(costly_schemas); i++)
+        price_costly_step(world, i);
+    add_definition(world, CROWDED, crowded_name("v", 0),
+                   listing(TYPE_HEAD "'prefixItems':[", patterns, 100, "]}}}}"),
+                   (struct payload_SchemaDefined){.breaking = 0});
+    measure(world, "SchemaDefined, automata", OUTCOME_SCHEMA_INVALID);
+    add_definition(world, CROWDED, crowded_name("t", 2),
+                   listing(TYPE_HEAD "'properties':{", property, 2000, "}}}}}"),
+                   (struct payload_SchemaDefined){.breaking = 0});
+    measure(world, "SchemaDefined, comparison", OUTCOME_SCHEMA_INCOMPATIBLE);
+}
+
+/* The signer's capabilities are searched for a root, and a full table for the key. */
+static void price_KeyNamed(struct world *world)
+{
+    (void)world_bundle(world, 0);
+    for (uint32_t i = 0; i < BUNDLE_EVENTS_MAX; i++)
+        ADD(world, KeyNamed, {{1, 2, [30] = (uint8_t)(i / 256), (uint8_t)i}}, text("name"));
+    measure(world, "KeyNamed", OUTCOME_APPLIED);
+    (void)world_bundle(world, CROWDED);
+    for (uint32_t i = 0; i < N; i++)
+        ADD(world, KeyNamed, {{1, 1}}, text("name"));
+    measure(world, "KeyNamed, by a delegate", OUTCOME_NAME_NOT_ALLOWED);
 }
 
 /* ---- governance: what a tenant can send, with as many approvals as still do not suffice ---- */

@@ -22,7 +22,7 @@ script_of() {
         { print }'
 }
 
-pages=("$root/docs/types.md")
+pages=("$root/docs/types.md" "$root/docs/schemas.md")
 for definition in "$root"/schemas/types/*.json; do
     pages+=("$root/docs/types/$(basename "$definition" .json).md")
 done

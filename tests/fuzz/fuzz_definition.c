@@ -3,6 +3,8 @@
 #include "common/pure/schema/definition.h"
 #include "common/pure/schema/value.h"
 #include "tests/fuzz/fuzz.h"
+#include "common/pure/base/utf8.h"
+#include <string.h>
 
 static struct definition_room rooms[2];
 
@@ -11,8 +13,11 @@ static void check_told(const struct schema_fault *fault)
     const struct schema_fault_text told = schema_fault_text(fault);
 
     MUST(fault->why[0] != 0);
-    for (const char *at = told.text; *at != 0; at++)
-        MUST(*at >= ' ' && *at <= '~');
+    for (struct span rest = span_of(told.text, strlen(told.text)); rest.size > 0;) {
+        MUST(utf8_sequence_size(rest) > 0);
+        const uint32_t character = utf8_take(&rest);
+        MUST(!utf8_is_hidden(character));
+    }
 }
 
 /* What is not one value is taken whole. */
@@ -37,7 +42,8 @@ static const struct definition *read_checked(struct span bytes, struct definitio
         return NULL;
     }
     const size_t size = definition_size(definition);
-    MUST(size % 8 == 0 && size <= DEFINITION_SIZE_OF(bytes.size) && size + 8 <= sizeof(*room));
+    MUST(size % 8 == 0 && size <= DEFINITION_SIZE_OF(definition_weight(definition)) &&
+         size + 8 <= sizeof(*room));
     definition = memmove(room->bytes + 8, definition, size);
     MUST(span_eq(definition_bytes(definition), bytes));
     MUST(definition_is_compatible(definition, definition, NULL));

@@ -20,6 +20,7 @@
 #include "tests/fuzz/sample.h"
 #include "tests/support/safety_sample.h"
 #include "tests/support/wire_sample.h"
+#include "common/platform/schema/definition_file.h"
 
 struct out {
     const char *directory;

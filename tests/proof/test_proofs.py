@@ -201,7 +201,8 @@ class MadeUp(Verifiers):
 
         data = {"action": {"command": ["rm", "a b", ""]}, "n": 1}
         self.assertEqual(shown(data), data)
-        self.assertIsNone(shown({"a": "\x1b"}))
+        self.assertEqual(shown({"a": "\x1bé"}), {"a": "\x1bé"})
+        self.assertIsNone(shown({"a\0": 1}))
         self.assertTrue(any([shown(odd) for odd in workshop.ODD_DATA]))
 
     def test_an_objects_value_and_revision_are_covered(self):

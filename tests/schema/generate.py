@@ -4,6 +4,7 @@ import copy
 import re
 
 TYPES = ["null", "boolean", "integer", "number", "string", "array", "object"]
+UNIONS = ["allOf", "anyOf", "oneOf"]
 NAMES = ["a", "b", "ab", "", "é", "type"]
 SMALL = [-2, -1, 0, 1, 2, 3, 4, 6, -1.5, -0.5, -0.0, 0.5, 1.0, 2.0, 2.5]
 LARGE = [2**53, 2**53 + 1, 2.0**53, 2**63 - 1, -(2**63), 2.0**63, -(2.0**63), 3 * 2.0**70, -1e300]
@@ -20,13 +21,31 @@ def text(rng):
     return "".join(rng.choices(LETTERS[: rng.choice([2, 5, 99])], k=rng.randrange(5)))
 
 
+def expression(rng, depth=0):
+    def part():
+        if depth < 2 and rng.random() < 0.3:
+            opening = rng.choice(["(", "(", "(?:", "(?=", "(?!"])
+            repeats = "" if opening[-1] in "=!" else rng.choice(COUNTS)
+            return f"{opening}{expression(rng, depth + 1)}){repeats}"
+        if rng.random() < 0.1:
+            return rng.choice("^$")
+        return rng.choice([*CLASSES, ".", r"\s", r"\W", "é", "[^é-ü]", "😀"]) + rng.choice(COUNTS)
+
+    branches = range(rng.choice([1, 1, 2]))
+    return "|".join("".join(part() for _ in range(rng.randrange(1, 4))) for _ in branches)
+
+
 def pattern(rng):
+    if rng.random() < 0.5:
+        return rng.choice(["(%s)", "^(%s)$", "^(%s)$"]) % expression(rng)
     atoms = (rng.choice(CLASSES) + rng.choice(COUNTS) for _ in range(rng.choice([0, 1, 1, 2, 3])))
     return "^" + "".join(atoms) + "$"
 
 
 def text_for(rng, source):
     """Mostly a text that matches."""
+    if "(" in source:
+        return text(rng)
     result = ""
     for atom, count in re.findall(r"(\[.*?\]|\\?.)([?*+]|\{.*?\})?", source[1:-1]):
         letters = [c for c in LETTERS if re.fullmatch(atom, c, re.ASCII)]
@@ -38,6 +57,9 @@ def value(rng, schema=True, depth=0):
     """A value that the schema is likely to accept, but often only almost."""
     if not isinstance(schema, dict) or rng.random() < 0.05:
         schema = {}
+    branches = [branch for name in UNIONS for branch in schema.get(name, [])]
+    if branches and rng.random() < 0.7:
+        return value(rng, rng.choice(branches), depth)
     listed = schema.get("enum", []) + ([schema["const"]] if "const" in schema else [])
     if listed and rng.random() < 0.8:
         return rng.choice(listed)
@@ -46,7 +68,8 @@ def value(rng, schema=True, depth=0):
     if kind == "string":
         return text_for(rng, schema["pattern"]) if "pattern" in schema else text(rng)
     if kind == "array":
-        return [value(rng, schema.get("items"), depth + 1) for _ in range(rng.randrange(4))]
+        items = schema.get("prefixItems", []) + [schema.get("items", schema.get("contains"))] * 3
+        return [value(rng, item, depth + 1) for item in items[: rng.randrange(4)]]
     if kind == "object":
         fields, other = schema.get("properties", {}), schema.get("additionalProperties")
         names = schema.get("required", []) + [name for name in fields if rng.random() < 0.6]
@@ -73,12 +96,24 @@ def fields(rng, depth):
     return {name: inner(rng, depth) for name in rng.sample(NAMES, rng.randrange(4))}
 
 
+def several(rng, depth):
+    n = rng.randrange(1, 4)
+    if rng.random() < 0.7:
+        return [inner(rng, depth) for _ in range(n)]
+    tagged = ({"a": {"const": rng.randrange(5)}, "b": inner(rng, depth + 1)} for _ in range(n))
+    return [{"type": "object", "properties": one, "required": ["a"]} for one in tagged]
+
+
+def patterned(rng, depth):
+    return {name: inner(rng, depth) for name in rng.sample(["^a", "b", "^.$"], rng.randrange(3))}
+
+
 NUMBER_KEYWORDS = {
     "minimum": bound,
     "maximum": bound,
     "exclusiveMinimum": bound,
     "exclusiveMaximum": bound,
-    "multipleOf": lambda rng, _: rng.choice([1, 2, 3, 4, 6, 2**40]),
+    "multipleOf": lambda rng, _: rng.choice([1, 2, 3, 4, 6, 2**40, 0.5, 1.5]),
 }
 KEYWORDS_OF = {
     "integer": NUMBER_KEYWORDS,
@@ -86,12 +121,17 @@ KEYWORDS_OF = {
     "string": {"minLength": count, "maxLength": count, "pattern": lambda rng, _: pattern(rng)},
     "array": {
         "items": inner,
+        "prefixItems": several,
+        "contains": inner,
+        "minContains": count,
+        "maxContains": count,
         "minItems": count,
         "maxItems": count,
         "uniqueItems": lambda rng, _: rng.random() < 0.8,
     },
     "object": {
         "properties": fields,
+        "patternProperties": patterned,
         "required": lambda rng, _: rng.sample(NAMES, rng.randrange(3)),
         "additionalProperties": lambda rng, depth: rng.random() < 0.5 and inner(rng, depth),
         "propertyNames": lambda rng, depth: schema(rng, depth + 1, "string"),
@@ -103,6 +143,8 @@ KEYWORDS = {
     "type": lambda rng, _: rng.sample(TYPES, rng.randrange(1, 4)),
     "enum": lambda rng, _: [value(rng, depth=2) for _ in range(rng.randrange(6))],
     "const": lambda rng, _: value(rng, depth=2),
+    **dict.fromkeys(UNIONS, several),
+    "not": inner,
     "description": lambda rng, _: text(rng),
     "default": lambda rng, _: value(rng, depth=2),
     **{name: make for keywords in KEYWORDS_OF.values() for name, make in keywords.items()},
@@ -112,6 +154,8 @@ KEYWORDS = {
 def schema(rng, depth=0, kind=None):
     if depth > 2 or (depth > 0 and rng.random() < 0.1):
         return rng.random() < 0.8
+    if rng.random() < 0.25:
+        return {rng.choice(UNIONS): several(rng, depth)}
     kind = kind or rng.choice(TYPES + TYPES[2:])
     result = {"type": kind} if rng.random() < 0.8 else {}
     names = [name for name in KEYWORDS_OF.get(kind, {}) if rng.random() < 0.35]
@@ -124,6 +168,9 @@ def parts(whole):
     if isinstance(whole, dict):
         yield whole
         nested = [whole.get(name) for name in ("items", "additionalProperties", "propertyNames")]
+        nested += [whole.get("not"), whole.get("contains")]
+        nested += [part for name in [*UNIONS, "prefixItems"] for part in whole.get(name, [])]
+        nested += whole.get("patternProperties", {}).values()
         for part in nested + list(whole.get("properties", {}).values()):
             yield from parts(part)
 
@@ -137,9 +184,9 @@ def changed(rng, older):
         name = rng.choice(sorted(rng.choice([part, part, related, related, KEYWORDS]) or KEYWORDS))
         if name in part and rng.random() < 0.3:
             del part[name]
-        elif name in part and name in ("properties", "enum") and rng.random() < 0.7:
+        elif name in part and name in ("properties", "enum", *UNIONS) and rng.random() < 0.7:
             more = KEYWORDS[name](rng, 1)
-            part[name] = more + part[name] if name == "enum" else more | part[name]
+            part[name] = more + part[name] if name != "properties" else more | part[name]
         else:
             part[name] = KEYWORDS[name](rng, 1)
     return newer

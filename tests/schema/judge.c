@@ -3,7 +3,7 @@
  *
  *   {"refusal": TEXT}   or   {"refusals": [TEXT or null, ...], "breaks": TEXT or null}
  *
- * The payloads are those of the definition's first step. "breaks" tells why the definition is not
+ * The payloads are those of the definition's last step. "breaks" tells why the definition is not
  * compatible with the older one.
  */
 #include <stdio.h>
@@ -13,11 +13,12 @@
 #include "common/platform/schema/definition_json.h"
 #include "common/pure/base/limits.h"
 #include "common/pure/base/must.h"
+#include "common/platform/schema/definition_file.h"
 
 static json_t *judge_payloads(const struct definition *definition, const json_t *payloads)
 {
-    const struct span first = definition_step(definition, 0).name;
-    char *name = mem_printf("%.*s", SCHEMA_NAME(first));
+    const struct span last = definition_step(definition, definition_n_steps(definition) - 1).name;
+    char *name = mem_printf("%.*s", SCHEMA_NAME(last));
     json_t *refusals = json_array();
 
     for (size_t i = 0; i < json_array_size(payloads); i++) {
@@ -34,12 +35,26 @@ static json_t *judge_payloads(const struct definition *definition, const json_t 
     return refusals;
 }
 
+/* A string names a file. */
+static enum apm_err load(json_t *json, struct definition **ret_definition,
+                         struct error_detail *ret_detail)
+{
+    if (json_is_string(json))
+        return definition_load(json_string_value(json), NULL, ret_definition, ret_detail);
+    struct schema_report report = schema_report_new();
+    const enum apm_err err = definition_translate(&(struct definition_source){.name = "-"}, json,
+                                                  &report, ret_definition, ret_detail);
+
+    schema_report_release(&report);
+    return err;
+}
+
 static void check_round_trip(const struct definition *definition)
 {
     json_t *json = definition_json(definition);
     struct definition *again = NULL;
 
-    MUST(definition_of_json(json, NULL, &again, NULL) == APM_OK);
+    MUST(load(json, &again, NULL) == APM_OK);
     MUST(span_eq(definition_bytes(definition), definition_bytes(again)));
     MUST(definition_is_compatible(definition, again, NULL));
     definition_free(again);
@@ -48,15 +63,14 @@ static void check_round_trip(const struct definition *definition)
 
 static json_t *judge(const json_t *question)
 {
-    const json_t *before = json_object_get(question, "older");
+    json_t *before = json_object_get(question, "older");
     struct definition *definition = NULL, *older = NULL;
     struct error_detail why = {""};
     struct schema_fault fault;
 
-    enum apm_err err =
-        definition_of_json(json_object_get(question, "definition"), NULL, &definition, &why);
+    enum apm_err err = load(json_object_get(question, "definition"), &definition, &why);
     if (err == APM_OK && before != NULL)
-        err = definition_of_json(before, NULL, &older, &why);
+        err = load(before, &older, &why);
     if (err != APM_OK) {
         definition_free(definition);
         return json_pack("{s:s}", "refusal", why.text);

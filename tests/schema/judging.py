@@ -4,12 +4,11 @@ import json
 import os
 import subprocess
 
-# Where wrap() puts a schema.
-PLACE = "steps.t.Step.payload.properties.v"
-
 
 def wrap(schema):
     """A definition whose only payload has one field, so that the schema may be of any type."""
+    if "$ref" in json.dumps(schema):
+        schema = {"$id": "v"} | schema  # its references start from here
     payload = {"properties": {"v": schema}}
     return {"type": "t", "steps": {"t.Step": {"to": "none", "payload": payload}}}
 

@@ -22,6 +22,18 @@ LABELS = {
     "none": (False, False),
 }
 WRONG, CAUTIOUS = "wrongly compatible", "incompatible, but labelled compatible"
+# Both versions of these pairs accept the same values, whatever their labels say.
+EQUIVALENT = {
+    "String: pattern 1": "[a-z]* has no anchors, so it matches every string",
+    "String: pattern 2": "likewise",
+    "Conditional: then": "likewise",
+    "Conditional: else": "likewise",
+    "Complex: anyOf 1": "one branch takes all strings, and the other everything else",
+    "String: format 1": "an annotation",
+    "String: contentEncoding 2": "an annotation",
+    "String: contentMediaType 2": "an annotation",
+    "String: contentMediaType 3": "an annotation",
+}
 
 
 def verdict(answer, is_compatible):
@@ -41,6 +53,8 @@ def main(path, *options):
             for (older, newer), label in zip(ways, LABELS[pair["compatibility"]], strict=True):
                 answer = judge.compare(older, newer)
                 what = verdict(answer, label)
+                if what == WRONG and pair["id"] in EQUIVALENT:
+                    what = "equivalent, but labelled incompatible"
                 counts[what] += 1
                 if what == WRONG or (what == CAUTIOUS and "-v" in options):
                     print(f"{pair['id']}: {what}: {json.dumps(older)} -> {json.dumps(newer)}")

@@ -10,6 +10,7 @@ import os
 import random
 import re
 import sys
+from fractions import Fraction
 
 import generate
 import jsonschema
@@ -21,7 +22,8 @@ STANDARD = jsonschema.Draft202012Validator
 
 def ecma_pattern(validator, source, instance, _):
     """Python's $ also matches before a last newline, and its \\d and \\w go beyond ASCII."""
-    if validator.is_type(instance, "string") and not re.fullmatch(source[1:-1], instance, re.ASCII):
+    source = source.replace("$", r"\Z")
+    if validator.is_type(instance, "string") and not re.search(source, instance, re.ASCII):
         yield jsonschema.ValidationError("pattern")
 
 
@@ -41,25 +43,42 @@ def strict_unique(validator, is_unique, items, _):
             yield jsonschema.ValidationError("uniqueItems")
 
 
-Reference = jsonschema.validators.extend(
-    STANDARD, {"pattern": ecma_pattern, "enum": strict_enum, "uniqueItems": strict_unique}
-)
+def exact_multiple(validator, divisor, number, _):
+    """jsonschema divides doubles, which rounds large numbers."""
+    if validator.is_type(number, "number") and Fraction(number) % Fraction(divisor) != 0:
+        yield jsonschema.ValidationError("multipleOf")
+
+
+CORRECTED = {
+    "pattern": ecma_pattern,
+    "enum": strict_enum,
+    "uniqueItems": strict_unique,
+    "multipleOf": exact_multiple,
+}
+Reference = jsonschema.validators.extend(STANDARD, CORRECTED)
 
 
 def is_refused(answer, counts):
-    """The generator makes one kind of schema outside the language."""
+    """The generator knows no limits of cost."""
     if "refusal" in answer:
-        assert "a part that repeats" in answer["refusal"], answer
-        counts["ambiguous patterns"] += 1
+        assert re.search("too costly|too many states", answer["refusal"]), answer
+        counts["too costly"] += 1
     return "refusal" in answer
 
 
+def any_schema(rng):
+    if rng.random() < 0.2:
+        return {"type": "string", "pattern": generate.pattern(rng)}
+    return generate.schema(rng)
+
+
 def verdicts_agree(judge, rng, counts):
-    schema = generate.schema(rng)
+    schema = any_schema(rng)
     values = [generate.value(rng, schema) for _ in range(VALUES)]
     answer = judge.ask(schema, values)
     if is_refused(answer, counts):
         return
+    assert judge.compare(schema, schema | {"title": "new"})["breaks"] is None, json.dumps(schema)
     reference = Reference(schema)
     for value, refusal in zip(values, answer["refusals"], strict=True):
         assert reference.is_valid(value) == (refusal is None), json.dumps([schema, value, refusal])
@@ -67,7 +86,7 @@ def verdicts_agree(judge, rng, counts):
 
 
 def compatible_versions_accept_older_values(judge, rng, counts):
-    older = generate.schema(rng)
+    older = any_schema(rng)
     newer = generate.changed(rng, older)
     answer = judge.compare(older, newer)
     if is_refused(answer, counts):

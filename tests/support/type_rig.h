@@ -109,6 +109,26 @@ static inline enum outcome do_register(struct world *world, unsigned int actor, 
     return apply_judged(world);
 }
 
+/* A SchemaDefined in place of the version in force, in a new bundle. `flags` has the rest. */
+static inline void add_definition(struct world *world, unsigned int actor, const char *prefix,
+                                  const char *definition, struct payload_SchemaDefined flags)
+{
+    static uint8_t bytes[EVENT_BYTES_MAX];
+    const struct event_head head = {EVENT_SchemaDefined, schema_digest(EVENT_SchemaDefined),
+                                    world->time_ms, 0};
+    const union event_payload payload = {.SchemaDefined = {text(prefix), canonical(definition),
+                                                           version_for(world, prefix).digest,
+                                                           flags.breaking, flags.proposal}};
+
+    (void)world_bundle(world, actor);
+    world_raw(world, span_of(bytes, event_encode(&head, &payload, bytes, sizeof(bytes))));
+}
+
+#define DEFINE(world, prefix, definition, ...)                                                     \
+    (add_definition(world, 0, prefix, definition,                                                  \
+                    (struct payload_SchemaDefined){.replaces = {{0}}, __VA_ARGS__}),               \
+     apply_judged(world))
+
 struct step_wish {
     const char *name, *object;
     const char *data;   /* NULL: none */

@@ -5,6 +5,8 @@
 #include "common/platform/json/json_field.h"
 #include "common/pure/base/hash.h"
 #include "common/pure/base/must.h"
+#include "common/pure/schema/value.h"
+#include <string.h>
 
 #define DATA_DEPTH_MAX 16u
 #define DATA_ITEMS_MAX 4096u
@@ -33,10 +35,11 @@ static json_t *read_words(struct reader *reader)
     return list;
 }
 
+/* Other control characters suggest that the bytes are no text. */
 static json_t *text_json(struct span text)
 {
     for (size_t i = 0; i < text.size; i++)
-        if ((text.data[i] < ' ' || text.data[i] > '~') && text.data[i] != '\n')
+        if ((text.data[i] < ' ' || text.data[i] == 0x7f) && text.data[i] != '\n')
             return NULL;
     return json_stringn(text.size > 0 ? (const char *)text.data : "", text.size);
 }
@@ -51,7 +54,7 @@ static json_t *read_data_items(struct reader *reader, bool is_map, uint32_t dept
 
     for (uint32_t i = 0; i < n && is_plain; i++) {
         const struct span key = is_map ? reader_str(reader, SIZE_MAX) : (struct span){0};
-        is_plain = is_map ? claim_is_word(key, SIZE_MAX) &&
+        is_plain = is_map ? reader->verdict == WIRE_OK && memchr(key.data, 0, key.size) == NULL &&
                                 json_object_setn_new(json, (const char *)key.data, key.size,
                                                      read_data(reader, depth - 1)) == 0
                           : json_array_append_new(json, read_data(reader, depth - 1)) == 0;
@@ -62,19 +65,26 @@ static json_t *read_data_items(struct reader *reader, bool is_map, uint32_t dept
     return NULL;
 }
 
-/* The data of a step or a typed object, if all verifiers print it alike. */
+/* The data of a step or a typed object. Only a name with U+0000 has no form that all parsers read.
+ */
 static json_t *read_data(struct reader *reader, uint32_t depth)
 {
     enum reader_type type = reader_peek(reader);
 
     if (type == READER_MAP || type == READER_ARRAY)
         return read_data_items(reader, type == READER_MAP, depth);
-    if (type == READER_STR)
-        return text_json(reader_str(reader, SIZE_MAX));
+    if (type == READER_STR) {
+        const struct span text = reader_str(reader, SIZE_MAX);
+        return json_stringn(text.size > 0 ? (const char *)text.data : "", text.size);
+    }
     if (type == READER_BOOL)
         return json_boolean(reader_bool(reader));
-    uint64_t number = reader_u64(reader);
-    return number <= PROOF_NUMBER_MAX ? json_integer((json_int_t)number) : NULL;
+    if (type == READER_NIL) {
+        reader_skip(reader, 1);
+        return json_null();
+    }
+    const struct value_number number = value_read_number(reader);
+    return number.is_real ? json_real(number.real) : json_integer(number.whole);
 }
 
 static json_t *read_value(struct reader *reader)
@@ -159,7 +169,6 @@ static bool add_derived(json_t *events, const struct proof *proof)
            add_event(events, proof->content);
 }
 
-/* Other text is left to base64, so that all verifiers print the same bytes. */
 static json_t *value_json(struct span value, bool is_typed)
 {
     struct reader reader = reader_of(value);

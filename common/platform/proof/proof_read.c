@@ -170,6 +170,31 @@ static void take_optional_word(struct object *object, const char *member, char *
         take_word(object, member, ret_text, capacity);
 }
 
+static void take_keys(struct object *object, const char *member, struct claim_keys *keys)
+{
+    const json_t *list = take(object, member);
+    bool is_good = json_is_array(list) && json_array_size(list) <= CLAIM_VOTERS_MAX;
+
+    for (; is_good && keys->n < json_array_size(list); keys->n++) {
+        const json_t *key = json_array_get(list, keys->n);
+        is_good = is_lower_hex(key) && json_hex(key, sizeof(struct key), keys->all[keys->n].b);
+    }
+    if (!is_good)
+        refuse(object, member);
+}
+
+static void read_votes(struct object *object, struct claim_object *own)
+{
+    const struct hash requester = take_hash(object, "requester");
+
+    memcpy(own->requester.b, requester.b, sizeof(requester.b));
+    own->need = take_number(object, "need", CLAIM_VOTERS_MAX);
+    if (own->need == 0)
+        refuse(object, "need");
+    take_keys(object, "yes", &own->yes);
+    take_keys(object, "no", &own->no);
+}
+
 static void read_object(struct object *object, struct claim *claim)
 {
     struct claim_object *own = &claim->object;
@@ -187,6 +212,8 @@ static void read_object(struct object *object, struct claim *claim)
         claim->lease_id = take_hash(object, "lease_id");
     take_optional_word(object, "type", own->type, sizeof(own->type));
     take_optional_word(object, "state", own->state, sizeof(own->state));
+    if (has(object, "need"))
+        read_votes(object, own);
 }
 
 static void read_record(struct object *object, struct claim *claim)

@@ -9,6 +9,7 @@
 #include "common/pure/base/hash.h"
 #include "common/pure/base/must.h"
 #include "common/pure/event/outcome.h"
+#include "common/platform/json/json_show.h"
 
 #define SENTENCE_BYTES_MAX (16u * KIB)
 /* A longer payload or list of outcomes is left to the JSON. */
@@ -48,11 +49,28 @@ static void say_lease(struct buf *out, const struct claim *claim, const struct c
         say_time(out, ", due to expire no earlier than ", times->expires_ms);
 }
 
+static void say_keys(struct buf *out, const char *lead, const struct key *keys, uint32_t n)
+{
+    for (uint32_t i = 0; i < n; i++) {
+        buf_text(out, i == 0 ? lead : " and ");
+        buf_hex(out, span_of(keys[i].b, sizeof(keys[i].b)));
+    }
+}
+
+static void say_votes(struct buf *out, const struct claim_object *object)
+{
+    say_keys(out, ", requested by ", &object->requester, 1);
+    buf_printf(out, ", with %u of %" PRIu64 " approvals", object->yes.n, object->need);
+    say_keys(out, ", yes from ", object->yes.all, object->yes.n);
+    say_keys(out, ", no from ", object->no.all, object->no.n);
+}
+
 static void say_object(struct buf *out, const struct claim *claim, const json_t *content,
                        const struct claim_times *times)
 {
     const struct claim_object *object = &claim->object;
-    char *value = json_dumps(json_object_get(content, "value"), JSON_ENCODE_ANY);
+    char *value =
+        json_show(json_object_get(content, object->need > 0 ? "data" : "value"), JSON_COMPACT);
 
     buf_printf(out, "the object %s in namespace %s", object->name, claim->space);
     if (object->revision == 0)
@@ -67,6 +85,8 @@ static void say_object(struct buf *out, const struct claim *claim, const json_t 
         buf_printf(out, " and a value with the digest %s", hash_to_text(&object->value).text);
     say_time(out, " at some time from ", times->earliest_ms);
     say_time(out, " to ", times->latest_ms);
+    if (object->need > 0)
+        say_votes(out, object);
     free(value);
 }
 
@@ -75,7 +95,7 @@ static void say_event(struct buf *out, const json_t *content)
     const json_t *event = json_array_get(json_object_get(content, "events"), 0);
     const char *type = json_string_value(json_object_get(event, "type"));
     const char *actor = json_string_value(json_object_get(content, "actor"));
-    char *payload = json_dumps(json_object_get(event, "payload"), JSON_COMPACT);
+    char *payload = json_show(json_object_get(event, "payload"), JSON_COMPACT);
 
     buf_printf(out, ", the %sevent", actor == NULL ? "derived " : "");
     if (type != NULL)

@@ -90,6 +90,15 @@ static void set_word(json_t *json, const char *name, const char *word)
         set(json, name, json_string(word));
 }
 
+static void set_keys(json_t *json, const char *name, const struct claim_keys *keys)
+{
+    json_t *list = json_array();
+
+    for (uint32_t i = 0; i < keys->n; i++)
+        MUST(json_array_append_new(list, json_of_hex(keys->all[i].b, sizeof(struct key))) == 0);
+    set(json, name, list);
+}
+
 static void set_object(json_t *json, const struct claim *claim)
 {
     const struct claim_object *object = &claim->object;
@@ -107,6 +116,12 @@ static void set_object(json_t *json, const struct claim *claim)
         set_hash(json, "lease_id", &claim->lease_id);
     set_word(json, "type", object->type);
     set_word(json, "state", object->state);
+    if (object->need == 0)
+        return;
+    set(json, "requester", json_of_hex(object->requester.b, sizeof(struct key)));
+    set_number(json, "need", object->need);
+    set_keys(json, "yes", &object->yes);
+    set_keys(json, "no", &object->no);
 }
 
 json_t *proof_claim_json(const struct claim *claim)

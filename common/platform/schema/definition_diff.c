@@ -7,6 +7,7 @@
 #include "common/platform/schema/value_json.h"
 #include "common/pure/base/must.h"
 #include "common/pure/base/one_line.h"
+#include "common/platform/json/json_show.h"
 
 /* Either value may be NULL. */
 static void note(json_t *changes, const char *path, json_t *before, json_t *now)
@@ -90,7 +91,7 @@ static void append_value(struct buf *text, const char *lead, const json_t *value
     if (value == NULL)
         return;
 
-    char *shown = value_json_text(value, JSON_ENSURE_ASCII);
+    char *shown = json_show(value, 0);
     (void)buf_printf(text, "%s%s", lead, shown);
     free(shown);
 }
@@ -108,4 +109,15 @@ void definition_diff_text(const json_t *changes, struct buf *text)
         append_value(text, before != NULL ? " -> " : " ", now);
         (void)buf_char(text, '\n');
     }
+}
+
+json_t *definition_breaks(const struct definition *older, const struct definition *newer)
+{
+    struct schema_fault *faults = mem_new(DEFINITION_BREAKS_MAX, sizeof(*faults));
+    json_t *breaks = json_array();
+
+    for (uint32_t i = 0, n = definition_list_breaks(older, newer, faults); i < n; i++)
+        (void)json_array_append_new(breaks, json_string(schema_fault_text(&faults[i]).text));
+    free(faults);
+    return breaks;
 }

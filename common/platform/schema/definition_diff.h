@@ -21,4 +21,7 @@ json_t *definition_diff(const struct definition *older, const struct definition 
  */
 void definition_diff_text(const json_t *changes, struct buf *text);
 
+/* A new array of texts: what the newer version no longer accepts. Empty if it is compatible. */
+json_t *definition_breaks(const struct definition *older, const struct definition *newer);
+
 #endif

@@ -4,19 +4,13 @@
 #include <stdlib.h>
 
 #include "common/platform/json/json_field.h"
-#include "common/platform/json/json_input.h"
 #include "common/platform/os/mem.h"
-#include "common/platform/os/text_file.h"
 #include "common/platform/schema/value_json.h"
 #include "common/pure/base/limits.h"
 #include "common/pure/base/must.h"
 #include "common/pure/base/quantity.h"
 #include "common/pure/base/text.h"
 #include "common/pure/schema/value.h"
-
-#define FILE_BYTES_MAX (1u * MIB)
-/* The end of a long path, so that the cause still fits into the detail. */
-#define PATH_SHOWN_MAX 48u
 
 static enum apm_err refuse(const struct schema_fault *fault, struct error_detail *detail)
 {
@@ -188,53 +182,6 @@ enum apm_err definition_of_json(const json_t *json, const struct definition_opti
         compile_with(document, options != NULL ? options : &none, ret_definition, ret_detail);
     json_decref(document);
     return err;
-}
-
-static enum apm_err read_source(const char *source, struct buf *ret_text,
-                                struct error_detail *detail)
-{
-    char names[128] = "";
-
-    if (strcmp(source, "-") == 0)
-        return text_file_read_stdin(FILE_BYTES_MAX, ret_text, detail);
-    if (strpbrk(source, "/.") != NULL)
-        return text_file_read(source, FILE_BYTES_MAX, ret_text, detail);
-    for (uint32_t i = 0; i < n_shipped_definitions; i++) {
-        const size_t size = strlen(names);
-        if (strcmp(source, shipped_definitions[i].name) == 0) {
-            buf_init(ret_text, FILE_BYTES_MAX);
-            MUST(buf_text(ret_text, shipped_definitions[i].text));
-            return APM_OK;
-        }
-        (void)snprintf(names + size, sizeof(names) - size, "%s%s", i > 0 ? ", " : "",
-                       shipped_definitions[i].name);
-    }
-    return explain(detail, APM_ERR_NOT_FOUND,
-                   "%.48s: not a shipped definition (%s); for a file, write ./%.48s", source, names,
-                   source);
-}
-
-enum apm_err definition_load(const char *source, const struct definition_options *options,
-                             struct definition **ret_definition, struct error_detail *ret_detail)
-{
-    const size_t hidden = strlen(source) > PATH_SHOWN_MAX ? strlen(source) - PATH_SHOWN_MAX : 0;
-    struct error_detail why = {""};
-    json_t *json = NULL;
-    struct buf text;
-    enum apm_err err = read_source(source, &text, ret_detail);
-
-    if (err != APM_OK)
-        return err;
-    err = json_input_parse(buf_span(&text), JSON_INPUT_DENSE | JSON_INPUT_NUL, &json, &why);
-    buf_release(&text);
-    if (err == APM_OK)
-        err = definition_of_json(json, options, ret_definition, &why);
-    json_decref(json);
-    if (err == APM_OK)
-        return APM_OK;
-    for (source += hidden; (*source & 0xc0) == 0x80;) /* to the start of a character */
-        source++;
-    return explain(ret_detail, err, "%s%s: %s", hidden > 0 ? "..." : "", source, why.text);
 }
 
 /* ---- back to JSON ---- */

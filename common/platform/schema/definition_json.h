@@ -24,13 +24,7 @@ struct definition_options {
 /* The functions that give a definition allocate it: release it with definition_free. They fail with
  * BAD_INPUT or TOO_LARGE and say why. `options` may be NULL. */
 
-/* `source` is a file's path, "-", or the name of a shipped definition. A name has neither '/' nor
- * '.', and never means a file. Also fails as text_file_read does. The detail begins with the
- * source. */
-WARN_UNUSED enum apm_err definition_load(const char *source,
-                                         const struct definition_options *options,
-                                         struct definition **ret_definition,
-                                         struct error_detail *ret_detail);
+/* The payloads are in the validators' language. definition_file.h translates others. */
 WARN_UNUSED enum apm_err definition_of_json(const json_t *json,
                                             const struct definition_options *options,
                                             struct definition **ret_definition,

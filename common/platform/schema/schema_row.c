@@ -62,6 +62,7 @@ static bool read_identity(const json_t *json, struct schema_row *row)
 static bool read_registration(const json_t *json, struct schema_row *row)
 {
     row->is_registered = true;
+    row->is_retired = json_is_true(json_object_get(json, "retired"));
     return json_field_text(json, "prefix", row->prefix, sizeof(row->prefix)) &&
            json_field_hex(json, "registered_by", sizeof(row->registered_by.b),
                           row->registered_by.b) &&
@@ -111,6 +112,9 @@ json_t *schema_row_json(const struct schema_row *row, bool is_newest)
                             json_of_hex(row->registered_by.b, sizeof(row->registered_by.b)),
                             "registered_ms", (json_int_t)row->registered_ms, "height",
                             (json_int_t)row->height, "seq", (json_int_t)row->seq));
+    if (row->is_retired)
+        (void)json_object_update_new(json,
+                                     json_pack("{s:s, s:b}", "state", "retired", "retired", 1));
     return json;
 }
 

@@ -23,7 +23,8 @@ struct schema_row {
     struct key registered_by;
     uint64_t registered_ms;
     uint64_t height;
-    uint64_t seq; /* of the record that registered it */
+    uint64_t seq;    /* of the record that registered it */
+    bool is_retired; /* follows from the definition, so it is no part of the id */
 };
 
 struct schema_row schema_row_built_in(const char *type, const char *text,
@@ -34,7 +35,8 @@ void schema_row_seal(struct schema_row *row);
 /* From an element of a node's answer to the question `definitions`. False: it is malformed. */
 bool schema_row_of_version(const char *space, const json_t *version, struct schema_row *ret_row);
 
-/* A new reference. The state is "active" for the newest version, and otherwise "superseded". */
+/* A new reference. The state is "retired", "active" for the newest version, and otherwise
+ * "superseded". */
 json_t *schema_row_json(const struct schema_row *row, bool is_newest);
 /* The reverse. The id is computed, not read. */
 bool schema_row_read(const json_t *json, struct schema_row *ret_row);

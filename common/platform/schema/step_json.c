@@ -22,8 +22,6 @@ static const struct member members[] = {
     MEMBER(request, u64, 1, EVENT_TIME_MAX_MS),
 };
 
-static const char *const votes[] = {[STEP_VOTE_YES] = "yes", [STEP_VOTE_NO] = "no"};
-
 static struct event_field field_of(const struct member *member)
 {
     return (struct event_field){.name = member->name,
@@ -43,13 +41,11 @@ static struct span text_of(const json_t *value)
 static enum apm_err read_vote(const json_t *value, struct step_envelope *envelope,
                               struct error_detail *ret_detail)
 {
-    for (enum step_vote vote = STEP_VOTE_YES; vote <= STEP_VOTE_NO; vote++) {
-        if (span_eq(text_of(value), span_of(votes[vote], strlen(votes[vote])))) {
-            envelope->vote = vote;
-            return APM_OK;
-        }
-    }
-    return explain(ret_detail, APM_ERR_BAD_INPUT, "payload.vote: must be \"yes\" or \"no\"");
+    envelope->vote = step_vote_named(text_of(value));
+    return envelope->vote != STEP_VOTE_NONE
+               ? APM_OK
+               : explain(ret_detail, APM_ERR_BAD_INPUT,
+                         "payload.vote: must be \"yes\" or \"no\", or \"retract\" or \"cancel\"");
 }
 
 static enum apm_err read_member(const char *name, const json_t *value,
@@ -150,6 +146,9 @@ enum apm_err step_json_envelope(const json_t *event, const struct definition *de
         err = definition_payload_of_json(definition, json_string_value(name),
                                          json_object_get(payload, "data"), &data, ret_detail);
     if (err == APM_OK) {
+        const uint32_t passes =
+            definition_passes(definition, definition_find_step(definition, text_of(name)));
+        envelope.passes = passes > 1 ? passes : 0;
         envelope.data = buf_span(&data);
         if (!append_envelope(&envelope, ret_bytes))
             err = explain(ret_detail, APM_ERR_TOO_LARGE, "payload: too large for one event");
@@ -174,7 +173,7 @@ static json_t *envelope_json(const struct step_envelope *envelope)
             (void)json_object_set_new(json, field.name, event_json_of_field(field.kind, value));
     }
     if (envelope->vote != STEP_VOTE_NONE)
-        (void)json_object_set_new(json, "vote", json_string(votes[envelope->vote]));
+        (void)json_object_set_new(json, "vote", json_string(step_vote_name(envelope->vote)));
     (void)json_object_set_new(json, "data", data);
     return json;
 }

@@ -177,17 +177,3 @@ const char *value_json_word(const json_t *json)
 
     return text != NULL && strlen(text) == json_string_length(json) ? text : NULL;
 }
-
-char *value_json_text(const json_t *json, size_t flags)
-{
-    char *text = json_dumps(json, flags | JSON_ENCODE_ANY | JSON_REAL_PRECISION(15));
-    json_t *again = text != NULL ? json_loads(text, JSON_DECODE_ANY | JSON_ALLOW_NUL, NULL) : NULL;
-
-    if (!json_equal(json, again)) {
-        free(text);
-        text = json_dumps(json, flags | JSON_ENCODE_ANY);
-    }
-    json_decref(again);
-    MUST(text != NULL);
-    return text;
-}

@@ -2,7 +2,7 @@
  * value_json - JSON to a canonical value (common/pure/schema/value.h), and back.
  *
  * Neither direction needs a schema. Use these for a step's payload and a typed object's value.
- * The JSON may hold reals, which canonical_json refuses: print it with value_json_text.
+ * The JSON may hold reals, which canonical_json refuses: print it with json_show.
  */
 #ifndef APM2_VALUE_JSON_H
 #define APM2_VALUE_JSON_H
@@ -25,8 +25,5 @@ json_t *json_of_value(struct span bytes);
 
 /* A string as a C string. NULL: it is no string, or contains a zero byte. */
 const char *value_json_word(const json_t *json);
-
-/* json_dumps, but 0.1 is printed as 0.1 unless some real needs all 17 digits. Free the text. */
-char *value_json_text(const json_t *json, size_t flags);
 
 #endif

@@ -1,4 +1,5 @@
 #include "common/pure/base/one_line.h"
+#include "common/pure/base/utf8.h"
 
 #include <stdint.h>
 #include <string.h>
@@ -35,11 +36,20 @@ void one_line(const char *text, char *ret_line, size_t capacity)
     ret_line[used] = 0;
 }
 
+/* Of a character that changes the direction of the text behind it; otherwise 0. */
+static size_t direction_size(const char *at)
+{
+    struct span text = span_of(at, at[1] != 0 ? 3 : 1);
+    const uint32_t c = utf8_sequence_size(text) == 3 ? utf8_take(&text) : 0;
+
+    return (c >= 0x202a && c <= 0x202e) || (c >= 0x2066 && c <= 0x2069) ? 3 : 0;
+}
+
 void one_line_mask(char *text, bool keeps_lines)
 {
     for (char *at = text; *at != 0; at++) {
         bool is_kept = *at == ' ' || (keeps_lines && (*at == '\n' || *at == '\t'));
         if (!is_kept)
-            memset(at, '?', control_size((const uint8_t *)at));
+            memset(at, '?', *at == '\xe2' ? direction_size(at) : control_size((const uint8_t *)at));
     }
 }

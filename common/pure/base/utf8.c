@@ -59,3 +59,34 @@ bool utf8_is_valid(struct span text)
     }
     return true;
 }
+
+uint32_t utf8_take(struct span *text)
+{
+    uint32_t character = text->data[0];
+    size_t size = 1;
+
+    if (character >= 0x80) {
+        size = 2u + (character >= 0xe0) + (character >= 0xf0);
+        character &= 0x7fu >> size;
+    }
+    for (size_t i = 1; i < size; i++)
+        character = character << 6 | (text->data[i] & 0x3fu);
+    *text = span_of(text->data + size, text->size - size);
+    return character;
+}
+
+/* The Python verifier's _text.py has the same table. */
+bool utf8_is_hidden(uint32_t character)
+{
+    static const uint32_t ranges[][2] = {
+        {0, 0x1f},        {0x7f, 0xa0},       {0xad, 0xad},       {0x34f, 0x34f},
+        {0x61c, 0x61c},   {0x115f, 0x1160},   {0x1680, 0x1680},   {0x17b4, 0x17b5},
+        {0x180e, 0x180e}, {0x2000, 0x200f},   {0x2028, 0x202f},   {0x205f, 0x206f},
+        {0x2800, 0x2800}, {0x3164, 0x3164},   {0xfeff, 0xfeff},   {0xffa0, 0xffa0},
+        {0xfff0, 0xfffb}, {0x1bca0, 0x1bca3}, {0x1d173, 0x1d17a}, {0xe0000, 0xe0fff}};
+
+    for (size_t i = 0; i < N_ELEMENTS(ranges) && character >= ranges[i][0]; i++)
+        if (character <= ranges[i][1])
+            return true;
+    return false;
+}

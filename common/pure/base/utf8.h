@@ -10,4 +10,10 @@
 size_t utf8_sequence_size(struct span text);
 bool utf8_is_valid(struct span text);
 
+/* Removes the first character from a text that is well-formed and not empty, and returns it. */
+uint32_t utf8_take(struct span *text);
+/* Is it a control, a direction mark, an unusual blank, or invisible? Such characters are escaped
+ * wherever people read what others wrote. */
+bool utf8_is_hidden(uint32_t character);
+
 #endif

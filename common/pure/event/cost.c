@@ -1,6 +1,7 @@
 #include "common/pure/event/cost.h"
 
 #include "common/pure/object/object_edit.h"
+#include <string.h>
 
 #define COST_DEFAULT 10u
 #define COST_OF_EDIT 10u
@@ -9,6 +10,10 @@
 /* The version before, with which it is compared, may be as large as a definition can be. */
 #define COST_OF_REGISTRATION 5000u
 #define DEFINITION_BYTES_PER_UNIT 4u
+/* Builds automata and compares unions, each until its limit of work. */
+#define COST_OF_EXTENDED_REGISTRATION 25000u
+/* Searches the names, and the ancestors of each of a key's capabilities. */
+#define COST_OF_NAMING 30u
 /* The slowest payloads consist of small values, and the limit on values ends them at this size. */
 #define CHECKED_BYTES_PER_UNIT 8u
 #define CHECKED_BYTES_MAX (12u * KIB)
@@ -41,6 +46,29 @@ uint32_t cost_of_event(enum event_type type, size_t bytes)
     return cost + (uint32_t)(bytes / BYTES_PER_UNIT);
 }
 
+uint32_t cost_passes(struct span payload)
+{
+    static const char name[] = "\xa6" COST_PASSES_FIELD;
+
+    if (payload.size <= sizeof(name) || (payload.data[0] & 0xf0) != 0x80 ||
+        memcmp(payload.data + 1, name, strlen(name)) != 0)
+        return 1;
+    const uint32_t passes = payload.data[sizeof(name)];
+    return passes > 1 && passes <= COST_PASSES_MAX ? passes : 1;
+}
+
+/* What rules 4 add to the cost of an unknown name. */
+static uint32_t cost_of_extension(enum event_type type, struct span payload)
+{
+    const uint32_t size =
+        payload.size < CHECKED_BYTES_MAX ? (uint32_t)payload.size : CHECKED_BYTES_MAX;
+
+    if (type == EVENT_SchemaDefined)
+        return COST_OF_EXTENDED_REGISTRATION + (uint32_t)payload.size / DEFINITION_BYTES_PER_UNIT;
+    return type == EVENT_KeyNamed ? COST_OF_NAMING
+                                  : (cost_passes(payload) - 1) * (size / CHECKED_BYTES_PER_UNIT);
+}
+
 uint32_t cost_surcharge(enum event_type type, struct span payload, uint64_t rules)
 {
     uint32_t size = (uint32_t)payload.size;
@@ -49,9 +77,11 @@ uint32_t cost_surcharge(enum event_type type, struct span payload, uint64_t rule
         return 0;
     if (type < EVENT_NONE && search_costs[type] != 0)
         return rules >= RULES_SEARCH_COSTS ? search_costs[type] : 0;
-    if (type == EVENT_NONE || event_info(type)->status == EVENT_LATER)
+    if (type == EVENT_NONE || event_info(type)->status == EVENT_LATER ||
+        event_rules(type) > event_rules(EVENT_ObjectsChanged))
         return COST_OF_STEP +
-               (size < CHECKED_BYTES_MAX ? size : CHECKED_BYTES_MAX) / CHECKED_BYTES_PER_UNIT;
+               (size < CHECKED_BYTES_MAX ? size : CHECKED_BYTES_MAX) / CHECKED_BYTES_PER_UNIT +
+               (rules >= event_rules(EVENT_SchemaDefined) ? cost_of_extension(type, payload) : 0);
     if (type == EVENT_SchemaRegistered)
         return COST_OF_REGISTRATION + size / DEFINITION_BYTES_PER_UNIT;
     return type == EVENT_ObjectsChanged ? COST_OF_EDIT * object_edits_count(payload) : 0;

@@ -37,4 +37,10 @@ uint32_t cost_surcharge(enum event_type type, struct span payload, uint64_t rule
 /* An event record of a type, `bytes` long; EVENT_NONE for an unknown type. */
 uint32_t cost_of_event(enum event_type type, size_t bytes);
 
+/* A step whose schema reads its data several times says so in the first member of its payload, and
+ * pays for each pass. Returns 1 for any other payload. */
+#define COST_PASSES_FIELD "passes"
+#define COST_PASSES_MAX 32u
+uint32_t cost_passes(struct span payload);
+
 #endif

@@ -45,9 +45,11 @@ _Static_assert(EVENT_NONE < 64, "a capability's rights are one bit per type in a
 uint64_t event_rules(enum event_type type)
 {
 #define OF_RULES_3(number, name, family, verb) [number] = 3,
-    static const uint8_t rules[EVENT_NONE] = {EVENTS_OF_RULES_3(OF_RULES_3)
-                                                  EVENTS_DERIVED_OF_RULES_3(OF_RULES_3)};
+#define OF_RULES_4(number, name, family, verb) [number] = 4,
+    static const uint8_t rules[EVENT_NONE] = {EVENTS_OF_RULES_3(
+        OF_RULES_3) EVENTS_DERIVED_OF_RULES_3(OF_RULES_3) EVENTS_OF_RULES_4(OF_RULES_4)};
 #undef OF_RULES_3
+#undef OF_RULES_4
 
     return type < EVENT_NONE && rules[type] != 0 ? rules[type] : 1;
 }

@@ -115,6 +115,8 @@ static inline enum event_type event_right(enum event_type type)
     bool is_waiting =
         type == EVENT_LeaseAwaited || type == EVENT_LeaseClaimed || type == EVENT_LeaseAbandoned;
 
+    if (type == EVENT_SchemaDefined)
+        return EVENT_SchemaRegistered;
     return is_waiting ? EVENT_LeaseIssued : type;
 }
 /* For a retired type: says so, and what to use instead. */

@@ -41,6 +41,9 @@
  * (authority/object_write.c), and searches of capabilities have a surcharge (cost.c). */
 #define RULES_TENANTS 4u
 
+/* From these rules on types can be extended and retired, keys have names, and a yes can be lost or
+ * taken back (authority/type_register.h, key_name.h, seat.h, step_vote.h). */
+#define RULES_TEAMS 4u
 /* A program that knows these rules also serves history_request, under any rules in force. */
 #define RULES_HISTORY_KNOWN 4u
 

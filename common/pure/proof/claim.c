@@ -71,6 +71,12 @@ static void add_object(struct hashing *hashing, const struct claim *claim,
     add_text(hashing, object->state);
     add_number(hashing, own->height);
     add_number(hashing, own->time_ms);
+    if (object->need == 0)
+        return;
+    add_number(hashing, object->need);
+    hashing_add(hashing, span_of(object->requester.b, sizeof(object->requester.b)));
+    add_counted(hashing, object->yes.all, object->yes.n * sizeof(struct key));
+    add_counted(hashing, object->no.all, object->no.n * sizeof(struct key));
 }
 
 static void add_records(struct hashing *hashing, const struct claim *claim)

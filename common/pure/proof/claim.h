@@ -20,6 +20,12 @@ enum claim_kind { CLAIM_LEASE, CLAIM_RECORD, CLAIM_BUNDLE, CLAIM_OBJECT };
 /* These numbers are signed. ENDING: the lease has expired, and still keeps others out. */
 enum claim_state { CLAIM_FREE = 0, CLAIM_HELD = 1, CLAIM_ENDING = 2 };
 
+#define CLAIM_VOTERS_MAX 16u
+struct claim_keys {
+    uint32_t n;
+    struct key all[CLAIM_VOTERS_MAX];
+};
+
 /* An object that does not exist has only a name. */
 struct claim_object {
     char name[OBJECT_NAME_MAX + 1];
@@ -27,6 +33,10 @@ struct claim_object {
     struct hash value;                  /* hash_bytes of it */
     char lease[EVENT_RESOURCE_MAX + 1]; /* its id is the claim's `lease_id` */
     char type[ID_BYTES_MAX + 1], state[ID_BYTES_MAX + 1];
+
+    uint64_t need; /* 0: it is no request for an approval, and the rest means nothing */
+    struct key requester;
+    struct claim_keys yes, no;
 };
 
 /* Fields that its kind and state do not use are zero. */

@@ -16,11 +16,14 @@
 
 /* In one definition: schemas other than true, false and {}, the entries of all `properties`,
  * `required` and `enum`, and the parts of all patterns. */
-#define NODES_MAX 512u
-#define ENTRIES_MAX 2048u
+#define BASIC_NODES_MAX 512u
+#define BASIC_ENTRIES_MAX 2048u
 #define ATOMS_MAX 256u
 /* Levels of schemas, of which a payload's own is the first. */
-#define NODE_DEPTH_MAX 8u
+#define BASIC_DEPTH_MAX 8u
+/* The same for the extended language, where each element of any list is an entry. */
+#define NODES_MAX 2048u
+#define ENTRIES_MAX 8192u
 
 /* A place in the block, in words of 8 bytes. */
 typedef uint16_t place;
@@ -62,6 +65,30 @@ struct property {
     place node;
 };
 
+/* anyOf or oneOf. With a tag, one required field of an object selects the only branch that can fit.
+ */
+struct alternatives {
+    struct list branches; /* places */
+    struct piece tag;
+    struct list by_tag;   /* properties, sorted, whose names are the tag's encoded values */
+    uint8_t shared_kinds; /* no value of another kind fits two branches */
+};
+
+/* The keywords of the extended language that hold further schemas. */
+struct applicators {
+    struct alternatives any_of, one_of;
+    struct list all_of, prefix_items; /* places */
+    struct list patterned;            /* patternProperties */
+    place negated, contained;
+    struct count_range n_contained;
+    bool has_negated, has_contained;
+};
+
+struct patterned {
+    struct piece source;
+    place automaton, node;
+};
+
 /* One schema. As in JSON Schema, each constraint applies only to values of its own kind. */
 struct node {
     uint8_t kinds; /* 0: the schema `false` */
@@ -77,6 +104,9 @@ struct node {
     struct list required;   /* sorted pieces */
     place other;            /* additionalProperties */
     place names;            /* propertyNames */
+    place automaton;        /* of `pattern`, in place of `atoms`; 0: none */
+    place applicators;      /* 0: none */
+    uint16_t passes;        /* how often a check may read the same part of a value */
 };
 
 struct compiled_state {
@@ -91,6 +121,7 @@ struct compiled_step {
     struct piece name;
     struct list right; /* characters */
     place payload;
+    struct piece schema; /* the source of `payload` */
     uint8_t denied;
     bool stays, is_creator_only, stores_payload, needs_approval;
 };
@@ -101,6 +132,10 @@ struct definition {
     struct piece name;
     struct list states, steps, keys;
     uint32_t need;
+    uint32_t weight;
+    uint32_t voting, awaiting_use; /* bits of states */
+    struct piece shared;           /* the source of $defs */
+    bool is_extended, is_retired;
 };
 
 static inline const void *compiled_at(const struct definition *definition, place at)
@@ -120,5 +155,25 @@ const struct compiled_step *compiled_step(const struct definition *definition, u
 /* NULL: `properties` does not have the name. */
 const struct property *compiled_property(const struct definition *definition,
                                          const struct node *node, struct span name);
+
+const struct property *compiled_search(const struct definition *definition, struct list properties,
+                                       struct span name);
+/* Empty ones if the node has none. */
+const struct applicators *compiled_applicators(const struct definition *definition,
+                                               const struct node *node);
+/* The schema of an array's item number `i`. */
+place compiled_item(const struct definition *definition, const struct node *node, uint32_t i);
+
+static inline place compiled_place(const struct definition *definition, struct list places,
+                                   uint32_t i)
+{
+    return ((const place *)compiled_at(definition, places.at))[i];
+}
+
+static inline const struct node *compiled_branch(const struct definition *definition,
+                                                 struct list places, uint32_t i)
+{
+    return compiled_node(definition, compiled_place(definition, places, i));
+}
 
 #endif

@@ -6,14 +6,19 @@
 #include "common/pure/base/limits.h"
 #include "common/pure/base/must.h"
 
-/* Each node has up to four lists, and each list is padded. */
-#define NODE_BYTES_MAX (sizeof(struct node) + 5 * PLACE_BYTES)
+/* With the padding of its list, no entry takes more than one place. */
+#define NODE_BYTES_MAX 120u
 #define STEP_BYTES_MAX (sizeof(struct compiled_step) + DEFINITION_NAME_MAX + NODE_BYTES_MAX)
-_Static_assert(DEFINITION_BYTES_MAX + NODES_MAX * NODE_BYTES_MAX +
-                       ENTRIES_MAX * sizeof(struct property) + ATOMS_MAX * sizeof(struct atom) +
+_Static_assert(sizeof(struct node) <= 64 && sizeof(struct applicators) <= NODE_BYTES_MAX - 64,
+               "a node fits");
+_Static_assert(DEFINITION_BYTES_MAX + NODES_MAX * NODE_BYTES_MAX + ENTRIES_MAX * PLACE_BYTES +
+                       ATOMS_MAX * sizeof(struct atom) + AUTOMATA_CELLS_MAX * sizeof(uint16_t) +
                        DEFINITION_STEPS_MAX * STEP_BYTES_MAX + 2 * KIB <=
                    DEFINITION_SIZE_MAX,
                "the largest definition fits, with 2 KiB for its head, states and keys");
+_Static_assert(sizeof(struct compiler_scratch) <=
+                   sizeof(struct definition_room) - DEFINITION_SIZE_MAX,
+               "the scratch memory fits");
 
 void *compiler_add(struct compiler *compiler, uint32_t n, size_t size, struct list *ret_list)
 {
@@ -90,5 +95,50 @@ bool compiler_integer(struct compiler *compiler, struct span value, uint64_t max
     if (integer == 0 || integer > max)
         return COMPILER_FAIL(compiler, KEYWORD, "must be an integer from 1 to %" PRIu64, max);
     *ret_integer = integer;
+    return true;
+}
+
+bool compiler_extend(struct compiler *compiler)
+{
+    compiler->definition->is_extended = true;
+    return compiler->scratch != NULL ||
+           COMPILER_FAIL(compiler, KEYWORD,
+                         "is beyond the basic language, and needs version 4 of the rules");
+}
+
+bool compiler_count_entries(struct compiler *compiler, uint32_t n)
+{
+    compiler->n_entries += n;
+    if (compiler->n_entries > ENTRIES_MAX)
+        return COMPILER_FAIL(
+            compiler, TOO_LARGE,
+            "a definition may have at most %u entries in properties, required, enum and unions",
+            ENTRIES_MAX);
+    return compiler->n_entries <= BASIC_ENTRIES_MAX || compiler_extend(compiler);
+}
+
+bool compiler_automaton(struct compiler *compiler, struct span source, place *ret_automaton)
+{
+    struct definition *definition = compiler->definition;
+    const uint32_t n_cells_before = compiler->automata.n_cells;
+
+    if (!compiler_extend(compiler))
+        return false;
+    struct property *known = compiler->scratch->automata;
+    for (uint32_t i = 0; i < compiler->n_automata; i++) {
+        if (span_eq(source, piece_span(compiler->bytes, known[i].name))) {
+            *ret_automaton = known[i].node;
+            return true;
+        }
+    }
+    const char *flaw = automaton_build(source, &compiler->scratch->builder, &compiler->automata,
+                                       (void *)((uint8_t *)definition + definition->size));
+    if (flaw != NULL)
+        return COMPILER_FAIL(compiler, KEYWORD, "is not a supported pattern: %s", flaw);
+    *ret_automaton = (place)(definition->size / PLACE_BYTES);
+    definition->size +=
+        2 * (compiler->automata.n_cells - n_cells_before) / PLACE_BYTES * PLACE_BYTES;
+    known[compiler->n_automata++] =
+        (struct property){piece_of(compiler->bytes, source), *ret_automaton};
     return true;
 }

@@ -14,6 +14,21 @@ size_t definition_size(const struct definition *definition)
     return definition->size;
 }
 
+uint32_t definition_weight(const struct definition *definition)
+{
+    return definition->weight;
+}
+
+bool definition_is_extended(const struct definition *definition)
+{
+    return definition->is_extended;
+}
+
+bool definition_is_retired(const struct definition *definition)
+{
+    return definition->is_retired;
+}
+
 struct span definition_bytes(const struct definition *definition)
 {
     return span_of(compiled_at(definition, definition->bytes.at), definition->bytes.n);
@@ -109,9 +124,43 @@ struct definition_approvers definition_approvers(const struct definition *defini
                                          compiled_at(definition, definition->keys.at)};
 }
 
+uint32_t definition_find_approver(const struct definition *definition, const struct key *key)
+{
+    const struct definition_approvers approvers = definition_approvers(definition);
+
+    for (uint32_t i = 0; i < approvers.n_keys; i++)
+        if (key_eq(&approvers.keys[i], key))
+            return i;
+    return DEFINITION_UNKNOWN;
+}
+
+bool definition_takes_votes(const struct definition *definition, uint32_t state)
+{
+    return (definition->voting & DEFINITION_BIT(state)) != 0;
+}
+
+uint32_t definition_reopened(const struct definition *definition, uint32_t state)
+{
+    if ((definition->awaiting_use & DEFINITION_BIT(state)) == 0)
+        return DEFINITION_UNKNOWN;
+    for (uint32_t i = 0; i < definition->steps.n; i++) {
+        const struct compiled_step *step = compiled_step(definition, i);
+        for (uint32_t from = 0; step->needs_approval && from < DEFINITION_NONE; from++)
+            if (step->to[from] == DEFINITION_BIT(state))
+                return from;
+    }
+    return DEFINITION_UNKNOWN;
+}
+
+uint32_t definition_passes(const struct definition *definition, uint32_t step)
+{
+    return compiled_node(definition, compiled_step(definition, step)->payload)->passes;
+}
+
 const struct node *compiled_node(const struct definition *definition, place at)
 {
     static const struct node any = {.kinds = KIND_ALL,
+                                    .passes = 1,
                                     .length = {0, COUNT_ENDLESS},
                                     .n_items = {0, COUNT_ENDLESS},
                                     .n_members = {0, COUNT_ENDLESS}};
@@ -126,21 +175,42 @@ struct value_number compiled_number(const struct definition *definition, struct 
     return value_read_number(&reader);
 }
 
-const struct property *compiled_property(const struct definition *definition,
-                                         const struct node *node, struct span name)
+const struct property *compiled_search(const struct definition *definition, struct list properties,
+                                       struct span name)
 {
-    for (uint32_t low = 0, high = node->properties.n; low < high;) {
-        const struct property *properties = compiled_at(definition, node->properties.at);
+    for (uint32_t low = 0, high = properties.n; low < high;) {
+        const struct property *all = compiled_at(definition, properties.at);
         const uint32_t middle = low + (high - low) / 2;
-        const int order = value_compare(name, compiled_piece(definition, properties[middle].name));
+        const int order = value_compare(name, compiled_piece(definition, all[middle].name));
         if (order == 0)
-            return &properties[middle];
+            return &all[middle];
         if (order < 0)
             high = middle;
         else
             low = middle + 1;
     }
     return NULL;
+}
+
+const struct property *compiled_property(const struct definition *definition,
+                                         const struct node *node, struct span name)
+{
+    return compiled_search(definition, node->properties, name);
+}
+
+const struct applicators *compiled_applicators(const struct definition *definition,
+                                               const struct node *node)
+{
+    static const struct applicators none = {.n_contained = {1, COUNT_ENDLESS}};
+
+    return node->applicators == 0 ? &none : compiled_at(definition, node->applicators);
+}
+
+place compiled_item(const struct definition *definition, const struct node *node, uint32_t i)
+{
+    const struct list prefix = compiled_applicators(definition, node)->prefix_items;
+
+    return i < prefix.n ? compiled_place(definition, prefix, i) : node->item;
 }
 
 struct kinds_text kinds_text(unsigned kinds)

@@ -3,7 +3,8 @@
  *
  * Pure. docs/types.md describes the language. A definition's bytes are its JSON document as one
  * canonical value (value.h); common/platform/schema/ converts. definition_read checks the bytes
- * once and compiles them. What it accepts, and every verdict below, is part of rules 3.
+ * once and compiles them. What it accepts, and every verdict below, is part of the rules.
+ * Rules 3 know the basic language, and rules 4 the extended one, which includes it.
  *
  * A compiled definition is one block of definition_size() bytes without pointers, about three
  * times as large as its bytes, which it contains. It may be copied to any address that is a
@@ -15,7 +16,12 @@
 
 #include "common/pure/schema/fault.h"
 
-#define DEFINITION_BYTES_MAX 16384u
+#define DEFINITION_BASIC_BYTES_MAX 16384u
+#define DEFINITION_BYTES_MAX 49152u
+#define DEFINITION_PASSES_MAX 32u
+#define DEFINITION_DEPTH_MAX 32u       /* levels of schemas */
+#define DEFINITION_EXPANDED_MAX 16384u /* schemas, if all references were written out */
+#define DEFINITION_SHARED_MAX 512u     /* members of $defs */
 #define DEFINITION_STATES_MAX 16u
 #define DEFINITION_STEPS_MAX 32u
 #define DEFINITION_APPROVERS_MAX 16u
@@ -33,17 +39,27 @@
 struct definition;
 
 /* Room for the largest compiled definition. Too large for the stack, and need not be cleared. */
-#define DEFINITION_SIZE_MAX 98304u
+#define DEFINITION_SIZE_MAX 524288u
 struct definition_room {
     _Alignas(8) uint8_t bytes[DEFINITION_SIZE_MAX];
+    _Alignas(8) uint8_t scratch[655360];
 };
 
-/* The definition, at the start of `room`; NULL: refused. Takes about linear time. */
+/* The definition, at the start of `room`; NULL: refused. The work is bounded. */
 const struct definition *definition_read(struct span bytes, struct definition_room *room,
                                          struct schema_fault *ret_fault);
 
-/* A multiple of 8, and at most DEFINITION_SIZE_OF the number of its bytes. */
-#define DEFINITION_SIZE_OF(bytes) (10u * (bytes) + 5120u)
+/* The same, but it refuses the extended language, and takes about linear time. */
+const struct definition *definition_read_basic(struct span bytes, struct definition_room *room,
+                                               struct schema_fault *ret_fault);
+bool definition_is_extended(const struct definition *definition);
+/* No step creates objects any more. */
+bool definition_is_retired(const struct definition *definition);
+
+/* What it takes of a namespace's room: its bytes, and more for automata and unions. */
+uint32_t definition_weight(const struct definition *definition);
+/* A multiple of 8, and at most DEFINITION_SIZE_OF its weight. */
+#define DEFINITION_SIZE_OF(weight) (10u * (weight) + 5632u)
 size_t definition_size(const struct definition *definition);
 struct span definition_bytes(const struct definition *definition);
 /* What events name as their schema. */
@@ -101,8 +117,16 @@ struct definition_approvers {
 };
 
 struct definition_approvers definition_approvers(const struct definition *definition);
+uint32_t definition_find_approver(const struct definition *definition, const struct key *key);
+bool definition_takes_votes(const struct definition *definition, uint32_t state);
+/* An approved state awaits its use if a step leaves it that cannot be taken during a vote. For such
+ * a state, returns the state in which it is voted on. Otherwise DEFINITION_UNKNOWN. */
+uint32_t definition_reopened(const struct definition *definition, uint32_t state);
 
-/* Is the payload a canonical map that the step's schema accepts? One pass over the payload. */
+/* How often the check may read the same part of a payload: 1 in the basic language. */
+uint32_t definition_passes(const struct definition *definition, uint32_t step);
+
+/* Is the payload a canonical map that the step's schema accepts? */
 bool definition_check_payload(const struct definition *definition, uint32_t step,
                               struct span payload, struct schema_fault *ret_fault);
 
@@ -111,5 +135,14 @@ bool definition_check_payload(const struct definition *definition, uint32_t step
  * kind and target of its lapse. Durations and approvers may change. The work is bounded. */
 bool definition_is_compatible(const struct definition *older, const struct definition *newer,
                               struct schema_fault *ret_fault);
+
+/* The part of that on which existing objects depend: the type's name, its states and their lapses.
+ */
+bool definition_keeps_states(const struct definition *older, const struct definition *newer,
+                             struct schema_fault *ret_fault);
+/* The first break in the name, in each state and in each step. Returns how many there are. */
+#define DEFINITION_BREAKS_MAX (1 + DEFINITION_STATES_MAX + DEFINITION_STEPS_MAX)
+uint32_t definition_list_breaks(const struct definition *older, const struct definition *newer,
+                                struct schema_fault ret_faults[DEFINITION_BREAKS_MAX]);
 
 #endif

@@ -38,7 +38,8 @@ static bool keeps_way(const struct cover *cover, uint32_t from, uint32_t before,
         return BREAKS(cover, "no longer starts from \"%.*s\"", SCHEMA_NAME(start));
     for (uint32_t to = 0; to <= DEFINITION_NONE; to++) {
         if ((before & DEFINITION_BIT(to)) == 0 ||
-            (now & DEFINITION_BIT(renumbered(cover, to))) != 0)
+            (renumbered(cover, to) != DEFINITION_UNKNOWN &&
+             (now & DEFINITION_BIT(renumbered(cover, to))) != 0))
             continue;
         const struct span target = old_name(cover, to);
         return BREAKS(cover, "no longer leads from \"%.*s\" to \"%.*s\"", SCHEMA_NAME(start),
@@ -56,8 +57,10 @@ static bool keeps_effect(const struct cover *cover, const struct definition_step
                          const struct definition_step *now)
 {
     for (uint32_t from = 0; from <= DEFINITION_NONE; from++)
-        if (before->to[from] != 0 &&
-            !keeps_way(cover, from, before->to[from], now->to[renumbered(cover, from)]))
+        if (before->to[from] != 0 && !keeps_way(cover, from, before->to[from],
+                                                renumbered(cover, from) != DEFINITION_UNKNOWN
+                                                    ? now->to[renumbered(cover, from)]
+                                                    : 0))
             return false;
     if (before->stays != now->stays)
         return BREAKS(cover, "may neither gain nor lose `to`, which restarts a state's lapse");
@@ -80,6 +83,15 @@ static bool keeps_takers(const struct cover *cover, const struct definition_step
            BREAKS(cover, "may now be taken only by the creator");
 }
 
+static bool has_same_source(const struct cover *cover, uint32_t before, uint32_t now)
+{
+    const struct definition *older = cover->older, *newer = cover->newer;
+
+    return span_eq(compiled_piece(older, compiled_step(older, before)->schema),
+                   compiled_piece(newer, compiled_step(newer, now)->schema)) &&
+           span_eq(compiled_piece(older, older->shared), compiled_piece(newer, newer->shared));
+}
+
 static bool keeps_step(struct cover *cover, uint32_t step)
 {
     const struct definition_step before = definition_step(cover->older, step);
@@ -91,33 +103,75 @@ static bool keeps_step(struct cover *cover, uint32_t step)
     const struct definition_step now = definition_step(cover->newer, found);
     if (!keeps_takers(cover, &before, &now) || !keeps_effect(cover, &before, &now))
         return false;
+    if (cover->newer->is_extended && has_same_source(cover, step, found))
+        return true;
     return node_covers(cover, compiled_step(cover->older, step)->payload,
                        compiled_step(cover->newer, found)->payload) ||
            schema_fault_in(cover->fault, "payload");
 }
 
+static struct cover cover_of(const struct definition *older, const struct definition *newer,
+                             struct schema_fault *fault)
+{
+    return (struct cover){.older = older,
+                          .newer = newer,
+                          .work_max = newer->is_extended ? COVER_EXTENDED_WORK_MAX : COVER_WORK_MAX,
+                          .fault = fault};
+}
+
+/* The parts are the name, the states and the steps, in this order. */
+static uint32_t count_parts(const struct definition *definition)
+{
+    return 1 + definition_n_states(definition) + definition_n_steps(definition);
+}
+
+static bool keeps_part(struct cover *cover, uint32_t part)
+{
+    const uint32_t n_states = definition_n_states(cover->older);
+    const struct span name = definition_name(cover->older);
+
+    if (part == 0)
+        return span_eq(name, definition_name(cover->newer)) ||
+               BREAKS(cover, "must stay \"%.*s\"; another type needs another prefix",
+                      SCHEMA_NAME(name)) ||
+               schema_fault_in(cover->fault, "type");
+    if (part <= n_states)
+        return keeps_state(cover, part - 1) ||
+               schema_fault_in_field(cover->fault, old_name(cover, part - 1)) ||
+               schema_fault_in(cover->fault, "states");
+    const uint32_t step = part - 1 - n_states;
+    return keeps_step(cover, step) ||
+           schema_fault_in_field(cover->fault, definition_step(cover->older, step).name) ||
+           schema_fault_in(cover->fault, "steps");
+}
+
+static bool keeps_parts(struct cover cover, uint32_t n)
+{
+    for (uint32_t part = 0; part < n; part++)
+        if (!keeps_part(&cover, part))
+            return false;
+    return true;
+}
+
 bool definition_is_compatible(const struct definition *older, const struct definition *newer,
                               struct schema_fault *ret_fault)
 {
-    struct cover cover = {.older = older, .newer = newer, .fault = ret_fault};
-    const struct span name = definition_name(older);
+    return keeps_parts(cover_of(older, newer, ret_fault), count_parts(older));
+}
 
-    if (!span_eq(name, definition_name(newer))) {
-        (void)BREAKS(&cover, "must stay \"%.*s\"; another type needs another prefix",
-                     SCHEMA_NAME(name));
-        return schema_fault_in(ret_fault, "type");
-    }
-    for (uint32_t i = 0; i < definition_n_states(older); i++) {
-        if (!keeps_state(&cover, i)) {
-            (void)schema_fault_in_field(ret_fault, old_name(&cover, i));
-            return schema_fault_in(ret_fault, "states");
-        }
-    }
-    for (uint32_t i = 0; i < definition_n_steps(older); i++) {
-        if (!keeps_step(&cover, i)) {
-            (void)schema_fault_in_field(ret_fault, definition_step(older, i).name);
-            return schema_fault_in(ret_fault, "steps");
-        }
-    }
-    return true;
+bool definition_keeps_states(const struct definition *older, const struct definition *newer,
+                             struct schema_fault *ret_fault)
+{
+    return keeps_parts(cover_of(older, newer, ret_fault), 1 + definition_n_states(older));
+}
+
+uint32_t definition_list_breaks(const struct definition *older, const struct definition *newer,
+                                struct schema_fault ret_faults[DEFINITION_BREAKS_MAX])
+{
+    struct cover cover = cover_of(older, newer, ret_faults);
+
+    for (uint32_t part = 0; part < count_parts(older); part++)
+        if (!keeps_part(&cover, part))
+            cover.fault++;
+    return (uint32_t)(cover.fault - ret_faults);
 }

@@ -70,8 +70,9 @@ static bool is_bare_schema(struct span document)
 
 static bool read_document(struct compiler *compiler, struct span document)
 {
-    enum { TYPE, STATES, STEPS, APPROVERS, N_MEMBERS };
-    static const char *const names[] = {"type", "states", "steps", "approvers", NULL};
+    enum { TYPE, STATES, STEPS, APPROVERS, SHARED, RETIRED, N_MEMBERS };
+    static const char *const names[] = {"type",  "states",  "steps", "approvers",
+                                        "$defs", "retired", NULL};
     struct span members[N_MEMBERS];
 
     if (!compiler_members(compiler, document, names, members))
@@ -83,17 +84,27 @@ static bool read_document(struct compiler *compiler, struct span document)
         return schema_fault_in(compiler->fault, names[TYPE]);
     if (members[STATES].size > 0 && !compiler_states(compiler, members[STATES]))
         return schema_fault_in(compiler->fault, names[STATES]);
+    if (members[RETIRED].size > 0 &&
+        (!compiler_extend(compiler) ||
+         !compiler_flag(compiler, members[RETIRED], &compiler->definition->is_retired)))
+        return schema_fault_in(compiler->fault, names[RETIRED]);
+    if (members[SHARED].size > 0 && !compiler_shared(compiler, members[SHARED]))
+        return schema_fault_in(compiler->fault, names[SHARED]);
     if (!compiler_steps(compiler, members[STEPS]))
         return schema_fault_in(compiler->fault, names[STEPS]);
+    if (!compiler_unused(compiler))
+        return schema_fault_in(compiler->fault, names[SHARED]);
     if (members[APPROVERS].size > 0 && !read_approvers(compiler, members[APPROVERS]))
         return schema_fault_in(compiler->fault, names[APPROVERS]);
     return compiler_check_life(compiler->definition, compiler->fault);
 }
 
-const struct definition *definition_read(struct span bytes, struct definition_room *room,
-                                         struct schema_fault *ret_fault)
+static const struct definition *compile(struct span bytes, struct definition_room *room,
+                                        struct compiler_scratch *scratch,
+                                        struct schema_fault *ret_fault)
 {
-    struct compiler compiler = {.definition = (void *)room->bytes, .fault = ret_fault};
+    struct compiler compiler = {
+        .definition = (void *)room->bytes, .scratch = scratch, .fault = ret_fault};
     struct definition *definition = compiler.definition;
     const uint32_t head_size = (sizeof(*definition) + PLACE_BYTES - 1) / PLACE_BYTES * PLACE_BYTES;
 
@@ -110,5 +121,23 @@ const struct definition *definition_read(struct span bytes, struct definition_ro
     definition->size = head_size;
     uint8_t *copy = compiler_add(&compiler, (uint32_t)bytes.size, 1, &definition->bytes);
     compiler.bytes = memcpy(copy, bytes.data, bytes.size);
-    return read_document(&compiler, span_of(copy, bytes.size)) ? definition : NULL;
+    if (!read_document(&compiler, span_of(copy, bytes.size)) ||
+        (bytes.size > DEFINITION_BASIC_BYTES_MAX && !compiler_extend(&compiler)))
+        return NULL;
+    /* Work counts too, because a node compiles all versions when it starts. */
+    definition->weight += (uint32_t)bytes.size + compiler.automata.n_cells / 4 +
+                          compiler.automata.work / 64 + compiler.tag_work / 8;
+    return definition;
+}
+
+const struct definition *definition_read(struct span bytes, struct definition_room *room,
+                                         struct schema_fault *ret_fault)
+{
+    return compile(bytes, room, (void *)room->scratch, ret_fault);
+}
+
+const struct definition *definition_read_basic(struct span bytes, struct definition_room *room,
+                                               struct schema_fault *ret_fault)
+{
+    return compile(bytes, room, NULL, ret_fault);
 }

@@ -1,4 +1,5 @@
 #include "common/pure/schema/fault.h"
+#include "common/pure/base/utf8.h"
 
 #include <stdarg.h>
 #include <stdio.h>
@@ -6,12 +7,17 @@
 #define ELLIPSIS "..."
 #define FIELD_SHOWN_MAX 64u
 
-/* Names come from strangers and go to terminals, so only ASCII is shown. */
+/* Names come from strangers and go to terminals. A text may also be cut within a character. */
 static void make_printable(char *text)
 {
-    for (; *text != 0; text++)
-        if (*text < ' ' || *text > '~')
-            *text = '?';
+    for (size_t left = strlen(text), size; left > 0; text += size, left -= size) {
+        struct span rest = span_of(text, left);
+        size = utf8_sequence_size(rest);
+        const bool is_shown = size > 0 && !utf8_is_hidden(utf8_take(&rest));
+        size += size == 0;
+        if (!is_shown)
+            memset(text, '?', size);
+    }
 }
 
 bool schema_fail(struct schema_fault *fault, enum schema_flaw flaw, const char *format, ...)

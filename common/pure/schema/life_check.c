@@ -119,7 +119,20 @@ static bool check_steps(const struct definition *definition, struct guarded *gua
     return schema_fault_in(fault, "steps");
 }
 
-bool compiler_check_life(const struct definition *definition, struct schema_fault *ret_fault)
+static uint32_t find_awaiting_use(const struct definition *definition,
+                                  const struct guarded *guarded)
+{
+    uint32_t states = 0;
+
+    for (uint32_t i = 0; i < definition_n_steps(definition); i++) {
+        const struct definition_step step = definition_step(definition, i);
+        if (!step.stays && (step.from & guarded->voting) == 0)
+            states |= step.from & guarded->approved;
+    }
+    return states;
+}
+
+bool compiler_check_life(struct definition *definition, struct schema_fault *ret_fault)
 {
     struct guarded guarded = {0, 0};
 
@@ -131,6 +144,8 @@ bool compiler_check_life(const struct definition *definition, struct schema_faul
             return fail_in(ret_fault, "states", definition_state(definition, i).name);
         }
     }
+    definition->voting = guarded.voting;
+    definition->awaiting_use = find_awaiting_use(definition, &guarded);
     if ((guarded.voting != 0) == (definition->need > 0))
         return true;
     if (guarded.voting != 0)

@@ -273,6 +273,8 @@ static bool read_step(struct compiler *compiler, struct span value, struct compi
         return schema_fault_in(compiler->fault, step_members[BY]);
     if (!read_store(compiler, members[STORE], step))
         return schema_fault_in(compiler->fault, step_members[STORE]);
+    if (members[PAYLOAD].size > 0)
+        step->schema = piece_of(compiler->bytes, members[PAYLOAD]);
     return compiler_payload(compiler, members[PAYLOAD], &step->payload) ||
            schema_fault_in(compiler->fault, step_members[PAYLOAD]);
 }

@@ -1,4 +1,5 @@
 #include "common/pure/schema/node_check.h"
+#include "common/pure/schema/automaton.h"
 
 #include <stdio.h>
 
@@ -78,8 +79,7 @@ static bool check_number(struct walk *walk, const struct node *node)
         return fail_number(walk, node->upper.is_exclusive ? "below" : "at most",
                            node->upper.number);
     if (node->divisor.size > 0 &&
-        !value_number_is_multiple(number,
-                                  (uint64_t)compiled_number(definition, node->divisor).whole))
+        !value_number_divides(compiled_number(definition, node->divisor), number))
         return fail_number(walk, "a multiple of", node->divisor);
     return true;
 }
@@ -113,7 +113,9 @@ static bool check_text(const struct walk *walk, const struct node *node, struct 
         const struct pattern pattern = {compiled_at(walk->definition, node->atoms.at),
                                         node->atoms.n};
         const struct span source = compiled_piece(walk->definition, node->pattern);
-        if (!pattern_matches(pattern, text))
+        if (node->automaton != 0
+                ? !automaton_matches(compiled_at(walk->definition, node->automaton), text)
+                : !pattern_matches(pattern, text))
             return MISMATCH(walk, "must match %.*s", SCHEMA_NAME(source));
     }
     if (node->length.min == 0 && text.size <= node->length.max)
@@ -142,7 +144,10 @@ static bool check_array(struct walk *walk, const struct node *node)
     if (!check_kind(walk, node, KIND_ARRAY) || !check_count(walk, node->n_items, n, "item"))
         return false;
     for (uint32_t i = 0; i < n; i++)
-        if (!check_value(walk, item))
+        if (!check_value(walk, node->applicators == 0
+                                   ? item
+                                   : compiled_node(walk->definition,
+                                                   compiled_item(walk->definition, node, i))))
             return schema_fault_in_item(walk->fault, i);
     if (node->is_unique && n > 1 &&
         !are_distinct(span_of(first, (size_t)(walk->reader.at - first)), n))
@@ -183,13 +188,22 @@ static bool check_choice(const struct walk *walk, const struct node *node, const
            fail_choice(walk, node);
 }
 
+static bool check_applicators(const struct walk *walk, const struct node *node,
+                              const uint8_t *start)
+{
+    return node->applicators == 0 ||
+           applicators_check(walk->definition, node,
+                             span_of(start, (size_t)(walk->reader.at - start)), walk->fault);
+}
+
 static bool check_name(const struct walk *walk, const struct node *node, struct span name,
                        const uint8_t *start)
 {
     const struct node *names = compiled_node(walk->definition, node->names);
 
     if (node->names == NODE_ANY ||
-        (check_text(walk, names, name) && check_choice(walk, names, start)))
+        (check_text(walk, names, name) && check_choice(walk, names, start) &&
+         check_applicators(walk, names, start)))
         return true;
     return schema_fault_in(walk->fault, "(its name)");
 }
@@ -200,6 +214,9 @@ static bool check_member(struct walk *walk, const struct node *node, struct span
     const struct node *schema =
         compiled_node(walk->definition, property != NULL ? property->node : node->other);
 
+    if (property == NULL && node->applicators != 0 &&
+        applicators_match_name(walk->definition, node, name))
+        schema = compiled_node(NULL, NODE_ANY);
     if (property == NULL && schema->kinds == 0)
         return MISMATCH(walk, "is an unknown field");
     return check_value(walk, schema);
@@ -284,7 +301,7 @@ static bool check_value(struct walk *walk, const struct node *node)
     if (!check_by_kind(walk, node))
         return false;
     walk->depth--;
-    return check_choice(walk, node, start);
+    return check_choice(walk, node, start) && check_applicators(walk, node, start);
 }
 
 static bool check_whole(struct walk *walk, const struct node *node)

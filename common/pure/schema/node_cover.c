@@ -3,13 +3,12 @@
 #include <stdio.h>
 
 #include "common/pure/schema/node_check.h"
+#include "common/pure/schema/automaton.h"
 
-#define NARROWER(cover, ...) schema_fail((cover)->fault, SCHEMA_FLAW_INCOMPATIBLE, __VA_ARGS__)
-
-static bool spend(struct cover *cover, size_t work)
+bool cover_spend(struct cover *cover, size_t work)
 {
     cover->work += (uint32_t)work;
-    return cover->work <= COVER_WORK_MAX ||
+    return cover->work <= cover->work_max ||
            NARROWER(cover, "is too costly to compare; change fewer fields in one version");
 }
 
@@ -19,11 +18,13 @@ static bool covers_value(struct cover *cover, const struct node *older, const st
 {
     struct schema_fault reason;
 
-    if (!spend(cover, value.size + 4))
+    if (!cover_spend(cover, (value.size + 4) * (older->passes + newer->passes - 1u)))
         return false;
     if (!node_check(cover->older, older, value, NULL) ||
         node_check(cover->newer, newer, value, NULL))
         return true;
+    if (cover->fault == NULL)
+        return false;
     (void)node_check(cover->newer, newer, value, &reason);
     return NARROWER(cover, "no longer accepts %s; now %s%s", value_brief(value).text,
                     reason.where[0] == 0 ? "it " : "", schema_fault_text(&reason).text);
@@ -128,7 +129,8 @@ static bool covers_numbers(struct cover *cover, const struct node *older, const 
         before = compiled_number(cover->older, older->divisor);
 
     const struct value_number now = compiled_number(cover->newer, newer->divisor);
-    return value_number_is_multiple(before, (uint64_t)now.whole) ||
+    const bool has_unit = older->divisor.size > 0 || (older->kinds & KIND_FRACTION) == 0;
+    return (has_unit && value_number_divides(now, before)) ||
            NARROWER(cover, "must now be a multiple of %s", value_number_text(now).text);
 }
 
@@ -154,32 +156,81 @@ static struct pattern pattern_of(const struct definition *definition, const stru
     return (struct pattern){compiled_at(definition, node->atoms.at), node->atoms.n};
 }
 
+static struct matcher matcher_of(const struct definition *definition, const struct node *node)
+{
+    return (struct matcher){node->automaton != 0 ? compiled_at(definition, node->automaton) : NULL,
+                            pattern_of(definition, node)};
+}
+
+static bool covers_pattern(struct cover *cover, const struct node *older, const struct node *newer)
+{
+    const struct matcher before = matcher_of(cover->older, older),
+                         now = matcher_of(cover->newer, newer);
+
+    if (before.automaton == NULL && now.automaton == NULL)
+        return pattern_covers(now.pattern, before.pattern);
+    return newer->pattern.size == 0 ||
+           span_eq(compiled_piece(cover->older, older->pattern),
+                   compiled_piece(cover->newer, newer->pattern)) ||
+           matcher_covers(&now, &before, cover->work_max, &cover->work);
+}
+
 static bool covers_strings(struct cover *cover, const struct node *older, const struct node *newer)
 {
     const struct span source = compiled_piece(cover->newer, newer->pattern);
 
     if (newer->is_hex && !older->is_hex)
         return NARROWER(cover, "must now be bytes in hex");
-    if (!spend(cover, older->atoms.n + newer->atoms.n))
+    if (!cover_spend(cover, older->atoms.n + newer->atoms.n))
         return false;
-    if (!pattern_covers(pattern_of(cover->newer, newer), pattern_of(cover->older, older)))
+    if (!covers_pattern(cover, older, newer))
         return NARROWER(cover, "must now match %.*s, which may refuse strings that were accepted",
                         SCHEMA_NAME(source));
     return covers_count(cover, older->length, newer->length, "character");
 }
 
+static bool covers_contained(struct cover *cover, const struct applicators *before,
+                             const struct applicators *now)
+{
+    const struct count_range had = before->n_contained, has = now->n_contained;
+
+    if (!now->has_contained)
+        return true;
+    if (has.min > 0 && !(before->has_contained && had.min >= has.min &&
+                         cover_try(cover, before->contained, now->contained)))
+        return NARROWER(cover, "may now lack items that `contains` demands");
+    return has.max == COUNT_ENDLESS ||
+           (before->has_contained && had.max <= has.max &&
+            cover_try_reverse(cover, before->contained, now->contained)) ||
+           NARROWER(cover, "may now have more items than `maxContains` allows");
+}
+
 static bool covers_arrays(struct cover *cover, const struct node *older, const struct node *newer)
 {
+    const struct applicators *before = compiled_applicators(cover->older, older);
+    const struct applicators *now = compiled_applicators(cover->newer, newer);
     struct count_range count = older->n_items;
+    uint32_t i = 0;
 
-    if (compiled_node(cover->older, older->item)->kinds == 0)
-        count.max = 0;
+    if (compiled_node(cover->older, older->item)->kinds == 0 && count.max > before->prefix_items.n)
+        count.max = before->prefix_items.n;
     if (!covers_count(cover, count, newer->n_items, "item"))
         return false;
     if (newer->is_unique && !older->is_unique && count.max > 1)
         return NARROWER(cover, "may no longer have an item twice");
-    return count.max == 0 || node_covers(cover, older->item, newer->item) ||
-           schema_fault_in(cover->fault, "[]");
+    for (; i < count.max && (i < before->prefix_items.n || i < now->prefix_items.n); i++)
+        if (!cover_spend(cover, 1) || !node_covers(cover, compiled_item(cover->older, older, i),
+                                                   compiled_item(cover->newer, newer, i)))
+            return schema_fault_in_item(cover->fault, i);
+    if (i < count.max && !node_covers(cover, older->item, newer->item))
+        return schema_fault_in(cover->fault, "[]");
+    return covers_contained(cover, before, now);
+}
+
+/* References can bring a long name into many comparisons. */
+static size_t work_of_name(const struct cover *cover, struct span name)
+{
+    return cover->older->is_extended || cover->newer->is_extended ? 1 + name.size / 64 : 0;
 }
 
 static bool covers_required(struct cover *cover, const struct node *older, const struct node *newer)
@@ -189,6 +240,8 @@ static bool covers_required(struct cover *cover, const struct node *older, const
 
     for (uint32_t i = 0; i < newer->required.n; i++) {
         const struct span name = compiled_piece(cover->newer, now[i]);
+        if (!cover_spend(cover, work_of_name(cover, name)))
+            return false;
         if (!pieces_contain(definition_bytes(cover->older).data, before, older->required.n, name)) {
             (void)NARROWER(cover, "is now required, but could be left out");
             return schema_fault_in_field(cover->fault, name);
@@ -197,6 +250,82 @@ static bool covers_required(struct cover *cover, const struct node *older, const
     return true;
 }
 
+/* ---- patternProperties ---- */
+
+struct field_schemas {
+    uint32_t n;
+    place all[DEFINITION_PASSES_MAX + 1]; /* each pattern takes a pass */
+};
+
+/* All schemas that apply to the field: at least one. */
+static struct field_schemas schemas_of(const struct definition *definition, const struct node *node,
+                                       struct span name)
+{
+    const struct list list = compiled_applicators(definition, node)->patterned;
+    const struct patterned *patterned = compiled_at(definition, list.at);
+    const struct property *property = compiled_property(definition, node, name);
+    struct field_schemas found = {.n = 0};
+
+    if (property != NULL)
+        found.all[found.n++] = property->node;
+    for (uint32_t i = 0; i < list.n; i++)
+        if (automaton_matches(compiled_at(definition, patterned[i].automaton), name))
+            found.all[found.n++] = patterned[i].node;
+    if (found.n == 0)
+        found.all[found.n++] = node->other;
+    return found;
+}
+
+static bool covers_field(struct cover *cover, const struct node *older, const struct node *newer,
+                         struct span name)
+{
+    const size_t n_patterns = (size_t)compiled_applicators(cover->older, older)->patterned.n +
+                              compiled_applicators(cover->newer, newer)->patterned.n;
+
+    if (!cover_spend(cover, n_patterns * (1 + name.size / 4) + work_of_name(cover, name)))
+        return false;
+    const struct field_schemas before = schemas_of(cover->older, older, name);
+    const struct field_schemas now = schemas_of(cover->newer, newer, name);
+    for (uint32_t i = 0; i < now.n; i++) {
+        uint32_t k = 1;
+        while (k < before.n && !cover_try(cover, before.all[k], now.all[i]))
+            k++;
+        if (k == before.n && !node_covers(cover, before.all[0], now.all[i]))
+            return false;
+    }
+    return true;
+}
+
+/* For the fields that neither version lists. Patterns are matched by their text: a new one may
+ * apply to any field, and the fields of a removed one fall to additionalProperties. */
+static bool covers_patterned(struct cover *cover, const struct node *older,
+                             const struct node *newer)
+{
+    const struct list had = compiled_applicators(cover->older, older)->patterned;
+    const struct list has = compiled_applicators(cover->newer, newer)->patterned;
+    const struct patterned *before = compiled_at(cover->older, had.at),
+                           *now = compiled_at(cover->newer, has.at);
+    bool is_kept[DEFINITION_PASSES_MAX + 1] = {false};
+    bool is_covered = had.n + has.n == 0 || cover_spend(cover, (had.n + 1u) * (has.n + 1u));
+
+    for (uint32_t i = 0; i < has.n && is_covered; i++) {
+        uint32_t same = 0;
+        while (same < had.n && !span_eq(compiled_piece(cover->older, before[same].source),
+                                        compiled_piece(cover->newer, now[i].source)))
+            same++;
+        is_kept[same] = true;
+        is_covered =
+            node_covers(cover, same < had.n ? before[same].node : older->other, now[i].node);
+        for (uint32_t k = 0; same == had.n && k < had.n && is_covered; k++)
+            is_covered = node_covers(cover, before[k].node, now[i].node);
+    }
+    for (uint32_t k = 0; k < had.n && is_covered; k++)
+        is_covered = is_kept[k] || node_covers(cover, before[k].node, newer->other);
+    return is_covered || schema_fault_in(cover->fault, "patternProperties");
+}
+
+/* ---- objects ---- */
+
 static bool covers_old_fields(struct cover *cover, const struct node *older,
                               const struct node *newer)
 {
@@ -204,8 +333,7 @@ static bool covers_old_fields(struct cover *cover, const struct node *older,
 
     for (uint32_t i = 0; i < older->properties.n; i++) {
         const struct span name = compiled_piece(cover->older, fields[i].name);
-        const struct property *now = compiled_property(cover->newer, newer, name);
-        if (!node_covers(cover, fields[i].node, now != NULL ? now->node : newer->other))
+        if (!covers_field(cover, older, newer, name))
             return schema_fault_in_field(cover->fault, name);
     }
     return true;
@@ -219,9 +347,9 @@ static bool covers_new_fields(struct cover *cover, const struct node *older,
     for (uint32_t i = 0; i < newer->properties.n; i++) {
         const struct span name = compiled_piece(cover->newer, fields[i].name);
         if (compiled_property(cover->older, older, name) != NULL ||
-            node_covers(cover, older->other, fields[i].node))
+            covers_field(cover, older, newer, name))
             continue;
-        if (older->other == NODE_ANY && cover->work <= COVER_WORK_MAX)
+        if (older->other == NODE_ANY && cover->work <= cover->work_max)
             (void)NARROWER(cover, "could have any value, because the last version lacks "
                                   "\"additionalProperties\": false; its schema can only be {}");
         return schema_fault_in_field(cover->fault, name);
@@ -229,15 +357,13 @@ static bool covers_new_fields(struct cover *cover, const struct node *older,
     return true;
 }
 
-static bool covers_node(struct cover *cover, const struct node *older, const struct node *newer);
-
 static bool covers_names(struct cover *cover, const struct node *older, const struct node *newer)
 {
     struct node names = *compiled_node(cover->older, older->names);
 
     names.kinds &= KIND_STRING;
     return newer->names == NODE_ANY ||
-           covers_node(cover, &names, compiled_node(cover->newer, newer->names)) ||
+           cover_whole(cover, &names, compiled_node(cover->newer, newer->names)) ||
            schema_fault_in(cover->fault, "(a field's name)");
 }
 
@@ -247,19 +373,21 @@ static bool covers_objects(struct cover *cover, const struct node *older, const 
 
     if (count.min < older->required.n)
         count.min = older->required.n;
-    if (compiled_node(cover->older, older->other)->kinds == 0 && count.max > older->properties.n)
+    if (compiled_node(cover->older, older->other)->kinds == 0 && count.max > older->properties.n &&
+        compiled_applicators(cover->older, older)->patterned.n == 0)
         count.max = older->properties.n;
-    if (!spend(cover, (size_t)older->properties.n + newer->properties.n + newer->required.n) ||
+    if (!cover_spend(cover,
+                     (size_t)older->properties.n + newer->properties.n + newer->required.n) ||
         !covers_required(cover, older, newer) || !covers_old_fields(cover, older, newer) ||
         !covers_new_fields(cover, older, newer))
         return false;
     if (!node_covers(cover, older->other, newer->other))
         return schema_fault_in(cover->fault, "(any other field)");
-    return covers_names(cover, older, newer) &&
+    return covers_patterned(cover, older, newer) && covers_names(cover, older, newer) &&
            covers_count(cover, count, newer->n_members, "field");
 }
 
-static bool covers_node(struct cover *cover, const struct node *older, const struct node *newer)
+bool cover_keywords(struct cover *cover, const struct node *older, const struct node *newer)
 {
     const unsigned kinds = older->kinds, lost = kinds & ~(unsigned)newer->kinds;
 
@@ -282,6 +410,25 @@ static bool covers_node(struct cover *cover, const struct node *older, const str
 bool node_covers(struct cover *cover, place older, place newer)
 {
     return newer == NODE_ANY ||
-           (spend(cover, 1) && covers_node(cover, compiled_node(cover->older, older),
-                                           compiled_node(cover->newer, newer)));
+           (cover_spend(cover, 1) && cover_whole(cover, compiled_node(cover->older, older),
+                                                 compiled_node(cover->newer, newer)));
+}
+
+bool cover_try(struct cover *cover, place older, place newer)
+{
+    struct cover quiet = {cover->older, cover->newer, cover->work, cover->work_max, NULL};
+    const bool is_covered = node_covers(&quiet, older, newer);
+
+    cover->work = quiet.work;
+    return is_covered;
+}
+
+bool cover_try_reverse(struct cover *cover, place older, place newer)
+{
+    struct cover reverse = {cover->newer, cover->older, cover->work, cover->work_max, NULL};
+    const place part = newer, whole = older;
+    const bool is_covered = node_covers(&reverse, part, whole);
+
+    cover->work = reverse.work;
+    return is_covered;
 }

@@ -2,7 +2,8 @@
  * node_cover - does a newer schema accept every value that an older one does? Private.
  *
  * A yes is always true. A no is wrong only where the answer depends on how keywords of the older
- * schema restrict one another, or on two patterns of different shapes.
+ * schema restrict one another, on two basic patterns of different shapes, or on branches of a union
+ * that overlap.
  */
 #ifndef APM2_SCHEMA_NODE_COVER_H
 #define APM2_SCHEMA_NODE_COVER_H
@@ -12,13 +13,28 @@
 /* In pairs of schemas, fields and bytes of choices. Comparing any definition with itself takes
  * less. Only one `additionalProperties` against hundreds of fields can take more. */
 #define COVER_WORK_MAX 65536u
+/* If the newer version is in the extended language. */
+#define COVER_EXTENDED_WORK_MAX 524288u
 
 struct cover {
     const struct definition *older, *newer;
-    uint32_t work; /* so far */
+    uint32_t work, work_max;
     struct schema_fault *fault;
 };
 
 bool node_covers(struct cover *cover, place older, place newer);
+
+#define NARROWER(cover, ...)                                                                       \
+    ((cover)->fault != NULL && schema_fail((cover)->fault, SCHEMA_FLAW_INCOMPATIBLE, __VA_ARGS__))
+
+bool cover_spend(struct cover *cover, size_t work);
+/* node_covers without a fault, and the same from the newer schema to the older one. */
+bool cover_try(struct cover *cover, place older, place newer);
+bool cover_try_reverse(struct cover *cover, place older, place newer);
+/* Unless the older schema lists its values, this ignores allOf, anyOf, oneOf and not on both sides.
+ */
+bool cover_keywords(struct cover *cover, const struct node *older, const struct node *newer);
+/* union_cover.c: with those four. */
+bool cover_whole(struct cover *cover, const struct node *older, const struct node *newer);
 
 #endif

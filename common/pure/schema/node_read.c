@@ -3,8 +3,6 @@
 
 #define BAD(compiler, ...) COMPILER_FAIL(compiler, KEYWORD, __VA_ARGS__)
 
-static bool read_schema(struct compiler *compiler, struct span schema, place *ret_node);
-
 static struct node *add_node(struct compiler *compiler, place *ret_node)
 {
     struct list list;
@@ -20,16 +18,6 @@ static place never(struct compiler *compiler)
     if (compiler->never == NODE_ANY)
         add_node(compiler, &compiler->never)->kinds = 0;
     return compiler->never;
-}
-
-static bool count_entries(struct compiler *compiler, uint32_t n)
-{
-    compiler->n_entries += n;
-    return compiler->n_entries <= ENTRIES_MAX ||
-           COMPILER_FAIL(
-               compiler, TOO_LARGE,
-               "a definition may have at most %u entries in properties, required and enum",
-               ENTRIES_MAX);
 }
 
 static unsigned kinds_named(struct span value)
@@ -75,7 +63,7 @@ static bool read_choices(struct compiler *compiler, struct node *node, struct re
 {
     struct list list;
 
-    if (!count_entries(compiler, n))
+    if (!compiler_count_entries(compiler, n))
         return false;
     struct piece *choices = compiler_add(compiler, n, sizeof(*choices), &list);
     list.n = 0;
@@ -149,11 +137,14 @@ static bool read_below(struct compiler *compiler, struct node *node, struct span
 static bool read_divisor(struct compiler *compiler, struct node *node, struct span value)
 {
     struct reader reader = reader_of(value);
+    const struct value_number divisor = value_read_number(&reader);
 
-    if (reader_u64(&reader) == 0)
-        return BAD(compiler, "must be a positive integer, since binary fractions are not exact; "
-                             "count in a smaller unit, such as cents");
+    if (value_number_compare(divisor, (struct value_number){0}) <= 0 ||
+        !value_number_divides(divisor, divisor))
+        return BAD(compiler, "must be a positive integer, or a decimal of up to 15 digits");
     node->divisor = piece_of(compiler->bytes, value);
+    if (divisor.is_real)
+        return compiler_extend(compiler);
     node->kinds &= (uint8_t)~KIND_FRACTION;
     return true;
 }
@@ -164,9 +155,8 @@ static void narrow_range(struct count_range *range, struct count_range other)
     range->max = other.max < range->max ? other.max : range->max;
 }
 
-/* Narrows one end of the range to `factor` times the value. */
-static bool read_count(struct compiler *compiler, struct count_range *range, bool is_max,
-                       uint32_t factor, struct span value)
+bool compiler_count(struct compiler *compiler, struct count_range *range, bool is_max,
+                    uint32_t factor, struct span value)
 {
     struct reader reader = reader_of(value);
     const struct value_number number = value_read_number(&reader);
@@ -185,7 +175,7 @@ static bool read_count(struct compiler *compiler, struct count_range *range, boo
 #define COUNT_KEYWORD(function, range, is_max)                                                     \
     static bool function(struct compiler *compiler, struct node *node, struct span value)          \
     {                                                                                              \
-        return read_count(compiler, &node->range, is_max, 1, value);                               \
+        return compiler_count(compiler, &node->range, is_max, 1, value);                           \
     }
 COUNT_KEYWORD(read_min_length, length, false)
 COUNT_KEYWORD(read_max_length, length, true)
@@ -202,7 +192,7 @@ static bool read_bytes(struct compiler *compiler, struct node *node, struct span
     if (!compiler_members(compiler, value, names, ends))
         return false;
     for (size_t i = 0; i < N_ELEMENTS(ends); i++)
-        if (ends[i].size > 0 && !read_count(compiler, &node->length, i == 1, 2, ends[i]))
+        if (ends[i].size > 0 && !compiler_count(compiler, &node->length, i == 1, 2, ends[i]))
             return schema_fault_in(compiler->fault, names[i]);
     node->kinds &= KIND_STRING;
     node->is_hex = true;
@@ -217,15 +207,11 @@ static bool read_pattern(struct compiler *compiler, struct node *node, struct sp
 
     if (!value_as_text(value, &text))
         return BAD(compiler, "must be a string");
-    const char *flaw = pattern_read(text, atoms, &n);
-    if (flaw != NULL)
-        return BAD(compiler, "is not a supported pattern: %s", flaw);
-    compiler->n_atoms += n;
-    if (compiler->n_atoms > ATOMS_MAX)
-        return COMPILER_FAIL(compiler, TOO_LARGE,
-                             "the patterns of a definition may have at most %u parts", ATOMS_MAX);
-    memcpy(compiler_add(compiler, n, sizeof(atoms[0]), &node->atoms), atoms, n * sizeof(atoms[0]));
     node->pattern = piece_of(compiler->bytes, text);
+    if (pattern_read(text, atoms, &n) != NULL || compiler->n_atoms + n > ATOMS_MAX)
+        return compiler_automaton(compiler, text, &node->automaton);
+    compiler->n_atoms += n;
+    memcpy(compiler_add(compiler, n, sizeof(atoms[0]), &node->atoms), atoms, n * sizeof(atoms[0]));
     narrow_range(&node->length, pattern_lengths((struct pattern){atoms, n}));
     return true;
 }
@@ -233,8 +219,8 @@ static bool read_pattern(struct compiler *compiler, struct node *node, struct sp
 static bool read_items(struct compiler *compiler, struct node *node, struct span value)
 {
     if (value_kind(value) == READER_ARRAY)
-        return BAD(compiler, "must be one schema for all items; use an object instead of a tuple");
-    return read_schema(compiler, value, &node->item);
+        return BAD(compiler, "must be one schema for all items; a tuple is `prefixItems`");
+    return compiler_schema(compiler, value, &node->item);
 }
 
 static bool read_unique(struct compiler *compiler, struct node *node, struct span value)
@@ -249,13 +235,13 @@ static bool read_properties(struct compiler *compiler, struct node *node, struct
 
     if (reader.verdict != WIRE_OK)
         return BAD(compiler, "must be an object with a schema for each field");
-    if (!count_entries(compiler, n))
+    if (!compiler_count_entries(compiler, n))
         return false;
     struct property *properties = compiler_add(compiler, n, sizeof(*properties), &node->properties);
     for (uint32_t i = 0; i < n; i++) {
         const struct span name = reader_str(&reader, SIZE_MAX);
         properties[i].name = piece_of(compiler->bytes, name);
-        if (!read_schema(compiler, value_take(&reader), &properties[i].node))
+        if (!compiler_schema(compiler, value_take(&reader), &properties[i].node))
             return schema_fault_in_field(compiler->fault, name);
     }
     return true;
@@ -267,7 +253,7 @@ static bool read_required(struct compiler *compiler, struct node *node, struct s
     struct reader reader = reader_of(value);
     const uint32_t n = reader_array(&reader, UINT32_MAX);
 
-    if (!count_entries(compiler, n))
+    if (!compiler_count_entries(compiler, n))
         return false;
     struct piece *names = compiler_add(compiler, n, sizeof(*names), &node->required);
     for (uint32_t i = 0; i < n; i++) {
@@ -281,12 +267,12 @@ static bool read_required(struct compiler *compiler, struct node *node, struct s
 
 static bool read_other(struct compiler *compiler, struct node *node, struct span value)
 {
-    return read_schema(compiler, value, &node->other);
+    return compiler_schema(compiler, value, &node->other);
 }
 
 static bool read_names(struct compiler *compiler, struct node *node, struct span value)
 {
-    return read_schema(compiler, value, &node->names);
+    return compiler_schema(compiler, value, &node->names);
 }
 
 /* These drafts agree on every keyword that we have. Draft 4 does not take 1.0 for an integer. */
@@ -367,41 +353,16 @@ static const struct {
     {"writeOnly", skip_flag},
 };
 
-/* What to write instead of the keywords that people reach for most. */
-static const char *advice_on(struct span keyword)
-{
-    static const char in_place[] = "write the schema in place";
-    static const char alternatives[] = "use a list of types, an enum, or a step for each case";
-    static const struct {
-        const char *name, *advice;
-    } advice[] = {
-        {"$ref", in_place},
-        {"$defs", in_place},
-        {"definitions", in_place},
-        {"allOf", "put the keywords into one schema"},
-        {"anyOf", alternatives},
-        {"oneOf", alternatives},
-        {"if", alternatives},
-        {"else", alternatives},
-        {"format", "it would check nothing, so use a pattern or a description"},
-        {"nullable", "add \"null\" to a list of types"},
-        {"patternProperties", "use propertyNames and additionalProperties"},
-        {"prefixItems", "use an object instead of a tuple"},
-    };
-
-    for (size_t i = 0; i < N_ELEMENTS(advice); i++)
-        if (value_is_text(keyword, advice[i].name))
-            return advice[i].advice;
-    return "fields belong under `properties`, and `apm2 help schema check` lists the keywords";
-}
-
 static bool read_keyword(struct compiler *compiler, struct node *node, struct span name,
                          struct span value)
 {
     for (size_t i = 0; i < N_ELEMENTS(keywords); i++)
         if (value_is_text(name, keywords[i].name))
             return keywords[i].read == NULL || keywords[i].read(compiler, node, value);
-    return BAD(compiler, "is not a supported keyword; %s", advice_on(name));
+    if (compiler_is_applicator(name))
+        return compiler_applicator(compiler, node, name, value);
+    return BAD(compiler, "is not a supported keyword; fields belong under `properties`, and `apm2 "
+                         "help schema check` lists the keywords");
 }
 
 static bool read_keywords(struct compiler *compiler, struct span schema, struct node *node)
@@ -415,22 +376,32 @@ static bool read_keywords(struct compiler *compiler, struct span schema, struct 
             return schema_fault_in_field(compiler->fault, name);
     }
     compiler->depth--;
-    return true;
+    return compiler_count_passes(compiler, node);
 }
 
 static bool may_add_node(struct compiler *compiler, struct span schema)
 {
     if (value_kind(schema) != READER_MAP)
         return BAD(compiler, "must be a schema, such as {\"type\": \"string\"}");
-    if (compiler->depth == NODE_DEPTH_MAX)
-        return COMPILER_FAIL(compiler, TOO_LARGE, "schemas may be nested at most %u levels deep",
-                             NODE_DEPTH_MAX);
-    return ++compiler->n_nodes <= NODES_MAX ||
-           COMPILER_FAIL(compiler, TOO_LARGE, "a definition may have at most %u schemas",
-                         NODES_MAX);
+    if (++compiler->n_nodes > NODES_MAX)
+        return COMPILER_FAIL(compiler, TOO_LARGE, "a definition may have at most %u schemas",
+                             NODES_MAX);
+    return compiler_count_expanded(compiler, 1, 1) &&
+           (compiler->n_nodes <= BASIC_NODES_MAX || compiler_extend(compiler));
 }
 
-static bool read_schema(struct compiler *compiler, struct span schema, place *ret_node)
+/* The target, if the schema is nothing but a reference. Otherwise empty. */
+static struct span reference_in(struct span schema)
+{
+    struct reader reader = reader_of(schema);
+
+    if (reader_map(&reader, UINT32_MAX) != 1 ||
+        !value_is_text(reader_str(&reader, SIZE_MAX), "$ref"))
+        return (struct span){NULL, 0};
+    return value_take(&reader);
+}
+
+bool compiler_schema(struct compiler *compiler, struct span schema, place *ret_node)
 {
     struct reader reader = reader_of(schema);
 
@@ -442,6 +413,8 @@ static bool read_schema(struct compiler *compiler, struct span schema, place *re
         *ret_node = NODE_ANY;
         return true;
     }
+    if (reference_in(schema).size > 0)
+        return compiler_reference(compiler, reference_in(schema), ret_node);
     return may_add_node(compiler, schema) &&
            read_keywords(compiler, schema, add_node(compiler, ret_node));
 }
@@ -450,8 +423,14 @@ bool compiler_payload(struct compiler *compiler, struct span schema, place *ret_
 {
     struct reader reader = reader_of(schema);
     struct node *node = add_node(compiler, ret_node);
+    const struct span target = reference_in(schema);
+    place shared = NODE_ANY;
 
-    if (schema.size == 0)
+    if (target.size > 0 && !compiler_reference(compiler, target, &shared))
+        return false;
+    if (target.size > 0)
+        *node = *compiled_node(compiler->definition, shared);
+    else if (schema.size == 0)
         node->other = never(compiler);
     else if (value_kind(schema) == READER_BOOL)
         node->kinds = reader_bool(&reader) ? KIND_ALL : 0;

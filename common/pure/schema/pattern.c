@@ -203,12 +203,6 @@ const char *pattern_read(struct span text, struct atom ret_atoms[PATTERN_ATOMS_M
     return NULL;
 }
 
-static bool has(const struct atom *atom, uint8_t first_byte)
-{
-    return first_byte >= 0x80 ? atom->has_others
-                              : (atom->ascii[first_byte / 64] >> first_byte % 64 & 1) != 0;
-}
-
 bool pattern_matches(struct pattern pattern, struct span text)
 {
     size_t at = 0;
@@ -216,7 +210,7 @@ bool pattern_matches(struct pattern pattern, struct span text)
     for (uint32_t i = 0; i < pattern.n; i++) {
         const struct atom *atom = &pattern.atoms[i];
         uint32_t count = 0;
-        for (; count < atom->count.max && at < text.size && has(atom, text.data[at]); count++)
+        for (; count < atom->count.max && at < text.size && atom_has(atom, text.data[at]); count++)
             do
                 at++;
             while (at < text.size && (text.data[at] & 0xc0) == 0x80);

@@ -25,6 +25,13 @@ struct atom {
     struct count_range count;
 };
 
+/* For a character beyond ASCII, its first byte will do. */
+static inline bool atom_has(const struct atom *atom, uint32_t character)
+{
+    return character >= 0x80 ? atom->has_others
+                             : (atom->ascii[character / 64] >> character % 64 & 1) != 0;
+}
+
 struct pattern {
     const struct atom *atoms;
     uint32_t n;

@@ -106,6 +106,46 @@ bool value_number_is_multiple(struct value_number number, uint64_t divisor)
            twos <= exponent + (uint64_t)__builtin_ctzll(mantissa);
 }
 
+/* digits / scale, where the scale is a power of ten; 0: there is no such form. */
+struct decimal {
+    int64_t digits, scale;
+};
+
+/* Each operation is a single IEEE 754 one, so no compiler can fuse two. */
+static struct decimal decimal_of(struct value_number number)
+{
+    if (!number.is_real)
+        return (struct decimal){number.whole, 1};
+    for (int64_t scale = 1; scale <= INT64_MAX / 10;) {
+        scale *= 10;
+        const double scaled = number.real * (double)scale;
+        if (scaled >= 0x1p53 || scaled <= -0x1p53)
+            break;
+        for (int64_t digits = (int64_t)scaled - 1; digits <= (int64_t)scaled + 1; digits++)
+            if (bits_of((double)digits / (double)scale) == bits_of(number.real))
+                return (struct decimal){digits, scale};
+    }
+    return (struct decimal){0, 0};
+}
+
+bool value_number_divides(struct value_number divisor, struct value_number number)
+{
+    if (!divisor.is_real)
+        return value_number_is_multiple(number, (uint64_t)divisor.whole);
+    struct decimal unit = decimal_of(divisor), own = {0, 1};
+    if (!value_number_is_whole(number)) {
+        own = decimal_of(number);
+        number = (struct value_number){.whole = own.digits};
+    }
+    if (own.scale == 0 || own.scale > unit.scale)
+        return false;
+    for (; own.scale < unit.scale; own.scale *= 10) {
+        unit.digits /= unit.digits % 2 == 0 ? 2 : 1;
+        unit.digits /= unit.digits % 5 == 0 ? 5 : 1;
+    }
+    return value_number_is_multiple(number, (uint64_t)unit.digits);
+}
+
 struct value_number_text value_number_text(struct value_number number)
 {
     struct value_number_text result;
@@ -151,17 +191,22 @@ struct span value_take(struct reader *reader)
     return span_of(start, (size_t)(reader->at - start));
 }
 
-struct span value_member(struct span map, const char *name)
+struct span value_field(struct span map, struct span name)
 {
     struct reader reader = reader_of(map);
 
     for (uint32_t n = reader_map(&reader, UINT32_MAX); n > 0; n--) {
         const struct span key = reader_str(&reader, SIZE_MAX);
         const struct span value = value_take(&reader);
-        if (value_is_text(key, name))
+        if (span_eq(key, name))
             return value;
     }
     return (struct span){NULL, 0};
+}
+
+struct span value_member(struct span map, const char *name)
+{
+    return value_field(map, span_of(name, strlen(name)));
 }
 
 bool value_is_text(struct span text, const char *word)

@@ -57,6 +57,10 @@ int value_number_compare(struct value_number a, struct value_number b);
 bool value_number_is_whole(struct value_number number);
 /* `divisor` is 1..INT64_MAX. */
 bool value_number_is_multiple(struct value_number number, uint64_t divisor);
+/* The same for any positive divisor. A fraction counts as the shortest decimal that rounds to it,
+ * so 19.99 is a multiple of 0.01. False if either needs more than 18 places or 53 bits of digits.
+ */
+bool value_number_divides(struct value_number divisor, struct value_number number);
 
 /* For messages: a real is rounded to 15 digits. */
 struct value_number_text {
@@ -74,6 +78,7 @@ struct value_brief value_brief(struct span value);
 struct span value_take(struct reader *reader);
 /* The value of a canonical map's member. Empty: it has none of this name, or is no map. */
 struct span value_member(struct span map, const char *name);
+struct span value_field(struct span map, struct span name);
 enum reader_type value_kind(struct span value);
 /* False: the value is no string. */
 bool value_as_text(struct span value, struct span *ret_text);

@@ -1,11 +1,11 @@
 #include "common/pure/step/step.h"
+#include "common/pure/event/cost.h"
 
 /* Deeper than any payload schema allows. */
 #define DATA_DEPTH_MAX 16u
 
-#define TEXT(literal) {(const uint8_t *)(literal), sizeof(literal) - 1}
-
 enum field {
+    FIELD_PASSES,
     FIELD_RESOURCE,
     FIELD_STATE,
     FIELD_DATA,
@@ -26,6 +26,7 @@ enum field {
 
 /* `data` and `vote` have readers of their own. */
 static const struct event_field fields[N_FIELDS] = {
+    [FIELD_PASSES] = ROW(passes, u64, 2, COST_PASSES_MAX),
     [FIELD_RESOURCE] = ROW(resource, str, 1, EVENT_RESOURCE_MAX),
     [FIELD_STATE] = ROW(state, str, 1, ID_BYTES_MAX),
     [FIELD_DATA] = ROW(data, bytes, 1, EVENT_BYTES_MAX),
@@ -35,11 +36,25 @@ static const struct event_field fields[N_FIELDS] = {
     [FIELD_LEASE_ID] = ROW(lease_id, hash, 32, 32),
     [FIELD_TTL_MS] = ROW(ttl_ms, u64, 1, EVENT_TTL_MAX_MS),
     [FIELD_BEFORE_MS] = ROW(before_ms, u64, 1, EVENT_TIME_MAX_MS),
-    [FIELD_VOTE] = ROW(vote, str, 2, 3),
+    [FIELD_VOTE] = ROW(vote, str, 2, 7),
     [FIELD_REQUEST] = ROW(request, u64, 1, EVENT_TIME_MAX_MS),
 };
 
-static const struct span yes = TEXT("yes"), no = TEXT("no");
+static const char *const votes[] = {"", "yes", "no", "retract", "cancel"};
+
+const char *step_vote_name(enum step_vote vote)
+{
+    return votes[vote];
+}
+
+enum step_vote step_vote_named(struct span name)
+{
+    enum step_vote vote = STEP_VOTE_CANCEL;
+
+    while (vote != STEP_VOTE_NONE && !span_eq(name, span_of(votes[vote], strlen(votes[vote]))))
+        vote--;
+    return vote;
+}
 
 bool step_name_is_valid(struct span name)
 {
@@ -74,22 +89,23 @@ static enum payload_verdict read_data(struct reader *reader, struct span *ret_da
     return reader->verdict == WIRE_OK ? PAYLOAD_OK : PAYLOAD_MALFORMED;
 }
 
-static enum payload_verdict read_vote(struct reader *reader, enum step_vote *ret_vote)
+static enum payload_verdict read_vote(struct reader *reader, bool is_basic,
+                                      enum step_vote *ret_vote)
 {
     if (reader_peek(reader) != READER_STR)
         return PAYLOAD_BAD_KIND;
-    const struct span text = reader_str(reader, SIZE_MAX);
-    if (!span_eq(text, yes) && !span_eq(text, no))
+    const enum step_vote vote = step_vote_named(reader_str(reader, SIZE_MAX));
+    if (vote == STEP_VOTE_NONE || (is_basic && vote > STEP_VOTE_NO))
         return PAYLOAD_OUT_OF_RANGE;
-    *ret_vote = span_eq(text, yes) ? STEP_VOTE_YES : STEP_VOTE_NO;
+    *ret_vote = vote;
     return PAYLOAD_OK;
 }
 
-static struct payload_fault read_field(struct reader *reader, uint32_t *seen,
+static struct payload_fault read_field(struct reader *reader, bool is_basic, uint32_t *seen,
                                        struct step_envelope *envelope)
 {
     const struct span name = reader_str(reader, SIZE_MAX);
-    enum field field = 0;
+    enum field field = is_basic || *seen != 0 ? FIELD_RESOURCE : FIELD_PASSES;
     enum payload_verdict verdict;
 
     if (reader->verdict != WIRE_OK)
@@ -103,7 +119,7 @@ static struct payload_fault read_field(struct reader *reader, uint32_t *seen,
     else if (field == FIELD_DATA)
         verdict = read_data(reader, &envelope->data);
     else if (field == FIELD_VOTE)
-        verdict = read_vote(reader, &envelope->vote);
+        verdict = read_vote(reader, is_basic, &envelope->vote);
     else
         verdict =
             event_field_read(reader, &fields[field], (uint8_t *)envelope + fields[field].offset);
@@ -123,14 +139,15 @@ static enum field find_missing(const struct step_envelope *envelope)
     return envelope->request == 0 ? FIELD_REQUEST : N_FIELDS;
 }
 
-struct payload_fault step_envelope_decode(struct span payload, struct step_envelope *ret_envelope)
+static struct payload_fault decode(struct span payload, bool is_basic,
+                                   struct step_envelope *ret_envelope)
 {
     struct reader reader = reader_of(payload);
     struct step_envelope envelope = {.vote = STEP_VOTE_NONE};
     uint32_t seen = 0;
 
     for (uint32_t n = reader_map(&reader, UINT32_MAX); n > 0; n--) {
-        const struct payload_fault found = read_field(&reader, &seen, &envelope);
+        const struct payload_fault found = read_field(&reader, is_basic, &seen, &envelope);
         if (found.verdict != PAYLOAD_OK)
             return found;
     }
@@ -142,6 +159,17 @@ struct payload_fault step_envelope_decode(struct span payload, struct step_envel
     envelope.has_if_revision = (seen >> FIELD_IF_REVISION & 1) != 0;
     *ret_envelope = envelope;
     return (struct payload_fault){PAYLOAD_OK, ""};
+}
+
+struct payload_fault step_envelope_decode(struct span payload, struct step_envelope *ret_envelope)
+{
+    return decode(payload, false, ret_envelope);
+}
+
+struct payload_fault step_envelope_decode_basic(struct span payload,
+                                                struct step_envelope *ret_envelope)
+{
+    return decode(payload, true, ret_envelope);
 }
 
 /* ---- writing ---- */
@@ -179,7 +207,7 @@ size_t step_envelope_encode(const struct step_envelope *envelope, uint8_t *out, 
         if (field == FIELD_DATA)
             write_data(&writer, envelope->data);
         else if (field == FIELD_VOTE)
-            writer_str(&writer, envelope->vote == STEP_VOTE_YES ? yes : no);
+            writer_str(&writer, span_of(votes[envelope->vote], strlen(votes[envelope->vote])));
         else
             event_field_write(&writer, fields[field].kind,
                               (const uint8_t *)envelope + fields[field].offset);

@@ -13,7 +13,11 @@
 /* The envelope's fields besides `data`, encoded. */
 #define STEP_ENVELOPE_BYTES_MAX 1024u
 
-enum step_vote { STEP_VOTE_NONE, STEP_VOTE_YES, STEP_VOTE_NO };
+/* RETRACT takes a yes back, and CANCEL ends an approved request. */
+enum step_vote { STEP_VOTE_NONE, STEP_VOTE_YES, STEP_VOTE_NO, STEP_VOTE_RETRACT, STEP_VOTE_CANCEL };
+const char *step_vote_name(enum step_vote vote);
+/* STEP_VOTE_NONE: there is no such vote. */
+enum step_vote step_vote_named(struct span name);
 
 /* Only `resource` is required. Other fields are absent when they are empty or zero. */
 struct step_envelope {
@@ -29,6 +33,7 @@ struct step_envelope {
     uint64_t before_ms;    /* the step takes effect only in a block before this time */
     enum step_vote vote;
     uint64_t request; /* with a vote: the revision of the object's last change that was no vote */
+    uint64_t passes;  /* at least definition_passes, if that is above 1; only as the first member */
 };
 
 /* A step's name contains a dot, or is reserved for the shipped definitions. */
@@ -36,6 +41,9 @@ bool step_name_is_valid(struct span name);
 
 /* Sets ret_envelope only if the verdict is PAYLOAD_OK. */
 struct payload_fault step_envelope_decode(struct span payload, struct step_envelope *ret_envelope);
+/* As rules 3 read it: without `passes`, and with only yes and no as votes. */
+struct payload_fault step_envelope_decode_basic(struct span payload,
+                                                struct step_envelope *ret_envelope);
 /* Returns the size; 0: it does not fit. */
 size_t step_envelope_encode(const struct step_envelope *envelope, uint8_t *out, size_t capacity);
 

@@ -9,6 +9,7 @@
 #include "services/cli/line/confirm.h"
 #include "services/cli/line/parse_value.h"
 #include "services/cli/output/output_text.h"
+#include "services/cli/output/output_json.h"
 
 #define READ_TIMEOUT_MS 10000u
 
@@ -28,6 +29,17 @@ static enum apm_err explain_failure(const struct apm2_approval_task *task,
     if (code == OUTCOME_NO_RIGHT && task->policy != NULL)
         command_hint(error, "have this key named with: apm2 approval policy %s --requester KEY%s%s",
                      task->policy, flag, space);
+    else if (task->verb == APM2_APPROVAL_WITHDRAW &&
+             (code == OUTCOME_NO_RIGHT || code == OUTCOME_STEP_NOT_CREATOR))
+        command_hint(error, "only its requester withdraws a request; an approver has `apm2 "
+                            "approval retract` and `apm2 approval cancel`");
+    else if (task->verb == APM2_APPROVAL_CANCEL && code == OUTCOME_STEP_WRONG_STATE)
+        command_hint(error,
+                     "only an approved request is cancelled; vote with `apm2 approval deny`");
+    else if (code == OUTCOME_VOTE_REVOKED)
+        command_hint(
+            error,
+            "the policy's owner can undo that with `apm2 approval policy POLICY --reinstate KEY`");
     else if (code == OUTCOME_VOTE_NOT_APPROVER)
         command_hint(error, "add --key with a key that `apm2 approval show %s%s%s` lists", task->id,
                      flag, space);
@@ -54,9 +66,8 @@ enum apm_err approval_result(const struct apm2_approval_task *task, const struct
                                             "the request holds a name that cannot be shown");
 }
 
-static enum apm_err call_and_wait(struct apm2_session *session,
-                                  const struct apm2_approval_task *task, json_t **ret_json,
-                                  struct command_error *error)
+enum apm_err approval_call_in(struct apm2_session *session, const struct apm2_approval_task *task,
+                              json_t **ret_json, struct command_error *error)
 {
     struct apm2_error_detail why;
     struct apm2_call *call = NULL;
@@ -74,34 +85,37 @@ enum apm_err approval_call(const struct object_writer *writer, struct apm2_appro
 {
     task.space = writer->invocation->option[OPTION_namespace];
     task.timeout_ms = writer->submit.plan.timeout_ms;
-    return call_and_wait(writer->session, &task, ret_json, ret_error);
+    return approval_call_in(writer->session, &task, ret_json, ret_error);
 }
 
 /* ---- reading ---- */
 
-/* JSON may go to a terminal, too, so it is ASCII. */
-static void print_json(const json_t *json)
+enum apm_err approval_read(const struct invocation *invocation, struct apm2_approval_task task,
+                           json_t **ret_json, struct command_error *ret_error)
 {
-    (void)json_dumpf(json, stdout, JSON_INDENT(2) | JSON_ENSURE_ASCII);
-    (void)putchar('\n');
+    struct read_session reading = {.session = NULL};
+    struct cluster cluster;
+
+    task.space = invocation->option[OPTION_namespace];
+    if (parse_timeout(invocation, READ_TIMEOUT_MS, &task.timeout_ms, ret_error) == APM_OK &&
+        cluster_open(invocation, &cluster, ret_error) == APM_OK &&
+        read_session_open(invocation, &cluster, NULL, &reading, ret_error) == APM_OK)
+        ret_error->err = approval_call_in(reading.session, &task, ret_json, ret_error);
+    read_session_close(&reading);
+    return ret_error->err;
 }
 
 int approval_read_command(const struct invocation *invocation, struct apm2_approval_task task,
                           void (*print)(const json_t *json))
 {
-    struct read_session reading = {.session = NULL};
     struct command_error error = {0};
-    struct cluster cluster;
     json_t *json = NULL;
 
-    task.space = invocation->option[OPTION_namespace];
-    if (parse_timeout(invocation, READ_TIMEOUT_MS, &task.timeout_ms, &error) == APM_OK &&
-        cluster_open(invocation, &cluster, &error) == APM_OK &&
-        read_session_open(invocation, &cluster, NULL, &reading, &error) == APM_OK &&
-        call_and_wait(reading.session, &task, &json, &error) == APM_OK)
-        (say_is_json(invocation) ? print_json : print)(json);
+    if (approval_read(invocation, task, &json, &error) == APM_OK) {
+        output_keep_state(json, "approvals", invocation->option[OPTION_state]);
+        (say_is_json(invocation) ? output_json : print)(json);
+    }
     json_decref(json);
-    read_session_close(&reading);
     return say_error(invocation, &error);
 }
 
@@ -113,8 +127,7 @@ static enum apm_err make_sure(const struct invocation *invocation, const json_t 
                               struct command_error *error)
 {
     bool is_exact = json_flag(shown, "bound") || has_option(invocation, OPTION_digest);
-    bool has_person =
-        !say_is_json(invocation) && isatty(STDIN_FILENO) == 1 && isatty(STDERR_FILENO) == 1;
+    bool has_person = confirm_has_person(invocation);
 
     (void)fflush(stdout);
     if (has_person || has_option(invocation, OPTION_yes))
@@ -127,6 +140,11 @@ static enum apm_err make_sure(const struct invocation *invocation, const json_t 
     command_hint(error, "add --digest with the digest that `apm2 approval show` printed");
     return error->err;
 }
+
+static const char *const deeds[] = {[APM2_APPROVAL_APPROVE] = "voted yes",
+                                    [APM2_APPROVAL_DENY] = "voted no",
+                                    [APM2_APPROVAL_RETRACT] = "took your yes back",
+                                    [APM2_APPROVAL_CANCEL] = "cancelled it"};
 
 static enum apm_err vote(const struct object_writer *writer, enum apm2_approval_verb verb,
                          struct command_error *error)
@@ -153,10 +171,9 @@ static enum apm_err vote(const struct object_writer *writer, enum apm2_approval_
     if (err == APM_OK)
         err = approval_call(writer, task, &after, error);
     if (err == APM_OK && say_is_json(invocation))
-        print_json(after);
+        output_json(after);
     else if (err == APM_OK)
-        (void)printf("\nyou voted %s; the request is %s\n",
-                     verb == APM2_APPROVAL_APPROVE ? "yes" : "no", approval_standing(after).text);
+        (void)printf("\nyou %s; the request is %s\n", deeds[verb], approval_standing(after).text);
     json_decref(shown);
     json_decref(after);
     return err;

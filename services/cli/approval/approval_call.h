@@ -21,4 +21,12 @@ int approval_read_command(const struct invocation *invocation, struct apm2_appro
                           void (*print)(const json_t *json));
 int approval_vote_command(const struct invocation *invocation, enum apm2_approval_verb verb);
 
+/* One call in the caller's session, or in one that is opened for it. */
+WARN_UNUSED enum apm_err approval_call_in(struct apm2_session *session,
+                                          const struct apm2_approval_task *task, json_t **ret_json,
+                                          struct command_error *error);
+WARN_UNUSED enum apm_err approval_read(const struct invocation *invocation,
+                                       struct apm2_approval_task task, json_t **ret_json,
+                                       struct command_error *ret_error);
+
 #endif

@@ -9,6 +9,9 @@
 #include "common/pure/base/must.h"
 #include "services/cli/lease/lease_text.h"
 #include "services/cli/output/output_text.h"
+#include "common/platform/json/json_show.h"
+#include "common/pure/base/utf8.h"
+#include "services/cli/cluster/key_names.h"
 
 /* Enough for 4,096 values, each with a path of 32 KiB that is all escapes. */
 #define TEXT_BYTES_MAX (1024u * (size_t)MIB)
@@ -26,31 +29,38 @@ static bool consists_of(struct span word, const char *characters)
     return word.size > 0;
 }
 
-/* A run of blanks could push the rest of a line out of sight. */
-static bool needs_escape(struct span word, size_t i)
+/* The size of the character at `i`; 0: the byte is escaped. A run of blanks could push the rest of
+ * a line out of sight. */
+static size_t plain_size(struct span word, size_t i)
 {
-    const uint8_t c = word.data[i];
+    struct span rest = span_of(word.data + i, word.size - i);
+    const size_t size = utf8_sequence_size(rest);
+    const uint32_t c = size > 0 ? utf8_take(&rest) : 0;
+    const bool is_blank = c == ' ' || c == 0x3000;
+    const bool follows_blank = (i > 0 && word.data[i - 1] == ' ') ||
+                               (i > 2 && memcmp(word.data + i - 3, "\xe3\x80\x80", 3) == 0);
 
-    return c < ' ' || c > '~' || c == '\'' || (c == ' ' && i > 0 && word.data[i - 1] == ' ');
+    return utf8_is_hidden(c) || c == '\'' || (is_blank && follows_blank) ? 0 : size;
 }
 
 static void put_quoted(struct span word, struct buf *text)
 {
     bool has_escape = false;
 
-    for (size_t i = 0; i < word.size; i++)
-        has_escape |= needs_escape(word, i);
+    for (size_t i = 0; i < word.size && !has_escape; i += plain_size(word, i))
+        has_escape = plain_size(word, i) == 0;
     (void)buf_text(text, has_escape ? "$'" : "'");
-    for (size_t i = 0; i < word.size; i++) {
+    for (size_t i = 0, size; i < word.size; i += size > 0 ? size : 1) {
         const uint8_t c = word.data[i];
+        size = plain_size(word, i);
         if (c == '\n' || c == '\t')
             (void)buf_text(text, c == '\n' ? "\\n" : "\\t");
         else if (c == '\'' || (c == '\\' && has_escape))
             (void)buf_printf(text, "\\%c", c);
-        else if (needs_escape(word, i))
+        else if (size == 0)
             (void)buf_printf(text, "\\x%02x", c);
         else
-            (void)buf_char(text, (char)c);
+            (void)buf_append(text, word.data + i, size);
     }
     (void)buf_char(text, '\'');
 }
@@ -149,7 +159,7 @@ struct walk {
 
 static void put_scalar(const json_t *value, struct buf *text)
 {
-    char *dumped = json_is_string(value) ? NULL : json_dumps(value, JSON_ENCODE_ANY);
+    char *dumped = json_is_string(value) ? NULL : json_show(value, 0);
 
     if (dumped != NULL)
         (void)buf_text(text, dumped);
@@ -252,6 +262,39 @@ struct approval_standing approval_standing(const json_t *approval)
     return standing;
 }
 
+struct key_label approval_requester(const json_t *approval)
+{
+    return key_label(json_text(approval, "requester"), json_object_get(approval, "requester_name"));
+}
+
+static void print_person(const char *lead, const json_t *person)
+{
+    const char *vote =
+        json_flag(person, "retracted") ? "took a yes back" : json_text(person, "vote");
+    const json_t *reason = json_object_get(person, "reason");
+    struct buf quoted;
+
+    buf_init(&quoted, TEXT_BYTES_MAX);
+    if (reason != NULL)
+        put_quoted(span_of_string(reason), &quoted);
+    (void)printf("%-10s %s%s%s%s%s%s\n", lead, key_label_of(person).text,
+                 json_flag(person, "revoked") ? " [revoked]" : "", vote[0] != 0 ? " " : "", vote,
+                 reason != NULL ? ": " : "", buf_str(&quoted));
+    buf_release(&quoted);
+}
+
+/* Letters of different scripts can look alike, and a command acts on the exact bytes. */
+static void print_exact_command(const json_t *request)
+{
+    const json_t *command = json_object_get(json_object_get(request, "action"), "command");
+    char *shown = json_show(command, 0), *exact = json_show(command, JSON_ENSURE_ASCII);
+
+    if (shown != NULL && exact != NULL && strcmp(shown, exact) != 0)
+        (void)printf("the command has letters beyond ASCII: %s\n", exact);
+    free(shown);
+    free(exact);
+}
+
 void approval_print(const json_t *approval)
 {
     const json_t *approvers = json_object_get(approval, "approvers");
@@ -267,14 +310,18 @@ void approval_print(const json_t *approval)
         (void)printf("%-10s %s\n",
                      strcmp(json_text(approval, "stage"), "ended") == 0 ? "kept until" : "expires",
                      when);
-    for (size_t i = 0; i < json_array_size(approvers); i++) {
-        const char *vote = json_text(json_array_get(approvers, i), "vote");
-        (void)printf("%-10s %s%s%s\n", i == 0 ? "approvers" : "",
-                     json_text(json_array_get(approvers, i), "key"), vote[0] != 0 ? " " : "", vote);
-    }
+    for (size_t i = 0; i < json_array_size(approvers); i++)
+        print_person(i == 0 ? "approvers" : "", json_array_get(approvers, i));
+    if (json_object_get(approval, "cancelled_by") != NULL)
+        print_person("cancelled", json_object_get(approval, "cancelled_by"));
+    if (json_flag(approval, "reasons_missing"))
+        (void)printf(
+            "%-10s (reasons may be missing: their records are pruned or did not come in time)\n",
+            "");
     buf_init(&text, TEXT_BYTES_MAX);
     approval_request_text(json_object_get(approval, "request"), &text);
-    (void)printf("requester  %s\ndigest     %s\nrequest\n%s", json_text(approval, "requester"),
+    (void)printf("requester  %s\ndigest     %s\nrequest\n%s", approval_requester(approval).text,
                  json_text(approval, "digest"), buf_str(&text));
+    print_exact_command(json_object_get(approval, "request"));
     buf_release(&text);
 }

@@ -1,9 +1,9 @@
 /*
  * approval_text - a request as its approvers read it.
  *
- * The requester chooses every byte of a request, and may want it to look harmless. So the text is
- * printable ASCII, everything in the request is shown, nothing is shortened, and different requests
- * look different. Strings are quoted as bash reads them.
+ * The requester chooses every byte of a request, and may want it to look harmless. So invisible
+ * characters are escaped, everything in the request is shown, and nothing is shortened.
+ * Strings are quoted as bash reads them.
  */
 #ifndef APM2_CLI_APPROVAL_TEXT_H
 #define APM2_CLI_APPROVAL_TEXT_H
@@ -11,6 +11,7 @@
 #include <jansson.h>
 
 #include "common/platform/os/buf.h"
+#include "services/cli/cluster/key_names.h"
 
 /* A new array of the arguments. One that is not UTF-8 becomes {"hex": ...}. */
 json_t *approval_command_json(char *const *argv);
@@ -30,5 +31,7 @@ struct approval_standing {
     char text[128];
 };
 struct approval_standing approval_standing(const json_t *approval);
+
+struct key_label approval_requester(const json_t *approval);
 
 #endif

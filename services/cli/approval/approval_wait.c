@@ -15,6 +15,7 @@
 #include "services/cli/lease/lease_text.h"
 #include "services/cli/line/parse_value.h"
 #include "services/cli/output/output_text.h"
+#include "common/platform/json/json_show.h"
 
 #define TICK_MS 500u
 /* The request is read again this often, even if its watch tells nothing. */
@@ -74,7 +75,8 @@ static bool lacks_approvers(const json_t *approval)
     uint64_t n_others = 0;
 
     for (size_t i = 0; i < json_array_size(approvers); i++)
-        n_others += !json_equal(json_object_get(json_array_get(approvers, i), "key"),
+        n_others += !json_flag(json_array_get(approvers, i), "revoked") &&
+                    !json_equal(json_object_get(json_array_get(approvers, i), "key"),
                                 json_object_get(approval, "requester"));
     return n_others < json_u64(approval, "need");
 }
@@ -87,8 +89,7 @@ static void say_asked(struct waiter *waiter)
 
     end_line(waiter);
     if (say_is_json(invocation)) {
-        (void)json_dumpf(waiter->approval, stderr, JSON_COMPACT | JSON_ENSURE_ASCII);
-        (void)fputc('\n', stderr);
+        json_show_line(waiter->approval, stderr, JSON_COMPACT);
         return;
     }
     (void)snprintf(command, sizeof(command), "apm2 approval approve %s%s --key PEM", id,
@@ -96,8 +97,8 @@ static void say_asked(struct waiter *waiter)
     (void)fprintf(stderr, "apm2: request %s\napm2: approvers type: %s\n", id,
                   say_next(invocation, command).text);
     if (lacks_approvers(waiter->approval))
-        (void)fprintf(stderr, "apm2: warning: this policy needs every approver, and your own vote "
-                              "does not count; somebody else has to ask\n");
+        (void)fprintf(stderr, "apm2: warning: too few approvers can vote: revoked ones cannot, and "
+                              "your own vote does not count\n");
 }
 
 /* ---- waiting for calls and signals ---- */
@@ -283,29 +284,33 @@ static enum apm_err look(struct waiter *waiter, struct command_error *error)
     return err;
 }
 
+/* Also succeeds, without a use, if the request has lost a yes since it was read. */
 static enum apm_err use(struct waiter *waiter, struct command_error *error)
 {
+    const uint64_t revision = json_u64(waiter->approval, "revision");
     struct command_error later = {0};
     enum apm_err err = call(waiter, (struct apm2_approval_task){.verb = APM2_APPROVAL_USE}, error);
 
     waiter->has_used = err == APM_OK;
-    if ((err == APM_ERR_REJECTED || err == APM_ERR_NOT_FOUND) && look(waiter, &later) == APM_OK &&
-        is_at(waiter, "ended"))
-        return fail_ended(waiter, error);
-    return err;
+    if ((err != APM_ERR_REJECTED && err != APM_ERR_NOT_FOUND) || look(waiter, &later) != APM_OK)
+        return err;
+    return is_at(waiter, "approved") && json_u64(waiter->approval, "revision") == revision ? err
+                                                                                           : APM_OK;
 }
 
 static enum apm_err decide(struct waiter *waiter, struct command_error *error)
 {
     enum apm_err err = APM_OK;
 
-    while (err == APM_OK && !waiter->is_parting && is_at(waiter, "pending")) {
-        await_news(waiter);
-        err = look(waiter, error);
+    while (err == APM_OK && !waiter->is_parting && !waiter->has_used) {
+        if (is_at(waiter, "pending")) {
+            await_news(waiter);
+            err = look(waiter, error);
+        } else {
+            err = is_at(waiter, "approved") ? use(waiter, error) : fail_ended(waiter, error);
+        }
     }
-    if (err != APM_OK || waiter->is_parting)
-        return err;
-    return is_at(waiter, "approved") ? use(waiter, error) : fail_ended(waiter, error);
+    return err;
 }
 
 /* ---- giving up ---- */

@@ -3,6 +3,8 @@
 #include <stdlib.h>
 
 #include "services/cli/line/definition_flags.h"
+#include "common/platform/schema/definition_file.h"
+#include "services/cli/approval/approval_call.h"
 
 #define SHIPPED_POLICY "adjudication"
 
@@ -49,6 +51,8 @@ static enum apm_err make_next(struct schema_change *change,
                             "%s is the prefix of the type %s, which has no approvers",
                             change->prefix, change->row.type);
     json_t *json = definition_json(change->present);
+    if (options->n_approvers > 0 && options->need > 0) /* the options of a new policy */
+        (void)json_object_del(json, "retired");
     enum apm_err err = definition_of_json(json, options, &change->wanted, &detail);
     json_decref(json);
     return err == APM_OK ? APM_OK : command_fail(error, err, "%s", detail.text);
@@ -77,4 +81,43 @@ enum apm_err policy_change_open(const struct invocation *invocation, struct poli
     qsort(flags.keys, flags.options.n_approvers, sizeof(struct key), by_bytes);
     return change->present == NULL ? make_first(change, &flags.options, ret_error)
                                    : make_next(change, &flags.options, ret_error);
+}
+
+enum apm_err policy_change_open_existing(const struct invocation *invocation,
+                                         struct policy_change *policy,
+                                         struct command_error *ret_error)
+{
+    struct definition *definition = NULL;
+    struct schema_row row;
+
+    policy->change = (struct schema_change){.writer = {.invocation = invocation}};
+    if (schema_in_force(invocation, invocation->args[0], &row, &definition, ret_error) != APM_OK)
+        return ret_error->err;
+    definition_free(definition);
+    if (row.version == 0 && policy_prefix(invocation->args[0], policy->prefix, ret_error) != APM_OK)
+        return ret_error->err;
+    const enum apm_err err =
+        schema_change_open(invocation, row.version > 0 ? invocation->args[0] : policy->prefix,
+                           &policy->change, ret_error);
+    if (err != APM_OK || policy->change.present != NULL)
+        return err;
+    (void)command_fail(ret_error, APM_ERR_NOT_FOUND, "no type or policy has the prefix %s",
+                       invocation->args[0]);
+    command_hint(ret_error, "apm2 schema list");
+    return ret_error->err;
+}
+
+enum apm_err policy_standing(const struct schema_change *change, json_t **ret_policy,
+                             struct command_error *ret_error)
+{
+    json_t *body = NULL;
+    const enum apm_err err = approval_call(
+        &change->writer,
+        (struct apm2_approval_task){.verb = APM2_APPROVAL_POLICIES, .policy = change->prefix},
+        &body, ret_error);
+
+    if (err == APM_OK)
+        *ret_policy = json_incref(json_array_get(json_object_get(body, "policies"), 0));
+    json_decref(body);
+    return err;
 }

@@ -23,4 +23,14 @@ WARN_UNUSED enum apm_err policy_change_open(const struct invocation *invocation,
                                             struct policy_change *policy,
                                             struct command_error *ret_error);
 
+/* The same without a wanted version, for the type at the prefix that the argument names with or
+ * without its final slash. NOT_FOUND: there is none. */
+WARN_UNUSED enum apm_err policy_change_open_existing(const struct invocation *invocation,
+                                                     struct policy_change *policy,
+                                                     struct command_error *ret_error);
+
+/* The policy with its voters and pending changes, as a new reference. */
+WARN_UNUSED enum apm_err policy_standing(const struct schema_change *change, json_t **ret_policy,
+                                         struct command_error *ret_error);
+
 #endif

@@ -5,8 +5,11 @@
 #include "common/platform/os/log.h"
 #include "common/pure/base/hash.h"
 #include "services/cli/submit/actor_key.h"
-
-#define APPROVER_RIGHT "adjudication/vote"
+#include "common/pure/schema/policy_capability.h"
+#include "services/cli/approval/policy_command.h"
+#include "services/cli/line/definition_flags.h"
+#include "services/cli/cluster/key_names.h"
+#include "services/cli/output/output_text.h"
 
 enum apm_err policy_requesters_read(const struct invocation *invocation,
                                     struct policy_requesters *ret_requesters,
@@ -19,7 +22,7 @@ enum apm_err policy_requesters_read(const struct invocation *invocation,
         if (ret_requesters->n == POLICY_REQUESTERS_MAX)
             return command_fail(ret_error, APM_ERR_USAGE, "--requester: at most %u at a time",
                                 POLICY_REQUESTERS_MAX);
-        if (actor_key_read(invocation->repeats[i].value, "--requester",
+        if (actor_key_read(named_key_text(invocation->repeats[i].value), "--requester",
                            &ret_requesters->keys[ret_requesters->n++], ret_error) != APM_OK)
             return ret_error->err;
     }
@@ -54,11 +57,11 @@ struct role {
 static enum apm_err grant(struct schema_change *change, const struct role *role,
                           const struct key *key, struct command_error *error)
 {
-    const struct span parts[] = {span_of(key->b, sizeof(key->b)), log_text(change->prefix)};
-    const struct hash hash = hash_tagged("apm2/policy-grant/1", parts, N_ELEMENTS(parts));
-    char id[ID_BYTES_MAX + 1], subject[ACTOR_KEY_TEXT];
+    const struct policy_capability_id capability =
+        policy_capability_id(role->name, key, log_text(change->prefix));
+    const char *id = capability.text;
+    char subject[ACTOR_KEY_TEXT];
 
-    (void)snprintf(id, sizeof(id), "%s-%.16s", role->name, hash_to_text(&hash).text);
     actor_key_text(key, subject);
     enum apm_err err = object_writer_event(&change->writer, "CapabilityGranted",
                                            json_pack("{s:s, s:s, s:O, s:s}", "capability_id", id,
@@ -82,17 +85,58 @@ static enum apm_err grant(struct schema_change *change, const struct role *role,
     return err;
 }
 
+static enum apm_err reinstate(struct schema_change *change, const struct role *role,
+                              struct command_error *error)
+{
+    const struct invocation *invocation = change->writer.invocation;
+    struct key key;
+
+    for (uint32_t i = 0; i < invocation->n_repeats; i++) {
+        if (invocation->repeats[i].option != OPTION_reinstate)
+            continue;
+        if (actor_key_read(invocation->repeats[i].value, "--reinstate", &key, error) != APM_OK)
+            return error->err;
+        if (definition_find_approver(change->wanted, &key) == DEFINITION_UNKNOWN)
+            return command_fail(
+                error, APM_ERR_USAGE,
+                "--reinstate: the policy does not list this key; a new approver needs --approver");
+        if (grant(change, role, &key, error) != APM_OK)
+            return error->err;
+    }
+    return APM_OK;
+}
+
+/* A deployment that repeats its command must not bring back an approver who has left. */
+static enum apm_err grant_approvers(struct schema_change *change, const struct role *role,
+                                    struct command_error *error)
+{
+    const struct definition_approvers approvers = definition_approvers(change->wanted);
+    json_t *policy = NULL;
+    enum apm_err err = policy_standing(change, &policy, error);
+
+    for (uint32_t i = 0; err == APM_OK && i < approvers.n_keys; i++) {
+        const json_t *voter = json_array_get(json_object_get(policy, "voters"), i);
+        if (!json_flag(voter, "revoked"))
+            err = grant(change, role, &approvers.keys[i], error);
+        else if (!say_is_json(change->writer.invocation))
+            (void)fprintf(stderr,
+                          "apm2: note: %s stays revoked; --reinstate KEY gives the vote back\n",
+                          key_label_of(voter).text);
+    }
+    json_decref(policy);
+    return err;
+}
+
 enum apm_err policy_grant(struct schema_change *change, const struct policy_requesters *requesters,
                           json_t *granted, struct command_error *ret_error)
 {
-    const struct definition_approvers approvers = definition_approvers(change->wanted);
-    const struct role approver = {"approver", json_pack("[s]", APPROVER_RIGHT), granted};
+    const struct role approver = {POLICY_APPROVER_ROLE, json_pack("[s]", POLICY_APPROVER_RIGHT),
+                                  granted};
     const struct role requester = {"requester", requester_rights(change->wanted), granted};
-    bool names_approvers = has_option(change->writer.invocation, OPTION_approver);
-    enum apm_err err = APM_OK;
+    enum apm_err err = reinstate(change, &approver, ret_error);
 
-    for (uint32_t i = 0; err == APM_OK && names_approvers && i < approvers.n_keys; i++)
-        err = grant(change, &approver, &approvers.keys[i], ret_error);
+    if (err == APM_OK && has_option(change->writer.invocation, OPTION_approver))
+        err = grant_approvers(change, &approver, ret_error);
     for (uint32_t i = 0; err == APM_OK && i < requesters->n; i++)
         err = grant(change, &requester, &requesters->keys[i], ret_error);
     json_decref(approver.rights);

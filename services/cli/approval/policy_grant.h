@@ -1,9 +1,8 @@
 /*
  * policy_grant - lets a policy's approvers and requesters act.
  *
- * Nodes listen only to actors, so even an approver, whose vote needs no right, needs a capability.
- * Each gets one that is limited to the policy's prefix. Its id follows from the prefix and the key,
- * so that a repeat grants nothing twice.
+ * Each gets a capability that is limited to the policy's prefix (policy_capability.h). Under rules
+ * 4 an approver's vote ends with it.
  */
 #ifndef APM2_CLI_POLICY_GRANT_H
 #define APM2_CLI_POLICY_GRANT_H

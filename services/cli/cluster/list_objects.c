@@ -10,6 +10,7 @@
 #include "common/pure/event/event.h"
 #include "services/cli/cluster/reading.h"
 #include "services/cli/output/output_text.h"
+#include "common/platform/json/json_show.h"
 
 /* A shorter list shows no progress. */
 #define QUIET_PAGES 20u
@@ -101,8 +102,7 @@ static void rows_add(struct rows *rows, const json_t *objects)
         const json_t *object = json_array_get(objects, i);
         if (list->keeps != NULL && !list->keeps(list->context, object))
             continue;
-        char *text = rows->is_json ? json_dumps(object, JSON_INDENT(2) | JSON_ENCODE_ANY)
-                                   : cells_of(list, object);
+        char *text = rows->is_json ? json_show(object, JSON_INDENT(2)) : cells_of(list, object);
         MUST(text != NULL);
         rows->all[rows->n] = (struct row){is_sorted ? list->sort_key(object) : NULL, text, rows->n};
         rows->n++;

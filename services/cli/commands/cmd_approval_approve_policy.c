@@ -1,10 +1,72 @@
 #include "services/cli/approval/policy_command.h"
+#include "services/cli/approval/policy_text.h"
+#include "services/cli/line/confirm.h"
+#include "services/cli/line/parse_value.h"
+#include "services/cli/output/output_json.h"
+#include "services/cli/output/output_text.h"
+#include <stdio.h>
+#include <string.h>
+
+/* Only a change whose content can be shown. */
+static enum apm_err consent(struct schema_change *change, const json_t *policy, const char *digest,
+                            struct command_error *error)
+{
+    const struct invocation *invocation = change->writer.invocation;
+    const json_t *proposed = json_array_get(json_object_get(policy, "pending"), 0);
+
+    if (strcmp(json_text(proposed, "digest"), digest) != 0 ||
+        json_object_get(proposed, "changes") == NULL) {
+        (void)command_fail(error, APM_ERR_NOT_FOUND,
+                           "the change that was last proposed for %s does not have this digest",
+                           change->prefix);
+        command_hint(error, "see `apm2 approval policy %s%s`, or have the change asked for again",
+                     change->prefix, namespace_flag(invocation).text);
+        return error->err;
+    }
+    if (!say_is_json(invocation))
+        policy_print_change(policy, proposed);
+    if ((confirm_has_person(invocation) &&
+         confirm(invocation, "This consents to the change above", error) != APM_OK) ||
+        schema_change_consent(change, digest, error) != APM_OK)
+        return error->err;
+    json_t *json = json_pack("{s:s, s:s, s:s, s:O}", "prefix", change->prefix, "digest", digest,
+                             "replaces", hash_to_text(&change->row.digest).text, "changes",
+                             json_object_get(proposed, "changes"));
+    if (say_is_json(invocation))
+        output_json(json);
+    else
+        (void)printf("you consented; the change takes effect when its proposer repeats it with "
+                     "enough consents\n");
+    json_decref(json);
+    return APM_OK;
+}
+
+static int approve_by_digest(const struct invocation *invocation)
+{
+    struct command_error error = {0};
+    struct policy_change policy;
+    struct hash_text digest;
+    json_t *standing = NULL;
+
+    if (has_option(invocation, OPTION_approver) || has_option(invocation, OPTION_need) ||
+        has_option(invocation, OPTION_expires))
+        return say_usage(invocation, "name the change either by --digest or by its options");
+    if (parse_hash(invocation->option[OPTION_digest], "--digest", &digest, &error) != APM_OK)
+        return say_error(invocation, &error);
+    if (policy_change_open_existing(invocation, &policy, &error) == APM_OK &&
+        policy_standing(&policy.change, &standing, &error) == APM_OK)
+        error.err = consent(&policy.change, standing, digest.text, &error);
+    json_decref(standing);
+    return schema_change_close(&policy.change, &error);
+}
 
 int cmd_approval_approve_policy(const struct invocation *invocation)
 {
     struct command_error error = {0};
     struct policy_change policy;
 
+    if (has_option(invocation, OPTION_digest))
+        return approve_by_digest(invocation);
     if (policy_change_open(invocation, &policy, &error) == APM_OK)
         error.err = schema_change_approve(&policy.change, &error);
     return schema_change_close(&policy.change, &error);

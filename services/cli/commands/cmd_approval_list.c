@@ -4,34 +4,57 @@
 #include "services/cli/approval/approval_call.h"
 #include "services/cli/approval/approval_text.h"
 #include "services/cli/output/output_text.h"
+#include "common/pure/base/utf8.h"
 
 #define SUMMARY_COLUMNS 60u
+
+static struct key_label requester_of(const json_t *approval)
+{
+    struct key_label label = approval_requester(approval);
+
+    if (json_object_get(approval, "requester_name") == NULL)
+        label.text[8] = 0;
+    return label;
+}
+
+/* The bytes of its first SUMMARY_COLUMNS characters. */
+static size_t shown_size(struct span text)
+{
+    struct span rest = text;
+
+    for (uint32_t n = 0; n < SUMMARY_COLUMNS && rest.size > 0; n++)
+        (void)utf8_take(&rest);
+    return text.size - rest.size;
+}
 
 /* Not a table of output_text.h, which would shorten an id. */
 static void print(const json_t *body)
 {
     const json_t *approvals = json_object_get(body, "approvals");
-    int width = 2;
+    int width = 2, requester_width = 9;
     struct buf summary;
 
     for (size_t i = 0; i < json_array_size(approvals); i++) {
         char *id = approval_id_word(json_array_get(approvals, i));
         width = (int)strlen(id) > width ? (int)strlen(id) : width;
+        const int size = (int)strlen(requester_of(json_array_get(approvals, i)).text);
+        requester_width = size > requester_width ? size : requester_width;
         free(id);
     }
-    (void)printf("%-*s  %-9s  %-5s  %-9s  %s\n", width, "ID", "STATE", "VOTES", "REQUESTER",
-                 "REQUEST");
+    (void)printf("%-*s  %-9s  %-5s  %-*s  %s\n", width, "ID", "STATE", "VOTES", requester_width,
+                 "REQUESTER", "REQUEST");
     buf_init(&summary, JSON_BYTES_MAX);
     for (size_t i = 0; i < json_array_size(approvals); i++) {
         const json_t *approval = json_array_get(approvals, i);
         char *id = approval_id_word(approval);
         buf_clear(&summary);
         approval_request_summary(json_object_get(approval, "request"), &summary);
-        (void)printf("%-*s  %-9s  %2llu/%-2llu  %-9.8s  %.*s%s\n", width, id,
+        (void)printf("%-*s  %-9s  %2llu/%-2llu  %-*s  %.*s%s\n", width, id,
                      json_text(approval, "state"), (unsigned long long)json_u64(approval, "yes"),
-                     (unsigned long long)json_u64(approval, "need"),
-                     json_text(approval, "requester"), (int)SUMMARY_COLUMNS, buf_str(&summary),
-                     summary.size > SUMMARY_COLUMNS ? " [more]" : "");
+                     (unsigned long long)json_u64(approval, "need"), requester_width,
+                     requester_of(approval).text, (int)shown_size(buf_span(&summary)),
+                     buf_str(&summary),
+                     summary.size > shown_size(buf_span(&summary)) ? " [more]" : "");
         free(id);
     }
     buf_release(&summary);
@@ -41,7 +64,8 @@ int cmd_approval_list(const struct invocation *invocation)
 {
     const struct apm2_approval_task task = {.verb = APM2_APPROVAL_LIST,
                                             .policy = invocation->option[OPTION_policy],
-                                            .includes_ended = has_option(invocation, OPTION_all)};
+                                            .includes_ended = has_option(invocation, OPTION_all) ||
+                                                              has_option(invocation, OPTION_state)};
 
     return approval_read_command(invocation, task, print);
 }

@@ -1,7 +1,6 @@
 #include <stdio.h>
 
 #include "common/platform/json/json_field.h"
-#include "common/pure/base/quantity.h"
 #include "services/cli/approval/approval_call.h"
 #include "services/cli/approval/policy_command.h"
 #include "services/cli/approval/policy_grant.h"
@@ -9,51 +8,9 @@
 #include "services/cli/output/output_text.h"
 #include "services/cli/schema/schema_source.h"
 #include "services/cli/submit/actor_key.h"
-
-/* How long a request waits for its approvers. */
-static uint64_t expiry_ms_of(const struct definition *definition)
-{
-    for (uint32_t i = 0; i < definition_n_steps(definition); i++) {
-        const struct definition_step step = definition_step(definition, i);
-        for (uint32_t state = 0; step.needs_approval && state < DEFINITION_NONE; state++)
-            if ((step.from & DEFINITION_BIT(state)) != 0)
-                return definition_state(definition, state).lapse_ms;
-    }
-    return 0;
-}
-
-static json_t *policy_json(const char *prefix, const struct schema_row *row,
-                           const struct definition *definition)
-{
-    const struct definition_approvers approvers = definition_approvers(definition);
-    const size_t size = strlen(prefix);
-    json_t *keys = json_array();
-
-    for (uint32_t i = 0; i < approvers.n_keys; i++)
-        (void)json_array_append_new(keys, json_of_hex(approvers.keys[i].b, sizeof(struct key)));
-    return json_pack("{s:s%, s:s, s:s, s:I, s:i, s:o, s:I}", "policy", prefix,
-                     size > 1 && prefix[size - 1] == '/' ? size - 1 : size, "namespace", row->space,
-                     "type", row->type, "version", (json_int_t)row->version, "need",
-                     (int)approvers.need, "approvers", keys, "expires_after_ms",
-                     (json_int_t)expiry_ms_of(definition));
-}
-
-static void print_policy(const json_t *policy)
-{
-    const json_t *keys = json_object_get(policy, "approvers");
-    const uint64_t ms = json_u64(policy, "expires_after_ms");
-    const struct unit *unit = duration_units;
-
-    while (ms % unit->factor != 0)
-        unit++;
-    (void)printf("%s in %s, version %llu: %llu of %zu approvers, within %llu%s\n",
-                 json_text(policy, "policy"), json_text(policy, "namespace"),
-                 (unsigned long long)json_u64(policy, "version"),
-                 (unsigned long long)json_u64(policy, "need"), json_array_size(keys),
-                 (unsigned long long)(ms / unit->factor), unit->name);
-    for (size_t i = 0; i < json_array_size(keys); i++)
-        (void)printf("  %s\n", json_string_value(json_array_get(keys, i)));
-}
+#include "common/platform/schema/policy_json.h"
+#include "services/cli/approval/policy_text.h"
+#include "services/cli/object/key_naming.h"
 
 /* ---- showing ---- */
 
@@ -65,7 +22,7 @@ static enum apm_err collect(struct schema_source *source, const char *prefix, js
     for (size_t i = 0; i < source->n; i++) {
         const struct schema_row *row = &source->list[i].row;
         struct definition *definition = NULL;
-        if (!row->is_registered || !source->list[i].is_newest ||
+        if (!row->is_registered || !source->list[i].is_newest || row->is_retired ||
             strcmp(row->space, space != NULL ? space : NAMESPACE_KERNEL) != 0 ||
             (prefix != NULL && strcmp(row->prefix, prefix) != 0))
             continue;
@@ -83,26 +40,49 @@ static enum apm_err collect(struct schema_source *source, const char *prefix, js
     return error->err;
 }
 
+/* A node's registry answers without a quorum and without a key, but knows only the definitions. */
+static enum apm_err read_policies(const struct invocation *invocation, json_t **ret_body,
+                                  struct command_error *error)
+{
+    const char *name = invocation->n_args > 0 ? invocation->args[0] : NULL;
+    char prefix[EVENT_RESOURCE_MAX + 2];
+    struct command_error unread = {0};
+    struct schema_source source = {.n = 0};
+
+    if (name != NULL && policy_prefix(name, prefix, error) != APM_OK)
+        return error->err;
+    if (approval_read(invocation,
+                      (struct apm2_approval_task){.verb = APM2_APPROVAL_POLICIES, .policy = name},
+                      ret_body, &unread) == APM_OK)
+        return APM_OK;
+    *ret_body = json_pack("{s:[]}", "policies");
+    enum apm_err err = schema_source_read(invocation, &source, error);
+    if (err == APM_OK)
+        err = collect(&source, name != NULL ? prefix : NULL, json_object_get(*ret_body, "policies"),
+                      error);
+    if (err == APM_OK && !say_is_json(invocation))
+        (void)fprintf(stderr,
+                      "apm2: note: names, revocations and pending changes are not shown: %s\n",
+                      unread.message);
+    schema_source_release(&source);
+    return err;
+}
+
 static int show(const struct invocation *invocation)
 {
-    char prefix[EVENT_RESOURCE_MAX + 2];
-    const bool is_one = invocation->n_args > 0;
     struct command_error error = {0};
-    struct schema_source source = {.n = 0};
-    json_t *policies = json_array(), *body = json_pack("{s:o}", "policies", policies);
+    json_t *body = NULL;
 
-    if ((!is_one || policy_prefix(invocation->args[0], prefix, &error) == APM_OK) &&
-        schema_source_read(invocation, &source, &error) == APM_OK &&
-        collect(&source, is_one ? prefix : NULL, policies, &error) == APM_OK) {
+    if (read_policies(invocation, &body, &error) == APM_OK) {
+        const json_t *policies = json_object_get(body, "policies");
         if (say_is_json(invocation))
-            output_json(is_one ? json_array_get(policies, 0) : body);
+            output_json(invocation->n_args > 0 ? json_array_get(policies, 0) : body);
         else if (json_array_size(policies) == 0)
             (void)printf("no policies; `apm2 help approval policy` says how to create one\n");
         for (size_t i = 0; !say_is_json(invocation) && i < json_array_size(policies); i++)
-            print_policy(json_array_get(policies, i));
+            policy_print(json_array_get(policies, i));
     }
     json_decref(body);
-    schema_source_release(&source);
     return say_error(invocation, &error);
 }
 
@@ -125,7 +105,7 @@ static void ask_for_approval(const struct schema_change *change, struct command_
     (void)printf("%s %s%s --need %u", say_next(invocation, "apm2 approval approve-policy").text,
                  invocation->args[0], namespace_flag(invocation).text, wanted.need);
     if (has_option(invocation, OPTION_expires))
-        (void)printf(" --expires %llums", (unsigned long long)expiry_ms_of(change->wanted));
+        (void)printf(" --expires %llums", (unsigned long long)policy_expiry_ms(change->wanted));
     for (uint32_t i = 0; has_option(invocation, OPTION_approver) && i < wanted.n_keys; i++) {
         actor_key_text(&wanted.keys[i], key);
         (void)printf(" --approver %s", key);
@@ -136,13 +116,18 @@ static void ask_for_approval(const struct schema_change *change, struct command_
 static void report(const struct schema_change *change, json_t *granted)
 {
     json_t *json = policy_json(change->prefix, &change->row, change->wanted);
+    struct command_error ignored = {0};
+    json_t *standing = NULL;
+
+    if (policy_standing(change, &standing, &ignored) == APM_OK)
+        (void)json_object_update_missing_new(json, standing);
 
     (void)json_object_set_new(json, "changed", json_boolean(!change->is_unchanged));
     (void)json_object_set(json, "granted", granted);
     if (say_is_json(change->writer.invocation))
         output_json(json);
     else
-        print_policy(json);
+        policy_print(json);
     for (size_t i = 0; !say_is_json(change->writer.invocation) && i < json_array_size(granted);
          i++) {
         const json_t *grant = json_array_get(granted, i);
@@ -164,6 +149,7 @@ static int put_in_force(const struct invocation *invocation)
         schema_change_register(&policy.change, &error) == APM_OK) {
         json_t *granted = json_array();
         error.err = policy_grant(&policy.change, &requesters, granted, &error);
+        key_naming_of_options(&policy.change.writer);
         report(&policy.change, granted);
         json_decref(granted);
     }
@@ -176,7 +162,8 @@ int cmd_approval_policy(const struct invocation *invocation)
 {
     bool changes = has_option(invocation, OPTION_approver) || has_option(invocation, OPTION_need) ||
                    has_option(invocation, OPTION_expires) ||
-                   has_option(invocation, OPTION_requester);
+                   has_option(invocation, OPTION_requester) ||
+                   has_option(invocation, OPTION_reinstate);
 
     if (changes && invocation->n_args == 0)
         return say_usage(invocation, "name the policy, as in `apm2 approval policy deploy ...`");

@@ -9,6 +9,7 @@
 #include "services/cli/approval/approval_text.h"
 #include "services/cli/approval/approval_wait.h"
 #include "services/cli/output/output_text.h"
+#include "common/platform/json/json_show.h"
 
 #define EXIT_NOT_RUN 126
 #define EXIT_NOT_FOUND 127
@@ -80,8 +81,7 @@ static void announce(const struct invocation *invocation, const json_t *approval
     (void)setenv("APM2_APPROVAL_NAMESPACE", json_text(approval, "namespace"), 1);
     (void)setenv("APM2_APPROVAL_SEQ", seq, 1);
     if (say_is_json(invocation)) {
-        (void)json_dumpf(approval, stderr, JSON_COMPACT | JSON_ENSURE_ASCII);
-        (void)fputc('\n', stderr);
+        json_show_line(approval, stderr, JSON_COMPACT);
         return;
     }
     (void)snprintf(command, sizeof(command), "apm2 proof get --object %s%s", id,

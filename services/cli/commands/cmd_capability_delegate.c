@@ -1,6 +1,7 @@
 #include "services/cli/submit/capability_payload.h"
 #include "services/cli/submit/full_table.h"
 #include "services/cli/submit/submit_session.h"
+#include "services/cli/object/key_naming.h"
 
 int cmd_capability_delegate(const struct invocation *invocation)
 {
@@ -12,7 +13,7 @@ int cmd_capability_delegate(const struct invocation *invocation)
     if (capability_payload(invocation, &payload, &error) != APM_OK)
         return say_error(invocation, &error);
     (void)json_object_set_new(payload, "from", json_string(parent));
-    int code = submit_one_event(invocation, "CapabilityDelegated", payload);
+    int code = key_naming_grant(invocation, "CapabilityDelegated", payload);
     if (code == 0)
         full_table_warn(invocation);
     return code;

@@ -1,6 +1,7 @@
 #include "services/cli/submit/capability_payload.h"
 #include "services/cli/submit/full_table.h"
 #include "services/cli/submit/submit_session.h"
+#include "services/cli/object/key_naming.h"
 
 int cmd_capability_grant(const struct invocation *invocation)
 {
@@ -8,7 +9,7 @@ int cmd_capability_grant(const struct invocation *invocation)
     json_t *payload = NULL;
     if (capability_payload(invocation, &payload, &error) != APM_OK)
         return say_error(invocation, &error);
-    int code = submit_one_event(invocation, "CapabilityGranted", payload);
+    int code = key_naming_grant(invocation, "CapabilityGranted", payload);
     if (code == 0)
         full_table_warn(invocation);
     return code;

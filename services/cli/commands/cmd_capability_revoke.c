@@ -1,5 +1,6 @@
 #include "services/cli/cluster/reading.h"
 #include "services/cli/submit/submit_session.h"
+#include "services/cli/approval/policy_warning.h"
 
 /* Whoever revokes to get room back would otherwise look for it in vain. */
 static void say_leases_left(const struct invocation *invocation)
@@ -26,6 +27,10 @@ static void say_leases_left(const struct invocation *invocation)
 
 int cmd_capability_revoke(const struct invocation *invocation)
 {
+    struct command_error error = {0};
+
+    if (policy_warn_of_revocation(invocation, invocation->args[0], &error) != APM_OK)
+        return say_error(invocation, &error);
     json_t *payload = json_pack("{s:s}", "capability_id", invocation->args[0]);
     bool is_releasing = has_option(invocation, OPTION_release_leases);
 

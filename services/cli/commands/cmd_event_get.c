@@ -5,6 +5,7 @@
 #include "services/cli/line/parse_value.h"
 #include "services/cli/output/output_json.h"
 #include "services/cli/output/output_text.h"
+#include "common/platform/json/json_show.h"
 
 static enum apm_err make_args(const struct invocation *invocation, json_t **ret_args,
                               struct command_error *error)
@@ -32,7 +33,7 @@ static enum apm_err make_args(const struct invocation *invocation, json_t **ret_
 
 static void print_event(size_t i, const json_t *event)
 {
-    char *payload = json_dumps(json_object_get(event, "payload"), JSON_COMPACT);
+    char *payload = json_show(json_object_get(event, "payload"), JSON_COMPACT);
     (void)printf("event %zu: %s %s %s\n", i + 1, json_text(event, "type"),
                  json_text(event, "outcome"), payload != NULL ? payload : "");
     free(payload);
@@ -55,7 +56,7 @@ static void print_text(const json_t *body)
     json_t *record = json_object_get(body, "event");
     if (record == NULL)
         return;
-    char *payload = json_dumps(json_object_get(record, "payload"), JSON_COMPACT);
+    char *payload = json_show(json_object_get(record, "payload"), JSON_COMPACT);
     print_field("payload", "%s", payload != NULL ? payload : "");
     free(payload);
 }

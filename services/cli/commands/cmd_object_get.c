@@ -7,6 +7,7 @@
 #include "services/cli/output/output_json.h"
 #include "services/cli/output/output_text.h"
 #include "services/cli/output/value_text.h"
+#include "common/pure/base/utf8.h"
 
 static void print_fields(json_t *json)
 {
@@ -28,12 +29,14 @@ static void print_fields(json_t *json)
 
 static bool is_plain_text(const struct apm2_object *object, const json_t *json)
 {
-    const uint8_t *bytes = object->value;
+    bool is_plain = json_object_get(json, "value") != NULL;
 
-    for (size_t i = 0; i < object->value_size; i++)
-        if ((bytes[i] < ' ' && bytes[i] != '\n' && bytes[i] != '\t') || bytes[i] == 0x7f)
-            return false;
-    return json_object_get(json, "value") != NULL;
+    for (struct span rest = span_of(object->value, object->value_size);
+         is_plain && rest.size > 0;) {
+        const uint32_t character = utf8_take(&rest);
+        is_plain = character == '\n' || character == '\t' || !utf8_is_hidden(character);
+    }
+    return is_plain;
 }
 
 /* A file or a pipe gets exactly the bytes that were stored. */

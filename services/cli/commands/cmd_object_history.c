@@ -9,5 +9,6 @@ int cmd_object_history(const struct invocation *invocation)
         &(struct watch_command){.subject = wants_records ? WATCH_RECORDS : WATCH_OBJECTS,
                                 .resource = invocation->args[0],
                                 .from = "oldest",
+                                .names_signers = !wants_records,
                                 .absence = "no record is about this object"});
 }

@@ -10,6 +10,7 @@
 #include "common/platform/schema/step_json.h"
 #include "common/platform/schema/value_json.h"
 #include "common/pure/base/hash.h"
+#include "common/platform/schema/definition_file.h"
 
 #define EVENTS_BYTES_MAX (256u * (size_t)MIB)
 #define DIFF_BYTES_MAX (4u * MIB)
@@ -17,7 +18,8 @@
 struct check {
     const struct invocation *invocation;
     struct definition *definition;
-    json_t *changes;   /* with --against */
+    json_t *changes; /* with --against */
+    json_t *notes;
     uint64_t n_events; /* that were read */
     struct command_error error;
 };
@@ -27,7 +29,8 @@ static enum apm_err load_older(struct check *check, struct definition **ret_olde
 {
     const char *source = check->invocation->option[OPTION_against];
 
-    if (strcmp(source, "-") != 0 && definition_load(source, NULL, ret_older, NULL) == APM_OK)
+    if (strcmp(source, "-") != 0 && !has_option(check->invocation, OPTION_name) &&
+        definition_load(source, NULL, ret_older, NULL) == APM_OK)
         return APM_OK;
     return definition_flags_load(check->invocation, source, ret_older, &check->error);
 }
@@ -46,7 +49,9 @@ static enum apm_err compare(struct check *check)
                            check->invocation->args[0], check->invocation->option[OPTION_against],
                            schema_fault_text(&fault).text);
         command_hint(&check->error, "a new version must accept all that the last one did; undo "
-                                    "this change, or register the file under another prefix");
+                                    "this change, or register the file with --breaking");
+        check->error.causes = definition_breaks(older, check->definition);
+        (void)json_array_remove(check->error.causes, 0);
     }
     definition_free(older);
     return err;
@@ -161,6 +166,9 @@ static void print_text(const json_t *result)
     (void)printf("%s is valid: %llu state%s, %llu step%s, digest %s\n", json_text(result, "type"),
                  n_states, n_states == 1 ? "" : "s", n_steps, n_steps == 1 ? "" : "s",
                  json_text(result, "digest"));
+    if (json_u64(result, "rules_version") > 3)
+        (void)printf("it needs version 4 of the rules; passes over a payload: at most %llu\n",
+                     (unsigned long long)json_u64(result, "passes"));
     buf_init(&diff, DIFF_BYTES_MAX);
     definition_diff_text(changes, &diff);
     if (changes != NULL)
@@ -172,16 +180,28 @@ static void print_text(const json_t *result)
         (void)printf("%llu event%s accepted\n", n_events, n_events == 1 ? " is" : "s are");
 }
 
+static uint32_t most_passes(const struct definition *definition)
+{
+    uint32_t most = 0;
+
+    for (uint32_t i = 0; i < definition_n_steps(definition); i++)
+        if (definition_passes(definition, i) > most)
+            most = definition_passes(definition, i);
+    return most;
+}
+
 static void report(const struct check *check)
 {
     const struct definition *definition = check->definition;
     const struct span name = definition_name(definition), bytes = definition_bytes(definition);
     const struct hash digest = definition_digest(bytes);
     json_t *result = json_pack(
-        "{s:s%, s:s, s:i, s:i, s:i, s:I, s:O*}", "type", (const char *)name.data, name.size,
-        "digest", hash_to_text(&digest).text, "bytes", (int)bytes.size, "states",
+        "{s:s%, s:s, s:i, s:i, s:i, s:I, s:O*, s:O, s:i, s:i}", "type", (const char *)name.data,
+        name.size, "digest", hash_to_text(&digest).text, "bytes", (int)bytes.size, "states",
         (int)definition_n_states(definition), "steps", (int)definition_n_steps(definition),
-        "events", (json_int_t)check->n_events, "changes", check->changes);
+        "events", (json_int_t)check->n_events, "changes", check->changes, "notes", check->notes,
+        "rules_version", definition_is_extended(definition) ? 4 : 3, "passes",
+        (int)most_passes(definition));
 
     if (say_is_json(check->invocation))
         output_json(result);
@@ -193,8 +213,8 @@ static void report(const struct check *check)
 int cmd_schema_check(const struct invocation *invocation)
 {
     struct check check = {.invocation = invocation};
-    enum apm_err err =
-        definition_flags_load(invocation, invocation->args[0], &check.definition, &check.error);
+    enum apm_err err = definition_flags_import(invocation, invocation->args[0], &check.definition,
+                                               &check.notes, &check.error);
 
     if (err == APM_OK && has_option(invocation, OPTION_against))
         err = compare(&check);
@@ -203,6 +223,7 @@ int cmd_schema_check(const struct invocation *invocation)
     if (err == APM_OK)
         report(&check);
     json_decref(check.changes);
+    json_decref(check.notes);
     definition_free(check.definition);
     return err == APM_OK ? 0 : say_error(invocation, &check.error);
 }

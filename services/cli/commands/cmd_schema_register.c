@@ -1,12 +1,17 @@
 #include <stdio.h>
+#include <string.h>
 
 #include "common/pure/base/hash.h"
 #include "services/cli/line/definition_flags.h"
 #include "services/cli/line/parse_value.h"
 #include "services/cli/output/output_json.h"
 #include "services/cli/schema/schema_change.h"
+#include "services/cli/object/key_naming.h"
+#include "services/cli/line/confirm.h"
+#include "services/cli/line/definition_doubts.h"
+#include "services/cli/output/output_text.h"
 
-static void print(const struct schema_change *change)
+static void print(const struct schema_change *change, json_t *notes)
 {
     const struct schema_row *row = &change->row;
 
@@ -14,6 +19,7 @@ static void print(const struct schema_change *change)
         json_t *json = schema_row_json(row, true);
         (void)json_object_set_new(json, "prefix", json_string(change->prefix));
         (void)json_object_set_new(json, "changed", json_boolean(!change->is_unchanged));
+        (void)json_object_set(json, "notes", notes);
         output_json(json);
         json_decref(json);
         return;
@@ -24,18 +30,33 @@ static void print(const struct schema_change *change)
                  row->space, hash_to_text(&row->digest).text);
 }
 
+static bool has_open_schema(const json_t *notes)
+{
+    for (size_t i = 0; i < json_array_size(notes); i++)
+        if (strcmp(json_text(json_array_get(notes, i), "what"), DOUBT_OF_OPEN_SCHEMA) == 0)
+            return true;
+    return false;
+}
+
 int cmd_schema_register(const struct invocation *invocation)
 {
     struct command_error error = {0};
     struct definition *wanted = NULL;
     struct schema_change change;
+    json_t *notes = NULL;
 
-    if (definition_flags_load(invocation, invocation->args[0], &wanted, &error) != APM_OK)
+    if (definition_flags_import(invocation, invocation->args[0], &wanted, &notes, &error) != APM_OK)
         return say_error(invocation, &error);
     enum apm_err err = schema_change_open(invocation, parse_prefix(invocation), &change, &error);
     change.wanted = wanted;
-    if (err == APM_OK && schema_change_register(&change, &error) == APM_OK)
-        print(&change);
+    if (err == APM_OK && change.present == NULL && has_open_schema(notes) &&
+        confirm_has_person(invocation))
+        err = confirm(invocation, "A later field will need --breaking", &error);
+    if (err == APM_OK && schema_change_register(&change, &error) == APM_OK) {
+        key_naming_of_options(&change.writer);
+        print(&change, notes);
+    }
+    json_decref(notes);
     if (change.lacks_approval)
         command_hint(&error,
                      "%u of its approvers first run `apm2 schema approve` with the same file and "

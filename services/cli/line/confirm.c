@@ -18,12 +18,17 @@ static enum apm_err ask_person(const char *what, struct command_error *error)
     return command_fail(error, APM_ERR_FAILED, "nothing was changed");
 }
 
+bool confirm_has_person(const struct invocation *invocation)
+{
+    return !say_is_json(invocation) && isatty(STDIN_FILENO) == 1 && isatty(STDERR_FILENO) == 1;
+}
+
 enum apm_err confirm(const struct invocation *invocation, const char *what,
                      struct command_error *ret_error)
 {
     if (has_option(invocation, OPTION_yes))
         return APM_OK;
-    if (!say_is_json(invocation) && isatty(STDIN_FILENO) == 1 && isatty(STDERR_FILENO) == 1)
+    if (confirm_has_person(invocation))
         return ask_person(what, ret_error);
     (void)command_fail(ret_error, APM_ERR_USAGE,
                        "%s, and there is no terminal to ask for confirmation", what);

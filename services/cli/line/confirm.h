@@ -12,4 +12,7 @@
 WARN_UNUSED enum apm_err confirm(const struct invocation *invocation, const char *what,
                                  struct command_error *ret_error);
 
+/* Is somebody at a terminal who could be asked? */
+bool confirm_has_person(const struct invocation *invocation);
+
 #endif

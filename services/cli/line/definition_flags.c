@@ -3,9 +3,40 @@
 #include <sodium.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
 
 #include "services/cli/line/key_file.h"
 #include "services/cli/line/parse_value.h"
+#include "common/platform/schema/definition_file.h"
+#include "common/pure/base/utf8.h"
+#include "common/pure/event/event.h"
+#include "services/cli/line/definition_doubts.h"
+
+const char *named_key_text(const char *value)
+{
+    const char *sign = strchr(value, '=');
+
+    return sign != NULL && strchr("=\r\n", sign[1]) == NULL && access(value, F_OK) != 0 ? sign + 1
+                                                                                        : value;
+}
+
+enum apm_err named_key_check(struct span name, struct command_error *ret_error)
+{
+    bool is_good = name.size <= EVENT_KEY_NAME_MAX && utf8_is_valid(name);
+
+    while (is_good && name.size > 0) {
+        const uint32_t character = utf8_take(&name);
+        const bool is_joiner =
+            character == 0x200c || character == 0x200d; /* some scripts need them */
+        is_good = (is_joiner || !utf8_is_hidden(character)) && character != '(' && character != ')';
+    }
+    return is_good ? APM_OK
+                   : command_fail(ret_error, APM_ERR_USAGE,
+                                  "a key's name has at most %u bytes of UTF-8, without parentheses "
+                                  "or invisible characters",
+                                  EVENT_KEY_NAME_MAX);
+}
 
 static enum apm_err add_approver(const char *text, struct definition_flags *flags,
                                  struct command_error *error)
@@ -16,7 +47,10 @@ static enum apm_err add_approver(const char *text, struct definition_flags *flag
     if (flags->options.n_approvers == DEFINITION_APPROVERS_MAX)
         return command_fail(error, APM_ERR_USAGE, "--approver: a type has at most %u approvers",
                             DEFINITION_APPROVERS_MAX);
-    enum apm_err err = key_file_read_any(text, &pair, &detail);
+    const char *key = named_key_text(text);
+    if (key != text && named_key_check(span_of(text, (size_t)(key - text) - 1), error) != APM_OK)
+        return error->err;
+    enum apm_err err = key_file_read_any(key, &pair, &detail);
     if (err != APM_OK)
         return command_fail(error, err, "--approver: %s", detail.text);
     flags->keys[flags->options.n_approvers++] = pair.public_key;
@@ -46,45 +80,38 @@ enum apm_err definition_flags_read(const struct invocation *invocation,
     return err;
 }
 
-/* JSON Schema allows a required field that the schema forbids, but it is almost always a typo. */
-/* NOLINTNEXTLINE(misc-no-recursion): a payload's schema has at most 8 levels */
-static void note_forbidden_fields(const char *step, json_t *schema)
+static void print_note(const json_t *note)
 {
-    json_t *properties = json_object_get(schema, "properties"), *field;
-    const json_t *required = json_object_get(schema, "required");
-    const bool is_closed = json_is_false(json_object_get(schema, "additionalProperties"));
-    const char *name;
+    const char *where = json_string_value(json_object_get(note, "where"));
+    const long long n_more = json_integer_value(json_object_get(note, "count")) - 1;
 
-    if (!json_is_object(schema))
+    (void)fprintf(stderr, "apm2: note: %s", where);
+    if (n_more > 0)
+        (void)fprintf(stderr, " and %lld more", n_more);
+    (void)fprintf(stderr, "%s%s\n", where[0] != 0 ? ": " : "",
+                  json_string_value(json_object_get(note, "what")));
+}
+
+/* A single refusal is the error's message. */
+static void list_refusals(const char *source, json_t *refusals, struct command_error *error)
+{
+    if (json_object_size(refusals) == 1)
+        (void)command_fail(error, error->err, "%s: %s", source,
+                           json_object_iter_key(json_object_iter(refusals)));
+    if (json_object_size(refusals) < 2)
         return;
-    for (size_t i = 0; is_closed && i < json_array_size(required); i++) {
-        field = json_array_get(required, i);
-        if (json_object_getn(properties, json_string_value(field), json_string_length(field)))
-            continue;
-        char *quoted = json_dumps(field, JSON_ENCODE_ANY | JSON_ENSURE_ASCII);
-        (void)fprintf(stderr,
-                      "apm2: note: steps.%s.payload: %s is required but not among the "
-                      "`properties`, so no value can fit; check its spelling\n",
-                      step, quoted != NULL ? quoted : "a field");
-        free(quoted);
-    }
-    json_object_foreach(properties, name, field) note_forbidden_fields(step, field);
-    note_forbidden_fields(step, json_object_get(schema, "items"));
+    json_t *causes = json_array();
+    for (void *at = json_object_iter(refusals); at != NULL;
+         at = json_object_iter_next(refusals, at))
+        (void)json_array_append_new(causes, json_string(json_object_iter_key(at)));
+    (void)command_fail(error, error->err, "%s is refused in %zu places", source,
+                       json_array_size(causes));
+    error->causes = causes;
 }
 
-static void note_doubts(const struct definition *definition)
-{
-    json_t *json = definition_json(definition), *step;
-    const char *name;
-
-    json_object_foreach(json_object_get(json, "steps"), name, step)
-        note_forbidden_fields(name, json_object_get(step, "payload"));
-    json_decref(json);
-}
-
-enum apm_err definition_flags_load(const struct invocation *invocation, const char *source,
-                                   struct definition **ret_definition,
-                                   struct command_error *ret_error)
+enum apm_err definition_flags_import(const struct invocation *invocation, const char *source,
+                                     struct definition **ret_definition, json_t **ret_notes,
+                                     struct command_error *ret_error)
 {
     struct error_detail detail = {""};
     struct definition_flags flags;
@@ -92,8 +119,35 @@ enum apm_err definition_flags_load(const struct invocation *invocation, const ch
 
     if (err != APM_OK)
         return err;
-    err = definition_load(source, &flags.options, ret_definition, &detail);
-    if (err == APM_OK && !say_is_json(invocation))
-        note_doubts(*ret_definition);
-    return err == APM_OK ? APM_OK : command_fail(ret_error, err, "%s", detail.text);
+    struct schema_report report = schema_report_new();
+    err = definition_import(
+        &(struct definition_source){source, invocation->option[OPTION_name], &flags.options},
+        &report, ret_definition, &detail);
+    if (err == APM_OK) {
+        definition_doubts(*ret_definition, &report);
+        *ret_notes = json_array();
+    } else {
+        (void)command_fail(ret_error, err, "%s", detail.text);
+        list_refusals(source, report.refusals, ret_error);
+    }
+    for (void *at = json_object_iter(report.notes); at != NULL && err == APM_OK;
+         at = json_object_iter_next(report.notes, at)) {
+        (void)json_array_append(*ret_notes, json_object_iter_value(at));
+        if (!say_is_json(invocation))
+            print_note(json_object_iter_value(at));
+    }
+    schema_report_release(&report);
+    return err;
+}
+
+enum apm_err definition_flags_load(const struct invocation *invocation, const char *source,
+                                   struct definition **ret_definition,
+                                   struct command_error *ret_error)
+{
+    json_t *notes = NULL;
+    const enum apm_err err =
+        definition_flags_import(invocation, source, ret_definition, &notes, ret_error);
+
+    json_decref(notes);
+    return err;
 }

@@ -23,4 +23,16 @@ WARN_UNUSED enum apm_err definition_flags_load(const struct invocation *invocati
                                                struct definition **ret_definition,
                                                struct command_error *ret_error);
 
+/* KEY of an option's value, which is KEY or NAME=KEY. */
+const char *named_key_text(const char *value);
+/* USAGE unless people can read the name beside a key. */
+WARN_UNUSED enum apm_err named_key_check(struct span name, struct command_error *ret_error);
+
+/* definition_flags_load, which also gives the notes as a new array. With --json it prints none. */
+WARN_UNUSED enum apm_err definition_flags_import(const struct invocation *invocation,
+                                                 const char *source,
+                                                 struct definition **ret_definition,
+                                                 json_t **ret_notes,
+                                                 struct command_error *ret_error);
+
 #endif

@@ -57,6 +57,8 @@ static void say_json(const struct command_error *error)
         return;
     if (error->hint[0] != 0)
         (void)json_object_set_new(object, "hint", json_string(error->hint));
+    if (json_array_size(error->causes) > 0)
+        (void)json_object_set(object, "causes", error->causes);
     (void)json_dumpf(object, stderr, JSON_COMPACT);
     (void)fputc('\n', stderr);
     json_decref(object);
@@ -186,12 +188,16 @@ int say_error(const struct invocation *invocation, const struct command_error *e
     (void)fflush(stdout);
     if (say_is_json(invocation)) {
         say_json(&said);
+        json_decref(said.causes);
         return apm_err_exit(said.err);
     }
     /* They may quote a file, or another node. */
     one_line_mask(said.message, true);
     one_line_mask(said.hint, true);
     (void)fprintf(stderr, "apm2: %s\n", said.message);
+    for (size_t i = 0; i < json_array_size(said.causes); i++)
+        (void)fprintf(stderr, "  %s\n", json_string_value(json_array_get(said.causes, i)));
+    json_decref(said.causes);
     if (said.hint[0] != 0)
         (void)fprintf(stderr, "next: %s\n", say_next(invocation, said.hint).text);
     return apm_err_exit(error->err);

@@ -18,6 +18,8 @@ struct command_error {
     enum apm_err err;
     char message[1024];
     char hint[512];
+    struct json_t
+        *causes; /* an array of lines that follow the message, or NULL; say_error frees it */
 };
 
 /* Fills an error and returns its err. Later calls replace earlier ones. */

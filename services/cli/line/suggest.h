@@ -7,6 +7,7 @@
 #define APM2_CLI_SUGGEST_H
 
 #include "services/cli/line/command.h"
+#include "common/pure/base/edit_distance.h"
 
 /* The end of an error message, such as "; did you mean --json?". Empty if nothing is similar. */
 struct suggestion {
@@ -19,8 +20,5 @@ struct suggestion suggest_command(const char *const *typed, uint32_t n, uint32_t
 
 /* For the first `size` bytes of `name`, an option without its dashes. */
 struct suggestion suggest_option(const char *name, size_t size, option_set allowed);
-
-/* Edits between two words (Damerau-Levenshtein, adjacent swaps count once). */
-uint32_t edit_distance(const char *a, const char *b);
 
 #endif

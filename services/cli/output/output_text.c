@@ -30,6 +30,8 @@ void table_add(struct table *table, const char *const *cells)
     for (uint32_t i = 0; i < table->n_columns; i++) {
         char *cell = table->cells + table->size;
         (void)snprintf(cell, CELL_BYTES_MAX, "%s", cells[i]);
+        for (size_t end = strlen(cell); end > 0 && (cells[i][end] & 0xc0) == 0x80;)
+            cell[--end] = 0; /* it was cut within a character */
         one_line_mask(cell, false);
         table->size += strlen(cell) + 1;
     }

@@ -7,6 +7,7 @@
 #include "common/pure/base/hash.h"
 #include "services/cli/cluster/reading.h"
 #include "services/cli/output/output_json.h"
+#include "services/cli/line/confirm.h"
 
 static const char *space_of(const struct invocation *invocation)
 {
@@ -88,7 +89,8 @@ enum apm_err schema_change_open(const struct invocation *invocation, const char 
     (void)command_fail(ret_error, APM_ERR_REJECTED,
                        "SCHEMA_OVERLAPS: %s lies within %s, the prefix of the type %s", prefix,
                        change->row.prefix, change->row.type);
-    command_hint(ret_error, "choose another prefix; `apm2 schema list` shows those in use");
+    command_hint(ret_error, "choose another prefix; `apm2 schema list` shows those in use, and "
+                            "`apm2 schema retire` frees one");
     return ret_error->err;
 }
 
@@ -113,22 +115,68 @@ static bool is_in_force(const struct schema_change *change)
     return change->present != NULL && hash_eq(&digest, &change->row.digest);
 }
 
-static enum apm_err check_compatible(const struct schema_change *change,
-                                     struct command_error *error)
+static enum apm_err accept_breaks(struct schema_change *change, const json_t *breaks,
+                                  struct command_error *error)
 {
-    struct schema_fault fault;
+    const struct invocation *invocation = change->writer.invocation;
 
-    if (change->present == NULL ||
-        definition_is_compatible(change->present, change->wanted, &fault))
+    for (size_t i = 0; i < json_array_size(breaks) && !say_is_json(invocation); i++)
+        (void)fprintf(stderr, "apm2: breaks: %s\n", json_string_value(json_array_get(breaks, i)));
+    change->is_breaking = true;
+    return confirm(invocation,
+                   "Steps that do not fit the new version will be refused, while stored values "
+                   "stay as they are",
+                   error);
+}
+
+static enum apm_err check_compatible(struct schema_change *change, struct command_error *error)
+{
+    if (change->present == NULL || definition_is_compatible(change->present, change->wanted, NULL))
         return APM_OK;
-    (void)command_fail(error, APM_ERR_REJECTED,
-                       "SCHEMA_INCOMPATIBLE: this does not accept all that version %llu of %s "
-                       "does: %s",
-                       (unsigned long long)change->row.version, change->row.type,
-                       schema_fault_text(&fault).text);
-    command_hint(error, "keep what version %llu accepts, or register this for a new prefix",
-                 (unsigned long long)change->row.version);
+    json_t *breaks = definition_breaks(change->present, change->wanted);
+    if (has_option(change->writer.invocation, OPTION_breaking)) {
+        const enum apm_err err = accept_breaks(change, breaks, error);
+        json_decref(breaks);
+        return err;
+    }
+    (void)command_fail(
+        error, APM_ERR_REJECTED,
+        "SCHEMA_INCOMPATIBLE: this does not accept all that version %llu of %s does: %s",
+        (unsigned long long)change->row.version, change->row.type,
+        json_string_value(json_array_get(breaks, 0)));
+    command_hint(
+        error, "keep what version %llu accepts, register this for a new prefix, or add --breaking",
+        (unsigned long long)change->row.version);
+    (void)json_array_remove(breaks, 0);
+    error->causes = breaks;
     return error->err;
+}
+
+/* A new type with such a prefix would govern no name that anybody uses, and block those that were
+ * meant. */
+static enum apm_err check_prefix(const struct schema_change *change, struct command_error *error)
+{
+    const struct invocation *invocation = change->writer.invocation;
+    const char *prefix = change->prefix;
+    const size_t plain = strcspn(prefix, "*");
+
+    if (change->present != NULL)
+        return APM_OK;
+    if (prefix[plain] != 0 && !has_option(invocation, OPTION_yes)) {
+        (void)command_fail(error, APM_ERR_USAGE,
+                           "nothing was registered: the star in %s would match only a star",
+                           prefix);
+        command_hint(
+            error,
+            "a prefix is the beginning of names, as in orders/; if the star is meant, add --yes");
+        return error->err;
+    }
+    if (strchr("/*.:-_", prefix[strlen(prefix) - 1]) == NULL && !say_is_json(invocation))
+        (void)fprintf(
+            stderr,
+            "apm2: note: without a final slash, the type also governs names such as %s2/a\n",
+            prefix);
+    return APM_OK;
 }
 
 /* Adds the prefix and the version in force to the payload, and consumes it. */
@@ -143,6 +191,39 @@ static enum apm_err submit(struct schema_change *change, const char *type, json_
     return object_writer_event(&change->writer, type, payload, error);
 }
 
+static bool needs_rules_4(const struct schema_change *change)
+{
+    return change->is_breaking ||
+           (change->wanted != NULL && definition_is_extended(change->wanted));
+}
+
+static enum apm_err submit_wanted(struct schema_change *change, bool is_proposal,
+                                  struct command_error *error)
+{
+    json_t *payload =
+        json_pack("{s:o*, s:o*}", "breaking", change->is_breaking ? json_integer(1) : NULL,
+                  "proposal", is_proposal ? json_integer(1) : NULL);
+
+    schema_row_put_definition(payload, definition_bytes(change->wanted));
+    return submit(change,
+                  is_proposal || needs_rules_4(change) ? "SchemaDefined" : "SchemaRegistered",
+                  payload, error);
+}
+
+static void fail_for_objects(const struct schema_change *change, struct command_error *error)
+{
+    struct schema_fault fault = {.why = ""};
+
+    (void)definition_keeps_states(change->present, change->wanted, &fault);
+    (void)command_fail(error, APM_ERR_REJECTED,
+                       "SCHEMA_PREFIX_IN_USE: while %s has objects, the type keeps its name, "
+                       "states and lapses: %s",
+                       change->prefix, schema_fault_text(&fault).text);
+    command_hint(error,
+                 "keep them, or end the type with `apm2 schema retire %s%s` and delete its objects",
+                 change->prefix, namespace_flag(change->writer.invocation).text);
+}
+
 static void advise(struct schema_change *change, struct command_error *error)
 {
     const uint8_t code = change->writer.code;
@@ -152,13 +233,19 @@ static void advise(struct schema_change *change, struct command_error *error)
     if (code == OUTCOME_SCHEMA_CHANGED)
         command_hint(error, "see the other change with `apm2 schema diff %s%s`, and register again",
                      change->prefix, flag.text);
+    else if (code == OUTCOME_SCHEMA_PREFIX_IN_USE && change->is_breaking)
+        fail_for_objects(change, error);
     else if (code == OUTCOME_SCHEMA_PREFIX_IN_USE)
         command_hint(error, "choose another prefix, or delete what `apm2 object list %s%s` shows",
                      change->prefix, flag.text);
     else if (code == OUTCOME_SCHEMA_OVERLAPS)
-        command_hint(error, "choose another prefix; `apm2 schema list` shows those in use");
+        command_hint(error, "choose another prefix; `apm2 schema list` shows those in use, and "
+                            "`apm2 schema retire` frees one");
     else if (code == OUTCOME_NO_RIGHT)
         command_hint(error, "apm2 capability list%s", flag.text);
+    else if (code == OUTCOME_UNKNOWN_TYPE && needs_rules_4(change))
+        command_hint(error, "the extended language, --breaking and retiring need version 4 of the "
+                            "rules: apm2 governance parameters");
     else if (code == OUTCOME_UNKNOWN_TYPE)
         command_hint(error, "types need version 3 of the rules: apm2 governance parameters");
     else if (code == OUTCOME_VOTE_NOT_APPROVER)
@@ -171,18 +258,20 @@ enum apm_err schema_change_register(struct schema_change *change, struct command
 
     change->is_unchanged = is_in_force(change);
     enum apm_err err = change->is_unchanged ? APM_OK : check_compatible(change, ret_error);
+    if (err == APM_OK)
+        err = check_prefix(change, ret_error);
     if (err != APM_OK || change->is_unchanged)
         return err;
     const uint64_t version = change->row.version + 1;
-    json_t *payload = json_object();
-    schema_row_put_definition(payload, definition_bytes(change->wanted));
-    err = submit(change, "SchemaRegistered", payload, ret_error);
+    err = submit_wanted(change, false, ret_error);
     if (err != APM_OK) {
         if (change->writer.code == OUTCOME_NO_RIGHT)
             (void)command_fail(ret_error, err,
                                "NO_RIGHT: the key needs the right schema/register for %s in %s",
                                change->prefix, space_of(change->writer.invocation));
         advise(change, ret_error);
+        change->is_proposed =
+            change->lacks_approval && submit_wanted(change, true, &ignored) == APM_OK;
         return err;
     }
     /* It is registered, also if this read fails or already finds a later version. */
@@ -234,11 +323,30 @@ enum apm_err schema_change_approve(struct schema_change *change, struct command_
     enum apm_err err = check_compatible(change, ret_error);
     if (err != APM_OK)
         return err;
-    err = submit(change, "SchemaApproved", json_pack("{s:s}", "digest", hash_to_text(&digest).text),
-                 ret_error);
+    err = schema_change_consent(change, hash_to_text(&digest).text, ret_error);
     if (err == APM_OK)
         print_approved(change);
-    else
+    return err;
+}
+
+enum apm_err schema_change_consent(struct schema_change *change, const char *digest,
+                                   struct command_error *ret_error)
+{
+    const enum apm_err err =
+        submit(change, "SchemaApproved", json_pack("{s:s}", "digest", digest), ret_error);
+
+    if (err != APM_OK)
         advise(change, ret_error);
     return err;
+}
+
+void schema_change_ask_approvers(const struct schema_change *change, struct command_error *error)
+{
+    const struct hash digest = wanted_digest(change);
+
+    command_hint(error,
+                 "%u of its approvers first run `apm2 approval approve-policy %s%s --digest %s "
+                 "--key PEM`; then repeat this",
+                 definition_approvers(change->present).need, change->prefix,
+                 namespace_flag(change->writer.invocation).text, hash_to_text(&digest).text);
 }

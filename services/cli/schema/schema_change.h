@@ -16,6 +16,8 @@ struct schema_change {
     struct definition *wanted;  /* the caller sets it, and the change owns it */
     bool is_unchanged;          /* the wanted version was in force already */
     bool lacks_approval;        /* the registration was rejected for that */
+    bool is_breaking; /* the wanted version is incompatible, and the user has accepted that */
+    bool is_proposed; /* it lacks approval, and the approvers now see it */
 };
 
 /* In place. Reads what is in force for the prefix, which it borrows. REJECTED: the prefix lies
@@ -39,5 +41,11 @@ WARN_UNUSED enum apm_err schema_in_force(const struct invocation *invocation, co
                                          struct schema_row *ret_row,
                                          struct definition **ret_definition,
                                          struct command_error *ret_error);
+
+/* Consents to a version that is known only by its digest. Prints nothing. */
+WARN_UNUSED enum apm_err schema_change_consent(struct schema_change *change, const char *digest,
+                                               struct command_error *ret_error);
+/* Puts what the approvers of a proposed version type into the hint. */
+void schema_change_ask_approvers(const struct schema_change *change, struct command_error *error);
 
 #endif

@@ -75,6 +75,10 @@ enum apm_err schema_choose(const struct schema_source *source, const char *name,
             is_pinned(listed, name) || (listed->is_newest && is_its_name(listed, log_text(name)));
         if (!is_meant || !schema_is_in_scope(source->invocation, &listed->row))
             continue;
+        if (chosen != NULL && chosen->row.is_retired != listed->row.is_retired) {
+            chosen = chosen->row.is_retired ? listed : chosen;
+            continue;
+        }
         if (chosen != NULL && !hash_eq(&chosen->row.digest, &listed->row.digest))
             return fail_ambiguous(name, &chosen->row, &listed->row, ret_error);
         if (chosen == NULL)

@@ -12,6 +12,7 @@
 #include "services/cli/line/parse_value.h"
 #include "services/cli/submit/submitter.h"
 #include "services/cli/watch/watch_text.h"
+#include "services/cli/watch/watch_signers.h"
 
 #define TIMEOUT_DEFAULT_MS 10000u
 #define LOOK_MS 500u
@@ -48,6 +49,7 @@ struct run {
     const struct invocation *invocation;
     const struct watch_command *command;
     struct apm2_session *session;
+    struct watch_signers signers;
     struct command_error error;
     struct last_lines *held; /* NULL: lines are printed */
     struct apm2_watch_progress progress;
@@ -86,9 +88,21 @@ static void print_line(struct run *run, const char *line)
     run->n_printed++;
 }
 
+static char *line_of(struct run *run, struct apm2_item item)
+{
+    char *signed_json =
+        run->command->names_signers ? watch_signers_add(&run->signers, &item) : NULL;
+
+    if (signed_json != NULL)
+        item.json = signed_json;
+    char *line = say_is_json(run->invocation) ? mem_strdup(item.json) : watch_text(&item);
+    free(signed_json);
+    return line;
+}
+
 static void take_item(struct run *run, const struct apm2_item *item)
 {
-    char *line = say_is_json(run->invocation) ? mem_strdup(item->json) : watch_text(item);
+    char *line = line_of(run, *item);
     struct last_lines *held = run->held;
 
     if (held == NULL) {
@@ -350,8 +364,11 @@ int watch_command_run(const struct invocation *invocation, const struct watch_co
     char *types = join_types(invocation);
     options.types = types;
     run.session = reading.session;
+    run.signers = (struct watch_signers){
+        .invocation = invocation, .session = run.session, .timeout_ms = options.timeout_ms};
     if (run_all(&run, &options) == APM_OK && run.n_printed == 0 && command->absence != NULL)
         note_absence(&run);
+    watch_signers_release(&run.signers);
     read_session_close(&reading);
     free(types);
     return say_error(invocation, &run.error);

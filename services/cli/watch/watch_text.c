@@ -8,6 +8,8 @@
 #include "common/pure/base/one_line.h"
 #include "services/cli/output/output_text.h"
 #include "services/cli/output/value_text.h"
+#include "common/platform/json/json_show.h"
+#include "services/cli/cluster/key_names.h"
 
 struct time_text {
     char text[32];
@@ -27,7 +29,7 @@ static struct time_text time_of(const json_t *json)
 static char *record_text(const struct apm2_item *item, const json_t *json)
 {
     const json_t *fields = json_object_get(json_object_get(json, "event"), "payload");
-    char *payload = json_dumps(fields, JSON_COMPACT);
+    char *payload = json_show(fields, JSON_COMPACT);
     char *text = mem_printf(
         "%llu %s %s %s %s%s", (unsigned long long)item->seq, time_of(json).text,
         json_text(json, "type"), json_text(json, "outcome"), payload != NULL ? payload : "-",
@@ -47,20 +49,35 @@ static char *holder_text(const struct apm2_item *item, const json_t *json)
                       json_flag(json, "ending") ? " (ending)" : "");
 }
 
+/* ", shop.Paid by Ann (3fa94c0e71b2)", or "". Free it. */
+static char *signer_text(const json_t *json)
+{
+    const char *step = json_text(json, "step"), *vote = json_text(json, "vote");
+    const json_t *name = json_object_get(json, "signer_name");
+
+    if (json_object_get(json, "signer") == NULL)
+        return mem_strdup("");
+    return mem_printf(", %s%s%s%sby %.*s", step, step[0] != 0 ? " " : "", vote,
+                      vote[0] != 0 ? " " : "", name != NULL ? (int)sizeof(struct key_label) : 12,
+                      key_label(json_text(json, "signer"), name).text);
+}
+
 static char *object_text(const struct apm2_item *item, const json_t *json)
 {
     const struct apm2_object *object = item->object;
     bool is_change = item->kind != APM2_ITEM_OBJECT;
     char *value = object->value != NULL ? value_text(json) : NULL;
+    char *signer = signer_text(json);
     char *text = mem_printf(
-        "%s %s, revision %llu%s%s%s%s%s%s%s%s", object->name, json_text(json, "change"),
+        "%s %s, revision %llu%s%s%s%s%s%s%s%s%s", object->name, json_text(json, "change"),
         (unsigned long long)object->revision, is_change ? ", at " : "",
-        is_change ? time_of(json).text : "", object->state != NULL ? ", state " : "",
+        is_change ? time_of(json).text : "", signer, object->state != NULL ? ", state " : "",
         object->state != NULL ? object->state : "", object->lease != NULL ? ", lease " : "",
         object->lease != NULL ? object->lease : "", value != NULL ? ": " : "",
         value != NULL ? value : "");
 
     free(value);
+    free(signer);
     return text;
 }
 

@@ -10,6 +10,7 @@
 #include "services/consensus/authority/type_register.h"
 #include "services/consensus/authority/validator.h"
 #include "common/pure/event/refusal.h"
+#include "common/pure/event/cost.h"
 
 /* Every node checks every approval, and anybody can make keys. A few are tolerated: their keys may
  * have been replaced while the others were collected. */
@@ -176,7 +177,7 @@ struct span admit_resource(const struct admit_event *event)
 bool admit_needs_right(const struct admit_event *event)
 {
     if (event_changes_set(event->type) || event->type == EVENT_ValidatorAdded ||
-        event->type == EVENT_SchemaApproved)
+        event->type == EVENT_SchemaApproved || event->type == EVENT_KeyNamed)
         return false;
     return event->type != EVENT_KeyRotated || !key_is_zero(&event->payload.KeyRotated.old_key);
 }
@@ -236,8 +237,9 @@ static bool may_register(const struct authority *authority, const struct visit *
 }
 
 /* Nobody pays for a bundle that is refused here, so the rest of a long one is left to execution. */
-static bool has_time_for(struct visit *visit, struct span bytes)
+static bool has_time_for(struct visit *visit, struct span bytes, struct span payload)
 {
+    visit->n_checked += (cost_passes(payload) - 1) * bytes.size;
     bool has_time = visit->n_checked < TYPE_UNPAID_BYTES;
 
     visit->n_checked += bytes.size;
@@ -252,7 +254,7 @@ static struct admit_fault admit_at_door(const struct authority *authority, struc
     UNCLEARED struct admit_event event;
     struct admit_fault found = admit_event(authority, bytes, &event);
 
-    if (event.is_step && !has_time_for(visit, bytes)) {
+    if (event.is_step && !has_time_for(visit, bytes, event.record.payload)) {
         found = fault(OUTCOME_APPLIED, "", "");
     } else if (event.is_step) {
         UNCLEARED struct admit_step step;
@@ -269,7 +271,12 @@ static struct admit_fault admit_at_door(const struct authority *authority, struc
         visit->n_checked >= TYPE_UNPAID_BYTES || !may_register(authority, visit, &event))
         return found;
     visit->n_checked = TYPE_UNPAID_BYTES;
-    return schema_admit(authority, visit->space, &event.payload.SchemaRegistered);
+    const struct admit_fault judged =
+        schema_admit(authority, visit->space, &event.payload.SchemaRegistered);
+    /* The other type may be retired in a block that this node has not executed yet. */
+    return judged.code == OUTCOME_SCHEMA_OVERLAPS && authority_next_rules(authority) >= RULES_TEAMS
+               ? found
+               : judged;
 }
 
 struct authority_refusal authority_admit(const struct authority *authority,

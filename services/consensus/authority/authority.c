@@ -4,6 +4,8 @@
 #include "services/consensus/authority/capability.h"
 #include "services/consensus/authority/share.h"
 #include "services/consensus/authority/validator.h"
+#include "services/consensus/authority/seat.h"
+#include "common/pure/governance/rules.h"
 
 struct hash entry_key(const char *tag, struct span space, struct span name)
 {
@@ -113,6 +115,8 @@ void authority_follow_rules(struct authority *authority, uint64_t rules)
         if (since > 1 && since > authority->rules && since <= rules)
             put_schema(authority, type);
     }
+    if (authority->rules < RULES_TEAMS && rules >= RULES_TEAMS)
+        seats_assign_all(authority);
     authority->rules = rules;
 }
 

@@ -4,6 +4,7 @@
 #include "services/consensus/authority/capability_tree.h"
 #include "services/consensus/authority/payer.h"
 #include "services/consensus/authority/share.h"
+#include "services/consensus/authority/seat.h"
 
 uint32_t capability_find(const struct authority *authority, uint32_t space, struct span id)
 {
@@ -211,7 +212,10 @@ static enum outcome cut(const struct act *act, uint32_t from, const struct capab
         return OUTCOME_KEY_ROTATED_AWAY;
     if (share_find_full_of_actors(authority, from, is_new(authority, &plan.subject)) != SLOT_NONE)
         return OUTCOME_ACTOR_SHARE_FULL;
-    return capability_make(authority, &plan) ? OUTCOME_APPLIED : OUTCOME_STATE_FULL;
+    if (!capability_make(authority, &plan))
+        return OUTCOME_STATE_FULL;
+    seats_note_grant(act, plan.id);
+    return OUTCOME_APPLIED;
 }
 
 struct source_need {

@@ -27,6 +27,7 @@
 #include "services/consensus/authority/type_register.h"
 #include "services/consensus/authority/undo_log.h"
 #include "services/consensus/authority/validator.h"
+#include "services/consensus/authority/key_name.h"
 
 /* In the outcomes, before the derived facts: the version, the codes, and three heads. */
 #define OUTCOMES_HEAD_MAX (BLOCK_EVENTS_MAX + 32u)

@@ -54,12 +54,16 @@ bool object_write_is_allowed(const struct act *act)
     return has_rights(act, &writing, true);
 }
 
+/* A retired type may have no step that deletes its objects. */
 static bool writes_typed(const struct act *act, const struct object_edits *edits)
 {
-    for (uint32_t i = 0; i < edits->n; i++)
-        if (object_edit_writes(&edits->list[i]) &&
-            type_find(act->authority, act->space, edits->list[i].name) != NULL)
+    for (const struct object_edit *edit = edits->list; edit < edits->list + edits->n; edit++) {
+        const struct type *type =
+            object_edit_writes(edit) ? type_find(act->authority, act->space, edit->name) : NULL;
+        if (type != NULL &&
+            (edit->action != OBJECT_DELETE || !definition_is_retired(type->newest->definition)))
             return true;
+    }
     return false;
 }
 

@@ -5,6 +5,7 @@
 #include "services/consensus/authority/step_take.h"
 #include "services/consensus/authority/step_vote.h"
 #include "services/consensus/authority/validator_plan.h"
+#include "services/consensus/authority/seat.h"
 
 struct judgement {
     enum outcome code;
@@ -19,21 +20,7 @@ static enum outcome right_if(bool has_right)
 
 static enum outcome judge_approver(const struct act *act, const struct type *type)
 {
-    return voter_of(act, type->newest->definition).index != DEFINITION_UNKNOWN
-               ? OUTCOME_APPLIED
-               : OUTCOME_VOTE_NOT_APPROVER;
-}
-
-/* The signer's own registration of the type may still be on its way. */
-static bool may_register(const struct act *act, struct span name)
-{
-    const struct capability_need need = {.actor = act->actor,
-                                         .space = act->space,
-                                         .type = EVENT_SchemaRegistered,
-                                         .resource = name,
-                                         .time_ms = act->time_ms};
-
-    return capability_allows(act->authority, &need);
+    return voter_judge(act, type, voter_of(act, type->newest->definition));
 }
 
 static enum outcome judge_step(const struct act *act, const struct wire_event *event)
@@ -41,9 +28,12 @@ static enum outcome judge_step(const struct act *act, const struct wire_event *e
     UNCLEARED struct admit_step step;
     const struct step_verdict found = step_find(act->authority, act->space, event, &step);
 
+    /* The signer's own registration of the type may still be on its way. */
     if (found.fault.code != OUTCOME_APPLIED)
-        return !found.is_final && may_register(act, step.envelope.resource) ? OUTCOME_APPLIED
-                                                                            : found.fault.code;
+        return !found.is_final && seat_is_owner(act, step.envelope.resource) ? OUTCOME_APPLIED
+                                                                             : found.fault.code;
+    if (step.envelope.vote == STEP_VOTE_CANCEL && seat_is_owner(act, type_prefix(step.type)))
+        return OUTCOME_APPLIED;
     if (definition_step(step.type->newest->definition, step.number).needs_approval)
         return judge_approver(act, step.type);
     return right_if(step_is_allowed(act, &step));
@@ -80,10 +70,12 @@ static struct judgement judge(struct act act, struct span bytes)
         return (struct judgement){right_if(object_write_is_allowed(&act)), true, true};
     if (event.type == EVENT_SchemaApproved)
         return (struct judgement){judge_consent(&act), false, false};
+    if (event.type == EVENT_KeyNamed)
+        return (struct judgement){key_name_judge(&act), false, false};
     if (event.type == EVENT_ValidatorAdded)
         return (struct judgement){judge_candidate(&act), false, true};
     return (struct judgement){right_if(admit_may_act(&act, &event)), admit_needs_right(&event),
-                              event.type == EVENT_SchemaRegistered};
+                              event_right(event.type) == EVENT_SchemaRegistered};
 }
 
 void authority_permit(const struct authority *authority, const struct bundle_view *bundle,

@@ -5,7 +5,7 @@
 #include "services/consensus/authority/recovered.h"
 #include "services/consensus/authority/token.h"
 
-CODEC_COVERS(struct authority, 18984);
+CODEC_COVERS(struct authority, 19048);
 CODEC_COVERS(struct tokens, 33296);
 CODEC_COVERS(struct ledger_head, 2176);
 

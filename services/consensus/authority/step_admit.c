@@ -1,6 +1,9 @@
 #include "services/consensus/authority/step_admit.h"
 
 #include "common/pure/governance/rules.h"
+#include "common/pure/event/cost.h"
+
+_Static_assert(COST_PASSES_MAX == DEFINITION_PASSES_MAX, "a step can pay for any schema");
 
 bool step_is_meant(const struct authority *authority, const struct wire_event *event)
 {
@@ -26,6 +29,8 @@ static struct step_verdict check_payload(const struct definition *definition, ui
         return final(OUTCOME_BAD_PAYLOAD, "vote",
                      envelope->vote == STEP_VOTE_NONE ? "missing: this step is a vote"
                                                       : "given, but this step needs no approval");
+    if (envelope->vote >= STEP_VOTE_RETRACT && span_eq(step_data(envelope), span_of("\x80", 1)))
+        return final(OUTCOME_APPLIED, "", ""); /* taking a yes back needs no fields */
     if (definition_check_payload(definition, number, step_data(envelope), fault))
         return final(OUTCOME_APPLIED, "", "");
     (void)schema_fault_in(fault, "data");
@@ -36,7 +41,10 @@ static struct step_verdict check_payload(const struct definition *definition, ui
 struct step_verdict step_find(const struct authority *authority, uint32_t space,
                               const struct wire_event *event, struct admit_step *ret_step)
 {
-    const struct payload_fault flaw = step_envelope_decode(event->payload, &ret_step->envelope);
+    const struct payload_fault flaw =
+        (authority_next_rules(authority) >= RULES_TEAMS
+             ? step_envelope_decode
+             : step_envelope_decode_basic)(event->payload, &ret_step->envelope);
 
     if (space == SLOT_NONE || hash_is_zero(&event->schema))
         return final(OUTCOME_UNKNOWN_TYPE, "", "names no definition; see `apm2 schema list`");
@@ -55,7 +63,12 @@ struct step_verdict step_find(const struct authority *authority, uint32_t space,
     const struct type_version *named = type_find_version(type, &event->schema);
     if (named == NULL)
         return for_now(OUTCOME_UNKNOWN_SCHEMA, "the object's type has no such version");
+    const bool is_outdated = named->number < type->newest->compatible_since;
+    if (is_outdated)
+        named = type->newest;
     uint32_t number = definition_find_step(named->definition, event->type);
+    if (number == DEFINITION_UNKNOWN && is_outdated)
+        return for_now(OUTCOME_UNKNOWN_TYPE, "is no longer a step of the object's type");
     if (number == DEFINITION_UNKNOWN)
         return final(OUTCOME_UNKNOWN_TYPE, "", "is no step of the definition that it names");
 
@@ -65,7 +78,7 @@ struct step_verdict step_find(const struct authority *authority, uint32_t space,
                            : definition_find_step(type->newest->definition, event->type);
     ret_step->named = named->definition;
     ret_step->named_number = number;
-    return final(OUTCOME_APPLIED, "", "");
+    return is_outdated ? for_now(OUTCOME_APPLIED, "") : final(OUTCOME_APPLIED, "", "");
 }
 
 struct step_verdict step_admit(const struct authority *authority, uint32_t space,
@@ -76,6 +89,12 @@ struct step_verdict step_admit(const struct authority *authority, uint32_t space
 
     if (found.fault.code != OUTCOME_APPLIED)
         return found;
-    return check_payload(ret_step->named, ret_step->named_number, &ret_step->envelope,
-                         explains ? &authority->types->fault : NULL);
+    struct step_verdict checked =
+        cost_passes(event->payload) < definition_passes(ret_step->named, ret_step->named_number)
+            ? final(OUTCOME_BAD_PAYLOAD, COST_PASSES_FIELD,
+                    "are fewer than the step's schema takes")
+            : check_payload(ret_step->named, ret_step->named_number, &ret_step->envelope,
+                            explains ? &authority->types->fault : NULL);
+    checked.is_final = found.is_final;
+    return checked;
 }

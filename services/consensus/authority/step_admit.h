@@ -3,7 +3,8 @@
  *
  * Pure; private to this directory. The version that a step names judges its payload. Versions are
  * never removed, so a node that has this version gives the verdict that execution will give,
- * however far behind it is.
+ * however far behind it is. After an incompatible version, the newest one judges instead, so a
+ * program keeps working for as long as its payloads still fit.
  */
 #ifndef APM2_AUTHORITY_STEP_ADMIT_H
 #define APM2_AUTHORITY_STEP_ADMIT_H

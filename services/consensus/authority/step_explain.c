@@ -6,6 +6,7 @@
 #include "services/consensus/authority/type_query.h"
 #include "services/consensus/authority/type_register.h"
 #include "services/consensus/authority/typed.h"
+#include "common/pure/event/cost.h"
 
 static bool tell_fault(const struct admit_fault *fault, enum outcome code, char *ret_text)
 {
@@ -56,7 +57,10 @@ static bool explain_step(const struct authority *authority, uint32_t space,
                          const struct wire_event *event, enum outcome code, char *ret_text)
 {
     UNCLEARED struct admit_step step;
-    const struct admit_fault fault = step_admit(authority, space, event, true, &step).fault;
+    /* Nobody pays for a note, so a payload that takes several passes is not checked again. */
+    const struct admit_fault fault = cost_passes(event->payload) > 1
+                                         ? step_find(authority, space, event, &step).fault
+                                         : step_admit(authority, space, event, true, &step).fault;
 
     if (fault.code != OUTCOME_APPLIED)
         return tell_fault(&fault, code, ret_text);

@@ -6,22 +6,51 @@
 #include "services/consensus/authority/rewind.h"
 #include "services/consensus/authority/step_vote.h"
 
-static void move_to(struct authority *authority, struct derived *derived, uint32_t slot,
-                    uint32_t state)
+static void record(struct authority *authority, struct derived *derived, uint32_t slot)
 {
-    struct typed *typed = typed_at(authority, slot);
-    uint32_t space = authority->objects.all[slot].space;
-    uint64_t revision = object_revision(authority, derived->next_number[space]);
     UNCLEARED union event_payload payload;
 
-    object_touch(authority, slot, revision, true);
-    typed_enter(authority, typed, state, 0);
-    vote_begin_request(typed, revision);
     typed_commit(authority, slot);
     /* ObjectLapsed has the same fields. */
     payload.ObjectStepped = typed_payload(authority, slot);
     payload.ObjectStepped.keeps_value = 1;
-    authority_derive(authority, derived, space, EVENT_ObjectLapsed, &payload);
+    authority_derive(authority, derived, authority->objects.all[slot].space, EVENT_ObjectLapsed,
+                     &payload);
+}
+
+/* Returns the object's new revision. */
+static uint64_t touch(struct authority *authority, const struct derived *derived, uint32_t slot,
+                      bool leaves_lease)
+{
+    const uint64_t revision =
+        object_revision(authority, derived->next_number[authority->objects.all[slot].space]);
+    const uint16_t yes = vote_counting(authority, slot);
+
+    object_touch(authority, slot, revision, leaves_lease);
+    typed_at(authority, slot)->yes = yes;
+    return revision;
+}
+
+static void move_to(struct authority *authority, struct derived *derived, uint32_t slot,
+                    uint32_t state)
+{
+    struct typed *typed = typed_at(authority, slot);
+    const uint64_t revision = touch(authority, derived, slot, true);
+
+    typed_enter(authority, typed, state, 0);
+    vote_begin_request(typed, revision);
+    record(authority, derived, slot);
+}
+
+void lapse_votes(struct authority *authority, struct derived *derived, uint32_t slot)
+{
+    struct typed *typed = typed_at(authority, slot);
+
+    if (typed->yes == 0 || vote_counting(authority, slot) == typed->yes)
+        return;
+    (void)touch(authority, derived, slot, false);
+    vote_reopen(authority, typed);
+    record(authority, derived, slot);
 }
 
 void lapse_take(struct authority *authority, struct derived *derived, uint32_t slot)
@@ -29,11 +58,11 @@ void lapse_take(struct authority *authority, struct derived *derived, uint32_t s
     const struct typed *typed = typed_at(authority, slot);
     const struct definition *definition = typed_definition(typed);
     uint32_t state = typed_state(typed), next = definition_state(definition, state).lapse_to;
-    bool ends_vote = vote_is_held_in(definition, state);
+    bool ends_vote = definition_takes_votes(definition, state);
     UNCLEARED struct decision decision;
 
     if (ends_vote) {
-        struct tally tally = vote_tally(typed);
+        struct tally tally = vote_tally(authority, slot);
         tally.result = VOTE_EXPIRED;
         decision_take(authority, slot, &tally, &decision);
     }

@@ -25,4 +25,8 @@ uint64_t lapse_next_ms(const struct authority *authority);
 /* Block time has gone back from `from_ms` (rewind.h). */
 void lapse_rewind(struct authority *authority, uint32_t slot, uint64_t from_ms);
 
+/* Drops the yes votes that no longer count, if there are any. An approved request is then pending.
+ */
+void lapse_votes(struct authority *authority, struct derived *derived, uint32_t slot);
+
 #endif

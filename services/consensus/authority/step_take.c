@@ -4,6 +4,7 @@
 #include "services/consensus/authority/lease.h"
 #include "services/consensus/authority/step_lapse.h"
 #include "services/consensus/authority/step_vote.h"
+#include "services/consensus/authority/seat.h"
 
 /* A step on its way through the checks. */
 struct taking {
@@ -55,6 +56,8 @@ enum outcome step_prepare(const struct act *act, const struct admit_step *step,
     if (ret_plan->slot != SLOT_NONE && lapse_is_due(authority, ret_plan->slot)) {
         lapse_take(authority, act->derived, ret_plan->slot);
         ret_plan->slot = table_find(&authority->objects.table, &ret_plan->key);
+    } else if (ret_plan->slot != SLOT_NONE) {
+        lapse_votes(authority, act->derived, ret_plan->slot);
     }
     return OUTCOME_APPLIED;
 }
@@ -70,6 +73,8 @@ static enum outcome check_start(struct taking *taking)
         return vote_judge(act, taking->envelope, taking->rule.from, slot, &taking->tally);
     if ((taking->rule.from & DEFINITION_BIT(taking->from)) == 0)
         return OUTCOME_STEP_WRONG_STATE;
+    if (slot == SLOT_NONE && definition_is_retired(taking->version->definition))
+        return OUTCOME_TYPE_RETIRED;
     if (taking->rule.is_creator_only && slot != SLOT_NONE &&
         !actor_answers_to(act->authority, act->actor, &typed_at(act->authority, slot)->creator))
         return OUTCOME_STEP_NOT_CREATOR;
@@ -94,7 +99,8 @@ static bool is_as_expected(const struct taking *taking)
 static bool choose_target(struct taking *taking)
 {
     const struct span asked = taking->envelope->state;
-    uint32_t targets = taking->rule.to[taking->from];
+    uint32_t targets = taking->rule.needs_approval ? DEFINITION_BIT(taking->rule.only_target)
+                                                   : taking->rule.to[taking->from];
 
     taking->to = asked.size > 0 ? definition_find_state(taking->version->definition, asked)
                                 : (uint32_t)__builtin_ctz(targets);
@@ -172,12 +178,19 @@ static void change_entry(const struct taking *taking)
     uint64_t revision = object_revision(authority, taking->act->number);
     struct typed *typed = typed_at(authority, taking->plan->slot);
 
-    if (taking->from == DEFINITION_NONE)
+    if (taking->from == DEFINITION_NONE) {
         *typed = (struct typed){.version = taking->version, .creator = *signer};
+        taking->version->type->n_objects++;
+    }
     if (taking->rule.needs_approval) {
         typed->voted_by = taking->version;
         typed->yes = taking->tally.yes;
         typed->no = taking->tally.no;
+        if (taking->envelope->vote == STEP_VOTE_YES)
+            seat_note_use(taking->act, taking->version->type,
+                          definition_find_approver(taking->version->definition, signer));
+        if (taking->stays)
+            vote_reopen(authority, typed);
     }
     if (!taking->stays)
         typed_enter(authority, typed, taking->to, taking->envelope->ttl_ms);
@@ -186,8 +199,8 @@ static void change_entry(const struct taking *taking)
     if (is_changed && !taking->rule.needs_approval)
         typed->requester = *signer;
     /* A decision can lead to a second vote, which begins afresh. */
-    if (is_changed &&
-        (!taking->rule.needs_approval || vote_is_held_in(taking->version->definition, taking->to)))
+    if (is_changed && (!taking->rule.needs_approval ||
+                       definition_takes_votes(taking->version->definition, taking->to)))
         vote_begin_request(typed, revision);
     typed_commit(authority, taking->plan->slot);
 }

@@ -2,6 +2,8 @@
 
 #include "services/consensus/authority/actor.h"
 #include "services/consensus/authority/object.h"
+#include "services/consensus/authority/seat.h"
+#include "common/pure/governance/rules.h"
 
 static uint32_t count(uint32_t bits)
 {
@@ -24,24 +26,48 @@ struct voter voter_of(const struct act *act, const struct definition *definition
     return voter;
 }
 
-bool vote_is_held_in(const struct definition *definition, uint32_t state)
+enum outcome voter_judge(const struct act *act, const struct type *type, struct voter voter)
 {
-    if (definition_approvers(definition).need == 0)
-        return false;
-    for (uint32_t i = 0; i < definition_n_steps(definition); i++) {
-        const struct definition_step step = definition_step(definition, i);
-        if (step.needs_approval && (step.from & DEFINITION_BIT(state)) != 0)
-            return true;
-    }
-    return false;
+    if (voter.index == DEFINITION_UNKNOWN)
+        return OUTCOME_VOTE_NOT_APPROVER;
+    return seats_held(act->authority, type->newest, 1u << voter.index, SEATS_NOW) != 0
+               ? OUTCOME_APPLIED
+               : OUTCOME_VOTE_REVOKED;
 }
 
-struct tally vote_tally(const struct typed *typed)
+/* Each step first drops the votes that no longer count, so all stored ones counted at its revision.
+ */
+uint16_t vote_counting(const struct authority *authority, uint32_t slot)
 {
+    const struct typed *typed = typed_at(authority, slot);
+
+    if (typed->yes == 0 || authority->rules < RULES_TEAMS)
+        return typed->yes;
+    const uint32_t state = typed_state(typed);
+    if (!definition_takes_votes(typed_definition(typed), state) &&
+        definition_reopened(typed_definition(typed), state) == DEFINITION_UNKNOWN)
+        return typed->yes;
+    return (uint16_t)seats_held(authority, typed->voted_by, typed->yes,
+                                authority->objects.all[slot].revision);
+}
+
+void vote_reopen(const struct authority *authority, struct typed *typed)
+{
+    const uint32_t state = definition_reopened(typed_definition(typed), typed_state(typed));
+
+    if (state != DEFINITION_UNKNOWN)
+        typed_enter(authority, typed, state,
+                    typed->lapses_ms > authority->time_ms ? typed->lapses_ms - authority->time_ms
+                                                          : 0);
+}
+
+struct tally vote_tally(const struct authority *authority, uint32_t slot)
+{
+    const struct typed *typed = typed_at(authority, slot);
     bool counts = typed->voted_by != NULL &&
                   typed->voted_by->number >= typed->version->type->newest->policy_since;
 
-    return counts ? (struct tally){typed->yes, typed->no, VOTE_OPEN}
+    return counts ? (struct tally){vote_counting(authority, slot), typed->no, VOTE_OPEN}
                   : (struct tally){0, 0, VOTE_OPEN};
 }
 
@@ -49,24 +75,64 @@ struct tally vote_tally(const struct typed *typed)
 void vote_begin_request(struct typed *typed, uint64_t revision)
 {
     typed->request_revision = revision;
-    if (typed->voted_by == NULL || !vote_is_held_in(typed_definition(typed), typed_state(typed)))
+    if (typed->voted_by == NULL ||
+        !definition_takes_votes(typed_definition(typed), typed_state(typed)))
         return;
     typed->voted_by = NULL;
     typed->yes = typed->no = 0;
 }
 
 /* A request is denied as soon as too few are left who could still approve it. */
-static enum vote_result result_of(const struct typed *typed, const struct tally *tally)
+static enum vote_result result_of(const struct authority *authority, const struct typed *typed,
+                                  const struct tally *tally)
 {
     const struct definition_approvers approvers = definition_approvers(typed_definition(typed));
     uint32_t n_left = 0;
 
     if (count(tally->yes) >= approvers.need)
         return VOTE_APPROVED;
+    if (tally->no == 0)
+        return VOTE_OPEN;
+    const uint32_t left = seats_held(authority, typed->version->type->newest,
+                                     SEATS_ALL & ~(uint32_t)tally->no, SEATS_NOW);
     for (uint32_t i = 0; i < approvers.n_keys; i++)
-        n_left += (tally->no >> i & 1) == 0 && !key_eq(&approvers.keys[i], &typed->creator) &&
+        n_left += (left >> i & 1) != 0 && !key_eq(&approvers.keys[i], &typed->creator) &&
                   !key_eq(&approvers.keys[i], &typed->requester);
-    return tally->no != 0 && n_left < approvers.need ? VOTE_DENIED : VOTE_OPEN;
+    return n_left < approvers.need ? VOTE_DENIED : VOTE_OPEN;
+}
+
+/* Of an approved request, which keeps its votes when the approvers change. */
+static bool rests_on_signer(const struct act *act, const struct typed *typed)
+{
+    return typed->voted_by != NULL &&
+           (voter_of(act, typed->voted_by->definition).own & typed->yes) != 0;
+}
+
+static enum outcome judge_on_approved(const struct act *act, const struct typed *typed,
+                                      enum step_vote vote, bool is_owner)
+{
+    if (vote != STEP_VOTE_YES && (is_owner || rests_on_signer(act, typed)))
+        return OUTCOME_APPLIED;
+    return vote <= STEP_VOTE_NO ? OUTCOME_VOTE_TOO_LATE : OUTCOME_VOTE_NO_YES;
+}
+
+static enum outcome judge_on_pending(const struct act *act, uint32_t slot, enum step_vote vote,
+                                     struct voter voter)
+{
+    const struct authority *authority = act->authority;
+    const struct typed *typed = typed_at(authority, slot);
+    const struct tally tally = vote_tally(authority, slot);
+
+    if (vote == STEP_VOTE_CANCEL)
+        return OUTCOME_STEP_WRONG_STATE;
+    if (actor_answers_to(authority, act->actor, &typed->creator) ||
+        actor_answers_to(authority, act->actor, &typed->requester))
+        return OUTCOME_VOTE_OWN_REQUEST;
+    if (vote == STEP_VOTE_RETRACT)
+        return (tally.yes & voter.own) != 0 ? OUTCOME_APPLIED : OUTCOME_VOTE_NO_YES;
+    const bool replaces_yes = vote == STEP_VOTE_NO && authority->rules >= RULES_TEAMS;
+    return (((replaces_yes ? 0u : tally.yes) | tally.no) & voter.own) != 0 ? OUTCOME_VOTE_REPEATED
+                                                                           : OUTCOME_APPLIED;
 }
 
 enum outcome vote_judge(const struct act *act, const struct step_envelope *envelope, uint32_t from,
@@ -74,23 +140,35 @@ enum outcome vote_judge(const struct act *act, const struct step_envelope *envel
 {
     const struct authority *authority = act->authority;
     const struct type *type = type_find(authority, act->space, envelope->resource);
-    const struct voter voter = voter_of(act, type->newest->definition);
+    const enum step_vote vote = envelope->vote;
 
-    if (voter.index == DEFINITION_UNKNOWN)
-        return OUTCOME_VOTE_NOT_APPROVER;
-    const struct typed *typed = slot != SLOT_NONE ? typed_at(authority, slot) : NULL;
-    if (typed == NULL || (from & DEFINITION_BIT(typed_state(typed))) == 0 ||
+    if (type == NULL) /* it is retired, and its last object has just lapsed */
+        return OUTCOME_VOTE_TOO_LATE;
+    const struct voter voter = voter_of(act, type->newest->definition);
+    const bool is_owner = vote == STEP_VOTE_CANCEL && seat_is_owner(act, type_prefix(type));
+    enum outcome outcome = is_owner ? OUTCOME_APPLIED : voter_judge(act, type, voter);
+    if (outcome != OUTCOME_APPLIED)
+        return outcome;
+    if (slot == SLOT_NONE)
+        return OUTCOME_VOTE_TOO_LATE;
+
+    const struct typed *typed = typed_at(authority, slot);
+    const uint32_t state = typed_state(typed),
+                   reopened = definition_reopened(typed_definition(typed), state);
+    const bool is_approved = reopened != DEFINITION_UNKNOWN && authority->rules >= RULES_TEAMS;
+    if ((from & DEFINITION_BIT(is_approved ? reopened : state)) == 0 ||
         envelope->request != typed->request_revision)
         return OUTCOME_VOTE_TOO_LATE;
-    if (actor_answers_to(authority, act->actor, &typed->creator) ||
-        actor_answers_to(authority, act->actor, &typed->requester))
-        return OUTCOME_VOTE_OWN_REQUEST;
+    outcome = is_approved ? judge_on_approved(act, typed, vote, is_owner)
+                          : judge_on_pending(act, slot, vote, voter);
+    if (outcome != OUTCOME_APPLIED)
+        return outcome;
 
-    struct tally tally = vote_tally(typed);
-    if (((tally.yes | tally.no) & voter.own) != 0)
-        return OUTCOME_VOTE_REPEATED;
-    *(envelope->vote == STEP_VOTE_YES ? &tally.yes : &tally.no) |= (uint16_t)(1u << voter.index);
-    tally.result = result_of(typed, &tally);
+    struct tally tally = vote_tally(authority, slot);
+    tally.yes &= (uint16_t)~voter.own;
+    if (vote != STEP_VOTE_RETRACT && voter.index != DEFINITION_UNKNOWN)
+        *(vote == STEP_VOTE_YES ? &tally.yes : &tally.no) |= (uint16_t)(1u << voter.index);
+    tally.result = vote == STEP_VOTE_CANCEL ? VOTE_CANCELLED : result_of(authority, typed, &tally);
     *ret_tally = tally;
     return OUTCOME_APPLIED;
 }
@@ -123,8 +201,10 @@ static enum event_type record_type(const struct definition *definition, enum vot
 void decision_take(const struct authority *authority, uint32_t slot, const struct tally *tally,
                    struct decision *ret_decision)
 {
-    static const char *const words[] = {
-        [VOTE_APPROVED] = "approved", [VOTE_DENIED] = "denied", [VOTE_EXPIRED] = "expired"};
+    static const char *const words[] = {[VOTE_APPROVED] = "approved",
+                                        [VOTE_DENIED] = "denied",
+                                        [VOTE_EXPIRED] = "expired",
+                                        [VOTE_CANCELLED] = "cancelled"};
     const struct typed *typed = typed_at(authority, slot);
     const struct definition *definition = typed_definition(typed);
     const struct span name = object_name(authority, slot);

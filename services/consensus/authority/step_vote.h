@@ -7,6 +7,9 @@
  *
  * Votes belong to one request: the object as it was when it entered its state or got its value.
  * They no longer count once a new version has changed the approvers or k.
+ *
+ * Under rules 4 a yes counts only while its voter keeps its seat (seat.h), and can be taken back.
+ * An approved request that falls below k before its use is pending again. A no is final.
  */
 #ifndef APM2_AUTHORITY_STEP_VOTE_H
 #define APM2_AUTHORITY_STEP_VOTE_H
@@ -21,8 +24,10 @@ struct voter {
 };
 
 struct voter voter_of(const struct act *act, const struct definition *definition);
+/* APPLIED, VOTE_NOT_APPROVER or VOTE_REVOKED. */
+enum outcome voter_judge(const struct act *act, const struct type *type, struct voter voter);
 
-enum vote_result { VOTE_OPEN, VOTE_APPROVED, VOTE_DENIED, VOTE_EXPIRED };
+enum vote_result { VOTE_OPEN, VOTE_APPROVED, VOTE_DENIED, VOTE_EXPIRED, VOTE_CANCELLED };
 
 /* The votes on a request, one of them perhaps not yet stored. */
 struct tally {
@@ -30,16 +35,17 @@ struct tally {
     enum vote_result result;
 };
 
-/* Are votes cast on objects in this state? */
-bool vote_is_held_in(const struct definition *definition, uint32_t state);
-
 /* Judges the act's vote on the object in `slot`, which may be SLOT_NONE. `from` has a bit for each
  * state in which the step is voted on. Changes nothing. */
 enum outcome vote_judge(const struct act *act, const struct step_envelope *envelope, uint32_t from,
                         uint32_t slot, struct tally *ret_tally);
 
 /* The votes that count now. */
-struct tally vote_tally(const struct typed *typed);
+struct tally vote_tally(const struct authority *authority, uint32_t slot);
+/* Of the stored yes votes, those that still count. Once the request has ended, all do. */
+uint16_t vote_counting(const struct authority *authority, uint32_t slot);
+/* An approved request goes back to its vote, and lapses no later than it would have. */
+void vote_reopen(const struct authority *authority, struct typed *typed);
 
 /* A request is about to be stored: earlier votes are forgotten if its state is one for voting. */
 void vote_begin_request(struct typed *typed, uint64_t revision);

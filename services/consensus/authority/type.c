@@ -7,9 +7,12 @@
 #define POOL_BYTES_MIN ((size_t)16 * MIB)
 #define POOL_BYTES_MAX                                                                             \
     ((size_t)NAMESPACES_MAX * TYPE_VERSIONS_MAX *                                                  \
-     (DEFINITION_SIZE_MAX + sizeof(struct type_version) + sizeof(struct type)))
+     (DEFINITION_SIZE_OF(TYPE_BYTES_MAX / TYPE_VERSIONS_MAX) * 2 + sizeof(struct type_version) +   \
+      sizeof(struct type)))
 
-_Static_assert(DEFINITION_BYTES_MAX == EVENT_DEFINITION_MAX, "an event holds any definition");
+_Static_assert(DEFINITION_BASIC_BYTES_MAX == EVENT_DEFINITION_MAX &&
+                   DEFINITION_BYTES_MAX == EVENT_EXTENDED_DEFINITION_MAX,
+               "an event holds any definition");
 
 size_t type_pool_size(const struct authority_limits *limits)
 {
@@ -88,15 +91,30 @@ const struct type_version *type_find_version(const struct type *type, const stru
     return version;
 }
 
+/* The versions of a prefix are numbered on after a retirement, so that a number names one of them.
+ */
+static struct type *revive_or_make(struct types *types, const struct type_plan *plan)
+{
+    const struct type_shelf *shelf = &types->shelves[plan->space];
+
+    for (uint32_t i = 0; i < shelf->n_versions; i++)
+        if (span_eq(type_prefix(shelf->versions[i]->type), plan->prefix))
+            return shelf->versions[i]->type;
+    struct type *type = pool_take(&types->pool, sizeof(*type));
+    if (type == NULL)
+        return NULL;
+    *type = (struct type){.space = plan->space, .prefix_size = (uint32_t)plan->prefix.size};
+    memcpy(type->prefix, plan->prefix.data, plan->prefix.size);
+    return type;
+}
+
 static struct type *find_or_make(struct authority *authority, const struct type_plan *plan)
 {
     struct type_shelf *shelf = &authority->types->shelves[plan->space];
     struct type *type = type_find(authority, plan->space, plan->prefix);
 
-    if (type != NULL || (type = pool_take(&authority->types->pool, sizeof(*type))) == NULL)
+    if (type != NULL || (type = revive_or_make(authority->types, plan)) == NULL)
         return type;
-    *type = (struct type){.space = plan->space, .prefix_size = (uint32_t)plan->prefix.size};
-    memcpy(type->prefix, plan->prefix.data, plan->prefix.size);
     uint32_t place = count_up_to(shelf, plan->prefix);
     for (uint32_t i = shelf->n_types++; i > place; i--)
         shelf->types[i] = shelf->types[i - 1];
@@ -114,21 +132,23 @@ static bool have_same_policy(const struct definition *a, const struct definition
                    span_of(other.keys, other.n_keys * sizeof(struct key)));
 }
 
-const struct type_version *type_add(struct authority *authority, const struct type_plan *plan)
+struct type_version *type_add(struct authority *authority, const struct type_plan *plan)
 {
     struct type_shelf *shelf = &authority->types->shelves[plan->space];
     const struct span bytes = definition_bytes(plan->definition);
     size_t size = definition_size(plan->definition);
+    const uint32_t weight = definition_weight(plan->definition);
     void *copy = pool_take(&authority->types->pool, size);
     struct type_version *version = pool_take(&authority->types->pool, sizeof(*version));
     struct type *type = copy != NULL && version != NULL ? find_or_make(authority, plan) : NULL;
 
-    MUST(shelf->n_versions < TYPE_VERSIONS_MAX && bytes.size <= TYPE_BYTES_MAX - shelf->n_bytes);
+    MUST(shelf->n_versions < TYPE_VERSIONS_MAX && weight <= TYPE_BYTES_MAX - shelf->n_bytes);
     if (type == NULL)
         return NULL;
     memcpy(copy, plan->definition, size);
     const struct type_version *older = type->newest;
     uint32_t number = older != NULL ? older->number + 1 : 1;
+    const bool continues = older != NULL && !older->is_last && !plan->is_breaking;
     *version = (struct type_version){
         .digest = definition_digest(bytes),
         .type = type,
@@ -136,14 +156,27 @@ const struct type_version *type_add(struct authority *authority, const struct ty
         .definition = copy,
         .number = number,
         .place = shelf->n_versions,
-        .policy_since = older != NULL && have_same_policy(older->definition, copy)
-                            ? older->policy_since
-                            : number,
+        .compatible_since = continues ? older->compatible_since : number,
+        .policy_since =
+            continues && have_same_policy(older->definition, copy) ? older->policy_since : number,
         .origin = plan->origin,
     };
     type->newest = version;
+    type->proposal = (struct type_proposal){.seq = 0};
     memset(type->consents, 0, sizeof(type->consents));
     shelf->versions[shelf->n_versions++] = version;
-    shelf->n_bytes += (uint32_t)bytes.size;
+    shelf->n_bytes += weight;
     return version;
+}
+
+void type_release(struct authority *authority, struct type *type)
+{
+    struct type_shelf *shelf = &authority->types->shelves[type->space];
+
+    if (type->n_objects > 0 || !definition_is_retired(type->newest->definition))
+        return;
+    for (uint32_t i = count_up_to(shelf, type_prefix(type)); i < shelf->n_types; i++)
+        shelf->types[i - 1] = shelf->types[i];
+    shelf->n_types--;
+    type->newest->is_last = true;
 }

@@ -2,8 +2,8 @@
  * type - the registered types of each namespace, with all their versions.
  *
  * Pure; private to this directory. A type governs the objects below one prefix, and the prefixes of
- * a namespace do not overlap. Nothing is ever removed, so a verdict that rests on a type or a
- * version stays true. All of them lie in one pool, which only grows: pointers stay valid, and where
+ * a namespace do not overlap. A retired type leaves the shelf with its last object, but no version
+ * is ever removed. All of them lie in one pool, which only grows: pointers stay valid, and where
  * something stands is no part of the state.
  */
 #ifndef APM2_AUTHORITY_TYPE_H
@@ -12,8 +12,9 @@
 #include "common/pure/base/expiry.h"
 #include "common/pure/schema/definition.h"
 #include "services/consensus/authority/state.h"
+#include "services/consensus/authority/key_name.h"
 
-/* In one namespace: the versions of all types, and the bytes of their definitions. */
+/* In one namespace: the versions of all types, and the weights of their definitions. */
 #define TYPE_VERSIONS_MAX 256u
 #define TYPE_BYTES_MAX (1u * MIB)
 
@@ -29,14 +30,32 @@ struct type_origin {
     uint64_t time_ms, height, seq;
 };
 
+/* What an approver's vote rests on (seat.h). */
+enum seat_kind {
+    SEAT_LISTED,        /* nothing but the list */
+    SEAT_OF_ACTOR,      /* any capability in the namespace */
+    SEAT_OF_CAPABILITY, /* one capability to vote */
+    SEAT_OF_POLICY,     /* likewise, and `apm2 approval policy` has granted it */
+};
+
+struct approver_seat {
+    uint32_t kind;
+    uint32_t slot;
+    uint64_t number; /* tells whether the slot still holds the capability */
+    uint64_t since;  /* a revision; an earlier yes does not count */
+};
+
 struct type_version {
     struct hash digest;
     struct type *type;
     const struct type_version *older; /* NULL: it is the first */
     const struct definition *definition;
-    uint32_t number;       /* in its type, from 1 */
-    uint32_t place;        /* among the versions of its namespace, from 0 */
-    uint32_t policy_since; /* the number of the version that last changed the approvers or k */
+    uint32_t number;           /* in its type, from 1 */
+    uint32_t place;            /* among the versions of its namespace, from 0 */
+    uint32_t policy_since;     /* the number of the version that last changed the approvers or k */
+    uint32_t compatible_since; /* and of the last one that was incompatible, or a first one */
+    bool is_last;              /* its type has left the shelf under it */
+    struct approver_seat seats[DEFINITION_APPROVERS_MAX];
     struct type_origin origin;
 };
 
@@ -46,8 +65,17 @@ struct type_consent {
     uint64_t given_ms;
 };
 
+/* The version that was last proposed to the approvers. Its record holds the definition. */
+struct type_proposal {
+    struct hash digest; /* zero: none */
+    struct key proposer;
+    uint64_t time_ms, seq;
+};
+
 struct type {
-    const struct type_version *newest;
+    struct type_version *newest;
+    uint32_t n_objects; /* follows from the rest of the state */
+    struct type_proposal proposal;
     uint32_t space;
     uint32_t prefix_size;
     uint8_t prefix[EVENT_RESOURCE_MAX];
@@ -58,8 +86,8 @@ struct type {
 struct type_shelf {
     uint32_t n_types, n_versions;
     uint32_t n_bytes;
-    struct type *types[TYPE_VERSIONS_MAX];                  /* in the order of their prefixes */
-    const struct type_version *versions[TYPE_VERSIONS_MAX]; /* oldest first */
+    struct type *types[TYPE_VERSIONS_MAX];            /* in the order of their prefixes */
+    struct type_version *versions[TYPE_VERSIONS_MAX]; /* oldest first */
 };
 
 struct type_pool {
@@ -72,6 +100,7 @@ struct typed;
 
 struct types {
     struct type_shelf shelves[NAMESPACES_MAX];
+    struct key_names names[NAMESPACES_MAX];
     struct typed *typed;  /* by the slots of objects (typed.h) */
     struct expiry lapses; /* likewise */
 
@@ -98,12 +127,15 @@ struct type_plan {
     uint32_t space;
     struct span prefix;                  /* that of a type, or one that overlaps none */
     const struct definition *definition; /* is copied */
+    bool is_breaking;
     struct type_origin origin;
 };
 
 /* Makes it the newest version, and forgets all consents. The namespace has room (MUST). Returns
  * NULL if the pool is exhausted. The caller puts it under the root. */
-const struct type_version *type_add(struct authority *authority, const struct type_plan *plan);
+struct type_version *type_add(struct authority *authority, const struct type_plan *plan);
+/* Frees the prefix if the type is retired and has no objects. */
+void type_release(struct authority *authority, struct type *type);
 
 /* Address space for the pool. That of the highest limit of leases holds all that the rules allow.
  */

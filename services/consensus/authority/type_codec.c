@@ -3,9 +3,11 @@
 #include "services/consensus/authority/object.h"
 #include "services/consensus/authority/state_codec.h"
 #include "services/consensus/authority/typed.h"
+#include "common/pure/base/utf8.h"
 
-CODEC_COVERS(struct type_version, 136);
-CODEC_COVERS(struct type, 912);
+CODEC_COVERS(struct type_version, 528);
+CODEC_COVERS(struct type, 1000);
+CODEC_COVERS(struct named_key, 176);
 CODEC_COVERS(struct typed, 112);
 
 /* ---- versions ---- */
@@ -19,13 +21,15 @@ static void origin_codec(struct codec *codec, struct type_origin *origin)
     codec_u64(codec, &origin->seq);
 }
 
+/* Objects need their states in every later version, which typed_codec checks. */
 static bool may_follow(const struct authority *authority, const struct type_plan *plan)
 {
     const struct type *type = type_find_overlap(authority, plan->space, plan->prefix);
 
     return type == NULL ||
            (type->prefix_size == plan->prefix.size &&
-            definition_is_compatible(type->newest->definition, plan->definition, NULL));
+            (plan->is_breaking ||
+             definition_is_compatible(type->newest->definition, plan->definition, NULL)));
 }
 
 static void load_version(struct codec *codec, struct authority *authority, struct type_plan *plan,
@@ -40,9 +44,36 @@ static void load_version(struct codec *codec, struct authority *authority, struc
                          may_follow(authority, plan),
                      "a definition does not fit its prefix"))
         (void)codec_expect(codec,
-                           bytes.size <= TYPE_BYTES_MAX - shelf->n_bytes &&
+                           definition_weight(plan->definition) <= TYPE_BYTES_MAX - shelf->n_bytes &&
                                type_add(authority, plan) != NULL,
                            "it has more definitions than there is room for");
+}
+
+static void seats_codec(struct codec *codec, const struct authority *authority,
+                        struct type_version *version)
+{
+    for (uint32_t i = 0; i < definition_approvers(version->definition).n_keys; i++) {
+        struct approver_seat *seat = &version->seats[i];
+        codec_count(codec, &seat->kind, SEAT_OF_POLICY);
+        codec_u32(codec, &seat->slot);
+        codec_u64(codec, &seat->number);
+        codec_u64(codec, &seat->since);
+        (void)codec_expect(codec, seat->slot < authority->capability_table.n_touched,
+                           "an approver rests on no capability");
+    }
+}
+
+/* No object is loaded yet, so a type that has left the shelf leaves it again. */
+static void end_codec(struct codec *codec, struct authority *authority,
+                      struct type_version *version)
+{
+    bool is_last = version->is_last;
+
+    codec_bool(codec, &is_last);
+    if (is_last && codec_loads(codec))
+        type_release(authority, version->type);
+    (void)codec_expect(codec, is_last == version->is_last,
+                       "a type has ended without being retired");
 }
 
 static void version_codec(struct codec *codec, struct authority *authority, uint32_t space,
@@ -56,13 +87,20 @@ static void version_codec(struct codec *codec, struct authority *authority, uint
         const struct type_version *saved = authority->types->shelves[space].versions[place];
         plan.prefix = type_prefix(saved->type);
         plan.origin = saved->origin;
+        plan.is_breaking = saved->compatible_since == saved->number;
         bytes = definition_bytes(saved->definition);
     }
     plan.prefix = name_codec(codec, plan.prefix, prefix_buffer, sizeof(prefix_buffer));
     bytes = name_codec(codec, bytes, buffer, sizeof(buffer));
     origin_codec(codec, &plan.origin);
+    if (authority->rules >= RULES_TEAMS)
+        codec_bool(codec, &plan.is_breaking);
     if (codec_loads(codec) && codec_is_good(codec))
         load_version(codec, authority, &plan, bytes);
+    if (authority->rules < RULES_TEAMS || !codec_is_good(codec))
+        return;
+    seats_codec(codec, authority, authority->types->shelves[space].versions[place]);
+    end_codec(codec, authority, authority->types->shelves[space].versions[place]);
 }
 
 static void consents_codec(struct codec *codec, struct type *type)
@@ -70,6 +108,28 @@ static void consents_codec(struct codec *codec, struct type *type)
     for (uint32_t i = 0; i < definition_approvers(type->newest->definition).n_keys; i++) {
         codec_optional_hash(codec, &type->consents[i].digest);
         codec_u64(codec, &type->consents[i].given_ms);
+    }
+}
+
+static void proposal_codec(struct codec *codec, struct type_proposal *proposal)
+{
+    codec_optional_hash(codec, &proposal->digest);
+    codec_key(codec, &proposal->proposer);
+    codec_u64(codec, &proposal->time_ms);
+    codec_u64(codec, &proposal->seq);
+}
+
+static void key_names_codec(struct codec *codec, struct key_names *names)
+{
+    codec_count(codec, &names->n, KEY_NAMES_MAX);
+    for (uint32_t i = 0; i < names->n && codec_is_good(codec); i++) {
+        struct named_key *named = &names->all[i];
+        codec_key(codec, &named->key);
+        codec_key(codec, &named->named_by);
+        codec_u64(codec, &named->branch);
+        codec_text(codec, named->name, &named->size, sizeof(named->name));
+        (void)codec_expect(codec, utf8_is_valid(span_of(named->name, named->size)),
+                           "a key's name is not UTF-8");
     }
 }
 
@@ -83,6 +143,11 @@ static void shelf_codec(struct codec *codec, struct authority *authority, uint32
         version_codec(codec, authority, space, place);
     for (uint32_t i = 0; i < shelf->n_types && codec_is_good(codec); i++)
         consents_codec(codec, shelf->types[i]);
+    if (authority->rules < RULES_TEAMS)
+        return;
+    for (uint32_t i = 0; i < shelf->n_types && codec_is_good(codec); i++)
+        proposal_codec(codec, &shelf->types[i]->proposal);
+    key_names_codec(codec, &authority->types->names[space]);
 }
 
 /* ---- objects ---- */
@@ -129,9 +194,12 @@ static void typed_codec(struct codec *codec, struct authority *authority, uint32
     codec_u64(codec, &typed->lapses_ms);
     codec_key(codec, &typed->creator);
     codec_key(codec, &typed->requester);
+    if (codec_loads(codec) && typed->version != NULL)
+        typed->version->type->n_objects++;
     if (codec_expect(codec,
                      typed->version != NULL &&
-                         typed->state < definition_n_states(typed->version->definition),
+                         typed->state < definition_n_states(typed->version->definition) &&
+                         typed_state(typed) != DEFINITION_UNKNOWN,
                      "an object is in no state of its type") &&
         codec_loads(codec) && typed->lapses_ms != 0)
         expiry_set(&authority->types->lapses, slot, typed->lapses_ms);

@@ -2,6 +2,11 @@
 
 #include "common/pure/base/must.h"
 #include "services/consensus/authority/type.h"
+#include "services/consensus/authority/seat.h"
+#include "services/consensus/authority/step_vote.h"
+#include "services/consensus/authority/object.h"
+#include "services/consensus/authority/type_register.h"
+#include "common/pure/governance/rules.h"
 
 static struct version_view view_of(const struct type_version *version)
 {
@@ -11,7 +16,9 @@ static struct version_view view_of(const struct type_version *version)
         .bytes = definition_bytes(version->definition),
         .digest = version->digest,
         .number = version->number,
-        .is_newest = version == version->type->newest,
+        .is_newest = version == version->type->newest && !version->is_last,
+        .is_retired = definition_is_retired(version->definition),
+        .place = version->place,
         .registrant = version->origin.registrant,
         .time_ms = version->origin.time_ms,
         .height = version->origin.height,
@@ -40,13 +47,18 @@ static const struct type_version *choose(const struct authority *authority, uint
 
     if (choice->name.size > 0) {
         const struct type *type = type_find(authority, space, choice->name);
-        if (type == NULL)
-            return NULL;
-        return hash_is_zero(&choice->digest) ? type->newest
-                                             : type_find_version(type, &choice->digest);
+        if (hash_is_zero(&choice->digest))
+            return type != NULL ? type->newest : NULL;
+        const struct type_version *version =
+            type != NULL ? type_find_version(type, &choice->digest) : NULL;
+        if (version != NULL)
+            return version;
     }
+    /* A type that has left its prefix is found by that prefix. */
     for (uint32_t i = 0; i < shelf->n_versions; i++)
-        if (hash_eq(&shelf->versions[i]->digest, &choice->digest))
+        if (hash_eq(&shelf->versions[i]->digest, &choice->digest) &&
+            (choice->name.size == 0 ||
+             span_eq(choice->name, type_prefix(shelf->versions[i]->type))))
             return shelf->versions[i];
     return NULL;
 }
@@ -61,4 +73,92 @@ bool authority_find_version(const struct authority *authority, const struct vers
     if (version != NULL)
         *ret_version = view_of(version);
     return version != NULL;
+}
+
+static struct approver_view approver_of(const struct authority *authority,
+                                        const struct type_version *version, uint32_t i)
+{
+    const struct approver_seat *seat = seat_in_force(version, i);
+    const struct type_consent *consent = &version->type->consents[i];
+    struct approver_view view = {.key = definition_approvers(version->definition).keys[i],
+                                 .is_revoked =
+                                     seats_held(authority, version, 1u << i, SEATS_NOW) == 0,
+                                 .since = seat->since};
+
+    if (!view.is_revoked && seat->kind >= SEAT_OF_CAPABILITY)
+        view.capability = capability_id(authority, &authority->capabilities[seat->slot]);
+    if (version == version->type->newest &&
+        (schema_consents(authority, version->type, &consent->digest) >> i & 1) != 0) {
+        view.consent = consent->digest;
+        view.consent_ends_ms = consent->given_ms + TYPE_CONSENT_MS;
+    }
+    return view;
+}
+
+bool authority_standing(const struct authority *authority, struct span space, uint32_t place,
+                        struct standing_view *ret_standing)
+{
+    const struct type_version *version =
+        authority->types->shelves[authority_space(authority, space)].versions[place];
+    const struct type_proposal *proposal = &version->type->proposal;
+    const uint32_t n = definition_approvers(version->definition).n_keys;
+
+    if (n == 0 || authority_next_rules(authority) < RULES_TEAMS)
+        return false;
+    *ret_standing = (struct standing_view){.n = n,
+                                           .votes_since = version->policy_since,
+                                           .proposed = proposal->digest,
+                                           .proposer = proposal->proposer,
+                                           .proposal_seq = proposal->seq,
+                                           .proposal_ends_ms = proposal->time_ms + TYPE_CONSENT_MS};
+    for (uint32_t i = 0; i < n; i++)
+        ret_standing->approvers[i] = approver_of(authority, version, i);
+    return true;
+}
+
+static void list_voters(struct definition_approvers approvers, uint32_t bits,
+                        struct claim_keys *voters)
+{
+    for (uint32_t i = 0; i < approvers.n_keys; i++)
+        if ((bits >> i & 1) != 0)
+            voters->all[voters->n++] = approvers.keys[i];
+}
+
+void authority_claim_votes(const struct authority *authority, struct span space,
+                           struct claim_object *object)
+{
+    const uint32_t slot = object_find(authority, authority_space(authority, space),
+                                      span_of(object->name, strlen(object->name)));
+
+    if (slot == SLOT_NONE || !authority->objects.all[slot].is_typed ||
+        authority_next_rules(authority) < RULES_TEAMS)
+        return;
+    struct typed typed = *typed_at(authority, slot);
+    struct tally tally = {.yes = vote_counting(authority, slot), .no = typed.no};
+    if (tally.yes != typed.yes)
+        vote_reopen(authority, &typed);
+    const struct definition *definition = typed_definition(&typed);
+    (void)span_to_text(definition_state(definition, typed_state(&typed)).name, object->state,
+                       sizeof(object->state));
+    if (definition_takes_votes(definition, typed_state(&typed)))
+        tally = vote_tally(authority, slot);
+    else if (typed.voted_by != NULL)
+        definition = typed.voted_by->definition;
+    object->need = definition_approvers(definition).need;
+    object->requester = typed.creator;
+    list_voters(definition_approvers(definition), tally.yes, &object->yes);
+    list_voters(definition_approvers(definition), tally.no, &object->no);
+}
+
+bool authority_key_name_at(const struct authority *authority, struct span space, uint32_t i,
+                           struct key_name_view *ret_name)
+{
+    const uint32_t at = authority_space(authority, space);
+
+    if (at == SLOT_NONE || i >= authority->types->names[at].n)
+        return false;
+    const struct named_key *named = &authority->types->names[at].all[i];
+    *ret_name =
+        (struct key_name_view){named->key, named->named_by, span_of(named->name, named->size)};
+    return true;
 }

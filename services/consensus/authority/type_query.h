@@ -7,6 +7,8 @@
 #define APM2_AUTHORITY_TYPE_QUERY_H
 
 #include "services/consensus/authority/authority.h"
+#include "common/pure/schema/definition.h"
+#include "common/pure/proof/claim.h"
 
 struct version_view {
     struct span prefix;
@@ -14,7 +16,9 @@ struct version_view {
     struct span bytes;
     struct hash digest;
     uint32_t number; /* in its type, from 1 */
-    bool is_newest;
+    bool is_newest;  /* and it governs its prefix */
+    bool is_retired;
+    uint32_t place;
     struct key registrant;
     uint64_t time_ms, height, seq;
 };
@@ -44,5 +48,43 @@ bool authority_explain(const struct authority *authority, struct span space, str
 /* Of one bundle, the door checks and an outcome explains about so many bytes of steps, or one
  * definition. Only execution is paid for. */
 #define TYPE_UNPAID_BYTES (16u * KIB)
+
+struct approver_view {
+    struct key key;
+    bool is_revoked;
+    uint64_t since;         /* a yes on an object with a lower revision does not count */
+    struct span capability; /* the id of the one that its vote rests on; empty: none */
+    struct hash consent;    /* the next version that it agrees to; zero: none */
+    uint64_t consent_ends_ms;
+};
+
+/* How a version's approvers stand now. */
+struct standing_view {
+    uint32_t n;
+    struct approver_view approvers[DEFINITION_APPROVERS_MAX];
+    uint32_t votes_since; /* votes under an older version do not count for a pending request */
+    struct hash proposed; /* zero: nothing is */
+    struct key proposer;
+    uint64_t proposal_seq, proposal_ends_ms;
+};
+
+/* False: the version has no approvers, or the rules in force are older than version 4. */
+bool authority_standing(const struct authority *authority, struct span space, uint32_t place,
+                        struct standing_view *ret_standing);
+
+/* Adds the requester and the votes that count to the claim about an object, under the same two
+ * conditions. An approved request that has lost a yes gets the state that its next step will find.
+ */
+void authority_claim_votes(const struct authority *authority, struct span space,
+                           struct claim_object *object);
+
+struct key_name_view {
+    struct key key, named_by;
+    struct span name;
+};
+
+/* False: the namespace has no more than `i` names. */
+bool authority_key_name_at(const struct authority *authority, struct span space, uint32_t i,
+                           struct key_name_view *ret_name);
 
 #endif

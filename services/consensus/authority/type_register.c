@@ -8,9 +8,11 @@
 #include "services/consensus/authority/step_vote.h"
 #include "services/consensus/authority/type.h"
 #include "services/consensus/authority/validator.h"
+#include "services/consensus/authority/seat.h"
 
 #define TYPE_TAG "apm2/type/1"
 #define CONSENT_TAG "apm2/type-consent/1"
+#define PROPOSAL_TAG "apm2/type-proposal/1"
 
 static struct hash key_of(const struct authority *authority, const char *tag,
                           const struct type *type)
@@ -66,15 +68,15 @@ static bool consents_to(const struct type_consent *consent, const struct hash *d
            consent->given_ms <= time_ms + REWIND_MARGIN_MS;
 }
 
-/* A bit for each approver that consents to the digest now. */
-static uint32_t find_consents(const struct type *type, const struct hash *digest, uint64_t time_ms)
+uint32_t schema_consents(const struct authority *authority, const struct type *type,
+                         const struct hash *digest)
 {
     uint32_t bits = 0;
 
     for (uint32_t i = 0; i < DEFINITION_APPROVERS_MAX; i++)
-        if (consents_to(&type->consents[i], digest, time_ms))
+        if (consents_to(&type->consents[i], digest, authority->time_ms))
             bits |= 1u << i;
-    return bits;
+    return seats_held(authority, type->newest, bits, SEATS_NOW);
 }
 
 enum outcome schema_approve(const struct act *act)
@@ -85,11 +87,13 @@ enum outcome schema_approve(const struct act *act)
     if (type == NULL || !hash_eq(&asked->replaces, &type->newest->digest))
         return OUTCOME_SCHEMA_CHANGED;
     const struct voter voter = voter_of(act, type->newest->definition);
-    if (voter.index == DEFINITION_UNKNOWN)
-        return OUTCOME_VOTE_NOT_APPROVER;
+    const enum outcome standing = voter_judge(act, type, voter);
+    if (standing != OUTCOME_APPLIED)
+        return standing;
     uint32_t former = voter.own & ~(1u << voter.index);
-    if ((find_consents(type, &asked->digest, act->time_ms) & former) != 0)
+    if ((schema_consents(act->authority, type, &asked->digest) & former) != 0)
         return OUTCOME_VOTE_REPEATED;
+    seat_note_use(act, type, voter.index);
     type->consents[voter.index] = (struct type_consent){asked->digest, act->time_ms};
     put_consent(act->authority, type, voter.index);
     return OUTCOME_APPLIED;
@@ -98,51 +102,58 @@ enum outcome schema_approve(const struct act *act)
 static bool is_approved(const struct act *act, const struct type *type, const struct hash *digest)
 {
     const struct definition *present = type->newest->definition;
-    uint32_t others = find_consents(type, digest, act->time_ms) & ~voter_of(act, present).own;
+    uint32_t others = schema_consents(act->authority, type, digest) & ~voter_of(act, present).own;
 
     return (uint32_t)__builtin_popcount(others) >= definition_approvers(present).need;
 }
 
 /* ---- what the bytes decide ---- */
 
-/* The version that the event says it replaces; NULL: there is none. */
-static const struct type_version *find_replaced(const struct authority *authority, uint32_t space,
-                                                const struct payload_SchemaRegistered *asked)
-{
-    const struct type *type = find_exactly(authority, space, asked->resource);
+/* A SchemaRegistered is a SchemaDefined in the basic language. */
+struct registration {
+    struct payload_SchemaDefined asked;
+    bool is_basic;
+};
 
-    return type != NULL ? type_find_version(type, &asked->replaces) : NULL;
+static struct registration basic(const struct payload_SchemaRegistered *asked)
+{
+    return (struct registration){
+        {.resource = asked->resource, .definition = asked->definition, .replaces = asked->replaces},
+        true};
 }
 
-static enum outcome judge_for_good(const struct authority *authority, uint32_t space,
-                                   const struct payload_SchemaRegistered *asked,
-                                   struct schema_fault *ret_fault,
-                                   const struct definition **ret_definition)
+/* Fills in the plan's definition, and whether that breaks the version that the event replaces. */
+static enum outcome judge_content(const struct authority *authority,
+                                  const struct registration *registration, struct type_plan *plan,
+                                  struct schema_fault *ret_fault)
 {
-    const struct definition *definition =
-        definition_read(asked->definition, &authority->types->room, ret_fault);
-    if (definition == NULL)
-        return OUTCOME_SCHEMA_INVALID;
+    const struct payload_SchemaDefined *asked = &registration->asked;
 
-    const struct type *other = type_find_overlap(authority, space, asked->resource);
-    if (other != NULL && other->prefix_size != asked->resource.size) {
+    plan->definition = (registration->is_basic ? definition_read_basic : definition_read)(
+        asked->definition, &authority->types->room, ret_fault);
+    if (plan->definition == NULL)
+        return OUTCOME_SCHEMA_INVALID;
+    const struct type *type = type_find_overlap(authority, plan->space, asked->resource);
+    if (type != NULL && type->prefix_size != asked->resource.size) {
         (void)schema_fail(ret_fault, SCHEMA_FLAW_NAME, "overlaps the prefix \"%.*s\"",
-                          SCHEMA_NAME(type_prefix(other)));
+                          SCHEMA_NAME(type_prefix(type)));
         return OUTCOME_SCHEMA_OVERLAPS;
     }
-    const struct type_version *replaced = find_replaced(authority, space, asked);
-    if (replaced != NULL && !definition_is_compatible(replaced->definition, definition, ret_fault))
-        return OUTCOME_SCHEMA_INCOMPATIBLE;
-    *ret_definition = definition;
-    return OUTCOME_APPLIED;
+    const struct type_version *replaced =
+        type != NULL ? type_find_version(type, &asked->replaces) : NULL;
+    plan->is_breaking = replaced != NULL && !definition_is_compatible(replaced->definition,
+                                                                      plan->definition, ret_fault);
+    return plan->is_breaking && asked->breaking == 0 ? OUTCOME_SCHEMA_INCOMPATIBLE
+                                                     : OUTCOME_APPLIED;
 }
 
 struct admit_fault schema_admit(const struct authority *authority, uint32_t space,
                                 const struct payload_SchemaRegistered *asked)
 {
     struct schema_fault *fault = &authority->types->fault;
-    const struct definition *definition;
-    enum outcome code = judge_for_good(authority, space, asked, fault, &definition);
+    const struct registration registration = basic(asked);
+    enum outcome code =
+        judge_content(authority, &registration, &(struct type_plan){.space = space}, fault);
 
     if (code == OUTCOME_APPLIED)
         return (struct admit_fault){code, "", ""};
@@ -157,14 +168,14 @@ static bool may_register(const struct authority *authority, uint32_t slot, const
     return capability_covers(authority, slot, need);
 }
 
-static uint64_t find_branch(const struct act *act)
+static uint64_t find_branch(const struct act *act, struct span prefix)
 {
     const struct capability *all = act->authority->capabilities;
     const struct capability_need need = {
         .actor = act->actor,
         .space = act->space,
         .type = EVENT_SchemaRegistered,
-        .resource = act->payload->SchemaRegistered.resource,
+        .resource = prefix,
         .time_ms = act->time_ms,
     };
     uint32_t first = actor_first(act->authority, act->actor, act->space);
@@ -183,19 +194,18 @@ static bool has_room(const struct type_shelf *shelf, uint64_t branch, size_t siz
         if (shelf->versions[i]->origin.branch != branch)
             continue;
         n_versions++;
-        n_bytes += definition_bytes(shelf->versions[i]->definition).size;
+        n_bytes += definition_weight(shelf->versions[i]->definition);
     }
     return branch == TYPE_OF_OWNER || (n_versions < TYPE_VERSIONS_MAX - shelf->n_versions &&
                                        n_bytes <= TYPE_BYTES_MAX - shelf->n_bytes - size);
 }
 
-/* May the version with this digest follow what the prefix has now? `type` may be NULL. */
+/* May the version follow what the prefix has now? `type` may be NULL. */
 static enum outcome judge_turn(const struct act *act, const struct type *type,
-                               const struct hash *digest)
+                               const struct payload_SchemaDefined *asked,
+                               const struct type_plan *plan)
 {
-    const struct payload_SchemaRegistered *asked = &act->payload->SchemaRegistered;
-
-    if (type == NULL && !hash_is_zero(&asked->replaces))
+    if (type == NULL && (!hash_is_zero(&asked->replaces) || asked->proposal != 0))
         return OUTCOME_SCHEMA_CHANGED;
     if (type == NULL)
         return object_exists_below(act->authority, act->space, asked->resource)
@@ -203,35 +213,71 @@ static enum outcome judge_turn(const struct act *act, const struct type *type,
                    : OUTCOME_APPLIED;
     if (!hash_eq(&asked->replaces, &type->newest->digest))
         return OUTCOME_SCHEMA_CHANGED;
-    return is_approved(act, type, digest) ? OUTCOME_APPLIED : OUTCOME_SCHEMA_NOT_APPROVED;
+    if (plan->is_breaking && type->n_objects > 0 &&
+        !definition_keeps_states(type->newest->definition, plan->definition, NULL))
+        return OUTCOME_SCHEMA_PREFIX_IN_USE;
+    return OUTCOME_APPLIED;
+}
+
+static enum outcome propose(const struct act *act, struct type *type, const struct hash *digest)
+{
+    const struct hash key = key_of(act->authority, PROPOSAL_TAG, type);
+    uint8_t bytes[64];
+    struct writer writer = writer_of(bytes, sizeof(bytes));
+
+    type->proposal = (struct type_proposal){*digest, act->authority->actors[act->actor].key,
+                                            act->time_ms, act->number};
+    writer_bin(&writer, hash_span(digest));
+    writer_u64(&writer, act->number);
+    authority_put(act->authority, &key, &writer);
+    return OUTCOME_APPLIED;
+}
+
+static enum outcome add_version(const struct act *act, struct type_plan *plan)
+{
+    struct authority *authority = act->authority;
+
+    plan->origin =
+        (struct type_origin){authority->actors[act->actor].key, find_branch(act, plan->prefix),
+                             act->time_ms, authority->validators->height + 1, act->number};
+    if (!has_room(&authority->types->shelves[act->space], plan->origin.branch,
+                  definition_weight(plan->definition)))
+        return OUTCOME_SCHEMA_FULL;
+    struct type_version *version = type_add(authority, plan);
+    MUST(version != NULL);
+    seats_assign(act, version);
+    put_version(authority, version);
+    type_release(authority, version->type);
+    return OUTCOME_APPLIED;
+}
+
+static enum outcome enter(const struct act *act, struct registration registration)
+{
+    const struct payload_SchemaDefined *asked = &registration.asked;
+    struct type_plan plan = {.space = act->space, .prefix = asked->resource};
+    enum outcome outcome = judge_content(act->authority, &registration, &plan, NULL);
+
+    if (outcome != OUTCOME_APPLIED)
+        return outcome;
+    struct type *type = find_exactly(act->authority, act->space, asked->resource);
+    const struct hash digest = definition_digest(asked->definition);
+    if (type != NULL && hash_eq(&digest, &type->newest->digest))
+        return OUTCOME_APPLIED;
+    outcome = judge_turn(act, type, asked, &plan);
+    if (outcome != OUTCOME_APPLIED)
+        return outcome;
+    if (type != NULL && asked->proposal != 0)
+        return propose(act, type, &digest);
+    return type == NULL || is_approved(act, type, &digest) ? add_version(act, &plan)
+                                                           : OUTCOME_SCHEMA_NOT_APPROVED;
 }
 
 enum outcome schema_register(const struct act *act)
 {
-    struct authority *authority = act->authority;
-    const struct payload_SchemaRegistered *asked = &act->payload->SchemaRegistered;
-    struct type_plan plan = {.space = act->space, .prefix = asked->resource};
+    return enter(act, basic(&act->payload->SchemaRegistered));
+}
 
-    enum outcome outcome = judge_for_good(authority, act->space, asked, NULL, &plan.definition);
-    if (outcome != OUTCOME_APPLIED)
-        return outcome;
-
-    const struct type *type = find_exactly(authority, act->space, asked->resource);
-    const struct hash digest = definition_digest(asked->definition);
-    if (type != NULL && hash_eq(&digest, &type->newest->digest))
-        return OUTCOME_APPLIED;
-    outcome = judge_turn(act, type, &digest);
-    if (outcome != OUTCOME_APPLIED)
-        return outcome;
-
-    plan.origin =
-        (struct type_origin){authority->actors[act->actor].key, find_branch(act), act->time_ms,
-                             authority->validators->height + 1, act->number};
-    if (!has_room(&authority->types->shelves[act->space], plan.origin.branch,
-                  asked->definition.size))
-        return OUTCOME_SCHEMA_FULL;
-    const struct type_version *version = type_add(authority, &plan);
-    MUST(version != NULL);
-    put_version(authority, version);
-    return OUTCOME_APPLIED;
+enum outcome schema_define(const struct act *act)
+{
+    return enter(act, (struct registration){act->payload->SchemaDefined, false});
 }

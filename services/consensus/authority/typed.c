@@ -79,7 +79,11 @@ void typed_commit(struct authority *authority, uint32_t slot)
 
 void typed_forget(struct authority *authority, uint32_t slot)
 {
+    struct type *type = typed_at(authority, slot)->version->type;
+
     expiry_remove(&authority->types->lapses, slot);
+    type->n_objects--;
+    type_release(authority, type);
 }
 
 /* What equals the record's own revision or signer is left out, so most records are short. */

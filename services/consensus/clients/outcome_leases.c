@@ -86,11 +86,11 @@ void outcome_leases_init(struct outcome_leases *leases, const struct authority *
         enum event_type type = type_of(event);
         if (type == EVENT_LeaseIssued && i % LEASE_PREFETCH_EVENTS == 0 && n - i > 1)
             authority_prefetch_leases(authority, bundle, i);
-        if (!is_about_objects(type) && type != EVENT_SchemaRegistered) {
+        if (!is_about_objects(type) && event_right(type) != EVENT_SchemaRegistered) {
             if (authority_find_lease_at(authority, bundle, i, event, &lease) &&
                 (events->may_read || key_eq(&lease.issuer, &bundle->body.actor)))
                 leases->items[i] = encode(&lease, out);
-        } else if (i >= events->codes.size) {
+        } else if (i >= events->codes.size || type == EVENT_SchemaDefined) {
             continue;
         } else if (events->codes.data[i] == OUTCOME_APPLIED) {
             if (type != EVENT_SchemaRegistered)

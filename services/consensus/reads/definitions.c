@@ -1,4 +1,4 @@
-/* The registered versions of types, as executed here. */
+/* The registered versions of types and the names of keys, as executed here. */
 #include "services/consensus/reads/reads.h"
 
 #include <stdlib.h>
@@ -20,14 +20,51 @@ static json_t *hex_json(struct span bytes)
 
 static json_t *version_json(const struct version_view *version)
 {
-    return json_pack("{s:s%,s:s%,s:I,s:o,s:o,s:I,s:I,s:I,s:I,s:b}", "prefix", version->prefix.data,
-                     version->prefix.size, "name", version->name.data, version->name.size,
-                     "version", (json_int_t)version->number, "digest",
-                     hex_json(hash_span(&version->digest)), "registered_by",
-                     hex_json(span_of(version->registrant.b, sizeof(version->registrant.b))),
-                     "registered_ms", (json_int_t)version->time_ms, "height",
-                     (json_int_t)version->height, "seq", (json_int_t)version->seq, "size",
-                     (json_int_t)version->bytes.size, "newest", version->is_newest);
+    return json_pack(
+        "{s:s%,s:s%,s:I,s:o,s:o,s:I,s:I,s:I,s:I,s:b,s:o*}", "prefix", version->prefix.data,
+        version->prefix.size, "name", version->name.data, version->name.size, "version",
+        (json_int_t)version->number, "digest", hex_json(hash_span(&version->digest)),
+        "registered_by", hex_json(span_of(version->registrant.b, sizeof(version->registrant.b))),
+        "registered_ms", (json_int_t)version->time_ms, "height", (json_int_t)version->height, "seq",
+        (json_int_t)version->seq, "size", (json_int_t)version->bytes.size, "newest",
+        version->is_newest, "retired", version->is_retired ? json_true() : NULL);
+}
+
+static json_t *key_json(const struct key *key)
+{
+    return hex_json(span_of(key->b, sizeof(key->b)));
+}
+
+static json_t *approver_json(const struct approver_view *approver)
+{
+    json_t *json = json_pack("{s:o,s:b,s:I}", "key", key_json(&approver->key), "revoked",
+                             approver->is_revoked, "since", (json_int_t)approver->since);
+
+    if (approver->capability.size > 0)
+        json_object_set_new(
+            json, "capability",
+            json_stringn((const char *)approver->capability.data, approver->capability.size));
+    if (!hash_is_zero(&approver->consent))
+        json_object_set_new(json, "consent",
+                            json_pack("{s:o,s:I}", "digest",
+                                      hex_json(hash_span(&approver->consent)), "expires_ms",
+                                      (json_int_t)approver->consent_ends_ms));
+    return json;
+}
+
+static json_t *standing_json(const struct standing_view *standing)
+{
+    json_t *approvers = json_array(), *proposal = NULL;
+
+    for (uint32_t i = 0; i < standing->n; i++)
+        json_array_append_new(approvers, approver_json(&standing->approvers[i]));
+    if (!hash_is_zero(&standing->proposed))
+        proposal = json_pack(
+            "{s:o,s:o,s:I,s:I}", "digest", hex_json(hash_span(&standing->proposed)), "proposer",
+            key_json(&standing->proposer), "seq", (json_int_t)standing->proposal_seq, "expires_ms",
+            (json_int_t)standing->proposal_ends_ms);
+    return json_pack("{s:o,s:I,s:o*}", "approvers", approvers, "votes_since",
+                     (json_int_t)standing->votes_since, "proposal", proposal);
 }
 
 static json_t *list_all(const struct authority *authority, struct span space)
@@ -41,14 +78,18 @@ static json_t *list_all(const struct authority *authority, struct span space)
     return list;
 }
 
-static json_t *list_one(const struct authority *authority, const struct version_choice *choice)
+static json_t *list_one(const struct authority *authority, const struct version_choice *choice,
+                        bool wants_standing)
 {
+    struct standing_view standing;
     struct version_view version;
 
     if (!authority_find_version(authority, choice, &version))
         return json_array();
     json_t *json = version_json(&version);
     json_object_set_new(json, "definition", hex_json(version.bytes));
+    if (wants_standing && authority_standing(authority, choice->space, version.place, &standing))
+        json_object_set_new(json, "standing", standing_json(&standing));
     return json_pack("[o]", json);
 }
 
@@ -80,8 +121,9 @@ enum apm_err query_definitions(const struct reads *reads, struct span args, stru
     bool has_name = query_resource(args, name);
     choice.space = log_text(space);
     choice.name = log_text(name);
-    json_t *list =
-        has_name || has_digest ? list_one(authority, &choice) : list_all(authority, choice.space);
+    json_t *list = has_name || has_digest
+                       ? list_one(authority, &choice, query_flag(args, "standing"))
+                       : list_all(authority, choice.space);
     return answer(reads, args, json_pack("{s:o}", "definitions", list), ret_body);
 }
 
@@ -106,4 +148,25 @@ enum apm_err query_definition_summary(const struct reads *reads, struct span arg
                             (json_int_t)authority_parameters(authority)->rules_version,
                             "namespaces", list),
                   ret_body);
+}
+
+enum apm_err query_key_names(const struct reads *reads, struct span args, struct buf *ret_body)
+{
+    char space[ID_BYTES_MAX + 1] = NAMESPACE_KERNEL;
+    struct key_name_view named;
+    struct hash wanted = {{0}};
+
+    (void)query_text(args, "namespace", space);
+    (void)query_hash(args, "key", &wanted);
+    if (objects_check_space(reads, space, ret_body) != APM_OK)
+        return APM_ERR_NOT_FOUND;
+    const bool wants_all = !query_has(args, "key");
+    json_t *list = json_array();
+    for (uint32_t i = 0;
+         authority_key_name_at(replica_authority(reads->replica), log_text(space), i, &named); i++)
+        if (wants_all || span_eq(hash_span(&wanted), span_of(named.key.b, sizeof(named.key.b))))
+            json_array_append_new(list, json_pack("{s:o,s:s%,s:o}", "key", key_json(&named.key),
+                                                  "name", named.name.data, named.name.size,
+                                                  "named_by", key_json(&named.named_by)));
+    return answer(reads, args, json_pack("{s:o}", "key_names", list), ret_body);
 }

@@ -10,6 +10,7 @@
 #include "common/pure/base/must.h"
 #include "services/consensus/authority/object_query.h"
 #include "services/consensus/query/query.h"
+#include "services/consensus/authority/type_query.h"
 
 static bool read_word(const json_t *args, const char *name, char *ret_text, size_t capacity)
 {
@@ -96,6 +97,8 @@ void prove_state(struct reads *reads, const struct asker *asker, enum claim_kind
         authority_find_lease(authority, log_text(claim.space), log_text(claim.resource), &lease) &&
         lease.free_at_ms > own.time_ms) /* READ 6 */
         take_lease(&lease, &claim, &own);
-    prove_sign(reads, asker, &claim, &own,
-               kind == CLAIM_OBJECT ? take_object(authority, &claim) : NULL);
+    json_t *more = kind == CLAIM_OBJECT ? take_object(authority, &claim) : NULL;
+    if (kind == CLAIM_OBJECT && query_flag(args, "votes")) /* older clients cannot read them */
+        authority_claim_votes(authority, log_text(claim.space), &claim.object);
+    prove_sign(reads, asker, &claim, &own, more);
 }

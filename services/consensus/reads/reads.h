@@ -143,6 +143,7 @@ enum apm_err objects_check_space(const struct reads *reads, const char *name, st
 
 /* definitions.c, namespaces.c, parameters.c: likewise. */
 enum apm_err query_definitions(const struct reads *reads, struct span args, struct buf *ret_body);
+enum apm_err query_key_names(const struct reads *reads, struct span args, struct buf *ret_body);
 /* Of all namespaces, so only for the node's operators. */
 enum apm_err query_definition_summary(const struct reads *reads, struct span args,
                                       struct buf *ret_body);

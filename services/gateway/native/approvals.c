@@ -8,7 +8,11 @@
 
 static const struct shape shape_approver =
     OBJECT_OF("Approver", MUST_HAVE("key", shape_hash, "The approver's public key."),
-              MUST_HAVE("vote", shape_text_or_null, "`yes`, `no`, or null before its vote."));
+              MUST_HAVE("vote", shape_text_or_null, "`yes`, `no`, or null before its vote."),
+              MAY_HAVE("name", shape_text, "The key's name."),
+              MAY_HAVE("reason", shape_text, "Of its vote. Not in lists."),
+              MAY_HAVE("retracted", shape_flag, "It has taken its yes back. Not in lists."),
+              MAY_HAVE("revoked", shape_flag, "It can no longer vote."));
 static const struct shape shape_approvers = ARRAY_OF(shape_approver, 0, 0);
 static const struct shape shape_stage = ONE_OF("pending", "approved", "ended");
 
@@ -32,6 +36,10 @@ static const struct shape shape_approval = OBJECT_OF(
     MUST_HAVE("yes", shape_number, "How many have approved."),
     MUST_HAVE("no", shape_number, "How many have denied."),
     MUST_HAVE("approvers", shape_approvers, "The keys that may vote."),
+    MUST_HAVE("waits_for_me", shape_flag, "The caller's key may vote on it, and has not."),
+    MAY_HAVE("requester_name", shape_text, "The name of the key that asked."),
+    MAY_HAVE("cancelled_by", shape_any_object, "The `key`, `name` and `reason` of a cancellation."),
+    MAY_HAVE("reasons_missing", shape_flag, "The records of some votes could not be read."),
     MAY_HAVE("seq", shape_number, "After a write: its record, for /v1/proofs/record."));
 
 static void start(struct job *job, enum apm2_approval_verb verb, job_fn *then)
@@ -45,7 +53,8 @@ static void start(struct job *job, enum apm2_approval_verb verb, job_fn *then)
                                             .request_id = job->request_id,
                                             .reason = job_text(job, "reason"),
                                             .digest = job_text(job, "digest"),
-                                            .includes_ended = job_flag(job, "all"),
+                                            .includes_ended =
+                                                job_flag(job, "all") || job_has(job, "state"),
                                             .timeout_ms = job->timeout_ms};
 
     job_await(job, apm2_call_approval(job->session, &task, &job->call, &job->why), then);
@@ -82,6 +91,16 @@ static void deny(struct job *job)
 static void use(struct job *job)
 {
     start(job, APM2_APPROVAL_USE, job_pass_json);
+}
+
+static void retract(struct job *job)
+{
+    start(job, APM2_APPROVAL_RETRACT, job_pass_json);
+}
+
+static void cancel(struct job *job)
+{
+    start(job, APM2_APPROVAL_CANCEL, job_pass_json);
 }
 
 static void withdraw(struct job *job)
@@ -135,6 +154,27 @@ const struct operation op_approval_deny = {
     .input = &vote_input,
     .output = &shape_approval,
     .run = deny,
+};
+
+const struct operation op_approval_retract = {
+    .id = "retractVote",
+    .tag = TAG,
+    .summary = "Take a yes back",
+    .description = "It works until the request is used. An approved request is pending again.",
+    .input = &vote_input,
+    .output = &shape_approval,
+    .run = retract,
+};
+
+const struct operation op_approval_cancel = {
+    .id = "cancelApproval",
+    .tag = TAG,
+    .summary = "Stop an approved request before it is used",
+    .description =
+        "For an approver who said yes, a key that may change the policy, or the requester.",
+    .input = &vote_input,
+    .output = &shape_approval,
+    .run = cancel,
 };
 
 const struct operation op_approval_use = {
@@ -212,7 +252,10 @@ static void on_listed(struct job *job, struct apm2_call *call)
     size_t n = 0;
 
     for (size_t i = 0; i < json_array_size(all); i++)
-        if (strncmp(id_of(json_array_get(all, i)), prefix, strlen(prefix)) == 0)
+        if (strncmp(id_of(json_array_get(all, i)), prefix, strlen(prefix)) == 0 &&
+            (!job_has(job, "state") ||
+             json_equal(json_object_get(job->input, "state"),
+                        json_object_get(json_array_get(all, i), "state"))))
             selected[n++] = json_array_get(all, i);
     qsort((void *)selected, n, sizeof(*selected), compare_ids);
     job_answer(job, page_of(job, selected, n));
@@ -228,7 +271,8 @@ static void list(struct job *job)
 
 static const struct shape list_input = OBJECT_OF(
     NULL, MAY_HAVE("prefix", shape_prefix, "Only ids that begin with this, such as \"deploy/\"."),
-    MAY_HAVE("all", shape_flag, "Also those that have ended."), PAGE_INPUT_MEMBERS);
+    MAY_HAVE("all", shape_flag, "Also those that have ended."),
+    MAY_HAVE("state", shape_id, "Only those in this state, ended or not."), PAGE_INPUT_MEMBERS);
 static const struct shape shape_approvals = ARRAY_OF(shape_approval, 0, 0);
 static const struct shape list_output = OBJECT_OF(
     "ApprovalPage", MUST_HAVE("approvals", shape_approvals, "Ordered by id."), PAGE_OUTPUT_MEMBERS);

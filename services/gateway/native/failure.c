@@ -30,6 +30,7 @@ static const struct rule rules[] = {
     {"STEP_NOT_CREATOR", 403, NULL},
     {"VOTE_NOT_APPROVER", 403, NULL},
     {"VOTE_OWN_REQUEST", 403, NULL},
+    {"VOTE_REVOKED", 403, NULL},
     {"NOT_FOUND", 404, NULL},
     {"CAPABILITY_NOT_FOUND", 404, NULL},
     {"UNKNOWN_NAMESPACE", 404, NULL},

@@ -263,13 +263,16 @@ static const char *bound(const char *name)
 static void answer_page(struct job *job, const struct apm2_objects *objects, uint64_t n_skipped)
 {
     struct buf body;
-    size_t n = 0;
+    size_t n = 0, n_given = 0;
 
     buf_init(&body, EXCHANGE_ANSWER_BYTES_MAX);
     buf_text(&body, "{\"objects\":[");
     for (; n < objects->n && body.size < PAGE_BYTES; n++) {
+        const char *state = objects->list[n]->state;
+        if (job_has(job, "state") && (state == NULL || strcmp(state, job_text(job, "state")) != 0))
+            continue;
         char *text = apm2_object_json(objects->list[n]);
-        buf_printf(&body, "%s%s", n > 0 ? "," : "", text);
+        buf_printf(&body, "%s%s", n_given++ > 0 ? "," : "", text);
         free(text);
     }
     buf_printf(&body, "],\"count\":%llu,\"skipped\":%llu,\"revision\":%llu",
@@ -347,6 +350,9 @@ static void list(struct job *job)
 static const struct shape list_input = OBJECT_OF(
     NULL, MAY_HAVE("prefix", shape_object_prefix, "Only objects whose names begin with this."),
     PAGE_INPUT_MEMBERS,
+    MAY_HAVE("state", shape_id,
+             "Leaves objects in other states out of each page. A page may then be empty and still "
+             "have `next`; `count` and `skipped` include them."),
     MAY_HAVE("names_only", shape_flag,
              "Leave out the values. With values, a page has at most 256 rows and about 2 MiB."));
 static const struct shape shape_objects = ARRAY_OF(shape_object, 0, 0);

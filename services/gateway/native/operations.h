@@ -16,10 +16,11 @@ extern const struct operation op_object_put, op_object_delete, op_object_change,
     op_object_list;
 extern const struct operation op_type_step, op_type_get, op_type_list;
 
-/* capabilities.c, approvals.c, proposals.c */
+/* capabilities.c, approvals.c, policies.c, proposals.c */
 extern const struct operation op_capability_grant, op_capability_revoke, op_capability_list;
 extern const struct operation op_approval_request, op_approval_approve, op_approval_deny,
-    op_approval_use, op_approval_withdraw, op_approval_get, op_approval_list;
+    op_approval_use, op_approval_withdraw, op_approval_get, op_approval_list, op_approval_retract,
+    op_approval_cancel, op_policy_list, op_key_name;
 extern const struct operation op_proposal_list;
 
 /* watches.c, proofs.c */

@@ -63,6 +63,7 @@ static const struct shape shape_version = OBJECT_OF(
     MUST_HAVE("version", shape_number, "Counts the versions of this prefix from 1."),
     MUST_HAVE("digest", shape_hash, "Of the definition."),
     MUST_HAVE("newest", shape_flag, "It is the version in force."),
+    MAY_HAVE("retired", shape_flag, "This version has retired the type."),
     MUST_HAVE("registered_by", shape_hash, "The key that registered it."),
     MUST_HAVE("registered_ms", shape_number, "When it was registered."),
     MUST_HAVE("height", shape_number, "The block that registered it."),

@@ -1,12 +1,14 @@
 /* Answers and refusals. */
 #include <stdarg.h>
 #include <strings.h>
+#include <stdlib.h>
 
 #include "common/platform/os/clock.h"
 #include "common/pure/base/must.h"
 #include "common/pure/base/utf8.h"
 #include "services/gateway/server/exchange_state.h"
 #include "services/gateway/server/server.h"
+#include "common/platform/json/json_show.h"
 
 /* Such an answer leaves in one write with its head, and does not count as its caller's memory. */
 #define SMALL_BYTES_MAX (8u * 1024u)
@@ -102,15 +104,12 @@ void exchange_answer_bytes(struct exchange *exchange, unsigned status, const cha
     exchange_finish(exchange);
 }
 
-static int append_part(const char *part, size_t size, void *text)
-{
-    return buf_append(text, part, size) ? 0 : -1;
-}
-
 void answer_print(json_t *json, struct buf *text)
 {
     MUST(json != NULL);
-    (void)json_dump_callback(json, append_part, text, JSON_COMPACT | JSON_ENCODE_ANY);
+    char *shown = json_show(json, JSON_COMPACT);
+    (void)buf_text(text, shown != NULL ? shown : "");
+    free(shown);
     (void)buf_char(text, '\n');
     json_decref(json);
 }

@@ -98,13 +98,19 @@ bool approval_step_check_digest(const struct apm2_approval_task *task,
     return false;
 }
 
+static const char *const votes[APM2_APPROVAL_POLICIES + 1] = {[APM2_APPROVAL_APPROVE] = "yes",
+                                                              [APM2_APPROVAL_DENY] = "no",
+                                                              [APM2_APPROVAL_RETRACT] = "retract",
+                                                              [APM2_APPROVAL_CANCEL] = "cancel"};
+
 json_t *approval_step_on(const struct apm2_approval_task *task, const struct approval_view *view,
                          struct apm2_error_detail *ret_detail)
 {
     const struct apm2_object *object = view->object;
     const struct hash digest = approval_view_digest(object);
     const struct hash of_value = hash_bytes(span_of(object->value, object->value_size));
-    const bool is_vote = task->verb == APM2_APPROVAL_APPROVE || task->verb == APM2_APPROVAL_DENY;
+    const char *vote = votes[task->verb];
+    const bool is_vote = vote != NULL, takes_back = task->verb >= APM2_APPROVAL_WITHDRAW;
     const uint32_t step = is_vote                           ? view->policy->vote
                           : task->verb == APM2_APPROVAL_USE ? view->policy->use
                                                             : view->policy->withdraw;
@@ -112,17 +118,18 @@ json_t *approval_step_on(const struct apm2_approval_task *task, const struct app
     if (step == DEFINITION_UNKNOWN)
         return refuse(APM_ERR_NOT_FOUND, "the type of this request has no step for that",
                       ret_detail);
-    if (task->digest == NULL && task->verb != APM2_APPROVAL_WITHDRAW &&
-        !approval_name_is_bound(object->name, &digest))
+    if (is_vote && takes_back && view->newest->standing == NULL)
+        return refuse(APM_ERR_REJECTED, "a vote is final until version 4 of the rules is in force",
+                      ret_detail);
+    if (task->digest == NULL && !takes_back && !approval_name_is_bound(object->name, &digest))
         return refuse(APM_ERR_BAD_INPUT,
                       "digest: needed, because this id does not determine its request", ret_detail);
     json_t *envelope = json_pack("{s:s, s:o}", "resource", object->name, "if_digest",
                                  json_of_hex(of_value.b, sizeof(of_value.b)));
     if (is_vote)
         (void)json_object_update_new(envelope,
-                                     json_pack("{s:s, s:I, s:{s:s*}}", "vote",
-                                               task->verb == APM2_APPROVAL_APPROVE ? "yes" : "no",
-                                               "request", (json_int_t)object->request_revision,
-                                               "data", "reason", task->reason));
+                                     json_pack("{s:s, s:I, s:{s:s*}}", "vote", vote, "request",
+                                               (json_int_t)object->request_revision, "data",
+                                               "reason", task->reason));
     return step_of(view, step, envelope);
 }

@@ -39,6 +39,8 @@ bool policy_version_learn(struct policy_version *version, const char *answer)
 
     if (is_read)
         version->answer = mem_strdup(answer);
+    version->standing = json_incref(
+        json_object_get(json_array_get(json_object_get(body, "definitions"), 0), "standing"));
     free(bytes);
     json_decref(body);
     return is_read;
@@ -49,6 +51,8 @@ void policy_versions_release(struct policy_versions *versions)
     for (size_t i = 0; i < versions->n; i++) {
         definition_free(versions->all[i].definition);
         free(versions->all[i].answer);
+        json_decref(versions->all[i].standing);
+        json_decref(versions->all[i].proposal);
     }
     free(versions->all);
     *versions = (struct policy_versions){.n = 0};
@@ -60,7 +64,7 @@ bool policy_version_governs(const struct policy_version *version, const char *na
            strncmp(name, version->row.prefix, strlen(version->row.prefix)) == 0;
 }
 
-static struct span policy_name(const struct policy_version *version)
+struct span policy_version_name(const struct policy_version *version)
 {
     const char *prefix = version->row.prefix;
     const size_t size = strlen(prefix);
@@ -71,7 +75,7 @@ static struct span policy_name(const struct policy_version *version)
 bool policy_version_is_named(const struct policy_version *version, const char *policy)
 {
     return version->is_newest && (strcmp(policy, version->row.prefix) == 0 ||
-                                  span_eq(log_text(policy), policy_name(version)));
+                                  span_eq(log_text(policy), policy_version_name(version)));
 }
 
 struct policy_version *policy_versions_find(const struct policy_versions *versions,
@@ -94,9 +98,44 @@ struct hash approval_view_digest(const struct apm2_object *object)
     return approval_digest(&requester, span_of(object->value, object->value_size));
 }
 
-static uint32_t state_of(const struct approval_view *view)
+static const json_t *seat_of(const struct policy_version *version, uint32_t approver)
+{
+    return json_array_get(json_object_get(version->standing, "approvers"), approver);
+}
+
+static uint32_t stored_state(const struct approval_view *view)
 {
     return definition_find_state(view->newest->definition, log_text(view->object->state));
+}
+
+/* Validators drop a revoked approver's yes at the request's next step. This foresees that. */
+static uint64_t counting_yes(const struct approval_view *view)
+{
+    const struct definition *definition = view->newest->definition;
+    const uint32_t state = stored_state(view);
+    uint64_t yes = view->object->yes_votes;
+
+    if (view->voted == NULL || state >= DEFINITION_NONE ||
+        (!definition_takes_votes(definition, state) &&
+         definition_reopened(definition, state) == DEFINITION_UNKNOWN))
+        return yes;
+    for (uint32_t i = 0; i < DEFINITION_APPROVERS_MAX; i++) {
+        const json_t *seat = seat_of(view->voted, i);
+        if (json_is_true(json_object_get(seat, "revoked")) ||
+            (uint64_t)json_integer_value(json_object_get(seat, "since")) > view->object->revision)
+            yes &= ~(UINT64_C(1) << i);
+    }
+    return yes;
+}
+
+static uint32_t state_of(const struct approval_view *view)
+{
+    const uint32_t state = stored_state(view);
+
+    if (counting_yes(view) == view->object->yes_votes ||
+        definition_takes_votes(view->newest->definition, state))
+        return state;
+    return definition_reopened(view->newest->definition, state);
 }
 
 static bool is_pending(const struct approval_view *view)
@@ -143,32 +182,77 @@ static bool are_alike(const struct definition_approvers *a, const struct definit
            memcmp(a->keys, b->keys, a->n_keys * sizeof(*a->keys)) == 0;
 }
 
-/* A decided request shows the approvers that decided it. A pending one loses its votes when the
- * approvers change. */
+/* A decided request keeps the votes that decided it. A pending one loses them when the approvers
+ * change. */
+static bool has_votes(const struct approval_view *view)
+{
+    if (view->voted == NULL || !is_pending(view))
+        return view->voted != NULL;
+    const struct definition_approvers then = definition_approvers(view->voted->definition);
+    const struct definition_approvers now = definition_approvers(view->newest->definition);
+    return are_alike(&then, &now) &&
+           (json_int_t)view->object->votes_version >=
+               json_integer_value(json_object_get(view->newest->standing, "votes_since"));
+}
+
+static bool is_ballot(const json_t *ballot, const char *vote)
+{
+    return span_eq(log_text(json_string_value(json_object_get(ballot, "vote"))), log_text(vote));
+}
+
+static json_t *approver_json(const struct approval_view *view, const struct key *key,
+                             const char *vote, const json_t *seat)
+{
+    json_t *hex = json_of_hex(key->b, sizeof(key->b));
+    const json_t *ballot = json_object_get(view->ballots, json_string_value(hex));
+    const bool has_retracted = vote == NULL && is_ballot(ballot, "retract");
+    const bool is_its_ballot = has_retracted || (vote != NULL && is_ballot(ballot, vote));
+
+    return json_pack("{s:o, s:s?, s:O*, s:O*, s:o*, s:o*}", "key", hex, "vote", vote, "name",
+                     json_object_get(view->names, json_string_value(hex)), "reason",
+                     is_its_ballot ? json_object_get(ballot, "reason") : NULL, "retracted",
+                     has_retracted ? json_true() : NULL, "revoked",
+                     json_is_true(json_object_get(seat, "revoked")) ? json_true() : NULL);
+}
+
 static void add_votes(const struct approval_view *view, json_t *json)
 {
-    struct definition_approvers approvers = definition_approvers(view->newest->definition);
-    uint64_t yes = 0, no = 0;
+    const bool counts = has_votes(view);
+    const struct policy_version *version = counts ? view->voted : view->newest;
+    const struct definition_approvers approvers = definition_approvers(version->definition);
+    const uint64_t yes = counts ? counting_yes(view) : 0, no = counts ? view->object->no_votes : 0;
+    const bool is_own =
+        memcmp(view->reader->b, view->object->creator, sizeof(view->reader->b)) == 0;
     json_t *list = json_array();
+    bool may_vote = false;
 
-    if (view->voted != NULL) {
-        const struct definition_approvers then = definition_approvers(view->voted->definition);
-        if (!is_pending(view) || are_alike(&then, &approvers)) {
-            approvers = then;
-            yes = view->object->yes_votes;
-            no = view->object->no_votes;
-        }
-    }
     for (uint32_t i = 0; i < approvers.n_keys; i++) {
         const char *vote = (yes >> i & 1) != 0 ? "yes" : (no >> i & 1) != 0 ? "no" : NULL;
-        (void)json_array_append_new(
-            list, json_pack("{s:o, s:s?}", "key",
-                            json_of_hex(approvers.keys[i].b, sizeof(struct key)), "vote", vote));
+        json_t *approver = approver_json(view, &approvers.keys[i], vote, seat_of(version, i));
+        may_vote |= key_eq(&approvers.keys[i], view->reader) && vote == NULL &&
+                    json_object_get(approver, "revoked") == NULL;
+        (void)json_array_append_new(list, approver);
     }
-    (void)json_object_update_new(json,
-                                 json_pack("{s:i, s:i, s:i, s:o}", "need", (int)approvers.need,
-                                           "yes", __builtin_popcountll(yes), "no",
-                                           __builtin_popcountll(no), "approvers", list));
+    (void)json_object_update_new(
+        json, json_pack("{s:i, s:i, s:i, s:o, s:b}", "need", (int)approvers.need, "yes",
+                        __builtin_popcountll(yes), "no", __builtin_popcountll(no), "approvers",
+                        list, "waits_for_me", may_vote && !is_own && is_pending(view)));
+}
+
+static void add_people(const struct approval_view *view, json_t *json)
+{
+    const json_t *last = json_object_get(view->ballots, "last");
+    const char *key = json_string_value(json_object_get(last, "key"));
+
+    (void)json_object_set(
+        json, "requester_name",
+        json_object_get(view->names, json_string_value(json_object_get(json, "requester"))));
+    (void)json_object_set(json, "reasons_missing", json_object_get(view->ballots, "missing"));
+    if (is_ballot(last, "cancel") && approval_view_has_ended(view))
+        (void)json_object_set_new(json, "cancelled_by",
+                                  json_pack("{s:s, s:O*, s:O*}", "key", key, "name",
+                                            json_object_get(view->names, key), "reason",
+                                            json_object_get(last, "reason")));
 }
 
 static bool has_nul_in_name(json_t *json)
@@ -206,7 +290,7 @@ json_t *approval_view_json(const struct approval_view *view)
 {
     const struct apm2_object *object = view->object;
     const struct hash digest = approval_view_digest(object);
-    const struct span policy = policy_name(view->newest);
+    const struct span policy = policy_version_name(view->newest);
     const bool has_ended = approval_view_has_ended(view);
     const char *stage = has_ended ? "ended" : is_pending(view) ? "pending" : "approved";
     json_t *json =
@@ -220,5 +304,11 @@ json_t *approval_view_json(const struct approval_view *view)
                   (json_int_t)object->revision, "lapses_ms", (json_int_t)object->lapses_ms);
 
     add_votes(view, json);
+    add_people(view, json);
+    if (state_of(view) != stored_state(view)) {
+        const struct span state = definition_state(view->newest->definition, state_of(view)).name;
+        (void)json_object_set_new(json, "state",
+                                  json_stringn((const char *)state.data, state.size));
+    }
     return json;
 }

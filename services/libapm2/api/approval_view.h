@@ -17,6 +17,8 @@ struct policy_version {
     bool is_newest;
     struct definition *definition; /* NULL: it has not been read */
     char *answer;                  /* in which it came */
+    json_t *standing;              /* of its approvers, from that answer; NULL under rules 3 */
+    json_t *proposal; /* the record of the proposed version, or null; NULL: it has not been read */
 };
 
 /* Zeroed: there are none. */
@@ -33,6 +35,8 @@ void policy_versions_release(struct policy_versions *versions);
 /* Is it the newest version of the type that governs this object, or that this policy names? */
 bool policy_version_governs(const struct policy_version *version, const char *name);
 bool policy_version_is_named(const struct policy_version *version, const char *policy);
+/* Its prefix without the final slash. */
+struct span policy_version_name(const struct policy_version *version);
 /* Another version of the same type. NULL: it is not in the list. */
 struct policy_version *policy_versions_find(const struct policy_versions *versions,
                                             const struct policy_version *newest, uint64_t number);
@@ -43,11 +47,18 @@ struct approval_view {
     const struct policy_version *newest;
     const struct approval_policy *policy;
     const struct policy_version *voted; /* of object->votes_version; NULL: nobody has voted */
+    const struct key *reader;
+    const json_t *names;   /* by key in hex; may be NULL */
+    const json_t *ballots; /* see approval_ballots.h; NULL: they were not read */
 };
 
 struct hash approval_view_digest(const struct apm2_object *object);
 bool approval_view_has_ended(const struct approval_view *view);
 /* A new reference. */
 json_t *approval_view_json(const struct approval_view *view);
+
+/* approval_standing.c: a policy with its voters and pending changes, as a new reference. */
+json_t *policy_version_json(const struct policy_version *version, const json_t *names,
+                            uint64_t wall_ms);
 
 #endif

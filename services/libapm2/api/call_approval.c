@@ -18,6 +18,9 @@
 #include "services/libapm2/confirm/listing.h"
 #include "services/libapm2/watch/subscription.h"
 #include "services/libapm2/confirm/quorum_read.h"
+#include "common/platform/json/json_show.h"
+#include "services/libapm2/api/approval_ballots.h"
+#include "common/platform/schema/policy_json.h"
 
 #define TIMEOUT_MS 30000u
 #define AGAIN_MS 250u
@@ -35,6 +38,8 @@ struct approval {
     size_t at;                    /* the version whose requests are being read */
     bool has_policy;              /* one of those before it was meant */
     struct listing *listing;
+    json_t *names; /* NULL: they have not been read */
+    struct approval_ballots ballots;
     struct apm2_objects *objects;
     uint64_t again_ms;
 
@@ -55,6 +60,11 @@ static struct approval *approval_of(const struct apm2_call *call)
     return call->state;
 }
 
+static bool is_list(const struct apm2_approval_task *task)
+{
+    return task->verb == APM2_APPROVAL_LIST || task->verb == APM2_APPROVAL_POLICIES;
+}
+
 static void stop(struct apm2_call *call)
 {
     struct approval *approval = approval_of(call);
@@ -64,6 +74,8 @@ static void stop(struct apm2_call *call)
     policy_versions_release(&approval->versions);
     listing_free(&approval->listing);
     apm2_objects_free(&approval->objects);
+    approval_ballots_release(&approval->ballots);
+    json_decref(approval->names);
     json_decref(approval->result);
 }
 
@@ -84,7 +96,7 @@ static void end_with_result(struct apm2_call *call)
     if (approval->revision != 0 && !needs_number(approval))
         (void)json_object_set_new(approval->result, "seq",
                                   json_integer((json_int_t)approval->revision - 1));
-    call->json = json_dumps(approval->result, JSON_COMPACT);
+    call->json = json_show(approval->result, JSON_COMPACT);
     MUST(call->json != NULL);
     call_end(call, NULL);
 }
@@ -159,9 +171,9 @@ static void ask_for(struct apm2_call *call, struct policy_version *version)
     json_t *args = json_pack("{s:s}", "namespace", approval_of(call)->task.space);
 
     if (version != NULL)
-        (void)json_object_update_new(args,
-                                     json_pack("{s:s, s:s}", "resource", version->row.prefix,
-                                               "digest", hash_to_text(&version->row.digest).text));
+        (void)json_object_update_new(args, json_pack("{s:b, s:s, s:s}", "standing", 1, "resource",
+                                                     version->row.prefix, "digest",
+                                                     hash_to_text(&version->row.digest).text));
     approval_of(call)->asked = version;
     call->request = quorum_request(&call->task, "definitions", args);
 }
@@ -184,6 +196,38 @@ static void take_answer(struct apm2_call *call)
     approval->has_versions = true;
     if (!is_read)
         fail(call, &why);
+}
+
+/* Names and the text of a proposal are left out if they cannot be read. */
+static void take_extra(struct apm2_call *call)
+{
+    struct approval *approval = approval_of(call);
+    json_t *answer = call->request->answer != NULL ? answer_read(call->request->answer) : NULL;
+
+    if (approval->names == NULL)
+        approval->names = policy_names_of(answer);
+    else
+        approval->versions.all[approval->at].proposal =
+            answer != NULL ? json_incref(answer) : json_null();
+    json_decref(answer);
+    request_free(&call->request);
+}
+
+/* False: a question is under way. */
+static bool has_extras(struct apm2_call *call, const struct policy_version *version)
+{
+    const struct approval *approval = approval_of(call);
+    json_t *seq = json_object_get(json_object_get(version->standing, "proposal"), "seq");
+
+    if (version->standing != NULL && approval->names == NULL)
+        call->request = quorum_request(&call->task, "key_names",
+                                       json_pack("{s:s}", "namespace", approval->task.space));
+    else if (approval->task.verb == APM2_APPROVAL_POLICIES && seq != NULL &&
+             version->proposal == NULL)
+        call->request =
+            quorum_request(&call->task, "event_get",
+                           json_pack("{s:s, s:O}", "namespace", approval->task.space, "seq", seq));
+    return call->request == NULL;
 }
 
 /* ---- writing ---- */
@@ -328,6 +372,8 @@ static struct approval_view view_of(const struct approval *approval, struct appr
 {
     view.object = approval->objects->list[i];
     view.voted = policy_versions_find(&approval->versions, view.newest, view.object->votes_version);
+    view.names = approval->names;
+    view.ballots = approval->ballots.all;
     return view;
 }
 
@@ -352,6 +398,14 @@ static void act_on_one(struct apm2_call *call, const struct approval_view *of_ty
         fail_absent(call);
         return;
     }
+    const struct apm2_object *object = approval->objects->list[0];
+    if ((task->verb == APM2_APPROVAL_GET || approval->has_written) && object->votes_version != 0 &&
+        !approval_ballots_read(&approval->ballots, &call->task, task->space, object,
+                               call->deadline_ms))
+        return;
+    if (task->verb == APM2_APPROVAL_CANCEL && of_type->policy->withdraw != DEFINITION_UNKNOWN &&
+        memcmp(of_type->reader->b, object->creator, sizeof(object->creator)) == 0)
+        approval->task.verb = APM2_APPROVAL_WITHDRAW;
     const struct approval_view view = view_of(approval, *of_type, 0);
     const struct hash digest = approval_view_digest(view.object);
     if (!approval_step_check_digest(task, view.object, &why)) {
@@ -388,19 +442,30 @@ static bool visit(struct apm2_call *call, struct policy_version *version, uint64
     struct approval *approval = approval_of(call);
     const struct apm2_approval_task *task = &approval->task;
     struct approval_policy policy;
-    const struct approval_view view = {.newest = version, .policy = &policy};
+    const struct approval_view view = {.newest = version,
+                                       .policy = &policy,
+                                       .reader = &call->task.engine->key.key.pair.public_key};
     struct apm2_error_detail why;
 
     if (version->definition == NULL) {
         ask_for(call, version);
         return false;
     }
+    if (!has_extras(call, version))
+        return false;
+    if (task->verb == APM2_APPROVAL_POLICIES &&
+        definition_approvers(version->definition).need > 0) {
+        (void)json_array_append_new(json_object_get(approval->result, "policies"),
+                                    policy_version_json(version, approval->names, io_wall_ms()));
+        approval->has_policy = true;
+        return true;
+    }
     if (!approval_policy_of(version->definition, &policy))
         return true;
     approval->has_policy = true;
     if (task->verb == APM2_APPROVAL_REQUEST && !approval->has_written) {
-        const struct key *requester = &call->task.engine->key.key.pair.public_key;
-        send_step(call, approval_step_to_ask(task, &view, requester, &why), &why);
+
+        send_step(call, approval_step_to_ask(task, &view, view.reader, &why), &why);
         return false;
     }
     if (!has_objects(call, version, now_ms) || !has_voters(call, version))
@@ -426,8 +491,7 @@ static void go_on(struct apm2_call *call, uint64_t now_ms)
         if (is_meant(&approval->task, version) && !visit(call, version, now_ms))
             return;
     }
-    if (approval->task.verb == APM2_APPROVAL_LIST &&
-        (approval->has_policy || approval->task.policy == NULL))
+    if (is_list(&approval->task) && (approval->has_policy || approval->task.policy == NULL))
         succeed(call);
     else
         fail_absent(call);
@@ -440,7 +504,7 @@ static void advance(struct apm2_call *call, uint64_t now_ms)
     if (approval_of(call)->number_by_ms != 0)
         await_number(call, now_ms);
     else if (request_is_done(call->request) && call->request->verb != NULL)
-        take_answer(call);
+        (strcmp(call->request->verb, "definitions") == 0 ? take_answer : take_extra)(call);
     else if (request_is_done(call->request))
         take_outcome(call);
     if (!call->is_done && call->request == NULL)
@@ -460,7 +524,7 @@ static bool check(const struct apm2_approval_task *task, const char *space,
                   struct apm2_error_detail *ret_detail)
 {
     const bool is_request = task->verb == APM2_APPROVAL_REQUEST;
-    const bool has_id = !is_request && task->verb != APM2_APPROVAL_LIST;
+    const bool has_id = !is_request && !is_list(task);
 
     if (!space_name_check(space, ret_detail) ||
         (has_id &&
@@ -488,14 +552,15 @@ static void approval_init(struct approval *approval, const struct apm2_approval_
     *own = *task;
     own->space = keep(approval, space);
     own->policy = keep(approval, task->policy);
-    own->id = is_request || task->verb == APM2_APPROVAL_LIST ? NULL : keep(approval, task->id);
+    own->id = is_request || is_list(task) ? NULL : keep(approval, task->id);
     own->payload = keep(approval, task->payload);
     own->request_id =
         keep(approval, task->request_id == NULL && is_request ? salt.text : task->request_id);
     own->reason = keep(approval, task->reason);
     own->digest = keep(approval, task->digest);
-    if (task->verb == APM2_APPROVAL_LIST)
-        approval->result = json_pack("{s:[]}", "approvals");
+    if (is_list(task))
+        approval->result =
+            json_pack("{s:[]}", task->verb == APM2_APPROVAL_LIST ? "approvals" : "policies");
 }
 
 bool apm2_call_approval(struct apm2_session *session, const struct apm2_approval_task *task,

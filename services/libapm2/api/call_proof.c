@@ -8,6 +8,7 @@
 #include "common/pure/base/text.h"
 #include "services/libapm2/api/call.h"
 #include "services/libapm2/confirm/proof_fetch.h"
+#include "common/platform/json/json_show.h"
 
 #define PROOF_TIMEOUT_MS 10000u
 #define NONCE_BYTES 16u
@@ -134,7 +135,7 @@ bool apm2_proof_verify(const struct apm2_cluster *cluster, const struct apm2_pro
     bool is_valid = cause == NULL;
 
     if (is_valid && ret_json != NULL) {
-        *ret_json = json_dumps(report, JSON_COMPACT);
+        *ret_json = json_show(report, JSON_COMPACT);
         MUST(*ret_json != NULL);
     } else if (!is_valid && ret_detail != NULL) {
         (void)snprintf(ret_detail->error, sizeof(ret_detail->error), "%s", cause);

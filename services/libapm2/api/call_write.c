@@ -14,6 +14,7 @@
 struct write {
     char *request_id;
     json_t *step;                /* NULL: the event is built in */
+    bool is_from_cache;          /* the step was encoded without asking for its definition */
     struct step_address address; /* borrows from `step` */
     char *expected;              /* what REVISION_MISMATCH means here; NULL: no more than that */
 };
@@ -82,6 +83,23 @@ static void take_definition(struct apm2_call *call)
         call_end(call, &why);
 }
 
+/* The type was retired or changed incompatibly. A request id stays tied to its first outcome. */
+static bool asks_anew(struct apm2_call *call)
+{
+    struct write *write = write_of(call);
+
+    if (!write->is_from_cache || write->request_id != NULL ||
+        (!request_had(call->request, OUTCOME_UNKNOWN_SCHEMA) &&
+         !request_had(call->request, OUTCOME_BAD_PAYLOAD)))
+        return false;
+    write->is_from_cache = false;
+    known_types_forget(&call->task.engine->cluster->types, &write->address);
+    request_free(&call->request);
+    call->request =
+        quorum_request(&call->task, "definitions", known_types_question(&write->address));
+    return true;
+}
+
 static void advance(struct apm2_call *call, uint64_t now_ms)
 {
     (void)now_ms;
@@ -89,7 +107,7 @@ static void advance(struct apm2_call *call, uint64_t now_ms)
         return;
     if (call->request->verb != NULL)
         take_definition(call);
-    else
+    else if (!asks_anew(call))
         end_with_outcome(call);
 }
 
@@ -141,6 +159,7 @@ static struct apm2_call *start_step(struct apm2_session *session, json_t *json,
     struct apm2_event *event = step_event(session->engine->cluster, json, NULL);
     write_of(call)->step = json;
     write_of(call)->address = address;
+    write_of(call)->is_from_cache = event != NULL;
     if (event != NULL)
         send_event(call, event);
     else

@@ -1,8 +1,8 @@
 /*
  * known_types - the definitions that a cluster's steps are encoded with.
  *
- * A newer version accepts all that an older one does, so one that is out of date can only refuse
- * too much. The caller then asks the validators again. Zeroed: none is known.
+ * One that is out of date may refuse a step, or make one that the validators refuse.
+ * The caller then asks the validators again. Zeroed: none is known.
  */
 #ifndef APM2_LIBAPM2_KNOWN_TYPES_H
 #define APM2_LIBAPM2_KNOWN_TYPES_H

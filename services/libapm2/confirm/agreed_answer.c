@@ -9,6 +9,7 @@
 #include "common/pure/read/vouched.h"
 #include "services/libapm2/cluster/cluster.h"
 #include "services/libapm2/base/failure.h"
+#include "common/platform/json/json_show.h"
 
 /* What each validator has at one place of its answer; NULL: nothing. */
 struct versions {
@@ -186,7 +187,7 @@ static char *merge_answers(const struct read_rule *rule, const struct agreeing *
     for (uint32_t i = 0; i < agreeing->n; i++)
         answers.of[i] = answer_read(agreeing->statements[i].text);
     json_t *merged = merge_object(&merging, &answers, false);
-    char *text = json_dumps(merged, JSON_COMPACT);
+    char *text = json_show(merged, JSON_COMPACT);
     MUST(text != NULL);
     json_decref(merged);
     for (uint32_t i = 0; i < agreeing->n; i++)

@@ -10,6 +10,7 @@
 #include "common/pure/base/must.h"
 #include "common/pure/base/utf8.h"
 #include "services/libapm2/cluster/cluster.h"
+#include "common/platform/json/json_show.h"
 
 #define N_TEXTS 5u
 /* A byte of a typed value can be the six characters of "false,". */
@@ -88,7 +89,7 @@ static void add_hex(struct buf *json, const char *name, const uint8_t bytes[APM2
 /* Consumes the value. */
 static void add_json(struct buf *json, const char *name, json_t *value)
 {
-    char *text = json_dumps(value, JSON_COMPACT | JSON_ENCODE_ANY);
+    char *text = json_show(value, JSON_COMPACT);
 
     MUST(text != NULL);
     (void)buf_printf(json, ",\"%s\":%s", name, text);

@@ -9,6 +9,7 @@
 #include "common/pure/event/outcome.h"
 #include "common/pure/stream/stream_entry.h"
 #include "services/libapm2/confirm/object_copy.h"
+#include "common/platform/json/json_show.h"
 
 /* A record's event is the only part without a small bound, and is below a MiB even if escaped. */
 #define JSON_LINE_BYTES_MAX (4u * MIB)
@@ -70,7 +71,7 @@ static void put_flag(struct watch_item *item, const char *name, bool is_set)
 /* NULL is left out. */
 static void put_json(struct watch_item *item, const char *name, const json_t *value)
 {
-    char *text = json_dumps(value, JSON_COMPACT | JSON_ENCODE_ANY);
+    char *text = json_show(value, JSON_COMPACT);
 
     if (text != NULL)
         (void)buf_text(put_name(item, name), text);

@@ -188,15 +188,23 @@ class Console(Case):
         request = {"action": action, "reason": "release \u202e1.2"}
         named = {"id": self.one.post("approvals/request", policy="deploy", request=request)["id"]}
         self.shows("td[data-label=Approvals]", " 0 of 2")
-        voters[0].post("approvals/approve", **named)
+        command("key", "name", voters[0].get("caller")["key"], "Zoë <b>")
+        voters[0].post("approvals/approve", **named, reason="geprüft")
         self.shows("td[data-label=Approvals]", " 1 of 2")
         self.look("approvals")
         self.browser.click("td a")
         self.contains("pre", f"./deploy 2.1 '{MARKUP}'")
+        self.shows("td[data-label=Approver] bdi", "Zoë <b>")
+        self.assertIn("geprüft", self.browser.texts("td[data-label=Reason]"))
         self.look("approval")
         self.type_command("Print it")
         voters[1].post("approvals/approve", **named)
         self.shows("[data-key=State] dd", "approved")
+        large = '{"action": {"n": 9007199254740993}}'
+        command("object", "step", "deploy/n", "AdjudicationRequested", large)
+        self.open("object?name=deploy/n")
+        self.contains(".timeline .what", str(2**53 + 1))
+        self.contains(".timeline .when", "AdjudicationRequested by ")
 
         self.open("proposals")
         command("governance", "set-parameter", "reads_open=0")

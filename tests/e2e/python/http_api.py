@@ -270,12 +270,28 @@ class Approvals(Case):
         second, third = (asker.post("approvals/request", **wish)["id"] for _ in range(2))
         self.assertEqual(voters[0].post("approvals/deny", id=second)["no"], 1)
         self.assertEqual(asker.post("approvals/withdraw", id=third)["state"], "withdrawn")
+        self.assertEqual(asker.get("approvals", state="used")["count"], 1)
+        withdrawn = asker.get("objects", state="withdrawn")["objects"]
+        self.assertEqual([one["name"] for one in withdrawn], [third])
         page = asker.get("approvals", all=True, limit=2)
         rest = asker.get("approvals", all=True, after=page["next"])
         ids = [row["id"] for row in page["approvals"] + rest["approvals"]]
         self.assertEqual(ids, sorted([request["id"], second, third]))
         self.assertNotIn(third, [row["id"] for row in asker.get("approvals")["approvals"]])
         self.assertEqual(self.caller("stranger").get("approvals", all=True)["count"], 0)
+
+        key = voters[0].get("caller")["key"]
+        command("key", "name", key, "Zoë")
+        self.assertEqual(asker.get("key", key=key)["name"], "Zoë")
+        (policy,) = asker.get("policies")["policies"]
+        self.assertIn("Zoë", [voter.get("name") for voter in policy["voters"]])
+        named = {"id": asker.post("approvals/request", **wish)["id"]}
+        for voter in voters:
+            voter.post("approvals/approve", **named)
+        self.assertEqual(voters[1].post("approvals/retract", **named)["state"], "pending")
+        voters[1].post("approvals/approve", **named)
+        cancelled = voters[0].post("approvals/cancel", **named, reason="no")["cancelled_by"]
+        self.assertEqual(cancelled, {"key": key, "name": "Zoë", "reason": "no"})
 
     def test_proposals_are_those_of_the_command(self):
         command("governance", "set-parameter", "reads_open=0")

@@ -3,6 +3,8 @@
 #include "common/platform/schema/definition_json.h"
 #include "tests/whole/system/disk.h"
 #include "tests/whole/workloads/worker.h"
+#include "common/platform/schema/definition_file.h"
+#include "common/pure/base/hash.h"
 
 static bool register_type(struct worker *worker, const char *name,
                           const struct definition_options *options)
@@ -31,6 +33,53 @@ static void expect_state(struct worker *worker, const char *name, const char *st
         (object == NULL || object->revision != revision || strcmp(object->state, state) != 0))
         violation("linearizable", "%s is not %s at revision %" PRIu64, name, state, revision);
     free(object);
+}
+
+static bool define(struct worker *worker, const char *prefix, bool is_retired, struct hash *digest)
+{
+    json_t *json = json_pack("{s:s, s:b, s:{s:{s:s, s:{s:[{s:[s]}, {s:[s]}]}}}}", "type", "u",
+                             "retired", is_retired, "steps", "u.Noted", "to", "none", "payload",
+                             "oneOf", "required", "a", "required", "b");
+    struct definition *definition = NULL;
+    struct buf fields;
+
+    MUST(definition_of_json(json, NULL, &definition, NULL) == APM_OK);
+    buf_init(&fields, KIB);
+    if (is_retired)
+        buf_text(&fields, phrase("'replaces':'%s',", hash_to_text(digest).text).text);
+    buf_text(&fields, phrase("'resource':'%s','definition':'", prefix).text);
+    buf_hex(&fields, definition_bytes(definition));
+    buf_char(&fields, '"');
+    *digest = definition_digest(definition_bytes(definition));
+    json_decref(json);
+    definition_free(definition);
+    const bool is_ok = worker_apply(worker, "SchemaDefined", buf_str(&fields),
+                                    "UNKNOWN_TYPE REJECTED SCHEMA_FULL " NO_ROOM);
+    buf_release(&fields);
+    return is_ok;
+}
+
+/* A type with a union is registered, used and retired. Rules 3 refuse the first of these. */
+static void step_short_lived_type(struct worker *worker)
+{
+    const struct phrase prefix = phrase("u/%s/", unique_name().text);
+    const struct apm2_step step = {.size = sizeof(step),
+                                   .event = "u.Noted",
+                                   .name = prefix.text,
+                                   .payload = "{\"a\":1}",
+                                   .timeout_ms = draw_timeout_ms()};
+    struct hash digest;
+    uint64_t revision;
+
+    if (define(worker, prefix.text, false, &digest) &&
+        worker_note(worker, step.event,
+                    apm2_object_step(worker->session, &step, &revision, &worker->detail),
+                    NO_ROOM) &&
+        define(worker, prefix.text, true, &digest) &&
+        worker_note(worker, step.event,
+                    apm2_object_step(worker->session, &step, &revision, &worker->detail),
+                    "UNKNOWN_TYPE NOT_FOUND"))
+        violation("true answers", "the retired type of %s takes a step", prefix.text);
 }
 
 void step_work_item(struct worker *worker)
@@ -73,6 +122,8 @@ void step_work_item(struct worker *worker)
         (void)worker_apply(worker, "WorkOpened",
                            phrase("'resource':'%s-b','data':{'title':'dry'}", name.text).text,
                            NO_ROOM);
+    if (!worker->has_failed && one_in(4))
+        step_short_lived_type(worker);
 }
 
 /* ---- approvals: the administrator's key approves ---- */
@@ -82,8 +133,8 @@ void step_work_item(struct worker *worker)
 static bool do_task(struct worker *worker, struct apm2_session *session,
                     struct apm2_approval_task task, const char *refusals)
 {
-    static const char *const verbs[] = {"get",  "list", "request", "approve",
-                                        "deny", "use",  "withdraw"};
+    static const char *const verbs[] = {"get", "list",     "request", "approve", "deny",
+                                        "use", "withdraw", "retract", "cancel",  "policies"};
 
     task.timeout_ms = draw_timeout_ms();
     return worker_await(
@@ -114,6 +165,12 @@ static void decide_and_use(struct worker *worker, const json_t *request, bool ma
     task.verb = n_uses_left > 0 ? APM2_APPROVAL_APPROVE : APM2_APPROVAL_DENY;
     if (!vote(worker, task, may_lapse ? too_late : ""))
         return;
+    if (n_uses_left > 0 && !may_lapse && one_in(3)) {
+        task.verb = one_in(2) ? APM2_APPROVAL_RETRACT : APM2_APPROVAL_CANCEL;
+        if (!vote(worker, task, "REJECTED")) /* under rules 3 */
+            return;
+        n_uses_left = 0;
+    }
     task.verb = APM2_APPROVAL_USE;
     while (do_task(worker, worker->session, task, may_lapse || n_uses_left == 0 ? too_late : ""))
         if (n_uses_left-- == 0)

@@ -55,7 +55,7 @@ export async function* lines(path, query, signal) {
     for (let chunk = await reader.read(); !chunk.done; chunk = await reader.read()) {
       const texts = (rest + chunk.value).split("\n");
       rest = texts.pop();
-      for (const line of texts.map((text) => JSON.parse(text))) {
+      for (const line of texts.map((text) => JSON.parse(text, keepLargeIntegers))) {
         if (line.notice === "error") throw new Failure(200, line.error);
         yield line;
       }

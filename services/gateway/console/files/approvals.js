@@ -5,10 +5,12 @@ import { actions, command, quote } from "./command.js";
 import { el } from "./dom.js";
 import * as parts from "./parts.js";
 
-const { badge, facts, key, link, mono, quiet, section, table, when } = parts;
+const { badge, facts, link, mono, person, quiet, section, table, when } = parts;
 
 const TONES = { pending: "warn", approved: "good", ended: "quiet" };
 const SUMMARY_LENGTH = 120;
+// Revocations, names and consents change no object, so the pages are also loaded this often.
+const STANDING_MS = 10000;
 
 // Read before the requests, so that a watch from there misses no change of them.
 async function nextRevision(query, signal) {
@@ -36,6 +38,44 @@ function summaryOf(request) {
   return mono(parts.shorten(text, SUMMARY_LENGTH).replace(/[\n\t]/g, " "));
 }
 
+function requesterOf({ requester, requester_name: name }) {
+  return person({ key: requester, name });
+}
+
+function people(all) {
+  return all.map((one) => el("div", {}, person(one), one.revoked && [" ", badge("revoked", "bad")]));
+}
+
+function differenceOf({ path, old, new: now }) {
+  const shown = (value) => (value === undefined ? "nothing" : JSON.stringify(value));
+  return el("div", {}, mono(`${path}: ${shown(old)} → ${shown(now)}`));
+}
+
+function changeCard({ policy, need }, { digest, proposer, consents, changes, breaks = [] }) {
+  const consent = command("approval approve-policy", [policy], { digest, key: "approver.pem" });
+  return section(
+    `Pending change ${digest.slice(0, 12)} of the policy ${policy}`,
+    facts(
+      proposer && ["Proposed by", person(proposer)],
+      ["Consents", [`${consents.length} of ${need}`, people(consents)]],
+      ["Changes", changes?.map(differenceOf) ?? quiet("shown once somebody asks for it")],
+      breaks.length > 0 && ["Breaks", breaks.map((text) => el("div", {}, text))],
+    ),
+    changes && actions(["Consent to it", consent]),
+  );
+}
+
+function policiesOf({ policies }) {
+  const summary = ({ policy, need, voters, retired }) => [
+    `${policy}: ${need} of ${voters.length}${retired ? ", retired" : ""}`,
+    people(voters),
+  ];
+  return [
+    policies.map((policy) => policy.pending.map((change) => changeCard(policy, change))),
+    policies.length > 0 && section("Policies", facts(...policies.map(summary))),
+  ];
+}
+
 export const approvals = {
   tab: "approvals",
   title: () => "Approvals",
@@ -45,29 +85,35 @@ export const approvals = {
   isSearchable: true,
 
   async load({ params, signal }) {
-    const { prefix, after, all } = params;
+    const { prefix, after, all, state } = params;
     const from = await nextRevision({ prefix }, signal);
-    const query = { prefix, after, all: all && true, limit: parts.PAGE_ROWS };
-    const page = await get("approvals", query, signal);
+    const query = { prefix, after, state, all: all && true, limit: parts.PAGE_ROWS };
+    const [page, policies] = await Promise.all([
+      get("approvals", query, signal),
+      get("policies", {}, signal),
+    ]);
     const rows = table(page.approvals, (approval) => approval.id, {
       Request: ({ id }) => link("approval", id, parts.shorten(id, id.lastIndexOf("/") + 9)),
       "Asks for": ({ request }) => summaryOf(request),
-      State: ({ state, stage }) => badge(state, TONES[stage]),
+      Requester: requesterOf,
+      State: (row) => parts.stateFilter("approvals", prefix, row.state, TONES[row.stage]),
       Approvals: votes,
       Expires: (row) =>
         row.stage !== "ended" && row.lapses_ms > 0 ? when(row.lapses_ms) : quiet("–"),
     });
     const toggle = parts.address("approvals", { prefix, all: all ? undefined : "yes" });
+    const noun = all ? "request" : `${state ?? "open"} request`;
     const run = `${command("approval run", [], { policy: "POLICY" })} -- COMMAND`;
     return {
       content: [
         parts.paged(
-          { view: "approvals", params, page, noun: [all ? "request" : "open request"] },
+          { view: "approvals", params, page, noun: [noun] },
           page.approvals.length > 0 ? rows : parts.nothingFound(params, "Nothing waits"),
         ),
         parts.note(
           el("a", { href: toggle }, all ? "Show only open requests" : "Show ended requests too"),
         ),
+        policiesOf(policies),
         section(
           "Commands",
           actions(
@@ -76,7 +122,7 @@ export const approvals = {
           ),
         ),
       ],
-      watch: ["watch/objects", { prefix, from }],
+      watch: ["watch/objects", { prefix, from, for_ms: STANDING_MS }],
     };
   },
 };
@@ -86,8 +132,10 @@ export const approvals = {
 function approversOf({ approvers }) {
   const vote = { yes: badge("approved", "good"), no: badge("denied", "bad") };
   return table(approvers, (approver) => approver.key, {
-    Key: (approver) => mono(approver.key),
-    Vote: (approver) => vote[approver.vote]?.cloneNode(true) ?? quiet("none"),
+    Approver: (approver) => people([approver]),
+    Vote: (approver) =>
+      vote[approver.vote]?.cloneNode(true) ?? quiet(approver.retracted ? "taken back" : "none"),
+    Reason: (approver) => el("bdi", {}, approver.reason),
   });
 }
 
@@ -97,6 +145,8 @@ function requestActions({ id, stage, digest }) {
   return actions(
     stage === "pending" && ["Approve it", command("approval approve", [id], vote)],
     stage === "pending" && ["Deny it", command("approval deny", [id], vote)],
+    stage !== "ended" && ["Take your yes back", command("approval retract", [id], vote)],
+    stage === "approved" && ["Cancel it", command("approval cancel", [id], vote)],
     stage !== "ended" && ["Withdraw it, as its requester", command("approval withdraw", [id])],
     ["Print it", command("approval show", [id])],
   );
@@ -123,16 +173,21 @@ export const approval = {
               found.policy,
             ),
           ],
-          ["Requester", key(found.requester)],
+          ["Requester", requesterOf(found)],
+          found.cancelled_by && [
+            "Cancelled by",
+            [person(found.cancelled_by), " ", el("bdi", {}, found.cancelled_by.reason)],
+          ],
           found.stage !== "ended" && found.lapses_ms > 0 && ["Expires", when(found.lapses_ms)],
           ["History", link("object", name, "all its changes")],
         ),
         asked !== undefined && section("The command that is to run", el("pre", {}, asked)),
         section("The whole request", parts.json(found.request)),
         section("Approvers", approversOf(found)),
+        found.reasons_missing && parts.note("The reasons of some votes could not be read."),
         section("Commands", requestActions(found)),
       ],
-      watch: ["watch/object", { name, from }],
+      watch: ["watch/object", { name, from, for_ms: STANDING_MS }],
     };
   },
 };

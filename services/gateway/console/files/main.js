@@ -87,7 +87,7 @@ async function learnCaller(signal) {
 
 // Only the first item crosses the network, however busy the cluster is.
 async function untilChanged([path, query], signal) {
-  for await (const line of lines(path, { ...query, for_ms: REFRESH_MS }, signal)) {
+  for await (const line of lines(path, { for_ms: REFRESH_MS, ...query }, signal)) {
     if (line.notice === undefined) return;
     if (line.silent_ms <= SILENCE_MAX_MS) showLive("good", "Live");
     else showLive("warn", "No news from the validators");

@@ -1,6 +1,6 @@
 // The list of objects, and one object with its value and its history.
 
-import { find, get } from "./api.js";
+import { find, get, lines } from "./api.js";
 import { actions, command } from "./command.js";
 import { el } from "./dom.js";
 import { History } from "./history.js";
@@ -23,6 +23,14 @@ function stateOf({ state }) {
   return state !== undefined && [" ", badge(state, "lead")];
 }
 
+// The API filters each page by itself, so this goes on until one has a match.
+async function pageInState(query, signal) {
+  let page = { objects: [], next: query.after };
+  do page = await get("objects", { ...query, after: page.next, limit: 256 }, signal);
+  while (page.objects.length === 0 && page.next !== undefined);
+  return { ...page, count: page.objects.length };
+}
+
 export const objects = {
   tab: "objects",
   title: () => "Objects",
@@ -32,10 +40,15 @@ export const objects = {
   isSearchable: true,
 
   async load({ params, signal }) {
-    const { prefix, after } = params;
-    const page = await get("objects", { prefix, after, limit: parts.PAGE_ROWS }, signal);
+    const { prefix, after, state } = params;
+    const page = state
+      ? await pageInState({ prefix, after, state }, signal)
+      : await get("objects", { prefix, after, limit: parts.PAGE_ROWS }, signal);
     const rows = parts.table(page.objects, (object) => object.name, {
-      Name: (object) => [link("object", object.name), stateOf(object)],
+      Name: (object) => [
+        link("object", object.name),
+        object.state && [" ", parts.stateFilter("objects", prefix, object.state, "lead")],
+      ],
       Value: preview,
       Revision: (object) => object.revision,
       "Ends with": (object) => (object.lease ? link("lease", object.lease) : quiet("no lease")),
@@ -43,14 +56,14 @@ export const objects = {
     return {
       content: [
         parts.paged(
-          { view: "objects", params, page, noun: ["object"] },
+          { view: "objects", params, page, noun: [state ? `${state} object` : "object"] },
           page.objects.length > 0 ? rows : parts.nothingFound(params, "There are no objects"),
         ),
         section(
           "Commands",
           actions(
             ["Store a value", command("object put", [parts.example(params, "greeting"), "hello"])],
-            ["List these objects", command("object list", [], { prefix })],
+            ["List these objects", command("object list", [], { prefix, state })],
           ),
         ),
       ],
@@ -61,8 +74,23 @@ export const objects = {
 
 // ---- one object ----
 
+// Gives the changes of a typed object their steps and signers, which only its records have.
+async function addSigners(name, { history, names }, signal) {
+  const unread = history.items.filter((change) => !change.isRead);
+  if (unread.length === 0 || !history.items.some((change) => change.type)) return;
+  const query = { resource: name, from: unread[0].seq, follow: false };
+  for await (const { seq, type: step, actor: key } of lines("history", query, signal)) {
+    const change = unread.find((one) => one.seq === seq);
+    if (change === undefined || key === undefined) continue;
+    if (!names.has(key)) names.set(key, await get("key", { key }, signal).catch(() => ({ key })));
+    Object.assign(change, { step, signer: names.get(key) });
+  }
+  for (const change of unread) change.isRead = true;
+}
+
 function describe(change) {
-  const detail = `revision ${change.revision}`;
+  const by = change.signer && [" · ", mono(change.step), " by ", parts.person(change.signer)];
+  const detail = [`revision ${change.revision}`, by];
   if (change.change === "deleted") return { tone: "lead", title: "Deleted", detail };
   if (change.change === "expired") return { tone: "warn", title: "Expired", detail };
   const isNew = change.revision === change.created_revision;
@@ -108,6 +136,8 @@ export const object = {
   async load({ params: { name }, signal, state }) {
     state.history ??= new History("watch/object", { name });
     await state.history.advance(signal);
+    state.names ??= new Map();
+    await addSigners(name, state, signal);
     const [found, type] = await Promise.all([
       find("object", { name }, signal),
       find("type", { object: name }, signal),

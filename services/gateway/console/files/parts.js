@@ -73,8 +73,19 @@ export function key(hex) {
   return hex === caller.key ? [short, quiet(` (${caller.name})`)] : short;
 }
 
+// Anybody may have the same name, so the key's first digits always stand beside it.
+export function person({ key: hex, name }) {
+  if (name === undefined) return key(hex);
+  return [el("bdi", {}, name), " ", el("code", { title: hex }, `(${hex.slice(0, 12)})`)];
+}
+
+export function stateFilter(view, prefix, state, tone) {
+  const href = address(view, { prefix, state });
+  return el("a", { href, title: "Show only this state" }, badge(state, tone));
+}
+
 export function shorten(text, length) {
-  return text.length <= length ? text : `${text.slice(0, length)}…`;
+  return text.length <= length ? text : `${[...text].slice(0, length).join("")}…`;
 }
 
 export function json(value) {

@@ -7,7 +7,7 @@ import * as parts from "./parts.js";
 
 const { badge, facts, key, link, mono, quiet, section, table, when } = parts;
 
-const WATCH = ["watch/records", { types: ["SchemaRegistered"] }];
+const WATCH = ["watch/records", { types: ["SchemaRegistered", "SchemaDefined"] }];
 
 // [from, targets] for each state in which the step can be taken. "none" stands for no object.
 function movesOf({ moves, from = "none", to }) {
@@ -42,7 +42,7 @@ export const types = {
     const newest = all.filter((type) => type.newest).sort((a, b) => (a.prefix < b.prefix ? -1 : 1));
     const rows = table(newest, (type) => type.prefix, {
       Prefix: (type) => link("type", type.prefix),
-      Type: (type) => type.name,
+      Type: (type) => [type.name, type.retired && [" ", badge("retired", "warn")]],
       Version: (type) => type.version,
       Registered: (type) => when(type.registered_ms),
       By: (type) => key(type.registered_by),

@@ -11,6 +11,7 @@ from types import TracebackType
 from typing import TYPE_CHECKING, Any, TypeVar
 
 from . import _base, _values, _watch
+from ._approvals import Approvals
 from ._base import SESSION_NAMESPACE, BaseLease, BaseSession
 from ._errors import Closed, Error
 from ._handles import Call, Held
@@ -181,6 +182,11 @@ class Watch(_watch.BaseWatch):
 class Session(BaseSession):
     """A connection to the cluster as one actor. All threads may use it; for a process that was
     forked meanwhile it is closed, and the leases stay the parent's."""
+
+    @property
+    def approvals(self) -> Approvals:
+        """Requests that k of n keys approve."""
+        return Approvals(self, wait_for)
 
     @property
     def objects(self) -> Objects[Watch]:

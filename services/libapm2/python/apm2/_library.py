@@ -153,6 +153,23 @@ class Selection(Structure):
     ]
 
 
+class ApprovalTask(Structure):
+    _fields_ = [
+        ("verb", c_int),
+        ("space", c_char_p),
+        ("policy", c_char_p),
+        ("id", c_char_p),
+        ("payload", c_char_p),
+        ("ttl_ms", c_uint64),
+        ("needs_use", c_bool),
+        ("request_id", c_char_p),
+        ("reason", c_char_p),
+        ("digest", c_char_p),
+        ("includes_ended", c_bool),
+        ("timeout_ms", c_uint64),
+    ]
+
+
 _SLOT = POINTER(c_void_p)
 _RESULTS = [_SLOT, POINTER(Detail)]
 
@@ -175,6 +192,7 @@ _FUNCTIONS: dict[str, tuple[Any, list[Any]]] = {
     "apm2_call_proof": (c_bool, [c_void_p, POINTER(ProofOptions), *_RESULTS]),
     "apm2_call_change": (c_bool, [c_void_p, POINTER(Transaction), *_RESULTS]),
     "apm2_call_step": (c_bool, [c_void_p, POINTER(Step), *_RESULTS]),
+    "apm2_call_approval": (c_bool, [c_void_p, POINTER(ApprovalTask), *_RESULTS]),
     "apm2_call_list": (c_bool, [c_void_p, POINTER(Selection), *_RESULTS]),
     "apm2_call_revision": (c_uint64, [c_void_p]),
     "apm2_call_is_done": (c_bool, [c_void_p]),

@@ -354,10 +354,10 @@ class BaseObjects(Generic[_Watch]):
 
 
 def _blocking(
-    make: Callable[Concatenate[Requests, _P], Request[_T]],
-) -> Callable[Concatenate[BaseObjects[Any], _P], _T]:
+    make: Callable[Concatenate[Any, _P], Request[_T]],
+) -> Callable[Concatenate[Any, _P], _T]:
     @functools.wraps(make)
-    def method(self: BaseObjects[Any], /, *args: _P.args, **keywords: _P.kwargs) -> _T:
+    def method(self: Any, /, *args: _P.args, **keywords: _P.kwargs) -> _T:
         request = make(self._requests, *args, **keywords)
         with Call(self._session._link) as call:
             request.start(call)
@@ -368,10 +368,10 @@ def _blocking(
 
 
 def _awaitable(
-    make: Callable[Concatenate[Requests, _P], Request[_T]],
-) -> Callable[Concatenate[BaseObjects[Any], _P], Coroutine[Any, Any, _T]]:
+    make: Callable[Concatenate[Any, _P], Request[_T]],
+) -> Callable[Concatenate[Any, _P], Coroutine[Any, Any, _T]]:
     @functools.wraps(make)
-    async def method(self: BaseObjects[Any], /, *args: _P.args, **keywords: _P.kwargs) -> _T:
+    async def method(self: Any, /, *args: _P.args, **keywords: _P.kwargs) -> _T:
         request = make(self._requests, *args, **keywords)
         with Call(self._session._link) as call:
             request.start(call)

@@ -20,6 +20,7 @@ from types import TracebackType
 from typing import TYPE_CHECKING, Any, TypeVar
 
 from . import _base, _values, _waiting, _watch
+from ._approvals import AsyncApprovals
 from ._base import BaseLease, BaseSession
 from ._errors import Closed, Error
 from ._handles import Call, Closing, Held
@@ -267,6 +268,11 @@ class Watch(_watch.BaseWatch, _AsyncOnly):
 
 class Session(BaseSession, _AsyncOnly):
     """A connection to the cluster as one actor. It is not tied to one event loop."""
+
+    @property
+    def approvals(self) -> AsyncApprovals:
+        """Requests that k of n keys approve."""
+        return AsyncApprovals(self, _wait_for)
 
     @property
     def objects(self) -> AsyncObjects[Watch]:

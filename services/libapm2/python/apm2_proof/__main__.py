@@ -1,12 +1,12 @@
 """python3 -m apm2_proof: the same as `apm2 proof verify`, with the same exit codes."""
 
 import argparse
-import json
 import sys
 from typing import NoReturn
 
 from . import Genesis, GenesisError, NotValid, verify
 from ._document import FILE_BYTES_MAX
+from ._text import show
 
 _FAILED, _USAGE, _CONFIGURATION = 1, 64, 78
 
@@ -51,7 +51,8 @@ def main() -> int:
     except OSError as error:
         print(f"apm2_proof: {error.filename}: {error.strerror}", file=sys.stderr)
         return _FAILED
-    print(json.dumps(report, indent=2) if arguments.json else report["sentence"])
+    text = show(report, indent=2) if arguments.json else report["sentence"]
+    sys.stdout.buffer.write(f"{text}\n".encode(errors="replace"))
     return 0 if report["valid"] else _FAILED
 
 

@@ -1,6 +1,8 @@
 """Hashes, the fields of signed statements, and the MessagePack records of the chain."""
 
 import hashlib
+import math
+import struct
 from typing import Any
 
 
@@ -77,6 +79,23 @@ class Reader:
         if not 0 <= number <= limit or head(kind, number) != self._data[start : self._at]:
             raise Unreadable
         return number
+
+    def scalar(self) -> int | float | None:
+        """Null, or a number as a payload has it."""
+        if self.is_at("uint"):
+            return self.number("uint", 2**63 - 1)
+        tag = self._take(1)[0]
+        if tag == 0xC0 or tag >= 0xE0:
+            return None if tag == 0xC0 else tag - 256
+        if tag == 0xCB:
+            real: float = struct.unpack(">d", self._take(8))[0]
+            if math.isfinite(real) and not (real.is_integer() and -(2**63) <= real < 2**63):
+                return real
+        elif 0xD0 <= tag <= 0xD3:
+            number = int.from_bytes(self._take(1 << tag - 0xD0), "big", signed=True)
+            if number < -(32, 2**7, 2**15, 2**31)[tag - 0xD0]:
+                return number
+        raise Unreadable
 
     def binary(self, limit: int = 2**32) -> bytes:
         return self._take(self.number("bin", limit))

@@ -23,27 +23,31 @@ def _word(data: bytes) -> str:
 
 
 def _is_plain(data: bytes) -> bool:
-    return re.fullmatch(b"[ -~\n]*", data) is not None
+    is_utf8 = data.decode(errors="ignore").encode() == data
+    return is_utf8 and re.fullmatch(b"[ -~\n\x80-\xff]*", data) is not None
+
+
+def _name(data: bytes) -> str:
+    if 0 in data:
+        raise Unreadable
+    return data.decode()
 
 
 def _data(reader: Reader, depth: int = _DATA_DEPTH_MAX) -> Any:
-    """The data of a step or a typed object, if all verifiers print it alike."""
+    """The data of a step or a typed object."""
     if reader.is_at("str"):
-        text = reader.text()
-        if not _is_plain(text):
-            raise Unreadable
-        return text.decode()
+        return reader.text().decode()
     if reader.is_at("array") and depth > 0:
         return [_data(reader, depth - 1) for _ in range(reader.number("array", _DATA_ITEMS_MAX))]
     if reader.is_at("map") and depth > 0:
         n_members = reader.number("map", _DATA_ITEMS_MAX)
-        members = dict((_word(reader.text()), _data(reader, depth - 1)) for _ in range(n_members))
+        members = dict((_name(reader.text()), _data(reader, depth - 1)) for _ in range(n_members))
         if len(members) != n_members:
             raise Unreadable
         return members
     if reader.is_at("bool"):
         return reader.number("bool") == 1
-    return reader.number("uint", NUMBER_MAX)
+    return reader.scalar()
 
 
 def _value(reader: Reader) -> Any:

@@ -66,6 +66,10 @@ def _are_epochs(value: Any) -> bool:
     return isinstance(value, list) and all(is_hex(one) and len(one) % 2 == 0 for one in value)
 
 
+def _are_voters(value: Any) -> bool:
+    return isinstance(value, list) and len(value) <= 16 and all(map(_HASH, value))
+
+
 def _is_object(value: Any) -> bool:
     return isinstance(value, dict)
 
@@ -92,6 +96,12 @@ _OPTIONAL: dict[str, dict[str, Check]] = {
     "lease": {"lease": _word(256), "lease_id": _HASH},
     "type": {"type": _word(64)},
     "state": {"state": _word(64)},
+    "need": {
+        "requester": _HASH,
+        "need": lambda value: _number(16)(value) and value > 0,
+        "yes": _are_voters,
+        "no": _are_voters,
+    },
 }
 _HOLDER = {"holder": _word(128), "lease_id": _HASH, "token": _number(), "issued_ms": _TIME}
 _CERTIFICATE = {

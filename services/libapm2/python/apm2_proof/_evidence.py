@@ -55,6 +55,9 @@ def statement(proof: Object, own: Object) -> bytes:
         fields += _counted(claim.get("lease", "")) + bytes.fromhex(claim.get("lease_id", "0" * 64))
         fields += _counted(claim.get("type", ""), claim.get("state", ""))
         fields += u64(own["height"], own["time_ms"])
+        if "need" in claim:
+            fields += u64(claim["need"]) + bytes.fromhex(claim["requester"])
+            fields += _counted(*(bytes.fromhex("".join(claim[vote])) for vote in ("yes", "no")))
     else:
         records = records_of(proof)
         fields += u64(records.height, records.seq) + records.subject + u64(records.position)

@@ -1,10 +1,10 @@
 """The sentence that says what a valid proof proves."""
 
 import datetime
-import json
 
 from ._document import Object, outcomes_of
 from ._epochs import Epoch
+from ._text import show
 
 _QUOTED_BYTES_MAX = 600
 
@@ -33,11 +33,20 @@ def _object(claim: Object, content: Object) -> str:
     text += f"had revision {claim['revision']}" if claim["revision"] else "did not exist"
     if "state" in claim:
         text += f", the state {claim['state']}"
-    if "value" in content and len(json.dumps(content["value"])) <= _QUOTED_BYTES_MAX:
-        text += f" and the value {json.dumps(content['value'])}"
+    member = "data" if "need" in claim else "value"
+    if member in content and len(show(content[member]).encode()) <= _QUOTED_BYTES_MAX:
+        text += f" and the value {show(content[member])}"
     elif claim["revision"]:
         text += f" and a value with the digest {claim['value_digest']}"
-    return f"{text} at some time from {_time(claim['earliest_ms'])} to {_time(claim['latest_ms'])}"
+    text += f" at some time from {_time(claim['earliest_ms'])} to {_time(claim['latest_ms'])}"
+    return text + (_votes(claim) if "need" in claim else "")
+
+
+def _votes(claim: Object) -> str:
+    text = f", requested by {claim['requester']}"
+    text += f", with {len(claim['yes'])} of {claim['need']} approvals"
+    cast = [vote for vote in ("yes", "no") if claim[vote]]
+    return text + "".join(f", {vote} from {' and '.join(claim[vote])}" for vote in cast)
 
 
 def _event(content: Object) -> str:
@@ -46,8 +55,8 @@ def _event(content: Object) -> str:
     if "type" in event:
         words.append(event["type"])
     if "payload" in event:
-        payload = json.dumps(event["payload"], separators=(",", ":"))
-        words += [payload] if len(payload) <= _QUOTED_BYTES_MAX else []
+        payload = show(event["payload"])
+        words += [payload] if len(payload.encode()) <= _QUOTED_BYTES_MAX else []
     if "actor" in content:
         words.append(f"by actor {content['actor']}")
     return " ".join(words)

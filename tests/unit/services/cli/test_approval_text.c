@@ -5,6 +5,7 @@
 #include "common/platform/schema/definition_json.h"
 #include "services/libapm2/api/approval_policy.h"
 #include "tests/support/unit.h"
+#include "common/platform/schema/definition_file.h"
 
 static const struct {
     const char *request, *shown;
@@ -18,7 +19,7 @@ static const struct {
     {"{\"action\": {\"command\": [\"\\u001b[2K\\r\\u007f\"]}}",
      "action.command=$'\\x1b[2K\\x0d\\x7f'"},
     {"{\"action\": {\"command\": [\"p\\u0430y\\u202e\"]}}",
-     "action.command=$'p\\xd0\\xb0y\\xe2\\x80\\xae'"},
+     "action.command=$'p\xd0\xb0y\\xe2\\x80\\xae'"},
     {"{\"action\": {\"command\": [\"a   b\"]}}", "action.command=$'a \\x20\\x20b'"},
     {"{\"action\": {\"command\": [\"a\\u0000b\"]}}", "action.command=$'a\\x00b'"},
     {"{\"action\": {\"command\": [{\"hex\": \"61ff\"}]}}", "action.command=$'a\\xff'"},

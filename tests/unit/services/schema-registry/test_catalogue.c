@@ -7,6 +7,7 @@
 #include "common/platform/os/mem.h"
 #include "common/platform/schema/definition_json.h"
 #include "tests/support/unit.h"
+#include "common/platform/schema/definition_file.h"
 
 static struct catalogue catalogue;
 static struct definition *work;

@@ -8,6 +8,7 @@
 #include "common/pure/event/event.h"
 #include "common/pure/schema/value.h"
 #include "tests/support/unit.h"
+#include "common/platform/schema/definition_file.h"
 
 /* In this file's JSON, ' stands for ". */
 #define HEX62 "00000000000000000000000000000000000000000000000000000000000000"
@@ -107,7 +108,7 @@ static const char *const bad_definitions[][2] = {
           "'none'}}",
           MAKE),
      "states.a.lapse: cannot lead to a state that lapses with a lease"},
-    {FIELD("{'anyOf': []}"), "properties.v.anyOf: is not a supported keyword; use a list of types"},
+    {FIELD("{'anyOf': []}"), "properties.v.anyOf: must be a list of at least one"},
     {FIELD("{'format': 'email'}"), "format: is not a supported keyword"},
     {FIELD("'string'"), "properties.v: must be a schema"},
     {FIELD("{'type': 'text'}"), "v.type: must be object, array"},
@@ -117,23 +118,18 @@ static const char *const bad_definitions[][2] = {
     {FIELD("{'minLength': -1}"), "minLength: must be an integer"},
     {FIELD("{'maxItems': 1.5}"), "maxItems: must be an integer"},
     {FIELD("{'exclusiveMinimum': true}"), "exclusiveMinimum: must be a number"},
-    {FIELD("{'multipleOf': 0.01}"), "multipleOf: must be a positive integer"},
     {FIELD("{'multipleOf': 0}"), "multipleOf: must be a positive integer"},
     {FIELD("{'items': [true]}"), "items: must be one schema"},
     {FIELD("{'$schema': 'http://json-schema.org/draft-04/schema#'}"), "$schema: must name"},
-    {FIELD("{'pattern': 'a+'}"), "must begin with ^"},
-    {FIELD("{'pattern': '^a\\\\$'}"), "may follow a backslash"},
-    {FIELD("{'pattern': '^a|b$'}"), "groups and alternatives"},
-    {FIELD("{'pattern': '^.$'}"), "a dot is not supported"},
-    {FIELD("{'pattern': '^a+?$'}"), "out of place"},
-    {FIELD("{'pattern': '^[ab$'}"), "not closed"},
+    {FIELD("{'pattern': '^[ab$'}"), "ends within a class"},
     {FIELD("{'pattern': '^[b-a]$'}"), "a range must"},
-    {FIELD("{'pattern': '^[a-\\\\d]$'}"), "a range must"},
     {FIELD("{'pattern': '^a{2,1}$'}"), "a count must"},
-    {FIELD("{'pattern': '^a{4294967297}$'}"), "a count must"},
-    {FIELD("{'pattern': '^[ab]*c?a$'}"), "a part that repeats"},
-    {FIELD(ITEMS(ITEMS(ITEMS(ITEMS(ITEMS(ITEMS(ITEMS("{'type': 'null'}")))))))),
-     "at most 8 levels"},
+    {FIELD("{'pattern': '^a{4294967297}$'}"), "too many states"},
+    {FIELD("{'pattern': '(?<=a)b'}"), "look-behind"},
+    {FIELD("{'$ref': '#/$defs/a'}"), "v.$ref: must be"},
+    {"{'type': 't', '$defs': {'a': {'not': {'$ref': '#/$defs/a'}}}, 'steps': {'t.t': {'to': "
+     "'none'}}}",
+     "$defs.a.not.$ref: is a cyclic reference"},
     {VOTED("", "'t.Go': {'from': 'a'}"), "approvers: are listed, but no step"},
     {TYPE("'a': {'lapse': {'after': '1h', 'to': 'none'}}, 'yes': {}", MAKE ", " VOTE),
      "approvers: are required"},
@@ -166,6 +162,38 @@ START_TEST(a_bad_definition_is_refused_at_its_place)
 }
 END_TEST
 
+/* Frees it. */
+static void assert_only_extended(struct definition *definition)
+{
+    static struct definition_room room;
+
+    ck_assert_msg(definition != NULL, "%s", detail.text);
+    ck_assert(definition_is_extended(definition));
+    ck_assert_ptr_null(definition_read_basic(definition_bytes(definition), &room, NULL));
+    definition_free(definition);
+}
+
+START_TEST(the_basic_language_stays_as_it_was_released)
+{
+    static const char *const extended[] = {
+        FIELD("{'multipleOf': 0.01}"),
+        FIELD("{'pattern': 'a+'}"),
+        FIELD("{'pattern': '^a\\\\$'}"),
+        FIELD("{'pattern': '^a|b$'}"),
+        FIELD("{'pattern': '^.$'}"),
+        FIELD("{'pattern': '^a+?$'}"),
+        FIELD("{'pattern': '^[a-\\\\d]$'}"),
+        FIELD("{'pattern': '^[ab]*c?a$'}"),
+        FIELD(ITEMS(ITEMS(ITEMS(ITEMS(ITEMS(ITEMS(ITEMS("{'type': 'null'}")))))))),
+        FIELD("{'anyOf': [true]}"),
+        FIELD("{'minContains': 0}"),
+    };
+
+    for (size_t i = 0; i < N_ELEMENTS(extended); i++)
+        assert_only_extended(try_with(extended[i], NULL));
+}
+END_TEST
+
 /* `form` has a %s for n members, which `member` makes from their numbers. */
 static struct definition *try_many(const char *form, const char *member, uint32_t n)
 {
@@ -186,14 +214,18 @@ static struct definition *try_many(const char *form, const char *member, uint32_
 static const struct {
     const char *form, *member;
     uint32_t most;
-    const char *told;
+    const char *told; /* NULL: it is a limit of the basic language */
 } limits[] = {
     {TYPE("'a': {}, %s", MAKE), "'s#': {}", 15, "at most 16 states"},
     {TYPE("'a': {}", "%s"), "'t.#': {'to': 'a'}", 32, "at most 32 steps"},
-    {FIELD("{'properties': {%s}}"), "'#': {'$id': ''}", 510, "at most 512 schemas"},
-    {FIELD("{'enum': [%s]}"), "#", 2047, "at most 2048 entries"},
-    {FIELD("{'properties': {%s}}"), "'#': {'pattern': '^abcdefgh$'}", 32, "at most 256 parts"},
-    {FIELD("{'default': [%s]}"), "#", 5558, "takes more than 16384 bytes"},
+    {FIELD("{'properties': {%s}}"), "'#': {'$id': ''}", 510, NULL},
+    {FIELD("{'enum': [%s]}"), "#", 2047, NULL},
+    {FIELD("{'properties': {%s}}"), "'#': {'pattern': '^abcdefgh$'}", 32, NULL},
+    {FIELD("{'default': [%s]}"), "#", 5558, NULL},
+    {FIELD("{'properties': {%s}}"), "'#': {'not': false}", 2046, "at most 2048 schemas"},
+    {FIELD("{'enum': [%s]}"), "#", 8191, "at most 8192 entries"},
+    {FIELD("{'allOf': [%s]}"), "{'minimum': #}", 31, "checked 33 times"},
+    {FIELD("{'default': [%s]}"), "#", 16481, "takes more than 49152 bytes"},
 };
 
 START_TEST(each_limit_can_be_reached_but_not_passed)
@@ -201,10 +233,16 @@ START_TEST(each_limit_can_be_reached_but_not_passed)
     struct definition *largest = try_many(limits[_i].form, limits[_i].member, limits[_i].most);
 
     ck_assert_msg(largest != NULL, "%s", detail.text);
-    ck_assert_uint_le(definition_size(largest), DEFINITION_SIZE_OF(definition_bytes(largest).size));
+    ck_assert_uint_le(definition_size(largest), DEFINITION_SIZE_OF(definition_weight(largest)));
     ck_assert(definition_is_compatible(largest, largest, NULL));
-    ck_assert_ptr_null(try_many(limits[_i].form, limits[_i].member, limits[_i].most + 1));
-    assert_told(detail.text, limits[_i].told);
+    struct definition *larger = try_many(limits[_i].form, limits[_i].member, limits[_i].most + 1);
+    if (limits[_i].told == NULL) {
+        ck_assert(!definition_is_extended(largest));
+        assert_only_extended(larger);
+    } else {
+        ck_assert_ptr_null(larger);
+        assert_told(detail.text, limits[_i].told);
+    }
     definition_free(largest);
 }
 END_TEST
@@ -515,6 +553,7 @@ END_TEST
 
 UNIT_MAIN("definition", NULL, NULL, {
     tcase_add_test(tc, a_bad_definition_is_refused_at_its_place);
+    tcase_add_test(tc, the_basic_language_stays_as_it_was_released);
     tcase_add_loop_test(tc, each_limit_can_be_reached_but_not_passed, 0, N_ELEMENTS(limits));
     tcase_add_test(tc, a_comparison_has_bounded_work);
     tcase_add_test(tc, states_and_steps_are_read);

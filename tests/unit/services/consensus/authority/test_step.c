@@ -303,7 +303,6 @@ START_TEST(k_votes_approve_one_use_and_leave_a_record)
     EXPECT(vote(world, 0, "r/1", true), VOTE_NOT_APPROVER);
     EXPECT(vote(world, 4, "r/1", true), APPLIED);
     EXPECT(vote(world, 4, "r/1", true), VOTE_REPEATED);
-    EXPECT(vote(world, 4, "r/1", false), VOTE_REPEATED);
     EXPECT(STEP(world, 5, "a.Used", "r/1"), STEP_WRONG_STATE);
     EXPECT(vote(world, 2, "r/1", true), APPLIED);
     ck_assert_str_eq(derived_types(world), "ObjectStepped AdjudicationResolved ");

@@ -1,0 +1,45 @@
+#include "common/platform/schema/policy_json.h"
+
+#include <string.h>
+
+#include "common/platform/json/json_field.h"
+
+uint64_t policy_expiry_ms(const struct definition *definition)
+{
+    for (uint32_t i = 0; i < definition_n_steps(definition); i++) {
+        const struct definition_step step = definition_step(definition, i);
+        for (uint32_t state = 0; step.needs_approval && state < DEFINITION_NONE; state++)
+            if ((step.from & DEFINITION_BIT(state)) != 0)
+                return definition_state(definition, state).lapse_ms;
+    }
+    return 0;
+}
+
+json_t *policy_json(const char *prefix, const struct schema_row *row,
+                    const struct definition *definition)
+{
+    const struct definition_approvers approvers = definition_approvers(definition);
+    const size_t size = strlen(prefix);
+    json_t *keys = json_array();
+
+    for (uint32_t i = 0; i < approvers.n_keys; i++)
+        (void)json_array_append_new(keys, json_of_hex(approvers.keys[i].b, sizeof(struct key)));
+    return json_pack("{s:s%, s:s, s:s, s:I, s:i, s:o, s:I}", "policy", prefix,
+                     size > 1 && prefix[size - 1] == '/' ? size - 1 : size, "namespace", row->space,
+                     "type", row->type, "version", (json_int_t)row->version, "need",
+                     (int)approvers.need, "approvers", keys, "expires_after_ms",
+                     (json_int_t)policy_expiry_ms(definition));
+}
+
+json_t *policy_names_of(const json_t *answer)
+{
+    const json_t *list = json_object_get(answer, "key_names");
+    json_t *names = json_object();
+
+    for (size_t i = 0; i < json_array_size(list); i++) {
+        const json_t *named = json_array_get(list, i);
+        (void)json_object_set(names, json_string_value(json_object_get(named, "key")),
+                              json_object_get(named, "name"));
+    }
+    return names;
+}

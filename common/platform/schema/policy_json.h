@@ -1,0 +1,21 @@
+/*
+ * policy_json - a type with approvers as a policy, and the names of keys.
+ */
+#ifndef APM2_POLICY_JSON_H
+#define APM2_POLICY_JSON_H
+
+#include <jansson.h>
+
+#include "common/platform/schema/schema_row.h"
+#include "common/pure/schema/definition.h"
+
+/* How long a request waits for its approvers. */
+uint64_t policy_expiry_ms(const struct definition *definition);
+
+/* Both return a new reference. */
+json_t *policy_json(const char *prefix, const struct schema_row *row,
+                    const struct definition *definition);
+/* From an answer to the question `key_names`, which may be NULL: an object of names by key. */
+json_t *policy_names_of(const json_t *answer);
+
+#endif

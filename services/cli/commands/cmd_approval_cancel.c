@@ -1,0 +1,6 @@
+#include "services/cli/approval/approval_call.h"
+
+int cmd_approval_cancel(const struct invocation *invocation)
+{
+    return approval_vote_command(invocation, APM2_APPROVAL_CANCEL);
+}

@@ -1,0 +1,116 @@
+#include <stdio.h>
+#include <string.h>
+
+#include "common/platform/os/log.h"
+#include "common/platform/schema/definition_json.h"
+#include "common/pure/schema/policy_capability.h"
+#include "services/cli/cluster/list_objects.h"
+#include "services/cli/cluster/reading.h"
+#include "services/cli/output/output_json.h"
+#include "services/cli/output/output_text.h"
+#include "services/cli/schema/schema_choice.h"
+#include "services/cli/submit/actor_key.h"
+
+struct survey {
+    struct schema_source source;
+    json_t *voting; /* by namespace: its live capabilities to vote */
+    json_t *found;
+    struct command_error error;
+};
+
+static const json_t *voting_in(struct survey *survey, const char *space)
+{
+    if (json_object_get(survey->voting, space) != NULL)
+        return json_object_get(survey->voting, space);
+    json_t *args = json_pack("{s:s}", "namespace", space), *voting = json_array(), *page = NULL;
+    struct reading reading = {.invocation = survey->source.invocation,
+                              .request = {NULL, "capabilities", args}};
+
+    for (bool has_more = true;
+         has_more && reading_next(&reading, &page, &survey->error) == APM_OK;) {
+        const json_t *rows = json_object_get(page, "capabilities");
+        for (size_t i = 0; i < json_array_size(rows); i++) {
+            json_t *row = json_array_get(rows, i);
+            if (strcmp(json_text(row, "state"), "live") == 0 &&
+                policy_rights_are_for_voting(log_text(json_text(row, "rights"))))
+                (void)json_array_append(voting, row);
+        }
+        has_more = json_object_set(args, "cursor", json_object_get(page, "next")) == 0;
+        json_decref(page);
+    }
+    reading_end(&reading, NULL);
+    json_decref(args);
+    (void)json_object_set_new(survey->voting, space, voting);
+    return voting;
+}
+
+static bool has_capability(const json_t *voting, const char *key, const char *prefix)
+{
+    for (size_t i = 0; i < json_array_size(voting); i++) {
+        const char *own = json_text(json_array_get(voting, i), "resource_prefix");
+        if (strcmp(json_text(json_array_get(voting, i), "subject"), key) == 0 &&
+            strncmp(prefix, own, strlen(own)) == 0)
+            return true;
+    }
+    return false;
+}
+
+static void check_type(struct survey *survey, const struct schema_row *row)
+{
+    struct definition *definition = NULL;
+    char key[ACTOR_KEY_TEXT];
+
+    if (schema_source_definition(&survey->source, row, &definition, &survey->error) != APM_OK)
+        return;
+    const struct definition_approvers approvers = definition_approvers(definition);
+    for (uint32_t i = 0; i < approvers.n_keys; i++) {
+        actor_key_text(&approvers.keys[i], key);
+        if (!has_capability(voting_in(survey, row->space), key, row->prefix))
+            (void)json_array_append_new(survey->found,
+                                        json_pack("{s:s, s:s, s:s}", "namespace", row->space,
+                                                  "prefix", row->prefix, "key", key));
+    }
+    definition_free(definition);
+}
+
+static void report(const struct invocation *invocation, json_t *found, struct command_error *error)
+{
+    static const char *const columns[] = {"namespace", "prefix", "key"};
+    json_t *body = json_pack("{s:O}", "approvers", found);
+
+    if (say_is_json(invocation))
+        output_json(body);
+    else if (json_array_size(found) > 0)
+        list_objects_table(
+            &(struct object_list){.columns = columns, .n_columns = N_ELEMENTS(columns)}, found);
+    else
+        (void)printf("every approver has a capability to vote\n");
+    json_decref(body);
+    (void)fflush(stdout);
+    if (json_array_size(found) == 0)
+        return;
+    (void)command_fail(error, APM_ERR_FAILED,
+                       "these approvers have no capability to vote; unless they were revoked under "
+                       "version 4 of the rules, any other capability lets them vote");
+    command_hint(error, "remove each from its policy's approvers, or keep it with `apm2 approval "
+                        "policy POLICY --reinstate KEY`");
+}
+
+int cmd_approval_check(const struct invocation *invocation)
+{
+    struct survey survey = {.voting = json_object(), .found = json_array()};
+
+    survey.error.err = schema_source_read(invocation, &survey.source, &survey.error);
+    for (size_t i = 0; i < survey.source.n && survey.error.err == APM_OK; i++) {
+        const struct listed_schema *listed = &survey.source.list[i];
+        if (listed->row.is_registered && listed->is_newest && !listed->row.is_retired &&
+            schema_is_in_scope(invocation, &listed->row))
+            check_type(&survey, &listed->row);
+    }
+    if (survey.error.err == APM_OK)
+        report(invocation, survey.found, &survey.error);
+    schema_source_release(&survey.source);
+    json_decref(survey.voting);
+    json_decref(survey.found);
+    return say_error(invocation, &survey.error);
+}

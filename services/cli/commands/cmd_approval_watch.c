@@ -1,0 +1,186 @@
+#include <poll.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "common/platform/json/json_show.h"
+#include "common/platform/os/clock.h"
+#include "services/cli/approval/approval_call.h"
+#include "services/cli/approval/approval_text.h"
+#include "services/cli/cluster/read_session.h"
+#include "services/cli/line/parse_value.h"
+#include "services/cli/output/output_text.h"
+
+#define TICK_MS 250
+#define TIMEOUT_MS 30000u
+/* Everything is read again this often, also without news. */
+#define LOOK_MS 30000u
+#define RETRY_MS 2000u
+/* One for each policy that a namespace can have, and one for the changes of policies. */
+#define WATCHES_MAX 257u
+
+/* The watches only say when to read the list again, so one that fails loses nothing. */
+struct watcher {
+    const struct invocation *invocation;
+    struct read_session reading;
+    struct apm2_approval_task task;
+    json_t *told;    /* the digests of the requests that waited at the last look, by id */
+    json_t *watched; /* the prefixes that have a watch */
+    struct apm2_watch *watches[WATCHES_MAX];
+    uint32_t n_watches;
+};
+
+static void close_watches(struct watcher *watcher)
+{
+    while (watcher->n_watches > 0)
+        apm2_watch_close(&watcher->watches[--watcher->n_watches]);
+    (void)json_object_clear(watcher->watched);
+}
+
+/* False: the prefix has a watch already. */
+static bool add_watch(struct watcher *watcher, const char *prefix, const char *types)
+{
+    const struct apm2_watch_options options = {
+        .size = sizeof(options), .space = watcher->task.space, .prefix = prefix, .types = types};
+
+    if (json_object_get(watcher->watched, prefix) != NULL || watcher->n_watches == WATCHES_MAX)
+        return false;
+    if (apm2_watch_records(watcher->reading.session, &options,
+                           &watcher->watches[watcher->n_watches], NULL)) {
+        watcher->n_watches++;
+        (void)json_object_set_new(watcher->watched, prefix, json_true());
+    }
+    return true;
+}
+
+static void tell(const struct watcher *watcher, json_t *listed)
+{
+    struct apm2_approval_task task = watcher->task;
+    json_t *approval = NULL;
+    struct buf summary;
+
+    task.verb = APM2_APPROVAL_GET; /* only this has the reasons */
+    task.id = json_text(listed, "id");
+    if (json_u64(listed, "yes") + json_u64(listed, "no") == 0 ||
+        approval_call_in(watcher->reading.session, &task, &approval, &(struct command_error){0}) !=
+            APM_OK)
+        approval = json_incref(listed);
+    char *id = approval_id_word(approval);
+    buf_init(&summary, JSON_BYTES_MAX);
+    approval_request_summary(json_object_get(approval, "request"), &summary);
+    (void)json_object_set_new(
+        approval, "summary",
+        json_sprintf("%s asks for %s", approval_requester(approval).text, buf_str(&summary)));
+    if (say_is_json(watcher->invocation))
+        json_show_line(approval, stdout, JSON_COMPACT);
+    else
+        (void)printf("%s: %s\n", id, json_text(approval, "summary"));
+    (void)fflush(stdout);
+    buf_release(&summary);
+    free(id);
+    json_decref(approval);
+}
+
+static enum apm_err tell_new(struct watcher *watcher, struct command_error *error)
+{
+    json_t *body = NULL;
+
+    if (approval_call_in(watcher->reading.session, &watcher->task, &body, error) != APM_OK)
+        return error->err;
+    json_t *waiting = json_object(), *all = json_object_get(body, "approvals");
+    for (size_t i = 0; i < json_array_size(all); i++) {
+        json_t *approval = json_array_get(all, i), *digest = json_object_get(approval, "digest");
+        if (!json_flag(approval, "waits_for_me"))
+            continue;
+        (void)json_object_set(waiting, json_text(approval, "id"), digest);
+        if (!json_equal(json_object_get(watcher->told, json_text(approval, "id")), digest))
+            tell(watcher, approval);
+    }
+    json_decref(watcher->told);
+    watcher->told = waiting;
+    json_decref(body);
+    return APM_OK;
+}
+
+/* False: a watch is missing or has only just been opened, so news may have been missed. */
+static bool watch_policies(struct watcher *watcher)
+{
+    struct apm2_approval_task task = watcher->task;
+    json_t *body = NULL;
+    bool is_whole = !add_watch(watcher, "", "SchemaRegistered,SchemaDefined,CapabilityRevoked");
+
+    task.verb = APM2_APPROVAL_POLICIES;
+    is_whole &= approval_call_in(watcher->reading.session, &task, &body,
+                                 &(struct command_error){0}) == APM_OK;
+    const json_t *policies = json_object_get(body, "policies");
+    for (size_t i = 0; i < json_array_size(policies); i++)
+        is_whole &= !add_watch(watcher, json_text(json_array_get(policies, i), "prefix"), NULL);
+    json_decref(body);
+    return is_whole;
+}
+
+static bool has_news(struct watcher *watcher)
+{
+    const struct apm2_item *item = NULL;
+    bool has_item = false;
+
+    for (uint32_t i = 0; i < watcher->n_watches; i += item == NULL) {
+        if (!apm2_watch_next(watcher->watches[i], 0, &item, NULL)) {
+            close_watches(watcher);
+            return true;
+        }
+        has_item |= item != NULL;
+    }
+    return has_item;
+}
+
+/* False: nobody reads the output any more. */
+static bool await_news(struct watcher *watcher, uint64_t longest_ms)
+{
+    const uint64_t until_ms = clock_mono_ms() + longest_ms;
+    struct pollfd out = {.fd = STDOUT_FILENO};
+
+    do {
+        if (poll(&out, 1, TICK_MS) > 0 || ferror(stdout) != 0)
+            return false;
+    } while (!has_news(watcher) && clock_mono_ms() < until_ms);
+    return true;
+}
+
+static void follow(struct watcher *watcher, struct command_error *error)
+{
+    bool is_out = false;
+
+    while (await_news(watcher, !is_out && watch_policies(watcher) ? LOOK_MS : RETRY_MS)) {
+        const enum apm_err err = tell_new(watcher, error);
+        if (err == APM_ERR_DENIED || err == APM_ERR_NOT_FOUND || err == APM_ERR_CORRUPT)
+            return;
+        if (is_out != (err != APM_OK))
+            (void)fprintf(stderr, "apm2: the cluster %s\n",
+                          is_out ? "answers again" : "does not answer; still trying");
+        is_out = err != APM_OK;
+        *error = (struct command_error){0};
+    }
+}
+
+int cmd_approval_watch(const struct invocation *invocation)
+{
+    struct watcher watcher = {.invocation = invocation,
+                              .task = {.verb = APM2_APPROVAL_LIST,
+                                       .space = invocation->option[OPTION_namespace],
+                                       .policy = invocation->option[OPTION_policy]},
+                              .watched = json_object()};
+    struct command_error error = {0};
+    struct cluster cluster;
+
+    if (parse_timeout(invocation, TIMEOUT_MS, &watcher.task.timeout_ms, &error) == APM_OK &&
+        cluster_open(invocation, &cluster, &error) == APM_OK &&
+        read_session_open(invocation, &cluster, NULL, &watcher.reading, &error) == APM_OK &&
+        tell_new(&watcher, &error) == APM_OK && !has_option(invocation, OPTION_once))
+        follow(&watcher, &error);
+    close_watches(&watcher);
+    read_session_close(&watcher.reading);
+    json_decref(watcher.told);
+    json_decref(watcher.watched);
+    return say_error(invocation, &error);
+}

@@ -1,0 +1,55 @@
+#include <stdio.h>
+
+#include "common/platform/schema/definition_json.h"
+#include "services/cli/approval/policy_command.h"
+#include "services/cli/line/confirm.h"
+#include "services/cli/output/output_json.h"
+
+static enum apm_err make_retired(struct schema_change *change, struct command_error *error)
+{
+    struct error_detail detail = {""};
+    json_t *json = definition_json(change->present);
+
+    (void)json_object_set_new(json, "retired", json_true());
+    const enum apm_err err = definition_of_json(json, NULL, &change->wanted, &detail);
+    json_decref(json);
+    return err == APM_OK ? APM_OK : command_fail(error, err, "%s", detail.text);
+}
+
+static void print(const struct schema_change *change)
+{
+    const struct invocation *invocation = change->writer.invocation;
+    const bool is_free = change->present == NULL;
+    json_t *json = json_pack("{s:s, s:s, s:s, s:I, s:b, s:b}", "prefix", change->prefix,
+                             "namespace", change->row.space, "type", change->row.type, "version",
+                             (json_int_t)change->row.version, "changed", !change->is_unchanged,
+                             "free", is_free);
+
+    if (say_is_json(invocation))
+        output_json(json);
+    else if (is_free)
+        (void)printf("%s is retired, and the prefix %s is free\n", change->row.type,
+                     change->prefix);
+    else
+        (void)printf("%s is retired; the prefix %s is free once its objects have lapsed or `apm2 "
+                     "object delete` has removed them\n",
+                     change->row.type, change->prefix);
+    json_decref(json);
+}
+
+int cmd_schema_retire(const struct invocation *invocation)
+{
+    struct command_error error = {0};
+    struct policy_change policy;
+    struct schema_change *change = &policy.change;
+
+    if (policy_change_open_existing(invocation, &policy, &error) == APM_OK &&
+        make_retired(change, &error) == APM_OK &&
+        confirm(invocation, "The type will get no new objects, and its objects can then be deleted",
+                &error) == APM_OK &&
+        schema_change_register(change, &error) == APM_OK)
+        print(change);
+    if (change->is_proposed)
+        schema_change_ask_approvers(change, &error);
+    return schema_change_close(change, &error);
+}

@@ -1,0 +1,21 @@
+/*
+ * key_naming - gives keys the names that a command line has for them.
+ */
+#ifndef APM2_KEY_NAMING_H
+#define APM2_KEY_NAMING_H
+
+#include "services/cli/object/object_write.h"
+
+/* An empty name removes the key's name. */
+WARN_UNUSED enum apm_err key_naming_give(struct object_writer *writer, const struct key *key,
+                                         struct span name, struct command_error *ret_error);
+
+/* For each --approver and --requester: its NAME=, or for a nameless key the name of its file. The
+ * command's main work is done by then, so a failure is only a warning. */
+void key_naming_of_options(struct object_writer *writer);
+
+/* Submits a grant, and then gives --name to --grantee. Consumes the payload; returns the exit code.
+ */
+int key_naming_grant(const struct invocation *invocation, const char *type, json_t *payload);
+
+#endif

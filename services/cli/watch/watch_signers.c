@@ -1,0 +1,69 @@
+#include "services/cli/watch/watch_signers.h"
+
+#include "common/platform/json/json_show.h"
+#include "common/platform/schema/step_json.h"
+#include "services/cli/cluster/key_names.h"
+#include "services/cli/output/output_text.h"
+#include "services/libapm2/apm2_command.h"
+
+static bool begin(struct watch_signers *signers, const struct apm2_item *change)
+{
+    char from[24];
+    const struct apm2_watch_options options = {
+        .size = sizeof(options),
+        .space = signers->invocation->option[OPTION_namespace],
+        .resource = change->object->name,
+        .from = from,
+        .lag_max_ms = APM2_FOREVER,
+        .is_stale = has_option(signers->invocation, OPTION_stale)};
+
+    (void)snprintf(from, sizeof(from), "%llu", (unsigned long long)change->seq);
+    signers->names = key_names_read(signers->invocation);
+    return apm2_watch_records(signers->session, &options, &signers->records, NULL);
+}
+
+/* NULL: it did not come in time, or the watch has failed. */
+static json_t *record_of(struct watch_signers *signers, const struct apm2_item *change)
+{
+    const struct apm2_item *item = NULL;
+
+    if (signers->names == NULL)
+        signers->has_failed = !begin(signers, change);
+    while (!signers->has_failed) {
+        signers->has_failed =
+            !apm2_watch_next(signers->records, signers->timeout_ms, &item, NULL) || item == NULL;
+        if (signers->has_failed)
+            (void)fputs("apm2: note: the signers of the following changes could not be read\n",
+                        stderr);
+        else if (item->seq == change->seq)
+            return json_loads(item->json, JSON_ALLOW_NUL, NULL);
+    }
+    return NULL;
+}
+
+char *watch_signers_add(struct watch_signers *signers, const struct apm2_item *change)
+{
+    json_t *json = json_loads(change->json, JSON_ALLOW_NUL, NULL);
+    json_t *record = change->kind == APM2_ITEM_PUT || change->kind == APM2_ITEM_DELETED
+                         ? record_of(signers, change)
+                         : NULL;
+
+    if (record != NULL && step_json_is_step(record))
+        (void)json_object_set(json, "step", json_object_get(record, "type"));
+    (void)json_object_set(
+        json, "vote",
+        json_object_get(json_object_get(json_object_get(record, "event"), "payload"), "vote"));
+    (void)json_object_set(json, "signer", json_object_get(record, "actor"));
+    (void)json_object_set(json, "signer_name",
+                          json_object_get(signers->names, json_text(record, "actor")));
+    char *text = json_show(json, JSON_COMPACT);
+    json_decref(record);
+    json_decref(json);
+    return text;
+}
+
+void watch_signers_release(struct watch_signers *signers)
+{
+    apm2_watch_close(&signers->records);
+    json_decref(signers->names);
+}

@@ -1,0 +1,31 @@
+/*
+ * key_name - the names that people see beside keys.
+ *
+ * Pure; private to this directory. A name decides nothing, and outlasts its key's capabilities, so
+ * that history stays readable. A key can name neither itself nor, by way of a grant, a stranger.
+ */
+#ifndef APM2_AUTHORITY_KEY_NAME_H
+#define APM2_AUTHORITY_KEY_NAME_H
+
+#include "services/consensus/authority/state.h"
+
+/* In one namespace. A root's child, with all below it, may give as many as it leaves free. */
+#define KEY_NAMES_MAX 1024u
+
+struct named_key {
+    struct key key, named_by;
+    uint64_t branch; /* as in struct type_origin */
+    uint32_t size;
+    uint8_t name[EVENT_KEY_NAME_MAX];
+};
+
+struct key_names {
+    uint32_t n;
+    struct named_key all[KEY_NAMES_MAX];
+};
+
+enum outcome key_name(const struct act *act);
+/* The outcome that it would have. Changes nothing. */
+enum outcome key_name_judge(const struct act *act);
+
+#endif

@@ -1,0 +1,34 @@
+/*
+ * seat - which of a type's approvers still have a vote.
+ *
+ * Pure; private to this directory. An approver's seat rests on its capability to vote, and is
+ * vacant once that has ended in any way. Nothing is done at that moment: whoever counts votes looks
+ * at the capability. Seats follow from registrations and grants, so they add nothing to the root.
+ * Under rules 3 all are SEAT_LISTED, which is never vacant.
+ */
+#ifndef APM2_AUTHORITY_SEAT_H
+#define APM2_AUTHORITY_SEAT_H
+
+#include "services/consensus/authority/type.h"
+
+/* The seat that counts for approver `i` of the version: that of the newest one, if it lists the
+ * key. */
+const struct approver_seat *seat_in_force(const struct type_version *version, uint32_t i);
+/* Of the approvers in `bits`, those whose seats are held, and have been since `revision`. */
+uint32_t seats_held(const struct authority *authority, const struct type_version *version,
+                    uint32_t bits, uint64_t revision);
+#define SEATS_ALL 0xffffu
+#define SEATS_NOW UINT64_MAX
+
+/* A new version takes the seats over from the last one, and finds them for new approvers. */
+void seats_assign(const struct act *act, struct type_version *version);
+/* Rules 4 begin. */
+void seats_assign_all(struct authority *authority);
+/* The act has made this capability. */
+void seats_note_grant(const struct act *act, struct span id);
+/* The act's signer votes or consents as approver `i` of the newest version. */
+void seat_note_use(const struct act *act, struct type *type, uint32_t i);
+/* May the act's signer register a version for this name? */
+bool seat_is_owner(const struct act *act, struct span name);
+
+#endif

@@ -1,0 +1,102 @@
+/* Policies with their approvers and pending changes, and the names of keys. */
+#include <string.h>
+
+#include "services/gateway/native/job.h"
+#include "services/gateway/native/operations.h"
+#include "services/gateway/native/shapes.h"
+
+#define TAG "Approvals"
+
+static const struct shape shape_person = OBJECT_OF(
+    "NamedKey", MUST_HAVE("key", shape_hash, "A public key."),
+    MAY_HAVE("name", shape_text, "Its name. Show it with the key's first digits."),
+    MAY_HAVE("named_by", shape_hash, "From /v1/key: the key that gave the name."),
+    MAY_HAVE("revoked", shape_flag, "Of a voter: it can no longer vote."),
+    MAY_HAVE("capability", shape_text, "Of a voter: the capability that its vote rests on."));
+static const struct shape shape_people = ARRAY_OF(shape_person, 0, 0);
+static const struct shape shape_keys = ARRAY_OF(shape_hash, 0, 0);
+static const struct shape shape_breaks = ARRAY_OF(shape_text, 0, 0);
+static const struct shape shape_differences = ARRAY_OF(shape_any_object, 0, 0);
+static const struct shape shape_change =
+    OBJECT_OF("PolicyChange", MUST_HAVE("digest", shape_hash, "Of the next version."),
+              MUST_HAVE("consents", shape_people, "The approvers who agree."),
+              MAY_HAVE("proposer", shape_person, "The key that asked for it."),
+              MAY_HAVE("changes", shape_differences,
+                       "Each with `path`, `old` and `new`, if it was proposed."),
+              MAY_HAVE("breaks", shape_breaks, "What it would no longer accept."));
+static const struct shape shape_changes = ARRAY_OF(shape_change, 0, 0);
+static const struct shape shape_policy = OBJECT_OF(
+    "Policy", MUST_HAVE("policy", shape_text, "Its name."),
+    MUST_HAVE("namespace", shape_text, "Its namespace."),
+    MUST_HAVE("prefix", shape_text, "Of its requests."), MUST_HAVE("type", shape_text, "Its type."),
+    MUST_HAVE("version", shape_number, "The version in force."),
+    MUST_HAVE("need", shape_number, "How many approvers decide a request or a change."),
+    MUST_HAVE("approvers", shape_keys, "The listed keys."),
+    MUST_HAVE("voters", shape_people, "The same with their names and standing."),
+    MUST_HAVE("expires_after_ms", shape_number, "How long a request waits."),
+    MUST_HAVE("retired", shape_flag, "It takes no new requests."),
+    MUST_HAVE("pending", shape_changes, "The changes that wait for consent."));
+
+static void on_policies(struct job *job, struct apm2_call *call)
+{
+    json_t *answer = job_json_of(job, call);
+
+    if (answer == NULL)
+        return;
+    json_t *policies = json_object_get(answer, "policies");
+    for (size_t i = json_array_size(policies); i-- > 0;)
+        if (!caller_covers(job->caller, json_string_value(json_object_get(
+                                            json_array_get(policies, i), "prefix"))))
+            (void)json_array_remove(policies, i);
+    job_answer(job, answer);
+}
+
+static void list_policies(struct job *job)
+{
+    const struct apm2_approval_task task = {.verb = APM2_APPROVAL_POLICIES,
+                                            .timeout_ms = job->timeout_ms};
+
+    job_await(job, apm2_call_approval(job->session, &task, &job->call, &job->why), on_policies);
+}
+
+static const struct shape shape_policies = ARRAY_OF(shape_policy, 0, 0);
+static const struct shape policies_output = OBJECT_OF(
+    "Policies", MUST_HAVE("policies", shape_policies, "Those below the caller's prefix."));
+
+const struct operation op_policy_list = {
+    .id = "listPolicies",
+    .tag = TAG,
+    .summary = "List the policies with their approvers and pending changes",
+    .input = &shape_nothing,
+    .output = &policies_output,
+    .run = list_policies,
+};
+
+static void on_name(struct job *job, struct apm2_call *call)
+{
+    json_t *answer = job_json_of(job, call);
+
+    if (answer == NULL)
+        return;
+    json_t *named = json_array_get(json_object_get(answer, "key_names"), 0);
+    job_answer(job, named != NULL ? json_incref(named)
+                                  : json_pack("{s:s}", "key", job_text(job, "key")));
+    json_decref(answer);
+}
+
+static void get_name(struct job *job)
+{
+    job_ask(job, "key_names", json_pack("{s:s}", "key", job_text(job, "key")), on_name);
+}
+
+static const struct shape name_input =
+    OBJECT_OF(NULL, MUST_HAVE("key", shape_hash, "A public key."));
+
+const struct operation op_key_name = {
+    .id = "getKeyName",
+    .tag = TAG,
+    .summary = "Show the name of a key, if it has one",
+    .input = &name_input,
+    .output = &shape_person,
+    .run = get_name,
+};

@@ -1,0 +1,94 @@
+#include "services/libapm2/api/approval_ballots.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+
+#include "common/platform/json/json_field.h"
+#include "common/platform/schema/value_json.h"
+#include "common/pure/event/outcome.h"
+#include "common/pure/schema/value.h"
+#include "common/pure/step/step.h"
+#include "services/libapm2/base/io.h"
+#include "services/libapm2/base/timing.h"
+#include "services/libapm2/watch/channel.h"
+
+#define READ_MS 4000u
+
+static void take_record(json_t *all, struct span bytes, const struct apm2_object *request,
+                        uint64_t offset)
+{
+    struct wire_stream_record record;
+    struct step_envelope envelope;
+    struct wire_event event;
+
+    if (wire_decode_as(WIRE_stream_record, bytes, &record) != WIRE_OK ||
+        record.code != OUTCOME_APPLIED || offset + record.position >= request->revision ||
+        wire_decode_as(WIRE_event, record.event, &event) != WIRE_OK ||
+        step_envelope_decode(event.payload, &envelope).verdict != PAYLOAD_OK ||
+        envelope.vote == STEP_VOTE_NONE)
+        return;
+    const struct span reason = value_member(step_data(&envelope), "reason");
+    json_t *key = json_of_hex(record.actor.b, sizeof(record.actor.b));
+    json_t *ballot = json_pack(
+        "{s:o, s:s, s:o*}", "key", key, "vote", step_vote_name(envelope.vote), "reason",
+        reason.size > 0 && value_kind(reason) == READER_STR ? json_of_value(reason) : NULL);
+    (void)json_object_set(all, json_string_value(key), ballot);
+    (void)json_object_set_new(all, "last", ballot);
+}
+
+static struct subscription *subscribe(struct task *owner, const char *space,
+                                      const struct apm2_object *request)
+{
+    struct subscription_plan plan = {
+        .kind = STREAM_RECORDS,
+        .from = {.epoch = owner->engine->cluster->epoch, .next = request->created_revision - 1},
+        .skips_pruned = true,
+        .end = UINT64_MAX,
+        .lag_max_ms = APM2_FOREVER};
+
+    (void)snprintf(plan.space, sizeof(plan.space), "%s", space);
+    (void)snprintf(plan.name, sizeof(plan.name), "%s", request->name);
+    return subscription_new(owner, &plan);
+}
+
+bool approval_ballots_read(struct approval_ballots *ballots, struct task *owner, const char *space,
+                           const struct apm2_object *request, uint64_t deadline_ms)
+{
+    const uint64_t now_ms = io_now_ms();
+    struct taken_item item;
+
+    if (ballots->all == NULL) {
+        ballots->all = json_object();
+        ballots->subscription = subscribe(owner, space, request);
+        ballots->until_ms = now_ms + earlier_ms(READ_MS + engine_allowance_ms(owner->engine),
+                                                (later_ms(deadline_ms, now_ms) - now_ms) / 2);
+    }
+    struct subscription *subscription = ballots->subscription;
+    if (subscription == NULL)
+        return true;
+    while (subscription_take(subscription, &item)) {
+        if (item.cursor.offset + item.cursor.next == request->created_revision)
+            ballots->has_first = true;
+        take_record(ballots->all, span_of(item.bytes, item.size), request, item.cursor.offset);
+        free(item.bytes);
+    }
+    const bool is_complete =
+        subscription->has_begun && subscription_revision(subscription) >= request->revision;
+    if (!is_complete && !subscription_has_failed(subscription) && now_ms < ballots->until_ms) {
+        if (subscription->has_begun && subscription->hurry_revision == 0)
+            channel_hurry(subscription, request->revision);
+        task_at(owner, ballots->until_ms);
+        return false;
+    }
+    if (!is_complete || !ballots->has_first)
+        (void)json_object_set_new(ballots->all, "missing", json_true());
+    subscription_free(&ballots->subscription);
+    return true;
+}
+
+void approval_ballots_release(struct approval_ballots *ballots)
+{
+    subscription_free(&ballots->subscription);
+    json_decref(ballots->all);
+    ballots->all = NULL;
+}

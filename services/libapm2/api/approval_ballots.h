@@ -1,0 +1,29 @@
+/*
+ * approval_ballots - the votes on one request with their reasons, which only the ledger has.
+ *
+ * All functions need the engine's mutex. The owner is run when there is news.
+ */
+#ifndef APM2_APPROVAL_BALLOTS_H
+#define APM2_APPROVAL_BALLOTS_H
+
+#include <jansson.h>
+
+#include "services/libapm2/apm2_objects.h"
+#include "services/libapm2/watch/subscription.h"
+
+/* Zeroed at first. */
+struct approval_ballots {
+    struct subscription *subscription;
+    uint64_t until_ms;
+    bool has_first; /* the request's own record has come, so none is pruned */
+    /* By key in hex: its last {"key", "vote", "reason"}. "last" is the last of all, and "missing"
+     * is set if records were pruned or did not come in time. */
+    json_t *all;
+};
+
+/* False: call it again in the owner's next step. It gives up shortly before `deadline_ms`. */
+bool approval_ballots_read(struct approval_ballots *ballots, struct task *owner, const char *space,
+                           const struct apm2_object *request, uint64_t deadline_ms);
+void approval_ballots_release(struct approval_ballots *ballots);
+
+#endif

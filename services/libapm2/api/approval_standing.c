@@ -1,0 +1,81 @@
+/* A policy as JSON, with what the validators say of its approvers and of proposed versions. */
+#include <stdlib.h>
+
+#include "common/platform/json/json_field.h"
+#include "common/platform/schema/definition_diff.h"
+#include "common/platform/schema/definition_json.h"
+#include "common/platform/schema/policy_json.h"
+#include "services/libapm2/api/approval_view.h"
+
+static json_t *person(json_t *key, const json_t *names)
+{
+    return json_pack("{s:O, s:O*}", "key", key, "name",
+                     json_object_get(names, json_string_value(key)));
+}
+
+static bool is_open(const json_t *offer, uint64_t wall_ms)
+{
+    return json_integer_value(json_object_get(offer, "expires_ms")) > (json_int_t)wall_ms;
+}
+
+/* The element of `pending` for the digest of a proposal or a consent. It is added if necessary. */
+static json_t *change_for(json_t *pending, const json_t *offer)
+{
+    json_t *digest = json_object_get(offer, "digest");
+
+    for (size_t i = 0; i < json_array_size(pending); i++)
+        if (json_equal(json_object_get(json_array_get(pending, i), "digest"), digest))
+            return json_array_get(pending, i);
+    json_t *change = json_pack("{s:O, s:[]}", "digest", digest, "consents");
+    (void)json_array_append_new(pending, change);
+    return change;
+}
+
+static void add_content(const struct policy_version *version, json_t *change)
+{
+    const json_t *payload = json_object_get(json_object_get(version->proposal, "event"), "payload");
+    struct schema_row row = {.size =
+                                 json_string_length(json_object_get(payload, "definition")) / 2};
+    struct definition *proposed = NULL;
+
+    (void)json_field_hex(change, "digest", sizeof(row.digest.b), row.digest.b);
+    uint8_t *bytes = schema_row_take_definition(&row, payload);
+    if (bytes != NULL && definition_of_bytes(span_of(bytes, row.size), &proposed, NULL) == APM_OK)
+        (void)json_object_update_new(
+            change,
+            json_pack("{s:o, s:o}", "changes", definition_diff(version->definition, proposed),
+                      "breaks", definition_breaks(version->definition, proposed)));
+    definition_free(proposed);
+    free(bytes);
+}
+
+json_t *policy_version_json(const struct policy_version *version, const json_t *names,
+                            uint64_t wall_ms)
+{
+    const json_t *proposal = json_object_get(version->standing, "proposal");
+    json_t *json = policy_json(version->row.prefix, &version->row, version->definition);
+    json_t *keys = json_object_get(json, "approvers"), *voters = json_array(),
+           *pending = json_array();
+
+    if (is_open(proposal, wall_ms)) {
+        json_t *change = change_for(pending, proposal);
+        (void)json_object_set_new(change, "proposer",
+                                  person(json_object_get(proposal, "proposer"), names));
+        add_content(version, change);
+    }
+    for (size_t i = 0; i < json_array_size(keys); i++) {
+        const json_t *seat = json_array_get(json_object_get(version->standing, "approvers"), i);
+        const json_t *consent = json_object_get(seat, "consent");
+        json_t *voter = person(json_array_get(keys, i), names);
+        if (is_open(consent, wall_ms))
+            (void)json_array_append_new(json_object_get(change_for(pending, consent), "consents"),
+                                        json_copy(voter));
+        (void)json_object_set(voter, "revoked", json_object_get(seat, "revoked"));
+        (void)json_object_set(voter, "capability", json_object_get(seat, "capability"));
+        (void)json_array_append_new(voters, voter);
+    }
+    (void)json_object_update_new(
+        json, json_pack("{s:s, s:b, s:o, s:o}", "prefix", version->row.prefix, "retired",
+                        version->row.is_retired, "voters", voters, "pending", pending));
+    return json;
+}
