@@ -87,6 +87,7 @@ declare -A arguments=(
     ["approval withdraw"]="none/1"
     ["approval retract"]="none/1"
     ["approval cancel"]="none/1"
+    ["approval watch"]="--once"
     ["schema retire"]="none"
     ["approval approve-policy"]="none --need 1"
     ["observe put"]="{} --kind Test"
