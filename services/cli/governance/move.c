@@ -10,6 +10,8 @@
 #include "services/cli/governance/ask_inviter.h"
 #include "services/cli/governance/new_card.h"
 #include "services/cli/governance/take_up.h"
+#include "services/cli/governance/validator_rows.h"
+#include "services/cli/output/output_text.h"
 
 /* A start, the visits of the others, and the node's first signatures. */
 #define AWAIT_MS 15000u
@@ -152,6 +154,32 @@ static void await(const struct move *move)
     }
 }
 
+/* A node shows its card only to validators that it does not hear. Those that still reach it at its
+ * old address, as after a change of name, would go on giving that address to clients. */
+static void tell_all(const struct invocation *invocation, const struct move *move)
+{
+    struct command_error ignored = {0};
+    json_t *rows = NULL;
+
+    if (validator_rows_read(invocation, &rows, &ignored) != APM_OK)
+        return;
+    for (size_t i = 0; i < json_array_size(rows); i++) {
+        const json_t *row = json_array_get(rows, i);
+        const struct card *card = find_card(move, json_text(row, "id"));
+        if (card == NULL || json_flag(row, "self"))
+            continue;
+        struct token other = {.client_port = card->client_port,
+                              .curve = card->services[CARD_CONSENSUS].curve};
+        (void)snprintf(other.address, sizeof(other.address), "%s", json_text(row, "address"));
+        if (tell(move, &other, &ignored) != APM_OK)
+            (void)fprintf(
+                stderr,
+                "%s was not told. If the old address stays alive, repeat this once %s runs\n",
+                card->id, card->id);
+    }
+    json_decref(rows);
+}
+
 int move_run(const struct invocation *invocation)
 {
     struct command_error error = {0};
@@ -169,8 +197,10 @@ int move_run(const struct invocation *invocation)
     (void)fflush(stdout);
     for (uint32_t i = 0; err == APM_OK && i < move->n_others; i++)
         err = tell(move, &move->others[i], &error);
-    if (err == APM_OK)
+    if (err == APM_OK) {
         await(move);
+        tell_all(invocation, move);
+    }
     conf_destroy(&move->conf);
     free(move);
     return err == APM_OK ? 0 : say_error(invocation, &error);
