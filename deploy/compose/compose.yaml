@@ -62,6 +62,7 @@ services:
     volumes: ["n1-run:/run/apm2", "n1-data:/var/lib/apm2"]
     tmpfs: [/tmp]
     stop_signal: SIGINT
+    cpu_shares: 4096
     healthcheck: {<<: *health, test: [CMD, pg_isready, -q, -h, /run/apm2]}
   n1-prepare: # keys, once, and the tables of this version; waits for the database
     <<: *service
@@ -100,6 +101,7 @@ services:
       n1-prepare: {condition: service_completed_successfully}
       genesis: {condition: service_completed_successfully}
     healthcheck: {<<: *health, test: [CMD, http-ok, "9471", /livez]}
+    cpu_shares: 4096 # on a busy machine, votes go first
   n1-anti-entropy:
     <<: *service
     command: [follow-node, services, start-service, anti-entropy]
@@ -193,6 +195,7 @@ services:
     volumes: ["n2-run:/run/apm2", "n2-data:/var/lib/apm2"]
     tmpfs: [/tmp]
     stop_signal: SIGINT
+    cpu_shares: 4096
     healthcheck: {<<: *health, test: [CMD, pg_isready, -q, -h, /run/apm2]}
   n2-prepare: # keys, once, and the tables of this version; waits for the database
     <<: *service
@@ -231,6 +234,7 @@ services:
       n2-prepare: {condition: service_completed_successfully}
       genesis: {condition: service_completed_successfully}
     healthcheck: {<<: *health, test: [CMD, http-ok, "9471", /livez]}
+    cpu_shares: 4096 # on a busy machine, votes go first
   n2-anti-entropy:
     <<: *service
     command: [follow-node, services, start-service, anti-entropy]
@@ -324,6 +328,7 @@ services:
     volumes: ["n3-run:/run/apm2", "n3-data:/var/lib/apm2"]
     tmpfs: [/tmp]
     stop_signal: SIGINT
+    cpu_shares: 4096
     healthcheck: {<<: *health, test: [CMD, pg_isready, -q, -h, /run/apm2]}
   n3-prepare: # keys, once, and the tables of this version; waits for the database
     <<: *service
@@ -362,6 +367,7 @@ services:
       n3-prepare: {condition: service_completed_successfully}
       genesis: {condition: service_completed_successfully}
     healthcheck: {<<: *health, test: [CMD, http-ok, "9471", /livez]}
+    cpu_shares: 4096 # on a busy machine, votes go first
   n3-anti-entropy:
     <<: *service
     command: [follow-node, services, start-service, anti-entropy]
@@ -455,6 +461,7 @@ services:
     volumes: ["n4-run:/run/apm2", "n4-data:/var/lib/apm2"]
     tmpfs: [/tmp]
     stop_signal: SIGINT
+    cpu_shares: 4096
     healthcheck: {<<: *health, test: [CMD, pg_isready, -q, -h, /run/apm2]}
   n4-prepare: # keys, once, and the tables of this version; waits for the database
     <<: *service
@@ -493,6 +500,7 @@ services:
       n4-prepare: {condition: service_completed_successfully}
       genesis: {condition: service_completed_successfully}
     healthcheck: {<<: *health, test: [CMD, http-ok, "9471", /livez]}
+    cpu_shares: 4096 # on a busy machine, votes go first
   n4-anti-entropy:
     <<: *service
     command: [follow-node, services, start-service, anti-entropy]

@@ -99,9 +99,9 @@ def version() -> str:
 
 
 def judge_client(log: str) -> None:
-    *lines, last = log.splitlines()
-    found = json.loads(last)
-    note(f"{found['writes']} writes, longest pause {found['pause']:.2f} s {' '.join(lines[1:])}")
+    found = json.loads(log.splitlines()[-1])
+    note(f"{found['writes']} writes, longest pause {found['pause']:.2f} s, "
+         f"load average {os.getloadavg()[0]:.0f}")
     expect(found["writes"] > 0 and not found["lost"] and not found["errors"], f"client: {found}")
 
 
