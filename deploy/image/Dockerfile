@@ -64,6 +64,8 @@ RUN mkdir -p /etc/postgresql-common/createcluster.d \
     # A third of the image, for compiling queries, which no session of ours does.
     && rm -rf /usr/lib/x86_64-linux-gnu/libLLVM* /usr/lib/llvm* /usr/lib/postgresql/15/lib/llvmjit* \
         /usr/lib/postgresql/15/lib/bitcode
+# In Kubernetes, only a folder beneath it is mounted, and the user may be in any group.
+RUN chmod o+x /var/lib/apm2
 COPY deploy/image/follow-node deploy/image/start-postgres /usr/local/bin/
 ENV PATH=/usr/lib/postgresql/15/bin:$PATH PGUSER=apm2
 USER 901
