@@ -83,7 +83,8 @@ cli_sources = files(
   'commands/cmd_dev_restart.c', 'commands/cmd_dev_status.c', 'commands/cmd_dev_up.c',
   'commands/cmd_doctor.c', 'commands/cmd_event_get.c', 'commands/cmd_event_submit.c',
   'commands/cmd_gateway_add.c', 'commands/cmd_gateway_list.c', 'commands/cmd_gateway_revoke.c',
-  'commands/cmd_gateway_rotate.c',
+  'commands/cmd_gateway_rotate.c', 'commands/cmd_gateway_renew.c', 'commands/cmd_etcd_import.c',
+  'etcd/import_copy.c', 'etcd/import_snapshot.c', 'etcd/import_source.c',
   'commands/cmd_fence_run.c', 'commands/cmd_help.c',
   'commands/cmd_key_list.c', 'commands/cmd_key_new.c', 'commands/cmd_key_public.c',
   'commands/cmd_key_rotate.c',
@@ -105,7 +106,7 @@ cli_sources = files(
   'commands/cmd_top.c', 'commands/cmd_version.c',
 )
 
-cli_deps = [apm2_client_dep, platform_dep, pq, jansson]
+cli_deps = [apm2_client_dep, platform_dep, pq, jansson, ssl]
 cli_core = static_library('cli_core', cli_sources,
   c_args: ['-DAPM2_VERSION="' + meson.project_version() + '"'],
   c_pch: precompiled, override_options: lightly_optimised,

@@ -4,7 +4,7 @@
 /* Of the mempool's bytes; always room for one bundle. */
 static uint64_t part_of(uint64_t bytes, uint32_t n)
 {
-    return bytes / n > BUNDLE_BYTES_MAX ? bytes / n : BUNDLE_BYTES_MAX;
+    return bytes / n > LARGE_BUNDLE_BYTES_MAX ? bytes / n : LARGE_BUNDLE_BYTES_MAX;
 }
 
 /* In larger sets the validators' parts overlap, or they would not hold a block. */

@@ -23,6 +23,7 @@ authority_sources = files(
   'authority/name_order.c', 'authority/object.c', 'authority/object_cells.c',
   'authority/object_codec.c', 'authority/object_lease.c', 'authority/object_query.c',
   'authority/object_share.c', 'authority/object_write.c',
+  'authority/object_range.c', 'authority/lease_grace.c',
   'authority/step_admit.c', 'authority/step_explain.c', 'authority/step_lapse.c',
   'authority/step_take.c', 'authority/step_vote.c', 'authority/type.c', 'authority/type_codec.c',
   'authority/type_query.c', 'authority/type_register.c', 'authority/typed.c',

@@ -482,6 +482,9 @@ struct apm2_item {
     const struct apm2_object *object; /* NULL for FREE, LISTED and END */
     uint64_t revision;                /* for FREE and LISTED: the namespace's */
     uint32_t n_following;             /* items of the same transaction, which have arrived */
+    /* Of a change of an object. If it is above `revision`, that revision comes in several parts,
+     * and `n_following` counts within one. All have come once apm2_watch_revision is this high. */
+    uint64_t complete_at;
 };
 
 /* Waits up to `wait_ms` for the next item, which is valid until the next call; with 0 it does not

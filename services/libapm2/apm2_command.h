@@ -207,4 +207,21 @@ struct apm2_watch_progress {
 };
 struct apm2_watch_progress apm2_watch_progress(struct apm2_watch *watch);
 
+struct apm2_transaction;
+struct object_edits;
+
+/* As apm2_call_change, with these edits in place of the transaction's lists. */
+bool apm2_call_edits(struct apm2_session *session, const struct apm2_transaction *transaction,
+                     const struct object_edits *edits, struct apm2_call **ret_call,
+                     struct apm2_error_detail *ret_detail);
+
+/* The transaction as an event for apm2_call_submit, in the session's namespace. NULL: refused. */
+struct apm2_event *apm2_transaction_event(struct apm2_session *session,
+                                          const struct apm2_transaction *transaction,
+                                          struct apm2_error_detail *ret_detail);
+
+/* The watch's changes of objects get no `json`, `seq` and `cursor`, which saves most of their cost.
+ */
+void apm2_watch_make_bare(struct apm2_watch *watch);
+
 #endif

@@ -2,7 +2,7 @@
  * apm2_objects - named values with revisions, and the steps of registered types.
  *
  *     apm2_object_put, apm2_object_get, apm2_object_delete   one object
- *     apm2_objects_change   up to 16 objects, if all expected revisions hold
+ *     apm2_objects_change   up to 128 objects, if all expected revisions hold
  *     apm2_objects_list     a prefix or a range, as of one revision
  *     apm2_watch_objects    their changes, or their history
  *     apm2_object_step      a step of a type that `apm2 schema register` has put in force
@@ -26,8 +26,13 @@
 extern "C" {
 #endif
 
+/* The limits of rules 3, under which a name has at most 512 characters. */
 #define APM2_VALUE_BYTES_MAX 32768
 #define APM2_CHANGES_MAX 16
+/* The limits from rules 4 on. A name has at most 1,792 characters. */
+#define APM2_LARGE_VALUE_BYTES_MAX 1572864
+#define APM2_LARGE_CHANGES_MAX 128
+#define APM2_RANGE_OBJECTS_MAX 16384
 
 /* Where a revision is expected: the write has no condition. */
 #define APM2_ANY_REVISION UINT64_MAX
@@ -67,8 +72,17 @@ struct apm2_expectation {
 struct apm2_range_expectation {
     const char *from;
     const char *to; /* NULL: to the end */
-    uint64_t count; /* 128 at most */
+    uint64_t count; /* at most APM2_RANGE_OBJECTS_MAX, and 128 under rules 3 */
     uint64_t revision;
+};
+
+/* Deletes the names from `from` to below `to`. It needs rules 4. */
+struct apm2_range_delete {
+    const char *from;
+    const char *to; /* NULL: to the end */
+    /* More objects are the error OBJECT_RANGE_EXCEEDED. A name above 1,024 characters counts twice.
+     * The transaction takes room in its block for this many, so do not give far too much. */
+    uint64_t count_max;
 };
 
 struct apm2_change {
@@ -90,13 +104,15 @@ struct apm2_transaction {
     const char *space; /* NULL: the session's */
     const struct apm2_expectation *expectations;
     uint32_t n_expectations;
-    const struct apm2_range_expectation *ranges; /* they count among the 16 expectations */
+    const struct apm2_range_expectation *ranges; /* they count among the expectations */
     uint32_t n_ranges;
     const struct apm2_change *changes;
     uint32_t n_changes;
     uint64_t before_ms;     /* it takes effect only in a block before this Unix time; 0: in any */
     uint64_t timeout_ms;    /* 0: 30 s */
     const char *request_id; /* as in struct apm2_event_options */
+    const struct apm2_range_delete *range_deletes; /* they count among the changes */
+    uint32_t n_range_deletes;
 };
 
 /* An expectation that does not hold is the error REVISION_MISMATCH. ret_revision may be NULL. */

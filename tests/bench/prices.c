@@ -134,6 +134,19 @@ static void price_LeaseRenewed(struct world *world)
     end_leases(world);
 }
 
+static void price_LeaseRenewedWithGrace(struct world *world)
+{
+    add_leases(world, EVENT_LeaseIssued);
+    expect_all(world, "issuing", OUTCOME_APPLIED);
+    (void)world_bundle(world, CROWDED);
+    for (uint32_t i = 0; i < N; i++)
+        ADD(world, LeaseRenewedWithGrace, .resource = text(crowded_name("l", i)),
+            .lease_id = ids[i], .ttl_ms = 1000);
+    measure(world, "LeaseRenewedWithGrace", OUTCOME_APPLIED);
+    end_leases(world); /* to them, the jump in time is an outage */
+    end_leases(world);
+}
+
 static void measure_about(struct world *world, unsigned int signer, enum event_type type)
 {
     (void)world_bundle(world, signer);
@@ -195,12 +208,42 @@ static void measure_edits(struct world *world, const char *name, struct object_e
     measure(world, name, OUTCOME_APPLIED);
 }
 
+static void measure_transaction(struct world *world, const char *name,
+                                const struct object_edits *edits)
+{
+    (void)world_bundle(world, CROWDED);
+    add_edits_as(world, EVENT_ObjectsTransacted, edits, 0);
+    measure(world, name, OUTCOME_APPLIED);
+}
+
+static void price_ObjectsTransacted(struct world *world)
+{
+    static char names[OBJECT_WRITES_MAX][KIB];
+    static struct object_edits edits = {.n = OBJECT_WRITES_MAX};
+
+    for (edits.n = 0; edits.n < OBJECT_WRITES_MAX; edits.n++) {
+        const char *stem = crowded_name("x", 0);
+        (void)snprintf(names[edits.n], sizeof(names[0]), "%s%0*u", stem,
+                       (int)(KIB - 1 - strlen(stem)), edits.n);
+        edits.list[edits.n] = put_of(names[edits.n], 1);
+    }
+    measure_transaction(world, "ObjectsTransacted, 128 long names", &edits);
+    edits.n = 1;
+    edits.list[0] = put_of(names[0], OBJECT_VALUE_MAX);
+    measure_transaction(world, "ObjectsTransacted, the largest value", &edits);
+    edits.list[0] = (struct object_edit){.action = OBJECT_DELETE_RANGE,
+                                         .name = text(names[0]),
+                                         .to = text(crowded_name("y", 0)),
+                                         .count = OBJECT_WRITES_MAX};
+    measure_transaction(world, "ObjectsTransacted, deleting their range", &edits);
+}
+
 static void price_ObjectsChanged(struct world *world)
 {
-    measure_edits(world, "ObjectsChanged, 16 puts", put_of("", 1), OBJECT_WRITES_MAX);
-    measure_edits(world, "ObjectsChanged, the largest value", put_of("", OBJECT_VALUE_MAX), 1);
+    measure_edits(world, "ObjectsChanged, 16 puts", put_of("", 1), SMALL_WRITES_MAX);
+    measure_edits(world, "ObjectsChanged, the largest value", put_of("", SMALL_VALUE_MAX), 1);
     measure_edits(world, "ObjectsChanged, deleting it", delete_of(""), 1);
-    measure_edits(world, "ObjectsChanged, 16 deletes", delete_of(""), OBJECT_WRITES_MAX);
+    measure_edits(world, "ObjectsChanged, 16 deletes", delete_of(""), SMALL_WRITES_MAX);
 }
 
 /* `before`, then the numbers below n, each between the two parts of `around`, and then `after`. */

@@ -19,6 +19,7 @@ import time
 
 KIB = 1024
 BODY_MAX = 128 * KIB
+WRITE_BODY_MAX = 2304 * KIB
 PATIENCE_S = 180
 # Far above a read on a busy machine, and below every timeout that could hide a blocked loop.
 DELAY_MAX_S = 3
@@ -182,11 +183,12 @@ WATCH = request("watch", {"create_request": {"key": encoded(b"watched")}})
 
 
 async def large_requests():
-    huge = b" " * (10 * BODY_MAX)
+    huge = b" " * (10 * WRITE_BODY_MAX)
     assert await status_of(head("kv/range", BODY_MAX) + b'{"key":"aw=="}'.ljust(BODY_MAX)) == 200
+    assert await status_of(head("kv/range", 10 * BODY_MAX)) == 413
     assert await status_of(head("kv/put", len(huge))) == 413, "it waits for an oversized body"
     assert await status_of(head("kv/put", len(huge)) + huge) == 413
-    assert await status_of(head("kv/put", None) + b"%x\r\n" % len(huge) + huge) == 413
+    assert await status_of(head("kv/range", None) + b"%x\r\n" % len(huge) + huge) == 413
     assert await status_of(head("auth/authenticate", 40 * KIB, None) + huge[: 40 * KIB]) == 413
     assert await status_of(head("kv/put", 0, more=f"X: {'x' * 320 * KIB}\r\n")) == 431
     assert await status_of(head("x" * 320 * KIB, 0)) == 414

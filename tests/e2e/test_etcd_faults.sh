@@ -12,8 +12,8 @@ start_with_false_reads
 gateways_up
 lie all n1
 
-etcd_program history "${ETCD_HISTORY_S:-$(small_or_full 25 600)}" "$(gateway_url n1)" \
-    "$(gateway_url n2)" "$(gateway_url n3)" &
+etcd_program history "${ETCD_HISTORY_S:-$(small_or_full 25 600)}" \
+    {grpc,http}"://$E2E_NET".{1,2,3}:2379 &
 history=$! n_faults=0
 while sleep 3 && kill -0 "$history" 2>/dev/null; do
     if ((n_faults++ % 2 == 0)); then
@@ -25,6 +25,7 @@ done
 wait "$history" || fail "$(tail -n 2 "$WORK/history.err" | cut -c 1-600)"
 note "faults=$n_faults $(<"$WORK/history.out")"
 (($(jq .changes "$WORK/history.out") >= 20)) || fail "too few changes to prove anything"
+(($(jq .old_reads "$WORK/history.out") >= 5)) || fail "too few reads of old revisions"
 
 # ---- without a quorum ----
 
@@ -69,6 +70,10 @@ for node in "${NODES[@]}"; do
     keep_little "$node" ledger_min_blocks=20
     prune "$node"
 done
+# A mirror would still have what the ledger has lost.
+gateway_start plain "$E2E_NET.32" --gateway-listen "http://dev@$E2E_NET.32:2379" \
+    --gateway-mirror-memory 0MiB
+url=http://$E2E_NET.32:2379
 answers 200 '.result | .canceled and (.compact_revision | tonumber > 1)' "$url" watch \
     '{"create_request": {"key": "YQ==", "start_revision": 1}}'
 oldest=$(jq -sr 'last.result.compact_revision' "$WORK/answer")

@@ -105,7 +105,7 @@ gateway_expect 200 "an address before NAT" "$url/version" "${trust[@]}" -H 'Host
 gateway_expect 403 "another name" "$url/version" "${trust[@]}" -H 'Host: other.example'
 gateway_expect 200 "the bound listener" "http://$host:2381/v1/caller"
 grep -q alice body || fail "the listener is bound to another caller"
-head -c 1310720 /dev/zero >huge
+head -c 3145728 /dev/zero >huge
 gateway_expect 413 "a huge body" "$url/v3/kv/put" "${trust[@]}" -u "alice:$token" \
     --data-binary @huge -H 'Transfer-Encoding: chunked'
 

@@ -11,9 +11,9 @@ run_modules objects
 
 # ---- bad input changes nothing ----
 
-head -c 32769 /dev/zero >large
+head -c 1572865 /dev/zero >large
 expect 64 apm2 object put bad/a --file large
-says "32768 bytes"
+says "1572864 bytes"
 expect 64 apm2 object put bad/a - <large
 expect 1 apm2 object put bad/a --file none
 expect 64 apm2 object put bad/a
@@ -30,7 +30,7 @@ says kernal
 for transaction in '{}' '[]' '{"puts": {"bad/a": "1"}}' '{"put": {"bad/a": 1}}' \
     '{"put": {"bad/a": {"base64": "?"}}}' '{"expect": {"bad/a": -1}}' '{"delete": [1]}' \
     '{"put": {"bad/a": "1"}, "delete": ["bad/a"]}' \
-    "$(jq -n '{delete: [range(17) | "bad/\(.)"]}')"; do
+    "$(jq -n '{delete: [range(129) | "bad/\(.)"]}')"; do
     expect 64 apm2 object change - <<<"$transaction"
 done
 expect 1 apm2 object put orders/raw 1

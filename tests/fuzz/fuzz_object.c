@@ -5,20 +5,22 @@
 #include "common/pure/step/step.h"
 #include "tests/fuzz/fuzz.h"
 
-/* Members may come in any order, so only the second encoding is fixed. */
+/* Members may come in any order, so only the second encoding is fixed. A compare drops empty
+ * operands. */
 static void read_edits(struct span input)
 {
     uint8_t once[FUZZ_BYTES_MAX], twice[FUZZ_BYTES_MAX];
     struct writer first = writer_of(once, sizeof(once)), second = writer_of(twice, sizeof(twice));
     struct object_edits edits;
 
-    MUST(object_edits_count(input) <= OBJECT_EDITS_MAX);
-    (void)event_edits_flaw(input);
-    if (object_edits_decode(input, &edits) != NULL)
+    MUST(object_edits_count(input) <= SMALL_EDITS_MAX);
+    (void)event_edits_flaw(EVENT_ObjectsChanged, input);
+    if (object_edits_decode(input, OBJECT_EDITS_MAX, &edits) != NULL)
         return;
     object_edits_write(&edits, &first);
-    MUST(first.size == input.size &&
-         object_edits_decode(span_of(once, first.size), &edits) == NULL);
+    MUST((first.size == input.size ||
+          (first.size < input.size && object_edits_flaw(&edits, SMALL_EDITS_MAX) != NULL)) &&
+         object_edits_decode(span_of(once, first.size), OBJECT_EDITS_MAX, &edits) == NULL);
     object_edits_write(&edits, &second);
     MUST(span_eq(span_of(once, first.size), span_of(twice, second.size)));
 }
@@ -41,7 +43,8 @@ static void read_history(struct span input)
     uint8_t again[OBJECT_HISTORY_BYTES_MAX];
     struct object_history history;
 
-    if (object_history_decode(input, &history))
+    if (object_history_decode(input, false, &history) ||
+        object_history_decode(input, true, &history))
         MUST(span_eq(input, span_of(again, object_history_encode(&history, again))));
 }
 

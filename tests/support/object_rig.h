@@ -42,12 +42,11 @@ static inline struct object_edit on_lease(struct object_edit edit, const char *r
 }
 
 /* To the newest bundle. */
-static inline void add_edits(struct world *world, const struct object_edits *edits,
-                             uint64_t before_ms)
+static inline void add_edits_as(struct world *world, enum event_type type,
+                                const struct object_edits *edits, uint64_t before_ms)
 {
-    static uint8_t changes[EVENT_BYTES_MAX], bytes[EVENT_BYTES_MAX];
-    const struct event_head head = {EVENT_ObjectsChanged, schema_digest(EVENT_ObjectsChanged),
-                                    world->time_ms, 0};
+    static uint8_t changes[LARGE_EVENT_BYTES_MAX], bytes[LARGE_EVENT_BYTES_MAX];
+    const struct event_head head = {type, schema_digest(type), world->time_ms, 0};
     struct writer writer = writer_of(changes, sizeof(changes));
 
     object_edits_write(edits, &writer);
@@ -56,6 +55,12 @@ static inline void add_edits(struct world *world, const struct object_edits *edi
     size_t size = event_encode(&head, &payload, bytes, sizeof(bytes));
     ck_assert(!writer.overflow && size > 0);
     world_raw(world, span_of(bytes, size));
+}
+
+static inline void add_edits(struct world *world, const struct object_edits *edits,
+                             uint64_t before_ms)
+{
+    add_edits_as(world, EVENT_ObjectsChanged, edits, before_ms);
 }
 
 static inline enum outcome do_edits(struct world *world, unsigned int actor,

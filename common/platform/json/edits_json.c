@@ -52,7 +52,7 @@ static const char *write_edit(const json_t *edit, struct writer *writer)
 
 /* The second encoding has the members in one order, so their order changes nothing that is signed.
  */
-const char *edits_json_read(const json_t *list, struct writer *writer)
+const char *edits_json_read(const json_t *list, uint64_t n_max, struct writer *writer)
 {
     struct writer first = writer_of(mem_resize(NULL, EVENT_BYTES_MAX), EVENT_BYTES_MAX);
     const char *flaw = json_is_array(list) ? NULL : NOT_A_LIST;
@@ -63,7 +63,7 @@ const char *edits_json_read(const json_t *list, struct writer *writer)
     for (size_t i = 0; i < json_array_size(list) && flaw == NULL; i++)
         flaw = write_edit(json_array_get(list, i), &first);
     if (flaw == NULL && !first.overflow)
-        flaw = object_edits_decode(span_of(first.out, first.size), &edits);
+        flaw = object_edits_decode(span_of(first.out, first.size), n_max, &edits);
     if (flaw == NULL && !first.overflow)
         object_edits_write(&edits, writer);
     if (flaw == NULL && (first.overflow || writer->overflow))

@@ -11,7 +11,7 @@
 #include "common/pure/object/object_edit.h"
 
 /* Encodes them, with nothing for an empty list. Returns what is wrong, in words. NULL: nothing. */
-const char *edits_json_read(const json_t *list, struct writer *writer);
+const char *edits_json_read(const json_t *list, uint64_t n_max, struct writer *writer);
 
 /* Of a list without a flaw (MUST); a new reference. */
 json_t *edits_json_of(struct span bytes);

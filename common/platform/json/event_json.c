@@ -74,12 +74,13 @@ static bool read_bytes(struct reading *reading, const json_t *value, struct span
     return true;
 }
 
-static bool read_edits(struct reading *reading, const json_t *value, struct span *out)
+static bool read_edits(struct reading *reading, const json_t *value, uint64_t n_max,
+                       struct span *out)
 {
     struct writer writer =
         writer_of(reading->bytes + reading->used, sizeof(reading->bytes) - reading->used);
 
-    reading->flaw = edits_json_read(value, &writer);
+    reading->flaw = edits_json_read(value, n_max, &writer);
     reading->used += writer.size;
     *out = span_of(writer.out, writer.size);
     return reading->flaw == NULL;
@@ -137,7 +138,7 @@ static bool read_value(struct reading *reading, const struct event_field *field,
     case EVENT_KIND_list:
         return read_list(value, out);
     case EVENT_KIND_edits:
-        return read_edits(reading, value, out);
+        return read_edits(reading, value, field->max, out);
     }
     MUST_NOT_REACH("a field kind");
 }

@@ -76,6 +76,44 @@ static const char *credential_field(const struct caller_file *file)
     return file->has_certificate ? "certificate_sha256" : "token_hash";
 }
 
+uint64_t caller_file_accepts_until(const struct caller_file *file,
+                                   const struct caller_credential *credential)
+{
+    const struct hash *shown = &credential->hash;
+
+    if (file->has_certificate == credential->is_certificate &&
+        sodium_memcmp(file->credential.b, shown->b, sizeof(shown->b)) == 0)
+        return UINT64_MAX;
+    return file->previous.is_certificate == credential->is_certificate &&
+                   sodium_memcmp(file->previous.hash.b, shown->b, sizeof(shown->b)) == 0
+               ? file->previous_until_ms
+               : 0;
+}
+
+static const char *previous_field(const struct caller_file *file)
+{
+    return file->previous.is_certificate ? "certificate_sha256" : "token_hash";
+}
+
+static bool read_previous(const json_t *json, struct caller_file *file)
+{
+    file->previous.is_certificate = json_object_get(json, "certificate_sha256") != NULL;
+    return json == NULL || (json_field_hex(json, previous_field(file), sizeof(struct hash),
+                                           file->previous.hash.b) &&
+                            json_field_u64(json, "until_ms", INT64_MAX, &file->previous_until_ms));
+}
+
+static bool read_former(const json_t *list, struct caller_file *file)
+{
+    for (; file->n_former < json_array_size(list); file->n_former++) {
+        const char *id = json_string_value(json_array_get(list, file->n_former));
+        if (file->n_former == CALLER_FORMER_MAX || id == NULL || strlen(id) > ID_BYTES_MAX)
+            return false;
+        memcpy(file->former[file->n_former], id, strlen(id) + 1);
+    }
+    return list == NULL || json_is_array(list);
+}
+
 /* Returns the field that is missing or wrong, or NULL. */
 static const char *read_fields(const json_t *json, struct caller_file *file)
 {
@@ -90,7 +128,10 @@ static const char *read_fields(const json_t *json, struct caller_file *file)
         return "rights";
     if (!json_field_hex(json, credential_field(file), sizeof(struct hash), file->credential.b))
         return credential_field(file);
-    return NULL;
+    if (!read_previous(json_object_get(json, "previous"), file))
+        return "previous";
+    return read_former(json_object_get(json, "former_capabilities"), file) ? NULL
+                                                                           : "former_capabilities";
 }
 
 enum apm_err caller_file_read(const char *path, const char *name, struct caller_file *ret_file,
@@ -118,6 +159,17 @@ char *caller_file_text(const struct caller_file *file)
         json_pack("{s:s, s:s, s:s, s:s, s:o}", "namespace", file->space, "prefix", file->prefix,
                   "capability", file->capability, "rights", file->rights, credential_field(file),
                   json_of_hex(file->credential.b, sizeof(file->credential.b)));
+
+    if (file->previous_until_ms != 0)
+        (void)json_object_set_new(json, "previous",
+                                  json_pack("{s:o, s:I}", previous_field(file),
+                                            json_of_hex(file->previous.hash.b, sizeof(struct hash)),
+                                            "until_ms", (json_int_t)file->previous_until_ms));
+    if (file->n_former > 0)
+        (void)json_object_set_new(json, "former_capabilities", json_array());
+    for (uint32_t i = 0; i < file->n_former; i++)
+        (void)json_array_append_new(json_object_get(json, "former_capabilities"),
+                                    json_string(file->former[i]));
     char *text = json_dumps(json, JSON_INDENT(2));
 
     MUST(text != NULL);

@@ -24,6 +24,13 @@
 #define CALLER_KEY ".pem"
 #define CALLER_OFF ".off"
 
+#define CALLER_FORMER_MAX 32u
+
+struct caller_credential {
+    bool is_certificate;
+    struct hash hash;
+};
+
 struct caller_file {
     char name[CALLER_NAME_MAX + 1];
     char space[ID_BYTES_MAX + 1];
@@ -32,7 +39,16 @@ struct caller_file {
     char rights[RIGHTS_BYTES_MAX]; /* with blanks between them; only for people to read */
     bool has_certificate;
     struct hash credential; /* the certificate's SHA-256 fingerprint, or caller_token_hash */
+    struct caller_credential previous; /* after a rotation with an overlap */
+    uint64_t previous_until_ms;        /* Unix time; 0: there is none */
+    /* Other capabilities of its key, from renewals. Leases may still count for them. */
+    char former[CALLER_FORMER_MAX][ID_BYTES_MAX + 1];
+    uint32_t n_former;
 };
+
+/* The Unix time from which the caller no longer takes the credential. 0: it never did. */
+uint64_t caller_file_accepts_until(const struct caller_file *file,
+                                   const struct caller_credential *credential);
 
 /* Letters, digits, '-' and '_', beginning with a letter or digit. */
 bool caller_name_is_valid(const char *name);

@@ -55,6 +55,9 @@ struct bundle_limits genesis_bundle_limits(const struct genesis *genesis)
         .bundle_bytes_max = genesis->parameters.bundle_bytes_max,
         .bundle_events_max = genesis->parameters.bundle_events_max,
         .event_bytes_max = genesis->parameters.event_bytes_max,
+        .allows_large = genesis->parameters.event_bytes_max == EVENT_BYTES_MAX &&
+                        genesis->parameters.bundle_bytes_max == BUNDLE_BYTES_MAX &&
+                        genesis->parameters.block_bytes_max >= LARGE_BUNDLE_BYTES_MAX,
         .block_cost_max = genesis->parameters.block_cost_max,
     };
 }

@@ -114,6 +114,7 @@ static bool check_bundle(const struct genesis *genesis, struct span bytes, uint6
     if (verdict == BUNDLE_OK && !hash_eq(&ret_bundle->id, &fault->bundle))
         return bad(fault, "the bundle is not the one that the block lists");
     struct bundle_limits limits = genesis_bundle_limits(genesis);
+    limits.allows_large &= rules >= RULES_TRANSACTIONS;
     if (verdict == BUNDLE_OK)
         verdict = bundle_check_limits(ret_bundle, &limits);
     if (verdict == BUNDLE_OK)

@@ -7,7 +7,7 @@
 #include "common/platform/net/connection_kernel.h"
 #include "common/platform/os/descriptors.h"
 
-#define ANSWER_BYTES_MAX (JSON_BYTES_MAX + 4u * KIB)
+#define ANSWER_BYTES_MAX (LARGE_JSON_BYTES_MAX + 4u * KIB)
 #define SEND_FRAMES_MAX 1000
 
 /* The monitor must not take the last descriptors from a connection. */

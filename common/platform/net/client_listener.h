@@ -24,7 +24,7 @@
 #include "common/platform/os/loop.h"
 #include "common/pure/base/ids.h"
 
-#define CLIENT_LISTENER_FRAME_BYTES_MAX (BUNDLE_BYTES_MAX + 4u * KIB)
+#define CLIENT_LISTENER_FRAME_BYTES_MAX (LARGE_BUNDLE_BYTES_MAX + 4u * KIB)
 #define CLIENT_LISTENER_ROUTE_BYTES_MAX 255u
 #define CLIENT_LISTENER_ADMITTED_DEFAULT 512u
 #define CLIENT_LISTENER_HELD(admitted) ((admitted) + (admitted) / 4 + 16)

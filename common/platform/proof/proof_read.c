@@ -332,7 +332,7 @@ static void read_file(struct object *file, struct proof *proof)
     else
         read_signatures(file, proof);
     if (proof->claim.kind != CLAIM_LEASE && has(file, "content")) {
-        proof->content = take_blob(file, "content", BUNDLE_BYTES_MAX, proof);
+        proof->content = take_blob(file, "content", LARGE_BUNDLE_BYTES_MAX, proof);
         if (proof->content.size == 0)
             refuse(file, "content");
     }

@@ -43,7 +43,7 @@ enum apm_err admin_ask(const struct admin_question *question, struct buf *ret_bo
     const struct admin_exchange exchange = {question->run_dir, question->service,
                                             span_of(out, size), WIRE_answer, question->timeout_ms};
     struct buf frame;
-    buf_init(&frame, JSON_BYTES_MAX + 4u * KIB);
+    buf_init(&frame, LARGE_JSON_BYTES_MAX + 4u * KIB);
     enum apm_err err = size == 0 ? APM_ERR_TOO_LARGE : admin_exchange(&exchange, &frame);
     struct wire_answer answer;
     if (err == APM_OK && wire_decode_as(WIRE_answer, buf_span(&frame), &answer) == WIRE_OK) {

@@ -29,6 +29,9 @@
 /* Queues and shares count bundles, so none may take much longer to check than another. */
 #define BUNDLE_ROTATIONS_MAX 2u
 #define BUNDLE_BYTES_MAX (1u * MIB)
+/* An ObjectsTransacted may be this large if it is alone in its bundle. */
+#define LARGE_EVENT_BYTES_MAX (1792u * KIB)
+#define LARGE_BUNDLE_BYTES_MAX (LARGE_EVENT_BYTES_MAX + KIB)
 #define BUNDLE_EXPIRY_HEIGHTS_MAX 10000u
 #define EVENT_DEPTH_MAX 64u
 
@@ -53,9 +56,11 @@
 #define WIRE_DEPTH_MAX 8u
 #define FRAME_BYTES_MAX (5u * MIB)
 #define ID_BYTES_MAX 64u /* names of nodes, namespaces, event types, keys */
-/* Of an actor's question: two names of resources, with every byte escaped. */
-#define READ_ARGS_BYTES_MAX (4u * KIB)
+/* Of an actor's question: three names of objects, with every byte escaped. */
+#define READ_ARGS_BYTES_MAX (12u * KIB)
 #define JSON_BYTES_MAX (1u * MIB)
+/* Of an answer that holds a large event or value in hex. */
+#define LARGE_JSON_BYTES_MAX (4352u * KIB)
 
 /* A node's card: its address, and the card as an event holds it. */
 #define CARD_ADDRESS_MAX 253u
@@ -112,7 +117,7 @@
 #define LEDGER_POINTS_MAX 16u
 #define LEDGER_RECORDS_MAX (128u * KIB)
 #define LEDGER_RECORD_BYTES 39u
-#define LEDGER_ENTRY_BYTES_MAX (BUNDLE_BYTES_MAX + KIB)
+#define LEDGER_ENTRY_BYTES_MAX (LARGE_BUNDLE_BYTES_MAX + KIB)
 #define LEDGER_PROOF_BYTES_MAX (12u * KIB)
 
 /* The heads of all namespaces after one block (anchor.h). */

@@ -11,6 +11,8 @@ enum bundle_verdict bundle_check_limits(const struct bundle_view *bundle,
     size_t cursor = 0;
     struct span event;
 
+    if (bundle->is_large && limits->allows_large)
+        return bundle->cost > limits->block_cost_max ? BUNDLE_TOO_COSTLY : BUNDLE_OK;
     if (bundle->bytes.size > limits->bundle_bytes_max ||
         bundle->events.n > limits->bundle_events_max)
         return BUNDLE_TOO_LARGE;

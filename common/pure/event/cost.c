@@ -5,6 +5,7 @@
 
 #define COST_DEFAULT 10u
 #define COST_OF_EDIT 10u
+#define NAME_BYTES_PER_UNIT 128u
 /* A step may find an overdue state, and then derives three records. */
 #define COST_OF_STEP 10u
 /* The version before, with which it is compared, may be as large as a definition can be. */
@@ -46,6 +47,24 @@ uint32_t cost_of_event(enum event_type type, size_t bytes)
     return cost + (uint32_t)(bytes / BYTES_PER_UNIT);
 }
 
+/* A range pays for its declared count, whether or not its branch is taken. */
+static uint32_t cost_of_transaction(struct span bytes)
+{
+    UNCLEARED union event_payload payload;
+    UNCLEARED struct object_edits edits;
+    uint64_t cost = 0;
+
+    if (event_payload_decode(EVENT_ObjectsTransacted, bytes, &payload).verdict != PAYLOAD_OK)
+        return 0;
+    object_edits_reopen(payload.ObjectsTransacted.changes, &edits);
+    for (const struct object_edit *edit = edits.list; edit < edits.list + edits.n; edit++) {
+        uint64_t each = edit->action == OBJECT_DELETE_RANGE ? COST_OF_EDIT
+                                                            : 1 + edit->value.size / BYTES_PER_UNIT;
+        cost += COST_OF_EDIT + edit->count * each + edit->name.size / NAME_BYTES_PER_UNIT;
+    }
+    return cost < BLOCK_COST_MAX ? (uint32_t)cost : BLOCK_COST_MAX;
+}
+
 uint32_t cost_passes(struct span payload)
 {
     static const char name[] = "\xa6" COST_PASSES_FIELD;
@@ -63,6 +82,8 @@ static uint32_t cost_of_extension(enum event_type type, struct span payload)
     const uint32_t size =
         payload.size < CHECKED_BYTES_MAX ? (uint32_t)payload.size : CHECKED_BYTES_MAX;
 
+    if (type == EVENT_ObjectsTransacted)
+        return cost_of_transaction(payload);
     if (type == EVENT_SchemaDefined)
         return COST_OF_EXTENDED_REGISTRATION + (uint32_t)payload.size / DEFINITION_BYTES_PER_UNIT;
     return type == EVENT_KeyNamed ? COST_OF_NAMING
@@ -77,6 +98,7 @@ uint32_t cost_surcharge(enum event_type type, struct span payload, uint64_t rule
         return 0;
     if (type < EVENT_NONE && search_costs[type] != 0)
         return rules >= RULES_SEARCH_COSTS ? search_costs[type] : 0;
+    /* Rules 3 take the name of a later type for a step. */
     if (type == EVENT_NONE || event_info(type)->status == EVENT_LATER ||
         event_rules(type) > event_rules(EVENT_ObjectsChanged))
         return COST_OF_STEP +

@@ -20,8 +20,8 @@
 /* The namespace every chain has. */
 #define NAMESPACE_KERNEL "kernel"
 
-/* No event record of the tables is larger, unless it carries a value or a definition. Those may
- * have EVENT_BYTES_MAX. */
+/* No event record of the tables is larger, unless it carries objects or a definition. Those may
+ * have event_bytes_max. */
 #define EVENT_ENCODED_MAX 8192u
 
 #define EVENT_ENUM(number, name, family, verb) EVENT_##name = (number),
@@ -117,7 +117,22 @@ static inline enum event_type event_right(enum event_type type)
 
     if (type == EVENT_SchemaDefined)
         return EVENT_SchemaRegistered;
+    if (type == EVENT_ObjectsTransacted)
+        return EVENT_ObjectsChanged;
+    if (type == EVENT_LeaseRenewedWithGrace)
+        return EVENT_LeaseRenewed;
     return is_waiting ? EVENT_LeaseIssued : type;
+}
+
+/* The payloads of both types have the layout of an ObjectsChanged. */
+static inline bool event_has_edits(enum event_type type)
+{
+    return type == EVENT_ObjectsChanged || type == EVENT_ObjectsTransacted;
+}
+
+static inline size_t event_bytes_max(enum event_type type)
+{
+    return type == EVENT_ObjectsTransacted ? LARGE_EVENT_BYTES_MAX : EVENT_BYTES_MAX;
 }
 /* For a retired type: says so, and what to use instead. */
 const char *event_retirement(enum event_type type);
@@ -126,7 +141,7 @@ bool event_changes_set(enum event_type type);
 
 static inline bool event_renews(enum event_type type)
 {
-    return type == EVENT_LeaseRenewed || type == EVENT_LeaseClaimed;
+    return event_right(type) == EVENT_LeaseRenewed || type == EVENT_LeaseClaimed;
 }
 
 enum payload_verdict {
@@ -160,9 +175,9 @@ enum payload_verdict event_field_read(struct reader *reader, const struct event_
                                       void *out);
 void event_field_write(struct writer *writer, enum event_kind kind, const void *value);
 
-/* Why the payload of an ObjectsChanged is refused, more exactly than a verdict can say it. NULL:
+/* Why the payload of an event with edits is refused, more exactly than a verdict can say it. NULL:
  * its changes are not the cause. */
-const char *event_edits_flaw(struct span payload);
+const char *event_edits_flaw(enum event_type type, struct span payload);
 
 /* Is an optional field's value there? */
 bool event_field_is_given(const struct event_field *field, const void *value);

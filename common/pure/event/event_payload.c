@@ -80,11 +80,11 @@ static bool is_list(const struct event_list *list, uint64_t min, uint64_t max)
     return true;
 }
 
-static const char *flaw_of_edits(struct span bytes)
+static const char *flaw_of_edits(struct span bytes, uint64_t n_max)
 {
     UNCLEARED struct object_edits edits;
 
-    return object_edits_decode(bytes, &edits);
+    return object_edits_decode(bytes, n_max, &edits);
 }
 
 /* Each kind of fixed size consists of whole words. */
@@ -122,7 +122,7 @@ enum payload_verdict event_field_check(const struct event_field *field, const vo
         is_good = is_list(value, field->min, field->max);
         break;
     case EVENT_KIND_edits:
-        is_good = flaw_of_edits(*(const struct span *)value) == NULL;
+        is_good = flaw_of_edits(*(const struct span *)value, field->max) == NULL;
         break;
     }
     return is_good ? PAYLOAD_OK : PAYLOAD_OUT_OF_RANGE;
@@ -204,14 +204,14 @@ static struct span read_encoded(struct reader *reader)
     return span_of(start, reader->verdict == WIRE_OK ? (size_t)(reader->at - start) : 0);
 }
 
-const char *event_edits_flaw(struct span payload)
+const char *event_edits_flaw(enum event_type type, struct span payload)
 {
     struct reader reader = reader_of(payload);
 
     for (uint32_t n = reader_map(&reader, UINT32_MAX); n > 0 && reader.verdict == WIRE_OK; n--) {
         const struct span name = reader_str(&reader, SIZE_MAX), value = read_encoded(&reader);
         if (span_eq(name, span_of("changes", strlen("changes"))))
-            return flaw_of_edits(value);
+            return flaw_of_edits(value, event_info(type)->fields[0].max);
     }
     return NULL;
 }
@@ -476,7 +476,7 @@ size_t event_encode(const struct event_head *head, const union event_payload *pa
 
     size_t size =
         event_payload_encode(head->type, payload, out + writer.size, capacity - writer.size);
-    if (size == 0 || size > EVENT_BYTES_MAX)
+    if (size == 0 || size > event_bytes_max(head->type))
         return 0;
     writer_fill_bin(&writer, size);
     return writer.overflow ? 0 : writer.size;

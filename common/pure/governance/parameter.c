@@ -66,6 +66,12 @@ bool parameter_is_rewind(struct span assignment)
     return span_eq(assignment, span_of(PARAMETER_REWIND, sizeof(PARAMETER_REWIND) - 1));
 }
 
+bool parameter_raises_revisions(struct span assignment)
+{
+    return span_eq(assignment,
+                   span_of(PARAMETER_RAISE_REVISIONS, sizeof(PARAMETER_RAISE_REVISIONS) - 1));
+}
+
 uint64_t parameter_rules(struct span assignment)
 {
     struct changeable_parameters parameters = {.rules_version = 0};

@@ -44,6 +44,10 @@ bool parameter_clock(struct span assignment, struct clock_choice *ret_choice);
 #define PARAMETER_REWIND "clock=resume"
 bool parameter_is_rewind(struct span assignment);
 
+/* The assignment that raises all revisions and tokens to about 2^51, unless they are there. */
+#define PARAMETER_RAISE_REVISIONS "revisions=raise"
+bool parameter_raises_revisions(struct span assignment);
+
 /* The version that it names; 0: it is about something else. */
 uint64_t parameter_rules(struct span assignment);
 

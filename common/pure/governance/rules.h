@@ -49,6 +49,15 @@
 
 /* Every node knows filters of folders (stream_filter.h). */
 #define RULES_FOLDERS 4u
+/* From these rules on objects may be large, validators evaluate transactions, and the objects of a
+ * lease end at one revision (authority/object_write.h). */
+#define RULES_TRANSACTIONS 4u
+/* From these rules on a lease may have grace (authority/lease_grace.h). */
+#define RULES_GRACE 4u
+/* From these rules on T0 can raise all revisions (authority/token.h). */
+#define RULES_RAISED_REVISIONS 4u
+/* Every node answers a stream's question with "wakes" as soon as it has any new record. */
+#define RULES_WAKING 4u
 
 extern const uint64_t rules_known;
 

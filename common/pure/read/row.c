@@ -72,7 +72,8 @@ void row_judge_time(struct row *row, uint64_t time_ms)
 {
     struct row_value *values = row->values;
 
-    if (row->table == ROWS_LEASES && values[ROW_LEASE_FREE_MS].number <= time_ms) /* READ 6 */
+    if (row->table == ROWS_LEASES && values[ROW_LEASE_FREE_MS].number <= time_ms &&
+        row->over_at_ms <= time_ms) /* READ 6 */
         values[ROW_LEASE_STATE].number = ROW_OVER;
     else if (row->table == ROWS_LEASES && values[ROW_LEASE_EXPIRES_MS].number <= time_ms)
         values[ROW_LEASE_STATE].number = ROW_ENDING;

@@ -120,6 +120,7 @@ struct row {
         uint64_t number;
         struct span bytes; /* borrowed */
     } values[ROW_FIELDS_MAX];
+    uint64_t over_at_ms; /* a lease is not over before this time; not encoded */
 };
 
 /* Sets the state of a lease or a capability that time has ended, whether or not a block has. */

@@ -48,6 +48,28 @@ static bool is_replaced_by(const struct stream_entry *end, const struct stream_e
     return !hash_eq(&ended, &granted);
 }
 
+/* An ObjectsSettled says how many records after it belong to one revision. */
+static void join_revision(struct stream_entry *entry, struct stream_entry *previous)
+{
+    UNCLEARED union event_payload payload;
+    struct wire_event event;
+
+    if (previous != NULL && previous->n_after > 0) {
+        entry->n_before = previous->n_before + 1;
+        entry->n_after = previous->n_after - 1;
+        return;
+    }
+    if (entry->topic.type != EVENT_ObjectsSettled || entry->record.bundle != NULL ||
+        wire_decode_as(WIRE_event, entry->record.event, &event) != WIRE_OK ||
+        event_payload_decode(EVENT_ObjectsSettled, event.payload, &payload).verdict != PAYLOAD_OK)
+        return;
+    entry->n_after = (uint32_t)payload.ObjectsSettled.following;
+    if (previous == NULL || entry->n_after == 0 || !hash_is_zero(&payload.ObjectsSettled.lease_id))
+        return;
+    entry->n_before = 1;
+    previous->n_after = entry->n_after + 1;
+}
+
 uint32_t stream_entries_read(struct records *records, struct span space,
                              struct stream_entry *ret_entries, uint32_t max)
 {
@@ -61,6 +83,7 @@ uint32_t stream_entries_read(struct records *records, struct span space,
         *entry = (struct stream_entry){.record = record, .topic = stream_topic_of(record.event)};
         entry->change = change_of(&record, &entry->topic);
         entry->is_replaced = n > 1 && is_replaced_by(entry, entry - 1);
+        join_revision(entry, n > 1 ? entry - 1 : NULL);
     }
     return n;
 }
@@ -94,7 +117,7 @@ static size_t encode_change(const struct stream_segment *segment, const struct s
     change.height = segment->height;
     change.time_ms = segment->time_ms;
     change.seq = segment->first_seq + (uint64_t)(entry - segment->entries);
-    return wire_encode(WIRE_stream_change, &change, out, STREAM_ITEM_BYTES_MAX);
+    return wire_encode(WIRE_stream_change, &change, out, stream_item_room(entry));
 }
 
 static size_t encode_record(const struct stream_segment *segment, const struct stream_entry *entry,
@@ -118,11 +141,11 @@ static size_t encode_record(const struct stream_segment *segment, const struct s
         item.bundle = record->bundle->id;
         item.actor = record->bundle->body.actor;
     }
-    return wire_encode(WIRE_stream_record, &item, out, STREAM_ITEM_BYTES_MAX);
+    return wire_encode(WIRE_stream_record, &item, out, stream_item_room(entry));
 }
 
 size_t stream_item_encode(const struct stream_segment *segment, enum stream_kind kind,
-                          uint64_t position, uint8_t out[STREAM_ITEM_BYTES_MAX])
+                          uint64_t position, uint8_t *out)
 {
     const struct stream_entry *entry = stream_entry_at(segment, kind, position);
 

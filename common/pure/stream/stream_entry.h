@@ -30,13 +30,16 @@ enum change_kind {
     CHANGE_EXPIRED,
 };
 
-#define STREAM_ITEM_BYTES_MAX (EVENT_BYTES_MAX + 2u * KIB)
+/* What an item may add to the event of its record. */
+#define STREAM_ITEM_EXTRA_BYTES (16u * KIB)
+#define STREAM_ITEM_BYTES_MAX (LARGE_EVENT_BYTES_MAX + STREAM_ITEM_EXTRA_BYTES)
 
 struct stream_entry {
     struct record record;
     struct stream_topic topic;
     enum change_kind change;
-    bool is_replaced; /* the end of a lease whose successor is the entry before */
+    bool is_replaced;           /* the end of a lease whose successor is the entry before */
+    uint32_t n_before, n_after; /* the records around it whose changes share its revision */
 };
 
 /* Walks the block to its end, and writes an entry for each record of the namespace, `max` at most.
@@ -57,9 +60,15 @@ struct stream_segment {
 const struct stream_entry *stream_entry_at(const struct stream_segment *segment,
                                            enum stream_kind kind, uint64_t position);
 
+/* The room that its item needs in `out`, below. */
+static inline size_t stream_item_room(const struct stream_entry *entry)
+{
+    return entry->record.event.size + STREAM_ITEM_EXTRA_BYTES;
+}
+
 /* The item at a position that has one: a stream_change or stream_record. Returns its size.
  * stream_objects.h encodes the third kind. */
 size_t stream_item_encode(const struct stream_segment *segment, enum stream_kind kind,
-                          uint64_t position, uint8_t out[STREAM_ITEM_BYTES_MAX]);
+                          uint64_t position, uint8_t *out);
 
 #endif

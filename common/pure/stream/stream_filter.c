@@ -48,7 +48,7 @@ uint32_t stream_key_of_type(enum event_type type)
 
 static bool is_about_objects(enum event_type type)
 {
-    return type == EVENT_ObjectsChanged || type == EVENT_ObjectExpired ||
+    return event_has_edits(type) || type == EVENT_ObjectsRemoved || type == EVENT_ObjectExpired ||
            type == EVENT_ObjectStepped || type == EVENT_ObjectLapsed ||
            type == EVENT_AdjudicationResolved || type == EVENT_AdjudicationTimeout ||
            type == EVENT_ToolDecided;
@@ -88,12 +88,14 @@ struct stream_topic stream_topic_of(struct span event)
 
 /* The objects that it writes, or would have written. Returns how many. */
 static uint32_t list_objects(const struct stream_topic *topic,
-                             struct span ret_names[OBJECT_WRITES_MAX])
+                             struct span ret_names[OBJECT_EDITS_MAX])
 {
     UNCLEARED struct object_edits edits;
     uint32_t n = 0;
 
-    if (topic->type != EVENT_ObjectsChanged) {
+    if (topic->type == EVENT_ObjectsRemoved)
+        return object_names_split(topic->objects, ret_names);
+    if (!event_has_edits(topic->type)) {
         ret_names[0] = topic->objects;
         return topic->objects.size > 0;
     }
@@ -106,7 +108,7 @@ static uint32_t list_objects(const struct stream_topic *topic,
 
 bool stream_topic_has_object(const struct stream_topic *topic, struct span name, bool is_prefix)
 {
-    struct span names[OBJECT_WRITES_MAX];
+    UNCLEARED struct span names[OBJECT_EDITS_MAX];
 
     for (uint32_t n = list_objects(topic, names); n > 0; n--) {
         const struct span at = names[n - 1];
@@ -132,7 +134,7 @@ static uint32_t keys_of_name(struct span name, uint32_t *ret_keys)
 uint32_t stream_topic_keys(const struct stream_topic *topic,
                            uint32_t ret_keys[STREAM_TOPIC_KEYS_MAX])
 {
-    UNCLEARED struct span names[OBJECT_WRITES_MAX];
+    UNCLEARED struct span names[OBJECT_EDITS_MAX];
     uint32_t n = topic->resource.size > 0 ? keys_of_name(topic->resource, ret_keys) : 0;
 
     for (uint32_t i = topic->objects.size > 0 ? list_objects(topic, names) : 0; i > 0; i--)
@@ -242,7 +244,7 @@ static bool has_prefix_of(const struct stream_filter *filter, struct span resour
 
 static bool selects_object(const struct stream_filter *filter, const struct stream_topic *topic)
 {
-    struct span names[OBJECT_WRITES_MAX];
+    UNCLEARED struct span names[OBJECT_EDITS_MAX];
 
     for (uint32_t n = list_objects(topic, names); n > 0; n--)
         if (stream_filter_has(filter, stream_key_of_resource(names[n - 1])) ||

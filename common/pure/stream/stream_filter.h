@@ -20,7 +20,7 @@ struct stream_topic {
     enum event_type type; /* EVENT_NONE: unknown */
     struct span resource; /* empty: none, or the payload is malformed */
     uint32_t key;         /* of the resource */
-    struct span objects;  /* the edits of an ObjectsChanged, else an object's name; empty: none */
+    struct span objects;  /* its edits, or the names of its objects; empty: none */
 };
 
 /* Borrows from the event record. */
@@ -36,7 +36,7 @@ uint32_t stream_key_of_type(enum event_type type);
 
 /* A *folder* is a prefix that ends with one of the first STREAM_FOLDERS_MAX slashes of a name. */
 #define STREAM_FOLDERS_MAX 8u
-#define STREAM_TOPIC_KEYS_MAX ((OBJECT_WRITES_MAX + 1u) * (STREAM_FOLDERS_MAX + 1u))
+#define STREAM_TOPIC_KEYS_MAX ((OBJECT_EDITS_MAX + 1u) * (STREAM_FOLDERS_MAX + 1u))
 
 /* The keys of the topic's names and of their folders. Returns how many. */
 uint32_t stream_topic_keys(const struct stream_topic *topic,

@@ -3,8 +3,9 @@
 #include "common/pure/base/must.h"
 #include "common/pure/event/outcome.h"
 #include "common/pure/step/step.h"
+#include "common/pure/wire/wire_quick.h"
 
-_Static_assert(EVENT_BYTES_MAX + OBJECT_WRITES_MAX * 64u + 64u <= STREAM_ITEM_BYTES_MAX,
+_Static_assert(OBJECT_WRITES_MAX * 64u + 128u <= STREAM_ITEM_EXTRA_BYTES,
                "a change adds counters and a lease's id to its edit");
 
 /* False: the record is not of this type, or is malformed. */
@@ -18,15 +19,19 @@ static bool open_payload(const struct stream_entry *entry, enum event_type type,
            event_payload_decode(type, event.payload, ret_payload).verdict == PAYLOAD_OK;
 }
 
-/* What the writes of the entry before `next` found. It is empty if they found nothing. */
-static void read_history(const struct stream_segment *segment, const struct stream_entry *next,
+/* What the entry's writes found, from the next record. It is empty if they found nothing. */
+static void read_history(const struct stream_segment *segment, const struct stream_entry *entry,
                          struct object_history *ret_history)
 {
+    const struct stream_entry *next = entry + 1;
+    bool has_edits = entry->topic.type == EVENT_ObjectsTransacted;
     UNCLEARED union event_payload payload;
 
     if (next == segment->entries + segment->n || next->record.bundle != NULL ||
-        !open_payload(next, EVENT_ObjectsReplaced, &payload) ||
-        !object_history_decode(payload.ObjectsReplaced.history, ret_history))
+        !open_payload(next, has_edits ? EVENT_ObjectsSettled : EVENT_ObjectsReplaced, &payload) ||
+        !object_history_decode(has_edits ? payload.ObjectsSettled.history
+                                         : payload.ObjectsReplaced.history,
+                               has_edits, ret_history))
         ret_history->n = 0;
 }
 
@@ -46,16 +51,18 @@ static struct object_change change_of_put(const struct object_edit *edit,
 static void add_writes(const struct stream_segment *segment, const struct stream_entry *entry,
                        uint64_t revision, struct object_changes *changes)
 {
-    static const struct object_past absent = {0, 0};
+    static const struct object_past absent = {0, 0, 0};
     UNCLEARED struct object_edits edits;
     UNCLEARED struct object_history history;
     uint32_t n_writes = 0;
 
     object_edits_reopen(entry->topic.objects, &edits);
-    read_history(segment, entry + 1, &history);
+    read_history(segment, entry, &history);
     for (uint32_t i = 0; i < edits.n; i++) {
         const struct object_edit *edit = &edits.list[i];
-        if (!object_edit_writes(edit))
+        bool has_run = entry->topic.type == EVENT_ObjectsChanged ||
+                       (n_writes < history.n && history.list[n_writes].edit == i);
+        if (!object_edit_writes(edit) || !has_run)
             continue;
         const struct object_past *past = n_writes < history.n ? &history.list[n_writes] : &absent;
         n_writes++;
@@ -112,6 +119,22 @@ static void add_step(const struct stream_segment *segment, const struct stream_e
         change->fact.typed.creator = entry->record.bundle->body.actor;
 }
 
+static void add_removed(const struct payload_ObjectsRemoved *removed, uint64_t revision,
+                        struct object_changes *changes)
+{
+    struct span names[SMALL_WRITES_MAX];
+
+    changes->n = object_names_split(removed->names, names);
+    for (uint32_t i = 0; i < changes->n; i++)
+        changes->list[i] = (struct object_change){removed->lease.size > 0 ? OBJECT_HAS_EXPIRED
+                                                                          : OBJECT_WAS_DELETED,
+                                                  {.name = names[i],
+                                                   .revision = revision,
+                                                   .omits_value = true,
+                                                   .lease = removed->lease,
+                                                   .lease_id = removed->lease_id}};
+}
+
 void stream_object_changes(const struct stream_segment *segment, uint64_t position,
                            uint64_t revision, struct object_changes *ret_changes)
 {
@@ -121,10 +144,12 @@ void stream_object_changes(const struct stream_segment *segment, uint64_t positi
     ret_changes->n = 0;
     if (entry->record.code != OUTCOME_APPLIED)
         return;
-    if (entry->topic.type == EVENT_ObjectsChanged)
+    if (event_has_edits(entry->topic.type))
         add_writes(segment, entry, revision, ret_changes);
     else if (entry->record.bundle != NULL && entry->topic.objects.size > 0)
         add_step(segment, entry, revision, ret_changes);
+    else if (open_payload(entry, EVENT_ObjectsRemoved, &payload))
+        add_removed(&payload.ObjectsRemoved, revision, ret_changes);
     else if (open_payload(entry, EVENT_ObjectLapsed, &payload))
         ret_changes->list[ret_changes->n++] = change_of_typed(&payload.ObjectStepped, revision);
     else if (open_payload(entry, EVENT_ObjectExpired, &payload))
@@ -137,23 +162,41 @@ void stream_object_changes(const struct stream_segment *segment, uint64_t positi
                                     .lease_id = payload.ObjectExpired.lease_id}};
 }
 
-size_t stream_objects_encode(const struct stream_segment *segment, const struct eras *eras,
-                             uint64_t position, uint8_t out[STREAM_ITEM_BYTES_MAX])
+static bool are_large(const struct object_changes *changes, size_t size)
 {
-    UNCLEARED uint8_t bytes[STREAM_ITEM_BYTES_MAX];
+    for (uint32_t i = 0; i < changes->n; i++)
+        if (object_fact_is_large(&changes->list[i].fact))
+            return true;
+    return changes->n > SMALL_WRITES_MAX || size > EVENT_BYTES_MAX + 2u * KIB;
+}
+
+size_t stream_objects_encode(const struct stream_segment *segment, const struct eras *eras,
+                             uint64_t position, bool takes_large, uint8_t *out)
+{
+    const struct stream_entry *entry = stream_entry_at(segment, STREAM_RECORDS, position);
+    const struct wire_stream_objects head = {position, segment->epoch, segment->height,
+                                             segment->time_ms, span_of(NULL, 0)};
     UNCLEARED struct object_changes changes;
-    struct writer writer = writer_of(bytes, sizeof(bytes));
 
     stream_object_changes(segment, position, stream_revision_of(eras, position), &changes);
     if (changes.n == 0)
         return 0;
+    /* The changes are the item's last field, and are written in place. */
+    struct writer item = writer_of(out, stream_item_room(entry));
+    item.size = wire_encode(WIRE_stream_objects, &head, out, item.capacity);
+    struct writer writer = writer_of(out + item.size, item.capacity - item.size);
     for (uint32_t i = 0; i < changes.n; i++)
         object_change_write(&changes.list[i], &writer);
-    const struct wire_stream_objects item = {position, segment->epoch, segment->height,
-                                             segment->time_ms, span_of(bytes, writer.size)};
-    size_t size = wire_encode(WIRE_stream_objects, &item, out, STREAM_ITEM_BYTES_MAX);
-    MUST(!writer.overflow && size > 0);
-    return size;
+    if (!takes_large && are_large(&changes, writer.size))
+        return STREAM_TOO_LARGE;
+    if (takes_large && entry->n_before + entry->n_after > 0) {
+        writer_array(&writer, 2);
+        writer_u64(&writer, entry->n_before);
+        writer_u64(&writer, entry->n_after);
+    }
+    writer_fill_bin(&item, writer.size);
+    MUST(!writer.overflow && !item.overflow);
+    return item.size;
 }
 
 uint64_t stream_position_of_revision(const struct eras *eras, uint64_t revision)

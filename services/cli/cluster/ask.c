@@ -157,7 +157,7 @@ enum apm_err ask_one(const struct cluster_node *node, const struct question *que
         .timeout_ms = question->timeout_ms,
     };
     (void)snprintf(service, sizeof(service), "apm2-%s", service_of(question));
-    buf_init(&text, JSON_BYTES_MAX + KIB);
+    buf_init(&text, LARGE_JSON_BYTES_MAX + KIB);
     const uint64_t asked_ms = clock_mono_ms();
     enum apm_err err = admin_ask(&on_wire, &text);
     if (err == APM_ERR_TIMED_OUT && was_lost(node, service_of(question), asked_ms))

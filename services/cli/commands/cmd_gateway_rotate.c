@@ -2,6 +2,8 @@
 
 #include "services/cli/gateway/caller_folder.h"
 #include "services/cli/gateway/credential.h"
+#include "services/cli/line/parse_value.h"
+#include "common/platform/os/clock.h"
 
 int cmd_gateway_rotate(const struct invocation *invocation)
 {
@@ -9,16 +11,24 @@ int cmd_gateway_rotate(const struct invocation *invocation)
     struct caller_folder folder;
     struct caller_file file;
     char token[CALLER_TOKEN_BYTES];
+    uint64_t overlap_ms = 0;
 
-    if (caller_folder_find(invocation, &folder, &error) != APM_OK ||
+    if (parse_ms(invocation, OPTION_overlap, &overlap_ms, &error) != APM_OK ||
+        caller_folder_find(invocation, &folder, &error) != APM_OK ||
         caller_folder_read(&folder, invocation->args[0], CALLER_IN_FORCE, &file, &error) != APM_OK)
         return say_error(invocation, &error);
     bool had_certificate = file.has_certificate;
+    if (overlap_ms > EVENT_TTL_MAX_MS)
+        return say_usage(invocation, "--overlap: at most a year");
+    if (file.previous_until_ms > clock_wall_ms() && !say_is_json(invocation))
+        (void)fprintf(stderr, "apm2: note: this ends the overlap of the last rotation\n");
+    file.previous = (struct caller_credential){file.has_certificate, file.credential};
+    file.previous_until_ms = overlap_ms > 0 ? clock_wall_ms() + overlap_ms : 0;
     if (credential_new(invocation, &file, token, &error) != APM_OK ||
         caller_folder_replace(&folder, &file, &error) != APM_OK)
         return say_error(invocation, &error);
     credential_report(invocation, &file, token);
-    if (had_certificate && !file.has_certificate && !say_is_json(invocation))
+    if (had_certificate && overlap_ms == 0 && !file.has_certificate && !say_is_json(invocation))
         (void)fprintf(stderr,
                       "apm2: note: its certificate no longer works; to use one again: "
                       "apm2 gateway rotate %s --certificate FILE\n",

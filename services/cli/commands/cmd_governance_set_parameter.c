@@ -11,13 +11,15 @@ static enum apm_err check(const char *assignment, struct command_error *error)
 
     if (limit_named(log_text(assignment)) != LIMITS)
         return raise_limit_parse(assignment, &choice, error);
-    if (parameter_assign(&parameters, log_text(assignment)))
+    if (parameter_assign(&parameters, log_text(assignment)) ||
+        parameter_raises_revisions(log_text(assignment)))
         return APM_OK;
 #define NAME(name, lowest, highest) " " #name "=" #lowest ".." #highest
 #define LIMIT(name, fallback, highest, what) " " #name "=N"
     (void)command_fail(error, APM_ERR_USAGE, "%s: what may change while the cluster runs is%s",
                        assignment,
-                       CHANGEABLE_PARAMETERS(NAME) RULES_PARAMETER(NAME) RAISABLE_LIMITS(LIMIT));
+                       CHANGEABLE_PARAMETERS(NAME) RULES_PARAMETER(NAME)
+                           RAISABLE_LIMITS(LIMIT) " " PARAMETER_RAISE_REVISIONS);
 #undef LIMIT
 #undef NAME
     command_hint(error, "apm2 governance parameters");

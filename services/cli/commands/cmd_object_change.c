@@ -9,9 +9,9 @@
 struct plan {
     struct write_terms terms;
     struct apm2_transaction transaction;
-    struct apm2_expectation expectations[APM2_CHANGES_MAX];
-    struct apm2_change changes[APM2_CHANGES_MAX];
-    struct buf values[APM2_CHANGES_MAX];
+    struct apm2_expectation expectations[APM2_LARGE_CHANGES_MAX];
+    struct apm2_change changes[APM2_LARGE_CHANGES_MAX];
+    struct buf values[APM2_LARGE_CHANGES_MAX];
 };
 
 static enum apm_err read_expectations(json_t *expect, struct plan *plan,
@@ -80,11 +80,11 @@ static enum apm_err read_plan(const json_t *json, struct plan *plan, struct comm
         return command_fail(error, APM_ERR_BAD_INPUT,
                             "a transaction has one or more of \"expect\": {NAME: REVISION}, "
                             "\"put\": {NAME: VALUE} and \"delete\": [NAME], and nothing else");
-    if (json_object_size(expect) > APM2_CHANGES_MAX ||
-        json_object_size(put) + json_array_size(names) > APM2_CHANGES_MAX)
+    if (json_object_size(expect) > APM2_LARGE_CHANGES_MAX ||
+        json_object_size(put) + json_array_size(names) > APM2_LARGE_CHANGES_MAX)
         return command_fail(error, APM_ERR_TOO_LARGE,
                             "a transaction may have %u expectations and %u changes at most",
-                            APM2_CHANGES_MAX, APM2_CHANGES_MAX);
+                            APM2_LARGE_CHANGES_MAX, APM2_LARGE_CHANGES_MAX);
     enum apm_err err = read_expectations(expect, plan, error);
     if (err == APM_OK)
         err = read_puts(put, plan, error);

@@ -1,8 +1,11 @@
 #include <stdio.h>
+#include <string.h>
 
 #include "services/cli/line/confirm.h"
 #include "services/cli/line/parse_value.h"
 #include "services/cli/object/object_write.h"
+#include "common/pure/object/object_fact.h"
+#include "common/pure/event/outcome.h"
 
 /* Each object is expected as it was listed, so nothing is deleted that the user has not seen
  * counted. */
@@ -26,6 +29,33 @@ static enum apm_err delete_some(struct object_writer *writer, const struct apm2_
     return err;
 }
 
+/* All at one revision. Returns 0, and no error, if deleting in parts may still work. */
+static size_t delete_at_once(struct object_writer *writer, const struct apm2_objects *objects,
+                             struct command_error *error)
+{
+    char end[OBJECT_BOUND_MAX + 1];
+    struct apm2_range_delete range = {.from = objects->list[0]->name, .to = end};
+    const struct apm2_transaction transaction = {
+        .ranges = &(struct apm2_range_expectation){range.from, end, objects->n, objects->revision},
+        .n_ranges = 1,
+        .range_deletes = &range,
+        .n_range_deletes = 1};
+
+    (void)snprintf(end, sizeof(end), "%s!", objects->list[objects->n - 1]->name);
+    for (size_t i = 0; i < objects->n; i++)
+        range.count_max += object_name_weight(strlen(objects->list[i]->name));
+    if (range.count_max > APM2_RANGE_OBJECTS_MAX)
+        return 0;
+    if (object_writer_change(writer, transaction, error) == APM_OK)
+        return objects->n;
+    if (writer->code == OUTCOME_UNKNOWN_TYPE || writer->code == OUTCOME_NO_RIGHT ||
+        writer->has_conflict || error->err == APM_ERR_BAD_INPUT) {
+        *error = (struct command_error){0};
+        writer->has_conflict = false;
+    }
+    return 0;
+}
+
 static void delete_all(struct object_writer *writer, const struct apm2_objects *objects,
                        struct command_error *error)
 {
@@ -35,7 +65,10 @@ static void delete_all(struct object_writer *writer, const struct apm2_objects *
     (void)snprintf(what, sizeof(what), "this deletes %zu objects", objects->n);
     if (objects->n > 0 && confirm(writer->invocation, what, error) != APM_OK)
         return;
-    while (n_deleted < objects->n && delete_some(writer, objects, &n_deleted, error) == APM_OK)
+    if (objects->n > APM2_CHANGES_MAX)
+        n_deleted = delete_at_once(writer, objects, error);
+    while (error->err == APM_OK && n_deleted < objects->n &&
+           delete_some(writer, objects, &n_deleted, error) == APM_OK)
         if (say_has_progress())
             say_progress("%zu of %zu objects deleted", n_deleted, objects->n);
     if (say_has_progress())

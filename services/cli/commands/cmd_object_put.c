@@ -11,15 +11,15 @@ static enum apm_err read_value(const char *path, struct buf *ret_value, struct c
     enum apm_err err;
 
     if (is_stdin) {
-        buf_init(ret_value, APM2_VALUE_BYTES_MAX + 1);
-        err = file_read_on(STDIN_FILENO, APM2_VALUE_BYTES_MAX, ret_value);
+        buf_init(ret_value, APM2_LARGE_VALUE_BYTES_MAX + 1);
+        err = file_read_on(STDIN_FILENO, APM2_LARGE_VALUE_BYTES_MAX, ret_value);
     } else {
-        err = file_read(path, APM2_VALUE_BYTES_MAX, ret_value);
+        err = file_read(path, APM2_LARGE_VALUE_BYTES_MAX, ret_value);
     }
     if (err != APM_ERR_TOO_LARGE)
         return err == APM_OK ? err : command_fail(error, err, "%s: %s", source, apm_err_text(err));
     (void)command_fail(error, err, "%s: a value may have %u bytes at most", source,
-                       APM2_VALUE_BYTES_MAX);
+                       APM2_LARGE_VALUE_BYTES_MAX);
     command_hint(error, "store the data elsewhere, and its address or digest here");
     return err;
 }

@@ -16,6 +16,8 @@
 #include "services/cli/submit/submit_input.h"
 #include "services/cli/submit/submit_report.h"
 #include "services/cli/submit/submit_session.h"
+#include "common/platform/os/clock.h"
+#include "services/cli/submit/submitter.h"
 
 /* ---- the folder ---- */
 
@@ -117,6 +119,17 @@ enum apm_err caller_folder_read(const struct caller_folder *folder, const char *
     return err;
 }
 
+enum apm_err caller_folder_read_key(const struct caller_folder *folder, const char *name,
+                                    struct apm2_key **ret_key, struct command_error *ret_error)
+{
+    char *path = caller_path(folder->dir, name, CALLER_KEY);
+    struct apm2_error_detail why;
+    bool is_read = apm2_key_read(path, ret_key, &why);
+
+    free(path);
+    return is_read ? APM_OK : command_fail_detail(ret_error, &why);
+}
+
 /* Beside the other callers. */
 static enum apm_err check_room(const struct caller_folder *folder, const struct caller_file *file,
                                struct command_error *error)
@@ -138,7 +151,9 @@ static enum apm_err check_room(const struct caller_folder *folder, const struct 
                                "gateway with a folder of its own",
                                CALLERS_MAX);
         else if (caller_folder_read(folder, name, CALLER_IN_FORCE, &other, &ignored) == APM_OK &&
-                 hash_eq(&other.credential, &file->credential))
+                 caller_file_accepts_until(
+                     &other, &(struct caller_credential){file->has_certificate, file->credential}) >
+                     clock_wall_ms())
             err = command_fail(error, APM_ERR_REJECTED,
                                "the caller %s has this certificate; each needs its own", name);
     }
@@ -326,6 +341,44 @@ int caller_folder_add(const struct caller_folder *folder, struct caller_file *fi
     return submission.exit_code;
 }
 
+/* ---- renewing ---- */
+
+/* Returns the exit code. */
+static int revoke_capability(const struct caller_folder *folder, const char *space, const char *id)
+{
+    struct submission submission = {"CapabilityRevoked", space,
+                                    json_pack("{s:s}", "capability_id", id), 0};
+
+    if (has_option(folder->invocation, OPTION_release_leases))
+        (void)json_object_set_new(submission.payload, "release_leases", json_integer(1));
+    return submit(folder->invocation, &submission) == VERDICT_DONE ? 0 : submission.exit_code;
+}
+
+/* The new capability is listed in the file before it is granted, so that a revocation finds it
+ * after any interruption. */
+int caller_folder_renew(const struct caller_folder *folder, struct caller_file *file, json_t *grant)
+{
+    struct submission submission = {json_object_get(grant, "from") != NULL ? "CapabilityDelegated"
+                                                                           : "CapabilityGranted",
+                                    file->space, grant, 0};
+    struct command_error error = {0};
+    struct caller_file before = *file;
+
+    complete(file, NULL);
+    memcpy(before.former[before.n_former++], file->capability, sizeof(file->capability));
+    memcpy(file->former[file->n_former++], before.capability, sizeof(file->capability));
+    if (caller_folder_replace(folder, &before, &error) != APM_OK) {
+        json_decref(grant);
+        return say_error(folder->invocation, &error);
+    }
+    (void)json_object_set_new(grant, "capability_id", json_string(file->capability));
+    if (submit(folder->invocation, &submission) != VERDICT_DONE)
+        return submission.exit_code;
+    if (caller_folder_replace(folder, file, &error) != APM_OK)
+        return say_error(folder->invocation, &error);
+    return revoke_capability(folder, file->space, before.capability);
+}
+
 /* ---- revoking ---- */
 
 static enum apm_err turn_off(const struct caller_folder *folder, const char *name,
@@ -346,14 +399,13 @@ int caller_folder_revoke(const struct caller_folder *folder, const char *name)
 
     if (turn_off(folder, name, &file, &error) != APM_OK)
         return say_error(folder->invocation, &error);
-    struct submission submission = {"CapabilityRevoked", file.space,
-                                    json_pack("{s:s}", "capability_id", file.capability), 0};
-    if (has_option(folder->invocation, OPTION_release_leases))
-        (void)json_object_set_new(submission.payload, "release_leases", json_integer(1));
-    if (submit(folder->invocation, &submission) != VERDICT_DONE) {
+    int code = revoke_capability(folder, file.space, file.capability);
+    for (uint32_t i = 0; i < file.n_former && code == 0; i++)
+        code = revoke_capability(folder, file.space, file.former[i]);
+    if (code != 0) {
         note(folder, "the gateway refuses the caller now; to revoke its capability too, repeat",
              name);
-        return submission.exit_code;
+        return code;
     }
     remove_file(folder, name, CALLER_KEY);
     remove_file(folder, name, CALLER_OFF);

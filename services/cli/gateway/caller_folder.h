@@ -34,6 +34,10 @@ bool caller_folder_has(const struct caller_folder *folder, const char *name, con
 WARN_UNUSED enum apm_err caller_folder_read(const struct caller_folder *folder, const char *name,
                                             const char *ending, struct caller_file *ret_file,
                                             struct command_error *ret_error);
+struct apm2_key;
+WARN_UNUSED enum apm_err caller_folder_read_key(const struct caller_folder *folder,
+                                                const char *name, struct apm2_key **ret_key,
+                                                struct command_error *ret_error);
 /* In place of the file of a caller that is in force. */
 WARN_UNUSED enum apm_err caller_folder_replace(const struct caller_folder *folder,
                                                const struct caller_file *file,
@@ -43,6 +47,9 @@ WARN_UNUSED enum apm_err caller_folder_replace(const struct caller_folder *folde
  * capability's payload with its rights and limits, and is consumed. Reports a failure, and returns
  * the exit code. */
 int caller_folder_add(const struct caller_folder *folder, struct caller_file *file, json_t *grant);
+/* Likewise. `grant` lacks only its id, and the file has room for another former capability. */
+int caller_folder_renew(const struct caller_folder *folder, struct caller_file *file,
+                        json_t *grant);
 /* Likewise. */
 int caller_folder_revoke(const struct caller_folder *folder, const char *name);
 

@@ -10,6 +10,7 @@
 #include "common/pure/base/must.h"
 #include "services/cli/output/output_json.h"
 #include "services/cli/output/output_text.h"
+#include "common/platform/os/clock.h"
 
 /* The file may also hold the client's private key. NULL: it has no certificate. */
 static X509 *first_certificate(struct private_file *file)
@@ -72,6 +73,9 @@ json_t *credential_describe(const struct caller_file *file)
     if (file->has_certificate)
         (void)json_object_set_new(json, "certificate_sha256",
                                   json_of_hex(file->credential.b, sizeof(file->credential.b)));
+    if (file->previous_until_ms > clock_wall_ms())
+        (void)json_object_set_new(json, "previous_until_ms",
+                                  json_integer((json_int_t)file->previous_until_ms));
     return json;
 }
 

@@ -311,7 +311,7 @@ enum apm_err archive_record_find(const struct invocation *invocation,
     }
     lineage_init(&search->lineage, search->genesis);
     record_proof_init(&search->made, &search->genesis->chain);
-    buf_init(&search->content, BUNDLE_BYTES_MAX);
+    buf_init(&search->content, LARGE_BUNDLE_BYTES_MAX);
     err = find(search);
     say_progress_end();
     record.json = search->json;

@@ -32,7 +32,7 @@ static bool is_of_leases(const struct room_refusal *refusal)
 
 static bool is_of_objects(const struct room_refusal *refusal)
 {
-    return refusal->code == OUTCOME_OBJECT_SHARE_FULL || refusal->type == EVENT_ObjectsChanged ||
+    return refusal->code == OUTCOME_OBJECT_SHARE_FULL || event_has_edits(refusal->type) ||
            (refusal->code == OUTCOME_STATE_FULL &&
             (refusal->type == EVENT_NONE || event_info(refusal->type)->status == EVENT_LATER));
 }
@@ -41,10 +41,10 @@ static bool is_of_objects(const struct room_refusal *refusal)
 static enum limit limit_of_objects(const json_t *room)
 {
     const unsigned long long cells_per_object =
-        EVENT_BYTES_MAX / OBJECT_CELL_BYTES / OBJECT_WRITES_MAX;
+        EVENT_BYTES_MAX / OBJECT_CELL_BYTES / SMALL_WRITES_MAX;
     const unsigned long long n_free = number(room, LIMIT_objects_max, "free");
 
-    return n_free < OBJECT_WRITES_MAX &&
+    return n_free < SMALL_WRITES_MAX &&
                    n_free * cells_per_object <= number(room, LIMIT_object_cells_max, "free")
                ? LIMIT_objects_max
                : LIMIT_object_cells_max;

@@ -142,7 +142,7 @@ struct admit_fault admit_judge(const struct authority *authority, struct admit_e
     if (!admit_is_canonical(record))
         return fault(OUTCOME_BAD_PAYLOAD, "", ADMIT_NOT_CANONICAL);
     if (event->decoded.verdict != PAYLOAD_OK) {
-        const char *flaw = type == EVENT_ObjectsChanged ? event_edits_flaw(record->payload) : NULL;
+        const char *flaw = event_has_edits(type) ? event_edits_flaw(type, record->payload) : NULL;
         return fault(OUTCOME_BAD_PAYLOAD, flaw != NULL ? "changes" : event->decoded.field,
                      flaw != NULL ? flaw : payload_verdict_text(event->decoded.verdict));
     }

@@ -173,6 +173,7 @@ struct lease_view {
     uint64_t issued_at_ms, renewed_at_ms;
     uint64_t expires_at_ms; /* the holder stops then, by its own clock */
     uint64_t free_at_ms;    /* others get the resource once block time is here */
+    uint64_t over_at_ms;    /* reads leave it out from then on; later only if it may get grace */
     uint64_t ttl_ms;        /* what it, or its session, got the last time */
     uint64_t n_renewals;
     bool is_provisional; /* granted to a waiter that has not claimed it; ttl_ms is what it asked for

@@ -15,7 +15,8 @@ void derived_add(struct derived *derived, const struct derived_space *space,
     MUST(!writer.overflow);
     size_t size =
         event_encode(head, payload, writer.out + writer.size, writer.capacity - writer.size);
-    MUST(size > 0 && size <= EVENT_ENCODED_MAX);
+    MUST(size > 0 &&
+         size <= (head->type == EVENT_ObjectsRemoved ? EVENT_BYTES_MAX : EVENT_ENCODED_MAX));
     writer_fill_bin(&writer, size);
     MUST(!writer.overflow);
     derived->size = writer.size;

@@ -28,6 +28,7 @@
 #include "services/consensus/authority/undo_log.h"
 #include "services/consensus/authority/validator.h"
 #include "services/consensus/authority/key_name.h"
+#include "services/consensus/authority/lease_grace.h"
 
 /* In the outcomes, before the derived facts: the version, the codes, and three heads. */
 #define OUTCOMES_HEAD_MAX (BLOCK_EVENTS_MAX + 32u)
@@ -53,7 +54,8 @@ struct run {
     uint32_t n_applied;
     uint32_t ends_left; /* of BLOCK_EXPIRIES_MAX */
     uint32_t object_ends_left;
-    bool is_recording; /* all are executed, and their records are being appended */
+    uint64_t transactions_cost; /* in the present bundle */
+    bool is_recording;          /* all are executed, and their records are being appended */
     struct ledger_block block;
     struct replay replay;
 };
@@ -231,6 +233,11 @@ static enum outcome execute_event(struct run *run, struct act *act, struct admit
     act->payload = &event->payload;
     if (outcome == OUTCOME_APPLIED && event->type == EVENT_LeaseIssued)
         lease_clear_way(act);
+    if (outcome == OUTCOME_APPLIED && event->type == EVENT_ObjectsTransacted) {
+        run->transactions_cost +=
+            cost_surcharge(event->type, event->record.payload, act->authority->rules);
+        act->is_unpaid = run->transactions_cost > BLOCK_COST_MAX;
+    }
     take_number(run, act);
     if (outcome == OUTCOME_APPLIED)
         outcome = handlers[event->type](act);
@@ -320,6 +327,7 @@ static void execute_bundle(struct run *run, const struct bundle_view *bundle)
         .derived = &run->derived,
         .is_config = run->is_config && bundle->events.n == 1,
     };
+    run->transactions_cost = 0;
     act.bundle_number = run->derived.next_number[act.space];
 
     enum outcome code = admit_bundle(authority, &bundle->body, run->header.height, &act.actor);
@@ -420,11 +428,13 @@ void execution_begin(struct execution *execution, const struct wire_header *head
     };
     execution->is_running = true;
     run->rewind = rewind_begin(&execution->authority, header->time_ms);
+    lease_grace_begin_block(&execution->authority, header->time_ms);
     execution->authority.time_ms = header->time_ms;
     authority_follow_rules(&execution->authority, header->rules_version);
     lease_queue_forget_changes(&execution->authority);
     begin_numbers(run);
     undo_begin_block(&execution->authority, header->height, &run->derived);
+    token_begin_block(&execution->authority, &run->derived);
     recovered_begin_block(&execution->authority, &run->derived);
     do_upkeep(run);
 }

@@ -11,7 +11,7 @@
 
 #define LEASE_LINE_BYTES 512u
 #define CAPABILITY_LINE_BYTES 1024u
-#define OBJECT_LINE_BYTES 1024u
+#define OBJECT_LINE_BYTES 2048u
 
 _Static_assert(EVENT_RESOURCE_MAX + EVENT_HOLDER_MAX <= LEASE_LINE_BYTES &&
                    ID_BYTES_MAX + RIGHTS_BYTES_MAX + EVENT_RESOURCE_MAX <= CAPABILITY_LINE_BYTES,
@@ -20,7 +20,7 @@ _Static_assert(LEASES_HIGHEST <= UINT32_MAX / LEASE_LINE_BYTES &&
                    CAPABILITIES_HIGHEST <= UINT32_MAX / CAPABILITY_LINE_BYTES,
                "an offset has 32 bits");
 _Static_assert(OBJECT_NAME_MAX + EVENT_RESOURCE_MAX <= OBJECT_LINE_BYTES &&
-                   OBJECTS_HIGHEST <= UINT32_MAX / OBJECT_LINE_BYTES,
+                   OBJECTS_HIGHEST - 1 <= UINT32_MAX / OBJECT_LINE_BYTES,
                "and so for objects");
 
 static void lay_out_nonces(struct authority *authority, struct arena *arena)
@@ -52,6 +52,7 @@ void layout_fixed(struct authority *authority, struct arena *arena)
     authority->types = arena_take(arena, 1, sizeof(*authority->types));
     authority->undo = arena_take(arena, 1, sizeof(*authority->undo));
     authority->objects.undo = arena_take(arena, 1, sizeof(*authority->objects.undo));
+    authority->objects.scratch = arena_take(arena, OBJECT_VALUE_MAX, 1);
 }
 
 /* The table whose arrays are being placed. */

@@ -16,6 +16,7 @@
 #include "services/consensus/authority/share.h"
 #include "services/consensus/authority/token.h"
 #include "services/consensus/authority/undo_log.h"
+#include "services/consensus/authority/lease_grace.h"
 
 /* In one block, to find leases whose capability or session has ended. */
 #define SLOTS_SEARCHED_MAX 8192u
@@ -70,8 +71,10 @@ static void put(struct authority *authority, uint32_t slot)
     quick_write_u64(&writer, lease->expires_at_ms);
     quick_write_u64(&writer, lease->n_renewals);
     quick_write_str(&writer, capability_id(authority, &authority->capabilities[lease->payer]));
-    if (lease->claim_ttl_ms != 0)
+    if (lease->claim_ttl_ms != 0 || lease->grace_ms != 0)
         quick_write_u64(&writer, lease->claim_ttl_ms);
+    if (lease->grace_ms != 0)
+        quick_write_u64(&writer, lease->grace_ms);
     authority_put(authority, &authority->lease_table.keys[slot], &writer);
 }
 
@@ -146,6 +149,19 @@ static void prefetch_behind_lease(const struct authority *authority, uint32_t sl
     slot_index_prefetch_slot(&authority->lease_ids, slot);
 }
 
+static void expire_or_postpone(struct authority *authority, struct derived *derived, uint32_t slot)
+{
+    struct lease *lease = &authority->leases[slot];
+    uint64_t grace_ms = lease_grace_ms(authority, lease);
+
+    if (grace_ms == 0) {
+        expire(authority, derived, slot);
+        return;
+    }
+    lease->grace_ms = grace_ms;
+    lease_set_term(authority, slot, lease->renewed_at_ms, lease->expires_at_ms);
+}
+
 uint32_t lease_sweep(struct authority *authority, struct derived *derived, uint32_t max)
 {
     uint32_t slot, next, n = 0;
@@ -154,7 +170,7 @@ uint32_t lease_sweep(struct authority *authority, struct derived *derived, uint3
         expiry_remove(&authority->lease_expiry, slot);
         if (expiry_due(&authority->lease_expiry, derived->time_ms, &next))
             prefetch_lease(authority, next);
-        expire(authority, derived, slot);
+        expire_or_postpone(authority, derived, slot);
         if (expiry_due(&authority->lease_expiry, derived->time_ms, &next))
             prefetch_behind_lease(authority, next);
     }
@@ -473,7 +489,7 @@ void lease_set_term(struct authority *authority, uint32_t slot, uint64_t renewed
 {
     authority->leases[slot].renewed_at_ms = renewed_at_ms;
     authority->leases[slot].expires_at_ms = expires_at_ms;
-    expiry_set(&authority->lease_expiry, slot, lease_free_after(authority, expires_at_ms));
+    expiry_set(&authority->lease_expiry, slot, lease_due_ms(authority, &authority->leases[slot]));
     put(authority, slot);
 }
 
@@ -491,7 +507,7 @@ static void extend(const struct act *act, uint32_t slot, uint64_t ttl_ms)
                    is_shorter ? lease->expires_at_ms : end_ms);
 }
 
-enum outcome lease_renew(const struct act *act)
+static enum outcome renew(const struct act *act, uint64_t grace_ms)
 {
     const struct payload_LeaseRenewed *asked = &act->payload->LeaseRenewed;
     uint32_t slot;
@@ -499,9 +515,23 @@ enum outcome lease_renew(const struct act *act)
     if (outcome != OUTCOME_APPLIED)
         return outcome;
 
-    act->authority->leases[slot].n_renewals++;
+    struct lease *lease = &act->authority->leases[slot];
+    if (grace_ms != 0 && token_is_recovered(act->authority, lease->token, lease->number))
+        return OUTCOME_LEASE_LOST;
+    lease->grace_ms = grace_ms;
+    lease->n_renewals++;
     extend(act, slot, asked->ttl_ms);
     return OUTCOME_APPLIED;
+}
+
+enum outcome lease_renew(const struct act *act)
+{
+    return renew(act, 0);
+}
+
+enum outcome lease_renew_with_grace(const struct act *act)
+{
+    return renew(act, LEASE_GRACE_ASKED);
 }
 
 enum outcome lease_take_up(const struct act *act)

@@ -13,6 +13,7 @@
 
 enum outcome lease_issue(const struct act *act);
 enum outcome lease_renew(const struct act *act);
+enum outcome lease_renew_with_grace(const struct act *act);
 enum outcome lease_release(const struct act *act);
 bool lease_may_release(const struct act *act, const struct lease *lease);
 

@@ -11,7 +11,8 @@ _Static_assert(PREFIX_BYTES_MAX <= HASH_MANY_PREFIX_MAX, "the longest namespace 
 
 static struct span resource_of(const struct admit_event *event)
 {
-    bool is_about_lease = event->type == EVENT_LeaseIssued || event->type == EVENT_LeaseRenewed ||
+    bool is_about_lease = event->type == EVENT_LeaseIssued ||
+                          event_right(event->type) == EVENT_LeaseRenewed ||
                           event->type == EVENT_LeaseReleased;
 
     return is_about_lease && event->decoded.verdict == PAYLOAD_OK ? admit_resource(event)

@@ -3,8 +3,9 @@
 #include "services/consensus/authority/lease_queue.h"
 #include "services/consensus/authority/lease_time.h"
 #include "services/consensus/authority/state_codec.h"
+#include "common/pure/governance/rules.h"
 
-CODEC_COVERS(struct lease, 184);
+CODEC_COVERS(struct lease, 192);
 CODEC_COVERS(struct place, 328);
 CODEC_COVERS(struct queue, 312);
 
@@ -41,6 +42,8 @@ static void lease_codec(struct codec *codec, struct authority *authority, uint32
     codec_u64(codec, &lease->expires_at_ms);
     codec_u64(codec, &lease->n_renewals);
     codec_u64(codec, &lease->claim_ttl_ms);
+    if (authority->rules >= RULES_GRACE)
+        codec_u64(codec, &lease->grace_ms);
     codec_u32(codec, &lease->n_members);
     codec_u32(codec, &lease->era);
     codec_slot(codec, &lease->payer, authority->capability_table.n_touched);
@@ -64,7 +67,7 @@ static void index_lease(struct codec *codec, struct authority *authority, uint32
                       "two leases have the same id"))
         return;
     slot_index_insert(&authority->lease_ids, slot);
-    expiry_set(&authority->lease_expiry, slot, lease_free_after(authority, lease->expires_at_ms));
+    expiry_set(&authority->lease_expiry, slot, lease_due_ms(authority, lease));
 }
 
 static void link_codec(struct codec *codec, struct ring_link *link, const struct table *table)
@@ -250,6 +253,8 @@ void leases_codec(struct codec *codec, struct authority *authority)
     struct table *table = &authority->lease_table;
     struct queues *queues = &authority->queues;
 
+    if (authority->rules >= RULES_GRACE)
+        codec_u64(codec, &authority->outage_end_ms);
     codec_u32(codec, &authority->lease_parts.each);
     codec_u32(codec, &authority->lease_parts.n_untaken);
     codec_slot(codec, &authority->cleanup.first_orphan, table->n_touched);

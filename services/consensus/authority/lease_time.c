@@ -2,6 +2,7 @@
 
 #include "services/consensus/authority/lease.h"
 #include "services/consensus/authority/payer.h"
+#include "services/consensus/authority/lease_grace.h"
 
 uint64_t lease_free_after(const struct authority *authority, uint64_t expires_at_ms)
 {
@@ -10,11 +11,22 @@ uint64_t lease_free_after(const struct authority *authority, uint64_t expires_at
     return expires_at_ms > UINT64_MAX - ahead_ms ? UINT64_MAX : expires_at_ms + ahead_ms;
 }
 
+uint64_t lease_due_ms(const struct authority *authority, const struct lease *lease)
+{
+    return lease_free_after(authority,
+                            lease->expires_at_ms +
+                                (lease->grace_ms != LEASE_GRACE_ASKED ? lease->grace_ms : 0));
+}
+
+static uint64_t own_over_ms(const struct authority *authority, const struct lease *lease)
+{
+    return lease->grace_ms == LEASE_GRACE_ASKED ? UINT64_MAX : lease_due_ms(authority, lease);
+}
+
 bool lease_has_run_out(const struct authority *authority, const struct lease *lease,
                        uint64_t time_ms)
 {
-    return lease_free_after(authority, lease->expires_at_ms) <= time_ms ||
-           payer_is_lost(authority, lease, time_ms);
+    return own_over_ms(authority, lease) <= time_ms || payer_is_lost(authority, lease, time_ms);
 }
 
 bool lease_is_over(const struct authority *authority, const struct lease *lease, uint64_t time_ms)
@@ -45,7 +57,24 @@ uint64_t lease_end(const struct authority *authority, const struct lease *lease)
     return end_ms < session_end_ms ? end_ms : session_end_ms;
 }
 
-uint64_t lease_free_at(const struct authority *authority, const struct lease *lease)
+static struct lease_hand_over own_hand_over(const struct authority *authority,
+                                            const struct lease *lease)
 {
-    return lease_free_after(authority, lease_end(authority, lease));
+    return (struct lease_hand_over){lease_due_ms(authority, lease), own_over_ms(authority, lease)};
+}
+
+struct lease_hand_over lease_hand_over(const struct authority *authority, const struct lease *lease,
+                                       uint64_t end_ms)
+{
+    const struct lease_hand_over own = own_hand_over(authority, lease);
+    uint32_t slot = lease_find_id(authority, &lease->session);
+
+    if (end_ms == 0)
+        return (struct lease_hand_over){lease_free_after(authority, 0),
+                                        lease_free_after(authority, 0)};
+    if (slot == SLOT_NONE)
+        return own;
+    const struct lease_hand_over session = own_hand_over(authority, &authority->leases[slot]);
+    return (struct lease_hand_over){own.free_ms < session.free_ms ? own.free_ms : session.free_ms,
+                                    own.over_ms < session.over_ms ? own.over_ms : session.over_ms};
 }

@@ -12,15 +12,26 @@
  * its own clock, so others have to wait for longer: until this time. */
 uint64_t lease_free_after(const struct authority *authority, uint64_t expires_at_ms);
 
+/* When a block has to end the lease, or to give it grace. */
+uint64_t lease_due_ms(const struct authority *authority, const struct lease *lease);
+
 /* By its own time, or with the capability that pays for it. */
 bool lease_has_run_out(const struct authority *authority, const struct lease *lease,
                        uint64_t time_ms);
 /* It has run out, or its session has. */
 bool lease_is_over(const struct authority *authority, const struct lease *lease, uint64_t time_ms);
 
-/* When its holder stops, and when others get the resource: its session counts, too. 0: the session
+/* When its holder stops: its session counts, too. 0: the session
  * has ended, or the lease was released with its capability. */
 uint64_t lease_end(const struct authority *authority, const struct lease *lease);
-uint64_t lease_free_at(const struct authority *authority, const struct lease *lease);
+
+struct lease_hand_over {
+    uint64_t free_ms; /* when others get the resource, unless there is an outage */
+    uint64_t over_ms; /* when no grace can keep the lease any more; UINT64_MAX: a block decides */
+};
+
+/* `end_ms` is its lease_end. */
+struct lease_hand_over lease_hand_over(const struct authority *authority, const struct lease *lease,
+                                       uint64_t end_ms);
 
 #endif

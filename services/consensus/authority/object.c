@@ -318,6 +318,10 @@ void object_expire(struct authority *authority, struct derived *derived, uint32_
                                                            .lease = object_lease(authority, slot),
                                                            .lease_id = object->lease_id}};
 
-    authority_derive(authority, derived, object->space, EVENT_ObjectExpired, &payload);
+    /* The two payloads have the same layout. */
+    authority_derive(authority, derived, object->space,
+                     payload.ObjectExpired.name.size > SMALL_NAME_MAX ? EVENT_ObjectsRemoved
+                                                                      : EVENT_ObjectExpired,
+                     &payload);
     object_remove(authority, slot);
 }

@@ -35,8 +35,8 @@ static bool has_room(struct codec *codec, struct authority *authority, uint32_t 
 
 static void object_codec(struct codec *codec, struct authority *authority, uint32_t slot)
 {
-    UNCLEARED uint8_t name_bytes[OBJECT_NAME_MAX], lease_bytes[EVENT_RESOURCE_MAX],
-        value_bytes[OBJECT_VALUE_MAX];
+    UNCLEARED uint8_t name_bytes[OBJECT_NAME_MAX], lease_bytes[EVENT_RESOURCE_MAX];
+    uint8_t *value_bytes = authority->objects.scratch;
     struct object *object = &authority->objects.all[slot];
     const struct object_fact saved = codec_loads(codec)
                                          ? (struct object_fact){.revision = 0}

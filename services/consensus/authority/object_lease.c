@@ -4,6 +4,8 @@
 #include "services/consensus/authority/lease_time.h"
 #include "services/consensus/authority/object.h"
 #include "services/consensus/authority/step_lapse.h"
+#include "common/pure/governance/rules.h"
+#include "common/pure/event/cost.h"
 
 uint32_t object_lease_first(const struct authority *authority, uint32_t lease)
 {
@@ -58,16 +60,49 @@ void object_lease_on_end(struct authority *authority, uint32_t lease)
     objects->of_lease[lease].n = 0;
 }
 
+/* How many orphans, from the first on, end at one revision. The first one is not typed. */
+static uint32_t count_together(const struct authority *authority)
+{
+    const struct objects *objects = &authority->objects;
+    uint32_t first = objects->orphans.first, n = 0;
+
+    if (authority->rules < RULES_TRANSACTIONS)
+        return 1;
+    for (uint32_t at = first;
+         at != SLOT_NONE && n < BLOCK_OBJECT_ENDS_MAX && !objects->all[at].is_typed &&
+         hash_eq(&objects->all[at].lease_id, &objects->all[first].lease_id);
+         at = ring_next(objects->on_lease, first, at))
+        n++;
+    return n;
+}
+
+static void expire_together(struct authority *authority, struct derived *derived, uint32_t n)
+{
+    const struct object *first = &authority->objects.all[authority->objects.orphans.first];
+    const union event_payload payload = {
+        .ObjectsSettled = {.following = n, .lease_id = first->lease_id}};
+
+    if (n > 1)
+        authority_derive(authority, derived, first->space, EVENT_ObjectsSettled, &payload);
+    for (; n > 0; n--)
+        object_expire(authority, derived, authority->objects.orphans.first);
+}
+
 uint32_t object_lease_sweep(struct authority *authority, struct derived *derived, uint32_t max)
 {
     const struct object_ring *orphans = &authority->objects.orphans;
     uint32_t n = 0;
 
-    for (; n < max && orphans->n > 0; n++) {
-        if (authority->objects.all[orphans->first].is_typed)
+    while (orphans->n > 0) {
+        bool is_typed = authority->objects.all[orphans->first].is_typed;
+        uint32_t n_next = is_typed ? 1 : count_together(authority);
+        if (n + n_next > max)
+            break;
+        if (is_typed)
             lapse_take(authority, derived, orphans->first);
         else
-            object_expire(authority, derived, orphans->first);
+            expire_together(authority, derived, n_next);
+        n += n_next;
     }
     return n;
 }

@@ -135,7 +135,7 @@ uint32_t object_share_find_full(const struct authority *authority,
     uint32_t first = actor_first(authority, need->actor, need->space);
     uint32_t payer = payer_choose(authority, first, might_pay, need);
 
-    for (uint32_t n = 1; n <= 2 * EVENT_BYTES_MAX / OBJECT_CELL_BYTES; n *= 2) {
+    for (uint32_t n = 1; n <= 2 * LARGE_EVENT_BYTES_MAX / OBJECT_CELL_BYTES; n *= 2) {
         *ret_table = SHARE_OF_CELLS;
         uint32_t full = find_full_above(authority, payer, SHARE_OF_CELLS, n);
         if (full == SLOT_NONE && n <= OBJECT_WRITES_MAX) {

@@ -2,6 +2,7 @@
 
 #include "common/pure/governance/rules.h"
 #include "services/consensus/authority/type.h"
+#include "services/consensus/authority/object_range.h"
 
 /* An event on its way through the checks. */
 struct writing {
@@ -9,6 +10,8 @@ struct writing {
     struct capability_need needs[OBJECT_EDITS_MAX]; /* by edit */
     uint32_t n_plans;
     struct object_plan plans[OBJECT_WRITES_MAX];
+    uint32_t edit_of_plan[OBJECT_WRITES_MAX];
+    struct object_ranges ranges;
 };
 
 /* The longest prefix that all names in the range share. */
@@ -33,14 +36,14 @@ static bool has_rights(const struct act *act, struct writing *writing, bool chec
 {
     for (uint32_t i = 0; i < writing->edits.n; i++) {
         const struct object_edit *edit = &writing->edits.list[i];
-        bool is_range = checks_ranges && edit->action == OBJECT_EXPECT_RANGE;
+        bool is_range = checks_ranges && object_edit_has_range(edit);
         writing->needs[i] =
             (struct capability_need){.actor = act->actor,
                                      .space = act->space,
                                      .type = EVENT_ObjectsChanged,
                                      .resource = is_range ? prefix_of_range(edit) : edit->name,
                                      .time_ms = act->time_ms};
-        if (!capability_allows(act->authority, &writing->needs[i]))
+        if (edit->action != OBJECT_SKIP && !capability_allows(act->authority, &writing->needs[i]))
             return false;
     }
     return true;
@@ -67,44 +70,76 @@ static bool writes_typed(const struct act *act, const struct object_edits *edits
     return false;
 }
 
-static bool range_holds(const struct act *act, const struct object_edit *edit)
-{
-    const struct objects *objects = &act->authority->objects;
-    const struct name_range range = {edit->name, edit->to};
-    struct name_cursor cursor;
-    uint32_t n = 0;
-
-    name_cursor_begin(&cursor, &objects->order, objects->roots[act->space], &range);
-    for (uint32_t slot; (slot = name_cursor_next(&cursor)) != SLOT_NONE;)
-        if (++n > edit->count || objects->all[slot].revision > edit->if_revision)
-            return false;
-    return n == edit->count;
-}
-
-/* Checks the expectations, and makes a plan of each write. */
-static bool plan_writes(const struct act *act, struct writing *writing)
+/* Checks the edit's expectation, and makes a plan of a put or a delete. */
+static enum outcome plan_name(const struct act *act, struct writing *writing, uint32_t i)
 {
     const struct authority *authority = act->authority;
+    const struct object_edit *edit = &writing->edits.list[i];
+    struct object_plan plan = object_plan_of(authority, act->space, edit->name);
+    uint64_t revision = plan.slot != SLOT_NONE ? authority->objects.all[plan.slot].revision : 0;
 
-    writing->n_plans = 0;
-    for (uint32_t i = 0; i < writing->edits.n; i++) {
-        const struct object_edit *edit = &writing->edits.list[i];
-        if (edit->action == OBJECT_EXPECT_RANGE) {
-            if (!range_holds(act, edit))
-                return false;
-            continue;
-        }
-        struct object_plan plan = object_plan_of(authority, act->space, edit->name);
-        uint64_t revision = plan.slot != SLOT_NONE ? authority->objects.all[plan.slot].revision : 0;
-        if (edit->has_if_revision && revision != edit->if_revision)
-            return false;
-        plan.is_delete = edit->action == OBJECT_DELETE;
-        plan.value = edit->value;
-        plan.need = &writing->needs[i];
-        if (object_edit_writes(edit))
-            writing->plans[writing->n_plans++] = plan;
+    if (edit->has_if_revision && revision != edit->if_revision)
+        return OUTCOME_REVISION_MISMATCH;
+    if (!object_edit_writes(edit))
+        return OUTCOME_APPLIED;
+    plan.is_delete = edit->action == OBJECT_DELETE;
+    plan.value = edit->value;
+    plan.need = &writing->needs[i];
+    for (uint32_t k = 0; k < writing->n_plans; k++)
+        if (hash_eq(&writing->plans[k].key, &plan.key))
+            return plan.is_delete && writing->plans[k].is_delete ? OUTCOME_APPLIED
+                                                                 : OUTCOME_OBJECT_WRITES_CLASH;
+    if (writing->n_plans + writing->ranges.n == OBJECT_WRITES_MAX)
+        return OUTCOME_OBJECT_WRITES_CLASH;
+    writing->edit_of_plan[writing->n_plans] = i;
+    writing->plans[writing->n_plans++] = plan;
+    return OUTCOME_APPLIED;
+}
+
+static enum outcome plan_edit(const struct act *act, struct writing *writing, uint32_t i)
+{
+    const struct object_edit *edit = &writing->edits.list[i];
+
+    switch (edit->action) {
+    case OBJECT_EXPECT:
+    case OBJECT_PUT:
+    case OBJECT_DELETE:
+        return plan_name(act, writing, i);
+    case OBJECT_EXPECT_RANGE:
+    case OBJECT_COMPARE:
+        return object_range_test(act, edit);
+    case OBJECT_DELETE_RANGE:
+        if (writing->n_plans + writing->ranges.n == OBJECT_WRITES_MAX)
+            return OUTCOME_OBJECT_WRITES_CLASH;
+        object_ranges_add(&writing->ranges, edit);
+        return object_range_check_delete(act, edit);
+    case OBJECT_SKIP:
+        break;
     }
-    return true;
+    return OUTCOME_REVISION_MISMATCH; /* a skip is a compare that never holds */
+}
+
+static bool puts_into_deleted_range(const struct writing *writing)
+{
+    for (uint32_t i = 0; i < writing->ranges.n; i++)
+        for (uint32_t k = 0; k < writing->n_plans; k++)
+            if (!writing->plans[k].is_delete &&
+                name_range_has(&writing->ranges.list[i], writing->plans[k].name))
+                return true;
+    return false;
+}
+
+static enum outcome plan_writes(const struct act *act, struct writing *writing)
+{
+    writing->n_plans = writing->ranges.n = 0;
+    for (uint32_t i = 0; i < writing->edits.n; i++) {
+        enum outcome outcome = plan_edit(act, writing, i);
+        if (outcome == OUTCOME_REVISION_MISMATCH && writing->edits.list[i].skip > 0)
+            i += (uint32_t)writing->edits.list[i].skip;
+        else if (outcome != OUTCOME_APPLIED)
+            return outcome;
+    }
+    return puts_into_deleted_range(writing) ? OUTCOME_OBJECT_WRITES_CLASH : OUTCOME_APPLIED;
 }
 
 static enum outcome find_leases(const struct act *act, struct writing *writing)
@@ -112,10 +147,8 @@ static enum outcome find_leases(const struct act *act, struct writing *writing)
     struct object_plan *plan = writing->plans;
     enum outcome outcome = OUTCOME_APPLIED;
 
-    for (uint32_t i = 0; i < writing->edits.n && outcome == OUTCOME_APPLIED; i++) {
-        const struct object_edit *edit = &writing->edits.list[i];
-        if (!object_edit_writes(edit))
-            continue;
+    for (uint32_t i = 0; i < writing->n_plans && outcome == OUTCOME_APPLIED; i++) {
+        const struct object_edit *edit = &writing->edits.list[writing->edit_of_plan[i]];
         if (edit->lease.size > 0)
             outcome = object_find_lease(act, edit->lease, &edit->lease_id, &plan->lease);
         if (outcome == OUTCOME_APPLIED && plan->slot != SLOT_NONE &&
@@ -132,11 +165,12 @@ void object_recall(const struct authority *authority, const struct object_plan *
     const struct object *all = authority->objects.all;
 
     ret_history->n = n;
+    ret_history->has_edits = false;
     for (uint32_t i = 0; i < n; i++) {
         uint32_t slot = plans[i].slot;
         ret_history->list[i] = slot != SLOT_NONE
-                                   ? (struct object_past){all[slot].created, all[slot].n_changes}
-                                   : (struct object_past){0, 0};
+                                   ? (struct object_past){all[slot].created, all[slot].n_changes, 0}
+                                   : (struct object_past){0, 0, 0};
     }
 }
 
@@ -154,7 +188,24 @@ void object_note_history(const struct act *act, const struct object_history *his
     authority_derive(act->authority, act->derived, act->space, EVENT_ObjectsReplaced, &payload);
 }
 
-enum outcome object_write(const struct act *act)
+/* Records which edits ran, and deletes the ranges. */
+static void settle(const struct act *act, const struct writing *writing,
+                   struct object_history *history)
+{
+    UNCLEARED uint8_t bytes[OBJECT_HISTORY_BYTES_MAX];
+
+    history->has_edits = true;
+    for (uint32_t i = 0; i < history->n; i++)
+        history->list[i].edit = writing->edit_of_plan[i];
+    const union event_payload payload = {
+        .ObjectsSettled = {.history = span_of(bytes, object_history_encode(history, bytes)),
+                           .following = object_ranges_count_records(act, &writing->ranges)}};
+    if (history->n > 0 || payload.ObjectsSettled.following > 0)
+        authority_derive(act->authority, act->derived, act->space, EVENT_ObjectsSettled, &payload);
+    object_ranges_delete(act, &writing->ranges);
+}
+
+static enum outcome run_edits(const struct act *act, enum event_type type)
 {
     const struct payload_ObjectsChanged *asked = &act->payload->ObjectsChanged;
     UNCLEARED struct writing writing;
@@ -167,14 +218,27 @@ enum outcome object_write(const struct act *act)
         return OUTCOME_OBJECT_TYPED;
     if (asked->before_ms != 0 && act->time_ms >= asked->before_ms)
         return OUTCOME_OBJECT_TOO_LATE;
-    if (!plan_writes(act, &writing))
-        return OUTCOME_REVISION_MISMATCH;
-    enum outcome outcome = find_leases(act, &writing);
+    enum outcome outcome = plan_writes(act, &writing);
+    if (outcome == OUTCOME_APPLIED)
+        outcome = find_leases(act, &writing);
     if (outcome != OUTCOME_APPLIED)
         return outcome;
     object_recall(act->authority, writing.plans, writing.n_plans, &history);
     outcome = object_apply(act, writing.plans, writing.n_plans);
-    if (outcome == OUTCOME_APPLIED)
+    if (outcome == OUTCOME_APPLIED && type == EVENT_ObjectsTransacted)
+        settle(act, &writing, &history);
+    else if (outcome == OUTCOME_APPLIED)
         object_note_history(act, &history);
     return outcome;
+}
+
+enum outcome object_write(const struct act *act)
+{
+    return run_edits(act, EVENT_ObjectsChanged);
+}
+
+/* A faulty validator can order a bundle that costs more than a block. Its ranges must not run. */
+enum outcome object_transact(const struct act *act)
+{
+    return act->is_unpaid ? OUTCOME_OBJECT_RANGE_EXCEEDED : run_edits(act, EVENT_ObjectsTransacted);
 }

@@ -1,5 +1,5 @@
 /*
- * object_write - what an ObjectsChanged does.
+ * object_write - what an ObjectsChanged or an ObjectsTransacted does.
  *
  * Pure. Its checks, in order: the right to every name, `before_ms`, the expectations, the leases of
  * the objects that it changes and of its puts, and the room. The first that fails gives the
@@ -11,6 +11,7 @@
 #include "services/consensus/authority/object.h"
 
 enum outcome object_write(const struct act *act);
+enum outcome object_transact(const struct act *act);
 
 /* What the plans find, before object_apply. */
 void object_recall(const struct authority *authority, const struct object_plan *plans, uint32_t n,

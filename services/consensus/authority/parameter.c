@@ -5,6 +5,7 @@
 #include "common/pure/governance/rules.h"
 #include "services/consensus/authority/limit.h"
 #include "services/consensus/authority/validator_plan.h"
+#include "services/consensus/authority/token.h"
 
 #define PARAMETERS_TAG "apm2/parameters/1"
 
@@ -41,6 +42,8 @@ static bool assign(const struct authority *authority, struct span assignment,
     *ret_next = (struct assigned){authority->parameters, authority->wall_clocks};
     if (parameter_is_rewind(assignment))
         return authority_next_rules(authority) >= RULES_TIME;
+    if (parameter_raises_revisions(assignment))
+        return authority_next_rules(authority) >= RULES_RAISED_REVISIONS;
     if (!parameter_clock(assignment, &choice))
         return parameter_assign(&ret_next->parameters, assignment);
     uint32_t space = authority_space(authority, choice.space);
@@ -111,6 +114,9 @@ enum outcome parameter_change(const struct act *act)
         return outcome;
     set_value(authority, act->payload->ParameterChanged.assignment);
     authority->rewind.is_open = parameter_is_rewind(act->payload->ParameterChanged.assignment);
+    authority->tokens->is_raise_due =
+        authority->tokens->offset == 0 &&
+        parameter_raises_revisions(act->payload->ParameterChanged.assignment);
     authority->n_parameter_changes++;
     put(authority);
     validators_keep(authority->validators);

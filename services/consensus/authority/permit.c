@@ -66,7 +66,7 @@ static struct judgement judge(struct act act, struct span bytes)
         return (struct judgement){judge_step(&act, &event.record), true, true};
     if (form != OUTCOME_APPLIED)
         return (struct judgement){OUTCOME_APPLIED, false, false};
-    if (event.type == EVENT_ObjectsChanged)
+    if (event_has_edits(event.type))
         return (struct judgement){right_if(object_write_is_allowed(&act)), true, true};
     if (event.type == EVENT_SchemaApproved)
         return (struct judgement){judge_consent(&act), false, false};

@@ -58,6 +58,7 @@ struct lease_view view_lease(const struct authority *authority, uint32_t slot)
 {
     const struct lease *lease = &authority->leases[slot];
     uint64_t end_ms = lease_end(authority, lease);
+    const struct lease_hand_over hand_over = lease_hand_over(authority, lease, end_ms);
 
     return (struct lease_view){
         .id = lease->id,
@@ -73,7 +74,8 @@ struct lease_view view_lease(const struct authority *authority, uint32_t slot)
         .issued_at_ms = lease->issued_at_ms,
         .renewed_at_ms = lease->renewed_at_ms,
         .expires_at_ms = end_ms,
-        .free_at_ms = lease_free_after(authority, end_ms),
+        .free_at_ms = hand_over.free_ms,
+        .over_at_ms = hand_over.over_ms,
         .ttl_ms = last_ttl(authority, lease),
         .n_renewals = lease->n_renewals,
         .is_provisional = lease->claim_ttl_ms != 0,

@@ -7,6 +7,7 @@
 #include "services/consensus/authority/lease_time.h"
 #include "services/consensus/authority/lease_wait.h"
 #include "services/consensus/authority/step_lapse.h"
+#include "services/consensus/authority/lease_grace.h"
 
 #define REWIND_TAG "apm2/rewind/1"
 
@@ -47,7 +48,15 @@ static uint64_t beyond(uint64_t time_ms, uint64_t limit_ms)
 /* Blocks end a bounded number of leases, so some may be over and still be here. They stay over. */
 static void move_lease(struct authority *authority, uint32_t slot, uint64_t from_ms)
 {
-    const struct lease *lease = &authority->leases[slot];
+    struct lease *lease = &authority->leases[slot];
+
+    /* The outage may have been the jump of the clock, so a term under grace must not keep it. */
+    if (lease->grace_ms != 0 && lease->grace_ms != LEASE_GRACE_ASKED) {
+        uint64_t grace_ms = lease->grace_ms;
+        lease->grace_ms = 0;
+        lease_set_term(authority, slot, lease->renewed_at_ms + grace_ms,
+                       lease->expires_at_ms + grace_ms);
+    }
     uint64_t free_at_ms = lease_free_after(authority, lease->expires_at_ms);
     uint64_t by_ms = free_at_ms <= from_ms
                          ? beyond(free_at_ms, authority->time_ms)

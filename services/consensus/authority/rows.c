@@ -17,8 +17,9 @@ static struct span key_or_none(const struct key *key)
 
 QUICK struct row lease_row(const struct lease_view *lease)
 {
-    return (struct row){ROWS_LEASES,
-                        {
+    return (struct row){.table = ROWS_LEASES,
+                        .over_at_ms = lease->over_at_ms,
+                        .values = {
                             BYTES(LEASE_RESOURCE, lease->resource),
                             BYTES(LEASE_HOLDER, lease->holder),
                             NUMBER(LEASE_STATE, ROW_HELD),
@@ -50,8 +51,8 @@ struct row row_of_capability(const struct capability_view *capability)
                                      [CAPABILITY_ENDED_REVOKED] = ROW_REVOKED,
                                      [CAPABILITY_ENDED_EXPIRED] = ROW_EXPIRED};
 
-    return (struct row){ROWS_CAPABILITIES,
-                        {
+    return (struct row){.table = ROWS_CAPABILITIES,
+                        .values = {
                             BYTES(CAPABILITY_ID, capability->id),
                             BYTES(CAPABILITY_PARENT, capability->parent),
                             BYTES(CAPABILITY_SUBJECT, key_or_none(&capability->subject)),
@@ -73,8 +74,8 @@ struct row row_of_actor(const struct actor_view *actor)
     static const uint8_t tiers[] = {
         [ACTOR_TIER_NONE] = ROW_NO_TIER, [ACTOR_TIER_2] = ROW_TIER_2, [ACTOR_TIER_3] = ROW_TIER_3};
 
-    return (struct row){ROWS_ACTORS,
-                        {
+    return (struct row){.table = ROWS_ACTORS,
+                        .values = {
                             BYTES(ACTOR_KEY, key_or_none(&actor->key)),
                             NUMBER(ACTOR_STATE, actor->is_rotated),
                             NUMBER(ACTOR_TIER, tiers[actor->tier]),

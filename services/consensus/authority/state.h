@@ -47,6 +47,7 @@ struct lease {
     uint64_t issued_at_ms, renewed_at_ms, expires_at_ms;
     uint64_t n_renewals;
     uint64_t claim_ttl_ms; /* not 0: the grant is provisional, and a claim extends it to this */
+    uint64_t grace_ms;     /* 0, LEASE_GRACE_ASKED, or how long grace postpones the hand-over */
 };
 
 _Static_assert(EVENT_HOLDER_MAX <= UINT8_MAX && NAMESPACES_MAX <= UINT8_MAX, "a byte for each");
@@ -224,6 +225,7 @@ struct objects {
     uint32_t n_charged, n_cells; /* what counts against the two limits */
     struct root_parts parts, cell_parts;
     struct undo_log *undo; /* not a part of the state */
+    uint8_t *scratch;      /* room for one value; likewise */
 };
 
 /* Many are hashed at once: a hash of a few bytes costs as much as one of a hundred. */
@@ -262,6 +264,7 @@ struct authority {
     struct lease_cleanup cleanup;
     struct root_parts lease_parts;
     uint64_t time_ahead_max_ms; /* of genesis */
+    uint64_t outage_end_ms;     /* the time of the last block that came late (lease_grace.h) */
     struct queues queues;
     struct objects objects;
 
@@ -314,6 +317,7 @@ struct act {
     uint64_t position;      /* in the bundle */
     uint64_t number;        /* of the event's record, in its namespace */
     uint64_t bundle_number; /* that of the bundle's first event */
+    bool is_unpaid;         /* the bundle's transactions so far cost more than a block may */
     bool is_config;         /* alone in a block that names the next set */
     const union event_payload *payload;
     const struct lease_hint *hint; /* NULL: none (lease_ahead.h) */

@@ -5,8 +5,8 @@
 #include "services/consensus/authority/recovered.h"
 #include "services/consensus/authority/token.h"
 
-CODEC_COVERS(struct authority, 19048);
-CODEC_COVERS(struct tokens, 33296);
+CODEC_COVERS(struct authority, 19192);
+CODEC_COVERS(struct tokens, 33312);
 CODEC_COVERS(struct ledger_head, 2176);
 
 static void rules_codec(struct codec *codec, struct authority *authority)
@@ -126,6 +126,10 @@ void state_codec(struct codec *codec, struct authority *authority, struct ledger
         return;
     ledger_codec(codec, authority, ledger);
     tokens_codec(codec, authority->tokens, authority->n_spaces);
+    if (authority->rules >= RULES_RAISED_REVISIONS) {
+        codec_bool(codec, &authority->tokens->is_raise_due);
+        codec_u64(codec, &authority->tokens->raised_offset);
+    }
     validators_codec(codec, authority->validators);
     table_sizes_codec(codec, authority);
     if (!codec_is_good(codec))

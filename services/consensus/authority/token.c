@@ -2,6 +2,7 @@
 
 #include "common/pure/base/hash.h"
 #include "common/pure/base/must.h"
+#include "services/consensus/authority/recovered.h"
 
 #define OFFSET_TAG "apm2/token-offset/1"
 #define US_PER_MS 1000u
@@ -37,6 +38,17 @@ void token_raise_offset(struct authority *authority, const struct derived *deriv
     authority_put(authority, &key, &writer);
 }
 
+void token_begin_block(struct authority *authority, const struct derived *derived)
+{
+    struct tokens *tokens = authority->tokens;
+
+    if (tokens->is_raise_due && !authority->recovered->raises_tokens) {
+        token_raise_offset(authority, derived);
+        tokens->raised_offset = tokens->offset;
+    }
+    tokens->is_raise_due = false;
+}
+
 enum token_origin authority_find_token(const struct authority *authority, struct span space,
                                        uint64_t token, uint64_t *ret_number)
 {
@@ -62,7 +74,7 @@ enum token_origin authority_find_token(const struct authority *authority, struct
 
 bool authority_is_lease_recovered(const struct authority *authority, const struct lease_view *lease)
 {
-    return lease->token != token_of(authority, lease->number);
+    return token_is_recovered(authority, lease->token, lease->number);
 }
 
 _Static_assert(TOKEN_ERAS_MAX < ERAS_MAX, "the era of genesis fits beside them");

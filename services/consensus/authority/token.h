@@ -28,6 +28,8 @@ struct tokens {
     uint64_t offset;
     uint64_t n_eras;                       /* ever, without the one that began at genesis */
     struct token_era eras[TOKEN_ERAS_MAX]; /* a ring */
+    bool is_raise_due;                     /* T0 has asked for it, and the next block does it */
+    uint64_t raised_offset; /* the offset that this gave, without a recovery; 0: none */
 };
 
 /* The token of a lease that the record with this number grants now. */
@@ -35,6 +37,18 @@ static inline uint64_t token_of(const struct authority *authority, uint64_t numb
 {
     return authority->tokens->offset + number;
 }
+
+/* Whether the grant with this token and record number came before the last recovery. */
+static inline bool token_is_recovered(const struct authority *authority, uint64_t token,
+                                      uint64_t number)
+{
+    return token != token_of(authority, number) &&
+           authority->tokens->offset != authority->tokens->raised_offset;
+}
+
+/* Raises the offset as a recovery would, if T0 has asked for that. Revisions are then above those
+ * of any store from which data is imported. */
+void token_begin_block(struct authority *authority, const struct derived *derived);
 
 /* The first block after a recovery begins; `derived` has its time and its first record numbers. */
 void token_raise_offset(struct authority *authority, const struct derived *derived);

@@ -24,7 +24,7 @@ void undo_begin_block(struct authority *authority, uint64_t height, const struct
         log->store.complete_from = of_objects->store.complete_from = height - 1;
     log->height = of_objects->height = height;
     /* A namespace's revision at an earlier height would need the offset of that time. */
-    if (authority->recovered->raises_tokens)
+    if (authority->recovered->raises_tokens || authority->tokens->is_raise_due)
         of_objects->store.complete_from = height;
     memcpy(log->n_records, derived->next_number, sizeof(log->n_records));
 }

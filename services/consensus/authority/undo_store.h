@@ -17,10 +17,10 @@
 
 /* Of each ring. */
 #define UNDO_ENTRIES (128u * KIB)
-#define UNDO_BYTES (8u * MIB)                      /* about 45,000 leases */
-#define UNDO_VALUE_BYTES (256u * OBJECT_VALUE_MAX) /* in the cells that its entries own */
+#define UNDO_BYTES (8u * MIB)       /* about 45,000 leases */
+#define UNDO_VALUE_BYTES (8u * MIB) /* in the cells that its entries own */
 /* What the table of cells needs beyond the state's limit. */
-#define UNDO_CELLS (2u * UNDO_VALUE_BYTES / OBJECT_CELL_BYTES)
+#define UNDO_CELLS ((2u * UNDO_VALUE_BYTES + OBJECT_VALUE_MAX) / OBJECT_CELL_BYTES)
 
 #define UNDO_ENTRY_BYTES_MAX (4u * KIB)
 #define UNDO_KEEP_MS 20000u

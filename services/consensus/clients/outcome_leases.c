@@ -47,8 +47,7 @@ static struct span encode_note(const struct authority *authority, struct span sp
  * meet a record that they do not know. */
 static bool is_about_objects(enum event_type type)
 {
-    return type == EVENT_ObjectsChanged || type == EVENT_NONE ||
-           event_info(type)->status == EVENT_LATER;
+    return event_has_edits(type) || type == EVENT_NONE || event_info(type)->status == EVENT_LATER;
 }
 
 static enum event_type type_of(struct span bytes)
@@ -95,8 +94,7 @@ void outcome_leases_init(struct outcome_leases *leases, const struct authority *
         } else if (events->codes.data[i] == OUTCOME_APPLIED) {
             if (type != EVENT_SchemaRegistered)
                 leases->items[i] = encode_revision(events->revisions[i], out);
-        } else if (events->may_read && n_explained < TYPE_UNPAID_BYTES &&
-                   type != EVENT_ObjectsChanged) {
+        } else if (events->may_read && n_explained < TYPE_UNPAID_BYTES && !event_has_edits(type)) {
             n_explained += type == EVENT_SchemaRegistered ? TYPE_UNPAID_BYTES : event.size;
             leases->items[i] =
                 encode_note(authority, bundle->body.space, event, events->codes.data[i], out);

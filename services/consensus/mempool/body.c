@@ -6,7 +6,7 @@
 
 struct body *body_new(struct span bytes)
 {
-    MUST(bytes.size <= BUNDLE_BYTES_MAX);
+    MUST(bytes.size <= LARGE_BUNDLE_BYTES_MAX);
     struct body *body = mem_resize(NULL, sizeof(*body) + bytes.size);
     *body = (struct body){.refs = 1, .size = (uint32_t)bytes.size};
     if (bytes.size > 0)

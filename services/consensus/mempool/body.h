@@ -17,7 +17,7 @@ struct body {
     uint8_t data[];
 };
 
-/* A copy of the bytes (at most BUNDLE_BYTES_MAX), with one reference. */
+/* A copy of the bytes (at most LARGE_BUNDLE_BYTES_MAX), with one reference. */
 struct body *body_new(struct span bytes);
 
 struct body *body_ref(struct body *body);

@@ -71,7 +71,8 @@ static bool is_candidate(const struct mempool *pool, const struct mempool_entry 
 {
     return entry->picked != pool->n_picks && !entry->is_config &&
            may_propose(pool, entry, pick->excluded, pick->budget->height) &&
-           fits((struct mempool_load){1, entry->body->size, 0}, pick->budget, WHOLE);
+           (entry->body->size > BUNDLE_BYTES_MAX ||
+            fits((struct mempool_load){1, entry->body->size, 0}, pick->budget, WHOLE));
 }
 
 /* An actor that is passed over stays so for the round: its bundles keep their order. */
@@ -79,7 +80,9 @@ static bool has_turn(struct mempool_turn *turn, const struct mempool_entry *entr
                      const struct pick *pick, const struct pick_round *round)
 {
     bool is_free = round->is_first_free && turn->load.bundles == 0;
-    bool needs_own_block = entry->cost > pick->budget->cost_max && pick->load.bundles > 0;
+    bool needs_own_block =
+        (entry->cost > pick->budget->cost_max || entry->body->size > pick->budget->bytes_max) &&
+        pick->load.bundles > 0;
 
     if (needs_own_block ||
         (!is_free && !fits(load_with(turn->load, entry), pick->budget, round->actor_part)))

@@ -6,6 +6,7 @@
 
 #include "common/platform/os/clock.h"
 #include "common/pure/base/hash_many.h"
+#include "common/pure/governance/rules.h"
 
 /* Bundles whose ids are hashed together. */
 #define GROUP_MAX 32u
@@ -38,6 +39,13 @@ static void admit(struct payloads *payloads, const struct verify_job *job)
 {
     struct authority_refusal refusal = {.code = OUTCOME_APPLIED};
 
+    /* Under older rules it is malformed, so a block that lists it never gets a vote. */
+    if (job->bundle.is_large &&
+        authority_parameters(replica_authority_now(payloads->replica))->rules_version <
+            RULES_TRANSACTIONS) {
+        count_refused(payloads, OUTCOME_UNKNOWN_TYPE, 1);
+        return;
+    }
     /* What a block lists is for that block's voters to judge, whatever we think of it now. */
     if (mempool_is_wanted(payloads->mempool, &job->id))
         job->body->was_refused =

@@ -22,7 +22,7 @@
 /* Bodies per bundles message, by their bytes. */
 #define BODIES_BYTES (512u * KIB)
 /* A message and the one bundle that may overfill it. */
-#define BODIES_ROOM_MIN (BODIES_BYTES + BUNDLE_BYTES_MAX)
+#define BODIES_ROOM_MIN (BODIES_BYTES + LARGE_BUNDLE_BYTES_MAX)
 
 struct outbox {
     /* Borrowed. */

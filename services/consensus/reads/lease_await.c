@@ -48,7 +48,7 @@ static json_t *grant_json(const struct reads *reads, const struct question *ques
 
     if (!authority_find_lease(replica_authority(reads->replica), log_text(question->space),
                               log_text(question->resource), &lease) ||
-        !hash_eq(&lease.id, &question->id) || lease.free_at_ms <= now_ms) /* READ 6 */
+        !hash_eq(&lease.id, &question->id) || lease.over_at_ms <= now_ms) /* READ 6 */
         return state_json("gone");
     uint64_t left_ms = lease.expires_at_ms > arrived_ms ? lease.expires_at_ms - arrived_ms : 0;
     return json_pack("{s:s, s:I, s:I, s:I}", "state", "granted", "token", (json_int_t)lease.token,

@@ -29,7 +29,7 @@ static void answer(struct lookup *lookup, enum apm_err err, json_t *body)
 {
     struct buf text;
 
-    buf_init(&text, JSON_BYTES_MAX);
+    buf_init(&text, LARGE_JSON_BYTES_MAX);
     if (body != NULL && admin_body(body, &text) != APM_OK)
         err = APM_ERR_TOO_LARGE;
     reads_answer(lookup->reads, &lookup->asker, err, buf_span(&text));

@@ -25,11 +25,11 @@ static const char *read_texts(const json_t *args, struct texts *texts)
         (json_object_get(args, "name") != NULL && texts->name.size == 0) ||
         !read_text(args, "prefix", OBJECT_NAME_MAX, &texts->prefix) ||
         !read_text(args, "after", OBJECT_NAME_MAX, &texts->after))
-        return "name, prefix and after: must be at most 512 printable ASCII characters without "
+        return "name, prefix and after: must be at most 1792 printable ASCII characters without "
                "blanks, and a name at least one";
     if (!read_text(args, "from", OBJECT_BOUND_MAX, &texts->from) ||
         !read_text(args, "to", OBJECT_BOUND_MAX, &texts->to))
-        return "from and to: must be at most 513 printable ASCII characters without blanks";
+        return "from and to: must be at most 1793 printable ASCII characters without blanks";
     if (!read_text(args, "lease", EVENT_RESOURCE_MAX, &texts->lease))
         return "lease: must be at most 256 printable ASCII characters without blanks";
     if ((texts->name.size > 0) + (texts->prefix.size > 0) +
@@ -74,8 +74,10 @@ static void set_range(const struct texts *texts, struct object_question *questio
 const char *object_question_read(struct span args, struct object_question *ret_question)
 {
     json_t *json = admin_args(args);
-    struct object_question question = {
-        .limit = OBJECT_WALK_MAX, .omits_values = json_is_true(json_object_get(json, "keys_only"))};
+    struct object_question question = {.limit = OBJECT_WALK_MAX,
+                                       .omits_values =
+                                           json_is_true(json_object_get(json, "keys_only")),
+                                       .takes_large = json_is_true(json_object_get(json, "large"))};
     struct texts texts;
     const char *flaw = read_texts(json, &texts);
 
@@ -103,11 +105,14 @@ struct wire_page object_page_fill(const struct authority *authority,
     search.range = (struct name_range){log_text(question->from), log_text(question->to)};
     search.lease = log_text(question->lease);
     search.omits_values = question->omits_values;
+    room->has_large = false;
     object_walk_begin(&room->walk, authority, &search);
     for (; page.n_rows < question->limit && facts.size < OBJECT_PAGE_BYTES &&
            object_walk_next(&room->walk, &fact);
-         page.n_rows++)
+         page.n_rows++) {
         object_fact_write(&fact, &facts);
+        room->has_large |= object_fact_is_large(&fact);
+    }
     MUST(!facts.overflow && page.n_rows <= room->walk.count);
     page.n_records = room->walk.revision;
     page.next = room->walk.count - page.n_rows;

@@ -8,6 +8,7 @@
  *   lease                 only objects on a lease of this resource
  *   limit                 at most so many rows
  *   keys_only             without their values
+ *   large                 the reader knows the sizes of rules 4
  */
 #ifndef APM2_OBJECT_PAGE_H
 #define APM2_OBJECT_PAGE_H
@@ -21,13 +22,14 @@ struct object_question {
     char from[OBJECT_BOUND_MAX + 1], to[OBJECT_BOUND_MAX + 1];
     char lease[EVENT_RESOURCE_MAX + 1];
     uint64_t limit;
-    bool omits_values;
+    bool omits_values, takes_large;
 };
 
 /* Returns what is wrong with the arguments. NULL: nothing, and `ret_question` is set. */
 const char *object_question_read(struct span args, struct object_question *ret_question);
 
 struct object_page_room {
+    bool has_large; /* see object_fact_is_large */
     struct object_walk walk;
     uint8_t facts[OBJECT_PAGE_BYTES + OBJECT_FACT_BYTES_MAX];
 };

@@ -122,7 +122,10 @@ static void send_page(struct reads *reads, const struct asker *asker,
     union {
         struct page_room rows;
         struct object_page_room objects;
-    } *room = mem_resize(NULL, sizeof(*room));
+    } *room = reads->page_room;
+
+    if (room == NULL)
+        room = reads->page_room = mem_resize(NULL, sizeof(*room));
     struct wire_page page = question->is_of_objects
                                 ? fill_objects(reads->replica, question, &room->objects)
                                 : fill(reads->replica, question, &room->rows);
@@ -131,8 +134,10 @@ static void send_page(struct reads *reads, const struct asker *asker,
         page.digest = row_facts_digest(page.facts);
         page.facts = span_of(NULL, 0);
     }
-    clients_answer_page(reads->clients, &asker->client, &page);
-    free(room);
+    if (question->is_of_objects && room->objects.has_large && !question->objects.takes_large)
+        reads_refuse(reads, asker, APM_ERR_BAD_INPUT, OBJECT_TOO_LARGE_TEXT, NULL);
+    else
+        clients_answer_page(reads->clients, &asker->client, &page);
 }
 
 static void tell_position(struct reads *reads, const struct asker *asker)

@@ -21,7 +21,7 @@ static void on_signed(void *context, uint64_t ticket, const struct sig *signatur
     (void)ticket;
     signing->reads->n_signing--;
     signing->proof.signatures[0].sig = *signature;
-    buf_init(&body, JSON_BYTES_MAX);
+    buf_init(&body, LARGE_JSON_BYTES_MAX);
     json_t *json = json_pack("{s:o}", "signed", proof_to_json(&signing->proof));
     if (signing->more != NULL)
         (void)json_object_update_new(json, signing->more);

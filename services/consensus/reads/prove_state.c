@@ -49,12 +49,14 @@ static void take_lease(const struct lease_view *lease, struct claim *claim,
 static json_t *take_object(const struct authority *authority, struct claim *claim)
 {
     struct claim_object *object = &claim->object;
-    UNCLEARED uint8_t value[OBJECT_VALUE_MAX];
+    uint8_t *value = mem_resize(NULL, OBJECT_VALUE_MAX);
     struct object_fact fact;
 
     if (!authority_find_object(authority, log_text(claim->space), log_text(object->name), value,
-                               &fact))
+                               &fact)) {
+        free(value);
         return NULL;
+    }
     object->revision = fact.revision;
     object->created = fact.created;
     object->n_changes = fact.n_changes;
@@ -68,6 +70,7 @@ static json_t *take_object(const struct authority *authority, struct claim *clai
     hex_encode(fact.value.data, fact.value.size, hex);
     json_t *more = json_pack("{s:s}", "value", hex);
     free(hex);
+    free(value);
     return more;
 }
 
@@ -95,7 +98,7 @@ void prove_state(struct reads *reads, const struct asker *asker, enum claim_kind
     }
     if (kind == CLAIM_LEASE &&
         authority_find_lease(authority, log_text(claim.space), log_text(claim.resource), &lease) &&
-        lease.free_at_ms > own.time_ms) /* READ 6 */
+        lease.over_at_ms > own.time_ms) /* READ 6 */
         take_lease(&lease, &claim, &own);
     json_t *more = kind == CLAIM_OBJECT ? take_object(authority, &claim) : NULL;
     if (kind == CLAIM_OBJECT && query_flag(args, "votes")) /* older clients cannot read them */

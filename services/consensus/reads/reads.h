@@ -71,6 +71,7 @@ struct reads {
     uint64_t waited_ms; /* of the read that is being answered */
     struct reader_proofs proofs;
     struct parked *parked; /* of lease_await, which stands in no line */
+    void *page_room; /* kept for pages.c, because allocating megabytes for each page is slow */
 };
 
 void reads_start(struct reads *reads);

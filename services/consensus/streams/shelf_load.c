@@ -30,7 +30,7 @@ static uint32_t open_bundles(const struct shelf_load *load, const struct blobs *
     struct span bytes;
     uint32_t n = 0;
 
-    for (; blobs_next(bundles, &cursor, &bytes) && bytes.size <= BUNDLE_BYTES_MAX; n++) {
+    for (; blobs_next(bundles, &cursor, &bytes) && bytes.size <= LARGE_BUNDLE_BYTES_MAX; n++) {
         ret_bodies[n] = body_new(bytes);
         if (bundle_parse(body_span(ret_bodies[n]), chain, &ret_views[n]) != BUNDLE_OK)
             break;

@@ -5,11 +5,12 @@
 #include "common/platform/os/mem.h"
 #include "common/pure/base/must.h"
 #include "common/pure/stream/stream_objects.h"
+#include "common/pure/wire/wire_quick.h"
 
 #define BLOB_HEAD_BYTES 5u
 #define ITEMS_BYTES_MAX (STREAM_PAGE_BYTES + BLOB_HEAD_BYTES + STREAM_ITEM_BYTES_MAX)
 
-_Static_assert(2 * ITEMS_BYTES_MAX + 8 * KIB < JSON_BYTES_MAX, "a full page fits an answer");
+_Static_assert(2 * ITEMS_BYTES_MAX + 8 * KIB < LARGE_JSON_BYTES_MAX, "a full page fits an answer");
 
 void stream_answer_init(struct stream_answer *answer, uint64_t from)
 {
@@ -24,36 +25,46 @@ void stream_answer_release(struct stream_answer *answer)
 
 bool stream_answer_is_full(const struct stream_answer *answer)
 {
-    return answer->items.size >= STREAM_PAGE_BYTES;
+    return answer->items.size >= STREAM_PAGE_BYTES || answer->is_blocked;
 }
 
-static void add_item(struct stream_answer *answer, struct span item)
+/* The item is written in place, as the content of a bin. False: the reader could not take it. */
+static bool add_item(struct stream_answer *answer, const struct stream_question *question,
+                     const struct stream_segment *segment, const struct stream_entry *entry)
 {
-    size_t room = BLOB_HEAD_BYTES + item.size;
-    uint8_t *out = buf_reserve(&answer->items, room);
+    size_t room = BLOB_HEAD_BYTES + stream_item_room(entry);
+    struct writer writer = writer_of(buf_reserve(&answer->items, room), room);
 
-    MUST(out != NULL);
-    struct writer writer = writer_of(out, room);
-    writer_bin(&writer, item);
+    MUST(writer.out != NULL);
+    if (question->kind == STREAM_RECORDS && !question->takes_large &&
+        entry->record.event.size > EVENT_BYTES_MAX)
+        return false;
+    writer_bin(&writer, span_of(NULL, 0));
+    uint8_t *out = writer.out + writer.size;
+    size_t size = question->kind == STREAM_OBJECTS
+                      ? stream_objects_encode(segment, answer->eras, answer->page.end,
+                                              question->takes_large, out)
+                      : stream_item_encode(segment, question->kind, answer->page.end, out);
+    if (size == 0 || size == STREAM_TOO_LARGE)
+        return size == 0;
+    writer_fill_bin(&writer, size);
     buf_grow(&answer->items, writer.size);
     answer->n_items++;
+    return true;
 }
 
 void stream_answer_add(struct stream_answer *answer, const struct stream_question *question,
                        const struct stream_segment *segment)
 {
-    UNCLEARED uint8_t item[STREAM_ITEM_BYTES_MAX];
     uint64_t *end = &answer->page.end;
 
     for (; *end < segment->first_seq + segment->n && !stream_answer_is_full(answer); ++*end) {
         const struct stream_entry *entry = stream_entry_at(segment, question->kind, *end);
         if (entry == NULL || !stream_filter_selects(&question->filter, &entry->topic))
             continue;
-        size_t size = question->kind == STREAM_OBJECTS
-                          ? stream_objects_encode(segment, answer->eras, *end, item)
-                          : stream_item_encode(segment, question->kind, *end, item);
-        if (size > 0)
-            add_item(answer, span_of(item, size));
+        answer->is_blocked = !add_item(answer, question, segment, entry);
+        if (answer->is_blocked)
+            return;
     }
 }
 

@@ -15,6 +15,7 @@ struct stream_answer {
     struct wire_stream_page page; /* stream_answer_print fills in its items */
     struct buf items;             /* encoded as blobs */
     uint32_t n_items;
+    bool is_blocked;         /* the next item is too large for the reader */
     const struct eras *eras; /* of the namespace; borrowed, and needed for objects */
 };
 
@@ -28,7 +29,7 @@ bool stream_answer_is_full(const struct stream_answer *answer);
 void stream_answer_add(struct stream_answer *answer, const struct stream_question *question,
                        const struct stream_segment *segment);
 
-/* {"page":"<hex>"}. The body has room for JSON_BYTES_MAX. */
+/* {"page":"<hex>"}. The body has room for LARGE_JSON_BYTES_MAX. */
 void stream_answer_print(const struct stream_answer *answer, struct buf *ret_body);
 
 #endif

@@ -48,6 +48,8 @@ static const char *read_fields(const json_t *args, struct stream_question *quest
     if (!read_optional(args, "id", INT64_MAX, &question->id))
         return "id: must be a number";
     question->has_only_folders = json_is_true(json_object_get(args, "folders"));
+    question->takes_large = json_is_true(json_object_get(args, "large"));
+    question->wakes = json_is_true(json_object_get(args, "wakes"));
     return read_filter(args, &question->filter)
                ? NULL
                : "filter: must be at most 400 keys of 8 hex digits each";

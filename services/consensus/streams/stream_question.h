@@ -23,6 +23,8 @@ struct stream_question {
     uint64_t id; /* 0: none */
     struct stream_filter filter;
     bool has_only_folders;
+    bool takes_large; /* the reader knows the sizes of rules 4 */
+    bool wakes;       /* any new record ends the wait, whether or not the filter selects it */
 };
 
 /* Returns what is wrong with the arguments. NULL: nothing, and `ret_question` is set. */

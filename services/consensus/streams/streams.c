@@ -8,6 +8,7 @@
 #include "common/pure/governance/rules.h"
 #include "services/consensus/reads/read_pace.h"
 #include "services/consensus/streams/stream_answer.h"
+#include "common/pure/object/object_fact.h"
 
 /* Longer than the library lets a question wait, so that the next one finds its blocks here. */
 #define SHELF_KEEP_MS 3000u
@@ -154,7 +155,7 @@ static void send_page(struct streams *streams, const struct follower *follower,
     answer->page.eras = span_of(encoded, eras_encode(eras, encoded));
     answer->page.age_ms = reads->roster->members->n > 1 ? reads_age_ms(reads) : 0;
     answer->page.rules = authority_parameters(replica_authority(reads->replica))->rules_version;
-    buf_init(&body, JSON_BYTES_MAX);
+    buf_init(&body, LARGE_JSON_BYTES_MAX);
     stream_answer_print(answer, &body);
     reads_answer(reads, &follower->asker, APM_OK, buf_span(&body));
     buf_release(&body);
@@ -212,12 +213,17 @@ static bool tell_news(struct streams *streams, struct follower *follower, uint64
     bool is_missing = answer.page.first_seq == 0 && !fill(streams, question, &answer, until_ms);
     bool is_late = answer.page.end >= n_records && clock_mono_ms() >= follower->until_ms;
     bool is_told = answer.page.first_seq != 0 || answer.n_items > 0 || is_late ||
-                   ((is_missing || follower->needs_load) && answer.page.end > question->from);
+                   answer.is_blocked ||
+                   ((is_missing || question->wakes || follower->needs_load) &&
+                    answer.page.end > question->from);
 
     follower->next = answer.page.end;
     follower->needs_load = is_missing;
     streams->has_work |= !is_told && !is_missing && follower->next < n_records;
-    if (is_told)
+    if (answer.is_blocked && answer.n_items == 0)
+        reads_refuse(streams->reads, &follower->asker, APM_ERR_BAD_INPUT, OBJECT_TOO_LARGE_TEXT,
+                     NULL);
+    else if (is_told)
         send_page(streams, follower, &answer, &eras);
     stream_answer_release(&answer);
     return is_told;

@@ -1,6 +1,8 @@
 #include "services/gateway/etcd/etcd.h"
 
 #include "services/gateway/etcd/etcd_handlers.h"
+#include "services/gateway/etcd/etcd_request.h"
+#include <stdlib.h>
 
 static void close_caller(struct caller *caller, void *state)
 {
@@ -8,6 +10,8 @@ static void close_caller(struct caller *caller, void *state)
 
     (void)caller;
     etcd_lock_cancel_withdrawals(&memory->withdrawals);
+    etcd_mirror_close(&memory->mirror);
+    free(memory->leases);
 }
 
 static void fail(struct exchange *exchange, enum etcd_error_kind kind, const char *detail)
@@ -54,33 +58,23 @@ static void refuse_unimplemented(struct exchange *exchange)
 #define CALL(path, handle, flags) ROUTE(path, handle, flags, NULL)
 #define UNIMPLEMENTED(path, why) ROUTE(path, refuse_unimplemented, ROUTE_RAW_BODY, why)
 
+#define JSON_ROUTE(path, method, handle, flags) CALL(path, handle, flags),
+#define GRPC_ROUTE(path, method, handle, flags) {NULL, method, handle, flags, NULL},
+
+static const struct route grpc_routes[] = {ETCD_CALLS(GRPC_ROUTE){NULL, NULL, NULL, 0, NULL}};
+
 static const struct route routes[] = {
-    CALL("/kv/range", etcd_kv_range, 0),
-    CALL("/kv/put", etcd_kv_put, 0),
-    CALL("/kv/deleterange", etcd_kv_delete, 0),
-    CALL("/kv/txn", etcd_kv_txn, ROUTE_RAW_BODY),
-    CALL("/watch", etcd_watch, ROUTE_RAW_BODY | ROUTE_WATCH),
-    CALL("/lease/grant", etcd_lease_grant, 0),
-    CALL("/lease/keepalive", etcd_lease_keep_alive, ROUTE_RAW_BODY),
-    CALL("/lease/revoke", etcd_lease_revoke, 0),
+    ETCD_CALLS(JSON_ROUTE) /* and the older paths of three: */
     CALL("/kv/lease/revoke", etcd_lease_revoke, 0),
-    CALL("/lease/timetolive", etcd_lease_time_to_live, 0),
     CALL("/kv/lease/timetolive", etcd_lease_time_to_live, 0),
-    CALL("/lease/leases", etcd_lease_list, 0),
     CALL("/kv/lease/leases", etcd_lease_list, 0),
-    CALL("/lock/lock", etcd_lock, 0),
-    CALL("/lock/unlock", etcd_lock_release, 0),
-    CALL("/auth/authenticate", etcd_server_authenticate, ROUTE_OPEN),
-    CALL("/cluster/member/list", etcd_server_members, ROUTE_OPEN),
-    CALL("/maintenance/status", etcd_server_status, 0),
     {"GET", "/version", etcd_server_version, ROUTE_OPEN | ROUTE_RAW_BODY, NULL},
     {"GET", "/health", etcd_server_health, ROUTE_OPEN | ROUTE_RAW_BODY, NULL},
 
-    UNIMPLEMENTED("/kv/compaction", "compaction; nodes prune by the setting ledger_retention"),
-    UNIMPLEMENTED("/election/{*}", "elections; use /v3/lock/lock, or a key with a lease"),
     UNIMPLEMENTED("/auth/{*}", "users and roles; manage callers with `apm2 gateway`"),
     UNIMPLEMENTED("/cluster/{*}", "changes of members; see `apm2 help consensus`"),
-    UNIMPLEMENTED("/maintenance/{*}", "maintenance other than status; see `apm2 help ledger`"),
+    UNIMPLEMENTED("/maintenance/{*}",
+                  "snapshots, hashes and moving the leader; see `apm2 help ledger`"),
     {"*", "/v2/{*}", refuse_unimplemented, ROUTE_OPEN | ROUTE_RAW_BODY,
      "etcd's v2 API; configure the client for v3, as with Patroni's section etcd3"},
     {NULL, NULL, NULL, 0, NULL},
@@ -90,6 +84,7 @@ static const char *const realms[] = {"/v3/", "/v3beta/", "/v3alpha/", NULL};
 
 const struct api etcd_api = {
     .routes = routes,
+    .grpc_routes = grpc_routes,
     .realms = realms,
     .refuse = refuse,
     .caller_state_size = sizeof(struct etcd_memory),

@@ -1,5 +1,5 @@
 /*
- * etcd - etcd's v3 JSON API, translated onto objects and leases.
+ * etcd - etcd's v3 API as gRPC and as JSON, translated onto objects and leases.
  *
  * docs/etcd.md says what is supported. README.md beside this file maps the parts.
  */

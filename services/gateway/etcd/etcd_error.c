@@ -28,12 +28,25 @@ static const struct {
     {"OBJECT_TOO_LATE", ETCD_TOO_LATE},
     {"UNKNOWN_TYPE", ETCD_OLD_RULES},
     {"TOO_LARGE", ETCD_UNIMPLEMENTED},
+    {"OBJECT_RANGE_EXCEEDED", ETCD_UNIMPLEMENTED},
+    {"OBJECT_WRITES_CLASH", ETCD_UNIMPLEMENTED},
     {"BAD_INPUT", ETCD_MALFORMED},
 };
 
 const struct etcd_error_row *etcd_error_row(enum etcd_error_kind kind)
 {
     return &rows[kind];
+}
+
+struct etcd_error_text etcd_error_text(const struct etcd_error *error)
+{
+    const char *text = rows[error->kind].text;
+    bool takes_detail = text[0] != 0 && text[strlen(text) - 1] == ' ';
+    struct etcd_error_text message = {.hint = takes_detail ? "" : error->detail};
+
+    (void)snprintf(message.text, sizeof(message.text), "%s%s", text,
+                   takes_detail ? error->detail : "");
+    return message;
 }
 
 bool etcd_error_set(struct etcd_error *ret_error, enum etcd_error_kind kind)

@@ -20,6 +20,10 @@
     X(TOO_MANY_OPS, 3, 400, "etcdserver: too many operations in txn request")                      \
     X(DUPLICATE_KEY, 3, 400, "etcdserver: duplicate key given in txn request")                     \
     X(FUTURE_REVISION, 11, 400, "etcdserver: mvcc: required revision is a future revision")        \
+    X(COMPACTED, 11, 400, "etcdserver: mvcc: required revision has been compacted")                \
+    X(NOT_ELECTED, 2, 500, "election: not leader")                                                 \
+    X(NOBODY_ELECTED, 2, 500, "election: no leader")                                               \
+    X(NO_LEADER_KEY, 2, 500, "\"leader\" field must be provided")                                  \
     X(NO_SPACE, 8, 429, "etcdserver: mvcc: database space exceeded")                               \
     X(LEASE_NOT_FOUND, 5, 404, "etcdserver: requested lease not found")                            \
     X(LEASE_EXISTS, 9, 412, "etcdserver: lease already exists")                                    \
@@ -42,7 +46,7 @@
     X(GRANT_ENDED, 14, 503, "apm2: the lease ended before its grant was confirmed")                \
     X(TOO_LATE, 14, 503, "apm2: the write came too late; check the clock of the gateway")          \
     X(OLD_RULES, 9, 412, "apm2: the cluster needs version 3 of the rules: ")                       \
-    X(ANSWER_TOO_LARGE, 12, 501, "apm2: unimplemented: an answer above 16 MiB; use \"limit\"")     \
+    X(ANSWER_TOO_LARGE, 12, 501, "apm2: unimplemented: an answer this large; use \"limit\"")       \
     X(UNIMPLEMENTED, 12, 501, "apm2: unimplemented: ")
 
 #define ETCD_ERROR_ENUM(NAME, code, status, text) ETCD_##NAME,
@@ -60,6 +64,13 @@ struct etcd_error_row {
 };
 
 const struct etcd_error_row *etcd_error_row(enum etcd_error_kind kind);
+
+struct etcd_error_text {
+    char text[512];
+    const char *hint; /* the error's detail, unless it is in the text */
+};
+
+struct etcd_error_text etcd_error_text(const struct etcd_error *error);
 
 /* Both return false. */
 bool etcd_error_set(struct etcd_error *ret_error, enum etcd_error_kind kind);

@@ -3,10 +3,25 @@
 #include <inttypes.h>
 #include <sodium.h>
 #include <stdlib.h>
+#include <stdio.h>
 
 #include "common/platform/os/clock.h"
 #include "common/pure/base/hash.h"
 #include "common/pure/base/must.h"
+#include "common/pure/governance/rules.h"
+#include "common/platform/os/mem.h"
+
+/* Leases whose grant and TTL are remembered, so that a renewal needs no read. */
+#define CACHED_LEASES 32749u
+
+static struct etcd_lease *cached(const struct etcd_grant *grant)
+{
+    struct etcd_memory *memory = grant->request->memory;
+
+    if (memory->leases == NULL)
+        memory->leases = mem_new(CACHED_LEASES, sizeof(*memory->leases));
+    return &memory->leases[(uint64_t)grant->lease.id % CACHED_LEASES];
+}
 
 void etcd_grant_cancel(struct etcd_grant *grant)
 {
@@ -15,14 +30,26 @@ void etcd_grant_cancel(struct etcd_grant *grant)
 
 static bool begin(struct etcd_grant *grant, int64_t id)
 {
+    struct etcd_arena arena = {.blocks =
+                                   NULL}; /* a stream of renewals must not fill the request's */
+    struct etcd_parser parser = {.arena = &arena, .prefix = grant->request->parser.prefix};
+
     grant->lease = (struct etcd_lease){.id = id};
+    grant->expires_ms = 0;
     grant->asked_ms = clock_wall_ms();
-    (void)etcd_parse_lease(&grant->request->parser, id, &grant->resource);
+    grant->wants_grace = exchange_rules(grant->request->exchange) >= RULES_GRACE;
+    grant->is_new = grant->is_from_cache = false;
+    (void)snprintf(grant->resource, sizeof(grant->resource), "%s", etcd_parse_lease(&parser, id));
+    if (!etcd_arena_is_good(&arena))
+        grant->request->arena.error = arena.error;
+    etcd_arena_release(&arena);
     return etcd_request_is_valid(grant->request);
 }
 
 static void end(struct etcd_grant *grant, bool is_there)
 {
+    if (is_there)
+        *cached(grant) = grant->lease;
     grant->is_there = is_there;
     grant->done(grant->state);
 }
@@ -43,7 +70,7 @@ static void submit(struct etcd_grant *grant, const char *type, json_t *payload, 
     struct apm2_error_detail why;
     struct apm2_call *call;
 
-    MUST(json_object_set_new(payload, "resource", json_string(grant->resource.text)) == 0);
+    MUST(json_object_set_new(payload, "resource", json_string(grant->resource)) == 0);
     char *text = dump(json_pack("{s:s, s:o}", "type", type, "payload", payload));
     const struct apm2_event_options options = {
         .size = sizeof(options), .json = text, .timeout_ms = etcd_request_left_ms(request)};
@@ -95,7 +122,7 @@ static void on_found(void *state, struct apm2_call *call)
         grant->found(grant);
     } else {
         (void)etcd_error_explain(&error, ETCD_DENIED, "%s was not granted through the etcd API",
-                                 grant->resource.text);
+                                 grant->resource);
         etcd_request_fail(grant->request, &error);
     }
 }
@@ -105,7 +132,7 @@ enum age { OF_ANY_AGE, SINCE_RECOVERY };
 static void find(struct etcd_grant *grant, enum age age, void (*found)(struct etcd_grant *grant))
 {
     struct etcd_request *request = grant->request;
-    char *args = dump(json_pack("{s:s, s:b}", "resource", grant->resource.text, "since_recovery",
+    char *args = dump(json_pack("{s:s, s:b}", "resource", grant->resource, "since_recovery",
                                 age == SINCE_RECOVERY));
     const struct apm2_question question = {"leases", args, etcd_request_left_ms(request)};
     struct apm2_error_detail why;
@@ -140,7 +167,8 @@ static void renew(struct etcd_grant *grant)
     json_t *ttl_ms = json_integer((json_int_t)etcd_term_ttl_ms(&grant->term));
 
     MUST(json_object_set_new(payload, "ttl_ms", ttl_ms) == 0);
-    submit(grant, "LeaseRenewed", payload, on_renewed);
+    submit(grant, grant->wants_grace ? "LeaseRenewedWithGrace" : "LeaseRenewed", payload,
+           on_renewed);
 }
 
 static void begin_renewal(struct etcd_grant *grant)
@@ -156,7 +184,10 @@ static void settle(struct etcd_grant *grant, const struct apm2_call *call)
     struct apm2_receipt receipt;
 
     apm2_call_receipt(call, &receipt);
-    if (receipt.has_lease && memcmp(receipt.lease.id, grant->lease.grant, APM2_HASH_BYTES) == 0 &&
+    bool lacks_grace = grant->is_new && grant->wants_grace; /* only a renewal can ask for it */
+    grant->is_new = false;
+    if (!lacks_grace && receipt.has_lease &&
+        memcmp(receipt.lease.id, grant->lease.grant, APM2_HASH_BYTES) == 0 &&
         etcd_term_settle(&grant->term, receipt.lease.expires_ms))
         end(grant, true);
     else
@@ -166,11 +197,23 @@ static void settle(struct etcd_grant *grant, const struct apm2_call *call)
 static void on_renewed(void *state, struct apm2_call *call)
 {
     struct etcd_grant *grant = state;
+    bool is_lost = etcd_call_failed_with(call, "LEASE_LOST") ||
+                   etcd_call_failed_with(call, "LEASE_NOT_HOLDER");
+    bool lacks_rules = grant->wants_grace && etcd_call_failed_with(call, "UNKNOWN_TYPE");
 
-    if (etcd_call_failed_with(call, "LEASE_LOST"))
+    if ((is_lost && grant->is_from_cache) || lacks_rules) {
+        cached(grant)->ttl_s = 0;
+        grant->is_from_cache = false;
+        grant->wants_grace = !lacks_rules;
+        find(grant, SINCE_RECOVERY, begin_renewal);
+    } else if (is_lost) {
         end(grant, false);
-    else if (etcd_request_check(grant->request, call))
+    } else if (etcd_call_failed_with(call, "NO_RIGHT") &&
+               grant->expires_ms >= grant->asked_ms + 1000 * (uint64_t)grant->lease.ttl_s) {
+        end(grant, true); /* a caller that may not renew has no use for grace */
+    } else if (etcd_request_check(grant->request, call)) {
         settle(grant, call);
+    }
 }
 
 /* A client takes a renewal to mean that it still has all keys of the lease, such as its lock. A
@@ -178,8 +221,16 @@ static void on_renewed(void *state, struct apm2_call *call)
  * keys stay until it expires, because an earlier holder may still rely on them. */
 void etcd_grant_renew(struct etcd_grant *grant, int64_t id)
 {
-    if (begin(grant, id))
+    if (!begin(grant, id))
+        return;
+    grant->is_from_cache =
+        grant->wants_grace && cached(grant)->id == id && cached(grant)->ttl_s > 0;
+    if (!grant->is_from_cache) {
         find(grant, SINCE_RECOVERY, begin_renewal);
+        return;
+    }
+    grant->lease = *cached(grant);
+    begin_renewal(grant);
 }
 
 static void on_issued(void *state, struct apm2_call *call)
@@ -198,18 +249,20 @@ static void on_issued(void *state, struct apm2_call *call)
         end(grant, false);
         return;
     }
+    grant->is_new = true;
+    grant->expires_ms = receipt.lease.expires_ms;
     memcpy(grant->lease.grant, receipt.lease.id, APM2_HASH_BYTES);
     settle(grant, call);
 }
 
 void etcd_grant_issue(struct etcd_grant *grant, int64_t id, int64_t ttl_s)
 {
-    struct etcd_fields *fields = &grant->request->fields;
+    struct etcd_arena *arena = &grant->request->arena;
 
     if (ttl_s > ETCD_TTL_TOO_LARGE_S)
-        etcd_fields_fail(fields, ETCD_TTL_TOO_LARGE);
+        etcd_arena_fail(arena, ETCD_TTL_TOO_LARGE);
     else if (ttl_s > ETCD_TTL_MAX_S)
-        (void)etcd_error_explain(&fields->error, ETCD_UNIMPLEMENTED,
+        (void)etcd_error_explain(&arena->error, ETCD_UNIMPLEMENTED,
                                  "a TTL can be at most %" PRId64 " seconds",
                                  (int64_t)ETCD_TTL_MAX_S);
     while (id == 0) {

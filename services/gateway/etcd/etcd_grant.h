@@ -8,7 +8,7 @@
 #define APM2_GATEWAY_ETCD_GRANT_H
 
 #include "services/gateway/etcd/etcd_request.h"
-#include "services/gateway/etcd/etcd_term.h"
+#include "common/pure/etcd/etcd_term.h"
 
 struct etcd_lease {
     int64_t id, ttl_s;
@@ -23,11 +23,12 @@ struct etcd_grant {
 
     bool is_there;
     struct etcd_lease lease;
-    struct etcd_name resource;
+    char resource[EVENT_RESOURCE_MAX + 1];
     uint64_t expires_ms; /* after etcd_grant_find */
 
     struct etcd_term term;
     uint64_t asked_ms; /* Unix time */
+    bool wants_grace, is_new, is_from_cache;
     struct pending pending;
     void (*found)(struct etcd_grant *grant);
 };
@@ -35,7 +36,7 @@ struct etcd_grant {
 /* With `id` 0 it chooses one. A lease may have ended before its grant is confirmed. */
 void etcd_grant_issue(struct etcd_grant *grant, int64_t id, int64_t ttl_s);
 void etcd_grant_find(struct etcd_grant *grant, int64_t id);
-/* A lease from before the last recovery counts as gone. */
+/* A lease from before the last recovery, or of another key, counts as gone. */
 void etcd_grant_renew(struct etcd_grant *grant, int64_t id);
 /* `is_there`: it was, and this step has ended it. */
 void etcd_grant_release(struct etcd_grant *grant, int64_t id);

@@ -1,230 +1,304 @@
 #include "services/gateway/etcd/etcd_json.h"
 
+#include <errno.h>
 #include <inttypes.h>
 #include <sodium.h>
-#include <stdlib.h>
+#include <stdio.h>
+#include <string.h>
 
 #include "common/platform/os/log.h"
-#include "common/platform/os/mem.h"
-#include "services/gateway/etcd/etcd_rows.h"
+#include "common/pure/base/must.h"
+#include "common/platform/json/json_split.h"
+#include "common/platform/json/json_read.h"
 
-static void begin(struct etcd_json *json, const char *name)
+#define TREE_BYTES_MAX (16u * 1024u * 1024u)
+
+/* Of one item of a repeated field. */
+static size_t size_of(const ProtobufCFieldDescriptor *field)
 {
-    struct buf *text = &json->text;
-
-    if (text->size > 0 && strchr("{[\n", text->data[text->size - 1]) == NULL)
-        buf_char(text, ',');
-    if (name == NULL)
-        return;
-    buf_char(text, '"');
-    buf_text(text, name);
-    buf_text(text, "\":");
+    if (field->type == PROTOBUF_C_TYPE_BYTES)
+        return sizeof(ProtobufCBinaryData);
+    return field->type == PROTOBUF_C_TYPE_ENUM ? sizeof(int) : sizeof(void *);
 }
 
-void etcd_json_open(struct etcd_json *json, const char *name, char bracket)
-{
-    begin(json, name);
-    buf_char(&json->text, bracket);
-}
+/* ---- reading ---- */
 
-void etcd_json_close(struct etcd_json *json, char bracket)
+json_t *etcd_json_split(struct etcd_arena *arena, struct span body, size_t n_max)
 {
-    buf_char(&json->text, bracket);
-}
+    struct json_split split = json_split_begin(body);
+    json_t *messages = json_array();
+    struct json_part part;
 
-void etcd_json_number(struct etcd_json *json, const char *name, int64_t number)
-{
-    if (number == 0)
-        return;
-    begin(json, name);
-    buf_printf(&json->text, "\"%" PRId64 "\"", number);
-}
-
-void etcd_json_id(struct etcd_json *json, const char *name, uint64_t id)
-{
-    begin(json, name);
-    buf_printf(&json->text, "\"%" PRIu64 "\"", id);
-}
-
-void etcd_json_flag(struct etcd_json *json, const char *name, bool flag)
-{
-    if (!flag)
-        return;
-    begin(json, name);
-    buf_text(&json->text, "true");
-}
-
-void etcd_json_text(struct etcd_json *json, const char *name, const char *text)
-{
-    begin(json, name);
-    buf_json_string(&json->text, log_text(text));
-}
-
-static void put_bytes(struct etcd_json *json, const char *name, struct span bytes)
-{
-    size_t size = sodium_base64_encoded_len(bytes.size, sodium_base64_VARIANT_ORIGINAL);
-
-    if (bytes.size == 0)
-        return;
-    begin(json, name);
-    buf_char(&json->text, '"');
-    char *room = (char *)buf_reserve(&json->text, size);
-    if (room == NULL) {
-        json->text.overflow = true;
-        return;
+    if (json_cost(body) > TREE_BYTES_MAX)
+        etcd_arena_fail(arena, ETCD_TOO_MANY_OPS);
+    while (etcd_arena_is_good(arena) && json_split_next(&split, &part)) {
+        json_t *message = json_loadb((const char *)part.text.data, part.text.size, 0, NULL);
+        if (!json_is_object(message))
+            (void)etcd_error_explain(&arena->error, ETCD_MALFORMED,
+                                     "the body must be JSON objects, one after the other");
+        else if (json_array_size(messages) == n_max)
+            (void)etcd_error_explain(&arena->error, ETCD_UNIMPLEMENTED,
+                                     "one request can carry at most %zu messages", n_max);
+        (void)json_array_append_new(messages, message);
     }
-    (void)sodium_bin2base64(room, size, bytes.data, bytes.size, sodium_base64_VARIANT_ORIGINAL);
-    buf_grow(&json->text, size - 1);
-    buf_char(&json->text, '"');
+    if (split.flaw != NULL)
+        (void)ETCD_ARENA_EXPLAIN(arena, ETCD_MALFORMED, "%s", split.flaw);
+    if (!etcd_arena_is_good(arena))
+        (void)json_array_clear(messages);
+    return messages;
 }
 
-void etcd_json_key(struct etcd_json *json, const char *name, const char *object_name)
-{
-    uint8_t key[ETCD_NAME_MAX];
-
-    put_bytes(json, name, span_of(key, etcd_name_to_key(json->prefix, object_name, key)));
-}
-
-void etcd_json_object(struct etcd_json *json, const char *name, const struct apm2_object *object,
-                      bool has_value)
-{
-    etcd_json_open(json, name, '{');
-    etcd_json_key(json, "key", object->name);
-    etcd_json_number(json, "create_revision", (int64_t)object->created_revision);
-    etcd_json_number(json, "mod_revision", (int64_t)object->revision);
-    etcd_json_number(json, "version", (int64_t)object->n_changes);
-    if (has_value)
-        put_bytes(json, "value", span_of(object->value, object->value_size));
-    etcd_json_number(json, "lease", etcd_name_to_lease(json->prefix, object->lease));
-    etcd_json_close(json, '}');
-}
-
-void etcd_json_header(struct etcd_json *json, uint64_t revision)
-{
-    etcd_json_open(json, "header", '{');
-    etcd_json_id(json, "cluster_id", json->cluster_id);
-    etcd_json_id(json, "member_id", json->member_id);
-    if (revision != ETCD_NO_REVISION)
-        etcd_json_id(json, "revision", revision);
-    etcd_json_id(json, "raft_term", ETCD_RAFT_TERM);
-    etcd_json_close(json, '}');
-}
-
-/* ---- the key-value store ---- */
-
-struct response {
-    struct etcd_json *json;
-    const struct etcd_plan *plan;
-    uint64_t revision;
+struct reading {
+    struct etcd_arena *arena;
+    unsigned depth;
+    size_t n_fields;
 };
 
-static void put_list(struct etcd_json *json, const char *name, const struct etcd_rows *rows,
-                     bool has_values)
+static const json_t *find(const json_t *object, const char *name)
 {
-    if (rows->n == 0)
-        return;
-    etcd_json_open(json, name, '[');
-    for (size_t i = 0; i < rows->n && !json->text.overflow; i++)
-        etcd_json_object(json, NULL, rows->list[i], has_values);
-    etcd_json_close(json, ']');
-}
+    const json_t *value = json_object_get(object, name);
+    char camel[32];
+    size_t size = 0;
 
-static void put_leaf(const struct response *response, const struct etcd_op *op)
-{
-    struct etcd_json *json = response->json;
-
-    if (op->taken.read == NULL)
-        return;
-    struct etcd_rows rows = {.list =
-                                 mem_new(op->taken.read->n + APM2_CHANGES_MAX, sizeof(*rows.list))};
-    etcd_rows_select(response->plan, op, response->revision, &rows);
-    if (op->kind == ETCD_OP_GET) {
-        put_list(json, "kvs", &rows, !op->get.is_keys_only);
-        etcd_json_flag(json, "more", rows.has_more);
-        etcd_json_number(json, "count", (int64_t)rows.count);
-    } else if (op->kind == ETCD_OP_DELETE) {
-        etcd_json_number(json, "deleted", (int64_t)rows.n);
-        if (op->wants_previous)
-            put_list(json, "prev_kvs", &rows, true);
-    } else if (op->wants_previous && rows.n > 0) {
-        etcd_json_object(json, "prev_kv", rows.list[0], true);
+    if (value == NULL && strchr(name, '_') != NULL) {
+        MUST(strlen(name) < sizeof(camel));
+        for (const char *at = name; *at != 0; at++)
+            if (*at != '_')
+                camel[size++] = (char)(at > name && at[-1] == '_' ? *at - 'a' + 'A' : *at);
+        value = json_object_getn(object, camel, size);
     }
-    free(rows.list);
+    return json_is_null(value) ? NULL : value;
 }
 
-static void put_members(const struct response *response, const struct etcd_op *op);
-
-/* Operations before the request's first change stand at the revision before its write. */
-static void put_nested(const struct response *response, const struct etcd_op *op)
+static bool read_bytes(struct etcd_arena *arena, const json_t *value, ProtobufCBinaryData *out)
 {
-    static const char *const names[] = {
-        [ETCD_OP_GET] = "response_range",
-        [ETCD_OP_PUT] = "response_put",
-        [ETCD_OP_DELETE] = "response_delete_range",
-        [ETCD_OP_TXN] = "response_txn",
-    };
-    struct etcd_json *json = response->json;
-    bool is_before = response->plan->n_changes > 0 && op->taken.n_after == 0;
+    size_t length = json_string_length(value);
 
-    etcd_json_open(json, NULL, '{');
-    etcd_json_open(json, names[op->kind], '{');
-    etcd_json_open(json, "header", '{');
-    if (op->kind != ETCD_OP_TXN)
-        etcd_json_id(json, "revision", response->revision - is_before);
-    etcd_json_close(json, '}');
-    put_members(response, op);
-    etcd_json_close(json, '}');
-    etcd_json_close(json, '}');
+    out->data = etcd_arena_new(arena, length / 4 * 3 + 1, 1);
+    return json_is_string(value) &&
+           sodium_base642bin(out->data, length / 4 * 3, json_string_value(value), length, "\r\n",
+                             &out->len, NULL, sodium_base64_VARIANT_ORIGINAL) == 0;
 }
 
-static void put_members(const struct response *response, const struct etcd_op *op)
+static bool read_number(const json_t *value, int64_t *out)
 {
-    const struct etcd_branch *branch =
-        op->taken.has_succeeded ? &op->txn.success : &op->txn.failure;
-    struct etcd_json *json = response->json;
+    const char *text = json_string_value(value);
 
-    if (op->kind != ETCD_OP_TXN) {
-        put_leaf(response, op);
+    *out = json_integer_value(value);
+    if (text == NULL)
+        return json_is_integer(value);
+    const char *digits = text + (text[0] == '-');
+    errno = 0;
+    *out = strtoll(text, NULL, 10);
+    return errno == 0 && digits[0] != 0 && digits[strspn(digits, "0123456789")] == 0;
+}
+
+/* Returns what was expected. NULL: the value is one of the choices. */
+static const char *read_choice(struct etcd_arena *arena, const ProtobufCEnumDescriptor *choices,
+                               const json_t *value, int *out)
+{
+    char expected[80] = "one of";
+
+    for (unsigned i = 0; i < choices->n_values; i++) {
+        const ProtobufCEnumValue *choice = &choices->values[i];
+        size_t size = strlen(expected);
+        *out = choice->value;
+        if (json_is_string(value)
+                ? strcmp(json_string_value(value), choice->name) == 0
+                : json_is_integer(value) && json_integer_value(value) == choice->value)
+            return NULL;
+        (void)snprintf(expected + size, sizeof(expected) - size, " %s", choice->name);
+    }
+    return etcd_arena_text(arena, expected);
+}
+
+static void *read_message(struct reading *reading, const ProtobufCMessageDescriptor *type,
+                          const json_t *object);
+
+/* As read_choice. */
+static const char *read_value(struct reading *reading, const ProtobufCFieldDescriptor *field,
+                              const json_t *value, void *out)
+{
+    if (field->type == PROTOBUF_C_TYPE_MESSAGE) {
+        *(void **)out = read_message(reading, field->descriptor, value);
+        return json_is_object(value) ? NULL : "an object";
+    }
+    if (field->type == PROTOBUF_C_TYPE_BOOL) {
+        *(protobuf_c_boolean *)out = json_is_true(value);
+        return json_is_boolean(value) ? NULL : "true or false";
+    }
+    if (field->type == PROTOBUF_C_TYPE_STRING) {
+        if (!json_is_string(value))
+            return "a string";
+        *(char **)out = etcd_arena_text(reading->arena, json_string_value(value));
+        return NULL;
+    }
+    if (field->type == PROTOBUF_C_TYPE_BYTES)
+        return read_bytes(reading->arena, value, out) ? NULL : "a string of base64, with padding";
+    if (field->type == PROTOBUF_C_TYPE_ENUM)
+        return read_choice(reading->arena, field->descriptor, value, out);
+    return read_number(value, out) ? NULL : "an integer of 64 bits, or a string of one";
+}
+
+static const char *read_list(struct reading *reading, const ProtobufCFieldDescriptor *field,
+                             const json_t *list, char *message)
+{
+    size_t n = json_array_size(list);
+    char *items = etcd_arena_new(reading->arena, n, size_of(field));
+    const char *expected = json_is_array(list) ? NULL : "an array";
+
+    memcpy(message + field->quantifier_offset, &n, sizeof(n));
+    memcpy(message + field->offset, (const void *)&items, sizeof(items));
+    for (size_t i = 0; i < n && expected == NULL; i++)
+        expected = read_value(reading, field, json_array_get(list, i), items + i * size_of(field));
+    return expected;
+}
+
+static void *read_message(struct reading *reading, const ProtobufCMessageDescriptor *type,
+                          const json_t *object)
+{
+    char *message = etcd_message_new(reading->arena, type);
+
+    reading->depth++;
+    for (unsigned i = 0; i < type->n_fields && etcd_arena_is_good(reading->arena); i++) {
+        const ProtobufCFieldDescriptor *field = &type->fields[i];
+        const json_t *value = find(object, field->name);
+        const char *expected = NULL;
+        if (value == NULL)
+            continue;
+        reading->n_fields += 1 + json_array_size(value);
+        if (reading->depth > ETCD_DEPTH_MAX || reading->n_fields > ETCD_FIELDS_MAX)
+            etcd_arena_fail(reading->arena, ETCD_TOO_MANY_OPS);
+        else if (field->label == PROTOBUF_C_LABEL_REPEATED)
+            expected = read_list(reading, field, value, message);
+        else
+            expected = read_value(reading, field, value, message + field->offset);
+        if (expected != NULL)
+            (void)ETCD_ARENA_EXPLAIN(reading->arena, ETCD_MALFORMED, "\"%s\" must be %s",
+                                     field->name, expected);
+    }
+    reading->depth--;
+    return message;
+}
+
+void *etcd_json_read(struct etcd_arena *arena, const ProtobufCMessageDescriptor *type,
+                     const json_t *object)
+{
+    void *message = read_message(&(struct reading){.arena = arena}, type, object);
+
+    if (etcd_arena_is_good(arena) &&
+        protobuf_c_message_get_packed_size(message) > ETCD_REQUEST_BYTES_MAX)
+        etcd_arena_fail(arena, ETCD_TOO_LARGE);
+    return etcd_arena_is_good(arena) ? message : NULL;
+}
+
+/* ---- writing ---- */
+
+static void write_bytes(struct buf *text, const ProtobufCBinaryData *bytes)
+{
+    size_t size = sodium_base64_encoded_len(bytes->len, sodium_base64_VARIANT_ORIGINAL);
+
+    buf_char(text, '"');
+    char *room = (char *)buf_reserve(text, size);
+    if (room == NULL) {
+        text->overflow = true;
         return;
     }
-    etcd_json_flag(json, "succeeded", op->taken.has_succeeded);
-    if (branch->n == 0)
-        return;
-    etcd_json_open(json, "responses", '[');
-    for (size_t i = 0; i < branch->n && !json->text.overflow; i++)
-        put_nested(response, &branch->ops[i]);
-    etcd_json_close(json, ']');
+    (void)sodium_bin2base64(room, size, bytes->data, bytes->len, sodium_base64_VARIANT_ORIGINAL);
+    buf_grow(text, size - 1);
+    buf_char(text, '"');
 }
 
-void etcd_json_response(struct etcd_json *json, const struct etcd_plan *plan,
-                        const struct etcd_op *request, uint64_t revision)
+static void write_value(struct buf *text, const ProtobufCFieldDescriptor *field, const void *value)
 {
-    etcd_json_open(json, NULL, '{');
-    etcd_json_header(json, revision);
-    put_members(&(struct response){json, plan, revision}, request);
-    etcd_json_close(json, '}');
+    if (field->type == PROTOBUF_C_TYPE_MESSAGE)
+        etcd_json_write(text, *(const ProtobufCMessage *const *)value);
+    else if (field->type == PROTOBUF_C_TYPE_BYTES)
+        write_bytes(text, value);
+    else if (field->type == PROTOBUF_C_TYPE_STRING)
+        buf_json_string(text, log_text(*(const char *const *)value));
+    else if (field->type == PROTOBUF_C_TYPE_BOOL)
+        buf_text(text, "true");
+    else if (field->type == PROTOBUF_C_TYPE_ENUM)
+        buf_printf(
+            text, "\"%s\"",
+            protobuf_c_enum_descriptor_get_value(field->descriptor, *(const int *)value)->name);
+    else if (field->type == PROTOBUF_C_TYPE_UINT64)
+        buf_printf(text, "\"%" PRIu64 "\"", *(const uint64_t *)value);
+    else
+        buf_printf(text, "\"%" PRId64 "\"", *(const int64_t *)value);
 }
 
-/* ---- errors ---- */
+/* An empty list of URLs is shown, because clients index it without a look. */
+static bool is_shown(const ProtobufCFieldDescriptor *field, const void *value,
+                     const void *quantifier)
+{
+    if (field->label == PROTOBUF_C_LABEL_REPEATED)
+        return *(const size_t *)quantifier > 0 || field->type == PROTOBUF_C_TYPE_STRING;
+    if ((field->flags & PROTOBUF_C_FIELD_FLAG_ONEOF) != 0)
+        return *(const uint32_t *)quantifier == field->id;
+    if (field->type == PROTOBUF_C_TYPE_MESSAGE)
+        return *(const void *const *)value != NULL;
+    if (field->type == PROTOBUF_C_TYPE_BYTES)
+        return ((const ProtobufCBinaryData *)value)->len > 0;
+    if (field->type == PROTOBUF_C_TYPE_STRING)
+        return **(const char *const *)value != 0;
+    if (field->type == PROTOBUF_C_TYPE_BOOL || field->type == PROTOBUF_C_TYPE_ENUM)
+        return *(const int *)value != 0;
+    return *(const int64_t *)value != 0;
+}
 
-void etcd_json_error(struct etcd_json *json, const struct etcd_error *error, bool is_in_stream)
+static void write_list(struct buf *text, const ProtobufCFieldDescriptor *field, const char *items,
+                       size_t n)
+{
+    buf_char(text, '[');
+    for (size_t i = 0; i < n && !text->overflow; i++) {
+        buf_text(text, i > 0 ? "," : "");
+        write_value(text, field, items + i * size_of(field));
+    }
+    buf_char(text, ']');
+}
+
+void etcd_json_write(struct buf *text, const ProtobufCMessage *message)
+{
+    const char *opening = "\"";
+
+    buf_char(text, '{');
+    for (unsigned i = 0; i < message->descriptor->n_fields; i++) {
+        const ProtobufCFieldDescriptor *field = &message->descriptor->fields[i];
+        const void *value = (const char *)message + field->offset;
+        const void *quantifier = (const char *)message + field->quantifier_offset;
+        if (!is_shown(field, value, quantifier))
+            continue;
+        buf_text(text, opening);
+        buf_text(text, field->name);
+        buf_text(text, "\":");
+        opening = ",\"";
+        if (field->label == PROTOBUF_C_LABEL_REPEATED)
+            write_list(text, field, *(const char *const *)value, *(const size_t *)quantifier);
+        else
+            write_value(text, field, value);
+    }
+    buf_char(text, '}');
+}
+
+void etcd_json_write_error(struct buf *text, const struct etcd_error *error, bool is_in_stream)
 {
     const struct etcd_error_row *row = etcd_error_row(error->kind);
-    bool takes_detail = row->text[0] != 0 && row->text[strlen(row->text) - 1] == ' ';
-    char *message = mem_printf("%s%s", row->text, takes_detail ? error->detail : "");
+    const struct etcd_error_text message = etcd_error_text(error);
 
-    etcd_json_open(json, NULL, '{');
+    buf_text(text, "{\"error\":");
+    if (!is_in_stream)
+        buf_json_string(text, log_text(message.text));
+    buf_text(text, is_in_stream ? "{\"message\":" : ",\"message\":");
+    buf_json_string(text, log_text(message.text));
     if (is_in_stream)
-        etcd_json_open(json, "error", '{');
+        buf_printf(text, ",\"grpc_code\":%u,\"http_code\":%u", row->code, row->status);
     else
-        etcd_json_text(json, "error", message);
-    etcd_json_text(json, "message", message);
-    if (is_in_stream)
-        buf_printf(&json->text, ",\"grpc_code\":%u,\"http_code\":%u", row->code, row->status);
-    else
-        buf_printf(&json->text, ",\"code\":%u", row->code);
-    if (!takes_detail && error->detail[0] != 0)
-        etcd_json_text(json, "hint", error->detail);
-    buf_text(&json->text, is_in_stream ? "}}" : "}");
-    free(message);
+        buf_printf(text, ",\"code\":%u", row->code);
+    if (message.hint[0] != 0) {
+        buf_text(text, ",\"hint\":");
+        buf_json_string(text, log_text(message.hint));
+    }
+    buf_text(text, is_in_stream ? "}}" : "}");
 }

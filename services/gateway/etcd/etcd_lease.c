@@ -1,11 +1,11 @@
-/* The routes below /v3/lease/. */
+/* The calls about leases, except keep-alives. */
 #include <stdlib.h>
 
 #include "common/platform/os/clock.h"
 #include "services/gateway/etcd/etcd_grant.h"
 #include "services/gateway/etcd/etcd_handlers.h"
+#include "common/platform/os/mem.h"
 
-#define KEEP_ALIVES_MAX 128u
 #define SWEEP_PAUSE_MS 20u
 
 struct job {
@@ -14,8 +14,6 @@ struct job {
     struct pending read;
     struct timer pause;
     bool wants_keys;
-    int64_t *ids; /* to keep alive */
-    size_t n_ids, n_done;
 };
 
 static void release(void *state)
@@ -39,16 +37,10 @@ static struct job *begin(struct exchange *exchange, void (*done)(void *state))
     return job;
 }
 
-static int64_t number_of(struct job *job, const char *name)
-{
-    return etcd_field_number(&job->request.fields, exchange_json(job->request.exchange), name);
-}
-
 static void list_keys(struct job *job, pending_fn *done)
 {
-    const struct apm2_selection keys = {.prefix = job->request.parser.prefix,
-                                        .lease = job->grant.resource.text,
-                                        .omits_values = true};
+    const struct apm2_selection keys = {
+        .prefix = job->request.parser.prefix, .lease = job->grant.resource, .omits_values = true};
 
     etcd_request_list(&job->request, keys, (struct etcd_sequel){&job->read, done, job});
 }
@@ -63,67 +55,25 @@ static bool is_of_grant(const struct job *job, const struct apm2_object *object)
 
 static void on_granted(void *state)
 {
+    Etcd__LeaseResponse response = ETCD__LEASE_RESPONSE__INIT;
     struct job *job = state;
-    struct etcd_request *request = &job->request;
 
-    if (!job->grant.is_there) {
-        etcd_request_refuse(request, ETCD_GRANT_ENDED);
-        return;
-    }
-    etcd_request_begin_answer(request, request->memory->revision);
-    etcd_json_number(&request->json, "ID", job->grant.lease.id);
-    etcd_json_number(&request->json, "TTL", job->grant.lease.ttl_s);
-    etcd_request_end_answer(request);
+    response.id = job->grant.lease.id;
+    response.ttl = job->grant.lease.ttl_s;
+    if (job->grant.is_there)
+        etcd_request_answer(&job->request, &response, job->request.memory->revision);
+    else
+        etcd_request_refuse(&job->request, ETCD_GRANT_ENDED);
 }
 
 void etcd_lease_grant(struct exchange *exchange)
 {
     struct job *job = begin(exchange, on_granted);
-    int64_t id = number_of(job, "ID"), ttl_s = number_of(job, "TTL");
+    const Etcd__GrantRequest *asked =
+        etcd_request_read(&job->request, &etcd__grant_request__descriptor);
 
-    if (etcd_request_is_valid(&job->request))
-        etcd_grant_issue(&job->grant, id, ttl_s);
-}
-
-/* ---- keep alive ---- */
-
-/* The results are collected and sent together, so that a failure has a status. In a stream it would
- * be a message without a TTL, which clients read as "the lease is gone". */
-static void keep_next_alive(struct job *job)
-{
-    if (job->n_done < job->n_ids)
-        etcd_grant_renew(&job->grant, job->ids[job->n_done++]);
-    else
-        etcd_request_answer(&job->request);
-}
-
-static void on_kept_alive(void *state)
-{
-    struct job *job = state;
-    struct etcd_json *json = &job->request.json;
-
-    etcd_json_open(json, NULL, '{');
-    etcd_json_open(json, "result", '{');
-    etcd_json_header(json, job->request.memory->revision);
-    etcd_json_number(json, "ID", job->grant.lease.id);
-    etcd_json_number(json, "TTL", job->grant.is_there ? job->grant.lease.ttl_s : 0);
-    buf_text(&json->text, "}}\n");
-    keep_next_alive(job);
-}
-
-void etcd_lease_keep_alive(struct exchange *exchange)
-{
-    struct job *job = begin(exchange, on_kept_alive);
-    struct etcd_fields *fields = &job->request.fields;
-    json_t *messages = etcd_fields_split(fields, exchange_body(exchange), KEEP_ALIVES_MAX);
-
-    job->n_ids = json_array_size(messages);
-    job->ids = etcd_fields_new(fields, job->n_ids, sizeof(*job->ids));
-    for (size_t i = 0; i < job->n_ids; i++)
-        job->ids[i] = etcd_field_number(fields, json_array_get(messages, i), "ID");
-    json_decref(messages);
-    if (etcd_request_is_valid(&job->request))
-        keep_next_alive(job);
+    if (asked != NULL)
+        etcd_grant_issue(&job->grant, asked->id, asked->ttl);
 }
 
 /* ---- revoke ---- */
@@ -144,8 +94,8 @@ static void on_keys_left(void *state, struct apm2_call *call)
     while (keys != NULL && i < keys->n && !is_of_grant(job, keys->list[i]))
         i++;
     if (keys != NULL && i == keys->n) {
-        etcd_request_begin_answer(&job->request, keys->revision);
-        etcd_request_end_answer(&job->request);
+        Etcd__HeaderResponse response = ETCD__HEADER_RESPONSE__INIT;
+        etcd_request_answer(&job->request, &response, keys->revision);
     } else if (etcd_request_is_late(&job->request)) {
         etcd_request_refuse(&job->request, ETCD_UNDECIDED);
     } else {
@@ -166,35 +116,32 @@ static void on_revoked(void *state)
 void etcd_lease_revoke(struct exchange *exchange)
 {
     struct job *job = begin(exchange, on_revoked);
+    const Etcd__LeaseId *asked = etcd_request_read(&job->request, &etcd__lease_id__descriptor);
 
-    etcd_grant_release(&job->grant, number_of(job, "ID"));
+    if (asked != NULL)
+        etcd_grant_release(&job->grant, asked->id);
 }
 
 /* ---- time to live ---- */
 
 static void answer_time_to_live(struct job *job, const struct apm2_objects *keys)
 {
+    Etcd__TimeToLiveResponse response = ETCD__TIME_TO_LIVE_RESPONSE__INIT;
     const struct etcd_grant *grant = &job->grant;
-    struct etcd_json *json = &job->request.json;
-    size_t n_keys = 0;
+    struct etcd_request *request = &job->request;
+    size_t n = keys != NULL ? keys->n : 0;
 
-    etcd_request_begin_answer(&job->request, job->request.memory->revision);
-    etcd_json_number(json, "ID", grant->lease.id);
-    etcd_json_number(json, "TTL",
-                     grant->is_there
-                         ? etcd_term_left_s(grant->lease.ttl_s, grant->expires_ms, clock_wall_ms())
-                         : -1);
-    etcd_json_number(json, "grantedTTL", grant->is_there ? grant->lease.ttl_s : 0);
-    for (size_t i = 0; keys != NULL && i < keys->n; i++) {
-        if (!is_of_grant(job, keys->list[i]))
-            continue;
-        if (n_keys++ == 0)
-            etcd_json_open(json, "keys", '[');
-        etcd_json_key(json, NULL, keys->list[i]->name);
-    }
-    if (n_keys > 0)
-        etcd_json_close(json, ']');
-    etcd_request_end_answer(&job->request);
+    response.id = grant->lease.id;
+    response.ttl = grant->is_there
+                       ? etcd_term_left_s(grant->lease.ttl_s, grant->expires_ms, clock_wall_ms())
+                       : -1;
+    response.grantedttl = grant->is_there ? grant->lease.ttl_s : 0;
+    response.keys = etcd_arena_new(&request->arena, n, sizeof(*response.keys));
+    for (size_t i = 0; i < n; i++)
+        if (is_of_grant(job, keys->list[i]))
+            response.keys[response.n_keys++] =
+                etcd_message_key(&request->arena, request->parser.prefix, keys->list[i]->name);
+    etcd_request_answer(request, &response, request->memory->revision);
 }
 
 static void on_keys(void *state, struct apm2_call *call)
@@ -218,47 +165,50 @@ static void on_found(void *state)
 void etcd_lease_time_to_live(struct exchange *exchange)
 {
     struct job *job = begin(exchange, on_found);
+    const Etcd__TimeToLiveRequest *asked =
+        etcd_request_read(&job->request, &etcd__time_to_live_request__descriptor);
 
-    job->wants_keys = etcd_field_flag(&job->request.fields, exchange_json(exchange), "keys");
-    etcd_grant_find(&job->grant, number_of(job, "ID"));
+    if (asked == NULL)
+        return;
+    job->wants_keys = asked->keys;
+    etcd_grant_find(&job->grant, asked->id);
 }
 
 /* ---- the list ---- */
 
-static void add_page(struct job *job, const char *page)
+static void add_page(struct etcd_request *request, const char *page, Etcd__LeasesResponse *response)
 {
-    struct etcd_json *json = &job->request.json;
     json_t *body = json_loads(page, 0, NULL);
     const json_t *rows = json_object_get(body, "leases");
 
+    response->leases =
+        mem_resize((void *)response->leases,
+                   (response->n_leases + json_array_size(rows) + 1) * sizeof(Etcd__LeaseId *));
     for (size_t i = 0; i < json_array_size(rows); i++) {
         const json_t *resource = json_object_get(json_array_get(rows, i), "resource");
-        int64_t id = etcd_name_to_lease(json->prefix, json_string_value(resource));
-        if (id == 0)
-            continue;
-        if (job->n_ids++ == 0)
-            etcd_json_open(json, "leases", '[');
-        etcd_json_open(json, NULL, '{');
-        etcd_json_number(json, "ID", id);
-        etcd_json_close(json, '}');
+        Etcd__LeaseId *lease = etcd_message_new(&request->arena, &etcd__lease_id__descriptor);
+        lease->id = etcd_name_to_lease(request->parser.prefix, json_string_value(resource));
+        if (lease->id != 0)
+            response->leases[response->n_leases++] = lease;
     }
     json_decref(body);
 }
 
+/* Without a call, there are none. */
 static void on_leases(void *state, struct apm2_call *call)
 {
+    Etcd__LeasesResponse response = ETCD__LEASES_RESPONSE__INIT;
     struct job *job = state;
 
-    if (!etcd_request_check(&job->request, call))
+    if (call != NULL && !etcd_request_check(&job->request, call))
         return;
-    for (bool is_last = false; !is_last;) {
+    for (bool is_last = call == NULL; !is_last;) {
         char *page = apm2_call_next_page(call, &is_last);
-        add_page(job, page);
+        add_page(&job->request, page, &response);
         free(page);
     }
-    if (job->n_ids > 0)
-        etcd_json_close(&job->request.json, ']');
-    etcd_request_end_answer(&job->request);
+    etcd_request_answer(&job->request, &response, job->request.memory->revision);
+    free((void *)response.leases);
 }
 
 void etcd_lease_list(struct exchange *exchange)
@@ -267,13 +217,13 @@ void etcd_lease_list(struct exchange *exchange)
     struct etcd_request *request = &job->request;
     struct apm2_error_detail why;
     struct apm2_call *list;
+    struct etcd_name prefix;
 
-    etcd_request_begin_answer(request, request->memory->revision);
-    if (!etcd_name_of_leases(request->parser.prefix, &job->grant.resource)) {
-        etcd_request_end_answer(request);
+    if (!etcd_name_of_leases(request->parser.prefix, &prefix)) {
+        on_leases(job, NULL);
         return;
     }
-    json_t *json = json_pack("{s:s}", "prefix", job->grant.resource.text);
+    json_t *json = json_pack("{s:s}", "prefix", prefix.text);
     char *args = json_dumps(json, JSON_COMPACT);
     const struct apm2_question question = {"leases", args, etcd_request_left_ms(request)};
     if (apm2_call_confirm(caller_session(request->caller), &question, &list, &why))

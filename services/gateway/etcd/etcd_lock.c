@@ -1,6 +1,5 @@
 /*
- * etcd's lock service. Each contender has the key NAME/LEASE, and the oldest key holds the lock.
- * Clients that follow this recipe with plain keys therefore share the locks.
+ * Waiting for a lock, or to be elected: both enter an etcd_queue, and end at its front.
  *
  * A waiter that hangs up is withdrawn. That delete may be ordered late, after the client has asked
  * again and got the lock. So each request writes its key anew, and the delete expects that write.
@@ -11,22 +10,21 @@
 #include "common/platform/os/mem.h"
 #include "services/gateway/etcd/etcd_grant.h"
 #include "services/gateway/etcd/etcd_handlers.h"
+#include "services/gateway/etcd/etcd_queue.h"
 
 /* Of the lease that etcd grants to a request without one. */
 #define DEFAULT_TTL_S 60
-#define OUTAGE_PAUSE_MS 500u
 #define WITHDRAWAL_TIMEOUT_MS 60000u
 
 struct job {
-    struct etcd_request request;
+    struct etcd_queue queue;
     struct etcd_grant grant;
-    struct span lock;
-    struct etcd_name stem, name, lease; /* `stem` begins the names of all contenders */
-    uint64_t revision;                  /* of this request's put */
-    bool is_counted, is_waiting;
-    struct pending pending;
-    struct timer pause;
-    struct apm2_watch *watch;
+    Etcd__LeaderKey own;
+    ProtobufCBinaryData value;
+    struct etcd_name name;      /* of its key */
+    struct etcd_name before[2]; /* room for that of the key before it */
+    uint64_t revision;          /* of this request's put */
+    bool is_election, is_counted, is_waiting;
 };
 
 /* ---- withdrawing ---- */
@@ -69,10 +67,10 @@ static void withdraw(const struct job *job)
     };
     struct apm2_call *call;
 
-    if (!apm2_call_change(caller_session(job->request.caller), &transaction, &call, NULL))
+    if (!apm2_call_change(caller_session(job->queue.request.caller), &transaction, &call, NULL))
         return;
     struct withdrawal *withdrawal = mem_new(1, sizeof(*withdrawal));
-    list_append(&job->request.memory->withdrawals, &withdrawal->link);
+    list_append(&job->queue.request.memory->withdrawals, &withdrawal->link);
     pending_start(&withdrawal->pending, call, on_withdrawn, withdrawal);
 }
 
@@ -81,195 +79,190 @@ static void release(void *state)
     struct job *job = state;
 
     etcd_grant_cancel(&job->grant);
-    pending_cancel(&job->pending);
-    timer_cancel(&job->pause);
-    if (job->watch != NULL)
-        apm2_watch_close(&job->watch);
     if (job->is_waiting)
         withdraw(job);
-    etcd_request_release(&job->request);
+    etcd_queue_release(&job->queue);
 }
 
 /* ---- waiting ---- */
 
-static void on_contenders(void *state, struct apm2_call *call);
+static void on_contenders(void *state, const struct etcd_result *result);
 
 static void list_contenders(void *state)
 {
-    struct job *job = state;
+    struct etcd_queue *queue = state;
 
-    if (job->watch != NULL)
-        apm2_watch_close(&job->watch);
-    etcd_request_extend(&job->request);
-    etcd_request_list(&job->request,
-                      (struct apm2_selection){.prefix = job->stem.text, .omits_values = true},
-                      (struct etcd_sequel){&job->pending, on_contenders, job});
+    etcd_feed_stop(&queue->feed);
+    etcd_request_extend(&queue->request);
+    queue->all.keys_only = true;
+    etcd_run_start(&queue->run, &queue->request, &queue->all, on_contenders);
 }
 
-static void list_later(struct job *job)
+/* The feed only says when to look again. The list decides. */
+static void on_news(void *state)
 {
-    timer_start(&job->pause, job->request.caller, OUTAGE_PAUSE_MS, list_contenders, job);
+    struct etcd_queue *queue = state;
+    struct etcd_batch batch;
+    enum etcd_feed_news news = etcd_feed_next(&queue->feed, &batch);
+
+    if (news == ETCD_FEED_CHANGES)
+        list_contenders(queue);
+    else if (news != ETCD_FEED_NOTHING)
+        etcd_queue_try_again(queue, NULL, list_contenders);
 }
 
-/* The watch only says when to look again. The list decides. */
-static void on_news(void *state, struct apm2_call *call)
+static void wait_for(struct job *job, struct span key, uint64_t revision)
 {
-    struct job *job = state;
-    const struct apm2_item *item;
-
-    (void)call;
-    if (apm2_watch_next(job->watch, 0, &item, NULL))
-        list_contenders(job);
-    else
-        list_later(job);
-}
-
-static void wait_for(struct job *job, const char *name, uint64_t revision)
-{
-    char from[24];
-    const struct apm2_watch_options options = {
-        .size = sizeof(options), .resource = name, .from = from};
-    struct apm2_call *call;
+    struct etcd_request *request = &job->queue.request;
 
     job->is_waiting = true;
-    job->is_counted = job->is_counted || exchange_count_watch(job->request.exchange);
-    if (!job->is_counted) {
-        exchange_refuse(job->request.exchange, REFUSAL_TOO_MANY,
-                        "this caller has too many watches and waiters for locks; close some");
-        return;
-    }
-    (void)snprintf(from, sizeof(from), "%" PRIu64, revision + 1);
-    if (apm2_watch_objects(caller_session(job->request.caller), &options, &job->watch, NULL) &&
-        apm2_call_watch(job->watch, &call, NULL))
-        pending_start(&job->pending, call, on_news, job);
+    job->is_counted = job->is_counted || exchange_count_watch(request->exchange);
+    if (job->is_counted)
+        etcd_queue_follow(&job->queue,
+                          etcd_range_of(request->parser.prefix, key, span_of(NULL, 0), job->before),
+                          revision, on_news);
     else
-        list_later(job);
+        exchange_refuse(request->exchange, REFUSAL_TOO_MANY,
+                        "this caller has too many watches and waiters for locks; close some");
 }
 
-static void on_contenders(void *state, struct apm2_call *call)
+static void answer(struct job *job, uint64_t revision)
 {
-    struct job *job = state;
-    const struct apm2_objects *all = apm2_call_objects(call);
-    const struct apm2_object *own = NULL, *before = NULL;
-    struct apm2_error_detail why;
+    Etcd__CampaignResponse elected = ETCD__CAMPAIGN_RESPONSE__INIT;
+    Etcd__LockResponse locked = ETCD__LOCK_RESPONSE__INIT;
 
-    if (!apm2_call_result(call, &why)) {
-        enum etcd_error_kind kind = etcd_error_of_name(why.error);
-        if (kind == ETCD_UNAVAILABLE || kind == ETCD_UNDECIDED)
-            list_later(job);
-        else
-            etcd_request_fail_for(&job->request, &why);
+    elected.leader = &job->own;
+    locked.key = job->own.key;
+    etcd_request_answer(&job->queue.request, job->is_election ? &elected.base : &locked.base,
+                        revision);
+}
+
+static void on_contenders(void *state, const struct etcd_result *result)
+{
+    const Etcd__RangeResponse *all = result->response;
+    struct job *job = state;
+    size_t i = 0;
+
+    if (result->error != NULL) {
+        etcd_queue_try_again(&job->queue, result->error, list_contenders);
         return;
     }
-    for (size_t i = 0; i < all->n; i++)
-        if (strcmp(all->list[i]->name, job->name.text) == 0)
-            own = all->list[i];
-    for (size_t i = 0; own != NULL && i < all->n; i++)
-        if (all->list[i]->created_revision < own->created_revision &&
-            (before == NULL || all->list[i]->created_revision > before->created_revision))
-            before = all->list[i];
+    while (i < all->n_kvs && !span_eq(etcd_span(all->kvs[i]->key), etcd_span(job->own.key)))
+        i++;
     job->is_waiting = false;
-    if (own == NULL) {
-        etcd_request_refuse(&job->request, ETCD_LOCK_EXPIRED);
-    } else if (before != NULL) {
-        wait_for(job, before->name, all->revision);
+    if (i == all->n_kvs) {
+        etcd_request_refuse(&job->queue.request, ETCD_LOCK_EXPIRED);
+    } else if (i > 0) {
+        wait_for(job, etcd_span(all->kvs[i - 1]->key), result->revision);
     } else {
-        etcd_request_begin_answer(&job->request, all->revision);
-        etcd_json_key(&job->request.json, "key", job->name.text);
-        etcd_request_end_answer(&job->request);
+        job->own.rev = all->kvs[0]->create_revision;
+        answer(job, result->revision);
     }
 }
 
-/* ---- the routes ---- */
+/* ---- entering ---- */
 
-static void on_entered(void *state, struct apm2_call *call)
+static void on_entered(void *state, const struct etcd_result *result)
 {
     struct job *job = state;
 
-    job->revision = apm2_call_revision(call);
-    if (etcd_call_failed_with(call, "LEASE_LOST"))
-        etcd_request_refuse(&job->request, ETCD_LOCK_WITHOUT_LEASE);
-    else if (etcd_request_check(&job->request, call))
+    job->revision = result->revision;
+    if (result->error == NULL)
         list_contenders(job);
+    else if (result->error->kind == ETCD_LEASE_NOT_FOUND)
+        etcd_request_refuse(&job->queue.request, ETCD_LOCK_WITHOUT_LEASE);
+    else
+        etcd_request_fail(&job->queue.request, result->error);
 }
 
-static void change(struct job *job, struct apm2_change change, pending_fn *done)
+static void enter(void *state)
 {
-    change.name = job->name.text;
-    etcd_request_change(&job->request,
-                        (struct apm2_transaction){.changes = &change, .n_changes = 1},
-                        (struct etcd_sequel){&job->pending, done, job});
-}
-
-static void enter(struct job *job, int64_t lease)
-{
-    struct etcd_parser *parser = &job->request.parser;
+    Etcd__PutRequest put = ETCD__PUT_REQUEST__INIT;
+    struct job *job = state;
+    struct etcd_request *request = &job->queue.request;
+    int64_t lease = job->grant.lease.id;
     struct buf key;
 
-    buf_init(&key, EXCHANGE_BODY_BYTES_MAX);
-    buf_append_span(&key, job->lock);
-    buf_char(&key, '/');
-    (void)etcd_parse_name(parser, buf_span(&key), &job->stem);
+    buf_init(&key, EXCHANGE_LARGE_BODY_BYTES_MAX);
+    buf_append_span(&key, etcd_span(job->queue.all.key));
     buf_printf(&key, "%s%" PRIx64, lease < 0 ? "-" : "",
                lease < 0 ? -(uint64_t)lease : (uint64_t)lease);
-    (void)etcd_parse_name(parser, buf_span(&key), &job->name);
-    (void)etcd_parse_lease(parser, lease, &job->lease);
+    put.key = job->own.key =
+        etcd_bytes(etcd_arena_copy(&request->arena, key.data, key.size), key.size);
+    put.lease = job->own.lease = lease;
+    put.value = job->value;
     buf_release(&key);
-    if (etcd_request_is_valid(&job->request))
-        change(job, (struct apm2_change){.value = "", .lease = job->lease.text}, on_entered);
-}
-
-static void on_granted(void *state)
-{
-    struct job *job = state;
-
-    enter(job, job->grant.lease.id);
+    (void)etcd_name_of_key(request->parser.prefix, etcd_span(put.key), &job->name);
+    etcd_run_start(&job->queue.run, request, &put, on_entered);
 }
 
 static struct job *begin(struct exchange *exchange)
 {
     struct job *job = exchange_keep(exchange, sizeof(*job), release);
 
-    etcd_request_begin(&job->request, exchange);
+    etcd_request_begin(&job->queue.request, exchange);
     return job;
+}
+
+static void contend(struct job *job, ProtobufCBinaryData name, int64_t lease)
+{
+    etcd__leader_key__init(&job->own);
+    job->own.name = name;
+    etcd_queue_name(&job->queue, name);
+    job->grant = (struct etcd_grant){
+        .request = &job->queue.request, .done = enter, .state = job, .lease.id = lease};
+    if (lease != 0)
+        enter(job);
+    else
+        etcd_grant_issue(&job->grant, 0, DEFAULT_TTL_S);
 }
 
 void etcd_lock(struct exchange *exchange)
 {
     struct job *job = begin(exchange);
-    struct etcd_request *request = &job->request;
-    int64_t lease = etcd_field_number(&request->fields, exchange_json(exchange), "lease");
+    const Etcd__LockRequest *asked =
+        etcd_request_read(&job->queue.request, &etcd__lock_request__descriptor);
 
-    job->lock = etcd_field_bytes(&request->fields, exchange_json(exchange), "name");
-    if (lease != 0) {
-        enter(job, lease);
-        return;
-    }
-    job->grant.request = request;
-    job->grant.done = on_granted;
-    job->grant.state = job;
-    etcd_grant_issue(&job->grant, 0, DEFAULT_TTL_S);
+    if (asked != NULL)
+        contend(job, asked->name, asked->lease);
 }
 
-static void on_left(void *state, struct apm2_call *call)
+void etcd_lock_campaign(struct exchange *exchange)
 {
-    struct job *job = state;
+    struct job *job = begin(exchange);
+    const Etcd__CampaignRequest *asked =
+        etcd_request_read(&job->queue.request, &etcd__campaign_request__descriptor);
 
-    if (!etcd_request_check(&job->request, call))
+    if (asked == NULL)
         return;
-    etcd_request_begin_answer(&job->request, apm2_call_revision(call));
-    etcd_request_end_answer(&job->request);
+    job->is_election = true;
+    job->value = asked->value;
+    contend(job, asked->name, asked->lease);
+}
+
+/* ---- leaving ---- */
+
+static void on_left(void *request, const struct etcd_result *result)
+{
+    Etcd__HeaderResponse response = ETCD__HEADER_RESPONSE__INIT;
+
+    if (result->error == NULL)
+        etcd_request_answer(request, &response, result->revision);
+    else if (result->error->kind == ETCD_EMPTY_KEY)
+        etcd_request_refuse(request, ETCD_LOCK_WITHOUT_KEY);
+    else
+        etcd_request_fail(request, result->error);
 }
 
 void etcd_lock_release(struct exchange *exchange)
 {
-    struct job *job = begin(exchange);
-    struct etcd_request *request = &job->request;
-    const struct span key = etcd_field_bytes(&request->fields, exchange_json(exchange), "key");
+    struct etcd_queue *queue = &begin(exchange)->queue;
+    const Etcd__UnlockRequest *asked =
+        etcd_request_read(&queue->request, &etcd__unlock_request__descriptor);
+    Etcd__DeleteRequest leave = ETCD__DELETE_REQUEST__INIT;
 
-    if (key.size == 0)
-        etcd_fields_fail(&request->fields, ETCD_LOCK_WITHOUT_KEY);
-    (void)etcd_parse_name(&request->parser, key, &job->name);
-    if (etcd_request_is_valid(request))
-        change(job, (struct apm2_change){.is_delete = true}, on_left);
+    if (asked == NULL)
+        return;
+    leave.key = asked->key;
+    etcd_run_start(&queue->run, &queue->request, &leave, on_left);
 }

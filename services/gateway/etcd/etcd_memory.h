@@ -9,13 +9,17 @@
 #include "services/gateway/etcd/etcd.h"
 #include "services/gateway/server/caller.h"
 #include "services/libapm2/base/list.h"
+#include "services/gateway/etcd/etcd_mirror.h"
 
 struct etcd_memory {
     /* The newest that was seen. Answers about leases carry it, as etcd's carry their member's. */
     uint64_t revision;
     uint32_t n_large;        /* requests under way that may read much */
-    size_t n_mirrored_bytes; /* for watches with "prev_kv" */
-    struct list withdrawals; /* of waiters for a lock that have hung up */
+    uint32_t n_large_writes; /* under way */
+    size_t n_replayed_bytes; /* in the stores of feeds that read the ledger */
+    struct etcd_mirror mirror;
+    struct etcd_lease *leases; /* see etcd_grant.c */
+    struct list withdrawals;   /* of waiters for a lock that have hung up */
 };
 
 static inline struct etcd_memory *etcd_memory_of(struct caller *caller)

@@ -21,7 +21,7 @@ static bool collides(const struct etcd_op *op, const struct etcd_op *other, bool
     const struct etcd_branch branches[] = {op->txn.success, op->txn.failure};
 
     if (op->kind == ETCD_OP_PUT)
-        return touches(other, op->range.from.text, counts_deletes);
+        return touches(other, op->range.from, counts_deletes);
     for (size_t b = 0; b < N_ELEMENTS(branches); b++)
         for (size_t i = 0; i < branches[b].n; i++)
             if (collides(&branches[b].ops[i], other, counts_deletes))

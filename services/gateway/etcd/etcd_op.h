@@ -7,7 +7,7 @@
 #ifndef APM2_GATEWAY_ETCD_OP_H
 #define APM2_GATEWAY_ETCD_OP_H
 
-#include "services/gateway/etcd/etcd_name.h"
+#include "common/pure/etcd/etcd_name.h"
 #include "services/libapm2/apm2_command.h"
 
 /* The values of these four enums are etcd's. */
@@ -17,7 +17,7 @@ enum etcd_order { ETCD_ORDER_NONE, ETCD_ASCEND, ETCD_DESCEND };
 enum etcd_sort { ETCD_BY_KEY, ETCD_BY_VERSION, ETCD_BY_CREATE, ETCD_BY_MOD, ETCD_BY_VALUE };
 
 struct etcd_compare {
-    struct etcd_range range; /* never ETCD_RANGE_MANY */
+    struct etcd_range range;
     enum etcd_relation relation;
     enum etcd_target target;
     int64_t number;

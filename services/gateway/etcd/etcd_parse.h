@@ -1,12 +1,13 @@
 /*
- * etcd_parse - reads a range, put, delete or transaction, and refuses what etcd refuses unread.
+ * etcd_parse - turns a range, put, delete or transaction into operations on names, and refuses
+ * what etcd refuses unread.
  *
- * The result and the error belong to `fields`.
+ * The result and the error belong to the arena. Values are borrowed from the message.
  */
-#ifndef APM2_GATEWAY_ETCD_PARSE_H
-#define APM2_GATEWAY_ETCD_PARSE_H
+#ifndef APM2_ETCD_PARSE_H
+#define APM2_ETCD_PARSE_H
 
-#include "services/gateway/etcd/etcd_field.h"
+#include "services/gateway/etcd/etcd_message.h"
 #include "services/gateway/etcd/etcd_op.h"
 
 /* etcd's own limit on each list of a transaction. A nested one gets what the outer ones leave. */
@@ -15,16 +16,15 @@
 #define ETCD_ITEMS_MAX 400u
 
 struct etcd_parser {
-    struct etcd_fields *fields;
+    struct etcd_arena *arena;
     const char *prefix;
     size_t n_items; /* so far */
 };
 
-/* NULL: there is an error. */
-struct etcd_op *etcd_parse(struct etcd_parser *parser, enum etcd_op_kind kind, const json_t *body);
-
-/* False, with ETCD_UNIMPLEMENTED: the name of the key, or of a lease, would be too long. */
-bool etcd_parse_name(struct etcd_parser *parser, struct span key, struct etcd_name *ret_name);
-bool etcd_parse_lease(struct etcd_parser *parser, int64_t id, struct etcd_name *ret_name);
+/* The message is one of the four requests. NULL: there is an error. */
+struct etcd_op *etcd_parse(struct etcd_parser *parser, const ProtobufCMessage *message);
+struct etcd_range etcd_parse_range(struct etcd_parser *parser, struct span key, struct span end);
+/* The resource of the lease. With ETCD_UNIMPLEMENTED if that would be too long. */
+const char *etcd_parse_lease(struct etcd_parser *parser, int64_t id);
 
 #endif

@@ -3,6 +3,7 @@
 #include <inttypes.h>
 
 #include "common/pure/base/must.h"
+#include "common/pure/object/object_edit.h"
 
 struct walk {
     struct etcd_plan *plan;
@@ -20,9 +21,9 @@ const struct apm2_object *etcd_read_find(const struct etcd_read *read, const cha
 
     while (low < high) {
         size_t middle = low + (high - low) / 2;
-        int order = strcmp(name, read->objects[middle].name);
+        int order = strcmp(name, read->objects[middle]->name);
         if (order == 0)
-            return &read->objects[middle];
+            return read->objects[middle];
         if (order < 0)
             high = middle;
         else
@@ -42,18 +43,22 @@ static const struct etcd_read *need(struct walk *walk, struct etcd_read wish)
 {
     struct etcd_plan *plan = walk->plan;
     struct etcd_read *read = plan->reads;
+    bool is_decisive = wish.is_decisive || !plan->has_mirror;
 
     if (wish.range->kind != ETCD_RANGE_MANY)
-        wish = (struct etcd_read){.range = wish.range};
+        wish = (struct etcd_read){.range = wish.range, .at = wish.at};
     while (read < plan->reads + plan->n_reads &&
            !(etcd_range_eq(read->range, wish.range) && read->limit == wish.limit &&
-             read->omits_values == wish.omits_values && read->only_counts == wish.only_counts))
+             read->at == wish.at && read->omits_values == wish.omits_values &&
+             read->only_counts == wish.only_counts))
         read++;
     if (read == plan->reads + plan->n_reads) {
         MUST(plan->n_reads++ < plan->reads_max);
         *read = wish;
+        read->is_decisive = false;
     }
     read->is_used = true;
+    read->is_decisive |= is_decisive && read->range->kind != ETCD_RANGE_EMPTY;
     walk->lacks_read |= !read->is_done;
     return read->is_done ? read : NULL;
 }
@@ -65,9 +70,33 @@ static void exceed(struct walk *walk, const char *before, unsigned limit, const 
                                  after);
 }
 
+static unsigned changes_max(const struct etcd_plan *plan)
+{
+    return plan->is_small ? SMALL_WRITES_MAX : OBJECT_WRITES_MAX;
+}
+
+static unsigned expected_max(const struct etcd_plan *plan)
+{
+    return plan->is_small ? SMALL_RANGE_MAX : OBJECT_RANGE_MAX;
+}
+
+static bool covers(const struct etcd_plan *plan, uint32_t i, const char *name)
+{
+    return plan->ranges[i] != NULL ? etcd_range_has(plan->ranges[i], name)
+                                   : strcmp(plan->changes[i].name, name) == 0;
+}
+
+bool etcd_plan_changes(const struct etcd_plan *plan, uint32_t n_changes, const char *name)
+{
+    for (uint32_t i = 0; i < n_changes; i++)
+        if (covers(plan, i, name))
+            return true;
+    return false;
+}
+
 static void exceed_changes(struct walk *walk)
 {
-    exceed(walk, "one request can change at most", APM2_CHANGES_MAX,
+    exceed(walk, "one request can change at most", changes_max(walk->plan),
            "keys; delete a larger range in parts");
 }
 
@@ -77,21 +106,31 @@ static void fail(struct walk *walk, enum etcd_error_kind kind)
         (void)etcd_error_set(&walk->plan->error, kind);
 }
 
+static void append_change(struct walk *walk, const struct apm2_change *change,
+                          const struct etcd_range *range)
+{
+    struct etcd_plan *plan = walk->plan;
+
+    if (plan->n_changes == changes_max(plan)) {
+        exceed_changes(walk);
+        return;
+    }
+    plan->ranges[plan->n_changes] = range;
+    plan->changes[plan->n_changes++] = *change;
+}
+
 static void add_change(struct walk *walk, const struct apm2_change *change)
 {
     struct etcd_plan *plan = walk->plan;
 
     for (uint32_t i = 0; i < plan->n_changes; i++) {
-        if (strcmp(plan->changes[i].name, change->name) != 0)
+        if (!covers(plan, i, change->name))
             continue;
         if (!plan->changes[i].is_delete || !change->is_delete)
             exceed(walk, "one request can change a key", 1, "time, so not put and delete it");
         return;
     }
-    if (plan->n_changes == APM2_CHANGES_MAX)
-        exceed_changes(walk);
-    else
-        plan->changes[plan->n_changes++] = *change;
+    append_change(walk, change, NULL);
 }
 
 /* ---- operations ---- */
@@ -104,6 +143,8 @@ static void plan_get(struct walk *walk, struct etcd_op *op)
         .omits_values = get->is_count_only || (get->is_keys_only && get->sort != ETCD_BY_VALUE),
     };
 
+    if (walk->plan->has_mirror && get->revision > 0)
+        wish.at = (uint64_t)get->revision;
     if (!walk->may_have_changed) {
         wish.only_counts = get->is_count_only;
         wish.limit = etcd_get_reads_few(get) ? (uint64_t)get->limit + 1 : 0;
@@ -113,10 +154,14 @@ static void plan_get(struct walk *walk, struct etcd_op *op)
         return;
     if ((uint64_t)get->revision > read->revision)
         fail(walk, ETCD_FUTURE_REVISION);
-    else if (((uint64_t)get->revision < read->revision || walk->plan->n_changes > 0) &&
+    else if ((uint64_t)get->revision < walk->plan->oldest_revision)
+        fail(walk, ETCD_COMPACTED);
+    else if (wish.at == 0 &&
+             ((uint64_t)get->revision < read->revision || walk->plan->n_changes > 0) &&
              walk->beyond.kind == ETCD_OK)
         (void)etcd_error_explain(&walk->beyond, ETCD_UNIMPLEMENTED,
-                                 "old revisions cannot be read; the present one is %" PRIu64
+                                 "old revisions cannot be read, because the gateway has no mirror "
+                                 "of this caller (see its log); the present one is %" PRIu64
                                  ", so leave out \"revision\"",
                                  read->revision);
 }
@@ -124,13 +169,15 @@ static void plan_get(struct walk *walk, struct etcd_op *op)
 static void plan_put(struct walk *walk, struct etcd_op *op)
 {
     const struct etcd_put *put = &op->put;
-    struct apm2_change change = {.name = op->range.from.text,
+    struct apm2_change change = {.name = op->range.from,
                                  .value = put->value.data,
                                  .value_size = put->value.size,
                                  .lease = put->lease};
 
     if (op->wants_previous || put->keeps_value || put->keeps_lease)
-        op->taken.read = need(walk, (struct etcd_read){.range = &op->range});
+        op->taken.read =
+            need(walk, (struct etcd_read){.range = &op->range,
+                                          .is_decisive = put->keeps_value || put->keeps_lease});
     if (op->taken.read != NULL && (put->keeps_value || put->keeps_lease)) {
         const struct apm2_object *present = etcd_read_find(op->taken.read, change.name);
         if (present == NULL) {
@@ -149,26 +196,60 @@ static void plan_put(struct walk *walk, struct etcd_op *op)
     add_change(walk, &change);
 }
 
+static void plan_range_delete(struct walk *walk, const struct etcd_op *op)
+{
+    const struct etcd_read *read = op->taken.read;
+    uint64_t weight = read->count - read->n;
+    bool has_effect = false;
+
+    for (size_t i = 0; i < read->n; i++) {
+        weight += object_name_weight(strlen(read->objects[i]->name));
+        has_effect = has_effect ||
+                     !etcd_plan_changes(walk->plan, op->taken.n_before, read->objects[i]->name);
+    }
+    if (weight > OBJECT_RANGE_MAX)
+        exceed(walk, "one request can delete at most", OBJECT_RANGE_MAX,
+               "keys; delete a larger range in parts");
+    if (has_effect)
+        append_change(walk, &(struct apm2_change){.name = op->range.from, .is_delete = true},
+                      &op->range);
+}
+
 static void plan_delete(struct walk *walk, struct etcd_op *op)
 {
     const struct etcd_plan *plan = walk->plan;
-    const struct etcd_read wish = {
-        .range = &op->range, .limit = APM2_CHANGES_MAX, .omits_values = !op->wants_previous};
+    bool is_whole = plan->is_for_validators && op->range.kind == ETCD_RANGE_MANY;
+    const struct etcd_read wish = {.range = &op->range,
+                                   .limit = is_whole ? OBJECT_RANGE_MAX : changes_max(plan),
+                                   .is_decisive = true,
+                                   .omits_values = !op->wants_previous};
     const struct etcd_read *read = op->taken.read = need(walk, wish);
 
     if (read == NULL)
         return;
-    if (read->count > APM2_CHANGES_MAX)
+    if (!is_whole && read->count > changes_max(walk->plan))
         exceed_changes(walk);
     for (uint32_t i = 0; i < op->taken.n_before; i++)
         if (etcd_range_has(&op->range, plan->changes[i].name))
             add_change(walk,
                        &(struct apm2_change){.name = plan->changes[i].name, .is_delete = true});
-    for (size_t i = 0; i < read->n; i++)
-        add_change(walk, &(struct apm2_change){.name = read->objects[i].name, .is_delete = true});
+    if (is_whole)
+        plan_range_delete(walk, op);
+    for (size_t i = 0; !is_whole && i < read->n; i++)
+        add_change(walk, &(struct apm2_change){.name = read->objects[i]->name, .is_delete = true});
 }
 
 static void plan_op(struct walk *walk, struct etcd_op *op);
+
+/* An empty range is compared like an absent key. */
+static bool holds_for_all(const struct etcd_compare *compare, const struct etcd_read *read,
+                          const char *prefix)
+{
+    for (size_t i = 0; i < read->n; i++)
+        if (!etcd_compare_holds(compare, read->objects[i], prefix))
+            return false;
+    return read->n > 0 || etcd_compare_holds(compare, NULL, prefix);
+}
 
 /* All compares, also those of nested transactions, see the state before the request. */
 static void plan_txn(struct walk *walk, struct etcd_op *op)
@@ -177,12 +258,12 @@ static void plan_txn(struct walk *walk, struct etcd_op *op)
 
     for (size_t i = 0; i < op->txn.n_compares; i++) {
         const struct etcd_compare *compare = &op->txn.compares[i];
-        const struct etcd_read *read = need(walk, (struct etcd_read){.range = &compare->range});
+        const struct etcd_read *read =
+            need(walk, (struct etcd_read){.range = &compare->range, .is_decisive = true});
         if (read == NULL)
             is_known = false;
         else
-            holds &=
-                etcd_compare_holds(compare, read->n > 0 ? read->objects : NULL, walk->plan->prefix);
+            holds &= holds_for_all(compare, read, walk->plan->prefix);
     }
     op->taken.has_succeeded = holds;
     const struct etcd_branch *branch = holds ? &op->txn.success : &op->txn.failure;
@@ -194,7 +275,8 @@ static void plan_op(struct walk *walk, struct etcd_op *op)
 {
     op->taken.read = NULL;
     op->taken.n_before = walk->plan->n_changes;
-    if (op->range.kind == ETCD_RANGE_MANY && ++walk->n_ranges > ETCD_RANGES_MAX) {
+    if (op->range.kind == ETCD_RANGE_MANY && !walk->plan->has_mirror &&
+        ++walk->n_ranges > ETCD_RANGES_MAX) {
         exceed(walk, "one request can get or delete at most", ETCD_RANGES_MAX, "ranges");
         return;
     }
@@ -223,9 +305,9 @@ bool etcd_plan_can_expect(const struct etcd_plan *plan)
     uint32_t n = 0;
 
     for (const struct etcd_read *read = plan->reads; read < plan->reads + plan->n_reads; read++) {
-        if (!read->is_used || read->range->kind == ETCD_RANGE_EMPTY)
+        if (!read->is_decisive)
             continue;
-        if (++n > OBJECT_EXPECTATIONS_MAX || read->count > OBJECT_RANGE_MAX)
+        if (++n > changes_max(plan) || read->count > expected_max(plan))
             return false;
     }
     return true;
@@ -243,7 +325,7 @@ static bool find_common_revision(struct etcd_plan *plan)
             continue;
         uint64_t since = read->range->kind == ETCD_RANGE_EMPTY ? 0 : read->revision;
         if (read->range->kind == ETCD_RANGE_ONE && read->n > 0)
-            since = read->objects[0].revision;
+            since = read->objects[0]->revision;
         first = since > first ? since : first;
         last = read->revision < last ? read->revision : last;
     }
@@ -266,7 +348,7 @@ enum etcd_verdict etcd_plan_make(struct etcd_plan *plan, struct etcd_op *request
     plan->n_changes = 0;
     (void)etcd_error_set(&plan->error, ETCD_OK);
     for (size_t i = 0; i < plan->n_reads; i++)
-        plan->reads[i].is_used = false;
+        plan->reads[i].is_used = plan->reads[i].is_decisive = false;
     plan_op(&walk, request);
     if (plan->n_changes == 0 && !uses_reads(plan))
         (void)need(&walk, (struct etcd_read){.range = &nothing});
@@ -277,11 +359,12 @@ enum etcd_verdict etcd_plan_make(struct etcd_plan *plan, struct etcd_op *request
         plan->n_changes = 0;
         return find_common_revision(plan) ? ETCD_PLAN_REFUSE : ETCD_PLAN_TORN;
     }
-    if (walk.beyond.kind == ETCD_OK && plan->n_changes > 0 && !etcd_plan_can_expect(plan))
+    if (walk.beyond.kind == ETCD_OK && plan->n_changes > 0 && !plan->is_for_validators &&
+        !etcd_plan_can_expect(plan))
         (void)etcd_error_explain(&walk.beyond, ETCD_UNIMPLEMENTED,
                                  "a request that writes can compare or read at most %u keys and "
                                  "ranges, each of at most %u keys",
-                                 (unsigned)OBJECT_EXPECTATIONS_MAX, (unsigned)OBJECT_RANGE_MAX);
+                                 changes_max(plan), expected_max(plan));
     if (walk.beyond.kind != ETCD_OK) {
         plan->error = walk.beyond;
         return ETCD_PLAN_REFUSE;

@@ -1,9 +1,9 @@
 /*
  * etcd_plan - decides what a request has to read, and what it then writes.
  *
- * Pure. The cluster knows nothing of etcd's transactions. The gateway reads what the compares and
- * operations need, evaluates them here, and writes the changes on the condition that everything it
- * has read is still so. The request then takes effect at that write, as if it had run there.
+ * Pure. It evaluates a request on the keys as they were at one revision. That gives the answer of a
+ * read, and of a write that the validators have evaluated at that revision (etcd_edits.h). It also
+ * gives plain changes, which can be written on the condition that what was read is still so.
  *
  * Call etcd_plan_make, do the reads that are not done, and call it again, until it wants no more.
  */
@@ -13,19 +13,21 @@
 #include "services/gateway/etcd/etcd_error.h"
 #include "services/gateway/etcd/etcd_op.h"
 
-/* Gets and deletes of more than one key, in the branches that a request takes. */
+/* Gets and deletes of more than one key, in the branches that a request takes, without a mirror. */
 #define ETCD_RANGES_MAX 16u
 
 struct etcd_read {
     const struct etcd_range *range; /* an empty one is read only for the revision */
     uint64_t limit;                 /* 0: none */
+    uint64_t at;                    /* an old revision, only with a mirror; 0: the present */
     bool omits_values, only_counts;
-    bool is_used; /* by the last etcd_plan_make */
+    bool is_used;     /* by the last etcd_plan_make */
+    bool is_decisive; /* a conditional write has to expect it */
 
     /* The result, which the caller fills in and owns. */
     bool is_done;
     uint64_t revision, count;
-    struct apm2_object *objects; /* by name */
+    const struct apm2_object **objects; /* by name */
     size_t n;
 };
 
@@ -43,8 +45,14 @@ struct etcd_plan {
     const char *prefix;
     struct etcd_read *reads;
     size_t n_reads, reads_max;
+    bool is_small;   /* the limits of rules 3 hold */
+    bool has_mirror; /* the reads come from a mirror, which can repeat them after the write */
+    uint64_t oldest_revision; /* that the mirror can read */
+    bool is_for_validators; /* they will evaluate it: nothing is expected, and a range is one change
+                             */
 
-    struct apm2_change changes[APM2_CHANGES_MAX];
+    struct apm2_change changes[OBJECT_WRITES_MAX];
+    const struct etcd_range *ranges[OBJECT_WRITES_MAX]; /* by change; NULL: it is of one name */
     uint32_t n_changes;
     uint64_t revision;
     /* For ETCD_PLAN_REFUSE. For ETCD_PLAN_TORN it is the answer if the reads hold, or ETCD_OK. */
@@ -53,8 +61,11 @@ struct etcd_plan {
 
 enum etcd_verdict etcd_plan_make(struct etcd_plan *plan, struct etcd_op *request);
 
-/* Whether one write can expect all reads that are used. Always true for ETCD_PLAN_WRITE. */
+/* Whether one write can expect all decisive reads. */
 bool etcd_plan_can_expect(const struct etcd_plan *plan);
+
+/* Whether one of the first `n_changes` puts or deletes the name. */
+bool etcd_plan_changes(const struct etcd_plan *plan, uint32_t n_changes, const char *name);
 
 /* NULL: the read has not found this name. */
 const struct apm2_object *etcd_read_find(const struct etcd_read *read, const char *name);

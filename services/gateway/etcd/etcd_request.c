@@ -6,6 +6,8 @@
 #include "common/platform/os/log.h"
 #include "common/pure/base/hash.h"
 #include "services/libapm2/apm2_command.h"
+#include "services/gateway/etcd/etcd_json.h"
+#include "common/platform/conf/conf.h"
 
 #define CONTENT_TYPE "application/json"
 /* A write may still be ordered for so long after its request has timed out. That allows for a
@@ -13,6 +15,8 @@
 #define LATE_WRITE_MS 2000u
 /* Of names and values. More would not fit into an answer as base64. */
 #define LIST_BYTES_MAX (EXCHANGE_ANSWER_BYTES_MAX / 4 * 3)
+#define JSON_MESSAGES_MAX 128u
+#define GRPC_ANSWER_BYTES_MAX (1024u * 1024u * 1024u)
 
 static uint64_t number_of(const uint8_t *bytes)
 {
@@ -38,28 +42,32 @@ void etcd_request_begin(struct etcd_request *request, struct exchange *exchange)
         .exchange = exchange,
         .caller = caller,
         .memory = caller != NULL ? etcd_memory_of(caller) : NULL,
-        .parser = {.fields = &request->fields, .prefix = prefix},
-        .json = {.prefix = prefix},
+        .parser = {.arena = &request->arena, .prefix = prefix},
+        .header = ETCD__RESPONSE_HEADER__INIT,
         .deadline_ms = exchange_arrived_ms(exchange) + exchange_timeout_ms(exchange),
     };
-    buf_init(&request->json.text, EXCHANGE_ANSWER_BYTES_MAX);
+    buf_init(&request->text, EXCHANGE_ANSWER_BYTES_MAX);
     if (exchange_route(exchange) == NULL)
         return;
-    request->json.cluster_id = number_of(apm2_cluster_chain(exchange_cluster(exchange)));
-    request->json.member_id = etcd_member_id(exchange_base_url(exchange));
+    request->header.cluster_id = number_of(apm2_cluster_chain(exchange_cluster(exchange)));
+    request->header.member_id = etcd_member_id(exchange_base_url(exchange));
+    request->header.raft_term = ETCD_RAFT_TERM;
+    if (caller != NULL && caller_session(caller) != NULL)
+        etcd_mirror_use(&request->memory->mirror, caller,
+                        conf_bytes(exchange_conf(exchange), SETTING_gateway_mirror_memory));
 }
 
 void etcd_request_release(struct etcd_request *request)
 {
-    etcd_fields_release(&request->fields);
-    buf_release(&request->json.text);
+    etcd_arena_release(&request->arena);
+    buf_release(&request->text);
 }
 
 bool etcd_request_is_valid(struct etcd_request *request)
 {
-    if (!etcd_fields_are_good(&request->fields))
-        etcd_request_fail(request, &request->fields.error);
-    return etcd_fields_are_good(&request->fields);
+    if (!etcd_arena_is_good(&request->arena))
+        etcd_request_fail(request, &request->arena.error);
+    return etcd_arena_is_good(&request->arena);
 }
 
 /* The library adds the same to the timeout of each call. */
@@ -80,41 +88,196 @@ uint64_t etcd_request_left_ms(const struct etcd_request *request)
     return request->deadline_ms > now_ms ? request->deadline_ms - now_ms : 1;
 }
 
+uint64_t etcd_request_wait_ms(const struct etcd_request *request)
+{
+    return etcd_request_left_ms(request) + stretch_ms(request);
+}
+
 void etcd_request_extend(struct etcd_request *request)
 {
     request->deadline_ms = clock_mono_ms() + exchange_timeout_ms(request->exchange);
 }
 
+/* ---- reading ---- */
+
+/* The tree is freed at once, so only one exists at a time. */
+static void read_json(struct etcd_request *request, const ProtobufCMessageDescriptor *type,
+                      size_t n_max)
+{
+    json_t *list = etcd_json_split(&request->arena, exchange_body(request->exchange), n_max);
+
+    request->n_messages = json_array_size(list);
+    request->messages = etcd_arena_new(&request->arena, request->n_messages, sizeof(void *));
+    for (size_t i = 0; i < request->n_messages; i++)
+        request->messages[i] = etcd_json_read(&request->arena, type, json_array_get(list, i));
+    json_decref(list);
+}
+
+/* The body is counted already, and most messages are about as large. */
+static bool accept_read(struct etcd_request *request)
+{
+    size_t n_counted = exchange_body(request->exchange).size;
+
+    if (request->arena.n_bytes > n_counted)
+        exchange_charge(request->exchange, request->arena.n_bytes - n_counted);
+    return etcd_request_is_valid(request);
+}
+
+void *etcd_request_read(struct etcd_request *request, const ProtobufCMessageDescriptor *type)
+{
+    struct exchange *exchange = request->exchange;
+    void *message;
+
+    if (exchange_is_grpc(exchange)) {
+        message = etcd_message_unpack(&request->arena, type, exchange_body(exchange));
+    } else if (exchange_json(exchange) != NULL) {
+        message = etcd_json_read(&request->arena, type, exchange_json(exchange));
+    } else {
+        read_json(request, type, 1);
+        message = request->n_messages > 0 ? request->messages[0]
+                                          : etcd_message_new(&request->arena, type);
+    }
+    return accept_read(request) ? message : NULL;
+}
+
+bool etcd_request_listen(struct etcd_request *request, const ProtobufCMessageDescriptor *type,
+                         void (*on_input)(void *state), void (*on_room)(void *state))
+{
+    request->is_streaming = exchange_is_grpc(request->exchange);
+    if (request->is_streaming)
+        return exchange_begin_stream(
+            request->exchange,
+            &(struct stream_options){.has_room = on_room, .has_input = on_input});
+    read_json(request, type, JSON_MESSAGES_MAX);
+    return accept_read(request);
+}
+
+void *etcd_request_next(struct etcd_request *request, const ProtobufCMessageDescriptor *type,
+                        struct etcd_arena *arena)
+{
+    struct span bytes;
+
+    if (!exchange_is_grpc(request->exchange))
+        return request->n_taken < request->n_messages ? request->messages[request->n_taken++]
+                                                      : NULL;
+    if (!exchange_next_message(request->exchange, &bytes))
+        return NULL;
+    void *message = etcd_message_unpack(arena, type, bytes);
+    if (message == NULL)
+        etcd_request_fail(request, &arena->error);
+    return message;
+}
+
+bool etcd_request_has_read_all(const struct etcd_request *request)
+{
+    return exchange_is_grpc(request->exchange) ? exchange_has_read_all(request->exchange)
+                                               : request->n_taken == request->n_messages;
+}
+
 /* ---- answers ---- */
 
-void etcd_request_begin_answer(struct etcd_request *request, uint64_t revision)
+size_t etcd_request_answer_max(const struct etcd_request *request)
 {
+    uint64_t n = request->memory->mirror.bytes_max + EXCHANGE_ANSWER_BYTES_MAX;
+
+    if (!exchange_is_grpc(request->exchange))
+        return LIST_BYTES_MAX;
+    return n < GRPC_ANSWER_BYTES_MAX ? n : GRPC_ANSWER_BYTES_MAX;
+}
+
+static void write_response(struct etcd_request *request, ProtobufCMessage *response,
+                           uint64_t revision)
+{
+    void *header = &request->header;
+
     if (revision != ETCD_NO_REVISION)
         etcd_memory_see(request->memory, revision);
-    etcd_json_open(&request->json, NULL, '{');
-    etcd_json_header(&request->json, revision);
+    etcd_header_set_revision(&request->header, revision);
+    memcpy((char *)response + response->descriptor->fields[0].offset, (const void *)&header,
+           sizeof(header));
+    if (!exchange_is_grpc(request->exchange)) {
+        etcd_json_write(&request->text, response);
+        return;
+    }
+    uint8_t *out =
+        exchange_add_message(request->exchange, protobuf_c_message_get_packed_size(response));
+    if (out != NULL)
+        (void)protobuf_c_message_pack(response, out);
 }
 
-void etcd_request_end_answer(struct etcd_request *request)
+void etcd_request_answer(struct etcd_request *request, void *response, uint64_t revision)
 {
-    etcd_json_close(&request->json, '}');
-    etcd_request_answer(request);
+    write_response(request, response, revision);
+    etcd_request_end_stream(request);
 }
 
-void etcd_request_answer(struct etcd_request *request)
+bool etcd_request_begin_stream(struct etcd_request *request, void (*on_room)(void *state))
 {
-    if (request->json.text.overflow)
+    if (request->is_streaming)
+        return true;
+    exchange_add_header(request->exchange, "X-Accel-Buffering", "no"); /* or nginx holds it back */
+    request->is_streaming = exchange_begin_stream(
+        request->exchange,
+        &(struct stream_options){.content_type = CONTENT_TYPE, .has_room = on_room});
+    return request->is_streaming;
+}
+
+void etcd_request_send(struct etcd_request *request, void *response, uint64_t revision)
+{
+    struct buf *text = &request->text;
+
+    if (exchange_is_grpc(request->exchange)) {
+        write_response(request, response, revision);
+        return;
+    }
+    buf_text(text, "{\"result\":");
+    write_response(request, response, revision);
+    buf_text(text, "}\n");
+    if (!request->is_streaming)
+        return;
+    if (text->overflow)
         etcd_request_refuse(request, ETCD_ANSWER_TOO_LARGE);
+    (void)exchange_send(request->exchange, buf_span(text));
+    buf_release(text); /* an idle stream keeps no buffer */
+    buf_init(text, EXCHANGE_ANSWER_BYTES_MAX);
+}
+
+void etcd_request_end_stream(struct etcd_request *request)
+{
+    if (exchange_is_grpc(request->exchange))
+        exchange_end_call(request->exchange, 0, "");
+    else if (request->is_streaming)
+        exchange_end_stream(request->exchange);
+    else if (request->text.overflow)
+        etcd_request_refuse(request, request->has_written ? ETCD_UNDECIDED : ETCD_ANSWER_TOO_LARGE);
     else
-        exchange_answer_bytes(request->exchange, 200, CONTENT_TYPE, buf_span(&request->json.text));
+        exchange_answer_bytes(request->exchange, 200, CONTENT_TYPE, buf_span(&request->text));
+}
+
+/* ---- errors ---- */
+
+/* Clients match etcd's texts exactly, so over gRPC a hint can only go into the log. */
+static void fail_call(const struct etcd_request *request, const struct etcd_error *error)
+{
+    const struct etcd_error_text message = etcd_error_text(error);
+
+    if (message.hint[0] != 0)
+        LOG_WARN("call_refused",
+                 F_STR("caller", request->caller != NULL ? caller_name(request->caller) : ""),
+                 F_STR("error", message.text), F_STR("hint", message.hint));
+    exchange_end_call(request->exchange, etcd_error_row(error->kind)->code, message.text);
 }
 
 void etcd_request_fail(struct etcd_request *request, const struct etcd_error *error)
 {
-    struct buf *text = &request->json.text;
+    struct buf *text = &request->text;
 
+    if (exchange_is_grpc(request->exchange)) {
+        fail_call(request, error);
+        return;
+    }
     buf_clear(text);
-    etcd_json_error(&request->json, error, request->is_streaming);
+    etcd_json_write_error(text, error, request->is_streaming);
     if (!request->is_streaming) {
         exchange_answer_bytes(request->exchange, etcd_error_row(error->kind)->status, CONTENT_TYPE,
                               buf_span(text));
@@ -161,16 +324,6 @@ bool etcd_call_failed_with(const struct apm2_call *call, const char *error)
 
 /* ---- calls ---- */
 
-struct apm2_selection etcd_selection_of(const struct etcd_range *range)
-{
-    if (range->kind == ETCD_RANGE_ONE)
-        return (struct apm2_selection){.name = range->from.text};
-    return (struct apm2_selection){
-        .from = range->from.text,
-        .to = strcmp(range->to.text, ETCD_NAMES_END) != 0 ? range->to.text : NULL,
-    };
-}
-
 void etcd_request_list(struct etcd_request *request, struct apm2_selection selection,
                        struct etcd_sequel sequel)
 {
@@ -187,23 +340,17 @@ void etcd_request_list(struct etcd_request *request, struct apm2_selection selec
         etcd_request_fail_for(request, &why);
 }
 
-void etcd_request_probe(struct etcd_request *request, struct etcd_sequel sequel)
-{
-    /* Any name will do. This one is no key's. */
-    etcd_request_list(request, (struct apm2_selection){.name = "~", .omits_values = true}, sequel);
-}
-
-void etcd_request_change(struct etcd_request *request, struct apm2_transaction transaction,
+void etcd_request_change(struct etcd_request *request, const struct object_edits *edits,
                          struct etcd_sequel sequel)
 {
     struct apm2_error_detail why;
     struct apm2_call *call;
+    struct apm2_transaction transaction = {.size = sizeof(transaction)};
 
-    transaction.size = sizeof(transaction);
     transaction.timeout_ms = etcd_request_left_ms(request);
     transaction.before_ms =
         clock_wall_ms() + transaction.timeout_ms + stretch_ms(request) + LATE_WRITE_MS;
-    if (apm2_call_change(caller_session(request->caller), &transaction, &call, &why))
+    if (apm2_call_edits(caller_session(request->caller), &transaction, edits, &call, &why))
         pending_start(sequel.pending, call, sequel.done, sequel.state);
     else
         etcd_request_fail_for(request, &why);

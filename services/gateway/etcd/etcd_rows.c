@@ -43,25 +43,17 @@ static void sort_rows(struct etcd_rows *rows, struct ordering ordering)
     qsort_r(rows->list, rows->n, sizeof(*rows->list), compare_rows, &ordering);
 }
 
-static bool is_changed(const struct etcd_plan *plan, uint32_t n_changes, const char *name)
-{
-    for (uint32_t i = 0; i < n_changes; i++)
-        if (strcmp(plan->changes[i].name, name) == 0)
-            return true;
-    return false;
-}
-
 static void gather(const struct etcd_plan *plan, const struct etcd_op *op, uint64_t revision,
                    struct etcd_rows *rows)
 {
     const struct etcd_read *read = op->taken.read;
-    uint32_t n_written = 0;
+    uint32_t n_written = 0, n_before = read->at == 0 ? op->taken.n_before : 0;
 
     rows->n = 0;
     for (size_t i = 0; i < read->n; i++)
-        if (!is_changed(plan, op->taken.n_before, read->objects[i].name))
-            rows->list[rows->n++] = &read->objects[i];
-    for (uint32_t i = 0; i < op->taken.n_before; i++) {
+        if (!etcd_plan_changes(plan, n_before, read->objects[i]->name))
+            rows->list[rows->n++] = read->objects[i];
+    for (uint32_t i = 0; i < n_before; i++) {
         const struct apm2_change *change = &plan->changes[i];
         if (change->is_delete || !etcd_range_has(&op->range, change->name))
             continue;

@@ -9,12 +9,12 @@
 #include "services/gateway/etcd/etcd_plan.h"
 
 struct etcd_rows {
-    /* Given, with room for the objects of the operation's read and APM2_CHANGES_MAX more. */
+    /* Given, with room for the objects of the operation's read and for the plan's changes. */
     const struct apm2_object **list;
     size_t n;
     uint64_t count; /* of the whole range, whatever the filters and the limit are */
     bool has_more;
-    struct apm2_object written[APM2_CHANGES_MAX];
+    struct apm2_object written[OBJECT_WRITES_MAX];
 };
 
 /* For a get, after its filters, order and limit. For a put or a delete, the keys as they were

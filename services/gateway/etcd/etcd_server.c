@@ -1,19 +1,21 @@
 /* What the gateway says of itself as if it were an etcd server, and signing in. */
 #include "services/gateway/etcd/etcd_handlers.h"
+#include "services/gateway/etcd/etcd_request.h"
 
 /* The version whose behaviour is followed. Clients choose their calls by it. */
-#define ETCD_VERSION_TEXT "3.4.0"
+#define ETCD_VERSION_TEXT "3.5.13"
+#define ETCD_CLUSTER_VERSION_TEXT "3.5.0"
 
 struct job {
     struct etcd_request request;
-    struct pending read;
+    struct etcd_wait sync;
 };
 
 static void release(void *state)
 {
     struct job *job = state;
 
-    pending_cancel(&job->read);
+    etcd_wait_cancel(&job->sync);
     etcd_request_release(&job->request);
 }
 
@@ -27,9 +29,9 @@ static struct job *begin(struct exchange *exchange)
 
 void etcd_server_version(struct exchange *exchange)
 {
-    exchange_answer(
-        exchange, 200,
-        json_pack("{s:s, s:s}", "etcdserver", ETCD_VERSION_TEXT, "etcdcluster", ETCD_VERSION_TEXT));
+    exchange_answer(exchange, 200,
+                    json_pack("{s:s, s:s}", "etcdserver", ETCD_VERSION_TEXT, "etcdcluster",
+                              ETCD_CLUSTER_VERSION_TEXT));
 }
 
 void etcd_server_health(struct exchange *exchange)
@@ -53,75 +55,98 @@ static const char *member_url(const struct exchange *exchange, size_t i)
 /* Clients move to the members that are named here, so these are never other organisations'. */
 void etcd_server_members(struct exchange *exchange)
 {
+    Etcd__MembersResponse response = ETCD__MEMBERS_RESPONSE__INIT;
     struct etcd_request *request = &begin(exchange)->request;
-    struct etcd_json *json = &request->json;
 
-    etcd_request_begin_answer(request, ETCD_NO_REVISION);
-    etcd_json_open(json, "members", '[');
-    for (size_t i = 0; member_url(exchange, i) != NULL; i++) {
-        const char *url = member_url(exchange, i);
-        const char *host = strstr(url, "://");
-        etcd_json_open(json, NULL, '{');
-        etcd_json_id(json, "ID", etcd_member_id(url));
-        etcd_json_text(json, "name", host != NULL ? host + 3 : url);
-        buf_text(&json->text, ",\"peerURLs\":[]");
-        etcd_json_open(json, "clientURLs", '[');
-        etcd_json_text(json, NULL, url);
-        buf_text(&json->text, "]}");
+    while (member_url(exchange, response.n_members) != NULL)
+        response.n_members++;
+    response.members = etcd_arena_new(&request->arena, response.n_members, sizeof(Etcd__Member *));
+    for (size_t i = 0; i < response.n_members; i++) {
+        Etcd__Member *member = response.members[i] =
+            etcd_message_new(&request->arena, &etcd__member__descriptor);
+        char *url = etcd_arena_text(&request->arena, member_url(exchange, i)),
+             *host = strstr(url, "://");
+        member->id = etcd_member_id(url);
+        member->name = host != NULL ? host + 3 : url;
+        member->n_clienturls = 1;
+        member->clienturls = etcd_arena_copy(&request->arena, (const void *)&url, sizeof(url));
     }
-    etcd_json_close(json, ']');
-    etcd_request_end_answer(request);
+    etcd_request_answer(request, &response, ETCD_NO_REVISION);
 }
 
 /* Gateways have no leader. The first one is named, because clients take 0 for an outage. */
-static void on_revision(void *state, struct apm2_call *call)
+static void on_revision(void *state, const struct etcd_error *error)
 {
-    struct etcd_request *request = state;
-    struct etcd_json *json = &request->json;
+    Etcd__StatusResponse response = ETCD__STATUS_RESPONSE__INIT;
+    char version[] = ETCD_VERSION_TEXT;
+    struct job *job = state;
 
-    if (!etcd_request_check(request, call))
-        return;
-    uint64_t revision = apm2_call_objects(call)->revision;
-    etcd_request_begin_answer(request, revision);
-    etcd_json_text(json, "version", ETCD_VERSION_TEXT);
-    etcd_json_id(json, "dbSize", 0);
-    etcd_json_id(json, "leader", etcd_member_id(member_url(request->exchange, 0)));
-    etcd_json_id(json, "raftIndex", revision);
-    etcd_json_id(json, "raftTerm", ETCD_RAFT_TERM);
-    etcd_json_id(json, "raftAppliedIndex", revision);
-    etcd_request_end_answer(request);
+    response.version = version;
+    /* etcdctl divides by the size. */
+    response.dbsize = response.dbsizeinuse =
+        (int64_t)(sizeof(struct etcd_store) + job->request.memory->mirror.follower.store.n_bytes);
+    response.leader = etcd_member_id(member_url(job->request.exchange, 0));
+    response.raftindex = response.raftappliedindex = job->sync.revision;
+    response.raftterm = ETCD_RAFT_TERM;
+    if (error != NULL)
+        etcd_request_fail(&job->request, error);
+    else
+        etcd_request_answer(&job->request, &response, job->sync.revision);
 }
 
 void etcd_server_status(struct exchange *exchange)
 {
     struct job *job = begin(exchange);
 
-    etcd_request_probe(&job->request, (struct etcd_sequel){&job->read, on_revision, &job->request});
+    job->sync = (struct etcd_wait){.done = on_revision, .state = job};
+    etcd_mirror_sync(&job->request.memory->mirror, &job->sync, etcd_request_wait_ms(&job->request));
 }
 
-static const char *text_of(struct etcd_request *request, const char *name)
+/* There is never an alarm, so there is none to list or to disarm. */
+void etcd_server_alarm(struct exchange *exchange)
 {
-    const char *text = json_string_value(
-        etcd_field_of_type(&request->fields, exchange_json(request->exchange), name, JSON_STRING));
+    static const struct etcd_error refusal = {ETCD_UNIMPLEMENTED, "raising an alarm"};
+    Etcd__HeaderResponse response = ETCD__HEADER_RESPONSE__INIT;
+    struct etcd_request *request = &begin(exchange)->request;
+    const Etcd__AlarmRequest *asked = etcd_request_read(request, &etcd__alarm_request__descriptor);
 
-    return text != NULL ? text : "";
+    if (asked != NULL && asked->action == ETCD__ALARM_REQUEST__ACTION__ACTIVATE)
+        etcd_request_fail(request, &refusal);
+    else if (asked != NULL)
+        etcd_request_answer(request, &response, request->memory->revision);
+}
+
+/* No file holds free pages that this could give back. */
+void etcd_server_defragment(struct exchange *exchange)
+{
+    Etcd__HeaderResponse response = ETCD__HEADER_RESPONSE__INIT;
+
+    etcd_request_answer(&begin(exchange)->request, &response, ETCD_NO_REVISION);
+}
+
+void etcd_server_auth_status(struct exchange *exchange)
+{
+    Etcd__AuthStatusResponse response = ETCD__AUTH_STATUS_RESPONSE__INIT;
+
+    response.enabled = !exchange_is_listener_bound(exchange);
+    etcd_request_answer(&begin(exchange)->request, &response, ETCD_NO_REVISION);
 }
 
 /* The password is the caller's token and is handed back as etcd's token, which therefore works at
  * every gateway that knows the caller, also after a restart. */
 void etcd_server_authenticate(struct exchange *exchange)
 {
+    Etcd__AuthenticateResponse response = ETCD__AUTHENTICATE_RESPONSE__INIT;
     struct etcd_request *request = &begin(exchange)->request;
-    const char *name = text_of(request, "name"), *password = text_of(request, "password");
+    const Etcd__AuthenticateRequest *asked =
+        etcd_request_read(request, &etcd__authenticate_request__descriptor);
 
-    if (!etcd_request_is_valid(request))
+    if (asked == NULL)
         return;
-    if (exchange_sign_in(exchange, name, password) == NULL) {
+    response.token = asked->password;
+    if (exchange_sign_in(exchange, asked->name, asked->password) != NULL)
+        etcd_request_answer(request, &response, ETCD_NO_REVISION);
+    else
         etcd_request_refuse(request, exchange_is_listener_bound(exchange) ? ETCD_AUTH_NOT_ENABLED
                                                                           : ETCD_AUTH_FAILED);
-        return;
-    }
-    etcd_request_begin_answer(request, ETCD_NO_REVISION);
-    etcd_json_text(&request->json, "token", password);
-    etcd_request_end_answer(request);
 }

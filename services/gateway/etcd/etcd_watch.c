@@ -1,318 +1,200 @@
 /*
- * /v3/watch: one stream with a watcher for each create_request in the body.
+ * A stream of watches. Its messages take effect in their order, each after a sync.
  *
- * A stream ends when its last watcher is cancelled. etcd keeps it open, but Patroni ignores a
- * cancellation, and would then go on believing what it has cached.
- *
- * The ledger's changes carry no earlier values. For "prev_kv", a watcher therefore lists its keys
- * before it is created, and keeps that mirror up to date. If it starts in the past, it may meet a
- * change whose earlier value the list no longer had. It then replays the history before that change
- * into the mirror.
+ * Once the client can send no more, as over JSON, the stream ends with its last watcher. etcd keeps
+ * it open, but Patroni ignores a cancellation, and would then go on believing what it has cached.
  */
-#include <inttypes.h>
+#include <stdlib.h>
+#include <string.h>
 
+#include "common/platform/os/clock.h"
+#include "common/platform/os/mem.h"
 #include "services/gateway/etcd/etcd_handlers.h"
-#include "services/gateway/etcd/etcd_mirror.h"
+#include "services/gateway/etcd/etcd_watcher.h"
 
-#define MESSAGES_MAX 128u
 #define NO_WATCH_ID (-1)
-/* One watcher sends so many messages, and then lets others have their turn. */
-#define TURN_MESSAGES 64u
+#define WISHES_MAX 128u
+#define WISH_BYTES 2048u /* counted for each that waits */
 #define PROGRESS_EVERY_MS 5000u
 /* For a client that has asked to be told of a lost quorum. */
-#define SILENCE_MAX_MS 10000u
+#define SILENCE_MAX_MS 7000u
 
-enum wish { WISH_NOTHING, WISH_CREATE, WISH_CANCEL, WISH_PROGRESS };
+enum wish_kind { WISH_CREATE, WISH_CANCEL, WISH_PROGRESS, WISH_COMPACTED };
 
-enum replay { REPLAY_NONE, REPLAY_ASKED, REPLAY_BEGUN };
-
-/* One message of the request. Only WISH_CREATE uses more than `id`. */
-struct watcher {
-    struct job *job;
-    enum wish wish;
-    int64_t id, first_revision;
-    struct etcd_range range;
-    bool is_backwards; /* an empty range that is not merely too long to exist */
-    bool drops_puts, drops_deletes, wants_progress, wants_previous;
-
-    struct etcd_mirror mirror;
-    uint64_t listed_revision;
-    enum replay replay;
-
-    bool is_live;
-    bool has_sent; /* since the last look for progress */
-    struct apm2_watch *watch;
-    uint64_t from_revision; /* of `watch`; changes before `first_revision` only fill the mirror */
-    struct pending pending;
-    struct timer turn;
+/* What is done after the next sync. */
+struct wish {
+    struct list_link link;
+    enum wish_kind kind;
+    int64_t id;
+    struct etcd_watcher *watcher; /* to be created */
+    uint64_t revision;            /* its first, or for WISH_COMPACTED the oldest; 0: by the sync */
+    bool is_backwards;            /* an empty range that is not merely too long to exist */
 };
 
 struct job {
     struct etcd_request request;
-    struct watcher *watchers;
-    size_t n, n_listed, n_created, first_turn;
-    bool needs_leader;
-    uint64_t revision; /* when the stream began */
+    struct list watchers;
+    uint32_t n_watchers;
     int64_t next_id;
-    struct pending read;
-    struct timer progress;
+    struct list unasked, asked; /* wishes */
+    struct etcd_wait sync;
+    uint64_t n_progress_owed, progress_revision;
+    bool needs_leader, is_ticking;
+    struct timer tick;
+    struct etcd_wait tick_sync;
 };
 
-static void stop(struct watcher *watcher)
+static struct etcd_watcher *watcher_of(struct list_link *link)
 {
-    pending_cancel(&watcher->pending);
-    timer_cancel(&watcher->turn);
-    if (watcher->watch != NULL)
-        apm2_watch_close(&watcher->watch);
+    return OWNER_OF(link, struct etcd_watcher, link);
+}
+
+static void free_wishes(struct job *job, struct list *wishes)
+{
+    for (struct list_link *link = wishes->first, *next; link != NULL; link = next) {
+        struct wish *wish = OWNER_OF(link, struct wish, link);
+        next = link->next;
+        etcd_watcher_free(wish->watcher);
+        exchange_refund(job->request.exchange, WISH_BYTES);
+        free(wish);
+    }
+    *wishes = (struct list){NULL, NULL};
 }
 
 static void release(void *state)
 {
     struct job *job = state;
 
-    for (size_t i = 0; i < job->n; i++) {
-        stop(&job->watchers[i]);
-        etcd_mirror_clear(&job->watchers[i].mirror);
-    }
-    pending_cancel(&job->read);
-    timer_cancel(&job->progress);
+    while (job->watchers.first != NULL)
+        etcd_watcher_free(watcher_of(job->watchers.first));
+    free_wishes(job, &job->unasked);
+    free_wishes(job, &job->asked);
+    etcd_wait_cancel(&job->sync);
+    etcd_wait_cancel(&job->tick_sync);
+    timer_cancel(&job->tick);
     etcd_request_release(&job->request);
 }
 
-/* ---- messages ---- */
-
-static struct etcd_json *begin_result(struct job *job, uint64_t revision, int64_t id)
+static void add_wish(struct job *job, struct wish wish)
 {
-    struct etcd_json *json = &job->request.json;
+    struct wish *kept = mem_new(1, sizeof(*kept));
 
-    etcd_json_open(json, NULL, '{');
-    etcd_json_open(json, "result", '{');
-    etcd_json_header(json, revision);
-    etcd_json_number(json, "watch_id", id);
-    return json;
+    *kept = wish;
+    exchange_charge(job->request.exchange, WISH_BYTES);
+    list_append(&job->unasked, &kept->link);
 }
 
-/* An idle stream keeps no buffer. */
-static void send_result(struct job *job)
+static Etcd__WatchResponse response_for(int64_t id)
 {
-    struct buf *text = &job->request.json.text;
+    Etcd__WatchResponse response = ETCD__WATCH_RESPONSE__INIT;
 
-    buf_text(text, "}}\n");
-    (void)exchange_send(job->request.exchange, buf_span(text));
-    buf_release(text);
-    buf_init(text, EXCHANGE_ANSWER_BYTES_MAX);
+    response.watch_id = id;
+    return response;
 }
 
-static void end_if_idle(struct job *job)
+/* ---- progress ---- */
+
+/* A client resumes all its watches behind this revision. So each has sent all changes up to it, and
+ * none a later one. */
+static void tell_progress(struct job *job)
 {
-    for (size_t i = 0; i < job->n; i++)
-        if (job->watchers[i].is_live)
-            return;
-    exchange_end_stream(job->request.exchange);
+    Etcd__WatchResponse response = response_for(NO_WATCH_ID);
+    bool has_all = true;
+
+    if (job->n_progress_owed == 0)
+        return;
+    for (struct list_link *link = job->watchers.first; link != NULL; link = link->next)
+        if (watcher_of(link)->sent_up_to > job->progress_revision)
+            job->progress_revision = watcher_of(link)->sent_up_to;
+    for (struct list_link *link = job->watchers.first; link != NULL; link = link->next)
+        has_all &= etcd_feed_reach(&watcher_of(link)->feed, job->progress_revision);
+    for (; has_all && job->n_progress_owed > 0 && exchange_has_room(job->request.exchange);
+         job->n_progress_owed--)
+        etcd_request_send(&job->request, &response, job->progress_revision);
 }
 
-static void refuse_mirror(struct job *job)
+static void on_tick(void *state)
 {
-    struct etcd_error error;
+    struct job *job = state;
 
-    (void)etcd_error_explain(&error, ETCD_UNIMPLEMENTED,
-                             "one caller's watches with \"prev_kv\" can cover at most %u MiB; "
-                             "watch fewer keys, or keep the earlier values in the client",
-                             ETCD_MIRROR_MIB_MAX);
-    etcd_request_fail(&job->request, &error);
+    etcd_request_extend(&job->request);
+    etcd_mirror_sync(&job->request.memory->mirror, &job->tick_sync,
+                     SILENCE_MAX_MS + etcd_request_wait_ms(&job->request) -
+                         etcd_request_left_ms(&job->request));
 }
 
-/* ---- following ---- */
-
-static void follow(void *state);
-
-static bool start_at(struct watcher *watcher, uint64_t revision)
+/* Ticks fall on whole seconds, so that many streams share a sync. */
+static void await_tick(struct job *job)
 {
-    struct etcd_request *request = &watcher->job->request;
-    bool is_one = watcher->range.kind == ETCD_RANGE_ONE;
-    const struct etcd_name stem = is_one ? watcher->range.from : etcd_range_stem(&watcher->range);
-    char from[24];
-    const struct apm2_watch_options options = {
-        .size = sizeof(options),
-        .resource = is_one ? stem.text : NULL,
-        .prefix = is_one ? NULL : stem.text,
-        .from = from,
-        .lag_max_ms = APM2_FOREVER,
-    };
-    struct apm2_error_detail why;
+    job->is_ticking = true;
+    timer_start(&job->tick, job->request.caller, PROGRESS_EVERY_MS - clock_mono_ms() % 1000,
+                on_tick, job);
+}
 
-    stop(watcher);
-    watcher->from_revision = revision;
-    (void)snprintf(from, sizeof(from), "%" PRIu64, revision);
-    if (!apm2_watch_objects(caller_session(request->caller), &options, &watcher->watch, &why)) {
-        etcd_request_fail_for(request, &why);
-        return false;
+static void on_ticked(void *state, const struct etcd_error *error)
+{
+    struct job *job = state;
+    uint64_t present = job->tick_sync.revision;
+
+    if (error != NULL && job->needs_leader)
+        etcd_request_refuse(&job->request,
+                            error->kind == ETCD_UNAVAILABLE ? ETCD_NO_LEADER : error->kind);
+    for (struct list_link *link = job->watchers.first; link != NULL && error == NULL;
+         link = link->next) {
+        struct etcd_watcher *watcher = watcher_of(link);
+        Etcd__WatchResponse response = response_for(watcher->id);
+        if (!watcher->wants_progress)
+            continue;
+        (void)etcd_feed_reach(&watcher->feed, present);
+        if (!watcher->has_sent && watcher->feed.revision > 0 && watcher->feed.revision <= present &&
+            exchange_has_room(job->request.exchange))
+            etcd_request_send(&job->request, &response, watcher->feed.revision);
+        watcher->has_sent = false;
     }
-    timer_start(&watcher->turn, request->caller, 0, follow, watcher);
-    return true;
+    await_tick(job);
 }
 
-/* As after a compaction in etcd: the client reads the keys again, and watches from there. */
-static void cancel_as_compacted(struct watcher *watcher, uint64_t oldest_revision)
-{
-    struct etcd_json *json = begin_result(watcher->job, ETCD_NO_REVISION, watcher->id);
+/* ---- watchers ---- */
 
-    etcd_json_flag(json, "canceled", true);
-    etcd_json_number(json, "compact_revision", (int64_t)oldest_revision);
-    send_result(watcher->job);
-    watcher->is_live = false;
-    stop(watcher);
-    etcd_mirror_clear(&watcher->mirror);
-    end_if_idle(watcher->job);
+static void read_wishes(void *state);
+
+static struct etcd_watcher *find(const struct job *job, int64_t id)
+{
+    for (struct list_link *link = job->watchers.first; link != NULL; link = link->next)
+        if (watcher_of(link)->id == id)
+            return watcher_of(link);
+    return NULL;
 }
 
-static void on_present_revision(void *state, struct apm2_call *call)
+/* The stream itself counts as its first watch. */
+static void remove_watcher(struct job *job, struct etcd_watcher *watcher)
 {
-    struct watcher *watcher = state;
-
-    if (etcd_request_check(&watcher->job->request, call))
-        cancel_as_compacted(watcher, apm2_call_objects(call)->revision);
+    if (--job->n_watchers > 0)
+        exchange_uncount_watch(job->request.exchange);
+    etcd_watcher_free(watcher);
 }
 
-static void fail(struct watcher *watcher, const struct apm2_error_detail *why)
+static void on_news(void *state)
 {
-    struct etcd_request *request = &watcher->job->request;
-    bool is_pruned = strcmp(why->error, "PRUNED") == 0;
-    uint64_t oldest_revision = is_pruned ? apm2_watch_oldest_revision(watcher->watch) : 0;
+    struct etcd_watcher *watcher = state;
+    struct job *job = OWNER_OF(watcher->request, struct job, request);
+    UNCLEARED struct etcd_batch batch;
 
-    stop(watcher);
-    if (watcher->replay == REPLAY_ASKED && oldest_revision > watcher->from_revision &&
-        oldest_revision <= (uint64_t)watcher->first_revision) {
-        (void)start_at(watcher, oldest_revision);
-    } else if (oldest_revision != 0) {
-        cancel_as_compacted(watcher, oldest_revision);
-    } else if (is_pruned || strcmp(why->error, "HISTORY_CUT") == 0) {
-        etcd_request_extend(request);
-        etcd_request_probe(request,
-                           (struct etcd_sequel){&watcher->pending, on_present_revision, watcher});
+    if (watcher->is_compacted)
+        return;
+    enum etcd_feed_news news = etcd_watcher_send(watcher, &batch);
+    if (news == ETCD_FEED_FAILED) {
+        etcd_request_fail(&job->request, &batch.error);
+    } else if (news == ETCD_FEED_COMPACTED) {
+        watcher->is_compacted = true;
+        etcd_feed_stop(&watcher->feed);
+        add_wish(job, (struct wish){.kind = WISH_COMPACTED,
+                                    .id = watcher->id,
+                                    .revision = batch.oldest_revision});
+        read_wishes(job);
     } else {
-        etcd_request_fail_for(request, why);
+        tell_progress(job);
     }
-}
-
-/* If a replay has not found the earlier value either, it is pruned. */
-static void look_back(struct watcher *watcher, uint64_t revision)
-{
-    if (watcher->replay != REPLAY_NONE) {
-        cancel_as_compacted(watcher, watcher->listed_revision + 1);
-        return;
-    }
-    watcher->replay = REPLAY_ASKED;
-    watcher->first_revision = (int64_t)revision;
-    (void)start_at(watcher, 1);
-}
-
-static void add_event(struct watcher *watcher, const struct apm2_item *item,
-                      const struct apm2_object *previous, size_t *n_events)
-{
-    struct etcd_json *json = &watcher->job->request.json;
-    bool is_put = item->kind == APM2_ITEM_PUT;
-
-    if ((*n_events)++ == 0)
-        etcd_json_open(begin_result(watcher->job, item->revision, watcher->id), "events", '[');
-    const struct apm2_object gone = {.name = item->object->name, .revision = item->revision};
-    etcd_json_open(json, NULL, '{');
-    if (!is_put)
-        etcd_json_text(json, "type", "DELETE");
-    etcd_json_object(json, "kv", is_put ? item->object : &gone, true);
-    if (previous != NULL)
-        etcd_json_object(json, "prev_kv", previous, true);
-    etcd_json_close(json, '}');
-}
-
-/* STEP_LEFT: the watcher has ended, or starts again. */
-enum step { STEP_DONE, STEP_NOTHING, STEP_FAILED, STEP_LEFT };
-
-/* False: as STEP_LEFT, and the revision's message is dropped. */
-static bool take_change(struct watcher *watcher, const struct apm2_item *item, size_t *n_events)
-{
-    const struct apm2_object *object = item->object;
-    bool is_put = item->kind == APM2_ITEM_PUT;
-
-    if (object == NULL || !etcd_range_has(&watcher->range, object->name))
-        return true;
-    if (watcher->replay == REPLAY_ASKED)
-        watcher->replay = REPLAY_BEGUN;
-    if (item->revision >= (uint64_t)watcher->first_revision &&
-        !(is_put ? watcher->drops_puts : watcher->drops_deletes)) {
-        bool needs_previous = watcher->wants_previous && (!is_put || object->n_changes > 1);
-        const struct apm2_object *previous =
-            needs_previous ? etcd_mirror_find(&watcher->mirror, object->name) : NULL;
-        if (needs_previous && previous == NULL) {
-            buf_clear(&watcher->job->request.json.text);
-            look_back(watcher, item->revision);
-            return false;
-        }
-        add_event(watcher, item, previous, n_events);
-    }
-    if (!is_put) {
-        etcd_mirror_remove(&watcher->mirror, object->name);
-    } else if (watcher->wants_previous && !etcd_mirror_put(&watcher->mirror, object)) {
-        refuse_mirror(watcher->job);
-        return false;
-    }
-    return true;
-}
-
-/* The changes of one revision are one message, so that a client never resumes between them. */
-static enum step send_revision(struct watcher *watcher, struct apm2_error_detail *ret_why)
-{
-    struct buf *text = &watcher->job->request.json.text;
-    const struct apm2_item *item = NULL;
-    size_t n_events = 0;
-
-    do {
-        if (!apm2_watch_next(watcher->watch, 0, &item, ret_why)) {
-            buf_clear(text);
-            return STEP_FAILED;
-        }
-        if (item != NULL && !take_change(watcher, item, &n_events))
-            return STEP_LEFT;
-    } while (item != NULL && item->n_following > 0);
-    if (n_events > 0) {
-        buf_char(text, ']');
-        send_result(watcher->job);
-        watcher->has_sent = true;
-    }
-    return item != NULL ? STEP_DONE : STEP_NOTHING;
-}
-
-static void on_news(void *state, struct apm2_call *call);
-
-static void follow(void *state)
-{
-    struct watcher *watcher = state;
-    struct etcd_request *request = &watcher->job->request;
-    enum step step = STEP_DONE;
-    struct apm2_error_detail why;
-    struct apm2_call *call;
-
-    for (uint32_t n = 0; step == STEP_DONE; n++) {
-        if (!exchange_has_room(request->exchange))
-            return;
-        if (n == TURN_MESSAGES) {
-            timer_start(&watcher->turn, request->caller, 0, follow, watcher);
-            return;
-        }
-        step = send_revision(watcher, &why);
-    }
-    if (step == STEP_LEFT)
-        return;
-    if (step == STEP_NOTHING && apm2_call_watch(watcher->watch, &call, &why))
-        pending_start(&watcher->pending, call, on_news, watcher);
-    else
-        fail(watcher, &why);
-}
-
-static void on_news(void *state, struct apm2_call *call)
-{
-    (void)call;
-    follow(state);
 }
 
 /* The watchers take turns at being first, or a busy one would use up all room. */
@@ -320,239 +202,168 @@ static void on_room(void *state)
 {
     struct job *job = state;
 
-    job->first_turn++;
-    for (size_t i = 0; i < job->n; i++) {
-        struct watcher *watcher = &job->watchers[(job->first_turn + i) % job->n];
-        if (watcher->watch == NULL || watcher->pending.call != NULL)
-            continue;
-        timer_cancel(&watcher->turn);
-        follow(watcher);
+    read_wishes(job);
+    tell_progress(job);
+    for (uint32_t n = job->n_watchers; n > 0 && exchange_has_room(job->request.exchange); n--) {
+        list_append(&job->watchers, job->watchers.first);
+        on_news(watcher_of(job->watchers.last));
     }
 }
 
-static void on_progress(void *state)
+/* With `oldest_revision`, the client reads the keys again, and watches from there. */
+static void cancel(struct job *job, struct etcd_watcher *watcher, uint64_t oldest_revision)
 {
-    struct job *job = state;
+    Etcd__WatchResponse response = response_for(watcher->id);
 
-    for (struct watcher *watcher = job->watchers; watcher < job->watchers + job->n; watcher++) {
-        if (watcher->watch == NULL)
-            continue;
-        if (job->needs_leader && apm2_watch_silence_ms(watcher->watch) > SILENCE_MAX_MS) {
-            etcd_request_refuse(&job->request, ETCD_NO_LEADER);
-            return;
-        }
-        uint64_t revision = apm2_watch_revision(watcher->watch);
-        bool is_replaying =
-            watcher->replay != REPLAY_NONE && revision < (uint64_t)watcher->first_revision;
-        if (watcher->wants_progress && !watcher->has_sent && revision != 0 && !is_replaying &&
-            apm2_watch_silence_ms(watcher->watch) < PROGRESS_EVERY_MS &&
-            exchange_has_room(job->request.exchange)) {
-            (void)begin_result(job, revision, watcher->id);
-            send_result(job);
-        }
-        watcher->has_sent = false;
-    }
-    timer_start(&job->progress, job->request.caller, PROGRESS_EVERY_MS, on_progress, job);
+    response.canceled = true;
+    response.compact_revision = (int64_t)oldest_revision;
+    etcd_request_send(&job->request, &response,
+                      oldest_revision != 0 ? ETCD_NO_REVISION : job->sync.revision);
+    remove_watcher(job, watcher);
 }
 
-static bool start(struct watcher *watcher)
+/* NULL: the watcher may be created, and is counted. */
+static const char *admit(struct job *job, const struct wish *wish)
 {
-    uint64_t revision = (uint64_t)watcher->first_revision;
-
-    if (watcher->wants_previous && watcher->listed_revision < revision)
-        revision = watcher->listed_revision + 1;
-    return start_at(watcher, revision);
-}
-
-/* ---- the request's messages ---- */
-
-static struct watcher *find(struct job *job, int64_t id)
-{
-    for (size_t i = 0; i < job->n; i++)
-        if (job->watchers[i].is_live && job->watchers[i].id == id)
-            return &job->watchers[i];
+    if (wish->is_backwards)
+        return "mvcc: watcher range is empty";
+    if (wish->watcher->id != 0 && find(job, wish->watcher->id) != NULL)
+        return "mvcc: duplicate watch ID provided on the WatchStream";
+    if (job->n_watchers > 0 && !exchange_count_watch(job->request.exchange))
+        return etcd_error_row(ETCD_TOO_MANY_REQUESTS)->text;
     return NULL;
 }
 
-static void create(struct job *job, struct watcher *watcher)
+static void create(struct job *job, struct wish *wish)
 {
-    const char *refusal = NULL;
+    struct etcd_watcher *watcher = wish->watcher;
+    const char *refusal = admit(job, wish);
+    uint64_t compacted = etcd_mirror_compaction(&job->request.memory->mirror).revision;
 
-    if (watcher->is_backwards)
-        refusal = "mvcc: watcher range is empty";
-    else if (watcher->id != 0 && find(job, watcher->id) != NULL)
-        refusal = "mvcc: duplicate watch ID provided on the WatchStream";
-    else if (job->n_created > 0 && !exchange_count_watch(job->request.exchange))
-        refusal = etcd_error_row(ETCD_TOO_MANY_REQUESTS)->text;
     if (refusal == NULL && watcher->id == 0) {
         while (find(job, job->next_id) != NULL)
             job->next_id++;
         watcher->id = job->next_id++;
     }
-    struct etcd_json *json =
-        begin_result(job, job->revision, refusal == NULL ? watcher->id : NO_WATCH_ID);
-    etcd_json_flag(json, "created", true);
-    etcd_json_flag(json, "canceled", refusal != NULL);
+    Etcd__WatchResponse response = response_for(refusal == NULL ? watcher->id : NO_WATCH_ID);
+    response.created = true;
+    response.canceled = refusal != NULL;
     if (refusal != NULL)
-        etcd_json_text(json, "cancel_reason", refusal);
-    send_result(job);
-    watcher->is_live = refusal == NULL;
-    job->n_created += watcher->is_live;
-    if (watcher->first_revision == 0)
-        watcher->first_revision = (int64_t)job->revision + 1;
-}
-
-static void cancel(struct job *job, int64_t id)
-{
-    struct watcher *watcher = find(job, id);
-
-    if (watcher == NULL)
+        response.cancel_reason = (char *)(uintptr_t)refusal;
+    etcd_request_send(&job->request, &response, job->sync.revision);
+    if (refusal != NULL)
         return;
-    watcher->is_live = false;
-    etcd_json_flag(begin_result(job, job->revision, id), "canceled", true);
-    send_result(job);
+    wish->watcher = NULL;
+    list_append(&job->watchers, &watcher->link);
+    job->n_watchers++;
+    watcher->feed.wake = on_news;
+    etcd_feed_start(&watcher->feed, wish->revision != 0 ? wish->revision - 1 : job->sync.revision);
+    if (!job->is_ticking && (job->needs_leader || watcher->wants_progress))
+        await_tick(job);
+    if (wish->revision != 0 && wish->revision < compacted)
+        cancel(job, watcher, compacted);
 }
 
-/* A client resumes behind this revision, so no watcher may still owe it an earlier change. */
-static void tell_progress(struct job *job)
-{
-    uint64_t revision = job->revision;
+/* ---- the client's messages ---- */
 
-    for (size_t i = 0; i < job->n; i++)
-        if (job->watchers[i].is_live && (uint64_t)job->watchers[i].first_revision <= revision)
-            revision = (uint64_t)job->watchers[i].first_revision - 1;
-    (void)begin_result(job, revision, NO_WATCH_ID);
-    send_result(job);
+static void fulfil(struct job *job, struct wish *wish)
+{
+    struct etcd_watcher *watcher = find(job, wish->id);
+
+    switch (wish->kind) {
+    case WISH_CREATE:
+        create(job, wish);
+        break;
+    case WISH_CANCEL:
+        if (watcher != NULL)
+            cancel(job, watcher, 0);
+        break;
+    case WISH_COMPACTED:
+        if (watcher != NULL && watcher->is_compacted)
+            cancel(job, watcher, wish->revision != 0 ? wish->revision : job->sync.revision);
+        break;
+    case WISH_PROGRESS:
+        job->n_progress_owed++;
+        job->progress_revision = job->sync.revision;
+        break;
+    }
 }
 
-static void on_revision(void *state, struct apm2_call *call)
+static void on_synced(void *state, const struct etcd_error *error)
 {
-    const struct stream_options options = {.content_type = "application/json", .has_room = on_room};
     struct job *job = state;
-    bool needs_clock = job->needs_leader;
 
-    if (!etcd_request_check(&job->request, call) ||
-        !exchange_begin_stream(job->request.exchange, &options))
+    if (error != NULL)
+        etcd_request_fail(&job->request, error);
+    if (error != NULL || !etcd_request_begin_stream(&job->request, on_room))
         return;
-    job->request.is_streaming = true;
-    job->revision = apm2_call_objects(call)->revision;
-    for (struct watcher *watcher = job->watchers; watcher < job->watchers + job->n; watcher++) {
-        if (watcher->wish == WISH_CREATE)
-            create(job, watcher);
-        else if (watcher->wish == WISH_CANCEL)
-            cancel(job, watcher->id);
-        else if (watcher->wish == WISH_PROGRESS)
-            tell_progress(job);
-    }
-    for (struct watcher *watcher = job->watchers; watcher < job->watchers + job->n; watcher++) {
-        if (watcher->is_live && watcher->range.kind != ETCD_RANGE_EMPTY && !start(watcher))
-            return;
-        needs_clock |= watcher->wants_progress;
-    }
-    if (needs_clock)
-        timer_start(&job->progress, job->request.caller, PROGRESS_EVERY_MS, on_progress, job);
-    end_if_idle(job);
+    for (struct list_link *link = job->asked.first; link != NULL; link = link->next)
+        fulfil(job, OWNER_OF(link, struct wish, link));
+    free_wishes(job, &job->asked);
+    tell_progress(job);
+    read_wishes(job);
 }
 
-static void list_next(struct job *job);
-
-static void on_listed(void *state, struct apm2_call *call)
+static void wish_to_create(struct job *job, const Etcd__WatchCreate *asked)
 {
-    struct watcher *watcher = state;
-    struct job *job = watcher->job;
-    bool fits = !etcd_call_failed_with(call, "TOO_LARGE");
+    const struct span end = etcd_span(asked->range_end);
+    struct wish wish = {.kind = WISH_CREATE,
+                        .watcher = etcd_watcher_new(&job->request, asked),
+                        .revision = (uint64_t)asked->start_revision};
 
-    if (fits && !etcd_request_check(&job->request, call))
-        return;
-    const struct apm2_objects *found = apm2_call_objects(call);
-    watcher->mirror.n_bytes = &job->request.memory->n_mirrored_bytes;
-    for (size_t i = 0; fits && i < found->n; i++)
-        if (watcher->first_revision == 0 ||
-            found->list[i]->revision < (uint64_t)watcher->first_revision)
-            fits = etcd_mirror_put(&watcher->mirror, found->list[i]);
-    if (!fits) {
-        refuse_mirror(job);
-        return;
-    }
-    watcher->listed_revision = found->revision;
-    list_next(job);
+    wish.is_backwards = end.size > 0 && !span_eq(end, span_of("", 1)) &&
+                        etcd_value_cmp(etcd_span(asked->key), end) >= 0;
+    if (wish.watcher != NULL)
+        add_wish(job, wish);
 }
 
-/* The stream's revision is read last, so that a watcher from "now" never needs a replay. */
-static void list_next(struct job *job)
+/* False: no message waits. An empty one cancels nothing. */
+static bool read_wish(struct job *job)
 {
+    struct etcd_arena arena = {.blocks = NULL};
+    const Etcd__WatchRequest *asked =
+        etcd_request_next(&job->request, &etcd__watch_request__descriptor, &arena);
+
+    if (asked != NULL && asked->create_request != NULL)
+        wish_to_create(job, asked->create_request);
+    else if (asked != NULL && asked->cancel_request != NULL)
+        add_wish(job, (struct wish){.kind = WISH_CANCEL, .id = asked->cancel_request->watch_id});
+    else if (asked != NULL)
+        add_wish(job, (struct wish){.kind = asked->progress_request != NULL ? WISH_PROGRESS
+                                                                            : WISH_CANCEL,
+                                    .id = NO_WATCH_ID});
+    etcd_arena_release(&arena);
+    return asked != NULL;
+}
+
+static void read_wishes(void *state)
+{
+    struct job *job = state;
     struct etcd_request *request = &job->request;
 
-    while (job->n_listed < job->n) {
-        struct watcher *watcher = &job->watchers[job->n_listed++];
-        if (!watcher->wants_previous || watcher->range.kind == ETCD_RANGE_EMPTY)
-            continue;
-        struct apm2_selection selection = etcd_selection_of(&watcher->range);
-        selection.bytes_max = ETCD_MIRROR_BYTES_MAX - request->memory->n_mirrored_bytes + 1;
-        etcd_request_list(request, selection, (struct etcd_sequel){&job->read, on_listed, watcher});
+    if (!etcd_wait_is_idle(&job->sync))
         return;
-    }
-    etcd_request_probe(request, (struct etcd_sequel){&job->read, on_revision, job});
-}
-
-/* "fragment" only allows the server to split a revision, which is never necessary. */
-static void read_create(struct etcd_parser *parser, const json_t *body, struct watcher *watcher)
-{
-    static const char *const filter_names[] = {"NOPUT", "NODELETE", NULL};
-    struct etcd_fields *fields = parser->fields;
-    struct span key = etcd_field_bytes(fields, body, "key");
-    const struct span end = etcd_field_bytes(fields, body, "range_end");
-    const json_t *filters = etcd_field_of_type(fields, body, "filters", JSON_ARRAY);
-
-    key = key.size > 0 ? key : span_of("", 1);
-    etcd_range_of(parser->prefix, key, end, &watcher->range);
-    watcher->is_backwards =
-        end.size > 0 && !span_eq(end, span_of("", 1)) && etcd_value_cmp(key, end) >= 0;
-    watcher->first_revision = etcd_field_number(fields, body, "start_revision");
-    watcher->wants_progress = etcd_field_flag(fields, body, "progress_notify");
-    watcher->wants_previous = etcd_field_flag(fields, body, "prev_kv");
-    for (size_t i = 0; i < json_array_size(filters); i++) {
-        unsigned filter =
-            etcd_item_choice(fields, json_array_get(filters, i), "filters", filter_names);
-        *(filter == 0 ? &watcher->drops_puts : &watcher->drops_deletes) = true;
-    }
-    if (watcher->first_revision < 0)
-        (void)etcd_error_explain(&fields->error, ETCD_MALFORMED,
-                                 "\"start_revision\" must not be negative");
-}
-
-static void read_message(struct job *job, const json_t *message, struct watcher *watcher)
-{
-    static const char *const names[] = {[WISH_CREATE] = "create_request",
-                                        [WISH_CANCEL] = "cancel_request",
-                                        [WISH_PROGRESS] = "progress_request"};
-    struct etcd_fields *fields = &job->request.fields;
-    const json_t *body = NULL;
-
-    watcher->job = job;
-    for (size_t wish = WISH_CREATE; wish < N_ELEMENTS(names) && body == NULL; wish++) {
-        body = etcd_field_of_type(fields, message, names[wish], JSON_OBJECT);
-        watcher->wish = body != NULL ? (enum wish)wish : WISH_NOTHING;
-    }
-    watcher->id = etcd_field_number(fields, body, "watch_id");
-    if (watcher->wish == WISH_CREATE)
-        read_create(&job->request.parser, body, watcher);
+    for (uint32_t n = 0; n < WISHES_MAX && exchange_has_room(request->exchange); n++)
+        if (!read_wish(job) || !exchange_fits(request->exchange, 0))
+            break;
+    while (job->unasked.first != NULL)
+        list_append(&job->asked, job->unasked.first);
+    etcd_request_extend(request);
+    if (job->asked.first != NULL)
+        etcd_mirror_sync(&request->memory->mirror, &job->sync, etcd_request_wait_ms(request));
+    else if (job->n_watchers == 0 && etcd_request_has_read_all(request))
+        etcd_request_end_stream(request);
 }
 
 void etcd_watch(struct exchange *exchange)
 {
     struct job *job = exchange_keep(exchange, sizeof(*job), release);
-    struct etcd_fields *fields = &job->request.fields;
     const char *needs_leader = exchange_header(exchange, "Grpc-Metadata-Hasleader");
 
     etcd_request_begin(&job->request, exchange);
     job->needs_leader = needs_leader != NULL && strcmp(needs_leader, "true") == 0;
-    json_t *messages = etcd_fields_split(fields, exchange_body(exchange), MESSAGES_MAX);
-    job->n = json_array_size(messages);
-    job->watchers = etcd_fields_new(fields, job->n, sizeof(*job->watchers));
-    for (size_t i = 0; i < job->n; i++)
-        read_message(job, json_array_get(messages, i), &job->watchers[i]);
-    json_decref(messages);
-    if (etcd_request_is_valid(&job->request))
-        list_next(job);
+    job->sync = (struct etcd_wait){.done = on_synced, .state = job};
+    job->tick_sync = (struct etcd_wait){.done = on_ticked, .state = job};
+    if (etcd_request_listen(&job->request, &etcd__watch_request__descriptor, read_wishes, on_room))
+        read_wishes(job);
 }

@@ -74,6 +74,7 @@ static const struct operation op_openapi = {
 #define GET(path, operation) {"GET", "/v1/" path, job_begin, 0, &(operation)}
 #define WATCH(path, operation) {"GET", "/v1/watch/" path, job_begin, ROUTE_WATCH, &(operation)}
 #define POST(path, operation) {"POST", "/v1/" path, job_begin, 0, &(operation)}
+#define POST_LARGE(path, operation) {"POST", "/v1/" path, job_begin, ROUTE_LARGE_BODY, &(operation)}
 /* clang-format on */
 
 static const struct route routes[] = {
@@ -87,9 +88,9 @@ static const struct route routes[] = {
     POST("sessions/renew", op_session_renew),
     POST("sessions/close", op_session_close),
 
-    POST("objects/put", op_object_put),
+    POST_LARGE("objects/put", op_object_put),
     POST("objects/delete", op_object_delete),
-    POST("objects/change", op_object_change),
+    POST_LARGE("objects/change", op_object_change),
     GET("object", op_object_get),
     GET("objects", op_object_list),
 

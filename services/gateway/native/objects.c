@@ -21,10 +21,10 @@ static const struct shape shape_object = OBJECT_OF(
 /* ---- writing ---- */
 
 struct draft {
-    struct apm2_expectation expectations[APM2_CHANGES_MAX];
-    struct apm2_change changes[APM2_CHANGES_MAX];
-    struct grant_name leases[APM2_CHANGES_MAX];
-    uint8_t *decoded[APM2_CHANGES_MAX];
+    struct apm2_expectation expectations[APM2_LARGE_CHANGES_MAX];
+    struct apm2_change changes[APM2_LARGE_CHANGES_MAX];
+    struct grant_name leases[APM2_LARGE_CHANGES_MAX];
+    uint8_t *decoded[APM2_LARGE_CHANGES_MAX];
     uint32_t n_expectations, n_changes;
 };
 
@@ -134,7 +134,7 @@ static const struct shape shape_value = {
     MAY_HAVE("if_revision", shape_number,                                                          \
              "Only if this is its revision; 0: only if it does not exist.")
 #define VALUE_MEMBERS                                                                              \
-    MAY_HAVE("value", shape_value, "Its value as text, of at most 32 KiB; empty by default."),     \
+    MAY_HAVE("value", shape_value, "Its value as text, of at most 1.5 MiB; empty by default."),    \
         MAY_HAVE_UNLESS("value", "value_base64", shape_base64, "Its value as any bytes."),         \
         MAY_HAVE("lease", shape_grant_name, "The object ends with this lease."),                   \
         MAY_HAVE_UNLESS("lease", "session", shape_session, "The object ends with this session.")
@@ -190,8 +190,9 @@ static const struct shape shape_change = {
     .min = 1,
     .members = MEMBERS(MAY_HAVE("put", shape_put, "Create or replace this object."),
                        MAY_HAVE_UNLESS("put", "delete", shape_delete, "Or delete this one."))};
-static const struct shape shape_expectations = ARRAY_OF(shape_expectation, 0, APM2_CHANGES_MAX);
-static const struct shape shape_changes = ARRAY_OF(shape_change, 0, APM2_CHANGES_MAX);
+static const struct shape shape_expectations =
+    ARRAY_OF(shape_expectation, 0, APM2_LARGE_CHANGES_MAX);
+static const struct shape shape_changes = ARRAY_OF(shape_change, 0, APM2_LARGE_CHANGES_MAX);
 static const struct shape change_input =
     OBJECT_OF("ChangeObjects", MAY_HAVE("expect", shape_expectations, "All of these have to hold."),
               MUST_HAVE("changes", shape_changes, "At most 64 KiB together, each name once."));

@@ -13,6 +13,13 @@
  * Sets the exchange's base URL. */
 bool admission_check_site(struct exchange *exchange, struct span host); /* data NULL: none */
 
+/* Only sets the base URL. Browsers cannot speak gRPC here, and its clients may name any host. */
+void admission_name_site(struct exchange *exchange, struct span host);
+
+/* Interrupts the exchange when its credentials end. Call it again after the caller's have changed.
+ */
+void admission_watch_credential(void *state);
+
 /* Finds the caller, checks its limits, and attaches the exchange to it. */
 bool admission_check_caller(struct exchange *exchange);
 

@@ -1,5 +1,6 @@
 #include <sodium.h>
 #include <strings.h>
+#include <ctype.h>
 
 #include "common/platform/os/clock.h"
 #include "common/platform/os/log.h"
@@ -31,8 +32,17 @@ static const char *after_scheme(const char *header, const char *scheme)
     return header + size + strspn(header + size, " ");
 }
 
+static struct caller *find_by_token(struct exchange *exchange, struct span token)
+{
+    /* A token that was read from a file may bring its line's end along. */
+    while (token.size > 0 && isspace(token.data[token.size - 1]))
+        token.size--;
+    exchange->credential = (struct caller_credential){.hash = caller_token_hash(token)};
+    return callers_find_credential(&exchange->server->callers, &exchange->credential);
+}
+
 /* The token alone identifies the caller, so any user name will do. */
-static struct caller *find_by_basic(const struct callers *callers, const char *encoded)
+static struct caller *find_by_basic(struct exchange *exchange, const char *encoded)
 {
     uint8_t plain[BASIC_BYTES_MAX];
     size_t size = 0;
@@ -43,18 +53,18 @@ static struct caller *find_by_basic(const struct callers *callers, const char *e
     const uint8_t *colon = memchr(plain, ':', size);
     if (colon == NULL)
         return NULL;
-    return callers_find_token(callers, span_of(colon + 1, size - (size_t)(colon + 1 - plain)));
+    return find_by_token(exchange, span_of(colon + 1, size - (size_t)(colon + 1 - plain)));
 }
 
 /* etcd's clients send the token without a scheme. */
-static struct caller *find_by_header(const struct callers *callers, const char *header)
+static struct caller *find_by_header(struct exchange *exchange, const char *header)
 {
     const char *basic = after_scheme(header, "Basic"), *bearer = after_scheme(header, "Bearer");
     const char *token = bearer != NULL ? bearer : header;
 
     if (basic != NULL)
-        return find_by_basic(callers, basic);
-    return callers_find_token(callers, span_of(token, strcspn(token, " \t")));
+        return find_by_basic(exchange, basic);
+    return find_by_token(exchange, span_of(token, strcspn(token, " \t")));
 }
 
 struct finding {
@@ -63,24 +73,34 @@ struct finding {
     const char *trouble;
 };
 
+/* Parsing it would cost more than the rest of a request, so the connection keeps the result. */
+static enum tls_client look_at_certificate(struct connection *connection)
+{
+    if (connection->tls == NULL)
+        return TLS_CLIENT_NONE;
+    if (clock_wall_ms() < connection->certificate_ends_ms)
+        return TLS_CLIENT_SHOWN;
+    return tls_client_fingerprint(connection_tls_session(connection), &connection->fingerprint,
+                                  &connection->certificate_ends_ms);
+}
+
 static struct finding find_caller(struct exchange *exchange)
 {
     const struct connection *connection = exchange->connection;
     const struct callers *callers = &exchange->server->callers;
     const char *header = exchange_header(exchange, "Authorization");
-    struct hash fingerprint;
 
     if (header == NULL)
         header = exchange_header(exchange, "Grpc-Metadata-Token");
     if (header != NULL && header[0] != 0)
-        return (struct finding){find_by_header(callers, header), "token",
+        return (struct finding){find_by_header(exchange, header), "token",
                                 "no caller has this token: it is mistyped, replaced or revoked"};
-    switch (connection->tls == NULL
-                ? TLS_CLIENT_NONE
-                : tls_client_fingerprint(connection_tls_session(connection), &fingerprint,
-                                         &exchange->credential_ends_ms)) {
+    switch (look_at_certificate(exchange->connection)) {
     case TLS_CLIENT_SHOWN:
-        return (struct finding){callers_find_certificate(callers, &fingerprint), "certificate",
+        exchange->credential = (struct caller_credential){true, connection->fingerprint};
+        exchange->credential_ends_ms = connection->certificate_ends_ms;
+        return (struct finding){callers_find_credential(callers, &exchange->credential),
+                                "certificate",
                                 "no caller has this client certificate: see `apm2 gateway list`"};
     case TLS_CLIENT_EXPIRED:
         return (struct finding){NULL, "certificate",
@@ -99,8 +119,7 @@ static struct finding find_caller(struct exchange *exchange)
 
 struct caller *exchange_sign_in(struct exchange *exchange, const char *name, const char *password)
 {
-    struct caller *caller =
-        callers_find_token(&exchange->server->callers, span_of(password, strlen(password)));
+    struct caller *caller = find_by_token(exchange, span_of(password, strlen(password)));
 
     if (caller != NULL && strcmp(caller->file.name, name) == 0)
         return caller;
@@ -151,27 +170,32 @@ static bool admit(struct exchange *exchange, struct caller *caller)
 }
 
 /* The wall clock may be set meanwhile, so a long wait is cut into short ones. */
-static void watch_credential(void *state)
+void admission_watch_credential(void *state)
 {
     struct exchange *exchange = state;
-    uint64_t now_ms = clock_wall_ms(), end_ms = exchange->credential_ends_ms;
 
+    if (exchange->caller == NULL || hash_is_zero(&exchange->credential.hash))
+        return;
+    uint64_t now_ms = clock_wall_ms(),
+             end_ms = caller_file_accepts_until(&exchange->caller->file, &exchange->credential);
+    if (exchange->credential_ends_ms != 0 && exchange->credential_ends_ms < end_ms)
+        end_ms = exchange->credential_ends_ms;
     if (now_ms >= end_ms)
         exchange_interrupt(exchange);
-    else
+    else if (end_ms != UINT64_MAX)
         timer_set(&exchange->credential_end, exchange->server,
                   end_ms - now_ms < CREDENTIAL_LOOK_MS ? end_ms - now_ms : CREDENTIAL_LOOK_MS,
-                  watch_credential, exchange);
+                  admission_watch_credential, exchange);
 }
 
 bool admission_check_caller(struct exchange *exchange)
 {
     const struct finding found = find_caller(exchange);
 
-    if (found.caller != NULL && exchange->credential_ends_ms != 0)
-        watch_credential(exchange);
+    if (found.caller != NULL && admit(exchange, found.caller))
+        admission_watch_credential(exchange);
     if (found.caller != NULL)
-        return admit(exchange, found.caller);
+        return !exchange->is_over;
     if ((exchange->route->flags & ROUTE_OPEN) != 0)
         return true;
     if (found.kind != NULL)

@@ -95,3 +95,13 @@ bool admission_check_site(struct exchange *exchange, struct span host)
     }
     return true;
 }
+
+void admission_name_site(struct exchange *exchange, struct span host)
+{
+    struct url named;
+
+    if (!url_read_host(host, exchange->connection->tls != NULL, &named) ||
+        !is_own_host(exchange, &named))
+        named = local_url(exchange->connection);
+    url_print(&named, exchange->base_url);
+}

@@ -47,22 +47,27 @@ static void add_headers(const struct exchange *exchange, const char *content_typ
         (void)MHD_add_response_header(response, "Connection", "close");
 }
 
-void answer_give(struct exchange *exchange, unsigned status, const char *content_type,
-                 struct MHD_Response *response)
+void answer_count(struct exchange *exchange, unsigned status)
 {
     struct metrics *metrics = exchange->server->env->metrics;
     enum metric_label class = status < 400   ? LABEL_success
                               : status < 500 ? LABEL_client_error
                                              : LABEL_server_error;
 
-    MUST(response != NULL && exchange->status == 0);
-    add_headers(exchange, content_type, response);
     exchange->status = status;
-    exchange->response = response;
     metric_add(metrics, METRIC_gateway_answers_total, class, 1);
     if (exchange->arrived_us != 0)
         metric_observe(metrics, METRIC_gateway_answer_time,
                        (double)(clock_mono_us() - exchange->arrived_us) / 1e6);
+}
+
+void answer_give(struct exchange *exchange, unsigned status, const char *content_type,
+                 struct MHD_Response *response)
+{
+    MUST(response != NULL && exchange->status == 0 && exchange->grpc == NULL);
+    add_headers(exchange, content_type, response);
+    exchange->response = response;
+    answer_count(exchange, status);
     if (exchange->connection->is_suspended)
         connection_wake(exchange->connection);
 }

@@ -37,9 +37,11 @@ struct refusal {
 };
 
 enum route_flag {
-    ROUTE_OPEN = 1,     /* needs no credentials: exchange_caller may be NULL */
-    ROUTE_RAW_BODY = 2, /* the body is not parsed: see exchange_body */
-    ROUTE_WATCH = 4,    /* a caller with too many watches is refused before the handler runs */
+    ROUTE_OPEN = 1,       /* needs no credentials: exchange_caller may be NULL */
+    ROUTE_RAW_BODY = 2,   /* the body is not parsed: see exchange_body */
+    ROUTE_WATCH = 4,      /* a caller with too many watches is refused before the handler runs */
+    ROUTE_LARGE_BODY = 8, /* the body may have EXCHANGE_LARGE_BODY_BYTES_MAX */
+    ROUTE_STREAMED = 16, /* gRPC: the handler runs before the messages; see exchange_next_message */
 };
 
 /* In a path, "{}" matches one segment and a final "{*}" the rest, with its slashes. Neither matches
@@ -54,6 +56,8 @@ struct route {
 
 struct api {
     const struct route *routes; /* the last row has a NULL path */
+    const struct route
+        *grpc_routes; /* likewise, with exact paths and no methods; of one API only */
     /* Beginnings of paths, up to a NULL. `refuse` also answers unknown paths that begin so. */
     const char *const *realms;
     /* Answers at once with exchange_answer, in the API's own form; it may choose another status.

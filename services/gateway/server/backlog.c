@@ -4,6 +4,7 @@
 #include "common/platform/os/mem.h"
 #include "services/gateway/server/exchange_state.h"
 #include "services/gateway/server/server.h"
+#include "services/gateway/server/callers.h"
 
 /* libmicrohttpd allocates a block for each response, but does not use it for chunks. */
 #define STREAM_BLOCK_BYTES 1024u
@@ -15,21 +16,39 @@ struct piece {
     uint8_t bytes[];
 };
 
+/* `sign` is 1 or -1. */
+static void count(struct exchange *exchange, const struct piece *piece, int sign)
+{
+    uint64_t n_bytes = (uint64_t)sign * (sizeof(*piece) + piece->size);
+
+    exchange->backlog_bytes += (size_t)sign * piece->size;
+    if (piece->size <= EXCHANGE_BULK_BYTES || (exchange->grpc == NULL && !exchange->is_stream)) {
+        exchange_charge(exchange, n_bytes);
+        return;
+    }
+    exchange->n_bulk_bytes += n_bytes;
+    if (exchange->caller != NULL)
+        exchange->caller->n_bulk_bytes += n_bytes;
+}
+
+uint8_t *backlog_extend(struct exchange *exchange, size_t size)
+{
+    struct piece *piece = mem_resize(NULL, sizeof(*piece) + size);
+
+    *piece = (struct piece){.size = size};
+    list_append(&exchange->backlog, &piece->link);
+    count(exchange, piece, 1);
+    return piece->bytes;
+}
+
 void backlog_append(struct exchange *exchange, struct span bytes)
 {
-    struct piece *piece = mem_resize(NULL, sizeof(*piece) + bytes.size);
-
-    *piece = (struct piece){.size = bytes.size};
-    memcpy(piece->bytes, bytes.data, bytes.size);
-    list_append(&exchange->backlog, &piece->link);
-    exchange->backlog_bytes += bytes.size;
-    exchange_charge(exchange, sizeof(*piece) + bytes.size);
+    memcpy(backlog_extend(exchange, bytes.size), bytes.data, bytes.size);
 }
 
 static void drop(struct exchange *exchange, struct piece *piece)
 {
-    exchange->backlog_bytes -= piece->size;
-    exchange_refund(exchange, sizeof(*piece) + piece->size);
+    count(exchange, piece, -1);
     list_remove(&piece->link);
     free(piece);
 }
@@ -42,13 +61,26 @@ void backlog_drop(struct exchange *exchange)
     }
 }
 
-static void offer_room(struct exchange *exchange)
+void backlog_refill(struct exchange *exchange)
 {
+    if (exchange->backlog.first != NULL || !exchange->is_full)
+        return;
     exchange->is_full = false;
     if (exchange->is_over || exchange->has_room == NULL)
         return;
     exchange->has_room(exchange->state);
     exchanges_release(exchange->server);
+}
+
+size_t backlog_take(struct exchange *exchange, void *out, size_t capacity)
+{
+    struct piece *piece = OWNER_OF(exchange->backlog.first, struct piece, link);
+    size_t left = piece->size - piece->n_taken, size = left < capacity ? left : capacity;
+    memcpy(out, piece->bytes + piece->n_taken, size);
+    piece->n_taken += size;
+    if (size == left)
+        drop(exchange, piece);
+    return size;
 }
 
 /* One call makes one chunk, so it never takes from two pieces. */
@@ -57,8 +89,7 @@ static ssize_t on_writable(void *state, uint64_t position, char *out, size_t cap
     struct exchange *exchange = state;
 
     (void)position;
-    if (exchange->backlog.first == NULL && exchange->is_full)
-        offer_room(exchange);
+    backlog_refill(exchange);
     if (exchange->connection->rank == RANK_CUT)
         return MHD_CONTENT_READER_END_WITH_ERROR;
     if (exchange->backlog.first == NULL && exchange->is_over)
@@ -68,14 +99,8 @@ static ssize_t on_writable(void *state, uint64_t position, char *out, size_t cap
         exchanges_release(exchange->server);
         return 0;
     }
-    struct piece *piece = OWNER_OF(exchange->backlog.first, struct piece, link);
-    size_t left = piece->size - piece->n_taken, size = left < capacity ? left : capacity;
-    memcpy(out, piece->bytes + piece->n_taken, size);
-    piece->n_taken += size;
-    if (size == left)
-        drop(exchange, piece);
     connection_enter(exchange->connection, PHASE_WRITING);
-    return (ssize_t)size;
+    return (ssize_t)backlog_take(exchange, out, capacity);
 }
 
 struct MHD_Response *backlog_response(struct exchange *exchange, uint64_t size)

@@ -1,9 +1,7 @@
 #include "services/gateway/server/callers.h"
 
-#include <ctype.h>
 #include <errno.h>
 #include <poll.h>
-#include <sodium.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/inotify.h>
@@ -15,6 +13,9 @@
 #include "common/pure/base/hash.h"
 #include "services/gateway/server/server.h"
 #include "services/gateway/server/timers.h"
+#include "services/gateway/server/admission.h"
+#include "services/gateway/server/exchange_state.h"
+#include "common/platform/os/clock.h"
 
 #define LOOK_MS 1000u
 
@@ -36,38 +37,23 @@ struct caller *callers_find_name(const struct callers *callers, const char *name
     return NULL;
 }
 
-static struct caller *find_credential(const struct callers *callers, bool is_certificate,
-                                      const struct hash *credential)
+struct caller *callers_find_credential(const struct callers *callers,
+                                       const struct caller_credential *credential)
 {
-    for (uint32_t i = 0; i < callers->n; i++) {
-        struct caller *caller = callers->list[i];
-        if (caller->is_usable && caller->file.has_certificate == is_certificate &&
-            sodium_memcmp(caller->file.credential.b, credential->b, sizeof(credential->b)) == 0)
-            return caller;
-    }
+    uint64_t now_ms = clock_wall_ms();
+
+    for (uint32_t i = 0; i < callers->n; i++)
+        if (callers->list[i]->is_usable &&
+            now_ms < caller_file_accepts_until(&callers->list[i]->file, credential))
+            return callers->list[i];
     return NULL;
-}
-
-struct caller *callers_find_token(const struct callers *callers, struct span token)
-{
-    /* A token that was read from a file may bring its line's end along. */
-    while (token.size > 0 && isspace(token.data[token.size - 1]))
-        token.size--;
-    const struct hash hash = caller_token_hash(token);
-
-    return find_credential(callers, false, &hash);
-}
-
-struct caller *callers_find_certificate(const struct callers *callers,
-                                        const struct hash *fingerprint)
-{
-    return find_credential(callers, true, fingerprint);
 }
 
 bool callers_use_certificates(const struct callers *callers)
 {
     for (uint32_t i = 0; i < callers->n; i++)
-        if (callers->list[i]->is_usable && callers->list[i]->file.has_certificate)
+        if (callers->list[i]->is_usable && (callers->list[i]->file.has_certificate ||
+                                            callers->list[i]->file.previous.is_certificate))
             return true;
     return false;
 }
@@ -124,20 +110,32 @@ static struct caller *load(struct server *server, const char *name, const struct
     return caller;
 }
 
-static bool is_same_access(const struct caller *a, const struct caller *b)
+/* A caller that was revoked and added again has another capability, and no former one. */
+static bool is_same_caller(const struct caller *old, const struct caller *fresh)
 {
-    return a->is_usable && b->is_usable && a->file.has_certificate == b->file.has_certificate &&
-           hash_eq(&a->file.credential, &b->file.credential) &&
-           strcmp(a->file.space, b->file.space) == 0 &&
-           strcmp(a->file.prefix, b->file.prefix) == 0 &&
-           strcmp(a->file.capability, b->file.capability) == 0;
+    bool is_same = strcmp(old->file.capability, fresh->file.capability) == 0;
+
+    for (uint32_t i = 0; i < fresh->file.n_former; i++)
+        is_same |= strcmp(old->file.capability, fresh->file.former[i]) == 0;
+    return is_same && old->is_usable && fresh->is_usable &&
+           strcmp(old->file.space, fresh->file.space) == 0 &&
+           strcmp(old->file.prefix, fresh->file.prefix) == 0;
 }
 
-/* Files that were only copied again end no request. The library takes up a rotated key itself. */
+static void update(struct caller *caller, const struct caller *fresh)
+{
+    caller->version = fresh->version;
+    caller->file = fresh->file;
+    for (struct list_link *link = caller->exchanges.first; link != NULL; link = link->next)
+        admission_watch_credential(OWNER_OF(link, struct exchange, of_caller));
+    exchanges_release(caller->server);
+}
+
+/* A request ends only if its credentials do. The library takes up a rotated key itself. */
 static void replace(struct caller **place, struct caller *fresh)
 {
-    if (*place != NULL && is_same_access(*place, fresh)) {
-        (*place)->version = fresh->version;
+    if (*place != NULL && is_same_caller(*place, fresh)) {
+        update(*place, fresh);
         free(fresh);
         return;
     }

@@ -31,7 +31,7 @@ struct caller {
     void *states[APIS_MAX];
 
     struct list exchanges;
-    uint64_t n_requests, n_watches, n_bytes;
+    uint64_t n_requests, n_watches, n_bytes, n_bulk_bytes;
     struct bucket rate;
 };
 
@@ -52,9 +52,8 @@ void callers_stop(struct server *server);
 
 /* NULL: no usable caller has it. */
 struct caller *callers_find_name(const struct callers *callers, const char *name);
-struct caller *callers_find_token(const struct callers *callers, struct span token);
-struct caller *callers_find_certificate(const struct callers *callers,
-                                        const struct hash *fingerprint);
+struct caller *callers_find_credential(const struct callers *callers,
+                                       const struct caller_credential *credential);
 bool callers_use_certificates(const struct callers *callers);
 
 /* ---- caller.c ---- */

@@ -11,6 +11,7 @@
 #include "services/gateway/server/exchange_state.h"
 #include "services/gateway/server/server.h"
 #include "services/gateway/server/timers.h"
+#include "services/gateway/server/http2.h"
 
 #define LINGER_MS 2000u
 #define LINGER_READ_BYTES (256u * 1024u)
@@ -35,7 +36,7 @@ void connection_free(struct connection *connection)
     list_remove(&connection->link);
     timer_cancel(&connection->deadline);
     tls_unref(&connection->tls);
-    if (connection->phase == PHASE_LINGERING)
+    if (connection->http == NULL && connection->fd >= 0)
         (void)close(connection->fd);
     free(connection);
 }
@@ -44,6 +45,10 @@ void connection_wake(struct connection *connection)
 {
     struct connections *connections = &connection->server->connections;
 
+    if (connection->http2 != NULL) {
+        http2_wake(connection->http2);
+        return;
+    }
     if (connection->is_suspended)
         MHD_resume_connection(connection->http);
     connection->is_suspended = false;
@@ -57,13 +62,14 @@ static void cut_open(struct connection *connection)
     handshake_abandon(connection);
     if (connection->exchange != NULL)
         exchange_finish(connection->exchange);
-    (void)shutdown(connection->fd, SHUT_RDWR);
+    if (connection->http2 == NULL) /* which says goodbye first */
+        (void)shutdown(connection->fd, SHUT_RDWR);
     connection_wake(connection);
 }
 
 void connection_cut(struct connection *connection)
 {
-    if (connection->phase == PHASE_LINGERING)
+    if (connection->http == NULL && connection->http2 == NULL)
         connection_free(connection);
     else
         cut_open(connection);
@@ -82,6 +88,8 @@ void connection_suspend(struct connection *connection)
 
 gnutls_session_t connection_tls_session(const struct connection *connection)
 {
+    if (connection->http2 != NULL)
+        return http2_tls_session(connection->http2);
     return MHD_get_connection_info(connection->http, MHD_CONNECTION_INFO_GNUTLS_SESSION)
         ->tls_session;
 }
@@ -89,8 +97,8 @@ gnutls_session_t connection_tls_session(const struct connection *connection)
 void connection_send_last(struct connection *connection, unsigned status, enum apm_err err,
                           const char *message)
 {
-    if (connection->listener->url.is_tls &&
-        (connection->tls == NULL || connection->handshake.is_open))
+    if (connection->http2 != NULL || (connection->listener->url.is_tls &&
+                                      (connection->tls == NULL || connection->handshake.is_open)))
         return;
     char *body = mem_printf("{\"code\":\"%s\",\"message\":\"%s\"}\n", apm_err_name(err), message);
     char *text = mem_printf("HTTP/1.1 %u %s\r\nConnection: close\r\n"

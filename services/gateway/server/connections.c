@@ -13,6 +13,8 @@
 #include "services/gateway/server/exchange_state.h"
 #include "services/gateway/server/request.h"
 #include "services/gateway/server/server.h"
+#include "services/gateway/server/http2.h"
+#include "services/gateway/server/protocol.h"
 
 /* It holds a request's head, and then one chunk of a stream. libmicrohttpd clears all of it after
  * each request, so it is most of what a watch costs. */
@@ -27,7 +29,7 @@
 /* For the callers' sessions, the probes and files. */
 #define DESCRIPTORS_SPARE 512u
 /* MHD_USE_NO_THREAD_SAFETY of libmicrohttpd 1.0. Without it, MHD_add_connection only queues the
- * connection, whereas connections_add needs on_connection to run at once. Version 1.0 has the
+ * connection, whereas begin_http1 needs on_connection to run at once. Version 1.0 has the
  * soname of 0.9, so a program that was built with the older header needs the flag too. */
 #define USE_NO_THREAD_SAFETY (1u << 19)
 
@@ -79,8 +81,9 @@ bool connections_add(const struct listener *listener, int fd, const union socket
 {
     struct server *server = listener->server;
     struct connections *connections = &server->connections;
-    struct http_daemon *http = listener->url.is_tls ? &connections->secure : &connections->plain;
-    struct connection fresh = {.server = server, .listener = listener, .fd = fd, .peer = *peer};
+
+    struct connection fresh = {
+        .server = server, .listener = listener, .fd = fd, .peer = *peer, .peer_size = peer_size};
 
     if (connections_count(connections) >= connections->max) {
         metric_add(server->env->metrics, METRIC_gateway_cut_total, LABEL_crowded, 1);
@@ -94,14 +97,48 @@ bool connections_add(const struct listener *listener, int fd, const union socket
         exchanges_release(server);
     }
     set_options(fd);
-    connections->added = &fresh;
-    /* If it fails, it closes `fd`. */
-    if (MHD_add_connection(http->daemon, fd, &peer->any, peer_size) == MHD_YES &&
-        connections->added->tls != NULL && connections->added->rank != RANK_CUT)
-        handshake_begin(connections->added);
+    struct connection *connection = mem_new(1, sizeof(*connection));
+    struct epoll_event event = {.events = EPOLLIN | EPOLLRDHUP | EPOLLET, .data.ptr = connection};
+    *connection = fresh;
+    connection_set_rank(connection, RANK_STRANGER);
+    connection_enter(connection, PHASE_NEW);
+    if (epoll_ctl(connections->peers_fd, EPOLL_CTL_ADD, fd, &event) != 0)
+        connection_free(connection);
+    return true;
+}
+
+static void begin_http1(struct connection *connection)
+{
+    struct connections *connections = &connection->server->connections;
+    struct http_daemon *http =
+        connection->listener->url.is_tls ? &connections->secure : &connections->plain;
+
+    connections->added = connection;
+    bool is_added = MHD_add_connection(http->daemon, connection->fd, &connection->peer.any,
+                                       connection->peer_size) == MHD_YES;
+    if (connections->added != NULL) { /* it has failed early, and closed the descriptor */
+        connection->fd = -1;
+        connection_free(connection);
+    } else if (is_added && connection->tls != NULL && connection->rank != RANK_CUT) {
+        handshake_begin(connection);
+    }
     connections->added = NULL;
     http->is_due = true;
-    return true;
+}
+
+static void choose_protocol(struct connection *connection, uint32_t events)
+{
+    UNCLEARED uint8_t bytes[PROTOCOL_BYTES_MAX];
+    ssize_t n = recv(connection->fd, bytes, sizeof(bytes), MSG_PEEK | MSG_DONTWAIT);
+    enum protocol protocol =
+        protocol_of(span_of(bytes, n > 0 ? (size_t)n : 0), connection->listener->url.is_tls);
+
+    if (protocol == PROTOCOL_HTTP1)
+        begin_http1(connection);
+    else if (protocol == PROTOCOL_GRPC)
+        http2_begin(connection);
+    else if ((events & (EPOLLRDHUP | EPOLLHUP | EPOLLERR)) != 0)
+        connection_free(connection);
 }
 
 static void on_connection(void *state, struct MHD_Connection *http, void **context,
@@ -113,22 +150,30 @@ static void on_connection(void *state, struct MHD_Connection *http, void **conte
         connection_linger(*context);
         return;
     }
-    struct connection *connection = mem_new(1, sizeof(*connection));
+    struct connection *connection = server->connections.added;
     struct epoll_event event = {.events = EPOLLRDHUP | EPOLLONESHOT, .data.ptr = connection};
-    *connection = *server->connections.added;
-    server->connections.added = connection;
+    server->connections.added = NULL;
     connection->http = http;
     *context = connection;
     if (connection->listener->url.is_tls)
         connection->tls = tls_serve(server->tls, connection_tls_session(connection),
                                     callers_use_certificates(&server->callers));
-    connection_set_rank(connection, RANK_STRANGER);
-    connection_enter(connection, PHASE_NEW);
-    if (epoll_ctl(server->connections.peers_fd, EPOLL_CTL_ADD, connection->fd, &event) != 0)
+    if (epoll_ctl(server->connections.peers_fd, EPOLL_CTL_MOD, connection->fd, &event) != 0)
         connection_cut(connection);
 }
 
 /* ---- turns ---- */
+
+static void hear(struct connection *connection, uint32_t events)
+{
+    if (connection->http2 != NULL && !connection->handshake.is_open)
+        http2_hear(connection->http2, events);
+    else if (connection->http2 == NULL && connection->http == NULL &&
+             connection->phase == PHASE_NEW)
+        choose_protocol(connection, events);
+    else
+        connection_hear(connection, events);
+}
 
 static bool on_peers(void *state, short revents)
 {
@@ -138,7 +183,7 @@ static bool on_peers(void *state, short revents)
 
     (void)revents;
     for (int i = 0; i < n; i++)
-        connection_hear(events[i].data.ptr, events[i].events);
+        hear(events[i].data.ptr, events[i].events);
     exchanges_release(server);
     return false;
 }
@@ -166,7 +211,10 @@ static void run_handshakes(struct connections *connections)
     uint64_t until_us = clock_mono_us() + HANDSHAKES_SLICE_US;
 
     while (handshakes_resume_next(&connections->handshakes)) {
-        (void)MHD_run(connections->secure.daemon);
+        if (connections->handshakes.resumed->http2 != NULL)
+            http2_shake_hands(connections->handshakes.resumed->http2);
+        else
+            (void)MHD_run(connections->secure.daemon);
         handshakes_pause(&connections->handshakes);
         if (clock_mono_us() >= until_us)
             return;
@@ -178,12 +226,22 @@ void connections_turn(struct connections *connections)
     run(&connections->plain);
     run(&connections->secure);
     run_handshakes(connections);
+    http2_turn(&connections->due);
+}
+
+void connections_drain(struct connections *connections)
+{
+    for (enum connection_rank rank = 0; rank < RANK_CUT; rank++)
+        for (struct list_link *link = connections->ranks[rank].first; link != NULL;
+             link = link->next)
+            if (OWNER_OF(link, struct connection, link)->http2 != NULL)
+                http2_drain(OWNER_OF(link, struct connection, link)->http2);
 }
 
 bool connections_are_due(const struct connections *connections)
 {
     return connections->plain.is_due || connections->secure.is_due ||
-           connections->handshakes.lines.first != NULL;
+           connections->due.first != NULL || connections->handshakes.lines.first != NULL;
 }
 
 /* ---- start and stop ---- */
@@ -279,6 +337,8 @@ void connections_stop(struct server *server)
             connection_cut(OWNER_OF(connections->ranks[rank].first, struct connection, link));
     exchanges_release(server);
     connections_turn(connections); /* libmicrohttpd aborts if one is still suspended */
+    while (connections->due.first != NULL)
+        http2_turn(&connections->due);
     stop_daemon(server, &connections->plain);
     stop_daemon(server, &connections->secure);
     loop_remove_fd(server->env->loop, connections->peers_fd);

@@ -1,7 +1,8 @@
 /*
  * connections - the open connections: how many there are, and how long each step may take.
  *
- * libmicrohttpd reads and writes them, driven by our loop. Its own limits do not suffice: its
+ * Their first bytes choose the protocol (protocol.h). http2.h serves those of gRPC.
+ * libmicrohttpd reads and writes the others, driven by our loop. Its own limits do not suffice: its
  * timeout counts only silence, it stops accepting when it is full, and it does not notice that a
  * suspended connection has hung up.
  */
@@ -47,10 +48,14 @@ struct connection {
     struct timer deadline;
 
     int fd;
-    struct MHD_Connection *http; /* NULL while it lingers */
+    struct MHD_Connection *http; /* NULL while it lingers, and unless it speaks HTTP/1 */
+    struct http2 *http2;         /* NULL unless it speaks gRPC */
     struct tls *tls;             /* NULL: plain */
     struct handshake handshake;
+    struct hash fingerprint;      /* of the client's certificate */
+    uint64_t certificate_ends_ms; /* 0: not looked at yet */
     union socket_address peer;
+    socklen_t peer_size;
     struct exchange *exchange; /* NULL between requests */
     bool is_suspended, has_hung_up;
 };
@@ -65,6 +70,7 @@ struct connections {
     struct http_daemon plain, secure;
     int peers_fd; /* epoll, for hang-ups, handshakes and lingering connections */
     struct handshakes handshakes;
+    struct list due; /* of struct http2: they have something to read or to write */
     struct list ranks[RANK_END];
     uint64_t n[RANK_END];
     uint64_t max;
@@ -76,6 +82,8 @@ void connections_stop(struct server *server);
 /* Takes the descriptor. False: it was turned away, which costs next to nothing. */
 bool connections_add(const struct listener *listener, int fd, const union socket_address *peer,
                      socklen_t peer_size);
+/* Tells the clients of gRPC to take new calls elsewhere. */
+void connections_drain(struct connections *connections);
 /* Reads requests, runs their handlers, and writes answers. */
 void connections_turn(struct connections *connections);
 bool connections_are_due(const struct connections *connections);
@@ -90,7 +98,8 @@ void connection_set_rank(struct connection *connection, enum connection_rank ran
 void connection_suspend(struct connection *connection);
 /* There is something to write. */
 void connection_wake(struct connection *connection);
-/* Ends its exchange, and has it closed in the next turn. A lingering one is freed at once. */
+/* Ends its exchange, and has it closed in the next turn. One that no library serves is freed at
+ * once. */
 void connection_cut(struct connection *connection);
 /* Writes a last answer past libmicrohttpd, which cannot answer in the middle of a request. */
 void connection_send_last(struct connection *connection, unsigned status, enum apm_err err,

@@ -5,6 +5,7 @@
 #include "common/pure/base/must.h"
 #include "services/gateway/server/exchange_state.h"
 #include "services/gateway/server/server.h"
+#include "services/gateway/server/grpc.h"
 
 #define HEADERS_BYTES_MAX 8192u
 
@@ -16,7 +17,7 @@ struct exchange *exchange_new(struct connection *connection)
 
     exchange->server = connection->server;
     exchange->connection = connection;
-    buf_init(&exchange->body, EXCHANGE_BODY_BYTES_MAX);
+    buf_init(&exchange->body, EXCHANGE_LARGE_BODY_BYTES_MAX);
     buf_init(&exchange->headers, HEADERS_BYTES_MAX);
     return exchange;
 }
@@ -39,6 +40,7 @@ static void detach(struct exchange *exchange)
     caller->n_requests -= exchange->is_request;
     caller->n_watches -= exchange->n_watches;
     caller->n_bytes -= exchange->n_bytes;
+    caller->n_bulk_bytes -= exchange->n_bulk_bytes;
     list_remove(&exchange->of_caller);
     exchange->caller = NULL;
 }
@@ -61,6 +63,12 @@ bool exchange_fits(const struct exchange *exchange, uint64_t n_bytes)
 {
     return exchange->caller == NULL ||
            exchange->caller->n_bytes + n_bytes <= exchange->server->limits.n_bytes;
+}
+
+bool exchange_has_bulk_room(const struct exchange *exchange)
+{
+    return exchange->caller == NULL ||
+           exchange->caller->n_bulk_bytes < exchange->server->limits.n_bytes;
 }
 
 void *exchange_keep(struct exchange *exchange, size_t size, void (*release)(void *state))
@@ -116,7 +124,7 @@ void exchange_interrupt(struct exchange *exchange)
                             ? "this gateway is stopping"
                             : "the caller was revoked, or its credentials have changed or expired";
 
-    if (exchange->is_stream)
+    if (exchange->is_stream && exchange->grpc == NULL)
         connection_cut(exchange->connection);
     else if (exchange->arrived_us != 0)
         exchange_refuse(exchange, REFUSAL_INTERRUPTED, "%s; the request may still take effect",
@@ -162,6 +170,8 @@ json_t *exchange_query(const struct exchange *exchange)
 
 const char *exchange_header(const struct exchange *exchange, const char *name)
 {
+    if (exchange->grpc != NULL)
+        return grpc_call_header(exchange->grpc, name);
     return MHD_lookup_connection_value(exchange->connection->http, MHD_HEADER_KIND, name);
 }
 
@@ -203,6 +213,11 @@ const char *const *exchange_gateway_urls(const struct exchange *exchange)
 const struct conf *exchange_conf(const struct exchange *exchange)
 {
     return exchange->server->env->conf;
+}
+
+uint64_t exchange_rules(const struct exchange *exchange)
+{
+    return exchange->server->probe.rules != 0 ? exchange->server->probe.rules : UINT64_MAX;
 }
 
 bool exchange_is_ready(const struct exchange *exchange)

@@ -17,6 +17,7 @@
 #include "services/gateway/server/caller.h"
 
 #define EXCHANGE_BODY_BYTES_MAX (128u * 1024u)
+#define EXCHANGE_LARGE_BODY_BYTES_MAX (2304u * 1024u) /* 1.5 MiB in base64, and names */
 #define EXCHANGE_ANSWER_BYTES_MAX (16u * 1024u * 1024u)
 #define EXCHANGE_BACKLOG_BYTES_MAX (256u * 1024u)
 #define EXCHANGE_ARGUMENTS_MAX 4u
@@ -59,6 +60,8 @@ const char *const *exchange_gateway_urls(const struct exchange *exchange);
 const struct conf *exchange_conf(const struct exchange *exchange);
 /* As /readyz says: f + 1 validators have answered within the last seconds. */
 bool exchange_is_ready(const struct exchange *exchange);
+/* The version of the rules in force a few seconds ago. UINT64_MAX: it is not known yet. */
+uint64_t exchange_rules(const struct exchange *exchange);
 /* Of genesis, for the chain's id and for checking proofs. */
 struct apm2_cluster *exchange_cluster(const struct exchange *exchange);
 
@@ -68,7 +71,18 @@ struct apm2_cluster *exchange_cluster(const struct exchange *exchange);
  * for, and is the only notice of a hang-up. The server frees the bytes. */
 void *exchange_keep(struct exchange *exchange, size_t size, void (*release)(void *state));
 
+/* Counts memory against the caller's limit, at most until the exchange is freed. */
+void exchange_charge(struct exchange *exchange, uint64_t n_bytes);
+void exchange_refund(struct exchange *exchange, uint64_t n_bytes);
+bool exchange_fits(const struct exchange *exchange, uint64_t n_bytes);
+
 /* ---- answers ---- */
+
+/* Answers and messages above this size have a budget of their own, so that they never crowd out a
+ * caller's small requests. Over HTTP/1, that holds only for the messages of streams. */
+#define EXCHANGE_BULK_BYTES (64u * 1024u)
+/* False: the caller has yet to read too many of them. Try again later. */
+bool exchange_has_bulk_room(const struct exchange *exchange);
 
 /* Before the answer or the stream. Both are copied. The defaults are "Cache-Control: no-store" and
  * a Content-Security-Policy that allows nothing. */
@@ -89,7 +103,8 @@ struct stream_options {
     const char *content_type;
     /* exchange_has_room is true again. Gets the exchange's state. May be NULL. */
     void (*has_room)(void *state);
-    bool is_not_watch; /* it does not count as one of the caller's watches */
+    void (*has_input)(void *state); /* for ROUTE_STREAMED: more has come, or its end */
+    bool is_not_watch;              /* it does not count as one of the caller's watches */
 };
 
 /* Sends the head, with status 200. False: the caller has too many watches, and was refused. The
@@ -99,6 +114,7 @@ bool exchange_begin_stream(struct exchange *exchange, const struct stream_option
  * stream that carries several. False: the caller has too many, and nothing was sent. */
 bool exchange_count_watch(struct exchange *exchange);
 
+void exchange_uncount_watch(struct exchange *exchange);
 /* Take the next item from a watch only while this is true; otherwise wait for `has_room`. */
 bool exchange_has_room(const struct exchange *exchange);
 /* One message, which is one HTTP chunk unless it exceeds about 26 KiB. False: the exchange is over,
@@ -108,5 +124,16 @@ bool exchange_send(struct exchange *exchange, struct span message);
 bool exchange_send_json(struct exchange *exchange, json_t *message);
 /* What was sent is still delivered. */
 void exchange_end_stream(struct exchange *exchange);
+
+/* ---- gRPC: exchange_body is the request's message, and these replace the answers above ---- */
+
+bool exchange_is_grpc(const struct exchange *exchange);
+/* For ROUTE_STREAMED. The message is valid until the running callback returns. False: none waits.
+ */
+bool exchange_next_message(struct exchange *exchange, struct span *ret_message);
+bool exchange_has_read_all(const struct exchange *exchange);
+/* Room for the next message, to be filled at once. NULL: the exchange is over. */
+uint8_t *exchange_add_message(struct exchange *exchange, size_t size);
+void exchange_end_call(struct exchange *exchange, unsigned code, const char *message);
 
 #endif

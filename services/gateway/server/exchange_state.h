@@ -9,11 +9,13 @@
 
 #include "services/gateway/server/connections.h"
 #include "services/gateway/server/exchange.h"
+#include "common/platform/keys/caller_file.h"
 
 struct exchange {
     struct server *server;
     struct connection *connection;
-    const struct api *api; /* NULL: the path is in no API's realm */
+    struct grpc_call *grpc; /* NULL: HTTP/1 */
+    const struct api *api;  /* NULL: the path is in no API's realm */
     const struct route *route;
     bool is_head, is_read; /* HEAD; GET or HEAD */
     char base_url[URL_BYTES];
@@ -28,7 +30,7 @@ struct exchange {
     struct caller *caller;
     struct list_link of_caller;
     bool is_request;
-    uint64_t n_watches, n_bytes;
+    uint64_t n_watches, n_bytes, n_bulk_bytes;
 
     void *state;
     void (*release)(void *state);
@@ -44,7 +46,9 @@ struct exchange {
     size_t backlog_bytes;
     bool is_stream, is_full;
     void (*has_room)(void *state);
+    void (*has_input)(void *state);
 
+    struct caller_credential credential; /* as it was shown; a zero hash: none */
     uint64_t credential_ends_ms; /* when its client certificate expires; 0: it showed none */
     struct timer credential_end;
 };
@@ -54,10 +58,6 @@ struct exchange {
 struct exchange *exchange_new(struct connection *connection);
 /* It counts as a request of this caller from now on. */
 void exchange_attach(struct exchange *exchange, struct caller *caller);
-/* Counts memory against its caller's limit until it is freed. */
-void exchange_charge(struct exchange *exchange, uint64_t n_bytes);
-void exchange_refund(struct exchange *exchange, uint64_t n_bytes);
-bool exchange_fits(const struct exchange *exchange, uint64_t n_bytes);
 /* It is over. May be repeated. */
 void exchange_finish(struct exchange *exchange);
 /* Also releases its state. */
@@ -72,6 +72,8 @@ void exchanges_end_caller(struct caller *caller);
 
 /* ---- answer.c ---- */
 
+/* For the metrics. */
+void answer_count(struct exchange *exchange, unsigned status);
 /* Adds the headers, and has it written. */
 void answer_give(struct exchange *exchange, unsigned status, const char *content_type,
                  struct MHD_Response *response);
@@ -83,11 +85,20 @@ void answer_print(json_t *json, struct buf *text);
 /* Its caller has too many. */
 void stream_refuse_watch(struct exchange *exchange);
 
+/* Something was added to its backlog. */
+void stream_note_backlog(struct exchange *exchange);
+
 /* ---- backlog.c ---- */
 
 /* A response that delivers the backlog: `size` bytes, or MHD_SIZE_UNKNOWN for a stream. */
 struct MHD_Response *backlog_response(struct exchange *exchange, uint64_t size);
 void backlog_append(struct exchange *exchange, struct span bytes);
+/* Appends room for so many bytes. */
+uint8_t *backlog_extend(struct exchange *exchange, size_t size);
+/* Asks the API for more if a full backlog has drained. */
+void backlog_refill(struct exchange *exchange);
+/* Moves bytes of the first piece, which exists, to `out`. Returns how many. */
+size_t backlog_take(struct exchange *exchange, void *out, size_t capacity);
 void backlog_drop(struct exchange *exchange);
 
 #endif

@@ -109,8 +109,9 @@ static void listen_for(struct connection *connection, uint32_t events)
  * be in use or freed. Between two runs of our one thread it is neither. */
 static void suspend(struct connection *connection, uint32_t events)
 {
-    MHD_suspend_connection(connection->http);
-    connection->is_suspended = true;
+    connection->is_suspended = connection->http != NULL;
+    if (connection->is_suspended)
+        MHD_suspend_connection(connection->http);
     listen_for(connection, events);
 }
 

@@ -31,7 +31,7 @@ struct handshakes {
     struct connection *resumed; /* between handshakes_resume_next and handshakes_pause */
 };
 
-/* libmicrohttpd has just taken the connection, and has not run since. */
+/* libmicrohttpd or http2.c has just taken the connection, and has not run since. */
 void handshake_begin(struct connection *connection);
 /* Its socket is ready for the next step. */
 void handshake_line_up(struct connection *connection);
@@ -41,7 +41,7 @@ void handshake_abandon(struct connection *connection);
 uint64_t handshakes_count_waiting(const struct handshakes *handshakes,
                                   const union socket_address *peer);
 
-/* False: none waits. Otherwise run libmicrohttpd once, and call handshakes_pause. */
+/* False: none waits. Otherwise let `resumed` take one step, and call handshakes_pause. */
 bool handshakes_resume_next(struct handshakes *handshakes);
 void handshakes_pause(struct handshakes *handshakes);
 

@@ -1,6 +1,7 @@
 #include "services/gateway/server/probe.h"
 
 #include <stdio.h>
+#include <jansson.h>
 
 #include "services/gateway/server/server.h"
 #include "services/gateway/server/timers.h"
@@ -19,10 +20,21 @@ static void conclude(struct probe *probe, bool is_ok, const char *detail)
     timer_set(&probe->timer, probe->server, is_ok ? PROBE_PAUSE_MS : PROBE_RETRY_MS, ask, probe);
 }
 
+static void note_rules(struct probe *probe, const char *answer)
+{
+    json_t *json = json_loads(answer, 0, NULL);
+
+    probe->rules = (uint64_t)json_integer_value(
+        json_object_get(json_object_get(json, "parameters"), "rules_version"));
+    json_decref(json);
+}
+
 static void on_answer(void *probe, struct apm2_call *call)
 {
     struct apm2_error_detail why;
 
+    if (apm2_call_result(call, NULL))
+        note_rules(probe, apm2_call_json(call));
     /* A key whose capability has ended is refused, which also takes f + 1 answers. */
     if (apm2_call_result(call, &why) || strcmp(why.error, apm_err_name(APM_ERR_DENIED)) == 0)
         conclude(probe, true, "f + 1 validators answer");

@@ -16,6 +16,7 @@ struct probe {
     struct caller *caller; /* whose call is under way */
     struct pending pending;
     struct timer timer;
+    uint64_t rules; /* 0: not known */
     bool is_ok;
     char detail[160];
 };

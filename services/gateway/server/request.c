@@ -93,11 +93,18 @@ static void read_target(struct exchange *exchange, const struct route_match *mat
                                     read_parameter, exchange);
 }
 
+static unsigned body_max(const struct exchange *exchange)
+{
+    return exchange->route != NULL && (exchange->route->flags & ROUTE_LARGE_BODY) != 0
+               ? EXCHANGE_LARGE_BODY_BYTES_MAX
+               : EXCHANGE_BODY_BYTES_MAX;
+}
+
 static void check_size(struct exchange *exchange, uint64_t size)
 {
-    if (size > EXCHANGE_BODY_BYTES_MAX)
+    if (size > body_max(exchange))
         exchange_refuse(exchange, REFUSAL_TOO_LARGE, "a request's body may have %u KiB at most",
-                        EXCHANGE_BODY_BYTES_MAX / KIB);
+                        body_max(exchange) / KIB);
     else if (size > REQUEST_STRANGER_BYTES_MAX && exchange->caller == NULL)
         exchange_refuse(exchange, REFUSAL_TOO_LARGE,
                         "without credentials, a request's body may have %u KiB at most",
@@ -185,13 +192,13 @@ static bool read_head(struct exchange *exchange, const char *method, const char 
              admission_check_caller(exchange))
         read_target(exchange, &match);
     check_size(exchange, size);
-    return size > EXCHANGE_BODY_BYTES_MAX || coding != NULL || flaw != NULL ||
+    return size > body_max(exchange) || coding != NULL || flaw != NULL ||
            exchange_header(exchange, "Expect") != NULL;
 }
 
 /* ---- the body ---- */
 
-static void refuse_memory(struct exchange *exchange)
+void request_refuse_memory(struct exchange *exchange)
 {
     exchange_refuse(exchange, REFUSAL_TOO_MANY,
                     "this caller's requests and unread answers fill gateway_caller_memory: wait "
@@ -202,16 +209,16 @@ static void refuse_memory(struct exchange *exchange)
 static bool read_body(struct exchange *exchange, struct span part)
 {
     exchange->n_received += part.size;
-    if (exchange->n_received > EXCHANGE_BODY_BYTES_MAX) {
+    if (exchange->n_received > body_max(exchange)) {
         metric_add(exchange->server->env->metrics, METRIC_gateway_refused_total, LABEL_too_large,
                    1);
         connection_send_last(exchange->connection, MHD_HTTP_CONTENT_TOO_LARGE, APM_ERR_TOO_LARGE,
-                             "a request's body may have 128 KiB at most");
+                             "a request's body may have 128 KiB at most, or 2304 KiB with values");
         return false;
     }
     check_size(exchange, exchange->n_received);
     if (!exchange_fits(exchange, part.size))
-        refuse_memory(exchange);
+        request_refuse_memory(exchange);
     if (!exchange->is_over) {
         exchange_charge(exchange, part.size);
         (void)buf_append_span(&exchange->body, part);
@@ -236,7 +243,7 @@ static void parse_body(struct exchange *exchange)
     }
     uint64_t n_bytes = json_cost(text);
     if (!exchange_fits(exchange, n_bytes)) {
-        refuse_memory(exchange);
+        request_refuse_memory(exchange);
         return;
     }
     exchange_charge(exchange, n_bytes);
@@ -255,7 +262,7 @@ static void handle(struct exchange *exchange)
     if (exchange->caller != NULL && n_kib > 0 &&
         !admission_check_rate(exchange, exchange->caller, n_kib < rate ? n_kib : rate - 1))
         return;
-    if ((exchange->route->flags & ROUTE_RAW_BODY) == 0)
+    if ((exchange->route->flags & ROUTE_RAW_BODY) == 0 && exchange->grpc == NULL)
         parse_body(exchange);
     if (exchange->is_over)
         return;
@@ -263,7 +270,7 @@ static void handle(struct exchange *exchange)
     exchange->route->handle(exchange);
 }
 
-static void handle_or_line_up(struct exchange *exchange)
+void request_handle(struct exchange *exchange)
 {
     if (exchange->body.size <= PARSED_AT_ONCE_BYTES_MAX)
         handle(exchange);
@@ -308,7 +315,7 @@ static enum MHD_Result go_on(struct exchange *exchange, struct span part)
     if (part.size > 0)
         return read_body(exchange, part) ? MHD_YES : MHD_NO;
     if (!exchange->is_over && exchange->arrived_us == 0)
-        handle_or_line_up(exchange);
+        request_handle(exchange);
     return exchange->connection->rank == RANK_CUT ? MHD_NO : answer_or_wait(exchange);
 }
 

@@ -20,7 +20,12 @@ enum MHD_Result request_on_data(void *unused, struct MHD_Connection *http, const
 void request_on_end(void *unused, struct MHD_Connection *http, void **context,
                     enum MHD_RequestTerminationCode code);
 
+struct exchange;
 struct server;
+
+/* The request is whole. Runs its handler, at once or in requests_turn. */
+void request_handle(struct exchange *exchange);
+void request_refuse_memory(struct exchange *exchange);
 
 /* Parses large bodies and runs their handlers, for about a millisecond. */
 void requests_turn(struct server *server);

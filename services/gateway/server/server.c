@@ -199,6 +199,7 @@ bool server_drain(void *state)
     if (!server->is_draining) {
         server->is_draining = true;
         listeners_close(&server->listeners);
+        connections_drain(&server->connections);
         interrupt(server, true);
         timer_set(&server->patience, server, DRAIN_PATIENCE_MS, lose_patience, server);
     }

@@ -2,7 +2,9 @@
 #include "common/pure/base/must.h"
 #include "services/gateway/server/exchange_state.h"
 #include "services/gateway/server/server.h"
+#include "services/gateway/server/grpc.h"
 
+#define BULK_BUDGETS_MAX 8u
 #define ROOM_BYTES (16u * 1024u)
 
 bool exchange_count_watch(struct exchange *exchange)
@@ -16,6 +18,24 @@ bool exchange_count_watch(struct exchange *exchange)
     caller->n_requests -= exchange->is_request;
     exchange->is_request = false;
     return true;
+}
+
+void exchange_uncount_watch(struct exchange *exchange)
+{
+    exchange->n_watches--;
+    exchange->caller->n_watches--;
+}
+
+void stream_note_backlog(struct exchange *exchange)
+{
+    exchange->is_full |= exchange->backlog_bytes >= ROOM_BYTES || !exchange_fits(exchange, 0);
+}
+
+/* For streams that do not ask exchange_has_bulk_room: each could hold a large value. */
+static bool is_swamped(const struct exchange *exchange, size_t size)
+{
+    return size > EXCHANGE_BULK_BYTES && exchange->caller != NULL &&
+           exchange->caller->n_bulk_bytes > BULK_BUDGETS_MAX * exchange->server->limits.n_bytes;
 }
 
 void stream_refuse_watch(struct exchange *exchange)
@@ -40,8 +60,12 @@ bool exchange_begin_stream(struct exchange *exchange, const struct stream_option
     }
     exchange->is_stream = true;
     exchange->has_room = options->has_room;
-    answer_give(exchange, MHD_HTTP_OK, options->content_type,
-                backlog_response(exchange, MHD_SIZE_UNKNOWN));
+    exchange->has_input = options->has_input;
+    if (exchange->grpc != NULL)
+        grpc_call_send_head(exchange->grpc);
+    else
+        answer_give(exchange, MHD_HTTP_OK, options->content_type,
+                    backlog_response(exchange, MHD_SIZE_UNKNOWN));
     return true;
 }
 
@@ -55,7 +79,8 @@ bool exchange_send(struct exchange *exchange, struct span message)
     if (exchange->is_over)
         return false;
     MUST(exchange->is_stream);
-    if (exchange->backlog_bytes >= EXCHANGE_BACKLOG_BYTES_MAX) {
+    if (exchange->backlog_bytes >= EXCHANGE_BACKLOG_BYTES_MAX ||
+        is_swamped(exchange, message.size)) {
         metric_add(exchange->server->env->metrics, METRIC_gateway_cut_total, LABEL_slow_reader, 1);
         connection_cut(exchange->connection);
         return false;
@@ -63,7 +88,7 @@ bool exchange_send(struct exchange *exchange, struct span message)
     if (message.size == 0)
         return true;
     backlog_append(exchange, message);
-    exchange->is_full |= exchange->backlog_bytes >= ROOM_BYTES || !exchange_fits(exchange, 0);
+    stream_note_backlog(exchange);
     connection_wake(exchange->connection);
     return true;
 }

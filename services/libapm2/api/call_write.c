@@ -192,8 +192,8 @@ struct apm2_call *call_change(struct apm2_session *session,
                               const struct apm2_transaction *transaction, enum call_mode mode,
                               struct apm2_error_detail *ret_detail)
 {
-    if (!check_options(transaction->size, sizeof(*transaction), transaction->request_id,
-                       ret_detail) ||
+    if (!check_options(transaction->size, offsetof(struct apm2_transaction, range_deletes),
+                       transaction->request_id, ret_detail) ||
         !session_enter(session, ret_detail))
         return NULL;
     const struct write_terms terms = {mode, transaction->timeout_ms, transaction->request_id};
@@ -256,6 +256,35 @@ bool apm2_call_change(struct apm2_session *session, const struct apm2_transactio
                       struct apm2_call **ret_call, struct apm2_error_detail *ret_detail)
 {
     return call_hand_out(call_change(session, transaction, CALL_PUBLIC, ret_detail), ret_call);
+}
+
+bool apm2_call_edits(struct apm2_session *session, const struct apm2_transaction *transaction,
+                     const struct object_edits *edits, struct apm2_call **ret_call,
+                     struct apm2_error_detail *ret_detail)
+{
+    const struct write_terms terms = {CALL_PUBLIC, transaction->timeout_ms,
+                                      transaction->request_id};
+
+    if (!session_enter(session, ret_detail))
+        return false;
+    struct apm2_call *call = start_event(session,
+                                         edits_event(session->engine->cluster, session->space,
+                                                     edits, transaction->before_ms, ret_detail),
+                                         &terms);
+    engine_unlock(session->engine);
+    return call_hand_out(call, ret_call);
+}
+
+struct apm2_event *apm2_transaction_event(struct apm2_session *session,
+                                          const struct apm2_transaction *transaction,
+                                          struct apm2_error_detail *ret_detail)
+{
+    if (!session_enter(session, ret_detail))
+        return NULL;
+    struct apm2_event *event =
+        transaction_event(session->engine->cluster, session->space, transaction, ret_detail);
+    engine_unlock(session->engine);
+    return event;
 }
 
 bool apm2_call_step(struct apm2_session *session, const struct apm2_step *step,

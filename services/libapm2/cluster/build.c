@@ -166,7 +166,7 @@ bool apm2_bundle_new(const struct apm2_cluster *cluster, const struct apm2_key *
     };
     struct hash id;
     bundle->size = bundle_sign(&draft, key->pair.secret, bundle->bytes, capacity, &id);
-    if (bundle->size == 0 || bundle->size > BUNDLE_BYTES_MAX) {
+    if (bundle->size == 0) {
         free(bundle);
         return apm2_fail(ret_detail, APM_ERR_TOO_LARGE,
                          "the bundle is larger than 1 MiB: use fewer events");

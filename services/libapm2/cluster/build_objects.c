@@ -13,8 +13,9 @@
 #include "common/pure/base/utf8.h"
 #include "common/pure/object/object_edit.h"
 
-_Static_assert(APM2_VALUE_BYTES_MAX == OBJECT_VALUE_MAX && APM2_CHANGES_MAX == OBJECT_WRITES_MAX &&
-                   APM2_CHANGES_MAX == OBJECT_EXPECTATIONS_MAX,
+_Static_assert(APM2_LARGE_VALUE_BYTES_MAX == OBJECT_VALUE_MAX &&
+                   APM2_LARGE_CHANGES_MAX == OBJECT_WRITES_MAX &&
+                   APM2_RANGE_OBJECTS_MAX == OBJECT_RANGE_MAX,
                "apm2_objects.h states the limits");
 
 #define STEP_TEXT_BYTES_MAX (1u * MIB)
@@ -63,7 +64,7 @@ static bool add_change(const struct apm2_change *change, struct object_edits *ed
     if (change->is_delete)
         return true;
     if (change->value_size > OBJECT_VALUE_MAX)
-        return apm2_fail(ret_detail, APM_ERR_TOO_LARGE, "a value may have 32768 bytes at most");
+        return apm2_fail(ret_detail, APM_ERR_TOO_LARGE, "a value may have 1572864 bytes at most");
     if (change->value == NULL && change->value_size > 0)
         return apm2_fail(ret_detail, APM_ERR_BAD_INPUT, "a value has a size, and is NULL");
     edit->action = OBJECT_PUT;
@@ -113,13 +114,15 @@ static struct object_edit edit_of_range(const struct apm2_range_expectation *ran
 static bool list_edits(const struct apm2_transaction *transaction, struct object_edits *edits,
                        struct apm2_error_detail *ret_detail)
 {
+    uint32_t n_deletes =
+        transaction->size >= sizeof(*transaction) ? transaction->n_range_deletes : 0;
     bool is_good = true;
 
     edits->n = 0;
-    if (transaction->n_changes > APM2_CHANGES_MAX ||
-        (uint64_t)transaction->n_expectations + transaction->n_ranges > APM2_CHANGES_MAX)
+    if ((uint64_t)transaction->n_changes + n_deletes > APM2_LARGE_CHANGES_MAX ||
+        (uint64_t)transaction->n_expectations + transaction->n_ranges > APM2_LARGE_CHANGES_MAX)
         return apm2_fail(ret_detail, APM_ERR_TOO_LARGE,
-                         "a transaction may have 16 expectations and 16 changes at most");
+                         "a transaction may have 128 expectations and 128 changes at most");
     if (transaction->before_ms > EVENT_TIME_MAX_MS)
         return apm2_fail(ret_detail, APM_ERR_BAD_INPUT, "before_ms is below 2^53");
     for (uint32_t i = 0; is_good && i < transaction->n_changes; i++)
@@ -128,11 +131,18 @@ static bool list_edits(const struct apm2_transaction *transaction, struct object
         is_good = add_expectation(&transaction->expectations[i], edits, ret_detail);
     for (uint32_t i = 0; i < transaction->n_ranges; i++)
         edits->list[edits->n++] = edit_of_range(&transaction->ranges[i]);
-    const char *flaw = is_good ? object_edits_flaw(edits) : NULL;
+    for (uint32_t i = 0; i < n_deletes; i++) {
+        const struct apm2_range_delete *range = &transaction->range_deletes[i];
+        edits->list[edits->n++] = (struct object_edit){.action = OBJECT_DELETE_RANGE,
+                                                       .name = log_text(range->from),
+                                                       .to = log_text(range->to),
+                                                       .count = range->count_max};
+    }
+    const char *flaw = is_good ? object_edits_repetition(edits) : NULL;
     return is_good && (flaw == NULL || apm2_fail(ret_detail, APM_ERR_BAD_INPUT, flaw));
 }
 
-/* Asking for 64 KiB each time would make the allocator sort and trim its heap. */
+/* Asking for the maximum each time would make the allocator sort and trim its heap. */
 static size_t event_bytes_at_most(const struct object_edits *edits)
 {
     size_t size = EVENT_HEAD_BYTES_MAX;
@@ -140,34 +150,62 @@ static size_t event_bytes_at_most(const struct object_edits *edits)
     for (const struct object_edit *edit = edits->list; edit < edits->list + edits->n; edit++)
         size += EDIT_HEAD_BYTES_MAX + edit->name.size + edit->value.size + edit->lease.size +
                 edit->to.size;
-    return size < EVENT_BYTES_MAX ? size : EVENT_BYTES_MAX;
+    return size < LARGE_EVENT_BYTES_MAX ? size : LARGE_EVENT_BYTES_MAX;
+}
+
+/* NULL: it is too large for this type. */
+static struct apm2_event *encode_edits(struct apm2_cluster *cluster, const char *space,
+                                       enum event_type type, const struct object_edits *edits,
+                                       uint64_t before_ms)
+{
+    const struct hlc stamp = hlc_now(&cluster->hlc, io_wall_ms());
+    const struct event_head head = {type, cluster->genesis->digests[type], stamp.wall_ms,
+                                    stamp.counter};
+    size_t capacity = event_bytes_at_most(edits);
+    uint8_t *room = mem_resize(NULL, 2 * capacity), *out = room + capacity;
+    struct writer writer = writer_of(room, capacity);
+
+    object_edits_write(edits, &writer);
+    const union event_payload payload = {.ObjectsChanged = {span_of(room, writer.size), before_ms}};
+    size_t size = writer.overflow ? 0 : event_encode(&head, &payload, out, capacity);
+    struct apm2_event *event = size > 0 && size <= event_bytes_max(type)
+                                   ? event_of_record(space, span_of(out, size))
+                                   : NULL;
+    free(room);
+    return event;
+}
+
+struct apm2_event *edits_event(struct apm2_cluster *cluster, const char *space,
+                               const struct object_edits *edits, uint64_t before_ms,
+                               struct apm2_error_detail *ret_detail)
+{
+    struct apm2_event *event = NULL;
+
+    if (object_edits_flaw(edits, SMALL_EDITS_MAX) == NULL)
+        event = encode_edits(cluster, space, EVENT_ObjectsChanged, edits, before_ms);
+    if (event != NULL)
+        return event;
+    const char *flaw = object_edits_flaw(edits, OBJECT_EDITS_MAX);
+    if (flaw != NULL) {
+        (void)apm2_fail(ret_detail, APM_ERR_BAD_INPUT, flaw);
+        return NULL;
+    }
+    event = encode_edits(cluster, space, EVENT_ObjectsTransacted, edits, before_ms);
+    if (event == NULL)
+        (void)apm2_fail(ret_detail, APM_ERR_TOO_LARGE,
+                        "a transaction may have 1792 KiB at most, with its names; divide it");
+    return event;
 }
 
 struct apm2_event *transaction_event(struct apm2_cluster *cluster, const char *space,
                                      const struct apm2_transaction *transaction,
                                      struct apm2_error_detail *ret_detail)
 {
-    const struct hlc stamp = hlc_now(&cluster->hlc, io_wall_ms());
-    const struct event_head head = {EVENT_ObjectsChanged,
-                                    cluster->genesis->digests[EVENT_ObjectsChanged], stamp.wall_ms,
-                                    stamp.counter};
     UNCLEARED struct object_edits edits;
 
     if (!space_name_check(space, ret_detail) || !list_edits(transaction, &edits, ret_detail))
         return NULL;
-    size_t capacity = event_bytes_at_most(&edits);
-    uint8_t *room = mem_resize(NULL, 2 * capacity), *out = room + capacity;
-    struct writer writer = writer_of(room, capacity);
-    object_edits_write(&edits, &writer);
-    const union event_payload payload = {
-        .ObjectsChanged = {span_of(room, writer.size), transaction->before_ms}};
-    size_t size = writer.overflow ? 0 : event_encode(&head, &payload, out, capacity);
-    struct apm2_event *event = size > 0 ? event_of_record(space, span_of(out, size)) : NULL;
-    free(room);
-    if (event == NULL)
-        (void)apm2_fail(ret_detail, APM_ERR_TOO_LARGE,
-                        "a transaction may have 64 KiB at most, with its names; divide it");
-    return event;
+    return edits_event(cluster, space, &edits, transaction->before_ms, ret_detail);
 }
 
 /* ---- steps ---- */

@@ -8,6 +8,7 @@
 
 #include "services/libapm2/cluster/cluster.h"
 #include "services/libapm2/apm2_objects.h"
+#include "common/pure/object/object_edit.h"
 
 /* `what` begins the sentence: "a prefix". */
 bool object_name_check(const char *name, size_t max, const char *what,
@@ -17,6 +18,10 @@ bool space_name_check(const char *space, struct apm2_error_detail *ret_detail);
 struct apm2_event *transaction_event(struct apm2_cluster *cluster, const char *space,
                                      const struct apm2_transaction *transaction,
                                      struct apm2_error_detail *ret_detail);
+/* An ObjectsChanged if the edits fit one, so that rules 3 take it. Else an ObjectsTransacted. */
+struct apm2_event *edits_event(struct apm2_cluster *cluster, const char *space,
+                               const struct object_edits *edits, uint64_t before_ms,
+                               struct apm2_error_detail *ret_detail);
 
 /* As step_json.h has it. A new reference. */
 json_t *step_event_json(const char *space, const struct apm2_step *step,

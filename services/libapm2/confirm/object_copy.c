@@ -14,7 +14,7 @@
 
 #define N_TEXTS 5u
 /* A byte of a typed value can be the six characters of "false,". */
-#define OBJECT_JSON_BYTES_MAX (1u * MIB)
+#define OBJECT_JSON_BYTES_MAX (16u * MIB)
 
 /* The memory is zeroed, so a 0 follows. */
 static char *put_bytes(char **at, struct span bytes)

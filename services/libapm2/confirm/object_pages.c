@@ -67,10 +67,10 @@ struct object_pages *object_pages_new(const struct apm2_selection *selection, co
     struct object_pages *pages = mem_new(1, sizeof(*pages));
 
     pages->args = json_pack(
-        "{s:s, s:s, s:s*, s:s*, s:s*, s:s*, s:s*, s:b, s:b}", "table", "objects", "namespace",
+        "{s:s, s:s, s:s*, s:s*, s:s*, s:s*, s:s*, s:b, s:b, s:b}", "table", "objects", "namespace",
         space, "name", selection->name, "prefix", given_or_null(selection->prefix), "from",
         given_or_null(selection->from), "to", selection->to, "lease", selection->lease, "keys_only",
-        selection->omits_values, "stale", selection->is_stale);
+        selection->omits_values, "stale", selection->is_stale, "large", true);
     MUST(pages->args != NULL &&
          span_to_text(log_text(space), pages->found.space, sizeof(pages->found.space)));
     pages->limit = selection->limit != 0 ? selection->limit : UINT64_MAX;

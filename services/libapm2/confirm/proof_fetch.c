@@ -275,7 +275,7 @@ static bool take_piece(struct proof_fetch *fetch, const char *answer)
     json_t *body = answer != NULL ? answer_read(answer) : NULL;
     size_t before = fetch->content.size;
     uint64_t size = 0;
-    bool is_piece = json_field_u64(body, "size", BUNDLE_BYTES_MAX, &size) && size > before &&
+    bool is_piece = json_field_u64(body, "size", LARGE_BUNDLE_BYTES_MAX, &size) && size > before &&
                     proof_base64_read(json_object_get(body, "piece"), &fetch->content) &&
                     fetch->content.size == earlier_ms(size, before + PROOF_PIECE_BYTES);
 
@@ -362,7 +362,7 @@ struct proof_fetch *proof_fetch_new(const struct proof_question *question, bool 
     fetch->wants_content = wants_content;
     fetch->patience_ms = earlier_ms(PATIENCE_MS, timeout_ms / 2);
     fetch->piece_ms = earlier_ms(PIECE_MAX_MS, timeout_ms / 3);
-    buf_init(&fetch->content, BUNDLE_BYTES_MAX);
+    buf_init(&fetch->content, LARGE_BUNDLE_BYTES_MAX);
     fetch->fanout = (struct fanout){.owner = question->owner, .rules = &rules};
     if (cluster->lineage.n == 0)
         lineage_init(&cluster->lineage, cluster->genesis);

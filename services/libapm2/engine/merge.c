@@ -4,6 +4,7 @@
 
 #include "common/platform/os/mem.h"
 #include "services/libapm2/engine/merge_rules.h"
+#include "common/pure/event/cost.h"
 
 #define BESIDE_TEXT "another request in the same bundle was refused; this one may still take effect"
 
@@ -22,11 +23,24 @@ static enum event_type type_of(const struct request *request)
     return (enum event_type)request->own_type;
 }
 
+/* The room of a merged bundle is counted by bytes, which do not tell the cost of a range. */
+static bool is_cheap(const struct request *request)
+{
+    const struct apm2_event *event = request->own_event;
+    struct wire_event record;
+
+    return type_of(request) != EVENT_ObjectsTransacted ||
+           (event->size <= MERGE_BYTES_MAX &&
+            wire_decode_as(WIRE_event, span_of(event->bytes, event->size), &record) == WIRE_OK &&
+            cost_surcharge(EVENT_ObjectsTransacted, record.payload, UINT64_MAX) <= event->size / 2);
+}
+
 /* A single node cannot confirm a refusal, without which no member may be signed again. */
 bool merge_takes(const struct request *request)
 {
     return request->own_event != NULL && (request->flags & REQUEST_NAMED) == 0 &&
-           !request->task.engine->is_only_node && merge_takes_type(type_of(request));
+           !request->task.engine->is_only_node && merge_takes_type(type_of(request)) &&
+           is_cheap(request);
 }
 
 static void merge_free(struct merge *merge)

@@ -10,7 +10,8 @@ bool merge_takes_type(enum event_type type)
 {
     return type == EVENT_LeaseIssued || type == EVENT_LeaseRenewed || type == EVENT_LeaseReleased ||
            type == EVENT_LeaseAwaited || type == EVENT_LeaseClaimed ||
-           type == EVENT_LeaseAbandoned || type == EVENT_ObjectsChanged;
+           type == EVENT_LeaseAbandoned || event_has_edits(type) ||
+           type == EVENT_LeaseRenewedWithGrace;
 }
 
 static uint32_t n_still_expected(const struct merge_line *line, uint64_t now_ms)

@@ -14,7 +14,7 @@
 #include "services/libapm2/transport/client.h"
 #include "common/pure/read/query_table.h"
 
-#define DETAIL_BYTES_MAX (JSON_BYTES_MAX + 1u)
+#define DETAIL_BYTES_MAX (LARGE_JSON_BYTES_MAX + 1u)
 #define FOLLOW_EVERY_MS 10000u
 /* The time of a larger request says more about bandwidth than about distance. */
 #define TIMED_BYTES_MAX (16u * KIB)

@@ -368,6 +368,8 @@ static struct fanout_query query(struct fanout *fanout, uint32_t seat)
     struct stream *stream = OWNER_OF(fanout, struct stream, fanout);
     struct stream_witness *witness = &stream->witnesses[seat];
     bool may_wait = !stream->is_hurried && witness->bytes != NULL && stream->eras.n > 0;
+    /* A node that is a block behind would answer a hurried question with nothing. */
+    bool wakes = stream->is_hurried && stream->eras.n > 0 && witness->page.rules >= RULES_WAKING;
     uint8_t keys[STREAM_KEYS_MAX * STREAM_KEY_BYTES];
     struct buf args;
 
@@ -377,7 +379,9 @@ static struct fanout_query query(struct fanout *fanout, uint32_t seat)
     (void)buf_json_string(&args, span_of(stream->space, strlen(stream->space)));
     (void)buf_printf(&args, ",\"kind\":\"%s\",\"from\":%llu,\"id\":%llu,\"wait_ms\":%u",
                      stream_kind_name(stream->kind), (unsigned long long)witness->from,
-                     (unsigned long long)stream->id, may_wait ? STREAM_WAIT_MS : 0);
+                     (unsigned long long)stream->id,
+                     may_wait ? STREAM_WAIT_MS : (wakes ? IDLE_PAUSE_MS : 0));
+    (void)buf_text(&args, wakes ? ",\"large\":true,\"wakes\":true" : ",\"large\":true");
     if (stream->filter.has_prefixes && !stream->filter.has_other_prefixes)
         (void)buf_text(&args, ",\"folders\":true");
     (void)buf_text(&args, ",\"filter\":\"");

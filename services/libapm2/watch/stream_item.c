@@ -35,13 +35,22 @@ static bool read_objects(struct span bytes, struct stream_item *item)
         return false;
     item->epoch = item->record.epoch;
     struct reader reader = reader_of(item->record.changes);
-    for (; changes->n < OBJECT_WRITES_MAX && !reader_is_done(&reader); changes->n++) {
+    for (; changes->n < OBJECT_WRITES_MAX && reader_peek(&reader) == READER_UINT; changes->n++) {
         struct object_change *change = &changes->list[changes->n];
         if (!object_change_read(&reader, change) ||
             !object_name_is_valid(change->fact.name, OBJECT_NAME_MAX))
             return false;
     }
-    return changes->n > 0 && reader_is_done(&reader);
+    if (changes->n == 0)
+        return false;
+    item->complete_at = changes->list[0].fact.revision;
+    if (!reader_is_done(&reader) && reader_array(&reader, 2) == 2) {
+        uint64_t n_before = reader_u64(&reader);
+        item->complete_at += reader_u64(&reader);
+        for (uint32_t i = 0; i < changes->n; i++)
+            changes->list[i].fact.revision -= n_before;
+    }
+    return reader_is_done(&reader);
 }
 
 bool stream_item_read(enum stream_kind kind, struct span bytes, struct stream_item *ret_item)

@@ -14,6 +14,7 @@ struct stream_item {
     struct span type_name;     /* of a record whose type is not built in */
     /* Of objects. */
     struct wire_stream_objects record;
+    uint64_t complete_at; /* as in struct apm2_item */
     struct object_changes changes;
 };
 

@@ -16,7 +16,7 @@ struct item_head {
 };
 
 /* What is read is removed from the front only when that is half of the limit. */
-#define BUFFER_BYTES_MAX (2u * SUBSCRIPTION_BYTES_MAX)
+#define BUFFER_BYTES_MAX (2u * SUBSCRIPTION_BYTES_MAX + STREAM_ITEM_BYTES_MAX)
 #define BUFFER_KEPT_BYTES 1024u
 
 static struct engine_watches *shared(const struct subscription *subscription)
@@ -96,7 +96,8 @@ struct stream_cursor subscription_cursor(const struct subscription *subscription
 
 uint64_t subscription_revision(const struct subscription *subscription)
 {
-    return subscription->cursor.offset + subscription->cursor.next;
+    return later_ms(subscription->cursor.offset, subscription->next_offset) +
+           subscription->cursor.next;
 }
 
 static bool has_room(const struct subscription *subscription, size_t bytes_max)
@@ -309,6 +310,7 @@ void subscription_advance(struct subscription *subscription, uint64_t next, cons
         next = subscription->plan.end;
     if (next > subscription->cursor.next)
         move_to(subscription, next, eras);
+    subscription->next_offset = eras_offset_of(eras, subscription->cursor.next);
     if (subscription->hurry_revision != 0 &&
         subscription_revision(subscription) >= subscription->hurry_revision) {
         subscription->hurry_revision = 0;

@@ -54,6 +54,7 @@ struct subscription {
     struct stream_cursor cursor; /* after all that is read or unread */
     struct stream_cursor read;   /* after all that is read, if something is unread */
     uint64_t first;              /* where it began */
+    uint64_t next_offset;        /* of the next record, which may be the first of its era */
     bool has_begun;
 
     struct buf unread;

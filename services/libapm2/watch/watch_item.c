@@ -11,8 +11,8 @@
 #include "services/libapm2/confirm/object_copy.h"
 #include "common/platform/json/json_show.h"
 
-/* A record's event is the only part without a small bound, and is below a MiB even if escaped. */
-#define JSON_LINE_BYTES_MAX (4u * MIB)
+/* An event or a value is the only part without a small bound, and fits even if escaped. */
+#define JSON_LINE_BYTES_MAX (16u * MIB)
 
 void watch_item_release(struct watch_item *item)
 {
@@ -226,8 +226,15 @@ void watch_item_of_object_change(struct watch_item *item, const struct stream_it
     MUST(change->kind >= OBJECT_WAS_PUT && change->kind < N_ELEMENTS(kinds));
     begin(item, kinds[change->kind].kind, change->fact.name);
     item->object = object_copy(&change->fact);
-    put_object(item, kinds[change->kind].name, item->object);
+    item->shown.object = item->object;
+    item->shown.revision = change->fact.revision;
     item->shown.n_following = of->changes.n - i - 1;
+    item->shown.complete_at = of->complete_at;
+    if (item->is_bare)
+        return;
+    put_object(item, kinds[change->kind].name, item->object);
+    if (of->complete_at > change->fact.revision)
+        put_u64(item, "complete_at", of->complete_at);
     put_u64(item, "following", item->shown.n_following);
     put_u64(item, "seq", item->shown.seq = of->record.position);
     put_u64(item, "height", of->record.height);

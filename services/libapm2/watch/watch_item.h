@@ -16,6 +16,7 @@ struct watch_item {
     /* The caller sets these three. */
     const char *space;
     bool is_confirmed;
+    bool is_bare; /* see apm2_watch_make_bare */
     struct stream_cursor_text cursor;
 
     struct apm2_item shown;     /* borrows from this struct */

@@ -49,10 +49,11 @@ static bool take_record(struct apm2_watch *watch)
 {
     if (!subscription_has_unread(watch->subscription))
         return false;
-    struct record_in_hand *record = mem_new(1, sizeof(*record));
+    struct record_in_hand *record = mem_resize(NULL, sizeof(*record));
     struct object_changes *changes = &record->item.changes;
     uint32_t n_watched = 0;
 
+    record->n_told = 0;
     record->before = place_of(watch);
     MUST(subscription_take(watch->subscription, &record->taken) &&
          stream_item_read(STREAM_OBJECTS, span_of(record->taken.bytes, record->taken.size),
@@ -75,7 +76,8 @@ static void tell_object_change(struct apm2_watch *watch)
     if (is_last)
         watch->record = NULL;
     engine_unlock(watch->task.engine);
-    watch->item.cursor = text_of(watch, is_last ? &record->taken.cursor : &record->before);
+    if (!watch->item.is_bare)
+        watch->item.cursor = text_of(watch, is_last ? &record->taken.cursor : &record->before);
     watch_item_of_object_change(&watch->item, &record->item, i);
     if (is_last)
         record_in_hand_free(&record);
@@ -203,6 +205,11 @@ uint64_t apm2_watch_revision(struct apm2_watch *watch)
         watch->has_begun ? place_of(watch) : (struct stream_cursor){0};
     engine_unlock(watch->task.engine);
     return place.offset + place.next;
+}
+
+void apm2_watch_make_bare(struct apm2_watch *watch)
+{
+    watch->item.is_bare = true;
 }
 
 uint64_t apm2_watch_oldest_revision(struct apm2_watch *watch)

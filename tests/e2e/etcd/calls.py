@@ -1,6 +1,6 @@
 """What random sequences do not reach: waiting, expiry, streams, bad input and the limits.
 
-`Common` states etcd's behaviour, and runs against both $ETCD_URL and $GATEWAY_URL.
+`Common` states etcd's behaviour, and runs against $ETCD_URL and $GATEWAY_URL, in JSON and gRPC.
 """
 
 import concurrent.futures
@@ -11,6 +11,7 @@ import time
 import unittest
 
 from client import Client, b64, prefix, revision, unb64
+from grpc_client import client_for
 
 
 def until(condition):
@@ -25,10 +26,10 @@ class Case:
     url = None
 
     def setUp(self):
-        self.client = Client(self.url)
+        self.client = client_for(self.url)
         self.addCleanup(self.client.close)
         self.call = self.client.call
-        self.name = self.id().rsplit(".", 1)[1]
+        self.name = self.id().split(".", 1)[1]
         self.all = prefix(self.name + "/")
 
     def key(self, rest=""):
@@ -45,6 +46,20 @@ class Case:
         self.addCleanup(stream.close)
         return stream
 
+    def watch(self, **request):
+        stream = self.client.watch(**request)
+        self.addCleanup(stream.close)
+        return stream
+
+    def fill(self, n):
+        puts = [{"request_put": {"key": self.key(f"{i:05}")}} for i in range(n)]
+        for i in range(0, n, 128):
+            self.call("kv/txn", success=puts[i : i + 128])
+
+    def expect_one_revision(self, stream, n_events):
+        revisions = [event["kv"]["mod_revision"] for event in stream.next()["events"]]
+        self.assertEqual(revisions, revisions[:1] * n_events)
+
     def refused(self, path, body, status, code, text=""):
         found, answer = self.client.send(path, body)
         self.assertEqual((found, answer.get("code")), (status, code), f"{path}: {answer}")
@@ -52,40 +67,6 @@ class Case:
 
 
 class Common(Case):
-    def test_server(self):
-        version = json.loads(self.client.text("GET", "/version", {})[1])
-        self.assertEqual(version["etcdcluster"], "3.4.0")
-        until(lambda: json.loads(self.client.text("GET", "/health")[1]) == {"health": "true"})
-        members = self.call("cluster/member/list")["members"]
-        status = self.call("maintenance/status")
-        own = [member["ID"] for member in members if member["clientURLs"] == [self.url]]
-        self.assertEqual(own, [status["header"]["member_id"]])
-        self.assertIn(status["leader"], [member["ID"] for member in members])
-        self.assertEqual(self.client.text("POST", "/v3beta/kv/range", self.all)[0], 200)
-        self.assertEqual(self.client.text("GET", "/v3/kv/range")[0], 405)
-        self.assertEqual(self.client.text("POST", "/v3/kv/nothing", {})[0], 404)
-        self.refused("auth/authenticate", {"name": "a", "password": "b"}, 412, 9, "not enabled")
-
-    def test_malformed(self):
-        for body in ['{"key":', "[1]", {"key": "YQ"}, {"key": "-_-_"}, {"key": 1}]:
-            self.refused("kv/put", body, 400, 3)
-        for extra in [{"lease": "x"}, {"lease": 1.5}, {"lease": "9" * 20}, {"prev_kv": "true"}]:
-            self.refused("kv/put", {"key": self.key()} | extra, 400, 3)
-        self.refused("kv/range", self.all | {"sort_order": "UP"}, 400, 3)
-        self.refused("kv/txn", {"success": {}}, 400, 3)
-        self.refused("kv/txn", {"success": [{}]}, 400, 3)
-        self.refused("lock/unlock", {}, 500, 2, "key is not provided")
-        self.assertEqual(self.count(), 0)
-
-    def test_long_transactions(self):
-        gets = [{"request_range": {"key": self.key(i)}} for i in range(129)]
-        self.assertEqual(len(self.call("kv/txn", success=gets[:128])["responses"]), 128)
-        self.refused("kv/txn", {"success": gets}, 400, 3, "too many operations")
-        nested = {}
-        for _ in range(129):
-            nested = {"success": [{"request_txn": nested}]}
-        self.refused("kv/txn", nested, 400, 3, "too many operations")
-
     def test_every_byte_in_order(self):
         keys = [f"{self.name}/".encode() + bytes([byte]) for byte in range(256)]
         for i in range(0, 256, 16):
@@ -96,17 +77,6 @@ class Common(Case):
         self.assertEqual([unb64(kv["key"]) for kv in found["kvs"]], keys)
         page = self.call("kv/range", **self.all, limit=3)
         self.assertEqual((page["count"], page["more"], len(page["kvs"])), ("256", True, 3))
-
-    def test_present_revision(self):
-        keys = []
-
-        def read_before_another_write():
-            keys.append(self.key(len(keys)))  # replacing a value would add a further record
-            put = revision(self.call("kv/put", key=keys[-1]))
-            status, answer = self.client.send("kv/range", self.all | {"revision": put})
-            return status != 501 and answer
-
-        self.assertEqual(until(read_before_another_write)["count"], str(len(keys)))
 
     def test_expiry(self):
         def renew_in_time():
@@ -135,15 +105,10 @@ class Common(Case):
             puts = [{"request_put": {"key": self.key(i + k), "lease": lease}} for k in range(16)]
             self.call("kv/txn", success=puts)
         self.assertEqual(len(self.call("lease/timetolive", ID=lease, keys=True)["keys"]), 160)
+        stream = self.watch(**self.all)
         self.call("lease/revoke", ID=lease)
         self.assertEqual(self.count(), 0)
-
-    def test_several_keep_alives(self):
-        status, text = self.client.text(
-            "POST", "/v3/lease/keepalive", [{"ID": self.lease(77)}, {"ID": 404}]
-        )
-        results = [json.loads(line)["result"].get("TTL") for line in text.splitlines()]
-        self.assertEqual((status, results), (200, ["77", None]))
+        self.expect_one_revision(stream, 160)
 
     def test_several_watches(self):
         a, b = ({"key": self.key(name)} for name in "ab")
@@ -196,6 +161,108 @@ class Common(Case):
                 found += previous_of(stream)
             self.assertEqual(found, wanted)
 
+    def test_lock_excludes(self):
+        def increment(_):
+            client = client_for(self.url)
+            held = client.call("lock/lock", name=b64(self.name + "/lock"))["key"]
+            kvs = client.call("kv/range", key=self.key()).get("kvs", [{}])
+            client.call("kv/put", key=self.key(), value=b64(unb64(kvs[0].get("value", "")) + b"x"))
+            client.call("lock/unlock", key=held)
+            client.close()
+
+        with concurrent.futures.ThreadPoolExecutor(6) as pool:
+            list(pool.map(increment, range(12)))
+        self.assertEqual(self.call("kv/range", key=self.key())["kvs"][0]["value"], b64("x" * 12))
+
+    def test_pages_of_one_revision(self):
+        self.fill(300)
+        first = self.call("kv/range", **self.all, limit=100)
+        stream = self.watch(**self.all)
+        self.assertEqual(self.call("kv/deleterange", **self.all)["deleted"], "300")
+        self.expect_one_revision(stream, 300)
+        rest = self.all | {"key": self.key("00100"), "revision": revision(first)}
+        self.assertEqual(len(self.call("kv/range", **rest)["kvs"]), 200)
+
+    def test_sizes(self):
+        key, value = self.key("k" * 1600), b64(os.urandom(1530 * 1024))
+        self.call("kv/put", key=key, value=value)
+        self.assertTrue(self.call("kv/put", key=key, prev_kv=True)["prev_kv"]["value"] == value)
+        answer = self.client.send("kv/put", {"key": key, "value": b64(bytes(1537 * 1024))})[1]
+        self.assertEqual((answer["code"], answer["error"]), (3, "etcdserver: request is too large"))
+        keys = [{"key": self.key(i)} for i in range(128)]
+        puts = [{"request_put": key} for key in keys]
+        self.assertTrue(self.call("kv/txn", compare=keys, success=puts)["succeeded"])
+
+    def test_busy_key(self):
+        def swap(i):
+            client = client_for(self.url)
+            self.addCleanup(client.close)
+            answer = client.call("kv/put", key=self.key(), value=b64(str(i)), prev_kv=True)
+            return revision(answer), b64(str(i)), answer.get("prev_kv", {}).get("value")
+
+        with concurrent.futures.ThreadPoolExecutor(25) as pool:
+            _, written, found = zip(*sorted(pool.map(swap, range(50))), strict=True)
+        self.assertEqual(found, (None, *written[:-1]))
+
+    def test_election(self):
+        name = {"name": b64(self.name)}
+        self.refused("election/leader", name, 500, 2, "no leader")
+        leader = self.call("election/campaign", **name, lease=self.lease(), value=b64("a"))[
+            "leader"
+        ]
+        observer = self.begin("election/observe", name)
+        self.assertEqual(observer.next()["kv"]["value"], b64("a"))
+        rival = self.begin("election/campaign", name | {"lease": self.lease(), "value": b64("c")})
+        self.call("election/proclaim", leader=leader, value=b64("b"))
+        self.assertEqual(observer.next()["kv"]["value"], b64("b"))
+        self.call("election/resign", leader=leader)
+        self.assertEqual(rival.next()["leader"]["key"], observer.next()["kv"]["key"])
+        self.assertEqual(self.call("election/leader", **name)["kv"]["value"], b64("c"))
+        self.refused("election/proclaim", {"leader": leader}, 500, 2, "not leader")
+
+
+class InJson(Common):
+    def test_server(self):
+        version = json.loads(self.client.text("GET", "/version", {})[1])
+        self.assertEqual(version["etcdcluster"], self.version)
+        until(lambda: json.loads(self.client.text("GET", "/health")[1]) == {"health": "true"})
+        members = self.call("cluster/member/list")["members"]
+        status = self.call("maintenance/status")
+        own = [member["ID"] for member in members if member["clientURLs"] == [self.url]]
+        self.assertEqual(own, [status["header"]["member_id"]])
+        self.assertIn(status["leader"], [member["ID"] for member in members])
+        self.assertEqual(self.client.text("POST", "/v3beta/kv/range", self.all)[0], 200)
+        self.assertEqual(self.client.text("GET", "/v3/kv/range")[0], 405)
+        self.assertEqual(self.client.text("POST", "/v3/kv/nothing", {})[0], 404)
+        self.refused("auth/authenticate", {"name": "a", "password": "b"}, 412, 9, "not enabled")
+
+    def test_malformed(self):
+        for body in ['{"key":', "[1]", {"key": "YQ"}, {"key": "-_-_"}, {"key": 1}]:
+            self.refused("kv/put", body, 400, 3)
+        for extra in [{"lease": "x"}, {"lease": 1.5}, {"lease": "9" * 20}, {"prev_kv": "true"}]:
+            self.refused("kv/put", {"key": self.key()} | extra, 400, 3)
+        self.refused("kv/range", self.all | {"sort_order": "UP"}, 400, 3)
+        self.refused("kv/txn", {"success": {}}, 400, 3)
+        self.refused("kv/txn", {"success": [{}]}, 400, 3)
+        self.refused("lock/unlock", {}, 500, 2, "key is not provided")
+        self.assertEqual(self.count(), 0)
+
+    def test_long_transactions(self):
+        gets = [{"request_range": {"key": self.key(i)}} for i in range(129)]
+        self.assertEqual(len(self.call("kv/txn", success=gets[:128])["responses"]), 128)
+        self.refused("kv/txn", {"success": gets}, 400, 3, "too many operations")
+        nested = {}
+        for _ in range(129):
+            nested = {"success": [{"request_txn": nested}]}
+        self.refused("kv/txn", nested, 400, 3, "too many operations")
+
+    def test_several_keep_alives(self):
+        status, text = self.client.text(
+            "POST", "/v3/lease/keepalive", [{"ID": self.lease(77)}, {"ID": 404}]
+        )
+        results = [json.loads(line)["result"].get("TTL") for line in text.splitlines()]
+        self.assertEqual((status, results), (200, ["77", None]))
+
     def test_waiters_in_order(self):
         name, leases = b64(self.name), [self.lease() for _ in range(4)]
         held = self.call("lock/lock", name=name, lease=leases[0])["key"]
@@ -214,26 +281,57 @@ class Common(Case):
         self.assertTrue(unb64(waiters[2].next()["key"]).endswith(b"/%x" % int(leases[3])))
         self.refused("lock/lock", {"name": name, "lease": 404}, 500, 2, "lease not found")
 
-    def test_lock_excludes(self):
-        def increment(_):
-            client = Client(self.url)
-            held = client.call("lock/lock", name=b64(self.name + "/lock"))["key"]
-            kvs = client.call("kv/range", key=self.key()).get("kvs", [{}])
-            client.call("kv/put", key=self.key(), value=b64(unb64(kvs[0].get("value", "")) + b"x"))
-            client.call("lock/unlock", key=held)
-            client.close()
 
-        with concurrent.futures.ThreadPoolExecutor(6) as pool:
-            list(pool.map(increment, range(12)))
-        self.assertEqual(self.call("kv/range", key=self.key())["kvs"][0]["value"], b64("x" * 12))
+class InGrpc(Common):
+    def test_compaction(self):
+        old, kept = (revision(self.call("kv/put", key=self.key())) for _ in range(2))
+        self.call("kv/compaction", revision=kept)
+        self.refused("kv/compaction", {"revision": kept}, 400, 11, "compacted")
+        self.refused("kv/compaction", {"revision": 2**60}, 400, 11, "future")
+        self.refused("kv/range", self.all | {"revision": old}, 400, 11, "compacted")
+        self.assertEqual(self.call("kv/range", **self.all, revision=kept)["count"], "1")
+        ended = self.watch(**self.all, start_revision=old).next()
+        self.assertEqual((ended["canceled"], ended["compact_revision"]), (True, str(kept)))
+
+    def test_progress_request(self):
+        stream = self.watch(key=self.key("quiet"))
+        put = revision(self.call("kv/put", key=self.key("other")))
+        stream.send({"progress_request": {}})
+        progress = stream.next()
+        self.assertEqual(progress["watch_id"], "-1")
+        self.assertTrue(put <= revision(progress) <= revision(self.call("kv/range", **self.all)))
+
+    def test_keep_alives_on_one_stream(self):
+        stream = self.begin("lease/keepalive", [])
+        for lease, ttl in [(self.lease(77), "77"), (404, None)] * 2:
+            stream.send({"ID": lease})
+            self.assertEqual(stream.next().get("TTL"), ttl)
 
 
-class OnEtcd(Common, unittest.TestCase):
+class OnEtcdInGrpc(InGrpc, unittest.TestCase):
+    url = os.environ["ETCD_URL"].replace("http", "grpc")
+
+
+class OnGatewayInGrpc(InGrpc, unittest.TestCase):
+    url = os.environ["GATEWAY_URL"].replace("http", "grpc")
+
+    def test_largest_range_delete(self):
+        self.fill(16385)
+        self.refused("kv/deleterange", self.all, 501, 12, "in parts")
+        self.call("kv/deleterange", key=self.key("00000"))
+        stream = self.watch(**self.all)
+        self.assertEqual(self.call("kv/deleterange", **self.all)["deleted"], "16384")
+        self.expect_one_revision(stream, 16384)
+
+
+class OnEtcd(InJson, unittest.TestCase):
     url = os.environ["ETCD_URL"]
+    version = "3.4.0"
 
 
-class OnGateway(Common, unittest.TestCase):
+class OnGateway(InJson, unittest.TestCase):
     url = os.environ["GATEWAY_URL"]
+    version = "3.5.0"
 
     def unimplemented(self, path, body, text):
         before = self.call("kv/range", **self.all).get("kvs")
@@ -241,48 +339,20 @@ class OnGateway(Common, unittest.TestCase):
         self.assertEqual(self.call("kv/range", **self.all).get("kvs"), before)
 
     def test_unimplemented(self):
-        old = revision(self.call("kv/put", key=self.key()))
-        self.call("kv/put", key=self.key())
-        self.unimplemented("kv/range", self.all | {"revision": old}, "old revisions")
-        self.unimplemented("kv/txn", {"compare": [self.all]}, "range_end")
         self.unimplemented("lease/grant", {"TTL": 10**9}, "at most")
-        for path in ["kv/compaction", "election/campaign", "auth/user/add", "cluster/member/add"]:
+        self.unimplemented("kv/put", {"key": self.key("k" * 2000)}, "three times")
+        for path in ["maintenance/snapshot", "auth/user/add", "cluster/member/add"]:
             self.unimplemented(path, {}, "")
 
-    def test_limits(self):
-        self.call("kv/put", key=self.key(), value=b64(bytes(32768)))
-        self.unimplemented("kv/put", {"key": self.key(), "value": b64(bytes(32769))}, "32768")
-        self.unimplemented("kv/put", {"key": self.key("k" * 2000)}, "three times")
-        large = [
-            {"request_put": {"key": self.key(i), "value": b64(bytes(30000))}} for i in range(3)
-        ]
-        self.unimplemented("kv/txn", {"success": large}, "")
-        puts = [{"request_put": {"key": self.key(i)}} for i in range(17)]
-        self.unimplemented("kv/txn", {"success": puts}, "at most 16 keys")
-        compares = [{"key": self.key(i)} for i in range(17)]
-        self.unimplemented("kv/txn", {"compare": compares, "success": puts[:1]}, "at most 16 keys")
-        self.call("kv/txn", compare=compares[:16], success=puts[:16])
-        self.unimplemented("kv/deleterange", self.all, "in parts")
-        self.call("kv/deleterange", key=self.key())
-        self.assertEqual(self.call("kv/deleterange", **self.all)["deleted"], "16")
-
-    def test_room_for_previous_values(self):
-        """Each watch of the key takes 32 KiB of the caller's 8 MiB."""
-        self.call("kv/put", key=self.key(), value=b64(bytes(32768)))
+    def test_watches_share_previous_values(self):
+        value = b64(bytes(32768))
+        self.call("kv/put", key=self.key(), value=value)
         watches = [{"create_request": self.all | {"prev_kv": True}}] * 100
-        streams = []
-        for _ in range(2):
-            streams.append(self.begin("watch", watches))
-            self.assertTrue(all(streams[-1].next()["created"] for _ in watches))
-        self.refused("watch", watches, 501, 12, "8 MiB")
-        streams[0].close()
-        stream = until(lambda: (s := self.begin("watch", watches)).next().get("created") and s)
-        streams[1].close()
-        for name in "ab":
-            self.call("kv/put", key=self.key(name), value=b64(bytes(32768)))
-        while "error" not in (message := stream.next()):
-            pass
-        self.assertIn("8 MiB", message["error"]["message"])
+        streams = [self.begin("watch", watches) for _ in range(3)]
+        self.assertTrue(all(stream.next()["created"] for stream in streams for _ in watches))
+        self.call("kv/put", key=self.key())
+        for stream in streams * len(watches):
+            self.assertTrue(stream.next()["events"][0]["prev_kv"]["value"] == value)
 
     def test_waiter_without_lease(self):
         name, lease = b64(self.name), self.lease()

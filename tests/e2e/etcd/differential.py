@@ -1,7 +1,8 @@
 """Sends the same random requests to etcd and to a gateway, and compares the answers.
 
-    differential.py ETCD_URL GATEWAY_URL FIRST_SEED SEEDS STEPS
+    differential.py ETCD_URL GATEWAY_URL[,...] FIRST_SEED SEEDS STEPS
 
+The gateways are asked in turn. A URL that begins with grpc:// stands for gRPC.
 Both must be unused by others. Ids, the numbering of revisions and the seconds left of a lease may
 differ. Each write pairs one revision of etcd with one of ours, and all others are checked against
 those pairs. At the end of a seed, watches replay its history on both.
@@ -9,11 +10,13 @@ those pairs. At the end of a seed, watches replay its history on both.
 
 import bisect
 import collections
+import itertools
 import json
 import random
 import sys
 
-from client import Client, b64, revision, unb64
+from client import b64, revision, unb64
+from grpc_client import client_for
 
 # Neighbours of the escape characters, and text that looks like an escape sequence.
 PIECES = [b"\0", b" ", b"!", b'"', b"/", b"a", b"b", b"}", b"~", b"\x7f", b"\xff", b"!20", b"~7e"]
@@ -25,6 +28,7 @@ REVISIONS = {"create_revision", "mod_revision", "start_revision"} | {
 }
 # What the gateway documents as unimplemented, and the generator cannot foresee.
 BEYOND = ("change a key 1 time", "compare or read at most")
+FUTURE = 2**60
 
 
 class Generator:
@@ -50,7 +54,7 @@ class Generator:
 
     def bound(self):
         if self.chance(0.1):  # longer than any name
-            return b64(self.random.choice(self.keys) + self.random.choice(PIECES) * 1100)
+            return b64(self.random.choice(self.keys) + self.random.choice(PIECES) * 1900)
         return self.key() if self.chance(0.6) else b64(self.any_key())
 
     def range(self, share_of_many):
@@ -80,7 +84,7 @@ class Generator:
             keys_only=(0.2, True),
             countOnly=(0.1, True),
             serializable=(0.2, True),
-            revision=(0.02, 2**60),
+            revision=(0.2, FUTURE if self.chance(0.1) else self.revision()),
             min_mod_revision=(0.1, self.revision()),
             max_mod_revision=(0.1, self.revision()),
             min_create_revision=(0.1, self.revision()),
@@ -118,7 +122,8 @@ class Generator:
         if self.chance(0.6):
             value = self.seen.get(key, {}).get(name, value)
         result = self.choice("EQUAL", "GREATER", "LESS", "NOT_EQUAL") if self.chance(0.6) else 0
-        return {"key": key, "target": target, "result": result, name: value}
+        keys = self.range(1) if self.chance(0.1) else {"key": key}
+        return keys | {"target": target, "result": result, name: value}
 
     def txn(self, depth=0):
         kinds = [("request_range", self.get), ("request_put", self.put)] * 2
@@ -187,8 +192,9 @@ def without_ids(answer):
 
 
 class Pair:
-    def __init__(self, etcd_url, gateway_url):
-        self.etcd, self.gateway = Client(etcd_url), Client(gateway_url)
+    def __init__(self, etcd_url, gateway_urls):
+        self.gateways = itertools.cycle(map(client_for, gateway_urls.split(",")))
+        self.etcd, self.gateway = client_for(etcd_url), next(self.gateways)
         self.theirs = [revision(self.etcd.call("kv/range", **ALL))]
         self.ours = [revision(self.gateway.call("kv/range", **ALL))]
         self.revokes = set()
@@ -198,7 +204,9 @@ class Pair:
         return rewrite(
             body,
             lambda name, item: (
-                self.ours[self.theirs.index(int(item))] if name in REVISIONS and int(item) else item
+                self.ours[self.theirs.index(int(item))]
+                if name in REVISIONS | {"revision"} and 0 < int(item) < FUTURE
+                else item
             ),
         )
 
@@ -217,6 +225,9 @@ class Pair:
         return rewrite(answer, change)
 
     def both(self, path, body):
+        self.gateway = next(self.gateways)
+        if path.startswith("lease/"):  # as in etcd, its header has the revision that a member knows
+            self.gateway.call("kv/range", **ALL)
         status, ours = self.gateway.send(path, self.to_ours(body))
         if status == 501 and any(reason in ours["message"] for reason in BEYOND):
             self.counts["unimplemented"] += 1
@@ -246,7 +257,7 @@ class Pair:
             assert message and not message.get("canceled"), message
             events = self.to_theirs(message) if translate else message
             revisions = {int(event["kv"]["mod_revision"]) for event in events.get("events", [])}
-            assert not (revisions & found.keys()) - self.revokes, f"a revision is split: {message}"
+            assert not revisions & found.keys(), f"a revision is split: {message}"
             for event in events.get("events", []):
                 found[int(event["kv"]["mod_revision"])].append(event)
         stream.close()
@@ -293,8 +304,8 @@ def run_seed(pair, seed, n_steps):
         )
 
 
-def main(etcd_url, gateway_url, first_seed, n_seeds, n_steps):
-    pair = Pair(etcd_url, gateway_url)
+def main(etcd_url, gateway_urls, first_seed, n_seeds, n_steps):
+    pair = Pair(etcd_url, gateway_urls)
     for seed in range(int(first_seed), int(first_seed) + int(n_seeds)):
         try:
             run_seed(pair, seed, int(n_steps))

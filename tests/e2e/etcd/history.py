@@ -1,6 +1,6 @@
 """Clients use a few keys at once through several gateways. Their history must be linearizable.
 
-    history.py SECONDS URL...
+    history.py SECONDS URL...      a URL that begins with grpc:// stands for gRPC
 
 Every answer names the revision at which its request took effect, and a watch lists all changes. So
 the checker need not search for an order: it verifies this one.
@@ -8,12 +8,14 @@ the checker need not search for an order: it verifies this one.
 1. Each answer is what a sequential store gives in the state at its revision.
 2. Each change was made by exactly one request. An undecided request made at most one.
 3. The order agrees with real time: a request that began after another one's answer comes later.
+4. A read at an old revision shows the state at that revision.
 
 The checker then gets damaged copies of the history, and has to reject each of them.
 """
 
 import bisect
 import collections
+import contextlib
 import copy
 import dataclasses
 import http.client
@@ -24,7 +26,8 @@ import sys
 import threading
 import time
 
-from client import Client, b64, prefix, revision, unb64
+from client import b64, prefix, revision, unb64
+from grpc_client import client_for
 
 RANGE = prefix("history/")
 KEYS = [b64(f"history/{i}") for i in range(4)]
@@ -36,7 +39,7 @@ FAILURES = (OSError, http.client.HTTPException, ValueError)
 @dataclasses.dataclass
 class Call:
     compares: dict  # key: value, or None for "absent"
-    success: list  # ("get" | "delete", key or None for all), or ("put", key, value)
+    success: list  # ("get" | "delete", key or None for all), or ("put" | "swap", key, value)
     failure: list
     began: float = 0
     ended: float = 0
@@ -50,7 +53,7 @@ class Call:
         for verb, key, *value in self.success if holds else self.failure:
             found = {k: v for k, v in state.items() if key in (None, k)}
             results.append({} if verb == "put" else found)
-            if verb == "put":
+            if value:
                 state[key] = changes[key] = value[0]
             elif verb == "delete":
                 changes |= dict.fromkeys(found)
@@ -60,8 +63,8 @@ class Call:
 
 def as_request(op):
     verb, key, *value = op
-    if verb == "put":
-        return "request_put", "kv/put", {"key": key, "value": value[0]}
+    if value:
+        return "request_put", "kv/put", {"key": key, "value": value[0], "prev_kv": verb == "swap"}
     keys = {"key": key} if key else RANGE
     if verb == "get":
         return "request_range", "kv/range", keys
@@ -75,6 +78,8 @@ def as_compare(key, value):
 
 
 def found_in(response):
+    if kv := response.get("prev_kv"):
+        return {kv["key"]: kv["value"]}
     return {kv["key"]: kv["value"] for kv in response.get("kvs", response.get("prev_kvs", []))}
 
 
@@ -109,6 +114,8 @@ def choose(chance, seen, value):
     return chance.choice(
         [
             Call({}, [("put", a, value)], []),
+            Call({}, [("swap", KEYS[0], value)], []),
+            Call({}, [("get", KEYS[0]), ("swap", KEYS[0], value), *everything], []),
             Call({}, [("get", a)], []),
             Call({}, everything, []),
             Call({}, [("get", a), ("get", b)], []),
@@ -120,9 +127,17 @@ def choose(chance, seen, value):
     )
 
 
-def work(number, urls, end, calls):
+def look_back(client, at, views):
+    with contextlib.suppress(*FAILURES):
+        status, answer = client.send("kv/range", RANGE | {"revision": at})
+        assert status in (200, 503) or "compacted" in answer["error"], answer
+        if status == 200:
+            views.append((at, found_in(answer)))
+
+
+def work(number, urls, end, calls, views):
     chance, seen = random.Random(number), {}
-    clients = [Client(url, timeout=30) for url in urls]
+    clients = [client_for(url, timeout=30) for url in urls]
     for i in itertools.count():
         if time.monotonic() > end:
             return
@@ -131,6 +146,8 @@ def work(number, urls, end, calls):
         perform(chance.choice(clients), call)
         for found in call.result[1] if call.revision else []:
             seen |= found
+        if i % 4 == 0 and (at := chance.choice(calls[-50:]).revision):
+            look_back(chance.choice(clients), at, views)
         time.sleep(chance.random() * (0.03 if call.revision else 0.2))
 
 
@@ -139,7 +156,7 @@ def follow(urls, first, log):
     for url in itertools.cycle(urls):
         try:
             begin = max(log, default=first) + 1
-            stream = Client(url, timeout=30).begin(
+            stream = client_for(url, timeout=30).begin(
                 "watch", {"create_request": RANGE | {"start_revision": begin}}
             )
             while message := stream.next():
@@ -157,11 +174,14 @@ def follow(urls, first, log):
         time.sleep(0.2)
 
 
-def check(calls, log):
+def check(calls, log, views=()):
     """What is wrong with the history, or None."""
     revisions, states = sorted(log), [{}]
     for at in revisions:
         states.append({k: v for k, v in (states[-1] | log[at]).items() if v is not None})
+    for at, view in views:
+        if view != states[bisect.bisect_right(revisions, at)]:
+            return f"that was not the state at revision {at}: {view}"
 
     placed, authors = [], {}
     for call in (call for call in calls if call.revision):
@@ -198,7 +218,7 @@ def check(calls, log):
 
 
 def damaged(calls, log):
-    """Histories with a stale read, a lost write, a doubled write and a wrong compare."""
+    """Histories with a stale read, a lost write, a doubled write, a wrong compare or past."""
     done = [call for call in calls if call.revision]
     read = next(call for call in done if call.success == [("get", None)] and not call.compares)
     put = next(c for c in done if [op[0] for op in c.success] == ["put"] and not c.compares)
@@ -209,12 +229,13 @@ def damaged(calls, log):
     liar = copy.copy(next(call for call in done if call.compares))
     liar.result = (not liar.result[0], liar.result[1])
     yield [*calls, liar], log
+    yield calls, log, [(put.revision, {})]
 
 
 def until_answered(urls, path, **body):
     for url in itertools.islice(itertools.cycle(urls), 300):
         try:
-            status, answer = Client(url).send(path, body)
+            status, answer = client_for(url).send(path, body)
             if status == 200:
                 return answer
         except FAILURES:
@@ -224,12 +245,14 @@ def until_answered(urls, path, **body):
 
 
 def main(seconds, *urls):
-    calls, log, errors = [], {}, []
+    calls, log, views, errors = [], {}, [], []
     threading.excepthook = lambda hook: errors.append(repr(hook.exc_value))
     first = revision(until_answered(urls, "kv/deleterange", **RANGE))
     end = time.monotonic() + float(seconds)
     follower = threading.Thread(target=follow, args=(urls, first, log), daemon=True)
-    workers = [threading.Thread(target=work, args=(i, urls, end, calls)) for i in range(CLIENTS)]
+    workers = [
+        threading.Thread(target=work, args=(i, urls, end, calls, views)) for i in range(CLIENTS)
+    ]
     for thread in [follower, *workers]:
         thread.start()
     for thread in workers:
@@ -238,13 +261,14 @@ def main(seconds, *urls):
     follower.join(120)
     if errors or follower.is_alive():
         sys.exit(f"a client has failed, or the watch has not come to {unb64(END)}: {errors}")
-    if wrong := check(calls, log):
+    if wrong := check(calls, log, views):
         sys.exit(wrong)
     for i, history in enumerate(damaged(calls, log)):
         if not check(*history):
             sys.exit(f"the checker accepts damaged history {i}")
     undecided = sum(not call.revision for call in calls)
-    print(json.dumps({"calls": len(calls), "undecided": undecided, "changes": len(log)}))
+    counts = {"calls": len(calls), "changes": len(log), "old_reads": len(views)}
+    print(json.dumps(counts | {"undecided": undecided}))
 
 
 if __name__ == "__main__":

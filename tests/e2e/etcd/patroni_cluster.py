@@ -7,6 +7,8 @@
     patroni_cluster.py DIR switchover
     patroni_cluster.py DIR failover           kills the primary; prints the ms until another one
     patroni_cluster.py DIR start NAME
+    patroni_cluster.py DIR pause              stops Patroni, and leaves PostgreSQL running
+    patroni_cluster.py DIR resume HOSTS       starts it again with these hosts
     patroni_cluster.py DIR observe            until `down`; notes in DIR/both two primaries at once
     patroni_cluster.py DIR down
     patroni_cluster.py DIR remove LEADER      after `down`: patronictl deletes the cluster's keys
@@ -167,6 +169,18 @@ class Cluster:
 
     def start(self, name):
         self.members[name].start()
+
+    def pause(self):
+        self.running()[0].control("pause", "--wait").check_returncode()
+        for member in self.running():
+            end(member.pid_file, signal.SIGTERM)
+
+    def resume(self, hosts):
+        for member in self.members.values():
+            config = json.loads(member.config.read_text())
+            member.config.write_text(json.dumps(config | {"etcd3": {"hosts": hosts}}))
+            member.start()
+        until("the end of the pause", lambda: member.control("resume", "--wait").returncode == 0)
 
     def settled_primary(self):
         """Each time it adds a row, and all running members have to show all rows."""

@@ -130,14 +130,14 @@ class Repeats(Case):
 
 class Objects(Case):
     def test_values_are_any_bytes(self):
-        for size in 0, 1, 2, 3, 32768:
-            value = base64.b64encode((b"\xff\x00\xfe" * 11000)[:size]).decode()
+        for size in 0, 1, 2, 3, 32768, 1572864:
+            value = base64.b64encode((b"\xff\x00\xfe" * size)[:size]).decode()
             self.one.post("objects/put", name=self.name, value_base64=value)
             stored = self.two.get("object", name=self.name)
             self.assertEqual(stored["value_base64" if size else "value"], value)
         self.one.post("objects/put", name=self.name, value="grün\n")
         self.assertEqual(command("object", "get", self.name), "grün\n")
-        self.refused(413, "TOO_LARGE", self.one.post, "objects/put", name="a", value="ü" * 16385)
+        self.refused(413, "TOO_LARGE", self.one.post, "objects/put", name="a", value="ü" * 786433)
 
     def test_a_change_is_all_or_nothing(self):
         a, b = f"{self.name}/a", f"{self.name}/b"

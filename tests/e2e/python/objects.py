@@ -27,7 +27,7 @@ class Objects(Case):
             found = self.objects.get(self.name)
             self.assertEqual((found.value, found.revision), (value, revision))
         self.assertEqual(found.changes, 5)
-        self.assert_fails("TOO_LARGE", self.objects.put, self.name, bytes(32769))
+        self.assert_fails("TOO_LARGE", self.objects.put, self.name, bytes(1572865))
         self.assert_fails("BAD_INPUT", self.objects.put, "a b", b"")
         self.assert_fails("BAD_INPUT", self.objects.put, self.name, b"", if_revision=-1)
         self.assertRaises(TypeError, self.objects.put, self.name, 7)
@@ -45,8 +45,10 @@ class Objects(Case):
         listed = self.objects.list(self.name)
         self.assertEqual({each.name: each.text for each in listed}, values)
         self.assertEqual({each.revision for each in listed}, {revision})
+        values = {f"{self.name}/{i:02}": str(i) for i in range(128)}
+        self.objects.change(put=values)
         self.assert_fails("TOO_LARGE", self.objects.change, put=values, delete=[self.name])
-        large = {f"{self.name}/{i}": bytes(32768) for i in range(2)}
+        large = {f"{self.name}/{i}": bytes(1 << 20) for i in range(2)}
         self.assert_fails("TOO_LARGE", self.objects.change, put=large)
 
     def test_a_list_of_several_pages_is_in_order_and_of_one_revision(self):

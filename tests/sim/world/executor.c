@@ -220,7 +220,7 @@ static void read_leases(const struct replica *replica, struct shown_lease ret_sh
 static void read_objects(const struct replica *replica, struct shown_object ret_shown[N_OBJECTS])
 {
     const struct authority *authority = replica_authority(replica);
-    UNCLEARED uint8_t value[OBJECT_VALUE_MAX];
+    static uint8_t value[OBJECT_VALUE_MAX];
     struct object_fact fact;
 
     memset(ret_shown, 0, N_OBJECTS * sizeof(*ret_shown));

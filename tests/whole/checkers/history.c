@@ -115,6 +115,19 @@ static void follow_edits(const struct record *record, struct span bytes)
     }
 }
 
+static void follow_removal(struct span names)
+{
+    char *text = copy_text(names), *rest = text;
+
+    while (rest != NULL) {
+        const char *name = strsep(&rest, " ");
+        if (present(OF_OBJECT, log_text(name)) == NULL)
+            violation("linearizable", "%s is deleted, but does not exist", name);
+        (void)add_change(OF_OBJECT, APM2_ITEM_DELETED, log_text(name), NULL);
+    }
+    free(text);
+}
+
 /* ---- leases ---- */
 
 static void follow_grant(const struct record *record, const struct payload_LeaseIssued *issued,
@@ -179,6 +192,10 @@ static void follow_record(const struct record *record, uint64_t time_ms)
         MUST(event_payload_decode(type, event.payload, &payload).verdict == PAYLOAD_OK);
         if (type == EVENT_ObjectsChanged)
             follow_edits(record, payload.ObjectsChanged.changes);
+        else if (type == EVENT_ObjectsTransacted)
+            follow_edits(record, payload.ObjectsTransacted.changes);
+        else if (type == EVENT_ObjectsRemoved)
+            follow_removal(payload.ObjectsRemoved.names);
         else if (type == EVENT_ObjectExpired)
             (void)add_change(OF_OBJECT, APM2_ITEM_EXPIRED, payload.ObjectExpired.name, NULL);
         else if (type == EVENT_LeaseIssued)

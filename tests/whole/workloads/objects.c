@@ -83,6 +83,26 @@ void step_write_objects(struct worker *worker)
     free((void *)changes->value);
 }
 
+/* Deletes up to 100 objects of the bursts, and puts a value that may need a bundle of its own. */
+static void write_large(struct worker *worker)
+{
+    const int size = run.has_small_limits ? 0 : (int)draw_scale(1000, 400000);
+    char *value = mem_printf("%-*s", size, unique_name().text);
+    const struct apm2_change put = {
+        .name = PLAIN_PREFIX "large", .value = value, .value_size = strlen(value)};
+    const struct apm2_range_delete range = {PLAIN_PREFIX "many/1", PLAIN_PREFIX "many/2", 100};
+    struct apm2_transaction transaction = {.size = sizeof(transaction),
+                                           .changes = &put,
+                                           .n_changes = 1,
+                                           .range_deletes = &range,
+                                           .n_range_deletes = 1};
+    uint64_t revision = 0;
+    const bool is_ok = send_change(worker, &transaction, &revision);
+
+    check_write(worker, value, is_ok, revision);
+    free(value);
+}
+
 /* Many calls at once from an event loop, so that the library merges them. */
 void step_write_burst(struct worker *worker)
 {
@@ -111,6 +131,8 @@ void step_write_burst(struct worker *worker)
         apm2_call_close(&call);
         free(value);
     }
+    if (run.rules >= RULES_TRANSACTIONS && n % 3 == 0)
+        write_large(worker);
     job_sleep(n * 100 * MS);
 }
 

@@ -163,7 +163,7 @@ class Requests:
         namespace: str | None = None,
         timeout: Duration | None = 30,
     ) -> Request[int]:
-        """Changes up to 16 objects if each name in `expect` has that revision; 0 means absent.
+        """Changes up to 128 objects if each name in `expect` has that revision; 0 means absent.
         Returns their new revision. Otherwise nothing changes, and it raises REVISION_MISMATCH.
 
         The objects of `put` end with `lease`. After UNDECIDED the change may still take effect;

@@ -147,7 +147,7 @@ RECORDS = {
     "event": (
         0x209,
         "type=str:64 schema=hash canonicalizer=str:32 version=uint wall_ms=uint counter=uint "
-        "payload=bin:65536",
+        "payload=bin:1835008",
     ),
     "body": (
         0x20A,

@@ -87,7 +87,7 @@ _CLAIMS: dict[str, dict[str, Check]] = {
         "outcome": tuple(CODES).__contains__,
     },
     "bundle": {"id": _HASH, "first_seq": _number(), "height": _number(), "outcomes": _are_outcomes},
-    "object": {"name": _word(512), "nonce": _word(128), "revision": _number()},
+    "object": {"name": _word(1792), "nonce": _word(128), "revision": _number()},
 }
 # What these claim may change, so they have a nonce, and each signer gives its time.
 OF_PRESENT = ("lease", "object")

@@ -4,8 +4,9 @@
 #include "services/gateway/etcd/etcd_json.h"
 #include "services/gateway/etcd/etcd_parse.h"
 #include "services/gateway/etcd/etcd_rows.h"
-#include "services/gateway/etcd/etcd_term.h"
+#include "common/pure/etcd/etcd_term.h"
 #include "tests/support/unit.h"
+#include "services/gateway/etcd/etcd_store.h"
 
 #define PREFIX "team/"
 
@@ -57,12 +58,13 @@ START_TEST(a_range_has_the_names_of_exactly_its_keys)
         const struct span end = sample_of(&seed, shapes[_i].n_common, shapes[_i].filler, &b);
         const struct span key = sample_of(&seed, shapes[_i].n_common, shapes[_i].filler, &c);
         uint8_t again[ETCD_NAME_MAX];
+        struct etcd_name room[2];
         struct etcd_range range;
         struct etcd_name name;
         if (!etcd_name_of_key(prefix, key, &name))
             continue;
         n_wrong += !span_eq(span_of(again, etcd_name_to_key(prefix, name.text, again)), key);
-        etcd_range_of(prefix, from, end, &range);
+        range = etcd_range_of(prefix, from, end, room);
         bool is_inside = etcd_value_cmp(key, from) >= 0 &&
                          (etcd_value_cmp(key, end) < 0 || span_eq(end, span_of("", 1)));
         n_wrong += etcd_range_has(&range, name.text) != is_inside;
@@ -81,6 +83,7 @@ END_TEST
 START_TEST(names_stay_readable_and_below_the_prefix)
 {
     uint8_t key[ETCD_NAME_MAX];
+    struct etcd_name room[2];
     struct etcd_range range;
     struct etcd_name name;
 
@@ -88,9 +91,9 @@ START_TEST(names_stay_readable_and_below_the_prefix)
     ck_assert_str_eq(name.text, PREFIX "/db/a!20b!21~7e");
     ck_assert(span_eq(span_of(key, etcd_name_to_key(PREFIX, PREFIX "!41~7E!", key)),
                       log_text("!41~7E!")));
-    etcd_range_of(PREFIX, span_of("", 1), span_of("", 1), &range);
+    range = etcd_range_of(PREFIX, span_of("", 1), span_of("", 1), room);
     ck_assert(!etcd_range_has(&range, "team0") && !etcd_range_has(&range, "team."));
-    etcd_range_of(PREFIX, log_text("db/"), log_text("db0"), &range);
+    range = etcd_range_of(PREFIX, log_text("db/"), log_text("db0"), room);
     name = etcd_range_stem(&range);
     ck_assert_str_eq(name.text, PREFIX "db/");
 }
@@ -121,7 +124,7 @@ static const struct apm2_object stored[] = {
 };
 
 struct run {
-    struct etcd_fields fields;
+    struct etcd_arena arena;
     struct etcd_read reads[ETCD_ITEMS_MAX + 1];
     struct etcd_plan plan;
     struct etcd_op *op;
@@ -130,7 +133,7 @@ struct run {
 
 static void serve(struct run *run, struct etcd_read *read, uint64_t revision)
 {
-    read->objects = etcd_fields_new(&run->fields, N_ELEMENTS(stored), sizeof(*read->objects));
+    read->objects = etcd_arena_new(&run->arena, N_ELEMENTS(stored), sizeof(*read->objects));
     read->is_done = true;
     read->revision = revision;
     for (size_t i = 0; i < N_ELEMENTS(stored); i++) {
@@ -138,14 +141,14 @@ static void serve(struct run *run, struct etcd_read *read, uint64_t revision)
             continue;
         read->count++;
         if (!read->only_counts && (read->limit == 0 || read->n < read->limit))
-            read->objects[read->n++] = stored[i];
+            read->objects[read->n++] = &stored[i];
     }
 }
 
 /* The first read is answered at revision 10, and each further one `drift` later. */
 static void run_txn(struct run *run, const char *request, uint64_t drift)
 {
-    struct etcd_parser parser = {&run->fields, PREFIX, 0};
+    struct etcd_parser parser = {&run->arena, PREFIX, 0};
     char *text = mem_strdup(request);
 
     for (char *at = strchr(text, '\''); at != NULL; at = strchr(at, '\''))
@@ -153,9 +156,10 @@ static void run_txn(struct run *run, const char *request, uint64_t drift)
     json_t *body = json_loads(text, 0, NULL);
     ck_assert_msg(body != NULL, "no JSON: %s", text);
     *run = (struct run){.verdict = ETCD_PLAN_REFUSE};
-    run->op = etcd_parse(&parser, ETCD_OP_TXN, body);
+    run->op =
+        etcd_parse(&parser, etcd_json_read(&run->arena, &etcd__txn_request__descriptor, body));
     run->plan = (struct etcd_plan){PREFIX, run->reads, .reads_max = parser.n_items + 1};
-    run->plan.error = run->fields.error;
+    run->plan.error = run->arena.error;
     while (run->op != NULL &&
            (run->verdict = etcd_plan_make(&run->plan, run->op)) == ETCD_PLAN_READ)
         for (size_t i = 0; i < run->plan.n_reads; i++)
@@ -228,7 +232,7 @@ START_TEST(a_request_reads_and_writes_what_it_must)
         ck_assert_uint_eq(run->plan.n_changes, row->n_changes);
     if (row->verdict == ETCD_PLAN_ANSWER)
         ck_assert_uint_eq(run->plan.revision, 10);
-    etcd_fields_release(&run->fields);
+    etcd_arena_release(&run->arena);
     free(run);
 }
 END_TEST
@@ -266,7 +270,7 @@ START_TEST(an_operation_sees_the_changes_before_it)
     buf_printf(&text, "%s%d", rows.has_more ? "more " : "", (int)rows.count);
     ck_assert_str_eq(buf_str(&text), selections[_i].rows);
     buf_release(&text);
-    etcd_fields_release(&run->fields);
+    etcd_arena_release(&run->arena);
     free(run);
     free(request);
 }
@@ -281,6 +285,56 @@ START_TEST(what_is_not_decided_is_no_refusal)
         const struct etcd_error_row *row = etcd_error_row(etcd_error_of_name(names[i]));
         ck_assert_msg(row->status == 503 && row->code == 14, "%s", names[i]);
     }
+}
+END_TEST
+
+/* ---- the store ---- */
+
+#define NAMES 40u
+#define REVISIONS 600u
+
+/* `written` has each name's last revision, or 0. */
+static bool store_shows(const struct etcd_store *store, uint64_t revision, const uint64_t *written)
+{
+    struct etcd_store_walk walk = etcd_store_walk(store, "", ETCD_NAMES_END, revision);
+
+    for (uint32_t i = 0; i < NAMES; i++) {
+        const struct apm2_object *object =
+            etcd_store_get(store, (const char[]){(char)('A' + i), 0}, revision);
+        if (object == NULL ? written[i] != 0
+                           : object != etcd_store_next(&walk) ||
+                                 memcmp(object->value, &written[i], sizeof(*written)) != 0)
+            return false;
+    }
+    return etcd_store_next(&walk) == NULL;
+}
+
+START_TEST(the_store_has_every_revision_from_its_floor_on)
+{
+    static uint64_t written[REVISIONS][NAMES];
+    struct etcd_store store = {.random = 1};
+    uint32_t seed = 1, n_live = 0;
+
+    for (uint64_t revision = 1; revision < REVISIONS; revision++) {
+        memcpy(written[revision], written[revision - 1], sizeof(written[0]));
+        for (uint32_t i = draw(&seed, NAMES); i < NAMES; i += 1 + draw(&seed, NAMES)) {
+            const struct apm2_object object = {(const char[]){(char)('A' + i), 0}, &revision,
+                                               sizeof(revision), .revision = revision};
+            written[revision][i] = draw(&seed, 3) == 0 ? 0 : revision;
+            etcd_store_apply(&store, &object, written[revision][i] == 0, 0);
+        }
+        if (draw(&seed, 5) != 0)
+            etcd_store_trim(&store);
+        uint64_t old = store.floor + draw(&seed, (uint32_t)(revision - store.floor) + 1);
+        ck_assert(store_shows(&store, store.floor, written[store.floor]) &&
+                  store_shows(&store, old, written[old]));
+    }
+    while (store.log_first < store.log_end)
+        etcd_store_trim(&store);
+    for (uint32_t i = 0; i < NAMES; i++)
+        n_live += written[REVISIONS - 1][i] != 0;
+    ck_assert(store.n_history_bytes == 0 && store.n_keys == n_live);
+    etcd_store_clear(&store);
 }
 END_TEST
 
@@ -329,6 +383,7 @@ UNIT_MAIN("etcd", NULL, NULL, {
     tcase_add_test(tc, a_lease_has_one_name);
     tcase_add_loop_test(tc, a_request_reads_and_writes_what_it_must, 0, N_ELEMENTS(plan_rows));
     tcase_add_loop_test(tc, an_operation_sees_the_changes_before_it, 0, N_ELEMENTS(selections));
+    tcase_add_test(tc, the_store_has_every_revision_from_its_floor_on);
     tcase_add_test(tc, what_is_not_decided_is_no_refusal);
     tcase_add_loop_test(tc, a_lease_lasts_a_whole_ttl_from_the_request, 0, 5);
     tcase_add_test(tc, a_wrong_clock_lengthens_a_lease_by_little);

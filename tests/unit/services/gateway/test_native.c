@@ -62,7 +62,7 @@ static const struct {
     {CHANGES(""), SHAPE_FITS, ""},
     {PUT("\"value_base64\": \"QQ==\""), SHAPE_FITS, ""},
     {"{}", SHAPE_MALFORMED, "changes: is missing"},
-    {"{\"changes\": null}", SHAPE_MALFORMED, "changes: must be an array of 0 to 16 items"},
+    {"{\"changes\": null}", SHAPE_MALFORMED, "changes: must be an array of 0 to 128 items"},
     {CHANGES("{}"), SHAPE_MALFORMED, "changes[0]: must not be empty"},
     {PUT("\"value\": \"a\\u0000b\""), SHAPE_MALFORMED,
      "changes[0].put.value: must not contain the character U+0000"},

@@ -265,24 +265,41 @@ static json_t *plain_schema(const struct event_field *field)
     return NULL;
 }
 
-static json_t *edit_schema(void)
+static json_t *edit_schema(bool is_small)
 {
-    static const struct event_field members[] = {
-        {.name = "name", .kind = EVENT_KIND_str, .min = 1, .max = OBJECT_NAME_MAX},
-        {.name = "value", .kind = EVENT_KIND_bytes, .max = OBJECT_VALUE_MAX},
+    const struct event_field members[] = {
+        {.name = "name",
+         .kind = EVENT_KIND_str,
+         .min = 1,
+         .max = is_small ? SMALL_NAME_MAX : OBJECT_NAME_MAX},
+        {.name = "value",
+         .kind = EVENT_KIND_bytes,
+         .max = is_small ? SMALL_VALUE_MAX : OBJECT_VALUE_MAX},
         {.name = "if_revision", .kind = EVENT_KIND_u64, .max = OBJECT_REVISION_MAX},
         {.name = "delete", .kind = EVENT_KIND_u64, .min = 1, .max = 1},
         {.name = "lease", .kind = EVENT_KIND_str, .min = 1, .max = EVENT_RESOURCE_MAX},
         {.name = "lease_id", .kind = EVENT_KIND_hash, .min = 32, .max = 32},
-        {.name = "to", .kind = EVENT_KIND_str, .min = 1, .max = OBJECT_BOUND_MAX},
-        {.name = "count", .kind = EVENT_KIND_u64, .max = OBJECT_RANGE_MAX},
+        {.name = "to",
+         .kind = EVENT_KIND_str,
+         .min = 1,
+         .max = is_small ? SMALL_BOUND_MAX : OBJECT_BOUND_MAX},
+        {.name = "count",
+         .kind = EVENT_KIND_u64,
+         .max = is_small ? SMALL_RANGE_MAX : OBJECT_RANGE_MAX},
     };
     json_t *properties = json_object();
 
     for (size_t i = 0; i < N_ELEMENTS(members); i++)
         json_object_set_new(properties, members[i].name, plain_schema(&members[i]));
-    return json_pack("{s:s, s:o, s:[s], s:b}", "type", "object", "properties", properties,
-                     "required", "name", "additionalProperties", 0);
+    if (!is_small)
+        json_object_update_new(
+            properties, json_pack("{s:{s:[sssss]}, s:{s:[ssss]}, s:o, s:o}", "compare", "enum",
+                                  "revision", "created", "changes", "value", "lease", "is", "enum",
+                                  "=", ">", "<", "!=", "number", plain_schema(&members[2]), "skip",
+                                  plain_schema(&(struct event_field){
+                                      .kind = EVENT_KIND_u64, .min = 1, .max = OBJECT_EDITS_MAX})));
+    return json_pack("{s:s, s:o, s:[s*], s:b}", "type", "object", "properties", properties,
+                     "required", is_small ? "name" : NULL, "additionalProperties", 0);
 }
 
 static json_t *field_schema(const struct event_field *field)
@@ -290,7 +307,8 @@ static json_t *field_schema(const struct event_field *field)
     if (field->kind != EVENT_KIND_edits)
         return plain_schema(field);
     return json_pack("{s:s, s:I, s:I, s:o}", "type", "array", "minItems", (json_int_t)field->min,
-                     "maxItems", (json_int_t)field->max, "items", edit_schema());
+                     "maxItems", (json_int_t)field->max, "items",
+                     edit_schema(field->max == SMALL_EDITS_MAX));
 }
 
 static json_t *type_schema(const struct event_info *info, const json_t *file)

@@ -48,7 +48,7 @@ START_TEST(a_bundle_that_fits_no_block_is_refused)
 {
     struct bundle_view bundle = bundle_with(EVENT_LeaseReleased, &release);
     struct bundle_limits limits = {BUNDLE_BYTES_MAX, BUNDLE_EVENTS_MAX, EVENT_BYTES_MAX,
-                                   bundle.cost};
+                                   bundle.cost, false};
 
     ck_assert_int_eq(bundle_check_limits(&bundle, &limits), BUNDLE_OK);
     limits.block_cost_max--;

@@ -58,13 +58,13 @@ START_TEST(a_revision_is_the_records_number_plus_one)
     ck_assert_int_eq(EDIT(world, 0, put_of("a", 0)), OUTCOME_APPLIED);
     ck_assert_uint_eq(revision_of(world, "a"), 1);
     ck_assert_uint_eq(world->executed.n_derived, 0);
-    ck_assert_int_eq(EDIT(world, 1, put_of("a", OBJECT_VALUE_MAX), put_of("b", 257)),
+    ck_assert_int_eq(EDIT(world, 1, put_of("a", SMALL_VALUE_MAX), put_of("b", 257)),
                      OUTCOME_APPLIED);
     ck_assert_uint_eq(world->executed.revisions[0], 2);
 
     const struct object_fact fact = object_of(world, text("a"));
     ck_assert(fact.revision == 2 && fact.created == 1 && fact.n_changes == 2);
-    ck_assert(span_eq(fact.value, value_of(0, OBJECT_VALUE_MAX)));
+    ck_assert(span_eq(fact.value, value_of(0, SMALL_VALUE_MAX)));
     ck_assert_int_eq(EDIT(world, 0, delete_of("a"), delete_of("never")), OUTCOME_APPLIED);
     ck_assert_int_eq(EDIT(world, 0, if_revision(put_of("a", 1), 0)), OUTCOME_APPLIED);
     ck_assert_uint_eq(object_of(world, text("a")).n_changes, 1);
@@ -263,7 +263,7 @@ START_TEST(objects_end_with_their_lease_a_thousand_in_a_block)
     ck_assert_uint_eq(authority_due_ms(world->authority), world->time_ms + 1);
     ck_assert(revision_of(world, "o999") == 0 && revision_of(world, "o1000") != 0);
 
-    ck_assert_uint_eq(world_apply(world)->n_derived, 3);
+    ck_assert_uint_eq(world_apply(world)->n_derived, 1 + 3); /* after an ObjectsSettled */
     ck_assert_uint_eq(authority_count(world->authority).objects, 1);
     ck_assert_uint_eq(authority_due_ms(world->authority), 0);
 }

@@ -103,9 +103,10 @@ static void follow_record(const struct stream_segment *segment, uint64_t positio
     static uint8_t bytes[STREAM_ITEM_BYTES_MAX];
     const struct stream_entry *entry = stream_entry_at(segment, STREAM_RECORDS, position);
     struct wire_stream_objects item = {.position = position};
-    size_t size = stream_entry_at(segment, STREAM_OBJECTS, position) == NULL
-                      ? 0
-                      : stream_objects_encode(segment, &(struct eras){.n = 1}, position, bytes);
+    size_t size =
+        stream_entry_at(segment, STREAM_OBJECTS, position) == NULL
+            ? 0
+            : stream_objects_encode(segment, &(struct eras){.n = 1}, position, false, bytes);
 
     ck_assert(size == 0 ||
               wire_decode_as(WIRE_stream_objects, span_of(bytes, size), &item) == WIRE_OK);
@@ -303,7 +304,7 @@ END_TEST
 START_TEST(large_values_push_out_only_the_past_of_objects)
 {
     struct world *world = world_new();
-    const struct object_edits edits = {1, {put_of("a", OBJECT_VALUE_MAX)}};
+    const struct object_edits edits = {1, {put_of("a", SMALL_VALUE_MAX)}};
 
     while (world->height < 10) {
         (void)world_bundle(world, 0);
@@ -314,7 +315,7 @@ START_TEST(large_values_push_out_only_the_past_of_objects)
     ck_assert(!authority_remembers_objects(
         world->authority, &(struct object_search){.space = text("kernel"), .height = 1}, 10));
     ck_assert(authority_remembers(world->authority, 1, 10));
-    ck_assert_uint_gt(ask(world, "{}", 6, 6 * 100 - 1).facts.size, OBJECT_VALUE_MAX);
+    ck_assert_uint_gt(ask(world, "{}", 6, 6 * 100 - 1).facts.size, SMALL_VALUE_MAX);
 }
 END_TEST
 

@@ -64,7 +64,7 @@ static void flood_with_values(const char *prefix)
         (void)world_bundle(world, BUSY);
         for (uint32_t i = 0; i < 50; i++) {
             (void)snprintf(name, sizeof(name), "%s%u", prefix, i);
-            add_edits(world, &(struct object_edits){1, {put_of(name, OBJECT_VALUE_MAX)}}, 0);
+            add_edits(world, &(struct object_edits){1, {put_of(name, SMALL_VALUE_MAX)}}, 0);
         }
         ck_assert_uint_eq(world_apply(world)->n_applied, 50);
     }
@@ -106,7 +106,7 @@ START_TEST(steps_do_not_copy_a_value_that_stays)
         ck_assert_int_eq(STEP(world, BUSY, "t.Beat", "t/1"), OUTCOME_APPLIED);
     ck_assert_int_eq(STEP(world, BUSY, "t.End", "t/1"), OUTCOME_APPLIED);
     put(BUSY, "other",
-        value_of(0, OBJECT_VALUE_MAX)); /* it would take the cells if they were free */
+        value_of(0, SMALL_VALUE_MAX)); /* it would take the cells if they were free */
     assert_only_value("t/", "t0", canonical(data));
 }
 END_TEST

@@ -15,6 +15,11 @@
 /* A bound that sorts behind all names. */
 #define ETCD_NAMES_END "\x7f"
 
+/* A valid name that is no key's. */
+#define ETCD_NO_NAME "~"
+/* After the prefix: the object that holds the compacted revision. It sorts before all keys. */
+#define ETCD_COMPACTED_NAME "!!compacted"
+
 struct etcd_name {
     char text[ETCD_NAME_MAX + 1];
 };
@@ -33,13 +38,14 @@ enum etcd_range_kind {
 
 struct etcd_range {
     enum etcd_range_kind kind;
-    struct etcd_name from, to;
+    const char *from, *to;
 };
 
 /* As etcd reads `key` and `range_end`: an empty end selects the key alone, and a single 0 byte all
- * keys from it on. Bounds of any length select exactly the right names. */
-void etcd_range_of(const char *prefix, struct span key, struct span end,
-                   struct etcd_range *ret_range);
+ * keys from it on. Bounds of any length select exactly the right names. The range borrows from
+ * `room`. */
+struct etcd_range etcd_range_of(const char *prefix, struct span key, struct span end,
+                                struct etcd_name room[2]);
 bool etcd_range_has(const struct etcd_range *range, const char *name);
 bool etcd_range_eq(const struct etcd_range *a, const struct etcd_range *b);
 /* A text with which all names of an ETCD_RANGE_MANY begin. */

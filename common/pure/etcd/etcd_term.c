@@ -1,4 +1,4 @@
-#include "services/gateway/etcd/etcd_term.h"
+#include "common/pure/etcd/etcd_term.h"
 
 #include <inttypes.h>
 #include <stdio.h>

@@ -1,4 +1,4 @@
-#include "services/gateway/etcd/etcd_name.h"
+#include "common/pure/etcd/etcd_name.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -104,47 +104,46 @@ static void bound_of(const char *prefix, struct span key, struct etcd_name *boun
         step_over(bound);
 }
 
-void etcd_range_of(const char *prefix, struct span key, struct span end,
-                   struct etcd_range *ret_range)
+struct etcd_range etcd_range_of(const char *prefix, struct span key, struct span end,
+                                struct etcd_name room[2])
 {
-    ret_range->to.text[0] = 0;
-    if (end.size == 0) {
-        ret_range->kind = spell(prefix, key, &ret_range->from) ? ETCD_RANGE_ONE : ETCD_RANGE_EMPTY;
-        return;
-    }
-    bound_of(prefix, key, &ret_range->from);
+    if (end.size == 0)
+        return (struct etcd_range){spell(prefix, key, &room[0]) ? ETCD_RANGE_ONE : ETCD_RANGE_EMPTY,
+                                   room[0].text, ""};
+    bound_of(prefix, key, &room[0]);
     if (end.size == 1 && end.data[0] == 0) {
-        (void)spell(prefix, span_of(NULL, 0), &ret_range->to);
-        step_over(&ret_range->to);
+        (void)spell(prefix, span_of(NULL, 0), &room[1]);
+        step_over(&room[1]);
     } else {
-        bound_of(prefix, end, &ret_range->to);
+        bound_of(prefix, end, &room[1]);
     }
-    ret_range->kind =
-        strcmp(ret_range->from.text, ret_range->to.text) < 0 ? ETCD_RANGE_MANY : ETCD_RANGE_EMPTY;
+    return (struct etcd_range){strcmp(room[0].text, room[1].text) < 0 ? ETCD_RANGE_MANY
+                                                                      : ETCD_RANGE_EMPTY,
+                               room[0].text, room[1].text};
 }
 
 bool etcd_range_has(const struct etcd_range *range, const char *name)
 {
     if (range->kind == ETCD_RANGE_MANY)
-        return strcmp(name, range->from.text) >= 0 && strcmp(name, range->to.text) < 0;
-    return range->kind == ETCD_RANGE_ONE && strcmp(name, range->from.text) == 0;
+        return strcmp(name, range->from) >= 0 && strcmp(name, range->to) < 0;
+    return range->kind == ETCD_RANGE_ONE && strcmp(name, range->from) == 0;
 }
 
 bool etcd_range_eq(const struct etcd_range *a, const struct etcd_range *b)
 {
-    return a->kind == b->kind &&
-           (a->kind == ETCD_RANGE_EMPTY ||
-            (strcmp(a->from.text, b->from.text) == 0 && strcmp(a->to.text, b->to.text) == 0));
+    return a->kind == b->kind && (a->kind == ETCD_RANGE_EMPTY ||
+                                  (strcmp(a->from, b->from) == 0 && strcmp(a->to, b->to) == 0));
 }
 
 struct etcd_name etcd_range_stem(const struct etcd_range *range)
 {
-    struct etcd_name stem = range->from;
+    struct etcd_name stem;
 
+    (void)snprintf(stem.text, sizeof(stem.text), "%s", range->from);
     for (size_t size = strlen(stem.text); size > 0; stem.text[--size] = 0) {
         struct etcd_name behind = stem;
         step_over(&behind);
-        if (strcmp(range->to.text, behind.text) <= 0)
+        if (strcmp(range->to, behind.text) <= 0)
             break;
     }
     return stem;

@@ -1,0 +1,29 @@
+/*
+ * import_source - the etcd that is imported, read through its JSON API.
+ */
+#ifndef APM2_IMPORT_SOURCE_H
+#define APM2_IMPORT_SOURCE_H
+
+#include <jansson.h>
+#include <openssl/ssl.h>
+
+#include "services/cli/line/say.h"
+
+/* Zeroed, it is closed. */
+struct import_source {
+    char *host, *port;
+    SSL_CTX *tls; /* NULL: plain */
+    char *token;  /* NULL: no user has signed in */
+};
+
+/* With the options --etcd-*, and ETCDCTL_USER. Close it in any case. */
+WARN_UNUSED enum apm_err import_source_open(const struct invocation *invocation, const char *url,
+                                            struct import_source *source,
+                                            struct command_error *ret_error);
+void import_source_close(struct import_source *source);
+
+/* Posts to /v3/PATH, and consumes the request. NULL: it has failed. */
+json_t *import_source_call(const struct import_source *source, const char *path, json_t *request,
+                           struct command_error *ret_error);
+
+#endif

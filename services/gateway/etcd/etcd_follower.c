@@ -1,0 +1,132 @@
+#include "services/gateway/etcd/etcd_follower.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+
+#include "common/platform/os/clock.h"
+#include "services/libapm2/apm2_command.h"
+
+#define PUMP_CHANGES_MAX 512u
+#define PUMP_BYTES_MAX (256u * 1024u)
+
+bool etcd_follower_start(struct etcd_follower *follower, uint64_t revision,
+                         struct apm2_error_detail *ret_why)
+{
+    const struct etcd_range *range = follower->range;
+    struct etcd_name stem;
+    char from[24];
+    struct apm2_watch_options options = {
+        .size = sizeof(options), .from = from, .lag_max_ms = APM2_FOREVER};
+
+    if (range == NULL) {
+        options.prefix = caller_prefix(follower->caller);
+    } else if (range->kind == ETCD_RANGE_MANY) {
+        stem = etcd_range_stem(range);
+        options.prefix = stem.text;
+    } else {
+        options.resource = range->kind == ETCD_RANGE_ONE ? range->from : ETCD_NO_NAME;
+    }
+    (void)snprintf(from, sizeof(from), "%" PRIu64, revision + 1);
+    follower->revision = follower->store.floor = revision;
+    follower->open_until = follower->reached = 0;
+    follower->store.random = apm2_nonce();
+    if (!apm2_watch_objects(caller_session(follower->caller), &options, &follower->watch, ret_why))
+        return false;
+    apm2_watch_make_bare(follower->watch);
+    return true;
+}
+
+void etcd_follower_stop(struct etcd_follower *follower)
+{
+    pending_cancel(&follower->news);
+    pending_cancel(&follower->reach);
+    apm2_watch_close(&follower->watch);
+    etcd_store_clear(&follower->store);
+}
+
+void etcd_follower_move(struct etcd_follower *to, struct etcd_follower *from)
+{
+    etcd_follower_stop(to);
+    pending_cancel(&from->news);
+    pending_cancel(&from->reach);
+    *to = *from;
+    *from = (struct etcd_follower){.watch = NULL};
+}
+
+static void take(struct etcd_follower *follower, const struct apm2_item *item, uint64_t now_ms)
+{
+    if (item->object == NULL || item->revision <= follower->revision)
+        return;
+    if (follower->range == NULL || etcd_range_has(follower->range, item->object->name))
+        etcd_store_apply(&follower->store, item->object, item->kind != APM2_ITEM_PUT, now_ms);
+    bool is_whole = item->n_following == 0 && item->complete_at == item->revision;
+    follower->revision = item->revision - !is_whole;
+    follower->open_until = is_whole ? 0 : item->complete_at;
+}
+
+bool etcd_follower_has(struct etcd_follower *follower, uint64_t revision)
+{
+    if (follower->revision < revision && apm2_watch_revision(follower->watch) >= revision)
+        follower->revision = revision;
+    return follower->revision >= revision;
+}
+
+static void on_news(void *state, struct apm2_call *call)
+{
+    const struct etcd_follower *follower = state;
+
+    (void)call;
+    follower->wake(follower->state);
+}
+
+static void on_reached(void *state, struct apm2_call *call)
+{
+    struct etcd_follower *follower = state;
+
+    if (apm2_call_result(call, NULL))
+        follower->reached = follower->asked;
+    follower->wake(follower->state);
+}
+
+void etcd_follower_hurry(struct etcd_follower *follower, uint64_t revision)
+{
+    struct apm2_call *call;
+
+    if (follower->reach.call != NULL || revision <= follower->reached ||
+        !apm2_call_watch_reach(follower->watch, revision, 0, &call, NULL))
+        return;
+    follower->asked = revision;
+    pending_start(&follower->reach, call, on_reached, follower);
+}
+
+static enum etcd_pump await_news(struct etcd_follower *follower, struct apm2_error_detail *ret_why)
+{
+    struct apm2_call *call;
+
+    if (follower->reached > follower->revision)
+        follower->revision = follower->reached;
+    if (!etcd_follower_has(follower, follower->open_until))
+        etcd_follower_hurry(follower, follower->open_until);
+    if (follower->news.call != NULL)
+        return ETCD_PUMP_DRAINED;
+    if (!apm2_call_watch(follower->watch, &call, ret_why))
+        return ETCD_PUMP_FAILED;
+    pending_start(&follower->news, call, on_news, follower);
+    return ETCD_PUMP_DRAINED;
+}
+
+enum etcd_pump etcd_follower_pump(struct etcd_follower *follower, struct apm2_error_detail *ret_why)
+{
+    size_t bytes_max = follower->store.n_bytes + (size_t)PUMP_BYTES_MAX;
+    uint64_t now_ms = clock_mono_ms();
+    const struct apm2_item *item;
+
+    for (uint32_t n = 0; n < PUMP_CHANGES_MAX && follower->store.n_bytes < bytes_max; n++) {
+        if (!apm2_watch_next(follower->watch, 0, &item, ret_why))
+            return ETCD_PUMP_FAILED;
+        if (item == NULL)
+            return await_news(follower, ret_why);
+        take(follower, item, now_ms);
+    }
+    return ETCD_PUMP_MORE;
+}

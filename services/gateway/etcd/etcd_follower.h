@@ -1,0 +1,53 @@
+/*
+ * etcd_follower - a store that one confirmed watch keeps up to date.
+ *
+ * A revision may come in several parts, between which the watch can pause. `revision` therefore
+ * only takes values that lie between two whole revisions.
+ */
+#ifndef APM2_ETCD_FOLLOWER_H
+#define APM2_ETCD_FOLLOWER_H
+
+#include "services/gateway/server/pending.h"
+#include "common/pure/etcd/etcd_name.h"
+#include "services/gateway/etcd/etcd_store.h"
+
+/* Zeroed, it is idle. Set the first four members before the start. */
+struct etcd_follower {
+    struct caller *caller;
+    const struct etcd_range *range; /* NULL: all below the caller's prefix */
+    void (*wake)(void *state);      /* it should be pumped */
+    void *state;
+
+    struct etcd_store store;
+    uint64_t revision; /* the store has all changes up to it, and perhaps some later ones */
+
+    struct apm2_watch *watch;
+    uint64_t open_until;     /* see complete_at of struct apm2_item; 0: no revision is open */
+    uint64_t asked, reached; /* by `reach` */
+    struct pending news, reach;
+};
+
+/* Follows the changes after this revision. */
+bool etcd_follower_start(struct etcd_follower *follower, uint64_t revision,
+                         struct apm2_error_detail *ret_why);
+/* Stops `to`, and leaves `from` idle. Pump `to` afterwards. */
+void etcd_follower_move(struct etcd_follower *to, struct etcd_follower *from);
+/* Also clears the store. */
+void etcd_follower_stop(struct etcd_follower *follower);
+
+enum etcd_pump {
+    ETCD_PUMP_DRAINED, /* `wake` will run when there is more */
+    ETCD_PUMP_MORE,
+    ETCD_PUMP_FAILED
+};
+
+/* Moves a bounded number of changes into the store. */
+enum etcd_pump etcd_follower_pump(struct etcd_follower *follower,
+                                  struct apm2_error_detail *ret_why);
+
+/* For a revision between two whole ones, such as that of a list or the one before a write. */
+bool etcd_follower_has(struct etcd_follower *follower, uint64_t revision);
+/* Asks the validators at once for such a revision, unless a question is under way. */
+void etcd_follower_hurry(struct etcd_follower *follower, uint64_t revision);
+
+#endif

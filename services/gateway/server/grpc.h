@@ -1,0 +1,60 @@
+/*
+ * grpc - one call: an HTTP/2 stream as an exchange, with gRPC's framing, status and timeout.
+ *
+ * It passes the same admission as a request of HTTP/1. http2.c tells it what arrives.
+ */
+#ifndef APM2_GRPC_H
+#define APM2_GRPC_H
+
+#include <nghttp2/nghttp2.h>
+
+#include "services/libapm2/base/list.h"
+#include "services/gateway/server/exchange.h"
+#include "services/gateway/server/pending.h"
+
+#define GRPC_MESSAGE_BYTES_MAX (2u * 1024u * 1024u)
+#define GRPC_HEADER_BYTES_MAX (16u * 1024u)
+
+/* The headers that are kept. */
+enum grpc_header {
+    GRPC_PATH,
+    GRPC_AUTHORITY,
+    GRPC_CONTENT_TYPE,
+    GRPC_TIMEOUT,
+    GRPC_AUTHORIZATION,
+    GRPC_TOKEN,
+    GRPC_HAS_LEADER,
+    GRPC_HEADERS
+};
+
+struct grpc_call {
+    struct list_link link; /* in its connection */
+    struct exchange *exchange;
+    nghttp2_session *session;
+    int32_t id;
+    char *headers[GRPC_HEADERS];
+    size_t n_header_bytes;
+    size_t n_read;         /* of the exchange's body */
+    bool has_ended;        /* the client has sent all */
+    struct timer deadline; /* of grpc-timeout */
+    struct timer stall;    /* while the client has to send or to read */
+    unsigned code;
+    char *message; /* percent-encoded */
+};
+
+struct connection;
+
+struct grpc_call *grpc_call_new(struct connection *connection, nghttp2_session *session,
+                                int32_t id);
+void grpc_call_free(struct grpc_call *call);
+/* False: the headers are too long. */
+bool grpc_call_on_header(struct grpc_call *call, struct span name, struct span value);
+void grpc_call_on_head(struct grpc_call *call);
+void grpc_call_on_data(struct grpc_call *call, struct span part);
+void grpc_call_on_end(struct grpc_call *call);
+
+/* As exchange_header: metadata has the names under which etcd's JSON API takes it. */
+const char *grpc_call_header(const struct grpc_call *call, const char *name);
+void grpc_call_send_head(struct grpc_call *call);
+
+#endif

@@ -1,0 +1,41 @@
+#!/usr/bin/env bash
+# A running Patroni cluster moves from etcd to the gateways, and keeps its primary. The import keeps
+# values, leases and the order of creation, and raises our revisions only with T0's approval.
+. "$(dirname "$0")/lib.sh"
+. "$E2E_HERE/expect.sh"
+. "$E2E_HERE/etcd.sh"
+
+all='{"key": "AA==", "range_end": "AA==", "sort_target": "CREATE", "sort_order": "ASCEND"}'
+url=$(gateway_url n1)
+gateways_up
+etcd_start
+answers 200 true "$ETCD_URL" lease/grant '{"ID": -5, "TTL": 3000}'
+answers 200 true "$ETCD_URL" kv/put '{"key": "/wAh", "lease": -5}'
+head -c 1400000 /dev/urandom | base64 -w 0 | jq -R '{key: "Yg==", value: .}' >"$WORK/large"
+answers 200 true "$ETCD_URL" kv/put "@$WORK/large"
+must curl -sf -d '{"key": "YQ=="}' "$ETCD_URL/v3/kv/put?[1-300]"
+patroni_up "${ETCD_URL#http://}"
+primary=$said
+patroni_do pause
+answers 200 true "$ETCD_URL" kv/range "$all"
+theirs=$(jq -r .header.revision "$WORK/answer")
+jq '.kvs[] | [.key, .value, .lease]' "$WORK/answer" >"$WORK/theirs"
+
+expect 0 apm2 etcd import dev "$ETCD_URL" --dry-run --json
+shows '.keys >= 8 and .leases >= 4 and .raises_revisions'
+! apm2 etcd import dev "$ETCD_URL" --yes 2>"$WORK/said" || fail "revisions rose without T0"
+says approve-with
+answers 200 '.kvs == null' "$url" kv/range "$all"
+expect 0 apm2 etcd import dev "$ETCD_URL" --yes --approve-with "$DIR"/t0/t0-{1,2,3}.pem
+answers 200 "all(.kvs[]; .create_revision | tonumber > $theirs)" "$url" kv/range "$all"
+jq '.kvs[] | [.key, .value, .lease]' "$WORK/answer" | must cmp - "$WORK/theirs"
+answers 200 '.result.TTL == "3000"' "$url" lease/keepalive '{"ID": -5}'
+! apm2 etcd import dev "$ETCD_URL" --yes 2>"$WORK/said" || fail "a second import was accepted"
+says empty
+
+patroni_do resume "$E2E_NET.1:2379"
+patroni_do settle
+[[ $said == "$primary" ]] || fail "the primary has changed from $primary to $said"
+patroni_do switchover
+patroni_down
+pass
