@@ -23,6 +23,24 @@ by(.system) | map_values(
     row("  p50, ms"; "p50_ms"),
     row("peak with 1,000 watches, MB"; "peak_mb") + goal("at most 64"; .ours.peak_mb; . <= 64),
     row("  before them"; "before_mb"),
+    row("gRPC: puts a second, 64 writers"; "writers_per_s")
+        + goal("ratio 0.8 or more"; ratio("writers_per_s"); . >= 0.8),
+    row("  CPU of a put, us"; "writers_cpu_us"),
+    row("  CPU of a keep-alive, us"; "keep_alive_cpu_us")
+        + goal("at most our put's"; .ours; .keep_alive_cpu_us <= .writers_cpu_us),
+    row("  gets a second, 64 readers"; "readers_per_s")
+        + goal("ratio 1 or more"; ratio("readers_per_s"); . >= 1),
+    row("  a list of 100,000 keys, ms"; "list_ms")
+        + goal("ratio 1 or less"; ratio("list_ms"); . <= 1),
+    row("  puts a second, 50 on one key"; "one_key_per_s"),
+    row("    CPU of each, us"; "one_key_cpu_us")
+        + goal("ratio 3 or less"; ratio("one_key_cpu_us"); . <= 3),
+    row("  1,000 waiters join a Mutex, ms"; "mutex_ms"),
+    row("    revisions that takes"; "mutex_revisions")
+        + goal("no retry"; .ours.mutex_revisions; . <= 1000),
+    row("  a lone keep-alive, ms"; "large_alone_ms"),
+    row("    beside 8 writers of 1 MiB"; "large_ms"),
+    row("    the slowest"; "large_max_ms"),
     row("Patroni's failover (ttl 30), s"; "failover_s")
         + goal("ratio 1.1 or less"; ratio("failover_s"); . <= 1.1)
     | join("\t")

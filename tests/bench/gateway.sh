@@ -41,6 +41,40 @@ http_measure() {
     record "$1" "$2" "$result"
 }
 
+# grpc_measure LOAD: on both systems. The figures' names begin with that of the load.
+grpc_measure() {
+    local system before result
+    for system in ours etcd; do
+        is_wanted "$system" grpc || continue
+        before=$("${system}_ticks")
+        result=$("$dir/etcd-go" -seconds "$seconds" "$1" "${host_of[$system]}:2379")
+        record "$system" grpc "$(jq --arg load "$1" \
+            --argjson us $((($("${system}_ticks") - before) * 1000000 / ticks_per_s)) \
+            '.cpu_us = $us / (.calls // 1) | with_entries(.key |= "\($load)_\(.)")' <<<"$result")"
+    done
+}
+
+grpc_loads() {
+    local load run limit
+    is_wanted ours grpc || is_wanted etcd grpc || return 0
+    go build -C "$root/tests/e2e/etcd/go" -buildvcs=false -o "$dir/etcd-go" || {
+        say "bench: no rows for gRPC: they need go in PATH (https://go.dev/dl)"
+        return 0
+    }
+    for limit in objects_max object_cells_max; do
+        ! is_wanted ours grpc || "$build/services/cli/apm2" --cluster "$dir/c" governance \
+            set-parameter "$limit=1048576" --yes --approve-with "$dir"/c/t0/t0-{1,2,3}.pem >&2
+    done
+    for ((run = 1; run <= runs; run++)); do
+        for load in writers readers one_key keep_alive; do
+            grpc_measure "$load"
+        done
+    done
+    for load in mutex list large; do
+        grpc_measure "$load"
+    done
+}
+
 gateway_measure() {
     local system phase run
     for system in ours etcd; do
@@ -57,6 +91,7 @@ gateway_measure() {
         http_measure ours busy "$seconds"
         http_measure etcd busy "$seconds"
     done
+    grpc_loads
     patroni_failovers
 }
 
