@@ -85,7 +85,7 @@ from client import Client, revision
 client = Client(sys.argv[1])
 assert client.watch(key="YQ==", start_revision=sys.argv[2]).next()["events"]
 
-live = client.watch(key="Yg==", prev_kv=True)
+live = Client("$(gateway_url n1)").watch(key="Yg==", prev_kv=True)
 puts = [revision(client.call("kv/put", key="Yg==", value=value)) for value in ("MQ==", "Mg==")]
 assert live.next()["events"][0]["prev_kv"]["value"] == "b2xk"
 first, second = (client.watch(key="Yg==", prev_kv=True, start_revision=put).next() for put in puts)
