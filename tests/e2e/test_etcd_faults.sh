@@ -83,7 +83,8 @@ import sys
 sys.path.insert(0, "$E2E_HERE/etcd")
 from client import Client, revision
 client = Client(sys.argv[1])
-assert client.watch(key="YQ==", start_revision=sys.argv[2]).next()["events"]
+oldest = client.watch(key="YQ==", start_revision=sys.argv[2]).next()
+assert oldest.get("events"), oldest
 
 live = Client("$(gateway_url n1)").watch(key="Yg==", prev_kv=True)
 puts = [revision(client.call("kv/put", key="Yg==", value=value)) for value in ("MQ==", "Mg==")]

@@ -379,6 +379,7 @@ void http2_turn(struct list *due)
          due->first != NULL && clock_mono_us() < until_us;) {
         struct http2 *http2 = OWNER_OF(due->first, struct http2, in_due);
         list_remove(&http2->in_due);
+        MUST(due->first != &http2->in_due);
         if (http2->connection->rank == RANK_CUT || !serve(http2))
             close_connection(http2);
     }
