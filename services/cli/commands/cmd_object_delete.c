@@ -49,7 +49,8 @@ static size_t delete_at_once(struct object_writer *writer, const struct apm2_obj
     if (object_writer_change(writer, transaction, error) == APM_OK)
         return objects->n;
     if (writer->code == OUTCOME_UNKNOWN_TYPE || writer->code == OUTCOME_NO_RIGHT ||
-        writer->has_conflict || error->err == APM_ERR_BAD_INPUT) {
+        writer->code == OUTCOME_OBJECT_TYPED || writer->has_conflict ||
+        error->err == APM_ERR_BAD_INPUT) {
         *error = (struct command_error){0};
         writer->has_conflict = false;
     }
