@@ -44,7 +44,7 @@ jq '.states.lost = {}' order.json >more.json
 expect 0 "+ states.lost: {}" more.json --against order.json
 expect 1 "states.lost: is missing" order.json --against more.json
 jq '.steps["shop.Paid"].payload = {"oneOf": []}' order.json >bad.json
-expect 64 "bad.json: steps.shop.Paid.payload.oneOf: is not a supported keyword" bad.json
+expect 64 "bad.json: steps.shop.Paid.payload.oneOf: must be a list of at least one" bad.json
 expect 64 "bad.json: " order.json --against bad.json
 jq '.steps["shop.Placed"].payload.required = ["cnets"]' order.json >typo.json
 expect 0 '"cnets" is required but not among' typo.json
