@@ -5,6 +5,7 @@
 . "$(dirname "$0")/approvals.sh"
 
 has() { grep -qF -- "$1" "$WORK/out" || fail "\"$1\" is not in: $(<"$WORK/out")"; }
+# shellcheck disable=SC2317 # called by name
 python() {
     APM2_CLUSTER=$DIR PYTHONPATH=$E2E_HERE/../../services/libapm2/python \
         LD_LIBRARY_PATH=${APM2_BIN%/cli/apm2}/libapm2 python3 -B "$@"

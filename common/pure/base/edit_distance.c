@@ -1,5 +1,6 @@
 #include "common/pure/base/edit_distance.h"
 
+#include <stdbool.h>
 #include <string.h>
 
 #define WORD_BYTES_MAX 64u

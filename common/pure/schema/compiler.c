@@ -101,9 +101,11 @@ bool compiler_integer(struct compiler *compiler, struct span value, uint64_t max
 bool compiler_extend(struct compiler *compiler)
 {
     compiler->definition->is_extended = true;
-    return compiler->scratch != NULL ||
-           COMPILER_FAIL(compiler, KEYWORD,
-                         "is beyond the basic language, and needs version 4 of the rules");
+    if (compiler->scratch != NULL)
+        return true;
+    (void)COMPILER_FAIL(compiler, KEYWORD,
+                        "is beyond the basic language, and needs version 4 of the rules");
+    return false;
 }
 
 bool compiler_count_entries(struct compiler *compiler, uint32_t n)

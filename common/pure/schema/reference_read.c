@@ -67,7 +67,7 @@ static struct shared_schema *find_shared(const struct compiler *compiler, struct
         return NULL;
     const struct span name = span_of(text.data + strlen(lead), text.size - strlen(lead));
     for (size_t i = 0; i < name.size; i++)
-        if (memchr("/~%\0", name.data[i], 4) != NULL)
+        if (name.data[i] == '/' || name.data[i] == '~' || name.data[i] == '%' || name.data[i] == 0)
             return NULL;
     for (uint32_t low = 0, high = compiler->n_shared; low < high;) {
         const uint32_t middle = (low + high) / 2;

@@ -50,7 +50,7 @@ static uint16_t refuse(struct parser *parser, const char *flaw)
 static bool is_at(const struct parser *parser, size_t ahead, const char *characters)
 {
     return parser->rest.size > ahead && parser->rest.data[ahead] != 0 &&
-           memchr(characters, parser->rest.data[ahead], strlen(characters)) != NULL;
+           memchr(characters, parser->rest.data[ahead], strlen(characters) + 1) != NULL;
 }
 
 static bool accept(struct parser *parser, const char *text)
@@ -174,7 +174,7 @@ static uint32_t read_escape(struct parser *parser, struct symbols *set)
     if (!is_at(parser, 0, DIGITS LETTERS))
         return take(parser);
     const char c = (char)take(parser), lower = text_lower(c);
-    const char *control = memchr(controls, c, strlen(controls));
+    const char *control = memchr(controls, c, strlen(controls) + 1);
     if (lower == 'd' || lower == 'w')
         return add_ranges(parser, set, lower == 'd' ? digits : word, c != lower);
     if (lower == 's')

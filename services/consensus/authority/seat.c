@@ -49,8 +49,10 @@ uint32_t seats_held(const struct authority *authority, const struct type_version
     uint32_t held = 0;
 
     for (uint32_t i = 0, n = definition_approvers(version->definition).n_keys; i < n; i++) {
-        const struct approver_seat *seat = (bits >> i & 1) != 0 ? seat_in_force(version, i) : NULL;
-        if (seat != NULL && seat->since <= revision &&
+        if ((bits >> i & 1) == 0)
+            continue;
+        const struct approver_seat *seat = seat_in_force(version, i);
+        if (seat->since <= revision &&
             is_held(authority, version->type->space, seat, key_of(version, i)))
             held |= 1u << i;
     }

@@ -34,9 +34,10 @@ static struct world *world_of_team(uint64_t rules)
     struct world *world = world_of_validators(4);
     const union event_payload lead = {
         .CapabilityGranted = {
-            text("lead"),
-            actor_key(6),
-            {.n = 3, .items = {text("adjudication/*"), text("capability/*"), text("key/*")}}}};
+            .capability_id = text("lead"),
+            .subject = actor_key(6),
+            .rights = {.n = 3,
+                       .items = {text("adjudication/*"), text("capability/*"), text("key/*")}}}};
 
     world->rules = rules;
     for (unsigned int actor = 2; actor <= 5; actor++)
