@@ -26,7 +26,11 @@ GRANT SELECT ON block_v1 TO apm2_byzantine_monitor;
 GRANT SELECT, UPDATE ON fence TO apm2_anti_entropy;
 GRANT SELECT ON chain TO apm2_anti_entropy;
 GRANT SELECT, INSERT, UPDATE, DELETE ON feed TO apm2_anti_entropy;
-GRANT SELECT, INSERT, DELETE ON feed_record, feed_head TO apm2_anti_entropy;
+GRANT SELECT, INSERT, UPDATE, DELETE
+    ON feed_record, feed_head, feed_state, feed_note, feed_conflict, feed_fork TO apm2_anti_entropy;
+GRANT SELECT, INSERT, DELETE ON feed_import TO apm2_anti_entropy, apm2_consensus;
+GRANT SELECT ON feed_v1, record_v1, feed_manifest_v1, feed_entry_v1, feed_head_v1
+    TO apm2_consensus, apm2_read;
 GRANT SELECT ON feed_v1, record_v1 TO apm2_anti_entropy, apm2_read;
 GRANT SELECT ON block_v1, segment_v1, bundle_v1, status_v1
     TO apm2_consensus, apm2_anti_entropy, apm2_read;

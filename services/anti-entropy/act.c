@@ -56,6 +56,7 @@ static void write_records(struct anti_entropy *entropy, const struct exchange_ac
 
     batch->first_seq = action->write.first_seq;
     batch->n = action->write.n;
+    batch->kind = batch->first_seq <= action->feed->mend_until ? BATCH_MEND : BATCH_RECORDS;
     MUST(buf_append_span(&batch->records, action->write.records));
     memcpy(batch->head, action->write.head.data, action->write.head.size);
     batch->head_size = action->write.head.size;
@@ -95,9 +96,15 @@ static bool read_records(struct anti_entropy *entropy, const struct exchange_act
 
 /* ---- reports ---- */
 
-static void report_fork(struct anti_entropy *entropy, const struct feed *feed)
+void anti_entropy_report_fork(struct anti_entropy *entropy, struct feed *feed,
+                              struct span other_head)
 {
-    store_mark_fork(entropy->store, feed);
+    keeper_link_amend(entropy, BATCH_FORK, feed);
+    keeper_link_feed(entropy, feed);
+    server_tell(entropy->link.server, &(struct note){.kind = NOTE_FORK,
+                                                     .id = feed->id,
+                                                     .bytes = span_of(feed->head, feed->head_size),
+                                                     .other = other_head});
     anti_entropy_add_conflicts(entropy, LABEL_manual_fork, 1);
     LOG_WARN("feed_forked", F_STR("author", feed->author), F_STR("namespace", feed->space),
              F_U64("incarnation", feed->incarnation), F_U64("size", feed->durable.fork_at));
@@ -149,7 +156,7 @@ static void act(struct anti_entropy *entropy, const struct exchange_action *acti
                                    action->accuse.what);
         break;
     case EXCHANGE_DO_FORK:
-        report_fork(entropy, action->feed);
+        anti_entropy_report_fork(entropy, action->feed, action->other_head);
         break;
     case EXCHANGE_DO_SEAL:
         report_sealed(action->feed, action->others_have);
@@ -210,6 +217,7 @@ void exchange_written(struct anti_entropy *entropy, const struct batch *batch)
     input.written.edge = &batch->edge;
     input.written.head = batch_head(batch);
     exchange_take(entropy, &input);
+    keeper_link_feed(entropy, batch->feed);
 }
 
 void on_digest(struct anti_entropy *entropy, uint32_t from, const struct wire_digest *message)

@@ -114,7 +114,7 @@ void anti_entropy_count_conflicts(struct anti_entropy *entropy, const struct bat
 static bool is_ahead(const struct anti_entropy *entropy, const struct feed *feed, uint64_t now_ms)
 {
     return feed->moving == NULL && feed_hlc_ms(feed->edge.hlc_max) > now_ms + OWN_AHEAD_MAX_MS &&
-           feeds_of(&entropy->exchange.feeds, feed_name_of(feed).author) < FEEDS_RENEWED_MAX;
+           feeds_of(&entropy->exchange.feeds, feed_name_of(feed).author) < FEEDS_RECLOCKED_MAX;
 }
 
 struct feed *anti_entropy_own_feed(struct anti_entropy *entropy, struct span space)
@@ -140,12 +140,22 @@ struct feed *anti_entropy_own_feed(struct anti_entropy *entropy, struct span spa
     return feed;
 }
 
+uint64_t anti_entropy_share_used(const struct anti_entropy *entropy, uint32_t validator,
+                                 enum feed_share share)
+{
+    const struct span author = log_text(anti_entropy_name_of(entropy, validator));
+    const uint64_t history = feeds_share_used(&entropy->exchange.feeds, author, share);
+    const uint64_t state = feeds_load_of(&entropy->exchange.feeds, author).state_bytes;
+    const uint64_t of_others = feeds_share_used(&entropy->exchange.feeds, author, SHARE_EVIDENCE) +
+                               feeds_share_used(&entropy->exchange.feeds, author, SHARE_GOVERNANCE);
+
+    return share == SHARE_TELEMETRY && state > history + of_others ? state - of_others : history;
+}
+
 bool anti_entropy_is_share_full(const struct anti_entropy *entropy, uint32_t validator,
                                 enum feed_share share)
 {
-    const struct span author = log_text(anti_entropy_name_of(entropy, validator));
-
-    return feeds_share_used(&entropy->exchange.feeds, author, share) + OBSERVATION_BYTES_MAX >
+    return anti_entropy_share_used(entropy, validator, share) + OBSERVATION_BYTES_MAX >
            feed_share_bytes(share, conf_bytes(entropy->env->conf, SETTING_author_share));
 }
 
@@ -169,14 +179,21 @@ static void watch_database(struct anti_entropy *entropy)
 
 static void watch_shares(struct anti_entropy *entropy, uint64_t now_ms)
 {
+    const uint64_t max = conf_bytes(entropy->env->conf, SETTING_author_share);
     uint32_t n_full = 0;
+    double fullest = 0;
 
     if (now_ms < entropy->shares_ms + SHARES_PERIOD_MS)
         return;
     entropy->shares_ms = now_ms;
     for (uint32_t i = 0; i < entropy->members.members.n; i++)
-        for (enum feed_share share = 0; share < SHARE_END; share++)
+        for (enum feed_share share = 0; share < SHARE_END; share++) {
+            const double fill = (double)anti_entropy_share_used(entropy, i, share) /
+                                (double)feed_share_bytes(share, max);
+            fullest = fill > fullest ? fill : fullest;
             n_full += anti_entropy_is_share_full(entropy, i, share);
+        }
+    metric_set(entropy->env->metrics, METRIC_share_fill, fullest);
     metric_set(entropy->env->metrics, METRIC_shares_full, n_full);
 }
 
@@ -199,6 +216,7 @@ void anti_entropy_turn(void *state, uint64_t now_ms)
     ledger_diff_turn(entropy, now_ms);
     ledger_copy_turn(entropy, now_ms);
     feed_audit_turn(entropy, now_ms);
+    keeper_link_turn(entropy, now_ms);
     watch_shares(entropy, now_ms);
 }
 
@@ -243,6 +261,8 @@ void anti_entropy_stop(void *state)
         loop_remove_socket(entropy->env->loop, bus_socket(entropy->bus));
     block_fetcher_stop(entropy);
     registry_relay_stop(entropy);
+    keeper_link_stop(entropy);
+    relayed_release(&entropy->relayed);
     store_destroy(&entropy->store);
     bus_destroy(&entropy->bus);
     zap_destroy(&entropy->zap);

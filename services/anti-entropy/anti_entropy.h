@@ -2,7 +2,7 @@
  * anti_entropy - one node's anti-entropy: its feeds, the exchange with the other nodes, the
  * local socket, and catching up for its consensus.
  *
- * Private to services/anti-entropy. One thread runs all of it.
+ * Private to services/anti-entropy. One thread runs all of it but keeper/ and serve/.
  * The way of a peer's record: bus → wire_decode → core → act.c → store → core.
  * The way of a local one: local_api.c → observation_writer.c → store → core → peers.
  * core/ decides about observations; each other file touches the state of others only through these
@@ -25,6 +25,8 @@
 #include "services/anti-entropy/range.h"
 #include "services/anti-entropy/registry_relay.h"
 #include "services/anti-entropy/store.h"
+#include "services/anti-entropy/keeper_link.h"
+#include "services/anti-entropy/relayed.h"
 
 /* Questions about the ledger that one peer may have under way. */
 #define SERVE_LEDGER_MAX 2u
@@ -59,6 +61,8 @@ struct anti_entropy {
     struct ledger_copy copy;
     struct registry_relay relay;
     struct feed_audit audit;
+    struct keeper_link link;
+    struct relayed relayed;
     uint64_t shares_ms; /* when the full shares were last counted */
     struct anti_entropy_counts {
         uint64_t records_in, records_out;
@@ -105,6 +109,9 @@ void anti_entropy_recall_conflicts(struct anti_entropy *entropy);
 
 /* The feed that this node writes in a namespace, made if it has none. NULL: too many. */
 struct feed *anti_entropy_own_feed(struct anti_entropy *entropy, struct span space);
+/* Its history, or for telemetry its entries in the state if those take more. */
+uint64_t anti_entropy_share_used(const struct anti_entropy *entropy, uint32_t validator,
+                                 enum feed_share share);
 /* Is this share of a validator too full for an observation of the largest size? */
 bool anti_entropy_is_share_full(const struct anti_entropy *entropy, uint32_t validator,
                                 enum feed_share share);
@@ -129,5 +136,9 @@ enum feed_held anti_entropy_held(void *entropy, const struct wire_feed_record *r
 void anti_entropy_mark_held(struct anti_entropy *entropy, struct batch *batch);
 /* The batch is durable. */
 void exchange_written(struct anti_entropy *entropy, const struct batch *batch);
+
+/* The feed has just been marked as forked, because of this head. */
+void anti_entropy_report_fork(struct anti_entropy *entropy, struct feed *feed,
+                              struct span other_head);
 
 #endif

@@ -9,7 +9,19 @@ struct batch *batch_new(struct feed *feed)
     batch->feed = feed;
     batch->edge = feed->edge;
     batch->first_seq = feed->edge.tree.n + 1;
-    buf_init(&batch->records, 2u * CHUNK_BYTES_MAX);
+    buf_init(&batch->records, CHUNK_ROOM_BYTES);
+    return batch;
+}
+
+struct batch *batch_of_change(enum batch_kind kind, struct feed *feed)
+{
+    struct batch *batch = feed != NULL ? batch_new(feed) : mem_new(1, sizeof(*batch));
+
+    batch->kind = kind;
+    if (feed != NULL) {
+        memcpy(batch->head, feed->head, feed->head_size);
+        batch->head_size = feed->head_size;
+    }
     return batch;
 }
 

@@ -12,8 +12,20 @@
 #include "common/platform/os/buf.h"
 #include "services/anti-entropy/core/feeds.h"
 
+enum batch_kind {
+    BATCH_RECORDS,
+    BATCH_MEND, /* records of which damaged copies may be stored */
+    /* Changes without records, which take effect in the same order. */
+    BATCH_FORK,
+    BATCH_RESET, /* the feed ends at `edge`, and is not forked */
+    BATCH_RETIRE,
+    BATCH_GAP,     /* without a feed: every cursor so far has missed records */
+    BATCH_BARRIER, /* without a feed: only `done` is called */
+};
+
 struct batch {
-    struct feed *feed; /* borrowed; feeds live as long as the service */
+    enum batch_kind kind;
+    struct feed *feed; /* borrowed; a feed stays until its BATCH_RETIRE is done */
     uint64_t first_seq;
     uint32_t n;
     struct feed_edge edge; /* the feed's, with these records */
@@ -32,6 +44,7 @@ struct batch {
 };
 
 struct batch *batch_new(struct feed *feed);
+struct batch *batch_of_change(enum batch_kind kind, struct feed *feed);
 void batch_destroy(struct batch **batch);
 
 struct span batch_head(const struct batch *batch);

@@ -6,6 +6,7 @@
 static void next_feed(struct feed_audit *audit)
 {
     audit->at++;
+    audit->head_size = 0;
     feed_edge_init(&audit->edge);
 }
 
@@ -36,9 +37,14 @@ static void on_reread(void *context, enum apm_err err, const struct store_chunk 
 
     audit->is_reading = false;
     audit->due_ms = clock_mono_ms() + FEED_AUDIT_PAUSE_MS;
-    if (err == APM_ERR_DB_UNREACHABLE || (err == APM_OK && is_whole(audit, chunk)))
+    if (err == APM_ERR_DB_UNREACHABLE || audit->is_stale || audit->edge.tree.n < feed->floor.tree.n)
         return;
-    note_damage(audit, feed, audit->edge.tree.n);
+    if (err == APM_OK && is_whole(audit, chunk)) {
+        memcpy(audit->head, chunk->head.data, chunk->head.size);
+        audit->head_size = chunk->head.size;
+    } else {
+        note_damage(audit, feed, audit->edge.tree.n);
+    }
 }
 
 static void heal(struct anti_entropy *entropy, uint64_t now_ms)
@@ -46,10 +52,16 @@ static void heal(struct anti_entropy *entropy, uint64_t now_ms)
     struct feed_audit *audit = &entropy->audit;
 
     audit->due_ms = now_ms + EXCHANGE_PERIOD_MIN_MS;
-    if (!exchange_may_forget(&entropy->exchange, audit->damaged, audit->found_ms) ||
-        !store_forget(entropy->store, audit->damaged))
+    if (!exchange_may_forget(&entropy->exchange, audit->damaged, audit->found_ms)) {
+        exchange_take(entropy, &(struct exchange_input){.kind = EXCHANGE_HURRY});
         return;
-    exchange_forget(&entropy->exchange, audit->damaged);
+    }
+    if (audit->damaged->is_damaged || audit->head_size == 0)
+        exchange_forget(&entropy->exchange, audit->damaged);
+    else
+        exchange_refetch(&entropy->exchange, audit->damaged, &audit->edge,
+                         span_of(audit->head, audit->head_size));
+    keeper_link_feed(entropy, audit->damaged);
     if (audit->damaged == &entropy->exchange.feeds.slots[audit->at])
         next_feed(audit);
     audit->damaged = NULL;
@@ -61,9 +73,17 @@ static void read_on(struct anti_entropy *entropy, uint64_t now_ms)
     const struct feeds *feeds = &entropy->exchange.feeds;
     const struct store_chunk_reader reader = {entropy, on_reread, anti_entropy_held};
 
-    while (audit->at < feeds->n && audit->edge.tree.n >= feeds->slots[audit->at].durable.size)
-        next_feed(audit);
-    if (audit->at >= feeds->n) {
+    for (; audit->at < FEEDS_MAX; next_feed(audit)) {
+        const struct feed *feed = &feeds->slots[audit->at];
+        if (audit->is_stale || audit->edge.tree.n < feed->floor.tree.n) {
+            audit->edge = feed->floor;
+            audit->head_size = 0;
+            audit->is_stale = false;
+        }
+        if (audit->edge.tree.n < feed->durable.size && !feed->is_frozen)
+            break;
+    }
+    if (audit->at == FEEDS_MAX) {
         audit->at = 0;
         audit->due_ms = now_ms + FEED_AUDIT_PERIOD_MS;
         return;
@@ -102,4 +122,11 @@ uint64_t feed_audit_deadline_ms(const struct anti_entropy *entropy)
     bool is_waiting = entropy->audit.is_reading || !store_is_up(entropy->store);
 
     return is_waiting ? CLOCK_NEVER : entropy->audit.due_ms;
+}
+
+void feed_audit_leave(struct feed_audit *audit, const struct feed *feed)
+{
+    audit->is_stale = true;
+    if (audit->damaged == feed)
+        audit->damaged = NULL;
 }

@@ -4,8 +4,8 @@
  * A database can lose or change rows: a disk does, and people do. Nobody would notice, as nodes
  * compare heads only. So each chunk is read and hashed as if a peer had sent it: from the start on,
  * and again every FEED_AUDIT_PERIOD_MS. The columns beside a record, by which readers find it, are
- * compared with the record. A damaged feed is deleted only after a peer has shown that it has
- * everything that is here.
+ * compared with the record. A feed is fetched again from its first damaged chunk on, once a peer
+ * has shown that it has everything that is here. Only rows that differ are written.
  */
 #ifndef APM2_FEED_AUDIT_H
 #define APM2_FEED_AUDIT_H
@@ -20,8 +20,11 @@ struct anti_entropy;
 struct feed;
 
 struct feed_audit {
-    uint32_t at;           /* the feed being read, in order of their arrival */
-    struct feed_edge edge; /* of what was read of it */
+    uint32_t at;                       /* the feed being read, among the slots */
+    struct feed_edge edge;             /* of what was read of it */
+    uint8_t head[FEED_HEAD_BYTES_MAX]; /* that covers the edge */
+    size_t head_size;                  /* 0: none is known */
+    bool is_stale;                     /* the feed was set back during the read */
     bool is_reading;
     uint64_t due_ms;
     struct feed *damaged; /* waits until it may be fetched anew; NULL: none */
@@ -31,5 +34,8 @@ struct feed_audit {
 
 void feed_audit_turn(struct anti_entropy *entropy, uint64_t now_ms);
 uint64_t feed_audit_deadline_ms(const struct anti_entropy *entropy);
+
+/* An anchor has changed the feed, so what is known of it no longer holds. */
+void feed_audit_leave(struct feed_audit *audit, const struct feed *feed);
 
 #endif

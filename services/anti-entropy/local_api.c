@@ -5,6 +5,8 @@
 #include "common/platform/os/log.h"
 #include "common/platform/os/mem.h"
 #include "common/pure/base/must.h"
+#include <inttypes.h>
+#include <stdio.h>
 
 #define PAGE_BYTES_MAX (1u * MIB)
 
@@ -16,6 +18,8 @@ struct page {
     uint64_t arrived; /* when it was asked for: nothing durable by then stands behind its end */
     uint64_t next;
     uint32_t n;
+    struct store_filter filter; /* its texts are in `names` */
+    char names[3][OBSERVATION_ID_BYTES_MAX + 1];
     struct span items[PAGE_RECORDS_MAX]; /* owned */
 };
 
@@ -70,7 +74,11 @@ static void on_listed(void *context, enum apm_err err, uint32_t n)
     /* Nothing matched up to here, so the next request need not look at it again. */
     if (is_end && page->next < page->arrived)
         page->next = page->arrived;
-    send_page(page, err, err == APM_OK ? "" : "the database connection was lost: try again",
+    char dropped[24] = "";
+    if (store_dropped(page->entropy->store) > 0 &&
+        feed_share_of(page->filter.space) == SHARE_TELEMETRY)
+        (void)snprintf(dropped, sizeof(dropped), "%" PRIu64, store_dropped(page->entropy->store));
+    send_page(page, err, err == APM_OK ? dropped : "the database connection was lost: try again",
               is_end);
     page_destroy(page);
 }
@@ -108,20 +116,49 @@ static void finish_start(struct page *page, enum apm_err err)
     page_destroy(page);
 }
 
+static struct span keep_name(char *out, struct span name)
+{
+    if (name.size > 0)
+        memcpy(out, name.data, name.size);
+    return span_of(out, name.size);
+}
+
+static void pass_over(void *context, const struct store_record *row)
+{
+    (void)context, (void)row;
+}
+
+static void on_cursor_found(void *context, enum apm_err err, uint32_t n)
+{
+    struct page *page = context;
+    const struct store_reader reader = {page, on_record, on_listed};
+
+    if (err != APM_OK || n > 0) {
+        finish_start(
+            page, err != APM_OK ? err : store_list(page->entropy->store, &page->filter, &reader));
+        return;
+    }
+    send_page(page, APM_ERR_HISTORY_CUT,
+              "this cursor is another node's, or from before this node's database was restored: "
+              "list again without it",
+              false);
+    page_destroy(page);
+}
+
 static void list(struct anti_entropy *entropy, const struct asker *asker,
                  const struct wire_observe_list *list)
 {
     struct page *page = page_new(entropy, asker);
-    const struct store_filter filter = {
+    page->filter = (struct store_filter){
         .after = list->after,
         .limit =
             list->limit == 0 || list->limit > PAGE_RECORDS_MAX ? PAGE_RECORDS_MAX : list->limit,
         .max_bytes = PAGE_BYTES_MAX,
-        .space = list->space,
-        .kind = list->kind,
-        .key = list->key,
+        .space = keep_name(page->names[0], list->space),
+        .kind = keep_name(page->names[1], list->kind),
+        .key = keep_name(page->names[2], list->key),
     };
-    const struct store_reader reader = {page, on_record, on_listed};
+    const struct store_reader reader = {page, pass_over, on_cursor_found};
 
     page->next = list->after;
     /* The monitor asks every second, and mostly nothing has arrived. */
@@ -130,8 +167,12 @@ static void list(struct anti_entropy *entropy, const struct asker *asker,
         on_listed(page, APM_OK, 0);
         return;
     }
-    finish_start(page, list->after > INT64_MAX ? APM_ERR_BAD_INPUT
-                                               : store_list(entropy->store, &filter, &reader));
+    if (store_knows_cursor(entropy->store, list->after))
+        on_cursor_found(page, APM_OK, 1);
+    else
+        finish_start(page, list->after > INT64_MAX
+                               ? APM_ERR_BAD_INPUT
+                               : store_find_arrival(entropy->store, list->after, &reader));
 }
 
 static void get(struct anti_entropy *entropy, const struct asker *asker,
@@ -163,6 +204,8 @@ void door_client(void *state, struct span from, struct span frame)
     } else if (message.id == WIRE_observe_get) {
         asker.request = message.observe_get.request;
         get(entropy, &asker, &message.observe_get);
+    } else if (message.id == WIRE_observe_relay) {
+        relayed_take(entropy, &asker, frame);
     } else {
         LOG_WARN("admin_unexpected_message", F_STR("message", wire_name(message.id)));
     }

@@ -8,7 +8,9 @@
 #include "common/platform/os/mem.h"
 #include "common/pure/base/must.h"
 #include "common/pure/fold/fold.h"
-#include "common/pure/governance/notice.h"
+
+/* A record's author, numbers and hashes. */
+#define RECORD_FIELDS_BYTES_MAX 192u
 
 void observation_writer_init(struct observation_writer *writer)
 {
@@ -33,6 +35,10 @@ static void reply(struct anti_entropy *entropy, const struct asker *asker, enum 
     struct wire_observe_put_reply message = *what;
     uint8_t out[1024];
 
+    if (asker->is_relayed) {
+        relayed_settle(entropy, asker->request, err, what);
+        return;
+    }
     message.request = asker->request;
     message.error = log_text(apm_err_name(err));
     size_t size = wire_encode(WIRE_observe_put_reply, &message, out, sizeof(out));
@@ -57,6 +63,19 @@ static struct span keep(struct put *put, struct span bytes)
         memcpy(at, bytes.data, bytes.size);
     put->size += bytes.size;
     return span_of(at, bytes.size);
+}
+
+/* As if it came alone, so peers never charge more for it. */
+static uint64_t room_of(const struct wire_observe_put *what)
+{
+    return feed_room(what->space.size + what->kind.size + what->key.size + what->payload.size +
+                         RECORD_FIELDS_BYTES_MAX,
+                     1);
+}
+
+static void unreserve(struct observation_writer *writer, const struct put *put)
+{
+    writer->reserved[feed_share_of(put->what.space)] -= room_of(&put->what);
 }
 
 static struct put *put_new(const struct asker *asker, const struct wire_observe_put *what)
@@ -145,6 +164,7 @@ static void on_looked(void *context, enum apm_err err, uint32_t n)
         (*link)->is_looking = false; /* the store does not have it: it is written like any other */
     } else if (link != NULL) {
         struct put *put = dequeue(writer, link);
+        unreserve(writer, put);
         if (err == APM_OK)
             reply(look->entropy, &put->asker, APM_OK,
                   &(struct wire_observe_put_reply){.feed = look->feed, .seq = look->seq});
@@ -193,90 +213,15 @@ static bool is_under_way(const struct anti_entropy *entropy, const struct wire_o
 
 /* ---- taking ---- */
 
-static const char *fault_of(const struct wire_observe_put *put)
-{
-    if (!feed_text_is_valid(put->space, ID_BYTES_MAX, false))
-        return "namespace: letters, digits and . _ - : / only, at most 64";
-    if (!feed_text_is_valid(put->kind, ID_BYTES_MAX, false))
-        return "kind: letters, digits and . _ - : / only, at most 64";
-    if (!feed_text_is_valid(put->key, OBSERVATION_KEY_BYTES_MAX, true))
-        return "key: letters, digits and . _ - : / only, at most 128";
-    if (!fold_takes(put->kind, put->payload))
-        return "payload: a counter takes whole numbers from 0 on, up to 9223372036854775807";
-    if (feed_share_of(put->space) == SHARE_GOVERNANCE &&
-        !span_eq(put->kind, log_text(NOTICE_PROPOSED)) &&
-        !span_eq(put->kind, log_text(NOTICE_WITHDRAWN)))
-        return "namespace: " FEEDS_GOVERNANCE " is reserved for proposals and approvals";
-    return put->payload.size == 0 ? "payload: is empty" : NULL;
-}
-
-static bool is_namespace(const struct anti_entropy *entropy, struct span space)
-{
-    return feed_share_of(space) != SHARE_TELEMETRY || ledger_find(entropy->ledgers, space) != NULL;
-}
-
-static bool has_left(const struct anti_entropy *entropy)
-{
-    const struct membership *members = &entropy->members.members;
-
-    for (uint32_t i = 0; entropy->self >= members->n && i < members->ever.n; i++)
-        if (key_eq(&members->ever.list[i].key, &entropy->feed_key.public_key))
-            return true;
-    return false;
-}
-
-/* The other nodes would not fetch what is beyond the share. The monitor writes evidence with
- * `once`, which `apm2 observe put` never sets: other writers get half of that share. */
-static bool fits_share(const struct anti_entropy *entropy, const struct wire_observe_put *what)
-{
-    const enum feed_share share = feed_share_of(what->space);
-    const struct span self = log_text(anti_entropy_name_of(entropy, entropy->self));
-    uint64_t max = feed_share_bytes(share, conf_bytes(entropy->env->conf, SETTING_author_share));
-
-    if (share == SHARE_EVIDENCE && what->once == 0)
-        max /= 2;
-    return feeds_share_used(&entropy->exchange.feeds, self, share) +
-               entropy->writer.loads[share].bytes + what->payload.size <=
-           max;
-}
-
-static void refuse_full(struct anti_entropy *entropy, const struct asker *asker,
-                        enum feed_share share)
-{
-    char detail[128];
-
-    (void)snprintf(detail, sizeof(detail),
-                   "this node's share for %s is full: raise author_share on every node",
-                   share == SHARE_GOVERNANCE ? "governance" : "observations");
-    refuse(entropy, asker, APM_ERR_REJECTED, detail);
-}
-
 void observation_writer_take(struct anti_entropy *entropy, const struct asker *asker,
                              const struct wire_observe_put *what)
 {
     struct observation_writer *writer = &entropy->writer;
-    const char *fault = fault_of(what);
+    struct error_detail detail;
+    const enum apm_err err = observation_check(entropy, asker, what, room_of(what), &detail);
 
-    if (fault != NULL) {
-        refuse(entropy, asker, APM_ERR_BAD_INPUT, fault);
-        return;
-    }
-    if (!is_namespace(entropy, what->space)) {
-        refuse(entropy, asker, APM_ERR_NOT_FOUND,
-               "this node knows no such namespace: see apm2 namespace list");
-        return;
-    }
-    if (has_left(entropy)) {
-        refuse(entropy, asker, APM_ERR_REJECTED,
-               "this node is no validator any more, so nobody would get it: ask another node");
-        return;
-    }
-    if (!store_is_up(entropy->store)) {
-        refuse(entropy, asker, APM_ERR_DB_UNREACHABLE, "this node's database does not answer");
-        return;
-    }
-    if (!fits_share(entropy, what)) {
-        refuse_full(entropy, asker, feed_share_of(what->space));
+    if (err != APM_OK) {
+        refuse(entropy, asker, err, detail.text);
         return;
     }
     const struct observation_load *load = &writer->loads[feed_share_of(what->space)];
@@ -291,6 +236,7 @@ void observation_writer_take(struct anti_entropy *entropy, const struct asker *a
                         : "too many observations are waiting to be written");
         return;
     }
+    writer->reserved[feed_share_of(what->space)] += room_of(what);
     enqueue(writer, put);
 }
 
@@ -313,6 +259,12 @@ static struct wire_feed_record draft(const struct feed_name *name, const struct 
 static bool is_replacing(const struct put *put)
 {
     return put->what.key.size > 0 && fold_rule_of(put->what.kind) == FOLD_LWW;
+}
+
+static bool has_rival(const struct put *put)
+{
+    return is_replacing(put) ||
+           (put->what.key.size > 0 && fold_rule_of(put->what.kind) == FOLD_ONCE);
 }
 
 /* The newest one before it in its batch that is about the same object. */
@@ -454,16 +406,30 @@ static void finish(struct anti_entropy *entropy, struct batch *batch,
         give_back(entropy, batch);
         return;
     }
-    for (struct put *put = batch->puts; put != NULL; put = put->next) {
+    for (struct put **link = &batch->puts; *link != NULL;) {
+        struct put *put = *link;
         const struct put *before = is_replacing(put) ? predecessor(batch, put) : NULL;
-        struct store_winner replaced = {{{0}}, 0};
-        if (is_replacing(put)) {
-            MUST(winners != NULL); /* one for each */
-            replaced = *winners++;
-        }
+        const struct store_winner none = {.place = 0};
+        MUST(winners != NULL || !has_rival(put)); /* one for each */
+        struct store_winner rival = has_rival(put) ? *winners++ : none;
         if (before != NULL)
-            replaced = (struct store_winner){before->id, before->place};
-        add_record(entropy, batch, put, &replaced);
+            rival = (struct store_winner){.id = before->id, .place = before->place};
+        unreserve(&entropy->writer, put);
+        /* With a slow clock, a second value of once: would pass for the first. */
+        if (!is_replacing(put) && rival.place != 0 && rival.place >= stamp(entropy, batch) &&
+            rival.content != mark_of(put->what.payload)) {
+            *link = put->next;
+            refuse(entropy, &put->asker, APM_ERR_ALREADY_SET,
+                   "another value was set first, and stays; this node's clock is behind its stamp");
+            free(put);
+            continue;
+        }
+        add_record(entropy, batch, put, is_replacing(put) ? &rival : &none);
+        link = &put->next;
+    }
+    if (batch->n == 0) {
+        give_back(entropy, batch);
+        return;
     }
     anti_entropy_mark_held(entropy, batch);
     sign_head(entropy, batch);
@@ -492,21 +458,18 @@ static void look(struct anti_entropy *entropy, struct batch *batch)
 {
     const struct store_winner_reader reader = {batch, on_winners};
     const struct feed_name name = feed_name_of(batch->feed);
-    uint64_t marks[CHUNK_RECORDS_MAX];
+    UNCLEARED struct wire_feed_record records[CHUNK_RECORDS_MAX];
     uint32_t n = 0;
 
-    for (const struct put *put = batch->puts; put != NULL; put = put->next) {
-        const struct wire_feed_record record = draft(&name, put);
-        const struct hash object = fold_object_of(&record);
-        if (is_replacing(put))
-            marks[n++] = fold_mark(&object);
-    }
+    for (const struct put *put = batch->puts; put != NULL; put = put->next)
+        if (has_rival(put))
+            records[n++] = draft(&name, put);
     if (n == 0) {
         entropy->writer.n_looking--;
         finish(entropy, batch, NULL);
         return;
     }
-    batch->is_unasked = store_find_winners(entropy->store, marks, n, &reader) != APM_OK;
+    batch->is_unasked = store_find_winners(entropy->store, records, n, &reader) != APM_OK;
     entropy->writer.n_unasked += batch->is_unasked;
 }
 
@@ -553,6 +516,7 @@ void observation_writer_turn(struct anti_entropy *entropy)
             while (*link != put)
                 link = &(*link)->next;
             (void)dequeue(&entropy->writer, link);
+            unreserve(&entropy->writer, put);
             refuse(entropy, &put->asker, APM_ERR_TOO_LARGE, "this node has too many namespaces");
             free(put);
             put = entropy->writer.queue;

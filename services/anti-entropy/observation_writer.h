@@ -11,6 +11,7 @@
 
 #include "common/pure/feed/feed_share.h"
 #include "common/pure/wire/wire.h"
+#include "common/platform/os/explain.h"
 
 #define OBSERVATION_WRITER_MAX 8192u
 #define OBSERVATION_WRITER_BYTES_MAX (16u * MIB)
@@ -25,6 +26,8 @@ struct asker {
     uint8_t route[ROUTE_BYTES_MAX];
     uint8_t route_size;
     uint64_t request;
+    bool is_relayed; /* a report: `request` is its ticket in relayed.h */
+    bool makes_room; /* it only removes */
 };
 
 /* One observation that waits to be written. */
@@ -47,9 +50,10 @@ struct observation_writer {
     struct observation_load {
         uint32_t n;
         size_t bytes;
-    } loads[SHARE_END]; /* what waits for each share */
-    uint32_t n_looking; /* batches that look for what they replace */
-    uint32_t n_unasked; /* of these, the database was not asked yet */
+    } loads[SHARE_END];           /* what waits for each share */
+    uint64_t reserved[SHARE_END]; /* the most that observations without a record yet will take */
+    uint32_t n_looking;           /* batches that look for what they replace */
+    uint32_t n_unasked;           /* of these, the database was not asked yet */
 };
 
 void observation_writer_init(struct observation_writer *writer);
@@ -62,5 +66,11 @@ void observation_writer_take(struct anti_entropy *entropy, const struct asker *a
 void observation_writer_turn(struct anti_entropy *entropy);
 /* The batch is durable: its writers get their answers. */
 void observation_writer_settle(struct anti_entropy *entropy, struct batch *batch);
+
+/* observation_check.c. `room` is what the observation takes of its share. */
+WARN_UNUSED enum apm_err observation_check(const struct anti_entropy *entropy,
+                                           const struct asker *asker,
+                                           const struct wire_observe_put *what, uint64_t room,
+                                           struct error_detail *ret_detail);
 
 #endif

@@ -11,6 +11,7 @@
 #include "common/platform/os/mem.h"
 #include "common/pure/base/must.h"
 #include "common/pure/ledger/replay.h"
+#include "common/pure/governance/rules.h"
 
 static enum apm_err say(enum apm_err err, const struct error_detail *detail)
 {
@@ -39,8 +40,12 @@ static void on_loaded(void *context)
     struct anti_entropy *entropy = context;
 
     entropy->is_loaded = true;
-    LOG_INFO("loaded", F_U64("feeds", entropy->exchange.feeds.n),
-             F_U64("records", store_arrived(entropy->store)));
+    uint64_t n_records = 0;
+    for (uint32_t i = 0; i < entropy->exchange.feeds.n; i++) {
+        keeper_link_feed(entropy, entropy->exchange.feeds.by_id[i]);
+        n_records += entropy->exchange.feeds.by_id[i]->durable.size;
+    }
+    LOG_INFO("loaded", F_U64("feeds", entropy->exchange.feeds.n), F_U64("records", n_records));
 }
 
 static void on_store_failed(void *context, enum apm_err err, const char *detail)
@@ -133,6 +138,7 @@ static struct exchange_config configure_exchange(const struct anti_entropy *entr
         .self = entropy->self,
         .n = members->n,
         .ever = &members->ever,
+        .has_reports = members->set.rules >= RULES_REPORTS,
     };
 
     randombytes_buf(&config.seed, sizeof(config.seed));
@@ -191,6 +197,7 @@ static void open_store(struct anti_entropy *entropy)
     const struct store_events events = {entropy, on_feed, on_loaded, on_store_failed};
 
     randombytes_buf(&config.seed, sizeof(config.seed));
+    randombytes_buf(&config.leap, sizeof(config.leap));
     entropy->store = store_new(&config, &events);
 }
 
@@ -215,6 +222,8 @@ enum apm_err anti_entropy_start(void *state, struct service_env *env)
         err = block_fetcher_start(entropy);
     if (err == APM_OK)
         err = registry_relay_start(entropy);
+    if (err == APM_OK)
+        err = keeper_link_start(entropy);
     if (err != APM_OK)
         return say(err, &detail);
     entropy->frame = mem_new(1, FRAME_BYTES_MAX);

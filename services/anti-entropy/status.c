@@ -130,6 +130,8 @@ static enum apm_err query_status(void *state, struct span args, struct buf *ret_
     buf_text(ret_body, ",\"share_full\":");
     buf_json_string(ret_body, log_text(author_beyond_share(&entropy->exchange.feeds)));
     put_full_shares(entropy, ret_body);
+    if (entropy->link.status_json != NULL)
+        buf_printf(ret_body, ",\"anchor\":%s", entropy->link.status_json);
     buf_text(ret_body, ",\"catch_up\":");
     put_catch_up(&entropy->fetcher.run, ret_body);
     buf_char(ret_body, '}');
@@ -152,6 +154,7 @@ static enum apm_err query_namespaces(void *state, struct span args, struct buf *
 
 const struct admin_query anti_entropy_queries[] = {
     {"status", "feeds, records and peers", query_status, NULL},
+    {"observations", "values, conflicts and proofs of the merged state", NULL, relayed_query},
     {"diff", "compares the ledger with a peer's", NULL, ledger_diff_begin},
     {"copy", "whether a peer has a range of blocks intact", NULL, ledger_copy_begin},
     {"namespaces", "the names of the ledgers that `diff` compares", query_namespaces, NULL},

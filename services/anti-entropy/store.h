@@ -30,6 +30,7 @@ struct store_config {
     const char *node;
     struct hash chain; /* a database of another chain is refused (GENESIS) */
     uint64_t seed;
+    uint64_t leap; /* random: see store_knows_cursor */
     struct loop *loop;
 };
 
@@ -53,10 +54,8 @@ bool store_has_room(const struct store *store);
 bool store_is_idle(const struct store *store);
 /* Takes it. A feed has one batch at most on its way, or several in their order. */
 void store_put(struct store *store, struct batch *batch);
-void store_mark_fork(struct store *store, const struct feed *feed);
-/* Deletes all that is stored of the feed, before batches that are put later. False: another one is
- * still being deleted. */
-WARN_UNUSED bool store_forget(struct store *store, const struct feed *feed);
+/* The epoch under which this process writes. */
+uint64_t store_fence(const struct store *store);
 
 /* ---- reads: BUSY or DB_UNREACHABLE at once, and no callback then ---- */
 
@@ -92,10 +91,11 @@ WARN_UNUSED enum apm_err store_get(struct store *store, const struct hash *feed,
 WARN_UNUSED enum apm_err store_find_newest(struct store *store, const struct hash *feed,
                                            const struct store_filter *filter,
                                            const struct store_reader *reader);
-/* The last record of each object, by its mark (fold_mark): zeros if there is none. */
+/* The last record or report of each object, and of once: its value: zeros if there is none. */
 struct store_winner {
     struct hash id;
     uint64_t place;
+    uint64_t content; /* the mark of its payload */
 };
 struct store_winner_reader {
     void *context;
@@ -103,10 +103,19 @@ struct store_winner_reader {
     void (*winners)(void *context, enum apm_err err, const struct store_winner *winners,
                     uint32_t n);
 };
-WARN_UNUSED enum apm_err store_find_winners(struct store *store, const uint64_t *marks, uint32_t n,
+WARN_UNUSED enum apm_err store_find_winners(struct store *store,
+                                            const struct wire_feed_record *records, uint32_t n,
                                             const struct store_winner_reader *reader);
 /* Every record up to this arrival is durable. */
 uint64_t store_arrived(const struct store *store);
+/* Records of telemetry up to this arrival may have been dropped or skipped. */
+uint64_t store_dropped(const struct store *store);
+void store_note_dropped(struct store *store, uint64_t arrival);
+/* Arrivals leap at random with each start. A cursor from before a restore, or of another node, is
+ * therefore the arrival of no record. False: store_find_arrival has to tell. */
+bool store_knows_cursor(const struct store *store, uint64_t cursor);
+WARN_UNUSED enum apm_err store_find_arrival(struct store *store, uint64_t arrival,
+                                            const struct store_reader *reader);
 
 /* Records from `from_seq` on, to the furthest head that max_bytes allow, or the next one.
  * `chunk` comes once: OK with records and head, NOT_FOUND, or DB_UNREACHABLE. */

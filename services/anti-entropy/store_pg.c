@@ -6,7 +6,9 @@
 #include "common/pure/base/must.h"
 
 #define FENCE "apm2-anti-entropy"
-#define SCHEMA_MIN LEDGER_FLOOR_SCHEMA
+#define SCHEMA_MIN 16u
+/* Half a million starts keep the arrivals below 2^53, which every reader of JSON holds exactly. */
+#define LEAP_MAX (UINT64_C(1) << 35)
 
 #define IF_FENCED DB_IF_FENCED(FENCE)
 #define RECORD_COLUMNS "arrival, feed, seq, held, hlc, record"
@@ -26,6 +28,25 @@
     " WHERE o.arrival " arrived " AND (o.place, o.hlc, o.hash) > (t.place, t.hlc, t.hash)))"
 #define IS_BRANCH_NOW IS_BRANCH("<= $2::bigint")
 #define WAS_BRANCH IS_BRANCH("< $1::bigint")
+#define INSERT_RECORDS                                                                             \
+    "INSERT INTO feed_record (feed, namespace, seq, kind, key, hlc, hash,"                         \
+    " record, held, arrival, object, place, replaces, content, name)"                              \
+    " SELECT $2::bytea, $3::text, seq, kind, key, hlc, hash, record, held,"                        \
+    " arrival, nullif(object, 0), place, nullif(replaces, 0),"                                     \
+    " nullif(content, 0), nullif(name, 0)"                                                         \
+    " FROM unnest($4::bigint[], $5::text[], $6::text[], $7::bigint[],"                             \
+    " $8::bytea[], $9::bytea[], $10::bigint[], $11::bigint[],"                                     \
+    " $12::bigint[], $13::bigint[], $14::bigint[], $15::bigint[],"                                 \
+    " $16::bigint[]) AS r"                                                                         \
+    " (seq, kind, key, hlc, hash, record, held, arrival, object, place,"                           \
+    " replaces, content, name)"
+#define MENDED(of)                                                                                 \
+    "(" of "namespace, " of "kind, " of "key, " of "hlc, " of "hash, " of "record, " of            \
+    "held, " of "object, " of "place, " of "replaces, " of "content, " of "name)"
+#define MEND_ROW                                                                                   \
+    MENDED("")                                                                                     \
+    " = " MENDED("excluded.") " WHERE " MENDED("feed_record.") " IS DISTINCT FROM " MENDED(        \
+        "excluded.")
 /* Chunks end where a signed head stands; the next head always may be reached. */
 #define CHUNK(more)                                                                                \
     "WITH stretch AS (SELECT *, sum(octet_length(record)) OVER (ORDER BY seq) AS total"            \
@@ -39,10 +60,13 @@
     " FROM stretch, last WHERE seq <= last.size ORDER BY seq"
 
 const struct db_statement store_statements[STORE_STATEMENTS] = {
-    [STORE_GET_FEEDS] = {"get_feeds",
-                         "SELECT namespace, author, incarnation, size, hlc_max, frontier, head,"
-                         " coalesce(fork_at, 0), bytes FROM feed ORDER BY feed"},
-    [STORE_GET_ARRIVED] = {"get_arrived", "SELECT coalesce(max(arrival), 0) FROM feed_record"},
+    [STORE_GET_FEEDS] =
+        {"get_feeds", "SELECT namespace, author, incarnation, f.size, hlc_max, f.frontier, f.head, "
+                      "coalesce(fork_at, 0), bytes, standing, h.head, h.frontier FROM feed AS f "
+                      "LEFT JOIN LATERAL (SELECT * FROM feed_head WHERE feed = f.feed AND size = "
+                      "f.floor LIMIT 1) AS h ON true WHERE standing < 2 ORDER BY f.feed"},
+    [STORE_GET_ARRIVED] = {"get_arrived", "SELECT (SELECT max(arrival) FROM feed_record), (SELECT "
+                                          "number FROM feed_note WHERE name = 'dropped')"},
 
     [STORE_HOLD_FENCE] = {"hold_fence", DB_HOLD_FENCE(FENCE)},
     [STORE_PUT_FEED] = {"put_feed",
@@ -53,28 +77,18 @@ const struct db_statement store_statements[STORE_STATEMENTS] = {
                         " ON CONFLICT (feed) DO UPDATE SET size = excluded.size,"
                         " root = excluded.root, frontier = excluded.frontier,"
                         " head = excluded.head, hlc_max = excluded.hlc_max,"
-                        " bytes = feed.bytes + excluded.bytes"
-                        " WHERE feed.size < excluded.size"},
+                        " bytes = feed.bytes + excluded.bytes * (feed.size < excluded.size)::int"
+                        " WHERE feed.size <= excluded.size"},
     /* What an earlier attempt has written stays. One look at the feed's end costs less than ON
      * CONFLICT for each record. */
     [STORE_PUT_RECORDS] = {"put_records",
-                           "INSERT INTO feed_record (feed, namespace, seq, kind, key, hlc, hash,"
-                           " record, held, arrival, object, place, replaces, content, name)"
-                           " SELECT $2::bytea, $3::text, seq, kind, key, hlc, hash, record, held,"
-                           " arrival, nullif(object, 0), place, nullif(replaces, 0),"
-                           " nullif(content, 0), nullif(name, 0)"
-                           " FROM unnest($4::bigint[], $5::text[], $6::text[], $7::bigint[],"
-                           " $8::bytea[], $9::bytea[], $10::bigint[], $11::bigint[],"
-                           " $12::bigint[], $13::bigint[], $14::bigint[], $15::bigint[],"
-                           " $16::bigint[]) AS r"
-                           " (seq, kind, key, hlc, hash, record, held, arrival, object, place,"
-                           " replaces, content, name)"
-                           " WHERE " IF_FENCED " AND seq > coalesce((SELECT max(seq)"
-                           " FROM feed_record WHERE feed = $2::bytea), 0)"},
-    [STORE_PUT_HEAD] = {"put_head",
-                        "INSERT INTO feed_head (feed, size, root, head)"
-                        " SELECT $2::bytea, $3::bigint, $4::bytea, $5::bytea WHERE " IF_FENCED
-                        " ON CONFLICT (feed, size) DO NOTHING"},
+                           INSERT_RECORDS " WHERE " IF_FENCED " AND seq > coalesce((SELECT max(seq)"
+                                          " FROM feed_record WHERE feed = $2::bytea), 0)"},
+    [STORE_PUT_HEAD] =
+        {"put_head",
+         "INSERT INTO feed_head (feed, size, root, head)"
+         " SELECT $2::bytea, $3::bigint, $4::bytea, $5::bytea WHERE " IF_FENCED
+         " ON CONFLICT (feed, size) DO UPDATE SET root = excluded.root, head = excluded.head"},
     /* What the arrivals $1 to $2 add to n_conflicts of fold_conflict_of, so the sum does not depend
      * on their order. First those that replace a record by another content than all before them.
      * Then the twins that they make a branch: their own twins, and those that they replace.
@@ -98,16 +112,42 @@ const struct db_statement store_statements[STORE_STATEMENTS] = {
          ") AS counted GROUP BY kind"},
     [STORE_MARK_FORK] = {"mark_fork", "UPDATE feed SET fork_at = $3::bigint WHERE feed = $2::bytea"
                                       " AND fork_at IS NULL AND " IF_FENCED},
-    [STORE_FORGET] = {"forget",
-                      "WITH records AS (DELETE FROM feed_record WHERE feed = $2::bytea"
-                      " AND " IF_FENCED "), heads AS (DELETE FROM feed_head WHERE feed = $2::bytea"
-                      " AND " IF_FENCED ") DELETE FROM feed WHERE feed = $2::bytea AND " IF_FENCED},
+    /* Rows that are there keep their arrival, so collectors do not get them again. */
+    [STORE_MEND_RECORDS] = {"mend_records",
+                            "WITH heads AS (DELETE FROM feed_head WHERE feed = $2::bytea AND size "
+                            "= ANY ($4::bigint[]) AND frontier IS NULL AND " IF_FENCED
+                            ") " INSERT_RECORDS " WHERE " IF_FENCED
+                            " ON CONFLICT (feed, seq) DO UPDATE SET " MEND_ROW},
+    [STORE_CUT_FEED] =
+        {"cut_feed", "WITH records AS (DELETE FROM feed_record WHERE feed = $2::bytea AND seq > "
+                     "$3::bigint AND " IF_FENCED "), heads AS (DELETE FROM feed_head WHERE feed = "
+                     "$2::bytea AND size > $3::bigint AND " IF_FENCED
+                     "), rest AS (UPDATE feed SET size = $3::bigint WHERE feed = $2::bytea AND "
+                     "$3::bigint > 0 AND " IF_FENCED
+                     ") DELETE FROM feed WHERE feed = $2::bytea AND $3::bigint = 0 AND " IF_FENCED},
+    [STORE_RESET_FEED] = {"reset_feed",
+                          "WITH f AS (UPDATE feed SET fork_at = NULL, floor = greatest(floor, "
+                          "$3::bigint), standing = $4::bigint WHERE feed = $2::bytea AND " IF_FENCED
+                          " RETURNING *) UPDATE feed_head AS h SET frontier = f.frontier FROM f "
+                          "WHERE h.feed = f.feed AND h.size = f.size"},
+    [STORE_RETIRE] =
+        {"retire", "WITH f AS (UPDATE feed SET standing = 2 WHERE feed = $2::bytea AND " IF_FENCED
+                   " RETURNING *) UPDATE feed_head AS h SET anchored_ms = coalesce(anchored_ms, "
+                   "f.hlc_max >> 16) FROM f WHERE h.feed = f.feed AND h.size = f.size"},
+    [STORE_NOTE_GAP] = {"note_gap",
+                        "INSERT INTO feed_note SELECT 'dropped', $2::bigint, '' WHERE " IF_FENCED
+                        " ON CONFLICT (name) DO UPDATE SET number = excluded.number"},
 
+    [STORE_FIND_ARRIVAL] =
+        {"find_arrival",
+         "SELECT arrival, feed, seq, held, hlc, '' FROM feed_record WHERE arrival = $1::bigint"},
     [STORE_LIST] = {"list",
                     "SELECT " RECORD_COLUMNS " FROM (SELECT *, sum(octet_length(record)) OVER w"
                     " AS total, row_number() OVER w AS nth FROM (SELECT * FROM feed_record"
                     " WHERE arrival > $1::bigint AND ($3::text = '' OR namespace = $3::text)"
-                    " AND ($4::text = '' OR kind = $4::text) AND ($5::text = '' OR key = $5::text)"
+                    " AND ($4::text = '' AND kind <> '" FEED_KIND_REPORT
+                    "' OR $4::text <> '' AND kind = $4::text)"
+                    " AND ($5::text = '' OR key = $5::text)"
                     " ORDER BY arrival LIMIT $2::bigint) AS page WINDOW w AS (ORDER BY arrival))"
                     " AS counted WHERE total <= $6::bigint OR nth = 1 ORDER BY arrival"},
     [STORE_GET] = {"get", "SELECT " RECORD_COLUMNS
@@ -121,8 +161,10 @@ const struct db_statement store_statements[STORE_STATEMENTS] = {
      * the search for the last stamp at the first row. */
     [STORE_GET_WINNERS] =
         {"get_winners",
-         "SELECT w.hash, w.place FROM unnest($1::bigint[]) WITH ORDINALITY AS wanted (mark, i)"
-         " LEFT JOIN LATERAL (SELECT hash, place FROM feed_record WHERE object = mark"
+         "SELECT w.hash, w.place, w.content, (SELECT entry FROM feed_state WHERE key = slot AND "
+         "layer <> 2 ORDER BY layer LIMIT 1)"
+         " FROM unnest($1::bigint[], $2::bytea[]) WITH ORDINALITY AS wanted (mark, slot, i)"
+         " LEFT JOIN LATERAL (SELECT hash, place, content FROM feed_record WHERE object = mark"
          " AND (place, hlc) = (SELECT place, hlc FROM feed_record WHERE object = mark"
          " ORDER BY place DESC, hlc DESC LIMIT 1) ORDER BY hash DESC LIMIT 1) AS w ON true"
          " ORDER BY i"},
@@ -150,6 +192,11 @@ static bool read_feed(const struct db_rows *rows, uint32_t row, struct stored_fe
     ret_feed->head = db_get_bytes(rows, row, 6);
     ret_feed->fork_at = db_get_u64(rows, row, 7);
     ret_feed->bytes = db_get_u64(rows, row, 8);
+    ret_feed->is_closed = db_get_u64(rows, row, 9) != 0;
+    struct wire_feed_head floor;
+    if (feed_head_decode(db_get_bytes(rows, row, 10), &floor) != FEED_OK ||
+        !feed_edge_decode(floor.size, floor.hlc_max, db_get_bytes(rows, row, 11), &ret_feed->floor))
+        feed_edge_init(&ret_feed->floor);
     return feed_edge_decode(db_get_u64(rows, row, 3), db_get_u64(rows, row, 4),
                             db_get_bytes(rows, row, 5), &ret_feed->edge) &&
            ret_feed->name.space.size <= ID_BYTES_MAX &&
@@ -178,7 +225,10 @@ static void on_arrived(void *context, enum apm_err err, const struct db_rows *ro
     if (err != APM_OK || store->group.failure != APM_OK)
         return; /* the next connection begins again */
     store->arrived = db_get_u64(rows, 0, 0);
-    store->next_arrival = store->arrived + 1;
+    store->dropped = db_get_u64(rows, 0, 1);
+    if (store->dropped > store->arrived)
+        store->arrived = store->dropped;
+    store->first_arrival = store->next_arrival = store->arrived + 1 + store->config.leap % LEAP_MAX;
     store->is_loaded = true;
     store->events.loaded(store->events.context);
 }
@@ -204,7 +254,6 @@ static void on_writer_down(void *context, enum apm_err err)
 
     (void)err;
     store->n_sent = 0; /* all of it again */
-    store->is_forget_sent = false;
 }
 
 /* ---- life ---- */
@@ -262,4 +311,26 @@ const char *store_detail(const struct store *store)
 uint64_t store_arrived(const struct store *store)
 {
     return store->arrived;
+}
+
+uint64_t store_dropped(const struct store *store)
+{
+    return store->dropped;
+}
+
+void store_note_dropped(struct store *store, uint64_t arrival)
+{
+    if (arrival > store->dropped)
+        store->dropped = arrival;
+}
+
+bool store_knows_cursor(const struct store *store, uint64_t cursor)
+{
+    return cursor <= store->dropped || cursor == store->arrived ||
+           (cursor >= store->first_arrival && cursor < store->next_arrival);
+}
+
+uint64_t store_fence(const struct store *store)
+{
+    return db_fence_epoch(store->writer);
 }

@@ -2,6 +2,7 @@
 #include "services/anti-entropy/store_state.h"
 
 #include "common/pure/base/must.h"
+#include "common/pure/observe/entry.h"
 
 static struct read_slot *free_slot(struct store *store)
 {
@@ -89,6 +90,27 @@ enum apm_err store_find_newest(struct store *store, const struct hash *feed,
     return store_start_read(store, &(struct read_slot){.reader = *reader}, query, on_records);
 }
 
+enum apm_err store_find_arrival(struct store *store, uint64_t arrival,
+                                const struct store_reader *reader)
+{
+    return store_start_read(store, &(struct read_slot){.reader = *reader},
+                            DB_QUERY(&store_statements[STORE_FIND_ARRIVAL], db_u64(arrival)),
+                            on_records);
+}
+
+/* The history may have been dropped, and the state may be a moment behind. */
+static struct store_winner winner_of(const struct db_rows *rows, uint32_t row)
+{
+    const struct store_winner recorded = {db_get_hash(rows, row, 0), db_get_u64(rows, row, 1),
+                                          db_get_u64(rows, row, 2)};
+    struct wire_state_entry entry;
+
+    if (wire_decode_as(WIRE_state_entry, db_get_bytes(rows, row, 3), &entry) != WIRE_OK ||
+        (entry.place <= recorded.place && fold_rule_of(entry.kind) != FOLD_ONCE))
+        return recorded;
+    return (struct store_winner){entry.source, entry.place, mark_of(entry.value)};
+}
+
 static void on_winners(void *context, enum apm_err err, const struct db_rows *rows)
 {
     struct read_slot slot = store_end_read(context);
@@ -97,24 +119,33 @@ static void on_winners(void *context, enum apm_err err, const struct db_rows *ro
 
     MUST(n <= CHUNK_RECORDS_MAX);
     for (uint32_t i = 0; i < n; i++)
-        winners[i] = (struct store_winner){db_get_hash(rows, i, 0), db_get_u64(rows, i, 1)};
+        winners[i] = winner_of(rows, i);
     slot.winners.winners(slot.winners.context, err, err == APM_OK ? winners : NULL, n);
 }
 
-enum apm_err store_find_winners(struct store *store, const uint64_t *marks, uint32_t n,
-                                const struct store_winner_reader *reader)
+enum apm_err store_find_winners(struct store *store, const struct wire_feed_record *records,
+                                uint32_t n, const struct store_winner_reader *reader)
 {
-    struct db_array array;
+    struct db_array array, keys;
 
     MUST(n <= CHUNK_RECORDS_MAX);
     db_array_init(&array, DB_OF_U64);
-    for (uint32_t i = 0; i < n; i++)
-        db_array_add_u64(&array, marks[i]);
-    const struct db_query query =
-        DB_QUERY(&store_statements[STORE_GET_WINNERS], db_array_param(&array));
+    db_array_init(&keys, DB_OF_BYTES);
+    for (uint32_t i = 0; i < n; i++) {
+        const struct hash object = fold_object_of(&records[i]);
+        struct entry_key key;
+        entry_key_value(&key, &(struct wire_state_entry){.space = records[i].space,
+                                                         .id = records[i].key,
+                                                         .kind = records[i].kind});
+        db_array_add_u64(&array, fold_mark(&object));
+        db_array_add(&keys, entry_key_span(&key));
+    }
+    const struct db_query query = DB_QUERY(&store_statements[STORE_GET_WINNERS],
+                                           db_array_param(&array), db_array_param(&keys));
     enum apm_err err =
         store_start_read(store, &(struct read_slot){.winners = *reader}, query, on_winners);
     db_array_release(&array);
+    db_array_release(&keys);
     return err;
 }
 
@@ -171,7 +202,7 @@ static void on_chunk(void *context, enum apm_err err, const struct db_rows *rows
             slot.chunk.chunk(slot.chunk.context, APM_ERR_CORRUPT, NULL);
             return;
         }
-    buf_init(&records, 2u * CHUNK_BYTES_MAX);
+    buf_init(&records, CHUNK_ROOM_BYTES);
     for (uint32_t i = 0; i < n; i++)
         (void)buf_append_span(&records, db_get_bytes(rows, i, AT_RECORD));
     const struct store_chunk chunk = {
@@ -180,7 +211,9 @@ static void on_chunk(void *context, enum apm_err err, const struct db_rows *rows
         .records = buf_span(&records),
         .head = db_get_bytes(rows, n - 1, AT_HEAD),
     };
-    slot.chunk.chunk(slot.chunk.context, records.overflow ? APM_ERR_CORRUPT : APM_OK, &chunk);
+    const bool has_holes = chunk.to_seq - chunk.from_seq + 1 != n;
+    slot.chunk.chunk(slot.chunk.context, records.overflow || has_holes ? APM_ERR_CORRUPT : APM_OK,
+                     &chunk);
     buf_release(&records);
 }
 

@@ -19,7 +19,12 @@ enum store_statement {
     STORE_PUT_HEAD,
     STORE_COUNT_CONFLICTS,
     STORE_MARK_FORK,
-    STORE_FORGET,
+    STORE_MEND_RECORDS,
+    STORE_CUT_FEED,
+    STORE_RESET_FEED,
+    STORE_RETIRE,
+    STORE_NOTE_GAP,
+    STORE_FIND_ARRIVAL,
     STORE_LIST,
     STORE_GET,
     STORE_FIND_NEWEST,
@@ -56,15 +61,14 @@ struct store {
     struct batch **queue_end;
     uint32_t n_sent;
     size_t queue_bytes;
-    uint64_t next_arrival; /* of the next batch */
-    uint64_t arrived;      /* all up to here are durable */
-    bool is_fence_held;    /* what the server said in this transaction */
-    struct hash fork_feed; /* the newest fork not yet marked */
-    uint64_t fork_at;
-    struct hash forgotten; /* a feed whose rows are to be deleted; zero: none */
-    bool is_forget_sent;
+    uint64_t next_arrival;  /* of the next batch */
+    uint64_t arrived;       /* all up to here are durable */
+    bool is_fence_held;     /* what the server said in this transaction */
+    uint64_t first_arrival; /* of this process */
+    uint64_t dropped;
     struct db_array seqs, kinds, keys, hlcs, hashes, records, helds, arrivals; /* scratch */
     struct db_array objects, places, replaces, contents, names;
+    bool has_claims; /* some of their records can conflict */
 
     struct read_slot reads[STORE_READS_MAX];
 };

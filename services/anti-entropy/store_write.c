@@ -83,6 +83,7 @@ static void add_marks(struct store *store, const struct wire_feed_record *record
 {
     const struct store_marks marks = store_marks_of(record, bytes);
 
+    store->has_claims |= marks.object != 0;
     db_array_add_u64(&store->objects, marks.object);
     db_array_add_u64(&store->places, marks.place);
     db_array_add_u64(&store->replaces, marks.replaces);
@@ -120,6 +121,7 @@ static void put_records(struct store *store, const struct batch *batch, struct d
     struct span bytes;
 
     each_array(store, db_array_clear);
+    store->has_claims = false;
     for (uint32_t i = 0; feed_records_next(buf_span(&batch->records), &cursor, &bytes); i++)
         add_record(store, batch, i, bytes);
     const struct db_param params[] = {
@@ -140,7 +142,8 @@ static void put_records(struct store *store, const struct batch *batch, struct d
         db_array_param(&store->contents),
         db_array_param(&store->names),
     };
-    run(store, STORE_PUT_RECORDS, params, N_ELEMENTS(params));
+    run(store, batch->kind == BATCH_MEND ? STORE_MEND_RECORDS : STORE_PUT_RECORDS, params,
+        N_ELEMENTS(params));
 }
 
 static void on_conflicts(void *context, enum apm_err err, const struct db_rows *rows)
@@ -208,46 +211,67 @@ static void on_commit(void *context, enum apm_err err, const struct db_rows *row
     (void)rows;
     if (err != APM_OK)
         return; /* unknown: on_writer_down lets all of it run again */
-    store->n_sent = 0;
     if (!store->is_fence_held) {
         db_group_fail(&store->group, APM_ERR_FENCED, DB_FENCED_TEXT);
         return;
     }
-    if (store->is_forget_sent)
-        store->forgotten = (struct hash){{0}};
-    store->is_forget_sent = false;
+
     for (uint32_t i = 0; i < n; i++) {
         struct batch *batch = take_first(store);
-        store->arrived = batch->first_arrival + batch->n - 1;
+        if (batch->kind == BATCH_GAP)
+            store->arrived = store->dropped = batch->first_arrival;
+        else if (batch->n > 0)
+            store->arrived = batch->first_arrival + batch->n - 1;
         batch->done(batch->context, batch);
     }
+    store->n_sent = 0;
     write_resume(store);
 }
 
-static void mark_fork(struct store *store, struct db_param epoch)
+static void change(struct store *store, struct db_query query)
 {
-    if (store->fork_at == 0)
-        return;
-    const struct db_param params[] = {epoch, db_hash(&store->fork_feed), db_u64(store->fork_at)};
-    run(store, STORE_MARK_FORK, params, N_ELEMENTS(params));
-    store->fork_at = 0;
+    db_send(store->writer, query, NULL, NULL);
 }
 
-static void forget(struct store *store, struct db_param epoch)
+static void put_batch(struct store *store, struct batch *batch, struct db_param epoch)
 {
-    const struct db_param params[] = {epoch, db_hash(&store->forgotten)};
+    const struct db_statement *sql = store_statements;
+    const struct feed *feed = batch->feed;
 
-    if (hash_is_zero(&store->forgotten))
-        return;
-    run(store, STORE_FORGET, params, N_ELEMENTS(params));
-    store->is_forget_sent = true;
+    switch (batch->kind) {
+    case BATCH_RECORDS:
+    case BATCH_MEND:
+        put_records(store, batch, epoch);
+        if (batch->kind == BATCH_RECORDS && store->has_claims)
+            count_conflicts(store, batch);
+        put_feed(store, batch, epoch);
+        break;
+    case BATCH_FORK:
+        change(store, DB_QUERY(&sql[STORE_MARK_FORK], epoch, db_hash(&feed->id),
+                               db_u64(feed->durable.fork_at)));
+        break;
+    case BATCH_RESET:
+        change(store, DB_QUERY(&sql[STORE_CUT_FEED], epoch, db_hash(&feed->id),
+                               db_u64(batch->edge.tree.n)));
+        if (batch->edge.tree.n > 0)
+            put_feed(store, batch, epoch);
+        change(store, DB_QUERY(&sql[STORE_RESET_FEED], epoch, db_hash(&feed->id),
+                               db_u64(feed->floor.tree.n), db_u64(feed->closed_at != 0)));
+        break;
+    case BATCH_RETIRE:
+        change(store, DB_QUERY(&sql[STORE_RETIRE], epoch, db_hash(&feed->id)));
+        break;
+    case BATCH_GAP:
+        change(store, DB_QUERY(&sql[STORE_NOTE_GAP], epoch, db_u64(batch->first_arrival)));
+        break;
+    case BATCH_BARRIER:
+        break;
+    }
 }
 
 void write_resume(struct store *store)
 {
-    bool has_work = store->queue != NULL || store->fork_at != 0 || !hash_is_zero(&store->forgotten);
-
-    if (!has_work || store->n_sent > 0 || store->is_forget_sent || store->group.failure != APM_OK ||
+    if (store->queue == NULL || store->n_sent > 0 || store->group.failure != APM_OK ||
         !store->is_loaded || !db_is_up(store->writer))
         return;
     struct db_param epoch = db_u64(db_fence_epoch(store->writer));
@@ -255,14 +279,10 @@ void write_resume(struct store *store)
     store->is_fence_held = false;
     db_begin(store->writer);
     db_run(store->writer, &(struct db_call){STORE_HOLD_FENCE, 1, &epoch, on_fence, store});
-    forget(store, epoch);
     for (struct batch *batch = store->queue; batch != NULL && n < BATCHES_PER_WRITE; n++) {
-        put_records(store, batch, epoch);
-        count_conflicts(store, batch);
-        put_feed(store, batch, epoch);
+        put_batch(store, batch, epoch);
         batch = batch->next;
     }
-    mark_fork(store, epoch);
     store->n_sent = n;
     db_commit(store->writer, on_commit, store);
 }
@@ -279,27 +299,12 @@ bool store_is_idle(const struct store *store)
 
 void store_put(struct store *store, struct batch *batch)
 {
-    MUST(store->is_loaded && batch->n > 0 && batch->n <= CHUNK_RECORDS_MAX);
+    MUST(store->is_loaded && (batch->n > 0) == (batch->kind <= BATCH_MEND) &&
+         batch->n <= CHUNK_RECORDS_MAX);
     batch->first_arrival = store->next_arrival;
-    store->next_arrival += batch->n;
+    store->next_arrival += batch->n + (batch->kind == BATCH_GAP);
     *store->queue_end = batch;
     store->queue_end = &batch->next;
     store->queue_bytes += batch->records.size;
     write_resume(store);
-}
-
-void store_mark_fork(struct store *store, const struct feed *feed)
-{
-    store->fork_feed = feed->id;
-    store->fork_at = feed->durable.fork_at;
-    write_resume(store);
-}
-
-bool store_forget(struct store *store, const struct feed *feed)
-{
-    if (!hash_is_zero(&store->forgotten))
-        return false;
-    store->forgotten = feed->id;
-    write_resume(store);
-    return true;
 }

@@ -235,6 +235,8 @@ static void on_page(void *context, uint64_t request, enum apm_err err, uint64_t 
         exchange->list_ms = clock_mono_ms() + RETRY_MS;
     else if (is_end)
         exchange->list_ms = beat_next_ms(monitor->env->node, clock_mono_ms(), POLL_MS);
+    if (err == APM_ERR_HISTORY_CUT)
+        monitor->cursor = 0; /* the observations were restored; evidence counts only once */
     if (err != APM_OK || next == monitor->cursor)
         return;
     if (exchange->page->n_lost > 0) {

@@ -14,6 +14,7 @@ core_dep = declare_dependency(link_with: consensus_core, dependencies: pure_dep)
 
 authority_sources = files(
   'authority/authority.c', 'authority/execute.c', 'authority/admit.c', 'authority/query.c', 'authority/root.c',
+  'authority/observations.c',
   'authority/actor.c', 'authority/key.c', 'authority/nonce.c', 'authority/capability.c', 'authority/capability_tree.c',
   'authority/lease.c', 'authority/lease_ahead.c', 'authority/lease_session.c',
   'authority/lease_queue.c', 'authority/lease_wait.c', 'authority/place_share.c',
@@ -103,6 +104,7 @@ consensus_parts = files(
   'status/status.c', 'status/trace.c', 'status/vote_strip.c', 'status/votes.c', 'status/why.c',
   'status/clocks.c', 'status/disk_use.c',
   'invitations/invitations.c', 'invitations/inviting.c',
+  'relay/anchoring.c', 'relay/relay.c',
 )
 consensus_node = static_library('consensus_node', consensus_parts,
   c_pch: precompiled,

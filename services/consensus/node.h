@@ -33,6 +33,7 @@
 #include "services/consensus/status/status.h"
 #include "services/consensus/streams/streams.h"
 #include "services/consensus/verify/verify.h"
+#include "services/consensus/relay/relay.h"
 
 /* All askers share this rate of large questions. */
 #define LARGE_QUESTIONS_BYTES_PER_S (2u * MIB)
@@ -95,6 +96,7 @@ struct node {
     struct syncer sync;
     struct status status;
     struct inviter inviter;
+    struct relay relay;
 };
 
 /* setup.c and node.c: what the frame calls. */

@@ -243,6 +243,7 @@ void parts_connect(struct node *node)
     connect_payloads(node, &node->payloads);
     connect_reads(node, &node->reads);
     node->streams.reads = &node->reads;
+    node->relay.reads = &node->reads;
     connect_epochs(node, &node->epochs);
     connect_states(node, &node->states);
     connect_pruner(node, &node->pruner);

@@ -339,6 +339,7 @@ enum apm_err node_start(void *state, struct service_env *env)
     attach(node);
     greet(node);
     inviting_start(&node->inviter);
+    relay_start(&node->relay);
     start_load(node);
     return APM_OK;
 }

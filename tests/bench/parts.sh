@@ -21,7 +21,63 @@ leases() {
 }
 
 # n4 begins without any, as a node that has just joined.
+reports() {
+    APM2_LIBRARY=$build/services/libapm2/libapm2.so.0 PYTHONPATH=$root/services/libapm2/python \
+        python3 -B "$root/tests/bench/reports.py" "$@"
+}
+
+reports_to_nats() {
+    local server i before pids=() n=200000
+    server=$("$root/scripts/debian-tool" nats-server) || return 0
+    for i in 1 2 3; do
+        start "nats$i" "$server" -js -sd "$dir/nats$i" -n "s$i" -a "$net.$i" --cluster_name bench \
+            --cluster "nats://$net.$i:6222" --routes "nats://$net.$((i % 3 + 1)):6222"
+        pids+=($!)
+    done
+    for _ in {1..10}; do
+        sleep 3
+        reports nats "$net.1" 0 2>/dev/null && break
+    done
+    before=$(ticks_below "${pids[@]}")
+    reports nats "$net.1" "$n"
+    i=$(($(ticks_below "${pids[@]}") - before))
+    echo "NATS JetStream, 3 replicas: $((i * 1000000 / ticks_per_s / n)) us of CPU per report"
+    end_servers
+}
+
+# The same 1000 jobs after 200,000 reports, and after ten times as many.
+reports_to_ours() {
+    local n before start client=("$dir/c/genesis.json" "$dir/c/operator.pem")
+    for n in 1 2 3 4; do
+        echo 'observation_retention: 16MiB' >>"$dir/c/n$n/apm2.yaml"
+        apm2 service restart anti-entropy --node "n$n" >&2
+    done
+    for n in 200000 1800000; do
+        before=$(ours_ticks)
+        reports ours "${client[@]}" "$n"
+        apm2 --timeout 5m observe anchor >&2
+        echo "$n more reports: $((($(ours_ticks) - before) * 1000000 / ticks_per_s / n)) us of" \
+            "CPU each, with their anchor; a read takes $(reports read "${client[@]}") ms"
+        sleep 15 # for the history to be dropped
+        echo "  $(ps -o rss= -p "$(pgrep -f "anti-entropy.*$dir/c/n4/")") KiB of memory," \
+            "$(n4_sql "SELECT sum(octet_length(record)) / 1024 || ' KiB of history, ' ||
+                pg_database_size('apm2') / 1024 FROM feed_record") KiB of database"
+        start=${EPOCHREALTIME/./}
+        apm2 service restart anti-entropy --node n4 >&2
+        apm2 observe state job-1 --node n4 >&2
+        echo "  a restart and a read in $(seconds_since "$start") s"
+    done
+}
+
 observations() {
+    reports_to_nats
+    reports_to_ours
+    ours_end
+    ours_begin --fresh --yes
+    records_of_nodes
+}
+
+records_of_nodes() {
     local n=100000 start before
     apm2 service stop anti-entropy --node n4 >&2
     "$build/tests/bench/observe" "$dir/c/n1/run" "$n"

@@ -453,6 +453,10 @@ PRICE_OF_CHANGE(NamespaceCreated, "new", NOT_APPROVED, text("new"), actor_key(1)
 PRICE_OF_CHANGE(NamespaceRootReplaced, "kernel", NOT_APPROVED, text("kernel"), text("root-a"),
                 actor_key(1), 1, UNAPPROVED(world))
 
+PRICE_OF_CHANGE(ObservationsAnchored, "kernel", NOT_APPROVED, .number = 1, .time_ms = 1,
+                .state = {{1}}, .manifest = {{1}}, .cut = span_of(card, sizeof(card)),
+                .signatures = approved_by_validators(n_validators / 2))
+
 /* ---- the table ---- */
 
 static void measure_all(void)

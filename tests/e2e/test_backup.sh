@@ -4,6 +4,7 @@
 # next start, gets the rest from the others, and votes again.
 # shellcheck disable=SC2317 # functions are called by wait_until
 . "$(dirname "$0")/lib.sh"
+. "$E2E_HERE/observations.sh"
 
 outlast_the_test
 
@@ -221,6 +222,9 @@ stop_and_back_up() {
     done
 }
 
+must apm2 observe add 5 --id rows --kind counter:rows --copies 4
+must apm2 --timeout 60s observe anchor
+must apm2 observe add 2 --id rows --kind counter:rows --copies 4
 for try in 1 2 3 4; do
     stop_and_back_up && break
     ((try < 4)) || fail "the nodes never stop at the same block"
@@ -229,13 +233,16 @@ for try in 1 2 3 4; do
 done
 must apm2 --node n1 ledger verify-chain
 grep -q "^not checked: whether blocks are missing" "$WORK/said" || fail "stopped: $(<"$WORK/said")"
+exchange stop "${NODES[@]}"
 for each in "${NODES[@]}"; do
     query "$each" "TRUNCATE block, committed, segment, bundle_index, chain;
+        TRUNCATE feed, feed_record, feed_head, feed_state, feed_note;
         UPDATE safety SET counter = 0, instance = '', record = ''"
     cp "$backup" "$DIR/$each/data/ledger.db"
 done
 apm2 dev restart >"$WORK/restart" 2>&1 || fail "dev restart: $(<"$WORK/restart")"
 must_submit again 50
+wait_until 60 "the anchored and the later observations" has_value rows 7 "${NODES[@]}"
 assert_agreement
 assert_nothing_lost
 assert_no_double_signature

@@ -27,7 +27,7 @@ fill() { # NODE NAMESPACE
     done
 }
 for node in "${NODES[@]}"; do
-    echo 'author_share: 1MiB' >>"$DIR/$node/apm2.yaml"
+    printf '%s\n' 'author_share: 1MiB' 'observation_retention: all' >>"$DIR/$node/apm2.yaml"
     must apm2 --node "$node" service restart anti-entropy
 done
 fill n2 evidence

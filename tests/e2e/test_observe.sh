@@ -229,7 +229,7 @@ refused() {
 }
 refused 64 --node n1 observe put --kind 'no name!' 1
 refused 64 --node n1 observe put --kind Note 'not json'
-refused 64 --node n1 observe put --kind Note 1.5
+refused 64 --node n1 observe put --kind counter:runs 1.5
 refused 64 --node n1 observe put --kind counter:runs '"many"'
 refused 1 --node n1 observe put --namespace nope --kind Note 1
 refused 1 --node n1 observe state nothing
@@ -277,7 +277,8 @@ note "acknowledged=$acknowledged of $n through kill -9, all on four nodes"
 # reload NODE LINE: its anti-entropy with another setting; an empty line gives back the old ones.
 reload() {
     [[ -e $WORK/$1.yaml ]] || cp "$DIR/$1/apm2.yaml" "$WORK/$1.yaml"
-    { cat "$WORK/$1.yaml" && echo "$2"; } >"$DIR/$1/apm2.yaml"
+    { cat "$WORK/$1.yaml" && printf '%s\n' 'observation_retention: all' "$2"; } \
+        >"$DIR/$1/apm2.yaml"
     kill -HUP "$(service_pid "$1" anti-entropy)" || fail "kill -HUP"
 }
 reload n4 'author_share: 1MiB'

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 
 #include "common/pure/base/must.h"
+#include "tests/exchange/anchors.h"
 
 #define WRITES_MAX 3u /* under way; more do not fit */
 #define SHARE_MAX (64u * MIB)
@@ -22,6 +23,7 @@ static void load(struct node *node)
         const struct shelf_head *head = &kept->heads[kept->n_heads - 1];
         const struct stored_feed stored = {.name = name,
                                            .edge = kept->edge,
+                                           .floor = kept->floor,
                                            .head = span_of(head->bytes, head->n_bytes),
                                            .fork_at = kept->fork_at};
         MUST(feeds_load(&node->exchange->feeds, &stored, world_text(node->name)) != NULL);
@@ -36,6 +38,7 @@ void node_start(struct world *world, struct node *node)
     for (uint32_t i = 0; i < world->n; i++)
         config.authors[i] =
             (struct exchange_author){world_text(world->nodes[i].name), world->nodes[i].key};
+    config.has_reports = node->keeping != NULL;
     config.seed = rng_next(&world->rng);
     node->exchange = calloc(1, sizeof(*node->exchange));
     MUST(node->exchange != NULL);
@@ -45,10 +48,12 @@ void node_start(struct world *world, struct node *node)
     node->life++;
     node->n_writing = 0;
     node->written_ms = 0;
+    keepers_start(node);
 }
 
 void node_stop(struct node *node)
 {
+    keepers_stop(node);
     free(node->exchange);
     node->exchange = NULL;
 }
@@ -87,6 +92,7 @@ static void on_written(struct world *world, struct node *node, const struct even
     input.written.edge = &event->edge;
     input.written.head = span_of(event->head, event->head_size);
     node_step(world, node, &input);
+    keepers_feed(node, feed);
 }
 
 /* ---- reading ---- */
@@ -166,6 +172,7 @@ static void act(struct world *world, struct node *node, struct exchange_action *
         check_accusation(world, node, action->peer, action->accuse.reason);
         break;
     case EXCHANGE_DO_FORK:
+        keepers_feed(node, action->feed);
         if (!check_is_fork(world, action->feed))
             world_fail(world, "%s says that %s forked", node->name, action->feed->author);
         break;
@@ -213,6 +220,12 @@ static void on_message(struct world *world, struct node *node, const struct even
             world_fail(world, "%s sent what is no message", world->nodes[event->from].name);
         return;
     }
+    if (message.id >= WIRE_anchor_call && message.id <= WIRE_entries) {
+        keepers_tell(node, &(struct note){.kind = NOTE_PEER,
+                                          .number = event->from,
+                                          .bytes = span_of(event->bytes, event->size)});
+        return;
+    }
     switch ((unsigned)message.id) {
     case WIRE_digest:
         input.kind = EXCHANGE_DIGEST;
@@ -239,6 +252,8 @@ void node_on_event(struct world *world, struct node *node, const struct event *e
         on_message(world, node, event);
     else if (event->kind == EVENT_WRITTEN)
         on_written(world, node, event);
+    else if (event->kind == EVENT_NOTE)
+        keepers_on_note(node, event);
     else
         on_read(world, node, event);
 }

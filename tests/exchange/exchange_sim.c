@@ -1,11 +1,11 @@
 /*
  * exchange_sim: runs the exchange of observations against liars, crashes and cut lines, by seed.
  *
- *   exchange_sim [--trace] FIRST_SEED [N]
+ *   exchange_sim [--trace] [--anchors] FIRST_SEED [N]
  *
  * After a minute of trouble all honest nodes must reach equal state, whatever the liars do; then
  * silence must follow, and in all that time nobody honest may be accused. Prints the first seed
- * that fails, and what broke, and exits 1.
+ * that fails, and what broke, and exits 1. With --anchors it runs anchors.c instead.
  */
 #include "tests/exchange/world.h"
 
@@ -14,6 +14,9 @@
 #include <stdlib.h>
 
 #include <sodium.h>
+
+#include "common/platform/os/log.h"
+#include "tests/exchange/anchors.h"
 
 #define STEP_MS 2000u
 /* After the last fault: a peer that was silent for long is left alone for a while. */
@@ -82,12 +85,12 @@ static void run(struct world *world)
         world_fail(world, "honest nodes differ again");
 }
 
-static bool try_seed(uint64_t seed, bool is_tracing)
+static bool try_seed(uint64_t seed, bool is_tracing, void (*story)(struct world *))
 {
     static struct world world;
 
     world_init(&world, seed, is_tracing);
-    run(&world);
+    story(&world);
     bool is_good = world.failure[0] == '\0';
     if (!is_good) {
         (void)printf("FAILED seed %" PRIu64 " at %" PRIu64 " ms: %s\n", seed, world.now_ms,
@@ -106,17 +109,21 @@ static bool try_seed(uint64_t seed, bool is_tracing)
 int main(int argc, char **argv)
 {
     bool is_tracing = argc > 1 && strcmp(argv[1], "--trace") == 0;
-    int at = 1 + is_tracing;
+    bool has_anchors = argc > 1 + is_tracing && strcmp(argv[1 + is_tracing], "--anchors") == 0;
+    int at = 1 + is_tracing + has_anchors;
 
     if (argc <= at || sodium_init() < 0) {
-        (void)fputs("usage: exchange_sim [--trace] FIRST_SEED [N]\n", stderr);
+        (void)fputs("usage: exchange_sim [--trace] [--anchors] FIRST_SEED [N]\n", stderr);
         return 64;
     }
+    if (!is_tracing)
+        log_set_level(LOG_LEVEL_ERROR);
     uint64_t first = strtoull(argv[at], NULL, 10);
     uint64_t n = argc > at + 1 ? strtoull(argv[at + 1], NULL, 10) : 1;
     for (uint64_t seed = first; seed < first + n; seed++)
-        if (!try_seed(seed, is_tracing))
+        if (!try_seed(seed, is_tracing, has_anchors ? anchors_run : run))
             return 1;
-    (void)printf("%" PRIu64 " seeds: equal state, silence, nobody honest accused\n", n);
+    (void)printf("%" PRIu64 " seeds: equal state, %s, nobody honest accused\n", n,
+                 has_anchors ? "exact values" : "silence");
     return 0;
 }

@@ -1,5 +1,7 @@
-# The exchange of observations in a fake world: the shipped core, and nothing around it.
+# The exchange of observations in a fake world: the shipped core and keeper.
 exchange_sim = executable('exchange_sim',
   'exchange_sim.c', 'act.c', 'check.c', 'liar.c', 'observe.c', 'shelf.c', 'world.c',
-  include_directories: root_inc, dependencies: entropy_core_dep)
+  'anchors.c', 'keepers.c', 'tables.c',
+  include_directories: root_inc, dependencies: entropy_keeper_dep)
 test('exchange sim', exchange_sim, args: ['1', '100'], suite: 'sim', timeout: 120)
+test('anchor sim', exchange_sim, args: ['--anchors', '1', '10'], suite: 'sim', timeout: 120)

@@ -39,7 +39,7 @@ struct shelf_feed *shelf_add(struct shelf *shelf, const struct hash *feed,
 
 static void *grown(void *old, size_t size)
 {
-    void *grown = realloc(old, size);
+    void *grown = realloc(old, size + 1);
 
     MUST(grown != NULL);
     return grown;
@@ -58,6 +58,21 @@ void shelf_put(struct shelf_feed *feed, const struct feed_edge *edge, struct spa
     kept->n_bytes = head.size;
     memcpy(kept->bytes, head.data, head.size);
     feed->edge = *edge;
+}
+
+void shelf_end_at(struct shelf_feed *feed, const struct feed_edge *edge, struct span head)
+{
+    size_t cursor = 0;
+    struct span record;
+
+    for (uint64_t n = feed->floor.tree.n; n < edge->tree.n; n++)
+        MUST(feed_records_next(span_of(feed->records, feed->n_bytes), &cursor, &record));
+    while (feed->n_heads > 0 && feed->heads[feed->n_heads - 1].end >= cursor)
+        feed->n_heads--;
+    feed->n_bytes = cursor;
+    feed->edge = *edge;
+    if (head.size > 0)
+        shelf_put(feed, edge, span_of("", 0), head);
 }
 
 void shelf_go_back(struct shelf_feed *feed, uint32_t n_heads)
@@ -86,11 +101,11 @@ bool shelf_read(const struct shelf_feed *feed, uint64_t from_seq, uint32_t n_hea
 
     while (first < feed->n_heads && feed->heads[first].size < from_seq)
         first++;
-    if (first == feed->n_heads)
+    if (first == feed->n_heads || from_seq <= feed->floor.tree.n)
         return false;
     uint32_t last = first + n_heads < feed->n_heads ? first + n_heads : feed->n_heads - 1;
     size_t start = first > 0 ? feed->heads[first - 1].end : 0;
-    uint64_t seq = first > 0 ? feed->heads[first - 1].size + 1 : 1;
+    uint64_t seq = first > 0 ? feed->heads[first - 1].size + 1 : feed->floor.tree.n + 1;
     struct span all = span_of(feed->records + start, feed->heads[last].end - start);
     struct span record;
     size_t cursor = 0;

@@ -15,6 +15,7 @@ struct shelf_feed {
     char space[ID_BYTES_MAX + 1], author[ID_BYTES_MAX + 1];
     uint64_t incarnation;
     struct feed_edge edge;
+    struct feed_edge floor; /* the records up to here were skipped */
     uint64_t fork_at;
     uint32_t n_heads;
     struct shelf_head {
@@ -39,6 +40,9 @@ struct shelf_feed *shelf_add(struct shelf *shelf, const struct hash *feed,
 /* Records behind those that are here, and the head that they reach. */
 void shelf_put(struct shelf_feed *feed, const struct feed_edge *edge, struct span records,
                struct span head);
+
+/* Drops what is beyond this edge, which is at or above the floor. */
+void shelf_end_at(struct shelf_feed *feed, const struct feed_edge *edge, struct span head);
 
 /* As it was before its last `n_heads` heads; the first stays. */
 void shelf_go_back(struct shelf_feed *feed, uint32_t n_heads);

@@ -53,7 +53,7 @@ static void swap(struct event **a, struct event **b)
     *b = kept;
 }
 
-struct event *world_add(struct world *world, enum event_kind kind, uint64_t at_ms, uint32_t node)
+struct event *world_add(struct world *world, enum happening kind, uint64_t at_ms, uint32_t node)
 {
     struct event *event = calloc(1, sizeof(*event));
 
@@ -190,6 +190,7 @@ static void happen(struct world *world, const struct event *event)
     case EVENT_MESSAGE:
     case EVENT_WRITTEN:
     case EVENT_READ:
+    case EVENT_NOTE:
         if (node->exchange != NULL && event->life == node->life)
             node_on_event(world, node, event);
     }

@@ -45,23 +45,26 @@ struct node {
     struct exchange *exchange; /* NULL: down */
     struct shelf shelf;        /* its database */
     bool was_restored;         /* from a backup, at least once */
+    struct keeping *keeping;   /* NULL: a world without anchors */
     uint64_t n_sent, bytes_sent;
 };
 
-enum event_kind {
+enum happening {
     EVENT_MESSAGE,
     EVENT_WRITTEN,
     EVENT_READ,
+    EVENT_NOTE,
     EVENT_OBSERVE,
     EVENT_FAULT,
     EVENT_START
 };
 
 struct event {
-    enum event_kind kind;
+    enum happening kind;
     uint64_t at_ms;
     uint64_t order; /* among those of one moment */
     uint32_t node, life, from;
+    uint32_t note; /* the kind of a keeper's note */
     struct hash feed;
     uint64_t seq;
     struct feed_edge edge;
@@ -74,6 +77,7 @@ struct event {
 struct world {
     struct rng rng;
     uint64_t now_ms;
+    uint64_t epoch_ms; /* the wall clock at the start */
     uint32_t n, n_liars;
     struct hash chain;
     struct node nodes[NODES_MAX];
@@ -93,7 +97,7 @@ void world_release(struct world *world);
 /* Runs until then, or until a check fails. */
 void world_run(struct world *world, uint64_t until_ms);
 
-struct event *world_add(struct world *world, enum event_kind kind, uint64_t at_ms, uint32_t node);
+struct event *world_add(struct world *world, enum happening kind, uint64_t at_ms, uint32_t node);
 void world_send(struct world *world, struct node *from, uint32_t to, struct span frame,
                 uint64_t delay_ms);
 void world_note_trouble(struct world *world, uint32_t a, uint32_t b, uint64_t until_ms);
@@ -112,6 +116,8 @@ void node_on_event(struct world *world, struct node *node, const struct event *e
 /* observe.c: some new observations of this node; two histories of a liar, before the first start.
  */
 void node_observe(struct world *world, struct node *node);
+/* False: not now. */
+bool node_carry(struct world *world, struct node *node, struct span report);
 void node_fork(struct world *world, const struct node *liar);
 
 /* liar.c: the message as this node says it; 0: it says nothing. */

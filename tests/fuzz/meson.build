@@ -2,7 +2,7 @@
 fuzz_targets = [
   [pure_dep, ['fuzz_frame.c', 'fuzz_message.c', 'fuzz_certificate.c', 'fuzz_bundle.c',
     'fuzz_client.c', 'fuzz_payload.c', 'fuzz_outcomes.c', 'fuzz_evidence.c', 'fuzz_feed.c',
-    'fuzz_definition.c', 'fuzz_object.c', 'fuzz_stream.c']],
+    'fuzz_definition.c', 'fuzz_object.c', 'fuzz_stream.c', 'fuzz_report.c']],
   [core_dep, ['fuzz_safety.c', 'fuzz_intent.c']],
   [gateway_dep, ['fuzz_etcd.c']],
   [replica_dep, ['fuzz_state.c']],

@@ -131,12 +131,20 @@ START_TEST(a_lost_connection_loses_and_doubles_nothing)
 }
 END_TEST
 
+static void on_reset(void *context, struct batch *batch)
+{
+    (void)context;
+    batch_destroy(&batch);
+}
+
 START_TEST(a_forgotten_feed_is_written_anew)
 {
     put_start(10);
     wait_done(1);
-    ck_assert(store_forget(store, feeds.by_id[0]));
     feed_forget(&feeds, feeds.by_id[0]);
+    struct batch *reset = batch_of_change(BATCH_RESET, feeds.by_id[0]);
+    reset->done = on_reset;
+    store_put(store, reset);
     put_start(40);
     wait_done(2);
     ck_assert_int_eq(pg_number(&pg, "feeds", "SELECT count(*) FROM feed_record"), 40);

@@ -97,7 +97,15 @@ static bool same_blobs(const struct blobs *a, const struct blobs *b)
 #define SAME_hashes(a, b) span_eq(*(a), *(b))
 #define SAME_blobs(a, b) same_blobs(a, b)
 
-#define FILL(S, kind, field, limit) fill_##kind(&msg->field, &n);
+static void fit(const char *kind, void *field, size_t limit)
+{
+    if (strcmp(kind, "bytes") == 0 && ((struct span *)field)->size > limit)
+        ((struct span *)field)->size = limit;
+}
+
+#define FILL(S, kind, field, limit)                                                                \
+    fill_##kind(&msg->field, &n);                                                                  \
+    fit(#kind, &msg->field, limit);
 #define SAME(S, kind, field, limit) &&SAME_##kind(&a->field, &b->field)
 #define SAMPLE(id, name)                                                                           \
     static void fill_##name##_message(void *out)                                                   \

@@ -1,6 +1,7 @@
 #include "common/platform/json/msgpack_json.h"
 
 #include <stdlib.h>
+#include <endian.h>
 
 #include "common/platform/os/mem.h"
 #include "common/pure/base/hash.h"
@@ -9,6 +10,8 @@
 #include "common/pure/wire/wire.h"
 
 #define CONTAINER_MAX (64u * KIB)
+#define FLOAT64_TAG 0xcb
+#define FLOAT64_BYTES 9
 
 /* ---- to msgpack ---- */
 
@@ -23,6 +26,17 @@ static enum apm_err write_array(const json_t *value, unsigned depth, struct writ
     for (size_t i = 0; i < n && err == APM_OK; i++)
         err = write_value(json_array_get(value, i), depth - 1, writer);
     return err;
+}
+
+static void write_real(double real, struct writer *writer)
+{
+    uint8_t bytes[FLOAT64_BYTES] = {FLOAT64_TAG};
+    uint64_t bits;
+
+    memcpy(&bits, &real, sizeof(bits));
+    bits = htobe64(bits);
+    memcpy(bytes + 1, &bits, sizeof(bits));
+    writer_raw(writer, span_of(bytes, sizeof(bytes)));
 }
 
 static struct span text_span(const char *text)
@@ -65,7 +79,8 @@ static enum apm_err write_value(const json_t *value, unsigned depth, struct writ
             writer_u64(writer, (uint64_t)json_integer_value(value));
         return APM_OK;
     case JSON_REAL:
-        return APM_ERR_BAD_INPUT;
+        write_real(json_real_value(value), writer);
+        return APM_OK;
     case JSON_TRUE:
     case JSON_FALSE:
         writer_bool(writer, json_is_true(value));
@@ -123,6 +138,20 @@ static json_t *read_map(struct reader *reader, unsigned depth)
     return object;
 }
 
+static json_t *read_real(struct reader *reader)
+{
+    uint64_t bits;
+    double real;
+
+    if (reader->end - reader->at < FLOAT64_BYTES || reader->at[0] != FLOAT64_TAG)
+        return NULL;
+    memcpy(&bits, reader->at + 1, sizeof(bits));
+    bits = be64toh(bits);
+    memcpy(&real, &bits, sizeof(real));
+    reader->at += FLOAT64_BYTES;
+    return json_real(real);
+}
+
 static json_t *read_bin(struct reader *reader)
 {
     struct span bytes = reader_bin(reader, 2u * OBSERVATION_BYTES_MAX);
@@ -159,7 +188,7 @@ static json_t *read_value(struct reader *reader, unsigned depth)
     case READER_MAP:
         return read_map(reader, depth);
     case READER_OTHER:
-        return NULL;
+        return read_real(reader);
     }
     MUST_NOT_REACH("a reader's type");
 }
@@ -173,4 +202,39 @@ json_t *json_of_msgpack(struct span bytes)
         return value;
     json_decref(value);
     return NULL;
+}
+
+/* ---- payloads of observations ---- */
+
+static int by_text(const void *a, const void *b)
+{
+    return strcmp(*(char *const *)a, *(char *const *)b);
+}
+
+/* NOLINTNEXTLINE(misc-no-recursion): jansson's parser limits the depth */
+void json_sort_members(json_t *value)
+{
+    size_t n = 0;
+    bool is_sorted = true;
+
+    for (size_t i = 0; i < json_array_size(value); i++)
+        json_sort_members(json_array_get(value, i));
+    if (json_object_size(value) == 0)
+        return;
+    const char **names = mem_new(json_object_size(value), sizeof(*names));
+    for (void *at = json_object_iter(value); at != NULL; at = json_object_iter_next(value, at)) {
+        json_sort_members(json_object_iter_value(at));
+        names[n] = json_object_iter_key(at);
+        is_sorted &= n == 0 || strcmp(names[n - 1], names[n]) < 0;
+        n++;
+    }
+    if (!is_sorted) {
+        json_t *sorted = json_object();
+        qsort((void *)names, n, sizeof(*names), by_text);
+        for (size_t i = 0; i < n; i++)
+            json_object_set(sorted, names[i], json_object_get(value, names[i]));
+        json_object_clear(value);
+        json_object_update_new(value, sorted);
+    }
+    free((void *)names);
 }

@@ -13,6 +13,7 @@
 #include "common/platform/os/file.h"
 #include "common/platform/os/mem.h"
 #include "common/platform/os/new_file.h"
+#include "common/platform/ledger/ledger_observations.h"
 
 struct exporter {
     const struct ledger_export *plan;
@@ -236,6 +237,8 @@ enum apm_err ledger_export(const struct ledger_export *plan,
         err = judge_old(&exporter, ret_totals);
     if (err == APM_OK)
         err = put_blocks(&exporter);
+    if (err == APM_OK)
+        err = ledger_observations_dump(exporter.writer, plan->genesis, plan->scan, ret_error);
     if (err == APM_OK && ret_totals->kept_as[0] != 0)
         err = keep_old(&exporter, ret_totals);
     if (err == APM_OK)

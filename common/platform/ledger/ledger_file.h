@@ -77,6 +77,10 @@ const struct ledger_source *ledger_reader_source(const struct ledger_reader *rea
 WARN_UNUSED enum apm_err ledger_reader_next(struct ledger_reader *reader,
                                             struct wire_message *ret_record,
                                             struct ledger_error *ret_error);
+/* ledger_reader_next passes over the messages of ledger_observations.h, and shows them to `take`.
+ */
+void ledger_reader_on_observations(struct ledger_reader *reader,
+                                   void (*take)(void *context, struct span message), void *context);
 /* A place between two records, to which the same reader can go back. */
 struct ledger_bookmark {
     int64_t offset;

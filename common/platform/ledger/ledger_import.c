@@ -13,6 +13,8 @@
 #include "common/pure/base/hash.h"
 #include "common/pure/cert/epoch_proof.h"
 #include "common/pure/ledger/ledger.h"
+#include "common/platform/ledger/ledger_observations.h"
+#include "common/pure/governance/rules.h"
 
 /* Between two anchors, about as in the blocks that consensus stores. */
 #define ANCHOR_EVERY_BLOCKS 1024u
@@ -464,6 +466,8 @@ enum apm_err ledger_import(const struct ledger_import *plan,
         err = compare(&import, &is_wanted);
     if (err == APM_OK && is_wanted)
         err = change(&import, choose);
+    if (err == APM_OK && import.rules >= RULES_REPORTS)
+        err = ledger_observations_import(plan, ret_error);
     /* Consensus is to be stopped for it: not for a file that does not hold. */
     struct ledger_error busy = *ret_error;
     if (err == APM_ERR_BUSY && (err = try(&import)) == APM_OK) {

@@ -24,6 +24,8 @@ struct ledger_reader {
     bool is_archive;
     bool is_cut_short;
     bool has_mark;
+    void (*take_observations)(void *context, struct span message);
+    void *context;
 };
 
 static enum apm_err is_short(struct ledger_reader *reader, struct ledger_error *error)
@@ -218,6 +220,11 @@ enum apm_err ledger_reader_next(struct ledger_reader *reader, struct wire_messag
                                 struct ledger_error *ret_error)
 {
     enum apm_err err = read_record(reader, ret_record, ret_error);
+    while (err == APM_OK && ret_record->id == WIRE_backup_observations) {
+        if (reader->take_observations != NULL)
+            reader->take_observations(reader->context, ret_record->backup_observations.message);
+        err = read_record(reader, ret_record, ret_error);
+    }
     if (err == APM_OK && ret_record->id == WIRE_backup_epoch)
         reader->source.epoch = ret_record->backup_epoch.epoch;
     if (err != APM_OK || ret_record->id == WIRE_backup_epoch)
@@ -238,6 +245,13 @@ enum apm_err ledger_reader_next(struct ledger_reader *reader, struct wire_messag
     if (++reader->height == reader->source.height)
         reader->source.was_behind = is_made_at(&ret_record->backup_block, reader->source.time_ms);
     return APM_OK;
+}
+
+void ledger_reader_on_observations(struct ledger_reader *reader,
+                                   void (*take)(void *context, struct span message), void *context)
+{
+    reader->take_observations = take;
+    reader->context = context;
 }
 
 struct ledger_bookmark ledger_reader_tell(const struct ledger_reader *reader)

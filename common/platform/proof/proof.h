@@ -89,4 +89,7 @@ json_t *proof_report_valid(const struct proof *proof, const struct lineage *line
 /* `detail` follows the verdict's text, unless it is empty. */
 json_t *proof_report_invalid(enum proof_verdict verdict, const char *detail);
 
+/* Appends `before` and the time in UTC, up to PROOF_TIME_MAX_MS. */
+void proof_say_time(struct buf *out, const char *before, uint64_t time_ms);
+
 #endif

@@ -20,7 +20,7 @@ static void set(json_t *object, const char *name, json_t *value)
     MUST(json_object_set_new(object, name, value) == 0);
 }
 
-static void say_time(struct buf *out, const char *before, uint64_t time_ms)
+void proof_say_time(struct buf *out, const char *before, uint64_t time_ms)
 {
     const time_t seconds = (time_t)(time_ms / 1000);
     struct tm utc;
@@ -43,10 +43,10 @@ static void say_lease(struct buf *out, const struct claim *claim, const struct c
                        : "the resource %s in namespace %s was still blocked by the expired lease "
                          "of %s with token %" PRIu64,
                    claim->resource, claim->space, claim->holder, claim->token);
-    say_time(out, " at some time from ", times->earliest_ms);
-    say_time(out, " to ", times->latest_ms);
+    proof_say_time(out, " at some time from ", times->earliest_ms);
+    proof_say_time(out, " to ", times->latest_ms);
     if (claim->state == CLAIM_HELD)
-        say_time(out, ", due to expire no earlier than ", times->expires_ms);
+        proof_say_time(out, ", due to expire no earlier than ", times->expires_ms);
 }
 
 static void say_keys(struct buf *out, const char *lead, const struct key *keys, uint32_t n)
@@ -83,8 +83,8 @@ static void say_object(struct buf *out, const struct claim *claim, const json_t 
         buf_printf(out, " and the value %s", value);
     else if (object->revision != 0)
         buf_printf(out, " and a value with the digest %s", hash_to_text(&object->value).text);
-    say_time(out, " at some time from ", times->earliest_ms);
-    say_time(out, " to ", times->latest_ms);
+    proof_say_time(out, " at some time from ", times->earliest_ms);
+    proof_say_time(out, " to ", times->latest_ms);
     if (object->need > 0)
         say_votes(out, object);
     free(value);

@@ -7,6 +7,8 @@
 #include "common/platform/json/json_input.h"
 #include "common/platform/os/mem.h"
 #include "common/pure/base/text.h"
+#include "common/platform/json/json_field.h"
+#include "common/platform/proof/observation_proof.h"
 
 enum proof_verdict proof_check_evidence(const struct proof *proof,
                                         const struct lineage_epoch *epoch)
@@ -17,24 +19,23 @@ enum proof_verdict proof_check_evidence(const struct proof *proof,
                         proof->signatures, proof->n_signatures, faulty_max(epoch->set.n) + 1);
 }
 
-static struct proof *read_text(struct span text, struct error_detail *ret_detail)
+static json_t *read_text(struct span text, struct error_detail *ret_detail)
 {
     if (text.size > PROOF_FILE_BYTES_MAX) {
         (void)explain(ret_detail, APM_ERR_TOO_LARGE, "it has more than 16 MiB");
         return NULL;
     }
     uint8_t *decoded = mem_new(1, TEXT_DECODED_BYTES_MAX(text.size) + 1);
-    struct proof *proof = NULL;
+
     json_t *json = NULL;
     size_t size = 0;
 
     if (!text_decode(text, decoded, &size) || text_first_bad_line(span_of(decoded, size)) != 0)
         (void)explain(ret_detail, APM_ERR_BAD_INPUT, "it is not text in UTF-8 or UTF-16");
-    else if (json_input_parse(span_of(decoded, size), 0, &json, ret_detail) == APM_OK)
-        proof = proof_from_json(json, ret_detail);
-    json_decref(json);
+    else if (json_input_parse(span_of(decoded, size), 0, &json, ret_detail) != APM_OK)
+        json = NULL;
     free(decoded);
-    return proof;
+    return json;
 }
 
 static bool follow_epochs(const struct proof *proof, struct lineage *lineage)
@@ -72,11 +73,11 @@ static enum proof_verdict check(const struct proof *proof, struct lineage *linea
     return proof->epoch < demands->min_epoch ? PROOF_EPOCH_TOO_OLD : PROOF_VALID;
 }
 
-json_t *proof_verify(struct span text, const struct genesis *genesis,
-                     const struct proof_demands *demands)
+static json_t *verify_json(const json_t *json, const struct genesis *genesis,
+                           const struct proof_demands *demands)
 {
     struct error_detail detail = {""};
-    struct proof *proof = read_text(text, &detail);
+    struct proof *proof = proof_from_json(json, &detail);
     struct lineage lineage;
     json_t *content = NULL;
 
@@ -93,5 +94,21 @@ json_t *proof_verify(struct span text, const struct genesis *genesis,
     json_decref(content);
     lineage_release(&lineage);
     proof_destroy(&proof);
+    return report;
+}
+
+json_t *proof_verify(struct span text, const struct genesis *genesis,
+                     const struct proof_demands *demands)
+{
+    struct error_detail detail = {""};
+    json_t *json = read_text(text, &detail);
+
+    if (json == NULL)
+        return proof_report_invalid(PROOF_MALFORMED, detail.text);
+    json_t *report = strcmp(json_text(json, "format"), OBSERVATION_PROOF_FORMAT) == 0
+                         ? observation_proof_report(
+                               json, verify_json(json_object_get(json, "anchor"), genesis, demands))
+                         : verify_json(json, genesis, demands);
+    json_decref(json);
     return report;
 }

@@ -147,3 +147,17 @@ uint32_t approvals_count(struct span approvals, const struct key *keys, uint32_t
     }
     return n;
 }
+
+struct hash approval_content_of_anchor(const struct payload_ObservationsAnchored *anchor)
+{
+    uint8_t numbers[32];
+    struct writer writer = writer_of(numbers, sizeof(numbers));
+
+    writer_u64(&writer, anchor->number);
+    writer_u64(&writer, anchor->time_ms);
+    writer_u64(&writer, anchor->unanimous);
+    const struct span parts[] = {span_of(numbers, writer.size), hash_span(&anchor->follows),
+                                 hash_span(&anchor->state), hash_span(&anchor->manifest),
+                                 anchor->cut};
+    return hash_tagged("apm2/observations-anchor/1", parts, N_ELEMENTS(parts));
+}

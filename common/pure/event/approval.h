@@ -61,4 +61,8 @@ bool approvals_verify(struct span approvals, const struct hash *chain, const str
 /* How many of them are by one of the keys. */
 uint32_t approvals_count(struct span approvals, const struct key *keys, uint32_t n_keys);
 
+/* What validators sign of an anchor of the observations. Its `signatures` have the form of
+ * approvals, but no proposal has such a content. */
+struct hash approval_content_of_anchor(const struct payload_ObservationsAnchored *anchor);
+
 #endif

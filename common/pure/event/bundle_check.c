@@ -38,12 +38,25 @@ static bool is_proved(const struct payload_KeyRotated *asked, const struct key *
                              &asked->possession);
 }
 
+static bool has_signers(enum event_type type)
+{
+    return type != EVENT_NONE && (type == EVENT_ObservationsAnchored || approval_is_needed(type));
+}
+
+static struct span signers_of(enum event_type type, union event_payload *payload)
+{
+    return type == EVENT_ObservationsAnchored ? payload->ObservationsAnchored.signatures
+                                              : *approvals_of(type, payload);
+}
+
 static enum bundle_verdict check_approvals(enum event_type type, union event_payload *payload,
                                            const struct hash *chain)
 {
-    struct hash content = approval_content(chain, type, payload);
-    return approvals_verify(*approvals_of(type, payload), chain, &content) ? BUNDLE_OK
-                                                                           : BUNDLE_BAD_APPROVAL;
+    struct hash content = type == EVENT_ObservationsAnchored
+                              ? approval_content_of_anchor(&payload->ObservationsAnchored)
+                              : approval_content(chain, type, payload);
+    return approvals_verify(signers_of(type, payload), chain, &content) ? BUNDLE_OK
+                                                                        : BUNDLE_BAD_APPROVAL;
 }
 
 /* The candidate itself says that it has caught up. */
@@ -86,7 +99,7 @@ static enum bundle_verdict check_event(const struct bundle_view *bundle, enum ev
  * signatures inside. */
 static bool must_be_alone(enum event_type type)
 {
-    return type != EVENT_NONE && (type == EVENT_EpochChanged || approval_is_needed(type));
+    return type == EVENT_EpochChanged || has_signers(type);
 }
 
 bool event_has_proofs(enum event_type type)
@@ -107,9 +120,9 @@ bool bundle_has_many_approvals(const struct bundle_view *bundle)
         bytes.size <= FEW_APPROVALS * APPROVAL_BYTES)
         return false;
     enum event_type type = type_of(bytes, &event);
-    return type != EVENT_NONE && approval_is_needed(type) &&
+    return has_signers(type) &&
            event_payload_decode(type, event.payload, &payload).verdict == PAYLOAD_OK &&
-           approvals_of(type, &payload)->size > FEW_APPROVALS * APPROVAL_BYTES;
+           signers_of(type, &payload).size > FEW_APPROVALS * APPROVAL_BYTES;
 }
 
 /* Older rules do not know a later type, and ask nothing of it. */

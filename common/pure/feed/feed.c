@@ -60,6 +60,24 @@ bool feed_text_is_valid(struct span text, size_t max, bool may_be_empty)
     return true;
 }
 
+bool feed_is_report(struct span kind)
+{
+    return span_eq(kind, span_of(FEED_KIND_REPORT, strlen(FEED_KIND_REPORT)));
+}
+
+bool feed_id_is_valid(struct span id)
+{
+    for (size_t i = 0; i < id.size; i++)
+        if (id.data[i] <= ' ' || id.data[i] > '~')
+            return false;
+    return id.size <= OBSERVATION_ID_BYTES_MAX;
+}
+
+bool feed_needs_reports(struct span kind, struct span id)
+{
+    return feed_is_report(kind) || !feed_text_is_valid(id, OBSERVATION_KEY_BYTES_MAX, true);
+}
+
 uint64_t feed_hlc(uint64_t wall_ms, uint64_t counter)
 {
     return wall_ms << 16 | (counter & HLC_COUNTER_MAX);
@@ -168,9 +186,13 @@ bool feed_records_next(struct span records, size_t *cursor, struct span *ret_rec
 
 static bool is_record(const struct wire_feed_record *record)
 {
-    return feed_text_is_valid(record->kind, ID_BYTES_MAX, false) &&
-           feed_text_is_valid(record->key, OBSERVATION_KEY_BYTES_MAX, true) &&
-           record->hlc <= INT64_MAX && record->place <= INT64_MAX;
+    bool is_good = feed_is_report(record->kind)
+                       ? record->key.size == 0
+                       : feed_text_is_valid(record->kind, ID_BYTES_MAX, false) &&
+                             feed_id_is_valid(record->key) &&
+                             record->payload.size <= OBSERVATION_BYTES_MAX;
+
+    return is_good && record->hlc <= INT64_MAX && record->place <= INT64_MAX;
 }
 
 static bool is_of_feed(const struct wire_feed_record *record, const struct wire_feed_head *head)

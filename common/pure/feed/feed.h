@@ -52,6 +52,14 @@ struct hash feed_id(const struct feed_name *name);
 /* Letters, digits, '.', '_', '-', ':', '/' of at most `max` bytes; empty if `may_be_empty`. */
 bool feed_text_is_valid(struct span text, size_t max, bool may_be_empty);
 
+/* The kind of a record that carries a client's report. No observation can have this kind. */
+#define FEED_KIND_REPORT "@report"
+bool feed_is_report(struct span kind);
+/* Like the name of an object: printable ASCII without spaces. It may be empty. */
+bool feed_id_is_valid(struct span id);
+/* True if a program that does not know the rules 4 would take the record for malformed. */
+bool feed_needs_reports(struct span kind, struct span id);
+
 /* Milliseconds and counter in one u64 whose order is theirs. */
 uint64_t feed_hlc(uint64_t wall_ms, uint64_t counter);
 uint64_t feed_hlc_ms(uint64_t hlc);

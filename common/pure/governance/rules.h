@@ -59,6 +59,9 @@
 /* Every node answers a stream's question with "wakes" as soon as it has any new record. */
 #define RULES_WAKING 4u
 
+/* From these rules on feeds carry reports of clients, and the ledger anchors them. */
+#define RULES_REPORTS 4u
+
 extern const uint64_t rules_known;
 
 #endif

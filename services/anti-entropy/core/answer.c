@@ -79,14 +79,27 @@ static void end(struct exchange *exchange, uint32_t to, enum chunk_end how)
     action->message.chunk = (struct wire_chunk){.request = serving->request, .is_last = how};
 }
 
+/* An anchor may also have set the feed back, or retired it, since the peer saw its head. */
+static bool is_dropped(const struct exchange *exchange, const struct wire_feed_run *run)
+{
+    const struct feed *feed = feeds_find(&exchange->feeds, &run->feed);
+
+    return exchange->config.has_reports && (feed == NULL || run->from_seq <= feed->floor.tree.n ||
+                                            run->from_seq > feed->durable.size);
+}
+
 static void serve_next(struct exchange *exchange, uint32_t to)
 {
     struct serving *serving = &exchange->servings[to];
 
     if (!serving->is_active || serving->is_reading)
         return;
+    while (serving->at < serving->n_runs && is_dropped(exchange, &serving->runs[serving->at])) {
+        serving->has_dropped = true;
+        serving->at++;
+    }
     if (serving->at >= serving->n_runs || serving->credit == 0) {
-        end(exchange, to, CHUNK_LAST);
+        end(exchange, to, serving->has_dropped ? CHUNK_UNREADABLE : CHUNK_LAST);
         return;
     }
     const struct wire_feed_run *run = &serving->runs[serving->at];
@@ -157,6 +170,7 @@ void answer_want(struct exchange *exchange, const struct wire_want *want)
     serving->credit = want->credit < EXCHANGE_CREDIT_MAX ? want->credit : EXCHANGE_CREDIT_MAX;
     serving->n_runs = 0;
     serving->at = 0;
+    serving->has_dropped = false;
     while (blobs_next(&want->runs, &cursor, &bytes)) {
         if (!is_run(bytes, &serving->runs[serving->n_runs++])) {
             exchange_accuse(exchange, to, STRIKE_MALFORMED, "requested run of records");

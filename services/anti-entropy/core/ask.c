@@ -116,6 +116,8 @@ static uint32_t choose_runs(struct exchange *exchange, uint32_t peer, struct wir
         if (feed == NULL || feed->is_own || (feed->is_asked && feed->asked_of != peer) ||
             (pull->theirs[i].size > feed->edge.tree.n && believe_is_share_full(exchange, feed)))
             continue;
+        if (feed->is_frozen)
+            continue;
         mine[n] = feed->durable;
         mine[n].size = feed->edge.tree.n; /* records on their way need not come twice */
         theirs[n++] = pull->theirs[i];
@@ -305,6 +307,9 @@ static bool take_disputed(struct exchange *exchange, uint32_t from, const struct
         pull->dispute.feed = NULL;
         fetch(exchange, from);
         return false;
+    case DISPUTE_UNDECIDED:
+        turn_away(exchange, from);
+        return false;
     case DISPUTE_LIE:
         break;
     }
@@ -319,7 +324,7 @@ static bool is_wanted(const struct exchange *exchange, const struct feed *feed,
 
     return feed != NULL && feed->is_asked && feed->asked_of == from &&
            chunk->from_seq == feed->edge.tree.n + 1 &&
-           exchange->pulls[from].received <= EXCHANGE_CREDIT + 2u * CHUNK_BYTES_MAX;
+           exchange->pulls[from].received <= EXCHANGE_CREDIT + CHUNK_ROOM_BYTES;
 }
 
 static bool take(struct exchange *exchange, uint32_t from, const struct wire_chunk *chunk)
@@ -336,7 +341,8 @@ static bool take(struct exchange *exchange, uint32_t from, const struct wire_chu
         pull->is_useful = true;
         return true;
     }
-    if (finding.is_unjudged) {
+    if (finding.is_unjudged ||
+        (finding.is_disputed && feed->edge.tree.n == feed->anchored.tree.n)) {
         turn_away(exchange, from);
     } else if (finding.is_disputed) {
         dispute_begin(&pull->dispute, feed);

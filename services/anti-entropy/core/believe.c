@@ -3,6 +3,9 @@
 
 #include "common/pure/base/hash.h"
 
+/* An author's entries in the state, which holds those of its evidence and governance too. */
+#define STATE_SHARES_MAX 4u
+
 /* ---- heads ---- */
 
 /* A head of our own feed that the database did not have at the start, and that is older than all
@@ -22,13 +25,16 @@ static bool is_other_history(const struct feed *feed, const struct wire_feed_hea
 
 /* Two signed roots of one size: the author forked the feed. Nothing beyond it is requested. */
 static void check_fork(struct exchange *exchange, struct feed *feed,
-                       const struct wire_feed_head *head)
+                       const struct wire_feed_head *head, struct span bytes)
 {
-    if (feed->is_damaged || feed->durable.fork_at != 0 || !is_other_history(feed, head) ||
+    if (feed->is_damaged || feed->is_frozen || feed->durable.fork_at != 0 ||
+        head->size <= feed->anchored.tree.n || !is_other_history(feed, head) ||
         !exchange_has_room(exchange))
         return;
     feed_mark_fork(&exchange->feeds, feed, head->size);
-    exchange_do(exchange, EXCHANGE_DO_FORK, 0)->feed = feed;
+    struct exchange_action *action = exchange_do(exchange, EXCHANGE_DO_FORK, 0);
+    action->feed = feed;
+    action->other_head = bytes;
 }
 
 /* Heads are announced only when durable, so no peer can have more of our own feed than we do,
@@ -104,6 +110,9 @@ enum strike_reason believe_head(struct exchange *exchange, struct span bytes,
     struct feed *feed = feeds_find(&exchange->feeds, &id);
     if (feed == NULL && !feeds_have_room(&exchange->feeds, ret_head->author))
         return STRIKE_NONE; /* it would be news, and cost a check, however often it came */
+    if (feed != NULL ? feed->closed_at != 0 && ret_head->size >= feed->closed_at
+                     : feeds_is_retired(&exchange->feeds, &name))
+        return STRIKE_NONE; /* the peer has yet to learn of an anchor */
     if (is_news(feed, ret_head)) {
         if (!is_by(exchange, author, bytes) &&
             !is_by_former_key(exchange, feed, ret_head->author, bytes))
@@ -111,7 +120,7 @@ enum strike_reason believe_head(struct exchange *exchange, struct span bytes,
                        ? STRIKE_NONE /* this node may have yet to learn of the key */
                        : STRIKE_BAD_SIGNATURE;
         feed = feeds_add(&exchange->feeds, &name);
-        check_fork(exchange, feed, ret_head);
+        check_fork(exchange, feed, ret_head, bytes);
         check_own(exchange, feed, ret_head);
     }
     if (ret_head->size >= feed->durable.size) {
@@ -128,8 +137,13 @@ bool believe_is_share_full(struct exchange *exchange, struct feed *feed)
 {
     struct feed_name name = feed_name_of(feed);
     enum feed_share share = feed_share_of(name.space);
-    bool is_beyond = feeds_share_used(&exchange->feeds, name.author, share) >=
-                     feed_share_bytes(share, exchange->input->share_max);
+    const uint64_t max = feed_share_bytes(share, exchange->input->share_max);
+    /* An honest author adds no value beyond its share, but still has to carry removals. */
+    bool is_beyond =
+        feed->edge.tree.n >= feed->mend_until &&
+        (feeds_share_used(&exchange->feeds, name.author, share) >= max ||
+         (share == SHARE_TELEMETRY &&
+          feeds_load_of(&exchange->feeds, name.author).state_bytes / STATE_SHARES_MAX >= max));
 
     if (is_beyond && !feed->is_beyond_share && exchange_has_room(exchange)) {
         exchange_do(exchange, EXCHANGE_DO_REFUSE, 0)->feed = feed;
@@ -153,6 +167,20 @@ static struct chunk_finding find_fault(const struct feed *feed, enum feed_verdic
     };
 }
 
+/* Under older rules, a peer of a released version would blame this node for passing them on. */
+static bool is_of_later_rules(const struct exchange *exchange, struct span records)
+{
+    struct wire_feed_record record;
+    struct span bytes;
+
+    for (size_t cursor = 0;
+         !exchange->config.has_reports && feed_records_next(records, &cursor, &bytes);)
+        if (wire_decode_as(WIRE_feed_record, bytes, &record) == WIRE_OK &&
+            feed_needs_reports(record.kind, record.key))
+            return true;
+    return !exchange->config.has_reports && records.size > 2u * CHUNK_BYTES_MAX;
+}
+
 struct chunk_finding believe_chunk(struct exchange *exchange, struct feed *feed,
                                    const struct wire_chunk *chunk)
 {
@@ -169,12 +197,17 @@ struct chunk_finding believe_chunk(struct exchange *exchange, struct feed *feed,
         finding.reason = STRIKE_MALFORMED;
     if (finding.reason != STRIKE_NONE)
         return finding;
-    enum feed_verdict verdict = feed_edge_take_chunk(&feed->edge, &head, chunk->records, &n);
+    struct feed_edge edge = feed->edge;
+    enum feed_verdict verdict = feed_edge_take_chunk(&edge, &head, chunk->records, &n);
     if (verdict != FEED_OK)
         return find_fault(feed, verdict);
+    if (is_of_later_rules(exchange, chunk->records))
+        return (struct chunk_finding){.is_unjudged = true};
+    feed->edge = edge;
     memcpy(feed->edge_head, chunk->head.data, chunk->head.size);
     feed->edge_head_size = chunk->head.size;
-    feed->bytes += feed_room(chunk->records.size, n);
+    if (edge.tree.n > feed->mend_until)
+        feed->bytes += feed_room(chunk->records.size, n);
     struct exchange_action *action = exchange_do(exchange, EXCHANGE_DO_WRITE, 0);
     action->feed = feed;
     action->write.first_seq = first_seq;
@@ -182,4 +215,21 @@ struct chunk_finding believe_chunk(struct exchange *exchange, struct feed *feed,
     action->write.records = chunk->records;
     action->write.head = chunk->head;
     return finding;
+}
+
+void believe_import(struct exchange *exchange, const struct wire_chunk *chunk)
+{
+    struct wire_chunk rest = *chunk;
+    struct wire_feed_head head;
+    struct feed *feed;
+    struct span known;
+    size_t cursor = 0;
+
+    if (believe_head(exchange, chunk->head, &head, &feed) != STRIKE_NONE || feed == NULL ||
+        feed->is_own || feed->is_asked || feed->is_damaged || head.size <= feed->edge.tree.n)
+        return;
+    while (rest.from_seq <= feed->edge.tree.n && feed_records_next(chunk->records, &cursor, &known))
+        rest.from_seq++;
+    rest.records = span_of(chunk->records.data + cursor, chunk->records.size - cursor);
+    (void)believe_chunk(exchange, feed, &rest);
 }

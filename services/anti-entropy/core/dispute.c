@@ -13,7 +13,11 @@ void dispute_begin(struct dispute *dispute, struct feed *feed)
     dispute->size = feed->edge.tree.n;
     dispute->root = merkle_frontier_root(&feed->edge.tree);
     dispute->is_other = false;
-    feed_edge_init(&dispute->edge);
+    dispute->is_from_anchor = feed->anchored.tree.n > 0 && feed->anchored.tree.n <= dispute->size;
+    if (dispute->is_from_anchor)
+        dispute->edge = feed->anchored;
+    else
+        feed_edge_init(&dispute->edge);
 }
 
 /* Follows the chunk's records to its head, and looks at the root where this node stands. */
@@ -45,14 +49,18 @@ enum dispute_verdict dispute_take(struct exchange *exchange, struct dispute *dis
     if (!hash_eq(&chunk->feed, &dispute->feed->id) || chunk->from_seq != dispute->edge.tree.n + 1 ||
         believe_head(exchange, chunk->head, &head, &feed) != STRIKE_NONE || feed != dispute->feed ||
         follow(dispute, &head, chunk->records) != FEED_OK)
-        return DISPUTE_LIE;
+        /* An honest peer may still have the branch that the anchor did not choose. */
+        return dispute->is_from_anchor || dispute->feed->closed_at != 0 ? DISPUTE_UNDECIDED
+                                                                        : DISPUTE_LIE;
     if (dispute->edge.tree.n < dispute->size)
         return DISPUTE_OPEN;
     if (!dispute->is_other)
         return DISPUTE_LIE; /* so the records that came first were not the author's */
     if (feed->durable.fork_at == 0 && exchange_has_room(exchange)) {
         feed_mark_fork(&exchange->feeds, feed, dispute->size);
-        exchange_do(exchange, EXCHANGE_DO_FORK, 0)->feed = feed;
+        struct exchange_action *action = exchange_do(exchange, EXCHANGE_DO_FORK, 0);
+        action->feed = feed;
+        action->other_head = chunk->head;
     }
     return DISPUTE_FORK;
 }

@@ -141,12 +141,23 @@ bool exchange_may_forget(const struct exchange *exchange, const struct feed *fee
            feed->edge.tree.n == feed->durable.size;
 }
 
-void exchange_forget(struct exchange *exchange, struct feed *feed)
+void exchange_refetch(struct exchange *exchange, struct feed *feed, const struct feed_edge *edge,
+                      struct span head)
 {
-    feed_forget(&exchange->feeds, feed);
+    if (feed->durable.size > feed->mend_until)
+        feed->mend_until = feed->durable.size;
+    feed_set_back(&exchange->feeds, feed, edge, head);
     exchange->period_ms = EXCHANGE_PERIOD_MIN_MS;
     exchange->n_quiet = 0;
     exchange->due_ms = 0;
+}
+
+void exchange_forget(struct exchange *exchange, struct feed *feed)
+{
+    struct feed_edge none;
+
+    feed_edge_init(&none);
+    exchange_refetch(exchange, feed, &none, span_of(NULL, 0));
 }
 
 /* ---- the step ---- */
@@ -223,6 +234,12 @@ void exchange_step(struct exchange *exchange, const struct exchange_input *input
         break;
     case EXCHANGE_READ:
         answer_read(exchange);
+        break;
+    case EXCHANGE_IMPORT:
+        believe_import(exchange, input->chunk);
+        break;
+    case EXCHANGE_HURRY:
+        exchange_hurry(exchange);
         break;
     }
     exchange->input = NULL;

@@ -19,6 +19,7 @@
 #include "common/pure/base/err.h"
 #include "services/anti-entropy/core/feeds.h"
 #include "common/pure/fetch/strikes.h"
+#include "common/pure/observe/cut.h"
 
 #define EXCHANGE_CREDIT (1u * MIB)
 #define EXCHANGE_CREDIT_MAX (4u * MIB) /* what is served, whatever a peer grants */
@@ -40,6 +41,8 @@ enum exchange_input_kind {
     EXCHANGE_UNSENT,  /* a request to `from` did not leave: not connected */
     EXCHANGE_WRITTEN, /* records that moved a feed's edge are durable */
     EXCHANGE_READ,    /* what EXCHANGE_DO_READ asked for */
+    EXCHANGE_IMPORT,  /* a `chunk` of a backup, for a feed that is not asked for */
+    EXCHANGE_HURRY,   /* peers have records that are needed here */
 };
 
 struct exchange_input {
@@ -100,7 +103,8 @@ struct exchange_action {
             enum strike_reason reason;
             const char *what;
         } accuse;
-        uint64_t others_have; /* SEAL */
+        uint64_t others_have;   /* SEAL */
+        struct span other_head; /* FORK */
     };
 };
 
@@ -125,6 +129,7 @@ struct dispute {
     struct hash root;
     struct feed_edge edge; /* of the peer's records so far */
     bool is_other;         /* they had another root at that size */
+    bool is_from_anchor;   /* `edge` began there, because peers may have dropped what is before */
 };
 
 /* What this node asks of one peer. */
@@ -149,6 +154,7 @@ struct serving {
     bool is_active;
     bool is_reading;
     bool is_replaced; /* the read under way is of an older want */
+    bool has_dropped; /* some of the wanted records are below their floor */
     uint64_t request;
     uint64_t credit;
     uint32_t n_runs;
@@ -172,6 +178,7 @@ struct exchange_config {
     struct exchange_author authors[VALIDATORS_MAX];
     const struct feed_keys *ever; /* borrowed; NULL: nobody had another key */
     uint64_t seed;
+    bool has_reports; /* the rules 4 are in force */
 };
 
 /* Large, and mostly untouched: to be allocated as zeros. May not be moved. */
@@ -218,8 +225,33 @@ bool exchange_may_write(const struct exchange *exchange);
  * is here, and nothing of the feed is on its way. */
 bool exchange_may_forget(const struct exchange *exchange, const struct feed *feed,
                          uint64_t since_ms);
-/* The stored records of the feed are damaged: they are fetched again, soon. */
+/* The stored records beyond this edge, which `head` covers, are damaged. They are fetched again. */
+void exchange_refetch(struct exchange *exchange, struct feed *feed, const struct feed_edge *edge,
+                      struct span head);
+/* The same for all its records. */
 void exchange_forget(struct exchange *exchange, struct feed *feed);
+
+/* ---- align.c: what an anchor means for a feed ---- */
+
+enum align_move {
+    ALIGN_KEEP,   /* its records continue the anchored ones */
+    ALIGN_AWAIT,  /* it is shorter, and peers may still have the rest */
+    ALIGN_JUMP,   /* it goes on from the anchor, without the history up to there */
+    ALIGN_FORGET, /* it is fetched from its beginning */
+    ALIGN_RETIRE,
+    ALIGN_FORKED, /* a proposal had a signed head of another history */
+};
+
+struct alignment {
+    enum align_move move;
+    struct hash id;
+    uint64_t size;        /* of the feed when the move was chosen; FORKED: of that head */
+    struct span anchored; /* an anchored_feed record; RETIRE, FORKED: none */
+};
+
+/* Returns the feed if its stored form has to follow. A feed that is in use waits for a repetition.
+ * After RETIRE, the caller removes the feed. */
+struct feed *exchange_align(struct exchange *exchange, const struct alignment *alignment);
 
 /* When the next TICK is due. UINT64_MAX: never. */
 uint64_t exchange_deadline_ms(const struct exchange *exchange, bool is_store_up);

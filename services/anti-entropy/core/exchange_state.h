@@ -53,9 +53,12 @@ struct chunk_finding {
 struct chunk_finding believe_chunk(struct exchange *exchange, struct feed *feed,
                                    const struct wire_chunk *chunk);
 
+/* The same for a chunk of a backup, of which the first records may be here already. */
+void believe_import(struct exchange *exchange, const struct wire_chunk *chunk);
+
 /* ---- dispute.c ---- */
 
-enum dispute_verdict { DISPUTE_OPEN, DISPUTE_FORK, DISPUTE_LIE };
+enum dispute_verdict { DISPUTE_OPEN, DISPUTE_FORK, DISPUTE_LIE, DISPUTE_UNDECIDED };
 
 void dispute_begin(struct dispute *dispute, struct feed *feed);
 enum dispute_verdict dispute_take(struct exchange *exchange, struct dispute *dispute,

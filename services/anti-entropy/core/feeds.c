@@ -73,11 +73,21 @@ static void copy_text(char out[ID_BYTES_MAX + 1], struct span text)
 struct feed *feeds_add(struct feeds *feeds, const struct feed_name *name)
 {
     struct hash id = feed_id(name);
+
+    return feeds_have_room(feeds, name->author) ? feeds_insert(feeds, name)
+                                                : feeds_find(feeds, &id);
+}
+
+struct feed *feeds_insert(struct feeds *feeds, const struct feed_name *name)
+{
+    struct hash id = feed_id(name);
     struct feed *feed = feeds_find(feeds, &id);
 
-    if (feed != NULL || !feeds_have_room(feeds, name->author))
+    if (feed != NULL || feeds->n == FEEDS_MAX)
         return feed;
-    feed = &feeds->slots[feeds->n];
+    feed = feeds->slots;
+    while (feed->author[0] != 0)
+        feed++;
     feed->id = id;
     copy_text(feed->space, name->space);
     copy_text(feed->author, name->author);
@@ -110,12 +120,12 @@ static void choose_own(struct feeds *feeds, struct feed *feed)
         return;
     if (older != NULL)
         older->is_own = false;
-    feed->is_own = !feed->is_damaged && feed->durable.fork_at == 0;
+    feed->is_own = !feed->is_damaged && feed->durable.fork_at == 0 && feed->closed_at == 0;
 }
 
 struct feed *feeds_load(struct feeds *feeds, const struct stored_feed *stored, struct span self)
 {
-    struct feed *feed = feeds_add(feeds, &stored->name);
+    struct feed *feed = feeds_insert(feeds, &stored->name);
     struct wire_feed_head head;
 
     if (feed == NULL)
@@ -125,6 +135,8 @@ struct feed *feeds_load(struct feeds *feeds, const struct stored_feed *stored, s
     feed_settle(feeds, feed, &stored->edge, stored->head);
     feed->durable.fork_at = stored->fork_at;
     feed->bytes = stored->bytes;
+    feed->floor = stored->floor;
+    feed->closed_at = stored->is_closed ? stored->edge.tree.n + 1 : 0;
     feed->loaded_size = stored->edge.tree.n;
     feed->is_damaged = !has_head || feed_edge_reaches(&stored->edge, &head) != FEED_OK;
     if (has_head)
@@ -136,7 +148,7 @@ struct feed *feeds_load(struct feeds *feeds, const struct stored_feed *stored, s
 
 uint64_t feeds_share_used(const struct feeds *feeds, struct span author, enum feed_share share)
 {
-    uint64_t bytes = 0;
+    uint64_t bytes = share == SHARE_TELEMETRY ? feeds_load_of(feeds, author).retired_bytes : 0;
 
     for (uint32_t i = 0; i < feeds->n; i++) {
         const struct feed *feed = feeds->by_id[i];
@@ -211,13 +223,48 @@ void feed_mark_fork(struct feeds *feeds, struct feed *feed, uint64_t size)
     feeds->are_positions_stale = true;
 }
 
-void feed_forget(struct feeds *feeds, struct feed *feed)
+void feed_set_back(struct feeds *feeds, struct feed *feed, const struct feed_edge *edge,
+                   struct span head)
 {
-    feed_edge_init(&feed->edge);
+    feed->edge = *edge;
     feed->is_own = feed->is_damaged = false;
-    feed->bytes = 0;
     feed->durable = (struct feed_position){.feed = feed->id, .fork_at = feed->durable.fork_at};
     feed->durable_hlc = 0;
     feed->head_size = feed->edge_head_size = 0;
     feeds->are_positions_stale = true;
+    if (edge->tree.n > 0)
+        feed_settle(feeds, feed, edge, head);
+}
+
+void feed_forget(struct feeds *feeds, struct feed *feed)
+{
+    feed_edge_init(&feed->floor);
+    feed_set_back(feeds, feed, &feed->floor, span_of(NULL, 0));
+    feed->bytes = 0;
+}
+
+struct author_load feeds_load_of(const struct feeds *feeds, struct span author)
+{
+    for (uint32_t i = 0; i < VALIDATORS_MAX; i++)
+        if (is_text(feeds->loads[i].author, author))
+            return feeds->loads[i];
+    return (struct author_load){.state_bytes = 0};
+}
+
+bool feeds_is_retired(const struct feeds *feeds, const struct feed_name *name)
+{
+    for (uint32_t i = 0; i < feeds->n; i++)
+        if (feeds->by_id[i]->is_oldest && is_sibling(feeds->by_id[i], name) &&
+            feeds->by_id[i]->incarnation > name->incarnation)
+            return true;
+    return false;
+}
+
+void feeds_remove(struct feeds *feeds, struct feed *feed)
+{
+    for (uint32_t i = place_of(feeds, &feed->id) + 1; i < feeds->n; i++)
+        feeds->by_id[i - 1] = feeds->by_id[i];
+    feeds->n--;
+    feeds->are_positions_stale = true;
+    memset(feed, 0, sizeof(*feed));
 }

@@ -2,6 +2,7 @@
 
 #include <stdlib.h>
 #include <time.h>
+#include <stdio.h>
 
 #include "common/platform/os/clock.h"
 #include "common/platform/os/log.h"
@@ -9,6 +10,7 @@
 #include "common/platform/service/admin_ask.h"
 #include "common/pure/feed/feed.h"
 #include "services/cli/line/parse_value.h"
+#include "common/platform/json/json_field.h"
 
 #define ASK_TIMEOUT_MS 10000u
 /* When the validators change, anti-entropy begins anew on all nodes at once. */
@@ -69,6 +71,8 @@ static bool has_no_database(struct span frame)
         return false;
     if (reply.id == WIRE_observe_page)
         return admin_err_named(reply.observe_page.error) == APM_ERR_DB_UNREACHABLE;
+    if (reply.id == WIRE_observe_answer)
+        return admin_err_named(reply.observe_answer.error) == APM_ERR_DB_UNREACHABLE;
     return reply.id == WIRE_observe_put_reply &&
            admin_err_named(reply.observe_put_reply.error) == APM_ERR_DB_UNREACHABLE;
 }
@@ -156,6 +160,71 @@ enum apm_err observation_error(struct span error, struct span detail,
     return command_fail(ret_error, err, "%.*s", (int)detail.size, (const char *)detail.data);
 }
 
+json_t *observation_ask_json(const struct invocation *invocation,
+                             const struct observation_question *question,
+                             struct command_error *ret_error)
+{
+    struct buf frame = {.max = FRAME_BYTES_MAX};
+    struct wire_message reply;
+    json_t *body = NULL;
+
+    if (observation_ask(invocation, question, &frame, ret_error) == APM_OK &&
+        wire_decode(buf_span(&frame), &reply) == WIRE_OK) {
+        const struct span text =
+            reply.id == WIRE_answer ? reply.answer.body : reply.observe_answer.body;
+        body = json_loadb((const char *)text.data, text.size, JSON_ALLOW_NUL, NULL);
+        if (observation_error(reply.id == WIRE_answer ? reply.answer.error
+                                                      : reply.observe_answer.error,
+                              log_text(json_text(body, "message")), ret_error) != APM_OK) {
+            json_decref(body);
+            body = NULL;
+        }
+    }
+    if (body == NULL && ret_error->err == APM_OK)
+        (void)command_fail(ret_error, APM_ERR_FAILED, "anti-entropy sent an unreadable reply");
+    buf_release(&frame);
+    return body;
+}
+
+json_t *observation_query(const struct invocation *invocation, json_t *args, char *ret_node,
+                          struct command_error *ret_error)
+{
+    char *text = json_dumps(args, JSON_COMPACT);
+    const struct wire_query query = {1, log_text("observations"), log_text(text)};
+    json_t *body = NULL;
+
+    if (text == NULL)
+        (void)command_fail(ret_error, APM_ERR_BAD_INPUT, "an id or a kind is not UTF-8");
+    else
+        body = observation_ask_json(
+            invocation, &(struct observation_question){WIRE_query, &query, WIRE_answer, ret_node},
+            ret_error);
+    if (body == NULL && strstr(ret_error->message, "unknown query") == ret_error->message)
+        (void)command_fail(ret_error, APM_ERR_PROGRAM_TOO_OLD,
+                           "apm2-anti-entropy still runs an older version: restart it");
+    free(text);
+    json_decref(args);
+    return body;
+}
+
+/* A list that began after records were dropped has missed nothing, until more are dropped. */
+static enum apm_err check_dropped(const struct wire_observe_page *page, uint64_t after,
+                                  uint64_t *known, struct command_error *error)
+{
+    char text[24];
+    const uint64_t dropped =
+        span_to_text(page->detail, text, sizeof(text)) ? strtoull(text, NULL, 10) : 0;
+
+    if (known == NULL)
+        return APM_OK;
+    if (after != 0 && after < dropped && dropped != *known)
+        return command_fail(error, APM_ERR_HISTORY_CUT,
+                            "records after the cursor are anchored, and this node no longer has "
+                            "them: list again without it, or raise observation_retention");
+    *known = dropped;
+    return APM_OK;
+}
+
 /* Shows one page to the visitor. */
 static enum apm_err take_page(struct span frame, const struct observation_visitor *visitor,
                               struct wire_observe_list *list, bool *ret_is_end,
@@ -170,6 +239,8 @@ static enum apm_err take_page(struct span frame, const struct observation_visito
     if (wire_decode_as(WIRE_observe_page, frame, &page) != WIRE_OK)
         return command_fail(error, APM_ERR_FAILED, "anti-entropy sent an unreadable reply");
     enum apm_err err = observation_error(page.error, page.detail, error);
+    if (err == APM_OK)
+        err = check_dropped(&page, list->after, visitor->dropped, error);
     if (err != APM_OK)
         return err;
     while (blobs_next(&page.records, &cursor, &item))
@@ -182,15 +253,38 @@ static enum apm_err take_page(struct span frame, const struct observation_visito
     return APM_OK;
 }
 
+/* A follower waits for its node, and after a gap begins again. False: the error stands. */
+static bool outlast(struct wire_observe_list *list, struct command_error *error, enum apm_err *told)
+{
+    const enum apm_err err = error->err;
+
+    if (err == APM_ERR_HISTORY_CUT) {
+        (void)fputs("apm2: the node was restored, or has dropped records that were not shown; "
+                    "listing again from its oldest record\n",
+                    stderr);
+        list->after = 0;
+    } else if (err != APM_ERR_UNREACHABLE && err != APM_ERR_DB_UNREACHABLE &&
+               err != APM_ERR_CLOSED && err != APM_ERR_TIMED_OUT && err != APM_ERR_BUSY &&
+               err != APM_ERR_DB_FAILED) {
+        return false;
+    } else if (*told == APM_OK) {
+        (void)fprintf(stderr, "apm2: %s; waiting for it\n", error->message);
+    }
+    *told = err;
+    *error = (struct command_error){0};
+    return true;
+}
+
 enum apm_err observation_each(const struct invocation *invocation, struct wire_observe_list *list,
                               const struct observation_visitor *visitor,
                               struct command_error *ret_error)
 {
     struct invocation same = *invocation;
-    char node[ID_BYTES_MAX + 1];
+    char node[ID_BYTES_MAX + 1] = "";
     const struct observation_question question = {WIRE_observe_list, list, WIRE_observe_page, node};
     enum apm_err err = APM_OK;
-    bool is_end = false;
+    enum apm_err told = APM_OK;
+    bool is_end = false, has_begun = false;
     struct buf frame;
 
     buf_init(&frame, FRAME_BYTES_MAX);
@@ -200,6 +294,13 @@ enum apm_err observation_each(const struct invocation *invocation, struct wire_o
         same.option[OPTION_node] = node; /* a cursor is a place in one node's list */
         if (err == APM_OK)
             err = take_page(buf_span(&frame), visitor, list, &is_end, ret_error);
+        if (err != APM_OK && visitor->wait != NULL && has_begun) {
+            is_end = outlast(list, ret_error, &told);
+            err = ret_error->err;
+        } else if (err == APM_OK) {
+            has_begun = true;
+            told = APM_OK;
+        }
         if (err == APM_OK && is_end && list->limit > 0 && visitor->wait != NULL)
             is_end = !visitor->wait(visitor->context);
     }
@@ -216,7 +317,7 @@ static void append(void *context, const struct observation_record *observed, str
 enum apm_err observation_list(const struct invocation *invocation, struct wire_observe_list *list,
                               json_t *all, struct command_error *ret_error)
 {
-    const struct observation_visitor visitor = {all, append, NULL};
+    const struct observation_visitor visitor = {.context = all, .visit = append};
 
     return observation_each(invocation, list, &visitor, ret_error);
 }
@@ -275,7 +376,7 @@ static enum apm_err look_for_record(const struct invocation *invocation, struct 
     const struct wire_observe_put *put = writing->put;
     struct wire_observe_list list = {
         .limit = INT64_MAX, .space = put->space, .kind = put->kind, .key = put->key};
-    const struct observation_visitor visitor = {writing, recognise, NULL};
+    const struct observation_visitor visitor = {.context = writing, .visit = recognise};
 
     enum apm_err err = observation_each(invocation, &list, &visitor, error);
     if (err != APM_OK) {

@@ -45,10 +45,19 @@ struct observation_visitor {
     void (*visit)(void *context, const struct observation_record *observed, struct span bytes);
     /* After the newest one: true, to wait for more. NULL: that is the end. */
     bool (*wait)(void *context);
+    uint64_t *dropped; /* at first 0. With it, records that were dropped unseen are an error */
 };
 WARN_UNUSED enum apm_err observation_each(const struct invocation *invocation,
                                           struct wire_observe_list *list,
                                           const struct observation_visitor *visitor,
                                           struct command_error *ret_error);
+
+/* The body of an `answer` or an `observe_answer`, as a new reference. NULL: an error. */
+json_t *observation_ask_json(const struct invocation *invocation,
+                             const struct observation_question *question,
+                             struct command_error *ret_error);
+/* The same for the query `observations`. Takes `args`. PROGRAM_TOO_OLD: the service lacks it. */
+json_t *observation_query(const struct invocation *invocation, json_t *args, char *ret_node,
+                          struct command_error *ret_error);
 
 #endif

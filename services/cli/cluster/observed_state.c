@@ -77,7 +77,7 @@ enum apm_err observed_state_read(const struct invocation *invocation,
                                  struct wire_observe_list *list, enum observed_reading reading,
                                  struct observed_state *ret_state, struct command_error *ret_error)
 {
-    const struct observation_visitor visitor = {ret_state, take, NULL};
+    const struct observation_visitor visitor = {.context = ret_state, .visit = take};
 
     *ret_state = (struct observed_state){.reading = reading};
     enum apm_err err = observation_each(invocation, list, &visitor, ret_error);

@@ -1,6 +1,8 @@
 /*
  * observed_state - what the observations that a node has add up to (common/pure/fold).
  *
+ * Only for a service of version 0.2 or older, which has no stored state.
+ *
  * Reads them all once, and keeps in memory only those that count: at most twice as many as the
  * state has. For conflicts it keeps all that can have one.
  */

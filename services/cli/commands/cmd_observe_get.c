@@ -1,9 +1,14 @@
 #include <stdio.h>
+#include <stdlib.h>
 
 #include "common/pure/base/quantity.h"
 #include "common/pure/base/text.h"
 #include "services/cli/cluster/observation.h"
-#include "services/cli/output/output_json.h"
+#include "services/cli/observe/observer.h"
+#include "common/platform/json/json_field.h"
+#include "common/platform/os/file.h"
+#include "common/platform/os/new_file.h"
+#include "services/cli/submit/submitter.h"
 
 static enum apm_err parse(const struct invocation *invocation, struct wire_observe_get *ret_get,
                           struct command_error *error)
@@ -32,12 +37,12 @@ static enum apm_err print(struct span frame, struct command_error *error)
     if (!blobs_next(&page.records, &cursor, &item) || !observation_record_decode(item, &observed))
         return command_fail(error, APM_ERR_CORRUPT, "the stored record is unreadable");
     json_t *json = observation_to_json(&observed);
-    output_json(json);
+    observer_print_json(json);
     json_decref(json);
     return APM_OK;
 }
 
-int cmd_observe_get(const struct invocation *invocation)
+static int get_record(const struct invocation *invocation)
 {
     struct command_error error = {0};
     struct wire_observe_get get = {.request = 1};
@@ -52,4 +57,61 @@ int cmd_observe_get(const struct invocation *invocation)
         err = print(buf_span(&frame), &error);
     buf_release(&frame);
     return err == APM_OK ? 0 : say_error(invocation, &error);
+}
+
+static void save_file(struct observer *observer, const char *path)
+{
+    struct apm2_error_detail why;
+    void *bytes = NULL;
+    size_t size = 0;
+
+    if (!apm2_observe_file(observer->session.session, &observer->query, &bytes, &size, &why)) {
+        (void)command_fail_detail(&observer->error, &why);
+        return;
+    }
+    const bool is_piped = strcmp(path, "-") == 0;
+    const enum apm_err err = is_piped
+                                 ? (fwrite(bytes, 1, size, stdout) == size ? APM_OK : APM_ERR_IO)
+                                 : new_file_write(path, span_of(bytes, size), 0644);
+    if (err == APM_ERR_BUSY || err == APM_ERR_BAD_INPUT)
+        (void)command_fail(&observer->error, APM_ERR_BAD_INPUT,
+                           "%s: exists already, and was left as it is", file_name_shown(path));
+    else if (err != APM_OK)
+        (void)command_fail(&observer->error, err, "%s: %s", file_name_shown(path),
+                           file_write_err_text(err));
+    else if (!is_piped && say_is_json(observer->invocation))
+        (void)printf("{\n  \"size\": %zu\n}\n", size);
+    else if (!is_piped)
+        (void)printf("wrote %zu bytes to %s\n", size, file_name_shown(path));
+    free(bytes);
+}
+
+static void print_values(struct observer *observer)
+{
+    json_t *answer = observer_read_id(observer);
+
+    if (answer != NULL && say_is_json(observer->invocation)) {
+        observer_print_json(answer);
+    } else if (answer != NULL) {
+        observer_print_values(&(struct table){.n_columns = 0}, json_object_get(answer, "values"));
+        observer_print_nodes(json_u64(answer, "nodes"));
+    }
+    json_decref(answer);
+}
+
+int cmd_observe_get(const struct invocation *invocation)
+{
+    const char *path = invocation->option[OPTION_output];
+    struct observer observer;
+
+    if (invocation->n_args == 2)
+        return path == NULL ? get_record(invocation)
+                            : say_usage(invocation, "--output goes with an ID");
+    if (observer_open(invocation, APM2_OBSERVE_GET, true, &observer) != APM_OK)
+        return observer_close(&observer);
+    if (path != NULL)
+        save_file(&observer, path);
+    else
+        print_values(&observer);
+    return observer_close(&observer);
 }

@@ -1,14 +1,20 @@
 #include <stdio.h>
 #include <time.h>
+#include <stdlib.h>
 
 #include "common/platform/os/log.h"
 #include "services/cli/cluster/known_namespace.h"
 #include "services/cli/cluster/observation.h"
 #include "services/cli/line/parse_value.h"
-#include "services/cli/output/output_json.h"
 #include "services/cli/output/output_text.h"
+#include "services/cli/observe/observer.h"
+#include "common/pure/observe/merge.h"
+#include "common/platform/keys/genesis.h"
+#include "common/platform/proof/entry_json.h"
 
 #define ROWS_MAX 1000000u
+#define ROWS_AT_ONCE 1000u
+#define RECENT_REPORTS 4096u
 #define FOLLOW_PAUSE_NS 200000000
 
 static const char *const columns[] = {"cursor", "author", "seq",    "namespace",
@@ -18,6 +24,9 @@ struct listing {
     const struct invocation *invocation;
     struct table table;
     json_t *rows; /* not printed yet */
+    uint64_t n_printed, dropped;
+    struct genesis *genesis; /* with --reports */
+    uint64_t recent[RECENT_REPORTS];
 };
 
 static void print_table(struct listing *listing)
@@ -33,35 +42,32 @@ static void print_table(struct listing *listing)
             scalar_text(json_object_get(row, columns[j]), texts[j]);
             cells[j] = texts[j];
         }
-        char *payload = json_dumps(json_object_get(row, "payload"), JSON_COMPACT | JSON_ENCODE_ANY);
-        cells[N_ELEMENTS(columns) - 1] = payload != NULL ? payload : "";
+        char *payload = observer_text(json_object_get(row, "payload"));
+        cells[N_ELEMENTS(columns) - 1] = payload;
         table_add(&listing->table, cells);
         free(payload);
     }
     table_print(&listing->table);
 }
 
-static void add(void *context, const struct observation_record *observed, struct span bytes)
+/* A follower prints a line for each, so that a program can read them one by one. */
+static void print_json(struct listing *listing)
 {
-    (void)bytes;
-    (void)json_array_append_new(((struct listing *)context)->rows, observation_to_json(observed));
-}
-
-/* ---- following ---- */
-
-/* A line for each, so that a program can read them one by one. */
-static void print_lines(const json_t *rows)
-{
-    for (size_t i = 0; i < json_array_size(rows); i++) {
-        (void)json_dumpf(json_array_get(rows, i), stdout, JSON_COMPACT);
-        (void)fputc('\n', stdout);
+    for (size_t i = 0; i < json_array_size(listing->rows); i++) {
+        const json_t *row = json_array_get(listing->rows, i);
+        char *line = has_option(listing->invocation, OPTION_follow) ? observer_text(row) : NULL;
+        if (line != NULL)
+            (void)puts(line);
+        else
+            observer_stream("observations", row, listing->n_printed++);
+        free(line);
     }
 }
 
 static void print_new(struct listing *listing)
 {
     if (say_is_json(listing->invocation))
-        print_lines(listing->rows);
+        print_json(listing);
     else
         print_table(listing);
     (void)json_array_clear(listing->rows);
@@ -87,6 +93,69 @@ static struct span filter(const struct invocation *invocation, enum option optio
     return log_text(text != NULL ? text : "");
 }
 
+/* Several nodes carry a report. Copies that arrive far apart are both listed, under one "report".
+ */
+static void add_report(struct listing *listing, const struct observation_record *observed)
+{
+    static const char *const ops[REPORT_OPS] = {"put", "add", "remove"};
+    const struct span kind = filter(listing->invocation, OPTION_kind),
+                      id = filter(listing->invocation, OPTION_id);
+    struct wire_reported item;
+    struct carried carried;
+
+    if (!carried_decode(&observed->record, &carried))
+        return;
+    const uint64_t mark = mark_at(hash_span(&carried.id), 0);
+    if (listing->recent[mark % RECENT_REPORTS] == mark ||
+        !report_verify(&listing->genesis->chain, &carried.id, &carried.report))
+        return;
+    listing->recent[mark % RECENT_REPORTS] = mark;
+    for (size_t cursor = 0; report_next(&carried.report, &cursor, &item);) {
+        struct wire_state_entry entry = merge_entry_of(&carried.report, &item);
+        struct observation_record shown = *observed;
+        if ((kind.size > 0 && !span_eq(kind, item.kind)) || (id.size > 0 && !span_eq(id, item.id)))
+            continue;
+        entry.carrier = observed->record.author;
+        shown.record.kind = item.kind;
+        shown.record.key = item.id;
+        shown.record.payload = item.value;
+        shown.record.hlc = carried.report.stamp;
+        json_t *row = observation_to_json(&shown);
+        json_object_update_new(
+            row, json_pack("{s:o, s:o, s:s, s:o}", "author", entry_author_json(&entry), "carrier",
+                           json_of_span(entry.carrier), "op", ops[item.op], "report",
+                           json_of_hex(&carried.id, sizeof(carried.id))));
+        json_array_append_new(listing->rows, row);
+    }
+}
+
+static void add(void *context, const struct observation_record *observed, struct span bytes)
+{
+    struct listing *listing = context;
+
+    (void)bytes;
+    if (listing->genesis != NULL)
+        add_report(listing, observed);
+    else
+        json_array_append_new(listing->rows, observation_to_json(observed));
+    if (json_array_size(listing->rows) >= ROWS_AT_ONCE)
+        print_new(listing);
+}
+
+static enum apm_err choose_reports(struct listing *listing, struct wire_observe_list *list,
+                                   struct command_error *error)
+{
+    struct error_detail detail;
+    struct cluster cluster;
+
+    list->kind = log_text(FEED_KIND_REPORT);
+    list->key = log_text("");
+    if (cluster_open(listing->invocation, &cluster, error) != APM_OK)
+        return error->err;
+    const enum apm_err err = genesis_read(cluster.genesis, &listing->genesis, &detail);
+    return err == APM_OK ? err : command_fail(error, err, "%s", detail.text);
+}
+
 static enum apm_err read_bounds(const struct invocation *invocation, struct wire_observe_list *list,
                                 struct command_error *error)
 {
@@ -99,35 +168,52 @@ static enum apm_err read_bounds(const struct invocation *invocation, struct wire
     return err;
 }
 
-int cmd_observe_list(const struct invocation *invocation)
+static int list_history(const struct invocation *invocation)
 {
     static const char *const headers[] = {"CURSOR", "AUTHOR", "SEQ",    "NAMESPACE",
                                           "KIND",   "ID",     "PAYLOAD"};
     struct command_error error = {0};
     struct wire_observe_list list = {
-        .limit = ROWS_MAX,
+        .limit = INT64_MAX,
         .space = filter(invocation, OPTION_namespace),
         .kind = filter(invocation, OPTION_kind),
         .key = filter(invocation, OPTION_id),
     };
     struct listing listing = {.invocation = invocation, .rows = json_array()};
     bool is_following = has_option(invocation, OPTION_follow);
-    const struct observation_visitor visitor = {&listing, add, is_following ? wait_for_more : NULL};
+    const struct observation_visitor visitor = {&listing, add, is_following ? wait_for_more : NULL,
+                                                &listing.dropped};
 
     table_init(&listing.table, headers, N_ELEMENTS(headers));
     enum apm_err err = read_bounds(invocation, &list, &error);
     if (err == APM_OK)
         err = known_namespace_check(invocation, &error);
+    if (err == APM_OK && has_option(invocation, OPTION_reports))
+        err = choose_reports(&listing, &list, &error);
     if (err == APM_OK)
         err = observation_each(invocation, &list, &visitor, &error);
-    if (err == APM_OK && say_is_json(invocation) && !is_following) {
-        json_t *body =
-            json_pack("{s:O, s:I}", "observations", listing.rows, "next", (json_int_t)list.after);
-        output_json(body);
-        json_decref(body);
-    } else if (err == APM_OK) {
+    if (err == APM_OK)
         print_new(&listing);
+    if (err == APM_OK && say_is_json(invocation) && !is_following) {
+        observer_stream("observations", NULL, listing.n_printed);
+        (void)printf(",\n  \"next\": %llu\n}\n", (unsigned long long)list.after);
     }
+    genesis_destroy(&listing.genesis);
     json_decref(listing.rows);
     return err == APM_OK ? 0 : say_error(invocation, &error);
+}
+
+int cmd_observe_list(const struct invocation *invocation)
+{
+    struct observer observer;
+
+    if (!has_option(invocation, OPTION_prefix) && !observer_is_client(invocation))
+        return list_history(invocation);
+    if (has_option(invocation, OPTION_follow) || has_option(invocation, OPTION_reports))
+        return say_usage(invocation,
+                         "--follow and --reports read a node's history, on its host and without "
+                         "--prefix or a key; `apm2 observe watch` follows values from anywhere");
+    if (observer_open(invocation, APM2_OBSERVE_LIST, true, &observer) == APM_OK)
+        observer_print_all(&observer, "values", observer_print_values);
+    return observer_close(&observer);
 }

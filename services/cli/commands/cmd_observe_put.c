@@ -1,4 +1,5 @@
 #include <stdio.h>
+#include <stdlib.h>
 
 #include "common/platform/json/json_input.h"
 #include "common/platform/json/msgpack_json.h"
@@ -6,27 +7,13 @@
 #include "common/platform/os/log.h"
 #include "common/platform/os/text_file.h"
 #include "common/pure/base/hash.h"
-#include "common/pure/base/must.h"
 #include "common/pure/feed/feed_share.h"
 #include "services/cli/cluster/observation.h"
 #include "services/cli/output/output_json.h"
+#include "services/cli/observe/reporting.h"
 
 /* Leaves room for indentation and escapes. */
 #define INPUT_BYTES_MAX (64u * (size_t)OBSERVATION_BYTES_MAX)
-
-/* Values are compared as bytes, so the order of keys must not make a difference. Takes the
- * reference, and returns a new one. */
-static json_t *with_sorted_keys(json_t *json)
-{
-    char *text = json_dumps(json, JSON_ENCODE_ANY | JSON_COMPACT | JSON_SORT_KEYS);
-
-    MUST(text != NULL);
-    json_t *sorted = json_loads(text, JSON_DECODE_ANY, NULL);
-    MUST(sorted != NULL);
-    free(text);
-    json_decref(json);
-    return sorted;
-}
 
 /* "-" is standard input. */
 static enum apm_err read_json(const char *argument, json_t **ret_json, struct command_error *error)
@@ -41,32 +28,14 @@ static enum apm_err read_json(const char *argument, json_t **ret_json, struct co
             return command_fail(error, err, "%s", detail.text);
         text = buf_span(&input);
     }
-    enum apm_err err =
-        json_input_parse(text, JSON_INPUT_SCALAR | JSON_INPUT_DENSE, ret_json, &detail);
+    enum apm_err err = json_input_parse(text, JSON_INPUT_SCALAR | JSON_INPUT_DENSE | JSON_INPUT_NUL,
+                                        ret_json, &detail);
     buf_release(&input);
     if (err != APM_OK) {
         (void)command_fail(error, err, "the payload is %s", detail.text);
         command_hint(error, "quote texts: apm2 observe put --kind Note '\"text\"'");
     }
     return err;
-}
-
-static enum apm_err read_payload(const char *text, struct buf *ret_bytes,
-                                 struct command_error *error)
-{
-    json_t *json = NULL;
-
-    if (read_json(text, &json, error) != APM_OK)
-        return error->err;
-    json = with_sorted_keys(json);
-    enum apm_err err = msgpack_of_json(json, ret_bytes);
-    json_decref(json);
-    if (err == APM_ERR_BAD_INPUT)
-        return command_fail(error, err, "the payload has a fraction: use whole numbers or texts");
-    if (err != APM_OK)
-        return command_fail(error, err, "the payload has more than %u bytes, or is too deep",
-                            OBSERVATION_BYTES_MAX);
-    return APM_OK;
 }
 
 static struct span option_text(const struct invocation *invocation, enum option option,
@@ -84,19 +53,26 @@ static void print(const struct invocation *invocation, const struct observation_
         (void)printf("%s %llu\n", feed.text, (unsigned long long)place->seq);
         return;
     }
-    json_t *json = json_pack("{s:s, s:I}", "feed", feed.text, "seq", (json_int_t)place->seq);
+    json_t *json =
+        json_pack("{s:s, s:I, s:i}", "feed", feed.text, "seq", (json_int_t)place->seq, "nodes", 1);
     output_json(json);
     json_decref(json);
 }
 
-int cmd_observe_put(const struct invocation *invocation)
+static int put_as_node(const struct invocation *invocation, json_t *json)
 {
     struct command_error error = {0};
     struct observation_place place;
     struct buf payload;
 
     buf_init(&payload, OBSERVATION_BYTES_MAX);
-    enum apm_err err = read_payload(invocation->args[0], &payload, &error);
+    json_sort_members(json);
+    enum apm_err err = msgpack_of_json(json, &payload);
+    if (err != APM_OK) {
+        (void)command_fail(&error, err, "the payload has more than %u bytes, or is too deep",
+                           OBSERVATION_BYTES_MAX);
+        command_hint(&error, "record it as a file, with --file");
+    }
     const struct wire_observe_put put = {
         .space = option_text(invocation, OPTION_namespace, "kernel"),
         .kind = option_text(invocation, OPTION_kind, ""),
@@ -113,4 +89,62 @@ int cmd_observe_put(const struct invocation *invocation)
         print(invocation, &place);
     buf_release(&payload);
     return say_error(invocation, &error);
+}
+
+/* A name that is not UTF-8 is left out. */
+static enum apm_err describe_file(const struct invocation *invocation, struct measured_file *file,
+                                  json_t *json, struct command_error *error)
+{
+    const char *path = invocation->option[OPTION_file], *slash = strrchr(path, '/');
+    const char *location = invocation->option[OPTION_location];
+
+    if (!json_is_object(json))
+        return command_fail(error, APM_ERR_USAGE, "beside --file, PAYLOAD must be a JSON object");
+    if (reporting_measure(path, file, error) != APM_OK)
+        return error->err;
+    if (strcmp(path, "-") != 0 && json_object_get(json, "name") == NULL)
+        json_object_set_new(json, "name", json_string(slash != NULL ? slash + 1 : path));
+    json_object_update_new(
+        json, json_pack("{s:s, s:I}", "sha256", file->sha256, "size", (json_int_t)file->size));
+    if (location != NULL &&
+        (location[0] == 0 || json_object_set_new(json, "location", json_string(location)) != 0))
+        return command_fail(error, APM_ERR_USAGE, "--location: must be a text in UTF-8");
+    if (location != NULL || !file->content.overflow)
+        return APM_OK;
+    (void)command_fail(error, APM_ERR_TOO_LARGE,
+                       "%s has more than 1 MiB, so only its hash and size can be recorded",
+                       file_name_shown(path));
+    command_hint(error, "keep it elsewhere, and add --location URL");
+    return error->err;
+}
+
+int cmd_observe_put(const struct invocation *invocation)
+{
+    const bool has_file = has_option(invocation, OPTION_file),
+               is_carried = has_file && !has_option(invocation, OPTION_location);
+    struct command_error error = {0};
+    struct measured_file file = {.size = 0};
+    json_t *json = NULL;
+    int code = 0;
+
+    if (!has_file && (invocation->n_args == 0 || has_option(invocation, OPTION_location)))
+        return say_usage(invocation, "give a PAYLOAD, or --file; --location goes with --file");
+    if (read_json(invocation->n_args > 0 ? invocation->args[0] : "{}", &json, &error) != APM_OK ||
+        (has_file && describe_file(invocation, &file, json, &error) != APM_OK)) {
+        code = say_error(invocation, &error);
+    } else if (is_carried || observer_is_client(invocation)) {
+        char *text = observer_text(json);
+        code = reporting_send(invocation, &(struct apm2_observation){
+                                              .id = invocation->option[OPTION_id],
+                                              .kind = invocation->option[OPTION_kind],
+                                              .json = text,
+                                              .file = is_carried ? buf_str(&file.content) : NULL,
+                                              .file_size = file.content.size});
+        free(text);
+    } else {
+        code = put_as_node(invocation, json);
+    }
+    json_decref(json);
+    buf_release(&file.content);
+    return code;
 }

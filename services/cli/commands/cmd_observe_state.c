@@ -1,11 +1,15 @@
 #include <stdio.h>
+#include <stdlib.h>
 
 #include "common/platform/os/log.h"
 #include "common/pure/base/hash.h"
 #include "services/cli/cluster/known_namespace.h"
 #include "services/cli/cluster/observed_state.h"
-#include "services/cli/output/output_json.h"
 #include "services/cli/output/output_text.h"
+#include "services/cli/observe/observer.h"
+#include "common/platform/json/json_field.h"
+#include "common/platform/os/mem.h"
+#include "common/platform/proof/entry_json.h"
 
 static void print_table(const json_t *all)
 {
@@ -18,58 +22,132 @@ static void print_table(const json_t *all)
     json_array_foreach((json_t *)(uintptr_t)all, i, object)
     {
         char n_defects[24];
-        char *value = json_dumps(json_object_get(object, "value"), JSON_COMPACT | JSON_ENCODE_ANY);
+        char *value = observer_text(json_object_get(object, "value"));
         (void)snprintf(n_defects, sizeof(n_defects), "%zu",
                        json_array_size(json_object_get(object, "defects")));
         table_add(&table, (const char *[]){json_text(object, "id"), json_text(object, "kind"),
-                                           json_text(object, "rule"), json_text(object, "author"),
-                                           n_defects, value != NULL ? value : ""});
+                                           json_text(object, "rule"), observer_author(object).text,
+                                           n_defects, value});
         free(value);
     }
     table_print(&table);
 }
 
-static void print(const struct invocation *invocation, const struct observed_state *state)
-{
-    const struct hash digest = fold_digest(state->versions, state->n);
-    const struct hash_text text = hash_to_text(&digest);
-    json_t *all = observed_state_json(state);
+struct state {
+    json_t *values;
+    struct hash digest;
+    uint64_t n_records, n_held, n_nodes;
+};
 
-    if (say_is_json(invocation)) {
-        json_t *body =
-            json_pack("{s:O, s:s, s:I, s:I}", "state", all, "digest", text.text, "observations",
-                      (json_int_t)state->n_records, "held", (json_int_t)state->n_held);
-        output_json(body);
+static void print(const struct observer *observer, const struct state *state)
+{
+    const struct hash_text text = hash_to_text(&state->digest);
+    const bool has_digest = observer->session.session == NULL;
+
+    if (say_is_json(observer->invocation)) {
+        json_t *body = json_pack("{s:O}", "state", state->values);
+        if (has_digest)
+            json_object_update_new(body, json_pack("{s:s, s:I, s:I}", "digest", text.text,
+                                                   "observations", (json_int_t)state->n_records,
+                                                   "held", (json_int_t)state->n_held));
+        json_object_set_new(body, "nodes", json_integer((json_int_t)state->n_nodes));
+        observer_print_json(body);
         json_decref(body);
-    } else {
-        print_table(all);
+        return;
+    }
+    print_table(state->values);
+    if (has_digest)
         (void)printf("digest %s of %llu observations\n", text.text,
                      (unsigned long long)state->n_records);
+    else
+        observer_print_nodes(state->n_nodes);
+}
+
+/* Puts the values into the order of common/pure/fold, which the digest follows. */
+static void settle(struct state *state)
+{
+    json_t *sorted = json_array();
+    struct buf list = {.max = SIZE_MAX / 8};
+
+    for (size_t i = 0; i < json_array_size(state->values); i++) {
+        json_t *value = json_array_get(state->values, i),
+               *slots = json_object_get(value, "versions");
+        const struct wire_feed_record names = {.space = log_text(json_text(value, "namespace")),
+                                               .kind = log_text(json_text(value, "kind")),
+                                               .key = log_text(json_text(value, "id"))};
+        struct fold_version version = {.object = fold_object_of(&names), .record = value};
+        for (void *at = json_object_iter(slots); at != NULL; at = json_object_iter_next(slots, at))
+            if (hex_decode(json_object_iter_key(at), sizeof(version.slot), &version.slot) &&
+                json_hex(json_object_iter_value(at), sizeof(version.id), &version.id))
+                (void)buf_append(&list, &version, sizeof(version));
+        json_object_del(value, "versions");
     }
-    json_decref(all);
+    struct fold_version *versions = (void *)list.data;
+    const uint32_t n = (uint32_t)(list.size / sizeof(*versions));
+    fold_sort(versions, n);
+    state->digest = fold_digest(versions, n);
+    for (uint32_t i = 0; i < n; i++)
+        if (i == 0 || versions[i].record != versions[i - 1].record)
+            json_array_append(sorted, versions[i].record);
+    json_decref(state->values);
+    state->values = sorted;
+    buf_release(&list);
+}
+
+static void read_stored(struct observer *observer, struct state *state)
+{
+    observer->wants_versions = true;
+    do {
+        json_t *page = observer_read(observer);
+        if (page == NULL)
+            return;
+        values_json_extend(state->values, json_object_get(page, "values"));
+        state->n_records += json_u64(page, "observations");
+        state->n_held += json_u64(page, "held");
+        if (json_u64(page, "nodes") < state->n_nodes)
+            state->n_nodes = json_u64(page, "nodes");
+        json_decref(page);
+    } while (observer->after != NULL);
+    if (observer->session.session == NULL)
+        settle(state);
+}
+
+static void replay(struct observer *observer, struct state *state)
+{
+    const struct apm2_observe_query *query = &observer->query;
+    struct wire_observe_list list = {.limit = UINT64_MAX,
+                                     .space = log_text(query->space),
+                                     .kind = log_text(query->kind),
+                                     .key = log_text(query->id)};
+    struct observed_state read;
+
+    if (observed_state_read(observer->invocation, &list, OBSERVED_STATE, &read, &observer->error) ==
+        APM_OK) {
+        json_decref(state->values);
+        *state = (struct state){observed_state_json(&read), fold_digest(read.versions, read.n),
+                                read.n_records, read.n_held, 1};
+    }
+    observed_state_release(&read);
 }
 
 int cmd_observe_state(const struct invocation *invocation)
 {
-    const char *space = invocation->option[OPTION_namespace];
-    const char *key = invocation->n_args > 0 ? invocation->args[0] : "";
-    struct command_error error = {0};
-    struct observed_state state;
-    struct wire_observe_list list = {
-        .limit = UINT64_MAX,
-        .space = log_text(space != NULL ? space : "kernel"),
-        .kind = log_text(invocation->option[OPTION_kind]),
-        .key = log_text(key),
-    };
+    struct state state = {.values = json_array(), .n_nodes = VALIDATORS_MAX};
+    const bool is_client = observer_is_client(invocation);
+    struct observer observer;
 
-    enum apm_err err = observed_state_read(invocation, &list, OBSERVED_STATE, &state, &error);
-    if (err == APM_OK && state.n == 0)
-        err = known_namespace_check(invocation, &error);
-    if (err == APM_OK && state.n == 0 && key[0] != 0)
-        err = command_fail(&error, APM_ERR_NOT_FOUND, "nobody has observed %s in namespace %.*s",
-                           key, (int)list.space.size, (const char *)list.space.data);
-    if (err == APM_OK)
-        print(invocation, &state);
-    observed_state_release(&state);
-    return err == APM_OK ? 0 : say_error(invocation, &error);
+    if (observer_open(invocation, APM2_OBSERVE_LIST, is_client, &observer) == APM_OK)
+        read_stored(&observer, &state);
+    if (observer_meets_release(&observer))
+        replay(&observer, &state);
+    const bool is_empty = observer.error.err == APM_OK && json_array_size(state.values) == 0;
+    if (is_empty && (is_client || known_namespace_check(invocation, &observer.error) == APM_OK) &&
+        log_text(observer.query.id).size > 0)
+        (void)command_fail(&observer.error, APM_ERR_NOT_FOUND,
+                           "nobody has observed %s in namespace %s", observer.query.id,
+                           observer.query.space);
+    if (observer.error.err == APM_OK)
+        print(&observer, &state);
+    json_decref(state.values);
+    return observer_close(&observer);
 }

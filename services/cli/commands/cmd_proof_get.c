@@ -13,6 +13,7 @@
 #include "services/cli/output/output_json.h"
 #include "services/cli/output/output_text.h"
 #include "services/cli/submit/submitter.h"
+#include "services/cli/observe/observer.h"
 
 #define PROOF_TIMEOUT_MS 10000u
 
@@ -155,6 +156,31 @@ static int prove_from_archive(const struct invocation *invocation)
     return err == APM_OK ? 0 : say_error(invocation, &error);
 }
 
+static int prove_observation(const struct invocation *invocation)
+{
+    static const enum option others[] = {OPTION_seq,   OPTION_lease,   OPTION_object,
+                                         OPTION_nonce, OPTION_content, OPTION_archive};
+    struct apm2_error_detail why;
+    struct observer observer;
+    char *text = NULL;
+
+    for (size_t i = 0; i < N_ELEMENTS(others); i++)
+        if (has_option(invocation, others[i]) || invocation->n_args > 0 ||
+            !has_option(invocation, OPTION_observation))
+            return say_usage(
+                invocation,
+                "name one thing to prove: --observation ID goes only with --kind and --namespace");
+    if (observer_open(invocation, APM2_OBSERVE_PROOF, true, &observer) != APM_OK)
+        return observer_close(&observer);
+    observer.query.id = invocation->option[OPTION_observation];
+    if (apm2_observe_read(observer.session.session, &observer.query, &text, &why))
+        (void)deliver(invocation, observer.session.chain, text, &observer.error);
+    else if (command_fail_detail(&observer.error, &why) == APM_ERR_PRUNED)
+        command_hint(&observer.error, "make a new anchor on a node's host: apm2 observe anchor");
+    free(text);
+    return observer_close(&observer);
+}
+
 int cmd_proof_get(const struct invocation *invocation)
 {
     struct command_error error = {0};
@@ -163,6 +189,8 @@ int cmd_proof_get(const struct invocation *invocation)
     struct apm2_error_detail why;
     char *text = NULL;
 
+    if (has_option(invocation, OPTION_observation) || has_option(invocation, OPTION_kind))
+        return prove_observation(invocation);
     if (read_options(invocation, &options, &error) != APM_OK)
         return say_error(invocation, &error);
     if (has_option(invocation, OPTION_archive))

@@ -4,6 +4,7 @@
 #include "services/cli/output/output_json.h"
 #include "services/cli/output/output_text.h"
 #include "services/cli/output/state_progress.h"
+#include "common/platform/os/clock.h"
 
 #define CONSENSUS_TIMEOUT "1s"
 
@@ -52,6 +53,34 @@ static void print_forked(const json_t *body)
         print_field("forked", "%llu more feeds", (unsigned long long)(json_u64(body, "forks") - n));
 }
 
+static void print_anchor(const json_t *anchor)
+{
+    const json_t *forks = json_object_get(anchor, "forks");
+    const unsigned long long number = json_u64(anchor, "number");
+    const uint64_t now_ms = clock_wall_ms(), time_ms = json_u64(anchor, "time_ms");
+    char age[32];
+
+    age_text(now_ms > time_ms ? now_ms - time_ms : 0, age);
+    if (json_u64(anchor, "in_ledger") > number)
+        print_field("anchor", "%llu; getting the state of %llu", number,
+                    (unsigned long long)json_u64(anchor, "in_ledger"));
+    else if (number > 0)
+        print_field("anchor", "%llu, made %s%s", number, age,
+                    json_flag(anchor, "keeps_all") ? "; all history is kept" : "");
+    if (json_u64(anchor, "unmerged") > PAGE_RECORDS_MAX)
+        print_field("merging", "%llu records are left",
+                    (unsigned long long)json_u64(anchor, "unmerged"));
+    if (json_u64(anchor, "late") > 0)
+        print_field("late", "%llu writes came too late to count: see apm2 observe late",
+                    (unsigned long long)json_u64(anchor, "late"));
+    for (size_t i = 0; i < json_array_size(forks); i++) {
+        const json_t *fork = json_array_get(forks, i);
+        if (json_flag(fork, "settled"))
+            print_field("was_forked", "%s signed two histories in %s; an anchor has settled it",
+                        json_text(fork, "author"), json_text(fork, "namespace"));
+    }
+}
+
 static void print_text(const json_t *body)
 {
     const json_t *run = json_object_get(body, "catch_up");
@@ -70,6 +99,7 @@ static void print_text(const json_t *body)
                     json_flag(body, "healing") ? "; one waits until a peer has all of it"
                                                : ", fetched again from peers");
     print_forked(body);
+    print_anchor(json_object_get(body, "anchor"));
     print_full_shares(json_object_get(body, "full_shares"));
     if (json_text(body, "share_full")[0] != 0)
         print_field("share_full", "no more observations of %s are fetched: raise author_share",

@@ -10,6 +10,7 @@
 #include "services/consensus/authority/type_register.h"
 #include "services/consensus/authority/validator.h"
 #include "common/pure/event/refusal.h"
+#include "services/consensus/authority/observations.h"
 #include "common/pure/event/cost.h"
 
 /* Every node checks every approval, and anybody can make keys. A few are tolerated: their keys may
@@ -151,6 +152,9 @@ struct admit_fault admit_judge(const struct authority *authority, struct admit_e
     if (approval_is_needed(type) &&
         count_stray_approvals(authority->validators, event) > STRAY_APPROVALS_MAX)
         return fault(OUTCOME_NOT_APPROVED, "approvals", "has too many by keys that decide nothing");
+    if (type == EVENT_ObservationsAnchored &&
+        !observations_are_signed(authority, &event->payload.ObservationsAnchored))
+        return fault(OUTCOME_NOT_APPROVED, "signatures", "must be those of a quorum of validators");
     return fault(OUTCOME_APPLIED, "", "");
 }
 
@@ -177,7 +181,8 @@ struct span admit_resource(const struct admit_event *event)
 bool admit_needs_right(const struct admit_event *event)
 {
     if (event_changes_set(event->type) || event->type == EVENT_ValidatorAdded ||
-        event->type == EVENT_SchemaApproved || event->type == EVENT_KeyNamed)
+        event->type == EVENT_SchemaApproved || event->type == EVENT_KeyNamed ||
+        event->type == EVENT_ObservationsAnchored)
         return false;
     return event->type != EVENT_KeyRotated || !key_is_zero(&event->payload.KeyRotated.old_key);
 }

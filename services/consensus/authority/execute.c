@@ -29,6 +29,7 @@
 #include "services/consensus/authority/validator.h"
 #include "services/consensus/authority/key_name.h"
 #include "services/consensus/authority/lease_grace.h"
+#include "services/consensus/authority/observations.h"
 
 /* In the outcomes, before the derived facts: the version, the codes, and three heads. */
 #define OUTCOMES_HEAD_MAX (BLOCK_EVENTS_MAX + 32u)

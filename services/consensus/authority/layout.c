@@ -8,6 +8,7 @@
 #include "services/consensus/authority/typed.h"
 #include "services/consensus/authority/undo_log.h"
 #include "services/consensus/authority/validator.h"
+#include "services/consensus/authority/observations.h"
 
 #define LEASE_LINE_BYTES 512u
 #define CAPABILITY_LINE_BYTES 1024u
@@ -48,6 +49,7 @@ void layout_fixed(struct authority *authority, struct arena *arena)
     lay_out_nonces(authority, arena);
     authority->validators = arena_take(arena, 1, sizeof(*authority->validators));
     authority->recovered = arena_take(arena, 1, sizeof(*authority->recovered));
+    authority->anchor = arena_take(arena, 1, sizeof(*authority->anchor));
     authority->tokens = arena_take(arena, 1, sizeof(*authority->tokens));
     authority->types = arena_take(arena, 1, sizeof(*authority->types));
     authority->undo = arena_take(arena, 1, sizeof(*authority->undo));

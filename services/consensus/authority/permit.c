@@ -68,6 +68,8 @@ static struct judgement judge(struct act act, struct span bytes)
         return (struct judgement){OUTCOME_APPLIED, false, false};
     if (event_has_edits(event.type))
         return (struct judgement){right_if(object_write_is_allowed(&act)), true, true};
+    if (event.type == EVENT_ObservationsAnchored) /* validators do not submit it as clients */
+        return (struct judgement){OUTCOME_NO_RIGHT, false, true};
     if (event.type == EVENT_SchemaApproved)
         return (struct judgement){judge_consent(&act), false, false};
     if (event.type == EVENT_KeyNamed)

@@ -240,6 +240,7 @@ struct rewind {
     uint64_t total_ms; /* how far block time has gone back since genesis */
 };
 
+struct newest_anchor;
 struct recovered;
 struct tokens;
 struct types;
@@ -297,6 +298,7 @@ struct authority {
     struct recovered *recovered;
     struct tokens *tokens;
     struct types *types;
+    struct newest_anchor *anchor;
     struct undo_log *undo; /* not a part of the state */
 
     struct hash root; /* without the changes that are still to be hashed */

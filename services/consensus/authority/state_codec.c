@@ -4,8 +4,9 @@
 #include "services/consensus/authority/limit.h"
 #include "services/consensus/authority/recovered.h"
 #include "services/consensus/authority/token.h"
+#include "services/consensus/authority/observations.h"
 
-CODEC_COVERS(struct authority, 19192);
+CODEC_COVERS(struct authority, 19232);
 CODEC_COVERS(struct tokens, 33312);
 CODEC_COVERS(struct ledger_head, 2176);
 
@@ -138,6 +139,7 @@ void state_codec(struct codec *codec, struct authority *authority, struct ledger
     leases_codec(codec, authority);
     objects_codec(codec, authority);
     types_codec(codec, authority);
+    observations_codec(codec, authority);
     nonces_codec(codec, &authority->nonces);
     (void)codec_expect(codec, authority->nonces.height == authority->validators->height,
                        "its parts are of different heights");

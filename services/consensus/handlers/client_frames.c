@@ -153,6 +153,8 @@ static void on_read(struct node *node, const struct client_ref *client, const st
     /* A client without a place still has to learn who the validators are. */
     if (!reads_admit_connection(&node->reads, client, origin, read) && id != QUERY_epochs)
         refuse_full(node, *client, read->request);
+    else if (id == QUERY_observations)
+        relay_query(&node->relay, client, origin, read);
     else if (!query_needs_actor(id))
         on_open_query(node, client, origin,
                       &(struct wire_query){read->request, read->verb, read->args});
@@ -192,7 +194,9 @@ static void on_frame(struct node *node, const struct client_ref *client, const s
         on_open_query(node, client, origin, &message.query);
     else if (message.id == WIRE_read)
         on_read(node, client, origin, &message.read);
-    else
+    else if (message.id == WIRE_observe_report)
+        relay_report(&node->relay, client, origin, &message.observe_report);
+    else if (client->kind != CLIENT_ADMIN || !anchoring_take(&node->relay, client, &message))
         refuse_frame(node, client);
 }
 

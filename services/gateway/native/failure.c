@@ -35,6 +35,8 @@ static const struct rule rules[] = {
     {"CAPABILITY_NOT_FOUND", 404, NULL},
     {"UNKNOWN_NAMESPACE", 404, NULL},
     {"REJECTED", 409, NULL},
+    {"ALREADY_SET", 409, NULL},
+    {"QUOTA", 409, NULL},
     {"REPLAYED", 409, "this Idempotency-Key was used for another request; give each its own"},
     {"LEASE_LOST", 409, "stop the work, and acquire the lease again with a new request"},
     {"PRUNED", 410, "begin anew, without `from`"},

@@ -94,6 +94,17 @@ static const struct route routes[] = {
     GET("object", op_object_get),
     GET("objects", op_object_list),
 
+    POST("observations/put", op_observation_put),
+    POST("observations/add", op_observation_add),
+    POST("observations/remove", op_observation_remove),
+    POST("observations/report", op_observation_report),
+    GET("observation", op_observation_get),
+    GET("observation/file", op_observation_file),
+    GET("observations", op_observation_list),
+    GET("observations/watch", op_observation_watch),
+    GET("observations/conflicts", op_observation_conflicts),
+    GET("observations/late", op_observation_late),
+
     POST("events", op_type_step),
     GET("type", op_type_get),
     GET("types", op_type_list),
@@ -125,6 +136,7 @@ static const struct route routes[] = {
     GET("proofs/lease", op_proof_lease),
     GET("proofs/object", op_proof_object),
     GET("proofs/record", op_proof_record),
+    GET("proofs/observation", op_observation_proof),
 
     GET("caller", op_caller),
     GET("openapi.json", op_openapi),

@@ -5,6 +5,10 @@
 #include "services/libapm2/api/call.h"
 #include "services/libapm2/confirm/object_pages.h"
 #include "services/libapm2/base/failure.h"
+#include "common/platform/json/json_field.h"
+#include "common/platform/os/mem.h"
+#include "common/platform/proof/proof.h"
+#include "services/libapm2/apm2_observe.h"
 
 #define LOOK_EVERY_MS 250u
 #define LOOK_TIMEOUT_MS 30000u
@@ -189,5 +193,89 @@ bool apm2_object_get(struct apm2_session *session, const char *name,
         return false;
     *ret_object = objects_take_only(objects);
     apm2_objects_free(&objects);
+    return true;
+}
+
+/* ---- observations ---- */
+
+bool apm2_observe_report(struct apm2_session *session, const struct apm2_report *report,
+                         char **ret_json, struct apm2_error_detail *ret_detail)
+{
+    return finish(call_report(session, report, CALL_BLOCKING, ret_detail), ret_json, NULL,
+                  ret_detail);
+}
+
+static uint32_t report_one(struct apm2_session *session, struct apm2_observation item,
+                           struct apm2_error_detail *ret_detail)
+{
+    const struct apm2_report report = {.size = sizeof(report), .items = &item, .n_items = 1};
+    char *text = NULL;
+
+    if (!apm2_observe_report(session, &report, &text, ret_detail))
+        return 0;
+    json_t *result = json_loads(text, 0, NULL);
+    const uint32_t n_nodes = (uint32_t)json_u64(result, "nodes");
+    json_decref(result);
+    free(text);
+    return n_nodes;
+}
+
+uint32_t apm2_observe_put(struct apm2_session *session, const char *id, const char *kind,
+                          const char *json, struct apm2_error_detail *ret_detail)
+{
+    return report_one(session, (struct apm2_observation){.id = id, .kind = kind, .json = json},
+                      ret_detail);
+}
+
+uint32_t apm2_observe_add(struct apm2_session *session, const char *id, const char *kind,
+                          uint64_t amount, struct apm2_error_detail *ret_detail)
+{
+    return report_one(
+        session,
+        (struct apm2_observation){.op = APM2_OBSERVE_ADD, .id = id, .kind = kind, .amount = amount},
+        ret_detail);
+}
+
+uint32_t apm2_observe_remove(struct apm2_session *session, const char *id, const char *kind,
+                             struct apm2_error_detail *ret_detail)
+{
+    return report_one(session,
+                      (struct apm2_observation){.op = APM2_OBSERVE_REMOVE, .id = id, .kind = kind},
+                      ret_detail);
+}
+
+bool apm2_observe_read(struct apm2_session *session, const struct apm2_observe_query *query,
+                       char **ret_json, struct apm2_error_detail *ret_detail)
+{
+    return finish(call_observations(session, query, CALL_BLOCKING, ret_detail), ret_json, NULL,
+                  ret_detail);
+}
+
+bool apm2_observe_get(struct apm2_session *session, const char *id, const char *kind,
+                      char **ret_json, struct apm2_error_detail *ret_detail)
+{
+    const struct apm2_observe_query query = {
+        .size = sizeof(query), .what = APM2_OBSERVE_GET, .id = id, .kind = kind};
+
+    return apm2_observe_read(session, &query, ret_json, ret_detail);
+}
+
+bool apm2_observe_file(struct apm2_session *session, const struct apm2_observe_query *query,
+                       void **ret_bytes, size_t *ret_size, struct apm2_error_detail *ret_detail)
+{
+    struct apm2_observe_query of_file =
+        query->size >= sizeof(*query) ? *query : (struct apm2_observe_query){.size = 0};
+    struct buf bytes = {.max = APM2_FILE_BYTES_MAX};
+    char *text = NULL;
+
+    of_file.what = APM2_OBSERVE_FILE;
+    if (!apm2_observe_read(session, &of_file, &text, ret_detail))
+        return false;
+    json_t *result = json_loads(text, 0, NULL);
+    (void)proof_base64_read(json_object_get(result, "base64"), &bytes);
+    *ret_bytes = bytes.data != NULL ? bytes.data : mem_new(1, 1);
+    *ret_size = bytes.size;
+    json_decref(result);
+    free(text);
     return true;
 }

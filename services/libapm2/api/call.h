@@ -109,4 +109,15 @@ struct apm2_call *call_check(struct apm2_held *held, uint64_t timeout_ms, enum c
 struct apm2_call *call_release(struct apm2_held **held, uint64_t timeout_ms, enum call_mode mode,
                                struct apm2_error_detail *ret_detail);
 
+/* ---- call_report.c, call_observations.c ---- */
+
+#define OBSERVE_TIMEOUT_MS 30000u
+struct apm2_report;
+struct apm2_observe_query;
+struct apm2_call *call_report(struct apm2_session *session, const struct apm2_report *report,
+                              enum call_mode mode, struct apm2_error_detail *ret_detail);
+struct apm2_call *call_observations(struct apm2_session *session,
+                                    const struct apm2_observe_query *query, enum call_mode mode,
+                                    struct apm2_error_detail *ret_detail);
+
 #endif

@@ -161,6 +161,7 @@ static void ask(struct fanout *fanout, uint32_t i, uint64_t now_ms)
     bool was_unsent = seats_have(fanout->unsent, i);
 
     seat->request = request_for_seat(fanout->owner, i, query.verb, query.args);
+    seat->request->report = fanout->report;
     if (!request_send(seat->request)) {
         request_free(&seat->request);
         fanout->unsent |= seat_bit(i);

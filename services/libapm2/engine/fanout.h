@@ -46,6 +46,7 @@ struct fanout_seat {
 struct fanout {
     struct task *owner;
     const struct fanout_rules *rules;
+    struct span report; /* `query` may set it: a signed report to send in place of the query */
 
     struct task_link on_seats;
     uint64_t generation;

@@ -271,6 +271,7 @@ bool request_send(struct request *request)
         .bundle = request->bundle,
         .verb = request->verb,
         .args = request->args,
+        .report = request->report,
         .refusal_rule = refusal_rule_of(request),
         .signed_ms = request->signed_ms,
         .seat = has_flag(request, REQUEST_ONCE) ? request->seat : engine_seats(engine)->first,

@@ -71,6 +71,7 @@ struct request {
 
     char *verb; /* NULL: a bundle */
     char *args;
+    struct span report; /* of its fanout */
     uint32_t seat;
     struct request_delegate *delegate;
 

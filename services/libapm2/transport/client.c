@@ -280,6 +280,15 @@ bool apm2_client_query(struct apm2_client *client, uint64_t request, const char 
     return send_query(client, &query, ret_detail);
 }
 
+bool client_report(struct apm2_client *client, uint64_t request, struct span report,
+                   struct apm2_error_detail *ret_detail)
+{
+    const struct wire_observe_report message = {request, client->actor, client->proof, report};
+
+    client_follow(client);
+    return transmit(client, WIRE_observe_report, &message, ret_detail);
+}
+
 void reply_resolve_pruned(struct apm2_reply *reply, uint64_t signed_ms)
 {
     if (signed_ms == 0 || reply->kind != APM2_REFUSED)

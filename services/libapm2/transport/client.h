@@ -46,4 +46,8 @@ struct client_traffic {
 
 const struct client_traffic *client_traffic(const struct apm2_client *client);
 
+/* Like apm2_client_query, for a signed report. The client has signed in. */
+bool client_report(struct apm2_client *client, uint64_t request, struct span report,
+                   struct apm2_error_detail *ret_detail);
+
 #endif

@@ -93,11 +93,12 @@ static bool send_to(struct apm2_panel *panel, const struct panel_request *reques
 
     if (!link_open(link, request->is_urgent, ret_detail))
         return false;
-    bool is_sent =
-        request->bundle != NULL
-            ? apm2_client_submit(link->client, request->number, request->bundle, ret_detail)
-            : apm2_client_query(link->client, request->number, request->verb, request->args,
-                                ret_detail);
+    bool is_sent = request->bundle != NULL ? apm2_client_submit(link->client, request->number,
+                                                                request->bundle, ret_detail)
+                   : request->report.size > 0
+                       ? client_report(link->client, request->number, request->report, ret_detail)
+                       : apm2_client_query(link->client, request->number, request->verb,
+                                           request->args, ret_detail);
     if (is_sent != link_is_up(link) && !cluster_is_inherited(link->cluster))
         panel->seats.n_connects += link_observe(link);
     return is_sent;

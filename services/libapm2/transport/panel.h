@@ -24,7 +24,8 @@ struct panel_request {
     uint64_t number;
     const struct apm2_bundle *bundle; /* NULL: a query */
     const char *verb;
-    const char *args; /* NULL: none */
+    const char *args;   /* NULL: none */
+    struct span report; /* a signed report, which is sent in place of the query */
     uint32_t seat;
     enum refusal_rule refusal_rule;
     uint64_t signed_ms; /* for reply_resolve_pruned */

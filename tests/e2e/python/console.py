@@ -212,6 +212,15 @@ class Console(Case):
         self.look("proposals")
         self.type_command("Print it")
 
+    def test_5_values_and_conflicts_of_observations(self):
+        self.open("observations")
+        for node, value in ("n1", MARKUP), ("n2", "second"):
+            words = "--node", node, "--id", "audit", "--kind", "once:result", json.dumps(value)
+            command("observe", "put", *words)
+            self.contains("td[data-label=Id]", "audit")
+        self.contains("td[data-label=Result]", "lost")
+        self.look("observations")
+
     def test_6_capabilities_are_a_tree(self):
         rights = ["--right", "capability/*", "--right", "lease/*"]
         lead = self.caller("team", "--prefix", "team/", *rights, "--leases-max", 100)

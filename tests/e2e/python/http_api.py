@@ -21,6 +21,30 @@ def verify(proof, *options):
     return json.loads(command("proof", "verify", "-", "--json", *options, stdin=json.dumps(proof)))
 
 
+class Observations(Case):
+    def test_an_addition_counts_once_through_any_gateway(self):
+        name = {"id": self.name, "kind": "counter:rows"}
+        for client in self.one, self.two:
+            client.post("observations/add", "rows-1", **name, amount=5, copies=4)
+        self.one.post("observations/report", items=[{"op": "add", **name, "amount": 2}], copies=4)
+        self.assertEqual(self.two.get("observation", **name)["values"][0]["value"], 7)
+        verify(self.one.get("proofs/observation", **name))
+        self.one.post("observations/remove", id=self.name, copies=4)
+        command("observe", "anchor")  # a removal counts once the nodes have heard of each other
+        self.refused(404, "NOT_FOUND", self.one.get, "observation", **name)
+
+    def test_values_and_files(self):
+        name = {"id": self.name, "kind": "once:log"}
+        self.one.post("observations/put", **name, file_base64="AAEC", copies=4)
+        self.assertEqual(self.two.get("observation/file", **name)["base64"], "AAEC")
+        self.refused(409, "ALREADY_SET", self.one.post, "observations/put", **name, value=1)
+        for path in "observations", "observations/watch":
+            (row,) = self.two.get(path, prefix=self.name)["values"]
+            self.assertEqual(row["value"]["size"], 3)
+        for lost in "conflicts", "late":
+            self.assertEqual(self.one.get(f"observations/{lost}", prefix=self.name)[lost], [])
+
+
 class Leases(Case):
     def wait(self, client, holder, key=None, wait_ms=FOREVER_MS):
         wish = {"resource": self.name, "holder": holder, "ttl_ms": FOREVER_MS, "wait_ms": wait_ms}

@@ -107,7 +107,11 @@ class Build:
 
     @property
     def headers(self):
-        return [self.include_dir / "apm2.h", self.include_dir / "apm2_objects.h"]
+        return [
+            path
+            for name in ("apm2.h", "apm2_objects.h", "apm2_observe.h")
+            if (path := self.include_dir / name).exists()
+        ]
 
     @property
     def python_dir(self):

@@ -11,12 +11,13 @@ import { copy } from "./command.js";
 import { el, show } from "./dom.js";
 import { lease, leases } from "./leases.js";
 import { object, objects } from "./objects.js";
+import { observations } from "./observations.js";
 import { address, mono, note, relative } from "./parts.js";
 import { type, types } from "./types.js";
 
 const VIEWS = new Map(
   Object.entries({
-    ...{ leases, lease, objects, object, types, type },
+    ...{ leases, lease, objects, object, observations, types, type },
     ...{ approvals, approval, capabilities, proposals },
   }),
 );

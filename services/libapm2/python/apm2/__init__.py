@@ -22,6 +22,7 @@ import typing as _typing
 from ._blocking import Election, Lease, Session, Watch, connect, lease
 from ._errors import Error
 from ._objects import Object, ObjectList
+from ._observations import Observation, Reported
 from ._values import Duration as Duration
 
 if _typing.TYPE_CHECKING:
@@ -41,6 +42,8 @@ __all__ = [
     "Lease",
     "Object",
     "ObjectList",
+    "Observation",
+    "Reported",
     "Session",
     "Watch",
     "connect",

@@ -18,6 +18,7 @@ from ._handles import Call, Held
 from ._library import LeaseOptions, ProofOptions
 from ._loss_watch import LossWatch
 from ._objects import Objects
+from ._observations import Observations
 from ._values import Duration, Path
 from ._waiting import wait_for
 
@@ -192,6 +193,11 @@ class Session(BaseSession):
     def objects(self) -> Objects[Watch]:
         """Named values with revisions, and the steps of registered types."""
         return Objects(self, wait_for, Watch)
+
+    @property
+    def observations(self) -> Observations:
+        """Progress, counters and evidence, which need no quorum."""
+        return Observations(self, wait_for)
 
     def lease(
         self,

@@ -71,6 +71,48 @@ class Item(Structure):
     ]
 
 
+class ReportItem(Structure):
+    _fields_ = [
+        ("op", c_int),
+        ("id", c_char_p),
+        ("kind", c_char_p),
+        ("json", c_char_p),
+        ("amount", c_uint64),
+        ("file", c_char_p),
+        ("file_size", c_size_t),
+    ]
+
+
+class Report(Structure):
+    _fields_ = [
+        ("size", c_size_t),
+        ("items", POINTER(ReportItem)),
+        ("n_items", c_size_t),
+        ("instance", c_char_p),
+        ("request_id", c_char_p),
+        ("copies", ctypes.c_uint32),
+        ("space", c_char_p),
+        ("timeout_ms", c_uint64),
+    ]
+
+
+class ObserveQuery(Structure):
+    _fields_ = [
+        ("size", c_size_t),
+        ("what", c_int),
+        ("id", c_char_p),
+        ("prefix", c_char_p),
+        ("kind", c_char_p),
+        ("after", c_char_p),
+        ("limit", ctypes.c_uint32),
+        ("copies", ctypes.c_uint32),
+        ("since_ms", c_uint64),
+        ("wait_ms", c_uint64),
+        ("space", c_char_p),
+        ("timeout_ms", c_uint64),
+    ]
+
+
 class ProofOptions(Structure):
     _fields_ = [
         ("size", c_size_t),
@@ -190,6 +232,8 @@ _FUNCTIONS: dict[str, tuple[Any, list[Any]]] = {
     "apm2_call_release": (c_bool, [_SLOT, c_uint64, *_RESULTS]),
     "apm2_call_loss": (c_bool, [c_void_p, *_RESULTS]),
     "apm2_call_proof": (c_bool, [c_void_p, POINTER(ProofOptions), *_RESULTS]),
+    "apm2_call_report": (c_bool, [c_void_p, POINTER(Report), *_RESULTS]),
+    "apm2_call_observations": (c_bool, [c_void_p, POINTER(ObserveQuery), *_RESULTS]),
     "apm2_call_change": (c_bool, [c_void_p, POINTER(Transaction), *_RESULTS]),
     "apm2_call_step": (c_bool, [c_void_p, POINTER(Step), *_RESULTS]),
     "apm2_call_approval": (c_bool, [c_void_p, POINTER(ApprovalTask), *_RESULTS]),

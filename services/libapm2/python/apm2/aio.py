@@ -26,6 +26,7 @@ from ._errors import Closed, Error
 from ._handles import Call, Closing, Held
 from ._library import LeaseOptions, ProofOptions
 from ._objects import AsyncObjects
+from ._observations import AsyncObservations
 from ._values import Duration, Path
 
 __all__ = ["Election", "Error", "Lease", "LeaseRequest", "Session", "Watch", "connect", "lease"]
@@ -278,6 +279,11 @@ class Session(BaseSession, _AsyncOnly):
     def objects(self) -> AsyncObjects[Watch]:
         """See apm2.Session.objects."""
         return AsyncObjects(self, _wait_for, Watch)
+
+    @property
+    def observations(self) -> AsyncObservations:
+        """See apm2.Session.observations."""
+        return AsyncObservations(self, _wait_for)
 
     def lease(
         self,

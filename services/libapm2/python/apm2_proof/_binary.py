@@ -165,6 +165,12 @@ RECORDS = {
         "kind=uint root=bin:512 path=list:24 certificate=bin:8192 members=bin:6144 rules=uint "
         "newcomer=uint",
     ),
+    "entry": (
+        0x263,
+        "op=uint namespace=str:64 id=str:512 kind=str:64 carrier=str:64 actor=bin:32 "
+        "instance=str:64 writer=uint stamp=uint place=uint carried=uint anchor=uint total=uint "
+        "count=uint source=hash seen=bin:1024 file=bin:32 file_size=uint value=bin:1048576",
+    ),
     "root_epoch": (0x21B, "proof=bin:25600 threshold=uint keys=bin:512"),
 }
 

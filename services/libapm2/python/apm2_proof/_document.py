@@ -161,13 +161,16 @@ def _check_members(proof: Object) -> None:
         _check(signature, "a signature", own)
 
 
-def read(data: bytes | str) -> Object:
+def parse(data: bytes | str) -> Any:
     if len(data) > FILE_BYTES_MAX:
         raise NotValid("MALFORMED", "it has more than 16 MiB")
     try:
-        proof = _text.parse(data)
+        return _text.parse(data)
     except ValueError as error:
         raise NotValid("MALFORMED", str(error)) from None
+
+
+def checked(proof: Any) -> Object:
     if not isinstance(proof, dict) or proof.get("format") != FORMAT:
         raise NotValid(
             "MALFORMED",

@@ -2,7 +2,7 @@
 
 from typing import Any
 
-from . import _document
+from . import _document, _observation
 from ._content import check_content
 from ._document import OF_PRESENT, Object
 from ._epochs import Epoch, follow_epochs
@@ -44,7 +44,14 @@ def verify(
     """
     if not isinstance(proof, bytes | str) or not isinstance(genesis, Genesis):
         raise TypeError("verify() takes the text of a proof, and a Genesis; see Genesis.read()")
-    document = _document.read(proof)
+    file = _document.parse(proof)
+    if isinstance(file, dict) and file.get("format") == _observation.FORMAT:
+        return _observation.report(file, _verify(file.get("anchor"), genesis, nonce, min_epoch))
+    return _verify(file, genesis, nonce, min_epoch)
+
+
+def _verify(file: Any, genesis: Genesis, nonce: str | int | None, min_epoch: int) -> Object:
+    document = _document.checked(file)
     require(document["chain"] == genesis.chain, "OTHER_CHAIN")
     epochs = [bytes.fromhex(one) for one in document["epochs"]]
     epoch = follow_epochs(genesis._epoch, epochs, document["epoch"])

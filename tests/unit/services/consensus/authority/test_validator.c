@@ -357,7 +357,35 @@ START_TEST(after_a_recovery_only_those_named_are_validators)
 }
 END_TEST
 
+START_TEST(an_anchor_needs_a_quorum_and_has_one_successor)
+{
+    struct world *world = world_of_validators(4);
+    union event_payload payload = {
+        .ObservationsAnchored = {.number = 1,
+                                 .time_ms = 1,
+                                 .state = {{1}},
+                                 .manifest = {{2}},
+                                 .cut = text("cut"),
+                                 .signatures = approved_by_validators(2)}};
+    struct payload_ObservationsAnchored *anchor = &payload.ObservationsAnchored;
+    const enum event_type type = EVENT_ObservationsAnchored;
+
+    world->rules = RULES_REPORTS;
+    ck_assert_int_eq(world_do(world, 1, type, &payload), OUTCOME_NOT_APPROVED);
+    anchor->signatures = approved_by_validators(3);
+    ck_assert_int_eq(world_do(world, 1, type, &payload), OUTCOME_APPLIED);
+    anchor->number = 2;
+    ck_assert_int_eq(world_do(world, 1, type, &payload), OUTCOME_ANCHOR_OUTDATED);
+    anchor->follows = anchor->manifest;
+    anchor->unanimous = 1;
+    ck_assert_int_eq(world_do(world, 1, type, &payload), OUTCOME_NOT_APPROVED);
+    anchor->signatures = approved_by_validators(4);
+    ck_assert_int_eq(world_do(world, 1, type, &payload), OUTCOME_APPLIED);
+}
+END_TEST
+
 UNIT_MAIN("validator", NULL, worlds_end, {
+    tcase_add_test(tc, an_anchor_needs_a_quorum_and_has_one_successor);
     tcase_add_test(tc, t0_or_a_quorum_of_validators_removes_one);
     tcase_add_test(tc, an_approval_is_good_for_one_card_and_some_time);
     tcase_add_test(tc, a_change_stands_alone_in_its_block);

@@ -1,0 +1,106 @@
+#include "common/pure/observe/cut.h"
+
+#include "common/pure/base/hash.h"
+#include "common/pure/observe/report.h"
+
+/* For a report between its admission and its record, and for clocks that differ. */
+#define SLACK_MS 60000u
+
+bool anchored_decode(struct span bytes, struct anchored *ret_feed)
+{
+    struct wire_anchored_feed feed;
+
+    if (wire_decode_as(WIRE_anchored_feed, bytes, &feed) != WIRE_OK ||
+        feed.flags > (ANCHORED_CLOSED | ANCHORED_OLDEST | ANCHORED_UNMOVED) ||
+        feed_head_decode(feed.head, &ret_feed->head) != FEED_OK)
+        return false;
+    const struct feed_name name = feed_head_name(&ret_feed->head);
+    ret_feed->id = feed_id(&name);
+    ret_feed->flags = feed.flags;
+    ret_feed->head_bytes = feed.head;
+    return feed_edge_decode(feed.size, feed.hlc_max, feed.edge, &ret_feed->edge);
+}
+
+bool anchored_next(const struct blobs *feeds, size_t *cursor, struct anchored *ret_feed)
+{
+    struct span bytes;
+
+    return blobs_next(feeds, cursor, &bytes) && anchored_decode(bytes, ret_feed);
+}
+
+static bool are_in_order(const struct blobs *feeds)
+{
+    struct hash last = {{0}};
+    struct anchored feed;
+    size_t cursor = 0;
+
+    for (uint32_t i = 0; i < feeds->n; i++) {
+        if (!anchored_next(feeds, &cursor, &feed) || feed_id_cmp(&last, &feed.id) >= 0)
+            return false;
+        last = feed.id;
+    }
+    return true;
+}
+
+static bool are_marks(struct span list)
+{
+    return list.size > 0 && list.size % sizeof(uint64_t) == 0;
+}
+
+bool cut_decode(struct span bytes, struct wire_feed_cut *ret_cut)
+{
+    return wire_decode_as(WIRE_feed_cut, bytes, ret_cut) == WIRE_OK &&
+           are_marks(ret_cut->validators) && are_in_order(&ret_cut->feeds);
+}
+
+bool manifest_decode(struct span bytes, struct wire_feed_manifest *ret_manifest)
+{
+    return wire_decode_as(WIRE_feed_manifest, bytes, ret_manifest) == WIRE_OK &&
+           ret_manifest->roots.size == ENTRY_BUCKETS * sizeof(struct hash) &&
+           ret_manifest->sizes.size == ENTRY_BUCKETS * sizeof(uint64_t) &&
+           are_marks(ret_manifest->validators) && are_in_order(&ret_manifest->feeds);
+}
+
+struct hash manifest_id(struct span bytes)
+{
+    return hash_tagged("apm2/feed-manifest/1", &bytes, 1);
+}
+
+struct hash manifest_state(const struct wire_feed_manifest *manifest)
+{
+    const struct hash *roots = (const void *)manifest->roots.data;
+    struct merkle_frontier tree;
+
+    merkle_frontier_init(&tree);
+    for (uint32_t i = 0; i < ENTRY_BUCKETS; i++)
+        merkle_frontier_append(&tree, &roots[i]);
+    return merkle_frontier_root(&tree);
+}
+
+static uint64_t before(uint64_t time_ms, uint64_t span_ms)
+{
+    return time_ms > span_ms ? time_ms - span_ms : 0;
+}
+
+/* The horizon goes back only if clocks that were ahead have put it into the future. */
+uint64_t horizon_lowest_ms(const struct horizon_facts *facts)
+{
+    return facts->base->horizon_ms > facts->now_ms ? before(facts->now_ms, SLACK_MS)
+                                                   : facts->base->horizon_ms;
+}
+
+uint64_t horizon_highest_ms(const struct horizon_facts *facts, bool is_unanimous)
+{
+    const uint64_t last_ms = facts->base->horizon_ms;
+    const uint64_t complete_ms =
+        facts->own_left_ms < facts->now_ms ? facts->own_left_ms : facts->now_ms;
+    const uint64_t next_ms = is_unanimous ? before(complete_ms, REPORT_AGE_MAX_MS + SLACK_MS)
+                                          : before(facts->now_ms, facts->patience_ms);
+
+    if (last_ms > facts->now_ms)
+        return facts->now_ms;
+    /* Records from before the first anchor get their full time to arrive. */
+    return facts->base->number > 0 && next_ms > facts->base->began_ms && next_ms > last_ms
+               ? next_ms
+               : last_ms;
+}

@@ -1,0 +1,178 @@
+#include "common/pure/observe/entry.h"
+
+#include "common/pure/base/hash.h"
+#include "common/pure/base/must.h"
+#include "common/pure/observe/report.h"
+
+/* The row and the index entries around an entry. */
+#define ROW_BYTES 400u
+
+int entry_key_cmp(struct span a, struct span b)
+{
+    size_t size = a.size < b.size ? a.size : b.size;
+    int order = size > 0 ? memcmp(a.data, b.data, size) : 0;
+
+    return order != 0 ? order : u64_cmp(a.size, b.size);
+}
+
+void entry_key_add(struct entry_key *key, struct span bytes)
+{
+    MUST(bytes.size <= sizeof(key->bytes) - key->size);
+    if (bytes.size > 0)
+        memcpy(key->bytes + key->size, bytes.data, bytes.size);
+    key->size += bytes.size;
+}
+
+void entry_key_set(struct entry_key *key, struct span bytes)
+{
+    key->size = 0;
+    entry_key_add(key, bytes);
+}
+
+void entry_key_byte(struct entry_key *key, uint8_t byte)
+{
+    entry_key_add(key, span_of(&byte, 1));
+}
+
+void entry_key_start(struct entry_key *key, enum entry_range range)
+{
+    key->size = 0;
+    entry_key_byte(key, (uint8_t)range);
+}
+
+void entry_key_name(struct entry_key *key, struct span name)
+{
+    entry_key_add(key, name);
+    entry_key_byte(key, 0);
+}
+
+void entry_key_object(struct entry_key *key, enum entry_range range,
+                      const struct wire_state_entry *entry)
+{
+    entry_key_start(key, range);
+    entry_key_name(key, entry->space);
+    entry_key_name(key, entry->id);
+    if (entry->kind.size > 0)
+        entry_key_name(key, entry->kind);
+}
+
+void entry_key_value(struct entry_key *key, const struct wire_state_entry *entry)
+{
+    const enum fold_rule rule = fold_rule_of(entry->kind);
+
+    entry_key_object(key, RANGE_VALUE, entry);
+    if (rule == FOLD_LWW || rule == FOLD_ONCE || entry->op == REPORT_ADD) {
+        entry_key_byte(key, PART_WINNER);
+        return;
+    }
+    const struct hash slot = entry_slot(entry);
+    entry_key_byte(key, PART_SLOT);
+    entry_key_add(key, hash_span(&slot));
+}
+
+void entry_key_usage(struct entry_key *key, struct span name, struct span actor)
+{
+    entry_key_start(key, RANGE_USAGE);
+    entry_key_name(key, name);
+    entry_key_add(key, actor);
+}
+
+void entry_key_successor(struct entry_key *key)
+{
+    while (key->size > 1 && key->bytes[key->size - 1] == UINT8_MAX)
+        key->size--;
+    key->bytes[key->size - 1]++;
+}
+
+size_t entry_key_names(struct span key, struct wire_state_entry *ret_names)
+{
+    struct span *const names[] = {&ret_names->space, &ret_names->id, &ret_names->kind};
+    size_t at = 1;
+
+    for (size_t i = 0; i < N_ELEMENTS(names); i++) {
+        const uint8_t *end = at < key.size ? memchr(key.data + at, 0, key.size - at) : NULL;
+        if (end == NULL)
+            return 0;
+        *names[i] = span_of(key.data + at, (size_t)(end - key.data) - at);
+        at += names[i]->size + 1;
+    }
+    return at;
+}
+
+struct hash entry_slot(const struct wire_state_entry *entry)
+{
+    const enum fold_rule rule = fold_rule_of(entry->kind);
+    const struct span owner[] = {entry->actor, entry->instance};
+
+    if (rule == FOLD_LWW || entry->op == REPORT_ADD)
+        return (struct hash){{0}};
+    if (rule != FOLD_COUNTER)
+        return hash_bytes(entry->value);
+    return entry->actor.size == 0 ? hash_bytes(entry->carrier)
+                                  : hash_tagged("apm2/instance/1", owner, N_ELEMENTS(owner));
+}
+
+static int age_cmp(const struct wire_state_entry *a, const struct wire_state_entry *b)
+{
+    if (a->place != b->place)
+        return u64_cmp(a->place, b->place);
+    return a->stamp != b->stamp ? u64_cmp(a->stamp, b->stamp)
+                                : memcmp(a->source.b, b->source.b, sizeof(a->source.b));
+}
+
+bool entry_beats(const struct wire_state_entry *a, const struct wire_state_entry *b)
+{
+    const enum fold_rule rule = fold_rule_of(a->kind);
+
+    if (a->total != b->total)
+        return a->total > b->total;
+    if (rule == FOLD_LWW || rule == FOLD_COUNTER)
+        return age_cmp(a, b) > 0;
+    /* Nobody can take a file away by reporting its description alone. */
+    if (a->file.size != b->file.size && span_eq(a->value, b->value) &&
+        (rule == FOLD_SET || a->anchor == b->anchor))
+        return a->file.size > 0;
+    if (rule == FOLD_ONCE && a->anchor != b->anchor)
+        return b->anchor == 0 || (a->anchor != 0 && a->anchor < b->anchor);
+    return age_cmp(a, b) < 0;
+}
+
+uint64_t entry_room(const struct wire_state_entry *entry)
+{
+    return ROW_BYTES + entry->id.size + entry->value.size + entry->file_size;
+}
+
+uint32_t entry_bucket(struct span key)
+{
+    return (uint32_t)(mark_of(key) >> 1) % ENTRY_BUCKETS;
+}
+
+struct hash entry_leaf(struct span key, struct span bytes)
+{
+    const uint8_t size[] = {(uint8_t)(key.size >> 8), (uint8_t)key.size};
+    const struct span parts[] = {span_of(size, sizeof(size)), key, bytes};
+
+    return hash_tagged("apm2/state-entry/1", parts, N_ELEMENTS(parts));
+}
+
+uint64_t mark_at(struct span list, size_t index)
+{
+    uint64_t value = 0;
+
+    for (size_t i = 0; i < sizeof(value); i++)
+        value = value << 8 | list.data[index * sizeof(value) + i];
+    return value;
+}
+
+void mark_put(uint8_t *list, size_t index, uint64_t value)
+{
+    for (size_t i = 0; i < sizeof(value); i++)
+        list[index * sizeof(value) + i] = (uint8_t)(value >> (56 - 8 * i));
+}
+
+uint64_t mark_of(struct span name)
+{
+    const struct hash hash = hash_bytes(name);
+
+    return fold_mark(&hash);
+}

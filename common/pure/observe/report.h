@@ -1,0 +1,51 @@
+/*
+ * report - observations that an actor has signed, and that any node may carry in its feed.
+ *
+ * Pure. A report's id is the hash of its bytes without the signature. Merging a report twice
+ * changes nothing, so a client hands the same bytes to several nodes. An even `writer` stands for a
+ * request id: additions under it count once, also if they are signed again.
+ */
+#ifndef APM2_OBSERVE_REPORT_H
+#define APM2_OBSERVE_REPORT_H
+
+#include "common/pure/feed/feed.h"
+
+/* How far a report's stamp may be from the clock of the node that takes it. */
+#define REPORT_AHEAD_MAX_MS 10000u
+#define REPORT_AGE_MAX_MS 300000u
+
+#define REPORT_TAG "apm2/report/1"
+#define REPORT_STATEMENT_BYTES (sizeof(REPORT_TAG) + 2 * sizeof(struct hash))
+#define REPORT_RULES_TEXT                                                                          \
+    "this needs version 4 of the rules: see `apm2 consensus status` and docs/upgrade.md"
+
+/* A removal without a kind is for all kinds of its id, and one with a value for a set's member. */
+enum report_op { REPORT_PUT, REPORT_ADD, REPORT_REMOVE, REPORT_OPS };
+
+const char *report_right(uint64_t op);
+/* These return what is wrong, or NULL. report_decode checks every item, but not the signature. */
+const char *report_item_flaw(const struct wire_reported *item);
+const char *report_decode(struct span bytes, struct wire_signed_report *ret_report);
+/* Start with *cursor = 0. */
+bool report_next(const struct wire_signed_report *report, size_t *cursor,
+                 struct wire_reported *ret_item);
+bool report_removes(const struct wire_signed_report *report);
+
+/* Of bytes that decode. */
+struct hash report_id(struct span bytes);
+void report_statement(const struct hash *chain, const struct hash *id,
+                      uint8_t ret_bytes[REPORT_STATEMENT_BYTES]);
+/* True also for a report without an actor, which its carrier's feed vouches for. */
+bool report_verify(const struct hash *chain, const struct hash *id,
+                   const struct wire_signed_report *report);
+
+/* A report in a feed. */
+struct carried {
+    struct wire_signed_report report;
+    struct hash id;
+    struct span seen;
+};
+/* False: no honest node writes such a record. Does not check the signature. */
+bool carried_decode(const struct wire_feed_record *record, struct carried *ret_carried);
+
+#endif

@@ -1,0 +1,271 @@
+#include "services/cli/observe/observer.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+
+#include "common/platform/json/json_show.h"
+#include "common/platform/json/json_field.h"
+#include "common/platform/json/msgpack_json.h"
+#include "common/platform/os/clock.h"
+#include "common/platform/os/log.h"
+#include "common/platform/os/mem.h"
+#include "services/cli/cluster/known_namespace.h"
+#include "services/cli/cluster/observation.h"
+#include "services/cli/line/parse_value.h"
+#include "services/cli/output/output_text.h"
+#include "services/cli/submit/submitter.h"
+
+#define KEY_DIGITS 12
+
+bool observer_is_client(const struct invocation *invocation)
+{
+    struct command_error ignored = {0};
+    struct cluster cluster;
+
+    return has_option(invocation, OPTION_key) || has_option(invocation, OPTION_copies) ||
+           has_option(invocation, OPTION_instance) ||
+           (cluster_open(invocation, &cluster, &ignored) == APM_OK &&
+            cluster.nodes[0].run_dir[0] == 0);
+}
+
+/* Without a key, the node on this host answers. */
+static enum apm_err open_session(struct observer *self)
+{
+    struct invocation asked = *self->invocation;
+    struct cluster cluster;
+
+    if (cluster_open(&asked, &cluster, &self->error) != APM_OK)
+        return self->error.err;
+    if (self->query.copies > 1 || self->query.what == APM2_OBSERVE_PROOF)
+        asked.option[OPTION_confirmed] = "";
+    else if (cluster.actor_key[0] == 0)
+        asked.option[OPTION_trust_node] = "";
+    if (read_session_open_as_asked(&asked, &cluster, &self->session, &self->error) ==
+            APM_ERR_DENIED &&
+        cluster.nodes[0].run_dir[0] == 0)
+        command_hint(&self->error, READ_SESSION_DENIED_HINT);
+    return self->error.err;
+}
+
+enum apm_err observer_open(const struct invocation *invocation, enum apm2_observe_what what,
+                           bool as_client, struct observer *ret_observer)
+{
+    struct apm2_observe_query *query = &ret_observer->query;
+    struct command_error *error = &ret_observer->error;
+    uint64_t copies = 0, period_ms = 0;
+
+    *ret_observer = (struct observer){.invocation = invocation};
+    *query = (struct apm2_observe_query){
+        .size = sizeof(*query),
+        .what = what,
+        .id = invocation->n_args > 0 ? invocation->args[0] : invocation->option[OPTION_id],
+        .prefix = invocation->option[OPTION_prefix],
+        .kind = invocation->option[OPTION_kind],
+        .space = has_option(invocation, OPTION_namespace) ? invocation->option[OPTION_namespace]
+                                                          : "kernel"};
+    if (parse_u64(invocation, OPTION_copies, (struct bounds){1, VALIDATORS_MAX}, &copies, error) !=
+            APM_OK ||
+        parse_ms(invocation, OPTION_since, &period_ms, error) != APM_OK ||
+        parse_ms(invocation, OPTION_timeout, &query->timeout_ms, error) != APM_OK)
+        return error->err;
+    query->copies = (uint32_t)copies;
+    query->since_ms =
+        period_ms > 0 && period_ms < clock_wall_ms() ? clock_wall_ms() - period_ms : 0;
+    ret_observer->after =
+        has_option(invocation, OPTION_after) ? mem_strdup(invocation->option[OPTION_after]) : NULL;
+    return as_client ? open_session(ret_observer) : APM_OK;
+}
+
+int observer_close(struct observer *observer)
+{
+    if (observer->error.err == APM_ERR_DENIED && observer->session.session != NULL)
+        command_hint(&observer->error, READ_SESSION_DENIED_HINT);
+    read_session_close(&observer->session);
+    free(observer->after);
+    (void)fflush(stdout);
+    return say_error(observer->invocation, &observer->error);
+}
+
+static json_t *ask_here(struct observer *self)
+{
+    const struct apm2_observe_query *query = &self->query;
+    struct invocation same = *self->invocation;
+    json_t *args = json_pack("{s:s, s:s, s:s*, s:s*, s:s*, s:s*, s:I, s:b}", "op",
+                             query->what == APM2_OBSERVE_CONFLICTS ? "conflicts" : "list",
+                             "namespace", query->space, "id", query->id, "prefix", query->prefix,
+                             "kind", query->kind, "after", self->after, "since_ms",
+                             (json_int_t)query->since_ms, "versions", self->wants_versions);
+
+    if (self->node[0] != 0)
+        same.option[OPTION_node] = self->node;
+    json_t *page = observation_query(&same, args, self->node, &self->error);
+    json_object_set_new(page, "nodes", json_integer(1));
+    return page;
+}
+
+json_t *observer_read(struct observer *observer)
+{
+    struct apm2_error_detail why;
+    json_t *page = NULL;
+    char *text = NULL;
+
+    observer->query.after = observer->after;
+    if (observer->session.session == NULL)
+        page = ask_here(observer);
+    else if (apm2_observe_read(observer->session.session, &observer->query, &text, &why))
+        page = json_loads(text, JSON_ALLOW_NUL, NULL);
+    else
+        (void)command_fail_detail(&observer->error, &why);
+    free(text);
+    if (page == NULL)
+        return NULL;
+    const char *next =
+        json_text(page, observer->query.what == APM2_OBSERVE_WATCH ? "cursor" : "next");
+    free(observer->after);
+    observer->after = next[0] != 0 ? mem_strdup(next) : NULL;
+    return page;
+}
+
+bool observer_meets_release(struct observer *observer)
+{
+    if (observer->error.err != APM_ERR_PROGRAM_TOO_OLD)
+        return false;
+    observer->error = (struct command_error){0};
+    return true;
+}
+
+/* ---- output ---- */
+
+char *observer_text(const json_t *value)
+{
+    return json_show(value != NULL ? value : json_null(), JSON_COMPACT);
+}
+
+void observer_print_json(const json_t *json)
+{
+    char *text = json_show(json, JSON_INDENT(2));
+
+    (void)puts(text);
+    free(text);
+}
+
+struct author_text observer_author(const json_t *item)
+{
+    const char *author = json_text(item, "author");
+    struct author_text shown;
+
+    (void)snprintf(shown.text, sizeof(shown.text), "%.*s",
+                   strspn(author, "0123456789abcdef") == 2 * sizeof(struct key) ? KEY_DIGITS
+                                                                                : (int)ID_BYTES_MAX,
+                   author);
+    return shown;
+}
+
+static const char *standing_of(const json_t *value)
+{
+    if (json_flag(value, "removed"))
+        return "removed";
+    if (json_object_get(value, "provisional") != NULL)
+        return json_flag(value, "provisional") ? "provisional" : "final";
+    return json_u64(value, "anchor") > 0 ? "anchored" : "new";
+}
+
+void observer_print_values(struct table *table, const json_t *values)
+{
+    static const char *const headers[] = {"ID", "KIND", "AUTHOR", "STATE", "VALUE"};
+
+    if (table->n_columns == 0)
+        table_init(table, headers, N_ELEMENTS(headers));
+    for (size_t i = 0; i < json_array_size(values); i++) {
+        const json_t *value = json_array_get(values, i);
+        char *text = observer_text(json_object_get(value, "value"));
+        table_add(table, (const char *[]){json_text(value, "id"), json_text(value, "kind"),
+                                          observer_author(value).text, standing_of(value),
+                                          json_flag(value, "removed") ? "" : text});
+        free(text);
+    }
+    table_print(table);
+}
+
+void observer_stream(const char *member, const json_t *item, uint64_t n_before)
+{
+    if (n_before == 0)
+        (void)printf("{\n  \"%s\": [", member);
+    if (item == NULL) {
+        (void)fputs(n_before > 0 ? "\n  ]" : "]", stdout);
+        return;
+    }
+    char *text = json_show(item, JSON_INDENT(2));
+    for (const char *line = text, *lead = n_before > 0 ? "," : ""; *line != 0; lead = "") {
+        const size_t size = strcspn(line, "\n");
+        (void)printf("%s\n    %.*s", lead, (int)size, line);
+        line += size + (line[size] != 0);
+    }
+    free(text);
+}
+
+static void print_end(const struct observer *observer, const char *member, uint64_t n,
+                      uint64_t n_nodes)
+{
+    if (say_is_json(observer->invocation)) {
+        observer_stream(member, NULL, n);
+        if (observer->after != NULL)
+            (void)printf(",\n  \"next\": \"%.*s\"",
+                         (int)strspn(observer->after, "0123456789abcdef"), observer->after);
+        (void)printf(",\n  \"nodes\": %u\n}\n", (unsigned)n_nodes);
+        return;
+    }
+    if (n == 0)
+        (void)printf("no %s\n", strcmp(member, "late") == 0 ? "late writes" : member);
+    if (observer->session.session != NULL)
+        observer_print_nodes(n_nodes);
+}
+
+void observer_print_nodes(uint64_t n_nodes)
+{
+    if (n_nodes > 1)
+        (void)printf("%u nodes agree\n", (unsigned)n_nodes);
+    else
+        (void)puts("this is one node's word");
+}
+
+void observer_print_all(struct observer *observer, const char *member, page_printer *print)
+{
+    const struct invocation *invocation = observer->invocation;
+    uint64_t n = 0, n_nodes = VALIDATORS_MAX, limit = UINT64_MAX;
+    struct table table = {.n_columns = 0};
+
+    if (parse_u64(invocation, OPTION_limit, (struct bounds){1, INT64_MAX}, &limit,
+                  &observer->error) != APM_OK)
+        return;
+    do {
+        observer->query.limit = limit - n < UINT16_MAX ? (uint32_t)(limit - n) : 0;
+        json_t *page = observer_read(observer);
+        const json_t *items = json_object_get(page, member);
+        if (page == NULL)
+            return;
+        for (size_t i = 0; say_is_json(invocation) && i < json_array_size(items); i++)
+            observer_stream(member, json_array_get(items, i), n + i);
+        if (!say_is_json(invocation) && json_array_size(items) > 0)
+            print(&table, items);
+        n += json_array_size(items);
+        n_nodes = json_u64(page, "nodes") < n_nodes ? json_u64(page, "nodes") : n_nodes;
+        json_decref(page);
+    } while (observer->after != NULL && n < limit && fflush(stdout) == 0);
+    if (n > 0 || observer->session.session != NULL ||
+        known_namespace_check(invocation, &observer->error) == APM_OK)
+        print_end(observer, member, n, n_nodes);
+}
+
+json_t *observer_read_id(struct observer *observer)
+{
+    json_t *answer = observer_read(observer);
+
+    if (answer == NULL || json_array_size(json_object_get(answer, "values")) > 0)
+        return answer;
+    json_decref(answer);
+    (void)command_fail(&observer->error, APM_ERR_NOT_FOUND,
+                       "nobody has observed %s in namespace %s", observer->query.id,
+                       observer->query.space);
+    return NULL;
+}

@@ -1,0 +1,23 @@
+/*
+ * reporting - a command's write as a report, and files as evidence.
+ */
+#ifndef APM2_OBSERVE_REPORTING_H
+#define APM2_OBSERVE_REPORTING_H
+
+#include "common/platform/os/buf.h"
+#include "services/cli/observe/observer.h"
+
+/* Signed by the actor if observer_is_client or for a removal, and otherwise by the node on this
+ * host. Prints the result, and returns the exit code. */
+int reporting_send(const struct invocation *invocation, const struct apm2_observation *item);
+
+struct measured_file {
+    char sha256[65];
+    uint64_t size;
+    struct buf content; /* complete unless it has overflowed */
+};
+/* "-" is standard input. Release `content` also after an error. */
+WARN_UNUSED enum apm_err reporting_measure(const char *path, struct measured_file *ret_file,
+                                           struct command_error *ret_error);
+
+#endif

@@ -1,0 +1,148 @@
+#include "services/consensus/relay/relay.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+
+#include "common/platform/os/log.h"
+#include "common/pure/base/must.h"
+#include "common/pure/event/refusal.h"
+#include "common/pure/governance/rules.h"
+#include "services/consensus/authority/observations.h"
+#include "services/consensus/query/query.h"
+
+/* Bounds the memory for reports of the largest size while anti-entropy does not read. */
+#define QUEUE_MAX 128u
+
+/* The client's kind, its connection, and the bytes of its route. */
+#define ROUTE_HEAD_BYTES (1u + sizeof(uint64_t))
+
+static void on_answer(void *arg, struct span frame)
+{
+    struct relay *relay = arg;
+    struct wire_observe_answer answer;
+
+    if (wire_decode_as(WIRE_observe_answer, frame, &answer) != WIRE_OK ||
+        answer.route.size < ROUTE_HEAD_BYTES ||
+        answer.route.size > ROUTE_HEAD_BYTES + CLIENT_LISTENER_ROUTE_BYTES_MAX)
+        return;
+    struct client_ref client = {.kind = answer.route.data[0] != 0 ? CLIENT_DOOR : CLIENT_ADMIN,
+                                .route.size = (uint8_t)(answer.route.size - ROUTE_HEAD_BYTES),
+                                .request = answer.request};
+    memcpy(&client.route.connection, answer.route.data + 1, sizeof(uint64_t));
+    memcpy(client.route.bytes, answer.route.data + ROUTE_HEAD_BYTES, client.route.size);
+    clients_answer(relay->reads->clients, &client, admin_err_named(answer.error), answer.body);
+}
+
+void relay_start(struct relay *relay)
+{
+    const struct service_env *env = relay->reads->env;
+    char path[ADMIN_PATH_MAX + 1];
+    const struct sibling_config config = {.zmq = env->zmq,
+                                          .loop = env->loop,
+                                          .path = path,
+                                          .queue_max = QUEUE_MAX,
+                                          .reconnect_ms = 100,
+                                          .reconnect_max_ms = 500,
+                                          .received = on_answer,
+                                          .arg = relay};
+
+    MUST(admin_path(env->run_dir, "apm2-anti-entropy", path) == APM_OK);
+    MUST(sibling_open(&config, &relay->anti_entropy) == APM_OK);
+}
+
+void relay_stop(struct relay *relay)
+{
+    sibling_close(&relay->anti_entropy);
+    free(relay->submitted);
+    relay->submitted = NULL;
+}
+
+static void pass_on(struct relay *relay, const struct asker *asker,
+                    struct wire_observe_relay message)
+{
+    const struct client_ref *client = &asker->client;
+    uint8_t route[ROUTE_HEAD_BYTES + CLIENT_LISTENER_ROUTE_BYTES_MAX] = {client->kind ==
+                                                                         CLIENT_DOOR};
+    uint8_t *frame = relay->reads->clients->frame;
+
+    memcpy(route + 1, &client->route.connection, sizeof(uint64_t));
+    memcpy(route + ROUTE_HEAD_BYTES, client->route.bytes, client->route.size);
+    message.request = client->request;
+    message.route = span_of(route, ROUTE_HEAD_BYTES + client->route.size);
+    message.tenant =
+        1ull + authority_branch_of(replica_authority_now(relay->reads->replica), &asker->actor);
+    size_t size = wire_encode(WIRE_observe_relay, &message, frame, FRAME_BYTES_MAX);
+    MUST(size > 0);
+    if (!sibling_send(relay->anti_entropy, span_of(frame, size)))
+        reads_refuse(relay->reads, asker, APM_ERR_UNREACHABLE,
+                     "apm2-anti-entropy is not running there, or is overloaded", NULL);
+}
+
+/* A node that is loading may not have replayed a revocation yet. */
+static bool admit(struct reads *reads, const struct asker *asker, const struct key *connection,
+                  const struct wire_read *message)
+{
+    if (reads->driver->phase == NODE_LOADING)
+        reads_refuse(reads, asker, APM_ERR_NOT_CURRENT, "this node is still loading its blocks",
+                     NULL);
+    else if (!reads_admit_connection(reads, &asker->client, connection, message))
+        reads_refuse(reads, asker, APM_ERR_BUSY, REFUSAL_CONNECTIONS_TEXT, NULL);
+    else
+        return reads_admit_actor(reads, asker, connection, &message->proof);
+    return false;
+}
+
+void relay_query(struct relay *relay, const struct client_ref *client, const struct key *connection,
+                 const struct wire_read *message)
+{
+    struct asker asker = {.client = *client, .actor = message->actor};
+    struct reads *reads = relay->reads;
+    char space[ID_BYTES_MAX + 1] = "";
+
+    asker.client.request = message->request;
+    if (!admit(reads, &asker, connection, message))
+        return;
+    if (!query_text(message->args, "namespace", space) ||
+        !reads_may(reads, &asker, log_text(space)))
+        reads_refuse_namespace(reads, &asker);
+    else if (!authority_has_space(replica_authority_now(reads->replica), log_text(space)))
+        reads_refuse(reads, &asker, APM_ERR_NOT_FOUND,
+                     "there is no such namespace: see apm2 namespace list", NULL);
+    else
+        pass_on(relay, &asker, (struct wire_observe_relay){.args = message->args});
+}
+
+void relay_report(struct relay *relay, const struct client_ref *client,
+                  const struct key *connection, const struct wire_observe_report *message)
+{
+    struct asker asker = {.client = *client, .actor = message->actor};
+    struct reads *reads = relay->reads;
+    struct wire_signed_report report;
+    char text[320];
+
+    asker.client.request = message->request;
+    if (!admit(reads, &asker, connection,
+               &(struct wire_read){.actor = message->actor, .proof = message->proof}))
+        return;
+    const char *flaw = report_decode(message->report, &report);
+    if (flaw != NULL) {
+        reads_refuse(reads, &asker, APM_ERR_BAD_INPUT, flaw, NULL);
+        return;
+    }
+    if (!key_eq(&report.actor, &message->actor)) {
+        reads_refuse(reads, &asker, APM_ERR_DENIED, "only its author may hand in a report", NULL);
+        return;
+    }
+    const struct report_permit permit =
+        observations_permit(replica_authority(reads->replica), &report, reads_now_ms(reads));
+    if (permit.is_allowed) {
+        pass_on(relay, &asker,
+                (struct wire_observe_relay){.quota = permit.quota, .report = message->report});
+        return;
+    }
+    (void)snprintf(text, sizeof(text), "in the namespace %.*s, this key has no right %s for %.*s",
+                   (int)report.space.size, (const char *)report.space.data,
+                   report_right(permit.denied.op), (int)permit.denied.id.size,
+                   (const char *)permit.denied.id.data);
+    reads_refuse(reads, &asker, APM_ERR_DENIED, text, NULL);
+}

@@ -1,0 +1,36 @@
+/*
+ * relay - what consensus does for the observations, which anti-entropy keeps.
+ *
+ * relay.c checks the rights of clients by the last executed state, so it needs no quorum, and
+ * passes their reports and queries on. It keeps nothing: the way back travels with each request.
+ * anchoring.c signs and submits anchors for anti-entropy, and tells it the newest one.
+ */
+#ifndef APM2_RELAY_RELAY_H
+#define APM2_RELAY_RELAY_H
+
+#include "common/platform/service/sibling.h"
+#include "services/consensus/reads/reads.h"
+
+struct relay {
+    /* Borrowed. */
+    struct reads *reads;
+
+    struct sibling_client *anti_entropy;
+    struct client_ref keeper;            /* that last asked for a signature */
+    struct hash signing[STATEMENTS_MAX]; /* contents of anchors, by ticket */
+    uint64_t n_signed;
+    struct anchor_bundle *submitted; /* waits for the signer; NULL: none does */
+};
+
+void relay_start(struct relay *relay);
+void relay_stop(struct relay *relay);
+void relay_report(struct relay *relay, const struct client_ref *client,
+                  const struct key *connection, const struct wire_observe_report *message);
+void relay_query(struct relay *relay, const struct client_ref *client, const struct key *connection,
+                 const struct wire_read *message);
+
+/* For messages of the local socket. Returns false if the message is not about anchors. */
+bool anchoring_take(struct relay *relay, const struct client_ref *client,
+                    const struct wire_message *message);
+
+#endif

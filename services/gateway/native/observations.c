@@ -1,0 +1,278 @@
+/* Observations: reports and reads that need no quorum. */
+#include <stdlib.h>
+#include <sodium.h>
+
+#include "common/platform/json/json_field.h"
+#include "common/platform/os/mem.h"
+#include "services/gateway/native/operations.h"
+#include "services/libapm2/apm2_observe.h"
+#include "common/platform/os/buf.h"
+#include "common/pure/base/limits.h"
+
+#define TAG "Observations"
+
+static const struct shape shape_copies = {.kind = SHAPE_NUMBER, .min = 1, .max = VALIDATORS_MAX};
+static const struct shape shape_cursor = {
+    .kind = SHAPE_TEXT, .min = 1, .max = 2048, .form = &form_word};
+static const struct shape shape_page = {.kind = SHAPE_NUMBER, .min = 1, .max = 1000};
+static const struct shape shape_hold = {.kind = SHAPE_NUMBER, .max = 10000};
+static const struct shape shape_op = ONE_OF("put", "add", "remove");
+
+#define ID_MEMBER MUST_HAVE("id", shape_object_name, "What was observed.")
+#define KIND_TEXT                                                                                  \
+    "Decides how values merge, as in Progress, counter:done, set:hosts or once:result."
+#define COPIES_MEMBER                                                                              \
+    MAY_HAVE("copies", shape_copies, "Fail unless so many nodes store it, or agree.")
+#define INSTANCE_MEMBER MAY_HAVE("instance", shape_id, "Whose running total a counter's value is.")
+#define FILE_MEMBER                                                                                \
+    MAY_HAVE("file_base64", shape_base64, "A file. `value` is then an object, or left out.")
+#define AMOUNT_MEMBER MAY_HAVE("amount", shape_number, "What is added. The default is 1.")
+#define NODES_MEMBER MUST_HAVE("nodes", shape_number, "How many nodes the answer rests on.")
+
+/* ---- writes ---- */
+
+static const char *text_of(const json_t *item, const char *name)
+{
+    return json_string_value(json_object_get(item, name));
+}
+
+static bool decode_file(const json_t *base64, struct buf *ret_bytes)
+{
+    size_t size = json_string_length(base64);
+    uint8_t *out = buf_reserve(ret_bytes, size + 1);
+
+    if (out == NULL || sodium_base642bin(out, size, json_string_value(base64), size, NULL, &size,
+                                         NULL, sodium_base64_VARIANT_ORIGINAL) != 0)
+        return false;
+    buf_grow(ret_bytes, size);
+    return true;
+}
+
+static void report(struct job *job, const json_t *list, const char *usual_op)
+{
+    const size_t n = list != NULL ? json_array_size(list) : 1;
+    struct apm2_observation *items = mem_new(n, sizeof(*items));
+    struct held {
+        char *json;
+        struct buf file;
+    } *held = mem_new(n, sizeof(*held));
+    bool is_good = true;
+
+    for (size_t i = 0; i < n; i++) {
+        const json_t *item = list != NULL ? json_array_get(list, i) : job->input;
+        const json_t *file = json_object_get(item, "file_base64");
+        const char *op = text_of(item, "op") != NULL ? text_of(item, "op") : usual_op;
+        held[i] = (struct held){
+            json_dumps(json_object_get(item, "value"), JSON_COMPACT | JSON_ENCODE_ANY),
+            {.max = APM2_FILE_BYTES_MAX}};
+        is_good &= file == NULL || decode_file(file, &held[i].file);
+        items[i] = (struct apm2_observation){
+            .id = text_of(item, "id"),
+            .kind = text_of(item, "kind"),
+            .json = held[i].json,
+            .amount = json_object_get(item, "amount") != NULL ? json_u64(item, "amount") : 1,
+            .file = file != NULL ? buf_str(&held[i].file) : NULL,
+            .file_size = held[i].file.size};
+        while (strcmp(shape_op.choices[items[i].op], op) != 0)
+            items[i].op++;
+    }
+    const struct apm2_report whole = {.size = sizeof(whole),
+                                      .items = items,
+                                      .n_items = n,
+                                      .instance = job_text(job, "instance"),
+                                      .request_id = job->request_id,
+                                      .copies = (uint32_t)job_number(job, "copies", 0),
+                                      .timeout_ms = job->timeout_ms};
+    if (is_good)
+        job_await(job, apm2_call_report(job->session, &whole, &job->call, &job->why),
+                  job_pass_json);
+    else
+        job_refuse(job, APM_ERR_BAD_INPUT, "file_base64: must be base64 with padding");
+    for (size_t i = 0; i < n; i++) {
+        free(held[i].json);
+        buf_release(&held[i].file);
+    }
+    free(held);
+    free(items);
+}
+
+static void put(struct job *job)
+{
+    report(job, json_object_get(job->input, "items"), "put");
+}
+
+static void add(struct job *job)
+{
+    report(job, NULL, "add");
+}
+
+static void remove_values(struct job *job)
+{
+    report(job, NULL, "remove");
+}
+
+static const struct shape shape_reported = OBJECT_OF(
+    "Reported", NODES_MEMBER, MUST_HAVE("time_ms", shape_number, "The report's stamp."),
+    MUST_HAVE("feed", shape_hash, "A feed that carries it."),
+    MUST_HAVE("seq", shape_number, "Its record there."),
+    MUST_HAVE("late", shape_number, "Earlier writes of this key that came too late to count."));
+static const struct shape put_input = OBJECT_OF(
+    NULL, ID_MEMBER, MUST_HAVE("kind", shape_id, KIND_TEXT),
+    MAY_HAVE("value", shape_anything, "Any JSON."), FILE_MEMBER, INSTANCE_MEMBER, COPIES_MEMBER);
+static const struct shape add_input =
+    OBJECT_OF(NULL, ID_MEMBER, MUST_HAVE("kind", shape_id, "Begins with counter:."), AMOUNT_MEMBER,
+              COPIES_MEMBER);
+static const struct shape remove_input =
+    OBJECT_OF(NULL, ID_MEMBER, MAY_HAVE("kind", shape_id, "Only this kind."),
+              MAY_HAVE("value", shape_anything, "Only this member of a set."), COPIES_MEMBER);
+static const struct shape shape_item = OBJECT_OF(
+    "ReportItem", MAY_HAVE("op", shape_op, "The default is put."), ID_MEMBER,
+    MAY_HAVE("kind", shape_id, KIND_TEXT),
+    MAY_HAVE("value", shape_anything, "As for a put or a removal."), AMOUNT_MEMBER, FILE_MEMBER);
+static const struct shape shape_items = ARRAY_OF(shape_item, 1, APM2_REPORT_ITEMS_MAX);
+static const struct shape report_input = OBJECT_OF(
+    NULL, MUST_HAVE("items", shape_items, "In their order."), INSTANCE_MEMBER, COPIES_MEMBER);
+
+#define WRITE(name, text, shape, function)                                                         \
+    {.id = (name),                                                                                 \
+     .tag = TAG,                                                                                   \
+     .summary = (text),                                                                            \
+     .input = &(shape),                                                                            \
+     .output = &shape_reported,                                                                    \
+     .has_payload = true,                                                                          \
+     .run = (function)}
+const struct operation op_observation_put =
+    WRITE("putObservation", "Report a value or a file", put_input, put);
+const struct operation op_observation_add =
+    WRITE("addObservation", "Add to a counter", add_input, add);
+const struct operation op_observation_remove =
+    WRITE("removeObservation", "Remove the values of an id", remove_input, remove_values);
+const struct operation op_observation_report =
+    WRITE("reportObservations", "Make many writes under one signature", report_input, put);
+
+/* ---- reads ---- */
+
+static void pass_found(struct job *job, struct apm2_call *call)
+{
+    json_t *answer = job_json_of(job, call);
+
+    if (json_array_size(json_object_get(answer, "values")) > 0)
+        job_pass_json(job, call);
+    else if (answer != NULL)
+        job_refuse(job, APM_ERR_NOT_FOUND, "nobody has observed this id");
+    json_decref(answer);
+}
+
+static void read_as(struct job *job, enum apm2_observe_what what)
+{
+    const bool has_id = job_has(job, "id");
+    const char *prefix = has_id ? NULL : job_prefix(job);
+
+    if (!has_id && prefix == NULL)
+        return;
+    const struct apm2_observe_query query = {
+        .size = sizeof(query),
+        .what = what,
+        .id = job_text(job, "id"),
+        .prefix = prefix,
+        .kind = job_text(job, "kind"),
+        .after = job_text(job, what == APM2_OBSERVE_WATCH ? "cursor" : "after"),
+        .limit = (uint32_t)job_number(job, "limit", 0),
+        .copies = (uint32_t)job_number(job, "copies", 0),
+        .since_ms = job_number(job, "since_ms", 0),
+        .wait_ms = job_number(job, "wait_ms", shape_hold.max / 2),
+        .timeout_ms = what == APM2_OBSERVE_PROOF ? 0 : job->timeout_ms};
+    job_await(job, apm2_call_observations(job->session, &query, &job->call, &job->why),
+              what == APM2_OBSERVE_GET ? pass_found : job_pass_json);
+}
+
+#define NAME_MEMBERS                                                                               \
+    MUST_HAVE("namespace", shape_text, "Its namespace."),                                          \
+        MUST_HAVE("kind", shape_text, KIND_TEXT),                                                  \
+        MUST_HAVE("id", shape_text, "What was observed."),                                         \
+        MUST_HAVE("rule", shape_text, "lww, set_union, g_counter, or manual for once:.")
+#define SIDE_MEMBERS                                                                               \
+    MAY_HAVE("value", shape_anything, "Of a set its members, and of a counter the sum."),          \
+        MAY_HAVE("author", shape_text, "An actor's key, or a node's name."),                       \
+        MAY_HAVE("time_ms", shape_number, "When the author stamped it.")
+#define ONLY_KIND MAY_HAVE("kind", shape_id, "Only this kind.")
+#define SELECTION_MEMBERS                                                                          \
+    MAY_HAVE("prefix", shape_object_prefix, "Only ids that begin with this."),                     \
+        MAY_HAVE("id", shape_object_name, "Only this id, in place of a prefix."), ONLY_KIND,       \
+        MAY_HAVE("limit", shape_page, "The most items of a page.")
+#define AFTER_MEMBER MAY_HAVE("after", shape_cursor, "The `next` of the page before.")
+#define NEXT_MEMBER MAY_HAVE("next", shape_text, "There may be more: pass this as `after`.")
+
+static const struct shape shape_side =
+    OBJECT_OF("ObservedSide", SIDE_MEMBERS,
+              MAY_HAVE("won", shape_flag, "In a conflict: this is the value now."));
+static const struct shape shape_sides = ARRAY_OF(shape_side, 0, 0);
+static const struct shape shape_value = OBJECT_OF(
+    "Observation", NAME_MEMBERS, SIDE_MEMBERS,
+    MAY_HAVE("defects", shape_sides, "Of once: the other values that were reported."),
+    MAY_HAVE("anchor", shape_number, "The anchor since which it is as shown, or 0."),
+    MAY_HAVE("provisional", shape_flag, "Of once: no anchor has made it final yet."),
+    MAY_HAVE("file", shape_any_object, "The sha256, size and time_ms of its newest file."),
+    MAY_HAVE("partial", shape_flag, "These are only some members of a large set."),
+    MAY_HAVE("removed", shape_flag, "In a watch: it has no value any more."));
+static const struct shape shape_values = ARRAY_OF(shape_value, 0, 0);
+static const struct shape shape_conflict =
+    OBJECT_OF("Conflict", NAME_MEMBERS, MUST_HAVE("sides", shape_sides, "Oldest first."));
+static const struct shape shape_conflicts = ARRAY_OF(shape_conflict, 0, 0);
+static const struct shape shape_late = OBJECT_OF(
+    "LateWrite", NAME_MEMBERS, SIDE_MEMBERS, MUST_HAVE("op", shape_op, "What it would have done."));
+static const struct shape shape_lates = ARRAY_OF(shape_late, 0, 0);
+
+static const struct shape id_input = OBJECT_OF(NULL, ID_MEMBER, ONLY_KIND, COPIES_MEMBER);
+static const struct shape proof_input = OBJECT_OF(NULL, ID_MEMBER, ONLY_KIND);
+static const struct shape list_input =
+    OBJECT_OF(NULL, SELECTION_MEMBERS, AFTER_MEMBER, COPIES_MEMBER);
+static const struct shape late_input = OBJECT_OF(NULL, SELECTION_MEMBERS, AFTER_MEMBER);
+static const struct shape conflicts_input =
+    OBJECT_OF(NULL, SELECTION_MEMBERS, AFTER_MEMBER,
+              MAY_HAVE("since_ms", shape_number, "Only from this Unix time on."));
+static const struct shape watch_input = OBJECT_OF(
+    NULL, SELECTION_MEMBERS,
+    MAY_HAVE("cursor", shape_cursor, "That of the last answer, from any gateway."),
+    MAY_HAVE("wait_ms", shape_hold, "How long to wait for a change. The default is 5000."));
+
+static const struct shape list_output =
+    OBJECT_OF("Observations", MUST_HAVE("values", shape_values, "By id and kind."), NEXT_MEMBER,
+              NODES_MEMBER);
+static const struct shape watch_output = OBJECT_OF(
+    "ObservationChanges", MUST_HAVE("values", shape_values, "Listed, changed or removed."),
+    MUST_HAVE("cursor", shape_text, "For the next request."),
+    MUST_HAVE("reset", shape_flag, "The list begins here. What it does not name is gone."),
+    MUST_HAVE("listing", shape_flag, "The list goes on in the next answer."), NODES_MEMBER);
+static const struct shape conflicts_output =
+    OBJECT_OF("Conflicts", MUST_HAVE("conflicts", shape_conflicts, "By id and kind."), NEXT_MEMBER,
+              NODES_MEMBER);
+static const struct shape late_output = OBJECT_OF(
+    "LateWrites", MUST_HAVE("late", shape_lates, "By id and kind."), NEXT_MEMBER, NODES_MEMBER);
+static const struct shape file_output = OBJECT_OF(
+    "ObservedFile", MUST_HAVE("sha256", shape_hash, "The content has been checked against it."),
+    MUST_HAVE("size", shape_number, "In bytes."), MUST_HAVE("base64", shape_text, "The content."),
+    NODES_MEMBER);
+
+#define READ(verb, what, name, text, in, out)                                                      \
+    static void read_##verb(struct job *job)                                                       \
+    {                                                                                              \
+        read_as(job, APM2_OBSERVE_##what);                                                         \
+    }                                                                                              \
+    const struct operation op_observation_##verb = {.id = (name),                                  \
+                                                    .tag = TAG,                                    \
+                                                    .summary = (text),                             \
+                                                    .input = &(in),                                \
+                                                    .output = &(out),                              \
+                                                    .run = read_##verb}
+READ(get, GET, "getObservation", "Read the values of one id", id_input, list_output);
+READ(list, LIST, "listObservations", "List values", list_input, list_output);
+READ(watch, WATCH, "watchObservations", "List values, or wait for their changes", watch_input,
+     watch_output);
+READ(conflicts, CONFLICTS, "listConflicts", "List values that lost to a concurrent one",
+     conflicts_input, conflicts_output);
+READ(late, LATE, "listLateWrites", "List writes that came too late to count", late_input,
+     late_output);
+READ(file, FILE, "getObservedFile", "Read the newest file of an id", id_input, file_output);
+READ(proof, PROOF, "proveObservation", "Prove the anchored values of an id", proof_input,
+     shape_any_object);

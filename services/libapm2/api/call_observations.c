@@ -1,0 +1,407 @@
+/* Calls that read observations. */
+#include <sodium.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+#include "common/platform/json/json_show.h"
+#include "common/platform/json/json_field.h"
+#include "common/platform/json/msgpack_json.h"
+#include "common/platform/os/log.h"
+#include "common/platform/proof/observation_proof.h"
+#include "services/libapm2/api/call.h"
+#include "services/libapm2/apm2_observe.h"
+#include "services/libapm2/confirm/proof_fetch.h"
+#include "services/libapm2/observe/canvass.h"
+#include "common/platform/proof/entry_json.h"
+
+#define AGAIN_MS 100u
+#define WAIT_MAX_MS 10000u
+#define PROOF_HOLD_MS 8000u
+#define PIECE_HOLD_MS 4000u
+#define PAGES_OF_ONE_MAX 512u
+
+struct observe_call {
+    struct canvass canvass;
+    enum apm2_observe_what what;
+    uint32_t copies;
+    uint64_t resume_ms;
+    uint64_t first; /* the seats that answered first */
+    bool has_differed;
+    json_t *result;                    /* so far */
+    uint32_t n_pages, n_nodes, source; /* the seat of the last answer */
+    struct buf file;                   /* with a maximum: its pieces are being read */
+    struct proof_fetch *anchor;
+};
+
+static void stop(struct apm2_call *call)
+{
+    struct observe_call *self = call->state;
+
+    canvass_release(&self->canvass);
+    json_decref(self->result);
+    buf_release(&self->file);
+    proof_fetch_free(&self->anchor);
+}
+
+static void fail(struct apm2_call *call, enum apm_err err, const char *text)
+{
+    struct apm2_error_detail why;
+
+    (void)apm2_fail(&why, err, text);
+    make_printable(why.text);
+    call_end(call, &why);
+}
+
+static void succeed(struct apm2_call *call, json_t *result)
+{
+    json_object_set_new(result, "nodes",
+                        json_integer(((struct observe_call *)call->state)->n_nodes));
+    call->json = json_show(result, JSON_COMPACT);
+    call_end(call, NULL);
+}
+
+static void ask_again(struct apm2_call *call, uint64_t at_ms)
+{
+    struct observe_call *self = call->state;
+
+    self->first = 0;
+    self->resume_ms = at_ms;
+    canvass_begin(&self->canvass, &call->task);
+    task_at(&call->task, at_ms);
+}
+
+/* What the last node sent did not match its hash. */
+static void shun(struct apm2_call *call, uint64_t now_ms)
+{
+    struct observe_call *self = call->state;
+
+    self->canvass.shunned |= seat_bit(self->source);
+    if (seats_count(self->canvass.shunned) >= self->canvass.fanout.n_seats)
+        fail(call, APM_ERR_CORRUPT, "no node has sent what matches the recorded hash");
+    else
+        ask_again(call, now_ms);
+}
+
+/* ---- files ---- */
+
+static void take_piece(struct apm2_call *call, const json_t *answer, uint64_t now_ms)
+{
+    struct observe_call *self = call->state;
+    const size_t before = self->file.size;
+    struct hash digest, recorded = {{0}};
+    bool is_good = proof_base64_read(json_object_get(answer, "piece"), &self->file) &&
+                   self->file.size >= before + 64u * KIB;
+
+    (void)json_field_hex(self->result, "sha256", sizeof(recorded), &recorded);
+    if (self->file.size == self->file.max) {
+        (void)crypto_hash_sha256(digest.b, (const uint8_t *)buf_str(&self->file), self->file.size);
+        is_good = hash_eq(&digest, &recorded);
+    }
+    if (is_good && self->file.size == self->file.max) {
+        json_object_set_new(self->result, "base64", proof_base64_json(buf_span(&self->file)));
+        succeed(call, self->result);
+        return;
+    }
+    if (!is_good)
+        buf_clear(&self->file);
+    json_object_set_new(self->canvass.args, "offset", json_integer((json_int_t)self->file.size));
+    (is_good ? ask_again : shun)(call, now_ms);
+}
+
+/* A value that describes a file which the nodes do not hold: an empty one, or one kept elsewhere.
+ */
+static json_t *find_description(const json_t *values)
+{
+    for (size_t i = 0; i < json_array_size(values); i++) {
+        json_t *value = json_object_get(json_array_get(values, i), "value");
+        value = json_is_array(value) ? json_array_get(value, 0) : value;
+        if (json_object_get(value, "sha256") != NULL && json_object_get(value, "size") != NULL)
+            return value;
+    }
+    return NULL;
+}
+
+static void choose_file(struct apm2_call *call, uint64_t now_ms)
+{
+    struct observe_call *self = call->state;
+    const json_t *values = json_object_get(self->result, "values");
+    json_t *newest = NULL;
+    char text[320];
+
+    for (size_t i = 0; i < json_array_size(values); i++) {
+        json_t *file = json_object_get(json_array_get(values, i), "file");
+        if (file != NULL && json_u64(file, "time_ms") >= json_u64(newest, "time_ms"))
+            newest = file;
+    }
+    const bool is_held = newest != NULL;
+    newest = is_held ? newest : find_description(values);
+    if (newest == NULL || json_u64(newest, "size") > (is_held ? APM2_FILE_BYTES_MAX : 0)) {
+        (void)snprintf(text, sizeof(text),
+                       "only the file's hash and size are recorded; it is kept at %s",
+                       json_text(newest, "location"));
+        fail(call, APM_ERR_NOT_FOUND, newest != NULL ? text : "no file is recorded for this id");
+        return;
+    }
+    newest = json_pack("{s:s, s:I}", "sha256", json_text(newest, "sha256"), "size",
+                       (json_int_t)json_u64(newest, "size"));
+    json_decref(self->result);
+    self->result = newest;
+    self->file.max = json_u64(newest, "size");
+    json_object_del(self->canvass.args, "after");
+    json_object_update_new(self->canvass.args, json_pack("{s:s, s:s}", "op", "file", "sha256",
+                                                         json_text(newest, "sha256")));
+    self->canvass.hold_ms = PIECE_HOLD_MS;
+    if (self->file.max > 0) {
+        ask_again(call, now_ms);
+        return;
+    }
+    json_object_set_new(newest, "base64", json_string(""));
+    succeed(call, newest);
+}
+
+/* ---- proofs ---- */
+
+static void fetch_anchor(struct apm2_call *call, json_t *answer, uint64_t now_ms)
+{
+    struct observe_call *self = call->state;
+    const struct proof_question question = {
+        .owner = &call->task,
+        .began_ms = now_ms,
+        .claim = {.kind = CLAIM_RECORD,
+                  .space = NAMESPACE_KERNEL,
+                  .seq = json_u64(answer, "seq") & PROOF_NUMBER_MAX}};
+
+    json_decref(self->result);
+    self->result = json_incref(answer);
+    self->anchor = proof_fetch_new(&question, true, OBSERVE_TIMEOUT_MS / 3);
+    task_soon(&call->task);
+}
+
+static bool proves_query(const json_t *report, const json_t *args)
+{
+    static const char *const names[] = {"namespace", "id", "kind"};
+    const json_t *proven = json_object_get(report, "observations");
+
+    for (size_t i = 0; i < json_array_size(proven); i++)
+        for (size_t k = 0; k < N_ELEMENTS(names); k++)
+            if (json_text(args, names[k])[0] != 0 &&
+                strcmp(json_text(args, names[k]), json_text(json_array_get(proven, i), names[k])) !=
+                    0)
+                return false;
+    return json_flag(report, "valid");
+}
+
+static void await_anchor(struct apm2_call *call, uint64_t now_ms)
+{
+    struct observe_call *self = call->state;
+    struct apm2_error_detail why;
+    char *record = NULL;
+    const enum proof_fetch_state state = proof_fetch_step(self->anchor, now_ms, &record);
+
+    if (state == PROOF_FETCH_OPEN)
+        return;
+    if (state == PROOF_FETCH_REFUSED) {
+        proof_fetch_explain(self->anchor, &why);
+        call_end(call, &why);
+        return;
+    }
+    proof_fetch_free(&self->anchor);
+    free(call->json);
+    call->json = observation_proof_text(record, json_object_get(self->result, "entries"));
+    json_t *report = proof_verify(log_text(call->json), call->task.engine->cluster->genesis,
+                                  &(struct proof_demands){NULL, 0});
+    if (proves_query(report, self->canvass.args))
+        call_end(call, NULL);
+    else
+        shun(call, now_ms);
+    json_decref(report);
+    free(record);
+}
+
+/* ---- answers ---- */
+
+static void take_page_of_one(struct apm2_call *call, const json_t *answer, uint64_t now_ms)
+{
+    struct observe_call *self = call->state;
+
+    if (self->result == NULL)
+        self->result = json_pack("{s:[]}", "values");
+    values_json_extend(json_object_get(self->result, "values"), json_object_get(answer, "values"));
+    if (++self->n_pages > PAGES_OF_ONE_MAX) {
+        fail(call, APM_ERR_TOO_LARGE,
+             "the values have more than 64 MiB: read them as a list, page by page");
+    } else if (json_text(answer, "next")[0] != 0) {
+        json_object_set(self->canvass.args, "after", json_object_get(answer, "next"));
+        ask_again(call, now_ms);
+    } else if (self->what == APM2_OBSERVE_FILE) {
+        choose_file(call, now_ms);
+    } else {
+        succeed(call, self->result);
+    }
+}
+
+static void take(struct apm2_call *call, uint32_t n_nodes, uint64_t now_ms)
+{
+    struct observe_call *self = call->state;
+    json_t *answer = self->canvass.seats[self->source].answer;
+    const char *node = canvass_node(&self->canvass, self->source);
+
+    (void)snprintf(self->canvass.preferred, sizeof(self->canvass.preferred), "%s", node);
+    if (self->file.max > 0) {
+        take_piece(call, answer, now_ms);
+        return;
+    }
+    self->n_nodes = self->n_nodes == 0 || n_nodes < self->n_nodes ? n_nodes : self->n_nodes;
+    if (self->what == APM2_OBSERVE_WATCH)
+        json_object_set_new(answer, "cursor",
+                            json_sprintf("%s:%s", node, json_text(answer, "cursor")));
+    if (self->what == APM2_OBSERVE_PROOF)
+        fetch_anchor(call, answer, now_ms);
+    else if (self->what == APM2_OBSERVE_GET || self->what == APM2_OBSERVE_FILE)
+        take_page_of_one(call, answer, now_ms);
+    else
+        succeed(call, answer);
+}
+
+/* The nodes that were asked first also get this engine's writes first. So the answer is one of
+ * theirs: the one that most nodes share. Returns how many do. */
+static uint32_t choose_answer(struct observe_call *self)
+{
+    const struct canvass *canvass = &self->canvass;
+    uint32_t most = 0;
+
+    for (uint32_t i = 0; i < canvass->fanout.n_seats; i++) {
+        uint32_t n = 0;
+        for (uint32_t k = 0; seats_have(self->first, i) && k < canvass->fanout.n_seats; k++)
+            n += seats_have(canvass->answered, k) &&
+                 json_equal(canvass->seats[i].answer, canvass->seats[k].answer);
+        if (n > most)
+            self->source = i;
+        most = n > most ? n : most;
+    }
+    return most;
+}
+
+static void explain_read(struct apm2_call *call, struct apm2_error_detail *ret_detail)
+{
+    const struct observe_call *self = call->state;
+
+    if (self->anchor != NULL)
+        proof_fetch_explain(self->anchor, ret_detail);
+    else if (self->has_differed)
+        seats_fail(
+            engine_seats(call->task.engine), APM_ERR_NOT_CURRENT,
+            "too few nodes gave the same answer: the values keep changing, or nodes are cut off",
+            ret_detail);
+    else
+        (void)canvass_explain(&self->canvass, ret_detail);
+}
+
+static void step(struct apm2_call *call, uint64_t now_ms)
+{
+    struct observe_call *self = call->state;
+    struct canvass *canvass = &self->canvass;
+    const bool is_compared =
+        self->file.max == 0 && (self->what == APM2_OBSERVE_LIST || self->what == APM2_OBSERVE_GET ||
+                                self->what == APM2_OBSERVE_FILE);
+    const uint32_t n_required = is_compared ? self->copies : 1;
+    struct apm2_error_detail why;
+
+    if (self->anchor != NULL) {
+        await_anchor(call, now_ms);
+        return;
+    }
+    if (now_ms < self->resume_ms) {
+        task_at(&call->task, self->resume_ms);
+        return;
+    }
+    canvass_collect(canvass, now_ms);
+    const uint32_t n_wanted = n_required > 0 ? n_required : canvass->fanout.n_needed;
+    if (n_required > canvass->fanout.n_seats) {
+        fail(call, APM_ERR_BAD_INPUT, "copies: fewer nodes than that are asked");
+        return;
+    }
+    if (!canvass_gather(canvass, n_wanted, now_ms) && !call_is_late(call, now_ms))
+        return;
+    if (canvass->answered == 0) {
+        if (canvass_explain(canvass, &why) > 0)
+            call_end(call, &why);
+        return;
+    }
+    self->first = (self->first & canvass->answered) != 0 ? self->first & canvass->answered
+                                                         : canvass->answered;
+    const uint32_t n_agreed = choose_answer(self);
+    if (n_agreed < n_wanted && !canvass_gather(canvass, canvass->fanout.n_seats, now_ms) &&
+        !call_is_late(call, now_ms))
+        return;
+    self->has_differed = n_agreed < n_required;
+    if (self->has_differed)
+        ask_again(call, now_ms + AGAIN_MS);
+    else
+        take(call, n_agreed, now_ms);
+}
+
+static const char *find_flaw(const struct apm2_observe_query *query)
+{
+    if (query->size < sizeof(*query) || query->what > APM2_OBSERVE_PROOF)
+        return "size: set it to sizeof(struct apm2_observe_query), and `what` to one of its values";
+    const bool needs_id = query->what == APM2_OBSERVE_GET || query->what >= APM2_OBSERVE_FILE;
+    if (query->id != NULL ? query->id[0] == 0 || !feed_id_is_valid(log_text(query->id)) : needs_id)
+        return "id: must be 1 to 512 printable ASCII characters, without spaces";
+    if (!feed_id_is_valid(log_text(query->prefix)))
+        return "prefix: must be at most 512 printable ASCII characters, without spaces";
+    if (query->id != NULL && log_text(query->prefix).size > 0)
+        return "give an id or a prefix, not both";
+    if (!feed_text_is_valid(log_text(query->kind), ID_BYTES_MAX, true) ||
+        !feed_text_is_valid(log_text(query->space), ID_BYTES_MAX, true))
+        return "kind and namespace: must be at most 64 letters, digits and . _ - : /";
+    return feed_text_is_valid(log_text(query->after), 2u * KIB, true)
+               ? NULL
+               : "after: is not from an earlier answer";
+}
+
+struct apm2_call *call_observations(struct apm2_session *session,
+                                    const struct apm2_observe_query *query, enum call_mode mode,
+                                    struct apm2_error_detail *ret_detail)
+{
+    static const struct call_kind kind = {.state_size = sizeof(struct observe_call),
+                                          .step = step,
+                                          .explain = explain_read,
+                                          .stop = stop};
+    static const char *const ops[] = {"list", "list", "watch", "conflicts",
+                                      "late", "list", "proof"};
+    const char *flaw = find_flaw(query);
+
+    if (flaw != NULL ? !apm2_fail(ret_detail, APM_ERR_BAD_INPUT, flaw)
+                     : !session_enter(session, ret_detail))
+        return NULL;
+    const bool is_watch = query->what == APM2_OBSERVE_WATCH;
+    const uint64_t wait_ms = is_watch ? earlier_ms(query->wait_ms, WAIT_MAX_MS) : 0;
+    const char *colon = is_watch && query->after != NULL ? strchr(query->after, ':') : NULL;
+    struct apm2_call *call = call_new(
+        session, mode, &kind,
+        after_ms(wait_ms, query->timeout_ms != 0 ? query->timeout_ms : OBSERVE_TIMEOUT_MS));
+    struct observe_call *self = call->state;
+    call->has_default_timeout = query->timeout_ms == 0;
+    self->what = query->what;
+    self->copies = query->copies;
+    self->canvass.hold_ms = query->what == APM2_OBSERVE_PROOF ? PROOF_HOLD_MS : wait_ms;
+    self->canvass.args = json_pack(
+        "{s:s, s:s, s:s*, s:s*, s:s*, s:s*, s:I, s:I, s:I}", "op", ops[query->what], "namespace",
+        query->space != NULL ? query->space : session->space, "id", query->id, "prefix",
+        query->prefix, "kind", query->kind, is_watch ? "cursor" : "after",
+        colon != NULL ? colon + 1 : query->after, "limit", (json_int_t)query->limit, "since_ms",
+        (json_int_t)query->since_ms, "hold_ms", (json_int_t)wait_ms);
+    if (colon != NULL)
+        (void)span_to_text(span_of(query->after, (size_t)(colon - query->after)),
+                           self->canvass.preferred, sizeof(self->canvass.preferred));
+    canvass_begin(&self->canvass, &call->task);
+    engine_unlock(session->engine);
+    return call;
+}
+
+bool apm2_call_observations(struct apm2_session *session, const struct apm2_observe_query *query,
+                            struct apm2_call **ret_call, struct apm2_error_detail *ret_detail)
+{
+    return call_hand_out(call_observations(session, query, CALL_PUBLIC, ret_detail), ret_call);
+}

@@ -1,0 +1,217 @@
+#include "services/libapm2/observe/canvass.h"
+
+#include <stdlib.h>
+
+#include "common/platform/json/json_read.h"
+#include "common/platform/os/log.h"
+#include "common/platform/os/mem.h"
+#include "services/libapm2/base/failure.h"
+
+/* After so long another node is asked too, and after PATIENT times that fewer answers will do. */
+#define SLOW_MS 1000u
+#define PATIENT 3u
+/* A node that was silent is asked last for a while, and is hardly waited for. */
+#define SUSPECT_MS 15000u
+#define SUSPECT_SLOW_MS 50u
+
+struct suspects {
+    uint64_t until_ms[VALIDATORS_MAX];
+};
+
+static uint64_t *suspicion_of(const struct canvass *canvass, uint32_t seat)
+{
+    static const struct engine_part part = {.size = sizeof(struct suspects)};
+
+    return &((struct suspects *)engine_part(canvass->fanout.owner->engine, &part))->until_ms[seat];
+}
+
+static const struct seats *seats_of(const struct canvass *canvass)
+{
+    return engine_seats(canvass->fanout.owner->engine);
+}
+
+const char *canvass_node(const struct canvass *canvass, uint32_t seat)
+{
+    return seats_of(canvass)->seated[seat]->node;
+}
+
+static void forget(struct canvass *canvass)
+{
+    for (; canvass->answered != 0; canvass->answered &= canvass->answered - 1)
+        json_decref(canvass->seats[seats_first(canvass->answered)].answer);
+    free(canvass->seats);
+    canvass->seats = NULL;
+    canvass->refused = canvass->busy = canvass->unsure = 0;
+}
+
+static void reset(struct fanout *fanout, uint64_t now_ms)
+{
+    struct canvass *canvass = OWNER_OF(fanout, struct canvass, fanout);
+
+    (void)now_ms;
+    canvass->was_reseated |= canvass->report.size > 0 && (canvass->answered | canvass->unsure) != 0;
+    forget(canvass);
+    canvass->seats = mem_new(fanout->n_seats, sizeof(*canvass->seats));
+}
+
+static struct fanout_query query(struct fanout *fanout, uint32_t seat)
+{
+    const struct canvass *canvass = OWNER_OF(fanout, struct canvass, fanout);
+
+    (void)seat;
+    fanout->report = canvass->report;
+    return (struct fanout_query){
+        "observations", canvass->args != NULL ? json_dumps(canvass->args, JSON_COMPACT) : NULL,
+        canvass->hold_ms};
+}
+
+/* Values may be dense, so this allows more than answer_read. */
+static json_t *read_answer(const char *text)
+{
+    struct error_detail detail;
+
+    return json_check_cost(log_text(text), 64u * MIB, &detail) == APM_OK
+               ? json_loads(text, JSON_ALLOW_NUL, NULL)
+               : NULL;
+}
+
+static enum fanout_verdict hear(struct fanout *fanout, uint32_t seat, struct request **reply,
+                                uint64_t now_ms)
+{
+    struct canvass *canvass = OWNER_OF(fanout, struct canvass, fanout);
+    struct canvass_seat *own = &canvass->seats[seat];
+
+    (void)now_ms;
+    *suspicion_of(canvass, seat) = 0;
+    canvass->busy &= ~seat_bit(seat);
+    canvass->refused &= ~seat_bit(seat);
+    if (fanout->seats[seat].n_failures == 0 || own->why.error[0] != 0)
+        canvass->unsure &= ~seat_bit(seat);
+    own->answer = (*reply)->answer != NULL ? read_answer((*reply)->answer) : NULL;
+    if (json_is_object(own->answer)) {
+        canvass->answered |= seat_bit(seat);
+        return FANOUT_HEARD;
+    }
+    json_decref(own->answer);
+    own->why = (*reply)->receipt.detail;
+    if ((*reply)->answer != NULL)
+        (void)apm2_fail(&own->why, APM_ERR_FAILED, "a node sent an unreadable answer");
+    const struct refusal refusal = refusal_in(&own->why);
+    if (refusal.kind == REFUSAL_UNKNOWN_QUERY)
+        (void)apm2_fail(&own->why, APM_ERR_REJECTED,
+                        "the node's version serves observations only on its own host: upgrade it");
+    canvass->busy |= refusal.err == APM_ERR_BUSY ? seat_bit(seat) : 0;
+    if (refusal.is_transient || refusal.err == APM_ERR_UNREACHABLE ||
+        refusal.err == APM_ERR_DB_UNREACHABLE) {
+        fanout->owner->engine->failover.is_failing |= fanout->n_seats == 1;
+        return FANOUT_RETRY;
+    }
+    canvass->refused |= seat_bit(seat);
+    return FANOUT_HEARD;
+}
+
+void canvass_begin(struct canvass *canvass, struct task *owner)
+{
+    static const struct fanout_rules rules = {RETRY_PATIENCE_MS, reset, query, hear};
+
+    forget(canvass);
+    fanout_release(&canvass->fanout);
+    canvass->fanout = (struct fanout){.owner = owner, .rules = &rules};
+}
+
+void canvass_release(struct canvass *canvass)
+{
+    canvass_begin(canvass, canvass->fanout.owner);
+    json_decref(canvass->args);
+    canvass->args = NULL;
+}
+
+void canvass_collect(struct canvass *canvass, uint64_t now_ms)
+{
+    fanout_collect(&canvass->fanout, now_ms);
+}
+
+/* The seats that may still answer within `patience` times the usual. */
+static uint64_t find_awaited(const struct canvass *canvass, uint32_t patience, uint64_t now_ms)
+{
+    const struct fanout *fanout = &canvass->fanout;
+    uint64_t awaited = fanout->called & ~canvass->answered & ~canvass->refused &
+                       (~fanout->failing | canvass->busy);
+
+    for (uint32_t i = 0; i < fanout->n_seats; i++) {
+        const struct fanout_seat *seat = &fanout->seats[i];
+        const bool is_sent = seat->request != NULL && !seats_have(canvass->busy, i);
+        const uint64_t since_ms =
+            is_sent ? seat->asked_ms + seat->hold_ms : canvass->seats[i].called_ms;
+        const bool is_suspect = now_ms < *suspicion_of(canvass, i);
+        const uint64_t until_ms = since_ms + patience * ((is_suspect ? SUSPECT_SLOW_MS : SLOW_MS) +
+                                                         seats_of(canvass)->allowance_ms);
+        if (seats_have(awaited, i) && now_ms < until_ms)
+            task_at(fanout->owner, until_ms);
+        else
+            awaited &= ~seat_bit(i);
+    }
+    return awaited;
+}
+
+static uint64_t choose_next(const struct canvass *canvass, uint64_t now_ms)
+{
+    const struct seats *seats = seats_of(canvass);
+    const uint64_t left = seats_all(seats) & ~canvass->fanout.called & ~canvass->shunned;
+    uint64_t good = left & ~seats_where(seats, link_is_failing);
+
+    for (uint32_t i = 0; i < seats->n; i++) {
+        if (seats_have(good, i) && strcmp(canvass_node(canvass, i), canvass->preferred) == 0)
+            return seat_bit(i);
+        if (now_ms < *suspicion_of(canvass, i))
+            good &= ~seat_bit(i);
+    }
+    return seats_fill(seats, 0, good != 0 ? good : left, 1);
+}
+
+bool canvass_gather(struct canvass *canvass, uint32_t n_wanted, uint64_t now_ms)
+{
+    struct fanout *fanout = &canvass->fanout;
+    uint64_t counted = canvass->answered | find_awaited(canvass, 1, now_ms), next = 0;
+
+    while (seats_count(counted) < n_wanted && (next = choose_next(canvass, now_ms)) != 0) {
+        canvass->seats[seats_first(next)].called_ms = now_ms;
+        fanout_widen(fanout, next);
+        counted |= next;
+    }
+    if (seats_count(canvass->answered) < n_wanted) {
+        fanout_send(fanout, now_ms);
+        for (uint32_t i = 0; i < fanout->n_seats; i++)
+            canvass->unsure |= fanout->seats[i].request != NULL ? seat_bit(i) : 0;
+        if ((find_awaited(canvass, 1, now_ms) | find_awaited(canvass, PATIENT, now_ms)) != 0)
+            return false;
+    }
+    for (uint32_t i = 0; i < fanout->n_seats && canvass->answered != 0; i++)
+        if (seats_have(fanout->called & ~counted, i) && canvass->seats[i].why.error[0] == 0 &&
+            now_ms >= *suspicion_of(canvass, i))
+            *suspicion_of(canvass, i) = now_ms + SUSPECT_MS;
+    return true;
+}
+
+uint32_t canvass_explain(const struct canvass *canvass, struct apm2_error_detail *ret_detail)
+{
+    const uint32_t n = canvass->fanout.n_seats;
+    uint32_t most = 0;
+
+    if (canvass->fanout.reached == 0)
+        seats_explain_unsent(seats_of(canvass), ret_detail);
+    else
+        seats_fail(seats_of(canvass), APM_ERR_TIMED_OUT, NO_ANSWER_TEXT, ret_detail);
+    for (uint32_t i = 0; i < n; i++) {
+        const struct apm2_error_detail *why = &canvass->seats[i].why;
+        uint32_t n_alike = 0;
+        for (uint32_t k = 0; k < n; k++)
+            n_alike += seats_have(canvass->refused, k) &&
+                       strcmp(canvass->seats[k].why.error, why->error) == 0;
+        if (why->error[0] != 0 && !seats_have(canvass->answered, i) && n_alike >= most) {
+            *ret_detail = *why;
+            most = n_alike;
+        }
+    }
+    return most;
+}

@@ -1,0 +1,442 @@
+"""Observations: signed reports and merged values."""
+
+from __future__ import annotations
+
+import base64
+import ctypes
+import dataclasses
+import functools
+import json
+import operator
+import warnings
+from collections.abc import AsyncIterator, Callable, Coroutine, Iterable, Iterator, Mapping
+from typing import Any, Concatenate, Generic, ParamSpec, TypeAlias, TypeVar
+
+from . import _values
+from ._base import BaseSession
+from ._errors import Error
+from ._handles import Call
+from ._library import ObserveQuery, Report, ReportItem, library
+from ._objects import Request
+from ._values import Duration
+
+Json: TypeAlias = dict[str, Any]
+_T = TypeVar("_T")
+_P = ParamSpec("_P")
+
+_OPS = ("put", "add", "remove")
+_ITEM_MEMBERS = {"op", "id", "kind", "value", "amount", "file"}
+_LIST, _GET, _WATCH, _CONFLICTS, _LATE, _FILE, _PROOF = range(7)
+_WAIT_MS = 5000
+_OUTAGES = {"UNREACHABLE", "DB_UNREACHABLE", "TIMED_OUT", "BUSY", "NOT_CURRENT"}
+_NOTHING: Any = object()
+
+
+@dataclasses.dataclass(frozen=True)
+class Reported:
+    """A write that has been stored."""
+
+    nodes: int
+    """How many nodes have stored it."""
+    time_ms: int
+    late: int
+    """How many earlier writes of this key came too late to count."""
+
+
+@dataclasses.dataclass(frozen=True)
+class Observation:
+    """The merged value of one kind of one id."""
+
+    id: str
+    kind: str
+    nodes: int
+    """How many nodes gave this answer."""
+    value: Any = None
+    author: str | None = None
+    time_ms: int = 0
+    anchor: int = 0
+    """The anchor since which it is as shown, or 0."""
+    provisional: bool = False
+    """A once: value that no anchor has made final yet."""
+    defects: list[Json] = dataclasses.field(default_factory=list)
+    partial: bool = False
+    """In a list or a watch: these are only some members of a large set."""
+    removed: bool = False
+    """In a watch: it has no value any more."""
+
+
+_FIELDS = {field.name for field in dataclasses.fields(Observation)} - {"nodes"}
+
+
+def _observations(page: Json) -> list[Observation]:
+    return [
+        Observation(nodes=page["nodes"], **{name: row[name] for name in _FIELDS & row.keys()})
+        for row in page["values"]
+    ]
+
+
+def _number(value: int, name: str, bits: int) -> int:
+    if not 0 <= operator.index(value) < 2**bits:  # ctypes would cut it
+        raise Error("BAD_INPUT", f"{name} must be at least 0 and below 2^{bits}")
+    return value
+
+
+def _item(item: Mapping[str, Any]) -> ReportItem:
+    if item.get("op", "put") not in _OPS or "id" not in item or item.keys() - _ITEM_MEMBERS:
+        raise Error("BAD_INPUT", f"an item has an id, an op of {_OPS}, and kind, value or amount")
+    made = ReportItem(
+        op=_OPS.index(item.get("op", "put")),
+        id=_values.text(item["id"], "the id"),
+        kind=_values.optional_text(item.get("kind"), "the kind"),
+        amount=_number(item.get("amount", 1), "the amount", 63),
+    )
+    if item.get("value", _NOTHING) is not _NOTHING:
+        made.json = json.dumps(item["value"]).encode()
+    if item.get("file") is not None:
+        content = memoryview(item["file"]).tobytes()
+        made.file, made.file_size = content, len(content)
+    return made
+
+
+def _json(call: Call) -> Json:
+    return dict(json.loads(call.text()))
+
+
+def _reported(call: Call) -> Reported:
+    result = _json(call)
+    if result["late"] > 0:
+        text = "earlier writes of this key came too late to count: see observations.late()"
+        warnings.warn(text, RuntimeWarning, stacklevel=4)
+    return Reported(result["nodes"], result["time_ms"], result["late"])
+
+
+class _Changes:
+    """When a watch's list begins again, only what differs from the told values is news."""
+
+    def __init__(self) -> None:
+        self._told: dict[tuple[str, str], int] = {}
+        self._unlisted: set[tuple[str, str]] = set()
+
+    def __call__(self, page: Json) -> Iterator[Observation]:
+        if page["reset"]:
+            self._unlisted = set(self._told)
+        for value in _observations(page):
+            name = (value.id, value.kind)
+            self._unlisted.discard(name)
+            before = self._told.pop(name, None)
+            if not value.removed:
+                self._told[name] = hash(repr((value.value, value.time_ms, value.provisional)))
+            if before != self._told.get(name) or value.partial:
+                yield value
+        while self._unlisted and not page["listing"]:
+            name = self._unlisted.pop()
+            del self._told[name]
+            yield Observation(*name, nodes=1, removed=True)
+
+
+@dataclasses.dataclass
+class Pages(Generic[_T]):
+    """A query that goes on from page to page."""
+
+    query: ObserveQuery
+    items_of: Callable[[Json], Iterable[_T]]
+    is_done: bool = False
+
+    def request(self) -> Request[Iterable[_T]]:
+        return Request(library.apm2_call_observations, self.query, self._read)
+
+    def _read(self, call: Call) -> Iterable[_T]:
+        try:
+            page = _json(call)
+        except Error as error:
+            if self.query.what == _WATCH and self.query.after and error.name in _OUTAGES:
+                return ()
+            raise
+        self.query.after = page.get("cursor", page.get("next", "")).encode()
+        self.is_done = not self.query.after
+        return self.items_of(page)
+
+
+class Requests:
+    """The arguments and results of all calls, for both kinds of session."""
+
+    def __init__(self, session: BaseSession) -> None:
+        self._session = session
+
+    def report(
+        self,
+        items: Iterable[Mapping[str, Any]],
+        *,
+        instance: str | None = None,
+        request_id: str | None = None,
+        copies: int = 0,
+        namespace: str | None = None,
+        timeout: Duration | None = 30,
+    ) -> Request[Reported]:
+        """Up to 1000 writes under one signature. Each has "id" and "kind", "op" unless that is
+        "put", and "value", "amount" or "file". With `copies`, so many nodes must store them."""
+        made = [_item(item) for item in items]
+        report = Report(
+            size=ctypes.sizeof(Report),
+            items=(ReportItem * len(made))(*made),
+            n_items=len(made),
+            instance=_values.optional_text(instance, "instance"),
+            request_id=_values.optional_text(request_id, "request_id"),
+            copies=_number(copies, "copies", 32),
+            space=self._space(namespace),
+            timeout_ms=_values.timeout_ms(timeout),
+        )
+        return Request(library.apm2_call_report, report, _reported)
+
+    def put(
+        self,
+        id: str,
+        kind: str,
+        value: Any = _NOTHING,
+        *,
+        file: bytes | None = None,
+        instance: str | None = None,
+        copies: int = 0,
+        namespace: str | None = None,
+        timeout: Duration | None = 30,
+    ) -> Request[Reported]:
+        """Reports any JSON, or a file of up to 1 MiB. For a counter, the value is the running
+        total of `instance`."""
+        item = {"id": id, "kind": kind, "value": value, "file": file}
+        return self.report(
+            [item], instance=instance, copies=copies, namespace=namespace, timeout=timeout
+        )
+
+    def add(
+        self,
+        id: str,
+        kind: str,
+        amount: int = 1,
+        *,
+        request_id: str | None = None,
+        copies: int = 0,
+        namespace: str | None = None,
+        timeout: Duration | None = 30,
+    ) -> Request[Reported]:
+        """Adds to a counter. Repeated with its `request_id` within 5 minutes, it counts once."""
+        item = {"op": "add", "id": id, "kind": kind, "amount": amount}
+        return self.report(
+            [item], request_id=request_id, copies=copies, namespace=namespace, timeout=timeout
+        )
+
+    def remove(
+        self,
+        id: str,
+        kind: str | None = None,
+        member: Any = _NOTHING,
+        *,
+        copies: int = 0,
+        namespace: str | None = None,
+        timeout: Duration | None = 30,
+    ) -> Request[Reported]:
+        """Removes all kinds of the id, one kind, or one member of a set. It needs f + 1 nodes."""
+        item = {"op": "remove", "id": id, "kind": kind, "value": member}
+        return self.report([item], copies=copies, namespace=namespace, timeout=timeout)
+
+    def _space(self, namespace: str | None) -> bytes:
+        return _values.text(self._session._namespace(namespace), "namespace")
+
+    def _query(
+        self,
+        what: int,
+        namespace: str | None,
+        timeout: Duration | None,
+        copies: int,
+        **names: str | None,
+    ) -> ObserveQuery:
+        return ObserveQuery(
+            size=ctypes.sizeof(ObserveQuery),
+            what=what,
+            copies=_number(copies, "copies", 32),
+            wait_ms=_WAIT_MS,
+            space=self._space(namespace),
+            timeout_ms=_values.timeout_ms(timeout),
+            **{name: _values.optional_text(text, f"the {name}") for name, text in names.items()},
+        )
+
+    def get(
+        self,
+        id: str,
+        kind: str,
+        *,
+        copies: int = 0,
+        namespace: str | None = None,
+        timeout: Duration | None = 30,
+    ) -> Request[Observation | None]:
+        """The merged value, or None. With `copies`, so many nodes must agree."""
+        return Request(
+            library.apm2_call_observations,
+            self._query(_GET, namespace, timeout, copies, id=id, kind=kind),
+            lambda call: next(iter(_observations(_json(call))), None),
+        )
+
+    def file(
+        self,
+        id: str,
+        kind: str | None = None,
+        *,
+        copies: int = 0,
+        namespace: str | None = None,
+        timeout: Duration | None = 30,
+    ) -> Request[bytes]:
+        """The newest file of the id, checked against its hash."""
+        return Request(
+            library.apm2_call_observations,
+            self._query(_FILE, namespace, timeout, copies, id=id, kind=kind),
+            lambda call: base64.b64decode(_json(call)["base64"]),
+        )
+
+    def prove(
+        self,
+        id: str,
+        kind: str | None = None,
+        *,
+        namespace: str | None = None,
+        timeout: Duration | None = 30,
+    ) -> Request[str]:
+        """The text of a proof of the id's anchored values."""
+        query = self._query(_PROOF, namespace, timeout, 0, id=id, kind=kind)
+        return Request(library.apm2_call_observations, query, Call.text)
+
+    def list(
+        self,
+        prefix: str = "",
+        *,
+        id: str | None = None,
+        kind: str | None = None,
+        copies: int = 0,
+        namespace: str | None = None,
+        timeout: Duration | None = 30,
+    ) -> Pages[Observation]:
+        """The values by id and kind, read page by page."""
+        query = self._query(_LIST, namespace, timeout, copies, prefix=prefix, id=id, kind=kind)
+        return Pages(query, _observations)
+
+    def watch(
+        self,
+        id: str | None = None,
+        *,
+        prefix: str = "",
+        kind: str | None = None,
+        namespace: str | None = None,
+        timeout: Duration | None = 30,
+    ) -> Pages[Observation]:
+        """The values, and then their changes, through restarts and outages. `timeout` is for the
+        first answer. Of values that follow each other quickly, only the last may come."""
+        query = self._query(_WATCH, namespace, timeout, 0, prefix=prefix, id=id, kind=kind)
+        return Pages(query, _Changes())
+
+    def conflicts(
+        self, prefix: str = "", *, namespace: str | None = None, timeout: Duration | None = 30
+    ) -> Pages[Json]:
+        """Values that lost to a concurrent one, as `apm2 observe conflicts --json` has them."""
+        query = self._query(_CONFLICTS, namespace, timeout, 0, prefix=prefix)
+        return Pages(query, operator.itemgetter("conflicts"))
+
+    def late(
+        self, prefix: str = "", *, namespace: str | None = None, timeout: Duration | None = 30
+    ) -> Pages[Json]:
+        """Writes that came too late to count, as `apm2 observe late --json` has them."""
+        query = self._query(_LATE, namespace, timeout, 0, prefix=prefix)
+        return Pages(query, operator.itemgetter("late"))
+
+
+class _Base:
+    def __init__(self, session: BaseSession, wait: Callable[[Call], Any]) -> None:
+        self._requests = Requests(session)
+        self._session = session
+        self._wait = wait
+
+    def _run(self, request: Request[_T]) -> _T:
+        with Call(self._session._link) as call:
+            request.start(call)
+            self._wait(call)
+            return request.read(call)
+
+    async def _await(self, request: Request[_T]) -> _T:
+        with Call(self._session._link) as call:
+            request.start(call)
+            await self._wait(call)
+            return request.read(call)
+
+
+def _blocking(
+    make: Callable[Concatenate[Requests, _P], Request[_T]],
+) -> Callable[Concatenate[_Base, _P], _T]:
+    @functools.wraps(make)
+    def method(self: _Base, /, *args: _P.args, **keywords: _P.kwargs) -> _T:
+        return self._run(make(self._requests, *args, **keywords))
+
+    return method
+
+
+def _awaitable(
+    make: Callable[Concatenate[Requests, _P], Request[_T]],
+) -> Callable[Concatenate[_Base, _P], Coroutine[Any, Any, _T]]:
+    @functools.wraps(make)
+    async def method(self: _Base, /, *args: _P.args, **keywords: _P.kwargs) -> _T:
+        return await self._await(make(self._requests, *args, **keywords))
+
+    return method
+
+
+def _iterated(
+    make: Callable[Concatenate[Requests, _P], Pages[_T]],
+) -> Callable[Concatenate[_Base, _P], Iterator[_T]]:
+    @functools.wraps(make)
+    def method(self: _Base, /, *args: _P.args, **keywords: _P.kwargs) -> Iterator[_T]:
+        pages = make(self._requests, *args, **keywords)
+        while not pages.is_done:
+            yield from self._run(pages.request())
+
+    return method
+
+
+def _iterated_async(
+    make: Callable[Concatenate[Requests, _P], Pages[_T]],
+) -> Callable[Concatenate[_Base, _P], AsyncIterator[_T]]:
+    @functools.wraps(make)
+    async def method(self: _Base, /, *args: _P.args, **keywords: _P.kwargs) -> AsyncIterator[_T]:
+        pages = make(self._requests, *args, **keywords)
+        while not pages.is_done:
+            for item in await self._await(pages.request()):
+                yield item
+
+    return method
+
+
+class Observations(_Base):
+    """`session.observations`. Each result says how many nodes it rests on."""
+
+    put = _blocking(Requests.put)
+    add = _blocking(Requests.add)
+    remove = _blocking(Requests.remove)
+    report = _blocking(Requests.report)
+    get = _blocking(Requests.get)
+    file = _blocking(Requests.file)
+    prove = _blocking(Requests.prove)
+    list = _iterated(Requests.list)
+    watch = _iterated(Requests.watch)
+    conflicts = _iterated(Requests.conflicts)
+    late = _iterated(Requests.late)
+
+
+class AsyncObservations(_Base):
+    """The same for asyncio. A write that was sent may count although it is cancelled."""
+
+    put = _awaitable(Requests.put)
+    add = _awaitable(Requests.add)
+    remove = _awaitable(Requests.remove)
+    report = _awaitable(Requests.report)
+    get = _awaitable(Requests.get)
+    file = _awaitable(Requests.file)
+    prove = _awaitable(Requests.prove)
+    list = _iterated_async(Requests.list)
+    watch = _iterated_async(Requests.watch)
+    conflicts = _iterated_async(Requests.conflicts)
+    late = _iterated_async(Requests.late)

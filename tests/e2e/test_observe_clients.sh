@@ -1,0 +1,12 @@
+#!/usr/bin/env bash
+# Clients on other hosts report and read observations, within their rights and with nodes away.
+. "$(dirname "$0")/lib.sh"
+. "$E2E_HERE/python.sh"
+
+cd "$WORK" || fail "no $WORK"
+cp "$DIR/genesis.json" .
+must apm2 key new --output worker.pem
+must apm2 capability grant observer --grantee worker.pem --prefix jobs/ --right observe/put \
+    --leases-max 1
+run_modules observations
+pass
