@@ -202,7 +202,7 @@ class Console(Case):
         self.shows("[data-key=State] dd", "approved")
         large = '{"action": {"n": 9007199254740993}}'
         command("object", "step", "deploy/n", "AdjudicationRequested", large)
-        self.open("object?name=deploy/n")
+        self.open("object", name="deploy/n")
         self.contains(".timeline .what", str(2**53 + 1))
         self.contains(".timeline .when", "AdjudicationRequested by ")
 
