@@ -8,6 +8,9 @@
 
 /* In one call, so many changes outside the range are passed over. */
 #define SKIPPED_MAX 4096u
+/* Each feed on the ledger holds its own copy of a change. Those that catch up take turns. */
+#define CATCHING_UP_MAX 16u
+#define TURN_PAUSE_MS 50u
 
 void etcd_feed_wake_in(struct etcd_feed *feed, uint64_t delay_ms)
 {
@@ -74,6 +77,7 @@ static void leave_ledger(struct etcd_feed *feed)
     etcd_follower_stop(feed->own);
     count_bytes(feed);
     free(feed->own);
+    feed->memory->n_on_ledger--;
     feed->own = NULL;
     feed->has_replayed = false;
 }
@@ -122,6 +126,7 @@ static enum etcd_feed_news join_ledger(struct etcd_feed *feed, uint64_t revision
     struct apm2_error_detail why;
 
     leave_ledger(feed);
+    feed->memory->n_on_ledger++;
     feed->own = mem_new(1, sizeof(*feed->own));
     *feed->own = (struct etcd_follower){.caller = feed->memory->mirror.follower.caller,
                                         .range = &feed->range,
@@ -204,7 +209,10 @@ enum etcd_feed_news etcd_feed_next(struct etcd_feed *feed, struct etcd_batch *re
         if (!find_batch(feed, &feed->memory->mirror.follower, ret_batch))
             return ETCD_FEED_NOTHING;
     } else if (feed->own == NULL) {
-        return join_ledger(feed, feed->revision, ret_batch);
+        if (!feed->memory->mirror.is_ready || feed->memory->n_on_ledger < CATCHING_UP_MAX)
+            return join_ledger(feed, feed->revision, ret_batch);
+        etcd_feed_wake_in(feed, TURN_PAUSE_MS);
+        return ETCD_FEED_NOTHING;
     } else if (!find_batch(feed, feed->own, ret_batch)) {
         return pump(feed, ret_batch);
     } else if (feed->wants_previous && lacks_previous(ret_batch)) {

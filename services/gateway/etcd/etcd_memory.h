@@ -17,6 +17,7 @@ struct etcd_memory {
     uint32_t n_large;        /* requests under way that may read much */
     uint32_t n_large_writes; /* under way */
     size_t n_replayed_bytes; /* in the stores of feeds that read the ledger */
+    uint32_t n_on_ledger;    /* such feeds */
     struct etcd_mirror mirror;
     struct etcd_lease *leases; /* see etcd_grant.c */
     struct list withdrawals;   /* of waiters for a lock that have hung up */
