@@ -37,7 +37,7 @@ by(.system) | map_values(
         + goal("ratio 3 or less"; ratio("one_key_cpu_us"); . <= 3),
     row("  1,000 waiters join a Mutex, ms"; "mutex_ms"),
     row("    revisions that takes"; "mutex_revisions")
-        + goal("no retry"; .ours.mutex_revisions; . <= 1000),
+        + goal("no retry, so two for each"; .ours.mutex_revisions; . <= 2000),
     row("  a lone keep-alive, ms"; "large_alone_ms"),
     row("    beside 8 writers of 1 MiB"; "large_ms"),
     row("    the slowest"; "large_max_ms"),

@@ -102,7 +102,7 @@ func list() figures {
 	return figures{"ms": median(times)}
 }
 
-// A rejected attempt would take a revision, so more revisions than waiters show retries.
+// A transaction that writes has two records. Each rejected attempt would add another revision.
 func mutexQueue() figures {
 	var sessions [1000]*concurrency.Session
 	together(len(sessions), func(i int) {
