@@ -152,7 +152,7 @@ class Pages(Generic[_T]):
             if self.query.what == _WATCH and self.query.after and error.name in _OUTAGES:
                 return ()
             raise
-        self.query.after = page.get("cursor", page.get("next", "")).encode()
+        self.query.after = str(page.get("cursor", page.get("next", ""))).encode()
         self.is_done = not self.query.after
         return self.items_of(page)
 
