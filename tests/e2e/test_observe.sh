@@ -3,6 +3,7 @@
 # kill -9 of the services that carry them.
 # shellcheck disable=SC2317 # functions are called by wait_until
 . "$(dirname "$0")/lib.sh"
+. "$E2E_HERE/observations.sh"
 
 n=$(small_or_full 40 400)
 
@@ -209,6 +210,7 @@ wait_until 60 "n3 following a feed whose edge was damaged" all_have Flipped 1
 
 # ---- a node whose own feed is forked ----
 
+exchange stop n3 n4 # or an anchor settles the fork at once
 query n2 "UPDATE feed SET fork_at = size WHERE author = 'n2'" || fail "cannot mark n2's feeds"
 restart n2
 n2_says_forked() {
@@ -218,6 +220,7 @@ wait_until 20 "n2 naming its forked feed" n2_says_forked
 [[ $(apm2 --node n2 doctor 2>&1) == *"signed two histories"* ]] || fail "doctor names no fork"
 query n2 "UPDATE feed SET fork_at = NULL" || fail "cannot take the marks back"
 restart n2
+exchange start n3 n4
 
 # ---- what is refused, and how ----
 
