@@ -171,6 +171,10 @@ bool apm2_call_acquire(struct apm2_session *session, const struct apm2_acquisiti
  * leases has changed. Call this before you read their states. */
 void apm2_session_clear_news(struct apm2_session *session);
 
+/* A take then ends with the short first term of a long lease, which is extended a moment later. A
+ * holder that is done by then saves that write. */
+void apm2_session_extend_later(struct apm2_session *session);
+
 struct apm2_take_state {
     bool is_blocked;
     struct apm2_lease blocker; /* only its holder and its expiry */

@@ -88,6 +88,8 @@ static enum apm_err begin(struct kept_lease *lease, uint64_t wait_ms, struct com
 
     plan->outlasts_outage = wait_ms > 0;
     enum apm_err err = submitter_open(plan, &attempt->session, error);
+    if (err == APM_OK)
+        apm2_session_extend_later(attempt->session);
     if (err == APM_OK && !apm2_call_take(attempt->session, &options, &attempt->take, &why))
         err = command_fail_detail(error, &why);
     return err;

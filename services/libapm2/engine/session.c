@@ -90,6 +90,13 @@ void apm2_session_clear_news(struct apm2_session *session)
     engine_unlock(session->engine);
 }
 
+void apm2_session_extend_later(struct apm2_session *session)
+{
+    engine_lock(session->engine);
+    session->extends_later = true;
+    engine_unlock(session->engine);
+}
+
 int apm2_session_fd(struct apm2_session *session)
 {
     if (!session_enter(session, NULL))

@@ -15,6 +15,7 @@ struct apm2_session {
     bool is_closed;
     char space[ID_BYTES_MAX + 1];
     uint64_t ttl_ms;
+    bool extends_later; /* apm2_session_extend_later */
     enum apm2_reads reads;
 
     struct list calls;    /* under way */

@@ -253,7 +253,8 @@ static bool settle(struct take *take, const struct apm2_lease *lease, uint64_t l
                                      .claimed_ms = claimed_ms};
 
     /* Nothing may delay a hand-over in the queue. */
-    take->wants_full_ttl = take->state == TAKE_ASKING && take->ttl_ms > LEASE_LONG_TTL_MS;
+    take->wants_full_ttl = take->state == TAKE_ASKING && take->ttl_ms > LEASE_LONG_TTL_MS &&
+                           !take->session->extends_later;
     take->held = held_new(take->session, &grant);
     list_append(&take->held->watchers, &take->on_held.link);
     return enter(take, TAKE_SETTLING);
