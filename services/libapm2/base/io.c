@@ -12,6 +12,11 @@ struct io_socket {
     zmq_msg_t frame;
     bool has_frame;
     bool awaits_room;
+    /* Each look at a socket is a system call. While it is drained, its descriptor tells of anything
+     * new. Other uses of the socket may take that news off the descriptor. */
+    bool is_drained;
+    bool is_up;
+    bool is_polled; /* its owner calls io_wait whenever it finds nothing */
 };
 
 uint64_t io_now_ms(void)
@@ -80,6 +85,7 @@ void io_network_close(struct io_network *network)
 
 bool io_send(struct io_socket *socket, struct span frame)
 {
+    socket->is_drained = false;
     socket->awaits_room = client_connection_send(socket->connection, frame) != APM_OK;
     return !socket->awaits_room;
 }
@@ -87,7 +93,11 @@ bool io_send(struct io_socket *socket, struct span frame)
 bool io_receive(struct io_socket *socket, struct span *ret_frame)
 {
     drop_frame(socket);
+    if (socket->is_drained)
+        return false;
     socket->has_frame = client_connection_receive(socket->connection, &socket->frame);
+    socket->is_drained =
+        !socket->has_frame && socket->is_polled && socket->is_up && !socket->awaits_room;
     if (socket->has_frame)
         *ret_frame = span_of(zmq_msg_data(&socket->frame), zmq_msg_size(&socket->frame));
     return socket->has_frame;
@@ -97,7 +107,9 @@ struct connection_status io_status(struct io_socket *socket)
 {
     const struct connection_status status = client_connection_status(socket->connection);
 
-    socket->awaits_room |= status.state != CONNECTION_UP;
+    socket->is_drained &= socket->is_up && status.state == CONNECTION_UP;
+    socket->is_up = status.state == CONNECTION_UP;
+    socket->awaits_room |= !socket->is_up;
     return status;
 }
 
@@ -116,19 +128,28 @@ int io_descriptor(struct io_socket *socket)
                : -1;
 }
 
+static zmq_pollitem_t poll_item(struct io_socket *socket)
+{
+    if (socket->is_drained)
+        return (zmq_pollitem_t){.fd = io_descriptor(socket), .events = ZMQ_POLLIN};
+    return (zmq_pollitem_t){.socket = client_connection_socket(socket->connection),
+                            .events = socket->awaits_room ? ZMQ_POLLIN | ZMQ_POLLOUT : ZMQ_POLLIN};
+}
+
 bool io_wait(struct io_socket *const *sockets, uint32_t n, int fd, int timeout_ms)
 {
     UNCLEARED zmq_pollitem_t items[IO_WAIT_MAX + 1];
 
     MUST(n <= IO_WAIT_MAX);
     for (uint32_t i = 0; i < n; i++)
-        items[i] = (zmq_pollitem_t){.socket = client_connection_socket(sockets[i]->connection),
-                                    .events = sockets[i]->awaits_room ? ZMQ_POLLIN | ZMQ_POLLOUT
-                                                                      : ZMQ_POLLIN};
+        items[i] = poll_item(sockets[i]);
     items[n] = (zmq_pollitem_t){.fd = fd, .events = ZMQ_POLLIN};
     (void)zmq_poll(items, (int)n + (fd >= 0), timeout_ms);
-    /* Room is reported once, because the caller may have nothing to send any more. */
-    for (uint32_t i = 0; i < n; i++)
+    for (uint32_t i = 0; i < n; i++) {
+        /* Room is reported once, because the caller may have nothing to send any more. */
         sockets[i]->awaits_room &= (items[i].revents & ZMQ_POLLOUT) == 0;
+        sockets[i]->is_drained &= items[i].revents == 0;
+        sockets[i]->is_polled = fd >= 0;
+    }
     return items[n].revents != 0;
 }

@@ -43,7 +43,8 @@ int io_descriptor(struct io_socket *socket);
 
 #define IO_WAIT_MAX (2u * VALIDATORS_MAX)
 /* Waits until a socket has a frame, has connected or has room again, or `fd` (-1: none) is
- * readable. Returns true in the last case. */
+ * readable. Returns true in the last case. A caller with an `fd` has to call it again whenever
+ * io_receive finds nothing. */
 bool io_wait(struct io_socket *const *sockets, uint32_t n, int fd, int timeout_ms);
 
 #endif
