@@ -8,7 +8,6 @@
 #include <pthread.h>
 #include <stdio.h>
 #include <stdlib.h>
-#include <time.h>
 
 #include "common/platform/os/mem.h"
 #include "common/pure/base/must.h"
@@ -101,15 +100,6 @@ static struct options read_options(int argc, char **argv)
     return options;
 }
 
-static void report(struct pace *pace)
-{
-    (void)printf("{\"per_s\": %.1f, \"p50_ms\": %.2f, \"p99_ms\": %.2f, \"longest_gap_ms\": %.1f, "
-                 "\"sent\": %u, \"client_cpu_us\": %.1f}\n",
-                 pace_per_s(pace), (double)sample_percentile_us(&pace->took, 50) / 1e3,
-                 (double)sample_percentile_us(&pace->took, 99) / 1e3, (double)pace->gap_us / 1e3,
-                 pace->n_sent, (double)clock() * 1e6 / CLOCKS_PER_SEC / pace->n_sent);
-}
-
 int main(int argc, char **argv)
 {
     const struct options options = read_options(argc, argv);
@@ -131,7 +121,7 @@ int main(int argc, char **argv)
         MUST(pthread_join(callers[i].thread, NULL) == 0);
         apm2_session_close(&callers[i].session);
     }
-    report(&pace);
+    pace_report(&pace, 0);
     sample_release(&pace.took);
     free(callers);
     return 0;

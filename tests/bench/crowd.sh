@@ -9,16 +9,6 @@ crowd_run() {
     "$build/tests/bench/crowd" "$dir/c/genesis.json" "$dir/keys" "$@"
 }
 
-crowd_keys() {
-    local i
-    mkdir "$dir/keys"
-    for ((i = 0; i < $1; i++)); do
-        crowd_apm2 key new --json --output "$dir/keys/$i.pem"
-    done | jq -c '{type: "CapabilityGranted",
-        payload: {capability_id: .public_key[:16], subject: .public_key, rights: ["*/*"]}}' |
-        crowd_apm2 event submit - >/dev/null
-}
-
 crowd_scaling() { # KIND
     local n
     for n in 10 100 400; do
@@ -70,7 +60,7 @@ crowd_set_limit() {
 crowd() {
     ulimit -n "$(ulimit -Hn)"
     APM2_LEDGER_PER_ACTOR=1000GiB ours_begin --parameter actors_max=16384
-    crowd_keys 560
+    ours_keys 560
     crowd_scaling put
     crowd_scaling get
     crowd_overload named 8

@@ -2,7 +2,8 @@
  * etcd - puts to etcd, at the pace of our own load generator.
  *
  * One event is a Put, more are one Txn of so many Puts. Any failure of a request counts as failed.
- * With --keys N it puts so many different keys, and ends.
+ * With --keys N it puts so many different keys, and ends. With --clients N, each of N connections
+ * has one request under way.
  */
 #include <getopt.h>
 #include <poll.h>
@@ -14,6 +15,7 @@
 #include "tests/bench/pace.h"
 
 #define LINES 16u
+#define CLIENTS_MAX 256u
 #define SINGLE_BYTES 344u /* of one of our bundles with one event */
 #define EVENT_BYTES 130u  /* of a further event in it */
 #define KEYS 100000u
@@ -26,7 +28,10 @@ struct load {
     uint32_t value_bytes; /* of each Put in a Txn */
     uint32_t n_failed;
     uint32_t turn;
-    struct grpc_line lines[LINES];
+    uint32_t n_lines;
+    bool is_busy[CLIENTS_MAX]; /* only with --clients */
+    bool has_clients;
+    struct grpc_line lines[CLIENTS_MAX];
 };
 
 /* ---- what is sent ---- */
@@ -83,8 +88,16 @@ static void submit_due(struct load *load, uint64_t now_us)
 {
     uint64_t started_us = 0;
 
-    for (uint32_t n_full = 0; n_full < LINES && pace_is_due(&load->pace, now_us, &started_us);)
-        n_full = submit(load, &load->lines[load->turn++ % LINES], started_us) ? 0 : n_full + 1;
+    for (uint32_t n_full = 0; n_full <= load->n_lines; n_full++) {
+        const uint32_t i = load->turn % load->n_lines;
+        if (!load->is_busy[i] && !pace_is_due(&load->pace, now_us, &started_us))
+            return;
+        load->turn++;
+        if (load->is_busy[i] || !submit(load, &load->lines[i], started_us))
+            continue;
+        load->is_busy[i] = load->has_clients;
+        n_full = 0;
+    }
 }
 
 /* ---- what comes back ---- */
@@ -102,20 +115,23 @@ static void finish(void *context, const struct grpc_stream *stream)
 
 static void run(struct load *load)
 {
-    struct pollfd polls[LINES];
+    struct pollfd polls[CLIENTS_MAX];
     uint64_t now_us;
 
-    for (uint32_t i = 0; i < LINES; i++)
+    for (uint32_t i = 0; i < load->n_lines; i++)
         polls[i] = (struct pollfd){.fd = load->lines[i].fd, .events = POLLIN};
     pace_begin(&load->pace);
     while (now_us = bench_now_us(),
            !pace_is_over(&load->pace, now_us) &&
                (load->n_keys == 0 || load->pace.n_done * load->events < load->n_keys)) {
         submit_due(load, now_us);
-        (void)poll(polls, LINES, pace_wait_ms(&load->pace, now_us));
-        for (uint32_t i = 0; i < LINES; i++)
+        (void)poll(polls, load->n_lines, pace_wait_ms(&load->pace, now_us));
+        for (uint32_t i = 0; i < load->n_lines; i++) {
+            const uint32_t n_done = load->pace.n_done;
             if (polls[i].revents != 0)
                 grpc_receive(&load->lines[i], finish, load);
+            load->is_busy[i] &= load->pace.n_done == n_done;
+        }
     }
 }
 
@@ -123,21 +139,19 @@ static void run(struct load *load)
 
 static _Noreturn void usage(void)
 {
-    (void)fprintf(stderr, "usage: etcd (--rate N | --window N) [--seconds S] [--events N] "
-                          "[--keys N] [--value-bytes N] ADDRESS...\n");
+    (void)fprintf(stderr,
+                  "usage: etcd (--rate N | --window N | --clients N) [--seconds S] [--events N] "
+                  "[--keys N] [--value-bytes N] ADDRESS...\n");
     exit(2);
 }
 
 static void read_options(struct load *load, int argc, char **argv)
 {
     static const struct option names[] = {
-        {"rate", required_argument, NULL, 'r'},
-        {"window", required_argument, NULL, 'w'},
-        {"seconds", required_argument, NULL, 's'},
-        {"events", required_argument, NULL, 'e'},
-        {"keys", required_argument, NULL, 'k'},
-        {"value-bytes", required_argument, NULL, 'v'},
-        {NULL, 0, NULL, 0},
+        {"rate", required_argument, NULL, 'r'},        {"window", required_argument, NULL, 'w'},
+        {"clients", required_argument, NULL, 'c'},     {"seconds", required_argument, NULL, 's'},
+        {"events", required_argument, NULL, 'e'},      {"keys", required_argument, NULL, 'k'},
+        {"value-bytes", required_argument, NULL, 'v'}, {NULL, 0, NULL, 0},
     };
     int option;
 
@@ -147,6 +161,8 @@ static void read_options(struct load *load, int argc, char **argv)
             load->pace.rate = value;
         else if (option == 'w')
             load->pace.window = value;
+        else if (option == 'c' && value <= CLIENTS_MAX)
+            load->pace.window = load->n_lines = value;
         else if (option == 's')
             load->pace.seconds = value;
         else if (option == 'e')
@@ -170,13 +186,11 @@ int main(int argc, char **argv)
     struct pace *pace = &load.pace;
 
     read_options(&load, argc, argv);
-    for (uint32_t i = 0; i < LINES; i++)
+    load.has_clients = load.n_lines > 0;
+    load.n_lines = load.has_clients ? load.n_lines : LINES;
+    for (uint32_t i = 0; i < load.n_lines; i++)
         grpc_connect(&load.lines[i], argv[optind + (int)i % (argc - optind)]);
     run(&load);
-    (void)printf("{\"per_s\": %.1f, \"p50_ms\": %.2f, \"p99_ms\": %.2f, \"longest_gap_ms\": %.1f, "
-                 "\"sent\": %u, \"failed\": %u}\n",
-                 pace_per_s(pace), (double)sample_percentile_us(&pace->took, 50) / 1e3,
-                 (double)sample_percentile_us(&pace->took, 99) / 1e3, (double)pace->gap_us / 1e3,
-                 pace->n_sent, load.n_failed + pace->n_sent - pace->n_done);
+    pace_report(pace, load.n_failed + pace->n_sent - pace->n_done);
     return pace->took.n > 0 ? 0 : 1;
 }

@@ -8,15 +8,17 @@ def row($title; $ours; $theirs; $bound; $goal):
 .phases as $of
 | def beside($title; $phase; $key; $system; $bound; $goal):
     row($title; $of[$phase].ours[$key]; $of[$phase][$system][$key]; $bound; $goal);
+def both($title; $phase; $key; $system; $goal; $of_release):
+    (if $key == "per_s" then "at least" else "at most" end) as $bound
+    | beside("\($title), \($system)"; $phase; $key; $system; $bound; $goal),
+      beside("\($title), 0.2.0"; $phase; $key; "release"; $bound; $of_release);
 ["ours divided by theirs", "ratio", "goal", ""],
-beside("single events a second, CometBFT"; "saturated_1"; "per_s"; "cometbft"; "at least"; 3),
-beside("events in hundreds, CometBFT"; "saturated_100"; "per_s"; "cometbft"; "at least"; 2),
-beside("events in hundreds, etcd"; "saturated_100"; "per_s"; "etcd"; "at least"; 1.6),
-beside("calls of 64 threads, etcd's puts with 64 under way";
-    "threads_64"; "per_s"; "etcd"; "at least"; 1),
-row("calls of 64 threads, etcd's puts with 2,000 under way";
-    $of.threads_64.ours.per_s; $of.saturated_1.etcd.per_s; "at least"; 1),
-beside("lone event, p50, floor"; "one_at_a_time"; "p50_ms"; "floor"; "at most"; 1.25),
-beside("lone event, CPU, etcd"; "one_at_a_time"; "cpu_us"; "etcd"; "at most"; 4),
+both("puts of 100 clients"; "clients_100"; "per_s"; "etcd"; 0.5; 2),
+both("  servers' CPU"; "clients_100"; "cpu_us"; "etcd"; 2; 0.6),
+both("  clients' CPU"; "clients_100"; "client_cpu_us"; "etcd"; 2.5; 0.5),
+both("puts of 64 threads"; "threads_64"; "per_s"; "etcd"; 1.4; 1.3),
+both("single events, one a message"; "one_by_one"; "per_s"; "cometbft"; 5; 1.3),
+both("events in hundreds"; "saturated_100"; "per_s"; "etcd"; 2; 1.3),
+both("lone event, CPU"; "one_at_a_time"; "cpu_us"; "etcd"; 4; 0.8),
 beside("idle CPU, etcd"; "idle"; "cpu_percent"; "etcd"; "at most"; 1)
 | map(tostring) | join("\t")

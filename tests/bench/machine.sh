@@ -29,6 +29,7 @@ describe_machine() {
 print_conditions() {
     jq -r '.machine as $m
         | "\(.commit), \(.date), medians of \(.runs) x \(.seconds) s",
+          (.versions // [] | select(. != []) | join("; ")),
           "\(.cores) cores of \($m.cpu), \($m.memory_gib) GiB, \($m.kernel)"
               + (if $m.hypervisor then " under \($m.hypervisor)" else "" end),
           "\($m.disk), \($m.sync_us) us for a durable write of 4 KiB",

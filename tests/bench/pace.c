@@ -1,11 +1,14 @@
 #include "tests/bench/pace.h"
 
+#include <stdio.h>
+
 #define DRAIN_MS 10000u
 #define LOST_MS 5000u /* silence that ends a wait for outcomes */
 #define IDLE_MS 10
 
 void pace_begin(struct pace *pace)
 {
+    pace->began_cpu = clock();
     pace->begin_us = bench_now_us();
     pace->first_us = pace->begin_us + pace->warmup_ms * 1000;
     pace->end_us = pace->begin_us + (uint64_t)pace->seconds * 1000000u;
@@ -59,4 +62,15 @@ void pace_take(struct pace *pace, uint64_t started_us, uint64_t now_us)
 double pace_per_s(const struct pace *pace)
 {
     return (double)pace->n_measured / ((double)(pace->end_us - pace->first_us) / 1e6);
+}
+
+void pace_report(struct pace *pace, uint32_t n_failed)
+{
+    const double cpu_us = (double)(clock() - pace->began_cpu) * 1e6 / CLOCKS_PER_SEC;
+
+    (void)printf("{\"per_s\": %.1f, \"p50_ms\": %.2f, \"p99_ms\": %.2f, \"longest_gap_ms\": %.1f, "
+                 "\"sent\": %u, \"failed\": %u, \"client_cpu_us\": %.1f}\n",
+                 pace_per_s(pace), (double)sample_percentile_us(&pace->took, 50) / 1e3,
+                 (double)sample_percentile_us(&pace->took, 99) / 1e3, (double)pace->gap_us / 1e3,
+                 pace->n_sent, n_failed, cpu_us / pace->n_sent);
 }

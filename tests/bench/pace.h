@@ -10,6 +10,7 @@
 
 #include <stdbool.h>
 #include <stdint.h>
+#include <time.h>
 
 #include "tests/bench/sample.h"
 
@@ -22,6 +23,7 @@ struct pace {
     uint32_t n_measured;
     uint64_t begin_us, first_us, end_us;
     uint64_t last_us, gap_us;
+    clock_t began_cpu;
     struct sample took;
 };
 
@@ -38,5 +40,7 @@ bool pace_is_over(const struct pace *pace, uint64_t now_us);
 void pace_take(struct pace *pace, uint64_t started_us, uint64_t now_us);
 
 double pace_per_s(const struct pace *pace);
+/* Prints one line of JSON, with the CPU time of this process for each operation. */
+void pace_report(struct pace *pace, uint32_t n_failed);
 
 #endif

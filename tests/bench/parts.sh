@@ -149,10 +149,19 @@ join() {
 
 has_five_at_work() { (($(status_of active_validators) == 5)); }
 
+far_client() { # NAME BUILD
+    local ms
+    ms=$(WAN_BUILD=$2 APM2_E2E_NET=$net "$root/tests/e2e/wan" 1gbit 50 -- \
+        "$root/tests/bench/far_client" "$build/tests/bench/clients" "$dir/c")
+    echo "$1: a confirmed put takes $ms ms with all parties 50 ms apart"
+}
+
 distance() {
     local delay_ms picture=$root/build/bench-distance.svg
     ((EUID == 0)) || refuse "--distance needs root: each node gets a network of its own"
     "$root/scripts/packages" bench
+    far_client ours "$build"
+    ! release_compile || far_client 0.2.0 "$release_build"
     for delay_ms in 1 20 50 100; do
         APM2_E2E_NET=$net "$root/tests/e2e/wan" 1gbit "$delay_ms" -- \
             "$root/tests/bench/apart" "$delay_ms" "$dir/c" | tee -a "$dir/rows"

@@ -4,9 +4,10 @@
 #   SYSTEM_begin               starts its servers; false: it cannot be had here, and has said why
 #   SYSTEM_ticks               CPU that its servers have used, in the kernel's ticks
 #   SYSTEM_pids                the processes that they descend from
-#   SYSTEM_load EVENTS ...     one run of bundles of so many events (--rate N, --window N or
-#                              --threads N; --seconds S), as JSON: per_s p50_ms p99_ms
-#                              longest_gap_ms sent
+#   SYSTEM_load EVENTS ...     one run of bundles of so many events (--seconds S; --rate N,
+#                              --window N, --threads N or --clients N), as JSON: per_s p50_ms
+#                              p99_ms longest_gap_ms sent
+#   SYSTEM_version             its name and version
 #   SYSTEM_leader, SYSTEM_kill WHICH   who leads, and its end
 #
 # While `victim` is set, loads ask others. All of it lives below $dir and on the addresses $net.1
@@ -120,9 +121,27 @@ ours_end() { "$build/services/cli/apm2" dev down --dir "$dir/c" >/dev/null 2>&1 
 ours_pids() { pgrep -f -- "apm2d --dir $dir/c " | head -n 1; }
 ours_ticks() { ticks_below "$(ours_pids)"; }
 
+ours_version() { echo "ours: $(apm2 version | sed -n 1p)"; }
+
+ours_keys() { # N
+    local i
+    mkdir "$dir/keys"
+    for ((i = 0; i < $1; i++)); do
+        apm2 key new --json --output "$dir/keys/$i.pem"
+    done | jq -c '{type: "CapabilityGranted",
+        payload: {capability_id: .public_key[:16], subject: .public_key, rights: ["*/*"]}}' |
+        apm2 event submit - >/dev/null
+}
+
 ours_load() {
     local events=$1 node=()
     shift
+    if [[ ${3-} == --clients ]]; then
+        LD_LIBRARY_PATH=$build/services/libapm2 "${our_build:-$build}/tests/bench/clients" \
+            "$dir/c/genesis.json" "$dir/keys" "$4" "$2"
+        return
+    fi
+    [[ ${phase-} != one_by_one ]] || set -- "$@" --one-by-one
     if [[ " $* " == *' --threads '* ]]; then
         "$build/tests/bench/calls" --genesis "$dir/c/genesis.json" --key "$dir/c/operator.pem" "$@"
         return
@@ -142,6 +161,39 @@ ours_leader() {
 ours_kill() { kill -9 "$(tr -dc 0-9 <"$dir/c/$1/run/apm2-consensus.lock")"; }
 ours_change() { apm2 consensus transfer-leadership --to "n$((${1#n} % 4 + 1))" >/dev/null; }
 
+# ---- release 0.2.0, with its own client library ----
+
+RELEASE_COMMIT=84d9a2ae
+release_build=${BENCH_RELEASE:-$root/build/bench-release/build}
+
+release_compile() {
+    local source=${release_build%/build}
+    [[ -z ${BENCH_RELEASE-} && ! -e $source/is-built ]] || return 0
+    say "bench: building release 0.2.0"
+    mkdir -p "$source"
+    git -C "$root" archive "$RELEASE_COMMIT" | tar -x -C "$source" &&
+        "$root/scripts/quietly" "$source/scripts/build" node library tests/bench/{load,calls} &&
+        touch "$source/is-built" && return
+    say "bench: no column for release 0.2.0, which needs the git history and Debian 12"
+    return 1
+}
+
+as_release() { # COMMAND...
+    local our_build=$build
+    local build=$release_build
+    "$@"
+}
+
+release_begin() { release_compile && as_release ours_begin; }
+release_version() { echo "release: $(as_release apm2 version | sed -n 1p)"; }
+release_pids() { ours_pids; }
+release_ticks() { ours_ticks; }
+release_keys() { as_release ours_keys "$@"; }
+release_load() { as_release ours_load "$@"; }
+release_leader() { as_release ours_leader; }
+release_kill() { ours_kill "$@"; }
+release_change() { as_release ours_change "$@"; }
+
 # ---- etcd: three members, durable, nothing signed ----
 
 etcd_status() { curl -sf -d '{}' "http://$net.$1:2379/v3/maintenance/status"; }
@@ -157,12 +209,13 @@ etcd_start() { # MEMBER
 
 etcd_begin() {
     local i
-    etcd=$("$root/scripts/debian-tool" etcd) || return 1
+    etcd=${BENCH_ETCD:-$("$root/scripts/debian-tool" etcd)} || return 1
     for i in 1 2 3; do etcd_start "$i"; done
     for i in 1 2 3; do await etcd_status "$i" || return 1; done
     await etcd_leader
 }
 
+etcd_version() { "$etcd" --version | sed -n '1s/ Version://p'; }
 etcd_pids() { printf '%s\n' "${started[@]}"; }
 etcd_ticks() { ticks_below "${started[@]}"; }
 
@@ -219,6 +272,9 @@ cometbft_begin() {
     done
 }
 
+cometbft_version() {
+    sed -n 's|.*/cometbft/cometbft v|CometBFT |p' "$root/tests/bench/cometbft/go.mod"
+}
 cometbft_pids() { printf '%s\n' "${started[@]}"; }
 cometbft_ticks() { ticks_below "${started[@]}"; }
 cometbft_load() {

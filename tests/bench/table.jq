@@ -7,25 +7,31 @@ def row($title; $phase; $key):
     (.phases[$phase] // {}) as $of | $of.ours[$key] as $ours
     | if all($of[]; .[$key] == null) then empty else
         [$title, ($ours | figure)]
-        + (["floor", "etcd", "cometbft"]
+        + (["release", "floor", "etcd", "cometbft"]
            | map($of[.][$key] | figure, ratio($ours; $key == "per_s")))
       end;
-(["2x: ours is twice as good", "ours", "floor", "", "etcd", "", "CometBFT", ""],
- row("one at a time, p50 ms"; "one_at_a_time"; "p50_ms"),
- row("  p99 ms"; "one_at_a_time"; "p99_ms"),
- row("  CPU of all servers, us"; "one_at_a_time"; "cpu_us"),
- row("100 a second, p50 ms"; "rate_100"; "p50_ms"),
- row("  p99 ms"; "rate_100"; "p99_ms"),
- row("  CPU of all servers, us each"; "rate_100"; "cpu_us"),
- row("saturated, single, a second"; "saturated_1"; "per_s"),
- row("  p99 ms"; "saturated_1"; "p99_ms"),
- row("  CPU of all servers, us each"; "saturated_1"; "cpu_us"),
- row("saturated, hundreds, events a second"; "saturated_100"; "per_s"),
- row("  p99 ms"; "saturated_100"; "p99_ms"),
- row("  CPU of all servers, us an event"; "saturated_100"; "cpu_us"),
- row("64 callers, single calls a second"; "threads_64"; "per_s"),
+(["2x: ours is twice as good", "ours", "0.2.0", "", "floor", "", "etcd", "", "CometBFT", ""],
+ row("100 clients, confirmed puts a second"; "clients_100"; "per_s"),
+ row("  p50 ms"; "clients_100"; "p50_ms"),
+ row("  CPU of all servers, us each"; "clients_100"; "cpu_us"),
+ row("  CPU of the clients, us each"; "clients_100"; "client_cpu_us"),
+ row("64 threads, confirmed puts a second"; "threads_64"; "per_s"),
  row("  p50 ms"; "threads_64"; "p50_ms"),
  row("  CPU of all servers, us each"; "threads_64"; "cpu_us"),
+ row("one event at a time, p50 ms"; "one_at_a_time"; "p50_ms"),
+ row("  p99 ms"; "one_at_a_time"; "p99_ms"),
+ row("  CPU of all servers, us"; "one_at_a_time"; "cpu_us"),
+ row("100 events a second, p50 ms"; "rate_100"; "p50_ms"),
+ row("  p99 ms"; "rate_100"; "p99_ms"),
+ row("  CPU of all servers, us each"; "rate_100"; "cpu_us"),
+ row("single events, one a message, a second"; "one_by_one"; "per_s"),
+ row("  p99 ms"; "one_by_one"; "p99_ms"),
+ row("  CPU of all servers, us each"; "one_by_one"; "cpu_us"),
+ row("single events, packed, a second"; "saturated_1"; "per_s"),
+ row("  CPU of all servers, us each"; "saturated_1"; "cpu_us"),
+ row("events in hundreds, packed, a second"; "saturated_100"; "per_s"),
+ row("  p99 ms"; "saturated_100"; "p99_ms"),
+ row("  CPU of all servers, us an event"; "saturated_100"; "cpu_us"),
  row("leader killed, ms without outcome"; "leader_killed"; "gap_ms"),
  row("leader changed, ms without outcome"; "leader_changed"; "gap_ms"),
  row("idle, % of a core for all servers"; "idle"; "cpu_percent")
