@@ -37,6 +37,9 @@
 /* Every node reads the message `batch`. */
 #define RULES_BATCHES 3u
 
+/* Every node reads the messages `submit_quietly` and `await_outcome`. */
+#define RULES_AWAITED_OUTCOMES 4u
+
 /* From these rules on an expected range needs the right for all its names
  * (authority/object_write.c), and searches of capabilities have a surcharge (cost.c). */
 #define RULES_TENANTS 4u

@@ -10,6 +10,7 @@
 #include "common/pure/event/outcome.h"
 #include "services/consensus/clients/reply_batches.h"
 #include "common/pure/event/refusal.h"
+#include "services/consensus/clients/awaited.h"
 
 /* Clients that may wait at a time: every pending bundle's, and those being verified. */
 #define WAITERS_MAX (2u * MEMPOOL_BUNDLES_MAX)
@@ -22,6 +23,7 @@ enum apm_err clients_start(struct clients *clients, const struct client_listener
 
     randombytes_buf(&seed, sizeof(seed));
     clients->waiters = waiters_new(WAITERS_MAX, &seed);
+    clients->awaited = awaited_new(&seed);
     clients->frame = mem_new(1, FRAME_BYTES_MAX);
     enum apm_err err = client_listener_new(config, &clients->listener, ret_detail);
     clients_configure(clients);
@@ -46,6 +48,7 @@ void clients_stop(struct clients *clients)
     reply_batches_destroy(&clients->batches);
     client_listener_destroy(&clients->listener);
     waiters_destroy(&clients->waiters);
+    awaited_destroy(&clients->awaited);
     free(clients->root_change);
     clients->root_change = NULL;
     free(clients->frame);
@@ -316,6 +319,16 @@ bool clients_submit_batch(struct clients *clients, const struct client_ref *from
     for (size_t i = 0; i < n; i++)
         take_submit(clients, &client, origin, &submits[i], &ids[i]);
     return n > 0;
+}
+
+void clients_await(struct clients *clients, const struct client_ref *from,
+                   const struct wire_await_outcome *message)
+{
+    struct client_ref client = *from;
+
+    client.request = message->request;
+    if (clients_is_admitted(clients, from))
+        awaited_add(clients->awaited, &message->bundle, &client);
 }
 
 enum outcome clients_judge(const struct clients *clients, const struct wire_bundle_body *body)

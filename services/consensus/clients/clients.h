@@ -41,6 +41,7 @@ struct clients {
 
     struct client_listener *listener;
     struct waiters *waiters;
+    struct awaited *awaited;
     struct past_line past_line;
     struct recheck recheck;
     struct roll_calls roll_calls;
@@ -75,6 +76,9 @@ void clients_submit(struct clients *clients, const struct client_ref *from,
 /* The same for all bundles of a batch. False, and none is taken: it is no good batch. */
 bool clients_submit_batch(struct clients *clients, const struct client_ref *from,
                           const struct key *origin, const struct wire_batch *batch);
+/* Only an admitted connection is served. */
+void clients_await(struct clients *clients, const struct client_ref *from,
+                   const struct wire_await_outcome *message);
 void clients_take(struct clients *clients, const struct verify_job *job, uint64_t working);
 /* For a verified bundle with is_config: it waits in `roll_calls` if it matters who works. */
 void clients_take_change(struct clients *clients, const struct verify_job *job);

@@ -9,6 +9,7 @@
 #include "services/consensus/clients/outcome_leases.h"
 #include "services/consensus/clients/reply_batches.h"
 #include "common/pure/event/refusal.h"
+#include "services/consensus/clients/awaited.h"
 
 static void count_drops(struct clients *clients, uint32_t n)
 {
@@ -101,7 +102,8 @@ void clients_reply(struct clients *clients, const struct client_ref *client,
         .detail = span_of(detail, strnlen(detail, 256)),
     };
 
-    send_message(clients, client, WIRE_submit_reply, &reply);
+    if (err != APM_OK || !client->is_quiet)
+        send_message(clients, client, WIRE_submit_reply, &reply);
 }
 
 void clients_wait_again(struct clients *clients, struct waiter *waiter, const struct hash *bundle)
@@ -260,6 +262,9 @@ void clients_outcome(struct clients *clients, const struct wire_outcome *outcome
                        (double)(clock_mono_us() - waiter.arrived_us) / 1e6);
     }
     outcome_leases_release(&leases);
+    if (bundle != NULL && awaited_claim(clients->awaited, &outcome->bundle, &waiter.client) &&
+        !clients_is_repeat(outcome))
+        clients_send_earlier_outcome(clients, &waiter.client, outcome, bundle, revisions);
 }
 
 void clients_tell_block(struct clients *clients, const struct commit_running *block)

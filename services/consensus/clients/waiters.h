@@ -26,6 +26,7 @@ struct client_ref {
     struct client_listener_route route; /* of an admin client too: its identity */
     uint64_t request;                   /* its own number for what it asked */
     bool reads_batches;                 /* it asked in a batch */
+    bool is_quiet;                      /* it is not told that its bundle is accepted */
     enum currency currency;
 };
 

@@ -179,6 +179,14 @@ static void on_batch(struct node *node, const struct client_ref *client, const s
         refuse_frame(node, client);
 }
 
+static void on_quiet_submit(struct node *node, struct client_ref client, const struct key *origin,
+                            const struct wire_submit_quietly *submit)
+{
+    client.is_quiet = true;
+    clients_submit(&node->clients, &client, origin,
+                   &(struct wire_submit){submit->request, submit->bundle});
+}
+
 static void on_frame(struct node *node, const struct client_ref *client, const struct key *origin,
                      struct span frame)
 {
@@ -188,6 +196,10 @@ static void on_frame(struct node *node, const struct client_ref *client, const s
         refuse_frame(node, client);
     else if (message.id == WIRE_submit)
         clients_submit(&node->clients, client, origin, &message.submit);
+    else if (message.id == WIRE_submit_quietly)
+        on_quiet_submit(node, *client, origin, &message.submit_quietly);
+    else if (message.id == WIRE_await_outcome)
+        clients_await(&node->clients, client, &message.await_outcome);
     else if (message.id == WIRE_batch)
         on_batch(node, client, origin, &message.batch);
     else if (message.id == WIRE_query)

@@ -281,7 +281,7 @@ void payload_turn(struct payloads *payloads, uint64_t now_ms)
 
 uint64_t payload_deadline(const struct payloads *payloads)
 {
-    uint64_t due = CLOCK_NEVER;
+    uint64_t due = payloads->gathering.until_ms != 0 ? payloads->gathering.until_ms : CLOCK_NEVER;
 
     for (uint32_t i = 0; i < POOLED_BLOCKS_MAX; i++)
         if (payloads->pool->blocks[i].is_used && payloads->pool->blocks[i].is_payload_wanted &&
@@ -336,7 +336,8 @@ void payload_build(struct payloads *payloads, const struct action *action)
         pick(payloads, &chain, &budget);
     struct mempool_size size = size_of(payloads, payloads->built_ids, payloads->n_built);
     payloads->built = (struct block_size){block_size_cost(size.cost, size.bytes), now_ms};
-    input.built.parent = action->build.parent;
+    payloads->gathering = gathering_after(payloads->n_built, rtt_ms, now_ms);
+    input.built.parent = payloads->built_on = action->build.parent;
     input.built.payload_root = merkle_root_of_hashes(payloads->built_ids, payloads->n_built);
     input.built.is_empty = payloads->n_built == 0;
     input.built.is_full = n_full(payloads, &size) > 0;
@@ -392,6 +393,18 @@ static struct due_block find_due(const struct payloads *payloads)
                               driver_agreed_ms(payloads->driver) >= due_ms};
 }
 
+static bool waits_for_more(struct payloads *payloads)
+{
+    const struct core_view *view = &payloads->driver->view;
+    const struct gathering_facts facts = {
+        .now_ms = clock_mono_ms(),
+        .is_certified = !hash_eq(&view->high_block, &payloads->built_on),
+        .has_enough = !view->is_leader || blocks_to_hold_all(payloads) > 1 ||
+                      mempool_size(payloads->mempool).bundles >= GATHERING_ENOUGH};
+
+    return gathering_goes_on(&payloads->gathering, &facts);
+}
+
 /* Tells the core what waits for a block, if that has changed. */
 void payload_report_pending(struct payloads *payloads)
 {
@@ -400,6 +413,7 @@ void payload_report_pending(struct payloads *payloads)
                                                            &payloads->driver->view.high_block,
                                                            blocks, POOLED_BLOCKS_MAX)};
     struct mempool_pending pending;
+    const bool is_gathering = payloads->gathering.until_ms != 0 && waits_for_more(payloads);
 
     if (driver_is_paused(payloads->driver)) {
         driver_tell_pending(payloads->driver, &(struct driver_pending){.any = false});
@@ -414,7 +428,7 @@ void payload_report_pending(struct payloads *payloads)
     /* Its block stands on a committed one. Under load there would never be a gap for it, so nothing
      * else is proposed before. */
     const struct driver_pending told = {
-        .any = pending.any && !pending.has_config,
+        .any = pending.any && !pending.has_config && !is_gathering,
         .any_config = pending.has_config,
         .oldest_ms = pending.has_config ? pending.config_ms : pending.oldest_ms,
         .n_full = blocks_to_hold_all(payloads),

@@ -23,6 +23,7 @@
 #include "services/consensus/replica/replica.h"
 #include "services/consensus/roster/roster.h"
 #include "services/consensus/store/block_pool.h"
+#include "services/consensus/payload/gathering.h"
 
 _Static_assert(POOLED_BLOCKS_MAX <= MEMPOOL_BLOCKS_MAX, "the mempool marks every pooled block");
 
@@ -47,6 +48,8 @@ struct payloads {
     struct hash built_ids[BLOCK_BUNDLES_MAX]; /* of the last BUILD */
     uint32_t n_built;
     struct block_size built;
+    struct hash built_on;
+    struct gathering gathering;
     struct members next_members; /* by the config event of the last BUILD */
 
     struct body_requests requests;

@@ -277,7 +277,7 @@ bool request_send(struct request *request)
         .seat = has_flag(request, REQUEST_ONCE) ? request->seat : engine_seats(engine)->first,
         .is_urgent = request_is_priority(request),
         .may_defer = true,
-        .is_shown_early = request->carries != NULL && request->n_events >= MERGE_CROWD,
+        .may_take_shortcut = true,
     };
 
     if (!panel_send(engine->panel, &message, NULL))

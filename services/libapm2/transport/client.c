@@ -115,7 +115,7 @@ static bool transmit(struct apm2_client *client, enum wire_id id, const void *me
         client->timed_ms = traffic->unanswered_ms = 0;
         return apm2_fail(ret_detail, APM_ERR_BUSY, NULL);
     }
-    if (traffic->unanswered_ms == 0)
+    if (traffic->unanswered_ms == 0 && id != WIRE_await_outcome)
         traffic->unanswered_ms = io_now_ms();
     traffic->unanswered_bytes += size;
     return true;
@@ -196,6 +196,25 @@ bool apm2_client_submit(struct apm2_client *client, uint64_t request,
     if (is_sent && bundle->size <= TIMED_BYTES_MAX)
         start_timing(client, request);
     return is_sent;
+}
+
+bool client_submit_quietly(struct apm2_client *client, uint64_t request,
+                           const struct apm2_bundle *bundle, struct apm2_error_detail *ret_detail)
+{
+    const struct wire_submit_quietly submit = {request, span_of(bundle->bytes, bundle->size)};
+
+    client_follow(client);
+    return transmit(client, WIRE_submit_quietly, &submit, ret_detail);
+}
+
+bool client_await_outcome(struct apm2_client *client, uint64_t request,
+                          const struct apm2_bundle *bundle)
+{
+    struct wire_await_outcome message = {.request = request};
+
+    memcpy(message.bundle.b, bundle->id, sizeof(message.bundle.b));
+    client_follow(client);
+    return transmit(client, WIRE_await_outcome, &message, NULL);
 }
 
 /* Encodes as many as fit one batch, and returns their number. */

@@ -35,6 +35,11 @@ bool client_open(struct apm2_cluster *cluster, uint32_t node, bool is_observed,
                  struct apm2_client **ret_client, struct apm2_error_detail *ret_detail);
 /* Asks the node who the validators are, unless it was asked within the last ten seconds. */
 void client_follow(struct apm2_client *client);
+/* The messages submit_quietly and await_outcome. False: nothing was sent. */
+bool client_submit_quietly(struct apm2_client *client, uint64_t request,
+                           const struct apm2_bundle *bundle, struct apm2_error_detail *ret_detail);
+bool client_await_outcome(struct apm2_client *client, uint64_t request,
+                          const struct apm2_bundle *bundle);
 struct io_socket *client_socket(const struct apm2_client *client);
 
 struct client_traffic {

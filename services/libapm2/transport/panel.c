@@ -5,6 +5,7 @@
 #include "common/platform/os/mem.h"
 #include "services/libapm2/transport/opinion.h"
 #include "services/libapm2/transport/panel.h"
+#include "common/pure/governance/rules.h"
 
 /* Between attempts to ask a node that is not connected, and one that is busy. */
 #define CONNECT_MS 5u
@@ -22,9 +23,15 @@
 #define REPEAT_MS 1500u
 #define REPEAT_MAX_MS 12000u
 #define REPEAT_BYTES_PER_MS 64u
-/* The other seats usually get a bundle once it has an outcome, which costs them a look at its id.
- * A crowd or a distant client saves that round trip. A delay lets the first node pass it on. */
-#define SHOW_MS 2u
+/* Usually f other seats are asked for a bundle's outcome at once, by its id. If they have not told
+ * it this long after the first seat, 2f seats get the bundle. The time so far comes on top. */
+#define AWAIT_MS 5u
+#define AWAIT_MAX_MS 50u
+/* While outcomes take less than half of this, no acceptance is asked for, until this has passed. */
+#define QUIET_MS 200u
+#define QUIET_BYTES_MAX (32u * KIB)
+/* A distant client sends the whole bundle to 2f other seats, because a second attempt would take
+ * long. A delay lets the first node pass it on. */
 #define DISTANT_MS 100u
 #define DISTANT_BYTES_MAX (8u * KIB)
 
@@ -63,7 +70,7 @@ void apm2_panel_close(struct apm2_panel **panel)
 
 void panel_turn_to(struct apm2_panel *panel, uint32_t first)
 {
-    panel->is_first_useless = false;
+    panel->is_first_useless = panel->is_prompt = false;
     panel->speaker = 0;
     if (seats_turn_to(&panel->seats, first))
         pending_end_all(&panel->pending);
@@ -86,19 +93,26 @@ uint32_t apm2_panel_told(struct apm2_panel *panel, uint64_t request)
 
 /* ---- out ---- */
 
-static bool send_to(struct apm2_panel *panel, const struct panel_request *request,
+static bool transmit(struct apm2_client *client, const struct panel_request *request, bool is_quiet,
+                     struct apm2_error_detail *ret_detail)
+{
+    if (request->bundle != NULL && is_quiet)
+        return client_submit_quietly(client, request->number, request->bundle, ret_detail);
+    if (request->bundle != NULL)
+        return apm2_client_submit(client, request->number, request->bundle, ret_detail);
+    if (request->report.size > 0)
+        return client_report(client, request->number, request->report, ret_detail);
+    return apm2_client_query(client, request->number, request->verb, request->args, ret_detail);
+}
+
+static bool send_to(struct apm2_panel *panel, const struct panel_request *request, bool is_quiet,
                     struct apm2_error_detail *ret_detail)
 {
     struct link *link = panel->seats.seated[request->seat];
 
     if (!link_open(link, request->is_urgent, ret_detail))
         return false;
-    bool is_sent = request->bundle != NULL ? apm2_client_submit(link->client, request->number,
-                                                                request->bundle, ret_detail)
-                   : request->report.size > 0
-                       ? client_report(link->client, request->number, request->report, ret_detail)
-                       : apm2_client_query(link->client, request->number, request->verb,
-                                           request->args, ret_detail);
+    bool is_sent = transmit(link->client, request, is_quiet, ret_detail);
     if (is_sent != link_is_up(link) && !cluster_is_inherited(link->cluster))
         panel->seats.n_connects += link_observe(link);
     return is_sent;
@@ -130,6 +144,38 @@ static uint64_t other_seats(const struct apm2_panel *panel, const struct pending
     return seats_usual(&panel->seats) & ~seat_bit(pending->first) & ~pending->shown;
 }
 
+/* A renewal asks more nodes sooner. */
+static bool has_shortcut(const struct apm2_panel *panel, const struct panel_request *request)
+{
+    return request->may_take_shortcut && request->bundle != NULL && !request->is_urgent &&
+           panel->seats.n_needed > 1 &&
+           panel->seats.cluster->newest->members.set.rules >= RULES_AWAITED_OUTCOMES;
+}
+
+/* The node was among the first to tell the last outcome. */
+static bool is_witness(const struct link *link)
+{
+    const struct apm2_cluster *cluster = link->cluster;
+    const uint32_t place = member_index(&cluster->members, link->node);
+
+    return link_is_up(link) && place < cluster->members.n && cluster->is_witness[place] &&
+           !cluster->is_doubted[place];
+}
+
+static void await_at_witnesses(const struct apm2_panel *panel, struct pending *pending)
+{
+    const struct seats *seats = &panel->seats;
+    const uint64_t first = seat_bit(pending->first);
+    const uint64_t chosen =
+        seats_fill(seats, first, seats_where(seats, is_witness), seats->n_needed);
+
+    for (uint64_t left = chosen & ~first; left != 0; left &= left - 1)
+        if (client_await_outcome(seats->seated[seats_first(left)]->client, pending->request.number,
+                                 pending->bundle))
+            pending->awaiting |= seat_bit(seats_first(left));
+    pending->shown = pending->awaiting;
+}
+
 static struct pending *add_pending(struct apm2_panel *panel, const struct panel_request *request)
 {
     struct pending *pending = pending_add(&panel->pending, panel->seats.n, request->number);
@@ -142,21 +188,31 @@ static struct pending *add_pending(struct apm2_panel *panel, const struct panel_
                              sizeof(*bundle) + bundle->size);
     pending->signed_ms = request->signed_ms;
     pending->is_urgent = request->is_urgent;
-    pending->is_shown_early = request->is_shown_early;
+    pending->began_ms = io_now_ms();
     if (request->is_urgent && request->refusal_rule != REFUSAL_OF_FIRST)
         pending->spread_ms = io_now_ms() + UNACCEPTED_MS + panel->seats.allowance_ms;
     if (panel->seats.distance_ms >= DISTANT_MS && bundle->size <= DISTANT_BYTES_MAX &&
         request->refusal_rule != REFUSAL_OF_FIRST)
         pending_ask(pending, other_seats(panel, pending),
                     io_now_ms() + panel->seats.distance_ms / 8);
+    else if (has_shortcut(panel, request))
+        await_at_witnesses(panel, pending);
     return pending;
 }
 
 static void spread(const struct apm2_panel *panel, struct pending *pending)
 {
-    if (!pending->is_spread)
-        pending_ask(pending, other_seats(panel, pending), 0);
+    const uint64_t now_ms = io_now_ms();
+    const bool is_awaited =
+        (pending->shown & pending->awaiting) != 0 && pending->opinions[pending->first].is_told;
+
+    if (pending->is_spread)
+        return;
     pending->is_spread = true;
+    pending->shown &= ~pending->awaiting;
+    pending_ask(
+        pending, other_seats(panel, pending),
+        is_awaited ? now_ms + earlier_ms(AWAIT_MS + now_ms - pending->began_ms, AWAIT_MAX_MS) : 0);
 }
 
 bool panel_send(struct apm2_panel *panel, const struct panel_request *request,
@@ -165,8 +221,10 @@ bool panel_send(struct apm2_panel *panel, const struct panel_request *request,
     struct pending *pending = pending_find(&panel->pending, request->number);
     bool is_deferred = request->may_defer && pending != NULL &&
                        io_now_ms() < repeat_ms(panel, pending, request->seat);
+    bool is_quiet = pending == NULL && panel->is_prompt && has_shortcut(panel, request) &&
+                    request->bundle->size <= QUIET_BYTES_MAX;
 
-    if (!is_deferred && !send_to(panel, request, ret_detail))
+    if (!is_deferred && !send_to(panel, request, is_quiet, ret_detail))
         return false;
     if (panel->seats.n_needed == 1)
         return true;
@@ -181,8 +239,9 @@ bool panel_send(struct apm2_panel *panel, const struct panel_request *request,
     pending->first = request->seat;
     pending->shown &= ~seat_bit(request->seat);
     pending->refusal_rule = request->refusal_rule;
-    if (is_deferred)
-        pending_ask(pending, seat_bit(request->seat), 0);
+    panel->is_prompt = false;
+    if (is_deferred || is_quiet)
+        pending_ask(pending, seat_bit(request->seat), is_quiet ? io_now_ms() + QUIET_MS : 0);
     else
         note_sent(&pending->seats[request->seat]);
     pending_schedule(&panel->pending, pending);
@@ -207,7 +266,7 @@ static void ask_seat(struct apm2_panel *panel, struct pending *pending, uint32_t
     seat->ask_ms = repeat_ms(panel, pending, i);
     if (now_ms < seat->ask_ms)
         return;
-    if (!send_to(panel, &request, NULL)) {
+    if (!send_to(panel, &request, false, NULL)) {
         seat->ask_ms =
             now_ms +
             (now_ms < panel->seats.seated[i]->opened_ms + ABSENT_MS ? CONNECT_MS : ABSENT_MS);
@@ -299,6 +358,7 @@ static bool hear_outcome(struct apm2_panel *panel, struct pending *pending, uint
         return false;
     }
     judge_seats(panel, pending, seat);
+    panel->is_prompt = io_now_ms() < pending->began_ms + QUIET_MS / 2;
     panel->is_first_useless |=
         first == panel->seats.first && !pending->opinions[first].is_told &&
         (io_now_ms() >= pending->spread_ms || seats_have(pending->refusers, first));
@@ -382,8 +442,6 @@ static bool hear_acceptance(const struct apm2_panel *panel, struct pending *pend
     if (seat != pending->first || is_repeat)
         return seat == pending->first;
     pending->spread_ms = io_now_ms() + silent_ms(panel);
-    if (pending->is_shown_early && !pending->is_spread)
-        pending_ask(pending, other_seats(panel, pending), io_now_ms() + SHOW_MS);
     return true;
 }
 

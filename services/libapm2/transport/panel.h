@@ -14,6 +14,7 @@ struct apm2_panel {
     uint32_t speaker; /* the link that is being read */
     uint64_t speaker_until_ms;
     uint64_t progress_ms, progress_rank; /* of the newest outcome that the first has told */
+    bool is_prompt; /* the last outcome came quickly, and no bundle has been sent since */
     /* The first node takes bundles and tells no outcome, as when it was removed from the
      * validators. Or it has refused what the others took. */
     bool is_first_useless;
@@ -30,8 +31,8 @@ struct panel_request {
     enum refusal_rule refusal_rule;
     uint64_t signed_ms; /* for reply_resolve_pruned */
     bool is_urgent;     /* a lease depends on it */
-    /* Many callers wait for the bundle, so the other nodes get it before it has an outcome. */
-    bool is_shown_early;
+    /* The caller does not look at acceptances, and its connections are signed in. */
+    bool may_take_shortcut;
     /* If the seat is still working on an earlier copy, the panel chooses when to repeat it. */
     bool may_defer;
 };

@@ -35,11 +35,13 @@ struct pending {
     struct apm2_bundle *bundle; /* NULL: a query, which one node's answer settles */
     uint64_t signed_ms;         /* as in struct panel_request */
     enum refusal_rule refusal_rule;
-    bool is_urgent, is_shown_early;
+    bool is_urgent;
+    uint64_t began_ms;
 
     uint32_t first; /* the seat that was the first when the caller last sent it */
     uint64_t acceptors, refusers;
     uint64_t shown;     /* the seats that got it early, and have not answered */
+    uint64_t awaiting;  /* those of them that got only its id */
     bool is_spread;     /* other seats than the first are asked */
     uint64_t spread_ms; /* when they are, if the first has accepted it and tells no outcome */
     uint64_t round_ms;  /* when all are asked again; CLOCK_NEVER until it is spread */
