@@ -24,6 +24,7 @@ enum entry_range {
     RANGE_HELD = 'h',      /* due time, source: stamped in the future */
     RANGE_LATE = 'l',      /* object, source: came too late */
     RANGE_POSITION = 'p',  /* feed: merged up to record `total`; never anchored */
+    RANGE_SURVIVOR = 's',  /* source: exists only while a removal is applied */
     RANGE_TOMBSTONE = 't', /* a prefix of values: removed up to the stamp `total` */
     RANGE_USAGE = 'u',     /* account: uses `total` bytes, and has `count` late entries */
     RANGE_VALUE = 'v', /* object, part, and for PART_SLOT a hash; then 1 for a slot's runner-up */

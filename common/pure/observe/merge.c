@@ -261,6 +261,35 @@ struct sweep {
     uint64_t up_to;
 };
 
+/* A defect or a runner-up may have lost only to what is removed now, so it competes again. A walk
+ * may not change other keys of its range, so the entry waits in another one. */
+static void set_aside_if_loser(const struct merge *merge, struct span key,
+                               const struct wire_state_entry *entry)
+{
+    UNCLEARED struct entry_key own;
+    struct wire_state_entry names;
+
+    entry_key_value(&own, entry);
+    if (span_eq(key, entry_key_span(&own)) ||
+        key.data[entry_key_names(key, &names)] == PART_UNUSABLE)
+        return;
+    entry_key_start(&own, RANGE_SURVIVOR);
+    entry_key_add(&own, hash_span(&entry->source));
+    store(merge, &own, entry);
+    drop(merge, key, entry);
+}
+
+static void compete_again(void *context, struct span key, const struct wire_state_entry *entry)
+{
+    struct merge merge = *((const struct sweep *)context)->merge;
+    UNCLEARED struct entry_key own;
+
+    merge.displaced = NULL; /* its conflicts are known already */
+    entry_key_value(&own, entry);
+    compete(&merge, &own, entry);
+    drop(&merge, key, entry);
+}
+
 /* Sums go too, and are made again from the additions that stay. Those that have expired are older
  * than any removal that still counts. */
 static void sweep_entry(void *context, struct span key, const struct wire_state_entry *entry)
@@ -271,6 +300,8 @@ static void sweep_entry(void *context, struct span key, const struct wire_state_
         drop(sweep->merge, key, entry);
     else if (key.data[0] == RANGE_ADDITION)
         add_to_sum(sweep->merge, entry);
+    else
+        set_aside_if_loser(sweep->merge, key, entry);
 }
 
 static void remove_up_to(const struct merge *merge, const struct wire_state_entry *entry)
@@ -298,6 +329,26 @@ static void remove_up_to(const struct merge *merge, const struct wire_state_entr
     key.bytes[0] = RANGE_ADDITION;
     if (n < 3)
         walk(merge, &key, sweep_entry, &sweep);
+    entry_key_start(&key, RANGE_SURVIVOR);
+    walk(merge, &key, compete_again, &sweep);
+}
+
+bool merge_has_carried_removal(struct entry_map map, const struct wire_state_entry *entry,
+                               uint64_t mark)
+{
+    UNCLEARED struct entry_key key;
+    struct wire_state_entry tombstone;
+    size_t sizes[3];
+
+    for (size_t i = find_tombstones(entry, &key, sizes); i-- > 0;) {
+        if (!map.get(map.context, span_of(key.bytes, sizes[i]), &tombstone))
+            continue;
+        for (size_t k = 0; k < tombstone.value.size / WITNESS_BYTES; k++)
+            if (mark_at(tombstone.value, 2 * k) == mark &&
+                mark_at(tombstone.value, 2 * k + 1) >= entry->stamp)
+                return true;
+    }
+    return false;
 }
 
 /* ---- the way in ---- */

@@ -57,6 +57,10 @@ void merge_release(struct merge *merge);
 /* Forgets what only reports before the new horizon would need. */
 void merge_expire(struct merge *merge, uint64_t horizon_ms);
 
+/* Has the validator with this mark carried a removal of the entry? Others may still have to. */
+bool merge_has_carried_removal(struct entry_map map, const struct wire_state_entry *entry,
+                               uint64_t mark);
+
 /* The entry of a report's item, without its source and its file's hash. */
 struct wire_state_entry merge_entry_of(const struct wire_signed_report *report,
                                        const struct wire_reported *item);

@@ -49,6 +49,14 @@ static uint64_t read_usage(struct admission *self)
     return usage.total;
 }
 
+/* A client's removal is confirmed before this node has heard of the other nodes that carry it. */
+static bool is_being_removed(struct keeper *keeper, const struct wire_state_entry *entry)
+{
+    return keeper->config.self < keeper->config.n &&
+           merge_has_carried_removal(cache_map(&keeper->live), entry,
+                                     mark_at(keeper_validators(keeper), keeper->config.self));
+}
+
 /* Lowers `room` by the actor's own values that the report replaces. */
 static enum apm_err compare_values(struct admission *self)
 {
@@ -64,7 +72,8 @@ static enum apm_err compare_values(struct admission *self)
             if (pass == 0 || item.op == REPORT_REMOVE ||
                 !cache_get(live, entry_key_span(&key), &old))
                 continue;
-            if (fold_rule_of(item.kind) == FOLD_ONCE && !span_eq(old.value, item.value))
+            if (fold_rule_of(item.kind) == FOLD_ONCE && !span_eq(old.value, item.value) &&
+                !is_being_removed(&self->server->keeper, &old))
                 return explain(&self->detail, APM_ERR_ALREADY_SET,
                                "%.*s of %.*s has another value already, which stays",
                                (int)item.kind.size, (const char *)item.kind.data, (int)item.id.size,

@@ -33,6 +33,22 @@ class Observations(Case):
         command("observe", "anchor")  # a removal counts once the nodes have heard of each other
         self.refused(404, "NOT_FOUND", self.one.get, "observation", **name)
 
+    def test_a_value_written_right_after_a_removal_takes_the_removed_ones_place(self):
+        names = [{"id": f"{self.name}/{n}", "kind": "once:result"} for n in range(10)]
+        for n, name in enumerate(names):
+            self.one.post("observations/put", **name, value=n % 2, copies=4)
+            self.one.post("observations/remove", **name, copies=4)
+            self.one.post("observations/put", **name, value=1, copies=4)
+        command("observe", "anchor")
+        for name in names:
+            verify(self.one.get("proofs/observation", **name))
+            self.refused(409, "ALREADY_SET", self.one.post, "observations/put", **name, value=2)
+            self.assertEqual(self.two.get("observation", **name)["values"][0]["value"], 1)
+
+    def test_the_command_shows_a_long_value_whole(self):
+        self.one.post("observations/put", id=self.name, kind="Note", value="x" * 300, copies=4)
+        self.assertIn("x" * 300, command("observe", "get", self.name))
+
     def test_values_and_files(self):
         name = {"id": self.name, "kind": "once:log"}
         self.one.post("observations/put", **name, file_base64="AAEC", copies=4)
