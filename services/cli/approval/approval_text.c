@@ -40,6 +40,10 @@ static size_t plain_size(struct span word, size_t i)
     const bool follows_blank = (i > 0 && word.data[i - 1] == ' ') ||
                                (i > 2 && memcmp(word.data + i - 3, "\xe3\x80\x80", 3) == 0);
 
+    /* Persian and Indic words have single joiners between their letters. */
+    if ((c == 0x200c || c == 0x200d) && i > 0 && word.data[i - 1] >= 0x80 && rest.size > 0 &&
+        rest.data[0] >= 0xd8 && rest.data[0] <= 0xe0)
+        return size;
     return utf8_is_hidden(c) || c == '\'' || (is_blank && follows_blank) ? 0 : size;
 }
 

@@ -33,7 +33,8 @@ static enum apm_err read_named(struct schema_source *source, const char *name, s
 
     if (err == APM_OK)
         return read_listed(source, listed, side, error);
-    if (err != APM_ERR_NOT_FOUND || (access(name, F_OK) != 0 && strstr(name, ".json") == NULL))
+    if (err != APM_ERR_NOT_FOUND ||
+        (access(name, F_OK) != 0 && strstr(name, ".json") == NULL && strstr(name, "#/") == NULL))
         return err;
     *error = (struct command_error){0};
     (void)snprintf(side->label, sizeof(side->label), "%s", name);

@@ -176,6 +176,7 @@ void observer_print_values(struct table *table, const json_t *values)
 
     if (table->n_columns == 0)
         table_init(table, headers, N_ELEMENTS(headers));
+    table->is_whole = true;
     for (size_t i = 0; i < json_array_size(values); i++) {
         const json_t *value = json_array_get(values, i);
         char *text = observer_text(json_object_get(value, "value"));

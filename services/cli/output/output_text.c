@@ -23,13 +23,16 @@ void table_add(struct table *table, const char *const *cells)
 {
     size_t size_max = table->size + (size_t)table->n_columns * CELL_BYTES_MAX;
 
+    for (uint32_t i = 0; table->is_whole && i < table->n_columns; i++)
+        size_max += strlen(cells[i]);
     if (size_max > table->capacity) {
         table->capacity = 2 * size_max;
         table->cells = mem_resize(table->cells, table->capacity);
     }
     for (uint32_t i = 0; i < table->n_columns; i++) {
         char *cell = table->cells + table->size;
-        (void)snprintf(cell, CELL_BYTES_MAX, "%s", cells[i]);
+        (void)snprintf(cell, table->is_whole ? strlen(cells[i]) + 1 : CELL_BYTES_MAX, "%s",
+                       cells[i]);
         for (size_t end = strlen(cell); end > 0 && (cells[i][end] & 0xc0) == 0x80;)
             cell[--end] = 0; /* it was cut within a character */
         one_line_mask(cell, false);

@@ -19,6 +19,7 @@
 struct table {
     uint32_t n_columns;
     uint32_t n_rows;
+    bool is_whole; /* cells are not cut at CELL_BYTES_MAX */
     const char *headers[TABLE_COLUMNS_MAX];
     char *cells;                   /* row by row, each ending with a zero byte */
     size_t size, capacity;         /* of `cells` */

@@ -30,6 +30,9 @@ static void warn_of_unknown(const char *name)
     const struct event_list list = {.n = 1, .items = {span_of(name, strlen(name))}};
     struct rights rights;
 
+    if (strcmp(name, "observe/put") == 0 || strcmp(name, "observe/remove") == 0 ||
+        strcmp(name, "observe/*") == 0)
+        return; /* observations are no events */
     if (rights_parse(&list, &rights) && rights.types == 0)
         (void)fprintf(stderr, "apm2: note: no built-in event type needs the right %s%s\n", name,
                       suggest_right(name).text);

@@ -20,6 +20,8 @@ static const struct {
      "action.command=$'\\x1b[2K\\x0d\\x7f'"},
     {"{\"action\": {\"command\": [\"p\\u0430y\\u202e\"]}}",
      "action.command=$'p\xd0\xb0y\\xe2\\x80\\xae'"},
+    {"{\"action\": {\"command\": [\"\\u06cc\\u200c\\u062e\", \"a\\u200cb\"]}}",
+     "action.command='\xdb\x8c\xe2\x80\x8c\xd8\xae' $'a\\xe2\\x80\\x8cb'"},
     {"{\"action\": {\"command\": [\"a   b\"]}}", "action.command=$'a \\x20\\x20b'"},
     {"{\"action\": {\"command\": [\"a\\u0000b\"]}}", "action.command=$'a\\x00b'"},
     {"{\"action\": {\"command\": [{\"hex\": \"61ff\"}]}}", "action.command=$'a\\xff'"},
