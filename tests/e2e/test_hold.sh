@@ -13,8 +13,8 @@ holds_without_renewal() {
     local name=brief/$SRANDOM
     must apm2 lease hold "$name" --ttl 1m -- true
     must apm2 lease history "$name"
-    said LeaseReleased
-    ! grep -q LeaseRenewed "$WORK/said"
+    grep -qi release "$WORK/said" || fail "the history lacks the release: $(<"$WORK/said")"
+    ! grep -qi renew "$WORK/said"
 }
 wait_until 60 "a short job takes two writes" holds_without_renewal
 pass

@@ -37,7 +37,7 @@ refused 77 'only for an actor' env -u APM2_KEY "$APM2_BIN" --cluster "$DIR/genes
     proof get --lease a
 refused 77 'only to an actor' env -u APM2_KEY "$APM2_BIN" --cluster "$DIR/genesis.json" \
     approval list
-refused 69 'runs on another host' env -u APM2_KEY "$APM2_BIN" --cluster "$DIR/genesis.json" \
+refused 77 "needs an actor's signature" env -u APM2_KEY "$APM2_BIN" --cluster "$DIR/genesis.json" \
     observe put '{}' --kind EvidencePublished
 refused 64 'leave --output out' apm2 proof get --lease a --output >(cat)
 
