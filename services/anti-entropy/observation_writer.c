@@ -410,8 +410,9 @@ static void finish(struct anti_entropy *entropy, struct batch *batch,
         struct put *put = *link;
         const struct put *before = is_replacing(put) ? predecessor(batch, put) : NULL;
         const struct store_winner none = {.place = 0};
-        MUST(winners != NULL || !has_rival(put)); /* one for each */
-        struct store_winner rival = has_rival(put) ? *winners++ : none;
+        const bool is_rivalled = has_rival(put);
+        MUST(winners != NULL || !is_rivalled); /* one for each */
+        struct store_winner rival = is_rivalled ? *winners++ : none;
         if (before != NULL)
             rival = (struct store_winner){.id = before->id, .place = before->place};
         unreserve(&entropy->writer, put);

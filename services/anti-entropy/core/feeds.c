@@ -211,7 +211,8 @@ void feed_settle(struct feeds *feeds, struct feed *feed, const struct feed_edge 
     feed->durable_hlc = edge->hlc_max;
     if (feed->is_own && feed->resumed_hlc == 0)
         feed->resumed_hlc = edge->hlc_max;
-    memcpy(feed->head, head.data, head.size);
+    if (head.data != NULL)
+        memcpy(feed->head, head.data, head.size);
     feed->head_size = head.size;
     feeds->are_positions_stale = true;
 }

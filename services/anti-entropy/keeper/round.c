@@ -5,6 +5,7 @@
  * takes the first. */
 #include "common/pure/cert/cert.h"
 #include "services/anti-entropy/keeper/keeper.h"
+#include "common/pure/base/must.h"
 
 #define CALL_MS 1000u
 #define PRESENT_MS 4000u
@@ -44,6 +45,7 @@ static uint64_t turn_ms(const struct keeper *keeper, uint32_t validator)
 {
     uint64_t at_ms = keeper->round.quorum_ms;
 
+    MUST(keeper->config.n > 0 && validator < keeper->config.n);
     for (uint64_t i = keeper->round.number; i % keeper->config.n != validator; i++)
         if (is_present(keeper, (uint32_t)(i % keeper->config.n)))
             at_ms += ROUND_TURN_MS + 2 * keeper->draft_ms;

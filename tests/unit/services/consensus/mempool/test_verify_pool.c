@@ -33,7 +33,7 @@ static struct verify_pool_config config_of(uint32_t n_threads, uint64_t bytes_ma
 {
     return (struct verify_pool_config){
         .chain = chain,
-        .limits = {BUNDLE_BYTES_MAX, BUNDLE_EVENTS_MAX, EVENT_BYTES_MAX, BLOCK_COST_MAX},
+        .limits = {BUNDLE_BYTES_MAX, BUNDLE_EVENTS_MAX, EVENT_BYTES_MAX, BLOCK_COST_MAX, false},
         .n_threads = n_threads,
         .jobs_max = JOBS_MAX,
         .bytes_max = bytes_max,
