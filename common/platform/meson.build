@@ -10,7 +10,7 @@ platform_sources = files(
   'keys/encrypted_key.c', 'keys/genesis_read.c', 'keys/genesis_unique.c', 'keys/kernel_schema.c',
   'keys/keyfile.c', 'keys/keygen.c', 'keys/membership.c', 'keys/passphrase.c', 'keys/pkcs8.c',
   'keys/key_text.c', 'keys/lineage.c', 'keys/pem.c', 'keys/private_file.c', 'keys/succession.c',
-  'proof/entry_json.c', 'proof/observation_proof.c', 'ledger/ledger_observations.c',
+  'proof/entry_json.c', 'proof/observation_proof.c',
   'proof/proof_content.c', 'proof/proof_read.c', 'proof/proof_report.c', 'proof/proof_verify.c',
   'proof/proof_write.c', 'proof/record_proof.c', 'schema/record_json.c',
   'schema/definition_diff.c', 'schema/definition_json.c', 'schema/step_json.c', 'schema/schema_row.c', 'schema/value_json.c',
@@ -24,6 +24,7 @@ platform_sources = files(
 node_platform_sources = files(
   'db/db.c', 'db/db_array.c', 'db/db_connect.c', 'db/db_console.c', 'db/db_group.c', 'db/db_pipeline.c', 'db/db_session.c',
   'db/conninfo.c', 'db/db_open.c', 'db/db_watch.c', 'db/migrate.c',
+  'ledger/ledger_observations.c',
   'ledger/ledger_error.c', 'ledger/ledger_export.c', 'ledger/ledger_import.c', 'ledger/ledger_pages.c', 'ledger/ledger_reader.c',
   'ledger/ledger_restore.c', 'ledger/ledger_scan.c', 'ledger/ledger_withhold.c', 'ledger/ledger_writer.c',
   'ledger/archive_list.c', 'ledger/archive_scan.c', 'ledger/archive_step.c', 'ledger/ledger_begin.c',
