@@ -69,6 +69,10 @@ wrong=$!
 at_exit kill "$wrong"
 wait_until 30 "n2 with a slow clock" has_value audit 1 n2
 put n2 once:result audit 2 && fail "a slow clock may displace a once: value"
+echo $((136 * 60000)) >clock # n2 adopts an anchor of n1's feed, which it has to drop below
+must put n1 Note ahead 1
+wait_until 30 "n2 with a fast clock" has_value ahead 1 n2
+must apm2 --node n1 observe anchor
 for ((i = 135; i >= 0; i--)); do
     echo $((i * 60000)) >clock
     wait_until 60 "a write after the clock was set back" put n2 Note "clock$i" 1

@@ -215,7 +215,7 @@ static void align(struct keeper *keeper, struct kept_feed *feed, uint64_t now_ms
     if (!feed->is_matched)
         return;
     if (feed->anchored_size > 0)
-        tables_mark(keeper->tables, &anchored, keeper_wall_ms(keeper));
+        tables_mark(keeper->tables, &anchored, keeper->base.is.time_ms);
     order(keeper, feed, ALIGN_KEEP);
     feed->is_aligned = (feed->flags & ANCHORED_CLOSED) != 0
                            ? feed->size == feed->anchored_size && feed->fork_at == 0

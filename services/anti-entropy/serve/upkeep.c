@@ -21,6 +21,13 @@
 
 /* ---- retention ---- */
 
+/* The time that a quorum gave the last anchor, plus how long this process has known that anchor. A
+ * wrong clock on this host must neither drop history early nor keep a share full. */
+static uint64_t certain_ms(const struct keeper *keeper)
+{
+    return keeper->base.is.time_ms + keeper_now_ms(keeper) - keeper->adopted_ms;
+}
+
 static bool drop_records(struct keeper *keeper)
 {
     static const char sql[] =
@@ -68,7 +75,7 @@ static bool raise_floor(struct keeper *keeper, uint64_t before_ms, uint64_t byte
         "excluded.number) RETURNING number)"
         " SELECT frontier, head, feed, number FROM due, noted";
     struct table_rows rows = tables_change(
-        keeper->tables, TABLES_SQL(sql, db_u64(before_ms), db_u64(clock_wall_ms() - GRACE_MS),
+        keeper->tables, TABLES_SQL(sql, db_u64(before_ms), db_u64(certain_ms(keeper) - GRACE_MS),
                                    db_limit(bytes_max)));
     const bool has_raised = rows.n > 0;
 
@@ -91,7 +98,8 @@ static bool prune(struct keeper *keeper)
         "feed_record WHERE feed = f.feed) RETURNING feed), heads AS (DELETE FROM feed_head WHERE "
         "feed = ANY (ARRAY(TABLE feeds))) DELETE FROM feed_conflict WHERE lost_ms < $1::bigint";
     const struct keeper_config *config = &keeper->config;
-    const uint64_t now_ms = clock_wall_ms(), half = config->share / 2;
+    const uint64_t wall_ms = clock_wall_ms(), half = config->share / 2;
+    const uint64_t now_ms = wall_ms < certain_ms(keeper) ? wall_ms : certain_ms(keeper);
     const uint64_t before_ms =
         config->keep_ms > 0 && config->keep_ms < now_ms ? now_ms - config->keep_ms : 0;
 
