@@ -104,7 +104,9 @@ since_ms=$(now_ms)
 must apm2 lease issue hour --holder a --ttl "$((ttl_s + 20))s"
 (($(block_lead_s) > 3500)) || fail "block time has not followed the clocks"
 set_clocks 0
-wait_until 20 "the status names the way back again" says n1 'block time is 60 min ahead'
+for node in "${NODES[@]}"; do # each has to have measured its peers' corrected clocks
+    wait_until 20 "the status names the way back again" says "$node" 'block time is 60 min ahead'
+done
 must apm2 governance rewind-time --approve-with "${t0[@]}"
 wait_until 20 "block time is back again" is_back
 take_over hour "$since_ms" $(((ttl_s + 20) * 1000)) $((ttl_s + 110))
