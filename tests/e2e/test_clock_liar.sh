@@ -8,6 +8,7 @@
 
 start_with_liar n2
 wait_until 60 "n2 leads" leads n2
+must apm2 lease issue first --holder a --ttl 1h # if n2 has led from the start, there is no block
 echo backdate >"$DIR/n2/trick"
 
 # Only then would the false time be later than the last block's.
