@@ -42,33 +42,6 @@ static void expect(struct draft *draft, const json_t *object, const char *revisi
             text_in(object, "name"), (uint64_t)json_integer_value(revision)};
 }
 
-static unsigned sextet_of(char digit)
-{
-    static const char digits[] = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
-
-    return (unsigned)(strchr(digits, digit) - digits);
-}
-
-/* The text fits shape_base64. Unlike libsodium, this ignores the spare bits, as the pattern does.
- */
-static uint8_t *decode_base64(const char *text, size_t *ret_size)
-{
-    size_t n_digits = strcspn(text, "="), size = 0;
-    uint8_t *bytes = mem_new(1, n_digits + 1);
-    unsigned bits = 0, n_bits = 0;
-
-    for (size_t i = 0; i < n_digits; i++) {
-        bits = (bits << 6 | sextet_of(text[i])) & 0xfffu;
-        n_bits += 6;
-        if (n_bits >= 8) {
-            n_bits -= 8;
-            bytes[size++] = (uint8_t)(bits >> n_bits);
-        }
-    }
-    *ret_size = size;
-    return bytes;
-}
-
 static void add_change(const struct job *job, struct draft *draft, const json_t *object,
                        bool is_delete)
 {
@@ -80,7 +53,7 @@ static void add_change(const struct job *job, struct draft *draft, const json_t 
     if (is_delete)
         return;
     if (base64 != NULL) {
-        change->value = draft->decoded[i] = decode_base64(base64, &change->value_size);
+        change->value = draft->decoded[i] = shape_base64_decode(base64, &change->value_size);
     } else {
         change->value = text != NULL ? text : "";
         change->value_size = strlen(change->value);

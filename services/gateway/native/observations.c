@@ -1,12 +1,10 @@
 /* Observations: reports and reads that need no quorum. */
 #include <stdlib.h>
-#include <sodium.h>
 
 #include "common/platform/json/json_field.h"
 #include "common/platform/os/mem.h"
 #include "services/gateway/native/operations.h"
 #include "services/libapm2/apm2_observe.h"
-#include "common/platform/os/buf.h"
 #include "common/pure/base/limits.h"
 
 #define TAG "Observations"
@@ -36,43 +34,30 @@ static const char *text_of(const json_t *item, const char *name)
     return json_string_value(json_object_get(item, name));
 }
 
-static bool decode_file(const json_t *base64, struct buf *ret_bytes)
-{
-    size_t size = json_string_length(base64);
-    uint8_t *out = buf_reserve(ret_bytes, size + 1);
-
-    if (out == NULL || sodium_base642bin(out, size, json_string_value(base64), size, NULL, &size,
-                                         NULL, sodium_base64_VARIANT_ORIGINAL) != 0)
-        return false;
-    buf_grow(ret_bytes, size);
-    return true;
-}
-
 static void report(struct job *job, const json_t *list, const char *usual_op)
 {
     const size_t n = list != NULL ? json_array_size(list) : 1;
     struct apm2_observation *items = mem_new(n, sizeof(*items));
     struct held {
         char *json;
-        struct buf file;
+        uint8_t *file;
+        size_t file_size;
     } *held = mem_new(n, sizeof(*held));
-    bool is_good = true;
 
     for (size_t i = 0; i < n; i++) {
         const json_t *item = list != NULL ? json_array_get(list, i) : job->input;
         const json_t *file = json_object_get(item, "file_base64");
         const char *op = text_of(item, "op") != NULL ? text_of(item, "op") : usual_op;
-        held[i] = (struct held){
-            json_dumps(json_object_get(item, "value"), JSON_COMPACT | JSON_ENCODE_ANY),
-            {.max = APM2_FILE_BYTES_MAX}};
-        is_good &= file == NULL || decode_file(file, &held[i].file);
+        held[i].json = json_dumps(json_object_get(item, "value"), JSON_COMPACT | JSON_ENCODE_ANY);
+        if (file != NULL)
+            held[i].file = shape_base64_decode(json_string_value(file), &held[i].file_size);
         items[i] = (struct apm2_observation){
             .id = text_of(item, "id"),
             .kind = text_of(item, "kind"),
             .json = held[i].json,
             .amount = json_object_get(item, "amount") != NULL ? json_u64(item, "amount") : 1,
-            .file = file != NULL ? buf_str(&held[i].file) : NULL,
-            .file_size = held[i].file.size};
+            .file = held[i].file,
+            .file_size = held[i].file_size};
         while (strcmp(shape_op.choices[items[i].op], op) != 0)
             items[i].op++;
     }
@@ -83,14 +68,10 @@ static void report(struct job *job, const json_t *list, const char *usual_op)
                                       .request_id = job->request_id,
                                       .copies = (uint32_t)job_number(job, "copies", 0),
                                       .timeout_ms = job->timeout_ms};
-    if (is_good)
-        job_await(job, apm2_call_report(job->session, &whole, &job->call, &job->why),
-                  job_pass_json);
-    else
-        job_refuse(job, APM_ERR_BAD_INPUT, "file_base64: must be base64 with padding");
+    job_await(job, apm2_call_report(job->session, &whole, &job->call, &job->why), job_pass_json);
     for (size_t i = 0; i < n; i++) {
         free(held[i].json);
-        buf_release(&held[i].file);
+        free(held[i].file);
     }
     free(held);
     free(items);

@@ -1,6 +1,7 @@
 #include "services/gateway/native/shapes.h"
 
 #include "common/pure/event/event.h"
+#include "common/platform/os/mem.h"
 
 #define WAIT_MAX_MS 86400000u
 
@@ -81,3 +82,28 @@ const struct shape shape_error = OBJECT_OF(
     MUST_HAVE("message", shape_text, "The cause, for people."),
     MAY_HAVE("hint", shape_text, "What to do next."),
     MAY_HAVE("lease", shape_blocker, "With LEASE_CONFLICT: the lease that is in the way."));
+
+static unsigned sextet_of(char digit)
+{
+    static const char digits[] = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
+
+    return (unsigned)(strchr(digits, digit) - digits);
+}
+
+uint8_t *shape_base64_decode(const char *text, size_t *ret_size)
+{
+    size_t n_digits = strcspn(text, "="), size = 0;
+    uint8_t *bytes = mem_new(1, n_digits + 1);
+    unsigned bits = 0, n_bits = 0;
+
+    for (size_t i = 0; i < n_digits; i++) {
+        bits = (bits << 6 | sextet_of(text[i])) & 0xfffu;
+        n_bits += 6;
+        if (n_bits >= 8) {
+            n_bits -= 8;
+            bytes[size++] = (uint8_t)(bits >> n_bits);
+        }
+    }
+    *ret_size = size;
+    return bytes;
+}

@@ -27,6 +27,9 @@ extern const struct shape shape_prefix, shape_object_prefix; /* see job_prefix *
 extern const struct shape shape_id;   /* of a capability, an event type or a state */
 extern const struct shape shape_hash; /* 32 bytes in hex */
 extern const struct shape shape_base64;
+/* The text fits shape_base64. Unlike libsodium, this ignores the spare bits, as the pattern does.
+ */
+uint8_t *shape_base64_decode(const char *text, size_t *ret_size);
 extern const struct shape shape_ttl;
 extern const struct shape shape_wait;
 extern const struct shape shape_limit; /* rows of a page */

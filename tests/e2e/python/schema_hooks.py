@@ -6,6 +6,7 @@ import json
 import schemathesis
 
 WAIT_MAX_MS = 86400000
+POLL_MAX_MS = 10000
 
 
 def is_long_wait(value):
@@ -26,6 +27,10 @@ def before_call(context, case, kwargs):
     query = case.query or {}
     if is_stream and (query.get("for_ms") in (None, []) or is_long_wait(query["for_ms"])):
         case.query = {**query, "for_ms": 0}
+    if case.path == "/v1/observations/watch":
+        wait = query.get("wait_ms")
+        if wait in (None, []) or (is_long_wait(wait) and int(wait) <= POLL_MAX_MS):
+            case.query = {**query, "wait_ms": 20}
 
 
 @schemathesis.deserializer("application/x-ndjson")
