@@ -205,6 +205,10 @@ class MadeUp(Verifiers):
         self.assertIsNone(shown({"a\0": 1}))
         self.assertTrue(any([shown(odd) for odd in workshop.ODD_DATA]))
 
+    def test_both_verifiers_have_the_same_limit_of_content(self):
+        self.expect("VALID", self.cluster().object(b"x" * 1793 * 1024))
+        self.expect("MALFORMED", self.cluster().object(b"x" * (1793 * 1024 + 1)))
+
     def test_an_objects_value_and_revision_are_covered(self):
         cluster = self.cluster()
         proof = cluster.object()

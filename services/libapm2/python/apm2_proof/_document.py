@@ -16,6 +16,7 @@ STATES = ("free", "held", "ending")
 
 _TIME_MAX_MS = 253402300799999
 _EVENTS_MAX = 1000
+_CONTENT_BYTES_MAX = 1793 * 1024
 _HASHES_BYTES_MAX = 320 * 1024
 
 Check = Callable[[Any], bool]
@@ -145,7 +146,7 @@ def _check_members(proof: Object) -> None:
     else:
         members["signatures"] = lambda value: isinstance(value, list) and len(value) <= 64
     if kind != "lease" and "content" in proof:
-        members["content"] = _blob(2**20, 1)
+        members["content"] = _blob(_CONTENT_BYTES_MAX, 1)
     _check(proof, "the proof", {**members, "epochs": _are_epochs})
 
     has_holder = kind == "lease" and proof[kind].get("state") != "free"
