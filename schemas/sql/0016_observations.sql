@@ -4,6 +4,11 @@
 CREATE INDEX feed_record_kind ON feed_record (kind, arrival);
 CREATE INDEX feed_record_key ON feed_record (key, arrival);
 
+-- Reports can be large. Where the service does not own the table, autovacuum has to make the room
+-- of dropped history reusable.
+ALTER TABLE feed_record ALTER COLUMN record SET COMPRESSION lz4,
+    SET (autovacuum_vacuum_scale_factor = 0.05, toast.autovacuum_vacuum_scale_factor = 0.05);
+
 -- `standing` is 0 for an open feed, 1 if an anchor has closed it, and 2 if one has retired it.
 ALTER TABLE feed ADD COLUMN standing bigint NOT NULL DEFAULT 0;
 

@@ -9,17 +9,20 @@
 static const struct {
     const char *resolution;
     const char *prefix;
+    size_t size;
 } rules[] = {
-#define FOLD_RULE_ROW(name, resolution, prefix) [FOLD_##name] = {resolution, prefix},
+#define FOLD_RULE_ROW(name, resolution, prefix)                                                    \
+    [FOLD_##name] = {resolution, prefix, sizeof(prefix) - 1},
     FOLD_RULES(FOLD_RULE_ROW)
 #undef FOLD_RULE_ROW
 };
 
 static const struct {
     const char *kind;
+    size_t size;
     enum fold_rule rule;
 } kinds[] = {
-#define FOLD_KIND_ROW(kind, rule) {#kind, FOLD_##rule},
+#define FOLD_KIND_ROW(kind, rule) {#kind, sizeof(#kind) - 1, FOLD_##rule},
     OBSERVATION_KINDS(FOLD_KIND_ROW)
 #undef FOLD_KIND_ROW
 };
@@ -27,11 +30,12 @@ static const struct {
 enum fold_rule fold_rule_of(struct span kind)
 {
     for (size_t i = 0; i < N_ELEMENTS(kinds); i++)
-        if (span_eq(kind, span_of(kinds[i].kind, strlen(kinds[i].kind))))
+        if (span_eq(kind, span_of(kinds[i].kind, kinds[i].size)))
             return kinds[i].rule;
     for (size_t i = 0; i < N_ELEMENTS(rules); i++) {
-        size_t size = strlen(rules[i].prefix);
-        if (kind.size > size && memcmp(kind.data, rules[i].prefix, size) == 0)
+        size_t size = rules[i].size;
+        if (kind.size > size && kind.data[0] == (uint8_t)rules[i].prefix[0] &&
+            memcmp(kind.data, rules[i].prefix, size) == 0)
             return (enum fold_rule)i;
     }
     return FOLD_LWW;

@@ -528,11 +528,12 @@ static struct hash name_of_request(const struct wire_signed_report *report)
     return hash_tagged("apm2/addition/1", parts, N_ELEMENTS(parts));
 }
 
-void merge_report(struct merge *merge, const struct wire_feed_record *record,
+bool merge_report(struct merge *merge, const struct wire_feed_record *record,
                   const struct carried *carried)
 {
     struct wire_reported item;
     size_t cursor = 0;
+    bool removes = false;
 
     for (uint32_t i = 0; report_next(&carried->report, &cursor, &item); i++) {
         struct wire_state_entry entry = merge_entry_of(&carried->report, &item);
@@ -550,7 +551,9 @@ void merge_report(struct merge *merge, const struct wire_feed_record *record,
             enter_with_file(merge, entry, item.file);
         else
             enter(merge, &entry, merge->horizon_ms, REPORT_AHEAD_MAX_MS);
+        removes |= item.op == REPORT_REMOVE;
     }
+    return removes;
 }
 
 /* ---- time ---- */

@@ -49,8 +49,8 @@ struct merge {
 /* A node's own record, whose leaf is `id`. */
 void merge_record(struct merge *merge, const struct wire_feed_record *record, const struct hash *id,
                   bool has_known_schema);
-/* The caller has checked the signature. */
-void merge_report(struct merge *merge, const struct wire_feed_record *record,
+/* The caller has checked the signature. Returns true if the report contains a removal. */
+bool merge_report(struct merge *merge, const struct wire_feed_record *record,
                   const struct carried *carried);
 /* Lets the held entries in whose time has come. */
 void merge_release(struct merge *merge);

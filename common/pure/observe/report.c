@@ -70,16 +70,6 @@ bool report_next(const struct wire_signed_report *report, size_t *cursor,
            wire_decode_as(WIRE_reported, blob, ret_item) == WIRE_OK;
 }
 
-bool report_removes(const struct wire_signed_report *report)
-{
-    struct wire_reported item;
-
-    for (size_t cursor = 0; report_next(report, &cursor, &item);)
-        if (item.op == REPORT_REMOVE)
-            return true;
-    return false;
-}
-
 struct hash report_id(struct span bytes)
 {
     const struct span body = span_of(bytes.data, bytes.size - sizeof(struct sig));

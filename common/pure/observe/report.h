@@ -29,7 +29,6 @@ const char *report_decode(struct span bytes, struct wire_signed_report *ret_repo
 /* Start with *cursor = 0. */
 bool report_next(const struct wire_signed_report *report, size_t *cursor,
                  struct wire_reported *ret_item);
-bool report_removes(const struct wire_signed_report *report);
 
 /* Of bytes that decode. */
 struct hash report_id(struct span bytes);

@@ -36,7 +36,7 @@ static struct span key_of(const struct cache_cell *cell)
 }
 
 /* A new cell waits to be read. */
-static struct cache_cell *find(struct cache *cache, struct span key)
+static struct cache_cell *find_in_chain(struct cache *cache, struct span key)
 {
     uint64_t hash = 0;
 
@@ -56,6 +56,14 @@ static struct cache_cell *find(struct cache *cache, struct span key)
     memcpy(cell->key, key.data, key.size);
     cache->n_bytes += sizeof(*cell) + key.size;
     return *chain = cache->expected = cell;
+}
+
+/* A merge reads an entry, and then writes it. */
+static struct cache_cell *find(struct cache *cache, struct span key)
+{
+    if (cache->last_found == NULL || !span_eq(key_of(cache->last_found), key))
+        cache->last_found = find_in_chain(cache, key);
+    return cache->last_found;
 }
 
 static bool is_intact(struct cache *cache, const struct table_row *row)
@@ -82,6 +90,10 @@ static void fill(struct cache *cache, struct cache_cell *cell, const struct tabl
 
 static void read_expected(struct cache *cache)
 {
+    if (cache->expected != NULL && cache->read_ahead != NULL) {
+        cache->read_ahead(cache->reader);
+        cache->read_ahead = NULL;
+    }
     while (cache->expected != NULL) {
         UNCLEARED struct span keys[BATCH_ROWS];
         uint32_t n = 0;
@@ -172,7 +184,7 @@ void cache_forget(struct cache *cache)
     }
     free((void *)cache->chains);
     cache->chains = NULL;
-    cache->dirty = cache->expected = NULL;
+    cache->dirty = cache->expected = cache->last_found = NULL;
     cache->n_bytes = 0;
 }
 

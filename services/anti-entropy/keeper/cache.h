@@ -17,6 +17,9 @@ struct cache {
     void (*changed)(void *context, struct span key); /* for values; once between two flushes */
     void *context;
 
+    /* Called once, before the next read of the database, so that it can name more keys. */
+    void (*read_ahead)(void *reader);
+    void *reader;
     bool is_quiet;   /* `changed` is not called */
     uint64_t n_rows; /* of the layer, as far as they are flushed */
     bool touched[ENTRY_BUCKETS];
@@ -24,7 +27,7 @@ struct cache {
     bool is_damaged;
     bool damaged_base[ENTRY_BUCKETS];
 
-    struct cache_cell **chains, *dirty, *expected;
+    struct cache_cell **chains, *dirty, *expected, *last_found;
     uint8_t seed[16];
     size_t n_bytes;
     struct buf replaced; /* pointers to bytes that callers may still hold */

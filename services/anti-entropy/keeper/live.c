@@ -57,8 +57,8 @@ static void merge_carried(struct keeper *keeper, struct merge *merge,
     if (is_report && hash_eq(recent_slot(recent, &carried.id), &carried.id))
         return;
     if (is_report && (merge->is_planning || live_verify(keeper, &carried.id, &carried.report))) {
-        merge_report(merge, record, &carried);
-        if (!merge->is_planning && !report_removes(&carried.report))
+        const bool removes = merge_report(merge, record, &carried);
+        if (!merge->is_planning && !removes)
             *recent_slot(recent, &carried.id) = carried.id;
         return;
     }
@@ -68,24 +68,54 @@ static void merge_carried(struct keeper *keeper, struct merge *merge,
             keeper_strike(keeper, i, "a forged report in its feed");
 }
 
-void live_merge_rows(struct keeper *keeper, struct merge *merge, const struct table_rows *rows,
-                     struct hash recent[KEEPER_RECENT])
+struct page {
+    struct keeper *keeper;
+    struct merge *merge;
+    const struct table_rows *rows;
+    struct hash *recent;
+};
+
+static void merge_rows(const struct page *page, struct merge *merge)
 {
-    for (uint32_t i = 0; i < 2 * rows->n; i++) {
-        const struct table_row *row = &rows->at[i % rows->n];
+    struct keeper *keeper = page->keeper;
+
+    for (uint32_t i = 0; i < page->rows->n; i++) {
+        const struct table_row *row = &page->rows->at[i];
         struct wire_feed_record record;
-        merge->is_planning = i < rows->n;
         if (wire_decode_as(WIRE_feed_record, row->bytes, &record) != WIRE_OK)
             continue;
         if (feed_is_report(record.kind)) {
-            merge_carried(keeper, merge, &record, recent);
+            merge_carried(keeper, merge, &record, page->recent);
             continue;
         }
         merge_record(merge, &record, &row->leaf, knows_schema(&keeper->config, &record.schema));
         if (!merge->is_planning && merge->displaced != NULL)
             conflicts_continue(keeper, &record);
     }
-    cache_trim(merge->map.context);
+}
+
+/* At the first cache miss, one query reads all the entries that the page needs. */
+static void plan_rows(void *context)
+{
+    const struct page *page = context;
+    struct merge plan = *page->merge;
+
+    plan.is_planning = true;
+    merge_rows(page, &plan);
+}
+
+void live_merge_rows(struct keeper *keeper, struct merge *merge, const struct table_rows *rows,
+                     struct hash recent[KEEPER_RECENT])
+{
+    struct page page = {keeper, merge, rows, recent};
+    struct cache *cache = merge->map.context;
+
+    cache->read_ahead = plan_rows;
+    cache->reader = &page;
+    merge_rows(&page, merge);
+    cache->read_ahead = NULL;
+    cache->reader = NULL;
+    cache_trim(cache);
 }
 
 struct merge live_settings(const struct keeper *keeper, struct cache *cache)
