@@ -20,7 +20,6 @@ leases() {
     "$build/tests/bench/leases" "$dir/c/genesis.json" "$dir/c/operator.pem" 10000 "$seconds"
 }
 
-# n4 begins without any, as a node that has just joined.
 reports() {
     APM2_LIBRARY=$build/services/libapm2/libapm2.so.0 PYTHONPATH=$root/services/libapm2/python \
         python3 -B "$root/tests/bench/reports.py" "$@"
@@ -49,7 +48,7 @@ reports_to_nats() {
 reports_to_ours() {
     local n before start client=("$dir/c/genesis.json" "$dir/c/operator.pem")
     for n in 1 2 3 4; do
-        echo 'observation_retention: 16MiB' >>"$dir/c/n$n/apm2.yaml"
+        echo 'observation_retention: 8MiB' >>"$dir/c/n$n/apm2.yaml"
         apm2 service restart anti-entropy --node "n$n" >&2
     done
     for n in 200000 1800000; do
@@ -77,6 +76,7 @@ observations() {
     records_of_nodes
 }
 
+# n4 begins without any, as a node that has just joined.
 records_of_nodes() {
     local n=100000 start before
     apm2 service stop anti-entropy --node n4 >&2

@@ -18,6 +18,7 @@
 #include "common/platform/os/clock.h"
 #include "common/pure/base/ids.h"
 #include "services/libapm2/apm2_objects.h"
+#include "services/libapm2/apm2_observe.h"
 
 #define PATIENCE_MS 60000u
 /* Short, but it outlasts a stall of 5 s. */
@@ -434,17 +435,45 @@ static void standby(void)
     apm2_session_close(&session);
 }
 
+static void await_observed(struct apm2_session *session, const char *kind, const char *text)
+{
+    const uint64_t end_ms = clock_mono_ms() + PATIENCE_MS;
+
+    for (bool is_there = false; !is_there; (void)poll(NULL, 0, 20)) {
+        char *json = NULL;
+        EXPECT(clock_mono_ms() < end_ms && apm2_observe_get(session, "c", kind, &json, &why));
+        is_there = strstr(json, text) != NULL;
+        free(json);
+    }
+}
+
+static void observed(void)
+{
+    struct apm2_session *session = open_session(BRIEF_TTL_MS);
+
+    EXPECT(apm2_observe_put(session, "c", "Load", "{", &why) == 0 && is("BAD_INPUT"));
+    EXPECT(apm2_observe_put(session, "c", "Load", "0.5", &why) > 0);
+    EXPECT(apm2_observe_add(session, "c", "counter:n", 40, &why) > 0);
+    EXPECT(apm2_observe_add(session, "c", "counter:n", 2, &why) > 0);
+    await_observed(session, "Load", "\"value\":0.5");
+    await_observed(session, "counter:n", "\"value\":42");
+    EXPECT(apm2_observe_remove(session, "c", NULL, &why) >= 2);
+    await_observed(session, NULL, "\"values\":[]");
+    apm2_session_close(&session);
+}
+
 int main(int argc, char **argv)
 {
     static const struct {
         const char *name;
         void (*run)(void);
-    } scenarios[] = {{"queue", queue},     {"waiting", waiting},
-                     {"cancel", cancel},   {"loss", loss},
-                     {"many", many},       {"forked", forked},
-                     {"outage", outage},   {"descriptors", descriptors},
-                     {"standby", standby}, {"lasting", lasting},
-                     {"merged", merged},   {"crowd", crowd}};
+    } scenarios[] = {{"queue", queue},      {"waiting", waiting},
+                     {"cancel", cancel},    {"loss", loss},
+                     {"many", many},        {"forked", forked},
+                     {"outage", outage},    {"descriptors", descriptors},
+                     {"standby", standby},  {"lasting", lasting},
+                     {"merged", merged},    {"crowd", crowd},
+                     {"observed", observed}};
 
     EXPECT(argc >= 4);
     genesis = argv[1];

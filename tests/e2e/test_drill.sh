@@ -18,6 +18,9 @@ must apm2 key new --output "$WORK/team.pem"
 must apm2 namespace create payments --grantee "$WORK/team.pem" --approve-with "${T0[@]}" --wait
 must apm2 capability grant team --grantee "$WORK/team.pem" --right 'lease/*'
 kept=$(token_of kept a)
+must apm2 observe add 5 --id rows --kind counter:rows --copies 4
+must apm2 --timeout 60s observe anchor
+must apm2 observe add 2 --id rows --kind counter:rows --copies 4
 assert_agreement
 must apm2 --node n1 ledger export "$WORK/ledger.db"
 height=$(field n1 height)
@@ -93,6 +96,16 @@ must client lease issue invoice --holder t --ttl 1m --key team.pem --namespace p
 seq=$(client lease get db/primary --json | jq '.leases[0].seq')
 [[ $(client event get --token "$new" --json | jq .seq) == "$seq" ]] ||
     fail "the token $new does not lead to record $seq"
+
+# Observations from before and after the backup's anchor count, and new ones can be proved.
+counts() {
+    [[ $(client observe get rows --copies 4 --key operator.pem --json |
+        jq '.values[0].value') == "$1" ]]
+}
+must client observe add 1 --id rows --kind counter:rows --key operator.pem
+wait_until 90 "the observations of the backup" counts 8
+must client proof get --observation rows --key operator.pem --timeout 60s --output rows.json
+must apm2 proof verify rows.json --genesis genesis.json
 
 # The new validators know each other after a restart, and each of them votes.
 for host in "${NODES[@]}"; do

@@ -8,5 +8,6 @@ cp "$DIR/genesis.json" .
 must apm2 key new --output worker.pem
 must apm2 capability grant observer --grantee worker.pem --prefix jobs/ --right observe/put \
     --leases-max 1
+must "${APM2_BIN%/services/cli/apm2}/tests/e2e/caller" genesis.json "$APM2_KEY" observed
 run_modules observations
 pass

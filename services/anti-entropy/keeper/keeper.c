@@ -26,6 +26,13 @@ struct span keeper_validators(const struct keeper *keeper)
     return span_of(keeper->config.validators, keeper->config.n * sizeof(uint64_t));
 }
 
+uint64_t keeper_history_max(const struct keeper *keeper)
+{
+    const uint64_t chosen = keeper->config.keep_bytes, half = keeper->config.share / 2;
+
+    return chosen > 0 && chosen < half ? chosen : half;
+}
+
 void keeper_emit(struct keeper *keeper, struct note note)
 {
     if (tables_are_good(keeper->tables))

@@ -193,6 +193,8 @@ uint64_t keeper_turn(struct keeper *keeper);
 uint64_t keeper_now_ms(const struct keeper *keeper);
 uint64_t keeper_wall_ms(const struct keeper *keeper);
 struct span keeper_validators(const struct keeper *keeper);
+/* The bytes of history that retention keeps of one author. */
+uint64_t keeper_history_max(const struct keeper *keeper);
 /* Drops the note if the tables have failed. */
 void keeper_emit(struct keeper *keeper, struct note note);
 #define KEEPER_TO_CONSENSUS (EXCHANGE_TO_ALL - 1)

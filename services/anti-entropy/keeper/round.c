@@ -16,6 +16,8 @@
 #define SUBMIT_MS 5000u
 #define ORDERING_MS 30000u
 #define GAP_MIN_MS 1000u
+/* A tiny retention does not cause an anchor for every report. */
+#define FILLING_BYTES_MIN (256u * KIB)
 /* Computing anchors takes at most about one part in so many of the keeper's time. */
 #define DUTY 4u
 
@@ -66,7 +68,9 @@ static bool is_needed(struct keeper *keeper, uint64_t now_ms)
     }
     if (!has_news || keeper->news_ms == 0)
         keeper->news_ms = has_news ? now_ms : 0;
-    return has_fork || now_ms < keeper->wanted_until_ms || own_room > keeper->config.share / 4 ||
+    const bool is_filling =
+        own_room > keeper_history_max(keeper) / 2 && own_room > FILLING_BYTES_MIN;
+    return has_fork || now_ms < keeper->wanted_until_ms || is_filling ||
            propose_may_retire(keeper) ||
            (has_news && now_ms >= keeper->news_ms + keeper->config.interval_ms);
 }

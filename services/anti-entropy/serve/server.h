@@ -80,6 +80,7 @@ struct server {
     /* By a hash of the actor: the room of its reports on their way, and of those not yet merged. */
     uint64_t flying[SERVER_ACCOUNTS], unmerged[SERVER_ACCOUNTS];
     uint64_t prune_ms, pruned_ms, status_ms, told_news, import_ms;
+    uint64_t dropped_bytes;                /* of history, since the last vacuum */
     uint64_t import_last, import_began_ms; /* import_last: of the chunks under way; 0: none */
     struct keeper keeper;
 };

@@ -9,7 +9,7 @@
 #define SESSION                                                                                    \
     "SET enable_seqscan = off; SET enable_bitmapscan = off; SET enable_sort = off; SET "           \
     "enable_hashjoin = off; SET enable_mergejoin = off; SET jit = off; SET synchronous_commit = "  \
-    "off"
+    "off; SET client_min_messages = error"
 #define ENTRY "key, entry, leaf, layer, bucket"
 #define PAGE(columns, bytes, order, rows)                                                          \
     "SELECT " columns " FROM (SELECT *, sum(octet_length(" bytes ")) OVER (ORDER BY " order        \
@@ -122,6 +122,13 @@ void tables_commit(struct tables *tables)
     if (tables->is_writing && !tables->has_failed)
         tables->has_failed = db_console_commit(tables->console, &tables->detail) != APM_OK;
     tables->is_writing = false;
+}
+
+/* Truncation would wait for readers, such as a backup. */
+void tables_vacuum(struct tables *tables)
+{
+    run(tables,
+        "VACUUM (PARALLEL 0, SKIP_LOCKED, TRUNCATE false) feed_record, feed_head, feed_state");
 }
 
 static struct span not_null(struct span bytes)

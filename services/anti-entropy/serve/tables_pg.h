@@ -12,6 +12,8 @@ struct tables *tables_open(const struct db_console_setup *setup, const uint64_t 
 void tables_close(struct tables **tables);
 void tables_fail(struct tables *tables, const char *why);
 const char *tables_detail(const struct tables *tables);
+/* Outside a transaction. Does nothing if another user owns the tables. */
+void tables_vacuum(struct tables *tables);
 
 /* The columns of a result are the first members of struct table_row, in their order. */
 struct table_rows tables_read(struct tables *tables, struct db_query query);

@@ -17,6 +17,8 @@
 /* The event loop has learnt of a floor before the records below it go. */
 #define STEP_MS 50u
 #define RECORDS_AT_ONCE 2000u
+#define VACUUM_AFTER_BYTES (1u * MIB)
+#define VACUUM_BYTES_MAX (64u * MIB)
 #define TELEMETRY "namespace NOT IN ('" FEEDS_EVIDENCE "', '" FEEDS_GOVERNANCE "')"
 
 /* ---- retention ---- */
@@ -28,7 +30,7 @@ static uint64_t certain_ms(const struct keeper *keeper)
     return keeper->base.is.time_ms + keeper_now_ms(keeper) - keeper->adopted_ms;
 }
 
-static bool drop_records(struct keeper *keeper)
+static bool drop_records(struct server *server)
 {
     static const char sql[] =
         "WITH due AS (SELECT feed, floor, least(floor, first + $1::bigint) AS last FROM feed AS f, "
@@ -43,11 +45,13 @@ static bool drop_records(struct keeper *keeper)
         "heads) AS r)"
         " UPDATE feed SET bytes = greatest(bytes - n, 0) FROM freed WHERE feed = (SELECT feed FROM "
         "due) RETURNING '', '', feed, n";
+    struct keeper *keeper = &server->keeper;
     struct table_rows rows = tables_change(
         keeper->tables, TABLES_SQL(sql, db_u64(RECORDS_AT_ONCE), db_u64(feed_room(0, 0))));
     const bool has_dropped = rows.n > 0;
 
     tables_commit(keeper->tables);
+    server->dropped_bytes += has_dropped ? rows.at[0].number : 0;
     if (has_dropped)
         keeper_emit(
             keeper,
@@ -90,26 +94,42 @@ static bool raise_floor(struct keeper *keeper, uint64_t before_ms, uint64_t byte
     return has_raised;
 }
 
+/* Autovacuum comes once a minute, in which a busy node fills a small retention many times. Large
+ * tables are left to it, because clients wait for this thread. */
+static void vacuum(struct server *server)
+{
+    static const char is_small[] = "SELECT '' WHERE pg_total_relation_size('feed_record') + "
+                                   "pg_total_relation_size('feed_state') < $1::bigint";
+    struct tables *tables = server->keeper.tables;
+
+    if (server->dropped_bytes < VACUUM_AFTER_BYTES)
+        return;
+    server->dropped_bytes = 0;
+    struct table_rows small = tables_read(tables, TABLES_SQL(is_small, db_u64(VACUUM_BYTES_MAX)));
+    if (small.n > 0)
+        tables_vacuum(tables);
+    table_rows_release(&small);
+}
+
 /* Returns true if there may be more to do. */
-static bool prune(struct keeper *keeper)
+static bool prune(struct server *server)
 {
     static const char rest[] =
         "WITH feeds AS (DELETE FROM feed AS f WHERE standing = 2 AND NOT EXISTS (SELECT 1 FROM "
         "feed_record WHERE feed = f.feed) RETURNING feed), heads AS (DELETE FROM feed_head WHERE "
         "feed = ANY (ARRAY(TABLE feeds))) DELETE FROM feed_conflict WHERE lost_ms < $1::bigint";
+    struct keeper *keeper = &server->keeper;
     const struct keeper_config *config = &keeper->config;
-    const uint64_t wall_ms = clock_wall_ms(), half = config->share / 2;
+    const uint64_t wall_ms = clock_wall_ms();
     const uint64_t now_ms = wall_ms < certain_ms(keeper) ? wall_ms : certain_ms(keeper);
     const uint64_t before_ms =
         config->keep_ms > 0 && config->keep_ms < now_ms ? now_ms - config->keep_ms : 0;
 
     if (keeper->base.is.number == 0 || (config->keep_ms == 0 && config->keep_bytes == 0))
         return false;
-    if (drop_records(keeper) ||
-        raise_floor(keeper, before_ms,
-                    config->keep_bytes > 0 && config->keep_bytes < half ? config->keep_bytes
-                                                                        : half))
+    if (drop_records(server) || raise_floor(keeper, before_ms, keeper_history_max(keeper)))
         return true;
+    vacuum(server);
     tables_write(keeper->tables, TABLES_SQL(rest, db_u64(config->keep_ms > MERGE_LATE_KEPT_MS
                                                              ? before_ms
                                                              : now_ms - MERGE_LATE_KEPT_MS)));
@@ -208,7 +228,7 @@ void upkeep_turn(struct server *server)
     if (now_ms < server->prune_ms)
         return;
     server->prune_ms = now_ms + (now_ms < keeper->adopted_ms + 4 * GRACE_MS ? BUSY_MS : IDLE_MS);
-    if (prune(keeper)) {
+    if (prune(server)) {
         server->pruned_ms = clock_mono_ms();
         server->prune_ms = server->pruned_ms + STEP_MS;
     }

@@ -1,18 +1,33 @@
 """session.observations, with only the genesis file and a key."""
 
+import asyncio
 import concurrent.futures
+import json
 import os
 import subprocess
 import time
 import unittest
+from pathlib import Path
 
 import apm2
+import apm2.aio
+
+
+def command(*words):
+    done = subprocess.run([os.environ["APM2_BIN"], *words], check=True, capture_output=True)
+    return done.stdout.decode()
 
 
 def exchange(verb, *nodes):
     for node in nodes:
-        words = [os.environ["APM2_BIN"], "--node", node, "service", verb, "anti-entropy"]
-        subprocess.run(words, check=True, capture_output=True)
+        command("--node", node, "service", verb, "anti-entropy")
+
+
+def configure(line):
+    """Replaces the line that the last call added, on every node."""
+    for path in Path(os.environ["APM2_CLUSTER"]).glob("n?/apm2.yaml"):
+        path.write_text(path.read_text().split("# test")[0] + f"# test\n{line}\n")
+        exchange("restart", path.parent.name)
 
 
 class Observations(unittest.TestCase):
@@ -77,3 +92,60 @@ class Observations(unittest.TestCase):
         self.until(seen, "tags", "set:tags", ["b"])
         self.until(seen, names[0], "N", None)
         self.assertEqual(len({row.id for row in seen.list("page/")}), 2999)
+
+    def test_asyncio_has_the_same_calls(self):
+        async def work():
+            async with apm2.aio.connect("genesis.json") as session:
+                seen = session.observations
+                await asyncio.gather(*(seen.add("aio/n", "counter:n", copies=4) for _ in range(99)))
+                await seen.put("aio/log", "Log", file=b"text", copies=4)
+                self.assertEqual((await seen.get("aio/n", "counter:n")).value, 99)
+                self.assertEqual(await seen.file("aio/log"), b"text")
+                self.assertEqual([row.id async for row in seen.list("aio/")], ["aio/log", "aio/n"])
+                watch = seen.watch("aio/n")
+                self.assertEqual((await anext(watch)).value, 99)
+                await seen.remove("aio/n")
+                self.assertTrue((await anext(watch)).removed)
+
+        asyncio.run(asyncio.wait_for(work(), 120))
+
+    def test_retention_by_size_does_not_wait_for_the_anchor_interval(self):
+        self.addCleanup(configure, "")
+        configure("observation_retention: 1MiB")
+        seen = self.connect()
+        seen.put("first", "Note", 1, copies=4)
+        for i in range(30):
+            seen.put("filler", "Note", f"{i:50000}", copies=4)
+        end = time.monotonic() + 90
+        words = [os.environ["APM2_BIN"], "observe", "list", "--reports", "--id", "first", "--json"]
+        while True:
+            listed = subprocess.run(words, capture_output=True, text=True, check=False)
+            if listed.returncode != 0:  # the history went between two pages
+                self.assertIn("HISTORY_CUT", listed.stdout + listed.stderr)
+            elif not json.loads(listed.stdout)["observations"]:
+                break
+            self.assertLess(time.monotonic(), end, listed)
+            time.sleep(1)
+        self.assertEqual(seen.get("first", "Note").value, 1)
+
+    def test_the_author_learns_of_a_write_that_came_too_late(self):
+        self.addCleanup(configure, "")
+        configure("observation_horizon: 3s")
+        seen = self.connect("worker.pem")
+        command("observe", "put", "--kind", "Tick", "1")
+        command("--timeout", "60s", "observe", "anchor")
+        exchange("stop", "n1", "n2", "n3")
+        seen.add("jobs/late", "counter:n")
+        exchange("stop", "n4")
+        exchange("start", "n1", "n2", "n3")
+        time.sleep(6)
+        command("--node", "n1", "--timeout", "60s", "observe", "put", "--kind", "Tick", "2")
+        command("--node", "n1", "--timeout", "60s", "observe", "anchor")
+        exchange("start", "n4")
+        end = time.monotonic() + 90
+        while "jobs/late" not in command("--node", "n1", "observe", "late"):
+            self.assertLess(time.monotonic(), end, "the write is not listed")
+            time.sleep(0.5)
+        self.until(seen, "jobs/late", "counter:n", None)
+        with self.assertWarnsRegex(RuntimeWarning, "too late"):
+            self.assertEqual(seen.put("jobs/next", "Load", 1, copies=4).late, 1)
