@@ -2,8 +2,7 @@
  * etcd - puts to etcd, at the pace of our own load generator.
  *
  * One event is a Put, more are one Txn of so many Puts. Any failure of a request counts as failed.
- * With --keys N it puts so many different keys, and ends. With --clients N, each of N connections
- * has one request under way.
+ * With --keys N it puts so many different keys, and ends.
  */
 #include <getopt.h>
 #include <poll.h>
@@ -15,7 +14,6 @@
 #include "tests/bench/pace.h"
 
 #define LINES 16u
-#define CLIENTS_MAX 256u
 #define SINGLE_BYTES 344u /* of one of our bundles with one event */
 #define EVENT_BYTES 130u  /* of a further event in it */
 #define KEYS 100000u
@@ -28,10 +26,7 @@ struct load {
     uint32_t value_bytes; /* of each Put in a Txn */
     uint32_t n_failed;
     uint32_t turn;
-    uint32_t n_lines;
-    bool is_busy[CLIENTS_MAX]; /* only with --clients */
-    bool has_clients;
-    struct grpc_line lines[CLIENTS_MAX];
+    struct grpc_line lines[LINES];
 };
 
 /* ---- what is sent ---- */
@@ -88,16 +83,8 @@ static void submit_due(struct load *load, uint64_t now_us)
 {
     uint64_t started_us = 0;
 
-    for (uint32_t n_full = 0; n_full <= load->n_lines; n_full++) {
-        const uint32_t i = load->turn % load->n_lines;
-        if (!load->is_busy[i] && !pace_is_due(&load->pace, now_us, &started_us))
-            return;
-        load->turn++;
-        if (load->is_busy[i] || !submit(load, &load->lines[i], started_us))
-            continue;
-        load->is_busy[i] = load->has_clients;
-        n_full = 0;
-    }
+    for (uint32_t n_full = 0; n_full < LINES && pace_is_due(&load->pace, now_us, &started_us);)
+        n_full = submit(load, &load->lines[load->turn++ % LINES], started_us) ? 0 : n_full + 1;
 }
 
 /* ---- what comes back ---- */
@@ -115,23 +102,20 @@ static void finish(void *context, const struct grpc_stream *stream)
 
 static void run(struct load *load)
 {
-    struct pollfd polls[CLIENTS_MAX];
+    struct pollfd polls[LINES];
     uint64_t now_us;
 
-    for (uint32_t i = 0; i < load->n_lines; i++)
+    for (uint32_t i = 0; i < LINES; i++)
         polls[i] = (struct pollfd){.fd = load->lines[i].fd, .events = POLLIN};
     pace_begin(&load->pace);
     while (now_us = bench_now_us(),
            !pace_is_over(&load->pace, now_us) &&
                (load->n_keys == 0 || load->pace.n_done * load->events < load->n_keys)) {
         submit_due(load, now_us);
-        (void)poll(polls, load->n_lines, pace_wait_ms(&load->pace, now_us));
-        for (uint32_t i = 0; i < load->n_lines; i++) {
-            const uint32_t n_done = load->pace.n_done;
+        (void)poll(polls, LINES, pace_wait_ms(&load->pace, now_us));
+        for (uint32_t i = 0; i < LINES; i++)
             if (polls[i].revents != 0)
                 grpc_receive(&load->lines[i], finish, load);
-            load->is_busy[i] &= load->pace.n_done == n_done;
-        }
     }
 }
 
@@ -139,19 +123,21 @@ static void run(struct load *load)
 
 static _Noreturn void usage(void)
 {
-    (void)fprintf(stderr,
-                  "usage: etcd (--rate N | --window N | --clients N) [--seconds S] [--events N] "
-                  "[--keys N] [--value-bytes N] ADDRESS...\n");
+    (void)fprintf(stderr, "usage: etcd (--rate N | --window N) [--seconds S] [--events N] "
+                          "[--keys N] [--value-bytes N] ADDRESS...\n");
     exit(2);
 }
 
 static void read_options(struct load *load, int argc, char **argv)
 {
     static const struct option names[] = {
-        {"rate", required_argument, NULL, 'r'},        {"window", required_argument, NULL, 'w'},
-        {"clients", required_argument, NULL, 'c'},     {"seconds", required_argument, NULL, 's'},
-        {"events", required_argument, NULL, 'e'},      {"keys", required_argument, NULL, 'k'},
-        {"value-bytes", required_argument, NULL, 'v'}, {NULL, 0, NULL, 0},
+        {"rate", required_argument, NULL, 'r'},
+        {"window", required_argument, NULL, 'w'},
+        {"seconds", required_argument, NULL, 's'},
+        {"events", required_argument, NULL, 'e'},
+        {"keys", required_argument, NULL, 'k'},
+        {"value-bytes", required_argument, NULL, 'v'},
+        {NULL, 0, NULL, 0},
     };
     int option;
 
@@ -161,8 +147,6 @@ static void read_options(struct load *load, int argc, char **argv)
             load->pace.rate = value;
         else if (option == 'w')
             load->pace.window = value;
-        else if (option == 'c' && value <= CLIENTS_MAX)
-            load->pace.window = load->n_lines = value;
         else if (option == 's')
             load->pace.seconds = value;
         else if (option == 'e')
@@ -186,9 +170,7 @@ int main(int argc, char **argv)
     struct pace *pace = &load.pace;
 
     read_options(&load, argc, argv);
-    load.has_clients = load.n_lines > 0;
-    load.n_lines = load.has_clients ? load.n_lines : LINES;
-    for (uint32_t i = 0; i < load.n_lines; i++)
+    for (uint32_t i = 0; i < LINES; i++)
         grpc_connect(&load.lines[i], argv[optind + (int)i % (argc - optind)]);
     run(&load);
     pace_report(pace, load.n_failed + pace->n_sent - pace->n_done);

@@ -227,11 +227,21 @@ etcd_leader() {
     return 1
 }
 
+# Its clients have no keys, but their program needs Go.
+etcd_keys() {
+    go build -C "$root/tests/e2e/etcd/go" -buildvcs=false -o "$build/tests/bench/etcd-clients" \
+        ./clients || say "bench: no figure for etcd's clients, which need go (https://go.dev/dl)"
+}
+
 # To the leader, as that is quickest; while it is killed, to the others.
 etcd_load() {
     local events=$1 doors i
     shift
     doors=("$net.$(etcd_leader)")
+    if [[ ${3-} == --clients ]]; then
+        "$build/tests/bench/etcd-clients" "${doors[0]}:2379" "$4" "$2"
+        return
+    fi
     [[ -z $victim ]] || doors=("$net.$((victim % 3 + 1))" "$net.$(((victim + 1) % 3 + 1))")
     "$build/tests/bench/etcd" --events "$events" "${@/#--threads/--window}" "${doors[@]}"
 }
