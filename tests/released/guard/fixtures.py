@@ -21,6 +21,7 @@ class Fixture:
         self.nodes = about["nodes"]
         self.made_s = about["made_s"]
         self.is_of_0_2 = name != DEVELOPMENT and is_of_0_2(name)
+        self.is_of_0_3 = name != DEVELOPMENT and is_of_0_3(name)
 
     def unpack(self, into, folders=("cluster", "databases")):
         """The files belong to the caller, and only the caller can read them."""
@@ -53,6 +54,11 @@ def version_key(name):
 def is_of_0_2(name):
     """Whether this release has what 0.2.0 has added, and its fixture is under rules 3."""
     return version_key(name) >= [0, 2, 0]
+
+
+def is_of_0_3(name):
+    """Whether its fixture is under rules 4."""
+    return version_key(name) >= [0, 3, 0]
 
 
 def pack(directory, archive_path):

@@ -12,13 +12,23 @@ from pathlib import Path
 import interface
 import run
 from clusters import DevCluster, dump, psql
-from fixtures import DEVELOPMENT, FIXTURES, Fixture, is_of_0_2, pack, releases, version_key
+from fixtures import (
+    DEVELOPMENT,
+    FIXTURES,
+    Fixture,
+    is_of_0_2,
+    is_of_0_3,
+    pack,
+    releases,
+    version_key,
+)
 from harness import PROGRAMS, Build, Report, Workspace, execute, expect, wait_until
 from openapi import api_facts
 from scenario import NODES, Scenario
 from stored import JOURNAL_LEASE, record_answers
 
 DEVELOPMENT_NET = "127.0.209"
+USERS_PROGRAMS = ("client", "calls", "reports")
 
 
 def make_evidence(cluster):
@@ -102,7 +112,7 @@ def expect_no_paths(contents, *paths):
 def steady_facts(build, name):
     """The facts of the scenario that every one of several readings shows."""
     with Workspace() as work:
-        scenario = Scenario(DevCluster(work, build), is_of_0_2(name))
+        scenario = Scenario(DevCluster(work, build), is_of_0_2(name), is_of_0_3(name))
         scenario.play()
         played = scenario.facts - scenario.read_facts
         readings = []
@@ -125,13 +135,14 @@ def make_release(report, name, build):
     with Workspace() as work:
         contents = work.dir / "contents"
         (contents / "programs").mkdir(parents=True)
-        for path in (*PROGRAMS.glob("client.*"), *PROGRAMS.glob("calls.*"), *build.headers):
+        programs = [path for path in PROGRAMS.iterdir() if path.stem in USERS_PROGRAMS]
+        for path in (*programs, *build.headers):
             shutil.copy(path, contents / "programs")
         with report.step("the build's interface is recorded"):
             facts = build_facts(work, build, contents / "libapm2.abi")
         with report.step("the cluster is made"), Workspace() as other:
             cluster = DevCluster(other, build, [f"127.0.{200 + len(earlier)}"])
-            scenario = Scenario(cluster, is_of_0_2(name))
+            scenario = Scenario(cluster, is_of_0_2(name), is_of_0_3(name))
             scenario.play(lambda: make_evidence(cluster))
             stopped = crash_after_a_grant(cluster)
             try:

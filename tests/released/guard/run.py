@@ -22,6 +22,9 @@ MAY_GROW = """
 [suppress_type]
   name_regexp = ^apm2_(.*_options|proof_check|transaction|step|selection|item|object|objects)$
   has_data_member_inserted_at = end
+[suppress_type]
+  name_regexp = ^apm2_(report|observe_query)$
+  has_data_member_inserted_at = end
 """
 
 
@@ -69,7 +72,7 @@ def check_programs(report, build, fixtures):
     with Workspace() as work:
         with report.step("the scenario plays on a new cluster"):
             cluster = DevCluster(work, build)
-            scenario = Scenario(cluster, fixtures[-1].is_of_0_2)
+            scenario = Scenario(cluster, fixtures[-1].is_of_0_2, fixtures[-1].is_of_0_3)
             scenario.play()
 
         def are_kept(facts):

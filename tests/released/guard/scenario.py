@@ -8,6 +8,7 @@ import json
 import re
 
 import scenario_0_2
+import scenario_0_3
 from harness import TODAY, expect, json_documents, wait_until
 from interface import json_facts, route_facts
 from programs import run_python_code
@@ -66,11 +67,12 @@ UNSTEADY = re.compile(
 
 
 class Scenario:
-    """With `is_of_0_2`, it also plays the steps that only releases from 0.2.0 on have facts of."""
+    """`is_of_0_2` and `is_of_0_3` add the steps that only these and later releases can play."""
 
-    def __init__(self, cluster, is_of_0_2):
+    def __init__(self, cluster, is_of_0_2, is_of_0_3):
         self.cluster = cluster
         self.is_of_0_2 = is_of_0_2
+        self.is_of_0_3 = is_of_0_3
         self.facts = set()
         self.read_facts = set()  # of the last read()
 
@@ -102,7 +104,7 @@ class Scenario:
     def play(self, while_n4_is_down=lambda: None):
         if self.is_of_0_2:
             self.cluster.env |= scenario_0_2.SETTINGS
-        if self.cluster.build is TODAY:  # its pruned node is to stay so
+        if self.cluster.build is TODAY or self.is_of_0_3:  # its pruned node is to stay so
             self.cluster.env["APM2_LEDGER_REFILL"] = "false"
         self.type("dev up", "--dir", self.cluster.dir, "--net", self.cluster.net)
         self.path("passphrase").write_text("the passphrase of a test\n")
@@ -116,6 +118,10 @@ class Scenario:
         self.observations()
         if self.is_of_0_2:
             scenario_0_2.play(self, NODES)
+        if self.is_of_0_3:
+            scenario_0_3.play(self)
+        if self.is_of_0_2:
+            scenario_0_2.pruning(self)
         self.files()
         self.cluster.wait_for_agreement(NODES)
         self.read()
@@ -254,8 +260,9 @@ class Scenario:
 
     def read(self):
         """Changes nothing, so it can be repeated until every field has been seen."""
-        reader = Scenario(self.cluster, self.is_of_0_2)
-        for line in READS + (scenario_0_2.READS if self.is_of_0_2 else []):
+        reader = Scenario(self.cluster, self.is_of_0_2, self.is_of_0_3)
+        lines = READS + (scenario_0_2.READS if self.is_of_0_2 else [])
+        for line in lines + (scenario_0_3.READS if self.is_of_0_3 else []):
             # The last 20 records need not be of all kinds.
             reader.type(line, *(["--lines", "1000"] if line == "ledger tail" else []), code=None)
         facts = reader.facts | route_facts(f"{self.cluster.net}.1")

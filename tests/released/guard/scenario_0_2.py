@@ -210,4 +210,3 @@ def play(s, nodes):
     governance(s, nodes)
     proofs(s)
     gateway(s)
-    pruning(s)

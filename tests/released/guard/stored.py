@@ -5,6 +5,7 @@ import re
 import shutil
 
 import stored_0_2
+import stored_0_3
 from clusters import RestoredCluster
 from harness import Failure, Workspace, expect, wait_until
 from refusals import check_refusals
@@ -54,6 +55,10 @@ class Opening:
         work.set_clock(fixture.made_s + 60, build)
         self.cluster = RestoredCluster(work, build, fixture)
         self.is_of_0_2 = fixture.is_of_0_2
+        self.is_of_0_3 = fixture.is_of_0_3
+        # The release's answers are those of a node that stays pruned.
+        settings = work.env if fixture.is_of_0_3 else self.cluster.env_of_today
+        settings["APM2_LEDGER_REFILL"] = "false"
 
     def ask(self, line):
         """A path in the line is relative to the workspace."""
@@ -70,6 +75,7 @@ class Opening:
                 f"{evidence} --genesis cluster/genesis.json",
                 "ledger verify-chain cluster/backup.db",
                 *(stored_0_2.FILE_QUESTIONS if self.is_of_0_2 else []),
+                *(stored_0_3.FILE_QUESTIONS if self.is_of_0_3 else []),
             ]
         )
 
@@ -137,6 +143,7 @@ class Opening:
             "key list",
             "schema list",
             *stored_0_2.CLUSTER_QUESTIONS,
+            *stored_0_3.CLUSTER_QUESTIONS,
         ]
         for space in self.ask("namespace list --node n1")["namespaces"]:
             where = f"--namespace {space['name']}"
@@ -215,8 +222,6 @@ def check_release(report, build, fixture, only_replays=False):
         with report.step(f"{name}: the fixture is restored"):
             opening = Opening(work, build, fixture)
             cluster = opening.cluster
-            # The release's answers are those of a node that stays pruned.
-            cluster.env_of_today["APM2_LEDGER_REFILL"] = "false"
             fixture.unpack(work.dir, ["answers.json"])
             released = json.loads((work.dir / "answers.json").read_text())
         with report.check(f"{name}: genesis, evidence and backup verify"):
@@ -236,7 +241,8 @@ def check_release(report, build, fixture, only_replays=False):
             wait_until(
                 lambda: compare(released["cluster"], opening.answers(released["cluster"])), 5
             )
-        for title, check in stored_0_2.CHECKS.items() if fixture.is_of_0_2 else ():
+        checks = stored_0_2.CHECKS if fixture.is_of_0_2 else {}
+        for title, check in (checks | (stored_0_3.CHECKS if fixture.is_of_0_3 else {})).items():
             with report.check(f"{name}: {title}"):
                 check(cluster)
         with report.check(f"{name}: its records have proofs"):
