@@ -39,7 +39,8 @@ static const char *const commands[REMEDY_END][KINDS] = {
 
 /* Where these have no command, that of HOST_CONTAINER applies. */
 static const char *const compose_commands[REMEDY_END] = {
-    [REMEDY_LOOK] = "docker-compose exec NODE apm2 service list",
+    [REMEDY_LOOK] =
+        "docker-compose exec NODE apm2 service list  # if stopped: docker-compose start",
     [REMEDY_START] = "docker-compose start",
     [REMEDY_RESTART] = "docker-compose restart NODE",
     [REMEDY_STOP] = "docker-compose stop NODE",
