@@ -40,6 +40,8 @@ done
 for node in "${NODES[@]}"; do
     wait_until 30 "rules 3 on $node" status_has "$node" rules_version 3
 done
+expect 1 apm2 object put early "$(printf '%040000d' 0)"
+says 'rules_version=4'
 
 # ---- the largest events ----
 

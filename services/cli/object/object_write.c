@@ -3,7 +3,9 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "common/platform/json/json_field.h"
 #include "common/pure/base/text.h"
+#include "common/pure/governance/rules.h"
 #include "services/cli/line/parse_value.h"
 #include "services/cli/output/output_json.h"
 #include "services/cli/submit/full_room.h"
@@ -69,6 +71,23 @@ void note_name_like_prefix(const struct invocation *invocation)
                     stderr);
 }
 
+/* The refusal does not name the version that the event needs, so this names the next one. */
+static void hint_at_rules(const struct object_writer *writer, struct command_error *error)
+{
+    const struct apm2_question question = {"parameters", NULL, writer->submit.plan.timeout_ms};
+    char *text = NULL;
+
+    if (!apm2_session_ask(writer->session, &question, &text, NULL))
+        return;
+    json_t *answer = json_loads(text, 0, NULL);
+    const unsigned long long rules =
+        json_u64(json_object_get(answer, "parameters"), "rules_version");
+    command_hint(error, "apm2 governance set-parameter rules_version=%llu",
+                 rules < RULES_OBJECTS ? RULES_OBJECTS : rules + 1);
+    json_decref(answer);
+    free(text);
+}
+
 static void hint_at_cause(const struct object_writer *writer, enum outcome code, const char *name,
                           struct command_error *error)
 {
@@ -82,7 +101,7 @@ static void hint_at_cause(const struct object_writer *writer, enum outcome code,
     else if (code == OUTCOME_OBJECT_TYPED)
         command_hint(error, "apm2 help object step");
     else if (code == OUTCOME_UNKNOWN_TYPE && refusal_decode("", error->message).needs_newer_rules)
-        command_hint(error, "apm2 governance set-parameter rules_version=3");
+        hint_at_rules(writer, error);
     else if (code == OUTCOME_UNKNOWN_TYPE || code == OUTCOME_BAD_PAYLOAD)
         command_hint(error, "apm2 schema list");
     else if (code == OUTCOME_LEASE_LOST && lease != NULL)
