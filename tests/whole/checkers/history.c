@@ -147,6 +147,21 @@ static void follow_grant(const struct record *record, const struct payload_Lease
                       grant->text, grant->name, old->text, (old->promised_until_us - true_us) / MS);
 }
 
+/* Without grace, a block ends a lease well within this time after its TTL. */
+#define HAND_OVER_MS 3000u
+
+static void follow_grace(const struct payload_LeaseRenewedWithGrace *renewed, uint64_t time_ms)
+{
+    struct past_change *held = present(OF_LEASE, renewed->resource);
+
+    if (held == NULL || !hash_eq(&held->grant, &renewed->lease_id))
+        violation("one holder", "record %" PRIu64 " renews a lease that has ended",
+                  history.n_records);
+    if (time_ms > held->sure_until_ms + HAND_OVER_MS)
+        trace_count("checked", "renewals during grace");
+    held->sure_until_ms = time_ms + renewed->ttl_ms;
+}
+
 static void follow_expiry(const struct payload_LeaseExpired *expired)
 {
     const struct past_change *held = present(OF_LEASE, expired->resource);
@@ -200,6 +215,8 @@ static void follow_record(const struct record *record, uint64_t time_ms)
             (void)add_change(OF_OBJECT, APM2_ITEM_EXPIRED, payload.ObjectExpired.name, NULL);
         else if (type == EVENT_LeaseIssued)
             follow_grant(record, &payload.LeaseIssued, time_ms);
+        else if (type == EVENT_LeaseRenewedWithGrace)
+            follow_grace(&payload.LeaseRenewedWithGrace, time_ms);
         else if (type == EVENT_LeaseReleased)
             (void)add_change(OF_LEASE, APM2_ITEM_RELEASED, payload.LeaseReleased.resource, NULL);
         else if (type == EVENT_LeaseExpired)

@@ -134,3 +134,62 @@ void step_acquire_lease(struct worker *worker)
                                .text,
                            "LEASE_LOST");
 }
+
+static bool is_read_as_ended(struct worker *worker, const struct past_change *grant)
+{
+    const uint64_t height = history.height;
+    json_t *answer =
+        worker_ask(worker, "leases", phrase("{'resource':'%s'}", grant->name).text, "");
+
+    if (answer == NULL)
+        return false;
+    struct view view = view_of_leases(grant->name, answer);
+    const bool is_ended = json_object_size(view.rows) == 0;
+    check_view(&view, height, history.height);
+    json_decref(answer);
+    return is_ended;
+}
+
+/* False: the lease is lost. One that a read has shown as ended must never be renewed again. */
+static bool renew_once(struct worker *worker, const struct past_change *grant, uint64_t ttl_ms,
+                       bool was_shown_ended)
+{
+    const struct phrase fields =
+        phrase("'resource':'%s','lease_id':'%s','ttl_ms':%" PRIu64, grant->name,
+               hex_of(&grant->grant, sizeof(grant->grant)).text, ttl_ms);
+
+    if (!worker_apply(worker, "LeaseRenewedWithGrace", fields.text, "LEASE_LOST"))
+        return !worker_got(worker, "LEASE_LOST");
+    if (was_shown_ended)
+        violation("one holder", "%s is renewed after a read has shown its end", grant->name);
+    return true;
+}
+
+/* As the gateway does for etcd's clients. Some renewals come too late, unless there is grace. */
+void step_renew_with_grace(struct worker *worker)
+{
+    const struct phrase holder = unique_name();
+    const struct phrase resource = one_in(2) ? phrase("own/%s", holder.text) : draw_resource();
+    struct apm2_acquisition options = {.resource = resource.text, .holder = holder.text};
+    const uint32_t ttl_ms = draw_scale(1000, 6000);
+    const uint64_t n_records = history.n_records;
+    struct apm2_receipt receipt;
+
+    options.ttl_ms = ttl_ms;
+    options.timeout_ms = draw_timeout_ms();
+    if (!worker_await(
+            worker, phrase("acquire %s as %s", resource.text, holder.text).text,
+            apm2_call_acquire(worker->session, &options, worker_next_call(worker), &worker->detail),
+            NOT_TAKEN))
+        return;
+    apm2_call_receipt(worker->call, &receipt);
+    struct past_change *grant =
+        check_grant(resource.text, holder.text, receipt.lease.token, n_records);
+    bool is_shown_ended = false;
+
+    while (renew_once(worker, grant, ttl_ms, is_shown_ended) && run.phase == PHASE_TROUBLE &&
+           !one_in(10)) {
+        job_sleep(draw(1, one_in(4) ? 2 * ttl_ms + 2000 : ttl_ms) * MS);
+        is_shown_ended |= one_in(2) && is_read_as_ended(worker, grant);
+    }
+}

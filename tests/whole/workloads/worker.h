@@ -70,6 +70,7 @@ void check_write(const struct worker *worker, const char *value, bool is_ok, uin
 #define WORKLOADS(X)                                                                               \
     X(hold_lease, 1, 4)                                                                            \
     X(acquire_lease, 1, 2)                                                                         \
+    X(renew_with_grace, 4, 2)                                                                      \
     X(write_objects, 3, 3)                                                                         \
     X(write_burst, 3, 1)                                                                           \
     X(read_objects, 3, 2)                                                                          \
