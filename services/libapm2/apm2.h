@@ -429,7 +429,8 @@ struct apm2_watch_options {
     uint64_t timeout_ms;     /* for the watch to begin; 0: 30 s */
     uint64_t silence_max_ms; /* it fails when apm2_watch_silence_ms exceeds this; 0: never */
     /* It fails with FELL_BEHIND when it has had a MiB unread, and has not caught up again within
-     * this time; 0: 30 s. With APM2_FOREVER it goes on at the reader's pace. */
+     * this time; 0: 30 s. With APM2_FOREVER it goes on at the reader's pace. It also fails so at
+     * an item above 128 KiB while the key's watches have 128 MiB of other large items unread. */
     uint64_t lag_max_ms;
 
     /* Only for records. */

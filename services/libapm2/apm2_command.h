@@ -227,5 +227,9 @@ struct apm2_event *apm2_transaction_event(struct apm2_session *session,
 /* The watch's changes of objects get no `json`, `seq` and `cursor`, which saves most of their cost.
  */
 void apm2_watch_make_bare(struct apm2_watch *watch);
+/* Watches share a large change or record until apm2_watch_next copies it. */
+bool apm2_watch_next_is_large(struct apm2_watch *watch);
+/* Frees the last item, which otherwise stays until there is another. */
+void apm2_watch_drop_item(struct apm2_watch *watch);
 
 #endif

@@ -5,8 +5,6 @@
 #include "services/gateway/etcd/etcd_handlers.h"
 #include "services/gateway/etcd/etcd_queue.h"
 
-#define BULK_PAUSE_MS 20u
-
 struct job {
     struct etcd_queue queue;
     bool is_resigning;
@@ -179,7 +177,7 @@ static void on_news(void *state)
     if (queue->feed.listener.link.list == NULL || !exchange_has_room(queue->request.exchange))
         return;
     if (!exchange_has_bulk_room(queue->request.exchange)) {
-        etcd_feed_wake_in(&queue->feed, BULK_PAUSE_MS);
+        etcd_feed_wake_in(&queue->feed, EXCHANGE_BULK_PAUSE_MS);
         return;
     }
     enum etcd_feed_news news = etcd_feed_next(&queue->feed, &batch);

@@ -5,6 +5,7 @@
 
 #include "common/platform/os/mem.h"
 #include "common/pure/base/limits.h"
+#include "services/gateway/server/exchange.h"
 
 /* In one call, so many changes outside the range are passed over. */
 #define SKIPPED_MAX 4096u
@@ -150,8 +151,10 @@ judge_failure(struct etcd_feed *feed, const struct apm2_error_detail *why, struc
                                                                : fail(batch, why);
 }
 
-static void forget_given(struct etcd_feed *feed)
+void etcd_feed_forget(struct etcd_feed *feed)
 {
+    if (feed->own == NULL)
+        return;
     struct etcd_store *store = &feed->own->store;
 
     while (store->log_first < store->log_end &&
@@ -159,6 +162,7 @@ static void forget_given(struct etcd_feed *feed)
         etcd_store_trim(store);
     if (!feed->wants_previous && store->log_first == store->log_end)
         etcd_store_clear(store);
+    count_bytes(feed);
 }
 
 /* With a mirror, a client that lists again and watches from there needs no replay. */
@@ -178,7 +182,9 @@ static enum etcd_feed_news pump(struct etcd_feed *feed, struct etcd_batch *batch
              before = feed->own->revision;
     struct apm2_error_detail why;
 
-    forget_given(feed);
+    etcd_feed_forget(feed);
+    /* The first part of a revision is of no use without the rest. */
+    feed->own->defers_large = feed->lacks_bulk_room && feed->own->open_until == 0;
     enum etcd_pump result = etcd_follower_pump(feed->own, &why);
     bool has_grown = feed->own->store.n_bytes > feed->n_counted;
     count_bytes(feed);
@@ -190,7 +196,10 @@ static enum etcd_feed_news pump(struct etcd_feed *feed, struct etcd_batch *batch
         etcd_follower_hurry(feed->own, goal);
     if (result == ETCD_PUMP_MORE || feed->own->revision > before || can_use_mirror(feed))
         etcd_feed_wake_in(feed, 0);
-    return ETCD_FEED_NOTHING;
+    else if (result == ETCD_PUMP_DEFERRED)
+        etcd_feed_wake_in(feed, EXCHANGE_BULK_PAUSE_MS);
+    /* At once, or every other feed would copy the change before this one has passed it on. */
+    return find_batch(feed, feed->own, batch) ? ETCD_FEED_CHANGES : ETCD_FEED_NOTHING;
 }
 
 static bool lacks_previous(const struct etcd_batch *batch)
@@ -213,10 +222,13 @@ enum etcd_feed_news etcd_feed_next(struct etcd_feed *feed, struct etcd_batch *re
             return join_ledger(feed, feed->revision, ret_batch);
         etcd_feed_wake_in(feed, TURN_PAUSE_MS);
         return ETCD_FEED_NOTHING;
-    } else if (!find_batch(feed, feed->own, ret_batch)) {
-        return pump(feed, ret_batch);
-    } else if (feed->wants_previous && lacks_previous(ret_batch)) {
-        return feed->has_replayed ? ETCD_FEED_COMPACTED : join_ledger(feed, 0, ret_batch);
+    } else {
+        enum etcd_feed_news news =
+            find_batch(feed, feed->own, ret_batch) ? ETCD_FEED_CHANGES : pump(feed, ret_batch);
+        if (news != ETCD_FEED_CHANGES)
+            return news;
+        if (feed->wants_previous && lacks_previous(ret_batch))
+            return feed->has_replayed ? ETCD_FEED_COMPACTED : join_ledger(feed, 0, ret_batch);
     }
     feed->revision++;
     return ETCD_FEED_CHANGES;

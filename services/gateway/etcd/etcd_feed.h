@@ -21,8 +21,9 @@ struct etcd_feed {
     void (*wake)(void *state); /* etcd_feed_next may have something new to say */
     void *state;
 
-    uint64_t revision; /* all changes up to it have been given */
-    uint64_t wanted;   /* see etcd_feed_reach */
+    bool lacks_bulk_room; /* its reader could not send a large change now */
+    uint64_t revision;    /* all changes up to it have been given */
+    uint64_t wanted;      /* see etcd_feed_reach */
 
     struct etcd_listener listener;
     struct etcd_follower *own; /* NULL: it reads the mirror */
@@ -50,5 +51,7 @@ struct etcd_batch {
 };
 
 enum etcd_feed_news etcd_feed_next(struct etcd_feed *feed, struct etcd_batch *ret_batch);
+/* Frees the batches that were given, unless the mirror owns them. */
+void etcd_feed_forget(struct etcd_feed *feed);
 
 #endif

@@ -120,13 +120,19 @@ enum etcd_pump etcd_follower_pump(struct etcd_follower *follower, struct apm2_er
     size_t bytes_max = follower->store.n_bytes + (size_t)PUMP_BYTES_MAX;
     uint64_t now_ms = clock_mono_ms();
     const struct apm2_item *item;
+    bool is_within_record = false;
 
-    for (uint32_t n = 0; n < PUMP_CHANGES_MAX && follower->store.n_bytes < bytes_max; n++) {
+    for (uint32_t n = 0;
+         is_within_record || (n < PUMP_CHANGES_MAX && follower->store.n_bytes < bytes_max); n++) {
+        if (follower->defers_large && apm2_watch_next_is_large(follower->watch))
+            return ETCD_PUMP_DEFERRED;
         if (!apm2_watch_next(follower->watch, 0, &item, ret_why))
             return ETCD_PUMP_FAILED;
         if (item == NULL)
             return await_news(follower, ret_why);
         take(follower, item, now_ms);
+        is_within_record = item->n_following > 0;
+        apm2_watch_drop_item(follower->watch);
     }
     return ETCD_PUMP_MORE;
 }

@@ -18,6 +18,7 @@ struct etcd_follower {
     void (*wake)(void *state);      /* it should be pumped */
     void *state;
 
+    bool defers_large; /* a large change stays in libapm2, where watches share it */
     struct etcd_store store;
     uint64_t revision; /* the store has all changes up to it, and perhaps some later ones */
 
@@ -38,6 +39,7 @@ void etcd_follower_stop(struct etcd_follower *follower);
 enum etcd_pump {
     ETCD_PUMP_DRAINED, /* `wake` will run when there is more */
     ETCD_PUMP_MORE,
+    ETCD_PUMP_DEFERRED,
     ETCD_PUMP_FAILED
 };
 

@@ -10,7 +10,6 @@
 /* More would fill the key's share of the mempools, in which its renewals need room too. */
 #define LARGE_WRITES_MAX 2u
 #define TURN_PAUSE_MS 5u
-#define BULK_PAUSE_MS 20u
 #define PAUSE_MAX_MS 100u
 
 static void decide(void *state);
@@ -99,7 +98,7 @@ static bool has_room_for_answer(struct etcd_run *run)
         fail(run, &(struct etcd_error){.kind = ETCD_ANSWER_TOO_LARGE});
     else if (size > EXCHANGE_BULK_BYTES && !exchange_has_bulk_room(run->request->exchange) &&
              (run->written == 0 || run->plan.has_mirror))
-        wait_for_turn(run, BULK_PAUSE_MS, decide);
+        wait_for_turn(run, EXCHANGE_BULK_PAUSE_MS, decide);
     else
         return true;
     return false;

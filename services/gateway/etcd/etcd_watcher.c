@@ -6,7 +6,6 @@
 
 /* One watcher sends so many messages, and then lets others have their turn. */
 #define TURN_MESSAGES 64u
-#define BULK_PAUSE_MS 20u
 
 struct etcd_watcher *etcd_watcher_new(struct etcd_request *request, const Etcd__WatchCreate *asked)
 {
@@ -123,15 +122,17 @@ enum etcd_feed_news etcd_watcher_send(struct etcd_watcher *watcher, struct etcd_
     for (uint32_t n = 0; n < TURN_MESSAGES; n++) {
         if (!exchange_has_room(exchange))
             return ETCD_FEED_CHANGES;
+        watcher->feed.lacks_bulk_room = !exchange_has_bulk_room(exchange);
         enum etcd_feed_news news = etcd_feed_next(&watcher->feed, ret_batch);
         if (news != ETCD_FEED_CHANGES)
             return news;
-        if (!exchange_has_bulk_room(exchange) && is_bulky(watcher, ret_batch)) {
+        if (watcher->feed.lacks_bulk_room && is_bulky(watcher, ret_batch)) {
             watcher->feed.revision--; /* it comes again */
-            etcd_feed_wake_in(&watcher->feed, BULK_PAUSE_MS);
+            etcd_feed_wake_in(&watcher->feed, EXCHANGE_BULK_PAUSE_MS);
             return news;
         }
         send_batch(watcher, ret_batch);
+        etcd_feed_forget(&watcher->feed);
     }
     etcd_feed_wake_in(&watcher->feed, 0);
     return ETCD_FEED_CHANGES;

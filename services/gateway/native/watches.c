@@ -201,7 +201,7 @@ static bool pass_item(struct job *job)
     }
     if (!begin_stream(job))
         return false;
-    if (item != NULL && item->kind == APM2_ITEM_LISTED)
+    if (feed->present_bytes > 0 && apm2_watch_progress(feed->watch).present_bytes == 0)
         forget_present(job);
     if (item == NULL)
         rest(job);
@@ -209,22 +209,36 @@ static bool pass_item(struct job *job)
         complete(job);
     else
         send_item(job, item);
-    return item != NULL && item->kind != APM2_ITEM_END;
+    bool has_more = item != NULL && item->kind != APM2_ITEM_END;
+    apm2_watch_drop_item(feed->watch);
+    return has_more;
+}
+
+static bool must_wait_for_room(const struct job *job)
+{
+    const struct feed *feed = job->state;
+
+    return !exchange_has_bulk_room(job->exchange) && apm2_watch_next_is_large(feed->watch);
 }
 
 static void pump(void *state)
 {
     struct job *job = state;
     struct feed *feed = job->state;
+    bool waits = false;
 
-    for (uint32_t i = 0; i < ITEMS_PER_TURN; i++)
-        if ((feed->is_streaming && !exchange_has_room(job->exchange)) || !pass_item(job))
+    for (uint32_t i = 0; i < ITEMS_PER_TURN && !waits; i++) {
+        if (feed->is_streaming && !exchange_has_room(job->exchange))
             return;
+        waits = must_wait_for_room(job);
+        if (!(waits ? begin_stream(job) : pass_item(job)))
+            return;
+    }
     /* Until the present state is told, there is no cursor from which to go on. */
     if (clock_mono_ms() >= feed->end_ms && strcmp(apm2_watch_cursor(feed->watch), "now") != 0)
         end_feed(job, notice_of(feed, "end"));
     else
-        timer_start(&feed->timer, job->caller, 0, pump, job);
+        timer_start(&feed->timer, job->caller, waits ? EXCHANGE_BULK_PAUSE_MS : 0, pump, job);
 }
 
 static void release(struct job *job)

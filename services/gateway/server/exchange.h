@@ -83,6 +83,8 @@ bool exchange_fits(const struct exchange *exchange, uint64_t n_bytes);
 #define EXCHANGE_BULK_BYTES (64u * 1024u)
 /* False: the caller has yet to read too many of them. Try again later. */
 bool exchange_has_bulk_room(const struct exchange *exchange);
+/* An exchange without that room asks again after this time. */
+#define EXCHANGE_BULK_PAUSE_MS 20u
 
 /* Before the answer or the stream. Both are copied. The defaults are "Cache-Control: no-store" and
  * a Content-Security-Policy that allows nothing. */

@@ -70,7 +70,7 @@ bool approval_ballots_read(struct approval_ballots *ballots, struct task *owner,
         if (item.cursor.offset + item.cursor.next == request->created_revision)
             ballots->has_first = true;
         take_record(ballots->all, span_of(item.bytes, item.size), request, item.cursor.offset);
-        free(item.bytes);
+        taken_item_release(&item);
     }
     const bool is_complete =
         subscription->has_begun && subscription_revision(subscription) >= request->revision;

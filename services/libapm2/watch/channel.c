@@ -203,6 +203,7 @@ static void deliver(struct channel *channel, struct span bytes, const struct era
     uint64_t next = stream_position(channel->stream);
     struct stream_cursor cursor = {.next = next, .offset = eras_offset_of(eras, next - 1)};
     struct apm2_error_detail why;
+    struct large_item *large = NULL;
     UNCLEARED struct stream_item item;
 
     if (!stream_item_read(channel->kind, bytes, &item)) {
@@ -215,7 +216,7 @@ static void deliver(struct channel *channel, struct span bytes, const struct era
         following = after(at);
         if (is_served(at) && next > at->cursor.next && next <= at->plan.end &&
             subscription_wants(at, &item))
-            subscription_put(at, bytes, &cursor);
+            subscription_put(at, bytes, &cursor, &large);
     }
 }
 

@@ -13,10 +13,11 @@
 struct item_head {
     struct stream_cursor cursor;
     size_t size;
+    struct large_item *large; /* NULL: the bytes follow */
 };
 
 /* What is read is removed from the front only when that is half of the limit. */
-#define BUFFER_BYTES_MAX (2u * SUBSCRIPTION_BYTES_MAX + STREAM_ITEM_BYTES_MAX)
+#define BUFFER_BYTES_MAX (2u * SUBSCRIPTION_BYTES_MAX + LARGE_ITEM_BYTES_MIN)
 #define BUFFER_KEPT_BYTES 1024u
 
 static struct engine_watches *shared(const struct subscription *subscription)
@@ -26,12 +27,35 @@ static struct engine_watches *shared(const struct subscription *subscription)
 
 static size_t unread_bytes(const struct subscription *subscription)
 {
-    return subscription->unread.size - subscription->read_bytes;
+    return subscription->unread.size - subscription->read_bytes + subscription->large_bytes;
+}
+
+static struct item_head first_head(const struct subscription *subscription)
+{
+    struct item_head head;
+
+    memcpy(&head, subscription->unread.data + subscription->read_bytes, sizeof(head));
+    return head;
+}
+
+/* A small item's bytes then end at `read_bytes`. */
+static struct item_head pop(struct subscription *subscription)
+{
+    const struct item_head head = first_head(subscription);
+
+    subscription->read_bytes += sizeof(head);
+    if (head.large != NULL)
+        subscription->large_bytes -= head.size;
+    else
+        subscription->read_bytes += head.size;
+    shared(subscription)->unread_bytes -= sizeof(head) + head.size;
+    return head;
 }
 
 static void drop_unread(struct subscription *subscription)
 {
-    shared(subscription)->unread_bytes -= unread_bytes(subscription);
+    while (subscription_has_unread(subscription))
+        large_item_release(pop(subscription).large);
     subscription->read_bytes = 0;
     buf_clear(&subscription->unread);
     if (subscription->unread.capacity <= BUFFER_KEPT_BYTES)
@@ -107,19 +131,29 @@ static bool has_room(const struct subscription *subscription, size_t bytes_max)
             shared(subscription)->unread_bytes < SUBSCRIPTIONS_BYTES_MAX);
 }
 
+bool subscription_next_is_large(const struct subscription *subscription)
+{
+    return subscription_has_unread(subscription) && first_head(subscription).large != NULL;
+}
+
+void taken_item_release(const struct taken_item *item)
+{
+    if (item->large != NULL)
+        large_item_release(item->large);
+    else
+        free(item->bytes);
+}
+
 bool subscription_take(struct subscription *subscription, struct taken_item *ret_item)
 {
-    struct item_head head;
-
     if (!subscription_has_unread(subscription))
         return false;
-    const uint8_t *at = subscription->unread.data + subscription->read_bytes;
-    memcpy(&head, at, sizeof(head));
-    uint8_t *copy = memcpy(mem_new(1, head.size), at + sizeof(head), head.size);
-    *ret_item = (struct taken_item){copy, head.size, head.cursor};
+    const struct item_head head = pop(subscription);
+    const uint8_t *end = subscription->unread.data + subscription->read_bytes;
+    uint8_t *bytes = head.large != NULL ? head.large->bytes
+                                        : memcpy(mem_new(1, head.size), end - head.size, head.size);
+    *ret_item = (struct taken_item){head.large, bytes, head.size, head.cursor};
     subscription->read = head.cursor;
-    subscription->read_bytes += sizeof(head) + head.size;
-    shared(subscription)->unread_bytes -= sizeof(head) + head.size;
     if (!subscription_has_unread(subscription)) {
         subscription->behind_ms = 0; /* whatever is missing now, the reader is not the cause */
         drop_unread(subscription);
@@ -273,27 +307,47 @@ bool subscription_judge(struct subscription *subscription, const struct eras *er
 }
 
 static void append(struct subscription *subscription, struct span item,
-                   const struct stream_cursor *cursor)
+                   const struct stream_cursor *cursor, struct large_item *large)
 {
-    const struct item_head head = {*cursor, item.size};
+    const struct item_head head = {*cursor, item.size, large};
 
     if (subscription->read_bytes >= SUBSCRIPTION_BYTES_MAX / 2) {
         buf_consume(&subscription->unread, subscription->read_bytes);
         subscription->read_bytes = 0;
     }
-    MUST(buf_append(&subscription->unread, &head, sizeof(head)) &&
-         buf_append_span(&subscription->unread, item));
+    MUST(buf_append(&subscription->unread, &head, sizeof(head)));
+    if (large != NULL)
+        subscription->large_bytes += item.size;
+    else
+        MUST(buf_append_span(&subscription->unread, item));
     shared(subscription)->unread_bytes += sizeof(head) + head.size;
 }
 
-void subscription_put(struct subscription *subscription, struct span item,
-                      const struct stream_cursor *cursor)
+static void fail_as_full(struct subscription *subscription)
 {
+    struct apm2_error_detail why;
+
+    (void)apm2_fail(&why, APM_ERR_FELL_BEHIND,
+                    "this key's watches have too many large items unread; read them, and go on "
+                    "from the cursor");
+    subscription_fail(subscription, &why, true);
+}
+
+void subscription_put(struct subscription *subscription, struct span item,
+                      const struct stream_cursor *cursor, struct large_item **large)
+{
+    if (item.size >= LARGE_ITEM_BYTES_MIN) {
+        *large = large_item_hold(shared(subscription), item, *large);
+        if (*large == NULL) {
+            fail_as_full(subscription);
+            return;
+        }
+    }
     if (!subscription_has_unread(subscription)) {
         subscription->read = subscription->cursor;
         task_soon(subscription->owner);
     }
-    append(subscription, item, cursor);
+    append(subscription, item, cursor, *large);
     subscription->cursor = *cursor;
     if (has_room(subscription, SUBSCRIPTION_BYTES_MAX))
         return;

@@ -13,6 +13,7 @@
 #include "common/pure/stream/eras.h"
 #include "common/pure/stream/stream_cursor.h"
 #include "services/libapm2/engine/engine.h"
+#include "services/libapm2/watch/large_item.h"
 #include "services/libapm2/watch/stream_item.h"
 
 #define SUBSCRIPTION_BYTES_MAX (1u * MIB)
@@ -59,6 +60,7 @@ struct subscription {
 
     struct buf unread;
     size_t read_bytes;  /* at the front of `unread` */
+    size_t large_bytes; /* of the large items that `unread` refers to */
     uint64_t behind_ms; /* since when it has not caught up again; 0: it has, or never had */
     bool was_at_tip;
     struct apm2_error_detail error; /* empty: none */
@@ -78,12 +80,16 @@ struct subscription *subscription_new(struct task *owner, const struct subscript
 void subscription_free(struct subscription **subscription);
 
 struct taken_item {
-    uint8_t *bytes; /* the caller frees them */
+    struct large_item *large; /* owns the bytes; NULL: they are a copy */
+    uint8_t *bytes;
     size_t size;
     struct stream_cursor cursor; /* after it */
 };
 /* False: nothing is unread. A failure counts only then. */
 bool subscription_take(struct subscription *subscription, struct taken_item *ret_item);
+/* Needs the mutex only for a large item. */
+void taken_item_release(const struct taken_item *item);
+bool subscription_next_is_large(const struct subscription *subscription);
 
 /* Is this resource or object one of those that the plan names? */
 bool subscription_plan_covers(const struct subscription_plan *plan, struct span name);
@@ -112,8 +118,9 @@ bool subscription_wants(const struct subscription *subscription, const struct st
 
 /* Checks its cursor. False: it has failed, or has to wait for newer eras or validators. */
 bool subscription_judge(struct subscription *subscription, const struct eras *eras);
+/* `*large` is NULL for an item's first subscription, and spares the others the search for it. */
 void subscription_put(struct subscription *subscription, struct span item,
-                      const struct stream_cursor *cursor);
+                      const struct stream_cursor *cursor, struct large_item **large);
 /* It has every item below this position. */
 void subscription_advance(struct subscription *subscription, uint64_t next,
                           const struct eras *eras);

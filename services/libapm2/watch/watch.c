@@ -409,13 +409,15 @@ void apm2_watch_close(struct apm2_watch **watch)
     engine_lock(engine);
     close_down(self);
     subscription_free(&self->subscription);
+    if (self->record != NULL)
+        taken_item_release(&self->record->taken);
     watches_of(engine)->n--;
     session_unref(self->session);
     engine_unlock(engine);
     (void)pthread_cond_destroy(&self->ready);
     holders_release(&self->holders);
     apm2_objects_free(&self->objects);
-    record_in_hand_free(&self->record);
+    free(self->record);
     watch_item_release(&self->item);
     free(self);
 }

@@ -74,9 +74,6 @@ bool watch_is_ready(const struct apm2_watch *watch);
 void watch_serve_waiters(struct apm2_watch *watch);
 uint64_t watch_silence_ms(const struct apm2_watch *watch, uint64_t now_ms);
 
-/* NULL is fine. */
-void record_in_hand_free(struct record_in_hand **record);
-
 /* With the error CLOSED. */
 void watches_end_all(struct apm2_session *session);
 

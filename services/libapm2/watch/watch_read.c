@@ -36,12 +36,14 @@ static struct stream_cursor_text cursor_of(const struct apm2_watch *watch)
     return text_of(watch, &cursor);
 }
 
-void record_in_hand_free(struct record_in_hand **record)
+/* Without the mutex. */
+static void release_taken(const struct apm2_watch *watch, const struct taken_item *taken)
 {
-    if (*record != NULL)
-        free((*record)->taken.bytes);
-    free(*record);
-    *record = NULL;
+    if (taken->large != NULL)
+        engine_lock(watch->task.engine);
+    taken_item_release(taken);
+    if (taken->large != NULL)
+        engine_unlock(watch->task.engine);
 }
 
 /* False: nothing is unread. */
@@ -79,8 +81,10 @@ static void tell_object_change(struct apm2_watch *watch)
     if (!watch->item.is_bare)
         watch->item.cursor = text_of(watch, is_last ? &record->taken.cursor : &record->before);
     watch_item_of_object_change(&watch->item, &record->item, i);
-    if (is_last)
-        record_in_hand_free(&record);
+    if (!is_last)
+        return;
+    release_taken(watch, &record->taken);
+    free(record);
 }
 
 static void tell_object(struct apm2_watch *watch)
@@ -97,7 +101,7 @@ static void tell_object(struct apm2_watch *watch)
         watch_item_of_object(&watch->item, objects->list[i]);
     else
         watch_item_of_objects_end(&watch->item, objects, plan->name, plan->is_prefix);
-    /* The last item of a single object borrows from the list, which stays until the end. */
+    /* The last item of a single object borrows from the list, which therefore stays. */
     if (i == objects->n)
         apm2_objects_free(&watch->objects);
 }
@@ -133,7 +137,7 @@ static void tell_item(struct apm2_watch *watch, const struct taken_item *taken)
         watch_item_of_change(&watch->item, bytes, taken->cursor.offset);
     else
         watch_item_of_record(&watch->item, bytes);
-    free(taken->bytes);
+    release_taken(watch, taken);
 }
 
 static void tell_end(struct apm2_watch *watch)
@@ -153,6 +157,32 @@ static bool tell_failure(const struct apm2_watch *watch, struct apm2_error_detai
         (void)snprintf(why.text + size, sizeof(why.text) - size, " %s", cursor_of(watch).text);
     engine_unlock(watch->task.engine);
     return apm2_pass_on(ret_detail, &why);
+}
+
+void apm2_watch_drop_item(struct apm2_watch *watch)
+{
+    watch_item_release(&watch->item);
+    if (watch->n_present_told > 0 && !watch->owes_present)
+        apm2_objects_free(&watch->objects);
+}
+
+static bool next_is_large(const struct apm2_watch *watch)
+{
+    const struct apm2_objects *objects = watch->objects;
+
+    if (watch->owes_present)
+        return objects != NULL && watch->n_present_told < objects->n &&
+               objects->list[watch->n_present_told]->value_size >= LARGE_ITEM_BYTES_MIN;
+    return watch->record != NULL ? watch->record->taken.large != NULL
+                                 : subscription_next_is_large(watch->subscription);
+}
+
+bool apm2_watch_next_is_large(struct apm2_watch *watch)
+{
+    engine_lock(watch->task.engine);
+    bool is_large = watch->phase == WATCH_FOLLOWING && next_is_large(watch);
+    engine_unlock(watch->task.engine);
+    return is_large;
 }
 
 bool apm2_watch_next(struct apm2_watch *watch, uint64_t wait_ms, const struct apm2_item **ret_item,

@@ -5,6 +5,7 @@
 #include "services/libapm2/base/timer_heap.h"
 #include "services/libapm2/base/latch.h"
 #include "services/libapm2/base/number_map.h"
+#include "services/libapm2/watch/large_item.h"
 #include "tests/support/unit.h"
 
 #define N 500u
@@ -97,9 +98,33 @@ START_TEST(unlocking_wakes_every_waiter_of_a_listed_latch)
 }
 END_TEST
 
+START_TEST(large_items_are_shared_and_bounded)
+{
+    static uint8_t bytes[MIB];
+    const struct span whole = span_of(bytes, sizeof(bytes));
+    struct engine_watches shared = {.n = 0};
+    struct large_item *items[131];
+
+    for (; bytes[0] < 128; bytes[0]++)
+        items[bytes[0]] = large_item_hold(&shared, whole, NULL);
+    ck_assert_ptr_null(large_item_hold(&shared, whole, NULL));
+    items[128] = large_item_hold(&shared, span_of(bytes, 128 * KIB), NULL);
+    bytes[0] = 7;
+    items[129] = large_item_hold(&shared, whole, NULL);
+    items[130] = large_item_hold(&shared, whole, items[7]);
+    ck_assert(items[129] == items[7] && items[130] == items[7]);
+    for (size_t i = 0; i < N_ELEMENTS(items); i++) {
+        ck_assert_ptr_nonnull(items[i]);
+        large_item_release(items[i]);
+    }
+    ck_assert(shared.large_bytes == 0 && shared.large_items.first == NULL);
+}
+END_TEST
+
 UNIT_MAIN("engine_tables", NULL, NULL, {
     tcase_add_test(tc, alarms_ring_by_time_and_then_in_the_order_of_setting);
     tcase_add_test(tc, advancing_never_puts_off);
     tcase_add_test(tc, unlocking_wakes_every_waiter_of_a_listed_latch);
     tcase_add_test(tc, numbers_are_found_while_the_map_grows);
+    tcase_add_test(tc, large_items_are_shared_and_bounded);
 })
