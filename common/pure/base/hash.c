@@ -68,25 +68,19 @@ void hex_encode(const void *bytes, size_t size, char *out)
     out[2 * size] = '\0';
 }
 
-#define NO_HEX 0xffu
-
-static unsigned hex_value(char digit)
-{
-    if (digit >= '0' && digit <= '9')
-        return (unsigned)(digit - '0');
-    if (digit >= 'a' && digit <= 'f')
-        return (unsigned)(digit - 'a') + 10;
-    if (digit >= 'A' && digit <= 'F')
-        return (unsigned)(digit - 'A') + 10;
-    return NO_HEX;
-}
+/* Each digit's value plus one, and 0 for any other character. */
+static const uint8_t hex_values[256] = {
+    ['0'] = 1,  ['1'] = 2,  ['2'] = 3,  ['3'] = 4,  ['4'] = 5,  ['5'] = 6,  ['6'] = 7,  ['7'] = 8,
+    ['8'] = 9,  ['9'] = 10, ['a'] = 11, ['b'] = 12, ['c'] = 13, ['d'] = 14, ['e'] = 15, ['f'] = 16,
+    ['A'] = 11, ['B'] = 12, ['C'] = 13, ['D'] = 14, ['E'] = 15, ['F'] = 16,
+};
 
 /* Stops at the first character that is no digit, so a short text is never read
  * past its end. */
-static bool is_hex_of(const char *text, size_t size)
+static bool is_hex_of(const uint8_t *text, size_t size)
 {
-    for (size_t i = 0; i < 2 * size; i++) {
-        if (hex_value(text[i]) == NO_HEX)
+    for (size_t i = 0; i < size; i++) {
+        if (hex_values[text[2 * i]] == 0 || hex_values[text[2 * i + 1]] == 0)
             return false;
     }
     return text[2 * size] == '\0';
@@ -94,12 +88,14 @@ static bool is_hex_of(const char *text, size_t size)
 
 bool hex_decode(const char *text, size_t size, void *ret_bytes)
 {
-    if (!is_hex_of(text, size))
+    const uint8_t *in = (const uint8_t *)text;
+
+    if (!is_hex_of(in, size))
         return false;
 
     uint8_t *out = ret_bytes;
     for (size_t i = 0; i < size; i++)
-        out[i] = (uint8_t)(hex_value(text[2 * i]) << 4 | hex_value(text[2 * i + 1]));
+        out[i] = (uint8_t)(16 * (hex_values[in[2 * i]] - 1) + hex_values[in[2 * i + 1]] - 1);
     return true;
 }
 
