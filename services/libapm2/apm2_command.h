@@ -211,6 +211,17 @@ struct apm2_watch_progress {
 };
 struct apm2_watch_progress apm2_watch_progress(struct apm2_watch *watch);
 
+struct apm2_renewal {
+    const char *resource;
+    const uint8_t *lease_id;
+    uint64_t ttl_ms, timeout_ms;
+    bool wants_grace;
+};
+/* As apm2_call_event with a LeaseRenewed or a LeaseRenewedWithGrace, without the cost of JSON. The
+ * resource and the TTL have to be valid. */
+bool apm2_call_renewal(struct apm2_session *session, const struct apm2_renewal *renewal,
+                       struct apm2_call **ret_call, struct apm2_error_detail *ret_detail);
+
 struct apm2_transaction;
 struct object_edits;
 

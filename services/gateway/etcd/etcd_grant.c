@@ -163,12 +163,19 @@ static void on_renewed(void *state, struct apm2_call *call);
 
 static void renew(struct etcd_grant *grant)
 {
-    json_t *payload = payload_with_id(grant);
-    json_t *ttl_ms = json_integer((json_int_t)etcd_term_ttl_ms(&grant->term));
+    struct etcd_request *request = grant->request;
+    const struct apm2_renewal renewal = {.resource = grant->resource,
+                                         .lease_id = grant->lease.grant,
+                                         .ttl_ms = etcd_term_ttl_ms(&grant->term),
+                                         .timeout_ms = etcd_request_left_ms(request),
+                                         .wants_grace = grant->wants_grace};
+    struct apm2_error_detail why;
+    struct apm2_call *call;
 
-    MUST(json_object_set_new(payload, "ttl_ms", ttl_ms) == 0);
-    submit(grant, grant->wants_grace ? "LeaseRenewedWithGrace" : "LeaseRenewed", payload,
-           on_renewed);
+    if (apm2_call_renewal(caller_session(request->caller), &renewal, &call, &why))
+        pending_start(&grant->pending, call, on_renewed, grant);
+    else
+        etcd_request_fail_for(request, &why);
 }
 
 static void begin_renewal(struct etcd_grant *grant)

@@ -275,6 +275,33 @@ bool apm2_call_edits(struct apm2_session *session, const struct apm2_transaction
     return call_hand_out(call, ret_call);
 }
 
+static struct apm2_event *renewal_event(const struct apm2_session *session,
+                                        const struct apm2_renewal *renewal)
+{
+    struct apm2_cluster *cluster = session->engine->cluster;
+    const struct event_head head = event_head_now(
+        cluster, renewal->wants_grace ? EVENT_LeaseRenewedWithGrace : EVENT_LeaseRenewed);
+    union event_payload payload = {
+        .LeaseRenewed = {.resource = log_text(renewal->resource), .ttl_ms = renewal->ttl_ms}};
+    UNCLEARED uint8_t bytes[EVENT_ENCODED_MAX];
+
+    memcpy(payload.LeaseRenewed.lease_id.b, renewal->lease_id, APM2_HASH_BYTES);
+    return event_of_record(session->space,
+                           span_of(bytes, event_encode(&head, &payload, bytes, sizeof(bytes))));
+}
+
+bool apm2_call_renewal(struct apm2_session *session, const struct apm2_renewal *renewal,
+                       struct apm2_call **ret_call, struct apm2_error_detail *ret_detail)
+{
+    const struct write_terms terms = {CALL_PUBLIC, renewal->timeout_ms, NULL};
+
+    if (!session_enter(session, ret_detail))
+        return false;
+    struct apm2_call *call = start_event(session, renewal_event(session, renewal), &terms);
+    engine_unlock(session->engine);
+    return call_hand_out(call, ret_call);
+}
+
 struct apm2_event *apm2_transaction_event(struct apm2_session *session,
                                           const struct apm2_transaction *transaction,
                                           struct apm2_error_detail *ret_detail)

@@ -153,14 +153,19 @@ static size_t event_bytes_at_most(const struct object_edits *edits)
     return size < LARGE_EVENT_BYTES_MAX ? size : LARGE_EVENT_BYTES_MAX;
 }
 
+struct event_head event_head_now(struct apm2_cluster *cluster, enum event_type type)
+{
+    const struct hlc stamp = hlc_now(&cluster->hlc, io_wall_ms());
+
+    return (struct event_head){type, cluster->genesis->digests[type], stamp.wall_ms, stamp.counter};
+}
+
 /* NULL: it is too large for this type. */
 static struct apm2_event *encode_edits(struct apm2_cluster *cluster, const char *space,
                                        enum event_type type, const struct object_edits *edits,
                                        uint64_t before_ms)
 {
-    const struct hlc stamp = hlc_now(&cluster->hlc, io_wall_ms());
-    const struct event_head head = {type, cluster->genesis->digests[type], stamp.wall_ms,
-                                    stamp.counter};
+    const struct event_head head = event_head_now(cluster, type);
     size_t capacity = event_bytes_at_most(edits);
     uint8_t *room = mem_resize(NULL, 2 * capacity), *out = room + capacity;
     struct writer writer = writer_of(room, capacity);

@@ -15,6 +15,8 @@ bool object_name_check(const char *name, size_t max, const char *what,
                        struct apm2_error_detail *ret_detail);
 bool space_name_check(const char *space, struct apm2_error_detail *ret_detail);
 
+struct event_head event_head_now(struct apm2_cluster *cluster, enum event_type type);
+
 struct apm2_event *transaction_event(struct apm2_cluster *cluster, const char *space,
                                      const struct apm2_transaction *transaction,
                                      struct apm2_error_detail *ret_detail);
