@@ -160,6 +160,7 @@ void etcd_mirror_close(struct etcd_mirror *mirror)
     timer_cancel(&mirror->turn);
     timer_cancel(&mirror->hurry);
     timer_cancel(&mirror->tidy);
+    timer_cancel(&mirror->gather);
 }
 
 struct etcd_compaction etcd_mirror_compaction(const struct etcd_mirror *mirror)
@@ -240,10 +241,12 @@ static void on_probed(void *state, struct apm2_call *call)
     uint64_t revision = apm2_call_objects(call)->revision;
     if (revision < mirror->probed_at)
         drop(mirror, "the cluster has gone back to an earlier revision", 0);
-    while (mirror->asked.first != NULL) {
+    uint32_t n_answered = 0;
+    for (; mirror->asked.first != NULL; n_answered++) {
         wait_of(mirror->asked.first)->revision = revision;
         list_append(&mirror->behind, mirror->asked.first);
     }
+    merge_line_answer(&mirror->crowd, n_answered, clock_mono_ms());
     mirror->has_waited = true;
     turn_in(mirror, 0);
 }
@@ -259,6 +262,13 @@ static void probe(struct etcd_mirror *mirror)
 
     if (mirror->unasked.first == NULL || mirror->probe.call != NULL)
         return;
+    uint64_t now_ms = clock_mono_ms(),
+             due_ms = merge_line_due_ms(&mirror->crowd, mirror->unasked_ms);
+    if (now_ms < due_ms) {
+        timer_start(&mirror->gather, mirror->follower.caller, due_ms - now_ms, turn, mirror);
+        return;
+    }
+    timer_cancel(&mirror->gather);
     while (mirror->unasked.first != NULL)
         list_append(&mirror->asked, mirror->unasked.first);
     mirror->probed_at = mirror->is_ready ? mirror->follower.revision : 0;
@@ -299,6 +309,11 @@ void etcd_mirror_await(struct etcd_mirror *mirror, struct etcd_wait *wait, uint6
 
 void etcd_mirror_sync(struct etcd_mirror *mirror, struct etcd_wait *wait, uint64_t timeout_ms)
 {
+    uint64_t now_ms = clock_mono_ms();
+
+    if (mirror->unasked.first == NULL)
+        mirror->unasked_ms = now_ms;
+    merge_line_greet(&mirror->crowd, now_ms);
     etcd_mirror_await(mirror, wait, 0, timeout_ms);
     list_append(&mirror->unasked, &wait->link);
 }

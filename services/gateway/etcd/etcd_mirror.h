@@ -11,6 +11,7 @@
 #define APM2_ETCD_MIRROR_H
 
 #include "services/libapm2/base/list.h"
+#include "services/libapm2/engine/merge_rules.h"
 #include "services/gateway/etcd/etcd_error.h"
 #include "services/gateway/etcd/etcd_follower.h"
 
@@ -46,12 +47,14 @@ struct etcd_mirror {
     /* A wait passes through these lists. */
     struct list unasked, asked, behind, due;
     struct pending probe;
-    uint64_t probed_at; /* the mirror's revision when the probe began */
+    struct merge_line crowd; /* a probe waits briefly for the readers of the last one */
+    uint64_t unasked_ms;     /* since when the first of `unasked` waits */
+    uint64_t probed_at;      /* the mirror's revision when the probe began */
     struct etcd_error refusal;
     uint64_t told_revision; /* to the listeners */
     uint64_t lacking;       /* the revision for which `hurry` is set */
     bool has_news, has_waited;
-    struct timer turn, hurry, tidy;
+    struct timer turn, hurry, tidy, gather;
 };
 
 /* For each request. Begins to fill the mirror, unless it is there or has failed lately. */
