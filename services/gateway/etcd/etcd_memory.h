@@ -14,10 +14,10 @@
 struct etcd_memory {
     /* The newest that was seen. Answers about leases carry it, as etcd's carry their member's. */
     uint64_t revision;
-    uint32_t n_large;        /* requests under way that may read much */
-    uint32_t n_large_writes; /* under way */
-    size_t n_replayed_bytes; /* in the stores of feeds that read the ledger */
-    uint32_t n_on_ledger;    /* such feeds */
+    uint32_t n_large;         /* requests under way that may read much */
+    size_t large_write_bytes; /* under way */
+    size_t n_replayed_bytes;  /* in the stores of feeds that read the ledger */
+    uint32_t n_on_ledger;     /* such feeds */
     struct etcd_mirror mirror;
     struct etcd_lease *leases; /* see etcd_grant.c */
     struct list withdrawals;   /* of waiters for a lock that have hung up */

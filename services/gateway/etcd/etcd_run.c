@@ -7,8 +7,8 @@
 #include "services/gateway/etcd/etcd_edits.h"
 #include "services/gateway/etcd/etcd_response.h"
 
-/* More would fill the key's share of the mempools, in which its renewals need room too. */
-#define LARGE_WRITES_MAX 2u
+/* No large write starts while so much is under way: a renewal waits for all blocks before it. */
+#define LARGE_WRITE_BYTES_MAX (256u * KIB)
 #define TURN_PAUSE_MS 5u
 #define PAUSE_MAX_MS 100u
 
@@ -21,8 +21,8 @@ static struct etcd_mirror *mirror_of(const struct etcd_run *run)
 
 static void end_large_write(struct etcd_run *run)
 {
-    run->request->memory->n_large_writes -= run->is_write_large;
-    run->is_write_large = false;
+    run->request->memory->large_write_bytes -= run->large_write_bytes;
+    run->large_write_bytes = 0;
 }
 
 void etcd_run_cancel(struct etcd_run *run)
@@ -229,13 +229,14 @@ static void on_write(void *state, struct apm2_call *call)
     }
 }
 
-static bool are_large(const struct object_edits *edits)
+/* 0: they are not large. */
+static size_t large_bytes_of(const struct object_edits *edits)
 {
     size_t size = 0;
 
     for (uint32_t i = 0; i < edits->n; i++)
         size += edits->list[i].name.size + edits->list[i].value.size;
-    return size > EVENT_BYTES_MAX;
+    return size > EVENT_BYTES_MAX ? size : 0;
 }
 
 /* Why the rules in force do not take the edits. NULL: they do. */
@@ -243,8 +244,8 @@ static const char *find_excess(const struct etcd_run *run, const struct object_e
 {
     if (!run->plan.is_small)
         return NULL;
-    return are_large(edits) ? "one event has at most 64 KiB"
-                            : object_edits_flaw(edits, SMALL_EDITS_MAX);
+    return large_bytes_of(edits) > 0 ? "one event has at most 64 KiB"
+                                     : object_edits_flaw(edits, SMALL_EDITS_MAX);
 }
 
 static void start_write(struct etcd_run *run, const struct object_edits *edits)
@@ -257,11 +258,11 @@ static void start_write(struct etcd_run *run, const struct object_edits *edits)
         (void)etcd_error_explain(&error, ETCD_UNIMPLEMENTED,
                                  "%s, until the cluster has version 4 of the rules", excess);
         fail(run, &error);
-    } else if (are_large(edits) && memory->n_large_writes >= LARGE_WRITES_MAX) {
+    } else if (large_bytes_of(edits) > 0 && memory->large_write_bytes >= LARGE_WRITE_BYTES_MAX) {
         wait_for_turn(run, TURN_PAUSE_MS, decide);
     } else if (has_room_for_answer(run)) {
-        run->is_write_large = are_large(edits);
-        memory->n_large_writes += run->is_write_large;
+        run->large_write_bytes = large_bytes_of(edits);
+        memory->large_write_bytes += run->large_write_bytes;
         etcd_request_change(run->request, edits, (struct etcd_sequel){&run->write, on_write, run});
         run->plan.has_mirror &= run->plan.n_reads > 0; /* a blind put needs none for its answer */
         if (run->plan.has_mirror)

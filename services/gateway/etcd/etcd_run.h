@@ -38,7 +38,8 @@ struct etcd_run {
     uint64_t written; /* the revision of its write; 0: none yet */
     uint64_t synced;  /* the revision of its last sync, plus 1; 0: none yet */
     uint32_t n_retries;
-    bool is_write_denied, is_write_large, has_clashed, has_outgrown;
+    size_t large_write_bytes; /* its part of its caller's */
+    bool is_write_denied, has_clashed, has_outgrown;
 };
 
 /* `message` is as for etcd_parse. Its values have to outlive the run. `done` may run at once. */
