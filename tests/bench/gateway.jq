@@ -30,6 +30,7 @@ by(.system) | map_values(
         + goal("at most our put's"; .ours; .keep_alive_cpu_us <= .writers_cpu_us),
     row("  gets a second, 64 readers"; "readers_per_s")
         + goal("ratio 1 or more"; ratio("readers_per_s"); . >= 1),
+    row("    CPU of each, us"; "readers_cpu_us"),
     row("  a list of 100,000 keys, ms"; "list_ms")
         + goal("ratio 1 or less"; ratio("list_ms"); . <= 1),
     row("  puts a second, 50 on one key"; "one_key_per_s"),
@@ -41,6 +42,7 @@ by(.system) | map_values(
     row("  a lone keep-alive, ms"; "large_alone_ms"),
     row("    beside 8 writers of 1 MiB"; "large_ms"),
     row("    the slowest"; "large_max_ms"),
+    row("    those writes a second"; "large_per_s"),
     row("Patroni's failover (ttl 30), s"; "failover_s")
         + goal("ratio 1.1 or less"; ratio("failover_s"); . <= 1.1)
     | join("\t")

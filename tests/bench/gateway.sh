@@ -47,7 +47,11 @@ grpc_measure() {
     for system in ours etcd; do
         is_wanted "$system" grpc || continue
         before=$("${system}_ticks")
-        result=$("$dir/etcd-go" -seconds "$seconds" "$1" "${host_of[$system]}:2379")
+        result=$("$dir/etcd-go" -seconds "$seconds" "$1" "${host_of[$system]}:2379") || {
+            say "bench: grpc/$system: the load $1 has failed, and gets no figures"
+            [[ $system == etcd ]] || return 1
+            continue
+        }
         record "$system" grpc "$(jq --arg load "$1" \
             --argjson us $((($("${system}_ticks") - before) * 1000000 / ticks_per_s)) \
             '.cpu_us = $us / (.calls // 1) | with_entries(.key |= "\($load)_\(.)")' <<<"$result")"

@@ -72,14 +72,17 @@ func renewalsBesideLargeWrites() figures {
 	writer := connect(client(0).Endpoints()[0])
 	var alone, beside []float64
 	repeat(1, func(int) { alone = append(alone, timed(renew)) })
-	repeat(9, func(i int) {
+	all := repeat(9, func(i int) {
 		if i == 0 {
 			beside = append(beside, timed(renew))
 		} else {
 			must(writer.Put(ctx, fmt.Sprint("large/", i), large))
 		}
 	})
-	return figures{"alone_ms": median(alone), "ms": median(beside), "max_ms": slices.Max(beside)}
+	return figures{
+		"alone_ms": median(alone), "ms": median(beside), "max_ms": slices.Max(beside),
+		"per_s": all["per_s"] * (1 - float64(len(beside))/all["calls"]),
+	}
 }
 
 func list() figures {
