@@ -55,13 +55,14 @@ def streams(n: int) -> range:
 def converse(frames: list[bytes]) -> Iterator[tuple[int, int, bytes]]:
     """The server's frames until it closes. No window is ever opened, so data stalls at 64 KiB."""
     preface = b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n" + frame(SETTINGS, 0, 0)
+    data = b"".join([preface, *frames])  # first, because a connection may be silent for only 5 s
     with (
         concurrent.futures.ThreadPoolExecutor() as pool,
         socket.create_connection((HOST, 2379), 40) as link,
         link.makefile("rb") as reader,
         contextlib.suppress(ConnectionError),
     ):
-        pool.submit(link.sendall, preface + b"".join(frames))
+        pool.submit(link.sendall, data)
         while len(start := reader.read(9)) == 9:
             size, kind, flags, _ = struct.unpack(">IBBI", b"\0" + start)
             yield kind, flags, reader.read(size)
