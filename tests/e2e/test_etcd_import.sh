@@ -5,22 +5,38 @@
 . "$E2E_HERE/expect.sh"
 . "$E2E_HERE/etcd.sh"
 
-all='{"key": "AA==", "range_end": "AA==", "sort_target": "CREATE", "sort_order": "ASCEND"}'
+all='{"key": "AA==", "range_end": "AA==", "keys_only": true,
+    "sort_target": "CREATE", "sort_order": "ASCEND"}'
 url=$(gateway_url n1)
 gateways_up
 etcd_start
 answers 200 true "$ETCD_URL" lease/grant '{"ID": -5, "TTL": 3000}'
 answers 200 true "$ETCD_URL" kv/put '{"key": "/wAh", "lease": -5}'
-head -c 1400000 /dev/urandom | base64 -w 0 | jq -R '{key: "Yg==", value: .}' >"$WORK/large"
-answers 200 true "$ETCD_URL" kv/put "@$WORK/large"
+for key in Yg== Yw== ZA== ZQ==; do # together more than one answer of etcd can hold
+    head -c 1400000 /dev/urandom | base64 -w 0 | jq -R "{key: \"$key\", value: .}" >"$WORK/large"
+    answers 200 true "$ETCD_URL" kv/put "@$WORK/large"
+done
 must curl -sf -d '{"key": "YQ=="}' "$ETCD_URL/v3/kv/put?[1-300]"
 patroni_up "${ETCD_URL#http://}"
 primary=$said
 patroni_do pause
-answers 200 true "$ETCD_URL" kv/range "$all"
+contents() { # URL
+    local key
+    answers 200 true "$1" kv/range "$all"
+    for key in $(jq -r '.kvs[].key' "$WORK/answer"); do
+        answers 200 '.count == "1"' "$1" kv/range "{\"key\": \"$key\"}"
+        jq '.kvs[] | [.key, .value, .lease]' "$WORK/answer"
+    done
+}
+contents "$ETCD_URL" >"$WORK/theirs"
 theirs=$(jq -r .header.revision "$WORK/answer")
-jq '.kvs[] | [.key, .value, .lease]' "$WORK/answer" >"$WORK/theirs"
 
+must apm2 gateway add reader --read-only
+! apm2 etcd import reader "$ETCD_URL" --dry-run 2>"$WORK/said" || fail "an import that cannot work"
+says 'may not write'
+must apm2 gateway add small --leases-max 100
+! apm2 etcd import small "$ETCD_URL" --dry-run 2>"$WORK/said" || fail "an import that cannot work"
+says 'needs --leases-max 13'
 expect 0 apm2 etcd import dev "$ETCD_URL" --dry-run --json
 shows '.keys >= 8 and .leases >= 4 and .raises_revisions'
 ! apm2 etcd import dev "$ETCD_URL" --yes 2>"$WORK/said" || fail "revisions rose without T0"
@@ -28,10 +44,14 @@ says approve-with
 answers 200 '.kvs == null' "$url" kv/range "$all"
 expect 0 apm2 etcd import dev "$ETCD_URL" --yes --approve-with "$DIR"/t0/t0-{1,2,3}.pem
 answers 200 "all(.kvs[]; .create_revision | tonumber > $theirs)" "$url" kv/range "$all"
-jq '.kvs[] | [.key, .value, .lease]' "$WORK/answer" | must cmp - "$WORK/theirs"
+contents "$url" >"$WORK/ours"
+must cmp "$WORK/ours" "$WORK/theirs"
 answers 200 '.result.TTL == "3000"' "$url" lease/keepalive '{"ID": -5}'
 ! apm2 etcd import dev "$ETCD_URL" --yes 2>"$WORK/said" || fail "a second import was accepted"
-says empty
+says 'new caller'
+! grep -q 'object delete' "$WORK/said" || fail "the hint would delete other callers' objects"
+answers 200 true "$url" maintenance/status '{}'
+answers 200 ".leader == $(jq .leader "$WORK/answer")" "$(gateway_url n2)" maintenance/status '{}'
 
 patroni_do resume "$E2E_NET.1:2379"
 patroni_do settle

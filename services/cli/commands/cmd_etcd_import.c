@@ -4,6 +4,9 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "common/platform/json/json_field.h"
+#include "common/platform/os/log.h"
+#include "common/pure/governance/limit.h"
 #include "common/pure/governance/rules.h"
 #include "common/pure/governance/parameter.h"
 #include "services/cli/etcd/import_copy.h"
@@ -48,8 +51,13 @@ static enum apm_err open_caller(struct import *import, struct command_error *err
                : command_fail_detail(error, &why);
 }
 
+/* A caller without a prefix also sees the objects of all others. */
 static void hint_to_empty(const struct import *import, struct command_error *error)
 {
+    if (import->caller.prefix[0] == 0) {
+        command_hint(error, "import into a new caller: apm2 gateway add NAME");
+        return;
+    }
     command_hint(error,
                  "import into a new caller, or empty this one: apm2 object delete --namespace %s "
                  "--prefix '%s'",
@@ -93,16 +101,68 @@ static void check_limit(const json_t *answer, const char *name, uint64_t n_neede
     command_hint(error, "apm2 governance set-parameter %s=%llu", name, 2 * least);
 }
 
+/* Consumes `args`. NULL: it has failed. */
+static json_t *ask(const struct import *import, const char *verb, json_t *args,
+                   struct command_error *error)
+{
+    char *question = json_dumps(args, JSON_COMPACT), *text = NULL;
+    struct apm2_error_detail why;
+
+    if (!apm2_session_ask(import->copy.reading.session,
+                          &(struct apm2_question){verb, question, ASK_TIMEOUT_MS}, &text, &why))
+        (void)command_fail_detail(error, &why);
+    json_t *answer = text != NULL ? json_loads(text, 0, NULL) : NULL;
+    json_decref(args);
+    free(question);
+    free(text);
+    return answer;
+}
+
+static bool has_right(const json_t *capability, const char *name)
+{
+    return rights_text_covers(log_text(json_text(capability, "rights")), log_text(name));
+}
+
+static enum apm_err check_capability(const struct import *import, struct command_error *error)
+{
+    const struct import_snapshot *snapshot = &import->copy.snapshot;
+    const struct caller_file *caller = &import->caller;
+    json_t *answer =
+        ask(import, "capabilities",
+            json_pack("{s:s, s:s}", "namespace", caller->space, "id", caller->capability), error);
+    const json_t *row = json_array_get(json_object_get(answer, "capabilities"), 0);
+    const uint64_t for_cells = (snapshot->n_cells + 1) / OBJECT_CELLS_PER_LEASE + 1;
+    const unsigned long long quota = json_u64(row, "leases_max"),
+                             least =
+                                 snapshot->n_leases > for_cells ? snapshot->n_leases : for_cells;
+
+    if (answer == NULL)
+        return error->err;
+    if (!has_right(row, "object/write") ||
+        (snapshot->n_leases > 0 &&
+         !(has_right(row, "lease/issue") && has_right(row, "lease/renew")))) {
+        (void)command_fail(error, APM_ERR_DENIED, "the caller %s may not write objects and leases",
+                           caller->name);
+        command_hint(error, "import into a caller with the default rights: apm2 gateway add NAME");
+    } else if (quota != 0 && quota < least) {
+        (void)command_fail(error, APM_ERR_REJECTED,
+                           "the import needs --leases-max %llu, which also limits objects, and the "
+                           "caller %s has %llu",
+                           least, caller->name, quota);
+        command_hint(error, "import into a new caller: apm2 gateway add NAME --leases-max %llu",
+                     2 * least);
+    }
+    json_decref(answer);
+    return error->err;
+}
+
 static enum apm_err check_room(const struct import *import, struct command_error *error)
 {
     const struct import_snapshot *snapshot = &import->copy.snapshot;
-    struct apm2_error_detail why;
-    char *text = NULL;
+    json_t *answer = ask(import, "parameters", NULL, error);
 
-    if (!apm2_session_ask(import->copy.reading.session,
-                          &(struct apm2_question){"parameters", NULL, ASK_TIMEOUT_MS}, &text, &why))
-        return command_fail_detail(error, &why);
-    json_t *answer = json_loads(text, 0, NULL);
+    if (answer == NULL)
+        return error->err;
     check_limit(answer, "leases_max", snapshot->n_leases, error);
     check_limit(answer, "objects_max", snapshot->n_keys + 1, error);
     check_limit(answer, "object_cells_max", snapshot->n_cells + 2, error);
@@ -112,7 +172,6 @@ static enum apm_err check_room(const struct import *import, struct command_error
         command_hint(error, "apm2 governance set-parameter rules_version=%u", RULES_TRANSACTIONS);
     }
     json_decref(answer);
-    free(text);
     return error->err;
 }
 
@@ -225,7 +284,7 @@ int cmd_etcd_import(const struct invocation *invocation)
         import_source_open(invocation, invocation->args[1], &import.source, &error) == APM_OK &&
         import_snapshot_read(&import.source, import.caller.prefix, &import.copy.snapshot, &error) ==
             APM_OK &&
-        check_room(&import, &error) == APM_OK) {
+        check_capability(&import, &error) == APM_OK && check_room(&import, &error) == APM_OK) {
         import.needs_raise = import.revision < import.copy.snapshot.revision;
         if (!is_dry)
             carry_out(&import, &error);

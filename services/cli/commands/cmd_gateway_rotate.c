@@ -28,6 +28,10 @@ int cmd_gateway_rotate(const struct invocation *invocation)
         caller_folder_replace(&folder, &file, &error) != APM_OK)
         return say_error(invocation, &error);
     credential_report(invocation, &file, token);
+    if (overlap_ms > 0 && !say_is_json(invocation))
+        (void)fprintf(stderr, "apm2: note: the old %s works for another %s\n",
+                      had_certificate ? "certificate" : "token",
+                      invocation->option[OPTION_overlap]);
     if (had_certificate && overlap_ms == 0 && !file.has_certificate && !say_is_json(invocation))
         (void)fprintf(stderr,
                       "apm2: note: its certificate no longer works; to use one again: "

@@ -62,7 +62,8 @@ static void read_leases(const struct import_source *source, struct import_snapsh
                                            .ttl_s = number_of(found, "grantedTTL")};
         if (lease.ttl_s > ETCD_TTL_MAX_S)
             (void)command_fail(error, APM_ERR_TOO_LARGE,
-                               "the lease %llx has a TTL of a year or more; give its keys another",
+                               "the lease %llx has a TTL of a year or more; give its keys another "
+                               "lease, and revoke this one in etcd",
                                (unsigned long long)lease.id);
         else if (lease.ttl_s > 0)
             snapshot->leases[snapshot->n_leases++] = lease;
@@ -119,15 +120,33 @@ static json_t *key_after(const json_t *kv, struct command_error *error)
     return key;
 }
 
+/* Consumes `from`. Pages shrink until etcd can send them, and then grow again. */
+static json_t *fetch_page(const struct import_source *source, json_t *from,
+                          struct import_snapshot *snapshot, struct command_error *error)
+{
+    json_t *page = NULL;
+
+    for (;; snapshot->page_keys /= 2) {
+        page = import_source_call(source, "kv/range",
+                                  json_pack("{s:O, s:s, s:i, s:I}", "key", from, "range_end",
+                                            ZERO_BYTE, "limit", snapshot->page_keys, "revision",
+                                            (json_int_t)snapshot->revision),
+                                  error);
+        if (error->err != APM_ERR_TOO_LARGE || snapshot->page_keys == 1)
+            break;
+        *error = (struct command_error){0};
+    }
+    if (snapshot->page_keys < PAGE_KEYS)
+        snapshot->page_keys += 1 + snapshot->page_keys / 8;
+    json_decref(from);
+    return page;
+}
+
 /* Consumes `from`. Returns the next page's first key, or NULL. */
 static json_t *read_page(const struct import_source *source, const char *prefix, json_t *from,
                          struct import_snapshot *snapshot, struct command_error *error)
 {
-    json_t *page = import_source_call(source, "kv/range",
-                                      json_pack("{s:o, s:s, s:i, s:I}", "key", from, "range_end",
-                                                ZERO_BYTE, "limit", PAGE_KEYS, "revision",
-                                                (json_int_t)snapshot->revision),
-                                      error);
+    json_t *page = fetch_page(source, from, snapshot, error);
     const json_t *kvs = json_object_get(page, "kvs");
     size_t n = json_array_size(kvs);
 
@@ -149,6 +168,7 @@ static json_t *read_page(const struct import_source *source, const char *prefix,
 enum apm_err import_snapshot_read(const struct import_source *source, const char *prefix,
                                   struct import_snapshot *snapshot, struct command_error *ret_error)
 {
+    snapshot->page_keys = PAGE_KEYS;
     read_leases(source, snapshot, ret_error);
     for (json_t *from = ret_error->err == APM_OK ? json_string(ZERO_BYTE) : NULL; from != NULL;)
         from = read_page(source, prefix, from, snapshot, ret_error);

@@ -27,6 +27,7 @@ struct import_snapshot {
     size_t n_keys;
     struct import_lease *leases; /* by id; every key's is among them */
     size_t n_leases;
+    int page_keys; /* how many the next request asks for */
 };
 
 /* TOO_LARGE for a key, a value or a TTL that cannot be stored. Release it in any case. */

@@ -23,6 +23,9 @@ static const char *last_trouble(void)
     const char *reason =
         ERR_SYSTEM_ERROR(code) ? strerror(ERR_GET_REASON(code)) : ERR_reason_error_string(code);
 
+    /* OpenSSL also retries a refused connection until its time is over. */
+    if (ERR_GET_LIB(code) == ERR_LIB_BIO && ERR_GET_REASON(code) == BIO_R_CONNECT_TIMEOUT)
+        return "nothing accepts connections there";
     return reason != NULL ? reason : "no answer";
 }
 
@@ -87,10 +90,15 @@ json_t *import_source_call(const struct import_source *source, const char *path,
     if (text.size == 0) {
         (void)command_fail(ret_error, APM_ERR_UNREACHABLE, "etcd at %s:%s: %s", source->host,
                            source->port, last_trouble());
-        command_hint(ret_error,
-                     "check the URL; https may need --etcd-cacert, --etcd-cert and --etcd-key");
+        command_hint(
+            ret_error,
+            source->tls == NULL
+                ? "check the URL, and that etcd runs"
+                : "check the URL; https may need --etcd-cacert, --etcd-cert and --etcd-key");
     } else if (refusal != NULL) {
-        (void)command_fail(ret_error, APM_ERR_REJECTED, "etcd refuses %s: %.200s", path, refusal);
+        bool is_large = strstr(refusal, "larger than max") != NULL;
+        (void)command_fail(ret_error, is_large ? APM_ERR_TOO_LARGE : APM_ERR_REJECTED,
+                           "etcd refuses %s: %.200s", path, refusal);
         if (strstr(refusal, "user") != NULL || strstr(refusal, "permission") != NULL)
             command_hint(ret_error,
                          "set ETCDCTL_USER=NAME:PASSWORD to a user that may read all keys");

@@ -22,7 +22,8 @@ WARN_UNUSED enum apm_err import_source_open(const struct invocation *invocation,
                                             struct command_error *ret_error);
 void import_source_close(struct import_source *source);
 
-/* Posts to /v3/PATH, and consumes the request. NULL: it has failed. */
+/* Posts to /v3/PATH, and consumes the request. NULL: it has failed, with TOO_LARGE if the answer
+ * exceeds the 4 MiB that etcd 3.4 sends as JSON. */
 json_t *import_source_call(const struct import_source *source, const char *path, json_t *request,
                            struct command_error *ret_error);
 

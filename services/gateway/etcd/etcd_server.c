@@ -74,7 +74,18 @@ void etcd_server_members(struct exchange *exchange)
     etcd_request_answer(request, &response, ETCD_NO_REVISION);
 }
 
-/* Gateways have no leader. The first one is named, because clients take 0 for an outage. */
+/* Gateways have no leader, but clients take 0 for an outage. All name the same one, in whatever
+ * order each lists them. */
+static const char *leader_url(const struct exchange *exchange)
+{
+    const char *lowest = member_url(exchange, 0);
+
+    for (size_t i = 1; member_url(exchange, i) != NULL; i++)
+        if (strcmp(member_url(exchange, i), lowest) < 0)
+            lowest = member_url(exchange, i);
+    return lowest;
+}
+
 static void on_revision(void *state, const struct etcd_error *error)
 {
     Etcd__StatusResponse response = ETCD__STATUS_RESPONSE__INIT;
@@ -85,7 +96,7 @@ static void on_revision(void *state, const struct etcd_error *error)
     /* etcdctl divides by the size. */
     response.dbsize = response.dbsizeinuse =
         (int64_t)(sizeof(struct etcd_store) + job->request.memory->mirror.follower.store.n_bytes);
-    response.leader = etcd_member_id(member_url(job->request.exchange, 0));
+    response.leader = etcd_member_id(leader_url(job->request.exchange));
     response.raftindex = response.raftappliedindex = job->sync.revision;
     response.raftterm = ETCD_RAFT_TERM;
     if (error != NULL)
