@@ -20,6 +20,8 @@
 #define KEPT_BYTES (8u * KIB)
 #define STREAM_WINDOW_BYTES (2u * MIB)
 #define CONNECTION_WINDOW_BYTES (8 * MIB)
+#define PING_GAP_MS 1000u
+#define UPLOAD_BYTES (16u * KIB)
 
 struct http2 {
     struct connection *connection;
@@ -30,7 +32,9 @@ struct http2 {
     uint32_t n_calls;
     struct buf output;
     struct bucket frames;
-    uint32_t events; /* that epoll waits for */
+    uint64_t pinged_ms;
+    size_t n_received; /* bytes of messages since anything was sent */
+    uint32_t events;   /* that epoll waits for */
     bool is_readable, is_flooded, has_greeted;
 };
 
@@ -104,6 +108,18 @@ static int on_header(nghttp2_session *session, const nghttp2_frame *frame, const
                : NGHTTP2_ERR_TEMPORAL_CALLBACK_FAILURE;
 }
 
+/* On a slow link, a client's keep-alive ping waits behind its upload. The client closes the
+ * connection unless something else arrives meanwhile. */
+static void ping_during_upload(struct http2 *http2, size_t size)
+{
+    http2->n_received += size;
+    if (http2->n_received < UPLOAD_BYTES || clock_mono_ms() < http2->pinged_ms + PING_GAP_MS)
+        return;
+    http2->n_received = 0;
+    http2->pinged_ms = clock_mono_ms();
+    (void)nghttp2_submit_ping(http2->session, NGHTTP2_FLAG_NONE, NULL);
+}
+
 /* NOLINTNEXTLINE(readability-function-size): nghttp2 chooses the parameters */
 static int on_data(nghttp2_session *session, uint8_t flags, int32_t id, const uint8_t *bytes,
                    size_t size, void *state)
@@ -111,6 +127,7 @@ static int on_data(nghttp2_session *session, uint8_t flags, int32_t id, const ui
     struct grpc_call *call = nghttp2_session_get_stream_user_data(session, id);
 
     (void)flags;
+    ping_during_upload(state, size);
     if (call != NULL)
         grpc_call_on_data(call, span_of(bytes, size));
     exchanges_release(((struct http2 *)state)->connection->server);
@@ -295,6 +312,7 @@ static bool send_output(struct http2 *http2)
     }
     if (at > 0) {
         buf_consume(output, at);
+        http2->n_received = 0;
         http2->connection->phase =
             http2->has_greeted ? PHASE_READING : PHASE_NEW; /* so its deadline is set anew */
     }

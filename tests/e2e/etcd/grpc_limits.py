@@ -20,6 +20,7 @@ END_STREAM, END_HEADERS = 1, 4
 CALM = struct.pack(">I", 11)
 KEY = {"key": b64("k")}
 MIB = 1 << 20
+PREFACE = b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n"
 
 
 def client_of(token: str) -> GrpcClient:
@@ -54,7 +55,7 @@ def streams(n: int) -> range:
 
 def converse(frames: list[bytes]) -> Iterator[tuple[int, int, bytes]]:
     """The server's frames until it closes. No window is ever opened, so data stalls at 64 KiB."""
-    preface = b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n" + frame(SETTINGS, 0, 0)
+    preface = PREFACE + frame(SETTINGS, 0, 0)
     data = b"".join([preface, *frames])  # first, because a connection may be silent for only 5 s
     with (
         concurrent.futures.ThreadPoolExecutor() as pool,
@@ -134,9 +135,24 @@ def unread_watches() -> None:
     expect_reset(converse([call(i, "watch", wish) for i in streams(2000)]))
 
 
+def slow_upload() -> None:
+    """A client's own ping waits behind its data, so the server has to show that it lives."""
+    with socket.create_connection((HOST, 2379), 40) as link:
+        link.sendall(PREFACE + frame(SETTINGS, 0, 0) + head(1, "kv/put"))
+        link.sendall(frame(DATA, 0, 1, struct.pack(">BI", 0, MIB)))
+        for _ in range(6):
+            time.sleep(0.5)
+            link.sendall(frame(DATA, 0, 1, bytes(16000)))
+        received = b""
+        while frame(PING, 0, 0, bytes(8)) not in received:
+            assert (more := link.recv(1000)), "no sign of life"
+            received += more
+
+
 def main() -> None:
     modest = client_of(MODEST)
     modest.call("kv/put", **KEY)
+    slow_upload()
     floods = [pings, cancellations, strangers, many_streams]
     for case in [messages, *floods, unfinished_messages, unread_answers, unread_watches]:
         slowest = 0.0
