@@ -53,6 +53,8 @@ def install(tag: str) -> None:
 @check
 def layout_install() -> None:
     install("latest")
+    # Without a block, the nodes have nothing to back up.
+    sh("kubectl exec deploy/apm2-toolbox -- apm2 lease issue first --holder test --ttl 1m")
 
 
 @check
