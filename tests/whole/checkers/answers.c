@@ -35,8 +35,11 @@ struct view view_of_leases(const char *prefix, const json_t *answer)
 
 /* A read leaves out a lease whose time is over, even before a record says so. */
 static bool is_shown_rightly(const struct view *view, const struct past_change *change,
-                             const json_t *row)
+                             const json_t *row, uint64_t height)
 {
+    /* A node that is behind does not know of the renewal. */
+    if (row == NULL && view->is_stale && height < change->renewed_height)
+        return true;
     if (row == NULL)
         return change->text == NULL || (change->sure_until_ms < true_wall_ms() + SKEW_MS &&
                                         (view->is_stale || change->promised_until_us < true_us));
@@ -60,7 +63,7 @@ static const char *difference_at(const struct view *view, uint64_t height)
         const json_t *row = json_object_get(view->rows, change->name);
         (void)json_object_set_new(seen, change->name, json_null());
         n_shown += row != NULL;
-        name = is_shown_rightly(view, change, row) ? NULL : change->name;
+        name = is_shown_rightly(view, change, row, height) ? NULL : change->name;
     }
     json_decref(seen);
     return name == NULL && n_shown != json_object_size(view->rows) ? "an unknown name" : name;

@@ -160,6 +160,7 @@ static void follow_grace(const struct payload_LeaseRenewedWithGrace *renewed, ui
     if (time_ms > held->sure_until_ms + HAND_OVER_MS)
         trace_count("checked", "renewals during grace");
     held->sure_until_ms = time_ms + renewed->ttl_ms;
+    held->renewed_height = history.height;
 }
 
 static void follow_expiry(const struct payload_LeaseExpired *expired)

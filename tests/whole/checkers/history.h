@@ -36,9 +36,10 @@ struct past_change {
     enum apm2_item_kind kind;
     uint64_t seq, height, executed_us;
     char *name;
-    char *text;             /* the holder, or the value; NULL: it has ended */
-    struct hash grant;      /* zero for a grant to a waiter */
-    uint64_t sure_until_ms; /* wall clock: no read may call it over before, unless a record does */
+    char *text;              /* the holder, or the value; NULL: it has ended */
+    struct hash grant;       /* zero for a grant to a waiter */
+    uint64_t sure_until_ms;  /* wall clock: no read may call it over before, unless a record does */
+    uint64_t renewed_height; /* the block that has moved sure_until_ms, or 0 */
     uint64_t promised_until_us; /* its holder was told that nobody else gets it before */
 };
 

@@ -104,6 +104,17 @@ void step_hold_lease(struct worker *worker)
         give_back(worker, held, grant);
 }
 
+/* A request with an id is not signed again. It is valid for half of the longest expiry, counted
+ * from a height that may be a little old. */
+static void check_expiry(const struct worker *worker, uint64_t first_height)
+{
+    const uint64_t n_blocks = history.height - first_height;
+
+    if (worker_got(worker, "EXPIRED") &&
+        n_blocks < run.genesis->parameters.bundle_expiry_heights_max / 4)
+        violation("true answers", "a request expires after only %" PRIu64 " blocks", n_blocks);
+}
+
 /* As `apm2 lease acquire` does: nobody renews the lease. */
 void step_acquire_lease(struct worker *worker)
 {
@@ -118,10 +129,12 @@ void step_acquire_lease(struct worker *worker)
     options.wait_ms = run.rules >= RULES_QUEUES && one_in(2) ? draw_scale(500, 10000) : 0;
     options.timeout_ms = draw_timeout_ms();
     options.request_id = one_in(2) ? holder.text : NULL;
+    const uint64_t height = history.height;
     if (!worker_await(
             worker, phrase("acquire %s as %s", resource.text, holder.text).text,
             apm2_call_acquire(worker->session, &options, worker_next_call(worker), &worker->detail),
-            NOT_TAKEN)) {
+            options.request_id != NULL ? NOT_TAKEN " EXPIRED" : NOT_TAKEN)) {
+        check_expiry(worker, height);
         (void)apm2_lease_await(worker->session, resource.text, draw(1, 2000));
         return;
     }
