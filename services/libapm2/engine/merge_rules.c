@@ -14,9 +14,22 @@ bool merge_takes_type(enum event_type type)
            type == EVENT_LeaseRenewedWithGrace;
 }
 
+/* Callers on other hosts, as those of a gateway, come back more slowly than threads. The longer a
+ * block takes, the longer it pays to wait for them. */
+static uint64_t crowd_wait_ms(const struct merge_line *line)
+{
+    return later_ms(MERGE_CROWD_WAIT_MS, earlier_ms(line->took_ms, MERGE_CROWD_WAIT_MAX_MS));
+}
+
+/* If nobody has come back by then, the rest of the crowd is no longer expected. */
+static uint64_t crowd_gone_ms(const struct merge_line *line)
+{
+    return after_ms(line->stirred_ms, crowd_wait_ms(line) / 2);
+}
+
 static uint32_t n_still_expected(const struct merge_line *line, uint64_t now_ms)
 {
-    return now_ms < after_ms(line->stirred_ms, MERGE_WAIT_MS) ? line->n_expected : 0;
+    return now_ms < crowd_gone_ms(line) ? line->n_expected : 0;
 }
 
 void merge_line_depart(struct merge_line *line, uint32_t n_requests, uint64_t now_ms)
@@ -30,6 +43,7 @@ void merge_line_answer(struct merge_line *line, uint32_t n_requests, uint64_t no
     if (n_requests < MERGE_CROWD)
         return;
     line->n_expected = n_still_expected(line, now_ms) + n_requests;
+    line->took_ms = line->left_ms != 0 ? now_ms - line->left_ms : 0;
     line->answered_ms = line->stirred_ms = now_ms;
 }
 
@@ -44,8 +58,8 @@ void merge_line_greet(struct merge_line *line, uint64_t now_ms)
 
 static uint64_t crowd_back_ms(const struct merge_line *line, uint64_t oldest_ms)
 {
-    return earlier_ms(after_ms(line->stirred_ms, MERGE_WAIT_MS),
-                      after_ms(later_ms(oldest_ms, line->answered_ms), MERGE_CROWD_WAIT_MS));
+    return earlier_ms(crowd_gone_ms(line),
+                      after_ms(later_ms(oldest_ms, line->answered_ms), crowd_wait_ms(line)));
 }
 
 uint64_t merge_line_due_ms(const struct merge_line *line, uint64_t oldest_ms)

@@ -14,6 +14,7 @@
 /* The callers of a bundle with so many requests are expected to come back with further ones. */
 #define MERGE_CROWD 8u
 #define MERGE_CROWD_WAIT_MS 5u
+#define MERGE_CROWD_WAIT_MAX_MS 12u
 /* While so many merged requests are under way, new ones wait for their outcome. */
 #define MERGE_BUSY 32u
 #define MERGE_BUSY_WAIT_MS 50u
@@ -37,6 +38,7 @@ struct merge_line {
     uint32_t n_expected;  /* callers of a crowd that have not come back yet */
     uint64_t left_ms;     /* the last crowd left */
     uint64_t answered_ms; /* the last crowd was answered */
+    uint64_t took_ms;     /* from its departure to its answer */
     uint64_t stirred_ms;  /* a crowd was answered, or one of it came back */
 };
 

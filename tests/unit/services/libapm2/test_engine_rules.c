@@ -212,6 +212,23 @@ START_TEST(a_slow_or_absent_crowd_delays_little)
 }
 END_TEST
 
+START_TEST(a_crowd_gets_as_long_as_its_bundle_took)
+{
+    static const struct {
+        uint64_t took_ms, wait_ms;
+    } cases[] = {{1, 5}, {9, 9}, {300, 12}};
+    struct merge_line line = {0};
+
+    merge_line_depart(&line, 64, NOW - cases[_i].took_ms);
+    merge_line_answer(&line, 64, NOW);
+    for (uint64_t now_ms = NOW; now_ms < NOW + 20; now_ms++)
+        merge_line_greet(&line, now_ms);
+    ck_assert_uint_eq(merge_line_due_ms(&line, NOW), NOW + cases[_i].wait_ms);
+    line.n_urgent = 1;
+    ck_assert_uint_eq(merge_line_due_ms(&line, NOW), NOW + 5);
+}
+END_TEST
+
 START_TEST(a_busy_key_waits_for_its_last_crowd)
 {
     struct merge_line line = {.n_waiting = 1, .n_under_way = 1, .n_merged = MERGE_BUSY - 1};
@@ -223,7 +240,7 @@ START_TEST(a_busy_key_waits_for_its_last_crowd)
 
     line.n_merged = line.n_under_way = 0;
     merge_line_answer(&line, MERGE_BUSY, NOW + 10);
-    ck_assert_uint_eq(merge_line_due_ms(&line, NOW + 1), NOW + 10 + MERGE_WAIT_MS);
+    ck_assert_uint_eq(merge_line_due_ms(&line, NOW + 1), NOW + 10 + 10 / 2);
     for (uint32_t i = 0; i < MERGE_BUSY; i++)
         merge_line_greet(&line, NOW + 10);
     ck_assert_uint_le(merge_line_due_ms(&line, NOW + 1), NOW + 10);
@@ -279,6 +296,7 @@ UNIT_MAIN("engine_rules", NULL, NULL, {
     tcase_add_test(tc, only_a_busy_caller_waits_for_a_merge);
     tcase_add_test(tc, a_crowd_leaves_when_its_last_caller_is_back);
     tcase_add_test(tc, a_slow_or_absent_crowd_delays_little);
+    tcase_add_loop_test(tc, a_crowd_gets_as_long_as_its_bundle_took, 0, 3);
     tcase_add_test(tc, a_busy_key_waits_for_its_last_crowd);
     tcase_add_test(tc, the_wait_of_a_busy_key_is_bounded);
     tcase_add_test(tc, a_merged_bundle_keeps_to_what_genesis_allows);
