@@ -3,6 +3,7 @@
 #include "tests/support/site.h"
 #include "tests/support/unit.h"
 
+#include <arpa/inet.h>
 #include <sys/resource.h>
 #include <unistd.h>
 
@@ -367,6 +368,33 @@ START_TEST(talkers_make_room_for_a_newcomer)
 }
 END_TEST
 
+/* A slow machine makes fewer attempts. Without pauses there are twenty. */
+START_TEST(a_rejected_client_comes_back_less_often)
+{
+    struct sockaddr_in address = {.sin_family = AF_INET, .sin_port = htons(PORT)};
+    const struct client_target target = {address_of(0), PORT, &sites[0].pair.public_key,
+                                         CLIENT_QUEUE_MANY, true};
+    struct client_connection *client = NULL;
+    const int server = socket(AF_INET, SOCK_STREAM | SOCK_NONBLOCK, 0), yes = 1;
+    unsigned n_attempts = 0;
+
+    ck_assert_int_eq(inet_pton(AF_INET, target.address, &address.sin_addr), 1);
+    ck_assert_int_eq(setsockopt(server, SOL_SOCKET, SO_REUSEADDR, &yes, sizeof(yes)), 0);
+    ck_assert_int_eq(bind(server, (struct sockaddr *)&address, sizeof(address)), 0);
+    ck_assert_int_eq(listen(server, 8), 0);
+    ck_assert_int_eq(client_connection_new(sites[1].context, &target, &client), APM_OK);
+    for (uint64_t end_ms = clock_mono_ms() + 3000; clock_mono_ms() < end_ms || n_attempts < 3;) {
+        int fd = accept(server, NULL, NULL);
+        n_attempts += fd >= 0 && close(fd) == 0;
+        usleep(10000);
+        (void)client_connection_status(client);
+    }
+    ck_assert_uint_le(n_attempts, 12);
+    client_connection_destroy(&client);
+    close(server);
+}
+END_TEST
+
 UNIT_MAIN("door", two_sites, close_sites, {
     tcase_add_test(tc, the_door_answers_any_key);
     tcase_add_test(tc, names_and_both_families_are_reached);
@@ -378,5 +406,6 @@ UNIT_MAIN("door", two_sites, close_sites, {
     tcase_add_test(tc, a_whole_message_hides_no_unfinished_one);
     tcase_add_test(tc, who_hangs_up_in_a_message_leaves_no_backlog);
     tcase_add_test(tc, connections_beyond_the_bound_are_shut_and_the_rest_stay);
+    tcase_add_test(tc, a_rejected_client_comes_back_less_often);
     tcase_add_test(tc, talkers_make_room_for_a_newcomer);
 })

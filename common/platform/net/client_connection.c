@@ -1,5 +1,7 @@
 #include "common/platform/net/client_connection.h"
 
+#include <sodium.h>
+
 #include "common/platform/net/bus_socket.h"
 #include "common/platform/net/dialer.h"
 #include "common/platform/os/clock.h"
@@ -17,6 +19,9 @@
 /* A full queue looks like a lost connection, and usually has room again by then. */
 #define BLOCKED_MS 50u
 #define HANDSHAKE_ROUND_TRIPS 4u
+/* The pause after a rejected handshake grows by this much each time, up to the maximum. */
+#define REJECTED_STEP_MS 400u
+#define REJECTED_MAX_MS 2000u
 
 struct client_connection {
     void *context;
@@ -31,6 +36,8 @@ struct client_connection {
     int fd;                  /* libzmq's, during a handshake; else 0 */
     uint64_t received_bytes; /* of that handshake */
     uint64_t dialed_ms;      /* the last attempt began; 0: none since the connection was up */
+    uint32_t pause_ms; /* after the last rejected handshake; 0: the server has replied since */
+    bool needs_pause;  /* the last event was such a rejection */
     char address[];
 };
 
@@ -50,6 +57,7 @@ static void end_monitor(struct client_connection *client)
         bus_socket_monitor_end(client->dealer, client->monitor);
     client->monitor = NULL;
     client->fd = 0;
+    client->needs_pause = false;
     client->dialed_ms = client->received_bytes = 0;
 }
 
@@ -57,6 +65,7 @@ static void take_event(struct client_connection *client, uint16_t event, int fd,
 {
     struct connection_status *status = &client->status;
 
+    client->needs_pause = false;
     if (event == ZMQ_EVENT_CONNECT_DELAYED) {
         client->dialed_ms = now_ms;
     } else if (event == ZMQ_EVENT_CLOSED) {
@@ -70,6 +79,9 @@ static void take_event(struct client_connection *client, uint16_t event, int fd,
             status->state = CONNECTION_HANDSHAKING;
     } else if (client->fd != 0 && now_ms < client->dialed_ms + CLIENT_LISTENER_HANDSHAKE_MS / 2) {
         status->state = CONNECTION_REJECTED;
+        client->needs_pause = true;
+        if (client->pause_ms < REJECTED_MAX_MS)
+            client->pause_ms += REJECTED_STEP_MS;
     }
     client->fd = event == ZMQ_EVENT_CONNECTED ? fd : 0;
     client->received_bytes = 0;
@@ -115,6 +127,15 @@ static void turn_dialer(struct client_connection *client)
         dialer_turn(&client->dialer, clock_mono_ms());
 }
 
+/* libzmq backs off only if TCP fails. Without this pause, the clients of a full node would use up
+ * its CPU with handshakes, and cut off each other's. */
+static void back_off(struct client_connection *client, uint64_t now_ms)
+{
+    client->needs_pause = false;
+    dialer_pause(&client->dialer,
+                 now_ms + client->pause_ms - randombytes_uniform(client->pause_ms / 2));
+}
+
 struct connection_status client_connection_status(struct client_connection *client)
 {
     if (client->status.state == CONNECTION_UP)
@@ -126,6 +147,8 @@ struct connection_status client_connection_status(struct client_connection *clie
         note_up(client);
     } else if (client->dialer.host != NULL && client->dialer.number[0] == 0) {
         return (struct connection_status){.state = CONNECTION_UNRESOLVED};
+    } else if (client->needs_pause) {
+        back_off(client, now_ms);
     } else if (now_ms >= client->monitor_ms) {
         start_monitor(client);
     }
@@ -227,6 +250,7 @@ bool client_connection_receive(struct client_connection *client, zmq_msg_t *ret_
         zmq_msg_close(&frame);
         return false;
     }
+    client->pause_ms = 0;
     zmq_msg_init(ret_frame);
     zmq_msg_move(ret_frame, &frame);
     zmq_msg_close(&frame);

@@ -34,6 +34,7 @@ static struct guard_bounds bounds_of(const struct client_listener *listener)
 
     return (struct guard_bounds){.port = listener->port,
                                  .connections = n,
+                                 .newcomers = CLIENT_LISTENER_HELD(0),
                                  .untaken_bytes = CLIENT_LISTENER_WAITING_BYTES_MAX,
                                  .unread_bytes = CLIENT_LISTENER_WAITING_BYTES_MAX,
                                  .connection_bytes =

@@ -30,6 +30,7 @@
 struct guard_bounds {
     uint16_t port;                /* the socket's own */
     uint32_t connections;         /* at most GUARD_CONNECTIONS_MAX */
+    uint32_t newcomers;           /* places beside those in good standing, even above that number */
     uint32_t of_one_owner;        /* 0: not counted */
     uint64_t untaken_bytes;       /* in all; 0: no bytes are counted */
     uint64_t unread_bytes;        /* in all, of those that guard_given reports */

@@ -3,6 +3,8 @@
 #include <netinet/in.h>
 #include <string.h>
 
+#include "common/pure/base/ids.h"
+
 /* A handshake takes less: without a complete message by then, a connection counts as silent. */
 #define SILENT_MS 1000u
 /* A message that has not grown for this long stands still. */
@@ -92,6 +94,38 @@ static bool is_less(const struct entitlement *a, const struct entitlement *b)
     return a->of_address > b->of_address;
 }
 
+static bool is_equal(const struct entitlement *a, const struct entitlement *b)
+{
+    return !is_less(a, b) && !is_less(b, a);
+}
+
+/* The oldest of the younger half of the connections that rank with `oldest`. */
+static struct connection *middle_of_equals(struct connection *connections, uint32_t n,
+                                           const struct tally *tally, struct connection *oldest,
+                                           uint64_t now_ms)
+{
+    const struct entitlement of_oldest = entitlement_of(oldest, tally, now_ms);
+    UNCLEARED uint16_t equals[GUARD_CONNECTIONS_MAX];
+    struct connection *middle = oldest;
+    uint64_t n_equals = 0, sum = 0;
+
+    for (uint32_t i = 0; i < n; i++) {
+        if (connections[i].fd == 0)
+            continue;
+        const struct entitlement it = entitlement_of(&connections[i], tally, now_ms);
+        if (is_equal(&it, &of_oldest)) {
+            equals[n_equals++] = (uint16_t)i;
+            sum += connections[i].number;
+        }
+    }
+    for (uint32_t i = 0; i < n_equals; i++) {
+        struct connection *it = &connections[equals[i]];
+        if (it->number * n_equals >= sum && (middle == oldest || it->number < middle->number))
+            middle = it;
+    }
+    return middle;
+}
+
 struct connection *connection_least_entitled(struct connection *connections, uint32_t n,
                                              uint64_t now_ms)
 {
@@ -105,13 +139,14 @@ struct connection *connection_least_entitled(struct connection *connections, uin
         if (connection->fd == 0)
             continue;
         struct entitlement it = entitlement_of(connection, &tally, now_ms);
-        bool is_equal = !is_less(&it, &of_least) && !is_less(&of_least, &it);
         if (least == NULL || is_less(&it, &of_least) ||
-            (is_equal && connection->number < least->number)) {
+            (is_equal(&it, &of_least) && connection->number < least->number)) {
             least = connection;
             of_least = it;
         }
     }
+    if (of_least.claim == CLAIM_OPEN && now_ms < least->accepted_ms + SILENT_MS)
+        return middle_of_equals(connections, n, &tally, least, now_ms);
     return least;
 }
 

@@ -5,6 +5,9 @@
  * second; one that has sent nothing good yet. Among equals, the key with the most connections
  * loses one, then the address with the most; of its connections the oldest.
  *
+ * If even that one is less than a second old, the older half is spared. Otherwise a crowd of
+ * newcomers would cut off each other's handshakes and reconnect, and none would get an answer.
+ *
  * When too many bytes wait, other reasons count: see below. For connection_guard only.
  */
 #ifndef APM2_CONNECTION_RANK_H

@@ -12,14 +12,20 @@ bool dialer_is_connected(const struct dialer *dialer)
            (events & ZMQ_POLLOUT) != 0;
 }
 
-static bool connect_to(struct dialer *dialer, const char *number)
+static void disconnect(struct dialer *dialer)
 {
     char endpoint[BUS_ENDPOINT_BYTES_MAX];
 
-    if (dialer->number[0] != '\0') {
+    if (dialer->number[0] != '\0' && dialer->resume_ms == 0) {
         bus_endpoint(dialer->number, dialer->port, endpoint);
         (void)zmq_disconnect(dialer->socket, endpoint);
     }
+}
+
+static bool connect_to(struct dialer *dialer, const char *number)
+{
+    disconnect(dialer);
+    dialer->resume_ms = 0;
     (void)snprintf(dialer->number, sizeof(dialer->number), "%s", number);
     return bus_socket_dial(dialer->socket, number, dialer->port);
 }
@@ -53,8 +59,16 @@ bool dialer_start(struct dialer *dialer, void *socket, const char *host, uint16_
     return true;
 }
 
+void dialer_pause(struct dialer *dialer, uint64_t until_ms)
+{
+    disconnect(dialer);
+    dialer->resume_ms = until_ms;
+}
+
 void dialer_turn(struct dialer *dialer, uint64_t now_ms)
 {
+    if (dialer->resume_ms != 0 && now_ms >= dialer->resume_ms)
+        (void)dialer_retry(dialer);
     if (dialer->lookup == NULL && now_ms < dialer->due_ms)
         return;
     if (dialer->lookup != NULL) {

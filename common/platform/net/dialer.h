@@ -22,7 +22,8 @@ struct dialer {
     uint16_t port;
     char number[INET6_ADDRSTRLEN]; /* connected, or connecting, to this one; "": to none yet */
     struct name_lookup *lookup;
-    uint64_t due_ms; /* when the next look is due; CLOCK_NEVER: the host is a number */
+    uint64_t due_ms;    /* when the next look is due; CLOCK_NEVER: the host is a number */
+    uint64_t resume_ms; /* the end of a pause; 0: none */
 };
 
 /* Borrows socket and host until dialer_release. False: no such address. */
@@ -33,6 +34,8 @@ void dialer_turn(struct dialer *dialer, uint64_t now_ms);
  * gives up where it was refused. Only when nothing is queued: that would be lost. False: there is a
  * connection, or no address yet. */
 bool dialer_retry(struct dialer *dialer);
+/* Stops connecting to the present address until a turn at or after `until_ms`. */
+void dialer_pause(struct dialer *dialer, uint64_t until_ms);
 /* Also false while the queue for sending is full. */
 bool dialer_is_connected(const struct dialer *dialer);
 /* Before the socket is closed. */

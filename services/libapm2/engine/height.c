@@ -135,7 +135,8 @@ void account_poll_explain(const struct account_poll *poll, struct apm2_error_det
 
     if (poll->refusal.error[0] != 0)
         *ret_detail = poll->refusal;
-    else if ((poll->fanout.reached & ~poll->answered) != 0)
+    else if ((poll->fanout.reached & ~poll->answered) != 0 &&
+             seats_where(seats, link_is_over_limit) == 0)
         seats_fail(seats, APM_ERR_TIMED_OUT, NO_ANSWER_TEXT, ret_detail);
     else
         seats_explain_unsent(seats, ret_detail);

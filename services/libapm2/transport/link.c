@@ -171,9 +171,10 @@ bool link_is_out_of_reach(const struct link *link)
     return !link_is_up(link) && link->changed_ms != 0 && io_now_ms() >= link->changed_ms + limit_ms;
 }
 
+/* A full node also closes connections during their handshake. */
 bool link_is_over_limit(const struct link *link)
 {
-    return link->is_over_limit && !link_is_refused(link);
+    return link->is_over_limit && link->status.state != CONNECTION_REFUSED;
 }
 
 bool link_is_failing(const struct link *link)

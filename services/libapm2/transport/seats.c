@@ -187,7 +187,7 @@ void seats_maintain(struct seats *seats)
                        now_ms >= link->changed_ms + SPARE_AFTER_MS;
     }
     if (needs_spare)
-        open_seats(seats, seats_all(seats));
+        open_seats(seats, seats_all(seats) & ~seats_where(seats, link_is_over_limit));
     if (first->status.state == CONNECTION_REJECTED)
         ask_others_for_cards(seats);
     estimate(seats);

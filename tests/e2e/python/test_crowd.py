@@ -58,7 +58,8 @@ class Crowd(Case):
             return caught.exception.name, "client_connections_max" in str(caught.exception)
 
         with concurrent.futures.ThreadPoolExecutor(len(newcomers)) as pool:
-            self.assertEqual(set(pool.map(put, newcomers)), {("BUSY", True)})
+            told = collections.Counter(pool.map(put, newcomers))
+        self.assertEqual(dict(told), {("BUSY", True): len(newcomers)}, told)
         self.assertIn("client_connections_max", self.remote_error("object", "put", self.name, "1"))
         for lease in leases:
             lease.check()

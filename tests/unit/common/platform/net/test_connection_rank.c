@@ -18,6 +18,7 @@ static void fill(uint32_t n_good)
             .fd = (int)i + 1,
             .number = i,
             .standing = i < n_good ? STANDING_GOOD : STANDING_OPEN,
+            .was_heard = i < n_good,
             .owner = i < n_good ? i / OF_ONE_KEY : GUARD_NOBODY,
         };
 }
@@ -25,7 +26,24 @@ static void fill(uint32_t n_good)
 START_TEST(strangers_displace_nobody_in_good_standing)
 {
     fill(PLACES / 2);
-    ck_assert_ptr_eq(connection_least_entitled(connections, PLACES, 0), &connections[PLACES / 2]);
+    ck_assert_ptr_eq(connection_least_entitled(connections, PLACES, 0),
+                     &connections[PLACES * 3 / 4]);
+    ck_assert_ptr_eq(connection_least_entitled(connections, PLACES, 1000),
+                     &connections[PLACES / 2]);
+}
+END_TEST
+
+START_TEST(half_of_a_crowd_has_a_second_for_its_handshake)
+{
+    fill(PLACES - 16);
+    for (uint32_t now_ms = 0; now_ms < 1000; now_ms++) {
+        struct connection *place = connection_least_entitled(connections, PLACES, now_ms);
+        ck_assert_ptr_eq(place, &connections[PLACES - 8 + now_ms % 8]);
+        place->number = PLACES + now_ms;
+        place->accepted_ms = now_ms;
+    }
+    ck_assert_ptr_eq(connection_least_entitled(connections, PLACES, 1000),
+                     &connections[PLACES - 16]);
 }
 END_TEST
 
@@ -189,6 +207,7 @@ END_TEST
 UNIT_MAIN("connection_rank", NULL, NULL, {
     tcase_add_test(tc, a_newcomer_takes_no_place_of_a_modest_tenant);
     tcase_add_test(tc, strangers_displace_nobody_in_good_standing);
+    tcase_add_test(tc, half_of_a_crowd_has_a_second_for_its_handshake);
     tcase_add_loop_test(tc, many_keys_lock_no_newcomer_out, 0, 3);
     tcase_add_test(tc, of_one_address_the_largest_sender_goes);
     tcase_add_test(tc, unfinished_messages_go_before_a_larger_new_one);
