@@ -18,5 +18,6 @@ run_modules() {
         wait "${pids[$module]}" || failed+=("$WORK/$module.log")
     done
     ((${#failed[@]} == 0)) ||
-        fail "$(grep -hE '^(FAIL|ERROR|Fatal)' "${failed[@]}" | paste -sd ' '): see ${failed[*]}"
+        fail "$(grep -hE '^(FAIL|ERROR|Fatal|[A-Za-z0-9.]*Error)' "${failed[@]}" | cut -c -300 |
+            paste -sd ' '): see ${failed[*]}"
 }
