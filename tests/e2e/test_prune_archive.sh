@@ -87,9 +87,14 @@ faulty overlap
 other() {
     timeout -k 5 180 "$APM2_BIN" --cluster "$WORK/c" --no-color "$@"
 }
+# A file with the name of one of ours would replace it, and leave a hole as well.
 has_foreign_file() {
-    other lease issue "a/$RANDOM" --holder h --ttl 1s && other --node n1 ledger prune &&
-        compgen -G "$E2E_DIR/foreign/blocks-*"
+    local file
+    other lease issue "a/$RANDOM" --holder h --ttl 1s && other --node n1 ledger prune || return 1
+    for file in "$E2E_DIR"/foreign/blocks-*.apm2; do
+        [[ ! -e $file || -e $copy/${file##*/} ]] || { cp "$file" "$copy" && return; }
+    done
+    return 1
 }
 new_archive "$E2E_DIR/foreign"
 APM2_STATE_INTERVAL=1 APM2_LEDGER_RETENTION=1ms APM2_LEDGER_MIN_AGE=0s APM2_LEDGER_MIN_BLOCKS=0 \
@@ -98,7 +103,6 @@ APM2_STATE_INTERVAL=1 APM2_LEDGER_RETENTION=1ms APM2_LEDGER_MIN_AGE=0s APM2_LEDG
     --net "${E2E_NET%.*}.$((${E2E_NET##*.} + 1))"
 wait_until 60 "the other cluster has an archive" has_foreign_file >/dev/null 2>&1
 must other dev down
-cp "$E2E_DIR"/foreign/blocks-* "$copy"
 faulty foreign
 keep_little n4 "ledger_archive=$E2E_DIR/foreign"
 refused 'of another cluster' apm2 --node n4 ledger prune
