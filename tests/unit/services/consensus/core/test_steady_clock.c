@@ -259,7 +259,21 @@ START_TEST(the_agreed_time_is_the_own_before_the_validators_are_known)
 }
 END_TEST
 
+START_TEST(a_time_is_confirmed_once_a_quorum_has_reached_it)
+{
+    ck_assert_uint_eq(steady_clock_confirmed(&(struct steady_clock){.n_validators = 0}, 7), 0);
+    start(0);
+    hear(1, HOUR_MS, HOUR_MS);
+    ck_assert_uint_eq(steady_clock_confirmed(&steady, boot_ms), 0);
+    hear(2, -300, -300);
+    ck_assert_int_eq(off(steady_clock_confirmed(&steady, boot_ms)), -300);
+    hear(3, -100, -100);
+    ck_assert_int_eq(off(steady_clock_confirmed(&steady, boot_ms)), -100);
+}
+END_TEST
+
 UNIT_MAIN("steady_clock", NULL, NULL, {
+    tcase_add_test(tc, a_time_is_confirmed_once_a_quorum_has_reached_it);
     tcase_add_test(tc, small_steps_count_at_once);
     tcase_add_loop_test(tc, a_step_of_all_clocks_counts_after_a_wait, 0, N_ELEMENTS(steps));
     tcase_add_test(tc, a_step_that_is_taken_back_leaves_no_trace);
