@@ -28,8 +28,9 @@ struct apm2_setup {
     const struct apm2_key *key;   /* copied; NULL: it only asks what anybody may */
     const char *key_path;         /* where a rotated key appears; NULL: nowhere */
     uint32_t first_node;
-    bool is_only_node; /* never turn to another */
-    bool trusts_node;  /* its word will do */
+    bool is_only_node;   /* never turn to another */
+    bool is_for_renewal; /* a node at its limit of connections tells it the height all the same */
+    bool trusts_node;    /* its word will do */
     /* For reading from a trusted node on this host: its admin socket, which needs no `key`. It is
      * borrowed. NULL: the node's client port is used. */
     const char *local_socket;

@@ -110,6 +110,7 @@ enum apm_err submitter_open(const struct submitter_plan *plan, struct apm2_sessi
         .key_path = plan->key_path != NULL ? plan->key_path : plan->cluster->actor_key,
         .first_node = doubts_place(plan, first),
         .is_only_node = plan->is_only_node,
+        .is_for_renewal = plan->is_for_renewal,
         .trusts_node = plan->trusts_node,
         .stretch_max_ms = plan->has_own_timeout ? 0 : APM2_FOREVER,
         .expiry_heights = plan->has_own_expiry ? plan->expiry_heights : 0,

@@ -54,6 +54,7 @@ struct submitter_plan {
     const char *key_path; /* where a rotated key appears; NULL: the cluster's actor_key */
     uint32_t first_node;  /* index in the cluster */
     bool is_only_node;    /* --node: do not turn to others */
+    bool is_for_renewal;  /* as in struct apm2_setup */
     bool trusts_node;     /* its word will do; else f + 1 validators have to tell an outcome */
     uint64_t expiry_heights;
     bool has_own_expiry; /* --expiry: what expires is not signed again */

@@ -2,6 +2,7 @@
 #include "services/consensus/clients/clients.h"
 
 #include "common/platform/os/clock.h"
+#include "common/platform/os/log.h"
 #include "common/pure/base/bucket.h"
 #include "common/pure/event/outcome.h"
 #include "services/consensus/authority/permit.h"
@@ -170,5 +171,6 @@ bool clients_admit_connection(struct clients *clients, const struct client_ref *
     if (client_listener_admit(clients->listener, &client->route, tenant, is_urgent) || is_urgent)
         return true;
     metric_add(clients->env->metrics, METRIC_busy_total, LABEL_connections, 1);
+    LOG_WARN("client_refused", F_STR("why", "client_connections_max is reached"));
     return false;
 }

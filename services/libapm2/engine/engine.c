@@ -285,6 +285,7 @@ static struct engine *new_engine(const struct apm2_setup *setup)
     engine->stretch_max_ms = setup->stretch_max_ms;
     engine->node = setup->first_node;
     engine->is_only_node = setup->is_only_node;
+    engine->is_for_renewal = setup->is_for_renewal;
     engine->has_fixed_expiry = setup->expiry_heights != 0;
     engine->expiry_heights = engine->has_fixed_expiry
                                  ? setup->expiry_heights

@@ -89,6 +89,7 @@ struct engine {
     struct apm2_cluster *cluster;
     bool is_adopted; /* by the command, which owns the cluster */
     bool is_only_node;
+    bool is_for_renewal;
     uint64_t expiry_heights;
     bool has_fixed_expiry;
     pthread_t thread;

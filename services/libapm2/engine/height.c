@@ -27,13 +27,23 @@ static void reset(struct fanout *fanout, uint64_t now_ms)
                                     quorum_size(seats->n)));
 }
 
+static bool has_renewal(const struct engine *engine)
+{
+    for (struct list_link *link = engine->requests.unsigned_ones.first; link != NULL;
+         link = link->next)
+        if (request_is_priority(OWNER_OF(link, struct request, link)))
+            return true;
+    return engine->is_for_renewal;
+}
+
 static struct fanout_query query(struct fanout *fanout, uint32_t seat)
 {
     const uint8_t *actor = apm2_key_public(&fanout->owner->engine->key.key);
 
     (void)seat;
-    return fanout_query_of("account",
-                           json_pack("{s:o}", "actor", json_of_hex(actor, APM2_HASH_BYTES)));
+    return fanout_query_of(
+        "account", json_pack("{s:o, s:o*}", "actor", json_of_hex(actor, APM2_HASH_BYTES), "renewal",
+                             has_renewal(fanout->owner->engine) ? json_true() : NULL));
 }
 
 static enum fanout_verdict hear(struct fanout *fanout, uint32_t seat, struct request **reply,

@@ -48,6 +48,7 @@ class Crowd(Case):
     def test_holders_keep_their_leases_past_the_limit_of_connections(self):
         command("dev", "down", "n4")  # a client needs only three nodes, so it would have room
         leases = [self.client(f"holder{i}").lease(f"{self.name}/{i}") for i in range(20)]
+        command("lease", "issue", self.name, "--holder", "script", "--ttl", "1h")
         self.addCleanup(self.set_limit, 512)
         self.set_limit(8)
         newcomers = [self.client(f"new{i}") for i in range(60)]
@@ -55,12 +56,15 @@ class Crowd(Case):
         def put(session):
             with self.assertRaises(apm2.Error) as caught:
                 session.objects.put(self.name, "1", timeout=BRIEF_TTL_S + 4)
-            return caught.exception.name, "client_connections_max" in str(caught.exception)
+            text = str(caught.exception)
+            return caught.exception.name, "client_connections_max" in text or text
 
         with concurrent.futures.ThreadPoolExecutor(len(newcomers)) as pool:
             told = collections.Counter(pool.map(put, newcomers))
         self.assertEqual(dict(told), {("BUSY", True): len(newcomers)}, told)
         self.assertIn("client_connections_max", self.remote_error("object", "put", self.name, "1"))
+        self.assertIn("event=client_refused", (CLUSTER / "n1/log/consensus.log").read_text())
+        command("lease", "renew", self.name, "--ttl", "1h", "--timeout", "30s")
         for lease in leases:
             lease.check()
         self.set_limit(512)
