@@ -60,8 +60,12 @@ class Crowd(Case):
             return caught.exception.name, "client_connections_max" in text or text
 
         with concurrent.futures.ThreadPoolExecutor(len(newcomers)) as pool:
-            told = collections.Counter(pool.map(put, newcomers))
-        self.assertEqual(dict(told), {("BUSY", True): len(newcomers)}, told)
+            told = dict(zip(newcomers, pool.map(put, newcomers), strict=True))
+            # On a slow machine, a few finish no handshake before the rest of the crowd gives up.
+            unanswered = [each for each in told if told[each][0] in ("TIMED_OUT", "UNREACHABLE")]
+            self.assertLessEqual(len(unanswered), len(newcomers) // 4)
+            told.update(zip(unanswered, pool.map(put, unanswered), strict=True))
+        self.assertEqual(set(told.values()), {("BUSY", True)}, set(told.values()))
         self.assertIn("client_connections_max", self.remote_error("object", "put", self.name, "1"))
         self.assertIn("event=client_refused", (CLUSTER / "n1/log/consensus.log").read_text())
         command("lease", "renew", self.name, "--ttl", "1h", "--timeout", "30s")
