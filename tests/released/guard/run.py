@@ -18,13 +18,16 @@ NOT_PUBLIC = """
   name = crypto_box_beforenm
 """
 # The headers announce that these grow: they begin with their size, or only the library makes them.
+# Debian 13's abidiff needs has_size_change, and that of Debian 12 ignores it.
 MAY_GROW = """
 [suppress_type]
   name_regexp = ^apm2_(.*_options|proof_check|transaction|step|selection|item|object|objects)$
   has_data_member_inserted_at = end
+  has_size_change = yes
 [suppress_type]
   name_regexp = ^apm2_(report|observe_query)$
   has_data_member_inserted_at = end
+  has_size_change = yes
 """
 
 
