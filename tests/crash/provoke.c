@@ -8,7 +8,17 @@
 #define AWAY_MS 2500u
 #define SILENT_MS 5000u /* long enough to be visited */
 
-enum deed { WAIT, RESTART, KILL_LEADER, TRANSFER, FREEZE_LEADER, STAY_AWAY, FALL_SILENT, DEEDS };
+enum deed {
+    WAIT,
+    RESTART,
+    KILL_LEADER,
+    TRANSFER,
+    FREEZE_LEADER,
+    STAY_AWAY,
+    FALL_SILENT,
+    LOOK_UP,
+    DEEDS
+};
 
 static bool begins(const char *name, const char *prefix)
 {
@@ -22,15 +32,25 @@ static enum deed first_deed(const char *site)
         const char *prefix;
         enum deed deed;
     } deeds[] = {
-        {"session.", RESTART},           {"read.", RESTART},
-        {"rows.put_names", RESTART},     {"signer.hello", RESTART},
-        {"file.sync.open", RESTART},     {"journal.sync.open", RESTART},
-        {"store.wait_out", RESTART},     {"store.claim", RESTART},
-        {"journal.write.none", RESTART}, {"journal.sync.none", RESTART},
-        {"bus.rank_", RESTART},          {"state.read", RESTART},
-        {"bus.range", STAY_AWAY},        {"bus.block_", STAY_AWAY},
-        {"door.query", FALL_SILENT},     {"bus.transfer", TRANSFER},
-        {"bus.timeout", KILL_LEADER},    {"bus.certificate", KILL_LEADER},
+        {"read.find_bundle", LOOK_UP},
+        {"session.", RESTART},
+        {"read.", RESTART},
+        {"rows.put_names", RESTART},
+        {"signer.hello", RESTART},
+        {"file.sync.open", RESTART},
+        {"journal.sync.open", RESTART},
+        {"store.wait_out", RESTART},
+        {"store.claim", RESTART},
+        {"journal.write.none", RESTART},
+        {"journal.sync.none", RESTART},
+        {"bus.rank_", RESTART},
+        {"state.read", RESTART},
+        {"bus.range", STAY_AWAY},
+        {"bus.block_", STAY_AWAY},
+        {"door.query", FALL_SILENT},
+        {"bus.transfer", TRANSFER},
+        {"bus.timeout", KILL_LEADER},
+        {"bus.certificate", KILL_LEADER},
     };
     const char *kind = strrchr(site, '.');
     for (size_t i = 0; i < N_ELEMENTS(deeds); i++)
@@ -43,8 +63,9 @@ void provoke_begin(struct provoker *provoker, const char *site)
 {
     enum deed deed = first_deed(site);
 
-    /* Nothing else causes a transfer, and one is refused while a node still recovers. */
-    *provoker = (struct provoker){.step = deed, .is_repeated = deed == TRANSFER, .stopped = -1};
+    /* Nothing else causes these two, and they are refused while a node still recovers. */
+    *provoker = (struct provoker){
+        .step = deed, .is_repeated = deed == TRANSFER || deed == LOOK_UP, .stopped = -1};
 }
 
 static uint32_t leader_of(const struct world *world)
@@ -76,6 +97,14 @@ static void transfer(const struct world *world)
     (void)snprintf(to, sizeof(to), "n%u", (leader + 2) % CRASH_NODES + 1);
     const char *const args[] = {
         "--node", from, "--timeout", "3s", "consensus", "transfer-leadership", "--to", to, NULL};
+    (void)cluster_apm2(world, args);
+}
+
+/* A repeated bundle is answered from memory, so the load rarely reaches the database. */
+static void look_up(const struct world *world)
+{
+    const char *const id = "1111111111111111111111111111111111111111111111111111111111111111";
+    const char *const args[] = {"--timeout", "1s", "event", "get", id, "--stale", NULL};
     (void)cluster_apm2(world, args);
 }
 
@@ -112,6 +141,9 @@ static void act(struct world *world, struct provoker *provoker, enum deed deed)
         break;
     case FALL_SILENT:
         keep_down(world, provoker, follower, SILENT_MS);
+        break;
+    case LOOK_UP:
+        look_up(world);
         break;
     case WAIT:
     case DEEDS:
