@@ -3,8 +3,9 @@
  * the services of a development cluster; it acts in the apm2-consensus of one node, on what goes
  * to the other validators, or to clients.
  *
- * CROOKED_NODE names the directory of that node. The file `trick` there says what is done, and
- * may change at any time; without it the node is honest:
+ * CROOKED_NODE names the directory of that node. If the directory is not named after the node,
+ * CROOKED_KEY names its key file. The file `trick` in the directory says what is done, and may
+ * change at any time; without it the node is honest:
  *
  *   mute      no proposals
  *   late      a proposal takes a tenth of a second to each validator, and nothing else goes on
