@@ -67,7 +67,7 @@ static void hide_bundle(struct wire_header *header, struct hash *ids, size_t n)
 }
 
 /* The message with this header and these bundles, signed by the node's key. */
-static size_t sign(const char *node, struct wire_proposal *lie, const struct wire_header *header,
+static size_t sign(const char *node, struct wire_proposal lie, const struct wire_header *header,
                    struct span ids, uint8_t out[CROOKED_BYTES_MAX])
 {
     uint8_t seed[crypto_sign_SEEDBYTES], public_key[crypto_sign_PUBLICKEYBYTES];
@@ -79,10 +79,10 @@ static size_t sign(const char *node, struct wire_proposal *lie, const struct wir
     if (!read_seed(node, seed))
         return 0;
     (void)crypto_sign_seed_keypair(public_key, secret_key, seed);
-    (void)crypto_sign_detached(lie->signature.b, NULL, statement, size, secret_key);
-    lie->header = span_of(header_bytes, header_encode(header, header_bytes));
-    lie->bundles = ids;
-    return wire_encode(WIRE_proposal, lie, out, CROOKED_BYTES_MAX);
+    (void)crypto_sign_detached(lie.signature.b, NULL, statement, size, secret_key);
+    lie.header = span_of(header_bytes, header_encode(header, header_bytes));
+    lie.bundles = ids;
+    return wire_encode(WIRE_proposal, &lie, out, CROOKED_BYTES_MAX);
 }
 
 size_t crooked_proposal(const char *node, unsigned way, const struct wire_proposal *own,
@@ -100,7 +100,7 @@ size_t crooked_proposal(const char *node, unsigned way, const struct wire_propos
         hide_bundle(&header, ids, n);
     else
         change(&header, way / 3);
-    return sign(node, &lie, &header, span_of(ids, own->bundles.size), out);
+    return sign(node, lie, &header, span_of(ids, own->bundles.size), out);
 }
 
 size_t crooked_empty(const char *node, const struct wire_proposal *own,
@@ -113,7 +113,7 @@ size_t crooked_empty(const char *node, const struct wire_proposal *own,
         return 0;
     header.payload_root = merkle_root_of_hashes(NULL, 0);
     header.handoff = header.author + 1;
-    return sign(node, &lie, &header, span_of(NULL, 0), out);
+    return sign(node, lie, &header, span_of(NULL, 0), out);
 }
 
 size_t crooked_time(const char *node, const struct wire_proposal *own,
@@ -125,7 +125,7 @@ size_t crooked_time(const char *node, const struct wire_proposal *own,
     if (wire_decode_as(WIRE_header, own->header, &header) != WIRE_OK)
         return 0;
     header.time_ms -= BACKDATED_MS;
-    return sign(node, &lie, &header, own->bundles, out);
+    return sign(node, lie, &header, own->bundles, out);
 }
 
 size_t crooked_certificate(const char *node, const struct wire_proposal *own,
@@ -142,5 +142,5 @@ size_t crooked_certificate(const char *node, const struct wire_proposal *own,
     qc.sigs[__builtin_ctzll(qc.signers)].b[0] ^= 1;
     header.justify = qc_digest(&qc);
     lie.justify = span_of(qc_bytes, qc_encode(&qc, qc_bytes, sizeof(qc_bytes)));
-    return sign(node, &lie, &header, own->bundles, out);
+    return sign(node, lie, &header, own->bundles, out);
 }
