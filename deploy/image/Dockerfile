@@ -27,10 +27,12 @@ COPY deploy/image/await-* deploy/image/follow-node deploy/image/hold-node deploy
     deploy/image/keep-backup deploy/image/prepare-* deploy/image/start-consensus \
     deploy/image/start-service deploy/image/sync-callers /scripts/
 
+# tini is process 1 of a validator's containers in Kubernetes. A script or server in that place loses
+# a stop signal that arrives before it has a handler, and the pod then waits out its grace period.
 FROM user AS programs
 COPY --from=package /apm2_*.deb /tmp/
 RUN apt-get update \
-    && DEBIAN_FRONTEND=noninteractive apt-get install -y --no-install-recommends /tmp/apm2_*.deb \
+    && DEBIAN_FRONTEND=noninteractive apt-get install -y --no-install-recommends /tmp/apm2_*.deb tini \
     && apt-get clean && rm -rf /tmp/*.deb /var/lib/apt/lists/*
 RUN install -d -o apm2 -g 0 -m 0770 /backup /etc/apm2/card /etc/apm2/conf.d /etc/apm2/feed-keys \
         /secure /var/lib/apm2-gateway \
@@ -59,7 +61,7 @@ RUN mkdir -p /etc/postgresql-common/createcluster.d \
     && echo 'create_main_cluster = false' >/etc/postgresql-common/createcluster.d/apm2.conf \
     && apt-get update \
     && DEBIAN_FRONTEND=noninteractive apt-get install -y --no-install-recommends \
-        libnss-wrapper postgresql-15 \
+        libnss-wrapper postgresql-15 tini \
     && apt-get clean && rm -rf /var/lib/apt/lists/* \
     # A third of the image, for compiling queries, which no session of ours does.
     && rm -rf /usr/lib/x86_64-linux-gnu/libLLVM* /usr/lib/llvm* /usr/lib/postgresql/15/lib/llvmjit* \

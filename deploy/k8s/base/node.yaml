@@ -53,7 +53,7 @@ spec:
         - name: create-database
           image: apm2-postgres
           imagePullPolicy: IfNotPresent # without a tag, the default ignores images on the host
-          command: [start-postgres, --create]
+          command: [tini, --, start-postgres, --create]
           resources: &small {requests: {cpu: 10m, memory: 64Mi}}
           securityContext: &limits
             allowPrivilegeEscalation: false
@@ -65,6 +65,8 @@ spec:
         - name: postgres # goes on running, and ends after the services; `prepare` waits for it
           image: apm2-postgres
           imagePullPolicy: IfNotPresent
+          command: [tini, --]
+          args: [start-postgres]
           restartPolicy: Always
           resources: {requests: {cpu: 50m, memory: 256Mi}}
           securityContext: *limits
@@ -78,7 +80,7 @@ spec:
         - name: prepare
           image: apm2
           imagePullPolicy: IfNotPresent
-          command: [prepare-node]
+          command: [tini, --, prepare-node]
           envFrom: &who [{configMapRef: {name: settings}}]
           env: &settings
             - {name: APM2_PLATFORM, value: kubernetes}
@@ -100,7 +102,7 @@ spec:
         - name: genesis # waits until the cluster is founded
           image: apm2
           imagePullPolicy: IfNotPresent
-          command: [await-genesis]
+          command: [tini, --, await-genesis]
           resources: *small
           securityContext: *limits
           volumeMounts:
@@ -110,7 +112,7 @@ spec:
         - name: consensus
           image: apm2
           imagePullPolicy: IfNotPresent
-          command: [start-service, consensus]
+          command: [tini, --, start-service, consensus]
           envFrom: *who
           env: *settings
           ports: [{name: metrics, containerPort: 9470}]
@@ -121,7 +123,7 @@ spec:
         - name: anti-entropy
           image: apm2
           imagePullPolicy: IfNotPresent
-          command: [start-service, anti-entropy]
+          command: [tini, --, start-service, anti-entropy]
           envFrom: *who
           env: *settings
           readinessProbe: {httpGet: {path: /livez, port: 9472}, periodSeconds: 2, timeoutSeconds: 5, successThreshold: 2, failureThreshold: 5}
@@ -135,7 +137,7 @@ spec:
         - name: schema-registry
           image: apm2
           imagePullPolicy: IfNotPresent
-          command: [start-service, schema-registry]
+          command: [tini, --, start-service, schema-registry]
           envFrom: *who
           env: *settings
           readinessProbe: {httpGet: {path: /livez, port: 9473}, periodSeconds: 2, timeoutSeconds: 5, successThreshold: 2, failureThreshold: 5}
@@ -150,7 +152,7 @@ spec:
         - name: byzantine-monitor
           image: apm2
           imagePullPolicy: IfNotPresent
-          command: [start-service, byzantine-monitor]
+          command: [tini, --, start-service, byzantine-monitor]
           envFrom: *who
           env: *settings
           readinessProbe: {httpGet: {path: /livez, port: 9474}, periodSeconds: 2, timeoutSeconds: 5, successThreshold: 2, failureThreshold: 5}
@@ -160,7 +162,7 @@ spec:
         - name: metrics-exporter
           image: apm2
           imagePullPolicy: IfNotPresent
-          command: [start-service, metrics-exporter]
+          command: [tini, --, start-service, metrics-exporter]
           envFrom: *who
           env: *settings
           readinessProbe: {httpGet: {path: /livez, port: 9470}, periodSeconds: 2, timeoutSeconds: 5, successThreshold: 2, failureThreshold: 5}
@@ -171,7 +173,7 @@ spec:
         - name: backup
           image: apm2
           imagePullPolicy: IfNotPresent
-          command: [keep-backup]
+          command: [tini, --, keep-backup]
           envFrom: *who
           env: *settings
           resources: *small

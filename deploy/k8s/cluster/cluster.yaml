@@ -1,4 +1,4 @@
-# Made from the chart by deploy/helm/generate. Digest: 5fbeab520e677ce3
+# Made from the chart by deploy/helm/generate. Digest: c046c51a82074a61
 ---
 # Source: apm2/templates/network.yaml
 # Peers and clients may be anywhere: their keys are checked.
@@ -239,7 +239,7 @@ spec:
           imagePullPolicy: IfNotPresent
           resources: {"requests":{"cpu":"50m","memory":"128Mi"}}
           securityContext: {allowPrivilegeEscalation: false, readOnlyRootFilesystem: true, capabilities: {drop: [ALL]}}
-          command: [start-postgres, --create]
+          command: [tini, --, start-postgres, --create]
           volumeMounts:
             - {name: data, mountPath: /var/lib/apm2}
             - {name: postgres-tmp, mountPath: /tmp}
@@ -248,6 +248,8 @@ spec:
           imagePullPolicy: IfNotPresent
           resources: {"requests":{"cpu":"50m","memory":"128Mi"}}
           securityContext: {allowPrivilegeEscalation: false, readOnlyRootFilesystem: true, capabilities: {drop: [ALL]}}
+          command: [tini, --]
+          args: [start-postgres]
           restartPolicy: Always
           volumeMounts: # without the keys, which any service could otherwise read through SQL
             - {name: data, subPath: postgresql, mountPath: /var/lib/apm2/postgresql}
@@ -258,7 +260,7 @@ spec:
           imagePullPolicy: IfNotPresent
           resources: {"requests":{"cpu":"100m","memory":"256Mi"}}
           securityContext: {allowPrivilegeEscalation: false, readOnlyRootFilesystem: true, capabilities: {drop: [ALL]}}
-          command: [prepare-pod]
+          command: [tini, --, prepare-pod]
           env:
             - {name: POD, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
             - {name: POD_NAMESPACE, valueFrom: {fieldRef: {fieldPath: metadata.namespace}}}
@@ -286,7 +288,7 @@ spec:
           imagePullPolicy: IfNotPresent
           resources: {"requests":{"cpu":"10m","memory":"32Mi"}}
           securityContext: {allowPrivilegeEscalation: false, readOnlyRootFilesystem: true, capabilities: {drop: [ALL]}}
-          command: [await-genesis]
+          command: [tini, --, await-genesis]
           volumeMounts:
             - {name: cluster, mountPath: /etc/apm2/cluster}
             - {name: genesis, mountPath: /genesis}
@@ -296,7 +298,7 @@ spec:
           imagePullPolicy: IfNotPresent
           resources: {"requests":{"cpu":"10m","memory":"32Mi"}}
           securityContext: {allowPrivilegeEscalation: false, readOnlyRootFilesystem: true, capabilities: {drop: [ALL]}}
-          command: [start-service, anti-entropy]
+          command: [tini, --, start-service, anti-entropy]
           env:
             - {name: POD, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
             - {name: POD_NAMESPACE, valueFrom: {fieldRef: {fieldPath: metadata.namespace}}}
@@ -323,7 +325,7 @@ spec:
           imagePullPolicy: IfNotPresent
           resources: {"requests":{"cpu":"10m","memory":"32Mi"}}
           securityContext: {allowPrivilegeEscalation: false, readOnlyRootFilesystem: true, capabilities: {drop: [ALL]}}
-          command: [start-service, byzantine-monitor]
+          command: [tini, --, start-service, byzantine-monitor]
           env:
             - {name: POD, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
             - {name: POD_NAMESPACE, valueFrom: {fieldRef: {fieldPath: metadata.namespace}}}
@@ -349,7 +351,7 @@ spec:
           imagePullPolicy: IfNotPresent
           resources: {"requests":{"cpu":"100m","memory":"256Mi"}}
           securityContext: {allowPrivilegeEscalation: false, readOnlyRootFilesystem: true, capabilities: {drop: [ALL]}}
-          command: [start-service, consensus]
+          command: [tini, --, start-service, consensus]
           env:
             - {name: POD, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
             - {name: POD_NAMESPACE, valueFrom: {fieldRef: {fieldPath: metadata.namespace}}}
@@ -378,7 +380,7 @@ spec:
           imagePullPolicy: IfNotPresent
           resources: {"requests":{"cpu":"10m","memory":"32Mi"}}
           securityContext: {allowPrivilegeEscalation: false, readOnlyRootFilesystem: true, capabilities: {drop: [ALL]}}
-          command: [start-service, metrics-exporter]
+          command: [tini, --, start-service, metrics-exporter]
           env:
             - {name: POD, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
             - {name: POD_NAMESPACE, valueFrom: {fieldRef: {fieldPath: metadata.namespace}}}
@@ -406,7 +408,7 @@ spec:
           imagePullPolicy: IfNotPresent
           resources: {"requests":{"cpu":"10m","memory":"32Mi"}}
           securityContext: {allowPrivilegeEscalation: false, readOnlyRootFilesystem: true, capabilities: {drop: [ALL]}}
-          command: [start-service, schema-registry]
+          command: [tini, --, start-service, schema-registry]
           env:
             - {name: POD, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
             - {name: POD_NAMESPACE, valueFrom: {fieldRef: {fieldPath: metadata.namespace}}}
@@ -432,7 +434,7 @@ spec:
           imagePullPolicy: IfNotPresent
           resources: {"requests":{"cpu":"10m","memory":"32Mi"}}
           securityContext: {allowPrivilegeEscalation: false, readOnlyRootFilesystem: true, capabilities: {drop: [ALL]}}
-          command: [keep-backup]
+          command: [tini, --, keep-backup]
           env:
             - {name: POD, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
             - {name: POD_NAMESPACE, valueFrom: {fieldRef: {fieldPath: metadata.namespace}}}

@@ -1,4 +1,4 @@
-# Made from the chart by deploy/helm/generate. Digest: 62e80276c6bb3a6c
+# Made from the chart by deploy/helm/generate. Digest: 1532bcb098213902
 ---
 # Source: apm2/templates/toolbox.yaml
 # A client inside the cluster. No validator's pod needs an operator's key.

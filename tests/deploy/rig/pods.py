@@ -115,6 +115,28 @@ def probes() -> None:
 
 
 @check
+def early_stop() -> None:
+    """The database's container is stopped before its server, a stand-in, has a signal handler."""
+    real = next(it for it in validators()[0]["spec"]["initContainers"] if it["name"] == "postgres")
+    container = {key: real.get(key)
+                 for key in ("name", "image", "imagePullPolicy", "command", "args")}
+    container["volumeMounts"] = [{"name": "slow", "mountPath": "/usr/lib/postgresql/15/bin"}]
+    kubectl = "kubectl -n default"
+    sh(f"""{kubectl} create configmap slow --from-literal initdb='mkdir $2' \
+        --from-literal postgres='[ $1 != --single ] || exit 0; echo waiting; exec sleep 1h'""")
+    try:
+        sh(f"{kubectl} create -f -", json.dumps({
+            "apiVersion": "v1", "kind": "Pod", "metadata": {"name": "slow"},
+            "spec": {"terminationGracePeriodSeconds": 60, "containers": [container], "volumes": [
+                {"name": "slow", "configMap": {"name": "slow", "defaultMode": 0o555}}]},
+        }))
+        sh(f"until {kubectl} logs slow | grep waiting; do ((SECONDS < 120)); sleep 2; done")
+        sh(f"{kubectl} delete pod slow --timeout 40s", error=FaultError)
+    finally:
+        sh(f"{kubectl} delete pod,configmap slow --ignore-not-found --wait=false")
+
+
+@check
 def isolation() -> None:
     inside = f"kubectl exec -i {validators()[0]['metadata']['name']} -c"
     key = sh(f"{inside} consensus -- sh -c 'sed -n 2p $APM2_KEY_FILE'")

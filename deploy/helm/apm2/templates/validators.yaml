@@ -55,12 +55,14 @@ spec:
         {{- if not $external }}
         - name: create-database
           {{- include "apm2.container" (list . "apm2-postgres" "postgres") | nindent 10 }}
-          command: [start-postgres, --create]
+          command: [tini, --, start-postgres, --create]
           volumeMounts:
             - {name: data, mountPath: /var/lib/apm2}
             - {name: postgres-tmp, mountPath: /tmp}
         - name: postgres # goes on running, and ends after the services
           {{- include "apm2.container" (list . "apm2-postgres" "postgres") | nindent 10 }}
+          command: [tini, --]
+          args: [start-postgres]
           restartPolicy: Always
           volumeMounts: # without the keys, which any service could otherwise read through SQL
             - {name: data, subPath: postgresql, mountPath: /var/lib/apm2/postgresql}
@@ -69,7 +71,7 @@ spec:
         {{- end }}
         - name: prepare # makes the keys once, waits for the database, and migrates it
           {{- include "apm2.container" (list . "apm2" "consensus") | nindent 10 }}
-          command: [prepare-pod]
+          command: [tini, --, prepare-pod]
           env:
             {{- include "apm2.nodeEnv" . | nindent 12 }}
             - name: SETTINGS # no ConfigMap, so that a pod keeps its settings until its turn comes
@@ -81,7 +83,7 @@ spec:
             {{- end }}
         - name: genesis # waits until the cluster is founded
           {{- include "apm2.container" (list . "apm2" "others") | nindent 10 }}
-          command: [await-genesis]
+          command: [tini, --, await-genesis]
           volumeMounts:
             - {name: cluster, mountPath: /etc/apm2/cluster}
             - {name: genesis, mountPath: /genesis}
@@ -90,7 +92,7 @@ spec:
         {{- range $name, $port := $ports }}
         - name: {{ $name }}
           {{- include "apm2.container" (list $ "apm2" $name) | nindent 10 }}
-          command: [start-service, {{ $name }}]
+          command: [tini, --, start-service, {{ $name }}]
           env: {{- include "apm2.nodeEnv" $ | nindent 12 }}
           {{- if eq $name "metrics-exporter" }}
           ports: [{name: metrics, containerPort: {{ $port }}}]
@@ -120,7 +122,7 @@ spec:
         {{- end }}
         - name: backup # also verifies the ledger
           {{- include "apm2.container" (list . "apm2" "others") | nindent 10 }}
-          command: [keep-backup]
+          command: [tini, --, keep-backup]
           env:
             {{- include "apm2.nodeEnv" . | nindent 12 }}
             - {name: APM2_BACKUP, value: /backup/ledger.db}
