@@ -192,12 +192,21 @@ enum capability_state capability_state_of(const struct authority *authority, uin
     return CAPABILITY_LIVE;
 }
 
-/* Sets has_ended below `top`. It enters each capability once in its life, so the grant pays. */
-static void flag_descendants(struct capability *all, uint32_t top)
+static void flag(const struct authority *authority, struct capability *capability)
 {
+    if (!capability->has_ended)
+        capability->ended_height = authority->undo->height;
+    capability->has_ended = true;
+}
+
+/* Sets has_ended below `top`. It enters each capability once in its life, so the grant pays. */
+static void flag_descendants(struct authority *authority, uint32_t top)
+{
+    struct capability *all = authority->capabilities;
+
     for (uint32_t at = all[top].first_child; at != SLOT_NONE;) {
         bool goes_down = !all[at].has_ended && all[at].first_child != SLOT_NONE;
-        all[at].has_ended = true;
+        flag(authority, &all[at]);
         if (goes_down) {
             at = all[at].first_child;
             continue;
@@ -232,8 +241,8 @@ void capability_end(struct authority *authority, uint32_t slot, enum capability_
     MUST(capability->state == CAPABILITY_LIVE && state != CAPABILITY_LIVE);
     undo_note_row(authority, ROWS_CAPABILITIES, slot);
     if (!capability->has_ended)
-        flag_descendants(authority->capabilities, slot);
-    capability->has_ended = true;
+        flag_descendants(authority, slot);
+    flag(authority, capability);
     unlink_subject(authority, capability);
     unlink_tree(authority, slot);
     share_give_back_actors(authority, slot);
@@ -251,7 +260,7 @@ void capability_end_children(struct authority *authority, uint32_t slot, uint32_
 {
     struct capability *root = &authority->capabilities[slot];
 
-    flag_descendants(authority->capabilities, slot);
+    flag_descendants(authority, slot);
     for (uint32_t n = 0; n < max && root->first_child != SLOT_NONE; n++)
         capability_end(authority, root->first_child, CAPABILITY_ENDED_REVOKED);
     root->first_revoked = root->first_child;

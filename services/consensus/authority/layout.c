@@ -2,6 +2,7 @@
 
 #include "common/pure/base/must.h"
 #include "services/consensus/authority/actor.h"
+#include "services/consensus/authority/indirect_end.h"
 #include "services/consensus/authority/limit.h"
 #include "services/consensus/authority/recovered.h"
 #include "services/consensus/authority/token.h"
@@ -53,6 +54,7 @@ void layout_fixed(struct authority *authority, struct arena *arena)
     authority->tokens = arena_take(arena, 1, sizeof(*authority->tokens));
     authority->types = arena_take(arena, 1, sizeof(*authority->types));
     authority->undo = arena_take(arena, 1, sizeof(*authority->undo));
+    authority->ended_sessions = arena_take(arena, 1, sizeof(*authority->ended_sessions));
     authority->objects.undo = arena_take(arena, 1, sizeof(*authority->objects.undo));
     authority->objects.scratch = arena_take(arena, OBJECT_VALUE_MAX, 1);
 }

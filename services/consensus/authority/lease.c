@@ -6,6 +6,7 @@
 #include "common/pure/wire/wire_quick.h"
 #include "services/consensus/authority/actor.h"
 #include "services/consensus/authority/capability.h"
+#include "services/consensus/authority/indirect_end.h"
 #include "services/consensus/authority/lease_ahead.h"
 #include "services/consensus/authority/lease_queue.h"
 #include "services/consensus/authority/lease_session.h"
@@ -88,6 +89,8 @@ static void drop(struct authority *authority, uint32_t slot)
     const struct lease *lease = &authority->leases[slot];
 
     undo_note_row(authority, ROWS_LEASES, slot);
+    if (lease->n_members > 0)
+        indirect_end_note_session(authority, slot);
     lease_queue_on_end(authority, slot,
                        lease->claim_ttl_ms != 0 &&
                            lease_free_after(authority, lease->expires_at_ms) <= authority->time_ms);

@@ -57,8 +57,8 @@ uint64_t lease_end(const struct authority *authority, const struct lease *lease)
     return end_ms < session_end_ms ? end_ms : session_end_ms;
 }
 
-static struct lease_hand_over own_hand_over(const struct authority *authority,
-                                            const struct lease *lease)
+struct lease_hand_over lease_own_hand_over(const struct authority *authority,
+                                           const struct lease *lease)
 {
     return (struct lease_hand_over){lease_due_ms(authority, lease), own_over_ms(authority, lease)};
 }
@@ -66,7 +66,7 @@ static struct lease_hand_over own_hand_over(const struct authority *authority,
 struct lease_hand_over lease_hand_over(const struct authority *authority, const struct lease *lease,
                                        uint64_t end_ms)
 {
-    const struct lease_hand_over own = own_hand_over(authority, lease);
+    const struct lease_hand_over own = lease_own_hand_over(authority, lease);
     uint32_t slot = lease_find_id(authority, &lease->session);
 
     if (end_ms == 0)
@@ -74,7 +74,7 @@ struct lease_hand_over lease_hand_over(const struct authority *authority, const 
                                         lease_free_after(authority, 0)};
     if (slot == SLOT_NONE)
         return own;
-    const struct lease_hand_over session = own_hand_over(authority, &authority->leases[slot]);
+    const struct lease_hand_over session = lease_own_hand_over(authority, &authority->leases[slot]);
     return (struct lease_hand_over){own.free_ms < session.free_ms ? own.free_ms : session.free_ms,
                                     own.over_ms < session.over_ms ? own.over_ms : session.over_ms};
 }

@@ -25,11 +25,21 @@ bool lease_is_over(const struct authority *authority, const struct lease *lease,
  * has ended, or the lease was released with its capability. */
 uint64_t lease_end(const struct authority *authority, const struct lease *lease);
 
+/* A recall keeps the resource for this long, and a claim may be ordered just before it. */
+static inline uint64_t lease_own_ttl_ms(const struct lease *lease)
+{
+    return lease->claim_ttl_ms != 0 ? lease->claim_ttl_ms
+                                    : lease->expires_at_ms - lease->renewed_at_ms;
+}
+
 struct lease_hand_over {
     uint64_t free_ms; /* when others get the resource, unless there is an outage */
     uint64_t over_ms; /* when no grace can keep the lease any more; UINT64_MAX: a block decides */
 };
 
+/* By its own time alone. */
+struct lease_hand_over lease_own_hand_over(const struct authority *authority,
+                                           const struct lease *lease);
 /* `end_ms` is its lease_end. */
 struct lease_hand_over lease_hand_over(const struct authority *authority, const struct lease *lease,
                                        uint64_t end_ms);

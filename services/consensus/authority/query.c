@@ -46,12 +46,8 @@ struct hash authority_schema_of(const struct authority *authority, enum event_ty
 static uint64_t last_ttl(const struct authority *authority, const struct lease *lease)
 {
     uint32_t session = lease_find_id(authority, &lease->session);
-    const struct lease *kept = session != SLOT_NONE ? &authority->leases[session] : lease;
 
-    /* A recall keeps the resource for this long, and a claim may be ordered just before it. */
-    if (kept->claim_ttl_ms != 0)
-        return kept->claim_ttl_ms;
-    return kept->expires_at_ms - kept->renewed_at_ms;
+    return lease_own_ttl_ms(session != SLOT_NONE ? &authority->leases[session] : lease);
 }
 
 struct lease_view view_lease(const struct authority *authority, uint32_t slot)

@@ -75,6 +75,7 @@ enum outcome namespace_replace_root(const struct act *act)
         capability_end_children(authority, slot, BLOCK_EXPIRIES_MAX);
     if (asked->release_leases != 0) {
         root->era++;
+        root->released_height = authority->undo->height;
         authority->cleanup.n_left = authority->lease_table.capacity;
     }
     undo_note_row(authority, ROWS_CAPABILITIES, slot);

@@ -111,12 +111,18 @@ static bool read_slot(struct row_walk *walk, uint32_t slot, struct row *ret_row)
     if (undone != 0) {
         const struct undo_entry *entry =
             undo_entry_above(&authority->undo->store, walk->height, undone - 1);
-        return entry->space == walk->space && undo_row(authority->undo, entry, ret_row);
+        if (entry->space != walk->space || entry->change == UNDO_CREATED)
+            return false;
+        *ret_row =
+            rows_read(authority, table, undo_bytes(&authority->undo->store, entry), walk->height);
+        return true;
     }
     if (!table_is_used(rows_table(authority, table), slot) ||
         rows_space(authority, table, slot) != walk->space)
         return false;
-    *ret_row = rows_at(authority, table, slot, &walk->view);
+    *ret_row = walk->height == PRESENT
+                   ? rows_at(authority, table, slot, &walk->view)
+                   : rows_at_height(authority, table, slot, walk->height, &walk->view);
     return true;
 }
 

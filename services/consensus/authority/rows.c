@@ -1,6 +1,9 @@
 #include "services/consensus/authority/rows.h"
 
+#include "common/pure/base/must.h"
 #include "common/pure/wire/wire_quick.h"
+#include "services/consensus/authority/indirect_end.h"
+#include "services/consensus/authority/lease_time.h"
 
 #define NUMBER(field, value) [ROW_##field] = {.number = (value)}
 #define BYTES(field, value) [ROW_##field] = {.bytes = (value)}
@@ -114,6 +117,44 @@ struct row rows_at(const struct authority *authority, enum row_table table, uint
     return row_of_actor(&room->actor);
 }
 
+/* Of a capability or an actor. */
+static uint64_t end_height(const struct authority *authority, enum row_table table, uint32_t slot)
+{
+    return table == ROWS_CAPABILITIES && authority->capabilities[slot].has_ended
+               ? authority->capabilities[slot].ended_height
+               : NOT_ENDED;
+}
+
+/* `row` is a lease as it was before its indirect end, or a capability as it is after its end. */
+static void judge_height(const struct authority *authority, struct row *row, bool has_ended)
+{
+    if (row->table == ROWS_CAPABILITIES && !has_ended)
+        row->values[ROW_CAPABILITY_STATE].number = ROW_LIVE;
+    if (row->table == ROWS_LEASES && has_ended) {
+        row->values[ROW_LEASE_EXPIRES_MS].number = 0;
+        row->values[ROW_LEASE_FREE_MS].number = row->over_at_ms = lease_free_after(authority, 0);
+    }
+}
+
+struct row rows_at_height(const struct authority *authority, enum row_table table, uint32_t slot,
+                          uint64_t height, union row_view *room)
+{
+    struct row row;
+
+    if (table == ROWS_LEASES) {
+        room->lease = view_lease(authority, slot);
+        bool has_ended = indirect_end_of_lease(authority, slot, &room->lease) <= height;
+        row = row_of_lease(&room->lease);
+        judge_height(authority, &row, has_ended);
+    } else {
+        row = rows_at(authority, table, slot, room);
+        judge_height(authority, &row, end_height(authority, table, slot) <= height);
+    }
+    return row;
+}
+
+/* ---- rows in the undo log ---- */
+
 QUICK void write_value(struct writer *writer, bool is_bytes, struct row_value value)
 {
     if (is_bytes)
@@ -126,22 +167,33 @@ QUICK void write_value(struct writer *writer, bool is_bytes, struct row_value va
     write_value(&writer, ROW_##kind == ROW_TEXT || ROW_##kind == ROW_HEX,                          \
                 row.values[ROW_##constant]);
 
-/* Every lease that ends is written, so its fields are spelled out and no row is built in memory. */
-static size_t write_lease(const struct lease_view *lease, uint8_t *out, size_t capacity)
+/* Two numbers follow the fields. Both are usually 0, which takes one byte: NOT_ENDED wraps around.
+ */
+QUICK size_t finish_row(struct writer *writer, uint64_t ended_height, uint64_t grace_ms)
 {
-    const struct row row = lease_row(lease);
-    struct writer writer = {out, capacity, 0, false};
-
-    LEASE_FIELDS(WRITE_FIELD)
-    return writer.overflow ? 0 : writer.size;
+    quick_write_u64(writer, ended_height + 1);
+    quick_write_u64(writer, grace_ms);
+    return writer->overflow ? 0 : writer->size;
 }
 
-static size_t write_any(struct row row, uint8_t *out, size_t capacity)
+/* Every lease that ends is written, so its fields are spelled out and no row is built in memory. */
+static size_t write_lease(const struct authority *authority, uint32_t slot, uint8_t *out)
 {
-    struct writer writer = writer_of(out, capacity);
+    struct lease_view lease = view_lease(authority, slot);
+    const uint64_t ended_height = indirect_end_of_lease(authority, slot, &lease);
+    const struct row row = lease_row(&lease);
+    struct writer writer = {out, ROWS_BYTES_MAX, 0, false};
+
+    LEASE_FIELDS(WRITE_FIELD)
+    return finish_row(&writer, ended_height, lease.over_at_ms - lease.free_at_ms);
+}
+
+static size_t write_any(struct row row, uint64_t ended_height, uint8_t *out)
+{
+    struct writer writer = writer_of(out, ROWS_BYTES_MAX);
 
     row_write(&row, &writer, &writer);
-    return writer.overflow ? 0 : writer.size;
+    return finish_row(&writer, ended_height, 0);
 }
 
 size_t rows_write(const struct authority *authority, enum row_table table, uint32_t slot,
@@ -149,8 +201,22 @@ size_t rows_write(const struct authority *authority, enum row_table table, uint3
 {
     UNCLEARED union row_view room;
 
-    if (table != ROWS_LEASES)
-        return write_any(rows_at(authority, table, slot, &room), out, ROWS_BYTES_MAX);
-    const struct lease_view lease = view_lease(authority, slot);
-    return write_lease(&lease, out, ROWS_BYTES_MAX);
+    if (table == ROWS_LEASES)
+        return write_lease(authority, slot, out);
+    return write_any(rows_at(authority, table, slot, &room), end_height(authority, table, slot),
+                     out);
+}
+
+struct row rows_read(const struct authority *authority, enum row_table table, struct span bytes,
+                     uint64_t height)
+{
+    struct reader reader = reader_of(bytes);
+    struct row row;
+
+    MUST(row_read(table, &reader, &reader, &row));
+    const uint64_t ended_height = reader_u64(&reader) - 1;
+    if (table == ROWS_LEASES)
+        row.over_at_ms = row.values[ROW_LEASE_FREE_MS].number + reader_u64(&reader);
+    judge_height(authority, &row, ended_height <= height);
+    return row;
 }

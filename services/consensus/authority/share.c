@@ -2,6 +2,7 @@
 
 #include "common/pure/base/must.h"
 #include "services/consensus/authority/capability_tree.h"
+#include "services/consensus/authority/undo_log.h"
 
 uint32_t share_above(const struct authority *authority, uint32_t slot)
 {
@@ -254,6 +255,8 @@ static void give_back(struct authority *authority, uint32_t from, uint32_t n, ui
         uint32_t above = share_above(authority, at);
 
         MUST(capability->n_leases >= n && capability->n_kept >= n_kept);
+        if (capability->state != CAPABILITY_LIVE && capability->n_leases == n)
+            undo_note_row(authority, ROWS_CAPABILITIES, at); /* it loses its parent */
         set_leases(authority, at, capability->n_leases - n);
         set_places(authority, at, capability->n_below, capability->n_kept - n_kept);
         if (capability->n_leases == 0 && capability->is_kept) {
@@ -279,7 +282,12 @@ void share_release(struct authority *authority, uint32_t slot, const struct key 
     if (capability->n_leases == 0 || capability->are_leases_over)
         return;
     uint32_t above = share_above(authority, slot);
+    uint32_t released = share_find_released(authority, above);
+    undo_note_row(authority, ROWS_CAPABILITIES, slot); /* it loses its parent */
     capability->are_leases_over = true;
+    capability->released_height = released != SLOT_NONE
+                                      ? authority->capabilities[released].released_height
+                                      : authority->undo->height;
     capability->releaser = *releaser;
     capability->n_made_at_release = authority->n_capabilities_made;
     capability_put(authority, slot);

@@ -92,6 +92,8 @@ struct capability {
     bool has_unmarked;       /* children have ended that are still to be marked */
     uint32_t era;            /* of a root: how often T0 has ended all its leases (root.h) */
     uint32_t first_revoked;  /* of a root: T0 has revoked this child and all older ones (root.h) */
+    /* When has_ended was set, and when its leases were ended. Not saved (indirect_end.h). */
+    uint64_t ended_height, released_height;
 };
 
 /* The ancestor that last ruled out a capability, for each kind of search. The next search
@@ -207,6 +209,7 @@ struct object_ring {
     uint32_t n, first;
 };
 
+struct ended_sessions;
 struct undo_log;
 
 struct objects {
@@ -299,7 +302,8 @@ struct authority {
     struct tokens *tokens;
     struct types *types;
     struct newest_anchor *anchor;
-    struct undo_log *undo; /* not a part of the state */
+    struct undo_log *undo;                 /* not a part of the state */
+    struct ended_sessions *ended_sessions; /* likewise */
 
     struct hash root; /* without the changes that are still to be hashed */
     struct changes changes;

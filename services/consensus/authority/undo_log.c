@@ -140,11 +140,3 @@ void undo_note_object(struct authority *authority, uint32_t slot, enum undo_chan
     if (ends_value && !entry.owns_cells)
         object_cells_remove(&authority->objects.cells, object->first_cell);
 }
-
-bool undo_row(const struct undo_log *log, const struct undo_entry *entry, struct row *ret_row)
-{
-    struct reader reader = reader_of(undo_bytes(&log->store, entry));
-
-    return entry->change != UNDO_CREATED &&
-           row_read((enum row_table)entry->table, &reader, &reader, ret_row);
-}

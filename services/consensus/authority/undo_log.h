@@ -46,7 +46,4 @@ void undo_note_object(struct authority *authority, uint32_t slot, enum undo_chan
 
 uint64_t undo_reference(const struct hash *key);
 
-/* False: the slot was free. Borrows from the log. */
-bool undo_row(const struct undo_log *log, const struct undo_entry *entry, struct row *ret_row);
-
 #endif
