@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # The disks of two databases are full to the last byte, so nothing is decided. A retention and
 # `ledger prune` bring both nodes back, also the one that was restarted. No file is deleted by hand.
+# A node with a full disk can also join by state.
 # shellcheck disable=SC2317 # functions are called by wait_until
 . "$(dirname "$0")/lib.sh"
 . "$(dirname "$0")/pruning.sh"
@@ -27,8 +28,9 @@ move_to_small_disk() {
     must apm2 dev restart "$1"
 }
 
-put() { # TIMEOUT
-    apm2 --node n1 object put value "$(head -c 22000 /dev/urandom | base64 -w 0)" --timeout "$1"
+put() { # TIMEOUT [NAME]
+    apm2 --node n1 object put "${2:-value}" "$(head -c 22000 /dev/urandom | base64 -w 0)" \
+        --timeout "$1"
 }
 
 has_reserve() {
@@ -76,5 +78,31 @@ assert_agreement
 for node in n3 n4; do
     must apm2 --node $node ledger verify-chain
 done
+
+# n4 misses blocks that the others prune. It has nothing to prune itself, and only its reserve has
+# room for their state.
+configure n4 ledger_retention=30d
+rm "$DIR"/n[34]/pg/ballast
+wait_until 60 "n4 holds a reserve again" has_reserve n4
+missed=$(($(field n4 height) + 10))
+must apm2 service stop consensus --node n4
+cat /dev/zero >"$DIR/n4/pg/ballast" 2>/dev/null
+for i in {1..60}; do
+    must put 60s "value$i"
+done
+for node in n1 n2 n3; do
+    configure $node ledger_retention=300KiB ledger_min_age=0s ledger_min_blocks=5
+    prune $node
+    (($(floor_of $node) > missed)) || fail "the floor of $node is $(floor_of $node)"
+done
+must apm2 service start consensus --node n4
+has_taken_a_state() {
+    apm2 --node n4 --timeout 5s sync from-state --yes >/dev/null 2>&1
+    has_logged_more n4 state_installed 0
+}
+wait_until 60 "n4 takes a state" has_taken_a_state
+wait_until 90 "all four work" all_healthy
+must put 60s
+assert_agreement
 assert_no_double_signature
 pass

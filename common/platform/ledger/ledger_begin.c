@@ -1,5 +1,6 @@
 #include "common/platform/ledger/ledger_begin.h"
 
+#include "common/platform/ledger/ledger_reserve.h"
 #include "common/platform/ledger/ledger_restore.h"
 #include "common/pure/base/hash.h"
 
@@ -28,12 +29,9 @@ static enum apm_err put_pieces(const struct ledger_begin *plan, struct ledger_re
     return APM_OK;
 }
 
-enum apm_err ledger_begin(const struct ledger_begin *plan, struct ledger_error *ret_error)
+static enum apm_err replace_ledger(const struct ledger_begin *plan, struct ledger_error *ret_error)
 {
     struct ledger_restore *restore = NULL;
-
-    if (!is_same_place(plan->anchor, plan->manifest))
-        return ledger_fail(ret_error, APM_ERR_CORRUPT, "the state is not what its manifest says");
     enum apm_err err =
         plan->fence != 0
             ? ledger_restore_join(plan->database, plan->fence, &restore, ret_error)
@@ -51,5 +49,28 @@ enum apm_err ledger_begin(const struct ledger_begin *plan, struct ledger_error *
     if (err == APM_OK)
         err = ledger_restore_commit(restore, ret_error);
     ledger_restore_close(&restore);
+    return err;
+}
+
+static bool release_reserve(const struct db_console_setup *database)
+{
+    struct db_console *console = NULL;
+    struct ledger_error ignored;
+    bool is_released = ledger_console_open(database, &console, &ignored) == APM_OK &&
+                       ledger_reserve_release(console, &ignored) == APM_OK;
+
+    db_console_close(&console);
+    return is_released;
+}
+
+enum apm_err ledger_begin(const struct ledger_begin *plan, struct ledger_error *ret_error)
+{
+    if (!is_same_place(plan->anchor, plan->manifest))
+        return ledger_fail(ret_error, APM_ERR_CORRUPT, "the state is not what its manifest says");
+    enum apm_err err = replace_ledger(plan, ret_error);
+
+    /* Like pruning, this stores a state before it deletes any block. */
+    if (err == APM_ERR_NO_SPACE && release_reserve(plan->database))
+        err = replace_ledger(plan, ret_error);
     return err;
 }

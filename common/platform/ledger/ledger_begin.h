@@ -20,13 +20,13 @@ struct ledger_begin {
     const struct state_manifest *manifest;
     struct span certificate; /* the caller has verified it */
     struct span debts;
-    /* Asked for each piece in order. The bytes are valid until the next call. */
+    /* Asked for each piece in order, in each attempt. The bytes are valid until the next call. */
     enum apm_err (*piece)(void *context, uint32_t number, struct span *ret_piece);
     void *context;
 };
 
 /* CORRUPT: anchor or pieces are not the manifest's. FENCED; BUSY: a consensus runs, and `fence` is
- * 0. After any failure the database is as it was. */
+ * 0. After any failure the ledger is as it was. On a full disk it gives up the reserve. */
 WARN_UNUSED enum apm_err ledger_begin(const struct ledger_begin *plan,
                                       struct ledger_error *ret_error);
 
