@@ -33,10 +33,12 @@ struct view view_of_leases(const char *prefix, const json_t *answer)
     return view;
 }
 
-/* A read leaves out a lease whose time is over, even before a record says so. */
+/* A read leaves out a lease that is revoked or has run out, even before the record of its end. */
 static bool is_shown_rightly(const struct view *view, const struct past_change *change,
                              const json_t *row, uint64_t height)
 {
+    if (change->revoked_height != 0 && change->revoked_height <= height)
+        return row == NULL;
     /* A node that is behind does not know of the renewal. */
     if (row == NULL && view->is_stale && height < change->renewed_height)
         return true;

@@ -10,13 +10,15 @@
 #include "common/pure/object/object_edit.h"
 #include "services/consensus/replica/replica.h"
 #include "tests/whole/checkers/history.h"
+#include "tests/whole/run/run.h"
 #include "tests/whole/system/wrap.h"
 
 #define FORBIDDEN (-1)
 
 struct history history;
 
-static json_t *revisions; /* by value */
+static json_t *revisions;    /* by value */
+static json_t *capabilities; /* their ids, by key in hex */
 static struct replica_block running[HOSTS_MAX];
 /* The record after a grant may end the lease that this grant has replaced. */
 static bool is_end_owed;
@@ -128,6 +130,43 @@ static void follow_removal(struct span names)
     free(text);
 }
 
+/* ---- capabilities: a tenant has one, and its delegates take no leases ---- */
+
+static const char *capability_of(const struct key *key)
+{
+    return json_string_value(json_object_get(capabilities, hex_of(key, sizeof(*key)).text));
+}
+
+static void give_capability(const struct key *key, struct span id)
+{
+    if (capabilities == NULL)
+        capabilities = json_object();
+    MUST(capability_of(key) == NULL);
+    (void)json_object_set_new(capabilities, hex_of(key, sizeof(*key)).text,
+                              json_stringn((const char *)id.data, id.size));
+}
+
+static void follow_rotation(const struct record *record, const struct payload_KeyRotated *rotated)
+{
+    const char *id = capability_of(&record->bundle->body.actor);
+
+    if (id != NULL)
+        give_capability(&rotated->new_key, log_text(id));
+}
+
+/* The leases end with this record. Their own records may follow in later blocks. */
+static void follow_revocation(const struct payload_CapabilityRevoked *revoked)
+{
+    for (uint64_t i = 0; i < history.n_changes && revoked->release_leases != 0; i++) {
+        struct past_change *grant = &history.changes[i];
+        if (grant->capability == NULL || grant->revoked_height != 0 ||
+            !span_eq(log_text(grant->capability), revoked->capability_id))
+            continue;
+        grant->revoked_height = history.height;
+        trace("  record %" PRIu64 ": %s is revoked", history.n_records, grant->name);
+    }
+}
+
 /* ---- leases ---- */
 
 static void follow_grant(const struct record *record, const struct payload_LeaseIssued *issued,
@@ -137,8 +176,10 @@ static void follow_grant(const struct record *record, const struct payload_Lease
     struct past_change *grant =
         add_change(OF_LEASE, APM2_ITEM_GRANTED, issued->resource, &issued->holder);
 
-    if (record->bundle != NULL)
+    if (record->bundle != NULL) {
         grant->grant = lease_id(&record->bundle->id, record->position);
+        grant->capability = capability_of(&record->bundle->body.actor);
+    }
     if (record->bundle != NULL && hash_is_zero(&issued->session))
         grant->sure_until_ms = time_ms + issued->ttl_ms;
     for (const struct past_change *old = history.changes; old < grant; old++)
@@ -222,6 +263,13 @@ static void follow_record(const struct record *record, uint64_t time_ms)
             (void)add_change(OF_LEASE, APM2_ITEM_RELEASED, payload.LeaseReleased.resource, NULL);
         else if (type == EVENT_LeaseExpired)
             follow_expiry(&payload.LeaseExpired);
+        else if (type == EVENT_CapabilityGranted)
+            give_capability(&payload.CapabilityGranted.subject,
+                            payload.CapabilityGranted.capability_id);
+        else if (type == EVENT_KeyRotated)
+            follow_rotation(record, &payload.KeyRotated);
+        else if (type == EVENT_CapabilityRevoked)
+            follow_revocation(&payload.CapabilityRevoked);
     }
     history.records[history.n_records++] =
         (struct past_record){history.height, type, record->code,

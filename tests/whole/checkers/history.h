@@ -41,6 +41,8 @@ struct past_change {
     uint64_t sure_until_ms;  /* wall clock: no read may call it over before, unless a record does */
     uint64_t renewed_height; /* the block that has moved sure_until_ms, or 0 */
     uint64_t promised_until_us; /* its holder was told that nobody else gets it before */
+    const char *capability;     /* that the grant counts for; NULL: one of genesis */
+    uint64_t revoked_height;    /* the block that has released this capability's leases, or 0 */
 };
 
 extern struct history {
