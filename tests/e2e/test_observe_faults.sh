@@ -119,7 +119,14 @@ rows_read() {
         WHERE relname = 'feed_record'"
 }
 must apm2 --timeout 60s observe anchor
+# Peers that are still catching up read n1's records too.
+is_quiet() {
+    local earlier=$before
+    before=$(rows_read)
+    ((before - earlier < 1000))
+}
 before=$(rows_read)
+wait_until 90 "nobody reads n1's records" is_quiet
 must apm2 --node n1 governance list
 has_value large 0 n1 || fail "the value is gone"
 n=$(($(rows_read) - before))
