@@ -1,0 +1,1 @@
+"""What scripts/mutate and the runners of planted bugs share. See README.md."""
